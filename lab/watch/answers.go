@@ -7,12 +7,13 @@ import (
 	"hearsay/lab/internal/maelstrom"
 )
 
-// The workloads of nodes other than broadcast have no messages to follow. A page shows what the nodes answer.
+// Maelstrom workloads other than broadcast have no messages to track. For them, the web page shows the nodes' replies.
 
-// maxAnswers is how many answers are remembered. The oldest go.
+// maxAnswers is how many answers are remembered. The oldest are dropped first.
 const maxAnswers = 4096
 
-// answer is an echo, an ID or a read of the counter. One without a peer is the sum of the acknowledged adds.
+// answer is a node's reply: an echo, a generated ID, or a read of the counter. If Peer is 0, Text is instead the sum of all
+// acknowledged additions to the counter.
 type answer struct {
 	Number int     `json:"n"`
 	At     float64 `json:"at"`
@@ -20,16 +21,16 @@ type answer struct {
 	Text   string  `json:"text"`
 }
 
-// workloadView is how a workload stands now.
+// workloadView is the current state of a workload.
 type workloadView struct {
-	Services map[int]string `json:"services"` // the names of those that are in use, by their numbers
-	Latest   map[int]string `json:"latest"`   // the Text of the newest answer, by its Peer
+	Services map[int]string `json:"services"` // the names of the Maelstrom services in use, keyed by number
+	Latest   map[int]string `json:"latest"`   // the Text of each node's newest answer, keyed by Peer
 }
 
 type answers struct {
 	ring[answer]
 	view   workloadView
-	untold bool // view differs from what a page was last told
+	untold bool // view has changed since the last batch
 }
 
 func newAnswers() answers {
@@ -53,7 +54,7 @@ func (a *answers) take(e *fleet.Event) {
 	a.touch(number)
 }
 
-// current is a copy of the view, or nil while that is empty.
+// current returns a copy of the view, or nil if the view is empty.
 func (a *answers) current() *workloadView {
 	if len(a.view.Services)+len(a.view.Latest) == 0 {
 		return nil
@@ -61,7 +62,7 @@ func (a *answers) current() *workloadView {
 	return &workloadView{Services: maps.Clone(a.view.Services), Latest: maps.Clone(a.view.Latest)}
 }
 
-// tell adds to a batch what has changed.
+// tell adds the answers and the view to a batch, if they have changed.
 func (a *answers) tell(b *Batch) {
 	if a.untold {
 		b.Answers = a.changed()

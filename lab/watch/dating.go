@@ -8,21 +8,21 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// dating says how the time of a message's publication is known. A greater value is a better source.
+// dating is the source of a message's publication time. A greater value is a more accurate source.
 type dating uint8
 
 const (
-	undated     dating = iota // only the time at which the lab heard of it is known
-	byReceivers               // receivers worked it out from the message's age, to about a millisecond
-	byPublisher               // the publisher reported it
-	bySpan                    // it is the start of the publisher's span
+	undated     dating = iota // only the time when the lab learned of the message is known
+	byReceivers               // receivers computed the time from the message's age, to about a millisecond
+	byPublisher               // the publisher reported the time
+	bySpan                    // the time is the start of the publisher's span
 )
 
 // unknownTime stands for a duration in milliseconds that cannot be known.
 const unknownTime = -1
 
-// date sets the time of publication, unless a better source has set it. The age of a message leaves out time on the
-// wire, so the earliest of the receivers' times is the nearest.
+// date sets the publication time, unless a better source has set it. A message's age excludes its time on the wire, so among
+// the receivers' estimates the earliest is the most accurate.
 func (msg *message) date(at time.Time, by dating) {
 	earlier := by == byReceivers && msg.dated == byReceivers && at.Before(msg.publishedAt)
 	if by > msg.dated || earlier {
@@ -31,7 +31,7 @@ func (msg *message) date(at time.Time, by dating) {
 	}
 }
 
-// since is the milliseconds from the publication to t, or unknownTime.
+// since returns the milliseconds from the publication to t, or unknownTime.
 func (msg *message) since(t time.Time) float64 {
 	if msg.dated == undated {
 		return unknownTime
@@ -39,8 +39,8 @@ func (msg *message) since(t time.Time) float64 {
 	return sinceMS(msg.publishedAt, t)
 }
 
-// dateByPublisher takes the publisher's report. A busy machine delays the report, and so does a network fault where the lab
-// reads it from a stream. So the time in the message counts.
+// dateByPublisher sets the publication time from the publisher's event. It prefers the timestamp in the message to the time of
+// the event. A busy machine can delay the event, and so can a network fault if the lab reads events from a stream.
 func (msg *message) dateByPublisher(e *fleet.Event) {
 	at, ok := timeInMessage(e)
 	if !ok {
@@ -49,7 +49,7 @@ func (msg *message) dateByPublisher(e *fleet.Event) {
 	msg.date(at, byPublisher)
 }
 
-// dateByReceiver takes the time of publication that comes with a delivery.
+// dateByReceiver sets the publication time from the timestamp in a delivered message.
 func (msg *message) dateByReceiver(e *fleet.Event) {
 	if msg.dated > byReceivers {
 		return
@@ -59,18 +59,19 @@ func (msg *message) dateByReceiver(e *fleet.Event) {
 	}
 }
 
-// timeInMessage is the time in the event's message. A time after the event comes from another clock, and is not used.
+// timeInMessage returns the timestamp in the event's message, and whether it is usable. A timestamp later than the event must
+// come from another clock, so it is not usable.
 func timeInMessage(e *fleet.Event) (time.Time, bool) {
 	at, err := time.Parse(time.RFC3339Nano, e.Message.Time)
 	return at, err == nil && !at.After(e.At)
 }
 
-// MissingSpans says which spans of a message the lab does not have. They are still on their way, or were dropped, or
-// the message was not sampled.
+// MissingSpans says which spans of a message the lab does not have. Those spans are still in flight, or were dropped, or the
+// message was not sampled.
 type MissingSpans struct {
-	Publish    bool `json:"publish"`    // the publisher's span
-	Deliveries int  `json:"deliveries"` // how many spans of deliveries
-	Estimated  bool `json:"estimated"`  // the time of publication comes from the receivers
+	Publish    bool `json:"publish"`    // the publisher's span is missing
+	Deliveries int  `json:"deliveries"` // the number of missing delivery spans
+	Estimated  bool `json:"estimated"`  // the publication time is the receivers' estimate
 	Undated    bool `json:"undated"`    // the time of publication is unknown, and so are all durations
 }
 

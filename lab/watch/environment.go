@@ -6,20 +6,20 @@ import (
 	"hearsay/peer/node"
 )
 
-// environment is the settings, the time, and the kind of fleet. All parts may read its fields.
+// environment holds the settings, the time, and the kind of fleet. All parts of the Model may read its fields.
 type environment struct {
-	cfg     Config    // the settings, with defaults, and with the retention that the peers report
+	cfg     Config    // the settings, with defaults applied and the retention limits that the peers report
 	now     time.Time // the latest time of any input
-	foreign bool      // the peers are of another system
+	foreign bool      // the peers run another system than hearsay
 	nodes   bool      // the peers speak Maelstrom's protocol: see expected_nodes.go
 }
 
 func (env *environment) advance(to time.Time) { env.now = later(env.now, to) }
 
-// follow notes the kind of fleet.
+// follow records whether the fleet runs another system than hearsay.
 func (env *environment) follow(foreign bool) { env.foreign = foreign }
 
-// forever is how long nodes keep their values.
+// forever is the retention time for Maelstrom nodes, which never drop values.
 const forever = 100 * 365 * 24 * time.Hour
 
 func (env *environment) followNodes() {
@@ -27,8 +27,8 @@ func (env *environment) followNodes() {
 	env.cfg.Retain = forever
 }
 
-// learnRetention takes a peer's word for how long and how much peers keep: a lab that only attaches does not know their
-// flags. It assumes that all have the same. Peers of earlier versions do not tell.
+// learnRetention takes the retention limits from a peer's status, because a lab that attaches to running peers does not know
+// their flags. It assumes that all peers have the same limits. Peers of earlier releases do not report their limits.
 func (env *environment) learnRetention(s *node.MessageStatus) {
 	if s.RetainMS > 0 && s.RetainBytes > 0 {
 		env.cfg.Retain = time.Duration(s.RetainMS) * time.Millisecond

@@ -7,19 +7,22 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// This file has the one rule for which message is expected at which peer. Live labs, scenarios and container tests ask it.
+// This file has the rule that decides which message is expected at which peer. Live labs, scenarios and container tests all
+// use it.
 //
-// A message is expected at every peer that was running when it was published, other than its publisher. It is no longer
-// expected at a peer that has ended, and at none if it died with its publisher, which had no time to hand it on. A peer that is
-// paused or cut off cannot have it yet, and if that lasts longer than messages are kept, it never will. Nothing is expected at
-// a peer that cannot be dialled.
+// A message is expected at every peer that was running when it was published, except for its publisher. It is no longer
+// expected at a peer that has ended. It is not expected anywhere if its publisher died before it had time to forward the
+// message. A peer that is paused or partitioned cannot have the message yet. If that lasts longer than the retention time, the
+// peer will never get it. No message is expected at a peer that cannot be dialled.
 //
-// Data folders and kept values add to this rule: see expected_saved.go. Transient messages and a time to live take from it:
-// see expected_transient.go.
+// Data folders and kept values extend this rule: see expected_saved.go. Transient messages and a time to live weaken it: see
+// expected_transient.go.
 //
-// What is not expected is still counted. Each living peer that lacks a message is in one figure: lost, expired or pending.
+// A delivery that a fault prevents is still counted. Each living peer that is missing a message counts in exactly one figure:
+// lost, expired or pending.
 
-// expectations is the part that applies this rule. It has no state, and changes none.
+// expectations is the part of the Model that decides which message is expected at which peer. It has no state of its own, and
+// changes no other state.
 type expectations struct {
 	env      *environment
 	roster   *roster
@@ -29,44 +32,46 @@ type expectations struct {
 }
 
 const (
-	// startGrace is for a peer that starts just when a message is sent: only the peers know exactly which was first.
+	// startGrace is the tolerance for a peer that starts at about the time when a message is published. The lab cannot tell
+	// exactly which happened first.
 	startGrace = 25 * time.Millisecond
-	// handedOn is how long a publisher must have lived after it published something, linked and in a whole network, for its
-	// message to be expected at all peers though no living one has it: a second gets it over a link that stalls for a
-	// retransmission or two.
+	// handedOn is the time that a publisher needs to forward a message. If the publisher lives that long after publishing,
+	// with a link and without network faults, the message is expected at all peers, even if no living peer has it. One second
+	// allows for a link that stalls for one or two retransmissions.
 	handedOn = time.Second
-	// lateAfter is how long a message may take where nothing is in its way. After that it is lost.
+	// lateAfter is how long a delivery may take when no fault blocks it. After that, the message counts as lost.
 	lateAfter = 10 * time.Second
-	// keptFor is the share of the retention window in which a message is certainly kept: a log forgets in whole pages.
+	// keptFor is the share of the retention window during which a message is certainly kept. It is below 1 because a log
+	// evicts whole pages.
 	keptFor = 0.9
 )
 
-// standing says whether a message is expected at a peer, and whether it has come.
+// standing says whether a message is expected at a peer, and whether it has arrived.
 type standing uint8
 
 const (
-	notExpected       standing = iota // the peer need not have the message, and does not
+	notExpected       standing = iota // the message is not expected at the peer, and has not arrived
 	isSelf                            // the peer published the message
-	hasIt                             // the peer should have the message, and has or had it
-	hasExtra                          // the peer has the message though it need not: it asked for history
-	isDue                             // the peer should have the message, and does not yet
-	isBlocked                         // likewise, but it is paused or cut off from all peers that have it
-	isExpired                         // the peer was paused or cut off for longer than the message was kept
-	endedFirst                        // the peer ended before it had the message
-	diedWithPublisher                 // the message died with its publisher
-	isUnserved                        // the peer cannot be dialled and lacks the message, which is still kept
-	wasUnserved                       // likewise, and the message is no longer kept
-	lostToValue                       // the message is a value, and the peer has one that may have won against it
-	ttlEnded                          // the message's time to live ended before the peer had it
+	hasIt                             // the message is expected at the peer, and has arrived
+	hasExtra                          // the message is not expected, but the peer asked for history and has it
+	isDue                             // the message is expected at the peer, and has not arrived yet
+	isBlocked                         // like isDue, but the peer is paused or partitioned from all peers that have the message
+	isExpired                         // the peer was paused or partitioned for longer than the message was kept
+	endedFirst                        // the peer ended before the message arrived
+	diedWithPublisher                 // the publisher died before it could forward the message
+	isUnserved                        // the peer cannot be dialled and is missing the message, which is still kept
+	wasUnserved                       // the peer cannot be dialled and is missing the message, which is no longer kept
+	lostToValue                       // the message is a value, and the peer has another value that may have replaced it
+	ttlEnded                          // the message's time to live ended before it arrived
 	missedTransient                   // the message is transient, and will not reach the peer any more
-	standings                         // how many there are
+	standings                         // the number of standings
 )
 
 func (s standing) unserved() bool { return s == isUnserved || s == wasUnserved }
 
 func (s standing) missing() bool { return s == isDue || s == isBlocked || s == isExpired }
 
-// eachStanding calls do with how each peer stands to a message, and by which of its runs.
+// eachStanding calls do for each peer, with the message's standing at that peer and the run that the standing refers to.
 func (ex *expectations) eachStanding(msg *message, do func(p *place, r *run, what standing)) {
 	var holders *holders
 	for _, p := range ex.roster.all() {
@@ -84,7 +89,7 @@ func (ex *expectations) eachStanding(msg *message, do func(p *place, r *run, wha
 	}
 }
 
-// standingOf says how a peer stands to a message as far as that depends on the two alone.
+// standingOf returns a message's standing at a peer. It ignores the network and the other peers, which eachStanding adds.
 func (ex *expectations) standingOf(msg *message, p *place) (r *run, what standing) {
 	if ex.env.nodes {
 		return msg.nodeStanding(p)
@@ -121,20 +126,20 @@ func (ex *expectations) standingOf(msg *message, p *place) (r *run, what standin
 	return r, isDue
 }
 
-// mayBeOld reports whether a peer that has just started may rightly take a message for older than itself.
+// mayBeOld reports whether a peer that has just started may correctly treat a message as published before its start.
 func (ex *expectations) mayBeOld(msg *message, p *place, r *run) bool {
 	if !r.linkedAt.IsZero() && r.linkedAt.Before(msg.publishedAt) {
-		return false // it had a link by then, so it was up
+		return false // the peer had a link before the publication, so it was already running
 	}
 	h := msg.hopTo(runRef{p.Number, r.number})
 	return h == nil || h.dropReason == "" || h.dropReason == "old"
 }
 
-// holders are the peers from which a message can still be had.
+// holders describes the peers that can still supply a message.
 type holders struct {
 	any   bool         // a living peer has the message
 	sides map[int]bool // the sides of the network on which a running peer has the message
-	firm  bool         // the publisher had the time to hand the message on to all
+	firm  bool         // the publisher had enough time to forward the message to all peers
 }
 
 func (ex *expectations) holders(msg *message) *holders {
@@ -151,10 +156,10 @@ func (ex *expectations) holders(msg *message) *holders {
 	}
 	add(msg.origin)
 	if by := ex.roster.known(msg.origin.number); by != nil && by.Alive && by.Run == msg.origin.run {
-		h.any = true // also if it cannot be dialled: the message has not died
+		h.any = true // the message still exists, even if its publisher cannot be dialled
 	}
 	if by := ex.roster.known(msg.origin.number); by != nil && msg.saved {
-		add(runRef{by.Number, by.Run}) // each of its runs has it from the disk
+		add(runRef{by.Number, by.Run}) // every later run of the publisher restores the message from disk
 	}
 	for i := range msg.hops {
 		if msg.hops[i].delivery() {
@@ -165,19 +170,19 @@ func (ex *expectations) holders(msg *message) *holders {
 	if by == nil {
 		return h
 	}
-	until = later(until, by.linkedAt.Add(handedOn)) // a peer publishes before it has a link
+	until = later(until, by.linkedAt.Add(handedOn)) // a peer can publish before it has a link
 	ended := by.ended
 	if !by.killedAt.IsZero() {
 		ended = by.killedAt
 	}
 	neverLinked := by.linkedAt.IsZero() && ex.env.cfg.Own && !ex.env.foreign
 	if !ended.IsZero() && (ended.Before(until) || neverLinked) {
-		if by.endedBy != string(fleet.Stop) { // a peer that stops hands on first what it has accepted
+		if by.endedBy != string(fleet.Stop) { // a peer that stops gracefully first forwards the messages that it has accepted
 			return h
 		}
 		until = ended
 	}
-	// Whether the network was whole, and no peer paused.
+	// The publisher could forward the message if the network had no fault and no peer was paused during that time.
 	h.firm = !ex.topology.networkHistory().during(msg.publishedAt, until, func(n fleet.Network) bool { return !n.Whole() }) &&
 		!slices.ContainsFunc(ex.roster.all(), func(p *place) bool {
 			return p.pauses.during(msg.publishedAt, until, func(paused bool) bool { return paused })
@@ -185,7 +190,7 @@ func (ex *expectations) holders(msg *message) *holders {
 	return h
 }
 
-// blocked says how a peer stands to a message that it lacks.
+// blocked returns the standing of a message that a peer is missing, given the peers that can supply it.
 func (ex *expectations) blocked(msg *message, p *place, h *holders) standing {
 	reach := h.sides[side(ex.topology.network(), p.Number)]
 	switch {
@@ -203,12 +208,12 @@ func (ex *expectations) blocked(msg *message, p *place, h *holders) standing {
 	return isDue
 }
 
-// expired reports whether a peer was paused or cut off from a message's publisher for longer than the message is kept.
-// A cut lasts until the peers have linked again.
+// expired reports whether a peer was paused, or partitioned from a message's publisher, for longer than the message is kept. A
+// partition counts as lasting until the peers have linked again.
 func (ex *expectations) expired(msg *message, p *place) bool {
 	paused := func(paused bool) bool { return paused }
 	apart := func(n fleet.Network) bool { return side(n, p.Number) != side(n, msg.origin.number) }
-	// A message that was published just before may meet what is in its way.
+	// A fault can also block a message that was published just before the fault began.
 	until := later(msg.publishedAt, ex.lastReturn(msg, p)).Add(handedOn)
 	for again := true; again; {
 		again = false
@@ -231,7 +236,7 @@ func (ex *expectations) expired(msg *message, p *place) bool {
 	return tooOld || ex.messages.bytesPublishedAfter(msg, until) > float64(ex.env.cfg.RetainBytes)*keptFor
 }
 
-// neverRead reports whether a message died with its publisher, which alone had it.
+// neverRead reports whether a message was lost because its publisher died while no other peer had it.
 func (ex *expectations) neverRead(msg *message) bool {
 	if !msg.confirmed || msg.delivered() || msg.saved || msg.refused {
 		return false
@@ -240,19 +245,21 @@ func (ex *expectations) neverRead(msg *message) bool {
 	return !h.any && !h.firm
 }
 
-// diedUnread is neverRead for a publisher that is known to have ended: one that is out of reach may come back.
+// diedUnread is like neverRead, but requires that the publisher is known to have ended. An unreachable publisher may come
+// back.
 func (ex *expectations) diedUnread(msg *message) bool {
 	by := ex.roster.publisher(msg)
 	return by != nil && by.endedBy != string(silence) && ex.neverRead(msg)
 }
 
-// unreported reports whether others have delivered a message that its publisher, which lives, has not told of.
+// unreported reports whether a message's publisher is alive, but has not reported publishing it. The lab then knows the
+// message only from other sources, such as its deliveries.
 func (ex *expectations) unreported(msg *message) bool {
 	by := ex.roster.publisher(msg)
 	return ex.env.cfg.Own && !msg.reported && by != nil && by.ended.IsZero()
 }
 
-// tally counts how many peers stand to a message in each way.
+// tally counts, for one message, the peers with each standing.
 type tally [standings]int
 
 func (ex *expectations) tally(msg *message) (t tally) {
@@ -266,11 +273,11 @@ func (t *tally) missing() int { return t[isDue] + t[isBlocked] + t[isExpired] }
 func (t *tally) expired() int { return t[isExpired] + t[wasUnserved] }
 func (t *tally) pending() int { return t[isBlocked] + t[isUnserved] }
 
-// unserved counts the peers that lack the message and at which nothing is expected, since they cannot be dialled.
+// unserved counts the peers that are missing the message and cannot be dialled. No message is expected at such peers.
 func (t *tally) unserved() int { return t[isUnserved] + t[wasUnserved] }
 
-// overdue reports whether a message is lost to the peers that should have it by now. After a cut or a pause, it has its
-// time anew.
+// overdue reports whether the deliveries of a message are so late that they count as lost. The timeout restarts when a
+// partition or a pause ends.
 func (ex *expectations) overdue(msg *message) bool {
 	since := msg.publishedAt
 	if n := len(ex.topology.networkHistory()); n > 0 && ex.topology.network().Whole() {

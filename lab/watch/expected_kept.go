@@ -8,13 +8,13 @@ import (
 	"hearsay/peer/mesh"
 )
 
-// keeping is which peers still have a message for those that missed it, and until when.
+// keeping says which peers still retain a message for peers that missed it, and until when.
 type keeping struct {
 	by    []int     // the peers that keep the message
-	until time.Time // when they drop it; zero if no peer keeps it
+	until time.Time // when the peers drop the message; zero if no peer keeps it
 }
 
-// keepers says which peers keep a message: until the retention window closes, or their memory is full.
+// keepers returns the peers that still retain a message. A peer retains it until the retention time ends or its log is full.
 func (ex *expectations) keepers(msg *message) (k keeping) {
 	until := msg.publishedAt.Add(ex.retention(msg))
 	if !until.After(ex.env.now) {
@@ -29,7 +29,7 @@ func (ex *expectations) keepers(msg *message) (k keeping) {
 		self := runRef{p.Number, c.number}
 		ordinal := msg.ordinal
 		if slices.Contains(heirs, self) || msg.saved && p.Number == msg.origin.number && self != msg.origin {
-			ordinal = 1 // history is evicted first
+			ordinal = 1 // backfilled messages are evicted first
 		} else if self != msg.origin {
 			h := msg.hopTo(self)
 			if h == nil || !h.delivery() {
@@ -47,8 +47,9 @@ func (ex *expectations) keepers(msg *message) (k keeping) {
 	return k
 }
 
-// heirs are the runs that began after a message was published, and took it as history. No peer tells of that, so it is an
-// estimate: logs had room for the message, and a run that had it could be reached for a second.
+// heirs returns the runs that began after a message was published and received it by backfill. Peers do not report backfill,
+// so this is an estimate. A run counts if the logs had room for the message, and another run that had the message was
+// reachable for one second after the start.
 func (ex *expectations) heirs(msg *message) (list []runRef) {
 	if msg.transient {
 		return nil

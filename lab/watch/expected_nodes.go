@@ -1,7 +1,8 @@
 package watch
 
-// Nodes of Maelstrom's protocol promise something else than peers do: in the end, each living node lists in a read each value
-// that a living node has acknowledged or listed. Order and age do not matter. This file has that rule, in place of expected.go.
+// Maelstrom nodes give a different guarantee than hearsay peers. Eventually, a read at each living node must list every value
+// that any living node has acknowledged or listed. Order and age do not matter. For nodes, the rule in this file replaces the
+// rule in expected.go.
 
 // nodeHas reports whether a node's newest run has a value, or had it when it ended.
 func (msg *message) nodeHas(p *place) bool {
@@ -13,7 +14,7 @@ func (msg *message) nodeHas(p *place) bool {
 	return h != nil && h.delivery()
 }
 
-// nodeStanding is standingOf for a node.
+// nodeStanding is like standingOf, but for a Maelstrom node.
 func (msg *message) nodeStanding(p *place) (*run, standing) {
 	r := p.current()
 	has := msg.nodeHas(p)
@@ -32,7 +33,8 @@ func (msg *message) nodeStanding(p *place) (*run, standing) {
 	return r, isDue
 }
 
-// nodeHolders also counts the nodes that have dropped the value: that is no excuse.
+// nodeHolders is like holders, but for Maelstrom nodes. It includes nodes that had the value and dropped it, because the value
+// is still expected in that case.
 func (ex *expectations) nodeHolders(msg *message) *holders {
 	all := &holders{sides: map[int]bool{}}
 	for _, p := range ex.roster.all() {

@@ -7,12 +7,14 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// relinkWithin is how long peers may take to link again after a cut or a pause. A mesh that takes longer has no excuse for
-// what it misses meanwhile. It is less than a scenario waits at its end, so that a mesh that never heals fails there.
+// relinkWithin is how long peers may take to link again after a partition or a pause. If they take longer, the messages that
+// they miss in that time are still expected. It is shorter than the wait at the end of a scenario, so that a mesh that never
+// heals fails the scenario.
 const relinkWithin = 8 * time.Second
 
-// relinking returns the time around t in which a peer had not yet linked again with those that had a message, after a cut
-// or a pause. It is nil if they were linked, if no such fault had parted them, or if they took longer than relinkWithin.
+// relinking returns the period around t during which a peer, after a partition or a pause, had not yet reconnected to the
+// peers that had a message. It returns nil if they were connected, if no such fault had separated them, or if reconnecting
+// took longer than relinkWithin.
 func (ex *expectations) relinking(msg *message, p *place, t time.Time) *period {
 	s := ex.topology.componentHistory().period(t, func(part map[int]int) bool {
 		together := func(peer int) bool { return part[peer] > 0 && part[peer] == part[p.Number] }
@@ -29,7 +31,7 @@ func (ex *expectations) relinking(msg *message, p *place, t time.Time) *period {
 	}
 	for _, next := range ex.topology.networkHistory() {
 		if next.from.After(t) && next.from.Before(end) && apart(next.is) {
-			end = next.from // the next cut came first
+			end = next.from // the next partition began before the peers reconnected
 		}
 	}
 	since := end.Add(-relinkWithin)

@@ -2,10 +2,12 @@ package watch
 
 import "time"
 
-// With data folders, a message that was acknowledged is expected at a peer and not only at one of its runs: a peer that
-// has started again must get those that none of its runs had. Such a message does not die with its publisher. It waits on that disk.
+// With data folders, an acknowledged message is expected at a peer across restarts. A restarted peer must receive the messages
+// that none of its earlier runs had. Such a message is not lost when its publisher dies, because it stays on the publisher's
+// disk.
 
-// standingAfterRestart says how a peer stands to a saved message, if the peer has started again since. Otherwise r is nil.
+// standingAfterRestart returns a saved message's standing at a peer that has restarted since the publication. In all other
+// cases, r is nil.
 func (ex *expectations) standingAfterRestart(msg *message, p *place) (r *run, what standing) {
 	r = p.current()
 	restartedSince := r != nil && r.began.After(msg.publishedAt) && !p.runs[0].began.After(msg.publishedAt)
@@ -26,7 +28,7 @@ func (ex *expectations) standingAfterRestart(msg *message, p *place) (r *run, wh
 	return r, isDue
 }
 
-// expectedOnReturn reports whether a peer that is down, and lacks a message, should get it if it started now.
+// expectedOnReturn reports whether a peer that is down and is missing a message should receive it if the peer restarted now.
 func (ex *expectations) expectedOnReturn(msg *message, p *place) bool {
 	if !msg.saved || p.Alive || p.Visitor || len(p.runs) == 0 || p.runs[0].began.After(msg.publishedAt) || p.unreachable() {
 		return false
@@ -36,7 +38,8 @@ func (ex *expectations) expectedOnReturn(msg *message, p *place) bool {
 	return !tooOld && !evicted && !ex.messages.replaced(msg)
 }
 
-// lastReturn is when a saved message could first reach a peer again: the later of its start and the publisher's.
+// lastReturn returns when a saved message could first reach a peer after restarts. That is the peer's last start, or the
+// publisher's last start if that is later and no other peer has received the message.
 func (ex *expectations) lastReturn(msg *message, p *place) (at time.Time) {
 	by := ex.roster.known(msg.origin.number)
 	if !msg.saved || by == nil {
@@ -51,11 +54,12 @@ func (ex *expectations) lastReturn(msg *message, p *place) (at time.Time) {
 	return later(at, p.Started)
 }
 
-// concurrentWithin is how near in time two values may be set for the lab not to know which has won.
+// concurrentWithin is the time within which two writes of a value count as concurrent. The lab cannot tell which of them wins.
 const concurrentWithin = 100 * time.Millisecond
 
-// superseded reports whether a peer has a value that may have won against this one. The lab cannot count on word of the loser
-// where it reads as any reader does: from a peer that it has not started, and of what is older than a peer's run.
+// superseded reports whether a peer has a value that may have replaced msg. It applies only where the lab sees what an
+// ordinary reader sees, because a reader may never get the replaced value. That is the case for a peer that the lab did not
+// start, and for a value that is older than the peer's run.
 func (ex *expectations) superseded(msg *message, p *place, r *run) bool {
 	if !msg.kept || ex.env.cfg.Own && !r.began.After(msg.publishedAt) {
 		return false

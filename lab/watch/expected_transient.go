@@ -2,10 +2,12 @@ package watch
 
 import "hearsay/peer/mesh"
 
-// Transient messages are followed as events are, and are in none of the events' figures: no peer is promised one. A message with
-// a time to live is expected until that ends. After that no reader gets it, although an event still travels from log to log.
+// Transient messages are tracked like events (ordinary messages). They count in none of the figures for events, because their
+// delivery is not guaranteed. A message with a time to live is expected until that time ends. After that no reader receives
+// it, although peers still replicate an expired event between their logs.
 
-// lapse turns how a peer would stand to an event into how it stands to this message.
+// lapse adjusts the standing what, which was computed for an ordinary event, for a message that is transient or has a time to
+// live.
 func (ex *expectations) lapse(msg *message, p *place, r *run, what standing) standing {
 	switch {
 	case what == hasIt && msg.deadAt(msg.hopTo(runRef{p.Number, r.number}).at):
@@ -18,7 +20,7 @@ func (ex *expectations) lapse(msg *message, p *place, r *run, what standing) sta
 		return what
 	case ex.env.now.Sub(msg.publishedAt) > mesh.TransientRetain, what == isDue && ex.overdue(msg):
 		return missedTransient
-	case what == wasUnserved: // by the retention of events
+	case what == wasUnserved: // wasUnserved is based on the retention time of events, which does not apply here
 		return isUnserved
 	}
 	return what

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// explainer is the part that describes a message to people and to judges: how it travelled, which peers lack it, and why. It has
-// no state, and changes none.
+// explainer is the part of the Model that describes a message to users and to automatic checks: how it travelled, which peers
+// are missing it, and why. It has no state of its own, and changes no other state.
 type explainer struct {
 	env       *environment
 	roster    *roster
@@ -17,7 +17,7 @@ type explainer struct {
 	inventory *inventory
 }
 
-// account tells of a message: by its ID or the beginning of one, its trace's ID, its text, or last.
+// account describes one message. The argument is the message's ID, a prefix of the ID, its trace ID, its text, or "last".
 func (xp *explainer) account(what string) (*Account, error) {
 	msg, err := xp.messages.find(what, xp.env.nodes)
 	if err != nil {
@@ -65,10 +65,10 @@ func (xp *explainer) account(what string) (*Account, error) {
 	return a, nil
 }
 
-// tree fills in how the message travelled, depth first, the earlier first.
+// tree fills in the path of the message, depth first. Siblings are sorted by delivery time.
 func (xp *explainer) tree(a *Account, msg *message) {
 	const publisher, unknown = -1, -2
-	told := map[int][]int{} // deliveries by the delivery of their sender
+	told := map[int][]int{} // indexes into msg.hops, keyed by the index of their sender's hop
 	for i := range msg.hops {
 		h := &msg.hops[i]
 		a.Further += len(h.duplicates)
@@ -104,7 +104,7 @@ func (xp *explainer) tree(a *Account, msg *message) {
 	}
 	walk(told[publisher], 1)
 	walk(told[unknown], 1)
-	// Peers that told each other in a circle, which no honest spans say: they must not vanish.
+	// Also list deliveries whose senders form a cycle. Correct spans never show that, but such deliveries must not be hidden.
 	for i := range msg.hops {
 		if msg.hops[i].delivery() {
 			walk([]int{i}, 1)
@@ -127,7 +127,7 @@ func (xp *explainer) telling(msg *message, h *hop, depth int) Telling {
 	return t
 }
 
-// newest are the newest messages, the last trees of them with hops.
+// newest returns views of the newest messages. The trees argument is how many of the last views include their hops.
 func (xp *explainer) newest(trees int) []MessageView {
 	list := []MessageView{}
 	newest := slices.DeleteFunc(slices.Clone(xp.messages.all()[max(0, len(xp.messages.all())-stateMessages):]), func(msg *message) bool { return !msg.shown() })

@@ -9,27 +9,27 @@ type Fate struct {
 	Said      time.Time
 	Size      int
 	Topic     string // empty for a plain message
-	Kept      bool   // it sets or deletes a value
-	Saved     bool   // its publisher has acknowledged it after a sync
-	Steady    bool   // it was published while nothing was broken
-	Owed      int    // deliveries, without those that a fault makes impossible for now
+	Kept      bool   // the message sets or deletes a value
+	Saved     bool   // the publisher acknowledged the message after a disk sync
+	Steady    bool   // the message was published in a period without faults
+	Owed      int    // expected deliveries, excluding those that a fault currently prevents
 	Heard     []Delivery
-	Last      time.Time // when the last peer had it at which it was expected; zero if none has
+	Last      time.Time // the time of the last expected delivery; zero if there was none
 	Hops      int
-	Missing   int      // of Owed
-	Lacking   []string // the first of the peers that should have it, and do not
-	Overdue   bool     // those that are missing have had their time
-	Untraced  string   // why its trace is not one tree over all peers that have it; empty if it is
+	Missing   int      // how many of the Owed deliveries have not happened
+	Lacking   []string // the names of the first peers that should have the message and do not
+	Overdue   bool     // the missing deliveries are past their deadline
+	Untraced  string   // why the trace is not one tree over all peers that have the message; empty if it is
 
-	// Living peers that lack it, and are not counted in Owed.
-	Expired  int // they were cut off or paused for longer than it was kept
-	Pending  int // they still are, and it is still kept
-	Unserved int // those of Expired and Pending that cannot be dialled
-	Outlived int // its time to live ended first
-	Missed   int // it is transient; then Missing, Expired and Pending are 0
+	// These fields count the living peers that are missing the message but are not counted in Owed.
+	Expired  int // peers that were partitioned or paused for longer than the message was kept
+	Pending  int // peers that are still partitioned or paused, while the message is still kept
+	Unserved int // peers in Expired and Pending that cannot be dialled
+	Outlived int // peers that the message did not reach within its time to live
+	Missed   int // peers that missed a transient message; Missing, Expired and Pending are then 0
 
 	Transient bool
-	TTL       time.Duration // 0 is none
+	TTL       time.Duration // the time to live; 0 if there is none
 }
 
 // Everywhere reports whether the message reached all living peers that can be dialled.
@@ -37,7 +37,7 @@ func (f *Fate) Everywhere() bool {
 	return f.Owed > 0 && f.Missing+f.Missed+f.Outlived == 0 && f.Expired+f.Pending == f.Unserved
 }
 
-// Delivery is one delivery. One that was not expected is Extra.
+// Delivery is one delivery of a message to a peer. Extra is true if the delivery was not expected.
 type Delivery struct {
 	Peer, Run int
 	At        time.Time
@@ -96,7 +96,7 @@ func (xp *explainer) fates() (list []Fate) {
 	return list
 }
 
-// untraced says why the spans of a message are not one tree over all living peers that have it, or nothing.
+// untraced says why the spans of a message do not form one tree over all living peers that have it. It returns "" if they do.
 func (xp *explainer) untraced(msg *message) string {
 	if !msg.hasPublishSpan {
 		return "the trace lacks its publication"
@@ -113,7 +113,7 @@ func (xp *explainer) untraced(msg *message) string {
 		if !h.traced {
 			return "the trace lacks the delivery at " + p.displayName()
 		}
-		// No trace is deeper than it has deliveries.
+		// The path back to the publisher cannot have more steps than the message has hops.
 		at := h
 		for range msg.hops {
 			if at.from == msg.origin {
@@ -130,7 +130,7 @@ func (xp *explainer) untraced(msg *message) string {
 	return ""
 }
 
-// late says which deliveries are missing that nothing keeps from being made, or nothing.
+// late describes the deliveries that are missing although no fault prevents them. It returns "" if there are none.
 func (xp *explainer) late() string {
 	count, first := 0, ""
 	for _, msg := range xp.messages.openMessages() {
@@ -154,7 +154,8 @@ func (xp *explainer) late() string {
 	return itoa(count) + " deliveries are missing: " + first
 }
 
-// excuseTransient counts what peers lack of a transient message as missed, and in no figure of events.
+// excuseTransient moves the missing deliveries of a transient message to Missed, so that they do not count in the figures for
+// events.
 func (f *Fate) excuseTransient() {
 	f.Missed += f.Missing + f.Expired + f.Pending
 	f.Owed -= f.Missing

@@ -9,7 +9,7 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// graftReason is how long before a graft the loss of an eager link may lie that made it necessary.
+// graftReason is how long before a graft the loss of an eager link still counts as the cause of that graft.
 const graftReason = 5 * time.Second
 
 func (xp *explainer) whyThisWay(msg *message, h *hop) string {
@@ -56,7 +56,7 @@ func (xp *explainer) whyThisWay(msg *message, h *hop) string {
 	return ""
 }
 
-// fromPublication is how long something was before or after a message was published.
+// fromPublication describes how long before or after a message's publication the time t is.
 func fromPublication(t, publishedAt time.Time) string {
 	if t.After(publishedAt) {
 		return quantity.Time(t.Sub(publishedAt)) + " after this was published"
@@ -71,10 +71,10 @@ func lasted(s period) string {
 	return " for " + quantity.Time(s.until.Sub(s.from))
 }
 
-// onItsWay is how long a message may take before its absence needs a reason.
+// onItsWay is how long a missing message is described as in flight when no other reason is known.
 const onItsWay = time.Second
 
-// whyMissing says why a peer does not have a message that is expected at it, and whether it can still have it.
+// whyMissing explains why an expected message has not reached a peer, and says whether it can still arrive.
 func (xp *explainer) whyMissing(msg *message, p *place, what standing) Missing {
 	if xp.env.nodes {
 		return Missing{Peer: p.Number, Name: p.displayName(), Why: xp.whyNodeLacks(msg, p, what), Kept: []int{}, Later: what == isBlocked}
@@ -191,7 +191,7 @@ func endedText(how string) string {
 	return "ended"
 }
 
-// whyLapsed says why a message is not expected at a peer that stands to it as ttlEnded or missedTransient.
+// whyLapsed explains why a message with the standing ttlEnded or missedTransient is no longer expected at a peer.
 func whyLapsed(msg *message, what standing) string {
 	if what == ttlEnded {
 		return "its time to live of " + quantity.Time(msg.ttl) + " ended before it came"
@@ -199,7 +199,8 @@ func whyLapsed(msg *message, what standing) string {
 	return "it is transient, and did not come while peers kept it"
 }
 
-// onDisk says why a peer lacks a saved message that no running peer has, or nothing.
+// onDisk explains that a saved message exists only on the disk of its publisher, which is down. It returns "" in all other
+// cases.
 func (xp *explainer) onDisk(msg *message) string {
 	if !msg.saved || xp.expected.holders(msg).any {
 		return ""

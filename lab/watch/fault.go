@@ -7,63 +7,63 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// crash is the fault of a peer that ended by itself.
+// crash is the kind of fault for a peer that exited without being stopped or killed.
 const crash fleet.FaultKind = "crash"
 
-// silence is the fault of a peer that the lab can no longer reach. It may still run.
+// silence is the kind of fault for a peer that the lab can no longer reach. The peer may still be running.
 const silence fleet.FaultKind = "silence"
 
-// Fault is a fault, and how the mesh took it.
+// Fault describes a fault, and how the mesh recovered from it.
 type Fault struct {
 	Number int             `json:"n"`
 	At     float64         `json:"at"`
-	Kind   fleet.FaultKind `json:"kind"` // the fleet's, crash or silence
-	What   string          `json:"what"` // as a person would type it
+	Kind   fleet.FaultKind `json:"kind"` // one of the fleet's kinds, or crash, or silence
+	What   string          `json:"what"` // the fault as a user would type it
 	Peers  []int           `json:"peers"`
-	Cut    bool            `json:"cut"` // since it, or still, the network is cut: then only each side can be whole
+	Cut    bool            `json:"cut"` // the network is partitioned after the fault, so each side recovers separately
 	Recovery
-	Heals []int  `json:"heals"` // the healings that it caused
+	Heals []int  `json:"heals"` // the numbers of the heals that the fault caused
 	Trace string `json:"trace"`
-	Text  string `json:"text"` // how the mesh took it so far: see Aftermath
+	Text  string `json:"text"` // a description of the recovery so far; see Aftermath
 
-	Traced   bool `json:"traced,omitempty"`   // Trace is written, which waits for the recovery
-	Observed bool `json:"observed,omitempty"` // the lab did not make it, and only saw its effect
-	Leave    bool `json:"leave,omitempty"`    // the lab has stopped the peers to make the mesh smaller
+	Traced   bool `json:"traced,omitempty"`   // the trace has been written, which happens after the recovery
+	Observed bool `json:"observed,omitempty"` // the lab did not inject the fault, and only saw its effect
+	Leave    bool `json:"leave,omitempty"`    // the lab stopped the peers in order to shrink the mesh
 
-	did     fleet.Fault   // the fault as the fleet made it; zero if it did not
+	did     fleet.Fault   // the fault as the fleet injected it; zero for an observed fault
 	at      time.Time     // when the fault began
 	span    SpanRef       // the fault's own span; zero if faults get none
 	network fleet.Network // the network just after the fault
-	wasCut  bool          // the network was cut before the fault
+	wasCut  bool          // the network was partitioned before the fault
 	paused  bool          // a peer stayed paused through the fault
-	severed int           // how many links ended with its peers, also those of which no end is left to notice
+	severed int           // how many links ended with the affected peers, including links between those peers
 
 	neighbors    map[int]bool     // the peers that Neighbors counts
-	unnoticed    map[lostEnd]bool // the ends of links that the fault breaks, at peers that have not noticed yet
-	notices      []notice         // the ends whose loss their peers have noticed
+	unnoticed    map[lostEnd]bool // the link ends that the fault breaks, at peers that have not noticed yet
+	notices      []notice         // the link losses that peers have noticed
 	lastNoticeAt time.Time        // the time of the latest notice; zero if there is none
 }
 
-// Recovery is how the mesh took a fault. Times are milliseconds since the fault; negative is unknown.
+// Recovery measures how the mesh recovered from a fault. Times are milliseconds since the fault. A negative time is unknown.
 type Recovery struct {
-	Neighbors int     `json:"neighbors"`  // peers that were linked to those that it hit, and can notice
-	Links     int     `json:"links"`      // that it ended
-	Noticed   float64 `json:"noticed_ms"` // until the last of these neighbors knew
-	Slots     float64 `json:"slots_ms"`   // until the last healing that it caused had ended, with new links or without
-	Healed    float64 `json:"healed_ms"`  // until the mesh was whole again, or each side of it that is cut off on purpose
-	Flowed    float64 `json:"flowed_ms"`  // until the first message that was published after it was at every peer that can have it
+	Neighbors int     `json:"neighbors"`  // how many peers were linked to the affected peers and can notice the fault
+	Links     int     `json:"links"`      // how many links the fault broke
+	Noticed   float64 `json:"noticed_ms"` // time until the last of these neighbors noticed
+	Slots     float64 `json:"slots_ms"`   // time until the last heal that the fault caused ended, with or without new links
+	Healed    float64 `json:"healed_ms"`  // time until the mesh was whole again, or each side of an injected partition was
+	Flowed    float64 `json:"flowed_ms"`  // time until the first message published after the fault reached all reachable peers
 }
 
-// Unknown is how the mesh takes a fault that was just made.
+// Unknown is the Recovery of a fault that was just injected. All its times are unknown.
 var Unknown = Recovery{Noticed: -1, Slots: -1, Healed: -1, Flowed: -1}
 
 // lostEnd names an end of a link that a fault breaks.
 type lostEnd struct {
-	at  int    // the number of the peer that has the end
-	far string // the far peer's ID
+	at  int    // the number of the peer at this end
+	far string // the ID of the peer at the other end
 }
 
-// notice is a neighbor's loss of a link to a fault.
+// notice records that a neighbor lost a link because of a fault.
 type notice struct {
 	peer int
 	lostLink
@@ -75,12 +75,12 @@ func (f *Fault) take(n notice) {
 	f.notices = append(f.notices, n)
 }
 
-// done reports whether the fault has taken effect, as far as events tell.
+// done reports whether the events so far show that the fault has taken effect.
 func (f *Fault) done(ros *roster) bool {
 	for _, n := range f.Peers {
 		p := ros.known(n)
 		if p == nil {
-			return false // a newcomer that no event has told of yet
+			return false // a new peer for which no event has arrived yet
 		}
 		ok := true
 		switch f.Kind {
@@ -100,13 +100,13 @@ func (f *Fault) done(ros *roster) bool {
 	return true
 }
 
-// dated reports whether the lab knows when the fault began. It gives up a silent peer long after that.
+// dated reports whether the lab knows when the fault began. It does not for an unreachable peer, which it detects much later.
 func (f *Fault) dated() bool { return f.Kind != silence }
 
 // changesLinks reports whether the fault changes which peers are linked.
 func (f *Fault) changesLinks() bool { return f.Kind != fleet.Delay && f.Kind != fleet.Loss }
 
-// deadly reports whether the fault ends peers, and cuts whether it cuts the network.
+// deadly reports whether the fault ends peers. cuts reports whether it partitions the network.
 func (f *Fault) deadly() bool { return deadly(f.Kind) }
 func (f *Fault) cuts() bool   { return f.Kind == fleet.Partition || f.Kind == fleet.Isolate }
 
@@ -114,7 +114,7 @@ func deadly(k fleet.FaultKind) bool {
 	return k == fleet.Kill || k == fleet.Stop || k == crash || k == silence
 }
 
-// breaks reports whether the fault ends a link between two peers, of which the first can notice.
+// breaks reports whether the fault ends the link between the peers near and far, in a way that near can notice.
 func (f *Fault) breaks(near, far int) bool {
 	if f.cuts() {
 		return f.network.Apart(near, far)
@@ -122,5 +122,5 @@ func (f *Fault) breaks(near, far int) bool {
 	return (f.deadly() || f.Kind == fleet.Pause) && slices.Contains(f.Peers, far) && !slices.Contains(f.Peers, near)
 }
 
-// leaves reports whether the fault is only that peers said goodbye.
+// leaves reports whether the fault is only a graceful shutdown of peers that the lab did not request.
 func (f *Fault) leaves() bool { return f.Observed && f.Kind == fleet.Stop }

@@ -11,33 +11,34 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// Heal is one peer's repair: from the loss of a link until its outgoing slots were full again, or nobody was left to dial.
+// Heal is one peer's repair of its links. It lasts from the loss of a link until the peer's outgoing slots are full again, or
+// no peer is left to dial.
 type Heal struct {
 	Number  int      `json:"n"`
-	At      float64  `json:"at"` // when it ended, in milliseconds since 1970
+	At      float64  `json:"at"` // when the heal ended, in milliseconds since 1970
 	Peer    int      `json:"peer"`
 	Lost    []string `json:"lost"` // the names of the peers whose links were lost
 	Why     string   `json:"why"`
 	Took    float64  `json:"took_ms"` // milliseconds from when the peer noticed the loss until the end
-	Outcome string   `json:"outcome"` // linked, saturated or alone, as package overlay says
+	Outcome string   `json:"outcome"` // linked, saturated or alone; see package overlay
 	Trace   string   `json:"trace"`
-	Fault   int      `json:"fault"` // the number of the fault that caused it; 0 if none is known
+	Fault   int      `json:"fault"` // the number of the fault that caused the heal; 0 if none is known
 
 	start, end time.Time
-	span       SpanRef // zero until the peer's span has come
+	span       SpanRef // zero until the peer's span has arrived
 }
 
-// healMatch is by how much the fleet's word for a heal and the peer's span of it may differ.
+// healMatch is how much the duration of a heal may differ between the fleet's event and the peer's span.
 const healMatch = 50 * time.Millisecond
 
-// healReported takes the fleet's event of a heal, unless the peer's span of it came first.
+// healReported records the heal in a fleet event, unless the peer's span for that heal arrived first.
 func (fl *faultLog) healReported(e *fleet.Event) {
 	if fl.findHeal(e.Peer, e.At, e.Took) == nil {
 		fl.addHeal(Heal{Peer: e.Peer, Lost: []string{}, Took: quantity.MS(e.Took), Outcome: e.Reason, end: e.At}, e.At.Add(-e.Took))
 	}
 }
 
-// findHeal is the heal that ended about then and took as long, or nil.
+// findHeal returns the peer's heal with about the given end time and duration, or nil.
 func (fl *faultLog) findHeal(peer int, end time.Time, took time.Duration) *Heal {
 	for i := len(fl.heals.list) - 1; i >= 0; i-- {
 		h := &fl.heals.list[i]
@@ -48,8 +49,8 @@ func (fl *faultLog) findHeal(peer int, end time.Time, took time.Duration) *Heal 
 	return nil
 }
 
-// addHeal records a heal that has ended. The fleet's event and the peer's span may both tell of one heal, and only the first of
-// them adds it.
+// addHeal records a heal that has ended. Both the fleet's event and the peer's span may report the same heal. Only the first
+// report adds it.
 func (fl *faultLog) addHeal(h Heal, start time.Time) *Heal {
 	h.At = millis(h.end)
 	h.start = start
@@ -78,7 +79,7 @@ func (fl *faultLog) findCause(h *Heal, start time.Time, lost []int) *Fault {
 	return f
 }
 
-// cause is the newest fault that made a healing necessary, or nil. One rule for live labs, scenarios and traces.
+// cause returns the newest fault that made a heal necessary, or nil. Live labs, scenarios and traces all use this rule.
 func (fl *faultLog) cause(start, end time.Time, healer int, lost []int) *Fault {
 	list := fl.faults.last(maxOpenFaults)
 	for i := len(list) - 1; i >= 0; i-- {
@@ -105,13 +106,13 @@ func (fl *faultLog) healOf(f *Fault, peer int) (found *Heal) {
 	return found
 }
 
-// spanHealed takes the span of a heal, and has it link to the fault that made it necessary.
+// spanHealed handles the span of a heal. It adds a span link to the fault that caused the heal.
 func (fl *faultLog) spanHealed(by runRef, a attrs, s *tracepb.Span, start, end time.Time) {
 	if a.text(attrOutcome) == "relinked" {
 		fl.spanRelinked(s)
 		return
 	}
-	// The span begins with the neighbor's last sign of life, and the repair when the loss was noticed.
+	// The span begins with the last heartbeat from the lost neighbor. The heal begins later, when the peer noticed the loss.
 	start = start.Add(a.ms(attrSilent))
 	lost, names := fl.losses(a, s)
 	h := fl.findHeal(by.number, end, end.Sub(start))
@@ -133,7 +134,7 @@ func (fl *faultLog) spanHealed(by runRef, a attrs, s *tracepb.Span, start, end t
 	linkToFault(s, fl.findCause(h, start, lost))
 }
 
-// spanRelinked takes the second span of a heal that is counted already. It has the same cause as the first.
+// spanRelinked handles the second span of a heal that is already recorded. It links the span to the same fault as the first.
 func (fl *faultLog) spanRelinked(s *tracepb.Span) {
 	trace := hex.EncodeToString(s.TraceId)
 	for _, h := range slices.Backward(fl.heals.list) {
@@ -153,7 +154,7 @@ func linkToFault(s *tracepb.Span, f *Fault) {
 	}})
 }
 
-// losses are the peers whose links the span says were lost.
+// losses returns the numbers and names of the peers whose links were lost, according to the span of a heal.
 func (fl *faultLog) losses(a attrs, s *tracepb.Span) (numbers []int, names []string) {
 	names = []string{}
 	add := func(a attrs) {

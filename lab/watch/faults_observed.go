@@ -9,10 +9,10 @@ import (
 	"hearsay/peer/wire"
 )
 
-// The lab observes some faults that it did not make, such as a docker kill. It learns of them late, often after the neighbors
-// of the peer have reported the loss. So the neighbors date such a fault.
+// The lab observes some faults that it did not inject, such as a `docker kill`. It learns of them late, often after the peer's
+// neighbors have reported their lost links. So the time of such a fault is taken from the neighbors' reports.
 
-// announcement returns the fault of the lab's that explains what has happened to a peer, or nil.
+// announcement returns the injected fault that explains what happened to a peer, or nil if there is none.
 func (fl *faultLog) announcement(p *place, at time.Time, explains func(fleet.FaultKind) bool) (found *Fault) {
 	fl.openFaults(func(f *Fault) {
 		if f.Observed || !explains(f.Kind) || !slices.Contains(f.Peers, p.Number) {
@@ -25,13 +25,13 @@ func (fl *faultLog) announcement(p *place, at time.Time, explains func(fleet.Fau
 	return found
 }
 
-// observedFault describes a fault that the lab did not make.
+// observedFault returns the record for a fault that the lab did not inject.
 func (fl *faultLog) observedFault(p *place, how fleet.FaultKind, at time.Time) Fault {
 	return Fault{Kind: how, What: fl.observedText(how, []int{p.Number}), Peers: []int{p.Number}, Observed: true, at: at}
 }
 
-// extendObserved adds a peer to an observed fault of the same kind and moment, and returns that, or nil if there is none. So
-// half of the peers killed is one fault.
+// extendObserved adds a peer to an observed fault of the same kind at about the same time. It returns that fault, or nil if
+// there is none. As a result, killing many peers together counts as one fault.
 func (fl *faultLog) extendObserved(p *place, how fleet.FaultKind, at time.Time) (f *Fault) {
 	fl.openFaults(func(open *Fault) {
 		if open.Observed && !open.Traced && open.Kind == how && at.Sub(open.at).Abs() < causeSlack {
@@ -52,7 +52,7 @@ func (fl *faultLog) extendObserved(p *place, how fleet.FaultKind, at time.Time) 
 	return f
 }
 
-// observedText is Fault.What of a fault that the lab has not made.
+// observedText returns Fault.What for a fault that the lab did not inject.
 func (fl *faultLog) observedText(how fleet.FaultKind, peers []int) string {
 	if fl.env.nodes {
 		return string(how) + " " + quantity.Join(peers, ",", fl.roster.name)
@@ -60,7 +60,7 @@ func (fl *faultLog) observedText(how fleet.FaultKind, peers []int) string {
 	return string(how) + " " + quantity.List(peers)
 }
 
-// noticedEarly gives a fault what its neighbors did before the lab knew of it.
+// noticedEarly adds to a fault the link losses and heals that neighbors reported before the lab knew of the fault.
 func (fl *faultLog) noticedEarly(f *Fault, notices []notice) {
 	for _, n := range notices {
 		f.neighbors[n.peer] = true
@@ -72,7 +72,7 @@ func (fl *faultLog) noticedEarly(f *Fault, notices []notice) {
 	fl.findEarlyHeals(f)
 }
 
-// findEarlyHeals finds the repairs that were over before the lab knew of their cause.
+// findEarlyHeals finds the heals that ended before the lab knew of the fault that caused them.
 func (fl *faultLog) findEarlyHeals(f *Fault) {
 	for i := range slices.Backward(fl.heals.list) {
 		h := &fl.heals.list[i]
@@ -85,7 +85,7 @@ func (fl *faultLog) findEarlyHeals(f *Fault) {
 	}
 }
 
-// brokeOff reports whether links broke, and no neighbor got a goodbye.
+// brokeOff reports whether links ended abruptly: at least one with EOF or a reset, and none with a goodbye.
 func brokeOff(notices []notice) (broke bool) {
 	for _, n := range notices {
 		switch wire.Reason(n.reason) {

@@ -7,16 +7,16 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// The outcomes of a healing in which a peer did not get all the links that it opens: package overlay's words.
+// These are the outcomes of a heal in which a peer did not fill all its outgoing slots. The strings come from package overlay.
 const (
 	healSaturated = "saturated"
 	healAlone     = "alone"
 )
 
-// numberOf returns the number of the newest fault that the fleet made as did, or 0.
+// numberOf returns the number of the newest injected fault that equals did, or 0 if there is none.
 func (fl *faultLog) numberOf(did fleet.Fault) int {
 	for _, f := range slices.Backward(fl.faults.list) {
-		did.Beside = f.did.Beside // the fleet adds it
+		did.Beside = f.did.Beside // the fleet fills in this field, so it is not compared
 		if reflect.DeepEqual(f.did, did) {
 			return f.Number
 		}
@@ -27,11 +27,11 @@ func (fl *faultLog) numberOf(did fleet.Fault) int {
 // at returns the fault of that number, or nil if it is not remembered.
 func (fl *faultLog) at(number int) *Fault { return fl.faults.at(number) }
 
-// aftermath returns what is known so far of how the mesh took a fault.
+// aftermath returns what is known so far about the recovery from a fault.
 func (fl *faultLog) aftermath(f *Fault) Aftermath {
 	a := Aftermath{Kind: f.Kind, Peers: len(f.Peers), Cut: f.Cut, WasCut: f.wasCut, Paused: f.paused, Severed: f.severed, Recovery: f.Recovery}
 	a.late = f.Observed && (f.Healed == 0 || !f.dated())
-	outcomes := map[int]string{} // of each peer's last healing
+	outcomes := map[int]string{} // the outcome of each peer's last heal
 	for _, number := range f.Heals {
 		if h := fl.heals.at(number); h != nil {
 			outcomes[h.Peer] = h.Outcome
@@ -48,10 +48,10 @@ func (fl *faultLog) aftermath(f *Fault) Aftermath {
 	return a
 }
 
-// described fills in the Text of copies of faults.
+// described fills in the Text field of each fault in list, which must hold copies.
 func (fl *faultLog) described(list []Fault) []Fault {
 	if fl.env.nodes {
-		return list // nothing tells how nodes take a fault
+		return list // Maelstrom nodes report nothing about their recovery
 	}
 	for i := range list {
 		list[i].Text = fl.aftermath(&list[i]).String()
@@ -59,7 +59,7 @@ func (fl *faultLog) described(list []Fault) []Fault {
 	return list
 }
 
-// named is the newest fault that people write like that, or nil.
+// named returns the newest fault whose What field equals what, or nil.
 func (fl *faultLog) named(what string) *Fault {
 	for i := len(fl.faults.list) - 1; i >= 0; i-- {
 		if f := &fl.faults.list[i]; f.What == what {
@@ -69,7 +69,7 @@ func (fl *faultLog) named(what string) *Fault {
 	return nil
 }
 
-// last returns so many of the newest faults and heals.
+// last returns the newest faults and heals, up to the given counts.
 func (fl *faultLog) last(faults, heals int) ([]Fault, []Heal) {
 	return fl.described(fl.faults.last(faults)), fl.heals.last(heals)
 }
@@ -79,7 +79,7 @@ func (fl *faultLog) changed() ([]Fault, []Heal) {
 	return fl.described(fl.faults.changed()), fl.heals.changed()
 }
 
-// addFigures fills in the times of the newest recovery. Meshed must be filled in already.
+// addFigures fills in the times of the newest recovery. The caller must have set f.Meshed.
 func (fl *faultLog) addFigures(f *Figures) {
 	f.FlowedMS = fl.flowedMS
 	f.HealedMS = fl.healedMS

@@ -8,25 +8,26 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// Batch is a State of which only that is told which has changed since the one before. Lists hold each thing once, as it is now.
+// Batch is a partial State that holds only what has changed since the previous Batch. Each item appears once in its list, with
+// its current value.
 type Batch struct {
 	State
-	New  []int      `json:"new,omitempty"`  // which of Links were not there before, by index
-	Gone []LostLink `json:"gone,omitempty"` // links that are no more
+	New  []int      `json:"new,omitempty"`  // the indexes in Links of the links that are new
+	Gone []LostLink `json:"gone,omitempty"` // the links that no longer exist
 }
 
-// A Batch is for people, and they see no more than so much at once. The rest can be asked for.
+// These constants limit a Batch to what a person can take in at one time. A client can request the rest.
 const (
 	batchMessages = 24
-	batchHops     = 2000 // of these messages; then those of the older ones are left out
+	batchHops     = 2000 // the most hops in a batch; beyond that, older messages are sent without their hops
 	batchEvents   = 100
-	// figuresEvery is how often figures are counted again while things change.
+	// figuresEvery is how often the figures are recomputed while the state changes.
 	figuresEvery = 250 * time.Millisecond
 )
 
-// feed is the part that remembers what a page was sent last, so that a Batch has only what has changed since.
+// feed is the part of the Model that remembers what was last sent to the web page, so that a Batch holds only the changes.
 //
-// Invariant: batches are numbered without gaps, and an empty one gets no number.
+// Invariant: batches are numbered without gaps. An empty batch gets no number.
 type feed struct {
 	env       *environment
 	topology  *topology
@@ -35,19 +36,19 @@ type feed struct {
 	inventory *inventory
 	explainer *explainer
 
-	sent      sent        // what the batches so far add up to
-	gone      int         // how many messages no peer has any more, as the last Grid counted them
-	figuresAt time.Time   // when the figures were last counted for a batch
-	exact     bool        // the next batch is of one instant, at which a person may stop
+	sent      sent        // the state that results from all batches so far
+	gone      int         // how many messages no peer has any more, according to the last Grid
+	figuresAt time.Time   // when the figures were last computed for a batch
+	exact     bool        // the next batch must be fully up to date, because the user may pause the fleet there
 	pace      *fleet.Pace // the fleet's pace now; nil unless the fleet can be paused
 }
 
-// sent is what a page has.
+// sent is the state that the web page has received.
 type sent struct {
 	seq     uint64           // the number of the last batch
 	peers   map[int]PeerView // the peers, by number
 	links   map[pair]Link    // the links, by their two places
-	cut     [][]int          // the sides of the network
+	cut     [][]int          // the sides of the network partition
 	figures Figures
 	grid    *Grid
 	tables  *Tables
@@ -64,15 +65,15 @@ func newFeed(env *environment, topo *topology, tables *valueTables, messages *me
 
 func (fd *feed) setPace(pace fleet.Pace) { fd.pace = &pace }
 
-// makeExact says that the next batch is of one instant, so that it must be up to date in everything.
+// makeExact makes the next batch fully up to date, including the parts that are normally computed only periodically.
 func (fd *feed) makeExact() { fd.exact = true }
 
-// makeFiguresDue has the figures counted for the next batch.
+// makeFiguresDue makes the next batch recompute the figures.
 func (fd *feed) makeFiguresDue() { fd.figuresAt = time.Time{} }
 
 func (fd *feed) goneMessages() int { return fd.gone }
 
-// addSent fills in what a State takes from the last batches.
+// addSent fills in the fields of a State that come from the last batches.
 func (fd *feed) addSent(s *State) {
 	s.Seq = fd.sent.seq
 	s.Grid = fd.sent.grid
@@ -80,7 +81,7 @@ func (fd *feed) addSent(s *State) {
 	s.Pace = fd.pace
 }
 
-// addTopology adds the peers, the links and the cut to a batch, where they have changed.
+// addTopology adds the changed peers, the changed links and a changed partition to a batch.
 func (fd *feed) addTopology(b *Batch) {
 	for _, v := range fd.topology.viewPeers() {
 		if !reflect.DeepEqual(v, fd.sent.peers[v.Number]) {
@@ -111,8 +112,8 @@ func (fd *feed) addTopology(b *Batch) {
 	}
 }
 
-// addMeasures adds what is costly to work out, if it is due and has changed: the Grid, the Tables and the figures. The batch must
-// have its lists already.
+// addMeasures adds the parts of a batch that are expensive to compute: the Grid, the Tables and the figures. It adds each only
+// if it is due and has changed. The caller must have filled in the batch's lists.
 func (fd *feed) addMeasures(b *Batch, now time.Time, figures func() Figures) {
 	due := now.Sub(fd.figuresAt) >= figuresEvery
 	gone := fd.gone
@@ -120,7 +121,7 @@ func (fd *feed) addMeasures(b *Batch, now time.Time, figures func() Figures) {
 		fd.changedState(b)
 	}
 	reshaped := len(b.Peers)+len(b.Links)+len(b.Gone)+len(b.Faults) > 0 || fd.gone != gone
-	// The figures of nodes show each value that one lacks.
+	// For Maelstrom nodes the figures count every missing value, so any changed message affects them.
 	if due || fd.exact && (reshaped || fd.env.nodes && len(b.Messages) > 0) {
 		fd.figuresAt = now
 		fd.changedFigures(b, figures())
@@ -133,14 +134,14 @@ func (fd *feed) changedFigures(b *Batch, f Figures) {
 		return
 	}
 	if f.Expired != fd.sent.figures.Expired {
-		// Time alone expires a message, and no event says which. The next batch has those that look different.
+		// Messages expire without an event that names them. So check all open messages for changes in the next batch.
 		fd.messages.markOpenDirty()
 	}
 	b.Figures = f
 	fd.sent.figures = f
 }
 
-// changedState adds the Grid and the Tables to a batch, if they are not as a page was last told.
+// changedState adds the Grid and the Tables to a batch, if they differ from what was last sent.
 func (fd *feed) changedState(b *Batch) {
 	grid, gone := fd.inventory.grid()
 	fd.gone = gone
@@ -154,9 +155,9 @@ func (fd *feed) changedState(b *Batch) {
 	}
 }
 
-// finish adds the pace to a batch, and numbers it. It returns nil for one that is empty.
+// finish adds the pace to a batch and assigns its sequence number. It returns nil if the batch is empty.
 func (fd *feed) finish(b *Batch, now time.Time) *Batch {
-	// A paused clock moves by steps, which a page cannot foresee.
+	// A paused clock advances in single steps that the web page cannot predict, so send the pace after each step.
 	if fd.pace != nil && (*fd.pace != fd.sent.pace || fd.pace.Paused && !now.Equal(fd.sent.paceAt)) {
 		b.Pace = fd.pace
 		fd.sent.pace = *fd.pace
@@ -175,7 +176,8 @@ func (b *Batch) empty() bool {
 		b.Cut == nil && b.Figures.Roots == nil && b.Grid == nil && b.Tables == nil && b.Pace == nil && b.Workload == nil
 }
 
-// changedMessages are those that look another way than when they were last told of, the newest if there are too many.
+// changedMessages returns the messages whose views have changed since they were last sent. If there are too many, it returns
+// the newest.
 func (fd *feed) changedMessages() (out []MessageView) {
 	hops := 0
 	for _, msg := range slices.Backward(fd.messages.takeDirty()) {
@@ -197,12 +199,13 @@ func (fd *feed) changedMessages() (out []MessageView) {
 	return out
 }
 
-// look is what makes a message worth telling of again.
+// look summarizes the view of a message. When it changes, the message is sent to the web page again.
 type look struct {
 	delivered, expected, expired, duplicates, hops, senders int
 	took                                                    float64
-	topic, text                                             string // spans may tell of a message before its peers do
-	probe, confirmed, died                                  bool
+	// a span may report a message before an event supplies these fields
+	topic, text            string
+	probe, confirmed, died bool
 }
 
 func (v *MessageView) look() look {

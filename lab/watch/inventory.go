@@ -7,8 +7,8 @@ import (
 	"hearsay/peer/mesh"
 )
 
-// inventory is the part that says which peers have a message now, while a delivery is in the past. It has no state but the
-// mark overwritten, which it leaves on a message.
+// inventory is the part of the Model that says which peers have a message now. A delivery shows only that a peer once had it.
+// The inventory's only state is the field message.overwritten.
 type inventory struct {
 	env      *environment
 	roster   *roster
@@ -18,22 +18,23 @@ type inventory struct {
 	expected *expectations
 }
 
-// holding is how a peer stands to a message now. It is a letter of GridRow.Held.
+// holding says whether a peer has a message now. Each value is a letter in GridRow.Held.
 type holding byte
 
 const (
-	holdsNothing  holding = '-' // it never had the message, and it is not expected there
-	holdsIt       holding = 'h' // in its log, or as its topic's value
-	holdsProbably holding = 'p' // it started later, and could take the message from a neighbor or its disk; or it is out of reach
-	holdsOnDisk   holding = 'd' // it is down, had the message, and has a data folder
-	holdsReplaced holding = 'r' // its table has another value, or none, in the place of this one
-	holdsGone     holding = 'x' // it had the message in a run that has ended
-	holdsAged     holding = 'o' // the message is older than its log reaches, or than its time to live
-	holdsNotYet   holding = '!' // the message is expected at it
-	holdsNever    holding = 'n' // likewise, and no peer can give it
+	holdsNothing holding = '-' // the peer never had the message, and the message is not expected there
+	holdsIt      holding = 'h' // the peer has the message in its log, or as the value of its topic
+	// The peer started later and could get the message from a neighbor or its disk, or the lab cannot reach the peer.
+	holdsProbably holding = 'p'
+	holdsOnDisk   holding = 'd' // the peer is down, had the message, and has a data folder
+	holdsReplaced holding = 'r' // the value was replaced or deleted in the peer's table
+	holdsGone     holding = 'x' // the peer had the message in a run that has ended
+	holdsAged     holding = 'o' // the peer's log has evicted the message, or its time to live has ended
+	holdsNotYet   holding = '!' // the message is expected at the peer, and has not arrived
+	holdsNever    holding = 'n' // the message is expected at the peer, but no peer can supply it
 )
 
-// What has become of a message that no living peer has. They are values of Account.Now.
+// These values of Account.Now say what has become of a message that no living peer has.
 const (
 	nowReplaced = "replaced"
 	nowOnDisk   = "on-disk"
@@ -42,9 +43,9 @@ const (
 )
 
 const (
-	// backfillWithin is how long a new peer needs a link to have the history of its neighbors.
+	// backfillWithin is how long a new peer must have a link to backfill its neighbors' messages.
 	backfillWithin = 50 * time.Millisecond
-	// restoreWithin is how long after its start a peer with a data folder has told of the messages that it has.
+	// restoreWithin is the time after its start within which a peer with a data folder reports its restored messages.
 	restoreWithin = 2 * time.Second
 )
 
@@ -56,8 +57,9 @@ func (inv *inventory) heldByLiving(msg *message) bool {
 	})
 }
 
-// inherited reports whether a message has outlived the runs that had it, as history that later runs took from each other.
-// No peer tells of that, so it is an estimate: each of them had a link while an earlier one lived.
+// inherited reports whether a message has outlived the runs that received it, because later runs backfilled it from each
+// other. Peers do not report backfill, so this is an estimate: each later run must have had a link while an earlier holder was
+// alive.
 func (inv *inventory) inherited(msg *message, linked []*run) bool {
 	if inv.env.nodes {
 		return false
@@ -85,13 +87,13 @@ func (inv *inventory) inherited(msg *message, linked []*run) bool {
 	return false
 }
 
-// holdings says of each place what it has of a message. Linked are the linkedRuns.
+// holdings returns the holding of a message at each place. The linked argument is the result of roster.linkedRuns.
 func (inv *inventory) holdings(msg *message, linked []*run) []holding {
 	if inv.env.nodes {
 		return inv.nodeHoldings(msg)
 	}
 	component := inv.topology.componentNumbers()
-	sources := map[int]bool{} // components in which a peer has it
+	sources := map[int]bool{} // the components in which some peer has the message
 	for _, p := range inv.roster.all() {
 		if _, has := msg.holdingRun(runRef{p.Number, p.Run}); has && p.Alive {
 			sources[component[p.Number]] = true
@@ -113,7 +115,8 @@ func (inv *inventory) holdings(msg *message, linked []*run) []holding {
 	return row
 }
 
-// inTable is what a peer's table says of a kept message, or holdsNothing.
+// inTable returns the holding of a kept value according to the peer's table. It returns holdsNothing if the table does not
+// show it.
 func (inv *inventory) inTable(msg *message, p *place) holding {
 	e, known := inv.tables.value(p, msg.topic)
 	if !msg.kept || !known || p.OutOfReach {
@@ -122,7 +125,7 @@ func (inv *inventory) inTable(msg *message, p *place) holding {
 	asked := inv.tables.lastRead(p).asked
 	ordinal, delivered := msg.holdingRun(runRef{p.Number, asked.run})
 	if delivered && !asked.covers(msg, ordinal) {
-		return holdsNothing // the table was read before
+		return holdsNothing // the table was read before the message arrived
 	}
 	deletion := msg.text == ""
 	switch {
@@ -146,7 +149,8 @@ func (inv *inventory) ofEndedRun(p *place) holding {
 	return holdsGone
 }
 
-// inLog is what a peer's log has of a message. Offered says that a new peer could take it from its neighbors.
+// inLog returns the holding of a message according to the peer's log. If offered is true, a new peer could backfill the
+// message from its neighbors.
 func (inv *inventory) inLog(msg *message, p *place, offered bool) holding {
 	if msg.transient {
 		return inv.inLane(msg, p)
@@ -156,7 +160,7 @@ func (inv *inventory) inLog(msg *message, p *place, offered bool) holding {
 	aged := inv.env.now.Sub(msg.publishedAt) > inv.env.cfg.Retain
 	switch {
 	case p.Visitor && p.Alive && !aged:
-		return holdsProbably // it tells nothing, but is a peer of the mesh
+		return holdsProbably // a visitor reports nothing, but as a member of the mesh it should have the message
 	case had && aged, has && ordinal > 0 && ordinal <= p.status.evicted:
 		return holdsAged
 	case had && p.OutOfReach:
@@ -168,7 +172,7 @@ func (inv *inventory) inLog(msg *message, p *place, offered bool) holding {
 	case has, msg.saved && msg.origin.number == p.Number && inv.roster.hasDisk(p):
 		return holdsIt
 	case had && inv.roster.hasDisk(p) && (!inv.env.cfg.Data || inv.env.now.Sub(p.Started) < restoreWithin):
-		return holdsProbably // only peers to which the lab gave their folders tell what they restore
+		return holdsProbably // a peer reports restored messages only if the lab created its data folder
 	case offered && p.Started.After(msg.publishedAt) && !p.unreachable():
 		return holdsProbably
 	case had:
@@ -177,7 +181,8 @@ func (inv *inventory) inLog(msg *message, p *place, offered bool) holding {
 	return holdsNothing
 }
 
-// nowOf says what has become of a message that peers hold so. It is empty while a living peer has it.
+// nowOf returns what has become of a message, given its holdings at all peers. It returns "" while a living peer has the
+// message.
 func nowOf(row []holding) string {
 	switch {
 	case slices.Contains(row, holdsIt):
@@ -196,7 +201,8 @@ func nowOf(row []holding) string {
 	return ""
 }
 
-// held is a message's holdings as letters, with the peers at which it is expected, and what has become of it.
+// held returns a message's holdings as a string of letters, which also marks the peers that still expect the message. The
+// second result says what has become of the message: see nowOf.
 func (inv *inventory) held(msg *message, linked []*run) (letters, now string) {
 	row := inv.holdings(msg, linked)
 	now = nowOf(row)
@@ -214,12 +220,13 @@ func (inv *inventory) held(msg *message, linked []*run) (letters, now string) {
 		}
 	})
 	for len(row) > 0 && (inv.roster.all()[len(row)-1].Visitor || !inv.roster.all()[len(row)-1].seen) {
-		row = row[:len(row)-1] // the numbers of visitors lie far above the others
+		row = row[:len(row)-1] // trim trailing visitors and unused places; visitors have very high numbers
 	}
 	return string(row), now
 }
 
-// inLane is what a peer's log of transient messages has of one. That is on no disk, and no new peer fetches it.
+// inLane returns the holding of a transient message. Transient messages are not saved to disk, and new peers do not backfill
+// them.
 func (inv *inventory) inLane(msg *message, p *place) holding {
 	_, has := msg.holdingRun(runRef{p.Number, p.Run})
 	switch {
@@ -235,7 +242,7 @@ func (inv *inventory) inLane(msg *message, p *place) holding {
 	return holdsGone
 }
 
-// nodeHolding is a cell of the Grid.
+// nodeHolding returns the holding of a value at a Maelstrom node.
 func (msg *message) nodeHolding(p *place) holding {
 	switch has := msg.nodeHas(p); {
 	case has && p.Alive:

@@ -5,24 +5,24 @@ import "slices"
 const (
 	// gridRows is how many of the newest messages the Grid has.
 	gridRows = 16
-	// gridReach is of how many of the newest messages it says what has become: as many as the page lists.
+	// gridReach is how many of the newest messages Grid.Now covers. The web page lists that many messages.
 	gridReach = 300
 )
 
 // Grid says which peer has which message now. It leaves out the lab's probes.
 type Grid struct {
 	Rows []GridRow `json:"rows"` // the newest first
-	// Now has the numbers of the messages that no living peer has, by what has become of them: see Account.Now.
+	// Now lists the numbers of the messages that no living peer has. The key says what has become of them: see Account.Now.
 	Now map[string][]int `json:"now,omitempty"`
 }
 
-// GridRow is one message at all peers.
+// GridRow says which peers have one message.
 type GridRow struct {
 	Number int    `json:"n"`
 	Held   string `json:"held"` // see Account.Held
 }
 
-// grid also counts the messages that are gone, among all that are remembered.
+// grid builds the Grid. It also counts how many of all remembered messages no longer exist at any peer.
 func (inv *inventory) grid() (g *Grid, gone int) {
 	g = &Grid{Rows: []GridRow{}, Now: map[string][]int{}}
 	linked := inv.roster.linkedRuns()
@@ -53,7 +53,7 @@ func (inv *inventory) grid() (g *Grid, gone int) {
 	return g, gone
 }
 
-// mayBeGone is false for most messages, and cheaper than their holdings.
+// mayBeGone is a cheap test that avoids computing holdings for most messages. If it returns false, the message is not gone.
 func (inv *inventory) mayBeGone(msg *message, linked []*run) bool {
 	if !msg.kept && inv.env.now.Sub(msg.publishedAt) > inv.env.cfg.Retain {
 		return false

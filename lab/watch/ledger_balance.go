@@ -6,19 +6,19 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Balance is the lab's count for the present run of one peer. The peer's own counters must agree with it.
+// Balance holds the lab's message counts for the current run of one peer. The peer's own counters must agree with them.
 type Balance struct {
 	Peer       int
-	Published  int // with copies of values, as the peer counts
-	Delivered  int // likewise
-	Unexpected int // further deliveries: of late messages from before the run, and those that should not have been made
+	Published  int // messages published, including copies of values, as in the peer's counter
+	Delivered  int // messages delivered, including copies of values, as in the peer's counter
+	Unexpected int // other deliveries: late messages from before the run, and incorrect deliveries
 	Lacking    int // messages that the figures count as lost, expired or pending at this peer
-	Skipped    int // those that it lacks between two that it delivered of the same publisher: it must know of them
-	Excused    int // other messages that it lacks: they are older than its run, or died with their publisher
-	Unseen     int // of Excused: the peer may have taken them after their time to live, and its readers show none of those
+	Skipped    int // gaps between delivered messages of one publisher, which the peer must have detected
+	Excused    int // other missing messages, which are older than the run or were lost with their publisher
+	Unseen     int // the part of Excused that the peer may have received after the time to live, unseen by readers
 }
 
-// balances returns one for each peer that is running, from the messages that are remembered.
+// balances returns a Balance for each running peer, computed from the remembered messages.
 func (led *ledger) balances() []Balance {
 	all := make([]Balance, len(led.roster.all()))
 	spans := map[stream]seqSpan{}
@@ -30,7 +30,7 @@ func (led *ledger) balances() []Balance {
 		led.expected.eachStanding(msg, func(p *place, _ *run, what standing) {
 			b := &all[p.Number-1]
 			present := runRef{p.Number, p.Run}
-			// A message from the instant of a restart can be at both runs, of which stand tells of one.
+			// A message published during a restart can reach both runs, and eachStanding reports only one of them.
 			h := msg.hopTo(present)
 			switch {
 			case msg.origin == present:
@@ -68,13 +68,13 @@ func (led *ledger) balances() []Balance {
 	return slices.DeleteFunc(all, func(b Balance) bool { return !led.roster.known(b.Peer).running() })
 }
 
-// stream is the messages of one publisher at one peer.
+// stream identifies the messages of one publisher at one receiving peer.
 type stream struct {
 	from runRef
 	to   int
 }
 
-// seqSpan is the lowest and the highest of some sequence numbers, and how many they are.
+// seqSpan summarizes a set of sequence numbers by the lowest, the highest and their count.
 type seqSpan struct{ first, last, count uint64 }
 
 func (s seqSpan) with(seq uint64) seqSpan {

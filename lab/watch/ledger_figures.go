@@ -8,13 +8,14 @@ import (
 )
 
 const (
-	// maxSamples is over how many of the newest messages latencies and hops are counted at least.
+	// maxSamples is how many of the newest messages the latency and hop statistics cover. A large Config.Messages raises the
+	// number.
 	maxSamples = 1000
-	// rateFor is over how long the rate of messages is counted.
+	// rateFor is the window over which the message rate is measured.
 	rateFor = 5 * time.Second
 )
 
-// counts are the messages of one kind, and their deliveries.
+// counts holds the numbers of publications and deliveries for one kind of message.
 type counts struct{ published, delivered int }
 
 // measures are the ledger's totals.
@@ -22,16 +23,18 @@ type measures struct {
 	counts           // the events that were published and delivered
 	transient counts // the transient messages that were published and delivered
 
-	duplicated int // how many deliveries came a second time
-	outOfOrder int // how many deliveries came after a later one of their origin
-	unexpected int // how many other deliveries should not have been made
-	neverRead  int // how many closed messages died with their publishers
+	duplicated int // how many deliveries were duplicates
+	outOfOrder int // how many deliveries followed a later message of the same origin
+	unexpected int // how many other deliveries were incorrect
+	neverRead  int // how many closed messages were lost when their publishers died
 
-	samples []sample // one for each of the newest closed messages
-	slowest float64  // the milliseconds of the slowest delivery of a closed or forgotten message; negative until there is one
+	samples []sample // one sample for each of the newest closed messages
+	// slowest is the latency in milliseconds of the slowest delivery of a closed or forgotten message. It is negative until
+	// there is such a delivery.
+	slowest float64
 }
 
-// sample is what one message came to that is everywhere.
+// sample holds the measurements of one message that has reached all peers.
 type sample struct {
 	took   float64 // the milliseconds until the last delivery; negative if that is unknown
 	hops   int     // how many links the longest path had
@@ -47,8 +50,8 @@ func (x *measures) add(s sample, most int) {
 	x.samples = x.samples[max(0, len(x.samples)-most):]
 }
 
-// settle closes the messages that are at all peers that should have them, once their spans have come or had their time. It
-// calls flowed for each message that is at all peers that can have it now.
+// settle closes the messages that have reached all peers that should have them, once their spans have arrived or timed out. It
+// calls flowed for each message that has reached all peers that it can currently reach.
 func (led *ledger) settle(now time.Time, flowed func(msg *message, tookMS float64)) {
 	led.messages.closeIf(func(msg *message) bool {
 		settled := led.settled(msg, now, flowed)
@@ -73,10 +76,10 @@ func (led *ledger) measure(msg *message, now time.Time) {
 	}
 }
 
-// spansFor is how long the spans of a message may come after all peers have it.
+// spansFor is how long the lab waits for the spans of a message after all peers have it.
 const spansFor = 3 * time.Second
 
-// settled reports whether nothing more is to be expected of a message.
+// settled reports whether no further deliveries or spans are expected for a message.
 func (led *ledger) settled(msg *message, now time.Time, flowed func(msg *message, tookMS float64)) bool {
 	t := led.expected.tally(msg)
 	if t[hasIt] > 0 && t[isDue] == 0 && msg.confirmed {
@@ -87,13 +90,13 @@ func (led *ledger) settled(msg *message, now time.Time, flowed func(msg *message
 		return false
 	}
 	if led.expected.unreported(msg) && now.Sub(msg.changedAt) < lateAfter {
-		return false // its publisher may not have told yet
+		return false // the publisher's report may still arrive
 	}
 	if now.Sub(msg.changedAt) >= spansFor {
 		return true
 	}
 	if led.expected.neverRead(msg) {
-		return false // a peer may have it that has not told yet
+		return false // a delivery report may still arrive from some peer
 	}
 	for i := range msg.hops {
 		if msg.hops[i].reported && !msg.hops[i].traced {
@@ -161,7 +164,7 @@ func (led *ledger) addFigures(f *Figures) {
 	f.spread(samples)
 }
 
-// spread fills in the latencies of all messages, and the hops of those that were sent while nothing was broken.
+// spread fills in the latency statistics from all samples, and the hop statistics from the samples of steady periods.
 func (f *Figures) spread(samples []sample) {
 	f.LDHMean, f.LatencyP50, f.LatencyP95 = -1, -1, -1
 	f.LDHMax = -1

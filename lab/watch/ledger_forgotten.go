@@ -6,15 +6,16 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// The model remembers Config.Messages messages. This file keeps the figures true beyond that: a long cut can hold up more.
+// The Model remembers only Config.Messages messages, but a long partition can delay more than that. This file keeps the
+// figures correct for the messages that the Model has forgotten.
 
 // backlog counts the forgotten messages that one run of a peer lacks.
 type backlog struct {
 	lost, expired, pending int
-	newest                 time.Time // when the newest pending one was published
+	newest                 time.Time // when the newest pending message was published
 }
 
-// forget keeps what the figures need of a message that is about to be forgotten.
+// forget adds a message's missing deliveries to the peers' backlogs, just before the Model forgets the message.
 func (led *ledger) forget(msg *message) {
 	if !msg.confirmed {
 		return
@@ -53,7 +54,7 @@ func (led *ledger) deliveredForgotten(p *place) {
 	}
 }
 
-// backlog returns what living peers lack of the messages that are forgotten.
+// backlog counts the forgotten messages that living peers are still missing.
 func (led *ledger) backlog() (d quantity.Deliveries) {
 	for _, p := range led.roster.all() {
 		if !p.Alive {

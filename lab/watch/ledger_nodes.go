@@ -5,15 +5,15 @@ import (
 	"hearsay/lab/internal/maelstrom"
 )
 
-// This file books the reads of Maelstrom's nodes. A read shows which values a node has, and a later one may show less.
+// This file records the reads of Maelstrom nodes. A read shows which values a node has. A later read may show fewer values.
 
-// Why a hop is no delivery.
+// These values of hop.dropReason say why a value does not count as delivered to a node.
 const (
 	notListed = "a message has brought it, but no read has listed it"
 	unlisted  = "a read listed it, and a later one did not"
 )
 
-// nodeReported takes an event that says that a node has a value, lacks it, or has refused it.
+// nodeReported handles an event that says that a node has a value, is missing it, or has refused it.
 func (led *ledger) nodeReported(e *fleet.Event) {
 	if msg := led.messages.get(e.Message.ID); msg != nil {
 		led.nodeAnswered(msg, e)
@@ -44,7 +44,7 @@ func (led *ledger) nodeAnswered(msg *message, e *fleet.Event) {
 	led.measures.delivered++
 }
 
-// takeNodeSpan takes from where a value came. From is zero if only a read has shown it.
+// takeNodeSpan records which node sent a value. The from argument is zero if the lab saw the value only in a read.
 func (h *hop) takeNodeSpan(from runRef, kind string) {
 	h.kind = kind
 	h.from = from

@@ -8,9 +8,10 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// This file books what comes of data folders: acknowledgements, and messages that a peer has from before its start.
+// This file records the events that data folders cause: acknowledgements of saved messages, and messages that a peer has from
+// before its start.
 
-// saved takes the acknowledgement of a message that is on its publisher's disk.
+// saved records that a publisher has acknowledged a message as saved on its disk.
 func (led *ledger) saved(e *fleet.Event) {
 	led.saves = true
 	if led.messages.forgot(e.Message.ID) {
@@ -21,7 +22,8 @@ func (led *ledger) saved(e *fleet.Event) {
 	led.messages.touch(msg, e.At)
 }
 
-// recovered takes word that a peer has a message from before its start. It counts as a delivery if no earlier run had it.
+// recovered records that a peer has a message from before its start. This counts as a delivery if no earlier run of the peer
+// had the message.
 func (led *ledger) recovered(e *fleet.Event) {
 	p := led.roster.known(e.Peer)
 	msg := led.messages.get(e.Message.ID)
@@ -44,19 +46,19 @@ func (led *ledger) recovered(e *fleet.Event) {
 	h.at = e.At
 	h.links = e.Message.Hops
 	led.measures.delivered++
-	led.measures.slowest = max(led.measures.slowest, msg.since(e.At)) // the message may be in the figures already
+	led.measures.slowest = max(led.measures.slowest, msg.since(e.At)) // the message may already have been measured
 	led.messages.touch(msg, e.At)
 }
 
-// deliveredAgain takes the delivery of a message that is older than the peer's run, and reports whether it was one. A program of
-// another system prints such messages when it resumes. A peer delivers a late message that may have been published since its start,
-// since it cannot tell that an earlier run had it.
+// deliveredAgain handles the delivery of a message that is older than the peer's run. It returns false for any other delivery.
+// Such deliveries have two causes. A client of another system prints old messages when it resumes. A hearsay peer delivers a
+// late message that may have been published after its start, because it cannot tell that an earlier run had the message.
 func (led *ledger) deliveredAgain(p *place, msg *message, e *fleet.Event) bool {
 	r := p.current()
 	if !led.saves || r == nil || !msg.reported || msg.transient {
 		return false
 	}
-	early := e.Run > r.number // a container may print before the fleet has told of its start
+	early := e.Run > r.number // a container's output may arrive before the fleet reports its start
 	late := e.Message.Late
 	older := (r.number > 1 || late) && r.began.Sub(msg.publishedAt) > led.startDoubt()
 	if !early && !older {
@@ -78,15 +80,16 @@ func (led *ledger) deliveredAgain(p *place, msg *message, e *fleet.Event) bool {
 	return true
 }
 
-// startDoubt is how much older than its run a message may be that a peer rightly delivers as a new one.
+// startDoubt returns how long before a peer's start a message may have been published, if the peer correctly delivers it as
+// new.
 func (led *ledger) startDoubt() time.Duration {
 	if led.env.foreign {
-		return 0 // it resumes, so it has no such line to draw
+		return 0 // another system resumes from its position, so its start time does not matter
 	}
 	return newborn
 }
 
-// reopenFor has the saved messages looked at again that a peer lacks which has just started again.
+// reopenFor reopens the saved messages that a peer is missing after its restart. For Maelstrom nodes it reopens all messages.
 func (led *ledger) reopenFor(p *place, at time.Time) {
 	if led.env.nodes {
 		for _, msg := range led.messages.all() {
@@ -102,5 +105,5 @@ func (led *ledger) reopenFor(p *place, at time.Time) {
 		}
 	}
 	led.messages.sortOpen()
-	led.messages.recheckOpen() // its own messages can be had again
+	led.messages.recheckOpen() // the restarted peer can supply its own saved messages again
 }

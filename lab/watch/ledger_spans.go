@@ -20,7 +20,7 @@ func (led *ledger) spanPublished(by runRef, a attrs, s *tracepb.Span, start time
 	msg.date(start, bySpan)
 	msg.hasPublishSpan, msg.origin = true, by
 	msg.trace = otlp.TraceID(s.TraceId)
-	if msg.size == 0 && msg.topic == "" { // the span counts the topic too
+	if msg.size == 0 && msg.topic == "" { // the size in the span includes the topic, so it is usable only without one
 		msg.size = int(a.number(attrSize))
 	}
 	led.messages.touch(msg, led.env.now)
@@ -61,10 +61,11 @@ func (led *ledger) spanProcessed(by runRef, a attrs, s *tracepb.Span, start, end
 		}
 	case "duplicate":
 		if led.env.nodes {
-			h.duplicates = append(h.duplicates, duplicate{from, end, a.text(attrType)}) // their fleet makes only a few
+			// no limit is needed, because the fleet of nodes creates only a few such spans
+			h.duplicates = append(h.duplicates, duplicate{from, end, a.text(attrType)})
 			return
 		}
-		// An exporter sends again what it had no answer to.
+		// An exporter resends spans that were not acknowledged, so ignore repeats.
 		if c := (duplicate{from: from, at: start}); len(h.duplicates) < MaxCopies && !slices.Contains(h.duplicates, c) {
 			h.duplicates = append(h.duplicates, c)
 		}
@@ -75,7 +76,8 @@ func (led *ledger) spanProcessed(by runRef, a attrs, s *tracepb.Span, start, end
 	}
 }
 
-// messageTrace is the trace of the message that a process span is about. A late duplicate is in another, and only links to it.
+// messageTrace returns the trace ID of the message that a process span describes. The span of a late duplicate belongs to
+// another trace, and has a link to the message's trace.
 func messageTrace(s *tracepb.Span) otlp.TraceID {
 	if len(s.Links) > 0 && len(s.Links[0].TraceId) == len(otlp.TraceID{}) {
 		return otlp.TraceID(s.Links[0].TraceId)

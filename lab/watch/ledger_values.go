@@ -2,8 +2,9 @@ package watch
 
 import "hearsay/lab/fleet"
 
-// Kept values differ from other messages in two ways. Peers publish copies of them, which readers never see: those are in no
-// figure, but the peers' own counters have them. And a reader may not get a value that has lost against another.
+// Kept values differ from other messages in two ways. First, peers publish copies of them, which readers never see. The lab's
+// figures exclude those copies, but the peers' own counters include them. Second, a reader may never receive a value that
+// another value has replaced.
 
 // valueCopies counts the copies of values at one run of a peer.
 type valueCopies struct {
@@ -12,7 +13,7 @@ type valueCopies struct {
 	spans     map[runRef]seqSpan // the sequence numbers of the received copies, by publisher
 }
 
-// copied takes a copy of a value that a peer has published or received.
+// copied records that a peer has published or received a copy of a value.
 func (led *ledger) copied(e *fleet.Event) {
 	p := led.roster.known(e.Peer)
 	if e.Kind == fleet.Copied {
@@ -36,7 +37,7 @@ func (led *ledger) copied(e *fleet.Event) {
 	c.spans[from] = c.spans[from].with(e.Message.Seq)
 }
 
-// addCopies adds a peer's copies of values to its balance, and their numbers to those of the messages that it has delivered.
+// addCopies adds a peer's copies of values to its Balance. It also merges their sequence numbers into spans.
 func (led *ledger) addCopies(b *Balance, p *place, spans map[stream]seqSpan) {
 	c := &led.receiptsOf(p).valueCopies
 	b.Published += c.published
@@ -51,14 +52,14 @@ func (led *ledger) addCopies(b *Balance, p *place, spans map[stream]seqSpan) {
 	}
 }
 
-// noteValue notes that a peer has a message, if that is a value.
+// noteValue records that a peer has a kept value. It ignores other messages.
 func (led *ledger) noteValue(p *place, msg *message) {
 	if !msg.kept {
 		return
 	}
 	led.tables.watchWrite(p, msg)
 	if led.env.cfg.Own && p.Run == 1 {
-		return // the losers are expected at it too
+		return // this peer is expected to deliver replaced values too
 	}
 	for _, other := range led.messages.openMessages() {
 		if other.kept && other.topic == msg.topic {
@@ -67,7 +68,8 @@ func (led *ledger) noteValue(p *place, msg *message) {
 	}
 }
 
-// outOfTurn reports whether a reader may get a message out of its publisher's order: a value may come from the table.
+// outOfTurn reports whether a reader may receive a message out of its publisher's order. That is allowed for a value that may
+// come from the table.
 func (led *ledger) outOfTurn(told *fleet.Message) bool {
 	return told.Current || told.Kept && !led.env.cfg.Own
 }

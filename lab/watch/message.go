@@ -10,95 +10,97 @@ import (
 	"hearsay/peer/api"
 )
 
-// message is all that is known of one message. The ledger fills it in, except where a comment names another part.
+// message holds everything that is known about one message. The ledger sets the fields, unless a comment names another part.
 type message struct {
 	id         string       // the message's ID
 	number     int          // counts messages in the order in which the lab learned of them, from 1
 	origin     runRef       // the publisher's run; zero if it is unknown
-	originName string       // the publisher's name, as the message has it
-	ordinal    uint64       // the message's ordinal at its publisher: see hop
+	originName string       // the publisher's name, as given in the message
+	ordinal    uint64       // the message's position in its publisher's log; see hop.ordinal
 	trace      otlp.TraceID // the message's trace
 
-	text      string        // the payload, cut to MaxText
+	text      string        // the payload, truncated to MaxText
 	size      int           // the length of the whole payload
 	sum       uint32        // a checksum of the whole payload
 	topic     string        // the topic; empty for a plain message
-	headers   api.Headers   // the headers that the publisher gave it
+	headers   api.Headers   // the headers that the publisher set
 	kept      bool          // the message sets or deletes a value
-	transient bool          // no peer is promised the message
+	transient bool          // the message is transient, so its delivery is not guaranteed
 	ttl       time.Duration // the time to live; zero if there is none, or the publisher has not reported yet
-	probe     bool          // the lab had it published, to see whether messages flow
+	probe     bool          // the lab published the message to test whether messages flow
 
-	publishedAt    time.Time // when the message was published, as well as that is known
+	publishedAt    time.Time // the best known time of publication
 	dated          dating    // the source of publishedAt
-	firstSeenAt    time.Time // when the first event or span told of the message
+	firstSeenAt    time.Time // when the first event or span for the message arrived
 	confirmed      bool      // the publication is certain, and is counted
-	reported       bool      // the fleet's event of the publication has come
-	hasPublishSpan bool      // the publisher's span has come
+	reported       bool      // the fleet's event for the publication has arrived
+	hasPublishSpan bool      // the publisher's span has arrived
 	saved          bool      // the publisher has acknowledged the message after a sync
-	measured       bool      // the message was closed once, and is in the figures
+	measured       bool      // the message has been closed at least once, and counts in the figures
 
 	hops       []hop       // one for each run that has received the message, in the order in which the lab learned of them
-	index      []int32     // by place: 1 + the index in hops of its newest run that has a hop; 0 if none has
-	restoredBy map[int]int // by place: the last run that reported the message as older than its start
+	index      []int32     // per place: 1 + the index in hops of the place's newest run; 0 if it has no hop
+	restoredBy map[int]int // per place: the last run that reported having the message from before its start
 
-	// Only of nodes, and about the one that got the broadcast.
+	// These fields apply only to Maelstrom nodes. They describe the node that received the broadcast request.
 	refused     bool // the node has neither acknowledged the value nor listed it
 	listed      bool // the node's last read listed the value
 	originLacks bool // the node has refused the value, or a read has shown that it lacks it
 
-	// The messageLog's.
-	changedAt time.Time // when the lab last learned something of the message
-	closed    bool      // nothing more is expected of the message
-	recheck   bool      // the next settle looks whether the message can be closed
+	// The messageLog sets these fields.
+	changedAt time.Time // when the lab last learned something about the message
+	closed    bool      // no further deliveries or spans are expected
+	recheck   bool      // the next call of settle checks whether the message can be closed
 
-	compared    bool // the mark of valueTables: the message is among the writes of its topic
-	overwritten bool // the mark of inventory: the message is a value that was seen replaced at every peer that had it
-	look        look // the mark of feed: how the message looked in the last batch that had it
+	compared    bool // set by valueTables: the message was added to the writes of its topic
+	overwritten bool // set by inventory: this value was replaced at every peer that had it
+	look        look // set by feed: the summary of the message in the last batch that included it
 }
 
-// how a message came to a peer.
+// how is the way in which a message reached a peer.
 type how uint8
 
 const (
-	howUnknown how = iota // its span has not come, or was not made
+	howUnknown how = iota // the delivery's span has not arrived, or was never created
 	howEager
 	howGraft
 	howCatchUp
-	howMessage // to a node
-	howRead    // likewise, and only its read has shown it
+	howMessage // a Maelstrom node received the value in a message
+	howRead    // a Maelstrom node has the value, but the lab saw it only in a read
 )
 
 var hows = [...]string{"", "eager", "grafted", "catch-up", "message", "read"}
 
 func (h how) String() string { return hows[h] }
 
-// hop is what is known of a message at one run.
+// hop holds what is known about a message at one receiving run.
 type hop struct {
-	to         runRef        // the run that received the message
-	from       runRef        // the run that sent it; zero until a span says so
-	at         time.Time     // when it was delivered: by the receiver's span if that has come, else by the event
-	how        how           // the way in which it came
-	traced     bool          // the span of the delivery has come
-	reported   bool          // the fleet's event of the delivery has come
-	recovered  bool          // the peer got the message as one that is older than its run, and so made no span
-	dropReason string        // why the message was not delivered; empty if it was
-	ordinal    uint64        // counts the messages that the run has published or delivered; zero if the event came too late
+	to         runRef    // the run that received the message
+	from       runRef    // the run that sent the message; zero until a span reports it
+	at         time.Time // the delivery time, from the receiver's span or else from the event
+	how        how       // how the message arrived
+	traced     bool      // the span of the delivery has arrived
+	reported   bool      // the fleet's event for the delivery has arrived
+	recovered  bool      // the peer got the message from before its start, so it created no span
+	dropReason string    // why the message was not delivered; empty if it was
+	// ordinal is the message's position among all that the run has published or delivered. It is zero if the event arrived too
+	// late.
+	ordinal    uint64
 	links      int           // how many links the message travelled
-	heldFor    time.Duration // how long the receiver held the message back for earlier ones
-	graftWait  time.Duration // from the receiver's graft until the message came; zero without a graft
-	duplicates []duplicate   // the further times that the message came
-	kind       string        // the type of a node's message
+	heldFor    time.Duration // how long the receiver held the message back while waiting for earlier ones
+	graftWait  time.Duration // the time from the receiver's graft until the message arrived; zero without a graft
+	duplicates []duplicate   // the later arrivals of the same message
+	kind       string        // the type of the Maelstrom message, for a node
 }
 
-// duplicate is a message that came to a peer which had it already.
+// duplicate is the arrival of a message at a peer that already had it.
 type duplicate struct {
 	from runRef    // the run that sent the duplicate
-	at   time.Time // when it came
-	kind string    // the type of a node's message
+	at   time.Time // when the duplicate arrived
+	kind string    // the type of the Maelstrom message, for a node
 }
 
-// hopTo is the one at that run, or nil.
+// hopTo returns the message's hop at the given run, or nil.
 func (msg *message) hopTo(to runRef) *hop {
 	if to.number >= len(msg.index) || msg.index[to.number] == 0 {
 		return nil
@@ -116,7 +118,7 @@ func (msg *message) hopTo(to runRef) *hop {
 
 func (h *hop) delivery() bool { return h.dropReason == "" && (h.reported || h.how != howUnknown) }
 
-// senderHop is the hop of the peer that sent h, or -1.
+// senderHop returns the index in msg.hops of the delivery to the peer that sent h, or -1.
 func (msg *message) senderHop(h *hop) int {
 	return slices.IndexFunc(msg.hops, func(t hop) bool { return t.to == h.from && t.delivery() })
 }
@@ -125,7 +127,7 @@ func (msg *message) delivered() bool {
 	return slices.ContainsFunc(msg.hops, func(h hop) bool { return h.delivery() })
 }
 
-// shown reports whether there is anything to show of a message: not if all that we know is that a peer dropped it.
+// shown reports whether a message appears in views. It does not if the lab knows only that a peer dropped it.
 func (msg *message) shown() bool { return msg.confirmed || msg.delivered() }
 
 // runWithIt is the first run of a peer that had the message, or nil.
@@ -138,7 +140,8 @@ func (msg *message) runWithIt(p *place) *run {
 	return nil
 }
 
-// holdingRun reports whether a run is known to have, or have had, a message. Ordinal is its place in the run's log, or 0.
+// holdingRun reports whether a run is known to have, or have had, a message. The ordinal is the message's position in the
+// run's log, or 0 if that is unknown.
 func (msg *message) holdingRun(r runRef) (ordinal uint64, has bool) {
 	if r == msg.origin {
 		return msg.ordinal, true
@@ -154,13 +157,13 @@ func (msg *message) heldBy(p *place) bool {
 	return msg.origin.number == p.Number || msg.restoredBy[p.Number] > 0 || msg.runWithIt(p) != nil
 }
 
-// deadAt reports whether a message's time to live has ended by then.
+// deadAt reports whether a message's time to live has ended by t.
 func (msg *message) deadAt(t time.Time) bool { return msg.ttl > 0 && t.Sub(msg.publishedAt) >= msg.ttl }
 
-// mayLapse reports whether time alone can end the wait for a message.
+// mayLapse reports whether a message can stop being expected just because time passes.
 func (msg *message) mayLapse() bool { return msg.transient || msg.ttl > 0 }
 
-// labelled reports whether a word is the label or the value of a broadcast.
+// labelled reports whether word is the label or the value of a Maelstrom broadcast.
 func (msg *message) labelled(word string) bool {
 	return strings.HasPrefix(msg.text, word+maelstrom.LabelMark) || strings.HasSuffix(msg.text, maelstrom.LabelMark+word)
 }

@@ -13,18 +13,19 @@ import (
 	"hearsay/peer/wire"
 )
 
-// messageLog is the part that remembers the newest messages, and which of them are open. The ledger fills them in.
+// messageLog is the part of the Model that remembers the newest messages, and which of them are open. The ledger fills in the
+// messages' fields.
 //
-// Invariant: byID and order have the same messages. Open has those of them that are not closed.
+// Invariant: byID and order hold the same messages. The open list holds those that are not closed.
 type messageLog struct {
 	byID  map[string]*message // the messages that are remembered
-	order []*message          // the same, in the order of their numbers
-	open  []*message          // the messages that some peer still lacks, or whose spans may still come
-	dirty map[*message]bool   // the messages that may look different since the last batch
-	hops  int                 // how many hops the remembered messages have together
+	order []*message          // the same messages, sorted by number
+	open  []*message          // the messages that some peer is still missing, or whose spans may still arrive
+	dirty map[*message]bool   // the messages whose views may have changed since the last batch
+	hops  int                 // the total number of hops in the remembered messages
 	gone  int                 // how many messages were forgotten
 
-	forgottenUpTo map[wire.Origin]uint64 // the newest forgotten message of each publisher
+	forgottenUpTo map[wire.Origin]uint64 // the sequence number of each publisher's newest forgotten message
 }
 
 func newMessageLog() *messageLog {
@@ -42,7 +43,7 @@ func (ml *messageLog) openMessages() []*message { return ml.open }
 
 func (ml *messageLog) forgottenCount() int { return ml.gone }
 
-// add remembers a new message, of which the lab has heard at that time.
+// add remembers a new message that the lab first learned of at the given time.
 func (ml *messageLog) add(id string, at time.Time) *message {
 	msg := &message{id: id, number: ml.gone + len(ml.order) + 1, publishedAt: at, firstSeenAt: at}
 	ml.byID[id] = msg
@@ -67,14 +68,15 @@ func (ml *messageLog) hopOrNew(msg *message, to runRef) *hop {
 	return &msg.hops[len(msg.hops)-1]
 }
 
-// trim forgets the oldest messages if there are more than most, or too many hops. It shows each to forget first.
+// trim forgets the oldest messages if there are more than most messages, or too many hops. It calls forget for each message
+// before dropping it.
 func (ml *messageLog) trim(most int, forget func(*message)) {
 	mostHops := most * hopsEach
 	n := 0
 	for hops := ml.hops; len(ml.order)-n > 1 && (len(ml.order)-n > most || hops > mostHops); n++ {
 		hops -= len(ml.order[n].hops)
 	}
-	// In strides, so that nothing is moved for each.
+	// Trim in batches, to avoid copying the list for every message.
 	if n == 0 || n < most/16 && len(ml.order) < most+most/16 && ml.hops < mostHops+mostHops/16 {
 		return
 	}
@@ -90,8 +92,8 @@ func (ml *messageLog) trim(most int, forget func(*message)) {
 	ml.gone += n
 }
 
-// markForgotten notes that a message is forgotten, and with it the earlier ones of its publisher. Beyond maxOrigins
-// publishers all marks are dropped: a late delivery then looks like a new message.
+// markForgotten records that a message, and all earlier messages of its publisher, are forgotten. If there are more than
+// maxOrigins publishers, it drops all these records. A late delivery then looks like a new message.
 func (ml *messageLog) markForgotten(id string) {
 	origin, seq, err := wire.ParseMessageID(id)
 	if err != nil {
@@ -117,7 +119,7 @@ func (ml *messageLog) touch(msg *message, at time.Time) {
 	ml.dirty[msg] = true
 }
 
-// recheckOpen has every open message looked at again: it is expected at other peers now.
+// recheckOpen marks all open messages for another check. Call it when the set of peers that expect them may have changed.
 func (ml *messageLog) recheckOpen() {
 	for _, msg := range ml.open {
 		msg.recheck = true
@@ -125,7 +127,7 @@ func (ml *messageLog) recheckOpen() {
 	}
 }
 
-// reopen has a message looked at again, even if it was closed.
+// reopen marks a message for another check, even if it was closed.
 func (ml *messageLog) reopen(msg *message, at time.Time) {
 	ml.touch(msg, at)
 	if msg.closed {
@@ -139,10 +141,10 @@ func (ml *messageLog) sortOpen() {
 	slices.SortFunc(ml.open, func(a, b *message) int { return a.number - b.number })
 }
 
-// keepChecking says whether an open message is to be looked at again even if nothing touches it.
+// keepChecking sets whether an open message is checked again even if no new input concerns it.
 func (ml *messageLog) keepChecking(msg *message, again bool) { msg.recheck = again }
 
-// closeIf closes each open message that is to be looked at, and of which settled is true.
+// closeIf closes each open message that is marked for a check and for which settled returns true.
 func (ml *messageLog) closeIf(settled func(*message) bool) {
 	ml.open = slices.DeleteFunc(ml.open, func(msg *message) bool {
 		if !msg.recheck || !settled(msg) {
@@ -150,27 +152,28 @@ func (ml *messageLog) closeIf(settled func(*message) bool) {
 		}
 		msg.closed = true
 		if msg.mayLapse() {
-			ml.dirty[msg] = true // time alone may have changed at which peers it is expected
+			ml.dirty[msg] = true // the passing of time may have changed which peers expect the message
 		}
 		return true
 	})
 }
 
-// markOpenDirty has all open messages compared for the next batch.
+// markOpenDirty makes the next batch check all open messages for changes.
 func (ml *messageLog) markOpenDirty() {
 	for _, msg := range ml.open {
 		ml.dirty[msg] = true
 	}
 }
 
-// takeDirty returns the messages that may look different since the last call, the oldest first.
+// takeDirty returns the messages whose views may have changed since the last call, oldest first.
 func (ml *messageLog) takeDirty() []*message {
 	list := slices.SortedFunc(maps.Keys(ml.dirty), func(a, b *message) int { return cmp.Compare(a.number, b.number) })
 	clear(ml.dirty)
 	return list
 }
 
-// find returns the message that a person names. ByLabel also takes the label or the value of a node's broadcast.
+// find returns the message that a user names by ID, ID prefix, trace ID, text or "last". If byLabel is true, it also accepts
+// the label or the value of a Maelstrom broadcast.
 func (ml *messageLog) find(what string, byLabel bool) (*message, error) {
 	if what == "last" || what == "" || len(ml.order) == 0 {
 		for _, msg := range slices.Backward(ml.order) {
@@ -205,7 +208,7 @@ func (ml *messageLog) find(what string, byLabel bool) (*message, error) {
 	return found, nil
 }
 
-// bytesPublishedAfter is how many bytes were published after a message until some time.
+// bytesPublishedAfter returns the total size of the non-transient messages that were published after msg and not after until.
 func (ml *messageLog) bytesPublishedAfter(msg *message, until time.Time) (bytes float64) {
 	for _, later := range slices.Backward(ml.order) {
 		if later == msg {
@@ -218,14 +221,15 @@ func (ml *messageLog) bytesPublishedAfter(msg *message, until time.Time) (bytes 
 	return bytes
 }
 
-// replaced reports whether a message is a value of a topic for which a later one was published.
+// replaced reports whether msg is a kept value, and a later value was published on the same topic.
 func (ml *messageLog) replaced(msg *message) bool {
 	return msg.kept && slices.ContainsFunc(ml.order, func(other *message) bool {
 		return other.kept && other.topic == msg.topic && other.publishedAt.After(msg.publishedAt)
 	})
 }
 
-// endsValue reports whether a reader is told that a value's time to live has ended. That deletion has the value's ID.
+// endsValue reports whether a delivery is the deletion that a reader receives when a value's time to live ends. That deletion
+// has the same ID as the value.
 func (ml *messageLog) endsValue(told *fleet.Message) bool {
 	msg := ml.byID[told.ID]
 	return msg != nil && msg.ttl > 0 && told.Kept && told.Text == ""

@@ -11,7 +11,7 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// This file hands the fleet's events and the peers' spans to the parts.
+// This file passes the fleet's events and the peers' spans to the parts of the Model.
 
 func (m *Model) Event(e fleet.Event) {
 	m.begin(e.At)
@@ -45,7 +45,7 @@ func (m *Model) Event(e fleet.Event) {
 	if p == nil {
 		return
 	}
-	// What an earlier run still had to say changes nothing now.
+	// Ignore late events from an earlier run of the peer.
 	if e.Run != 0 && e.Run < p.Run {
 		return
 	}
@@ -54,10 +54,10 @@ func (m *Model) Event(e fleet.Event) {
 	case fleet.Started:
 		m.steady.interrupt()
 		run := e.Run
-		if run == 0 { // an engine that does not count
+		if run == 0 { // this engine does not number runs
 			run = p.Run + 1
 		}
-		m.started(p, run, e.At) // which the fleet's own list may have told already
+		m.started(p, run, e.At) // the fleet's list of peers may have reported this start already
 		m.identify(p, e.Far)
 		note.Text = "started"
 		if p.Run > 1 {
@@ -124,7 +124,7 @@ func (m *Model) Event(e fleet.Event) {
 	m.events.note(note)
 }
 
-// ended takes the end of a run, and says it in words.
+// ended handles the end of a run, and returns a description for the event log.
 func (m *Model) ended(p *place, e *fleet.Event) string {
 	how := fleet.FaultKind(e.Reason)
 	if how != fleet.Kill && how != fleet.Stop {
@@ -162,10 +162,10 @@ func healedText(e *fleet.Event) string {
 	}
 }
 
-// nodeEvent takes the events that mean something else for nodes, and reports whether this was one.
+// nodeEvent handles the events that have a different meaning for Maelstrom nodes. It returns false for all other events.
 func (m *Model) nodeEvent(e *fleet.Event) bool {
 	switch e.Kind {
-	case fleet.Log: // many nodes log each message, which would push all else out of the list
+	case fleet.Log: // ignored: many nodes log every message, which would push all other events out of the list
 	case maelstrom.Problem:
 		m.events.note(Event{At: e.At, Kind: string(e.Kind), Peer: e.Peer, Text: e.Reason})
 	case maelstrom.Service, maelstrom.Answered, maelstrom.Added:
@@ -180,7 +180,7 @@ func (m *Model) nodeEvent(e *fleet.Event) bool {
 	return true
 }
 
-// published takes a publisher's report of a message, which also names the publisher's run.
+// published handles a publisher's report of a message. The report also reveals the ID of the publisher's run.
 func (m *Model) published(e *fleet.Event) {
 	msg := m.ledger.messageOrNew(e.Message.ID, e.At)
 	if msg.reported {
@@ -192,11 +192,12 @@ func (m *Model) published(e *fleet.Event) {
 	m.ledger.takePublication(msg, e)
 }
 
-// Span takes a span of the peer with that ID. It may add links to it: to the fault that caused a heal.
+// Span handles a span from the peer with the given ID. If it is the span of a heal, Span may add a link to the fault that
+// caused the heal.
 func (m *Model) Span(peerID string, s *tracepb.Span) {
 	by := m.roster.runOf(peerID)
 	if by == (runRef{}) {
-		return // of a peer that is not ours
+		return // the span comes from a peer outside this fleet
 	}
 	start, end := unixNano(s.StartTimeUnixNano), unixNano(s.EndTimeUnixNano)
 	m.begin(end)
@@ -218,7 +219,7 @@ func (m *Model) Span(peerID string, s *tracepb.Span) {
 	}
 }
 
-// spanMet takes the spans by which two peers meet: one trace over both of them.
+// spanMet handles the discover, dial and accept spans by which two peers connect. They form one trace across both peers.
 func (m *Model) spanMet(by runRef, a attrs, s *tracepb.Span, start, end time.Time) {
 	if s.Name == spanDial && a.text(attrPurpose) == "verify" {
 		m.roster.verified(m.roster.numberOf(a.text(attrPeer)), a.text(attrOutcome))

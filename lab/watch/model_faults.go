@@ -7,12 +7,12 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// This file says in which order the parts learn of a fault.
+// This file defines the order in which the parts of the Model learn of a fault.
 
-// Disturb says that something is about to be done to the peers, or that it has been done.
+// Disturb tells the Model that an action on the peers is about to begin (true) or has finished (false).
 func (m *Model) Disturb(begins bool) { m.steady.disturb(begins) }
 
-// faulted takes a fault that the fleet has made.
+// faulted handles a fault that the fleet has injected.
 func (m *Model) faulted(at time.Time, did fleet.Fault) {
 	m.roster.takeFault(at, did)
 	wasCut := m.topology.network().Cut()
@@ -21,7 +21,7 @@ func (m *Model) faulted(at time.Time, did fleet.Fault) {
 		m.topologyChanged(at)
 	}
 	if did.Kind == fleet.Start && !slices.ContainsFunc(m.roster.all(), func(p *place) bool { return p.current() != nil }) {
-		return // the first peers disturb no other
+		return // starting the first peers is not a fault, because no other peer is affected
 	}
 	m.openFault(m.faults.madeFault(at, did, wasCut))
 }
@@ -30,11 +30,11 @@ func (m *Model) openFault(f Fault) *Fault {
 	m.steady.interrupt()
 	opened := m.faults.add(f)
 	m.tracer.await(opened)
-	m.checkWhole() // the mesh may be whole already, where its effect was reported before it
+	m.checkWhole() // the mesh may be whole already, if the fault's effects were reported before the fault
 	return opened
 }
 
-// died takes the end of a living peer, and returns how it ended, with what its neighbors know.
+// died handles the end of a living peer. It returns how the peer ended, corrected by what its neighbors reported.
 func (m *Model) died(p *place, how fleet.FaultKind, at time.Time) fleet.FaultKind {
 	notices := m.roster.earlyNotices(p, at)
 	if f := m.faults.announcement(p, at, deadly); f != nil {
@@ -51,7 +51,7 @@ func (m *Model) died(p *place, how fleet.FaultKind, at time.Time) fleet.FaultKin
 	for _, n := range notices {
 		at = earlier(at, n.at)
 	}
-	// A container that is removed by force leaves no exit code, and the fleet takes that for a stop.
+	// A container that is removed by force leaves no exit code, so the fleet reports it as stopped.
 	if how == fleet.Stop && brokeOff(notices) {
 		how = fleet.Kill
 	}
@@ -61,7 +61,7 @@ func (m *Model) died(p *place, how fleet.FaultKind, at time.Time) fleet.FaultKin
 	return how
 }
 
-// pausedOrResumed takes the news that a peer stands still, or goes on.
+// pausedOrResumed handles the report that a peer was paused or resumed.
 func (m *Model) pausedOrResumed(p *place, how fleet.FaultKind, at time.Time) {
 	isNews := p.Alive && p.Paused != (how == fleet.Pause)
 	announced := m.faults.announcement(p, at, func(k fleet.FaultKind) bool { return k == how }) != nil
@@ -75,7 +75,7 @@ func (m *Model) pausedOrResumed(p *place, how fleet.FaultKind, at time.Time) {
 	}
 }
 
-// observe opens a fault that the lab did not make, or adds the peer to one that has just been opened.
+// observe opens a fault that the lab did not inject, or adds the peer to such a fault that was just opened.
 func (m *Model) observe(p *place, how fleet.FaultKind, at time.Time) *Fault {
 	f := m.faults.extendObserved(p, how, at)
 	if f == nil {

@@ -8,11 +8,11 @@ import (
 	"hearsay/peer/node"
 )
 
-// This file says in which order the parts learn that a peer or a link has come or gone. The roster is first, then the topology.
-// After each change the faults are asked whether it has ended their recovery.
+// This file defines the order in which the parts of the Model learn that a peer or a link has appeared or disappeared. The
+// roster is first, then the topology. After each change, the faultLog checks whether a recovery has finished.
 
-// Peers takes what the fleet says of its places. Of a run that is known already only what does not change is taken,
-// since the list may be older than the events that came meanwhile.
+// Peers updates the Model from the fleet's list of peers. For a run that is already known, it takes only the fields that never
+// change, because the list may be older than events that have arrived since.
 func (m *Model) Peers(now time.Time, list []fleet.Peer) {
 	m.begin(now)
 	for _, listed := range list {
@@ -34,7 +34,7 @@ func (m *Model) Peers(now time.Time, list []fleet.Peer) {
 	}
 }
 
-// Visitors takes what the fleet knows of its visitors.
+// Visitors updates the Model from the fleet's list of visitors, which are peers that the lab did not start.
 func (m *Model) Visitors(now time.Time, list []fleet.Peer) {
 	for _, listed := range list {
 		p := m.roster.visitor(listed)
@@ -66,7 +66,7 @@ func (m *Model) arrived(now time.Time, p *place, listed fleet.Peer) {
 	m.events.note(Event{At: now, Kind: string(fleet.Started), Peer: p.Number, Text: "joined: the lab did not start it"})
 }
 
-// started begins a run, unless that is known already. It ends the run before.
+// started begins a new run of a peer and ends the previous run. It does nothing if the run is already known.
 func (m *Model) started(p *place, number int, at time.Time) {
 	if c := p.current(); c != nil {
 		if number <= c.number {
@@ -143,14 +143,14 @@ func (m *Model) linkDown(p *place, far, reason string, at time.Time) {
 	m.topologyChanged(at)
 }
 
-// topologyChanged notes that the topology has changed, and sees whether the mesh is whole again.
+// topologyChanged records a change of the topology, and checks whether the mesh is whole again.
 func (m *Model) topologyChanged(at time.Time) {
 	m.topology.changed(at)
 	m.checkWhole()
 }
 
-// checkWhole sees whether the mesh is whole, if that is news. It is whole since the latest change of the topology, because
-// events of different peers come in any order.
+// checkWhole checks whether the mesh is whole, if it is still forming or is recovering from a fault. The mesh counts as whole
+// from the time of the latest topology change, because the events of different peers arrive in any order.
 func (m *Model) checkWhole() {
 	isNews := !m.topology.hasFormed() || m.faults.recovering()
 	if isNews && m.topology.flaw() == "" {
@@ -159,19 +159,20 @@ func (m *Model) checkWhole() {
 	}
 }
 
-// Asked is a question for a peer's status.
+// Asked records when a peer was asked for its status.
 type Asked struct {
 	number int
 	at     time.Time
 	logged uint64
 }
 
-// Ask is called before a peer is asked for its status: what is told meanwhile is newer than the answer.
+// Ask must be called before a peer is asked for its status. Events that arrive after the call count as newer than the status.
 func (m *Model) Ask(now time.Time, number int) Asked {
 	return Asked{number: number, at: now, logged: m.ledger.logged(number)}
 }
 
-// Status takes what a peer says of itself. It knows links from before we listened, and their round trips.
+// Status updates the Model from a peer's status. The status adds links that came up before the lab was listening, and the
+// links' round-trip times.
 func (m *Model) Status(question Asked, s *node.Status) {
 	m.begin(question.at)
 	p := m.roster.known(question.number)
@@ -181,7 +182,7 @@ func (m *Model) Status(question Asked, s *node.Status) {
 	if p.ID != s.ID {
 		c := p.current()
 		if c == nil || m.roster.numberOf(s.ID) != 0 || c.id != "" {
-			return // of a run that is over, or that we have not heard of yet
+			return // the status is from a run that has ended, or from a run that is not known yet
 		}
 		m.identify(p, s.ID)
 	}
@@ -189,11 +190,11 @@ func (m *Model) Status(question Asked, s *node.Status) {
 	m.env.learnRetention(&s.Messages)
 	m.steady.count(p, Counters{s.Messages.Delivered, s.Messages.Duplicates, s.Announce.Sent})
 	m.reconcile(p, question.at, s.Links, s.EndedLinks)
-	m.checkWhole() // its slots say how many links it needs
+	m.checkWhole() // the peer's slots determine how many links it needs
 	m.steady.update(question.at)
 }
 
-// reconcile has the ends of p be those of its status.
+// reconcile updates the link ends of p to match its status.
 func (m *Model) reconcile(p *place, asked time.Time, links []node.LinkStatus, ended []node.EndedLink) {
 	there := make(map[string]bool, len(links))
 	for i := range links {
@@ -201,7 +202,7 @@ func (m *Model) reconcile(p *place, asked time.Time, links []node.LinkStatus, en
 		there[l.ID] = true
 		e := p.ends[l.ID]
 		if e == nil {
-			// An event may have told of its end meanwhile.
+			// An event may have reported the loss of this link after the status was requested.
 			if slices.ContainsFunc(p.lost.list, func(lost lostLink) bool { return lost.far == l.ID && !lost.at.Before(asked) }) {
 				continue
 			}
@@ -221,7 +222,8 @@ func (m *Model) reconcile(p *place, asked time.Time, links []node.LinkStatus, en
 	}
 }
 
-// lastEnd returns why the link to a peer ended and how long ago, if a status says so.
+// lastEnd returns why and how long ago the link to the peer far ended. It returns zero values if ended does not list that
+// link.
 func lastEnd(ended []node.EndedLink, far string) (reason string, ago time.Duration) {
 	for _, l := range slices.Backward(ended) {
 		if l.ID == far {

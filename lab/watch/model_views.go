@@ -6,18 +6,19 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// This file has the questions that a Model answers. Most belong to one part.
+// This file has the Model's query methods. Most of them delegate to one part.
 
 // Apart reports whether the network between two peers is cut.
 func (m *Model) Apart(a, b int) bool { return m.topology.apart(a, b) }
 
-// Cut is the sides of the network as people write them: groups of numbers. A whole network has none.
+// Cut returns the sides of the network partition as groups of peer numbers. It is empty if there is no partition.
 func (m *Model) Cut() [][]int { return m.topology.cut() }
 
 // Parts returns the groups of running peers that reach one another over links.
 func (m *Model) Parts() [][]int { return m.topology.components() }
 
-// Meshed says why the running peers are not one good mesh, or nothing if they are, and when that changed last.
+// Meshed returns why the running peers do not form one healthy mesh, or "" if they do. It also returns the time of the last
+// topology change.
 func (m *Model) Meshed() (why string, since time.Time) {
 	return m.topology.flaw(), m.topology.lastChange()
 }
@@ -31,32 +32,32 @@ func (m *Model) Lives() (list []Life) { return m.roster.lives() }
 // Totals adds up the peers' own counters, over all runs.
 func (m *Model) Totals() Counters { return m.steady.totals() }
 
-// Made returns the number of the newest fault that the fleet made as did, or 0. Call it right after Fleet.Do: the number
-// stays with that fault, even if the same is done again.
+// Made returns the number of the newest injected fault that equals did, or 0. Call it right after Fleet.Do. The number keeps
+// identifying that fault, even if the same fault is injected again.
 func (m *Model) Made(did fleet.Fault) int { return m.faults.numberOf(did) }
 
 // FaultNumber returns the fault of that number, or nil if it is not remembered.
 func (m *Model) FaultNumber(number int) *Fault { return m.faults.at(number) }
 
-// Fault is the newest fault that people write like that, or nil. To follow one fault, use Made and FaultNumber.
+// Fault returns the newest fault whose What field equals what, or nil. To track one specific fault, use Made and FaultNumber.
 func (m *Model) Fault(what string) *Fault { return m.faults.named(what) }
 
-// Aftermath returns what is known so far of how the mesh took a fault.
+// Aftermath returns what is known so far about the recovery from a fault.
 func (m *Model) Aftermath(f *Fault) Aftermath { return m.faults.aftermath(f) }
 
-// Account tells of a message: by its ID or the beginning of one, its trace's ID, its text, or last.
+// Account describes one message. The argument is the message's ID, a prefix of the ID, its trace ID, its text, or "last".
 func (m *Model) Account(what string) (*Account, error) { return m.explainer.account(what) }
 
 // Fates returns what has become of each message that is remembered, the oldest first.
 func (m *Model) Fates() (list []Fate) { return m.explainer.fates() }
 
-// Late says which deliveries are missing that nothing keeps from being made, or nothing.
+// Late describes the deliveries that are missing although no fault prevents them. It returns "" if there are none.
 func (m *Model) Late() string { return m.explainer.late() }
 
-// Balances returns one for each peer that is running, from the messages that are remembered.
+// Balances returns a Balance for each running peer, computed from the remembered messages.
 func (m *Model) Balances() []Balance { return m.ledger.balances() }
 
-// Wrong are the deliveries that should not have been: twice, out of order, or of what no peer published.
+// Wrong returns the incorrect deliveries: duplicates, deliveries out of order, and messages that no peer published.
 func (m *Model) Wrong() (list []Event) {
 	list = m.events.ofKinds(kindTwice, kindOrder, kindUnexpected)
 	for i, e := range list {
@@ -75,7 +76,7 @@ func (m *Model) Figures() Figures {
 	return f
 }
 
-// State returns all that a page shows.
+// State returns everything that the web page shows.
 func (m *Model) State() *State {
 	s := m.Topology()
 	s.Messages = m.explainer.newest(stateTrees)
@@ -86,7 +87,7 @@ func (m *Model) State() *State {
 	return s
 }
 
-// Topology is a State without the lists that only grow.
+// Topology returns a State without the history lists, such as messages, faults and events.
 func (m *Model) Topology() *State {
 	s := &State{At: millis(m.env.now), Cut: m.Cut(), Figures: m.Figures(), Workload: m.answers.current()}
 	s.Peers = m.topology.viewPeers()
@@ -99,7 +100,7 @@ func (m *Model) Topology() *State {
 func (m *Model) Flush(now time.Time) *Batch {
 	m.begin(now)
 	m.settle(now)
-	m.topology.components() // their history has only those that were worked out
+	m.topology.components() // compute the components now, because their history records only computed results
 	b := &Batch{State: State{At: millis(now)}}
 	b.Messages = m.feed.changedMessages()
 	b.Events = m.events.takeUnsent()
@@ -111,5 +112,5 @@ func (m *Model) Flush(now time.Time) *Batch {
 	return m.feed.finish(b, now)
 }
 
-// settle closes the messages of which nothing more is expected. The faults learn from it that messages flow again.
+// settle closes the messages for which nothing more is expected. It also tells the faultLog when messages flow again.
 func (m *Model) settle(now time.Time) { m.ledger.settle(now, m.faults.flowed) }

@@ -2,11 +2,11 @@ package watch
 
 import "hearsay/peer/node"
 
-// MQTTView is the MQTT server of a peer. It has neither ages nor counts of messages: with them, each status would be a change
-// that the history must keep.
+// MQTTView describes the MQTT server of a peer. It omits ages and message counts. They change with every status, and the lab's
+// history would have to store each change.
 type MQTTView struct {
 	Connections int              `json:"connections"`
-	Clients     []MQTTClientView `json:"clients"` // those that the status lists, which may be fewer
+	Clients     []MQTTClientView `json:"clients"` // the clients that the status lists; may be fewer than Connections
 }
 
 // MQTTClientView is a connected MQTT client. The client chooses its ID and user, so show them only as text.

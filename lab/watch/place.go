@@ -8,39 +8,39 @@ import (
 	"hearsay/peer/node"
 )
 
-// place is a peer's number in the fleet, with all its runs. Only the roster changes it.
+// place is a numbered position in the fleet, with all runs of the peer in that position. Only the roster changes it.
 type place struct {
 	fleet.Peer
-	seen   bool            // the fleet has told of the peer, in its list or by an event
+	seen   bool            // the fleet has reported the peer, in its list or in an event
 	runs   []run           // the newest MaxRuns runs, the present one last
 	pauses timeline[bool]  // whether the peer was paused, now and in the past
 	ends   map[string]*end // the peer's ends of its links, by the far peer's ID
-	lost   ring[lostLink]  // the links that the peer lost last
+	lost   ring[lostLink]  // the links that the peer lost most recently
 	root   string          // the ID of the root that the peer follows; empty if it is unknown
-	status status          // what the present run reported last
+	status status          // the last status of the current run
 	disk   bool            // the peer reports that it has a data folder
 
-	left               bool // the last run said goodbye, and no other is expected
-	startedUnreachable bool // the peer was started so that it cannot be dialled
-	dialBackFailed     bool // another peer dialled it back, and got no answer
+	left               bool // the last run shut down gracefully, and no restart is expected
+	startedUnreachable bool // the peer was deliberately started so that it cannot be dialled
+	dialBackFailed     bool // another peer dialled this peer back, and got no answer
 }
 
-// run is one life of the peer in a place.
+// run is one lifetime of the peer in a place, from its start to its end.
 type run struct {
 	number   int       // counts the runs of a place, from 1
 	id       string    // the run's peer ID; empty while it is unknown
-	began    time.Time // when the run began at the earliest
-	upBy     time.Time // when the run began at the latest, by its own status; zero without one
+	began    time.Time // a lower bound for the run's start time
+	upBy     time.Time // an upper bound for the run's start time, from its status; zero without a status
 	linkedAt time.Time // when the run's first link came up; zero if none has
 	killedAt time.Time // when the lab began to kill the run, which may take a while; zero if it has not
 	ended    time.Time // when the run ended; zero while it lives
 	endedBy  string    // how the run ended: kill, stop, crash, silence or left; empty if that is unknown
 }
 
-// runRef names a run by the numbers of its place and of itself. The zero value names none.
+// runRef identifies a run by its place number and its run number. The zero value means no run.
 type runRef struct{ number, run int }
 
-// status is what we keep of what a peer says of itself.
+// status holds the fields that the Model keeps from a peer's status.
 type status struct {
 	at      time.Time       // when the peer was asked; zero if it has never answered
 	slots   node.SlotStatus // how many links the peer opens and serves
@@ -49,18 +49,18 @@ type status struct {
 	mqtt    *MQTTView       // the peer's MQTT server; nil if it has none
 }
 
-// end is one end of a link: what the peer there says of it.
+// end is one end of a link, as reported by the peer at that end.
 type end struct {
 	out     bool          // this peer dialled the link
 	eager   bool          // this peer pushes payload over the link
 	since   time.Time     // when the link came up
 	eagerAt time.Time     // when an event last set eager
-	rtt     time.Duration // the round trip; zero if it is unknown
+	rtt     time.Duration // the round-trip time; zero if it is unknown
 }
 
-// lostLink is an end that a peer has lost.
+// lostLink is a link end that a peer has lost.
 type lostLink struct {
-	far    string    // the far peer's ID
+	far    string    // the remote peer's ID
 	at     time.Time // when the link ended
 	eager  bool      // the peer pushed payload over the link
 	out    bool      // the peer had dialled the link, and so replaces it
@@ -83,7 +83,7 @@ func (p *place) current() *run {
 	return &p.runs[len(p.runs)-1]
 }
 
-// runAt is the run that lived at t, or nil.
+// runAt returns the run that was alive at t, or nil.
 func (p *place) runAt(t time.Time) *run {
 	for i := len(p.runs) - 1; i >= 0; i-- {
 		if r := &p.runs[i]; !r.began.After(t) {
@@ -96,12 +96,12 @@ func (p *place) runAt(t time.Time) *run {
 	return nil
 }
 
-// pausedAt is the pause that went on at t, or nil.
+// pausedAt returns the pause that includes t, or nil.
 func (p *place) pausedAt(t time.Time) *period {
 	return p.pauses.period(t, func(paused bool) bool { return paused })
 }
 
-// lostBefore is the newest eager link that was lost within that time before t, or nil.
+// lostBefore returns the newest eager link that was lost at most within before t, or nil.
 func (p *place) lostBefore(t time.Time, within time.Duration) *lostLink {
 	for _, l := range slices.Backward(p.lost.list) {
 		if l.eager && !l.at.After(t) && t.Sub(l.at) <= within {
@@ -111,8 +111,8 @@ func (p *place) lostBefore(t time.Time, within time.Duration) *lostLink {
 	return nil
 }
 
-// unreachable reports whether the peer takes links and serves none: it was started so, it says so itself, or no peer could
-// dial it back. An incoming link proves the contrary.
+// unreachable reports whether the peer opens links but cannot be dialled. That is the case if it was started that way, if it
+// serves fewer links than it opens, or if a dial-back to it failed. An incoming link overrides a failed dial-back.
 func (p *place) unreachable() bool {
 	if p.startedUnreachable || p.status.slots.Serve < p.status.slots.Links {
 		return true

@@ -10,21 +10,21 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// Aftermath is how the mesh took one fault. String turns it into the sentence that commands and the page show.
+// Aftermath describes the recovery from one fault. String turns it into the sentence that commands and the web page show.
 type Aftermath struct {
 	Kind   fleet.FaultKind
-	Peers  int  // how many the fault hit
-	Cut    bool // the network was cut after the fault
-	WasCut bool // the network was cut before it
-	Paused bool // a peer stayed paused through it
+	Peers  int  // how many peers the fault affected
+	Cut    bool // the network was partitioned after the fault
+	WasCut bool // the network was partitioned before the fault
+	Paused bool // a peer stayed paused throughout the fault
 	Recovery
-	Severed   int  // links of the peers that it ended, also those among them, which no neighbor notices
-	Saturated int  // peers that found fewer peers to dial than they open links
-	Alone     int  // peers that found none, and had no link left
-	late      bool // the lab did not make the fault, and learned of it too late to time it
+	Severed   int  // how many links ended with the affected peers, including links between those peers
+	Saturated int  // how many peers found too few peers to fill their outgoing slots
+	Alone     int  // how many peers found no peer to dial, and had no link left
+	late      bool // the lab did not inject the fault, and learned of it too late to measure the recovery
 
-	// The rest is set by a caller that waited for the recovery.
-	Waited   time.Duration // the limit of the wait; zero leaves out what has not happened yet
+	// A caller that waited for the recovery sets the remaining fields.
+	Waited   time.Duration // the timeout of the wait; if zero, String omits steps that have not happened yet
 	Probed   bool          // the lab published a message to see whether messages flow
 	Deserted bool          // no peer is running
 	Flaw     string        // why the mesh is not whole
@@ -108,7 +108,7 @@ func (a Aftermath) flowed() string {
 	return fmt.Sprintf("a message was %s after %s", where, quantity.Millis(a.Flowed))
 }
 
-// relinked says how the search for new links ended. The end of a search is not always a success.
+// relinked describes how the peers' search for new links ended. The search can end without success.
 func (a Aftermath) relinked() string {
 	switch {
 	case a.Alone > 0:
@@ -132,7 +132,7 @@ func (a Aftermath) whole() string {
 	case a.Kind == fleet.Heal && a.Healed == 0:
 		return "the mesh was whole again before the lab had removed the last cut"
 	case a.Ends() && a.Waited > 0:
-		return "" // that messages flow again says it
+		return "" // the clause about messages flowing again already implies this
 	case a.Cut:
 		return "each side was whole after " + quantity.Millis(a.Healed)
 	}

@@ -5,19 +5,19 @@ import (
 	"slices"
 )
 
-// ring keeps the newest of something, each with a number of its own from 1.
+// ring keeps the newest items of a list. Items are numbered from 1 in the order in which they are added.
 type ring[T any] struct {
 	limit int
 	list  []T
-	gone  int // numbers that are no longer kept
+	gone  int // how many items were dropped
 
-	touched map[int]bool // numbers of what was changed since changed was called
+	touched map[int]bool // the numbers of the items that were touched since the last call of changed
 }
 
-// add returns the number of what it added.
+// add appends v and returns its number.
 func (r *ring[T]) add(v T) int {
 	r.list = append(r.list, v)
-	if len(r.list) > r.limit+r.limit/4 { // in strides, so that nothing is moved for each
+	if len(r.list) > r.limit+r.limit/4 { // trim in batches, to avoid copying the list for every item
 		n := len(r.list) - r.limit
 		r.list = append(r.list[:0:0], r.list[n:]...)
 		r.gone += n
@@ -33,7 +33,7 @@ func (r *ring[T]) at(number int) *T {
 	return nil
 }
 
-// touch notes that something was changed, and changed returns all that was since it was called last.
+// touch marks an item as changed. The changed method returns the marked items and clears the marks.
 func (r *ring[T]) touch(number int) {
 	if r.touched == nil {
 		r.touched = map[int]bool{}
@@ -49,5 +49,5 @@ func (r *ring[T]) changed() (list []T) {
 	return list
 }
 
-// last is a copy of the newest n.
+// last returns a copy of the newest n items.
 func (r *ring[T]) last(n int) []T { return append([]T{}, r.list[max(0, len(r.list)-n):]...) }

@@ -9,8 +9,9 @@ import (
 	"hearsay/peer/wire"
 )
 
-// roster is the part that knows the peers: their places, their runs, and what each reports of itself and of its ends of links.
-// It compares no two reports, which is the topology's job. This file has its questions, and roster_input.go its changes.
+// roster is the part of the Model that knows the peers: their places, their runs, and what each reports about itself and its
+// link ends. It does not compare the reports of different peers; the topology does that. This file has the roster's queries,
+// and roster_input.go has its updates.
 //
 // Invariant: places[i].Number is i+1. A place is never removed, so other parts may keep its number or a pointer to it.
 type roster struct {
@@ -40,7 +41,8 @@ func (ros *roster) known(number int) *place {
 
 func (ros *roster) numberOf(id string) int { return ros.runs[id].number }
 
-// name is a peer for people. One that is not of the fleet is a stranger: others may run peers on this network.
+// name returns a peer's display name. A peer outside the fleet is called "a stranger". Other users may run peers on the same
+// network.
 func (ros *roster) name(number int) string {
 	if p := ros.known(number); p != nil {
 		return p.displayName()
@@ -55,7 +57,7 @@ func (ros *roster) farName(id string) string {
 	return "a stranger (" + id[:min(len(id), 8)] + ")"
 }
 
-// foundName is the far peer, by name or by address where its name is not known yet.
+// foundName returns the name of the remote peer in a span's attributes, or its address if the name is not known yet.
 func (ros *roster) foundName(a attrs) string {
 	if n := ros.numberOf(a.text(attrPeer)); n > 0 {
 		return ros.name(n)
@@ -76,7 +78,7 @@ func (ros *roster) publisherName(msg *message) string {
 	return msg.originName
 }
 
-// publisher is the run that published a message, or nil if it is not known, or no longer.
+// publisher returns the run that published a message, or nil if that run is unknown or no longer remembered.
 func (ros *roster) publisher(msg *message) *run {
 	if p := ros.known(msg.origin.number); p != nil {
 		if i := slices.IndexFunc(p.runs, func(r run) bool { return r.number == msg.origin.run }); i >= 0 {
@@ -86,7 +88,7 @@ func (ros *roster) publisher(msg *message) *run {
 	return nil
 }
 
-// fromVisitor reports whether a visitor published the message. Then only its deliveries tell of it.
+// fromVisitor reports whether a visitor published the message. The lab learns of such a message only from its deliveries.
 func (ros *roster) fromVisitor(msg *message) bool {
 	p := ros.known(msg.origin.number)
 	return p != nil && p.Visitor
@@ -101,7 +103,7 @@ func (ros *roster) running() (n int) {
 	return n
 }
 
-// follows is the peer that a peer takes for the root; 0 if that does not run now.
+// follows returns the number of the peer that p regards as the root. It returns 0 if that root is unknown or has restarted.
 func (ros *roster) follows(p *place) int {
 	r := ros.runs[p.root]
 	if q := ros.known(r.number); q == nil || q.Run != r.run {
@@ -112,7 +114,7 @@ func (ros *roster) follows(p *place) int {
 
 func (ros *roster) hasDisk(p *place) bool { return ros.env.cfg.Data || p.disk }
 
-// linkedRuns are the runs that have had a link, in the order in which they got it.
+// linkedRuns returns the runs that have had a link, sorted by the time of their first link.
 func (ros *roster) linkedRuns() (list []*run) {
 	for _, p := range ros.places {
 		for i := range p.runs {
@@ -136,10 +138,10 @@ func (ros *roster) lostSince(number int, t time.Time) (numbers []int) {
 	return numbers
 }
 
-// earlyNotices returns the losses of links by which neighbors noticed the end of a peer before the lab did.
+// earlyNotices returns the link losses that neighbors reported before the lab learned that the peer had ended.
 func (ros *roster) earlyNotices(p *place, at time.Time) (list []notice) {
 	if p.Paused {
-		return nil // the pause has cost it its links
+		return nil // the peer lost its links because of the pause
 	}
 	for _, q := range ros.places {
 		if q == p || !q.running() || q.ends[p.ID] != nil {
@@ -149,7 +151,7 @@ func (ros *roster) earlyNotices(p *place, at time.Time) (list []notice) {
 			if l.far != p.ID {
 				continue
 			}
-			// A link that the peer outlived has ended for another reason.
+			// If the peer itself reported the loss of this link, the link ended before the peer did, for another reason.
 			endedWithIt := p.ends[q.ID] != nil || l.reason == string(wire.ReasonGoodbye)
 			if endedWithIt && at.Sub(l.at) < announcedFor {
 				list = append(list, notice{q.Number, l})
@@ -163,7 +165,7 @@ func (ros *roster) earlyNotices(p *place, at time.Time) (list []notice) {
 type Life struct {
 	Peer, Run      int
 	ID, How        string
-	Started, Ended time.Time // Ended is zero while it lives
+	Started, Ended time.Time // Ended is zero while the run is alive
 	Unreachable    bool
 }
 

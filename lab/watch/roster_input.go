@@ -9,7 +9,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// placeOrNew returns the place of that number, or nil if there can be none.
+// placeOrNew returns the place with the given number, and creates it if necessary. It returns nil if the number is out of
+// range.
 func (ros *roster) placeOrNew(number int) *place {
 	if number < 1 || number > MaxPlaces {
 		return nil
@@ -22,7 +23,8 @@ func (ros *roster) placeOrNew(number int) *place {
 	return ros.places[number-1]
 }
 
-// takeName notes that the fleet lists a peer, and returns its place, or nil if there can be none.
+// takeName records the name of a peer in the fleet's list, and returns its place. It returns nil if the number is out of
+// range.
 func (ros *roster) takeName(listed fleet.Peer) *place {
 	p := ros.placeOrNew(listed.Number)
 	if p != nil {
@@ -32,7 +34,7 @@ func (ros *roster) takeName(listed fleet.Peer) *place {
 	return p
 }
 
-// takeLiveness takes from the fleet's list whether a run lives of which no event has told.
+// takeLiveness takes from the fleet's list whether a run is alive. It is for a run that no event has reported yet.
 func (ros *roster) takeLiveness(p *place, listed fleet.Peer, now time.Time) {
 	p.Alive = listed.Alive
 	p.OutOfReach = listed.OutOfReach
@@ -41,7 +43,8 @@ func (ros *roster) takeLiveness(p *place, listed fleet.Peer, now time.Time) {
 	}
 }
 
-// visitor returns the place of a visitor that the fleet lists. It is nil if there can be none, or the list is out of date.
+// visitor returns the place of a visitor in the fleet's list. It returns nil if the number is out of range or the entry is
+// stale.
 func (ros *roster) visitor(listed fleet.Peer) *place {
 	p := ros.placeOrNew(listed.Number)
 	if p == nil || listed.Run < p.Run {
@@ -55,7 +58,7 @@ func (ros *roster) visitor(listed fleet.Peer) *place {
 func (ros *roster) updateVisitor(p *place, listed fleet.Peer, now time.Time) {
 	p.Addr = listed.Addr
 	p.Beside = listed.Beside
-	p.status.at = now // no answer of its own is awaited
+	p.status.at = now // a visitor is never polled, so nothing should wait for its status
 }
 
 func (ros *roster) setAddr(p *place, addr string) { p.Addr = addr }
@@ -67,7 +70,7 @@ func (ros *roster) setPaused(p *place, paused bool, at time.Time) {
 	p.pauses.add(at, paused)
 }
 
-// beginRun gives a place a new run. The one before must have ended.
+// beginRun adds a new run to a place. The previous run must have ended.
 func (ros *roster) beginRun(p *place, number int, at time.Time) {
 	if len(p.runs) == MaxRuns {
 		delete(ros.runs, p.runs[0].id)
@@ -89,7 +92,7 @@ func (ros *roster) beginRun(p *place, number int, at time.Time) {
 	ros.startedAt = later(ros.startedAt, at)
 }
 
-// identify learns the ID of a place's present run, and reports whether that is news.
+// identify sets the ID of a place's current run, and reports whether the ID is new.
 func (ros *roster) identify(p *place, id string) bool {
 	c := p.current()
 	if id == "" || c == nil || c.id == id {
@@ -101,13 +104,14 @@ func (ros *roster) identify(p *place, id string) bool {
 	return true
 }
 
-// describeEnd notes whether a run that is about to end may still live, and whether it has left for good.
+// describeEnd records two facts about a run that is about to end: whether it is only unreachable and may still be running, and
+// whether it has left permanently.
 func (ros *roster) describeEnd(p *place, how fleet.FaultKind, left bool) {
 	p.OutOfReach = how == silence
 	p.left = left
 }
 
-// endRun ends a place's present run, and reports whether there was one that lived.
+// endRun ends a place's current run. It returns false if the place has no living run.
 func (ros *roster) endRun(p *place, at time.Time, how string) bool {
 	c := p.current()
 	if c == nil || !c.ended.IsZero() {
@@ -119,7 +123,7 @@ func (ros *roster) endRun(p *place, at time.Time, how string) bool {
 	return true
 }
 
-// takeFault notes what a fault of the fleet's says of its peers, before events tell of its effect.
+// takeFault records what an injected fault implies about its peers, before events report its effects.
 func (ros *roster) takeFault(at time.Time, did fleet.Fault) {
 	for _, n := range did.Peers {
 		p := ros.placeOrNew(n)
@@ -137,9 +141,9 @@ func (ros *roster) takeFault(at time.Time, did fleet.Fault) {
 func (ros *roster) takeStatus(p *place, question Asked, s *node.Status) {
 	if c := p.current(); c != nil {
 		uptime := time.Duration(s.UptimeMS) * time.Millisecond
-		// Its word for when it began counts: nothing from before is expected at it, and a process takes a while to start.
+		// Trust the peer's own start time. A process takes a while to start, and no earlier message is expected at the peer.
 		c.began = later(c.began, question.at.Add(-uptime))
-		// It read its uptime at some time between the question and now.
+		// The peer read its uptime at some time between the request and now.
 		if upBy := ros.env.now.Add(-uptime); c.upBy.IsZero() || upBy.Before(c.upBy) {
 			c.upBy = upBy
 		}
@@ -153,7 +157,7 @@ func (ros *roster) takeStatus(p *place, question Asked, s *node.Status) {
 	p.root = s.Root
 }
 
-// verified takes what came of dialling a peer back, by which others tell siphoners.
+// verified records the outcome of a dial-back to a peer. Peers use dial-backs to detect peers that cannot be dialled.
 func (ros *roster) verified(number int, outcome string) {
 	p := ros.known(number)
 	if p == nil {
@@ -167,10 +171,10 @@ func (ros *roster) verified(number int, outcome string) {
 	}
 }
 
-// addEnd gives a peer its end of a link, and reports whether there was room for it.
+// addEnd records a peer's end of a link. It returns false if the peer already has too many ends.
 func (ros *roster) addEnd(p *place, far string, out bool, at time.Time) bool {
 	if p.ends[far] == nil && len(p.ends) > 2*node.MaxServe {
-		return false // no peer has so many: an engine tells nonsense
+		return false // no real peer has this many links, so the engine's events are wrong
 	}
 	p.ends[far] = &end{out: out, since: at}
 	if r := p.current(); r != nil && r.linkedAt.IsZero() {
@@ -179,7 +183,7 @@ func (ros *roster) addEnd(p *place, far string, out bool, at time.Time) bool {
 	return true
 }
 
-// setEager takes an event that says whether a peer pushes payload over a link, and reports whether the peer has that link.
+// setEager records whether a peer pushes payload over a link. It returns false if the peer has no such link.
 func (ros *roster) setEager(p *place, far string, eager bool, at time.Time) bool {
 	e := p.ends[far]
 	if e == nil {
@@ -190,10 +194,11 @@ func (ros *roster) setEager(p *place, far string, eager bool, at time.Time) bool
 	return true
 }
 
-// rttStep is by how much a round trip must change for the page to be told: a quarter. It varies all the time.
+// rttStep sets the threshold for updating a round-trip time: it must change by more than 1/rttStep. Round-trip times vary
+// constantly, and every update is sent to the web page.
 const rttStep = 4
 
-// updateEnd takes what a status says of a link. An event that came after the question is newer.
+// updateEnd updates a link end from a status. An event that arrived after the status was requested takes precedence.
 func (ros *roster) updateEnd(e *end, l *node.LinkStatus, asked time.Time) {
 	if rtt := time.Duration(l.RTTUS) * time.Microsecond; (rtt - e.rtt).Abs() > e.rtt/rttStep {
 		e.rtt = rtt
@@ -203,7 +208,7 @@ func (ros *roster) updateEnd(e *end, l *node.LinkStatus, asked time.Time) {
 	}
 }
 
-// loseEnd takes a link from a peer, if it has that, and remembers the loss.
+// loseEnd removes a peer's end of a link, if it exists, and records the loss.
 func (ros *roster) loseEnd(p *place, far, reason string, at time.Time) (lost lostLink, had bool) {
 	e := p.ends[far]
 	if e == nil {
@@ -215,7 +220,7 @@ func (ros *roster) loseEnd(p *place, far, reason string, at time.Time) (lost los
 	return lost, true
 }
 
-// dropEnds takes all links from a peer that has ended, and returns the IDs of their far peers.
+// dropEnds removes all link ends of a peer that has ended, and returns the IDs of the remote peers.
 func (ros *roster) dropEnds(p *place) []string {
 	far := slices.Collect(maps.Keys(p.ends))
 	clear(p.ends)

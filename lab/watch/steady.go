@@ -8,14 +8,15 @@ import (
 )
 
 const (
-	// steadyAfter is how long nothing is broken, and how long after the first message since then, until the tree that messages
-	// take has formed. What is counted from then on is steady.
+	// steadyAfter is how long the broadcast tree takes to form. A steady period begins after this long without a fault. The
+	// first message after a fault restarts the wait, because that message forms the tree.
 	steadyAfter = 2 * time.Second
-	// flightTime is how long a message may be on its way: one that was published so shortly before a fault may meet it.
+	// flightTime is how long a message may be in flight. A fault can affect a message that was published this shortly before
+	// it.
 	flightTime = 100 * time.Millisecond
 )
 
-// Counters are what peers count themselves, as far as figures are made of it.
+// Counters holds those of a peer's own counters that the figures use.
 type Counters struct{ Delivered, Duplicates, Announced uint64 }
 
 func (c Counters) plus(d Counters) Counters {
@@ -26,13 +27,13 @@ func (c Counters) minus(d Counters) Counters {
 	return Counters{c.Delivered - d.Delivered, c.Duplicates - d.Duplicates, c.Announced - d.Announced}
 }
 
-// steadyState is the part that knows when nothing was broken, and what the peers counted in those periods. Duplicates and
-// announcements are judged only then, since a repair rightly makes more of both.
+// steadyState is the part of the Model that tracks the periods without faults, and the peers' counters in those periods.
+// Duplicates and announcements are measured only in such periods, because a repair legitimately causes more of both.
 type steadyState struct {
 	roster   *roster
 	topology *topology
 
-	counters Counters         // the sum of what all runs reported last, also those that have ended
+	counters Counters         // the sum of the last reports of all runs, including runs that have ended
 	byPeer   map[int]Counters // what the present run of each peer reported last
 	share    steadyShare      // the steady periods, and their share of the counters
 }
@@ -41,10 +42,10 @@ func newSteadyState(ros *roster, topo *topology) *steadyState {
 	return &steadyState{roster: ros, topology: topo, byPeer: map[int]Counters{}}
 }
 
-// started notes that a peer counts from zero again.
+// started records that a peer has started, so its counters begin at zero.
 func (st *steadyState) started(p *place) { delete(st.byPeer, p.Number) }
 
-// count takes the counters of a peer's present run.
+// count records the counters of a peer's current run.
 func (st *steadyState) count(p *place, reported Counters) {
 	st.counters = st.counters.plus(reported.minus(st.byPeer[p.Number]))
 	st.byPeer[p.Number] = reported
@@ -52,26 +53,28 @@ func (st *steadyState) count(p *place, reported Counters) {
 
 func (st *steadyState) totals() Counters { return st.counters }
 
-// interrupt ends the steady state, because something is broken.
+// interrupt ends the steady period because of a fault.
 func (st *steadyState) interrupt() { st.share.interrupt() }
 
-// disturb ends the steady state. While begins is true, no new one begins.
+// disturb ends the steady period. After disturb(true), no new period begins until disturb(false) is called.
 func (st *steadyState) disturb(begins bool) {
 	st.share.interrupt()
 	st.share.disturbed = begins
 }
 
-// noteDelivery notices a peer that the machine has not let run. To its neighbors that is a pause, and they graft around it.
+// noteDelivery marks the steady period as stalled if a delivery was slow, which means that a busy machine did not schedule a
+// peer. The peer's neighbors see that as a pause, and graft other links to bypass it.
 func (st *steadyState) noteDelivery(publishedAt, at time.Time) {
 	if c := &st.share; !c.since.IsZero() && publishedAt.After(c.since) && at.Sub(publishedAt) > flightTime {
 		c.stalled = true
 	}
 }
 
-// update sees whether the mesh is steady, after peers were asked.
+// update checks whether the mesh is steady. It is called after a peer's status has arrived.
 func (st *steadyState) update(now time.Time) {
 	c := &st.share
-	// Once the mesh is whole, a link that only one end knows yet breaks nothing. A slow machine shows such links more often.
+	// Once the mesh is whole, a link that only one end has reported so far is not a fault. Such links are more common on a
+	// slow machine.
 	broken := len(st.topology.components()) > 1 || c.since.IsZero() && st.topology.flaw() != ""
 	if c.disturbed || broken || !st.topology.network().Whole() || slices.ContainsFunc(st.roster.all(), func(p *place) bool { return p.Paused }) {
 		c.interrupt()
@@ -81,7 +84,7 @@ func (st *steadyState) update(now time.Time) {
 	case c.since.IsZero():
 		c.since = now
 	case !c.active && !slices.ContainsFunc(st.roster.all(), func(p *place) bool { return p.running() && p.status.at.Sub(c.since) < steadyAfter }):
-		// All have been asked by now, so that nothing from before counts.
+		// All running peers have reported a recent status, so no counts from before the steady period are included.
 		if len(c.periods) == maxPeriods {
 			c.periods = slices.Delete(c.periods, 0, 1)
 		}
@@ -92,7 +95,8 @@ func (st *steadyState) update(now time.Time) {
 	}
 }
 
-// notePublication notes that a message was published: the first forms the tree.
+// notePublication records that a message was published. The first message after a fault forms the tree, so it restarts the
+// wait.
 func (st *steadyState) notePublication(at time.Time) {
 	if c := &st.share; !c.treeBegun && !c.since.IsZero() {
 		c.interrupt()
@@ -100,7 +104,7 @@ func (st *steadyState) notePublication(at time.Time) {
 	}
 }
 
-// covers reports whether a message was published, and had the time to arrive, in a steady period.
+// covers reports whether a message was published in a steady period, early enough to arrive before that period ended.
 func (st *steadyState) covers(msg *message) bool {
 	return slices.ContainsFunc(st.share.periods, func(s period) bool {
 		return !msg.publishedAt.Before(s.from) && msg.publishedAt.Before(s.until.Add(-flightTime))
@@ -114,12 +118,12 @@ func (st *steadyState) addFigures(f *Figures) {
 	f.Announce = quantity.Round3(announced)
 }
 
-// steadyShare adds up what peers count while nothing is broken.
+// steadyShare adds up the peers' counters over the steady periods.
 type steadyShare struct {
-	since     time.Time // since when nothing is broken, or the first message after that; zero while something is broken
-	treeBegun bool      // since is the time of that first message, which forms the tree
+	since     time.Time // when the last fault was over, or the time of the first message after that; zero during a fault
+	treeBegun bool      // since is the time of the first message after the fault, which forms the tree
 	active    bool      // the mesh is steady now
-	disturbed bool      // something is being done to the peers, of which events tell only once it has taken effect
+	disturbed bool      // an action on the peers is in progress; events report it only after it takes effect
 	periods   []period  // the newest steady periods; the last grows while active is true
 	atStart   Counters  // the counters when the last period began
 	atEnd     Counters  // the counters when peers were last asked in that period
@@ -141,8 +145,9 @@ func (c *steadyShare) interrupt() {
 	c.since, c.active, c.treeBegun, c.stalled = time.Time{}, false, false, false
 }
 
-// rates are the duplicates for each delivery, and the announcements in a second, while the mesh was steady; negative if unknown.
-// The duplicates of periods with a stall count only if there are no other periods, so that slow peers are judged too.
+// rates returns the duplicates per delivery and the announcements per second in the steady periods. A negative result is
+// unknown. The duplicates of stalled periods count only if no other period had a delivery, so that slow peers still get a
+// result.
 func (c *steadyShare) rates() (rmr, announced float64) {
 	all := *c
 	all.interrupt()

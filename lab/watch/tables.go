@@ -9,11 +9,12 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// The lab reads each peer's values from its table. Deliveries cannot tell them: a value also comes from a disk, or from a
-// neighbor's table.
+// The lab reads each peer's values directly from the peer's table. Deliveries are not enough, because a peer also gets values
+// from its disk and from its neighbors' tables.
 
 const (
-	// maxTopics is how many topics are compared one by one: those that were set last. Of the others only a checksum is kept.
+	// maxTopics is how many of the most recently set topics are compared individually. Other topics are compared only by a
+	// checksum.
 	maxTopics = 32
 	// maxWrites is how many of a topic's newest writes are remembered, to show what was replaced.
 	maxWrites = 5
@@ -21,15 +22,15 @@ const (
 	maxValue = 80
 )
 
-// valueTables is the part that keeps what the lab has read of the peers' tables, and compares them. It counts the writes at each
-// peer, to know when a table must be read again.
+// valueTables is the part of the Model that stores and compares what the lab has read from the peers' tables. It counts the
+// writes at each peer, to know when a table must be read again.
 //
-// Invariant: a table is replaced only by one of the present run that was asked for no earlier.
+// Invariant: a stored table is replaced only by a table of the peer's current run that was requested no earlier.
 type valueTables struct {
 	env    *environment
 	roster *roster
 
-	topics     []*topic            // the topics whose values are compared, the one that was set last first
+	topics     []*topic            // the topics whose values are compared, most recently set first
 	byPeer     map[int]*peerValues // what is known of each peer's values, over all its runs
 	unreadable string              // why the lab cannot read tables; empty if it can
 }
@@ -42,24 +43,25 @@ func newValueTables(env *environment, ros *roster) *valueTables {
 type peerValues struct {
 	table  *table               // the table as it was read last, perhaps in an earlier run; nil if it never was
 	writes uint64               // how many kept messages the peer has published or received
-	newest map[string]time.Time // when the newest value that the peer has had was set, by topic
+	newest map[string]time.Time // per topic: when the newest value that the peer has had was set
 }
 
 // table is what the lab read of a peer's values.
 type table struct {
-	asked   tableQuestion    // how far the peer was when the lab asked
-	entries map[string]entry // the values of the topics that were compared then; the zero entry is no value
+	asked   tableQuestion    // the peer's progress when the lab requested the table
+	entries map[string]entry // the values of the topics that were compared at that time; a zero entry means no value
 	count   int              // how many values the whole table has
 	sum     uint32           // a checksum of the whole table
 }
 
-// entry is a value, named by the message that set it.
+// entry is a value, identified by the ID of the message that set it.
 type entry struct {
 	id, text, by string
 	set          time.Time
 }
 
-// tableQuestion is how far a peer was when it was asked for its table. The answer is at least as new.
+// tableQuestion records a peer's progress at the time when its table was requested. The table that it returns is at least as
+// new.
 type tableQuestion struct {
 	number int    // the peer that was asked
 	run    int    // the peer's run at that time
@@ -67,7 +69,7 @@ type tableQuestion struct {
 	writes uint64 // how many kept messages the peer had published or received
 }
 
-// covers reports whether a table was asked for after its peer had a message with that ordinal.
+// covers reports whether the table was requested after the peer received msg, which has the given ordinal at that peer.
 func (q *tableQuestion) covers(msg *message, ordinal uint64) bool {
 	if msg.transient {
 		return ordinal <= q.writes
@@ -75,7 +77,7 @@ func (q *tableQuestion) covers(msg *message, ordinal uint64) bool {
 	return ordinal <= q.logged
 }
 
-// topic is one whose values are compared.
+// topic is a topic whose values are compared across peers.
 type topic struct {
 	name   string
 	writes []*message // the last maxWrites messages that set or deleted the value, the newest last
@@ -96,17 +98,18 @@ func (vt *valueTables) lastRead(p *place) *table { return vt.of(p).table }
 // writesAt counts the kept messages that a peer has published or received.
 func (vt *valueTables) writesAt(p *place) uint64 { return vt.of(p).writes }
 
-// newestValue is when the newest value of a topic was set that a peer has had, or zero.
+// newestValue returns when the newest value that a peer has had for a topic was set, or the zero time.
 func (vt *valueTables) newestValue(p *place, topic string) time.Time { return vt.of(p).newest[topic] }
 
-// setUnreadable says why the lab cannot read tables, or with an empty text that it can.
+// setUnreadable records why the lab cannot read tables. An empty string means that it can.
 func (vt *valueTables) setUnreadable(why string) { vt.unreadable = why }
 
 func (vt *valueTables) topicIndex(name string) int {
 	return slices.IndexFunc(vt.topics, func(t *topic) bool { return t.name == name })
 }
 
-// watchWrite notes that a peer has a kept message. Its topic takes the place of the one that was set longest ago.
+// watchWrite records that a peer has a kept message, and adds the message's topic to the compared topics. At the limit
+// maxTopics, the least recently set topic is dropped.
 func (vt *valueTables) watchWrite(p *place, msg *message) {
 	got := vt.of(p)
 	got.writes++
@@ -136,7 +139,7 @@ func (vt *valueTables) askTable(number int, logged uint64) tableQuestion {
 	return tableQuestion{number: number, run: p.Run, logged: logged, writes: vt.writesAt(p)}
 }
 
-// takeTable takes a peer's values.
+// takeTable stores the values that were read from a peer's table.
 func (vt *valueTables) takeTable(q tableQuestion, values []fleet.Message) {
 	p := vt.roster.known(q.number)
 	if p == nil || p.Run != q.run {
@@ -158,18 +161,18 @@ func (vt *valueTables) takeTable(q tableQuestion, values []fleet.Message) {
 			}
 			vt.topics = append(vt.topics, &topic{name: v.Topic})
 		}
-		set, _ := time.Parse(time.RFC3339Nano, v.Time) // without it, the value counts as the oldest
+		set, _ := time.Parse(time.RFC3339Nano, v.Time) // after an error the time is zero, so the value counts as the oldest
 		t.entries[v.Topic] = entry{id: v.ID, text: quantity.Cut(v.Text, maxValue), by: v.Name, set: set}
 	}
 	vt.of(p).table = t
 }
 
-// hasValues reports whether there is a reason to read tables.
+// hasValues reports whether any kept value is known to exist. Otherwise the tables need not be read.
 func (vt *valueTables) hasValues() bool {
 	return len(vt.topics) > 0 || slices.ContainsFunc(vt.roster.all(), func(p *place) bool { return p.status.values > 0 })
 }
 
-// readable returns the peers whose tables can be read now, if there is a reason to read any.
+// readable returns the peers whose tables can be read now. It returns nil if no kept value is known to exist.
 func (vt *valueTables) readable() (list []*place) {
 	if !vt.hasValues() {
 		return nil
@@ -200,7 +203,7 @@ func (vt *valueTables) tableStale(p *place) bool {
 	return last == nil || last.asked.run != p.Run || last.asked.writes != vt.writesAt(p)
 }
 
-// value is what a peer's table had for a topic. False says that the lab has not read that.
+// value returns the entry for a topic in a peer's table as last read. If the lab has not read that topic, known is false.
 func (vt *valueTables) value(p *place, topic string) (e entry, known bool) {
 	if last := vt.lastRead(p); last != nil {
 		e, known = last.entries[topic]

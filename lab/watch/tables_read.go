@@ -10,15 +10,16 @@ import (
 )
 
 const (
-	// tableEvery is how often a table is read of which no change is known: neighbors also change it without a message.
+	// tableEvery is how often a table is read when no change is known. Anti-entropy can change a table without any message.
 	tableEvery = time.Second
-	// valuesPerPause is how many values of a table add one more pause between its readings, so that large ones are read rarely.
+	// valuesPerPause makes large tables be read less often. The interval between reads grows by its base length for each
+	// valuesPerPause values in the table.
 	valuesPerPause = 50
-	// tableFor is how long a reading may take. A new peer first waits for its neighbors' values.
+	// tableFor is the timeout for reading a table. It is long because a new peer first waits for its neighbors' values.
 	tableFor = 15 * time.Second
 )
 
-// tableReader reads the peers' tables now and then. It goes by the wall clock, since the fleet's may stand still.
+// tableReader polls the peers' tables. It uses the wall clock, because the fleet's clock may be paused.
 type tableReader struct {
 	wg      sync.WaitGroup
 	mu      sync.Mutex
@@ -26,7 +27,7 @@ type tableReader struct {
 	readAt  map[int]time.Time
 }
 
-// poll begins to read the tables whose time it is. It does not wait for them.
+// poll starts reading the tables that are due. It does not wait for the reads to finish.
 func (r *tableReader) poll(ctx context.Context, w *Watch) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -69,7 +70,7 @@ func (w *Watch) readTable(ctx context.Context, number int) {
 		values, err = keeper.Values(ctx, number)
 	}
 	w.Read(func(m *Model) {
-		switch { // after another error the peer is ending or loading, and its value is shown as unknown
+		switch { // any other error means that the peer is stopping or loading, and its values are shown as unknown
 		case err == nil:
 			m.tables.setUnreadable("")
 			m.tables.takeTable(question, values)
@@ -80,8 +81,8 @@ func (w *Watch) readTable(ctx context.Context, number int) {
 	w.nudge()
 }
 
-// Refresh reads the peers' tables, one after the other, and has subscribers told at once of all that has changed. It is for
-// a simulator whose time stands still.
+// Refresh reads the peers' tables one at a time, and then immediately notifies subscribers of all changes. It is for a
+// simulator whose clock is paused.
 func (w *Watch) Refresh(ctx context.Context) {
 	var running []int
 	w.Read(func(m *Model) {

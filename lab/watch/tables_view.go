@@ -10,28 +10,29 @@ import (
 // Tables compares the peers' kept values.
 type Tables struct {
 	Topics []TopicView `json:"topics"`
-	More   int         `json:"more,omitempty"`   // values of the largest table that Topics has no room for
-	Differ bool        `json:"differ,omitempty"` // the whole tables of the living peers
-	Why    string      `json:"why,omitempty"`    // the lab cannot read tables
+	More   int         `json:"more,omitempty"`   // the most values that any table has beyond those in Topics
+	Differ bool        `json:"differ,omitempty"` // the complete tables of the living peers differ
+	Why    string      `json:"why,omitempty"`    // why the lab cannot read tables; empty if it can
 }
 
-// TopicView is one topic at all peers. A peer that is in none of its lists has not told, or is down and had no value.
+// TopicView shows the value of one topic at all peers. A peer is in none of the lists if its table has not been read, or if it
+// is down and had no value.
 type TopicView struct {
 	Topic    string    `json:"topic"`
 	State    string    `json:"state"`              // same, diverged, deleted, on-disk, gone or unknown
 	Versions []Version `json:"versions"`           // in the order in which they were set
 	Without  []int     `json:"without,omitempty"`  // living peers that have no value
-	Replaced []string  `json:"replaced,omitempty"` // the texts of the last writes that lost
+	Replaced []string  `json:"replaced,omitempty"` // the texts of the most recent values that were replaced
 }
 
-// Version is one value of a topic, and where it is.
+// Version is one value of a topic, with the peers that have it.
 type Version struct {
-	ID     string `json:"id"` // of the message that set it
+	ID     string `json:"id"` // the ID of the message that set the value
 	Text   string `json:"text"`
 	By     string `json:"by"`
-	Peers  []int  `json:"peers,omitempty"`   // have it in their tables
-	OnDisk []int  `json:"on_disk,omitempty"` // had it when they ended, and have a data folder
-	Gone   []int  `json:"gone,omitempty"`    // likewise, and have none
+	Peers  []int  `json:"peers,omitempty"`   // peers that have the value in their tables
+	OnDisk []int  `json:"on_disk,omitempty"` // peers that had the value when they ended, and have a data folder
+	Gone   []int  `json:"gone,omitempty"`    // peers that had the value when they ended, and have no data folder
 }
 
 func (vt *valueTables) view() *Tables {

@@ -9,20 +9,22 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// topology is the part that adds up the roster's reports to links and components, and knows the faults of the network. It says
-// whether the mesh is whole.
+// topology is the part of the Model that combines the peers' reports into links and components. It also tracks the network
+// faults, and decides whether the mesh is whole.
 //
-// Invariant: the links follow the roster. For that, Model calls a relink method after each change of a run or of an end.
+// Invariant: the links match the roster. To keep that true, the Model calls a relink method after each change of a run or a
+// link end.
 type topology struct {
 	env    *environment
 	roster *roster
 
-	links          map[pair]*Link          // each link, as its two ends add up
-	networks       timeline[fleet.Network] // the cuts, delays and losses of the network, now and in the past
-	current        componentTable          // the components, as they were last worked out
-	componentsPast timeline[map[int]int]   // the component of each running peer, now and in the past
+	links          map[pair]*Link          // each link, combined from its two ends
+	networks       timeline[fleet.Network] // the history of the network's partitions, delays and packet loss
+	current        componentTable          // the components, as last computed
+	componentsPast timeline[map[int]int]   // the history of each running peer's component
 	changedAt      time.Time               // the latest change of a peer, a link or the network
-	formedMS       float64                 // from the newest start until the mesh was whole for the first time; negative before that
+	// milliseconds from the last peer's start until the mesh was first whole; negative before that
+	formedMS float64
 }
 
 func newTopology(env *environment, ros *roster) *topology {
@@ -39,20 +41,20 @@ func sortedPairs[V any](set map[pair]V) []pair {
 }
 
 const (
-	LinkWhole = "up"    // both ends have it
-	LinkHalf  = "half"  // one end has it: it is about to be, or no longer is
-	LinkDying = "dying" // its other end is gone, or the network between is cut; the other end does not know yet
+	LinkWhole = "up"    // both peers report the link
+	LinkHalf  = "half"  // only one peer reports the link, because it is being opened or closed
+	LinkDying = "dying" // one peer is gone or partitioned, and the other peer has not noticed yet
 )
 
 type Link struct {
-	From  int     `json:"from"` // dialled
+	From  int     `json:"from"` // the peer that dialled
 	To    int     `json:"to"`
 	State string  `json:"state"`
-	Eager bool    `json:"eager"` // payload goes over it, in one direction at least
-	Push  [2]bool `json:"push"`  // whether From pushes payload to To, and To to From
+	Eager bool    `json:"eager"` // the link carries payload in at least one direction
+	Push  [2]bool `json:"push"`  // [0]: From pushes payload to To; [1]: To pushes payload to From
 	Since float64 `json:"since"`
 	RTT   int64   `json:"rtt_us"`
-	Has   [2]bool `json:"has"` // whether From has it, and To
+	Has   [2]bool `json:"has"` // [0]: From reports the link; [1]: To reports the link
 }
 
 type LostLink struct {
@@ -70,7 +72,8 @@ func (topo *topology) changed(at time.Time) {
 	topo.changedAt = later(topo.changedAt, at)
 }
 
-// identified works out the links of a peer whose ID has just become known. Its neighbors may have reported them before.
+// identified recomputes the links of a peer whose ID has just become known. Its neighbors may have reported those links
+// earlier.
 func (topo *topology) identified(p *place) {
 	for _, q := range topo.roster.all() {
 		if q.ends[p.ID] != nil {
@@ -80,7 +83,7 @@ func (topo *topology) identified(p *place) {
 	topo.relinkAll(p)
 }
 
-// relink works out the link between two places again, after an end of it has changed.
+// relink recomputes the link between two places after one of its ends has changed.
 func (topo *topology) relink(a, b int) {
 	p, q := topo.roster.known(min(a, b)), topo.roster.known(max(a, b))
 	if p == nil || q == nil || p == q {
@@ -144,7 +147,8 @@ func (topo *topology) combine(p, q *place) *Link {
 	return l
 }
 
-// endTo is p's end of a link to q, and whether it is to q's present run. If there are two, the present one counts.
+// endTo returns p's end of a link to q, and whether the link is to q's current run. If p has links to several runs of q, it
+// prefers the current run.
 func (topo *topology) endTo(p, q *place) (e *end, present bool) {
 	if p.Visitor {
 		return topo.mirror(p, q)

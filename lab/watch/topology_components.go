@@ -7,10 +7,10 @@ import (
 	meshrule "hearsay/lab/topology"
 )
 
-// componentTable is the components of the mesh: running peers that reach one another over links. They are numbered from 1 in the order
-// of their lowest members, so that a component keeps its number while others come and go behind it.
+// componentTable holds the connected components of the running peers. Components are numbered from 1, in the order of their
+// lowest peer numbers. So a component keeps its number when later components appear or disappear.
 type componentTable struct {
-	dirty bool        // something has changed since the table was worked out
+	dirty bool        // the topology has changed since the table was computed
 	of    map[int]int // the number of each running peer's component, by the peer's number
 	list  [][]int     // the peers of each component
 }
@@ -22,7 +22,7 @@ func (topo *topology) components() [][]int {
 	mesh := meshrule.Mesh{Peers: make([]meshrule.Peer, len(topo.roster.all())), Links: topo.linksByPlace()}
 	for i, p := range topo.roster.all() {
 		mesh.Peers[i].Running = p.running()
-		mesh.Peers[i].Unreachable = p.Visitor // without links it is no component
+		mesh.Peers[i].Unreachable = p.Visitor // a visitor without links does not count as a component
 	}
 	of, list := make(map[int]int, len(topo.roster.all())), mesh.Parts()
 	if topo.env.nodes {
@@ -42,7 +42,8 @@ func (topo *topology) components() [][]int {
 	return list
 }
 
-// nodeComponents are the sides of the network. A node may send to any other, whatever the topology says.
+// nodeComponents returns the components for Maelstrom nodes, which are the sides of the network partition. A node may send to
+// any other node, regardless of the topology that it was given.
 func (topo *topology) nodeComponents() (parts [][]int) {
 	for i, p := range topo.roster.all() {
 		if !p.running() {
@@ -71,13 +72,13 @@ func (topo *topology) componentNumbers() map[int]int {
 	return topo.current.of
 }
 
-// componentHistory is componentNumbers, now and in the past.
+// componentHistory returns the history of componentNumbers.
 func (topo *topology) componentHistory() timeline[map[int]int] {
 	topo.components()
 	return topo.componentsPast
 }
 
-// linksByPlace is what package topology must know of links.
+// linksByPlace returns the links of each place in the form that package topology needs.
 func (topo *topology) linksByPlace() func(place int) []meshrule.Link {
 	list := make([][]meshrule.Link, len(topo.roster.all()))
 	for _, l := range topo.links {
@@ -90,14 +91,14 @@ func (topo *topology) linksByPlace() func(place int) []meshrule.Link {
 			list[to] = append(list[to], meshrule.Link{To: from, Agreed: agreed})
 		}
 	}
-	for _, links := range list { // the order decides which flaw is named
+	for _, links := range list { // sort, because the order decides which flaw is reported
 		slices.SortFunc(links, func(a, b meshrule.Link) int { return a.To - b.To })
 	}
 	return func(place int) []meshrule.Link { return list[place] }
 }
 
-// flaw says what keeps the running peers from being one good mesh, or nothing if they are one. Each side of a cut network
-// is a mesh of its own.
+// flaw says why the running peers do not form one healthy mesh. It returns "" if they do. Each side of a network partition is
+// checked as a separate mesh.
 func (topo *topology) flaw() string {
 	if topo.roster.running() == 0 {
 		return "no peer is running"
@@ -135,14 +136,15 @@ func (topo *topology) flaw() string {
 // hasFormed reports whether the mesh was ever whole.
 func (topo *topology) hasFormed() bool { return topo.formedMS >= 0 }
 
-// noteWhole notes that the mesh is whole since the latest change.
+// noteWhole records that the mesh has been whole since the latest topology change.
 func (topo *topology) noteWhole() {
 	if !topo.hasFormed() && topo.roster.running() > 1 {
 		topo.formedMS = sinceMS(topo.roster.lastStart(), topo.changedAt)
 	}
 }
 
-// isRoot reports whether a peer is a root: it says so itself, or has the lowest ID. A paused one is as long as others follow it.
+// isRoot reports whether a peer is a root. It is if it reports itself as the root, or if it has reported no root and has the
+// lowest ID. A paused peer remains a root only while other peers follow it.
 func (topo *topology) isRoot(p *place) bool {
 	if topo.env.nodes {
 		return false

@@ -14,7 +14,7 @@ func (topo *topology) network() fleet.Network { return topo.networks.last() }
 
 func (topo *topology) networkHistory() timeline[fleet.Network] { return topo.networks }
 
-// takeFault takes a fault of the network.
+// takeFault applies a network fault.
 func (topo *topology) takeFault(at time.Time, did fleet.Fault) {
 	topo.networks.add(at, topo.network().With(did))
 	for k := range topo.links {
@@ -25,7 +25,7 @@ func (topo *topology) takeFault(at time.Time, did fleet.Fault) {
 // apart reports whether the network between two peers is cut.
 func (topo *topology) apart(a, b int) bool { return topo.network().Apart(a, b) }
 
-// cut is the sides of the network as people write them: groups of numbers. A whole network has none.
+// cut returns the sides of the network partition as groups of peer numbers. It is empty if there is no partition.
 func (topo *topology) cut() [][]int {
 	n := topo.network()
 	if !n.Cut() {
@@ -60,7 +60,7 @@ func (topo *topology) sides() int {
 	return len(sides)
 }
 
-// side is the side of the network that a peer is on. One that loses all that it sends is cut off like an isolated one.
+// side returns the side of the network partition that a peer is on. A peer with 100% outgoing packet loss counts as isolated.
 func side(n fleet.Network, peer int) int {
 	if n.Loss[peer] >= 1 {
 		return -peer
@@ -68,7 +68,8 @@ func side(n fleet.Network, peer int) int {
 	return n.Side(peer)
 }
 
-// losing is the share that is lost of what a peer sends at some time, and for how long that was so; nil if nothing was.
+// losing returns a peer's outgoing packet loss at time t, and the period in which that loss applied. The period is nil if
+// there was no loss.
 func (topo *topology) losing(peer int, t time.Time) (quantity.Share, *period) {
 	i := topo.networks.index(t)
 	if i < 0 {
@@ -78,7 +79,8 @@ func (topo *topology) losing(peer int, t time.Time) (quantity.Share, *period) {
 	return share, topo.networks.period(t, func(n fleet.Network) bool { return share > 0 && n.Loss[peer] == share })
 }
 
-// lossBetween finds the loss that keeps a message from a peer: all that have it lose what they send, or the peer does.
+// lossBetween finds the packet loss that keeps a message from a peer. Either all peers in have, which hold the message, have
+// outgoing loss, or the peer itself does. The period s is nil if neither is the case.
 func (topo *topology) lossBetween(have []int, peer int) (loser int, share quantity.Share, s *period) {
 	for _, loser = range have {
 		if share, s = topo.losing(loser, topo.env.now); s == nil {

@@ -1,8 +1,8 @@
 package watch
 
-// viewPeers returns the peers that the fleet has told of.
+// viewPeers returns views of the peers that the fleet has reported.
 func (topo *topology) viewPeers() []PeerView {
-	topo.components() // each view names its component
+	topo.components() // update the components, because each view includes its component
 	list := []PeerView{}
 	for _, p := range topo.roster.all() {
 		if p.seen {

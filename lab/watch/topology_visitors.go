@@ -5,10 +5,11 @@ import (
 	"time"
 )
 
-// A visitor is a node that the lab did not start. It has a place, so that it is drawn and has a side. It reports nothing
-// itself: its links are those that its neighbors report, and no delivery is expected of it.
+// A visitor is a peer that the lab did not start. It has a place, so that it is drawn and belongs to a side of a partition. It
+// reports nothing itself. Its links are those that its neighbors report, and no delivery is expected at it.
 
-// moveBeside follows the fleet, which places a visitor that comes during a cut. It reports whether the network has changed.
+// moveBeside puts a visitor that joins during a partition on the side that the fleet chose for it. It reports whether the
+// network has changed.
 func (topo *topology) moveBeside(visitor *place, now time.Time) bool {
 	n := topo.network()
 	if !n.Cut() || n.Beside[visitor.Number] == visitor.Beside {
@@ -19,7 +20,7 @@ func (topo *topology) moveBeside(visitor *place, now time.Time) bool {
 	return true
 }
 
-// relinkTo works out the links of a visitor again. It has no ends of its own.
+// relinkTo recomputes the links of a visitor. It checks all peers, because a visitor reports no link ends itself.
 func (topo *topology) relinkTo(visitor *place) {
 	for _, q := range topo.roster.all() {
 		if q.seen {
@@ -28,7 +29,8 @@ func (topo *topology) relinkTo(visitor *place) {
 	}
 }
 
-// mirror is a visitor's end of the link that a peer reports, and whether the link is with the visitor's present run.
+// mirror derives a visitor's end of a link from the end that the other peer reports. It also reports whether the link is to
+// the visitor's current run.
 func (topo *topology) mirror(visitor, peer *place) (*end, bool) {
 	e := peer.ends[visitor.ID]
 	if e == nil || !visitor.Alive {
@@ -44,8 +46,8 @@ func (topo *topology) linkedOnItsSide(visitor *place) bool {
 	})
 }
 
-// unlinked says that a visitor has no link although a peer on its side could take one, and why. Otherwise it is empty.
-// It also speaks of one that has left during this cut, because no peer would see that one start again.
+// unlinked returns an explanation if a visitor has no link although a peer on its side could accept one. Otherwise it returns
+// "". This includes a visitor that left during the current partition, because no peer would notice if that visitor restarted.
 func (topo *topology) unlinked(p *place) string {
 	if !p.Visitor || topo.linkedOnItsSide(p) || !p.Alive && !topo.leftDuringCut(p) {
 		return ""
@@ -68,7 +70,7 @@ func (topo *topology) leftDuringCut(visitor *place) bool {
 	return n.Cut() && last != nil && (n.Names(visitor.Number) || last.ended.After(topo.networks[len(topo.networks)-1].from))
 }
 
-// visitorIsRoot reports whether peers follow a visitor, which does not say itself what it takes for the root.
+// visitorIsRoot reports whether peers follow a visitor as their root. A visitor does not report its own root.
 func (topo *topology) visitorIsRoot(visitor *place) bool {
 	return topo.linkedOnItsSide(visitor) && slices.ContainsFunc(topo.roster.all(), func(q *place) bool {
 		return q.running() && q.root != "" && q.root == visitor.ID

@@ -10,19 +10,22 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// A fault's trace is written once, when the mesh has recovered: a span cannot be changed after it is sent.
+// A fault's trace is written once, after the mesh has recovered, because a span cannot be changed after it is sent.
 const (
-	// traceAfter is how long the mesh must be quiet first. Peers' spans take half of that through a collector.
+	// traceAfter is how long the mesh must be quiet before the trace is written. The peers' spans take half of that time to
+	// pass through a collector.
 	traceAfter = time.Second
-	// healsWithin is how long a trace waits for a peer's repair, whose dials to a dead machine have to time out.
+	// healsWithin is how long a trace waits for a peer's heal. The peer's dials to a dead machine must time out first.
 	healsWithin = 5 * time.Second
-	// traceWithin is when a trace is written although the mesh is not whole.
+	// traceWithin is the time after which a trace is written even if the mesh is not whole.
 	traceWithin = 20 * time.Second
-	// maxSteps bounds the spans of one trace, to what a person can scroll through. hearsay.omitted counts the others.
+	// maxSteps limits the spans of one trace to what a person can scroll through. The attribute hearsay.omitted counts the
+	// rest.
 	maxSteps = 500
 )
 
-// faultTracer is the part that writes a trace for each fault: the fault's span, and beneath it the steps of the recovery.
+// faultTracer is the part of the Model that writes a trace for each fault. The fault is the root span, and the steps of the
+// recovery are its children.
 type faultTracer struct {
 	env      *environment
 	roster   *roster
@@ -30,14 +33,14 @@ type faultTracer struct {
 	faults   *faultLog
 
 	untraced []int      // the numbers of the faults whose traces are not written yet
-	moves    ring[move] // the newest dials and changes of root, of which steps are made
+	moves    ring[move] // the newest dials and root changes, from which the steps are built
 }
 
 func newFaultTracer(env *environment, ros *roster, topo *topology, faults *faultLog) *faultTracer {
 	return &faultTracer{env: env, roster: ros, topology: topo, faults: faults, moves: ring[move]{limit: maxMoves}}
 }
 
-// await notes that a new fault needs a trace, if faults get spans at all.
+// await records that a new fault needs a trace, if tracing of faults is enabled.
 func (tr *faultTracer) await(f *Fault) {
 	if tr.env.cfg.Fault != nil {
 		tr.untraced = append(tr.untraced, f.Number)
@@ -47,14 +50,14 @@ func (tr *faultTracer) await(f *Fault) {
 
 func (tr *faultTracer) addMove(x move) { tr.moves.add(x) }
 
-// finishTraces returns the spans of the faults whose traces are due, or with force those of all that have none yet.
+// finishTraces returns the spans of the faults whose traces are due. If force is true, all unwritten traces are due.
 func (tr *faultTracer) finishTraces(force bool) (spans []*tracepb.Span) {
 	tr.untraced = slices.DeleteFunc(tr.untraced, func(number int) bool {
 		f := tr.faults.at(number)
 		if f == nil {
 			return true
 		}
-		crowded := tr.faults.at(number+maxOpenFaults) != nil // it is not followed any longer
+		crowded := tr.faults.at(number+maxOpenFaults) != nil // so many newer faults exist that this one is no longer tracked
 		if !force && !crowded && !tr.traceDue(f) {
 			return false
 		}
@@ -76,7 +79,7 @@ func (tr *faultTracer) traceDue(f *Fault) bool {
 	}
 	last := f.at.Add(quantity.Duration(max(f.Healed, f.Slots)))
 	for _, x := range tr.movesAfter(f) {
-		// Dials across a cut fail for as long as it lasts.
+		// Ignore failed dials, because dials across a partition keep failing for as long as it lasts.
 		if x.kind == stepRoot || x.outcome == dialLinked {
 			last = later(last, x.end)
 		}
@@ -88,7 +91,7 @@ func (tr *faultTracer) traceDue(f *Fault) bool {
 	return tr.env.now.Sub(last) >= wait && tr.topology.rootsAgreed()
 }
 
-// traceOf returns the fault's span, and beneath it one for each step of the recovery.
+// traceOf returns the fault's span, followed by one child span for each step of the recovery.
 func (tr *faultTracer) traceOf(f *Fault) []*tracepb.Span {
 	root := labSpan(f.span, "fault "+string(f.Kind), f.at, f.at)
 	root.Attributes = textAttrs("hearsay.fault", string(f.Kind), "hearsay.what", f.What, "hearsay.peers", quantity.List(f.Peers))
@@ -105,7 +108,7 @@ func (tr *faultTracer) traceOf(f *Fault) []*tracepb.Span {
 	omitted := 0
 	for _, s := range tr.steps(f) {
 		span := s.span(f, len(spans))
-		// Jaeger takes a span that ends after its parent for clock skew.
+		// Extend the root span, because Jaeger treats a child that ends after its parent as clock skew.
 		root.EndTimeUnixNano = max(root.EndTimeUnixNano, span.EndTimeUnixNano)
 		if len(spans) > maxSteps && (s.kind == stepNoticed || s.kind == stepDial) {
 			omitted++
@@ -136,11 +139,11 @@ func labSpan(ref SpanRef, name string, start, end time.Time) *tracepb.Span {
 	return &tracepb.Span{
 		TraceId: ref.Trace[:], SpanId: ref.Span[:], Name: name, Kind: tracepb.Span_SPAN_KIND_INTERNAL,
 		StartTimeUnixNano: uint64(start.UnixNano()),
-		EndTimeUnixNano:   uint64(max(end.UnixNano(), start.UnixNano()+1)), // Jaeger warns of a span that lasts nothing
+		EndTimeUnixNano:   uint64(max(end.UnixNano(), start.UnixNano()+1)), // Jaeger warns about spans of zero length
 	}
 }
 
-// textAttrs makes attributes of keys and values, and leaves out the empty ones.
+// textAttrs builds attributes from alternating keys and values. It omits empty values.
 func textAttrs(pairs ...string) (list attrs) {
 	for pair := range slices.Chunk(pairs, 2) {
 		if pair[1] != "" {
@@ -150,7 +153,7 @@ func textAttrs(pairs ...string) (list attrs) {
 	return list
 }
 
-// faultRef names a fault's span. The same fault at the same time has the same IDs.
+// faultRef returns the IDs of a fault's span. They are deterministic: the same fault at the same time gets the same IDs.
 func faultRef(f *Fault) (ref SpanRef) {
 	at := uint64(f.at.UnixNano())
 	copy(ref.Trace[:], "fault")
@@ -160,7 +163,7 @@ func faultRef(f *Fault) (ref SpanRef) {
 	return ref
 }
 
-// refOf names a peer's span. One with malformed IDs has no name.
+// refOf returns the IDs of a peer's span, or the zero value if they are malformed.
 func refOf(s *tracepb.Span) (ref SpanRef) {
 	if len(s.TraceId) == len(ref.Trace) && len(s.SpanId) == len(ref.Span) {
 		copy(ref.Trace[:], s.TraceId)

@@ -10,7 +10,7 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// The steps of a recovery, as the attribute hearsay.step names them.
+// These are the kinds of recovery steps. They are the values of the attribute hearsay.step.
 const (
 	stepNoticed = "noticed"
 	stepDial    = "dial"
@@ -18,7 +18,7 @@ const (
 	stepWhole   = "whole"
 )
 
-// maxMoves is how many dials and changes of root are remembered, for the faults that have no trace yet. The oldest goes first.
+// maxMoves is how many dials and root changes are remembered for faults that have no trace yet. The oldest are dropped first.
 const maxMoves = 4096
 
 const dialLinked = "linked"
@@ -28,25 +28,26 @@ type step struct {
 	kind       string
 	name       string
 	start, end time.Time
-	peers      []int   // that did it
-	outcome    string  // of a dial
+	peers      []int   // the peers that performed the step
+	outcome    string  // the outcome of a dial
 	reason     string  // why a link ended, or a dial failed
 	source     SpanRef // the peer's own span, if it has one
 }
 
-// move is a dial, or a peer's change of root. Nothing says why a peer made it, so it is counted to the last fault before it.
+// move is a dial, or a peer's change of root. Peers do not report the cause, so a move is attributed to the last fault before
+// it.
 type move struct {
 	kind       string // stepDial or stepRoot
 	peer       int
-	far        string // the ID of the peer that it dialled, or of its new root
-	farName    string // in case that ID is unknown
+	far        string // the ID of the dialled peer, or of the new root
+	farName    string // the name or address to show if that ID is unknown
 	start, end time.Time
 	outcome    string
 	reason     string
-	source     SpanRef // zero if it is known by an event
+	source     SpanRef // the peer's span; zero if the move is known only from an event
 }
 
-// steps returns what the mesh has done since a fault, in the order of their ends.
+// steps returns what the mesh has done since a fault, sorted by end time.
 func (tr *faultTracer) steps(f *Fault) []step {
 	if !f.changesLinks() || tr.env.foreign {
 		return nil
@@ -65,14 +66,14 @@ func (tr *faultTracer) steps(f *Fault) []step {
 	return list
 }
 
-// movesAfter returns the moves from a fault until the next.
+// movesAfter returns the moves between a fault and the next fault that changes links.
 func (tr *faultTracer) movesAfter(f *Fault) (list []move) {
 	next := tr.faults.at(f.Number + 1)
 	for next != nil && (!next.changesLinks() || !next.at.After(f.at)) {
 		next = tr.faults.at(next.Number + 1)
 	}
 	for _, x := range tr.moves.list {
-		// A status dates to the millisecond.
+		// Times that come from a status have a resolution of one millisecond.
 		since := !x.end.Before(f.at.Add(-time.Millisecond))
 		if since && (next == nil || x.start.Before(next.at)) {
 			list = append(list, x)
@@ -95,7 +96,8 @@ func (tr *faultTracer) noticeSteps(f *Fault) (list []step) {
 	return list
 }
 
-// dialSteps has each dial once. One that made a link is known by an event, and also by a span if the peer is traced.
+// dialSteps returns one step for each dial. A successful dial is reported by an event, and also by a span if the peer is
+// traced, so duplicates are removed.
 func (tr *faultTracer) dialSteps(moves []move) (list []step) {
 	type link struct {
 		peer int
@@ -120,7 +122,8 @@ func (tr *faultTracer) dialSteps(moves []move) (list []step) {
 	return list
 }
 
-// rootSteps has one step for each new root, from its first follower to its last. It leaves out roots that peers tried on the way.
+// rootSteps returns one step for each new root. The step lasts from when the first peer followed that root until the last peer
+// did. Roots that peers followed only temporarily are omitted.
 func (tr *faultTracer) rootSteps(f *Fault, moves []move) (list []step) {
 	last := map[int]move{}
 	for _, x := range moves {

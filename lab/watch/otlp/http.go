@@ -15,7 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// The two encodings of OTLP over HTTP. An answer has that of its request.
+// These are the two encodings of OTLP over HTTP. A response uses the same encoding as its request.
 const (
 	typeProtobuf = "application/x-protobuf"
 	typeJSON     = "application/json"
@@ -26,7 +26,7 @@ func contentType(q *http.Request) string {
 	return kind
 }
 
-// post takes spans at /v1/traces.
+// post handles the requests to /v1/traces.
 func (r *Receiver) post(w http.ResponseWriter, q *http.Request) {
 	if q.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)
@@ -66,7 +66,8 @@ func readRequest(q *http.Request, kind string) (*coltrace.ExportTraceServiceRequ
 	return req, proto.Unmarshal(data, req)
 }
 
-// jsonToProtobuf goes through pdata, since protobuf's own JSON would read OTLP's hexadecimal IDs as base64.
+// jsonToProtobuf converts OTLP JSON to protobuf. It uses pdata, because protojson would decode OTLP's hexadecimal IDs as
+// base64.
 func jsonToProtobuf(data []byte) ([]byte, error) {
 	traces, err := new(ptrace.JSONUnmarshaler).UnmarshalTraces(data)
 	if err != nil {
@@ -75,7 +76,7 @@ func jsonToProtobuf(data []byte) ([]byte, error) {
 	return new(ptrace.ProtoMarshaler).MarshalTraces(traces)
 }
 
-// refuse answers with a Status message, as OTLP demands of every error.
+// refuse responds with a Status message, as OTLP requires for every error.
 func refuse(w http.ResponseWriter, q *http.Request, httpCode int, code codes.Code, why string) {
 	// The reason may quote the request, and protobuf encodes only valid UTF-8.
 	reply(w, q, httpCode, status.New(code, strings.ToValidUTF8(why, "?")).Proto())
@@ -92,5 +93,5 @@ func reply(w http.ResponseWriter, q *http.Request, httpCode int, message proto.M
 	}
 	w.Header().Set("Content-Type", kind)
 	w.WriteHeader(httpCode)
-	_, _ = w.Write(data) // a client that has gone needs no answer
+	_, _ = w.Write(data) // an error means that the client has disconnected
 }
