@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// Blackout is the Order.Fault that ends peers at one instant, and starts them again. Its faults are a Kill with Power set, and
-// a Start. The caller lets time pass between them.
+// Blackout is the Order.Fault that simulates a power failure: it ends peers at the same instant, and later restarts them. It
+// consists of two faults, a Kill with Power set and a Start. The caller waits between them.
 const Blackout = "blackout"
 
-// BlackoutFor is how long the power stays off if nothing is said: long enough to be seen on the page.
+// BlackoutFor is the default duration of a blackout. It is long enough to be visible on the web page.
 const BlackoutFor = 2 * time.Second
 
 // Saves reports whether the fleet has given each peer a data folder, which outlives the peer's runs.
@@ -18,7 +18,8 @@ func Saves(f Fleet) bool {
 	return ok && s.Saves()
 }
 
-// StillDown returns a Start without the peers that run already: a user may start some during a blackout.
+// StillDown returns a copy of the Start fault f without the peers that are already running. A user may start peers during a
+// blackout.
 func (f Fault) StillDown(all []Peer) Fault {
 	f.Peers = slices.DeleteFunc(slices.Clone(f.Peers), func(number int) bool {
 		p, _ := Find(all, number)

@@ -10,7 +10,7 @@ const (
 	Flood    Broadcast = "flood"    // over every link
 )
 
-// BroadcastFlag names the Broadcast among Config.Flags. Only simulated peers have it.
+// BroadcastFlag is the key in Config.Flags that selects the Broadcast. Only simulated peers support it.
 const BroadcastFlag = "broadcast"
 
 // UnmarshalText accepts plumtree and flood.
@@ -29,5 +29,5 @@ type Broadcaster interface {
 	SetBroadcast(Broadcast)
 }
 
-// ErrOneBroadcast is the ErrCannot of a fleet that is no Broadcaster.
+// ErrOneBroadcast is the ErrCannot error for a fleet that does not implement Broadcaster.
 var ErrOneBroadcast = Cannot("only simulated peers can choose between flooding and the tree: use --engine sim")

@@ -10,25 +10,25 @@ import (
 // Post is a message that may have a topic and headers, and may set a kept value. The lab does not use its Key.
 type Post = node.Post
 
-// Poster is a Fleet whose peers know topics.
+// Poster is a Fleet whose peers support topics.
 type Poster interface {
-	// Post is Fleet.Publish for any message.
+	// Post is like Fleet.Publish, but the message may have a topic, headers and other options.
 	Post(ctx context.Context, peer int, p Post) (Published, error)
 }
 
 // Keeper is a Fleet whose peers can be asked for their kept values.
 type Keeper interface {
-	// Values are those in a peer's table, sorted by topic. A peer that has just started may not know them yet.
+	// Values returns the values in a peer's table, sorted by topic. A peer that has just started may not have loaded them yet.
 	Values(ctx context.Context, peer int) ([]Message, error)
 }
 
 // Asker is a Fleet whose peers can publish requests.
 type Asker interface {
-	// Ask returns the first answer to a request, or nil if none comes in time.
+	// Ask publishes a request and returns the first answer, or nil if none arrives in time.
 	Ask(ctx context.Context, peer int, request Post, within time.Duration) (*Message, error)
 }
 
-// ErrNoTopics is the ErrCannot of peers that know only plain messages.
+// ErrNoTopics is the ErrCannot error for peers that support only plain messages.
 var ErrNoTopics = Cannot("these peers know no topics, headers or kept values, and no transient messages: send a plain message")
 
 // Send publishes a message at a peer of any fleet.

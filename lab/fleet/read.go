@@ -8,12 +8,13 @@ import (
 
 // Readable is a Fleet at whose peers a reader can subscribe and resume, as a user's program does.
 type Readable interface {
-	// Read returns what a subscription at a peer has got since the last call, without waiting for more.
+	// Read returns what a subscription at a peer has received since the last call. It does not wait for more.
 	Read(ctx context.Context, peer int, c Cursor) (*Batch, error)
 }
 
-// Cursor says which subscription is read, and where it resumes if it is new.
+// Cursor identifies the subscription to read. For a new subscription, it also gives the position to resume from.
 type Cursor = hook.Cursor
 
-// Batch is some messages of a subscription, its position behind them, and what it was told is missing.
+// Batch holds messages of a subscription, the position after those messages, and the losses that were reported to the
+// subscription.
 type Batch = hook.Batch

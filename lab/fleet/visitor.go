@@ -6,17 +6,18 @@ import (
 	"slices"
 )
 
-// A visitor is a node that has links with a fleet's peers, and that the fleet did not start: a user's service with
-// Config.Join, or `peer --join`. It is known only from what its neighbors report. A cut puts it on one side. No other fault
-// applies to it.
+// A visitor is a node that has links to a fleet's peers, but that the fleet did not start. Examples are a user's service with
+// Config.Join, and `peer --join`. The lab knows a visitor only from its neighbors' reports. A network partition puts a visitor
+// on one of its sides. No other fault applies to visitors.
 const (
-	// FirstVisitor is the number of the first visitor. It is above those of all real peers, which keep theirs.
+	// FirstVisitor is the number of the first visitor. It is higher than the number of any real peer, so visitors never change
+	// the peers' numbers.
 	FirstVisitor = 601
-	// MaxVisitors is how many have a number at one time. With more, a cut fails.
+	// MaxVisitors is how many visitors can have a number at one time. If there are more, a partition fails.
 	MaxVisitors = 32
 )
 
-// Visitors are those of a fleet in the order of their numbers, also those that have left.
+// Visitors returns a fleet's visitors in the order of their numbers, including visitors that have left.
 func Visitors(f Fleet) []Peer {
 	if host, ok := f.(interface{ Visitors() []Peer }); ok {
 		return host.Visitors()
@@ -24,10 +25,10 @@ func Visitors(f Fleet) []Peer {
 	return nil
 }
 
-// All are a fleet's peers, and then its visitors.
+// All returns a fleet's peers, followed by its visitors.
 func All(f Fleet) []Peer { return slices.Concat(f.Peers(), Visitors(f)) }
 
-// own are the peers without the visitors.
+// own returns the peers in all, without the visitors at its end.
 func own(all []Peer) []Peer {
 	if i := slices.IndexFunc(all, func(p Peer) bool { return p.Visitor }); i >= 0 {
 		return all[:i]
@@ -35,7 +36,7 @@ func own(all []Peer) []Peer {
 	return all
 }
 
-// notOurs says why nothing but a cut can be done to a visitor.
+// notOurs returns the error for applying a fault other than a partition to a visitor.
 func (p Peer) notOurs() error {
 	if !p.Alive {
 		return fmt.Errorf("%s has left, and the lab did not start it", p.Name)
@@ -43,12 +44,13 @@ func (p Peer) notOurs() error {
 	return fmt.Errorf("the lab did not start %s, and can only cut it off (partition, isolate): a Go test can do more with labtest's Member", p.Name)
 }
 
-// Names reports whether a partition or an isolation names the peer.
+// Names reports whether a partition or an isolation explicitly lists the peer.
 func (n Network) Names(peer int) bool {
 	return slices.Contains(n.Isolated, peer) || slices.ContainsFunc(n.Groups, func(g []int) bool { return slices.Contains(g, peer) })
 }
 
-// WithBeside returns the network in which a visitor is on the side of another peer, or with 0 on that of its own number.
+// WithBeside returns a copy of the network in which a visitor is on the same side as the given peer. If peer is 0, the
+// visitor's own number decides its side.
 func (n Network) WithBeside(visitor, peer int) Network {
 	beside := maps.Collect(maps.All(n.Beside))
 	beside[visitor] = peer

@@ -9,7 +9,7 @@ import (
 	"hearsay/peer/hook"
 )
 
-// Ask is fleet.Asker's.
+// Ask implements fleet.Asker.
 func (b *Fleet[R]) Ask(ctx context.Context, peer int, request fleet.Post, within time.Duration) (*fleet.Message, error) {
 	request.TTL = within
 	if err := request.CheckRequest(); err != nil {

@@ -6,13 +6,13 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// halt freezes peers that are about to lose their power. Kills take their time, and a peer that still ran would see the
-// others' connections close, and act on that. Where peers cannot be frozen, they are only killed.
+// halt freezes the peers that are about to lose power. Killing them takes time. A peer that was still running would see the
+// other peers' connections close, and would react. If the engine cannot freeze peers, halt does nothing.
 func (b *Fleet[R]) halt(ctx context.Context, all []*Place[R]) {
 	if b.engine.Can(fleet.Pause) != nil {
 		return
 	}
-	_ = Each(all, len(all), func(p *Place[R]) error { // the kill that follows reports what is wrong with a peer
+	_ = Each(all, len(all), func(p *Place[R]) error { // ignore errors: the kill that follows reports any problem
 		if b.IsPaused(p) {
 			return nil
 		}

@@ -11,7 +11,7 @@ import (
 	"hearsay/peer/hook"
 )
 
-// Post is fleet.Poster's.
+// Post implements fleet.Poster.
 func (b *Fleet[R]) Post(ctx context.Context, peer int, p fleet.Post) (fleet.Published, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, publishWithin, fmt.Errorf("peer %d does not answer within %v", peer, publishWithin))
 	defer cancel()
@@ -28,7 +28,7 @@ func (b *Fleet[R]) Post(ctx context.Context, peer int, p fleet.Post) (fleet.Publ
 	return *reply.Published, nil
 }
 
-// Values is fleet.Keeper's.
+// Values implements fleet.Keeper.
 func (b *Fleet[R]) Values(ctx context.Context, peer int) ([]fleet.Message, error) {
 	var all []fleet.Message
 	for after := ""; ; after = all[len(all)-1].Topic {
@@ -56,7 +56,7 @@ func (b *Fleet[R]) valuesAfter(ctx context.Context, peer int, topic string) (*ho
 	return reply.Values, nil
 }
 
-// explainOld names the remedy for a peer that does not know a request.
+// explainOld replaces the "unknown request" error of an older peer with an error that names the remedy.
 func explainOld(err error) error {
 	if strings.HasPrefix(err.Error(), "unknown request") {
 		return fleet.Cannot("the peers are older than this lab, and know no topics or requests: build their image again (docker compose build)")

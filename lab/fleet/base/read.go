@@ -8,7 +8,7 @@ import (
 	"hearsay/peer/hook"
 )
 
-// Read is fleet.Readable's.
+// Read implements fleet.Readable.
 func (b *Fleet[R]) Read(ctx context.Context, peer int, c fleet.Cursor) (*fleet.Batch, error) {
 	ctx, cancel := context.WithTimeout(ctx, AnswerWithin)
 	defer cancel()

@@ -10,17 +10,18 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// Host is an Engine that can put visitors on a side of a cut.
+// Host is an Engine that can put visitors on a side of a network partition.
 type Host interface {
-	// Sides returns, for Network.Beside, which visitors must be on the side of another peer. The error names a visitor that
-	// cannot be cut as the network asks. Obey follows.
+	// Sides returns the value for Network.Beside: it maps each visitor that must share a side with another peer to that peer.
+	// The error names a visitor that cannot be partitioned as n requires. The fleet calls Obey afterward.
 	Sides(ctx context.Context, n fleet.Network, visitors []Visitor) (beside map[int]int, err error)
 }
 
-// surveyWithin is how long peers may take to report their links during a cut. Of one that is slower, the last report counts.
+// surveyWithin is how long peers may take to report their links during a partition. For a slower peer, its previous report is
+// used.
 const surveyWithin = time.Second
 
-// sides asks the peers for their links, and has the engine place the visitors in a network that is cut.
+// sides asks the peers for their links, and then lets the engine assign the visitors to sides of the partitioned network n.
 func (b *Fleet[R]) sides(ctx context.Context, n fleet.Network, within time.Duration) (beside map[int]int, err error) {
 	host, ok := b.engine.(Host)
 	if !ok {
@@ -39,13 +40,14 @@ func (b *Fleet[R]) survey(ctx context.Context, within time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	peers := b.Peers()
-	_ = Each(peers, len(peers), func(p fleet.Peer) error { // the proof of a cut reports a peer that does not answer
+	_ = Each(peers, len(peers), func(p fleet.Peer) error { // the check of the partition reports unresponsive peers
 		_, err := b.Status(ctx, p.Number)
 		return err
 	})
 }
 
-// Recut places the visitors that have come during a cut. The caller holds Doing, and has the peers obey.
+// Recut assigns sides to the visitors that have joined during a partition. The caller must hold Doing, and must then call
+// Obey.
 func (b *Fleet[R]) Recut(ctx context.Context) error {
 	beside, err := b.sides(ctx, b.Network, surveyWithin)
 	if err != nil {

@@ -12,27 +12,30 @@ import (
 )
 
 const (
-	// leftAfter is how long a visitor may have no link, unless a cut explains that. Then it has left.
+	// leftAfter is how long a visitor may have no link before it counts as having left. This does not apply if a partition
+	// explains the missing links.
 	leftAfter = 5 * time.Second
-	// maxOwnIDs bounds the IDs of the fleet's own runs that are remembered; the oldest goes. A link outlives a run by seconds.
+	// maxOwnIDs limits how many IDs of the fleet's own runs are remembered. The oldest is dropped first. IDs of ended runs are
+	// needed because a link outlives its run by seconds.
 	maxOwnIDs = 4096
-	// meetWithin is how long a fleet that attaches may take to meet a new replica, and meetOthersWithin one that is not
-	// named as replicas are. Until then, it is not taken for a visitor.
+	// meetWithin is how long a fleet that attaches to running peers may take to discover a new replica. meetOthersWithin is
+	// the same limit for a node whose name does not look like a replica's. During that time, the node is not treated as a
+	// visitor.
 	meetWithin       = 30 * time.Second
 	meetOthersWithin = 3 * time.Second
 )
 
-// roster finds the visitors in what peers report of their links. It is under Places.Mu.
+// roster finds the visitors in the links that peers report. Places.Mu guards it.
 type roster struct {
-	attached bool           // others start the peers, so the fleet meets them late
-	ownIDs   []string       // the newest last
-	reports  map[int]report // by peer
-	seats    []Visitor      // by number
+	attached bool           // the fleet does not start the peers, so it discovers them late
+	ownIDs   []string       // the IDs of the fleet's own runs, newest last
+	reports  map[int]report // keyed by peer number
+	seats    []Visitor      // the visitors, in the order of their numbers
 	unseated []string       // names of visitors beyond fleet.MaxVisitors
 	network  fleet.Network  // a copy of Fleet.Network
 }
 
-// report is the links of one run of a peer to nodes that are not the fleet's.
+// report lists the links from one run of a peer to nodes outside the fleet.
 type report struct {
 	run   int
 	links []node.LinkStatus
@@ -41,22 +44,23 @@ type report struct {
 // Visitor is a node that the fleet did not start.
 type Visitor struct {
 	fleet.Peer
-	Neighbor int // a peer that has a link with it, and reported Addr; 0 if none has one now
+	Neighbor int // the peer that is linked to the visitor and reported Addr; 0 if there is none now
 
-	linked time.Time // when it last had a link, or was behind a cut
-	// witnesses are the peers on its side that had its last links. If it loses those and the peers run on, no cut is the cause.
+	linked time.Time // when the visitor last had a link, or was behind a partition
+	// witnesses are the peers on the visitor's side that had its last links. If those links end while these peers keep
+	// running, a partition is not the cause.
 	witnesses []int
-	unlinked  bool // it has no link on its side
+	unlinked  bool // the visitor has no link on its side
 }
 
-// Attached says that others start the peers.
+// Attached records that the peers are started by something other than the fleet.
 func (b *Places[R]) Attached() {
 	b.Mu.Lock()
 	defer b.Mu.Unlock()
 	b.roster.attached = true
 }
 
-// NoteLinks takes the links from a peer's status.
+// NoteLinks records the links in a peer's status.
 func (b *Places[R]) NoteLinks(peer int, links []node.LinkStatus) {
 	b.Mu.Lock()
 	defer b.Mu.Unlock()
@@ -71,7 +75,7 @@ func (b *Places[R]) NoteLinks(peer int, links []node.LinkStatus) {
 	r.reports[peer] = report{b.List[i].Info.Run, slices.DeleteFunc(slices.Clone(links), func(l node.LinkStatus) bool { return r.owns(l.ID) })}
 }
 
-// Visitors is for fleet.Visitors.
+// Visitors returns the fleet's visitors. See fleet.Visitors.
 func (b *Places[R]) Visitors() (list []fleet.Peer) {
 	all, _ := b.visitors(false)
 	for _, v := range all {
@@ -80,7 +84,8 @@ func (b *Places[R]) Visitors() (list []fleet.Peer) {
 	return list
 }
 
-// visitors brings the roster up to date. With promptly, it does not wait whether a node turns out to be a replica.
+// visitors updates the roster and returns the visitors. If promptly is true, it does not wait to see whether a new node is one
+// of the fleet's replicas.
 func (b *Places[R]) visitors(promptly bool) (all []Visitor, unseated []string) {
 	b.Mu.Lock()
 	defer b.Mu.Unlock()
@@ -104,7 +109,7 @@ func (r *roster) update(now time.Time, promptly bool) {
 	for i := range r.seats {
 		r.seats[i].Neighbor = 0
 	}
-	// Those that have a seat come first, so that no newcomer takes it.
+	// Refresh the known visitors first, so that a new visitor does not take the number of one that is still linked.
 	r.eachLink(func(peer int, l node.LinkStatus) { r.refresh(now, peer, l) })
 	r.unseated = nil
 	r.eachLink(func(peer int, l node.LinkStatus) {
@@ -140,7 +145,7 @@ func (r *roster) witness(v *Visitor) {
 	}
 	v.witnesses = slices.DeleteFunc(slices.Clone(v.witnesses), func(peer int) bool {
 		_, runs := r.reports[peer]
-		return !runs || !v.unlinked && r.network.Apart(peer, v.Number) // a cut that comes after the loss does not explain it
+		return !runs || !v.unlinked && r.network.Apart(peer, v.Number) // a partition that began after the loss does not explain it
 	})
 	v.unlinked = true
 }
@@ -160,7 +165,7 @@ func (r *roster) mayBeReplica(l node.LinkStatus) bool {
 	return r.attached && (age < meetOthersWithin || age < meetWithin && strings.HasPrefix(l.Name, "peer-"))
 }
 
-// refresh notes a link of a visitor that has a seat, and reports whether it has one.
+// refresh records a link to a visitor that already has a number. It returns false if the visitor has none.
 func (r *roster) refresh(now time.Time, peer int, l node.LinkStatus) bool {
 	i := slices.IndexFunc(r.seats, func(v Visitor) bool { return v.Alive && v.ID == l.ID })
 	if i < 0 {
@@ -175,7 +180,8 @@ func (r *roster) refresh(now time.Time, peer int, l node.LinkStatus) bool {
 	return true
 }
 
-// seat gives a newcomer the number of a visitor of its name that has no link, or of one that has left, or a new one.
+// seat gives a new visitor a number. It prefers the number of an unlinked visitor with the same name, then the number of a
+// visitor that has left, and then a new number.
 func (r *roster) seat(now time.Time, peer int, l node.LinkStatus) {
 	name := wire.SanitizeName(l.Name)
 	i := slices.IndexFunc(r.seats, func(v Visitor) bool { return v.Name == name && v.Neighbor == 0 })

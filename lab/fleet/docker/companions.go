@@ -20,26 +20,27 @@ import (
 	"hearsay/peer/hook"
 )
 
-// A user's container is cut in one of three ways:
+// A network partition applies to a user's container in one of three ways. A helper is a container that filters its packets.
 //
-//	in a peer's network namespace     the peer's own filter cuts it
-//	with the label labelBeside        it gets a helper, and is on that peer's side
-//	with a node that links to peers   it gets a helper, and is on the side that the cut gives that visitor
+//	it shares a peer's network namespace   the peer's own packet filter applies to it
+//	it has the label labelBeside           it gets a helper, and is on the side of the peer in the label
+//	it runs a node that links to peers     it gets a helper, and is on the side that the partition gives that visitor
 //
-// All other containers, such as the collector, are reached from every side.
+// All other containers, such as the collector, stay reachable from every side.
 
-// labelBeside names the peer with which a container is cut: peer-3 or 3. With "peer" it is the one of the container's own number.
+// labelBeside is the container label that names the peer whose side of a partition the container is on: "peer-3" or "3". The
+// value "peer" means the peer with the same replica number as the container.
 const labelBeside = "hearsay.lab.beside"
 
-// probeWithin is how long a dial into a cut is tried.
+// probeWithin is the timeout of the dial that checks that a partition blocks traffic.
 const probeWithin = 100 * time.Millisecond
 
-// companion is a user's container in the peers' network that cuts apply to.
+// companion is a user's container in the peers' network that partitions apply to.
 type companion struct {
 	name      string
 	container string
 	mac       string
-	with      int // the peer or visitor on whose side it is
+	with      int // the number of the peer or visitor whose side the container is on
 }
 
 // bystander is a running container in the peers' network that is not a peer of the fleet.
@@ -50,14 +51,14 @@ type bystander struct {
 	labels   map[string]string
 }
 
-// companions is what a fleet knows of users' containers. It is under Doing.
+// companions is what a fleet knows about users' containers. The lock Doing guards it.
 type companions struct {
-	placed  map[string]companion // by endpoint, which is new when a container starts again or is reconnected
-	helpers map[string]*session  // likewise
-	trouble string               // that was told last
+	placed  map[string]companion // keyed by endpoint ID, which changes when a container restarts or is reconnected
+	helpers map[string]*session  // the helper of each container, keyed by endpoint ID
+	trouble string               // the last error that was reported
 }
 
-// Sides is base.Host's.
+// Sides implements base.Host.
 func (f *Fleet) Sides(ctx context.Context, n fleet.Network, visitors []base.Visitor) (map[int]int, error) {
 	others, err := f.bystanders(ctx)
 	if err != nil {
@@ -68,7 +69,7 @@ func (f *Fleet) Sides(ctx context.Context, n fleet.Network, visitors []base.Visi
 			return nil, err
 		}
 	}
-	// A visitor that the cut names decides for its container.
+	// Put the visitors that the partition lists first, so that they decide the sides of their containers.
 	slices.SortStableFunc(visitors, func(a, b base.Visitor) int { return rank(n, a) - rank(n, b) })
 	beside := map[int]int{}
 	for _, v := range visitors {
@@ -104,10 +105,10 @@ func (f *Fleet) nameOf(number int) string {
 	return p.Name
 }
 
-// companyOf returns the peer or visitor with which a visitor is cut, or 0 if there is nothing to cut. The first visitor in a
-// container without a label decides for that container.
+// companyOf returns the peer or visitor whose side a visitor must be on, or 0 if there is nothing to partition. In a container
+// without labelBeside, the first visitor decides the side of that container.
 func (f *Fleet) companyOf(v base.Visitor, others []bystander) (int, error) {
-	at, _ := netip.ParseAddrPort(v.Addr) // without an address it is in no container
+	at, _ := netip.ParseAddrPort(v.Addr) // an invalid address matches no container
 	if at.Addr().IsLoopback() {
 		return cmp.Or(v.Neighbor, v.Beside), nil
 	}
@@ -118,11 +119,11 @@ func (f *Fleet) companyOf(v base.Visitor, others []bystander) (int, error) {
 	}
 	i := slices.IndexFunc(others, func(c bystander) bool { return c.ip == at.Addr() })
 	switch {
-	case i < 0 && v.Neighbor == 0: // it has ended
+	case i < 0 && v.Neighbor == 0: // the visitor has ended
 		return 0, nil
 	case i < 0:
 		return 0, fleet.Cannot("%s at %s is in the mesh, and in no container of the peers' network, so it would join the sides: run it in such a container, or end it", v.Name, v.Addr)
-	case f.isReplica(others[i].labels): // the fleet is about to meet it
+	case f.isReplica(others[i].labels): // this is a replica that the fleet has not discovered yet
 		return 0, nil
 	case others[i].with == 0:
 		others[i].with = v.Number
@@ -144,7 +145,7 @@ func (f *Fleet) labelledPeer(c *bystander) (int, error) {
 	if label == service {
 		text = c.labels[labelNumber]
 	}
-	number, _ := strconv.Atoi(text) // there is no peer 0
+	number, _ := strconv.Atoi(text) // after an error the number is 0, which is never a peer
 	if _, known := fleet.Find(f.Peers(), number); !known {
 		return 0, fmt.Errorf("the container %s has the label %s=%q, and there is no such peer: write peer-3, or peer for the replica of its own number", c.name, labelBeside, label)
 	}
@@ -183,7 +184,7 @@ func (f *Fleet) bystanders(ctx context.Context) (found []bystander, err error) {
 	return found, nil
 }
 
-// companionsApart are the hardware addresses of the users' containers that a peer or visitor is cut off from.
+// companionsApart returns the MAC addresses of the users' containers that a peer or visitor is partitioned from.
 func (f *Fleet) companionsApart(number int) (macs []string) {
 	for _, c := range f.companions.placed {
 		if f.Network.Apart(number, c.with) {
@@ -193,7 +194,7 @@ func (f *Fleet) companionsApart(number int) (macs []string) {
 	return macs
 }
 
-// cutCompanions has the users' containers obey the network. Their helpers last as long as they have something to cut.
+// cutCompanions applies the current partition to the users' containers. It removes the helpers that are no longer needed.
 func (f *Fleet) cutCompanions(ctx context.Context) error {
 	all := &f.companions
 	if !f.Network.Cut() {
@@ -213,7 +214,8 @@ func (f *Fleet) cutCompanions(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// cutCompanion filters what comes into a container. The peers' own filters are not enough: it would still get what they send.
+// cutCompanion filters a container's incoming packets. The peers' own filters are not enough, because the container would
+// still receive what the peers send.
 func (f *Fleet) cutCompanion(ctx context.Context, endpoint string, c companion) error {
 	ctx, cancel := context.WithTimeout(ctx, startWithin)
 	defer cancel()
@@ -276,7 +278,7 @@ func (f *Fleet) releaseCompanion(ctx context.Context, endpoint string) error {
 	return nil
 }
 
-// followCompanions keeps a cut in force for containers that have started since. The caller holds Doing.
+// followCompanions applies the current partition to containers that started after it began. The caller must hold Doing.
 func (f *Fleet) followCompanions(ctx context.Context) {
 	all := &f.companions
 	if !f.Network.Cut() {
@@ -297,7 +299,7 @@ func (f *Fleet) followCompanions(ctx context.Context) {
 	}
 }
 
-// startFollowing has the fleet look every second at what others do to the engine's containers.
+// startFollowing starts a goroutine that polls Docker every second for changes to containers that the fleet did not make.
 func (f *Fleet) startFollowing() {
 	var ctx context.Context
 	ctx, f.stop = context.WithCancel(context.Background())

@@ -32,7 +32,7 @@ func NewClient() (*client.Client, error) {
 	return client.New(append(options, client.WithAPIVersionFromEnv())...)
 }
 
-// configDir is the docker command's folder. It is empty for a user without a home.
+// configDir returns the configuration folder of the docker command. It returns "" for a user without a home directory.
 func configDir() string {
 	if dir := os.Getenv("DOCKER_CONFIG"); dir != "" {
 		return dir
@@ -44,7 +44,7 @@ func configDir() string {
 	return filepath.Join(home, ".docker")
 }
 
-// currentContext returns the name of the context in use, or nothing for the default one.
+// currentContext returns the name of the current Docker context, or "" for the default context.
 func currentContext(dir string) (string, error) {
 	if os.Getenv(client.EnvOverrideHost) != "" {
 		return "", nil
@@ -52,7 +52,7 @@ func currentContext(dir string) (string, error) {
 	config := struct{ CurrentContext string }{os.Getenv("DOCKER_CONTEXT")}
 	if config.CurrentContext == "" && dir != "" {
 		err := readJSON(filepath.Join(dir, "config.json"), &config)
-		// A file that this user may not read is another's, as after `su` or `docker run --user`.
+		// Ignore an unreadable file. It belongs to another user, as happens after `su` or `docker run --user`.
 		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) {
 			return "", err
 		}
@@ -63,7 +63,8 @@ func currentContext(dir string) (string, error) {
 	return config.CurrentContext, nil
 }
 
-// contextOptions reads how to reach the engine of a context. Its files are in folders named by the hash of its name.
+// contextOptions returns the client options for the engine of a Docker context. Docker stores a context's files in folders
+// that are named after the SHA-256 hash of its name.
 func contextOptions(dir, name string) ([]client.Opt, error) {
 	sum := sha256.Sum256([]byte(name))
 	hash := hex.EncodeToString(sum[:])

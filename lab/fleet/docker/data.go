@@ -11,16 +11,16 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// With Config.Data each peer has a volume. It outlives the peer's containers, and goes with the fleet.
+// With Config.Data, each peer has a Docker volume. The volume outlives the peer's containers, and is removed with the fleet.
 const (
-	dataMount = "/lab-data/" // in a container
+	dataMount = "/lab-data/" // where the volume is mounted in a container
 	dataName  = "peer"       // the peer's folder in the volume
 )
 
 // Saves reports whether each peer has a data folder: see fleet.Saves.
 func (f *Fleet) Saves() bool { return f.cfg.Data && f.project == "" }
 
-// giveData gives a peer's container its volume. The engine makes that for the first run.
+// giveData mounts a peer's volume in its container. Docker creates the volume for the peer's first run.
 func (f *Fleet) giveData(o *client.ContainerCreateOptions, peer string) {
 	if !f.Saves() {
 		return
@@ -31,11 +31,12 @@ func (f *Fleet) giveData(o *client.ContainerCreateOptions, peer string) {
 	if f.foreign {
 		o.Config.Env = append(o.Config.Env, "PEER_DATA="+dataMount+dataName)
 	} else {
-		o.Config.Cmd = append(o.Config.Cmd, "--data="+dataMount+dataName) // an older peer refuses the flag, and would ignore the variable
+		// use the flag, because an older peer rejects it but would silently ignore the variable
+		o.Config.Cmd = append(o.Config.Cmd, "--data="+dataMount+dataName)
 	}
 }
 
-// makeDataFolder makes the peer's folder before its container starts, unless it is there. A new volume is root's, and the
+// makeDataFolder creates the peer's folder, if necessary, before its container starts. A new volume is owned by root, and the
 // image may run as any user.
 func (f *Fleet) makeDataFolder(ctx context.Context, id string) error {
 	var files bytes.Buffer
@@ -47,7 +48,8 @@ func (f *Fleet) makeDataFolder(ctx context.Context, id string) error {
 	return err
 }
 
-// removeVolumes removes the volumes of some fleets, whose containers were told to go. A volume is in use until they have.
+// removeVolumes removes the lab volumes whose labels satisfy mine. The removal of their containers must have begun. A volume
+// stays in use until those containers are gone.
 func (f *Fleet) removeVolumes(ctx context.Context, mine func(labels map[string]string) bool) error {
 	list, err := f.docker.VolumeList(ctx, client.VolumeListOptions{Filters: make(client.Filters).Add("label", labelLab)})
 	errs := []error{err}

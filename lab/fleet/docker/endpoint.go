@@ -12,8 +12,8 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// A container that is disconnected from its network and connected again has a new interface. It may have another IP address,
-// and from Docker 28 on it always has another MAC address, by which helpers filter.
+// A container that is disconnected from its network and reconnected gets a new interface. Its IP address may change. From
+// Docker 28 on, its MAC address always changes, and the helpers filter packets by MAC address.
 
 // endpointOf picks a container's endpoint in the fleet's network, or else its first. It returns nil if there is none.
 func (f *Fleet) endpointOf(networks map[string]*mobynet.EndpointSettings) *mobynet.EndpointSettings {
@@ -27,7 +27,8 @@ func (f *Fleet) endpointOf(networks map[string]*mobynet.EndpointSettings) *mobyn
 	return endpoint
 }
 
-// reachedAt is where others reach what listens at an address in a container, or nothing if it listens only there.
+// reachedAt returns the address at which other hosts reach a listener in a container. It returns "" unless the listener has a
+// fixed port and listens on all addresses.
 func reachedAt(listen string, container netip.Addr) string {
 	host, port, err := net.SplitHostPort(listen)
 	if err != nil || port == "0" || host != "" && !net.ParseIP(host).IsUnspecified() {
@@ -36,7 +37,7 @@ func reachedAt(listen string, container netip.Addr) string {
 	return net.JoinHostPort(container.String(), port)
 }
 
-// relocate notes the present addresses of all peers, and reports whether any was reconnected. The caller holds Doing.
+// relocate updates the addresses of all peers, and reports whether any peer was reconnected. The caller must hold Doing.
 func (f *Fleet) relocate(ctx context.Context) (moved bool, err error) {
 	present := f.Present()
 	if len(present) == 0 {
@@ -72,12 +73,12 @@ func (f *Fleet) relocate(ctx context.Context) (moved bool, err error) {
 	return moved, nil
 }
 
-// followReconnects keeps the faults of the network in force at peers that were reconnected. The caller holds Doing.
+// followReconnects applies the network faults again to peers that were reconnected. The caller must hold Doing.
 func (f *Fleet) followReconnects(ctx context.Context) {
 	if f.Network.Whole() {
-		return // the next fault looks for itself
+		return // the next fault refreshes the addresses itself
 	}
-	moved, _ := f.relocate(ctx) // the next look tries again
+	moved, _ := f.relocate(ctx) // after an error, the next poll retries
 	if moved || f.stale {
 		f.stale = f.Obey(ctx) != nil
 	}

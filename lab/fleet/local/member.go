@@ -19,14 +19,14 @@ import (
 	"hearsay/peer/node"
 )
 
-// A member is a peer of the fleet whose node runs in this process, and is started by a user's code. Its Config.Network takes
-// the start over, and speaks with the fleet as a peer's process does.
+// A member is a peer of the fleet whose node runs in this process and is started by a user's code. The member's Config.Network
+// intercepts node.Start, and then communicates with the fleet in the same way as a peer process.
 
 // memberKey is the Key of a member's place.
 const memberKey = "member"
 
-// Member makes a place for a node in this process, and returns its number and the Config that it is started with. Each
-// node.Start with that Config is a run of the peer; one must have ended before the next begins.
+// Member reserves a place for a node in this process. It returns the place's number and the Config to start the node with.
+// Each call of node.Start with that Config is a new run of the peer. A run must end before the next one begins.
 func (f *Fleet) Member(name string) (number int, cfg node.Config, err error) {
 	f.Doing.Lock()
 	defer f.Doing.Unlock()
@@ -48,10 +48,11 @@ type memberNetwork struct {
 	node.Network
 	fleet *Fleet
 	place *place
-	given node.Config // as Member returned it
+	given node.Config // the Config that Member returned
 }
 
-// errWrapped is what a node gets whose Network hides StartNode: it would be in the mesh, and obey no fault.
+// errWrapped is the error for a node whose Network wraps memberNetwork and so hides StartNode. Such a node would join the
+// mesh, but no fault would apply to it.
 var errWrapped = errors.New("the Network of a lab's member cannot be wrapped: pass it to node.Start as it is")
 
 func (*memberNetwork) Listen(string) (net.Listener, error) { return nil, errWrapped }
@@ -80,7 +81,7 @@ func (m *memberNetwork) StartNode(cfg node.Config, pause hook.PauseFunc) (*node.
 	r.agent = base.NewAgent(toNode, fromNode, f.Told(p.Info.Number, r.number))
 	var admitting sync.WaitGroup
 	var refused error
-	admitting.Go(func() { refused = f.admit(r) }) // node.Start waits for it
+	admitting.Go(func() { refused = f.admit(r) }) // node.Start blocks until the member is admitted
 	r.member, err = hook.Embed(cfg, pause, listener.Addr().String(), requests, lines)
 	admitting.Wait()
 	if err != nil {
@@ -97,8 +98,8 @@ func (m *memberNetwork) StartNode(cfg node.Config, pause hook.PauseFunc) (*node.
 	return r.member.Node, nil
 }
 
-// adapt refuses addresses by which the faults would miss the node. It gives each further run an identity of its own, as a
-// process has.
+// adapt rejects network settings that would let the node bypass the faults. It also gives each later run a new identity, as a
+// restarted process would have.
 func (m *memberNetwork) adapt(cfg *node.Config) (err error) {
 	if !strings.HasPrefix(cfg.Listen, "127.0.0.1:") || cfg.Group != m.given.Group || cfg.NoMulticast != m.given.NoMulticast {
 		return errors.New("the lab finds its members on loopback and in its own group: keep Listen, Group and NoMulticast of the member's Config")
@@ -123,7 +124,7 @@ func (f *Fleet) awaitEnd(p *place) error {
 	}
 }
 
-// admit lets a member begin, once all peers know its address and its ID.
+// admit lets a member start running, once all peers know its address and its ID.
 func (f *Fleet) admit(r *run) error {
 	ctx, cancel := context.WithTimeout(context.Background(), startWithin)
 	defer cancel()
@@ -158,15 +159,15 @@ func (r *run) watchMember(server *api.Server) {
 	r.fleet.obeyLater()
 }
 
-// endMember closes a member's node, and returns when watchers know it.
+// endMember closes a member's node. It returns once the end has been reported to the fleet's watchers.
 func (r *run) endMember(how fleet.FaultKind) {
 	r.will(string(how))
 	switch {
-	case r.member == nil: // it did not start
+	case r.member == nil: // the node did not start
 	case how == fleet.Kill:
 		r.member.Kill()
 	default:
-		_ = r.member.Node.Close() // its owner's Close reports what was not sent
+		_ = r.member.Node.Close() // the owner's own call of Close reports unsent messages
 	}
 	<-r.ended
 }

@@ -28,7 +28,7 @@ func (f *Fleet) memberConfig(name string) (node.Config, error) {
 	return cfg, nil
 }
 
-// setFlag applies a flag of `peer` that all nodes of a mesh should share. It ignores the others.
+// setFlag applies a flag of the `peer` command to cfg, if all nodes of a mesh should share that flag. It ignores other flags.
 func setFlag(cfg *node.Config, flag, value string) (err error) {
 	switch flag {
 	case "group":

@@ -11,8 +11,8 @@ import (
 	"hearsay/lab/fleet/role"
 )
 
-// spawner keeps the peers in a job, which ends with this process, however that ends. A paused peer would not notice the end of
-// its standard input.
+// spawner puts the peers into a Windows job object, so that they end with this process, even if it is killed. Closing a peer's
+// standard input is not enough, because a paused peer would not notice.
 type spawner struct{ job func() (*job.Job, error) }
 
 func newSpawner() *spawner { return &spawner{sync.OnceValues(job.New)} }
@@ -27,7 +27,7 @@ func (s *spawner) start(cmd *exec.Cmd) error {
 		return err
 	}
 	if err := peers.Add(cmd.Process); err != nil {
-		_ = cmd.Process.Kill() // it may have ended
+		_ = cmd.Process.Kill() // an error means that the process has already ended
 		return errors.Join(fmt.Errorf("put the process into a job object: %w", err), cmd.Wait())
 	}
 	return nil
@@ -39,10 +39,10 @@ func (s *spawner) close() {
 	}
 }
 
-// terminate: there is no such signal here. A peer ends, with a goodbye, when its standard input does.
+// terminate is unsupported, because Windows has no SIGTERM. A peer shuts down gracefully when its standard input is closed.
 func terminate(*os.Process) error { return errors.ErrUnsupported }
 func freeze(p *os.Process) error  { return job.Suspend(p) }
 func thaw(p *os.Process) error    { return job.Resume(p) }
 
-// stopped believes the call that has suspended the process.
+// stopped always reports true. It assumes that a successful job.Suspend has stopped the process.
 func stopped(*os.Process) (bool, error) { return true, nil }

@@ -9,10 +9,11 @@ import (
 	"hearsay/lab/fleet/base"
 )
 
-// Faults are made inside the lab's own peers, so nothing here can cut two visitors apart. All visitors are therefore on one
-// side, also those that come later or that no peer has seen. The peers of every other side admit only the fleet's own.
+// This engine injects faults inside the lab's own peers, so it cannot partition two visitors from each other. All visitors are
+// therefore on one side, including visitors that join later or that no peer has seen. The peers on every other side accept
+// connections only from the fleet's own peers.
 
-// Sides is base.Host's.
+// Sides implements base.Host.
 func (f *Fleet) Sides(_ context.Context, n fleet.Network, visitors []base.Visitor) (map[int]int, error) {
 	named := namedVisitors(n)
 	if len(named) == 0 {
@@ -40,7 +41,7 @@ func (f *Fleet) Sides(_ context.Context, n fleet.Network, visitors []base.Visito
 	return beside, nil
 }
 
-// namedVisitors are the numbers of those that a cut names.
+// namedVisitors returns the numbers of the visitors that a partition or an isolation lists.
 func namedVisitors(n fleet.Network) []int {
 	named := slices.Concat(n.Isolated, slices.Concat(n.Groups...))
 	return slices.DeleteFunc(named, func(number int) bool { return number < fleet.FirstVisitor })
@@ -55,13 +56,13 @@ func nameOf(visitors []base.Visitor, number int) string {
 	return "visitor " + strconv.Itoa(number)
 }
 
-// admitted are the IDs of the nodes that may dial a peer, or nil if all may. The caller holds Doing.
+// admitted returns the IDs of the nodes that may dial a peer, or nil if all nodes may. The caller must hold Doing.
 func (f *Fleet) admitted(number int) (ids []string) {
 	if !f.Network.Apart(number, fleet.FirstVisitor) {
 		return nil
 	}
 	for _, p := range f.Peers() {
-		ids = append(ids, p.ID) // also of those that have ended: the end of their connections must pass
+		ids = append(ids, p.ID) // include ended peers, so that the closing of their connections gets through
 	}
 	return ids
 }

@@ -6,7 +6,7 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// Values is fleet.Keeper's.
+// Values implements fleet.Keeper.
 func (f *Fleet) Values(ctx context.Context, peer int) ([]fleet.Message, error) {
 	r, err := f.Running(peer)
 	if err != nil {

@@ -15,7 +15,7 @@ func (f *Fleet) Broadcast() fleet.Broadcast {
 	return fleet.Plumtree
 }
 
-// SetBroadcast switches all peers at once. When it returns, watchers know which links carry messages.
+// SetBroadcast switches all peers at the same instant. Before it returns, it notifies watchers which links now carry messages.
 func (f *Fleet) SetBroadcast(b fleet.Broadcast) {
 	defer f.tell()
 	f.mu.Lock()

@@ -8,7 +8,8 @@ import (
 	"hearsay/lab/sim"
 )
 
-// startMargin is how long after its start a peer may still take a message for older than itself.
+// startMargin is the tolerance around a peer's start. A peer may treat a message that was published up to this long after its
+// start as a message from before its start.
 const startMargin = time.Second
 
 var errEnded = errors.New("the peer has ended")
@@ -27,10 +28,11 @@ func (f *Fleet) Saves() bool {
 	return f.data
 }
 
-// awaitSync acknowledges a message once its peer has synced it. Synced gets one value, unless the fleet is closed before.
+// awaitSync acknowledges a message once its peer has synced it to disk. The channel synced receives one value, unless the
+// fleet is closed first.
 func (f *Fleet) awaitSync(p *place, m *fleet.Message, synced chan<- error) {
 	p.syncing = append(p.syncing, synced)
-	p.host.Sync(func(err error) { // in the order of the calls
+	p.host.Sync(func(err error) { // callbacks run in the order of the Sync calls
 		p.syncing = p.syncing[1:]
 		if err == nil {
 			f.note(p, fleet.Event{Kind: fleet.Saved, Message: &fleet.Message{ID: m.ID, Seq: m.Seq}})
@@ -39,7 +41,7 @@ func (f *Fleet) awaitSync(p *place, m *fleet.Message, synced chan<- error) {
 	})
 }
 
-// ended tells of the end of a run, and answers the callers that wait for its disk.
+// ended reports the end of a run, and fails the calls that are waiting for a sync of its disk.
 func (f *Fleet) ended(p *place, how fleet.FaultKind) {
 	for _, synced := range p.syncing {
 		synced <- errEnded
@@ -50,7 +52,7 @@ func (f *Fleet) ended(p *place, how fleet.FaultKind) {
 	f.note(p, fleet.Event{Kind: fleet.Ended, Reason: string(how)})
 }
 
-// cutPower ends peers at one instant. Their neighbors are not told.
+// cutPower ends peers at the same instant, without notifying their neighbors.
 func (f *Fleet) cutPower(peers []int) {
 	var hosts []*sim.Host
 	for _, n := range peers {
@@ -59,7 +61,8 @@ func (f *Fleet) cutPower(peers []int) {
 	f.world.Blackout(hosts...)
 }
 
-// tellRecovered tells which messages from before their starts the peers can give to a reader.
+// tellRecovered emits a fleet.Recovered event for each message from before a peer's start that the peer can now give to a
+// reader.
 func (f *Fleet) tellRecovered() {
 	if !f.data {
 		return

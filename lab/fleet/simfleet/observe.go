@@ -9,16 +9,18 @@ import (
 	"hearsay/lab/internal/framelog"
 )
 
-// heartbeats are the frames that peers exchange at rest. They change nothing that an observer could see.
+// heartbeats are the frames that idle peers exchange. They change nothing that an observer could see.
 var heartbeats = []string{"PING", "PONG", "ROOT"}
 
-// Observe has a fleet whose time passes in Sleep keep its Frames, and call instant whenever something has happened. Spans gets
-// a copy of each span. The run stays the same. Call it before the first peer starts; instant may only ask the fleet.
+// Observe attaches an observer to a fleet whose time advances only in Sleep. The fleet then records its Frames, calls instant
+// whenever something has happened, and calls spans with a copy of each span. Observing does not change the run. Call Observe
+// before the first peer starts. The instant function may query the fleet, but must not change it.
 func (f *Fleet) Observe(instant func(), spans func(*tracepb.ResourceSpans)) {
 	f.keepFrames()
 	f.frames.Await(framelog.Filter{Skip: heartbeats})
 	f.instant = instant
-	// The fleet's own receiver gets spans no sooner than without an observer: a scenario that waits for them would end earlier.
+	// Withhold spans from the fleet's own receiver until it would get them without an observer. Otherwise a scenario that
+	// waits for spans would end earlier.
 	first := f.spans.tell
 	var withheld []*tracepb.ResourceSpans
 	f.spans.tell = func(rs *tracepb.ResourceSpans) {
@@ -35,13 +37,14 @@ func (f *Fleet) Observe(instant func(), spans func(*tracepb.ResourceSpans)) {
 	}
 }
 
-// run lets d pass. Looked says that the fleet has just collected spans. The caller holds mu, which is released while an observer looks.
+// run advances the simulation by d. If looked is true, the fleet has just collected spans. The caller must hold mu, which run
+// releases while it calls the observer.
 func (f *Fleet) run(d time.Duration, looked bool) {
 	if f.instant == nil {
 		f.world.Run(d)
 		return
 	}
-	f.show() // what the caller did since time last passed
+	f.show() // show the effects of the caller's actions since time last advanced
 	if looked {
 		f.mu.Unlock()
 		f.release()

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// leastSpeed stretches a hop over a LAN to a few seconds.
+	// leastSpeed is the lowest speed. At this speed, one hop over a LAN takes a few seconds.
 	leastSpeed = 1e-5
-	// stepFor is how much time a step lets pass at most. Heartbeats come more often.
+	// stepFor is the most simulated time that one Step advances. It is longer than the interval between heartbeats.
 	stepFor = 10 * time.Second
 )
 
@@ -22,7 +22,7 @@ var (
 	errVirtual = fleet.Cannot("this simulator does not run by the clock, so it has no pace")
 )
 
-// Pace is how time passes, where it passes with the clock.
+// Pace returns the speed of a Live fleet's clock relative to the wall clock.
 func (f *Fleet) Pace() fleet.Pace {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -43,8 +43,8 @@ func (f *Fleet) SetPace(p fleet.Pace) error {
 	return nil
 }
 
-// Step pauses a Live fleet, and lets time pass until a frame arrives that the filter selects. It returns false if none has
-// come within ten seconds.
+// Step pauses a Live fleet, and advances its time until a frame arrives that the filter selects. It returns false if none
+// arrives within ten simulated seconds.
 func (f *Fleet) Step(filter framelog.Filter) (arrived bool, err error) {
 	if f.Virtual() {
 		return false, errVirtual
@@ -63,7 +63,7 @@ func (f *Fleet) Step(filter framelog.Filter) (arrived bool, err error) {
 	return arrived, f.broken()
 }
 
-// Frames is what the peers have sent. It is nil unless the fleet is Live, or observed.
+// Frames returns the log of the frames that the peers have sent. It is nil unless the fleet is Live or Observe was called.
 func (f *Fleet) Frames() *framelog.Log { return f.frames }
 
 func (f *Fleet) keepFrames() {
@@ -71,7 +71,7 @@ func (f *Fleet) keepFrames() {
 	f.world.SetTap(f.frames)
 }
 
-// runInstant lets time pass up to the next thing that happens, and no further than end.
+// runInstant advances time to the next simulator event, but no further than end.
 func (f *Fleet) runInstant(end time.Duration) {
 	if next, ok := f.world.NextEvent(); ok {
 		end = min(end, next)
@@ -79,7 +79,7 @@ func (f *Fleet) runInstant(end time.Duration) {
 	f.world.RunTo(end)
 }
 
-// look notes what no event tells of: which links are eager, and the spans.
+// look collects the state that the simulator does not report in events: which links are eager, and the spans.
 func (f *Fleet) look() {
 	f.lookAtLinks()
 	f.spans.collect()
@@ -95,7 +95,8 @@ func (f *Fleet) followClock(ctx context.Context) {
 	}
 }
 
-// passTick lets one tick of the wall clock pass. It looks by that clock too, so that a slow fleet is shown as promptly.
+// passTick advances the simulation by one tick of the wall clock, scaled by the pace. If look is true, it also collects links
+// and spans. The caller schedules that by the wall clock, so the display of a slowed fleet updates just as often.
 func (f *Fleet) passTick(look bool) {
 	defer f.tell()
 	f.mu.Lock()
@@ -109,7 +110,7 @@ func (f *Fleet) passTick(look bool) {
 	}
 }
 
-// sleepLive waits until so much of the fleet's time has passed.
+// sleepLive waits until d has passed on the fleet's clock.
 func (f *Fleet) sleepLive(ctx context.Context, d time.Duration) error {
 	for end := f.Now().Add(d); ; {
 		f.mu.Lock()

@@ -14,14 +14,15 @@ import (
 )
 
 const (
-	// valuesWithin is longer than a new peer waits for the values of its neighbors.
+	// valuesWithin is how long a caller waits for a new peer to load its values. It is longer than the peer's own timeout for
+	// that.
 	valuesWithin = 15 * time.Second
-	// syncWithin is how long a caller waits for a sync, where time passes with the clock. It takes milliseconds.
+	// syncWithin is how long a caller waits for a disk sync in a Live fleet. A sync normally takes milliseconds.
 	syncWithin = 15 * time.Second
 )
 
-// Post is fleet.Poster's. With data folders it returns after the sync. But where time passes in Sleep alone, or is slowed
-// down, it returns at once, and the event fleet.Saved is the acknowledgement.
+// Post implements fleet.Poster. With data folders, it returns after the message is synced to disk. If time advances only in
+// Sleep, or is slowed down, it returns immediately instead. The event fleet.Saved is then the acknowledgement.
 func (f *Fleet) Post(ctx context.Context, peer int, post fleet.Post) (fleet.Published, error) {
 	synced := make(chan error, 1)
 	published, err := f.post(peer, &post, synced)
@@ -73,7 +74,8 @@ func (f *Fleet) post(peer int, post *fleet.Post, synced chan<- error) (fleet.Pub
 
 func (f *Fleet) publish(p *place, post *fleet.Post) (seq uint64, err error) {
 	if post.Keep && !p.host.KnowsValues() {
-		f.world.Until(valuesWithin, time.Millisecond, p.host.KnowsValues) // as a real peer makes its caller wait
+		// a real peer also blocks its caller until it has the values
+		f.world.Until(valuesWithin, time.Millisecond, p.host.KnowsValues)
 	}
 	f.traced = wire.Context{}
 	head := wire.Head{Topic: post.Topic, Headers: post.Headers, TTL: post.TTL.Truncate(time.Millisecond), Hidden: post.Hidden}
@@ -93,7 +95,7 @@ func (f *Fleet) publish(p *place, post *fleet.Post) (seq uint64, err error) {
 	return p.host.Post(head, post.Keep, post.Text)
 }
 
-// published takes word that a peer has published. Unless the fleet has asked for that, it is a copy of a value.
+// published is called when a peer has published a message. If the fleet did not request that message, it is a copy of a value.
 func (f *Fleet) published(p *place, seq uint64) {
 	if len(p.queued) > 0 && p.queued[0] == seq {
 		p.queued = p.queued[1:]
@@ -108,7 +110,7 @@ func (f *Fleet) published(p *place, seq uint64) {
 
 func (p *place) origin() wire.Origin { return wire.NewOrigin(p.host.ID(), uint64(p.run)) }
 
-// Values is fleet.Keeper's.
+// Values implements fleet.Keeper.
 func (f *Fleet) Values(_ context.Context, peer int) ([]fleet.Message, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -7,13 +7,13 @@ import (
 	"hearsay/lab/sim"
 )
 
-// subscription is the one that a reader has at a peer.
+// subscription is the lab's single subscription at a peer.
 type subscription struct {
 	*sim.Subscription
 	number int
 }
 
-// Read is fleet.Readable's.
+// Read implements fleet.Readable.
 func (f *Fleet) Read(_ context.Context, peer int, c fleet.Cursor) (*fleet.Batch, error) {
 	defer f.tell()
 	f.mu.Lock()

@@ -10,11 +10,11 @@ import (
 type membership struct {
 	*sim.Member
 	number  int
-	run     int // of the peer; 0 if there is no member
+	run     int // the peer's run number; 0 if there is no member
 	handled int
 }
 
-// work is Read for a member.
+// work implements Read for a member of a consumer group.
 func (p *place) work(c *fleet.Cursor) (*fleet.Batch, error) {
 	if p.member.run != p.run || p.member.number != c.Subscription {
 		member, err := p.host.Join(group.Options{Name: c.Group, Share: c.Share, Label: "lab"})
