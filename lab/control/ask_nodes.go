@@ -6,13 +6,13 @@ import (
 	"hearsay/lab/internal/maelstrom"
 )
 
-// asker is a fleet of a user's own nodes.
+// asker is implemented by a fleet of a user's own Maelstrom nodes.
 type asker interface {
 	Workload() maelstrom.Workload
 	Ask(ctx context.Context, node int, text string) (string, error)
 }
 
-// workload is empty unless the lab runs a user's own nodes.
+// workload returns the Maelstrom workload, or "" if the lab does not run a user's own nodes.
 func (s *Server) workload() maelstrom.Workload {
 	if nodes, ok := s.cfg.Fleet.(asker); ok {
 		return nodes.Workload()
@@ -20,7 +20,7 @@ func (s *Server) workload() maelstrom.Workload {
 	return ""
 }
 
-// askNode is Send for a workload that has no broadcasts: it makes one request, and the answer is all there is to tell.
+// askNode implements Send for a workload without broadcasts. It sends one request to a node and reports the answer.
 func (s *Server) askNode(ctx context.Context, nodes asker, from int, text string) (*Sent, error) {
 	sentence, err := nodes.Ask(ctx, from, text)
 	if err != nil {

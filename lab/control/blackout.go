@@ -15,7 +15,7 @@ import (
 // maxFor bounds how long a churn or a blackout lasts.
 const maxFor = 24 * time.Hour
 
-// readLength reads how long a fault lasts.
+// readLength parses the duration of a fault.
 func readLength(text string) (time.Duration, error) {
 	d, err := units.ParseDuration(text)
 	if err != nil || d <= 0 || d > maxFor {
@@ -24,7 +24,7 @@ func readLength(text string) (time.Duration, error) {
 	return d, nil
 }
 
-// blackout cuts the power, and restores it after a while, or as soon as the client no longer waits.
+// blackout simulates a power failure. It restarts the peers after the given length of time, or as soon as ctx is cancelled.
 func (s *Server) blackout(ctx context.Context, a *action, cut fleet.Fault, length string) error {
 	dark, err := readLength(cmp.Or(length, fleet.BlackoutFor.String()))
 	if err != nil {
@@ -34,14 +34,14 @@ func (s *Server) blackout(ctx context.Context, a *action, cut fleet.Fault, lengt
 	cutErr := f.Do(s.ctx, cut)
 	begun := f.Now()
 	if cutErr == nil {
-		_ = f.Sleep(ctx, dark) // an interruption only brings the power back early
+		_ = f.Sleep(ctx, dark) // cancellation only restores the power early
 	}
 	a.said = describeBlackout(f, cut.Peers, f.Now().Sub(begun))
 	if start := a.fault.StillDown(f.Peers()); len(start.Peers) > 0 {
 		a.fault = start
 		err = f.Do(s.ctx, start)
 	} else {
-		a.fault = cut // a user has started them all
+		a.fault = cut // a user has already restarted all the peers
 	}
 	a.number = s.numberOf(a.fault)
 	return errors.Join(cutErr, err)

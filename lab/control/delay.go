@@ -11,17 +11,17 @@ import (
 	"hearsay/lab/watch"
 )
 
-// lateWithin is how long a message of a delayed peer may take beyond its delay.
+// lateWithin is how long the lab waits for a delayed peer's message, in addition to the injected delay.
 const lateWithin = 3 * time.Second
 
-// delay is how a message of a delayed peer fared.
+// delay is the result of measuring an injected delay with a probe message.
 type delay struct {
-	by      quantity.Spread // as it was asked for
-	sender  string          // empty if no message could be sent from one peer to another
-	firstMS float64         // until the first other peer had the message; negative if none had it in time
+	by      quantity.Spread // the requested delay
+	sender  string          // the name of the delayed peer; empty if no probe could be sent to another peer
+	firstMS float64         // time until the first other peer received the probe; negative after a timeout
 }
 
-// measureDelay has a delayed peer send a message, and measures how soon the first other peer receives it.
+// measureDelay publishes a probe message at a delayed peer, and measures how soon the first other peer receives it.
 func (s *Server) measureDelay(ctx context.Context, f fleet.Fault) delay {
 	d := delay{by: f.By, firstMS: -1}
 	peers := s.cfg.Fleet.Peers()
@@ -50,7 +50,8 @@ func (s *Server) measureDelay(ctx context.Context, f fleet.Fault) delay {
 
 func (d delay) limit() time.Duration { return d.by.Mean + d.by.By + lateWithin }
 
-// proven reports whether the message came, and late. A delay that could not be measured passes.
+// proven reports whether the probe arrived, and took at least half of the smallest requested delay. It also returns true if
+// the delay could not be measured.
 func (d delay) proven() bool {
 	return d.sender == "" || d.firstMS >= 0 && d.firstMS >= quantity.MS(d.by.Mean-d.by.By)/2
 }

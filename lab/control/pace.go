@@ -7,7 +7,8 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// slowedNote is added to what was done while the simulator is paused or slowed down: its result may take hours.
+// slowedNote is appended to the report of an action while the simulator is paused or slowed down. The action's result may then
+// take hours.
 const slowedNote = " The simulator is paused or slowed down, so the result is not known yet."
 
 func (s *Server) whySlowed() string {
@@ -22,14 +23,14 @@ func (s *Server) slowed() bool {
 	return pace.Slowed()
 }
 
-// within is context.WithTimeout by the fleet's clock, which may be paused or slowed down.
+// within is like context.WithTimeout, but uses the fleet's clock, which may be paused or slowed down.
 func (s *Server) within(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
 	if _, paced := fleet.PaceOf(s.cfg.Fleet); !paced {
 		return context.WithTimeout(ctx, d)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {
-		_ = s.cfg.Fleet.Sleep(ctx, d) // whatever ends it, the wait is over
+		_ = s.cfg.Fleet.Sleep(ctx, d) // cancel the context however the sleep ends
 		cancel()
 	}()
 	return ctx, cancel

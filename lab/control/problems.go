@@ -9,8 +9,8 @@ import (
 	"hearsay/lab/internal/maelstrom"
 )
 
-// problems are those of a user's own nodes, one of each kind. A node that was started again may run a corrected program, so
-// its earlier runs are left out.
+// problems returns the problems of a user's own nodes, grouped by kind. It omits the earlier runs of a restarted node, because
+// the user may have fixed the program since.
 func (s *Server) problems() []fleet.NodeProblem {
 	nodes, ok := s.cfg.Fleet.(interface{ Report() fleet.NodeReport })
 	if !ok {
@@ -21,7 +21,7 @@ func (s *Server) problems() []fleet.NodeProblem {
 	return maelstrom.Grouped(slices.DeleteFunc(all, func(p fleet.NodeProblem) bool { return p.Run < peers[p.Node-1].Run }))
 }
 
-// pointToProblems adds to an error where its probable cause is shown.
+// pointToProblems adds a hint about `lab status` to an error if a problem of the nodes is its probable cause.
 func (s *Server) pointToProblems(err error) error {
 	if errors.Is(err, fleet.ErrCannot) || !slices.ContainsFunc(s.problems(), func(p fleet.NodeProblem) bool { return p.Fails }) {
 		return err

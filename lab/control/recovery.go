@@ -13,11 +13,13 @@ import (
 )
 
 const (
-	// mendWithin is how long we wait for the mesh to recover. It needs three seconds after a silent fault.
+	// mendWithin is how long the lab waits for the mesh to recover. After a fault that closes no connection, recovery takes
+	// three seconds.
 	mendWithin = 15 * time.Second
-	// slotsWithin is how long we wait to see whether peers that lost links find others. Not every fault makes them.
+	// slotsWithin is how long the lab waits for peers to replace lost links. After some faults they replace none.
 	slotsWithin = time.Second
-	// question is what we have a peer say after a fault: how soon it is everywhere is how soon messages flow.
+	// question is the text of the probe message that a peer publishes after a fault. The time until it reaches all peers shows
+	// how soon messages flow again.
 	question = "are you there?"
 )
 
@@ -25,15 +27,15 @@ const (
 type recovery struct {
 	watch.Aftermath
 	root      int  // the root's number; 0 if there is none, or several
-	needsRoot bool // the action ended the root, and the others can agree on a new one
+	needsRoot bool // the action ended the root, and the remaining peers can agree on a new one
 }
 
-// aftermath waits until the mesh has recovered from an action, and says how.
+// aftermath waits until the mesh has recovered from an action, and describes the recovery.
 func (s *Server) aftermath(ctx context.Context, a *action) *Outcome {
 	o := a.outcome()
 	switch {
-	case s.ofNodes(): // they have no links to mend, and a probe would be one more value
-	case a.fault.Kind == fleet.Loss: // it breaks no link
+	case s.ofNodes(): // Maelstrom nodes have no links to repair, and a probe would add a value to the workload
+	case a.fault.Kind == fleet.Loss: // packet loss breaks no link
 	case a.fault.Kind == fleet.Delay:
 		d := s.measureDelay(ctx, a.fault)
 		o.OK = d.proven()
@@ -57,9 +59,10 @@ func (s *Server) aftermath(ctx context.Context, a *action) *Outcome {
 // ofNodes reports whether the lab runs a user's own nodes.
 func (s *Server) ofNodes() bool { return s.cfg.Fleet.Engine() == maelstrom.Engine }
 
-// addTrace names the action's trace. Before it gives an address, it waits until the trace is written.
+// addTrace adds the trace ID and the Jaeger URL of an action to its outcome. If Jaeger is configured, it first waits until the
+// trace is written.
 func (s *Server) addTrace(ctx context.Context, a *action, o *Outcome) {
-	// A wait that is given up leaves the address right: the trace comes later.
+	// If the wait is cancelled, the URL is still correct. The trace appears there later.
 	_ = s.cfg.Watch.Until(ctx, func(m *watch.Model) bool {
 		f := m.FaultNumber(a.number)
 		if f == nil {
@@ -71,7 +74,7 @@ func (s *Server) addTrace(ctx context.Context, a *action, o *Outcome) {
 	o.TraceURL = jaeger.TraceURL(s.cfg.Jaeger, o.Trace)
 }
 
-// awaitRecovery returns the recovery once it is complete, or as it is after mendWithin.
+// awaitRecovery waits until the recovery is complete and returns it. After mendWithin, it returns the incomplete recovery.
 func (s *Server) awaitRecovery(ctx context.Context, a *action) recovery {
 	probed := false
 	if !a.fault.Cuts() {
@@ -110,7 +113,7 @@ func observe(m *watch.Model, a *action) recovery {
 	return r
 }
 
-// complete reports whether there is nothing more to wait for, so long after the wait began.
+// complete reports whether there is nothing more to wait for, given how long the caller has waited.
 func (r recovery) complete(waited time.Duration) bool {
 	switch {
 	case r.Deserted:
@@ -125,7 +128,7 @@ func (r recovery) complete(waited time.Duration) bool {
 	return r.Recovered()
 }
 
-// sentence makes a clause a sentence that follows another.
+// sentence formats a clause as a sentence, with a leading space so that it can be appended to another sentence.
 func sentence(clause string) string {
 	if clause == "" {
 		return ""
@@ -133,7 +136,8 @@ func sentence(clause string) string {
 	return " " + strings.ToUpper(clause[:1]) + clause[1:] + "."
 }
 
-// beside is a peer on the side of the network on which a fault hit peers, if another one is there to hear it, or 0.
+// beside returns a peer that can publish a probe on the same side of the network as the peers in hit. It returns 0 if that
+// side has no second peer to receive the probe.
 func (s *Server) beside(hit []int) int {
 	peers := s.cfg.Fleet.Peers()
 	s.cfg.Watch.Read(func(m *watch.Model) {
@@ -145,7 +149,7 @@ func (s *Server) beside(hit []int) int {
 	return peers[0].Number
 }
 
-// ask has a peer say something, to see how it fares, and returns the message's ID, or nothing if it cannot.
+// ask publishes a probe message at a peer. It returns the message's ID, or "" if publishing fails.
 func (s *Server) ask(ctx context.Context, from int) string {
 	p, err := s.cfg.Fleet.Publish(ctx, from, []byte(question))
 	if err != nil {

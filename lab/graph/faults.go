@@ -10,11 +10,11 @@ import (
 )
 
 const (
-	// amber is the halo of a peer with delay or loss.
+	// amber is the color of the halo around a peer with delay or packet loss.
 	amber = "#E69F00"
-	// namedUpTo is how many peers a line about a fault names. More are counted.
+	// namedUpTo is the most peers that a line about a fault lists by number. For more peers, it shows only their count.
 	namedUpTo = 8
-	// noteHeight is the room for a line beneath the title.
+	// noteHeight is the height of one line of text beneath the title.
 	noteHeight = 16.0
 )
 
@@ -24,7 +24,7 @@ type note struct {
 	Y    float64
 }
 
-// faults says what is broken, in a line for each kind of fault.
+// faults describes the current faults, with one line for each kind of fault.
 func (g *Graph) faults() (lines []string) {
 	if len(g.Cut) > 1 {
 		lines = append(lines, "cut: "+g.sides())
@@ -76,10 +76,11 @@ func slowed(faults []string) bool {
 	return slices.ContainsFunc(faults, func(kind string) bool { return kind != "isolated" })
 }
 
-// box is the room that the centres of some peers take.
+// box is the bounding box of the centres of some peers.
 type box struct{ left, top, right, bottom float64 }
 
-// cutLines is the path of the lines between the sides of a cut, where the layout has room for straight ones.
+// cutLines returns the SVG path of the lines between the sides of a partition. It returns "" if straight lines cannot separate
+// the sides.
 func (g *Graph) cutLines(at func(peer int) (x, y float64)) string {
 	var boxes []box
 	all := box{math.Inf(1), math.Inf(1), math.Inf(-1), math.Inf(-1)}
@@ -108,7 +109,7 @@ func (g *Graph) cutLines(at func(peer int) (x, y float64)) string {
 	return path.String()
 }
 
-// stackedCut is cutLines for sides that stand above one another.
+// stackedCut is like cutLines, but draws horizontal lines between sides that are stacked vertically.
 func stackedCut(boxes []box, all box) string {
 	slices.SortFunc(boxes, func(a, b box) int { return int(a.top - b.top) })
 	var path strings.Builder

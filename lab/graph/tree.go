@@ -8,21 +8,22 @@ import (
 )
 
 const (
-	// ringUpTo is how many peers are drawn on circles. With more, the lines across a circle can no longer be followed.
+	// ringUpTo is the most peers that are drawn on circles. With more peers, the lines across a circle are too hard to follow.
 	ringUpTo = 12
 	// treeGap is how many pixels lie between the centres of two leaves.
 	treeGap = 42.0
-	// rowGap is the distance between two rows of a tree, and shelfWidth how wide trees stand side by side, in treeGaps.
+	// rowGap is the distance between two rows of a tree. shelfWidth is the maximum width of a shelf, which is a row of trees
+	// side by side. Both are in units of treeGap.
 	rowGap     = 2.0
 	shelfWidth = 26.0
 )
 
 func (g *Graph) isTree() bool { return len(g.Peers) > ringUpTo }
 
-// forest is the trees that the links of the peers in parts form, each with its root at the top.
+// forest holds one spanning tree for each connected component of the mesh, with the root peer at the top.
 type forest struct {
 	tops     []int
-	parent   map[int]int // 0 for a top
+	parent   map[int]int // the parent of each peer; 0 for the top of a tree
 	children map[int][]int
 }
 
@@ -39,7 +40,7 @@ func (g *Graph) forest() *forest {
 		part[p.Number] = p.Part
 	}
 	branches := map[int][]branch{}
-	eager := map[int]int{} // links of each peer: a part that has no root yet hangs from the peer with most
+	eager := map[int]int{} // eager links per peer; in a component without a root, the peer with the most is the top
 	for _, l := range g.Links {
 		if part[l.From] > 0 && part[l.From] == part[l.To] {
 			branches[l.From] = append(branches[l.From], branch{l.From, l.To, l.Eager})
@@ -69,12 +70,13 @@ func (f *forest) has(peer int) bool {
 	return ok
 }
 
-// joins reports whether one end of a link hangs from the other.
+// joins reports whether a link connects a parent and its child in the forest.
 func (f *forest) joins(l watch.Link) bool {
 	return f.parent[l.From] == l.To || f.parent[l.To] == l.From
 }
 
-// grow goes breadth first over eager links. It takes a lazy link only to a peer that no eager link reaches.
+// grow builds one tree by a breadth-first search over eager links. It uses a lazy link only for a peer that no eager link
+// reaches.
 func (f *forest) grow(top int, branches map[int][]branch) {
 	eager := []branch{{to: top}}
 	var lazy []branch
@@ -100,7 +102,7 @@ func (f *forest) grow(top int, branches map[int][]branch) {
 	}
 }
 
-// block is one tree by itself, with its first leaf at x = 0 and its top at y = 0.
+// block is the layout of a single tree, with its first leaf at x = 0 and its top at y = 0.
 type block struct {
 	places        map[int]place
 	leaves, depth float64
@@ -123,7 +125,8 @@ func (b *block) add(f *forest, peer int, y float64) float64 {
 	return x
 }
 
-// treeLayout puts the trees side by side, on several shelves if need be, and the peers in no part on a shelf below.
+// treeLayout places the trees side by side, and wraps them into several rows (shelves) if necessary. Peers that belong to no
+// component go into a row below the trees.
 func (g *Graph) treeLayout() (places map[int]place, width, height float64) {
 	const margin = 0.75
 	f := g.forest()

@@ -6,14 +6,14 @@ import (
 	"hearsay/peer/node"
 )
 
-// Member makes room in the mesh for a node that the test, or the service under test, starts with node.Start(cfg). That node is
-// a peer like the others, with this number: it can be cut off, delayed, paused, stopped and killed, and the Wait methods
-// expect messages at it.
+// Member reserves a place in the mesh for a node that the test, or the service under test, starts with node.Start(cfg). That
+// node is a peer like the others, and has the returned number. It can be partitioned, delayed, paused, stopped and killed, and
+// the Wait methods expect it to receive messages.
 //
-// The Config has the mesh's group, key and flags. Keep its Network, Listen, Group and NoMulticast. Once its node is closed,
-// the Config can be started again. Pause stops the node, and not the service's own goroutines.
+// The Config has the mesh's multicast group, key and flags. Do not change its Network, Listen, Group or NoMulticast. After the
+// node is closed, the Config can be used to start it again. Pause stops the node, but not the service's own goroutines.
 //
-// It needs a mesh of Start.
+// Member requires a mesh that was created by Start.
 func (m *Mesh) Member(name string) (peer int, cfg node.Config) {
 	m.t.Helper()
 	processes, ok := m.Fleet.(*local.Fleet)
@@ -26,8 +26,8 @@ func (m *Mesh) Member(name string) (peer int, cfg node.Config) {
 	return peer, cfg
 }
 
-// API is the address of a peer's HTTP API, such as 127.0.0.1:41234, for api.NewClient or `peer send --via`. No fault comes
-// between the test and this address. It changes when the peer starts again.
+// API returns the address of a peer's HTTP API, such as 127.0.0.1:41234, for api.NewClient or `peer send --via`. Network
+// faults do not affect the test's connections to this address. The address changes when the peer restarts.
 func (m *Mesh) API(peer int) string {
 	m.t.Helper()
 	p, known := fleet.Find(m.Peers(), peer)
@@ -42,6 +42,7 @@ func (m *Mesh) API(peer int) string {
 	return p.API
 }
 
-// Visitors are the nodes that have joined the mesh by themselves, with Config.Join. Partition and Isolate take their
-// numbers. One that a partition does not name is in its first group, or with the visitors that it names.
+// Visitors returns the nodes that joined the mesh on their own, with Config.Join. Partition and Isolate accept their numbers.
+// A visitor that a partition does not list is put with the visitors that it does list, or else into the partition's first
+// group.
 func (m *Mesh) Visitors() []fleet.Peer { return fleet.Visitors(m.Fleet) }

@@ -8,8 +8,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// Ask publishes a request at a peer, and returns the text of the first answer. It reports false if none comes in time, which
-// is at most node.MaxAskFor.
+// Ask publishes a request at a peer, and returns the text of the first answer. It returns false if no answer arrives within
+// the timeout. The timeout can be at most node.MaxAskFor.
 func (m *Mesh) Ask(peer int, topic, text string, within time.Duration) (answer string, answered bool) {
 	m.t.Helper()
 	asker, ok := m.Fleet.(fleet.Asker)
@@ -25,8 +25,9 @@ func (m *Mesh) Ask(peer int, topic, text string, within time.Duration) (answer s
 	return first.Text, true
 }
 
-// Responder starts a Member that answers the requests whose topic matches a filter, and returns its number. It stands in for a
-// service that the one under test asks. Answer is called for one request at a time, on another goroutine than the test's.
+// Responder starts a Member that answers the requests whose topic matches filter, and returns the member's number. Use it as a
+// stub for a service that the service under test sends requests to. The answer function is called for one request at a time,
+// on a goroutine other than the test's.
 func (m *Mesh) Responder(name, filter string, answer func(request node.Message) string) (peer int) {
 	m.t.Helper()
 	peer, cfg := m.Member(name)

@@ -49,8 +49,8 @@ func (m *Mesh) values(ctx context.Context, peer int) (map[string]string, error) 
 	return values, err
 }
 
-// WaitValue waits until a topic has this value at these peers, or without peers at all that run. An empty text is no value.
-// It returns how long that took.
+// WaitValue waits until a topic has the value text at the given peers, or at all running peers if none are given. An empty
+// text means that the topic has no value. It returns how long it waited.
 func (m *Mesh) WaitValue(topic, text string, within time.Duration, peers ...int) time.Duration {
 	m.t.Helper()
 	begun := time.Now()
@@ -66,7 +66,7 @@ func (m *Mesh) WaitValue(topic, text string, within time.Duration, peers ...int)
 	}
 }
 
-// otherValue says which peer does not have the value, or nothing if all have it.
+// otherValue describes the first peer that does not have the value. It returns "" if all peers have it.
 func (m *Mesh) otherValue(topic, text string, peers []int) string {
 	if len(peers) == 0 {
 		peers = m.running()

@@ -7,17 +7,17 @@ import (
 	"gonum.org/v1/plot"
 )
 
-// The room between the data and an end of an axis that they would lie on: a share of a linear axis, and a factor on an axis
-// of decades.
+// These constants set the margin between the data and the end of an axis. roomShare is a fraction of a linear axis. roomFactor
+// is a factor on a logarithmic axis.
 const (
 	roomShare  = 0.03
 	roomFactor = 1.1
 )
 
-// extent is the least and the greatest of some values. Without any, least is above most.
+// extent is the minimum and maximum of some values. If there are no values, least is greater than most.
 type extent struct{ least, most float64 }
 
-// extents are those of the points that can be drawn.
+// extents returns the x and y ranges of the points that can be drawn.
 func (c Chart) extents() (x, y extent) {
 	x = extent{math.Inf(1), math.Inf(-1)}
 	y = x
@@ -34,7 +34,7 @@ func (c Chart) drawable(l Line) []Point {
 	return slices.DeleteFunc(slices.Clone(l.Points), func(at Point) bool { return !c.X.fits(at.X) || !c.Y.fits(at.Y) })
 }
 
-// makeRoom moves the ends of an axis away from the data, so that no point and no level stretch hides on the frame.
+// makeRoom moves the ends of an axis away from the data, so that the chart's frame hides no point and no flat line segment.
 func (a Axis) makeRoom(to *plot.Axis, data extent) {
 	if a.Log {
 		to.Min = min(to.Min, data.least/roomFactor)

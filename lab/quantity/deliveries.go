@@ -4,15 +4,15 @@ package quantity
 // The live lab, scenarios and the simulator all get their reliability from it.
 type Deliveries struct {
 	Made    int
-	Lost    int // not made, though nothing is in the way
-	Expired int // not made, since the peer was cut off for longer than peers keep messages
-	Pending int // not made yet, since the peer is still cut off
+	Lost    int // not made, although no fault prevents them
+	Expired int // not made, because the peer was partitioned for longer than the retention time
+	Pending int // not made yet, because the peer is still partitioned
 }
 
-// Undelivered is how many were not made, for any reason.
+// Undelivered returns how many deliveries were not made, for any reason.
 func (d Deliveries) Undelivered() int { return d.Lost + d.Expired + d.Pending }
 
-// Reliability is the share that was made, or -1 if there are none.
+// Reliability returns the share of deliveries that were made, or -1 if none were expected.
 func (d Deliveries) Reliability() float64 {
 	all := d.Made + d.Undelivered()
 	if all == 0 {

@@ -2,14 +2,15 @@ package framelog
 
 import "slices"
 
-// Spill has a function get the packets that Message drops for room, the oldest first. It is called with the log locked.
+// Spill sets a function that receives the packets that Message evicts, oldest first. The function is called with the log
+// locked.
 func (l *Log) Spill(to func([]Packet)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.spill = to
 }
 
-// EndSpill ends that, and returns the packets that the log still has.
+// EndSpill removes the function that Spill set, and returns the packets that are still in the log.
 func (l *Log) EndSpill() []Packet {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -17,21 +18,21 @@ func (l *Log) EndSpill() []Packet {
 	return slices.Clone(l.packets)
 }
 
-// Of returns a log that only shows these packets.
+// Of returns a Log that holds the given packets, for display only.
 func Of(packets []Packet) *Log { return &Log{packets: packets} }
 
-// Excerpt is the packets around one moment, as many as a Log holds. Half of the room is for those before the moment, and
-// each side gets what the other leaves.
+// Excerpt collects the packets around one moment, up to the capacity of a Log. Half of the capacity is for packets before that
+// moment, and half for packets after it. Either half can use space that the other does not need.
 type Excerpt struct {
-	Around  float64 // Unix milliseconds
+	Around  float64 // the moment, in Unix milliseconds
 	Packets []Packet
 
 	all    room
-	before room // of the packets that were sent up to the moment
+	before room // the space used by the packets that were sent up to Around
 	full   bool
 }
 
-// room is what packets take.
+// room is the space that some packets use, as a count and in bytes.
 type room struct{ packets, bytes int }
 
 func (r *room) add(p *Packet, sign int) {
@@ -39,12 +40,13 @@ func (r *room) add(p *Packet, sign int) {
 	r.bytes += sign * len(p.Frames[0].Text)
 }
 
-// exceeds reports whether that is more than one of so many equal parts of a Log.
+// exceeds reports whether r is more than the capacity of a Log divided by parts.
 func (r *room) exceeds(parts int) bool {
 	return r.packets > maxPackets/parts || r.bytes > maxBodyBytes/parts
 }
 
-// Add takes the next packet, in the order in which they were sent. It reports false once no later one has room.
+// Add adds the next packet. Packets must be added in the order in which they were sent. It returns false once the Excerpt is
+// full.
 func (e *Excerpt) Add(p Packet) bool {
 	if e.full {
 		return false

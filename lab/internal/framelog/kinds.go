@@ -1,4 +1,5 @@
 package framelog
 
-// Kinds are the names of the page's switches for frames. A scenario's caption names those that it is about.
+// Kinds are the names of the web page's switches that show or hide kinds of frames. A scenario's caption lists the kinds that
+// it explains.
 var Kinds = []string{"messages", "IHAVE", "repair", "values", "links", "announce", "shuffle", "clock", "backfill", "heartbeats"}

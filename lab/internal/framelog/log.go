@@ -1,6 +1,8 @@
-// Package framelog keeps the newest frames that simulated peers or a user's nodes have sent, for the page's space-time diagram.
+// Package framelog keeps the newest frames that simulated peers or a user's nodes have sent, for the web page's space-time
+// diagram.
 //
-// It needs to know no verb: a frame is what package wire cuts off, and its verb is its first word.
+// It does not need a list of the protocol's verbs. Package wire finds the frame boundaries, and a frame's verb is its first
+// word.
 package framelog
 
 import (
@@ -13,29 +15,31 @@ import (
 )
 
 const (
-	// maxPackets bounds the log, at about 25 MB. The oldest quarter goes, and Window.Since says what is left.
+	// maxPackets limits the log to about 25 MB. At the limit, the oldest quarter is dropped. Window.Since then says where the
+	// log begins.
 	maxPackets = 100_000
 	// maxText is how many bytes of a frame are kept.
 	maxText = 240
-	// maxRuns is how many Frames a packet has. The last one counts the rest.
+	// maxRuns is the most entries in Packet.Frames. The last entry counts all remaining frames.
 	maxRuns = 12
 )
 
-// preludes are frames that only say how to read the next one. They travel in its packet.
+// preludes are the verbs of frames that only say how to interpret the next frame. They are put into the same packet as that
+// frame.
 var preludes = []string{"ORIGIN", "CLOCK", "LANE"}
 
-// Packet is what a peer writes to a connection at once, or one datagram. Times are Unix milliseconds.
+// Packet is the data that a peer writes to a connection at one instant, or one datagram. Times are Unix milliseconds.
 type Packet struct {
 	Number   uint64    `json:"n"`
 	From     int       `json:"from"`
-	To       int       `json:"to"` // 0 is a multicast
+	To       int       `json:"to"` // 0 means multicast
 	Sent     float64   `json:"sent"`
-	Due      float64   `json:"due"` // when it arrives if no fault holds it up
+	Due      float64   `json:"due"` // when the packet arrives if no fault delays it
 	Arrivals []Arrival `json:"arrivals"`
 	Frames   []Frames  `json:"frames"`
-	Lost     string    `json:"lost,omitempty"` // why it will never arrive, where that is known
+	Lost     string    `json:"lost,omitempty"` // why the packet will never arrive, if that is known
 
-	joined int // further writes in it that have not arrived yet
+	joined int // how many of the writes that were merged into the packet have not arrived yet
 }
 
 // Arrival says when a peer read a packet.
@@ -48,24 +52,24 @@ type Arrival struct {
 type Frames struct {
 	Verb  string `json:"verb"`
 	Count int    `json:"count"`
-	Text  string `json:"text"` // the beginning of the first, with its body
+	Text  string `json:"text"` // the beginning of the first frame, including its body
 }
 
 func (f Frames) meaningful() bool { return !slices.Contains(preludes, f.Verb) }
 
-// Log is a sim.Tap. Several goroutines may use it, and the zero value is ready.
+// Log implements sim.Tap. It is safe for concurrent use, and the zero value is ready to use.
 type Log struct {
 	mu      sync.Mutex
 	packets []Packet // in the order in which they were sent
-	dropped uint64   // packets before these
+	dropped uint64   // how many older packets were dropped
 	awaited *Filter
 	arrived bool // a packet that awaited selects has arrived
 
-	bodyBytes int            // of the packets that Message has added
-	spill     func([]Packet) // gets those that go; it may be nil
+	bodyBytes int            // the total body size of the packets that Message has added
+	spill     func([]Packet) // receives the packets that Message evicts; may be nil
 }
 
-// Sent is sim.Tap's.
+// Sent implements sim.Tap.
 func (l *Log) Sent(from, to int, data []byte, now, due time.Time) uint64 {
 	frames := split(data)
 	l.mu.Lock()
@@ -82,7 +86,8 @@ func (l *Log) Sent(from, to int, data []byte, now, due time.Time) uint64 {
 	return number
 }
 
-// join adds a write to the packet, if it leaves with it, and either arrives with it or gives it its meaning.
+// join merges a write into the packet, and reports whether it did. The write must be sent between the same peers at the same
+// instant. It must also arrive at the same time, unless the packet holds only preludes so far.
 func (p *Packet) join(from, to int, frames []Frames, now, due float64) bool {
 	together := p.From == from && p.To == to && to != 0 && p.Sent == now && len(p.Arrivals) == 0
 	if !together || len(p.Frames)+len(frames) > maxRuns {
@@ -91,13 +96,13 @@ func (p *Packet) join(from, to int, frames []Frames, now, due float64) bool {
 	if slices.ContainsFunc(p.Frames, Frames.meaningful) && p.Due != due {
 		return false
 	}
-	p.Frames = slices.Concat(p.Frames, frames) // a Window may still have the old list
+	p.Frames = slices.Concat(p.Frames, frames) // copy, because a Window may still share the old slice
 	p.Due = due
 	p.joined++
 	return true
 }
 
-// Arrived is sim.Tap's.
+// Arrived implements sim.Tap.
 func (l *Log) Arrived(number uint64, to int, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -115,7 +120,7 @@ func (l *Log) Arrived(number uint64, to int, now time.Time) {
 	}
 }
 
-// Await has HasArrived report on the packets that f selects.
+// Await sets the filter that selects the packets for HasArrived.
 func (l *Log) Await(f Filter) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -132,10 +137,10 @@ func (l *Log) HasArrived() bool {
 	return arrived
 }
 
-// Millis is a time as the page has it: Unix milliseconds, to the microsecond.
+// Millis converts a time to the web page's format: Unix milliseconds, with microsecond precision.
 func Millis(t time.Time) float64 { return float64(t.UnixMicro()) / 1000 }
 
-// split cuts data into frames. What is no frame, such as an announcement, stays in one piece.
+// split splits data into frames. Data that is not a frame, such as an announcement, stays in one piece.
 func split(data []byte) (list []Frames) {
 	var decoded wire.Frame
 	for len(data) > 0 {
@@ -165,7 +170,8 @@ func split(data []byte) (list []Frames) {
 	return list
 }
 
-// verbOfNote names a note, which travels as an ORIGIN frame. The one that begins a round of values has a name of its own.
+// verbOfNote returns the display verb for a note, which is sent as an ORIGIN frame. The note that begins an anti-entropy round
+// for values gets its own verb.
 func verbOfNote(n wire.Note) string {
 	if n.Kind == wire.NoteTable {
 		return "table"

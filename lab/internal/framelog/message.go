@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// Client stands for the lab's client in a packet, where a node has its number.
+// Client is the value of Packet.From or Packet.To for the lab's client.
 const Client = -1
 
-// maxBodyBytes bounds the bodies of all messages in a Log. Beyond it the oldest quarter goes.
+// maxBodyBytes limits the total body size of the messages in a Log. Above it, the oldest quarter of the packets is dropped.
 const maxBodyBytes = 16 << 20
 
-// Message is Sent for a packet that is one message with a type and a body.
+// Message is like Sent, but for one Maelstrom message with a type and a body.
 func (l *Log) Message(from, to int, kind, body string, now, due time.Time) uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -6,14 +6,14 @@ import (
 	"strings"
 )
 
-// Filter selects packets. The zero value selects all between peers.
+// Filter selects packets. The zero value selects all packets between peers.
 type Filter struct {
-	Skip  []string `json:"skip"`  // verbs: a packet that has no others, apart from preludes, is left out
-	Peers []int    `json:"peers"` // only what these send or receive, and multicasts
+	Skip  []string `json:"skip"`  // omit packets that have only these verbs, ignoring preludes
+	Peers []int    `json:"peers"` // if set, select only these peers' packets, and multicasts
 
-	Client bool `json:"client"` // also the client's requests and their answers, but for reads
-	Reads  bool `json:"reads"`  // also its reads, of which there are many
-	// Text leaves out each packet in whose frames it does not stand.
+	Client bool `json:"client"` // include the client's requests and their answers, except for reads
+	Reads  bool `json:"reads"`  // include the client's reads, which are numerous
+	// Text, if set, selects only the packets that contain it in one of their frames.
 	Text string `json:"text"`
 }
 
@@ -34,20 +34,21 @@ func (f *Filter) selects(p *Packet) bool {
 	return slices.ContainsFunc(p.Frames, func(x Frames) bool { return (bare || x.meaningful()) && !slices.Contains(f.Skip, x.Verb) })
 }
 
-// Window is the network as it was at one moment. Times are Unix milliseconds, and 0 is none.
+// Window is the state of the network at one moment. Times are Unix milliseconds, and 0 means no time.
 type Window struct {
 	At float64 `json:"at"`
-	// Packets are the last that had arrived or were overdue, in that order, and then the next that were under way.
+	// Packets lists the most recent packets that had arrived or were overdue, followed by the next packets in flight. Both
+	// groups are sorted by arrival time.
 	Packets  []Packet `json:"packets"`
 	InFlight int      `json:"in_flight"`
 	// Before and After are the nearest other moments at which a packet arrived or was dropped.
 	Before float64 `json:"before"`
 	After  float64 `json:"after"`
-	// Since is from when on the log has everything, once it has dropped packets.
+	// Since is the time from which the log is complete. It is 0 if the log has dropped no packets.
 	Since float64 `json:"since"`
 }
 
-// end is when the packet first arrived, or when it is due.
+// end returns when the packet first arrived, or when it is due if it has not arrived.
 func (p *Packet) end() float64 {
 	if len(p.Arrivals) > 0 {
 		return p.Arrivals[0].At
@@ -55,7 +56,7 @@ func (p *Packet) end() float64 {
 	return p.Due
 }
 
-// asOf is the packet without the arrivals after a moment.
+// asOf returns the packet without the arrivals after the time at.
 func (p Packet) asOf(at float64) Packet {
 	n := len(p.Arrivals)
 	for n > 0 && p.Arrivals[n-1].At > at {
@@ -69,8 +70,8 @@ func byEnd(a, b Packet) int {
 	return cmp.Or(cmp.Compare(a.end(), b.end()), cmp.Compare(a.Number, b.Number))
 }
 
-// Window returns the network at a moment, with so many of the packets before it, and so many of those under way.
-// Window.InFlight counts all of the latter.
+// Window returns the state of the network at the time at. It includes up to most past packets, and up to mostInFlight packets
+// in flight. Window.InFlight counts all packets in flight.
 func (l *Log) Window(at float64, most, mostInFlight int, f Filter) Window {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -79,7 +80,7 @@ func (l *Log) Window(at float64, most, mostInFlight int, f Filter) Window {
 		w.Since = l.packets[0].Sent
 	}
 	var past, flying []Packet
-	cutoff := 0.0 // enough packets are known that ended no earlier
+	cutoff := 0.0 // past packets that ended before this time are no longer needed
 	for i := len(l.packets) - 1; i >= 0; i-- {
 		if !f.selects(&l.packets[i]) {
 			continue

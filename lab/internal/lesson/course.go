@@ -8,10 +8,10 @@ import (
 	"hearsay/lab/scenarios"
 )
 
-// Place says where a scenario stands in the course. The zero value is outside it.
+// Place is the position of a scenario in the course. The zero value means that the scenario is not part of the course.
 type Place struct {
-	Number  int    `json:"number,omitempty"`  // from 1
-	Teaches string `json:"teaches,omitempty"` // one line
+	Number  int    `json:"number,omitempty"`  // the lesson number, from 1
+	Teaches string `json:"teaches,omitempty"` // a one-line summary of the lesson
 	Next    string `json:"next,omitempty"`    // the scenario of the next lesson
 }
 
@@ -27,7 +27,8 @@ var course = []unit{
 	{"standby", "A consumer group goes on without its worker's machine, and on both sides of a cut."},
 }
 
-// place is a scenario's place. A user's file that hides a lesson of the course has none: it may teach something else.
+// place returns a scenario's position in the course. A user's file that overrides a lesson of the course has no position,
+// because it may teach something else.
 func place(name string, sc *scenario.Scenario) Place {
 	i := slices.IndexFunc(course, func(u unit) bool { return u.scenario == name })
 	if i < 0 {
@@ -44,14 +45,14 @@ func place(name string, sc *scenario.Scenario) Place {
 	return p
 }
 
-// Caption explains a lesson from a moment on, until the next one.
+// Caption is a text that explains a lesson. It is shown from the time At until the next caption.
 type Caption struct {
 	At     float64  `json:"at"`
 	Text   string   `json:"text"`
-	Frames []string `json:"frames,omitempty"` // the kinds that it is about: see framelog.Kinds
+	Frames []string `json:"frames,omitempty"` // the kinds of frames that the caption explains; see framelog.Kinds
 }
 
-// addCaption joins captions of one instant, because the page shows one at a time.
+// addCaption adds a caption. It merges captions with the same time, because the web page shows only one at a time.
 func (l *Lesson) addCaption(c Caption) {
 	n := len(l.Captions)
 	if n == 0 || l.Captions[n-1].At != c.At {

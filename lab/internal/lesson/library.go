@@ -19,23 +19,24 @@ import (
 	"hearsay/lab/scenarios"
 )
 
-// maxKept is how many recordings are kept, of up to 60 MB each. The one that was used longest ago goes, and can be made again.
+// maxKept is how many recordings are cached. Each takes up to 60 MB. The least recently used one is evicted, and is recorded
+// again when it is needed.
 const maxKept = 3
 
-// ErrUnknown says that no scenario has a name.
+// ErrUnknown means that no scenario has the requested name.
 var ErrUnknown = errors.New("there is no such scenario")
 
-// Library has the scenarios that ship, and those of a folder. Several goroutines may use it.
+// Library provides the scenarios that ship with the lab, and the scenarios in a user's folder. It is safe for concurrent use.
 type Library struct {
 	folder    string
-	recording chan struct{} // holds a token while a lesson is recorded: one at a time
+	recording chan struct{} // a semaphore that allows one recording at a time
 
 	mu   sync.Mutex
-	kept []recording // the one that was used last is last
+	kept []recording // the cached recordings, most recently used last
 }
 
 type recording struct {
-	source []byte // a file that was edited is recorded again
+	source []byte // the scenario's text, so that an edited file is recorded again
 	*Lesson
 }
 
@@ -46,12 +47,13 @@ type Entry struct {
 	Place
 }
 
-// NewLibrary returns a library. The files of folder, which may be empty, hide shipped scenarios of the same name.
+// NewLibrary returns a library. Files in folder override shipped scenarios of the same name. The folder may be "".
 func NewLibrary(folder string) *Library {
 	return &Library{folder: folder, recording: make(chan struct{}, 1)}
 }
 
-// loaders has for each name what reads its scenario. A name never becomes a path.
+// loaders maps each scenario name to a function that loads the scenario. Requested names are only looked up in this map, and
+// are never used as file paths.
 func (l *Library) loaders() (map[string]func() (*scenario.Scenario, error), error) {
 	all := map[string]func() (*scenario.Scenario, error){}
 	err := fs.WalkDir(scenarios.Files, ".", func(file string, d fs.DirEntry, err error) error {
@@ -77,9 +79,9 @@ func (l *Library) loaders() (map[string]func() (*scenario.Scenario, error), erro
 	return all, nil
 }
 
-// ShippedNames are those of the scenarios that ship with the lab, sorted.
+// ShippedNames returns the sorted names of the scenarios that ship with the lab.
 func ShippedNames() []string {
-	all, _ := NewLibrary("").loaders() // embedded files can be read
+	all, _ := NewLibrary("").loaders() // reading embedded files cannot fail
 	return slices.Sorted(maps.Keys(all))
 }
 
@@ -95,7 +97,7 @@ func Shipped(name string) (*scenario.Scenario, error) {
 	return all[name]()
 }
 
-// List returns the scenarios, by name. One with mistakes is listed too, and Open says what they are.
+// List returns the scenarios, sorted by name. It includes invalid scenarios. Open reports their errors.
 func (l *Library) List() ([]Entry, error) {
 	all, err := l.loaders()
 	var list []Entry
@@ -110,7 +112,7 @@ func (l *Library) List() ([]Entry, error) {
 	return list, err
 }
 
-// Open returns the recording of a scenario with a seed, and makes it if need be.
+// Open returns the recording of a scenario with the given seed. It records the scenario if the recording is not cached.
 func (l *Library) Open(ctx context.Context, name string, seed uint64) (*Lesson, error) {
 	all, err := l.loaders()
 	if err != nil {
@@ -134,7 +136,7 @@ func (l *Library) Open(ctx context.Context, name string, seed uint64) (*Lesson, 
 		return nil, context.Cause(ctx)
 	}
 	if found := l.find(name, seed, sc.Source); found != nil {
-		return found, nil // another page asked for it first
+		return found, nil // a concurrent request has just recorded it
 	}
 	made, err := record(ctx, name, sc, seed)
 	if err != nil {

@@ -15,9 +15,10 @@ import (
 )
 
 const (
-	// maxPeers is as many as the page draws fluently.
+	// maxPeers is the most peers that the web page can animate smoothly.
 	maxPeers = 100
-	// exactUpTo is the number of peers up to which the state is recorded at every instant. Above, coarseEvery lies between two.
+	// exactUpTo is the most peers for which the state is recorded at every instant. With more peers, it is recorded at most
+	// once per coarseEvery.
 	exactUpTo   = 30
 	coarseEvery = 10 * time.Millisecond
 	// pollEvery is how often the peers are asked for their status.
@@ -26,24 +27,24 @@ const (
 	recordFor = 2 * time.Minute
 )
 
-// Lesson is a run that has ended. Times are Unix milliseconds of the simulator's clock.
+// Lesson is the recording of a finished scenario run. Times are Unix milliseconds on the simulator's clock.
 type Lesson struct {
 	Scenario string       `json:"scenario"`
 	Title    string       `json:"title"`
-	Seed     uint64       `json:"seed,string"` // a browser's numbers cannot hold every seed
+	Seed     uint64       `json:"seed,string"` // a string in JSON, because JavaScript numbers cannot hold every seed
 	Data     bool         `json:"data"`
 	Passed   bool         `json:"passed"`
 	Began    float64      `json:"began"`
 	Ended    float64      `json:"ended"`
 	Steps    []Step       `json:"steps"`
 	Captions []Caption    `json:"captions,omitempty"`
-	State    *watch.State `json:"state"` // at the end
+	State    *watch.State `json:"state"` // the state at the end of the run
 	Place
 
-	Watch  *watch.Watch  `json:"-"` // closed: it only answers
+	Watch  *watch.Watch  `json:"-"` // already closed, so it only answers queries
 	Frames *framelog.Log `json:"-"`
 
-	digest uint64 // of all that was sent
+	digest uint64 // a hash of all data that was sent
 }
 
 // Step is something that the scenario did or saw.
@@ -68,7 +69,8 @@ func record(ctx context.Context, name string, sc *scenario.Scenario, seed uint64
 	defer e.Close()
 	f := e.Fleet.(*simfleet.Fleet)
 
-	// The page has a watch of its own. It looks far more often than the one that judges, and must not change its verdict.
+	// The web page gets its own Watch. It samples far more often than the Watch that checks the scenario, and must not affect
+	// the verdict.
 	model := watch.Config{Own: true, Data: sc.Data}
 	model.Peers(sc.Options)
 	w, err := watch.New(watch.Options{Model: model, NoPort: true, NoForward: true})
@@ -97,7 +99,7 @@ func record(ctx context.Context, name string, sc *scenario.Scenario, seed uint64
 	return l, nil
 }
 
-// observer returns what has the watch record an instant.
+// observer returns the callback that makes w record the current instant.
 func observer(ctx context.Context, f *simfleet.Fleet, w *watch.Watch) func() {
 	var recorded, polled time.Time
 	return func() {

@@ -1,5 +1,6 @@
-// Package news writes the lab's log: a line for each join, loss and heal that the lab did not cause itself, and then one
-// line on the mesh at rest. The commands report the faults that the lab makes. It has no clock, and only reads the model.
+// Package news writes the lab's log. The log has a line for each join, loss and heal that the lab did not cause itself. After
+// such changes, it has one summary line once the mesh is stable. Faults that the lab injects are reported by the commands
+// instead. The package has no clock, and only reads the watch.Model.
 package news
 
 import (
@@ -15,31 +16,32 @@ import (
 )
 
 const (
-	// gatherFor is how long a loss waits for others of its kind, with which it shares a line.
+	// gatherFor is how long the report of a lost peer is delayed, so that similar losses can share one line.
 	gatherFor = 500 * time.Millisecond
-	// reportFor is how long the line on the mesh waits after a fault of the lab, so that a churn gets only one.
+	// reportFor is how long the summary line is delayed after an injected fault, so that a churn causes only one such line.
 	reportFor = 3 * time.Second
-	// meshWithin is how long the peers may take to be a mesh before the log says what is wrong.
+	// meshWithin is how long the peers may take to form a mesh before the log says what is wrong.
 	meshWithin = time.Minute
 )
 
-// Log knows what has been written. Set its exported fields before the first Look.
+// Log tracks which lines have been written. Set its exported fields before the first call of Look.
 type Log struct {
-	Page   string // the address of the lab's page
-	Jaeger string // that of Jaeger's; it may be empty
-	// RestFor is how long the peers must stay as they are to be at rest. Others start their peers one by one.
+	Page   string // the URL of the lab's web page
+	Jaeger string // the URL of Jaeger's web page; may be empty
+	// RestFor is how long the set of peers must stay unchanged before the summary line is written. It is needed because other
+	// tools start their peers one at a time.
 	RestFor time.Duration
 
 	runs     map[int]watch.PeerView // each peer as it was last seen alive
 	starting map[int]bool           // peers that the lab has begun to start
-	seen     int                    // the number of the last fault that was looked at
-	faults   []pendingFault         // observed ones that are not healed yet
-	changed  time.Time              // when a peer last came or went
-	begun    bool                   // a mesh was reported; the peers before it get no lines
-	current  bool                   // nothing was observed since the last line on the mesh
-	shape    string                 // of the mesh, as that line had it
-	didAt    time.Time              // when the lab last made a fault itself
-	overdue  bool                   // the log has said that the peers are no mesh
+	seen     int                    // the number of the last fault that was examined
+	faults   []pendingFault         // observed faults whose recovery has not been reported yet
+	changed  time.Time              // when a peer last joined or left
+	begun    bool                   // a summary line has been written; peers that join before that get no line
+	current  bool                   // nothing has changed since the last summary line
+	shape    string                 // the description of the mesh in the last summary line
+	didAt    time.Time              // when the lab last injected a fault
+	overdue  bool                   // the log has reported that the peers have not formed a mesh
 }
 
 type pendingFault struct {
@@ -48,7 +50,7 @@ type pendingFault struct {
 	reported bool
 }
 
-// Look returns the lines that are new.
+// Look returns the log lines that are new since the last call.
 func (l *Log) Look(now time.Time, m *watch.Model) []string {
 	if l.runs == nil {
 		l.runs = map[int]watch.PeerView{}
@@ -61,7 +63,7 @@ func (l *Log) Look(now time.Time, m *watch.Model) []string {
 }
 
 func (l *Log) findFaults(now time.Time, m *watch.Model) {
-	// The model may have forgotten some, after a long churn.
+	// Skip gaps in the numbers, because the model may have forgotten some faults after a long churn.
 	for number := l.seen + 1; number <= l.seen+watch.MaxFaults; number++ {
 		f := m.FaultNumber(number)
 		if f == nil {
@@ -130,7 +132,7 @@ func (l *Log) losses(now time.Time, m *watch.Model, peers []watch.PeerView) (lin
 			p.reported = true
 		}
 		switch {
-		case f.Kind == fleet.Stop || f.Kind == fleet.Resume: // nothing was broken
+		case f.Kind == fleet.Stop || f.Kind == fleet.Resume: // there is no recovery to report
 		case f.Traced:
 			lines = append(lines, l.recovery(names, f, m.Aftermath(f)))
 		default:
@@ -151,7 +153,7 @@ func namesOf(peers []watch.PeerView, numbers []int) string {
 	return strings.Join(names, ", ")
 }
 
-// happened says no more than the lab has seen, in words that fit one peer and several.
+// happened describes an observed fault. It claims only what the lab has seen. The wording fits both one peer and several.
 func happened(f *watch.Fault) string {
 	switch f.Kind {
 	case fleet.Stop:
@@ -181,7 +183,7 @@ func (l *Log) recovery(names string, f *watch.Fault, a watch.Aftermath) string {
 	return line
 }
 
-// rest returns the line on the mesh, once after each change.
+// rest returns the summary line about the mesh, once after each change.
 func (l *Log) rest(now time.Time, state *watch.State) []string {
 	quiet := now.Sub(l.changed)
 	outdated := state.Figures.Meshed && shape(state) != l.shape && now.Sub(l.didAt) >= reportFor
