@@ -55,8 +55,8 @@ func (m *Mesh) rosterLinkDown(e *overlay.Effect) {
 	}
 }
 
-// hasYetToFindSite reports whether the peer had other machines in its site before it restarted, and has not linked to any yet.
-// Such a peer has not begun to catch up.
+// hasYetToFindSite reports whether the peer started recently, knows of other machines in its site, and has not linked to
+// any of them yet. Such a peer has not begun to catch up.
 func (m *Mesh) hasYetToFindSite() bool {
 	return m.roster != nil && !m.hasMet && m.roster.MissesRecently(m.Log().Now())
 }
