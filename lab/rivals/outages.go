@@ -13,16 +13,17 @@ import (
 	"hearsay/lab/rivals/plain"
 )
 
-// outage kills machines while all publish, and starts them again. Each has a folder that outlives it, and its program reads all
-// that its system still has.
+// outage is a scenario that kills machines while all of them publish, and then restarts them. Each machine has a data folder
+// that survives the restart. After the restart, its program reads all messages that its messaging system still has.
 type outage struct {
 	name  string
 	title string
 	steps string
-	// scaled has systems that keep messages in memory keep them for keptShort. Those with a disk keep them for the whole run.
+	// scaled shortens the retention time to keptShort for systems that keep messages in memory. Systems with a disk keep their
+	// messages for the whole run.
 	scaled bool
-	// atStake reports whether a machine that has returned should get a message. down is whether it was down when the message was
-	// acknowledged, and before whether that was before it was killed.
+	// atStake reports whether a restarted machine should receive a message. The argument down says whether the machine was
+	// down when the message was acknowledged. The argument before says whether the message was acknowledged before the kill.
 	atStake func(before, down bool) bool
 }
 
@@ -39,7 +40,8 @@ var outages = []outage{
 	},
 }
 
-// returnFor is how long the machines have after their start. It covers JetStream's elections and Serf's exchange of state.
+// returnFor is how long the machines get to recover after their restart. It allows for JetStream's leader elections and Serf's
+// state exchange.
 const returnFor = time.Minute
 
 func (o outage) story() string {
@@ -70,18 +72,18 @@ func (o outage) run(ctx context.Context, s system) outcome {
 	return l.outcome()
 }
 
-// ledger keeps which acknowledged messages the machines that return should get, and which they do get.
+// ledger records which acknowledged messages the restarted machines should receive, and which they do receive.
 type ledger struct {
 	outage   outage
 	mu       sync.Mutex
 	down     map[int]bool
 	returned map[int]bool
 	owed     map[delivery]bool
-	made     map[delivery]int // by a machine that has returned
-	fresh    map[string]bool  // the messages that were published after a return
+	made     map[delivery]int // how often each delivery was made, at restarted machines only
+	fresh    map[string]bool  // whether each message was published after a restart
 }
 
-// delivery is that of a message, by its ID, at a peer.
+// delivery identifies the delivery of one message to one peer.
 type delivery struct {
 	id   string
 	peer int
@@ -114,13 +116,14 @@ func (l *ledger) event(e fleet.Event) {
 			}
 		}
 	case fleet.Delivered:
-		if e.Run > 1 { // a program may print before the lab tells of its start
+		if e.Run > 1 { // use the run number, because a program's output may arrive before its start event
 			l.made[delivery{e.Message.ID, e.Peer}]++
 		}
 	}
 }
 
-// outcome is an error unless each machine that returned gets new messages: a program that is broken would lose all, too.
+// outcome returns the result of the run. The result is an error unless every restarted machine received new messages.
+// Otherwise a broken program would look like a system that loses all messages.
 func (l *ledger) outcome() outcome {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -146,7 +149,7 @@ func (l *ledger) outcome() outcome {
 	return o
 }
 
-// writeOutages writes the share that is lost in each outage, as Markdown.
+// writeOutages writes a Markdown table with the share of messages that each system lost in each outage.
 func (c choice) writeOutages(ctx context.Context, w io.Writer, rows [][]outcome) {
 	lines := []string{"\n| Lost when |", "|---|"}
 	for _, o := range c.outages {
@@ -160,5 +163,5 @@ func (c choice) writeOutages(ctx context.Context, w io.Writer, rows [][]outcome)
 		}
 		lines = append(lines, line)
 	}
-	_, _ = fmt.Fprintln(w, strings.Join(lines, "\n")) // there is nowhere else to say it
+	_, _ = fmt.Fprintln(w, strings.Join(lines, "\n")) // there is nowhere to report a write error
 }

@@ -13,26 +13,26 @@ import (
 	"hearsay/lab/rivals/plain"
 )
 
-// edge is left out at both ends of a cut. The lab knows its times only roughly, and a message of the last moment has had no
-// time for its acknowledgement.
+// edge is the time that is ignored at the start and at the end of a partition. The lab knows those times only roughly, and a
+// message published at the last moment has had no time to be acknowledged.
 const edge = time.Second
 
-// attempt is a message that a program was given to publish.
+// attempt is a message that the lab asked a program to publish.
 type attempt struct {
 	peer         int
 	at           time.Time
 	acknowledged time.Time // when the system's call returned without an error; zero if it has not
 }
 
-// attempts keeps all attempts of a run. The programs log their acknowledgements: see package plain.
+// attempts records all publish attempts of a run. The programs log their acknowledgements: see package plain.
 type attempts struct {
 	mu     sync.Mutex
-	byLine map[string]attempt // by what others print
+	byLine map[string]attempt // keyed by the line that receivers print for the message
 }
 
 func newAttempts() *attempts { return &attempts{byLine: map[string]attempt{}} }
 
-// event takes an attempt and its acknowledgement in either order.
+// event records an attempt or its acknowledgement. They may arrive in either order.
 func (a *attempts) event(e fleet.Event) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -47,14 +47,16 @@ func (a *attempts) event(e fleet.Event) {
 	}
 }
 
-// half is what the machines on one side of a cut could publish while it lasted.
+// half counts what the machines on one side of a partition could publish while the partition lasted.
 type half struct {
 	attempted    int
-	acknowledged int           // before the cut ended
-	longestWait  time.Duration // for an acknowledgement, also one after the cut; negative if one never came
+	acknowledged int // attempts that were acknowledged before the partition ended
+	// longestWait is the longest wait for an acknowledgement, including acknowledgements after the partition. It is negative
+	// if an attempt was never acknowledged.
+	longestWait time.Duration
 }
 
-// during sums up the attempts of a cut, for machines 1 to 3 and for machines 4 to 6.
+// during sums up the attempts during a partition, separately for machines 1 to 3 and for machines 4 to 6.
 func (a *attempts) during(began, ended time.Time) (halves [2]half) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -96,7 +98,8 @@ func (h half) wait() string {
 	return seconds(h.longestWait)
 }
 
-// writePublishing writes what each half could publish during each cut, and its longest wait in the cut that is pictured, as Markdown.
+// writePublishing writes a Markdown table of what each half could publish during each partition. The last column is the
+// longest wait in the partition that the chart shows.
 func (c choice) writePublishing(ctx context.Context, w io.Writer, rows [][]outcome) {
 	lines := []string{"\n| Acknowledged during a cut of (machines 1 to 3; 4 to 6) |", "|---|"}
 	for _, cut := range c.cuts {
@@ -117,5 +120,5 @@ func (c choice) writePublishing(ctx context.Context, w io.Writer, rows [][]outco
 		pictured := rows[i][c.pictured()].halves
 		lines = append(lines, line+fmt.Sprintf(" %s; %s |", pictured[0].wait(), pictured[1].wait()))
 	}
-	_, _ = fmt.Fprintln(w, strings.Join(lines, "\n")) // there is nowhere else to say it
+	_, _ = fmt.Fprintln(w, strings.Join(lines, "\n")) // there is nowhere to report a write error
 }

@@ -37,4 +37,4 @@ func (p peer) read(topic string, since time.Time) iter.Seq[[]byte] {
 	}
 }
 
-func (p peer) close() { _ = p.node.Close() } // it has no neighbor to hand its messages to
+func (p peer) close() { _ = p.node.Close() } // ignore the error: the peer has no neighbor to hand over to

@@ -12,7 +12,8 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// stream has JetStream's defaults: one replica, and a sync every two minutes. Each reader has a connection of its own.
+// stream is a JetStream file stream with the default settings: one replica, and a sync every two minutes. Each reader has its
+// own connection.
 type stream struct {
 	server *server.Server
 	js     jetstream.JetStream

@@ -1,7 +1,8 @@
 // Command history measures a large log at one hearsay peer, and in one JetStream file stream. It runs on Linux.
 //
-// Each system runs in a process of its own, with its publisher and its readers inside. The process fills the log and is killed.
-// The next one measures and stops, and a third only starts.
+// Each system runs in its own process, together with its publisher and its readers. The first process fills the log and is
+// then killed. A second process takes the measurements and shuts down normally. A third process only starts, to measure the
+// startup time after a normal shutdown.
 package main
 
 import (
@@ -45,7 +46,7 @@ func main() {
 	}
 }
 
-// run runs one step, and prints what it has measured.
+// run runs one step in a child process, and prints the step's measurements.
 func run(system, name, dir string) error {
 	cmd := exec.Command(os.Args[0], "-child", name, "-folder", dir, "-messages", fmt.Sprint(*messages), "-middle", fmt.Sprint(*middle), system)
 	cmd.Stderr = os.Stderr
@@ -59,7 +60,7 @@ func run(system, name, dir string) error {
 		line := lines.Text()
 		if _, err := fmt.Sscanf(line, "filled %d", middle); err == nil {
 			err = cmd.Process.Kill()
-			_ = cmd.Wait() // it is killed
+			_ = cmd.Wait() // the error only says that the process was killed
 			return err
 		}
 		if line == "ready" {

@@ -18,15 +18,16 @@ import (
 const (
 	topics     = 10_000
 	quietCount = 70
-	spell      = 10 * time.Second // of each measurement of a rate, a latency or the memory
+	spell      = 10 * time.Second // the duration of each measurement of a rate, a latency or the memory
 )
 
-// system is a log. Topics are written with slashes.
+// system is a message log under test. Topic levels are separated by slashes.
 type system interface {
-	// publish does not wait for the disk, and flush does.
+	// publish does not wait for the disk. flush does.
 	publish(topic string, text []byte)
 	flush()
-	// read yields the messages of a topic, or of all if that is empty: since a time, or from the start if that is zero.
+	// read yields the messages of a topic, or of all topics if topic is empty. It starts at the time since, or at the
+	// beginning if since is zero.
 	read(topic string, since time.Time) iter.Seq[[]byte]
 	close()
 }
@@ -110,7 +111,8 @@ func timeToRead(messages iter.Seq[[]byte], count int) time.Duration {
 	return 0
 }
 
-// replay reads the history for a spell, again and again if it is short, and returns the rate.
+// replay reads the history for the duration spell, and returns the messages per second. If it reaches the end early, it starts
+// again.
 func replay(s system) float64 {
 	began := time.Now()
 	count := 0
@@ -124,7 +126,7 @@ func replay(s system) float64 {
 	return float64(count) / time.Since(began).Seconds()
 }
 
-// liveLatency is the 99th percentile from the publisher to a reader, at 200 messages a second.
+// liveLatency returns the 99th percentile of the latency from the publisher to a reader, at 200 messages per second.
 func liveLatency(s system) time.Duration {
 	const every = 5 * time.Millisecond
 	count := int(spell / every)
@@ -142,12 +144,12 @@ func liveLatency(s system) time.Duration {
 			break
 		}
 	}
-	delays = delays[count/10:] // the reader was still starting
+	delays = delays[count/10:] // drop the first tenth, when the reader was still starting
 	slices.Sort(delays)
 	return delays[len(delays)*99/100].Round(time.Microsecond)
 }
 
-// ownMemory is RssAnon, in KiB.
+// ownMemory returns the RssAnon of this process, in KiB.
 func ownMemory() (kib int) {
 	status, err := os.ReadFile("/proc/self/status")
 	must(err)

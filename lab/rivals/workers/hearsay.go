@@ -12,10 +12,10 @@ import (
 	"hearsay/peer/node"
 )
 
-// replicas is how many peers hearsay has, and how many servers JetStream.
+// replicas is the number of hearsay peers, and also the number of JetStream servers.
 const replicas = 3
 
-// mesh is peers with data folders, whose workers use the HTTP API as `hearsay listen` does.
+// mesh is a cluster of hearsay peers with data folders. Its workers use the HTTP API, as `hearsay listen` does.
 type mesh struct {
 	peers      []*process
 	apis, mqtt []string
@@ -58,7 +58,7 @@ func (m *mesh) join(machine int, topic string, how style) worker {
 
 type apiWorker struct {
 	feed               *api.Feed
-	attempts           bool // it counts them, as with --exec
+	attempts           bool // the worker counts delivery attempts, as `hearsay listen --exec` does
 	handled, confirmed uint64
 }
 
@@ -94,7 +94,7 @@ func (w *apiWorker) settle() error {
 
 func (w *apiWorker) crash() { w.feed.Close() }
 
-// mqttMesh is a mesh whose workers use $share.
+// mqttMesh is a mesh whose workers use MQTT shared subscriptions ($share).
 type mqttMesh struct{ *mesh }
 
 func startHearsayMQTT() cluster { return mqttMesh{startMesh()} }

@@ -15,16 +15,17 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// ackEvery is for AckAll: half of the 500 messages that a client pulls ahead.
+// ackEvery is how many messages one acknowledgement covers with the AckAll policy. It is half of the 500 messages that a
+// client prefetches.
 const ackEvery = 250
 
-// streams is three servers with one stream on all. A group is a durable pull consumer. Its AckWait is the default of 30 seconds,
-// which must be longer than any job.
+// streams is a cluster of three JetStream servers, with one stream that is replicated on all of them. A consumer group is a
+// durable pull consumer. Its AckWait is the default of 30 seconds, which must be longer than any job.
 type streams struct {
 	servers []*process
 	addrs   []string
 	js      jetstream.JetStream
-	ackAll  bool // one acknowledgement stands for all before it, so only one worker can work
+	ackAll  bool // one acknowledgement covers all earlier messages, so there can be only one worker
 }
 
 func serveJetStream(dir, addr, route string, routes []string) {
@@ -58,7 +59,7 @@ func startJetStream(ackAll bool) cluster {
 	return c
 }
 
-// untilAnswered repeats a request soon, since a cluster without a leader drops it.
+// untilAnswered retries a request with a short timeout, because a cluster without a leader drops requests.
 func untilAnswered(request func(context.Context) error) {
 	until(func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
@@ -125,7 +126,7 @@ type streamWorker struct {
 func (w *streamWorker) next() (string, error) {
 	for {
 		m, err := w.messages.Next()
-		if errors.Is(err, jetstream.ErrNoHeartbeat) { // it pulls again
+		if errors.Is(err, jetstream.ErrNoHeartbeat) { // the client pulls again automatically
 			continue
 		}
 		if err != nil {

@@ -1,12 +1,14 @@
 //go:build linux
 
-// Command workers compares hearsay's consumer groups with JetStream's consumers and Mosquitto's $share. It needs Linux and mosquitto.
+// Command workers compares hearsay's consumer groups with JetStream's consumers and Mosquitto's $share. It needs Linux and
+// mosquitto.
 //
-//	cd lab/rivals && go run ./workers                all, in under three minutes
-//	cd lab/rivals && go run ./workers rate jobs      only some of rate, jobs, takeover and disk
+//	cd lab/rivals && go run ./workers               all measurements, in under three minutes
+//	cd lab/rivals && go run ./workers rate jobs     only the named ones; choose from rate, jobs, takeover and disk
 //
-// Each broker is a process on loopback with a folder in TMPDIR, which must be on a real disk. Hearsay and JetStream have three, and
-// Mosquitto has one. The workers are clients in this process. All systems have their defaults, except as their files say.
+// Each broker is a process on loopback with a folder in TMPDIR, which must be on a real disk. Hearsay and JetStream have three
+// brokers each, and Mosquitto has one. The workers are clients in this process. All systems use their default settings, except
+// where their source files here say otherwise.
 package main
 
 import (
@@ -26,7 +28,7 @@ var (
 	only     = flag.String("only", "", "measure only the systems whose names have this text")
 )
 
-// A system is brokers of one kind, with one way to work on them.
+// A system is one kind of broker, together with one way of consuming from it.
 type system struct {
 	name     string
 	start    func() cluster
@@ -41,7 +43,7 @@ var systems = []system{
 	{name: "Mosquitto $share", start: startMosquitto},
 }
 
-// A cluster is the running brokers of a system. Each topic has one group.
+// A cluster is the running brokers of a system. Each topic has one consumer group.
 type cluster interface {
 	machines() []*process
 	// publish sends messages at the first machine, and waits until they are acknowledged.
@@ -49,20 +51,20 @@ type cluster interface {
 	join(machine int, topic string, how style) worker
 }
 
-// style is how the members of a group work.
+// style says how the members of a consumer group consume messages.
 type style struct {
-	shared     bool // all work, where a system has the choice
-	oneAtATime bool // they take no message ahead, where a system has the choice
+	shared     bool // all members get messages, if the system offers that choice
+	oneAtATime bool // members do not prefetch, if the system offers that choice
 }
 
-// A worker is a member of a group. After an error it has ended.
+// A worker is a member of a consumer group. After an error, it cannot be used any more.
 type worker interface {
 	next() (text string, err error)
-	// confirm confirms the last message. It may wait to do so while next has another at hand.
+	// confirm acknowledges the last message. It may delay the acknowledgement while more messages are buffered for next.
 	confirm() error
-	// settle returns when the broker has all confirmations. No message may be left.
+	// settle waits until the broker has all acknowledgements. Call it only after the last message.
 	settle() error
-	// crash closes its connection without a word, as the kernel does for a process that has died.
+	// crash closes the worker's connection without a goodbye, as the kernel does for a process that has died.
 	crash()
 }
 
@@ -71,7 +73,7 @@ type measure struct {
 	name string
 	rows []string
 	run  func(system) []string
-	idle bool // it mostly waits, so all such run at the same time
+	idle bool // the measure mostly waits, so all such measures run concurrently
 }
 
 var measures = []measure{
@@ -118,7 +120,7 @@ func main() {
 	must(os.RemoveAll(folder))
 }
 
-// printTable takes the cells by measure, system and row.
+// printTable prints the results. The cells are indexed by measure, system and row.
 func printTable(cells [][][]string) {
 	fmt.Print("| |")
 	for _, s := range systems {
@@ -136,7 +138,7 @@ func printTable(cells [][][]string) {
 	}
 }
 
-// must ends the program, and so its brokers. Their folders and logs stay.
+// must panics on an error, which also ends the brokers. Their folders and logs are kept.
 func must(err error) {
 	if err != nil {
 		log.Panicf("%v (the brokers' logs are in %s)", err, folder)

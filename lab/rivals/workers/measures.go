@@ -16,13 +16,13 @@ import (
 const (
 	rateRounds = 3
 	jobTime    = 10 * time.Millisecond
-	// jobsEach is for each worker.
+	// jobsEach is the number of jobs per worker.
 	jobsEach = 200
-	// settleFor lets the members of a group divide their work, and messages reach all machines.
+	// settleFor is the time allowed for a consumer group to rebalance, and for messages to reach all machines.
 	settleFor = time.Second / 2
-	// takeoverWithin leaves JetStream its AckWait and an election.
+	// takeoverWithin is the timeout of a takeover. It allows for JetStream's AckWait and a leader election.
 	takeoverWithin = 45 * time.Second
-	// roundWithin ends a round in which a system has lost a message.
+	// roundWithin is the timeout of a round. It is reached if a system has lost a message.
 	roundWithin = 2 * time.Minute
 )
 
@@ -34,13 +34,13 @@ func texts(first, count int) (list []string) {
 	return list
 }
 
-// A round is how fast workers have confirmed their messages.
+// A round is one measurement of how fast workers acknowledge their messages.
 type round struct {
-	rate      float64 // a second
-	cpuMicros float64 // of all brokers, for each message
+	rate      float64 // messages per second
+	cpuMicros float64 // microseconds of processor time per message, summed over all brokers
 }
 
-// drain publishes messages while the workers wait, and then has them work.
+// drain publishes count messages while the workers wait, and then measures how fast the workers consume them.
 func drain(c cluster, topic string, workers []worker, count int, work time.Duration) round {
 	c.publish(topic, texts(0, count))
 	time.Sleep(settleFor)
@@ -77,7 +77,7 @@ func drain(c cluster, topic string, workers []worker, count int, work time.Durat
 	return round{float64(count) / time.Since(began).Seconds(), float64((cpuTime(c) - cpuBefore).Microseconds()) / float64(count)}
 }
 
-// measureRate gives the median of its rounds.
+// measureRate measures one worker's throughput in several rounds, and reports the median round.
 func measureRate(s system) []string {
 	c := s.start()
 	defer stop(c)
@@ -115,7 +115,8 @@ func measureJobs(s system) []string {
 	}
 }
 
-// measureTakeover stops a machine with SIGSTOP, since one that dies closes no connection.
+// measureTakeover measures failover after the crash of a worker, and of a machine. It simulates the machine's crash with
+// SIGSTOP, because a dead machine closes no connections.
 func measureTakeover(s system) []string {
 	c := s.start()
 	defer stop(c)
@@ -126,7 +127,8 @@ func measureTakeover(s system) []string {
 	return cells
 }
 
-// takeover has a fault befall the worker at the first machine in the middle of a job, and says when another worker gets that job.
+// takeover applies a fault to the worker at the first machine in the middle of a job. It reports how long it takes until
+// another worker receives that job.
 func takeover(c cluster, topic string, fault func(victim worker)) string {
 	victim := c.join(0, topic, style{oneAtATime: true})
 	defer victim.crash()
@@ -167,8 +169,8 @@ func takeover(c cluster, topic string, fault func(victim worker)) string {
 	}
 }
 
-// measureDisk compares two clusters that get the same messages, one of them without a group. It counts the pages that a broker has
-// dirtied, and so not the file system's journal.
+// measureDisk compares the disk writes of two clusters that get the same messages. Only one of them has a consumer group. It
+// counts the pages that a broker has dirtied, which excludes the file system's journal.
 func measureDisk(s system) []string {
 	var without float64
 	var both sync.WaitGroup

@@ -14,7 +14,7 @@ import (
 	"slices"
 )
 
-// mosquitto is one broker with persistence. It has no limit on queued messages, and sends without Nagle's delay.
+// mosquitto is one Mosquitto broker with persistence. It has no limit on queued messages, and Nagle's algorithm is off.
 type mosquitto struct {
 	broker    *process
 	addr      string
@@ -30,7 +30,7 @@ func startMosquitto() cluster {
 	host, port, _ := net.SplitHostPort(m.addr)
 	dir := newFolder()
 	config := filepath.Join(dir, "mosquitto.conf")
-	// Without the user, root's broker becomes one that cannot write to the folder.
+	// Without "user root", a broker that root starts switches to a user that cannot write to the folder.
 	const settings = "listener %s %s\nallow_anonymous true\nmax_queued_messages 0\nset_tcp_nodelay true\nuser root\npersistence true\npersistence_location %s/\n"
 	must(os.WriteFile(config, fmt.Appendf(nil, settings, port, host, dir), 0o600))
 	m.broker = startProcess("mosquitto", program, "-c", config)
@@ -54,7 +54,7 @@ func (m *mosquitto) publish(topic string, texts []string) {
 
 func (m *mosquitto) join(_ int, topic string, _ style) worker { return joinShare(m.addr, topic) }
 
-// The first bytes of packets. PUBLISH has QoS 1.
+// These are the first bytes of MQTT packets. PUBLISH has QoS 1.
 const (
 	mqttConnect, mqttConnack  = 0x10, 0x20
 	mqttPublish, mqttPuback   = 0x32, 0x40
@@ -62,13 +62,13 @@ const (
 	mqttPingreq, mqttPingresp = 0xc0, 0xd0
 )
 
-// mqttClient speaks MQTT 3.1.1 with a clean session, so both brokers send it 20 messages ahead. What it sends waits in a buffer until
-// it has to wait for the broker.
+// mqttClient speaks MQTT 3.1.1 with a clean session, so both brokers keep up to 20 messages in flight to it. The client
+// buffers its output until it has to wait for the broker.
 type mqttClient struct {
 	conn net.Conn
 	in   *bufio.Reader
 	out  *bufio.Writer
-	id   []byte // of the last message
+	id   []byte // the packet identifier of the last received message
 }
 
 func dialMQTT(addr string) *mqttClient {
@@ -127,7 +127,7 @@ func (c *mqttClient) await(kind byte) ([]byte, error) {
 	return body, err
 }
 
-// want awaits an answer that ends with a code.
+// want reads the next packet, which must be of the given kind and must end with the given return code.
 func (c *mqttClient) want(kind, code byte) {
 	body, err := c.await(kind)
 	must(err)

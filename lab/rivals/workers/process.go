@@ -17,10 +17,10 @@ import (
 	"hearsay/peer/cli"
 )
 
-// envChild makes this program a broker.
+// envChild is the environment variable that makes this program run as a broker.
 const envChild = "WORKERS_CHILD"
 
-// folder has those of all brokers, and their logs.
+// folder holds the data folders and the logs of all brokers.
 var folder string
 
 func makeFolder() {
@@ -35,7 +35,7 @@ func newFolder() string {
 	return dir
 }
 
-// runChild returns unless this process is a broker.
+// runChild runs a broker and exits, if this process was started as one. Otherwise it returns.
 func runChild() {
 	switch os.Getenv(envChild) {
 	case "hearsay":
@@ -45,14 +45,14 @@ func runChild() {
 	}
 }
 
-// A process is a broker. It ends with this program at the latest.
+// A process is a running broker. It is killed when this program ends.
 type process struct{ *os.Process }
 
 func startProcess(kind, program string, args ...string) *process {
 	log, err := os.CreateTemp(folder, kind+"-*.log")
 	must(err)
 	cmd := exec.Command(program, args...)
-	cmd.Env = []string{envChild + "=" + kind} // the user's settings for a peer do not apply
+	cmd.Env = []string{envChild + "=" + kind} // do not inherit the user's PEER_ variables
 	cmd.Stderr = log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	must(errors.Join(cmd.Start(), log.Close()))
@@ -67,10 +67,10 @@ func stop(c cluster) {
 	}
 }
 
-// cpuTime is that of all brokers, in the program and in the kernel.
+// cpuTime returns the user and system processor time of all brokers together.
 func cpuTime(c cluster) (sum time.Duration) {
 	for _, p := range c.machines() {
-		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", p.Pid)) // the pattern is good
+		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", p.Pid)) // the pattern is valid
 		for _, file := range threads {
 			text, err := os.ReadFile(file)
 			must(err)
@@ -83,7 +83,7 @@ func cpuTime(c cluster) (sum time.Duration) {
 	return sum
 }
 
-// written is how many bytes the process has given the disk.
+// written returns how many bytes the process has written to storage.
 func (p *process) written() (bytes int64) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", p.Pid))
 	must(err)
@@ -93,7 +93,7 @@ func (p *process) written() (bytes int64) {
 	return bytes
 }
 
-// Ports lie above those that Linux gives to connections, so that none is taken before its broker listens.
+// These ports are above Linux's ephemeral port range, so no outgoing connection takes one before its broker listens.
 const firstPort, lastPort = 61000, 65535
 
 var portsTried atomic.Int32
@@ -112,7 +112,7 @@ func freeAddrs(count int) (addrs []string) {
 	return addrs
 }
 
-// until repeats what fails while a broker starts.
+// until retries try until it succeeds, for calls that fail while a broker starts. It panics after roundWithin.
 func until(try func() error) {
 	for end := time.Now().Add(roundWithin); ; time.Sleep(100 * time.Millisecond) {
 		if err := try(); err == nil || time.Now().After(end) {
