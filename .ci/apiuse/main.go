@@ -1,5 +1,6 @@
-// Apiuse prints a Go program that uses every exported name of the module in a folder, with its type spelled out: constants,
-// variables, functions, types, fields and methods. .ci/apidiff makes it from a release, and compiles it with today's source.
+// Apiuse prints a Go program that uses every exported name of the module in a given folder, with explicit types. It covers
+// constants, variables, functions, types, fields and methods. .ci/apidiff generates that program from a release, and compiles
+// it against the current source to detect breaking changes.
 package main
 
 import (

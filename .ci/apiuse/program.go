@@ -10,13 +10,13 @@ import (
 	"strings"
 )
 
-// program is the source that is being written. Each exported name gets a function of its own.
+// program is the Go source that is being generated. Each exported name is used in a separate function.
 type program struct {
 	body    strings.Builder
-	imports map[string]string // import paths, by the names that the program gives them
+	imports map[string]string // import paths, keyed by their import names in the generated program
 }
 
-// private matches what another module cannot write: a type that is not exported, or is of an internal package.
+// private matches the types that another module cannot name: unexported types, and types in internal packages.
 var private = regexp.MustCompile(`\bpkg_\w+\.[a-z_]|_internal[_.]`)
 
 var (
@@ -46,18 +46,19 @@ func (p *program) qualifier(pkg *types.Package) string {
 }
 
 func (p *program) spell(t types.Type) string {
-	// The compiler names the results of a function that ranges over a function #rv1, #rv2 and so on.
+	// The compiler names the results of a function that contains a range-over-func loop #rv1, #rv2 and so on. Those names are
+	// not valid Go.
 	return strings.ReplaceAll(types.TypeString(t, p.qualifier), "#rv", "rv")
 }
 
-// statement adds a line, unless it has a type that another module cannot write.
+// statement adds a line to the program, unless the line mentions a type that another module cannot name.
 func (p *program) statement(text string) {
 	if !private.MatchString(text) {
 		p.body.WriteString("\t" + text + "\n")
 	}
 }
 
-// useAs uses an expression, and demands that it fits a type.
+// useAs adds statements that use an expression and require it to be assignable to t.
 func (p *program) useAs(expression string, t types.Type) {
 	p.statement("_ = " + expression)
 	p.statement("var _ " + p.spell(t) + " = " + expression)
@@ -95,12 +96,13 @@ func (p *program) useConstant(name string, c *types.Const) {
 		p.useAs(name, c.Type())
 	}
 	if c.Val().Kind() == constant.Int || c.Val().Kind() == constant.String {
-		// Another value makes the key false a duplicate, which does not compile.
+		// If the constant's value changes, the map has the key false twice, which does not compile.
 		fmt.Fprintf(&p.body, "\t_ = map[bool]int{false: 0, %s == %s: 1}\n", name, c.Val().ExactString())
 	}
 }
 
-// instantiate gives a generic type its own parameters as arguments, since its methods may call them by other names.
+// instantiate instantiates a generic type with its own type parameters. This is needed because its methods may use other names
+// for the parameters.
 func instantiate(t types.Type) types.Type {
 	named, ok := t.(*types.Named)
 	if !ok || named.TypeParams().Len() == 0 {
@@ -110,11 +112,12 @@ func instantiate(t types.Type) types.Type {
 	for parameter := range named.TypeParams().TypeParams() {
 		arguments = append(arguments, parameter)
 	}
-	instance, _ := types.Instantiate(nil, named, arguments, false) // only a validation can fail
+	instance, _ := types.Instantiate(nil, named, arguments, false) // Instantiate fails only if validation is on
 	return instance
 }
 
-// typeParameters returns "[K comparable, V any]" and "[K, V]" for what is generic.
+// typeParameters returns the type parameters of a generic object, such as "[K comparable, V any]" and "[K, V]". It returns
+// empty strings for other objects.
 func (p *program) typeParameters(object types.Object) (declared, arguments string) {
 	generic, ok := object.Type().(interface{ TypeParams() *types.TypeParamList })
 	_, isVariable := object.(*types.Var)
@@ -140,7 +143,7 @@ func (p *program) useType(name string, t types.Type) {
 	}
 	for method := range types.NewMethodSet(t).Methods() {
 		if method.Obj().Exported() {
-			p.statement("_ = " + name + "." + method.Obj().Name()) // it needs no pointer
+			p.statement("_ = " + name + "." + method.Obj().Name()) // the method must stay callable on a value
 		}
 	}
 	withMethods := types.Type(types.NewPointer(t))
@@ -169,7 +172,7 @@ func (p *program) useFields(name string, s *types.Struct) {
 	p.selectFields(s)
 }
 
-// selectFields also reaches the fields that a private embedded struct promotes.
+// selectFields uses the exported fields of a struct, including fields that are promoted from an unexported embedded struct.
 func (p *program) selectFields(s *types.Struct) {
 	for field := range s.Fields() {
 		embedded, isStruct := field.Type().Underlying().(*types.Struct)
@@ -182,7 +185,8 @@ func (p *program) selectFields(s *types.Struct) {
 	}
 }
 
-// implement demands that the release's methods are still enough, if another module could implement the interface.
+// implement adds a check that the release's methods still suffice to implement the interface. It skips an interface that
+// another module cannot implement.
 func (p *program) implement(i *types.Interface) {
 	for method := range i.Methods() {
 		if !method.Exported() {

@@ -1,11 +1,17 @@
 //go:build unix
 
-// Flood starts a mesh on loopback, with one process for each peer, and has peers publish as fast as they can. It prints seven
-// figures, taken once the logs are full: deliveries a second, nanoseconds of processor time and duplicates for each delivery,
-// and the numbers of grafts, of links closed as slow, of peers that took their line for full, and of holds. It fails if a reader
-// misses a message.
+// Flood starts a mesh on loopback, with one process for each peer, and makes peers publish as fast as they can. It fails if a
+// reader misses a message. It prints seven figures, measured after the logs are full:
 //
-// .ci/speed builds it with the source of a release too, so it may use only what release 0.5.0 has.
+//   - deliveries per second
+//   - nanoseconds of processor time per delivery
+//   - duplicates per delivery
+//   - the number of grafts
+//   - the number of links that were closed as slow
+//   - the number of peers that considered their network connection saturated (the limit "narrow-line")
+//   - how often the limit "hold" was reached
+//
+// .ci/speed also builds this program against the source of a release, so it may use only the API of release 0.5.0.
 package main
 
 import (
@@ -17,17 +23,17 @@ import (
 )
 
 const (
-	// deliveries is about how many one flood makes. Among 50 peers that is a quarter of a log.
+	// deliveries is the approximate number of deliveries in one flood. With 50 peers, one flood fills a quarter of a log.
 	deliveries = 4_000_000
-	// size is that of a message.
+	// size is the size of a message in bytes.
 	size = 100
-	// fillBytes are published first, in messages of fillSize. Otherwise a flood would mostly measure how fast the system
-	// provides new memory.
+	// fillBytes is how much is published before the measurement, in messages of fillSize bytes. Otherwise a flood would mostly
+	// measure how fast the operating system provides new memory.
 	fillBytes = 128 << 20
 	fillSize  = 16 << 10
-	// patience limits a flood that hangs.
+	// patience is the timeout of one flood.
 	patience = 3 * time.Minute
-	// formFor is how long a mesh gets to settle its links and its tree.
+	// formFor is how long the program waits for the mesh's links and tree to settle.
 	formFor = 3 * time.Second
 )
 

@@ -10,10 +10,10 @@ import (
 	"os/exec"
 )
 
-// joinCount is how many of the earlier peers a new one is told of.
+// joinCount is how many of the earlier peers are in a new peer's join list.
 const joinCount = 3
 
-// child is the process of one peer. It ends with its standard input.
+// child is the process of one peer. It exits when its standard input is closed.
 type child struct {
 	process *exec.Cmd
 	orders  io.WriteCloser
@@ -22,7 +22,7 @@ type child struct {
 
 type mesh []*child
 
-// startMesh returns the peers that it has started, also with an error.
+// startMesh starts the peers. After an error, it still returns the peers that it has started.
 func startMesh(peers int) (m mesh, err error) {
 	var addrs []string
 	for range peers {
@@ -58,7 +58,8 @@ func startChild(join []string) (*child, error) {
 	return &child{process, orders, json.NewDecoder(answers)}, process.Start()
 }
 
-// flood has the first peers publish so many messages of a size each. It returns the sum of what all have counted once they have read them.
+// flood makes the first publishers peers publish messages. The each argument is the number of messages per publisher. It
+// returns the sum of all peers' counts, once they have read all messages.
 func (m mesh) flood(publishers, each, size int) (sum counts, err error) {
 	for i, c := range m {
 		o := order{Expect: publishers * each}
@@ -79,12 +80,12 @@ func (m mesh) flood(publishers, each, size int) (sum counts, err error) {
 	return sum, nil
 }
 
-// stop kills the peers, which would otherwise hand their logs to each other.
+// stop kills the peers. In a graceful shutdown, they would hand their logs over to each other.
 func (m mesh) stop() {
 	for _, c := range m {
-		_ = c.process.Process.Kill() // it may have ended by itself
+		_ = c.process.Process.Kill() // an error means that the process has already ended
 	}
 	for _, c := range m {
-		_ = c.process.Wait() // it reports the kill
+		_ = c.process.Wait() // the error only says that the process was killed
 	}
 }

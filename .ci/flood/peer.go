@@ -17,10 +17,10 @@ import (
 	"hearsay/peer/wire"
 )
 
-// order is a peer's part in one flood.
+// order tells a peer what to do in one flood: how many messages to publish, of what size, and how many to expect.
 type order struct{ Publish, Size, Expect int }
 
-// counts are a peer's since its start.
+// counts holds a peer's counters since its start.
 type counts struct {
 	Processor                               time.Duration
 	Duplicates, Grafts, Slow, Narrow, Holds uint64
@@ -35,10 +35,11 @@ func (c *counts) add(other counts) {
 	c.Holds += other.Holds
 }
 
-// serve is one peer. It says its address, and answers each order with its counts.
+// serve runs one peer. It prints the peer's address, and then answers each order with the peer's counts.
 func serve(join []string) error {
 	config := node.Config{Listen: "127.0.0.1:0", NoMulticast: true, Join: join}
-	// As in the peer program. This file is also built with releases that lack the field, and always use huge pages.
+	// Enable huge pages, as the peer program does. Use reflection, because this file is also built against releases that lack
+	// the field. Those releases always use huge pages.
 	if field := reflect.ValueOf(&config).Elem().FieldByName("HugePages"); field.IsValid() {
 		field.SetBool(true)
 	}

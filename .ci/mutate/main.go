@@ -1,8 +1,10 @@
-// Mutate measures the tests. It draws a seeded sample of small changes to the pure packages (mutants), and runs the short tests of
-// the changed package and a short fault search on each. A mutant that passes both survives. .ci/mutants is its command.
+// Mutate measures the quality of the tests by mutation testing. It draws a seeded sample of small changes (mutants) to the
+// pure packages. For each mutant, it runs the short tests of the changed package and a short fault search. A mutant that
+// passes both survives. Run it with .ci/mutants.
 //
-// Gremlins (github.com/go-gremlins/gremlins) draws no sample, runs no second check, has no cap on memory, and compiles each mutant.
-// Here the whole sample is compiled once, with each change behind a switch (mutant schemata).
+// Gremlins (github.com/go-gremlins/gremlins) is not used, because it cannot sample, runs no second check, has no memory limit,
+// and compiles each mutant separately. This program compiles the whole sample once, with each change behind a switch (mutant
+// schemata).
 package main
 
 import (
@@ -13,7 +15,7 @@ import (
 	"strings"
 )
 
-// measured are the folders of the packages that are changed.
+// measured lists the folders of the packages that are mutated.
 var measured = []string{
 	"internal/group", "internal/outbox", "internal/readers", "internal/replica", "internal/segment", "peer/internal/lag",
 	"peer/internal/loss", "peer/internal/sessions", "peer/journal", "peer/mqtt/internal/bridging", "peer/mqtt/internal/wills",

@@ -11,11 +11,12 @@ import (
 // mutant is one change to one expression or statement.
 type mutant struct {
 	name   string // file:line:column:operator
-	change string // for people
+	change string // a description of the change, for the report
 	source *source
 	node   ast.Node
-	// guarded is the node's new code, in which the change depends on a call of mutantOn. It has these placeholders: $id for the
-	// mutant's number, $node for the node, and $x and $y for the operands. A node's mutant with operands comes before its others.
+	// guarded is the template of the node's new code, in which a call of mutantOn switches the change on. Its placeholders are
+	// $id for the mutant's number, $node for the node, and $x and $y for the operands. A mutant that uses the operands must
+	// come before the other mutants of the same node.
 	guarded string
 	x, y    ast.Expr
 }
@@ -43,7 +44,7 @@ type finder struct {
 	found []*mutant
 }
 
-// mutants lists the changes to the file's functions. It leaves out constants, and the code of planted bugs.
+// mutants lists the mutants in the file's functions. It skips constant expressions, and the code of planted bugs.
 func (s *source) mutants() []*mutant {
 	f := &finder{source: s}
 	for _, declaration := range s.tree.Decls {
@@ -81,7 +82,7 @@ func (f *finder) walk(node ast.Node) {
 	case *ast.AssignStmt:
 		f.assignment(n)
 	case *ast.ExprStmt:
-		// A function may end with a panic, and does not compile without it.
+		// Keep calls of panic, because a function that ends with one does not compile without it.
 		if call, ok := n.X.(*ast.CallExpr); ok && types.ExprString(call.Fun) != "panic" {
 			f.drop(n)
 		}
@@ -140,7 +141,7 @@ func (f *finder) binary(n *ast.BinaryExpr) {
 		if f.is(n, types.IsInteger|types.IsFloat) {
 			function := map[token.Token]string{token.ADD: "mutantAdd", token.SUB: "mutantSubtract"}[n.Op]
 			if basic, ok := f.types.TypeOf(n).(*types.Basic); ok {
-				function += "[" + basic.Name() + "]" // 1<<n - 1 has its type from the context
+				function += "[" + basic.Name() + "]" // be explicit: an expression such as 1<<n - 1 gets its type from its context
 			}
 			f.add(n, n.OpPos, "sign", change, function+"($id, $x, $y)", n.X, n.Y)
 		}
@@ -193,7 +194,8 @@ func (f *finder) drop(n ast.Stmt) {
 	f.add(n, n.Pos(), "drop", "is dropped", either("", "$node"), nil, nil)
 }
 
-// either chooses between two statements. It is a call, so it may also stand in the head of an if or a for.
+// either returns code that runs one of two statements, depending on the mutant's switch. The code is a function call, so it is
+// also valid in the header of an if or a for statement.
 func either(changed, original string) string {
 	return "func() { if mutantOn($id) { " + changed + " } else { " + original + " } }()"
 }

@@ -9,8 +9,9 @@ import (
 	"strings"
 )
 
-// switches is added to each changed package. The variable MUTANT has the number of the mutant that is on. Without it none is,
-// and the process prints the number of each mutant that would have made a difference. The guards ask only at such moments.
+// switches is the source that is added to each mutated package. The environment variable MUTANT holds the number of the active
+// mutant. If it is not set, no mutant is active, and the process prints the number of each mutant that would have made a
+// difference. The guards call mutantOn only when the mutant would make a difference.
 const switches = `
 
 import (
@@ -95,7 +96,7 @@ func writeOverlay(work string, sample []*mutant) (string, error) {
 type rewriter struct {
 	*source
 	sample []*mutant
-	guards map[ast.Node][]int // the numbers of a node's mutants, the innermost first
+	guards map[ast.Node][]int // the numbers of each node's mutants, innermost first
 }
 
 // code returns the text of a node, with the guards of the mutants in it.

@@ -12,25 +12,27 @@ import (
 	"time"
 )
 
-// A mutant that exceeds a cap counts as caught. The caps are on processor time, so that a busy machine catches nothing.
+// A mutant that exceeds a limit (cap) counts as caught. The time limits apply to processor time, so that a busy machine does
+// not make mutants count as caught.
 const (
-	capFactor   = 4               // times what the probe takes without a mutant
-	capSlack    = 2 * time.Second // is added to that
-	baselineCap = 5 * time.Minute // without a mutant
-	memoryCap   = 2 << 20         // KiB
-	// stuckAfter ends the whole measurement, if a process neither ends nor uses its processor time.
+	capFactor   = 4               // a probe may take this many times as long as without a mutant
+	capSlack    = 2 * time.Second // extra time on top of that
+	baselineCap = 5 * time.Minute // the time limit for the run without a mutant
+	memoryCap   = 2 << 20         // the memory limit, in KiB
+	// stuckAfter is a wall-clock timeout for a process that neither exits nor uses up its processor time. It aborts the whole
+	// measurement.
 	stuckAfter = 30 * time.Minute
 )
 
-// probe is one test or one schedule, in a process of its own.
+// probe is one test, or one schedule of the fault search. It runs in its own process.
 type probe struct {
 	name    string
 	folder  string
 	command []string
 
-	// Of the baseline, which is the run without a mutant:
+	// cost is the processor time of the baseline, which is the run without a mutant.
 	cost    time.Duration
-	reached map[int]bool // the mutants that can make a difference to it
+	reached map[int]bool // the mutants that could make a difference in the baseline run
 }
 
 type outcome int

@@ -10,7 +10,7 @@ import (
 type verdict int
 
 const (
-	unreached verdict = iota // it survives, since it makes no difference to any test or schedule
+	unreached verdict = iota // the mutant survives because it makes no difference to any test or schedule
 	survived
 	caughtByTest
 	caughtBySearch
@@ -29,7 +29,7 @@ func (t tally) total() int { return t.caught() + t[survived] + t[unreached] }
 
 func (t tally) percent() int { return 100 * t.caught() / t.total() }
 
-// report lists the survivors, and a table of all packages. It returns the table's sum.
+// report prints the surviving mutants, and a table with a row for each package. It returns the table's totals.
 func report(w io.Writer, sample []*mutant, verdicts []verdict) tally {
 	var sum tally
 	var text []byte

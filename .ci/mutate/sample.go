@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// draw picks count mutants, each with the same chance, and keeps their order. If only has names, it picks among those.
+// draw picks count mutants uniformly at random, and keeps their order. If the list only is not empty, it picks among the
+// mutants that match the names in that list.
 func draw(all []*mutant, seed uint64, count int, only []string) ([]*mutant, error) {
 	for _, name := range only {
 		if !slices.ContainsFunc(all, func(m *mutant) bool { return m.within(name) }) {
@@ -27,7 +28,7 @@ func draw(all []*mutant, seed uint64, count int, only []string) ([]*mutant, erro
 	return sample, nil
 }
 
-// within reports whether name is that of the mutant, or of its line, file or folder.
+// within reports whether name identifies the mutant, or its line, file or folder.
 func (m *mutant) within(name string) bool {
 	name = strings.TrimSuffix(name, "/")
 	return m.name == name || strings.HasPrefix(m.name, name+":") || strings.HasPrefix(m.name, name+"/")

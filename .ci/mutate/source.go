@@ -20,7 +20,7 @@ const module = "hearsay/"
 
 // source is a parsed Go file.
 type source struct {
-	path  string // from the top of the repository
+	path  string // relative to the root of the repository
 	text  []byte
 	lines *token.File
 	tree  *ast.File
@@ -80,7 +80,7 @@ func parse(files *token.FileSet, name string, info *types.Info) (*source, error)
 
 type listedPackage struct {
 	ImportPath string
-	Export     string // the file with its compiled types
+	Export     string // the file with the package's export data
 	GoFiles    []string
 }
 

@@ -15,8 +15,9 @@ import (
 	"sync"
 )
 
-// The search is short. Its schedules are those of the first searchSeeds seeds and the regression schedules, in a fixed random
-// order. A mutant gets the first maxSchedules to which it can make a difference, which take about three seconds.
+// The fault search is kept short. It uses the schedules of the first searchSeeds seeds and the regression schedules, in a
+// fixed random order. Each mutant runs against the first maxSchedules schedules that it can affect. That takes about three
+// seconds.
 const (
 	searchSeeds  = 300
 	maxSchedules = 100
@@ -24,12 +25,12 @@ const (
 	runner       = "./.ci/mutate/schedule"
 )
 
-// trial runs a sample.
+// trial runs the tests and the fault search against a sample of mutants.
 type trial struct {
-	work     string // a folder for what is compiled
+	work     string // the folder for generated sources and binaries
 	overlay  string
 	sample   []*mutant
-	verdicts []verdict // by a mutant's number
+	verdicts []verdict // indexed by mutant number
 }
 
 func newTrial(work string, sample []*mutant) (*trial, error) {
@@ -69,7 +70,7 @@ func (t *trial) run() ([]verdict, error) {
 	return t.verdicts, t.judge(ids, schedules, maxSchedules, caughtBySearch)
 }
 
-// survivors returns the numbers of the mutants in some folders that are not caught yet.
+// survivors returns the numbers of the mutants in the wanted folders that have not been caught yet.
 func (t *trial) survivors(wanted func(folder string) bool) (ids []int) {
 	for id, m := range t.sample {
 		if wanted(m.source.folder()) && !t.verdicts[id].caught() {
@@ -79,7 +80,7 @@ func (t *trial) survivors(wanted func(folder string) bool) (ids []int) {
 	return ids
 }
 
-// judge runs each mutant against the first probes that reach it, up to limit, until one fails.
+// judge runs each mutant against the probes that reach it. It stops at the first probe that fails, or after limit probes.
 func (t *trial) judge(ids []int, probes []*probe, limit int, onFailure verdict) error {
 	return each(ids, func(id int) error {
 		reaching := slices.DeleteFunc(slices.Clone(probes), func(p *probe) bool { return !p.reached[id] })
@@ -122,7 +123,7 @@ func (t *trial) tests(folder string) ([]*probe, error) {
 	return tests, nil
 }
 
-// schedules returns those of the search, with their baselines.
+// schedules returns the schedules of the fault search, with their baselines.
 func (t *trial) schedules() ([]*probe, error) {
 	binary := filepath.Join(t.work, "schedule")
 	if _, err := goCommand("build", "-ldflags=-s -w", "-overlay", t.overlay, "-o", binary, runner); err != nil {
@@ -142,7 +143,7 @@ func (t *trial) schedules() ([]*probe, error) {
 	return schedules, each(schedules, (*probe).baseline)
 }
 
-// each calls do for the items, on all processors. After an error it starts no further call.
+// each calls do for the items in parallel, on all processors. After an error it starts no further call.
 func each[T any](items []T, do func(T) error) error {
 	var wg sync.WaitGroup
 	slots := make(chan struct{}, runtime.GOMAXPROCS(0))

@@ -1,9 +1,10 @@
 //go:build unix
 
-// Stream sends plain messages from one node to a reader at another, on loopback, and prints four figures: messages a second,
-// and for each message the nanoseconds of processor time, the allocations and the allocated bytes, of both nodes together.
+// Stream sends plain messages from one node to a reader at another node, on loopback. It prints four figures: messages per
+// second, nanoseconds of processor time per message, allocations per message, and allocated bytes per message. The last three
+// cover both nodes together.
 //
-// .ci/speed builds it with the source of a release too, so it may use only what that release has.
+// .ci/speed also builds this program against the source of a release, so it may use only the API of that release.
 package main
 
 import (
@@ -23,12 +24,13 @@ import (
 )
 
 const (
-	// messages fill the log three times, so that eviction is measured too.
+	// messages is enough to fill the log three times, so that eviction is measured too.
 	messages = 1_000_000
 	size     = 100
-	// maxLead is how far the publisher may be ahead of the reader. It is a third of the log, so the reader misses nothing.
+	// maxLead is how many messages the publisher may be ahead of the reader. It is a third of the log, so the reader misses
+	// nothing.
 	maxLead = 100_000
-	// patience limits a run that hangs.
+	// patience is the timeout of a run.
 	patience = 5 * time.Minute
 )
 
@@ -49,12 +51,12 @@ func measure(data string) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = publisher.Close() }() // the reader has counted the messages
+	defer func() { _ = publisher.Close() }() // ignore the error: the reader has already counted the messages
 	receiver, err := start("receiver", data, publisher.Addr().String())
 	if err != nil {
 		return err
 	}
-	defer func() { _ = receiver.Close() }() // it has published nothing
+	defer func() { _ = receiver.Close() }() // ignore the error: the receiver has published nothing
 	if err := publisher.WaitForPeer(ctx); err != nil {
 		return err
 	}
@@ -75,7 +77,8 @@ func measure(data string) error {
 
 func start(name, data string, join ...string) (*node.Node, error) {
 	config := node.Config{Name: name, Listen: "127.0.0.1:0", NoMulticast: true, Join: join}
-	// As in the peer program. This file is also built with releases that lack the field, and always use huge pages.
+	// Enable huge pages, as the peer program does. Use reflection, because this file is also built against releases that lack
+	// the field. Those releases always use huge pages.
 	if field := reflect.ValueOf(&config).Elem().FieldByName("HugePages"); field.IsValid() {
 		field.SetBool(true)
 	}
@@ -85,7 +88,7 @@ func start(name, data string, join ...string) (*node.Node, error) {
 	return node.Start(config)
 }
 
-// stream returns when the reader has all messages, and so have the disks.
+// stream sends the messages. It returns when the reader has received all of them, and both nodes have synced them to disk.
 func stream(ctx context.Context, publisher, receiver *node.Node) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -141,7 +144,7 @@ func awaitDisk(ctx context.Context, n *node.Node) error {
 	}
 }
 
-// usage is what this process has used up to a moment.
+// usage is the resource usage of this process up to one moment.
 type usage struct {
 	at        time.Time
 	processor time.Duration

@@ -1,2 +1,3 @@
-// Package job wraps the job objects of Windows, which stand in for process groups and their signals. It is empty on other systems.
+// Package job wraps Windows job objects, which take the place of Unix process groups and their signals. The package is empty
+// on other systems.
 package job

@@ -11,7 +11,8 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// Job holds processes, and all that they start. Windows kills them when the job is closed, or when this process ends in any way.
+// Job holds processes and all their descendants. Windows kills them when the job is closed, or when this process ends in any
+// way.
 type Job struct{ handle windows.Handle }
 
 // New returns an empty job.
@@ -31,7 +32,7 @@ func New() (*Job, error) {
 func (j *Job) limit(flags uint32) error {
 	limits := new(windows.JOBOBJECT_EXTENDED_LIMIT_INFORMATION)
 	limits.BasicLimitInformation.LimitFlags = flags
-	// The call takes the address as a number, so the limits must not be on a stack, which may move.
+	// Pin the struct. The call takes its address as a uintptr, so it must not be on a goroutine stack, which may move.
 	var pin runtime.Pinner
 	pin.Pin(limits)
 	defer pin.Unpin()
@@ -39,16 +40,16 @@ func (j *Job) limit(flags uint32) error {
 	return err
 }
 
-// query returns a class of information, whose layout is T.
+// query returns information about the job. T must be the struct type of the given information class.
 func query[T any](j *Job, class int32) (*T, error) {
 	info := new(T)
-	var pin runtime.Pinner // as in limit
+	var pin runtime.Pinner // see Job.limit for the reason
 	pin.Pin(info)
 	defer pin.Unpin()
 	return info, windows.QueryInformationJobObject(j.handle, class, uintptr(unsafe.Pointer(info)), uint32(unsafe.Sizeof(*info)), nil)
 }
 
-// Add puts a running process into the job. What it has started before stays outside.
+// Add puts a running process into the job. Processes that it has already started stay outside the job.
 func (j *Job) Add(p *os.Process) error {
 	return withHandle(p, func(process windows.Handle) error { return windows.AssignProcessToJobObject(j.handle, process) })
 }
@@ -58,19 +59,19 @@ func withHandle(p *os.Process, do func(windows.Handle) error) (err error) {
 	return errors.Join(gone, err)
 }
 
-// Kill begins to end all processes of the job.
+// Kill starts terminating all processes of the job. It does not wait for them.
 func (j *Job) Kill() {
-	_ = windows.TerminateJobObject(j.handle, 1) // they may have ended just now
+	_ = windows.TerminateJobObject(j.handle, 1) // the processes may have just ended
 }
 
 // Close kills the processes. The job must not be used afterwards.
 func (j *Job) Close() {
-	_ = windows.CloseHandle(j.handle) // it is valid
+	_ = windows.CloseHandle(j.handle) // this cannot fail for a valid handle
 }
 
-// Abandon is Close, but leaves the processes running.
+// Abandon is like Close, but leaves the processes running.
 func (j *Job) Abandon() {
-	_ = j.limit(0) // New could set it
+	_ = j.limit(0) // this should not fail, because the same call succeeded in New
 	j.Close()
 }
 
@@ -83,10 +84,10 @@ type accounting struct {
 	_                    uint32
 }
 
-// Usage is what a job's processes have done.
+// Usage is the resource usage of a job's processes.
 type Usage struct {
 	Running int
-	CPU     time.Duration // also of those that have ended
+	CPU     time.Duration // includes processes that have ended
 }
 
 // Usage returns the job's usage so far.

@@ -12,8 +12,9 @@ import (
 // attributeJobList is PROC_THREAD_ATTRIBUTE_JOB_LIST, which package windows lacks.
 const attributeJobList = 0x0002000d
 
-// Start starts a program that is in the job from its first instant, which package exec cannot do. So nothing escapes, even if this
-// process is killed meanwhile. The program gets no Ctrl+C. Its three streams must be inheritable, as those of os.Pipe are.
+// Start starts a program that is in the job from the moment it is created, which package exec cannot do. So no process escapes
+// the job, even if this process is killed during the call. The program does not receive Ctrl+C. The handles of its three
+// standard streams must be inheritable, as those from os.Pipe are.
 func (j *Job) Start(program, commandLine string, stdin, stdout, stderr *os.File) (*os.Process, error) {
 	name, errName := windows.UTF16PtrFromString(program)
 	line, errLine := windows.UTF16PtrFromString(commandLine)
@@ -44,12 +45,12 @@ func (j *Job) Start(program, commandLine string, stdin, stdout, stderr *os.File)
 	if err := windows.CreateProcess(name, line, nil, nil, true, flags, nil, nil, &startup.StartupInfo, &created); err != nil {
 		return nil, &os.PathError{Op: "start", Path: program, Err: err}
 	}
-	defer closeHandles(created.Thread, created.Process) // until then no other process can get its number
+	defer closeHandles(created.Thread, created.Process) // the open handle prevents reuse of the process ID
 	return os.FindProcess(int(created.ProcessId))
 }
 
 func closeHandles(handles ...windows.Handle) {
 	for _, handle := range handles {
-		_ = windows.CloseHandle(handle) // it is valid
+		_ = windows.CloseHandle(handle) // this cannot fail for a valid handle
 	}
 }

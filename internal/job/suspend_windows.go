@@ -8,7 +8,8 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// These are what debuggers and the Resource Monitor use. The documented API suspends only single threads.
+// These undocumented functions suspend and resume a whole process. Debuggers and the Resource Monitor use them. The documented
+// API suspends only single threads.
 var (
 	ntdll            = windows.NewLazySystemDLL("ntdll.dll")
 	ntSuspendProcess = ntdll.NewProc("NtSuspendProcess")
@@ -25,7 +26,7 @@ func call(proc *windows.LazyProc, process windows.Handle) error {
 	return nil
 }
 
-// Suspend stops all threads of a process. Windows counts the calls: each needs its Resume.
+// Suspend stops all threads of a process. Windows counts the calls, so each Suspend needs a matching Resume.
 func Suspend(p *os.Process) error {
 	return withHandle(p, func(process windows.Handle) error { return call(ntSuspendProcess, process) })
 }
@@ -35,7 +36,7 @@ func Resume(p *os.Process) error {
 	return withHandle(p, func(process windows.Handle) error { return call(ntResumeProcess, process) })
 }
 
-// maxSuspended is how many processes of one job can be suspended. More are an error.
+// maxSuspended is the most processes of one job that can be suspended. With more, Job.Suspend returns an error.
 const maxSuspended = 1024
 
 // processList is JOBOBJECT_BASIC_PROCESS_ID_LIST.
@@ -45,13 +46,13 @@ type processList struct {
 	ids    [maxSuspended]uintptr
 }
 
-// Suspension is the suspended processes of a job, by their numbers.
+// Suspension holds the handles of a job's suspended processes, keyed by process ID.
 type Suspension map[uintptr]windows.Handle
 
-// Suspend stops all processes of the job. After an error none is stopped.
+// Suspend stops all processes of the job. If it returns an error, no process is left suspended.
 func (j *Job) Suspend() (Suspension, error) {
 	s := Suspension{}
-	// A process may start another before it stops, so look until there is no new one.
+	// A process may start another one before it is suspended, so repeat until no new process appears.
 	for before := -1; len(s) > before; {
 		before = len(s)
 		list, err := query[processList](j, windows.JobObjectBasicProcessIdList)
@@ -85,10 +86,10 @@ func (s Suspension) add(id uintptr) error {
 	return nil
 }
 
-// Resume lets the processes go on, and empties the suspension.
+// Resume resumes the processes, and empties s.
 func (s Suspension) Resume() {
 	for _, process := range s {
-		_ = call(ntResumeProcess, process) // it may have been killed
+		_ = call(ntResumeProcess, process) // the process may have been killed
 		closeHandles(process)
 	}
 	clear(s)

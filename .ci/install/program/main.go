@@ -1,4 +1,4 @@
-// Command program is somebody's own Go program that imports hearsay: two peers on loopback exchange a message.
+// Command program stands for a user's Go program that imports hearsay. Two peers on loopback exchange a message.
 package main
 
 import (

@@ -1,5 +1,5 @@
-// Schedule runs one schedule of the fault search, given by its seed or its file, and fails if that breaks a rule. Unlike
-// `lab sim check` it does not shrink a failure, and it is quick to link and to start.
+// Schedule runs one schedule of the fault search, given by its seed or its file. It fails if the run violates a rule. Unlike
+// `lab sim check`, it does not shrink a failure, and it links and starts quickly.
 package main
 
 import (

@@ -18,8 +18,8 @@ type Disk struct {
 	guard *guard // nil while the image is not mounted
 }
 
-// Check returns the reason why this process cannot have disks, or nil. It tries one, since the root of a user namespace or a
-// container may lack the rights.
+// Check returns the reason why this process cannot create disks, or nil if it can. It creates a trial disk, because root in a
+// user namespace or a container may lack the necessary privileges.
 func Check() error {
 	dir, err := os.MkdirTemp("", "hearsay-diskimage-")
 	if err != nil {
@@ -36,7 +36,7 @@ func Check() error {
 	return nil
 }
 
-// New makes the folder root and the sparse file root.img, and mounts the one on the other.
+// New creates the folder root and a sparse image file named root + ".img". It mounts the image on the folder.
 func New(root string, size int64) (*Disk, error) {
 	d := &Disk{root: root, image: root + ".img"}
 	if err := os.Mkdir(root, 0o700); err != nil {
@@ -58,10 +58,10 @@ func New(root string, size int64) (*Disk, error) {
 	return d, nil
 }
 
-// Path returns that of a file on the disk.
+// Path returns the path of a file on the disk.
 func (d *Disk) Path(name string) string { return filepath.Join(d.root, name) }
 
-// mount has the journal committed only when a program syncs.
+// mount mounts the image with a long commit interval, so that ext4 commits its journal only when a program syncs.
 func (d *Disk) mount() (err error) {
 	d.guard, err = startGuard(d.root)
 	if err != nil {
@@ -83,7 +83,8 @@ func (d *Disk) Close() error {
 	return g.release()
 }
 
-// checkMounted keeps a fault away from the file system that holds the mount point.
+// checkMounted returns an error if the image is not mounted. Otherwise a fault would hit the host file system that holds the
+// mount point.
 func (d *Disk) checkMounted() error {
 	var inside, outside syscall.Stat_t
 	if err := errors.Join(syscall.Stat(d.root, &inside), syscall.Stat(filepath.Dir(d.root), &outside)); err != nil {

@@ -7,16 +7,17 @@ import (
 	"syscall"
 )
 
-// filler is the file that takes the free space.
+// filler is the name of the file that Fill creates to use up the free space.
 const filler = "filler"
 
-// Freeze makes every write and sync wait until [Disk.Thaw]. A process that waits so cannot end, so thaw before waiting for one.
+// Freeze makes every write and sync block until [Disk.Thaw]. A process that is blocked in this way cannot exit, so call Thaw
+// before waiting for such a process.
 func (d *Disk) Freeze() error { return d.change("fsfreeze", "--freeze") }
 
 // Thaw ends [Disk.Freeze].
 func (d *Disk) Thaw() error { return d.change("fsfreeze", "--unfreeze") }
 
-// MakeReadOnly mounts the disk anew, for reading only.
+// MakeReadOnly remounts the disk read-only.
 func (d *Disk) MakeReadOnly() error { return d.change("mount", "-o", "remount,ro") }
 
 // change runs a program with the mount point as its last argument.
@@ -27,7 +28,7 @@ func (d *Disk) change(program string, args ...string) error {
 	return d.guard.run(program, append(args, d.root)...)
 }
 
-// Fill takes all free blocks. It allocates them without writing, so the image stays sparse.
+// Fill uses up all free blocks. It allocates them without writing, so the image stays sparse.
 func (d *Disk) Fill() error {
 	if err := d.checkMounted(); err != nil {
 		return err
@@ -51,10 +52,11 @@ func (d *Disk) Fill() error {
 	return nil
 }
 
-// Free ends [Disk.Fill].
+// Free releases the space that [Disk.Fill] used.
 func (d *Disk) Free() error { return os.Remove(d.Path(filler)) }
 
-// LosePower replaces the disk by what has reached the device. End its programs first.
+// LosePower simulates a power failure: the disk keeps only the data that has reached the device. End the programs that use the
+// disk first.
 func (d *Disk) LosePower() error {
 	device, err := os.ReadFile(d.image)
 	if err != nil {
@@ -63,7 +65,7 @@ func (d *Disk) LosePower() error {
 	if err := d.Close(); err != nil {
 		return err
 	}
-	// The unmount may still be writing to the old file.
+	// Use a new file, because the lazy unmount may still be writing to the old one.
 	if err := os.Remove(d.image); err != nil {
 		return err
 	}

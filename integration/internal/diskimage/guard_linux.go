@@ -9,16 +9,17 @@ import (
 	"syscall"
 )
 
-// guardScript waits for the end of its input. Thawing fails if the disk is not frozen. The unmount is lazy, since a process
-// that is being killed may still hold a file.
+// guardScript waits for the end of its input, and then thaws and unmounts the disk. It ignores an error from thawing, which
+// fails if the disk is not frozen. The unmount is lazy, because a process that is being killed may still have a file open.
 const guardScript = `trap '' HUP INT TERM PIPE
 read -r _
 mountpoint -q "$1" || exit 0
 fsfreeze --unfreeze "$1" 2>/dev/null
 umount --lazy "$1"`
 
-// A guard is a process that thaws and unmounts a disk when the test releases it or dies. A test's own cleanup does not run
-// after an interrupt or a timeout, and not even SIGKILL ends a process that writes to a frozen disk.
+// A guard is a process that thaws and unmounts a disk when the test releases it or dies. It is needed because a test's own
+// cleanup does not run after an interrupt or a timeout. If the disk stayed frozen, not even SIGKILL could end a process that
+// writes to it.
 type guard struct {
 	cmd    *exec.Cmd
 	hold   *os.File // the writing end of the guard's input
@@ -34,7 +35,7 @@ func startGuard(root string) (*guard, error) {
 	g := &guard{cmd: exec.Command("sh", "-c", guardScript, "guard", root), hold: hold}
 	g.cmd.Stdin = input
 	g.cmd.Stderr = &g.stderr
-	// A signal to the test's process group must not reach it.
+	// Start a new session, so that a signal to the test's process group does not reach the guard.
 	g.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := g.cmd.Start(); err != nil {
 		return nil, errors.Join(err, hold.Close())
@@ -42,14 +43,15 @@ func startGuard(root string) (*guard, error) {
 	return g, nil
 }
 
-// run runs a program that holds the guard too. Otherwise it could mount or freeze the disk after the guard has cleaned up.
+// run runs a program that also keeps the guard's input open, so the guard waits for it. Otherwise the program could mount or
+// freeze the disk after the guard has cleaned up.
 func (g *guard) run(program string, args ...string) error {
 	cmd := exec.Command(program, args...)
 	cmd.ExtraFiles = []*os.File{g.hold}
 	return run(cmd)
 }
 
-// release returns when the disk is unmounted.
+// release tells the guard to clean up, and waits until the disk is unmounted.
 func (g *guard) release() error {
 	if err := errors.Join(g.hold.Close(), g.cmd.Wait()); err != nil {
 		return fmt.Errorf("unmount: %w: %s", err, &g.stderr)
