@@ -9,7 +9,7 @@
 //   - the number of grafts
 //   - the number of links that were closed as slow
 //   - the number of peers that considered their network connection saturated (the limit "narrow-line")
-//   - how often the limit "hold" was reached
+//   - how often backpressure began (the limit "hold")
 //
 // .ci/speed also builds this program against the source of a release, so it may use only the API of release 0.5.0.
 package main
