@@ -36,6 +36,8 @@ type Member struct {
 	givenUp     GivenUp
 	pausing     pausing
 
+	countsCrashes bool // see CountCrashes
+
 	lost   readers.Losses // in this turn
 	cause  journal.GapCause
 	untold Loss // its next message shows this
@@ -196,6 +198,9 @@ func (m *Member) look(now time.Time) {
 	m.busy = waiting || len(m.unconfirmed) > 0
 	peer := m.group.peer
 	if m.busy && !planted.On(planted.EndlessPatience) && peer.passed(now, m.signAt.Add(m.options.Patience)) {
+		if m.countsCrashes {
+			m.blame(1)
+		}
 		m.end(fmt.Errorf("%w: it had work, and confirmed nothing and gave no sign for %v; other members get its messages", ErrSilent, m.options.Patience))
 		peer.limits["group-patience"]++
 		peer.cfg.Report(Report{Group: m.group.name, Err: m.err})

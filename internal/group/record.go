@@ -57,6 +57,8 @@ type record struct {
 	Held     bool      `json:"held,omitempty"`     // the holder was not about to release the shard
 
 	GivenUp storedGivenUp `json:"given_up,omitzero"` // Release 0.6.0 drops it.
+
+	Handover handover `json:"handover,omitzero"` // Release 0.6.0 neither writes nor reads it.
 }
 
 // attempt counts how often members have begun with one message.

@@ -86,7 +86,7 @@ func (s *shard) save(now time.Time, urgent bool) error {
 	r := record{
 		Group: g.name, Shards: s.holder.token.Shards, Shard: s.index, Start: s.start, Filters: s.holder.options.Topics, Peer: g.peer.cfg.Name,
 		Position: s.positionText(now), Loss: s.untold, Attempts: s.attempts, Error: s.holder.lastError, Held: !s.yielding,
-		GivenUp: s.givenUp.store(now),
+		GivenUp: s.givenUp.store(now), Handover: s.handover(now),
 	}
 	for i := range s.pending {
 		r.add(s.pending[i].shown)

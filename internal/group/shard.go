@@ -70,7 +70,8 @@ type shard struct {
 
 	waitingSince time.Time // since when a message is ready while the holder has none from this shard; otherwise zero
 
-	saving saving
+	transients transients
+	saving     saving
 }
 
 // pending is a message behind which the position has yet to move.
@@ -113,7 +114,7 @@ func (s *shard) open(now time.Time) {
 	s.saving = saving{position: base.Position, savedAt: now, lookedAt: now, error: base.Error}
 	s.saving.progressed = true // so that a record names the new holder
 	// Without Own, the position would pass this peer's messages for ever.
-	options := readers.Options{From: position, Filters: s.holder.filters, Confirms: true, Own: true}
+	options := readers.Options{From: position, Filters: s.holder.filters, Confirms: true, Own: true, TransientAge: s.inheritTransients(now)}
 	s.cursor = readers.Open(g.peer.cfg.Log, now, g.peer.cfg.Self, options)
 	g.peer.cursors.Add(s.cursor, s)
 	s.backlog = g.peer.cfg.Log.Ends()
@@ -205,12 +206,15 @@ func (s *shard) ready(now time.Time) bool {
 				peer.more = true
 			}
 			if len(s.cursor.Rest()) == 0 {
+				if s.atEnd {
+					s.transients.reach(now)
+				}
 				return false
 			}
 		}
 		m := &s.cursor.Rest()[0]
 		expired := m.TTL > 0 && m.TimeLeft(now) <= 0
-		if ShardOf(m, s.holder.token.Shards) == s.index && !s.position.Covers(m) && !expired && !s.partials.covers(m) {
+		if ShardOf(m, s.holder.token.Shards) == s.index && !s.position.Covers(m) && !expired && !s.partials.covers(m) && !s.transients.covers(m) {
 			return true
 		}
 		s.cursor.Give(1)
@@ -249,6 +253,9 @@ func (s *shard) take() journal.Message {
 	if planted.On(planted.ConfirmOnTake) {
 		s.position.Advance(read)
 	}
+	if read.Transient {
+		s.transients.noteTaken(s.group.peer.cfg.Log.Now(), read)
+	}
 	m := *read
 	own := s.lossOf(read)
 	m.Missed = own.Missed
@@ -275,8 +282,10 @@ func (s *shard) confirm() {
 }
 
 // attempt counts one at the oldest message that the holder has taken. The count is saved at once, since the message may end its member.
-func (s *shard) attempt() int {
-	a := attempt{ID: s.pending[0].message.ID(), Count: 1}
+func (s *shard) attempt() int { return s.attemptAt(s.pending[0].message.ID()) }
+
+func (s *shard) attemptAt(id string) int {
+	a := attempt{ID: id, Count: 1}
 	if i := slices.IndexFunc(s.attempts, func(earlier attempt) bool { return earlier.ID == a.ID }); i >= 0 {
 		a.Count += s.attempts[i].Count
 		s.attempts = slices.Delete(s.attempts, i, i+1)

@@ -28,6 +28,8 @@ type Options struct {
 	NoTransient bool
 	Gap         bool
 
+	TransientAge time.Duration // it also gets the earlier transient messages up to this age
+
 	Since, Until time.Time
 	ToEnd        bool
 
@@ -96,6 +98,7 @@ func Open(log *journal.Log, now time.Time, self wire.Origin, o Options) *Reader 
 	}
 	if !o.NoTransient {
 		r.cursor.Transient()
+		r.cursor.RecallTransient(o.TransientAge)
 	}
 	return r
 }

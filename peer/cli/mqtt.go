@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
 	"slices"
@@ -16,6 +17,7 @@ type mqttFlags struct {
 	MQTTACL       string   `name:"mqtt-acl" help:"Mosquitto's ACL file: who may read and write which topics." placeholder:"FILE"`
 	MQTTAnonymous bool     `name:"mqtt-anonymous" help:"Let MQTT clients in without a user name."`
 	MQTTInFlight  int      `name:"mqtt-inflight" default:"64" help:"How many messages of QoS 1 an MQTT client may have unacknowledged, up to 32768. Default: ${default}." placeholder:"N"`
+	MQTTAttempts  uint16   `name:"mqtt-max-attempts" default:"3" help:"How many deliveries of a message to a shared subscription may end in a crash of the client, before it becomes a dead letter. 0 is no limit. Default: ${default}." placeholder:"N"`
 	MQTTCert      string   `name:"mqtt-cert" help:"Certificate chain for tls:// and wss://, in PEM." placeholder:"FILE"`
 	MQTTKey       string   `name:"mqtt-key" help:"Private key of --mqtt-cert, in PEM." placeholder:"FILE"`
 }
@@ -39,6 +41,7 @@ func (c *runCmd) mqttConfig() *mqtt.Config {
 	return &mqtt.Config{
 		Listen: c.MQTT, Passwords: c.MQTTPasswords, ACL: c.MQTTACL, Anonymous: c.MQTTAnonymous,
 		Cert: c.MQTTCert, Key: c.MQTTKey, AllowHosts: c.AllowHost, InFlight: c.MQTTInFlight,
+		MaxAttempts: cmp.Or(int(c.MQTTAttempts), -1),
 	}
 }
 

@@ -26,6 +26,10 @@ func (g *Log) Lane() *Log { return g.lane }
 // Transient makes r receive transient messages too, starting with its next Read.
 func (r *Reader) Transient() { r.selection.lanes = true }
 
+// RecallTransient makes r also receive the transient messages that this peer already has, up to the given age. Call it before
+// the first Read.
+func (r *Reader) RecallTransient(age time.Duration) { r.selection.laneAge = age }
+
 // TransientMissed returns the number of transient messages that r should have received and did not.
 func (r *Reader) TransientMissed() uint64 {
 	if r.lane == nil {
@@ -47,6 +51,9 @@ func (g *Log) joinLane(r *Reader) {
 		r.selection.beforeLane = true
 	case r.selection.beforeLane:
 		r.setLane(g.lane.Delivered(r.Own))
+	case r.selection.laneAge > 0:
+		since := max(0, g.lane.clock.now()-r.selection.laneAge)
+		r.setLane(g.lane.reading.newReader(r.Own, since, since))
 	default:
 		r.setLane(g.lane.Tail(r.Own))
 	}

@@ -19,6 +19,7 @@ type selection struct {
 	recalls    bool          // the reader came from Log.History, so it also gets values that are older than the log
 	lanes      bool          // the reader also gets transient messages
 	beforeLane bool          // the reader has read before the log of transient messages existed
+	laneAge    time.Duration // the reader begins with the transient messages up to this age
 
 	seen     values.Seen // the last value that the reader received for each topic
 	revision uint64      // the reader has processed the table's changes up to this revision

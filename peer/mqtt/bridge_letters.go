@@ -50,16 +50,12 @@ func (c *connection) setAsideOutgoing(f bridging.Flight[leaving]) {
 	if f.Fate == bridging.Convicted {
 		why = fmt.Sprintf("it failed %d times while other messages passed: %s", f.Attempts, why)
 	}
-	post := node.Post{Topic: m.Topic, Headers: m.Headers, Text: m.Text, Key: wire.KeyText(m.Key())}
-	if m.TTL > 0 {
-		post.TTL = max(c.bridge.gate.node.TimeLeft(m), time.Millisecond)
-	}
 	// A bridge that forwards its own letters would otherwise make letters of them for ever.
 	if !isLogged(m) || m.Kept || strings.HasPrefix(m.Topic, letterTopics) {
 		c.bridge.report.refuse(who, m.Topic, why, "")
 		return
 	}
-	c.unsaved.failures = append(c.unsaved.failures, deadletter.Failure{Message: post, ID: m.ID(), Cause: why, Attempts: f.Attempts})
+	c.unsaved.failures = append(c.unsaved.failures, deadletter.Failure{Message: c.bridge.gate.postFrom(m), ID: m.ID(), Cause: why, Attempts: f.Attempts})
 	c.bridge.report.refuse(who, m.Topic, why, c.bridge.allLetters())
 }
 
@@ -132,29 +128,9 @@ func (c *connection) setAsideIncoming(ctx context.Context, p *packet.Packet, a *
 	return nil
 }
 
-// publishLetter does not wait for copies. An event that fails again, as after a restart, gets no second letter at the same peer.
-func (b *Bridge) publishLetter(ctx context.Context, direction string, f deadletter.Failure) (receipt sent, err error) {
-	s := b.gate
-	topic := b.letterTopic(direction)
-	key := outbox.BridgeKey(topic, f.ID, f.Message.Topic, f.Message.Text)
-	letter, _ := f.Letter(topic)
-	if len(letter.Text) < len(f.Message.Text) {
-		// The parts are stored under the event's own topic, where readers look for them after a replay.
-		if err := acquire(ctx, s.parting); err != nil {
-			return sent{}, err
-		}
-		defer func() { <-s.parting }()
-		manifest, receipts, err := s.postParts(ctx, write{Post: f.Message})
-		if err != nil {
-			return sent{}, err
-		}
-		receipt.parts = receipts
-		f.Message = headOf(f.Message, manifest)
-		letter, _ = f.Letter(topic)
-	}
-	letter.Key = key
-	letter.Bulk = true
-	receipt.head, err = s.post(ctx, write{Post: letter})
+// publishLetter does not wait for copies.
+func (b *Bridge) publishLetter(ctx context.Context, direction string, f deadletter.Failure) (sent, error) {
+	receipt, err := b.gate.postLetter(ctx, b.letterTopic(direction), f)
 	if err == nil && !receipt.head.Repeated {
 		b.report.deadLetters.Add(1)
 	}

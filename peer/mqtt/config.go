@@ -26,6 +26,9 @@ type Config struct {
 	AllowHosts []string
 	// InFlight is how many messages of QoS 1 a client may have to acknowledge, up to 32,768. Zero is 64.
 	InFlight int
+	// MaxAttempts is how many deliveries of a message to a shared subscription may end in a crash of the client. The message then becomes
+	// a dead letter on $dead/share/NAME. Zero is 3, and a negative number is no limit.
+	MaxAttempts int
 
 	// Log may be nil.
 	Log *slog.Logger

@@ -77,6 +77,10 @@ func (m *member) run(ctx context.Context) {
 	}
 	defer w.Close()
 	m.worker.Store(w)
+	if c.server.maxAttempts() > 0 {
+		m.onLoop((*group.Member).CountCrashes)
+		defer m.countCrash()
+	}
 	close(m.joined)
 	switch err := m.deliver(ctx, w); {
 	case errors.Is(err, node.ErrMemberSilent):
@@ -126,14 +130,32 @@ func (m *member) deliver(ctx context.Context, w *node.Worker) error {
 			toldMissed = missed
 			toldGaps = gaps
 		}
-		if whole := m.sendBatch(ctx, &s, batch); !whole {
-			return nil
+		if whole, err := m.sendBatch(ctx, &s, batch, s.server.core.Crashes(w)); !whole || err != nil {
+			return err
 		}
 	}
 }
 
-// sendBatch reports false if the rest of the batch is for other members.
-func (m *member) sendBatch(ctx context.Context, s *sender, batch []node.Message) (whole bool) {
+// sendBatch sends the suspects of a batch alone, and the messages between them together. It returns what sendJobs does.
+func (m *member) sendBatch(ctx context.Context, s *sender, batch []node.Message, crashes map[int]int) (whole bool, err error) {
+	next := 0
+	for i := range batch {
+		if !s.server.isSuspect(&batch[i], crashes[i]) {
+			continue
+		}
+		if whole := m.sendJobs(ctx, s, batch[next:i]); !whole {
+			return false, nil
+		}
+		next = i + 1
+		if whole, err := m.sendSuspect(ctx, s, batch[i:next], crashes[i]); !whole || err != nil {
+			return false, err
+		}
+	}
+	return m.sendJobs(ctx, s, batch[next:]), nil
+}
+
+// sendJobs reports false if the rest of the batch is for other members.
+func (m *member) sendJobs(ctx context.Context, s *sender, batch []node.Message) (whole bool) {
 	var jobs []*job
 	for i := range batch {
 		message := &batch[i]

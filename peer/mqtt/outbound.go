@@ -37,7 +37,8 @@ type outbound struct {
 	overlap      map[string]bool // the IDs of messages that two feeds may bring
 	overlapUntil sessions.Second // none of which was sent later
 
-	members []*member // of its shared subscriptions
+	members []*member     // of its shared subscriptions
+	suspect chan struct{} // holds a value while one of those has a suspect in flight: see poison.go
 
 	barriers      []*barrier
 	retained      []*retained // wait to be sent, before any message that the feed gives later
@@ -67,6 +68,7 @@ type flight struct {
 
 func (o *outbound) init(ctx context.Context) {
 	o.changed.L = &o.mu
+	o.suspect = make(chan struct{}, 1)
 	o.waiting, o.interrupt = context.WithCancel(ctx)
 }
 

@@ -143,10 +143,10 @@ func (s *gate) payload(ctx context.Context, m *node.Message, atStart bool) ([]by
 	}
 }
 
-// partsOwner is the topic under whose hash a head's parts are stored. A bridge's dead letter shares the parts of its event, and so
+// partsOwner is the topic under whose hash a head's parts are stored. A dead letter shares the parts of its event, and so
 // has a manifest before its own headers. A letter that was split again, as at another site, has its manifest after them.
 func partsOwner(m *node.Message) string {
-	if !strings.HasPrefix(m.Topic, letterTopics) {
+	if !strings.HasPrefix(m.Topic, letterTopics) && !strings.HasPrefix(m.Topic, shareLetterTopics) {
 		return m.Topic
 	}
 	i := slices.IndexFunc(m.Headers, func(h node.Header) bool { return h.Key == parts.Header })

@@ -37,6 +37,7 @@ const (
 	causeDeclared    cause = "declared-dead"
 	causeUnretained  cause = "unretained"
 	causeSkipped     cause = "skipped"
+	causePoison      cause = "poison"
 	causeRetried     cause = "retried" // only in a bridge's log
 	causeMissed      cause = "missed"  // only in the log, since it has a count of its own
 )

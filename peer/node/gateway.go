@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 
+	"hearsay/internal/group"
 	"hearsay/internal/readers"
 	"hearsay/peer/internal/gateway"
 )
@@ -16,7 +17,14 @@ func (n *Node) core() *gateway.Core {
 		Loop: n.shell.Loop, Sender: n.sender,
 		Folder: n.cfg.Data, SetBytes: cmp.Or(n.cfg.RetainBytes64, DefaultRetainBytes),
 		Log: n.shell.Mesh.Log(), WithReader: n.reading.withReader, FillAll: n.reading.subscriptions.StopSparing, SetOverlay: n.reading.setOverlay,
+		WithMember: withMember, Crashes: func(w gateway.Worker) map[int]int { return w.(*Worker).crashes },
 	}
+}
+
+func withMember(worker gateway.Worker, use func(*group.Member)) {
+	w := worker.(*Worker)
+	w.takeConfirmed(w.shell.Now())
+	use(w.member)
 }
 
 func (r *reading) withReader(f gateway.Feed, use func(*readers.Reader)) {

@@ -57,9 +57,10 @@ var (
 //
 // One goroutine at a time may call Next. Any may call the other methods.
 type Worker struct {
-	shell  *shell.Shell
-	member *group.Member // the loop's
-	batch  []Message     // of Next
+	shell   *shell.Shell
+	member  *group.Member // the loop's
+	batch   []Message     // of Next
+	crashes map[int]int   // of that batch, for the MQTT server
 
 	options GroupOptions
 	tracer  deliveryTracer // nil without one
@@ -161,6 +162,7 @@ func (w *Worker) Next(ctx context.Context) ([]Message, error) {
 		}
 		err := w.call(ctx, func(now time.Time) {
 			w.batch = w.member.Take(now, w.batch)
+			w.crashes = w.member.Crashes(w.batch)
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			w.unconfirmed += len(w.batch)

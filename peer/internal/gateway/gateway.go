@@ -5,16 +5,19 @@ import (
 	"context"
 	"time"
 
+	"hearsay/internal/group"
 	"hearsay/internal/readers"
 	"hearsay/peer/internal/sending"
 	"hearsay/peer/journal"
 	"hearsay/peer/wire"
 )
 
-// Node stands for *node.Node, and Feed for *node.Feed. They are interfaces because package node imports this package.
+// Node stands for *node.Node, Feed for *node.Feed, and Worker for *node.Worker. They are interfaces because
+// package node imports this package.
 type (
-	Node interface{ ID() wire.ID }
-	Feed interface{ Lost() (missed, gaps uint64) }
+	Node   interface{ ID() wire.ID }
+	Feed   interface{ Lost() (missed, gaps uint64) }
+	Worker interface{ Confirm(count int) error }
 )
 
 // Open returns the core of a node. Package node sets it.
@@ -37,11 +40,15 @@ type Core struct {
 	// SetBytes is the value of --retain-bytes if that flag was given. Otherwise it is the default for a peer without a data
 	// folder.
 	SetBytes int64
+	// Crashes returns group.Member.Crashes for the last batch of a worker. Only the caller of Next may use it.
+	Crashes func(Worker) map[int]int
 
 	// The remaining fields may be used only on the event loop.
 	Log *journal.Log
 	// WithReader fills a feed with new messages, and calls the function with the feed's reader.
 	WithReader func(Feed, func(*readers.Reader))
+	// WithMember applies a worker's confirmations so far, and calls the function with its member.
+	WithMember func(Worker, func(*group.Member))
 	// FillAll makes the current turn of the event loop deliver to idle readers too.
 	FillAll func() bool
 	// SetOverlay sets the node's only Overlay. A nil argument removes it.

@@ -1,0 +1,46 @@
+package mqtt
+
+import (
+	"context"
+	"time"
+
+	"hearsay/internal/outbox"
+	"hearsay/peer/internal/deadletter"
+	"hearsay/peer/node"
+	"hearsay/peer/wire"
+)
+
+// postFrom returns a message as the post from which its dead letter is made.
+func (s *gate) postFrom(m *node.Message) node.Post {
+	post := node.Post{Topic: m.Topic, Headers: m.Headers, Text: m.Text, Keep: m.Kept, Key: wire.KeyText(m.Key())}
+	if m.TTL > 0 {
+		post.TTL = max(s.node.TimeLeft(m), time.Millisecond)
+	}
+	return post
+}
+
+// postLetter publishes a dead letter, and does not wait for copies. A message that fails again, as after a restart, gets no second letter at the same peer.
+func (s *gate) postLetter(ctx context.Context, topic string, f deadletter.Failure) (receipt sent, err error) {
+	key := outbox.BridgeKey(topic, f.ID, f.Message.Topic, f.Message.Text)
+	letter, _ := f.Letter(topic)
+	if len(letter.Text) < len(f.Message.Text) {
+		// The parts are stored under the event's own topic, where readers look for them after a replay.
+		if err := acquire(ctx, s.parting); err != nil {
+			return sent{}, err
+		}
+		defer func() { <-s.parting }()
+		whole := write{Post: f.Message}
+		whole.Keep = false
+		manifest, receipts, err := s.postParts(ctx, whole)
+		if err != nil {
+			return sent{}, err
+		}
+		receipt.parts = receipts
+		f.Message = headOf(f.Message, manifest)
+		letter, _ = f.Letter(topic)
+	}
+	letter.Key = key
+	letter.Bulk = true
+	receipt.head, err = s.post(ctx, write{Post: letter})
+	return receipt, err
+}
