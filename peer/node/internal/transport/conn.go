@@ -161,6 +161,10 @@ func (c *conn) writeQuickly() bool {
 func (c *conn) write(drained func(*conn)) {
 	var taken queue
 	var scratch net.Buffers
+	writeAll := quickio.WriterOf(c.net)
+	if writeAll == nil {
+		writeAll = func(slices net.Buffers) error { return keys.WriteAll(c.net, slices) }
+	}
 	for {
 		select {
 		case <-c.wake:
@@ -181,7 +185,7 @@ func (c *conn) write(drained func(*conn)) {
 				break
 			}
 			scratch = append(scratch[:0], taken.slices...)
-			err := keys.WriteAll(c.net, scratch)
+			err := writeAll(scratch)
 			clear(scratch)
 			c.mu.Lock()
 			wasOver := c.pending.bytes+c.writing > lowMark
