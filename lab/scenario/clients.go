@@ -16,6 +16,7 @@ import (
 
 const (
 	workloadKey      = "workload"
+	consistencyKey   = "consistency"
 	clientsKind      = "clients"
 	wrongKind        = "wrong"
 	availabilityKind = "availability"
@@ -45,6 +46,9 @@ func (s *Scenario) checkWorkload(r *reader) {
 	broadcast := s.workload() == maelstrom.Broadcast
 	if !broadcast && s.Topology != "" {
 		r.fail(1, "the workload "+s.Workload+" has no topology", "leave that out")
+	}
+	if s.consistency != "" && s.workload() != maelstrom.TxnRWRegister {
+		r.fail(1, "only the workload txn-rw-register has a consistency", "leave that out")
 	}
 	for _, st := range s.Steps {
 		if st.Kind == "send" && (!broadcast || s.hasClients()) {
@@ -100,6 +104,7 @@ func (s *clientsStep) check(c *checker) {
 
 func (s *clientsStep) do(_ context.Context, r *run) error {
 	r.say("%s", s)
+	r.nodes.SetConsistency(r.sc.consistency)
 	r.nodes.StartClients(s.rate.Gap(), s.lasts, s.perNode)
 	return nil
 }

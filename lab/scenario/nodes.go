@@ -37,6 +37,7 @@ type nodeFleet interface {
 	Broken() bool
 	Workload() maelstrom.Workload
 	StopPolling()
+	SetConsistency(maelstrom.Consistency)
 	StartClients(gap, lasts time.Duration, perNode int)
 	AwaitClients(context.Context) error
 	ReadAll(context.Context) error

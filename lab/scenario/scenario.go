@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"hearsay/lab/fleet"
+	"hearsay/lab/internal/maelstrom"
 )
 
 // Limits on what a file may ask for.
@@ -41,6 +42,8 @@ type Scenario struct {
 	Topology string
 	// Workload is empty unless the file is for such nodes, and names theirs. Without one they broadcast.
 	Workload string
+
+	consistency maelstrom.Consistency // It is empty unless the file names one.
 
 	links, serve int // of the Options; 0: as peers have them
 }

@@ -206,6 +206,7 @@ func (c *Cluster) answered(from *node, l *Line) bool {
 	c.tap.Arrived(c.tapLine(from, Client, l), Client, c.Now())
 	if r.op != nil {
 		c.callAnswered(n, r, l)
+		c.finish()
 		return true
 	}
 	flaw := l.malformed(r.Type, c.workload.field(r.Type))
@@ -269,6 +270,9 @@ func (c *Cluster) fail(n *node, r *request, p problem) {
 		return
 	}
 	p.at = r.at
+	if r.op != nil {
+		r.op.failure = new(p)
+	}
 	// A storm holds up the answers of all nodes.
 	if !c.storming() || p.kind != kindSilent {
 		c.complain(n, p)

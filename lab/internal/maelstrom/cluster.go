@@ -9,6 +9,9 @@
 //	specs.go, session.go, history.go     the list of workloads, the clients of a node, and operations that form a history
 //	values.go, recognize.go, spans.go    broadcast: which node has which value, and by which message
 //	stable.go, answers.go, counter.go    broadcast's stable latencies, and the judges of the other workloads
+//	kafka*.go, txn*.go, cycle.go         the clients and judges of logs and of transactions
+//	gset.go, pncounter.go                the clients and judges of g-set and pn-counter
+//	keys.go, final.go, findings.go       what those share: the choice of keys, the final reads, and the count of anomalies
 //	problems.go, crash.go                the sentences for nodes that misbehave
 //	example.go                           the smallest example of an anomaly, which each judge hands over
 package maelstrom
@@ -88,14 +91,15 @@ type Cluster struct {
 	tallies          []*tally
 
 	// Of the workloads.
-	driver   driver // It is nil unless the workload has a history.
-	values   []*value
-	invented map[string]bool
-	carriers map[carrier]bool
-	lastSpan uint64
-	spans    []*tracepb.ResourceSpans
-	ids      map[idHash]idOrigin
-	counter  counter
+	driver      driver // It is nil unless the workload has a history.
+	consistency Consistency
+	values      []*value
+	invented    map[string]bool
+	carriers    map[carrier]bool
+	lastSpan    uint64
+	spans       []*tracepb.ResourceSpans
+	ids         map[idHash]idOrigin
+	counter     counter
 }
 
 // node is one run of a node.

@@ -46,6 +46,7 @@ type operation struct {
 	outcome   outcome
 	code      int // The code of the error that ended the operation, or 0.
 
+	failure *problem // Why the operation got no valid answer. It is nil if it got one, or if its node ended.
 	session *session
 	counted bool // The report counts it among the operations.
 	calls   int  // How many requests it has made.

@@ -51,6 +51,11 @@ type labBody struct {
 	Key       json.RawMessage     `json:"key,omitempty"`
 	From      *int                `json:"from,omitempty"`
 	To        *int                `json:"to,omitempty"`
+	Element   *int                `json:"element,omitempty"`
+	Msg       *int                `json:"msg,omitempty"`
+	Offsets   map[string]int64    `json:"offsets,omitzero"`
+	Keys      []string            `json:"keys,omitempty"`
+	Txn       []step              `json:"txn,omitempty"`
 	Value     json.RawMessage     `json:"value,omitempty"`
 	InReplyTo json.RawMessage     `json:"in_reply_to,omitempty"`
 	Code      int                 `json:"code,omitempty"`
@@ -211,6 +216,9 @@ func (l *Line) wrongFields(request, field string) *problem {
 
 // integer reads a whole number in any form. Some languages write 7000001.0 or 7.000001e+06.
 func integer(text []byte) (int, bool) {
+	if number, err := strconv.Atoi(string(text)); err == nil && number >= 0 && number <= math.MaxInt32 {
+		return number, true // The usual form, which is much faster to read.
+	}
 	number, err := strconv.ParseFloat(string(text), 64)
 	if err != nil || number != math.Trunc(number) || math.Abs(number) > math.MaxInt32 {
 		return 0, false

@@ -27,6 +27,10 @@ func specs() []spec {
 		{name: UniqueIDs},
 		{name: Broadcast, finalReads: true},
 		{name: GCounter, finalReads: true},
+		{name: PNCounter, finalReads: true, newDriver: newPNCounter},
+		{name: GSet, finalReads: true, newDriver: newGSet},
+		{name: Kafka, clients: 2, finalReads: true, newDriver: newKafka},
+		{name: TxnRWRegister, clients: 2, finalReads: true, newDriver: newRegisters},
 	}
 }
 

@@ -54,6 +54,11 @@ func (f *Fleet) request(ctx context.Context, peer int, text string) (published f
 // StopPolling ends the lab's own reads, but for those of ReadAll.
 func (f *Fleet) StopPolling() { f.locked(f.cluster.StopPolling) }
 
+// SetConsistency chooses the model by which transactions are judged.
+func (f *Fleet) SetConsistency(m maelstrom.Consistency) {
+	f.locked(func() { f.cluster.SetConsistency(m) })
+}
+
 // StartClients makes operations for so long, with a mean time between them. Each node gets perNode clients, or the
 // workload's default if that is zero.
 func (f *Fleet) StartClients(gap, lasts time.Duration, perNode int) {

@@ -1,0 +1,267 @@
+package maelstrom
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+)
+
+// Kafka is a set of append-only logs. This file has its clients, kafka_log.go what they observe, and kafka_judge.go the rules.
+const Kafka Workload = "kafka"
+
+const (
+	typeSend        = "send"
+	typePoll        = "poll"
+	typeCommit      = "commit_offsets"
+	typeListCommits = "list_committed_offsets"
+)
+
+// The behavior of Maelstrom's clients.
+const (
+	// One operation in assignEvery gives its client other keys, and one of those in catchUpEvery includes all keys with unpolled sends.
+	assignEvery  = 64
+	catchUpEvery = 3
+	// clientLifetime is how long a client lives on average before a fresh one replaces it.
+	clientLifetime = 30 * time.Second
+	// The final polls are finalPollEvery apart, and last at most finalPollsFor.
+	finalPollEvery = 200 * time.Millisecond
+	finalPollsFor  = 10 * time.Second
+)
+
+// maxPollKeys bounds the keys of one poll, so that its answer fits into a line. A challenge has about 600 keys. In a longer run the
+// final polls take the keys in portions, and get finalPollsFor for each portion.
+const maxPollKeys = 1000
+
+// kafka is the driver of Kafka.
+type kafka struct {
+	c         *Cluster
+	keys      *keyspace
+	logs      []*kafkaLog // By the number of the key.
+	consumers map[*session]*consumer
+	replaceAt time.Time // When the next client is replaced.
+	findings  findings
+
+	finalUntil    time.Time // When the final polls end, by Cluster.awake. It is zero until they begin.
+	finalPolls    []*operation
+	finalAnswered int // How many final polls got a valid answer.
+}
+
+// consumer is the state of one client.
+type consumer struct {
+	positions map[*kafkaLog]*position // It has an entry for each assigned key.
+	caughtUp  map[*kafkaLog]bool      // The keys that its final polls have read to their end.
+	pollAt    time.Time               // When its next final poll is due.
+}
+
+// position is how far a client has read a key since the key was assigned.
+type position struct {
+	next int64   // The offset that the next poll asks for.
+	last *polled // The last poll that returned a message, or nil.
+}
+
+func newKafka(c *Cluster) driver {
+	return &kafka{c: c, keys: newKeyspace(c.load.rng), consumers: map[*session]*consumer{}}
+}
+
+func (k *kafka) log(key int) *kafkaLog {
+	for len(k.logs) <= key {
+		k.logs = append(k.logs, newKafkaLog(strconv.Itoa(len(k.logs))))
+	}
+	return k.logs[key]
+}
+
+// logNamed returns nil for a key that no client has used.
+func (k *kafka) logNamed(key string) *kafkaLog {
+	i, err := strconv.Atoi(key)
+	if err != nil || i < 0 || i >= len(k.logs) || k.logs[i].key != key {
+		return nil
+	}
+	return k.logs[i]
+}
+
+func (k *kafka) consumer(s *session) *consumer {
+	if k.consumers[s] == nil {
+		k.consumers[s] = &consumer{positions: map[*kafkaLog]*position{}, caughtUp: map[*kafkaLog]bool{}}
+	}
+	return k.consumers[s]
+}
+
+// replace makes a client a fresh one, with a new name and no keys.
+func (k *kafka) replace(s *session) {
+	s.name = k.c.newClientName()
+	delete(k.consumers, s)
+}
+
+func (k *kafka) operate(s *session) {
+	if !k.c.Now().Before(k.replaceAt) {
+		if !k.replaceAt.IsZero() {
+			k.replace(s)
+		}
+		k.replaceAt = k.c.Now().Add(clientLifetime / time.Duration(len(k.c.sessions)))
+	}
+	op := k.c.begin(s)
+	switch rng := k.c.load.rng; {
+	case rng.IntN(assignEvery) == 0:
+		k.assign(op, rng.IntN(catchUpEvery) == 0)
+	case rng.IntN(2) == 0:
+		k.send(op)
+	default:
+		k.poll(op, func() {})
+	}
+}
+
+func (k *kafka) send(op *operation) {
+	key, msg := k.keys.nextWrite()
+	log := k.log(key)
+	s := &sent{operation: op, key: log.key, record: record{msg: msg}}
+	log.sends = append(log.sends, s)
+	k.c.call(op, call{
+		body:  labBody{Type: typeSend, Key: mustMarshal(log.key), Msg: &msg},
+		field: "offset",
+		parse: func(field json.RawMessage) string {
+			var ok bool
+			if s.offset, ok = offsetOf(field); !ok {
+				return "put the offset, even if it is 0, as a whole number into the field offset"
+			}
+			return ""
+		},
+		then: func() { log.takeSend(s) },
+	})
+}
+
+// assign gives a client new keys. As in Maelstrom, it asks for their committed offsets but starts each new key at 0.
+func (k *kafka) assign(op *operation, catchUp bool) {
+	logs := []*kafkaLog{k.log(k.keys.nextRead())}
+	for _, log := range k.logs {
+		if catchUp && log.hasUnpolled() && log != logs[0] && len(logs) < maxPollKeys {
+			logs = append(logs, log)
+		}
+	}
+	var keys []string
+	for _, log := range logs {
+		keys = append(keys, log.key)
+	}
+	var listed map[string]int64
+	k.c.call(op, call{
+		body:  labBody{Type: typeListCommits, Keys: keys},
+		field: "offsets",
+		parse: func(field json.RawMessage) (remedy string) {
+			listed, remedy = parseOffsets(field)
+			return remedy
+		},
+		then: func() {
+			k.consumer(op.session).assign(logs)
+			for _, log := range logs {
+				k.noteWrongCommit(op, log, listed)
+			}
+		},
+	})
+}
+
+// assign replaces the client's keys. A key that it already had keeps its position.
+func (c *consumer) assign(logs []*kafkaLog) {
+	old := c.positions
+	c.positions = map[*kafkaLog]*position{}
+	for _, log := range logs {
+		c.positions[log] = old[log]
+		if old[log] == nil {
+			c.positions[log] = &position{}
+		}
+	}
+}
+
+// poll asks for the new messages of a client's keys, and then commits the highest offsets that it got.
+func (k *kafka) poll(op *operation, answered func()) {
+	client := k.consumer(op.session)
+	from := map[string]int64{}
+	for log, p := range client.positions {
+		from[log.key] = p.next
+	}
+	var msgs map[string][]pair
+	k.c.call(op, call{
+		body:  labBody{Type: typePoll, Offsets: from},
+		field: "msgs",
+		parse: func(field json.RawMessage) (remedy string) {
+			msgs, remedy = parseMsgs(field)
+			return remedy
+		},
+		then: func() {
+			answered()
+			highest := map[*kafkaLog]int64{}
+			for _, key := range slices.Sorted(maps.Keys(msgs)) {
+				if log, offset := k.takePoll(op, client, key, msgs[key]); log != nil {
+					highest[log] = offset
+				}
+			}
+			if len(highest) > 0 {
+				k.commit(op, highest)
+			}
+		},
+	})
+}
+
+func (k *kafka) commit(op *operation, highest map[*kafkaLog]int64) {
+	offsets := map[string]int64{}
+	for log, offset := range highest {
+		offsets[log.key] = offset
+		log.commits.request(offset)
+	}
+	k.c.call(op, call{
+		body: labBody{Type: typeCommit, Offsets: offsets},
+		then: func() {
+			for log := range highest {
+				log.commits.acknowledge(op.node, k.c.Now())
+			}
+		},
+	})
+}
+
+// finish has fresh clients poll all keys from 0, until each has caught up or the time is over.
+func (k *kafka) finish() (done bool) {
+	if k.finalUntil.IsZero() {
+		k.finalUntil = k.c.awake().Add(finalPollsFor * time.Duration(1+len(k.logs)/maxPollKeys))
+		for _, s := range k.c.sessions {
+			k.replace(s)
+		}
+	}
+	done = true
+	for _, s := range k.c.sessions {
+		if k.c.nodeOf(s).running() && k.pollToEnd(s) {
+			done = false
+		}
+	}
+	return done
+}
+
+// pollToEnd starts a client's next final poll if that is due, and reports whether the client has more to do.
+func (k *kafka) pollToEnd(s *session) (busy bool) {
+	client := k.consumer(s)
+	if !k.c.isFree(s) || k.c.Now().Before(client.pollAt) {
+		return true
+	}
+	if !k.c.awake().Before(k.finalUntil) || !client.assignBehind(k.logs) {
+		return false
+	}
+	client.pollAt = k.c.Now().Add(finalPollEvery)
+	op := k.c.begin(s)
+	k.finalPolls = append(k.finalPolls, op)
+	k.poll(op, func() { k.finalAnswered++ })
+	return true
+}
+
+// assignBehind assigns the keys that the client has not read to their end, and reports whether there are any.
+func (c *consumer) assignBehind(all []*kafkaLog) bool {
+	var behind []*kafkaLog
+	for _, log := range all {
+		if p := c.positions[log]; p != nil && p.next > log.highest {
+			c.caughtUp[log] = true
+		}
+		if len(log.sightings) > 0 && !c.caughtUp[log] && len(behind) < maxPollKeys {
+			behind = append(behind, log)
+		}
+	}
+	c.assign(behind)
+	return len(behind) > 0
+}

@@ -1,0 +1,216 @@
+package maelstrom
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
+)
+
+// The anomalies of a log, by Jepsen's names. A poll's anomaly has internalPrefix if one answer shows it.
+const (
+	anomalyInconsistentOffsets = "inconsistent-offsets"
+	anomalyDuplicate           = "duplicate"
+	anomalyLostWrite           = "lost-write"
+	anomalyUnseen              = "unseen"
+	anomalyPollSkip            = "poll-skip"
+	anomalyNonmonotonicPoll    = "nonmonotonic-poll"
+	anomalyNonmonotonicSend    = "nonmonotonic-send"
+	internalPrefix             = "int-"
+)
+
+func (k *kafka) judge() {
+	// The other rules need the order of a log. Where the offsets contradict each other, they would only report consequences.
+	var ordered []*kafkaLog
+	for _, log := range k.logs {
+		if k.judgeOffsets(log) {
+			ordered = append(ordered, log)
+		}
+	}
+	for _, log := range ordered {
+		slices.SortFunc(log.sightings, func(a, b *sighting) int { return cmp.Compare(a.offset, b.offset) })
+		k.judgeSends(log)
+		k.judgeUnpolled(log)
+		for _, j := range log.jumps {
+			k.judgeJump(log, j)
+		}
+	}
+	k.c.reportFindings(k.findings)
+}
+
+func (k *kafka) invented(op *operation, key string, p pair) {
+	k.findings.add(anomalyInvented, func() fleet.NodeExample {
+		text := fmt.Sprintf("a poll returned the message %s for key %s, which no client had sent there; "+
+			"return pairs [offset, message] in that order, with each message as it came", excerpt(p.msg), quote(key))
+		return exampleOf(text, k.c.answeredRow(op, fmt.Sprintf("poll key %s → a list with [%d,%s]", quote(key), p.offset, excerpt(p.msg))))
+	})
+}
+
+// judgeOffsets checks that messages and offsets match one to one, and reports whether they do.
+func (k *kafka) judgeOffsets(log *kafkaLog) (consistent bool) {
+	consistent = true
+	// Sends come first, since two sends with one offset are the simplest example.
+	slices.SortStableFunc(log.sightings, func(a, b *sighting) int { return cmp.Compare(a.rank(), b.rank()) })
+	for i, s := range log.sightings {
+		earlier := log.sightings[:i]
+		if j := slices.IndexFunc(earlier, func(e *sighting) bool { return e.offset == s.offset }); j >= 0 {
+			consistent = false
+			k.findings.add(anomalyInconsistentOffsets, func() fleet.NodeExample { return sharedOffset(log, earlier[j], s) })
+		}
+		if j := slices.IndexFunc(earlier, func(e *sighting) bool { return e.msg == s.msg }); j >= 0 {
+			consistent = false
+			k.findings.add(anomalyDuplicate, func() fleet.NodeExample {
+				text := fmt.Sprintf("the message %d of key %q is at the offsets %d and %d; append a message once, also when you retry, "+
+					"and poll it at the offset that its send returned", s.msg, log.key, earlier[j].offset, s.offset)
+				return contradiction(text, earlier[j], s)
+			})
+		}
+	}
+	return consistent
+}
+
+func (s *sighting) rank() int {
+	if s.send != nil {
+		return 0
+	}
+	return 1
+}
+
+// contradiction is an example of two sightings. One poll may have shown both.
+func contradiction(text string, first, second *sighting) fleet.NodeExample {
+	if first.send == nil && first.poll == second.poll {
+		return exampleOf(text, second.describe())
+	}
+	return exampleOf(text, second.describe(), first.describe())
+}
+
+func sharedOffset(log *kafkaLog, first, second *sighting) fleet.NodeExample {
+	remedy := "poll each message at the offset that its send returned"
+	switch {
+	case second.send == nil:
+	case first.send.node == second.send.node:
+		remedy = "take the offset and append in one step, under a lock or with cas"
+	default:
+		remedy = "the nodes must agree on each offset, so take it with cas in lin-kv, or let one node own each key"
+	}
+	text := fmt.Sprintf("the offset %d of key %q holds both the messages %d and %d; %s", first.offset, log.key, first.msg, second.msg, remedy)
+	return contradiction(text, first, second)
+}
+
+func (k *kafka) judgeSends(log *kafkaLog) {
+	previous := map[string]*sent{} // By client.
+	for _, send := range log.sends {
+		if send.outcome != outcomeOK {
+			continue
+		}
+		if before := previous[send.client]; before != nil && send.offset < before.offset {
+			k.findings.add(anomalyNonmonotonicSend, func() fleet.NodeExample {
+				text := fmt.Sprintf("%s got the offset %d for key %q, and then the lower offset %d; the offsets of a key must grow",
+					send.client, before.offset, log.key, send.offset)
+				return exampleOf(text, send.describe(), before.describe())
+			})
+		}
+		previous[send.client] = send
+	}
+	for _, s := range log.sightings {
+		if send := log.sends[s.msg-1]; send.outcome == outcomeFailed {
+			k.findings.add(anomalyG1a, func() fleet.NodeExample {
+				text := fmt.Sprintf("a poll returned the message %d of key %q, whose send got the definite error %d; "+
+					"use code 13 if a request may take effect", s.msg, log.key, send.code)
+				return exampleOf(text, s.poll.describe(), send.describe())
+			})
+		}
+	}
+}
+
+// judgeUnpolled checks that some poll has returned each acknowledged message. The sightings are sorted by offset.
+func (k *kafka) judgeUnpolled(log *kafkaLog) {
+	for i, s := range log.sightings {
+		if s.poll != nil {
+			continue
+		}
+		rest := log.sightings[i+1:]
+		j := slices.IndexFunc(rest, func(later *sighting) bool { return later.poll != nil })
+		if j < 0 {
+			k.findings.add(anomalyUnseen, func() fleet.NodeExample { return k.unseen(log, s) })
+			continue
+		}
+		k.findings.add(anomalyLostWrite, func() fleet.NodeExample {
+			text := fmt.Sprintf("no poll returned the acknowledged offset %d of key %q, but one returned the later offset %d; "+
+				"store each message before you answer, and begin a poll at the requested offset itself", s.offset, log.key, rest[j].offset)
+			return exampleOf(text, rest[j].poll.describe(), s.describe())
+		})
+	}
+}
+
+func (k *kafka) unseen(log *kafkaLog, s *sighting) fleet.NodeExample {
+	why := "store each message before you answer, and let polls reach the end of the log"
+	switch failed := len(k.finalPolls) - k.finalAnswered; {
+	case len(k.finalPolls) == 0:
+		why = "no node was running for the final polls"
+	case failed > 0:
+		why = fmt.Sprintf("%d of the %s got no valid answer; each asks for up to %s and has %v, so return only a few messages at a time",
+			failed, quantity.Count(len(k.finalPolls), "final poll"), quantity.Count(min(len(k.logs), maxPollKeys), "key"), k.c.spec.timeout)
+	}
+	text := fmt.Sprintf("no poll has returned the acknowledged offset %d of key %q by the end; %s", s.offset, log.key, why)
+	return exampleOf(text, s.describe())
+}
+
+// judgeJump checks that a client went forward, and passed over no known offset.
+func (k *kafka) judgeJump(log *kafkaLog, j jump) {
+	prefix := ""
+	where := "in its next poll"
+	others := []fleet.NodeOperation{}
+	if j.isInternal() {
+		prefix = internalPrefix
+		where = "in the same answer"
+	}
+	describe := func(rest string) fleet.NodeExample {
+		if !j.isInternal() {
+			others = append(others, j.before.describe())
+		}
+		text := fmt.Sprintf("%s got the offset %d of key %q, and %s the offset %d%s", j.after.row.Client, j.from, log.key, where, j.to, rest)
+		return exampleOf(text, j.after.describe(), others...)
+	}
+	if j.to <= j.from {
+		k.findings.add(prefix+anomalyNonmonotonicPoll, func() fleet.NodeExample {
+			return describe("; return each message once, sorted by offset, and none below the requested offset")
+		})
+		return
+	}
+	i := slices.IndexFunc(log.sightings, func(s *sighting) bool { return s.offset > j.from && s.offset < j.to })
+	// A message that no poll has returned is already reported as lost.
+	if i < 0 || log.sightings[i].poll == nil {
+		return
+	}
+	k.findings.add(prefix+anomalyPollSkip, func() fleet.NodeExample {
+		others = append(others, log.sightings[i].describe())
+		return describe(fmt.Sprintf(", which skips %d; an offset may be taken before its message is stored, so end a poll at the first one that is missing",
+			log.sightings[i].offset))
+	})
+}
+
+// noteWrongCommit checks the committed offset that a node lists for a key. It is only a note, since Maelstrom never judges commits.
+// A node may keep the highest commit or the newest, and may list the offset after it.
+func (k *kafka) noteWrongCommit(op *operation, log *kafkaLog, listed map[string]int64) {
+	const harmless = "; this fails no run, since Maelstrom does not judge committed offsets"
+	n := k.c.nodeOf(op.session)
+	offset, has := listed[log.key]
+	what := fmt.Sprintf("listed no committed offset for key %q", log.key)
+	if has {
+		what = fmt.Sprintf("listed the committed offset %d for key %q", offset, log.key)
+	}
+	commits := log.commits
+	acknowledged := !commits.firstAt.IsZero() && commits.firstAt.Before(op.invoked)
+	switch {
+	case has && offset > commits.highest+1:
+		text := what + ", which is beyond every commit, so a consumer that resumed there would miss messages"
+		k.c.complain(n, problem{kind: "commit-ahead", note: true, at: op.invoked, text: text + harmless})
+	case acknowledged && (!has || offset < commits.lowest):
+		text := fmt.Sprintf("%s after %s had acknowledged a commit of at least %d, so a consumer that resumed there would get messages again",
+			what, Name(commits.firstNode), commits.lowest)
+		k.c.complain(n, problem{kind: "commit-lost", note: true, at: op.invoked, text: text + harmless})
+	}
+}

@@ -1,0 +1,263 @@
+package maelstrom
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"hearsay/lab/fleet"
+)
+
+// What the clients of kafka have observed. A node may return the same messages in thousands of polls, so the lab keeps each fact
+// once, with the first operation that showed it.
+
+const (
+	// maxSightings bounds the distinct pairs of offset and message that the lab keeps of one key. Further ones are ignored. A key has
+	// writesPerKey messages, so by then one of them has two offsets, and the run fails.
+	maxSightings = 2 * writesPerKey
+	// maxOffset is the highest whole number that every JSON library holds exactly.
+	maxOffset = 1 << 53
+)
+
+// record is a message at an offset.
+type record struct {
+	offset int64
+	msg    int
+}
+
+// sent is a send. Its offset is valid only if its outcome is outcomeOK.
+type sent struct {
+	*operation
+	record
+	key string
+}
+
+func (s *sent) describe() fleet.NodeOperation {
+	text := fmt.Sprintf("send %d to key %q", s.msg, s.key)
+	if s.outcome == outcomeOK {
+		text += fmt.Sprintf(" → offset %d", s.offset)
+	}
+	return s.row(text)
+}
+
+// polled is what one poll returned for one key.
+type polled struct {
+	row     fleet.NodeOperation // It lacks its text.
+	key     string
+	from    int64
+	records []record // The first maxSightings of them.
+	more    bool     // The answer had further records.
+	last    int64    // The offset of its last record.
+}
+
+func (p *polled) describe() fleet.NodeOperation {
+	var pairs []string
+	for _, r := range p.records {
+		pairs = append(pairs, fmt.Sprintf("[%d,%d]", r.offset, r.msg))
+	}
+	if p.more {
+		pairs = append(pairs, "…")
+	}
+	row := p.row
+	row.Text = fmt.Sprintf("poll key %q from %d → %s", p.key, p.from, strings.Join(pairs, " "))
+	return row
+}
+
+// sighting is a record with the operations that showed it. At least one of them is not nil.
+type sighting struct {
+	record
+	send *sent   // The send that was acknowledged with this offset.
+	poll *polled // The first poll that returned it.
+}
+
+// describe prefers the send, since two sends are a simpler example than polls.
+func (s *sighting) describe() fleet.NodeOperation {
+	if s.send != nil {
+		return s.send.describe()
+	}
+	return s.poll.describe()
+}
+
+// jump is two offsets that a client got one after the other, although the second is not the first plus 1. That is legal across a gap.
+type jump struct {
+	from, to      int64
+	before, after *polled // They are the same if one answer had both offsets.
+}
+
+// kafkaLog is what is known of one key.
+type kafkaLog struct {
+	key           string
+	sends         []*sent // The send of the message m has the index m-1.
+	sightings     []*sighting
+	jumps         []jump
+	highest       int64 // The highest offset that is known.
+	highestPolled int64
+	commits       commits
+}
+
+func newKafkaLog(key string) *kafkaLog {
+	return &kafkaLog{key: key, highest: math.MinInt64, highestPolled: math.MinInt64, commits: commits{lowest: math.MaxInt64, highest: -1}}
+}
+
+func (l *kafkaLog) hasUnpolled() bool { return l.highest > l.highestPolled }
+
+// sighting returns nil if the record is new and the log has no room for it.
+func (l *kafkaLog) sighting(r record) *sighting {
+	if i := slices.IndexFunc(l.sightings, func(s *sighting) bool { return s.record == r }); i >= 0 {
+		return l.sightings[i]
+	}
+	if len(l.sightings) == maxSightings {
+		return nil
+	}
+	s := &sighting{record: r}
+	l.sightings = append(l.sightings, s)
+	l.highest = max(l.highest, r.offset)
+	return s
+}
+
+func (l *kafkaLog) takeSend(send *sent) {
+	if s := l.sighting(send.record); s != nil {
+		s.send = send
+	}
+}
+
+// takeRecord takes the next record of a poll. Before is the poll that had the client's previous record of this key, or nil.
+func (l *kafkaLog) takeRecord(r record, poll, before *polled) {
+	s := l.sighting(r)
+	if s == nil {
+		return
+	}
+	if s.poll == nil {
+		s.poll = poll
+	}
+	l.highestPolled = max(l.highestPolled, r.offset)
+	if before != nil && r.offset != before.last+1 {
+		l.takeJump(jump{from: before.last, to: r.offset, before: before, after: poll})
+	}
+	poll.last = r.offset
+	if len(poll.records) < maxSightings {
+		poll.records = append(poll.records, r)
+	} else {
+		poll.more = true
+	}
+}
+
+func (l *kafkaLog) takeJump(j jump) {
+	known := slices.ContainsFunc(l.jumps, func(other jump) bool {
+		return other.from == j.from && other.to == j.to && other.isInternal() == j.isInternal()
+	})
+	if !known {
+		l.jumps = append(l.jumps, j)
+	}
+}
+
+func (j jump) isInternal() bool { return j.before == j.after }
+
+// takePoll takes what a poll returned for one key, and moves the client on. It returns the key's log and the highest offset, or nil
+// if there is nothing to commit.
+func (k *kafka) takePoll(op *operation, client *consumer, key string, pairs []pair) (*kafkaLog, int64) {
+	log := k.logNamed(key)
+	at := client.positions[log]
+	if at == nil {
+		at = &position{} // The client did not ask for this key.
+	}
+	poll := &polled{row: k.c.answeredRow(op, ""), key: key, from: at.next}
+	highest := int64(math.MinInt64)
+	for _, p := range pairs {
+		highest = max(highest, p.offset)
+		msg, ok := integer(p.msg)
+		if log == nil || !ok || msg < 1 || msg > len(log.sends) {
+			k.invented(op, key, p)
+			continue
+		}
+		log.takeRecord(record{offset: p.offset, msg: msg}, poll, at.last)
+		if len(poll.records) > 0 {
+			at.last = poll
+		}
+	}
+	if log == nil || len(pairs) == 0 {
+		return nil, 0
+	}
+	at.next = max(at.next, highest+1)
+	return log, highest
+}
+
+// commits is what the clients have committed for one key. A fresh client starts at 0, so commits can go back.
+type commits struct {
+	lowest, highest int64     // Of all requests.
+	firstAt         time.Time // When the first was acknowledged. It is zero if none was.
+	firstNode       int
+}
+
+func (c *commits) request(offset int64) {
+	c.lowest = min(c.lowest, offset)
+	c.highest = max(c.highest, offset)
+}
+
+func (c *commits) acknowledge(node int, now time.Time) {
+	if c.firstAt.IsZero() {
+		c.firstAt = now
+		c.firstNode = node
+	}
+}
+
+// pair is an entry of a poll's answer. Its message may be any JSON value.
+type pair struct {
+	offset int64
+	msg    json.RawMessage
+}
+
+// offsetOf is like integer, but allows offsets as large as a timestamp in nanoseconds.
+func offsetOf(text []byte) (int64, bool) {
+	if offset, err := strconv.ParseInt(string(text), 10, 64); err == nil {
+		return offset, offset < math.MaxInt64
+	}
+	number, err := strconv.ParseFloat(string(text), 64)
+	if err != nil || number != math.Trunc(number) || math.Abs(number) > maxOffset {
+		return 0, false
+	}
+	return int64(number), true
+}
+
+func parseMsgs(field json.RawMessage) (_ map[string][]pair, remedy string) {
+	const shape = "make msgs an object, even if it is empty, that maps each key to a list of pairs [offset, message] with whole offsets"
+	var lists map[string][][]json.RawMessage
+	if json.Unmarshal(field, &lists) != nil || lists == nil {
+		return nil, shape
+	}
+	msgs := map[string][]pair{}
+	for key, list := range lists {
+		for _, entry := range list {
+			if len(entry) != 2 {
+				return nil, shape
+			}
+			offset, ok := offsetOf(entry[0])
+			if !ok {
+				return nil, shape
+			}
+			msgs[key] = append(msgs[key], pair{offset: offset, msg: entry[1]})
+		}
+	}
+	return msgs, ""
+}
+
+func parseOffsets(field json.RawMessage) (_ map[string]int64, remedy string) {
+	const shape = "make offsets an object, even if it is empty, that maps keys to whole numbers, and leave out a key without a commit"
+	var texts object
+	if json.Unmarshal(field, &texts) != nil || texts == nil {
+		return nil, shape
+	}
+	offsets := map[string]int64{}
+	for key, text := range texts {
+		offset, ok := offsetOf(text)
+		if !ok {
+			return nil, shape
+		}
+		offsets[key] = offset
+	}
+	return offsets, ""
+}

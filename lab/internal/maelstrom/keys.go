@@ -1,0 +1,47 @@
+package maelstrom
+
+import (
+	"math/bits"
+	"math/rand/v2"
+)
+
+// The keys of kafka and txn-rw-register. The numbers are Maelstrom's.
+const (
+	// liveKeys is how many keys are in use at a time. Each is twice as likely as the one before, so operations often meet.
+	liveKeys = 10
+	// writesPerKey is how many writes a key gets before a new key replaces it.
+	writesPerKey = 16
+)
+
+// keyspace chooses keys, which count from 0. The writes of each key have the values 1, 2, 3 and so on, so a value that is read
+// identifies its write.
+type keyspace struct {
+	rng    *rand.Rand
+	live   [liveKeys]int
+	writes [liveKeys]int // How many writes each live key has had.
+	count  int           // How many keys there have been.
+}
+
+func newKeyspace(rng *rand.Rand) *keyspace {
+	k := &keyspace{rng: rng, count: liveKeys}
+	for i := range k.live {
+		k.live[i] = i
+	}
+	return k
+}
+
+// slot draws an index of live.
+func (k *keyspace) slot() int { return bits.Len(1+k.rng.UintN(1<<liveKeys-1)) - 1 }
+
+func (k *keyspace) nextRead() (key int) { return k.live[k.slot()] }
+
+func (k *keyspace) nextWrite() (key, value int) {
+	i := k.slot()
+	if k.writes[i] == writesPerKey {
+		k.live[i] = k.count
+		k.writes[i] = 0
+		k.count++
+	}
+	k.writes[i]++
+	return k.live[i], k.writes[i]
+}

@@ -1,0 +1,229 @@
+package maelstrom
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
+)
+
+// TxnRWRegister is transactions that read and write registers. This file has its clients, and txn_judge.go the rules.
+const TxnRWRegister Workload = "txn-rw-register"
+
+const typeTxn = "txn"
+
+const (
+	// maxSteps is the length of Maelstrom's longest transaction.
+	maxSteps = 4
+	// finalTxnsFor bounds how long the lab reads the keys at the end. The keys that are left then are not judged, and get a note.
+	finalTxnsFor = 30 * time.Second
+)
+
+// Consistency is the model that transactions must meet.
+type Consistency string
+
+// The models, by Maelstrom's names.
+const (
+	ReadUncommitted Consistency = "read-uncommitted"
+	ReadCommitted   Consistency = "read-committed"
+)
+
+// UnmarshalText accepts the models that the lab can judge.
+func (m *Consistency) UnmarshalText(text []byte) error {
+	if model := Consistency(text); model != ReadUncommitted && model != ReadCommitted {
+		return fmt.Errorf("the lab cannot judge the consistency %.40q: write it as %s or %s", text, ReadUncommitted, ReadCommitted)
+	}
+	*m = Consistency(text)
+	return nil
+}
+
+// SetConsistency chooses the model for TxnRWRegister. The default is ReadCommitted.
+func (c *Cluster) SetConsistency(m Consistency) { c.consistency = m }
+
+// The value of a read that is not one of the written values, which count from 1.
+const (
+	nullValue    = 0
+	strangeValue = -1 // The answer had something that is neither null nor a positive whole number.
+)
+
+// step is one read or write of a transaction.
+type step struct {
+	write bool
+	key   int
+	value int
+}
+
+// MarshalJSON writes a step of a request, such as ["r",3,null].
+func (s step) MarshalJSON() ([]byte, error) {
+	if s.write {
+		return fmt.Appendf(nil, `["w",%d,%d]`, s.key, s.value), nil
+	}
+	return fmt.Appendf(nil, `["r",%d,null]`, s.key), nil
+}
+
+type txn struct {
+	*operation
+	index    int // Its place in the history.
+	steps    []step
+	hasReads bool   // The node has filled in the reads.
+	strange  string // An excerpt of its first strangeValue.
+	altered  string // An excerpt of an answer whose steps are not those of the request.
+	final    bool   // It is one of the lab's final reads.
+}
+
+// registers is the driver of TxnRWRegister.
+type registers struct {
+	c        *Cluster
+	keys     *keyspace
+	history  []*txn
+	writers  [][]*txn // The transaction that writes the value v to the key k is writers[k][v-1].
+	findings findings
+
+	finals     finalReads
+	finalUntil time.Time     // When the final reads end, by Cluster.awake. It is zero until they begin.
+	unread     map[int][]int // By node, the keys that its final reads have not covered yet.
+}
+
+func newRegisters(c *Cluster) driver { return &registers{c: c, keys: newKeyspace(c.load.rng)} }
+
+func (r *registers) operate(s *session) {
+	rng := r.c.load.rng
+	steps := make([]step, 1+rng.IntN(maxSteps))
+	for i := range steps {
+		if rng.IntN(2) == 0 {
+			steps[i].key = r.keys.nextRead()
+			continue
+		}
+		key, value := r.keys.nextWrite()
+		steps[i] = step{write: true, key: key, value: value}
+	}
+	r.run(r.c.begin(s), steps, nil)
+}
+
+// run sends a transaction, and adds it to the history.
+func (r *registers) run(op *operation, steps []step, answered func()) *txn {
+	t := &txn{operation: op, index: len(r.history), steps: steps}
+	r.history = append(r.history, t)
+	for _, s := range steps {
+		for len(r.writers) <= s.key {
+			r.writers = append(r.writers, nil)
+		}
+		if s.write {
+			r.writers[s.key] = append(r.writers[s.key], t)
+		}
+	}
+	r.c.call(op, call{body: labBody{Type: typeTxn, Txn: steps}, field: "txn", parse: t.takeAnswer, then: answered})
+	return t
+}
+
+// takeAnswer fills in the reads.
+func (t *txn) takeAnswer(field json.RawMessage) (remedy string) {
+	var answer [][]json.RawMessage
+	if json.Unmarshal(field, &answer) != nil || slices.ContainsFunc(answer, isNoStep) {
+		return `make txn a list of steps with three entries each, such as ["r", 1, null] or ["w", 1, 6]`
+	}
+	if !slices.EqualFunc(t.steps, answer, step.matches) {
+		t.altered = excerpt(field)
+		return ""
+	}
+	t.hasReads = true
+	for i, entry := range answer {
+		value, ok := integer(entry[2])
+		switch {
+		case t.steps[i].write || string(entry[2]) == "null":
+		case ok && value > 0:
+			t.steps[i].value = value
+		default:
+			t.steps[i].value = strangeValue
+			if t.strange == "" {
+				t.strange = excerpt(entry[2])
+			}
+		}
+	}
+	return ""
+}
+
+func isNoStep(entry []json.RawMessage) bool {
+	return len(entry) != 3 || string(entry[0]) != `"r"` && string(entry[0]) != `"w"`
+}
+
+// matches reports whether an entry of an answer is this step of the request.
+func (s step) matches(entry []json.RawMessage) bool {
+	key, ok := integer(entry[1])
+	if !ok || key != s.key || s.write != (string(entry[0]) == `"w"`) {
+		return false
+	}
+	value, _ := integer(entry[2]) // No write has the value 0.
+	return !s.write || value == s.value
+}
+
+// valueText is the value of a step as the node wrote it.
+func (t *txn) valueText(s step) string {
+	switch {
+	case !s.write && !t.hasReads:
+		return "?"
+	case s.value == nullValue:
+		return "null"
+	case s.value == strangeValue:
+		return t.strange
+	}
+	return strconv.Itoa(s.value)
+}
+
+func (t *txn) describe() fleet.NodeOperation {
+	var parts []string
+	for _, s := range t.steps {
+		if s.write {
+			parts = append(parts, fmt.Sprintf("write key %d = %d", s.key, s.value))
+		} else {
+			parts = append(parts, fmt.Sprintf("read key %d → %s", s.key, t.valueText(s)))
+		}
+	}
+	text := strings.Join(parts, ", ")
+	if t.final {
+		text = "final " + text
+	}
+	return t.row(text)
+}
+
+// finish reads each written key at each node. Maelstrom makes no such reads, and so passes a node that never replicates.
+func (r *registers) finish() bool {
+	if r.finalUntil.IsZero() {
+		r.finalUntil = r.c.awake().Add(finalTxnsFor)
+		var written []int
+		for key, writers := range r.writers {
+			if len(writers) > 0 {
+				written = append(written, key)
+			}
+		}
+		r.unread = map[int][]int{}
+		for _, n := range r.c.nodes {
+			r.unread[n.Number] = written
+		}
+	}
+	return r.finals.advance(r.c, r.readNextKeys)
+}
+
+func (r *registers) readNextKeys(s *session) *operation {
+	keys := r.unread[s.node]
+	if len(keys) == 0 {
+		return nil
+	}
+	if r.c.awake().After(r.finalUntil) {
+		text := fmt.Sprintf("answered the final reads too slowly: after %v, %s are left unjudged", finalTxnsFor, quantity.Count(len(keys), "key"))
+		r.c.complain(r.c.nodeOf(s), problem{kind: "final-reads", note: true, text: text})
+		return nil
+	}
+	steps := make([]step, min(len(keys), maxSteps))
+	for i := range steps {
+		steps[i].key = keys[i]
+	}
+	t := r.run(r.c.beginUncounted(s), steps, func() { r.unread[s.node] = keys[len(steps):] })
+	t.final = true
+	return t.operation
+}

@@ -1,0 +1,191 @@
+package maelstrom
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"hearsay/lab/fleet"
+)
+
+// The anomalies of transactions. The names that begin with G are from Adya's "Weak Consistency" (1999), as in Jepsen.
+const (
+	anomalyG0           = "G0"  // A cycle of transactions that each overwrite the one before.
+	anomalyG1a          = "G1a" // A read of a failed write.
+	anomalyG1b          = "G1b" // A read of a write that its own transaction overwrote.
+	anomalyG1c          = "G1c" // A cycle of transactions that each read from the one before.
+	anomalyAltered      = "altered-txn"
+	anomalyFutureRead   = "future-read"
+	anomalyUnreplicated = "unreplicated"
+)
+
+// dependency says that a transaction has read another's last write of a key.
+type dependency struct {
+	writer, reader *txn
+	read           step
+	overwrites     bool // The reader then writes that key, which is the only evidence of the order of two writes.
+}
+
+func (r *registers) judge() {
+	committed := r.c.consistency != ReadUncommitted
+	dependencies := make([][]dependency, len(r.history)) // By the index of the reader.
+	for _, t := range r.history {
+		if t.altered != "" {
+			r.findings.add(anomalyAltered, func() fleet.NodeExample {
+				text := "the answer `" + t.altered + "` has other steps than the request; return all steps in their order, and change only the values of reads"
+				return beyondMaelstrom(exampleOf(text, t.describe()))
+			})
+		}
+		for i, s := range t.steps {
+			if s.write || s.value == nullValue {
+				continue
+			}
+			if writer := r.judgeRead(t, i, committed); writer != nil && !slices.ContainsFunc(t.steps[:i], s.hasSameKey) {
+				dependencies[t.index] = append(dependencies[t.index], dependency{writer, t, s, t.lastWrite(s.key) != nullValue})
+			}
+		}
+	}
+	// A cycle of G0 is also one of G1c, so only the more specific name is reported.
+	if !r.judgeCycle(anomalyG0, dependencies) && committed {
+		r.judgeCycle(anomalyG1c, dependencies)
+	}
+	r.judgeFinalReads()
+	r.c.reportFindings(r.findings)
+}
+
+func (s step) hasSameKey(other step) bool { return s.key == other.key }
+
+// lastWrite is the value that a transaction leaves in a key, or nullValue if it does not write the key.
+func (t *txn) lastWrite(key int) int {
+	for _, s := range slices.Backward(t.steps) {
+		if s.write && s.key == key {
+			return s.value
+		}
+	}
+	return nullValue
+}
+
+// judgeRead checks the read that is step i, which is not null. It returns the other transaction whose last write was read, or nil.
+func (r *registers) judgeRead(t *txn, i int, committed bool) *txn {
+	s := t.steps[i]
+	var writer *txn
+	if s.value > 0 && s.value <= len(r.writers[s.key]) {
+		writer = r.writers[s.key][s.value-1]
+	}
+	add := func(anomaly string, beyond bool, rest string, others ...*txn) {
+		r.findings.add(anomaly, func() fleet.NodeExample {
+			e := exampleOf(fmt.Sprintf("%s read %s from key %d, %s", t.client, t.valueText(s), s.key, rest), t.describe())
+			for _, other := range others {
+				e.Operations = append(e.Operations, other.describe())
+			}
+			e.BeyondMaelstrom = beyond
+			return e
+		})
+	}
+	switch {
+	case writer == nil || writer.invoked.After(t.completed):
+		add(anomalyInvented, true, "which no client had written there; a key without a value reads as null, and a value keeps its type")
+	case writer == t:
+		if !slices.Contains(t.steps[:i], step{write: true, key: s.key, value: s.value}) {
+			add(anomalyFutureRead, true, "which the same transaction writes only later; run the steps in their order")
+		}
+	case writer.outcome == outcomeFailed:
+		if committed {
+			add(anomalyG1a, false, "written by a transaction that failed; apply a transaction's writes only once it commits", writer)
+		}
+	case writer.lastWrite(s.key) != s.value:
+		if committed {
+			add(anomalyG1b, false, "which its writer overwrote in the same transaction; "+
+				"apply all writes of a transaction in one step, at the other nodes too", writer)
+		}
+	default:
+		return writer
+	}
+	return nil
+}
+
+// judgeCycle reports the shortest cycle of one kind, and returns whether there is one.
+func (r *registers) judgeCycle(anomaly string, dependencies [][]dependency) bool {
+	counts := func(d dependency) bool { return d.overwrites || anomaly == anomalyG1c }
+	readsFrom := make(graph, len(dependencies))
+	for reader, list := range dependencies {
+		for _, d := range list {
+			if counts(d) {
+				readsFrom[reader] = append(readsFrom[reader], d.writer.index)
+			}
+		}
+	}
+	cycle := readsFrom.shortestCycle()
+	if cycle == nil {
+		return false
+	}
+	var e fleet.NodeExample
+	var links []string
+	for i, reader := range cycle {
+		writer := cycle[(i+1)%len(cycle)]
+		list := dependencies[reader]
+		d := list[slices.IndexFunc(list, func(d dependency) bool { return d.writer.index == writer && counts(d) })]
+		verb := "read"
+		if anomaly == anomalyG0 {
+			verb = "read and overwrote"
+		}
+		links = append(links, fmt.Sprintf("%s %s the %d that %s wrote to key %d", d.reader.client, verb, d.read.value, d.writer.client, d.read.key))
+		e.Operations = append(e.Operations, d.reader.describe())
+	}
+	e.Text = strings.Join(links, ", and ") + ", so none of these transactions can be the first; run each transaction under one lock, " +
+		"and show its writes to others only when it is complete"
+	r.findings.add(anomaly, func() fleet.NodeExample { return e })
+	return true
+}
+
+// judgeFinalReads checks that each node has a value for each key with an acknowledged write. Neither model says which value.
+func (r *registers) judgeFinalReads() {
+	first := map[int]*txn{} // By key, the first final read that has a value.
+	for _, t := range r.history {
+		if !t.final || !t.hasReads {
+			continue
+		}
+		for _, s := range t.steps {
+			switch other := first[s.key]; {
+			case s.value == nullValue:
+				r.judgeNull(t, s.key)
+			case other == nil:
+				first[s.key] = t
+			default:
+				r.noteDisagreement(t, other, s)
+			}
+		}
+	}
+}
+
+func (r *registers) judgeNull(read *txn, key int) {
+	n := r.c.nodes[read.node-1]
+	var proof *txn
+	for _, writer := range r.writers[key] {
+		reachable := writer.outcome == outcomeOK && !r.c.network.faults.Apart(writer.node, n.Number)
+		if reachable && (proof == nil || writer.node == n.Number) {
+			proof = writer
+		}
+	}
+	if proof == nil {
+		return
+	}
+	anomaly, why := anomalyUnreplicated, r.c.whyNotShared(n, "write")
+	if proof.node == n.Number {
+		anomaly, why = anomalyLostWrite, whyForgotten(n, "write")
+	}
+	r.findings.add(anomaly, func() fleet.NodeExample {
+		text := fmt.Sprintf("%s reads null from key %d in the end, although %s had acknowledged a write of it: %s", n.Name, key, Name(proof.node), why)
+		return beyondMaelstrom(exampleOf(text, read.describe(), proof.describe()))
+	})
+}
+
+func (r *registers) noteDisagreement(read, other *txn, s step) {
+	theirs := other.steps[slices.IndexFunc(other.steps, s.hasSameKey)]
+	if theirs.value == s.value || r.c.network.faults.Apart(read.node, other.node) {
+		return
+	}
+	text := fmt.Sprintf("reads %s from key %d in the end, but %s reads %s; this fails no run, since the consistency model allows it, "+
+		"but to converge, give each transaction a timestamp and keep the newest write", read.valueText(s), s.key, Name(other.node), other.valueText(theirs))
+	r.c.complain(r.c.nodes[read.node-1], problem{kind: "diverged", note: true, at: read.invoked, text: text})
+}
