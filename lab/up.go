@@ -30,7 +30,7 @@ type upCmd struct {
 	Listen netip.Addr `help:"In a container that publishes the port: 0.0.0.0. Only the machine itself is served then. Default: ${default}." default:"127.0.0.1" placeholder:"ADDR" env:"LAB_LISTEN"`
 	OTLP   string     `name:"otlp" help:"Where traces are received, over gRPC and HTTP. Default: a free port of 127.0.0.1." placeholder:"ADDR:PORT" env:"LAB_OTLP"`
 	nodeFlags
-	Workload string `help:"With --node: what the nodes are asked: echo, unique-ids, broadcast or g-counter. Default: broadcast." placeholder:"NAME"`
+	Workload string `help:"With --node: what the nodes are asked: echo, unique-ids, broadcast, g-counter, pn-counter, g-set, kafka, txn-rw-register or lin-kv. Default: broadcast." placeholder:"NAME"`
 	openFlag
 	dataFlag
 	Set map[string]string `short:"s" mapsep:"," help:"Flags of the peers: --set links=4,serve=8." placeholder:"FLAG=VALUE"`

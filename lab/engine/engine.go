@@ -38,7 +38,7 @@ type Config struct {
 	// Node is the shell command of a node for Maelstrom. With it, Name does not count.
 	Node     string
 	Topology string // of such nodes; a grid by default
-	Workload string // of such nodes: echo, unique-ids, g-counter or, by default, broadcast
+	Workload string // of such nodes: one of Maelstrom's names; broadcast by default
 }
 
 type Engine struct {

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"strings"
 	"testing"
+	"time"
 
 	"hearsay/lab/fleet"
 	"hearsay/lab/scenarios"
@@ -13,6 +14,9 @@ import (
 func TestStepsAndExpectationsMustFitTheWorkload(t *testing.T) {
 	const clients = "clients: {rate: 5/s, for: 1s}"
 	for _, c := range []struct{ head, steps, expect, want string }{
+		{"workload: kafka, consistency: read-committed", clients, "wrong: 0", "only the workload txn-rw-register has a consistency"},
+		{"workload: txn-rw-register, consistency: serializable", clients, "wrong: 0", "read-uncommitted or read-committed"},
+		{"workload: kafka", "clients: {rate: 1/s, for: 1s, per-node: 0}", "wrong: 0", "choose per-node from 1 to 50"},
 		{"workload: paxos", clients, "wrong: 0", "one of echo, unique-ids, broadcast"},
 		{"workload: echo, topology: line", clients, "wrong: 0", "echo has no topology"},
 		{"workload: echo", "send", "wrong: 0", "send is for broadcast"},
@@ -29,6 +33,26 @@ func TestStepsAndExpectationsMustFitTheWorkload(t *testing.T) {
 		source := fmt.Sprintf("{name: A, peers: 2, %s, steps: [%s], expect: [%s]}", c.head, c.steps, c.expect)
 		if _, err := Parse("a", []byte(source)); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %q", source, err, c.want)
+		}
+	}
+}
+
+func TestChallengesFiveAndSixHaveTheNodesAndClientsOfFlyIO(t *testing.T) {
+	for name, want := range map[string]string{
+		"5a": "1 kafka ", "5b": "2 kafka ", "5c": "2 kafka ",
+		"6a": "1 txn-rw-register read-uncommitted", "6b": "2 txn-rw-register read-uncommitted", "6c": "2 txn-rw-register read-committed",
+	} {
+		source, err := fs.ReadFile(scenarios.Exercises, "exercises/challenge-"+name+".yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		sc, err := Parse(name, source)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := fmt.Sprintf("%d %s %s", sc.Peers, sc.Workload, sc.consistency)
+		if clients := *sc.Steps[0].action.(*clientsStep); got != want || clients != (clientsStep{rate: 1000, lasts: 20 * time.Second, perNode: 2}) {
+			t.Errorf("%s has %s and %+v", name, got, clients)
 		}
 	}
 }

@@ -84,7 +84,11 @@ func (r *registers) judgeRead(t *txn, i int, committed bool) *txn {
 	}
 	switch {
 	case writer == nil || writer.invoked.After(t.completed):
-		add(anomalyInvented, true, "which no client had written there; a key without a value reads as null, and a value keeps its type")
+		remedy := "keep each value as the number that it came as, under its own key"
+		if t.valueText(s) == "0" {
+			remedy = "a key without a value must read as null, not 0"
+		}
+		add(anomalyInvented, true, "which no client had written there; "+remedy)
 	case writer == t:
 		if !slices.Contains(t.steps[:i], step{write: true, key: s.key, value: s.value}) {
 			add(anomalyFutureRead, true, "which the same transaction writes only later; run the steps in their order")
@@ -149,6 +153,7 @@ func (r *registers) judgeFinalReads() {
 			switch other := first[s.key]; {
 			case s.value == nullValue:
 				r.judgeNull(t, s.key)
+			case s.value == strangeValue: // It is already reported as invented.
 			case other == nil:
 				first[s.key] = t
 			default:

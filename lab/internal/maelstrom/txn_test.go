@@ -152,7 +152,7 @@ func TestEachAnomalyOfTransactionsHasItsNameAndItsSmallestExample(t *testing.T) 
 		{wanted{"lost-write", 2, true, "store each write"}, 500, false, func(table) program {
 			return oneByOne(func(q *asked) { table{}.handle(q) })
 		}},
-		{wanted{"invented", 1, true, "read 0 from key"}, 500, false, func(db table) program {
+		{wanted{"invented", 1, true, "must read as null, not 0"}, 500, false, func(db table) program {
 			return oneByOne(func(q *asked) {
 				db.run(q)
 				for i, s := range q.Body.Txn {
