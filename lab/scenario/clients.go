@@ -77,13 +77,11 @@ type clientsStep struct {
 
 func readClients(r *reader, n *yaml.Node, kind string) action {
 	s := &clientsStep{}
-	had := r.mapping(n, kind, fields{"rate": &s.rate, "for": &s.lasts, "per-node": &s.perNode})
+	had := r.mapping(n, kind, fields{"rate": &s.rate, "for": &s.lasts, "per-node": whole{&s.perNode, 1, maelstrom.MaxClientsPerNode}})
 	switch {
 	case n.Kind != yaml.MappingNode:
 	case !had["rate"] || !had["for"]:
 		r.fail(n.Line, "clients does not say how often or for how long", "write clients: {rate: 10/s, for: 20s}")
-	case had["per-node"] && (s.perNode < 1 || s.perNode > maelstrom.MaxClientsPerNode):
-		r.fail(n.Line, fmt.Sprintf("a node cannot have %d clients", s.perNode), "choose per-node from 1 to %d", maelstrom.MaxClientsPerNode)
 	case float64(s.rate)*s.lasts.Seconds() > maelstrom.MaxOperations/2: // chance decides how many there are
 		r.fail(n.Line, fmt.Sprintf("%v for %v are too many operations", s.rate, s.lasts), "a run has up to %d", maelstrom.MaxOperations/2)
 	}

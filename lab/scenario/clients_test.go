@@ -16,7 +16,7 @@ func TestStepsAndExpectationsMustFitTheWorkload(t *testing.T) {
 	for _, c := range []struct{ head, steps, expect, want string }{
 		{"workload: kafka, consistency: read-committed", clients, "wrong: 0", "only the workload txn-rw-register has a consistency"},
 		{"workload: txn-rw-register, consistency: serializable", clients, "wrong: 0", "read-uncommitted or read-committed"},
-		{"workload: kafka", "clients: {rate: 1/s, for: 1s, per-node: 0}", "wrong: 0", "choose per-node from 1 to 50"},
+		{"workload: kafka", "clients: {rate: 1/s, for: 1s, per-node: 0}", "wrong: 0", "from 1 to 50"},
 		{"workload: paxos", clients, "wrong: 0", "one of echo, unique-ids, broadcast"},
 		{"workload: echo, topology: line", clients, "wrong: 0", "echo has no topology"},
 		{"workload: echo", "send", "wrong: 0", "send is for broadcast"},
