@@ -142,6 +142,11 @@ func (g *group) tendShard(now time.Time, i int) {
 
 // stop is for a peer that stops, and so waits for nothing.
 func (g *group) stop(now time.Time, why error) {
+	for _, m := range g.members {
+		if m.attempting && m.options.WithdrawOnStop {
+			m.Withdraw()
+		}
+	}
 	for _, s := range g.shards {
 		if s != nil && s.cursor != nil {
 			s.yielding = true

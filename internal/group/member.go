@@ -33,6 +33,7 @@ type Member struct {
 	busy        bool      // it has unconfirmed messages, or one waits
 	signAt      time.Time // its last sign, or when it became busy
 	lastError   string
+	attempting  bool // its last attempt has neither succeeded nor failed
 	givenUp     GivenUp
 	pausing     pausing
 
@@ -101,6 +102,7 @@ func (m *Member) Confirm(now time.Time, count int) {
 	clear(m.unconfirmed[:count])
 	m.unconfirmed = m.unconfirmed[count:]
 	m.lastError = ""
+	m.attempting = false
 	m.pausing.jobSince = time.Time{}
 	m.Alive(now)
 }
@@ -114,11 +116,13 @@ func (m *Member) Attempt(now time.Time) int {
 	if len(m.unconfirmed) == 0 {
 		return 0
 	}
+	m.attempting = true
 	return m.unconfirmed[0].attempt()
 }
 
 // Withdraw takes the last Attempt back.
 func (m *Member) Withdraw() {
+	m.attempting = false
 	if len(m.unconfirmed) > 0 {
 		m.unconfirmed[0].withdraw()
 	}
@@ -126,6 +130,7 @@ func (m *Member) Withdraw() {
 
 // NoteError has the records of its shards say why it makes no progress. An empty text ends that.
 func (m *Member) NoteError(text string) {
+	m.attempting = m.attempting && text == ""
 	m.lastError = cut(text, maxError)
 	m.givenUp.note(m.group.peer.cfg.Log.Now(), m.lastError)
 }

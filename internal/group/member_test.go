@@ -250,3 +250,26 @@ func TestAPeerThatStopsSavesItsProgress(t *testing.T) {
 		t.Errorf("after the stop its member was told of %d changes", first.changes-changes)
 	}
 }
+
+func TestAPeerThatStopsWithdrawsOnlyAnOpenAttemptOfAMemberThatAsks(t *testing.T) {
+	for _, c := range []struct {
+		withdraw bool
+		failure  string
+		want     int
+	}{{true, "", 1}, {true, "no paper", 2}, {false, "", 2}} {
+		s, a, b := newSite(t)
+		first, next := a.join(Options{WithdrawOnStop: c.withdraw}), b.join(Options{})
+		a.send("1")
+		first.take()
+		first.Attempt(s.now)
+		first.NoteError(c.failure)
+		s.settle()
+		a.Stop(s.now, ErrLeft)
+		a.presence.ReleaseAll()
+		s.wait(time.Second)
+		next.take()
+		if got := next.Attempt(s.now); got != c.want {
+			t.Errorf("%+v: the next member begins attempt %d", c, got)
+		}
+	}
+}

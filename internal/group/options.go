@@ -51,6 +51,8 @@ type Options struct {
 	Temporary bool
 	Label     string
 	StandBy   time.Duration
+
+	WithdrawOnStop bool
 }
 
 // CheckName says why a group cannot have a name.

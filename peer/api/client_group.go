@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"hearsay/peer/internal/lag"
 	"hearsay/peer/node"
 )
 
@@ -32,6 +33,9 @@ func (c *Client) Join(ctx context.Context, options node.GroupOptions) (*Feed, er
 	if options.Label != "" {
 		query.Set("label", options.Label)
 	}
+	if options.StandBy != 0 {
+		query.Set("standby", options.StandBy.String())
+	}
 	f := c.newFeed(ctx)
 	defer f.silence.Stop()
 	resp, err := c.getWith(f.ctx, "/subscribe", query, http.Header{})
@@ -53,6 +57,17 @@ func (f *Feed) Attempt(ctx context.Context, messages uint64) (count int, err err
 	var counted attemptAnswer
 	err = json.Unmarshal(data, &counted)
 	return counted.Attempt, err
+}
+
+// Fail is NoteError for a member of a consumer group, and then [node.Worker.Others]. A peer of release 0.6.0 always answers 0.
+func (f *Feed) Fail(ctx context.Context, messages uint64, text string) (others int, err error) {
+	data, err := f.post(ctx, confirmation{Messages: messages, Error: lag.NewFailure(text, time.Time{}).Text})
+	if err != nil {
+		return 0, err
+	}
+	var counted attemptAnswer
+	err = json.Unmarshal(data, &counted)
+	return counted.Others, err
 }
 
 // Withdraw is [node.Worker.Withdraw] for a member of a consumer group.

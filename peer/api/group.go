@@ -22,7 +22,7 @@ const standbyAfter = time.Second
 
 // memberParameters are those of GET /subscribe that need consumer_group, and notForMembers those that it cannot have.
 var (
-	memberParameters = []string{"share", "window", "label"}
+	memberParameters = []string{"share", "window", "label", "standby"}
 	notForMembers    = []string{"after", "current", "deletions", "catchup", "positions", "transient", "since", "until", "name"}
 )
 
@@ -38,7 +38,13 @@ func parseMember(query url.Values, want *streamRequest) (*node.GroupOptions, err
 		return nil, fmt.Errorf("a consumer group gets all messages behind the position that the mesh keeps for it: leave %s out", notForMembers[i])
 	}
 	options := &node.GroupOptions{Name: query.Get("consumer_group"), Topics: want.Topics, History: want.History, Label: query.Get("label")}
+	options.WithdrawOnStop = true
 	var err error
+	if query.Has("standby") {
+		if options.StandBy, err = time.ParseDuration(query.Get("standby")); err != nil || options.StandBy < 0 {
+			return nil, fmt.Errorf("standby is %.64q; it must be a duration, such as 10s", query.Get("standby"))
+		}
+	}
 	if query.Has("window") {
 		if options.Window, err = strconv.Atoi(query.Get("window")); err != nil || options.Window < 1 {
 			return nil, fmt.Errorf("window is %.64q; it must be a number of messages, 1 or more", query.Get("window"))
@@ -215,6 +221,7 @@ const (
 // attemptAnswer is that to POST /handled for a member.
 type attemptAnswer struct {
 	Attempt int `json:"attempt,omitempty"`
+	Others  int `json:"others,omitempty"` // after an error: how many other members could take over
 }
 
 // handled serves POST /handled for the member. Each such request is a sign of life.
@@ -234,10 +241,11 @@ func (m *memberStream) handled(w http.ResponseWriter, r *http.Request, c *confir
 		m.confirmed = c.Messages
 	}
 	m.worker.Alive()
+	var counted attemptAnswer
 	if c.Error != "" {
 		m.worker.NoteError(c.Error)
+		counted.Others = m.worker.Others()
 	}
-	var counted attemptAnswer
 	switch c.Attempt {
 	case attemptWithdraw:
 		m.worker.Withdraw()

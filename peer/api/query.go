@@ -22,7 +22,7 @@ import (
 var parameters = map[string][]string{
 	"/publish":       {"topic", "header", "keep", "transient", "ttl", "copies"},
 	"/publish/lines": {"topic", "header", "keep", "transient", "ttl", "copies", "ids"},
-	"/subscribe":     {"topic", "after", "history", "current", "deletions", "catchup", "keepalive", "notices", "positions", "transient", "since", "until", "name", "consumer_group", "share", "window", "label"},
+	"/subscribe":     {"topic", "after", "history", "current", "deletions", "catchup", "keepalive", "notices", "positions", "transient", "since", "until", "name", "consumer_group", "share", "window", "label", "standby"},
 
 	"/readers":  {"name"},
 	"/import":   {"transient", "ttl", "copies", "keyed"},

@@ -34,7 +34,8 @@ type listenCmd struct {
 	Count   *int       `env:"-" help:"End after so many messages." placeholder:"N"`
 	Latest  bool       `env:"-" help:"Skip a kept value that is already replaced or deleted."`
 
-	NoTransient bool `env:"-" help:"Leave transient messages out."`
+	NoTransient bool     `env:"-" help:"Leave transient messages out."`
+	Skip        []string `env:"-" help:"Count the message with this ID as handled, without printing it or running the command. May be repeated." placeholder:"ID"`
 
 	Name string `env:"-" help:"List this reader, and its lag, in the readers command of every peer. It does not replace --resume." placeholder:"NAME"`
 
@@ -42,7 +43,7 @@ type listenCmd struct {
 	Share         bool    `env:"-" help:"Share the work among the members of the consumer group, in no order."`
 	Unconfirmed   *int    `env:"-" name:"window" help:"How many messages a member has unconfirmed at most. Default: 1 with --exec, and else 1024." placeholder:"N"`
 
-	Since   *string        `env:"-" help:"Begin with the retained messages since this time, such as 1h, 14:30 or '2026-03-01 14:30', unless --resume has a position." placeholder:"TIME"`
+	Since   *string        `env:"-" help:"Begin with the retained messages since this time, such as 1h, 14:30 or '2026-03-01 14:30', unless --resume has a position. A consumer group skips what is older." placeholder:"TIME"`
 	Until   *string        `env:"-" help:"End after the messages until this time; now is the present end of the log." placeholder:"TIME"`
 	Timeout *time.Duration `env:"-" help:"End after this time. Exit 1 if no peer has answered, or --count or --until is not reached." placeholder:"DURATION"`
 
@@ -51,6 +52,7 @@ type listenCmd struct {
 
 	Exec        *string        `env:"-" help:"Run this shell command for each message, again and again until it succeeds. It has the payload on standard input, and the rest in HEARSAY_ variables." placeholder:"COMMAND"`
 	ExecTimeout *time.Duration `env:"-" help:"Stop a command that runs longer. That is a failed attempt." placeholder:"DURATION"`
+	Drain       *time.Duration `env:"-" help:"After SIGTERM or Ctrl+C, take no new message, and let a running command finish for up to this time. A second signal stops it. Default: 1s." placeholder:"DURATION"`
 	MaxAttempts *int           `env:"-" help:"Give a message up after so many failed attempts, and go on. With --resume or --consumer-group they count across restarts. Default: never." placeholder:"N"`
 	Reply       bool           `env:"-" help:"Answer each request with the standard output of the command."`
 	DeadLetter  exactTexts     `env:"-" help:"Publish each message that is given up to this topic. Needs --max-attempts." placeholder:"TOPIC"`
@@ -59,6 +61,10 @@ type listenCmd struct {
 
 	window window
 }
+
+// drainBeginsAfter is how long after a signal the log reports the drain. A reader without a running command has ended by then. Further
+// signals in that time count as the first, since programs such as timeout signal both a process and its group.
+const drainBeginsAfter = 200 * time.Millisecond
 
 // errTimedOut ends a reader at its --timeout.
 var errTimedOut = errors.New("--timeout has passed")
@@ -71,7 +77,10 @@ func (c *listenCmd) Run(k *kong.Context, s *streams) error {
 		return err
 	}
 	c.hint(s, argumentsFollow(k, "exec"))
-	interrupted, stop := signal.NotifyContext(context.Background(), listenSignals()...)
+	signals := make(chan os.Signal, 2) // the first begins the drain, and the second ends it
+	signal.Notify(signals, listenSignals()...)
+	defer signal.Stop(signals)
+	interrupted, stop := context.WithCancel(context.Background())
 	defer stop()
 	if c.Timeout != nil {
 		var cancel context.CancelFunc
@@ -94,13 +103,25 @@ func (c *listenCmd) Run(k *kong.Context, s *streams) error {
 	}
 	defer release()
 	log := slog.New(slog.NewTextHandler(s.err, &slog.HandlerOptions{ReplaceAttr: logWithName(s.program)}))
+	c.warnOfPipe(s.out, log)
+	drained, endDrain := context.WithCancel(context.Background())
+	defer endDrain()
+	go func() {
+		defer endDrain()
+		select {
+		case <-signals:
+			stop()
+		case <-interrupted.Done():
+		}
+		c.drain(drained, signals, log)
+	}()
 	var tracer consumer.Tracer
 	if c.Exec != nil {
 		tel := startReaderTraces(interrupted, log)
 		defer shutdown(tel, log)
 		tracer = tel
 	}
-	r, err := c.newConsumer(interrupted, s, log, tracer)
+	r, err := c.newConsumer(drained, s, log, tracer)
 	if err != nil {
 		return withoutResumeVariable(err)
 	}
@@ -165,8 +186,33 @@ func listenSignals() []os.Signal {
 	return []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP}
 }
 
-// newConsumer finds where to begin.
-func (c *listenCmd) newConsumer(interrupted context.Context, s *streams, log *slog.Logger, tracer consumer.Tracer) (*consumer.Consumer, error) {
+// drain returns when a command that still runs is to be stopped. That command then gets consumer.FinishFor more.
+func (c *listenCmd) drain(ctx context.Context, signals <-chan os.Signal, log *slog.Logger) {
+	if c.Drain == nil {
+		return
+	}
+	limit := time.After(*c.Drain - consumer.FinishFor)
+	begun := time.After(drainBeginsAfter)
+	for {
+		select {
+		case <-begun:
+			begun = nil
+			log.Info("draining: the running command may finish; a second signal stops it", "drain", *c.Drain)
+		case <-limit:
+			log.Warn("--drain has passed, so the command is stopped; its message is handled again")
+			return
+		case <-signals:
+			if begun == nil {
+				return
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// newConsumer finds where to begin. A running command is stopped when drained ends.
+func (c *listenCmd) newConsumer(drained context.Context, s *streams, log *slog.Logger, tracer consumer.Tracer) (*consumer.Consumer, error) {
 	cfg := consumer.Config{
 		Locator: &locator{asked: c.target},
 		Wait:    c.Wait,
@@ -181,6 +227,7 @@ func (c *listenCmd) newConsumer(interrupted context.Context, s *streams, log *sl
 		Log:     log,
 	}
 	cfg.NoTransient = c.NoTransient
+	cfg.Skip = c.Skip
 	cfg.Group = c.group()
 	cfg.RequireComplete = c.RequireComplete
 	cfg.AllowAlone = c.AllowAlone
@@ -189,7 +236,7 @@ func (c *listenCmd) newConsumer(interrupted context.Context, s *streams, log *sl
 	}
 	out := s.out
 	if c.Exec != nil {
-		cfg.Command = &consumer.Command{Line: *c.Exec, Stdout: s.out, Stderr: s.err, Interrupted: interrupted, Tracer: tracer}
+		cfg.Command = &consumer.Command{Line: *c.Exec, Stdout: s.out, Stderr: s.err, Interrupted: drained, Tracer: tracer}
 		cfg.Command.Reply = c.Reply
 		cfg.Command.Timeout = orZero(c.ExecTimeout)
 		cfg.Command.MaxAttempts = orZero(c.MaxAttempts)

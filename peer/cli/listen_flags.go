@@ -10,6 +10,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"hearsay/peer/cli/internal/consumer"
 	"hearsay/peer/internal/lag"
 	"hearsay/peer/wire"
 )
@@ -48,8 +49,15 @@ func (c *listenCmd) checkLimits() error {
 		return errors.New("--timeout must be above 0; leave it out to read without end")
 	case isBelowOne(c.ExecTimeout):
 		return errors.New("--exec-timeout must be above 0; leave it out for no limit")
+	case c.Drain != nil && *c.Drain < consumer.FinishFor:
+		return fmt.Errorf("--drain must be %v or more, which is the default", consumer.FinishFor)
 	case isBelowOne(c.MaxAttempts):
 		return errors.New("--max-attempts must be 1 or more; leave it out to retry without end")
+	}
+	for _, id := range c.Skip {
+		if _, _, err := wire.ParseMessageID(id); err != nil {
+			return fmt.Errorf("--skip: %.100q is no message ID; copy the whole ID from `hearsay readers` or from the reader's log", id)
+		}
 	}
 	return nil
 }
@@ -58,6 +66,8 @@ func (c *listenCmd) checkExec() error {
 	switch {
 	case c.Exec == nil && (c.ExecTimeout != nil || c.MaxAttempts != nil || len(c.DeadLetter) > 0):
 		return errors.New("--exec-timeout, --max-attempts and --dead-letter are for a command: add --exec, or leave them out")
+	case c.Exec == nil && c.Drain != nil:
+		return errors.New("--drain lets a command finish: add --exec, or leave it out")
 	case c.Exec == nil && c.Reply:
 		return errors.New("--reply answers with the output of a command: add --exec")
 	case c.Reply && c.NoTransient:
@@ -86,6 +96,9 @@ func (c *listenCmd) hint(s *streams, filtersFollowExec bool) {
 	}
 	if c.ConsumerGroup != nil && c.Exec != nil && c.ExecTimeout == nil && !c.Reply {
 		s.sayf("hint: a command that hangs would keep its messages from the other members; add --exec-timeout, such as --exec-timeout 1m")
+	}
+	if c.ConsumerGroup != nil && c.window.Since.Relative {
+		s.sayf("hint: each start with this --since skips more of the group's messages; in a service, give a date and a time")
 	}
 	if c.Reply && c.ExecTimeout == nil {
 		s.sayf("hint: a command that hangs would block all requests; add --exec-timeout, such as --exec-timeout 10s")

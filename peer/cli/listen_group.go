@@ -3,6 +3,8 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"io"
+	"log/slog"
 	"os"
 
 	"hearsay/internal/group"
@@ -22,8 +24,8 @@ func (c *listenCmd) checkGroup() error {
 		return errors.New("a consumer group is listed under its own name: leave --name out")
 	case c.Current:
 		return errors.New("--current is for a reader with its own copy of the values, and a consumer group has none: use --resume in its place")
-	case c.Since != nil || c.Until != nil:
-		return errors.New("a consumer group goes on where it was, and has no end: leave --since and --until out; --history has a new group begin with all that is kept")
+	case c.Until != nil || c.RequireComplete:
+		return errors.New("a consumer group has no end: leave --until and --require-complete out")
 	case isBelowOne(c.Unconfirmed) || orZero(c.Unconfirmed) > group.MaxWindow:
 		return fmt.Errorf("--window must be from 1 to %d", group.MaxWindow)
 	}
@@ -33,13 +35,25 @@ func (c *listenCmd) checkGroup() error {
 	return nil
 }
 
+// warnOfPipe warns a member that prints to a pipe. It cannot know whether the program behind that has handled a line.
+func (c *listenCmd) warnOfPipe(out io.Writer, log *slog.Logger) {
+	file, ok := out.(*os.File)
+	if !ok || c.ConsumerGroup == nil || c.Exec != nil {
+		return
+	}
+	if info, err := file.Stat(); err == nil && info.Mode()&os.ModeNamedPipe != 0 {
+		log.Warn("standard output is a pipe, and a message is acknowledged once it is written there; if the program behind the pipe dies, " +
+			"the group loses all that it has not handled; run that program with --exec")
+	}
+}
+
 // group returns the options of a member, or nil for a reader that is none.
 func (c *listenCmd) group() *node.GroupOptions {
 	if c.ConsumerGroup == nil {
 		return nil
 	}
 	options := &node.GroupOptions{
-		Name: *c.ConsumerGroup, Topics: c.filters(), Share: c.Share, History: c.History, Window: orZero(c.Unconfirmed),
+		Name: *c.ConsumerGroup, Topics: c.filters(), Share: c.Share, History: c.History || c.Since != nil, Window: orZero(c.Unconfirmed),
 		Label: fmt.Sprint("pid ", os.Getpid()),
 	}
 	if c.Unconfirmed == nil && c.Exec != nil { // the messages that a member has taken wait for it, while others may be idle

@@ -98,7 +98,7 @@ func TestFlagsThatAGroupCannotHaveAreRefused(t *testing.T) {
 	sh := newShell(t)
 	sh.refuses(exitBadUsage, "add --consumer-group", "listen", "--share")
 	sh.refuses(exitBadUsage, "no name for a consumer group", "listen", "--consumer-group", "")
-	for _, flags := range [][]string{{"--resume", "file"}, {"--name", "n"}, {"--current"}, {"--since", "1h"}, {"--window", "0"}} {
+	for _, flags := range [][]string{{"--resume", "file"}, {"--name", "n"}, {"--current"}, {"--until", "now"}, {"--drain", "1m"}, {"--skip", "7"}, {"--window", "0"}} {
 		sh.refuses(exitBadUsage, flags[0], append([]string{"listen", "--consumer-group", "billing"}, flags...)...)
 	}
 }

@@ -60,22 +60,31 @@ func sharedNames(list []node.Reader) (names []string) {
 	return slices.Compact(names)
 }
 
-// readersTable has a column of errors only if there is one.
+// readersTable has a column of jobs, and one of errors, only if there is one.
 func readersTable(list []node.Reader) []byte {
-	head := []string{"NAME", "KIND", "PEER", "STATE", "WAITING", "LAG", "FILTERS"}
-	if slices.ContainsFunc(list, func(r node.Reader) bool { return r.LastError != "" }) {
-		head = append(head, "LAST ERROR")
-	}
+	head := []string{"NAME", "KIND", "PEER", "STATE", "WAITING", "LAG", "FILTERS", "JOB", "LAST ERROR"}
 	rows := [][]string{head}
+	var anyJob, anyError bool
 	for _, r := range list {
 		waiting := strconv.FormatUint(r.Waiting, 10)
 		if r.More {
 			waiting += "+"
 		}
-		row := []string{r.Name, r.Kind(), cmp.Or(r.Peer, "-"), readerState(&r), waiting, readerLag(&r), readerFilters(&r), readerError(&r)}
-		rows = append(rows, row[:len(head)])
+		row := []string{r.Name, r.Kind(), cmp.Or(r.Peer, "-"), readerState(&r), waiting, readerLag(&r), readerFilters(&r), "-", readerError(&r)}
+		rows = append(rows, row)
+		anyError = anyError || r.LastError != ""
 		for _, m := range r.Members {
-			rows = append(rows, memberRow(&m, &r)[:len(head)])
+			rows = append(rows, memberRow(&m, &r))
+			anyJob = anyJob || m.Job != ""
+		}
+	}
+	job := slices.Index(head, "JOB")
+	for i := range rows {
+		if !anyError {
+			rows[i] = rows[i][:job+1]
+		}
+		if !anyJob {
+			rows[i] = slices.Delete(rows[i], job, job+1)
 		}
 	}
 	return alignColumns(rows)
@@ -92,7 +101,7 @@ func memberRow(m *node.GroupMember, group *node.Reader) []string {
 	case group.Shards > 1:
 		share = "shards " + strings.Trim(fmt.Sprint(m.Shards), "[]")
 	}
-	return []string{"  " + cmp.Or(m.Label, m.Peer), "member", m.Peer, state, "-", "-", share, "-"}
+	return []string{"  " + cmp.Or(m.Label, m.Peer), "member", m.Peer, state, "-", "-", share, cmp.Or(m.Job, "-"), "-"}
 }
 
 func readerState(r *node.Reader) string {

@@ -40,6 +40,9 @@ type GroupOptions struct {
 	// StandBy has the member take no work for this long after it joins, unless no other member can work. A worker whose job has
 	// failed can close and join again with it, so that another machine gets that job.
 	StandBy time.Duration
+	// WithdrawOnStop has a node that is closed withdraw the member's attempt, unless Confirm or NoteError has ended it. It is for
+	// work that runs in another process, and so cannot be why the node stops. Members that join by the HTTP API always have it.
+	WithdrawOnStop bool
 }
 
 // The errors of a consumer group. Use errors.Is: each comes with the cause and the remedy.
@@ -247,6 +250,12 @@ func (w *Worker) Withdraw() {
 // NoteError has [Node.Readers] show why the member makes no progress, until it confirms a message or notes an empty text.
 func (w *Worker) NoteError(text string) {
 	_ = w.call(context.Background(), func(time.Time) { w.member.NoteError(text) }) // a node that has stopped lists nothing
+}
+
+// Others returns how many other members in reach could take over this one's work. See GroupOptions.StandBy.
+func (w *Worker) Others() (count int) {
+	_ = w.call(context.Background(), func(time.Time) { count = w.member.Others() }) // a node that has stopped reaches none
+	return count
 }
 
 // Working reports whether the member has a share of the work, or stands by. The channel is closed when that changes.

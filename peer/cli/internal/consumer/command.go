@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// finishFor is how long a command may go on after Ctrl+C, so that a short one is neither cut nor repeated.
-	finishFor = time.Second
+	// FinishFor is how long a command may go on after Ctrl+C, so that a short one is neither cut nor repeated.
+	FinishFor = time.Second
 	// stopFor is how long a command may take to end after SIGTERM, before it is killed.
 	stopFor = 5 * time.Second
 	// slowAfter is how long a command runs before the log says so. Each further warning comes after twice the time.
@@ -26,6 +26,7 @@ const (
 var (
 	errTimeout = errors.New("it ran longer than --exec-timeout")
 	errStopped = errors.New("it was stopped with the reader")
+	errEvicted = errors.New("it was stopped, since the reader's membership has ended")
 )
 
 // A Command runs for each message. Nothing of a message gets into its command line.
@@ -69,8 +70,8 @@ type stoppable interface {
 }
 
 // supervise waits for the end of a command, and stops it when its time is up. One that was stopped has failed whatever its
-// exit code is, since it may not have finished.
-func (c *Command) supervise(p stoppable, log *slog.Logger) error {
+// exit code is, since it may not have finished. It also stops the command when evicted is closed, which may be nil.
+func (c *Command) supervise(p stoppable, evicted <-chan struct{}, log *slog.Logger) error {
 	var result error
 	exited := make(chan struct{})
 	go func() {
@@ -95,10 +96,13 @@ func (c *Command) supervise(p stoppable, log *slog.Logger) error {
 		case <-timeout:
 			p.stop(exited)
 			return fmt.Errorf("%w %v", errTimeout, c.Timeout)
+		case <-evicted:
+			p.stop(exited)
+			return errEvicted
 		case <-interrupted:
 			interrupted = nil
 			timeout = nil
-			grace = time.After(finishFor)
+			grace = time.After(FinishFor)
 		case <-grace:
 			p.stop(exited)
 			return errStopped
@@ -113,7 +117,7 @@ func (c *Command) settle(p stoppable, exited <-chan struct{}, result error) erro
 	}
 	// A service manager signals all processes of a service, and the command may be faster than the reader.
 	if endedByStopSignal(result) {
-		_ = sleep(c.Interrupted, finishFor) // the next line asks
+		_ = sleep(c.Interrupted, FinishFor) // the next line asks
 	}
 	if c.Interrupted.Err() != nil {
 		p.stop(exited)

@@ -51,6 +51,8 @@ type connection struct {
 	peer   Endpoint // where the peer was last; zero until it is found
 	opened bool     // the peer has answered before
 	down   bool     // the peer is out of reach, and the log says so
+
+	standBy time.Duration // how long the next member is to leave the work to others
 }
 
 // find looks for the peer for the first time.
@@ -106,14 +108,17 @@ func (c *connection) open(ctx context.Context, options node.ListenOptions) (*api
 
 // subscribe does without the name at a peer before release 0.5.0, as after a rollback. The name is only for the list of readers.
 func (c *connection) subscribe(ctx context.Context, options *node.ListenOptions) (*api.Feed, error) {
-	if c.group != nil {
-		return join(ctx, c.peer.Client, c.group)
-	}
 	if c.prepare != nil {
 		if err := c.prepare(ctx, c.peer.Client, options); err != nil {
 			return nil, err
 		}
 		c.prepare = nil
+	}
+	if c.group != nil {
+		member := *c.group
+		member.StandBy = c.standBy
+		c.standBy = 0 // a peer that comes back after a failure may be of a release without it
+		return join(ctx, c.peer.Client, &member)
 	}
 	feed, err := c.peer.Client.Subscribe(ctx, *options)
 	if !errors.Is(err, errors.ErrUnsupported) || options.Name == "" {

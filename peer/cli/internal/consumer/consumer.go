@@ -31,7 +31,8 @@ type Config struct {
 	Count   int      // end after so many messages; 0 is never
 	Latest  bool     // skip a kept value that is already replaced
 
-	NoTransient bool // leave transient messages out
+	NoTransient bool     // leave transient messages out
+	Skip        []string // the IDs of messages that count as handled
 
 	Span moment.Span // its beginning counts unless the store has a position
 	Name string      // under which the mesh lists the reader
@@ -64,6 +65,7 @@ type Consumer struct {
 	expiry   *expiry   // of the message at hand
 	handler  *handler  // nil without a command
 	cutoff   time.Time // older messages are skipped
+	backlog  backlog   // what a member has skipped by that cutoff
 	unsaved  bool      // an event was handled since the position was saved
 
 	// What skipped messages have told of losses. The next message that is handled shows it.
@@ -127,6 +129,7 @@ func (c *Consumer) Position() string { return c.options.Position }
 // Run reads until ctx ends. It returns nil after the last message of the count. It closes the store.
 func (c *Consumer) Run(ctx context.Context) error {
 	defer c.cfg.Store.Close()
+	defer c.logBacklog()
 	if c.handler != nil {
 		defer c.handler.close()
 		if err := c.handler.open(ctx); err != nil {
@@ -151,6 +154,11 @@ func (c *Consumer) Run(ctx context.Context) error {
 			err = nil
 			ended = c.left == 0
 		}
+		if errors.Is(err, errHandOver) {
+			c.conn.standBy = c.handler.handovers.standBy
+			err = nil
+			ended = c.left == 0
+		}
 		if ended {
 			return cmp.Or(err, c.whole.failure())
 		}
@@ -166,11 +174,20 @@ func (c *Consumer) report(feed *api.Feed) {
 		c.reporter = startReporter(feed, c.standIn())
 		return
 	}
-	c.member = &member{feed: feed, log: c.cfg.Log}
+	c.member = newMember(feed, c.cfg.Log)
 	c.reporter = c.member
 	if c.handler != nil {
 		c.handler.member = c.member
+		c.member.readAhead()
 	}
+}
+
+// ready reports whether next has a line at hand.
+func (c *Consumer) ready(feed *api.Feed) bool {
+	if c.member != nil {
+		return c.member.ready()
+	}
+	return feed.Ready()
 }
 
 func (c *Consumer) next(ctx context.Context, feed *api.Feed) (api.Line, error) {
@@ -222,13 +239,13 @@ func (c *Consumer) live(notice *api.Line) error {
 func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 	c.moveTo(feed.Start)
 	for ctx.Err() == nil {
-		if !feed.Ready() || c.lines.Len() >= bookmark.BatchBytes {
+		if !c.ready(feed) || c.lines.Len() >= bookmark.BatchBytes {
 			if err := c.commit(); err != nil {
 				return err
 			}
 		}
 		// The notice that follows the last value is read too, so that the next run does not ask for the values.
-		if c.left == 0 && !feed.Ready() {
+		if c.left == 0 && !c.ready(feed) {
 			return errCounted
 		}
 		line, err := c.next(ctx, feed)
@@ -348,7 +365,7 @@ func (c *Consumer) take(ctx context.Context, m *api.Message) error {
 	if result != skipped {
 		c.unsaved = c.unsaved || !m.Transient
 		c.values.add(m)
-		if c.left > 0 {
+		if c.left > 0 && result != dropped {
 			c.left--
 		}
 	}
@@ -360,10 +377,11 @@ func (c *Consumer) take(ctx context.Context, m *api.Message) error {
 			return err
 		}
 	}
-	if result == givenUp { // after the commit, which counts as a recovery
-		c.reporter.fail(lag.GivenUp + c.failure)
+	if result != givenUp {
+		return c.handler.attempts.forget(m.ID)
 	}
-	return c.handler.attempts.forget(m.ID)
+	c.reporter.fail(lag.GivenUp + c.failure) // after the commit, which counts as a recovery
+	return cmp.Or(c.handler.attempts.forget(m.ID), c.handler.afterGivingUp(m))
 }
 
 // fail tells the peer why an attempt has failed.
@@ -381,10 +399,15 @@ func (c *Consumer) handle(ctx context.Context, m *api.Message) (outcome, error) 
 	if m.Transient && c.cfg.NoTransient { // a member gets those too
 		return skipped, nil
 	}
+	if c.isSkippedByID(m) {
+		return dropped, nil
+	}
 	mayBeCurrent := m.Kept && c.values.current
 	if isBefore(m, c.cutoff) && !mayBeCurrent {
+		c.noteBacklog()
 		return skipped, nil
 	}
+	c.logBacklog()
 	if c.handler != nil {
 		if m.Topic != "" && m.Topic == c.cfg.Command.DeadLetter {
 			return skipped, nil

@@ -18,6 +18,8 @@
 //	complete.go    whether a read by time is whole, and --require-complete
 //	report.go      tells the peer what was handled
 //	member.go      --consumer-group: the same for a member, whose position and attempts the mesh keeps
+//	handover.go    when a member leaves a failed message to another
+//	skip.go        --skip, and the backlog that --since takes from a group
 //	seen.go        the kept values that were handled, and their file FILE.values
 //	snapshot.go    where those and the peer's values disagree
 //

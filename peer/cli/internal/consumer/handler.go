@@ -1,6 +1,7 @@
 package consumer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,6 +33,7 @@ const (
 	handled outcome = iota
 	givenUp
 	skipped
+	dropped // skipped for ever, as --skip says
 )
 
 // handler runs the command for one message after another, and decides when to try again and when to give up.
@@ -46,6 +48,9 @@ type handler struct {
 	shell    shell
 	expiry   expiry // of the message at hand
 	hinted   bool   // the log has said that requests get no answer
+
+	handovers handovers
+	evicted   tally // the attempt that the end of the last membership has stopped
 
 	errorLine string // the last line of the last attempt's standard error
 }
@@ -103,12 +108,19 @@ func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
 			h.expiry.count(m, h.log)
 			return skipped, nil
 		}
-		if failure == nil || err != nil {
+		if err != nil {
 			return handled, err
+		}
+		if failure == nil {
+			h.handovers.noteSuccess()
+			return handled, nil
 		}
 		h.failed(failureOf(m, failure, h.errorLine))
 		count := h.attempts.of(m.ID).count
 		_, notStarted := errors.AsType[*startError](failure)
+		if h.handsOver(m, count, notStarted) {
+			return skipped, h.handOver(ctx, m, failure, max(pause, retryPause(count)), log)
+		}
 		switch {
 		case notStarted:
 			log.Error("the command cannot be started, which counts as no attempt; it is retried, and later messages wait", "err", failure, "retry_in", pause)
@@ -124,6 +136,45 @@ func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
 			return skipped, err
 		}
 	}
+}
+
+// hasOthers reports whether another member could get a message that has just failed. None gets a transient one.
+func (h *handler) hasOthers(m *api.Message) bool {
+	return h.member != nil && h.member.others > 0 && !m.Transient
+}
+
+// handsOver reports whether another member is to make the next attempt at a message.
+func (h *handler) handsOver(m *api.Message, count int, notStarted bool) bool {
+	if !h.hasOthers(m) {
+		return false
+	}
+	return notStarted || h.handovers.isRepeat(m.ID, count) || !h.isLast(count) && h.handovers.isDue(count, h.command.MaxAttempts)
+}
+
+// handOver returns errHandOver after the pause of a retry, so that a fault of all machines uses attempts no faster than at one.
+func (h *handler) handOver(ctx context.Context, m *api.Message, failure error, pause time.Duration, log *slog.Logger) error {
+	count := h.attempts.of(m.ID).count
+	log = log.With("attempt", count, "err", failure)
+	if _, notStarted := errors.AsType[*startError](failure); !notStarted && h.handovers.isRepeat(m.ID, count) {
+		h.withdraw(m)
+		count--
+	}
+	h.handovers.add(m.ID, count)
+	log.Warn("the command failed; another member gets the message, and this one stands by", "retry_in", pause, "stand_by", h.handovers.standBy)
+	if replaced, err := h.pause(ctx, m, h.expiry.limit(pause)); replaced || err != nil {
+		return err
+	}
+	return errHandOver
+}
+
+// afterGivingUp returns errHandOver if no other member has had an attempt at the message, so that one gets the next.
+func (h *handler) afterGivingUp(m *api.Message) error {
+	if !h.hasOthers(m) || h.command.MaxAttempts != 1 {
+		return nil
+	}
+	h.handovers.add(m.ID, 1)
+	h.log.Warn("this member stands by, since its machine may be at fault", "stand_by", h.handovers.standBy)
+	return errHandOver
 }
 
 // failureOf adds the message and the command's last line to an error, for the list of readers.
@@ -183,10 +234,11 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger)
 		return nil, errExpired
 	}
 	p.release()
-	failure = h.command.supervise(p, log.With("attempt", t.count))
+	failure = h.command.supervise(p, h.eviction(m), log.With("attempt", t.count))
 	h.errorLine = finishStderr()
 	ended := tally{id: t.id, count: t.count}
-	stopped := failure != nil && ctx.Err() != nil
+	evicted := errors.Is(failure, errEvicted)
+	stopped := failure != nil && ctx.Err() != nil || evicted
 	span.end(failure, stopped, h.isLast(t.count))
 	if failure != nil {
 		h.tellFailure(ctx, m, failure, span.traceparent(), log)
@@ -201,10 +253,23 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger)
 	if err == nil && (stopped || h.isLast(t.count)) { // or a power cut would make it look as if it had killed the reader
 		err = h.attempts.sync()
 	}
+	if evicted {
+		h.evicted = tally{id: t.id, count: t.count}
+		log.Warn("the command was stopped, since this reader is no longer a member and another may get the message; it runs again")
+		err = cmp.Or(err, ctx.Err(), context.Cause(h.member.ended))
+	}
 	if err == nil && stopped {
 		err = ctx.Err()
 	}
 	return failure, err
+}
+
+// eviction returns a channel that is closed when another member may get the message, or nil if none can.
+func (h *handler) eviction(m *api.Message) <-chan struct{} {
+	if h.member == nil || m.Transient {
+		return nil
+	}
+	return h.member.ended.Done()
 }
 
 // notStarted takes back an attempt whose command could not be started, and returns its failure.
@@ -220,6 +285,11 @@ func (h *handler) count(m *api.Message) (t tally, err error) {
 	t.count++
 	if h.member != nil && !m.Transient {
 		t.count, err = h.member.attempt()
+	}
+	if err == nil && h.evicted == (tally{id: t.id, count: t.count - 1}) { // a peer that was killed has not withdrawn that attempt
+		h.evicted = tally{}
+		h.withdraw(m)
+		t.count--
 	}
 	return t, err
 }

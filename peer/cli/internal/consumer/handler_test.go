@@ -35,7 +35,7 @@ func TestACommandThatHangsIsReportedAndEnded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		command := Command{Interrupted: t.Context(), Timeout: 5 * time.Minute}
-		err := command.supervise(make(hanging), slog.New(slog.NewTextHandler(&log, nil)))
+		err := command.supervise(make(hanging), nil, slog.New(slog.NewTextHandler(&log, nil)))
 		var reports []string
 		for line := range strings.Lines(log.String()) {
 			_, running, _ := strings.Cut(line, " running=")

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/http"
+	"reflect"
 	"time"
 
 	"hearsay/peer/api"
@@ -16,6 +18,9 @@ const (
 	signEvery = 5 * time.Second
 	// tellFor bounds one request of a member. It is below that patience.
 	tellFor = 10 * time.Second
+	// maxLinesAhead is how many lines a member with a command reads beyond the message at hand. When that many wait, it learns of
+	// the end of its membership only by its next heartbeat.
+	maxLinesAhead = 256
 )
 
 // errNoMember ends the feed of a member that its peer no longer knows, or that cannot reach it.
@@ -35,6 +40,43 @@ type member struct {
 	taken     uint64 // messages that were handled or skipped
 	confirmed uint64
 	err       error // of a request; the feed then ends
+	others    int   // how many other members could take over, as of the last failure
+
+	ended context.Context // is canceled when the membership has ended, with errNoMember in its cause
+	end   context.CancelCauseFunc
+	ahead chan feedLine // the lines that readAhead has read; nil without it
+}
+
+// feedLine is a result of Feed.Next.
+type feedLine struct {
+	api.Line
+	err error
+}
+
+func newMember(feed *api.Feed, log *slog.Logger) *member {
+	m := &member{feed: feed, log: log}
+	m.ended, m.end = context.WithCancelCause(context.Background())
+	return m
+}
+
+// readAhead reads the feed while a command runs, since the end of the feed is the end of the membership.
+func (m *member) readAhead() {
+	m.ahead = make(chan feedLine, maxLinesAhead)
+	go func() {
+		defer close(m.ahead)
+		for {
+			line, err := m.feed.Next()
+			if err != nil {
+				m.end(fmt.Errorf("%w: %w", errNoMember, err))
+			} else if reflect.ValueOf(line).IsZero() { // keep-alives would fill the queue during a long job
+				continue
+			}
+			m.ahead <- feedLine{line, err}
+			if err != nil {
+				return
+			}
+		}
+	}()
 }
 
 // tell makes a request, also while the reader stops.
@@ -64,17 +106,40 @@ func (m *member) committed(string) error {
 }
 
 func (m *member) fail(failure string) {
-	_ = m.tell(func(ctx context.Context) error { return m.feed.NoteError(ctx, m.confirmed, "", failure) }) // the next attempt returns it
+	m.others = 0
+	_ = m.tell(func(ctx context.Context) (err error) { // the next attempt returns the error
+		m.others, err = m.feed.Fail(ctx, m.confirmed, failure)
+		return err
+	})
 }
 
-func (m *member) close() {}
+// close waits for the end of readAhead. The feed must be closed first.
+func (m *member) close() {
+	if m.ahead != nil {
+		for range m.ahead {
+		}
+	}
+	m.end(errNoMember)
+}
+
+// ready reports whether next has a line at hand.
+func (m *member) ready() bool {
+	if m.ahead != nil {
+		return len(m.ahead) > 0
+	}
+	return m.feed.Ready()
+}
 
 // next waits for a line. All is confirmed by then, so the member may leave when ctx ends.
 func (m *member) next(ctx context.Context) (api.Line, error) {
-	if !m.feed.Ready() {
+	if !m.ready() {
 		defer context.AfterFunc(ctx, m.feed.Close)()
 	}
-	return m.feed.Next()
+	if m.ahead == nil {
+		return m.feed.Next()
+	}
+	line := <-m.ahead
+	return line.Line, line.err
 }
 
 // attempt counts one at the message at hand, and returns how many all members have begun.
@@ -98,7 +163,10 @@ func (m *member) keepAlive() (stop func()) {
 	go func() {
 		defer close(done)
 		for sleep(ctx, signEvery) == nil {
-			_ = m.feed.Handled(ctx, 0, "") // the next request of the member says what is wrong
+			err := m.feed.Handled(ctx, 0, "")
+			if refusal, ok := errors.AsType[*api.Refusal](err); ok && refusal.Status == http.StatusGone {
+				m.end(fmt.Errorf("%w: %w", errNoMember, err))
+			}
 		}
 	}()
 	return func() {

@@ -1,0 +1,41 @@
+package consumer
+
+import (
+	"slices"
+
+	"hearsay/peer/api"
+)
+
+// isSkippedByID reports whether --skip names a message, and logs that.
+func (c *Consumer) isSkippedByID(m *api.Message) bool {
+	if !slices.Contains(c.cfg.Skip, m.ID) {
+		return false
+	}
+	c.cfg.Log.Warn("the message is skipped, as --skip says", "id", m.ID, "topic", m.Topic)
+	return true
+}
+
+// backlog counts the messages that --since takes from a consumer group.
+type backlog struct {
+	skipped int
+	logged  int // the count in the last line of the log
+}
+
+// noteBacklog counts a message that a member has skipped for its age. The log gets the first, and then each tenfold count.
+func (c *Consumer) noteBacklog() {
+	if c.member == nil {
+		return
+	}
+	c.backlog.skipped++
+	if c.backlog.skipped >= 10*c.backlog.logged {
+		c.logBacklog()
+	}
+}
+
+// logBacklog logs the count if it has grown.
+func (c *Consumer) logBacklog() {
+	if c.backlog.skipped > c.backlog.logged {
+		c.backlog.logged = c.backlog.skipped
+		c.cfg.Log.Warn("messages from before --since are skipped, and no member of the group gets them", "so_far", c.backlog.skipped)
+	}
+}

@@ -1,0 +1,166 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"hearsay/peer/api"
+)
+
+// gate is a file for which a command waits.
+type gate string
+
+func (sh shell) newGate() gate { return gate(filepath.Join(sh.tmp, "gate")) }
+
+// await is the shell code that waits for the gate.
+func (g gate) await() string { return fmt.Sprintf("until [ -e '%s' ]; do sleep 0.05; done", g) }
+
+func (g gate) open(t *testing.T) { must(t, os.WriteFile(string(g), nil, 0o600)) }
+
+// sendJob returns the ID of the message.
+func (sh shell) sendJob(text string) string {
+	sh.t.Helper()
+	var sent api.Message
+	must(sh.t, json.Unmarshal([]byte(sh.want(`"id"`, "send", "--topic", "jobs", "--json", text)), &sent))
+	return sent.ID
+}
+
+func TestADrainingMemberFinishesItsJobAndTakesNoOther(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.startPeer("ann")
+	done := sh.newGate()
+	// The job outlasts the second that it would get without the flag.
+	first := sh.member("--drain", "1h", "--exec", `echo "began $(cat)"; `+done.await()+`; sleep 1.2; echo done`)
+	sh.sendJobs("long\nnext\n")
+	must(t, first.waitFor("began long").cmd.Process.Signal(syscall.SIGTERM))
+	first.waitFor("draining")
+	done.open(t)
+	first.wantOutput("began long\ndone\n")
+	sh.member("--count", "1").wantOutput("ann [jobs]: next\n")
+}
+
+func TestASecondSignalOrTheLimitEndsADrain(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.startPeer("ann")
+	sh.sendJobs("long\n")
+	flags := []string{"--history", "--max-attempts", "1", "--exec", `echo "attempt $HEARSAY_ATTEMPT"; exec sleep 600`, "--drain"}
+	first := sh.member(append(flags, "1h")...).waitFor("attempt 1")
+	must(t, first.cmd.Process.Signal(syscall.SIGTERM))
+	first.waitFor("draining").end(syscall.SIGTERM)
+	second := sh.member(append(flags, "1500ms")...).waitFor("attempt 1")
+	second.end(syscall.SIGTERM)
+	second.waitFor("--drain has passed")
+}
+
+func TestABrokenMemberHandsItsJobsToAnotherInOrder(t *testing.T) {
+	t.Parallel()
+	for maxAttempts, want := range map[string]string{"1": "bc", "2": "abc", "4": "abc"} {
+		t.Run(maxAttempts, func(t *testing.T) {
+			t.Parallel()
+			sh := newShell(t)
+			sh.startPeer("ann")
+			broken := sh.member("--max-attempts", maxAttempts, "--exec", "false").waitFor("msg=working")
+			healthy := sh.member("--max-attempts", maxAttempts, "--exec", "cat", "--count", fmt.Sprint(len(want))).waitFor("standing by")
+			sh.sendJobs("a\nb\nc\n")
+			healthy.wantOutput(want)
+			broken.waitFor("stands by")
+		})
+	}
+}
+
+func TestAJobThatFailsAtEachMemberIsStillGivenUp(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.startPeer("ann")
+	letters := sh.listen("dead/#", "--count", "1")
+	flags := []string{"--max-attempts", "3", "--dead-letter", "dead/jobs", "--exec", `text=$(cat); echo "$text"; [ "$text" != bad ]`}
+	first, second := sh.member(flags...).waitFor("msg=working"), sh.member(flags...).waitFor("standing by")
+	sh.sendJobs("bad\ngood\n")
+	letters.waitFor("dead-attempts=3]: bad\n")
+	until(t, patience, "the good job", func() bool { return strings.Contains(first.out.String()+second.out.String(), "good") })
+	if !strings.HasPrefix(first.out.String(), "bad") || !strings.HasPrefix(second.out.String(), "bad") {
+		t.Errorf("the members have run %q and %q", first.out.String(), second.out.String())
+	}
+}
+
+func TestACommandStopsWithItsMembershipAndThatIsNoFailedAttempt(t *testing.T) {
+	t.Parallel()
+	for _, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL} {
+		t.Run(signal.String(), func(t *testing.T) {
+			t.Parallel()
+			sh := newShell(t)
+			data := t.TempDir()
+			peer := sh.startPeer("ann", "--data", data)
+			restarted := sh.newGate()
+			worker := sh.member("--max-attempts", "1", "--count", "1", "--exec", `echo "attempt $HEARSAY_ATTEMPT"; `+restarted.await()+`; echo done`)
+			sh.sendJobs("long\n")
+			worker.waitFor("attempt 1")
+			peer.end(signal)
+			worker.waitFor("the command was stopped")
+			restarted.open(t)
+			sh.startPeer("ann", "--data", data)
+			worker.wantOutput("attempt 1\nattempt 1\ndone\n")
+		})
+	}
+}
+
+func TestSkipDropsOnlyTheJobThatReadersShows(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.startPeer("ann")
+	const command = `text=$(cat); [ "$text" != bad ] || exec sleep 600; echo "$text"`
+	stuck := sh.member("--share", "--exec", command)
+	id := sh.sendJob("bad")
+	until(t, patience, "the job in the list", func() bool { return strings.Contains(sh.want("billing", "readers"), id) })
+	sh.sendJobs(strings.Repeat("good\n", 20))
+	stuck.end(syscall.SIGTERM)
+	next := sh.member("--share", "--skip", id, "--exec", command).waitFor("the message is skipped")
+	until(t, patience, "all good jobs", func() bool { return next.out.String() == strings.Repeat("good\n", 20) })
+}
+
+func TestSkipMovesThePositionOfAnyReader(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.startPeer("ann")
+	bad := sh.sendJob("bad")
+	sh.sendJobs("a\nb\n")
+	flags := []string{"listen", "jobs", "--history", "--resume", filepath.Join(sh.tmp, "position"), "--count", "1"}
+	sh.start(append(flags, "--skip", bad)...).wantOutput("ann [jobs]: a\n")
+	sh.start(flags...).wantOutput("ann [jobs]: b\n")
+}
+
+func TestSinceSkipsTheBacklogOfAGroup(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.startPeer("ann")
+	sh.member().end(syscall.SIGTERM)
+	sh.sendJobs("old\nold\nold\n")
+	since := time.Now().Truncate(time.Second).Add(time.Second)
+	until(t, patience, "a later time", func() bool { return time.Since(since) > time.Second/10 })
+	sh.sendJobs("new\nnext\n")
+	first := sh.member("--since", since.Format(time.RFC3339), "--count", "1")
+	first.wantOutput("ann [jobs]: new\n")
+	first.waitFor("so_far=3")
+	sh.member("--count", "1").wantOutput("ann [jobs]: next\n")
+}
+
+func TestOnlyAMemberThatPrintsToAPipeIsWarned(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.startPeer("ann")
+	const warning = "standard output is a pipe"
+	sh.member().waitFor(warning).waitFor("--exec")
+	for _, other := range []*job{sh.member("--exec", "cat"), sh.listen("jobs")} {
+		if strings.Contains(other.errs.String(), warning) {
+			t.Errorf("%q is warned", other.cmd.Args[1:])
+		}
+	}
+}
