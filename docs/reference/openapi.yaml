@@ -116,6 +116,7 @@ paths:
         - {name: consumer_group, in: query, description: "Join this consumer group, and confirm by POST /handled. The answer has Hearsay-Stream", schema: {type: string}}
         - {name: share, in: query, description: "The group's members share the work", schema: {type: boolean, default: false}}
         - {name: window, in: query, description: "How many messages the member has unconfirmed at most", schema: {type: integer, default: 1024}}
+        - {name: standby, in: query, description: "The member gets no work for this time, such as 10s, unless no other member can work", schema: {type: string}}
         - {name: label, in: query, description: "Tells the member from others in GET /readers", schema: {type: string}}
         - {name: Hearsay-Confirm, in: header, description: "The client says by POST /handled what it has handled. The answer has Hearsay-Stream", schema: {type: boolean}}
         - $ref: "#/components/parameters/after"
@@ -189,7 +190,7 @@ paths:
                 error: {type: string, description: "Why the next one has failed, for GET /readers"}
                 attempt: {type: string, enum: [begin, withdraw], description: "Of a member of a consumer group: it begins an attempt at the next one, or takes that back"}
       responses:
-        "200": {description: "It is noted. After begin, the field attempt has that attempt's number"}
+        "200": {description: "It is noted. After begin, the field attempt has that attempt's number. After an error of a member, the field others counts the members that could take over"}
         "400": {$ref: "#/components/responses/badRequest"}
         "403": {$ref: "#/components/responses/forbidden"}
         "410": {description: There is no such stream}

@@ -156,6 +156,7 @@ func (g *group) stop(now time.Time, why error) {
 	for _, m := range g.members {
 		m.end(why)
 		m.gone = true
+		m.state.Err = m.err
 		m.changed()
 	}
 }

@@ -246,8 +246,8 @@ func TestAPeerThatStopsSavesItsProgress(t *testing.T) {
 	a.presence.ReleaseAll()
 	s.wait(time.Second)
 	s.want(next.work(), "2")
-	if a.Active() || first.changes != changes+1 {
-		t.Errorf("after the stop its member was told of %d changes", first.changes-changes)
+	if a.Active() || first.changes != changes+1 || !errors.Is(first.State().Err, ErrLeft) {
+		t.Errorf("after the stop its member is %+v, and was told of %d changes", first.State(), first.changes-changes)
 	}
 }
 

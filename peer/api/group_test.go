@@ -63,7 +63,8 @@ func TestParametersThatAGroupCannotHaveAreRefused(t *testing.T) {
 		t.Errorf("a route without groups: %d, %s", code, body)
 	}
 	for _, query := range []string{
-		"share", "window=1", "consumer_group=", "consumer_group=g&window=0", "consumer_group=g&window=70000", "consumer_group=g&current",
+		"share", "window=1", "standby=1s", "consumer_group=g&standby=soon", "consumer_group=g&standby=-1s",
+		"consumer_group=", "consumer_group=g&window=0", "consumer_group=g&window=70000", "consumer_group=g&current",
 		"consumer_group=g&after=", "consumer_group=g&name=n", "consumer_group=g&since=1h", "consumer_group=g&topic=a/%23/b",
 	} {
 		if code, body := do(t, http.MethodGet, s.URL()+"/subscribe?"+query, ""); code != http.StatusBadRequest {
