@@ -115,6 +115,7 @@ func withIndexes(t *testing.T, old, current build) {
 func withGroupsAndBridges(t *testing.T, old, current build) {
 	withIndexes(t, old, current)
 	bothWays(t, "the records of a group", old, current, groupRecordsOpen)
+	beside(t, "members of two releases in one group", func(t *testing.T) { membersOfTwoReleasesShareAGroup(t, old, current) })
 	bothWays(t, "the records of a bridge", old, current, bridgeRecordsOpen)
 	bothWays(t, "the records of machines", old, current, machineRecordsOpen)
 	beside(t, "a read by time hears from a distant peer", func(t *testing.T) { aDistantMachineAnswers(t, old, current) })
