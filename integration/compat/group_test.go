@@ -71,6 +71,13 @@ func groupRecordsOpen(t *testing.T, writer, reader build) {
 	kill := member.start(t, writer, "--max-attempts", "1", "--exec", "touch '"+began+"'; while kill -0 $PPID; do sleep 0.1; done")
 	awaitFile(t, began)
 	kill()
+	eventually(t, "the peer has lost its member", func() error { // a peer that stops would withdraw the attempt of a member
+		list, err := till.client.Readers(t.Context())
+		if err == nil && (len(list) != 1 || len(list[0].Members) > 0) {
+			err = fmt.Errorf("the readers are %+v", list)
+		}
+		return err
+	})
 	till.stop(t)
 
 	till.start(t, reader.peer)

@@ -17,8 +17,6 @@ type group struct {
 	admitted roster // those that are active or paused
 	active   roster // those that are dealt shards
 
-	transientUntil time.Time // transientMemory after a shard has last read a transient message
-
 	revision uint64 // of the table, when the board was last read
 	board    board
 	starts   starts

@@ -16,9 +16,6 @@ const (
 	minPause = 2 * claimFor
 	// minBlockedPause is the shortest pause of a blocked member while all others are idle. It lets them take its shards and get busy.
 	minBlockedPause = 3 * slowAfter
-	// transientMemory is how long a group avoids pauses after it has seen a transient message. A shard that moves loses the
-	// transient messages that wait in it.
-	transientMemory = time.Minute
 )
 
 // pausing is what a member knows to decide on a pause. A paused member stays in its group, and is assigned no shards.
@@ -76,7 +73,7 @@ func (m *Member) activate() {
 // isBlocked reports whether a message has waited in one shard while the member works in another, and an idle member could take it.
 func (m *Member) isBlocked(now time.Time) bool {
 	g := m.group
-	if !m.token.Busy || len(m.unconfirmed) == 0 || now.Before(g.transientUntil) || !m.anyOtherActive((*token).idle) {
+	if !m.token.Busy || len(m.unconfirmed) == 0 || !m.anyOtherActive((*token).idle) {
 		return false
 	}
 	return slices.ContainsFunc(g.shards[:], func(s *shard) bool {

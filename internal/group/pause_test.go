@@ -84,15 +84,6 @@ func TestAPausedMemberResumesWhenTheOtherLeaves(t *testing.T) {
 	}
 }
 
-func TestAMemberKeepsItsShardsWhileTransientMessagesMayWait(t *testing.T) {
-	s, slow, other, _ := slowJob(t)
-	slow.group.transientUntil = s.now.Add(transientMemory)
-	s.machines[0].send(numbered(120)...)
-	if s.workFor(3*time.Second, other); !slow.State().Working {
-		t.Errorf("the slow member is %+v", slow.State())
-	}
-}
-
 func TestTheListShowsTheIDOfASlowJob(t *testing.T) {
 	s, a, b := newSite(t)
 	w := a.join(Options{})

@@ -121,7 +121,7 @@ func (s *shard) open(now time.Time) {
 	if until := g.peer.cfg.Log.LateAt().Add(restFor); until.After(now) && !planted.On(planted.NeverRest) {
 		s.restUntil = until
 	}
-	s.cursor.Amend(s.inspect)
+	s.cursor.Amend(s.noteLate)
 	s.fill()
 	s.saveIfDue(now)
 }
@@ -164,32 +164,22 @@ func (s *shard) fill() {
 	s.atEnd = s.cursor.AtEnd()
 }
 
-// inspect is the cursor's readers.Amender. It looks at the new messages, and changes none.
-func (s *shard) inspect(_ *journal.Reader, queue []journal.Message, first int) []journal.Message {
+// noteLate is the cursor's readers.Amender, and changes nothing. A shard that is behind anyway does not rest: it cannot repeat much
+// before the record comes.
+func (s *shard) noteLate(_ *journal.Reader, queue []journal.Message, first int) []journal.Message {
 	now := s.group.peer.cfg.Log.Now()
-	for i := first; i < len(queue); i++ {
-		if queue[i].Transient {
-			s.group.transientUntil = now.Add(transientMemory)
-		}
-	}
-	s.noteLate(now, queue[first:])
-	return queue
-}
-
-// noteLate has the shard rest after a late event. A shard that is behind anyway does not rest: it cannot repeat much before the
-// record comes.
-func (s *shard) noteLate(now time.Time, added []journal.Message) {
 	late := func(m journal.Message) bool {
 		return !m.Current && m.Seq > s.backlog[m.Origin] && age(&m, now) > saveEvery
 	}
-	if !slices.ContainsFunc(added, late) {
-		return
+	if !slices.ContainsFunc(queue[first:], late) {
+		return queue
 	}
 	inBacklog := !s.atEnd && now.Sub(s.lateAt) < restFor // a cursor that waits for something is not at the end either
 	s.lateAt = now
 	if !inBacklog && s.restUntil.IsZero() && !planted.On(planted.NeverRest) {
 		s.restUntil = now.Add(restFor)
 	}
+	return queue
 }
 
 // ready passes over what is not for the holder, and reports whether a message for it comes next.
