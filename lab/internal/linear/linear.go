@@ -1,0 +1,96 @@
+// Package linear checks whether histories of registers are linearizable, and shrinks those that are not. Porcupine does the search.
+//
+//	linear.go   the operations, and the check of a run's histories
+//	model.go    the register as Porcupine sees it, and the bounds of one search
+//	shrink.go   the smallest set of operations that no order explains
+package linear
+
+import (
+	"context"
+	"slices"
+	"time"
+)
+
+const (
+	// Values is how many different values a register can hold. They count from 0.
+	Values = 5
+	// Missing is what a read of a key that does not exist returns. It is the first state of each register.
+	Missing = Values
+	// Foreign stands for any answer of a read that no write can explain.
+	Foreign = Values + 1
+)
+
+const (
+	// TimeLimit bounds the check of one run, with room for a busy machine. Histories that are left then are undecided.
+	TimeLimit = time.Minute
+	// maxShrunk is how many wrong histories are shrunk in search of the smallest example. The others are only counted.
+	maxShrunk = 8
+)
+
+// Kind is the type of an operation.
+type Kind uint8
+
+const (
+	Read Kind = iota
+	Write
+	CAS
+)
+
+// Op is an operation that took effect, or may have. One that definitely failed is no part of a history, and nor is a read without an answer.
+type Op struct {
+	Kind Kind
+	// From is the value that a read returned, or that a cas expected.
+	From int
+	// To is the value that a write or a cas stores.
+	To int
+	// Call and Return count from any fixed moment. Operations that touch at one instant are concurrent.
+	Call, Return time.Duration
+	// Unknown means that the operation may take effect at any time after Call, or never. Return is then ignored.
+	Unknown bool
+}
+
+// Observes reports whether the operation shows that the register held From.
+func (op Op) Observes() bool { return op.Kind != Write }
+
+// Stores reports whether the operation sets the register to To.
+func (op Op) Stores() bool { return op.Kind != Read }
+
+// Verdict is how the check of one history came out.
+type Verdict uint8
+
+const (
+	// Undecided means that the search ran out of time or memory. It is the zero value, so that nothing passes without a check.
+	Undecided Verdict = iota
+	Linearizable
+	NotLinearizable
+)
+
+// Result is the verdict on one history.
+type Result struct {
+	Verdict Verdict
+	// Core has the ascending indexes of operations that no order explains, whatever the other operations did. It is nil unless the
+	// history was shrunk.
+	Core []int
+	// NeedsMissing says that the history is wrong only because reads found no key. It is set only with Core.
+	NeedsMissing bool
+}
+
+// Check judges each history, and then shrinks the first wrong ones. It stops at the limit, or when ctx ends.
+func Check(ctx context.Context, histories [][]Op, limit time.Duration) []Result {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	results := make([]Result, len(histories))
+	for i, history := range histories {
+		results[i].Verdict = search(ctx, history, keepAll(history))
+	}
+	shrunk := 0
+	for i, history := range histories {
+		if results[i].Verdict == NotLinearizable && shrunk < maxShrunk {
+			results[i].Core, results[i].NeedsMissing = shrink(ctx, history)
+			shrunk++
+		}
+	}
+	return results
+}
+
+func keepAll(history []Op) []bool { return slices.Repeat([]bool{true}, len(history)) }
