@@ -61,7 +61,7 @@ func Number(n int) string {
 func Count(n int, thing string) string {
 	switch y, ends := strings.CutSuffix(thing, "y"); {
 	case n == 1:
-	case ends:
+	case ends && strings.TrimRight(y, "aeou") == y:
 		thing = y + "ies"
 	default:
 		thing += "s"

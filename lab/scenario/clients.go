@@ -27,6 +27,9 @@ const (
 // recoverFor is how long Maelstrom leaves the nodes alone before its final reads.
 const recoverFor = 10 * time.Second
 
+// maxRecovery bounds that time on a machine that stalls.
+const maxRecovery = time.Minute
+
 // clientClaims are the expectations that need the step clients. They are all that other workloads than broadcast have.
 var clientClaims = []string{wrongKind, availabilityKind, perOperationKind, stableKind}
 
@@ -114,7 +117,10 @@ func (r *run) settleClients(ctx context.Context) {
 		return
 	}
 	r.say("the clients are done; the final reads follow in %v", recoverFor)
-	_, _ = r.until(ctx, recoverFor, func() bool { return false })
+	// While the machine stalls the lab, no message travels, so that time is added.
+	awake := func() time.Duration { return r.since() - r.nodes.Stalls() }
+	end := awake() + recoverFor
+	_, _ = r.until(ctx, maxRecovery, func() bool { return awake() >= end })
 }
 
 // availabilityClaim is about the share of operations that get a valid answer.

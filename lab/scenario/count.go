@@ -84,6 +84,9 @@ func (c *countClaim) judge(res *Result) (string, bool) {
 		return m.Owed > 0 && (!m.Transient || !eventsOnly) || c.kind == "expired" && m.Expired > 0
 	})
 	if nodes := res.Verdict.Nodes; nodes != nil {
+		if undecided := earliest(nodes.Problems, isUndecided); undecided != nil && c.kind == wrongKind && !tooMany {
+			return "undecided: " + undecided.Text, false
+		}
 		// The node that gets a value must keep it too.
 		owed = owed || c.kind != "lost" || nodes.Broadcasts > nodes.Refused+f.NeverRead
 	}

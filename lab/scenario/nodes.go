@@ -35,13 +35,15 @@ var (
 type nodeFleet interface {
 	Report() fleet.NodeReport
 	Broken() bool
+	Stalls() time.Duration
 	Workload() maelstrom.Workload
 	StopPolling()
 	SetConsistency(maelstrom.Consistency)
 	StartClients(gap, lasts time.Duration, perNode int)
 	AwaitClients(context.Context) error
 	ReadAll(context.Context) error
-	Conclude()
+	Conclude(context.Context)
+	Loss(nth, node int) maelstrom.Loss
 }
 
 // isForNodes reports whether a file names a topology or a workload.
@@ -108,7 +110,7 @@ func (r *run) readNodes(ctx context.Context) {
 func (r *run) concludeNodes(ctx context.Context) {
 	r.readNodes(ctx)
 	if r.nodes != nil && !r.nodesBroken() && ctx.Err() == nil {
-		r.nodes.Conclude()
+		r.nodes.Conclude(ctx)
 	}
 }
 
@@ -133,25 +135,6 @@ func (res *Result) messageName(number int) string {
 		return strconv.Itoa(maelstrom.Value(number))
 	}
 	return fmt.Sprintf("message %d", number)
-}
-
-// lackingAtNodes is Result.lacking with the value and the reason.
-func (r *run) lackingAtNodes(res *Result, f *watch.Fate) {
-	unlisted := f.Missing
-	defer func() { res.unlisted += unlisted }()
-	if f.Missing == 0 || len(res.Wrong) >= maxWrong && res.first["lost"] != "" {
-		return
-	}
-	account, err := r.watch.Explain(f.ID)
-	if err != nil {
-		return
-	}
-	for _, x := range account.Missing {
-		if slices.Contains(f.Lacking, x.Name) {
-			res.wrong("lost", fmt.Sprintf("%s lacks %s, given to %s: %s", x.Name, account.Text, account.Name, x.Why))
-			unlisted--
-		}
-	}
 }
 
 // judgeNodes adds what the nodes did against the protocol. That fails a run, whatever its file expects.
@@ -184,6 +167,8 @@ func earliest(problems []fleet.NodeProblem, among func(fleet.NodeProblem) bool) 
 
 func isWrong(p fleet.NodeProblem) bool { return p.Kind == maelstrom.KindWrong }
 
+func isUndecided(p fleet.NodeProblem) bool { return p.Kind == maelstrom.KindUndecided }
+
 // firstFailure is the earliest moment that belongs to a violation or to a failed expectation, or nil.
 func (res *Result) firstFailure(failed []Expectation) *fleet.NodeFailure {
 	nodes := res.Verdict.Nodes
@@ -193,7 +178,7 @@ func (res *Result) firstFailure(failed []Expectation) *fleet.NodeFailure {
 	var all []fleet.NodeFailure
 	for _, p := range nodes.Problems {
 		invented := p.Kind == maelstrom.KindInvented && has(inventedKind, "unexpected")
-		if p.Fails || invented || isWrong(p) && has(wrongKind) || maelstrom.Missed(p) && has(availabilityKind, refusedKind) {
+		if p.Fails || invented || (isWrong(p) || isUndecided(p)) && has(wrongKind) || maelstrom.Missed(p) && has(availabilityKind, refusedKind) {
 			all = append(all, fleet.NodeFailure{At: p.At, Node: p.Node, Name: p.Name, Text: p.Text})
 		}
 	}

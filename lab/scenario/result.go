@@ -121,6 +121,7 @@ type Result struct {
 
 	first    map[string]string // the first sentence in Wrong of each kind
 	audit    audit
+	losses   losses
 	unlisted int // things that are wrong, and have no sentence in Wrong
 }
 
@@ -257,6 +258,9 @@ func (res *Result) judge(r *run, f watch.Figures, ok bool) {
 		}
 	}
 	if v.Nodes != nil {
+		if len(failed) > 0 {
+			v.Nodes.Examples = append(v.Nodes.Examples, res.losses.example...)
+		}
 		v.Nodes.Began = res.Began
 		v.Nodes.SlowMachine = res.slowMachine(failed)
 		v.Nodes.FirstFailure = res.firstFailure(failed)

@@ -21,7 +21,8 @@ func (res *Result) slowMachine(failed []Expectation) bool {
 		return !slices.ContainsFunc(violations, func(p fleet.NodeProblem) bool { return !maelstrom.Timed(p) })
 	}
 	for _, e := range failed {
-		if _, ok := lenient(e.claim, nodes).judge(res); !ok {
+		onlyLate := e.Kind == "lost" && res.losses.late > 0 && res.losses.late == res.Verdict.Figures.Lost
+		if _, ok := lenient(e.claim, nodes).judge(res); !ok && !onlyLate {
 			return false
 		}
 	}

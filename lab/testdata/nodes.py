@@ -287,6 +287,24 @@ class CountsInStore(Node):
         self.rpc("seq-kv", lambda answer: self.reply(src, body, value=answer.get("value", 0)), type="read", key="sum")
 
 
+class StoresInService(Node):
+    """Passes the workload lin-kv, by leaving the work to the service of that name."""
+
+    service = "lin-kv"
+
+    def on_read(self, src, body):
+        def pass_back(answer):
+            self.send(src, **{**answer, "in_reply_to": body["msg_id"]})
+
+        self.rpc(self.service, pass_back, **{name: body[name] for name in body if name != "msg_id"})
+
+    on_write = on_cas = on_read
+
+
+class StoresInSeqKV(StoresInService):
+    service = "seq-kv"
+
+
 class Forks(Flood):
     """Starts a child, and a grandchild in a session of its own. They all hold the file of the second argument open."""
 

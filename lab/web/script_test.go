@@ -51,3 +51,13 @@ func TestScriptMovesTheClockFromAnUnusedMessageBox(t *testing.T) {
 		t.Errorf("the keys did %q, want one pause and one step", got)
 	}
 }
+
+func TestScriptKeepsTheOrderAndTheOverlapOfAnExamplesOperations(t *testing.T) {
+	got := evaluate(t, "example.js", `
+		const op = (client, began, ended) => ({ client, name: "n0", began, ended });
+		const placed = placeOperations([op("c1", 0, 0.5), op("c2", 0.5, 60000), op("c1", 30000, 30001)]);
+		console.log(placed.map((p) => "lane " + p.lane + ": " + p.from + "-" + p.to).join(", "));`)
+	if want := "lane 0: 0-2, lane 1: 1-5, lane 0: 3-4"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

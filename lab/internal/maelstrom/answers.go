@@ -6,17 +6,24 @@ import (
 	"fmt"
 	"time"
 
+	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
 )
 
 // The judges of echo and unique-ids, which need nothing but the answers.
+
+const (
+	anomalyWrongEcho   = "wrong-echo"
+	anomalyDuplicateID = "duplicate-id"
+)
 
 func (c *Cluster) judgeEcho(n *node, r *request, l *Line) (string, error) {
 	got := excerpt(l.body["echo"])
 	c.show(n, r, got)
 	var text *string
 	if json.Unmarshal(l.body["echo"], &text) != nil || text == nil || *text != *r.Echo {
-		return "", c.wrong(n, c.Now(), fmt.Sprintf("answered the echo of %s with %s: send the field echo back unchanged", quote(*r.Echo), got))
+		why := fmt.Sprintf("answered the echo of %s with %s: send the field echo back unchanged", quote(*r.Echo), got)
+		return "", c.wrongAt(n, anomalyWrongEcho, why, c.requestRow(r, fleet.OutcomeOK, "echo "+quote(*r.Echo)+" → "+got))
 	}
 	return n.Name + " echoed " + got, nil
 }
@@ -27,7 +34,9 @@ type idHash [16]byte
 // idOrigin is the answer that first had an ID.
 type idOrigin struct {
 	at        time.Duration // since the first operation
+	took      time.Duration
 	node, run int32
+	session   int32 // The index of its client.
 }
 
 func (c *Cluster) judgeID(n *node, r *request, l *Line) (string, error) {
@@ -38,7 +47,7 @@ func (c *Cluster) judgeID(n *node, r *request, l *Line) (string, error) {
 	now := c.Now().Sub(c.atFirstOperation.now)
 	first, known := c.ids[hash]
 	if !known {
-		c.ids[hash] = idOrigin{at: now, node: int32(n.Number), run: int32(n.Run)}
+		c.ids[hash] = idOrigin{at: now, took: c.Now().Sub(r.at), node: int32(n.Number), run: int32(n.Run), session: int32(r.session.index)}
 		return n.Name + " generated " + id, nil
 	}
 	who := "it"
@@ -50,5 +59,12 @@ func (c *Cluster) judgeID(n *node, r *request, l *Line) (string, error) {
 	case int(first.run) != n.Run:
 		cause = "it has started again with no memory, so make the time of its start a part of the ID"
 	}
-	return "", c.wrong(n, c.Now(), fmt.Sprintf("generated the ID %s, as %s had %s before: %s", id, who, quantity.Time(now-first.at), cause))
+	second := c.requestRow(r, fleet.OutcomeOK, "generate → "+id)
+	earlier := second
+	earlier.Client = c.sessions[first.session].name
+	earlier.Node = int(first.node)
+	earlier.Ended = c.atFirstOperation.now.Add(first.at)
+	earlier.Began = earlier.Ended.Add(-first.took)
+	why := fmt.Sprintf("generated the ID %s, as %s had %s before: %s", id, who, quantity.Time(now-first.at), cause)
+	return "", c.wrongAt(n, anomalyDuplicateID, why, second, earlier)
 }

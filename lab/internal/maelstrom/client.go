@@ -39,6 +39,9 @@ type client struct {
 	resumed time.Time // a pause does not count against it
 	clue    string    // what a service has answered since the node's last line, if that can explain a crash or a silence
 
+	silence  silence
+	lastRead fleet.NodeOperation // The last read of a broadcast node that was answered. It has no text.
+
 	readAt      time.Time // when it was last asked to read, by the wall clock
 	idle        int       // reads since it last got a message or a value
 	wantRead    int       // a read with a higher ID than this is wanted at once; 0 if none is
@@ -204,6 +207,7 @@ func (c *Cluster) answered(from *node, l *Line) bool {
 		return false
 	}
 	c.tap.Arrived(c.tapLine(from, Client, l), Client, c.Now())
+	c.noteAnswer(n, r)
 	if r.op != nil {
 		c.callAnswered(n, r, l)
 		c.finish()
@@ -290,7 +294,7 @@ func (c *Cluster) retryRead(n *node, p problem) {
 	n.failedReads++
 	if n.failedReads == readTries {
 		n.wantRead = 0
-		c.complain(n, unreadable(p))
+		c.cannotJudge(n, p)
 	}
 }
 
@@ -300,6 +304,7 @@ func (c *Cluster) refuse(n *node, r *request, why error) {
 	case r.op != nil:
 		r.op.completed = c.Now()
 	case r.Type == typeBroadcast:
+		c.noteBroadcast(r, fleet.OutcomeUnknown)
 		c.emit(n, fleet.Event{Kind: Refused, Message: &r.value.message})
 	case r.Type == typeAdd:
 		c.counter.mayAdd(*r.Delta)
@@ -346,6 +351,10 @@ func (c *Cluster) expire(n *node) {
 		n.pending = n.pending[1:]
 		c.report.Unanswered++
 		p := silent(r.Type, c.spec.timeout, n.lines-r.lines, n.clue)
+		if c.spec.needsQuorum {
+			p = withoutQuorum(r.Type, c.spec.timeout)
+		}
+		c.noteTimeout(n, r)
 		c.fail(n, r, *cmp.Or(r.stray, &p))
 	}
 }

@@ -12,6 +12,8 @@ type clock struct {
 	now     time.Time
 	pace    fleet.Pace
 	stalled time.Duration // of the network's time, in which the lab itself could not run
+	// concluded is set once the judges have begun. The time that they take is no stall.
+	concluded bool
 }
 
 // Advance takes the time of the wall clock, delivers the messages that are due, and makes the operations that are.
@@ -49,10 +51,13 @@ func (c *Cluster) Now() time.Time { return c.clock.now }
 
 // Stalled says that the lab could not run for so long, on an overloaded machine or after Ctrl+Z. No node is blamed for that time.
 func (c *Cluster) Stalled(d time.Duration) {
-	if !c.clock.pace.Slowed() {
+	if !c.clock.pace.Slowed() && !c.clock.concluded {
 		c.clock.stalled += d
 	}
 }
+
+// Stalls is for how long the lab could not run so far.
+func (c *Cluster) Stalls() time.Duration { return c.clock.stalled }
 
 // A stall is large if it has held the lab up for this many milliseconds, and for this share of the run.
 const (

@@ -13,6 +13,8 @@
 //	gset.go, pncounter.go                the clients and judges of g-set and pn-counter
 //	keys.go, final.go, findings.go       what those share: the choice of keys, the final reads, and the count of anomalies
 //	problems.go, crash.go                the sentences for nodes that misbehave
+//	linkv.go, linkv_judge.go             the clients and the judge of lin-kv
+//	loss.go, silence.go                  the examples of a lost broadcast, and of a node that stops answering
 //	example.go                           the smallest example of an anomaly, which each judge hands over
 package maelstrom
 

@@ -5,7 +5,6 @@ import (
 	"math/big"
 	"slices"
 	"strconv"
-	"time"
 
 	"hearsay/lab/fleet"
 )
@@ -22,13 +21,15 @@ type counter struct {
 	// overwrite tells of the first write to a service that replaced a value which its node had not seen. It may be empty.
 	overwrite string
 	restarted bool // a node has started again since the first add
+	// lastAdd is the add that was acknowledged last. It has no text.
+	lastAdd fleet.NodeOperation
 }
 
 // reading is the counter at one run of a node.
 type reading struct {
 	value  int
 	readID int // of the read that gave it; 0 if none has
-	readAt time.Time
+	read   fleet.NodeOperation
 	own    int // the sum of the adds that it has acknowledged
 }
 
@@ -76,7 +77,7 @@ func (c *Cluster) counted(n *node, r *request, l *Line) {
 	}
 	n.reading.value = value
 	n.reading.readID = r.id
-	n.reading.readAt = c.Now()
+	n.reading.read = c.requestRow(r, fleet.OutcomeOK, fmt.Sprintf("final read → %d", value))
 	if !c.counter.allows(value) {
 		n.idle = 0 // the page should show when it catches up
 	}
@@ -89,9 +90,24 @@ func (c *Cluster) judgeCounter() {
 	}
 	for _, n := range c.nodes {
 		if n.Alive && n.reading.readID > c.finalAfter && !c.counter.allows(n.reading.value) {
-			_ = c.wrong(n, n.reading.readAt, fmt.Sprintf("reads %d in the end, but %s: %s", n.reading.value, want, c.whyMiscounted(n))) // no person waits
+			why := fmt.Sprintf("reads %d in the end, but %s: %s", n.reading.value, want, c.whyMiscounted(n))
+			_ = c.wrongAt(n, anomalyWrongSum, why, n.reading.read, c.contextOfSum(n)...) // no person waits
 		}
 	}
+}
+
+// contextOfSum returns what an example shows beside a wrong final read: the last add, and one final read that differs.
+func (c *Cluster) contextOfSum(n *node) (rows []fleet.NodeOperation) {
+	if add := c.counter.lastAdd; add.Node != 0 {
+		add.Text = fmt.Sprintf("last add; all sum to %d", c.counter.sum)
+		rows = append(rows, add)
+	}
+	for _, other := range c.nodes {
+		if other.reading.readID > c.finalAfter && other.reading.value != n.reading.value {
+			return append(rows, other.reading.read)
+		}
+	}
+	return rows
 }
 
 // whyMiscounted is the likely cause of a wrong final read, and its remedy.

@@ -54,6 +54,6 @@ func (r *finalReader) takeOutcome(c *Cluster, n *node) {
 	r.retryAt = op.invoked.Add(retryEvery)
 	if r.failures == readTries {
 		r.done = true
-		c.complain(n, unreadable(*op.failure))
+		c.cannotJudge(n, *op.failure)
 	}
 }

@@ -131,6 +131,9 @@ func (c *Cluster) callRejected(n *node, r *request, l *Line) {
 		r.op.outcome = outcomeFailed
 	}
 	p := rejected(r.Type, code, l.body.text("text"), c.chooseWorkload())
+	if c.spec.needsQuorum && code == codeUnavailable {
+		p = unavailable(r.Type, l.body.text("text"))
+	}
 	if !slices.Contains(r.call.normal, code) {
 		c.fail(n, r, p)
 		return

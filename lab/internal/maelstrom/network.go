@@ -327,6 +327,9 @@ func (c *Cluster) write(n *node, line []byte) bool {
 			c.network.stormedAt = c.clock.wall
 			p = swamped(n.awaited(), n.lines-n.pending[0].lines)
 		}
+		if first := n.silence.first; first != nil {
+			p.at = first.Began
+		}
 		c.complain(n, p)
 	}
 	return ok

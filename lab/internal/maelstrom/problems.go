@@ -147,8 +147,8 @@ func silent(request string, timeout time.Duration, lines int, clue string) probl
 	case clue != "":
 		text += clue
 	default:
-		text += fmt.Sprintf("it may be in a deadlock, as when a handler holds a lock while it waits for a reply; or it may wait for a node that is cut off, have stopped reading its input, send no %s_ok, not flush it, "+
-			"or overlook a line that a buffered read took in with another, as with select or a new reader for each line", request)
+		text += fmt.Sprintf("it may be in %s; or it may wait for a node that is cut off, have stopped reading its input, send no %s_ok, not flush it, "+
+			"or overlook a line that a buffered read took in with another, as with select or a new reader for each line", deadlock, request)
 	}
 	return problem{kind: kindSilent, note: true, text: text}
 }

@@ -28,6 +28,7 @@ const (
 const (
 	codeNodeNotFound       = 1
 	codeNotSupported       = 10
+	codeUnavailable        = 11
 	codeAbort              = 14
 	codeNoSuchKey          = 20
 	codePreconditionFailed = 22

@@ -16,6 +16,8 @@ type spec struct {
 	timeout time.Duration
 	// finalReads says that a scenario ends with a quiet time and then reads the nodes.
 	finalReads bool
+	// needsQuorum says that a correct node refuses or ignores requests while it cannot reach a majority.
+	needsQuorum bool
 	// newDriver is nil unless the workload is judged by its history.
 	newDriver func(*Cluster) driver
 }
@@ -31,6 +33,7 @@ func specs() []spec {
 		{name: GSet, finalReads: true, newDriver: newGSet},
 		{name: Kafka, clients: 2, finalReads: true, newDriver: newKafka},
 		{name: TxnRWRegister, clients: 2, finalReads: true, newDriver: newRegisters},
+		{name: LinKV, clients: 2, timeout: linKVTimeout, needsQuorum: true, newDriver: newLinKV},
 	}
 }
 

@@ -40,6 +40,7 @@ type value struct {
 	root    uint64 // the span of the broadcast
 	void    bool   // its broadcast got a definite error, so no node may have it
 
+	broadcast fleet.NodeOperation // The request that gave the value to a node.
 	sightings sightings
 }
 
@@ -128,6 +129,7 @@ func (c *Cluster) unload(to *node, m *flight) {
 
 // compare reports how a read differs from the node's last one.
 func (c *Cluster) compare(n *node, r *request, l *Line) {
+	n.lastRead = c.requestRow(r, fleet.OutcomeOK, "")
 	for _, text := range l.strange {
 		c.invent(n, text, "which was never broadcast: keep each value as the number that it came as, and nothing else")
 	}
@@ -194,5 +196,8 @@ func (c *Cluster) invent(n *node, text, why string) {
 	c.invented[text] = true
 	p := invented(text, why)
 	c.complain(n, p)
+	read := n.lastRead
+	read.Text = "read lists " + text
+	c.keepExample(fleet.NodeExample{Anomaly: anomalyInventedValue, Text: p.text, BeyondMaelstrom: true, Operations: []fleet.NodeOperation{read}})
 	c.emit(n, fleet.Event{Kind: fleet.Strange, Reason: p.text})
 }

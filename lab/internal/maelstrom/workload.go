@@ -99,6 +99,7 @@ func (c *Cluster) invoke(s *session, text string) (*request, error) {
 	v := c.newValue(n, text)
 	r := c.ask(s, labBody{Type: typeBroadcast, Message: new(v.number())})
 	r.value = v
+	c.noteBroadcast(r, fleet.OutcomeUnknown)
 	return r, nil
 }
 
@@ -110,10 +111,12 @@ func (c *Cluster) judge(n *node, r *request, l *Line) (string, error) {
 	case r.Type == typeGenerate:
 		return c.judgeID(n, r, l)
 	case r.Type == typeAdd:
+		c.counter.lastAdd = c.requestRow(r, fleet.OutcomeOK, "")
 		return c.added(n, *r.Delta), nil
 	case r.Type == typeBroadcast:
 		n.holding(r.value.index).expectedAfter = c.lastID
 		n.idle = 0
+		c.noteBroadcast(r, fleet.OutcomeOK)
 		r.value.sightings.know(c.Now())
 	case c.workload == GCounter:
 		c.counted(n, r, l)
@@ -131,6 +134,15 @@ func (c *Cluster) wrong(n *node, at time.Time, text string) error {
 	return p.of(n)
 }
 
+// wrongAt is wrong for an answer whose example has the same text.
+func (c *Cluster) wrongAt(n *node, anomaly, text string, culprit fleet.NodeOperation, others ...fleet.NodeOperation) error {
+	err := c.wrong(n, culprit.Ended, text)
+	e := exampleOf(err.Error(), culprit, others...)
+	e.Anomaly = anomaly
+	c.keepExample(e)
+	return err
+}
+
 // show lets watchers know of an echo or an ID.
 func (c *Cluster) show(n *node, r *request, answer string) {
 	if r.done != nil || c.Now().Sub(n.shownAt) >= answerEvery {
@@ -141,6 +153,7 @@ func (c *Cluster) show(n *node, r *request, answer string) {
 
 // Conclude judges what shows only at the end of a run. Call it once, after the reads of ReadAll.
 func (c *Cluster) Conclude() {
+	c.clock.concluded = true
 	for _, t := range c.tallies {
 		// Maelstrom forgives any failed request, but not that all of one type fail.
 		if !t.succeeded && t.node != nil {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/lab/fleet"
+	"hearsay/lab/internal/linear"
 	"hearsay/lab/internal/maelstrom"
 )
 
@@ -80,8 +81,20 @@ func (f *Fleet) ReadAll(ctx context.Context) error {
 	return f.AwaitClients(ctx)
 }
 
-// Conclude judges what shows only at the end of a run. Call it once, after ReadAll.
-func (f *Fleet) Conclude() {
+// Conclude judges what shows only at the end of a run. Call it once, after ReadAll. If ctx ends, keys of lin-kv stay undecided.
+func (f *Fleet) Conclude(ctx context.Context) {
 	defer f.flush()
-	f.locked(f.cluster.Conclude)
+	var histories [][]linear.Op
+	f.locked(func() {
+		f.cluster.Conclude()
+		histories = f.cluster.Histories()
+	})
+	results := linear.Check(ctx, histories, linear.TimeLimit)
+	f.locked(func() { f.cluster.TakeResults(results) })
+}
+
+// Loss describes how a node lacks the value of the nth broadcast, which counts from 1.
+func (f *Fleet) Loss(nth, node int) (loss maelstrom.Loss) {
+	f.locked(func() { loss = f.cluster.Loss(nth, node) })
+	return loss
 }

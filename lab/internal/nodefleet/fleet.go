@@ -55,6 +55,7 @@ type Fleet struct {
 	stderr    map[int]*tail
 	due       *time.Timer // fires at the cluster's deadline
 	told      uint64      // spans
+	polled    time.Time   // when the cluster was last polled
 }
 
 // New returns a fleet without nodes. The first start says how many there are.
@@ -62,7 +63,7 @@ func New(c Config) (*Fleet, error) {
 	if err := supported(); err != nil {
 		return nil, err
 	}
-	f := &Fleet{cfg: c, processes: map[int]*process{}, stderr: map[int]*tail{}, due: time.NewTimer(0)}
+	f := &Fleet{cfg: c, processes: map[int]*process{}, stderr: map[int]*tail{}, due: time.NewTimer(0), polled: time.Now()}
 	f.life, f.end = context.WithCancel(context.Background())
 	f.cluster = maelstrom.New(time.Now(), f.Workload(), cmp.Or(c.Topology, maelstrom.Grid), c.Seed, (*shell)(f), &f.frames)
 	if c.Live {
@@ -111,16 +112,18 @@ func (f *Fleet) deliver() {
 }
 
 func (f *Fleet) poll() {
-	last := time.Now()
 	for (fleet.WallClock{}).Sleep(f.life, tick) == nil {
 		f.lock()
-		f.cluster.Stalled(max(0, time.Since(last)-stallFrom))
-		last = time.Now()
+		f.cluster.Stalled(f.stalling())
+		f.polled = time.Now()
 		f.cluster.Poll()
 		f.unlock()
 		f.flush()
 	}
 }
+
+// stalling is how long the lab has stalled since the last poll. The caller holds mu.
+func (f *Fleet) stalling() time.Duration { return max(0, time.Since(f.polled)-stallFrom) }
 
 // flush gives the watchers all events and spans so far.
 func (f *Fleet) flush() {
@@ -177,6 +180,13 @@ func (f *Fleet) Report() fleet.NodeReport {
 	r := f.cluster.Report()
 	r.Command = f.cfg.Command
 	return r
+}
+
+// Stalls is for how long the machine has held the lab up so far.
+func (f *Fleet) Stalls() time.Duration {
+	f.lock()
+	defer f.unlock()
+	return f.cluster.Stalls() + f.stalling()
 }
 
 // Broken reports whether a node has broken the protocol.

@@ -153,3 +153,18 @@ func TestAFolderThatCannotBeShownSaysWhy(t *testing.T) {
 		}
 	}
 }
+
+func TestTheExampleOfTheFirstFailureComesFirst(t *testing.T) {
+	operations := []fleet.NodeOperation{{Client: "c1", Began: at(40), Ended: at(50)}}
+	all := []fleet.NodeExample{{Text: "another", Operations: operations}, {Text: "damaged"}, {Text: "lacks 7000001", Operations: operations}}
+	text, err := json.Marshal(examplesOf(all, "n1 lacks 7000001"))
+	must(t, err)
+	var got []struct {
+		Text       string
+		Operations []struct{ Ended float64 }
+	}
+	must(t, json.Unmarshal(text, &got))
+	if len(got) != 2 || got[0].Text != "lacks 7000001" || got[0].Operations[0].Ended != framelog.Millis(at(50)) {
+		t.Errorf("%s", text)
+	}
+}

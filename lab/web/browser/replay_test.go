@@ -66,6 +66,7 @@ func TestAFailedRunOpensAtItsFailureAndIsSteppedBothWays(t *testing.T) {
 	p.showsText("captions", "lacks 7000002")
 	p.showsText("detail", "received by 0 of 3")
 	p.showsText("figure-lost", "3")
+	p.showsText("example", "final read lacks 7000002")
 	p.showsText("frames-box", "c→n0 broadcast")
 	rows := func(arrived, dropped int) {
 		t.Helper()
@@ -109,5 +110,28 @@ func TestACrashOpensAtTheLastMessageWithTheTraceback(t *testing.T) {
 	p.click(dot(1))
 	p.showsText("stderr", "KeyError: 'mesage'")
 	p.look("replay-crash")
+	p.quiet()
+}
+
+const staleStore = `name: a stale store
+peers: 2
+workload: lin-kv
+steps:
+  - clients: {rate: 200/s, for: 5s}
+`
+
+func TestAFailureIsDrawnOnATimelineForEachClient(t *testing.T) {
+	p := failedRun(t, staleStore, "StoresInSeqKV").open(desk)
+	p.showsText("captions", "shows the anomaly")
+	p.showsText("example", "The smallest example of ")
+	p.count(`.operation.culprit[aria-current="true"]`, 1)
+	p.showsText("detail", "to the client")
+	p.look("replay-lin-kv")
+	const other = ".operation:not(.culprit)"
+	p.click(other)
+	p.until("at the other operation", `document.querySelector("`+other+`").ariaCurrent === "true"`)
+	p.click("#run-failure")
+	p.count(`.operation.culprit[aria-current="true"]`, 1)
+	p.hasNoWordsForPeers()
 	p.quiet()
 }

@@ -1,0 +1,149 @@
+package maelstrom
+
+import (
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"time"
+
+	"hearsay/lab/internal/linear"
+)
+
+// LinKV is a linearizable key-value store, for which Maelstrom's tutorial builds Raft.
+const LinKV Workload = "lin-kv"
+
+const (
+	// linKVTimeout is Maelstrom's for this workload.
+	linKVTimeout = time.Second
+	// A new key replaces one that has had this many operations, or this many writes and cas with an unknown result. The cost of
+	// the check grows quickly with both.
+	maxPerKey        = 250
+	maxUnknownPerKey = 16
+)
+
+// linKVStore is the driver of LinKV. As in Maelstrom, each key has two clients at each node, of which the first only reads.
+type linKVStore struct {
+	c       *Cluster
+	keys    []*register
+	current map[int]*register // The key that each group of clients uses now.
+}
+
+// register is one key and its history.
+type register struct {
+	key int
+	ops []*registerOp
+	// checked are the operations that Histories has handed out, in that order.
+	checked []*registerOp
+}
+
+// registerOp is a read, a write or a cas. The fields from and to are those of linear.Op.
+type registerOp struct {
+	*operation
+	kind     linear.Kind
+	from, to int
+	foreign  string // What a read returned, if from is linear.Foreign.
+}
+
+func newLinKV(c *Cluster) driver { return &linKVStore{c: c, current: map[int]*register{}} }
+
+func (k *linKVStore) operate(s *session) {
+	rng := k.c.load.rng
+	round := s.index / len(k.c.nodes) // It is 0 for the first client of each node.
+	reads := round%2 == 0
+	if hasWriter := s.index+len(k.c.nodes) < len(k.c.sessions); reads && !hasWriter {
+		reads = rng.IntN(2) == 0
+	}
+	r := k.registerOf(round / 2)
+	op := &registerOp{operation: k.c.begin(s)}
+	switch {
+	case reads:
+		op.kind = linear.Read
+		op.from = linear.Missing
+	case rng.IntN(3) == 0:
+		op.kind = linear.Write
+		op.to = rng.IntN(linear.Values)
+	default:
+		op.kind = linear.CAS
+		op.from = rng.IntN(linear.Values)
+		op.to = rng.IntN(linear.Values)
+	}
+	r.ops = append(r.ops, op)
+	k.c.call(op.operation, op.request(r.key))
+}
+
+// registerOf returns the key for the next operation of a group of clients.
+func (k *linKVStore) registerOf(group int) *register {
+	if r := k.current[group]; r != nil && !r.isFull() {
+		return r
+	}
+	r := &register{key: len(k.keys)}
+	k.keys = append(k.keys, r)
+	k.current[group] = r
+	return r
+}
+
+func (r *register) isFull() bool {
+	unknown := 0
+	for _, op := range r.ops {
+		if op.kind != linear.Read && op.outcome == outcomeUnknown && !op.completed.IsZero() {
+			unknown++
+		}
+	}
+	return len(r.ops) >= maxPerKey || unknown >= maxUnknownPerKey
+}
+
+func (op *registerOp) request(key int) call {
+	name := mustMarshal(key)
+	switch op.kind {
+	case linear.Read:
+		return call{body: labBody{Type: typeRead, Key: name}, field: "value", parse: op.takeValue, normal: []int{codeNoSuchKey}}
+	case linear.Write:
+		return call{body: labBody{Type: typeWrite, Key: name, Value: mustMarshal(op.to)}}
+	}
+	return call{body: labBody{Type: typeCAS, Key: name, From: &op.from, To: &op.to}, normal: []int{codeNoSuchKey, codePreconditionFailed}}
+}
+
+// takeValue records the answer of a read. Maelstrom allows any JSON there, so no value is malformed.
+func (op *registerOp) takeValue(field json.RawMessage) (remedy string) {
+	value, whole := integer(field)
+	switch {
+	case whole && value >= 0 && value < linear.Values:
+		op.from = value
+	case string(field) != "null":
+		op.from = linear.Foreign
+		op.foreign = excerpt(field)
+	}
+	return ""
+}
+
+// foundNoKey reports whether a read was answered with error 20.
+func (op *registerOp) foundNoKey() bool { return op.kind == linear.Read && op.code == codeNoSuchKey }
+
+// counts reports whether the operation has shown or may have changed the register.
+func (op *registerOp) counts() bool {
+	return op.outcome == outcomeOK || op.foundNoKey() || op.outcome == outcomeUnknown && op.kind != linear.Read
+}
+
+// observed is the value that a read or a cas found, for a sentence.
+func (op *registerOp) observed() string {
+	switch {
+	case op.foundNoKey():
+		return "no key"
+	case op.from == linear.Missing:
+		return "null"
+	case op.from == linear.Foreign:
+		return op.foreign
+	}
+	return strconv.Itoa(op.from)
+}
+
+// text is the operation for an example, whose own text names the key.
+func (op *registerOp) text() string {
+	switch op.kind {
+	case linear.Read:
+		return "read → " + op.observed()
+	case linear.Write:
+		return fmt.Sprintf("write %d", op.to)
+	}
+	return fmt.Sprintf("cas %d to %d", op.from, op.to)
+}

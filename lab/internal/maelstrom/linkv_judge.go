@@ -1,0 +1,173 @@
+package maelstrom
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/internal/linear"
+	"hearsay/lab/quantity"
+)
+
+// The judge of lin-kv. The search for an order can take long, so the shell runs it between Histories and TakeResults.
+
+// The anomalies of lin-kv. All are violations of linearizability, and the first four are its common forms.
+const (
+	anomalyStaleRead       = "stale-read"
+	anomalyLostUpdate      = "lost-update"
+	anomalyUnwrittenValue  = "unwritten-value"
+	anomalyMissingKey      = "missing-key"
+	anomalyNotLinearizable = "not-linearizable"
+)
+
+// KindUndecided is the problem of a history whose check did not finish. It fails the expectation wrong.
+const KindUndecided = "undecided"
+
+// judge only notes the nodes that have stopped answering. As in Maelstrom, a node may refuse to serve.
+func (k *linKVStore) judge() {
+	for _, n := range k.c.nodes {
+		if n.running() && n.silence.first != nil && k.c.Now().Sub(n.silence.answered.Ended) > 2*answerWithin {
+			k.c.complain(n, stoppedAnswering(k.c.Now().Sub(n.silence.first.Began)))
+		}
+	}
+}
+
+// Histories returns the history of each key of lin-kv, and nothing for another workload. Call it after Conclude.
+func (c *Cluster) Histories() (histories [][]linear.Op) {
+	k, ok := c.driver.(*linKVStore)
+	if !ok {
+		return nil
+	}
+	began := c.atFirstOperation.now
+	for _, r := range k.keys {
+		r.checked = slices.DeleteFunc(slices.Clone(r.ops), func(op *registerOp) bool { return !op.counts() })
+		var history []linear.Op
+		for _, op := range r.checked {
+			history = append(history, linear.Op{
+				Kind: op.kind, From: op.from, To: op.to,
+				Call: op.invoked.Sub(began), Return: later(op.invoked, op.completed).Sub(began), Unknown: op.outcome == outcomeUnknown,
+			})
+		}
+		histories = append(histories, history)
+	}
+	return histories
+}
+
+// TakeResults takes the result of each of Histories. Each key that is not linearizable counts as one wrong answer.
+func (c *Cluster) TakeResults(results []linear.Result) {
+	k, ok := c.driver.(*linKVStore)
+	if !ok {
+		return
+	}
+	var wrong int
+	var undecided []*register
+	var examples []fleet.NodeExample
+	for i, result := range results {
+		switch result.Verdict {
+		case linear.Undecided:
+			undecided = append(undecided, k.keys[i])
+		case linear.NotLinearizable:
+			wrong++
+		}
+		if result.Core != nil {
+			examples = append(examples, k.example(k.keys[i], result))
+		}
+	}
+	if wrong > 0 {
+		smallest := slices.MinFunc(examples, func(a, b fleet.NodeExample) int { return exampleCost(a) - exampleCost(b) })
+		smallest.Text += fmt.Sprintf(" (not linearizable: %s of %s)", quantity.Number(wrong), quantity.Count(len(results), "key"))
+		c.anomaly(smallest)
+		c.report.Wrong += wrong - 1
+	}
+	if len(undecided) > 0 {
+		first := undecided[0].ops[0]
+		c.complain(c.nodes[first.node-1], undecidedKeys(first.invoked, undecided[0].key, len(undecided)))
+	}
+}
+
+// exampleCost ranks examples. A short one is best, but one that Maelstrom would fail too is better than any other.
+func exampleCost(e fleet.NodeExample) int {
+	if e.BeyondMaelstrom {
+		return maxPerKey + len(e.Operations)
+	}
+	return len(e.Operations)
+}
+
+// example shows the core of a wrong history, and the writes that its values came from.
+func (k *linKVStore) example(r *register, result linear.Result) fleet.NodeExample {
+	var core []*registerOp
+	for _, i := range result.Core {
+		core = append(core, r.checked[i])
+	}
+	// Only an observation can be impossible, so each core has one.
+	observers := slices.DeleteFunc(slices.Clone(core), func(op *registerOp) bool { return op.kind == linear.Write || op.outcome == outcomeUnknown })
+	culprit := slices.MaxFunc(observers, func(a, b *registerOp) int { return a.completed.Compare(b.completed) })
+	var e fleet.NodeExample
+	e.Anomaly, e.Text = r.explain(core, culprit)
+	e.BeyondMaelstrom = result.NeedsMissing
+	shown := slices.Clone(core)
+	for _, observer := range observers {
+		if source := r.sourceOf(observer); source != nil && !slices.Contains(shown, source) {
+			shown = append(shown, source)
+		}
+	}
+	for _, op := range shown {
+		row := op.row(op.text())
+		row.Culprit = op == culprit
+		if op.foundNoKey() {
+			row.Outcome = fleet.OutcomeOK
+		}
+		if row.Ended.IsZero() {
+			row.Ended = k.c.Now() // Its node is paused.
+		}
+		e.Operations = append(e.Operations, row)
+	}
+	return e
+}
+
+// sourceOf returns the last operation that tried to store the value that another has observed, or nil. It prefers one that did not fail.
+func (r *register) sourceOf(observer *registerOp) (source *registerOp) {
+	for _, op := range r.ops {
+		stores := op != observer && op.kind != linear.Read && op.to == observer.from && !op.invoked.After(observer.completed)
+		if stores && (source == nil || source.outcome == outcomeFailed || op.outcome != outcomeFailed) {
+			source = op
+		}
+	}
+	return source
+}
+
+// explain names the anomaly that a core shows, and says why no order explains it. The core is in the order of its requests.
+func (r *register) explain(core []*registerOp, culprit *registerOp) (anomaly, text string) {
+	found := fmt.Sprintf("%s read %s for key %d", culprit.client, culprit.observed(), r.key)
+	if culprit.kind == linear.CAS {
+		found = fmt.Sprintf("a cas of %s found %d in key %d", culprit.client, culprit.from, r.key)
+	}
+	const remedy = "answer only after a majority of the nodes has agreed on the order, for reads too"
+	first := core[0] // In a pair, it is the operation beside the culprit.
+	if first == culprit {
+		first = core[len(core)-1]
+	}
+	isPair := len(core) == 2 && first.outcome != outcomeUnknown
+	switch {
+	case len(core) == 1:
+		return anomalyUnwrittenValue, found + ", but no write or cas can have stored that; keep each value as it came, " +
+			"and answer with a definite error only if the request can never take effect"
+	case isPair && first.kind == linear.CAS && culprit.kind == linear.CAS && first.from == culprit.from && first.to != first.from:
+		return anomalyLostUpdate, fmt.Sprintf("the cas of %s and of %s both replaced %d in key %d, and nothing can have stored %[3]d again between them; %[5]s",
+			core[0].client, core[1].client, first.from, r.key, remedy)
+	case isPair && first.completed.Before(culprit.invoked):
+		anomaly = anomalyStaleRead
+		if culprit.from == linear.Missing {
+			anomaly = anomalyMissingKey
+		}
+		return anomaly, fmt.Sprintf("%s, although it began %s after %s got the answer to %q, and no other operation can explain the change; %s",
+			found, quantity.Time(culprit.invoked.Sub(first.completed)), first.client, first.text(), remedy)
+	}
+	return anomalyNotLinearizable, found + ", and no order of the example's operations fits their times and answers, whatever other operations did; " + remedy
+}
+
+func undecidedKeys(at time.Time, firstKey, keys int) problem {
+	return problem{kind: KindUndecided, note: true, at: at, text: fmt.Sprintf("may or may not be linearizable: the search for an order ran out of time or memory "+
+		"for %s, first for key %d; run it again on an idle machine, or with fewer nodes or a lower rate", quantity.Count(keys, "key"), firstKey)}
+}

@@ -1,0 +1,248 @@
+package maelstrom
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/internal/linear"
+	"hearsay/lab/quantity"
+)
+
+// kvMap is a correct store. Its keys are JSON.
+type kvMap map[string]string
+
+// apply returns the fields of the answer to a request.
+func (m kvMap) apply(q labBody) string {
+	key := string(q.Key)
+	value, exists := m[key]
+	switch {
+	case q.Type == typeWrite:
+		m[key] = string(q.Value)
+	case !exists:
+		return `"type":"error","code":20`
+	case q.Type == typeRead:
+		return `"type":"read_ok","value":` + value
+	case value != fmt.Sprint(*q.From):
+		return `"type":"error","code":22`
+	default:
+		m[key] = fmt.Sprint(*q.To)
+	}
+	return `"type":"` + q.Type + `_ok"`
+}
+
+// kvServer answers a request to a node. An empty answer is none.
+type kvServer func(r *rig, node int, q labBody) string
+
+// runLinKV runs clients for 10 s of the network's time, and judges them. The nodes answer every 10 ms, so operations overlap.
+func runLinKV(t *testing.T, perNode int, limit time.Duration, serve kvServer) *rig {
+	r := runningFor(t, LinKV)
+	r.StopPolling()
+	r.StartClients(10*time.Millisecond, 10*time.Second, perNode)
+	for r.Busy() {
+		r.pass(10 * time.Millisecond)
+		r.Poll()
+		for node := 3; node >= 1; node-- {
+			lines := r.input[node]
+			r.input[node] = nil
+			for _, line := range slices.Backward(lines) {
+				r.serveKV(node, line, serve)
+			}
+		}
+	}
+	r.Conclude()
+	r.TakeResults(linear.Check(t.Context(), r.Histories(), limit))
+	return r
+}
+
+func (r *rig) serveKV(node int, line string, serve kvServer) {
+	var m struct {
+		Src  string
+		Body labBody
+	}
+	if err := json.Unmarshal([]byte(line), &m); err != nil {
+		r.t.Fatal(err)
+	}
+	if m.Body.Type == typeInit {
+		return
+	}
+	if answer := serve(r, node, m.Body); answer != "" {
+		r.say(node, m.Src, fmt.Sprintf(`"in_reply_to":%d,%s`, m.Body.MsgID, answer))
+	}
+}
+
+func correctKV() kvServer {
+	store := kvMap{}
+	return func(_ *rig, _ int, q labBody) string { return store.apply(q) }
+}
+
+func TestACorrectStoreIsLinearizable(t *testing.T) {
+	for _, perNode := range []int{1, 2, 3, 4} {
+		r := runLinKV(t, perNode, time.Hour, correctKV())
+		r.wantProblems("")
+		if got := r.Report(); got.Operations < 900 || got.Succeeded != got.Operations || got.Wrong != 0 || len(r.Histories()) < 4 {
+			t.Errorf("%d clients for each node, %d keys: %+v", perNode, len(r.Histories()), got)
+		}
+	}
+}
+
+func TestAStoreMayRefuseRequestsAndApplyUnansweredOnesLate(t *testing.T) {
+	store := kvMap{}
+	var waiting []labBody
+	r := runLinKV(t, 4, time.Hour, func(r *rig, node int, q labBody) string {
+		second := r.Now().Sub(r.atFirstOperation.now) / time.Second
+		switch {
+		case second == 0:
+			return `"type":"error","code":11,"text":"no leader"`
+		case node == 1 && second < 6:
+			waiting = append(waiting, q)
+			return ""
+		case node == 1 && len(waiting) > 0:
+			store.apply(waiting[0])
+			waiting = waiting[1:]
+		}
+		return store.apply(q)
+	})
+	r.wantProblems("unavailable-error no-answer")
+	r.wantText(kindSilent, "for 1s", "normal during a cut", "deadlock")
+	if got := r.Report(); got.Unanswered < 12 || got.Wrong != 0 || r.Broken() {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestAWrongStoreFailsWithItsAnomaly(t *testing.T) {
+	// afterOneSecond is a correct store that then begins to answer one type of request wrongly.
+	afterOneSecond := func(kind string, wrong func(kvMap, labBody) string) kvServer {
+		store := kvMap{}
+		return func(r *rig, _ int, q labBody) string {
+			if q.Type == kind && r.Now().Sub(r.atFirstOperation.now) > time.Second {
+				return wrong(store, q)
+			}
+			return store.apply(q)
+		}
+	}
+	stores := [4]kvMap{{}, {}, {}, {}}
+	for name, c := range map[string]struct {
+		serve   kvServer
+		anomaly string
+		beyond  bool
+		most    int // operations in the example
+	}{
+		"never replicates": {
+			serve:   func(_ *rig, node int, q labBody) string { return stores[node].apply(q) },
+			anomaly: anomalyStaleRead, most: 3,
+		},
+		"acknowledges a write and drops it": {
+			serve:   afterOneSecond(typeWrite, func(m kvMap, q labBody) string { return kvMap{}.apply(q) }),
+			anomaly: anomalyStaleRead, most: 3,
+		},
+		"reads a string": {
+			serve:   afterOneSecond(typeRead, func(kvMap, labBody) string { return `"type":"read_ok","value":"3"` }),
+			anomaly: anomalyUnwrittenValue, most: 1,
+		},
+		"always reads null": {
+			serve:   afterOneSecond(typeRead, func(kvMap, labBody) string { return `"type":"read_ok","value":null` }),
+			anomaly: anomalyMissingKey, beyond: true, most: 2,
+		},
+		"forgets its keys": {
+			serve:   afterOneSecond(typeRead, func(_ kvMap, q labBody) string { return kvMap{}.apply(q) }),
+			anomaly: anomalyMissingKey, beyond: true, most: 2,
+		},
+		"applies a write that it refuses": {
+			serve:   afterOneSecond(typeWrite, func(m kvMap, q labBody) string { m.apply(q); return `"type":"error","code":11` }),
+			anomaly: anomalyUnwrittenValue, most: 2,
+		},
+	} {
+		got := runLinKV(t, 2, time.Hour, c.serve).Report()
+		if got.Wrong == 0 || len(got.Examples) != 1 {
+			t.Errorf("%s: %+v", name, got)
+			continue
+		}
+		if e := got.Examples[0]; e.Anomaly != c.anomaly || e.BeyondMaelstrom != c.beyond || len(e.Operations) > c.most || strings.Contains(e.Text, "%!") || !strings.HasSuffix(e.Text, " keys)") {
+			t.Errorf("%s: %+v", name, e)
+		}
+	}
+}
+
+// judgeRegister judges operations on one key. Each is written as "c1 write 0 3 1 2": the client, the type, from, to, and the
+// seconds of its request and its answer.
+func judgeRegister(t *testing.T, lines ...string) fleet.NodeExample {
+	t.Helper()
+	r := runningFor(t, LinKV)
+	r.countOperation()
+	key := r.driver.(*linKVStore).registerOf(0)
+	for _, line := range lines {
+		op := &registerOp{operation: &operation{node: 1, outcome: outcomeOK}}
+		var kind string
+		var began, ended time.Duration
+		if _, err := fmt.Sscan(line, &op.client, &kind, &op.from, &op.to, &began, &ended); err != nil {
+			t.Fatal(err)
+		}
+		op.kind = map[string]linear.Kind{typeRead: linear.Read, typeWrite: linear.Write, typeCAS: linear.CAS}[kind]
+		op.invoked = r.Now().Add(began * time.Second)
+		op.completed = r.Now().Add(ended * time.Second)
+		key.ops = append(key.ops, op)
+	}
+	r.TakeResults(linear.Check(t.Context(), r.Histories(), time.Hour))
+	if got := r.Report(); got.Wrong != 1 || len(got.Examples) != 1 {
+		t.Fatalf("%+v", got)
+	}
+	return r.Report().Examples[0]
+}
+
+func TestAnExampleHasTheCoreAndTheWriteThatItsCulpritSaw(t *testing.T) {
+	for _, c := range []struct {
+		history                   []string
+		anomaly, text, operations string
+	}{
+		{
+			[]string{"c1 write 0 4 0 1", "c1 write 0 1 2 3", "c2 read 1 0 4 5", "c1 write 0 2 6 7", "c2 read 1 0 9 10"},
+			anomalyStaleRead, `c2 read 1 for key 0, although it began 2.0 s after c1 got the answer to "write 2"`, "write 1, write 2, >read → 1",
+		},
+		{
+			[]string{"c1 write 0 1 0 1", "c1 cas 1 2 2 5", "c2 cas 1 3 3 4"},
+			anomalyLostUpdate, "the cas of c1 and of c2 both replaced 1 in key 0", "write 1, >cas 1 to 2, cas 1 to 3",
+		},
+		{
+			[]string{"c1 write 0 1 0 9", "c2 write 0 2 0 9", "c3 read 1 0 1 2", "c3 read 2 0 3 4", "c3 read 1 0 5 6"},
+			anomalyNotLinearizable, "c3 read 1 for key 0, and no order", "write 1, write 2, read → 1, read → 2, >read → 1",
+		},
+	} {
+		e := judgeRegister(t, c.history...)
+		operations := quantity.Join(e.Operations, ", ", func(op fleet.NodeOperation) string { return map[bool]string{true: ">"}[op.Culprit] + op.Text })
+		if e.Anomaly != c.anomaly || !strings.Contains(e.Text, c.text) || operations != c.operations {
+			t.Errorf("%s: %s: %s", e.Anomaly, e.Text, operations)
+		}
+	}
+}
+
+func TestACheckThatDoesNotFinishIsUndecided(t *testing.T) {
+	r := runLinKV(t, 2, 0, correctKV())
+	r.wantProblems(KindUndecided)
+	r.wantText(KindUndecided, "first for key 0")
+}
+
+func TestAKeyIsReplacedAfterManyUnknownResults(t *testing.T) {
+	r := runLinKV(t, 2, time.Hour, func(*rig, int, labBody) string { return `"type":"error","code":13` })
+	for key, history := range r.Histories() {
+		if len(history) > maxUnknownPerKey+3 { // Each node may have one more in progress.
+			t.Errorf("key %d has %d unknown operations", key, len(history))
+		}
+	}
+	if !r.Broken() {
+		t.Error("a store at which nothing succeeds must fail")
+	}
+}
+
+func TestAStoreThatStopsAnsweringGetsANote(t *testing.T) {
+	r := runningFor(t, LinKV)
+	r.request(1, "")
+	r.timeOut()
+	r.timeOut()
+	r.Conclude()
+	r.wantText("stopped-answering", "n0 stopped answering 10", "deadlock")
+}

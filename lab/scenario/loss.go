@@ -1,0 +1,55 @@
+package scenario
+
+import (
+	"fmt"
+	"slices"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/quantity"
+	"hearsay/lab/watch"
+)
+
+// losses is what a run of nodes knows about the broadcast values that they lack.
+type losses struct {
+	late    int                 // How many of them arrived after the final read.
+	example []fleet.NodeExample // That of the first, if there is any.
+}
+
+// lackingAtNodes is Result.lacking with the value and the reason.
+func (r *run) lackingAtNodes(res *Result, f *watch.Fate) {
+	unlisted := f.Missing
+	defer func() { res.unlisted += unlisted }()
+	byNode := map[string]maelstrom.Loss{}
+	for _, name := range f.Lacking {
+		byNode[name] = r.nodes.Loss(f.Number, maelstrom.Number(name))
+		if byNode[name].Late > 0 {
+			res.losses.late++
+		}
+	}
+	if f.Missing == 0 || len(res.Wrong) >= maxWrong && res.first["lost"] != "" {
+		return
+	}
+	account, err := r.watch.Explain(f.ID)
+	if err != nil {
+		return
+	}
+	for _, x := range account.Missing {
+		if slices.Contains(f.Lacking, x.Name) {
+			res.lacksValue(fmt.Sprintf("%s lacks %s, given to %s", x.Name, account.Text, account.Name), x.Why, byNode[x.Name])
+			unlisted--
+		}
+	}
+}
+
+// lacksValue notes that a node lacks a value. Why is the reason that the messages and reads suggest.
+func (res *Result) lacksValue(what, why string, loss maelstrom.Loss) {
+	if loss.Late > 0 {
+		why = "it arrived " + quantity.Time(loss.Late) + " after the final read began, so it was late, not dropped; the machine or the node's retries were too slow"
+	}
+	loss.Example.Text = what + ": " + why
+	if res.losses.example == nil {
+		res.losses.example = []fleet.NodeExample{loss.Example}
+	}
+	res.wrong("lost", loss.Example.Text)
+}
