@@ -57,6 +57,26 @@ func TestChallengesFiveAndSixHaveTheNodesAndClientsOfFlyIO(t *testing.T) {
 	}
 }
 
+func TestRaftCutsOffEachOfItsNodes(t *testing.T) {
+	source, err := fs.ReadFile(scenarios.Exercises, "exercises/raft.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	sc, err := Parse("raft", source)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cuts := map[string]bool{}
+	for _, step := range sc.Steps {
+		if step.Kind == "isolate" {
+			cuts[step.String()] = true
+		}
+	}
+	if sc.Workload != "lin-kv" || len(cuts) != sc.Peers {
+		t.Errorf("it has the workload %s, %d nodes, and the cuts %v", sc.Workload, sc.Peers, cuts)
+	}
+}
+
 func TestChallengesHaveTheLimitsOfFlyIO(t *testing.T) {
 	for name, c := range map[string]struct {
 		perOperation, p50, most float64
