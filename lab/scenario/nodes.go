@@ -178,7 +178,7 @@ func (res *Result) firstFailure(failed []Expectation) *fleet.NodeFailure {
 	var all []fleet.NodeFailure
 	for _, p := range nodes.Problems {
 		invented := p.Kind == maelstrom.KindInvented && has(inventedKind, "unexpected")
-		if p.Fails || invented || (isWrong(p) || isUndecided(p)) && has(wrongKind) || maelstrom.Missed(p) && has(availabilityKind, refusedKind) {
+		if p.Fails || invented || (isWrong(p) || isUndecided(p) && nodes.Wrong == 0) && has(wrongKind) || maelstrom.Missed(p) && has(availabilityKind, refusedKind) {
 			all = append(all, fleet.NodeFailure{At: p.At, Node: p.Node, Name: p.Name, Text: p.Text})
 		}
 	}

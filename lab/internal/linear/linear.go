@@ -1,7 +1,8 @@
 // Package linear checks whether histories of registers are linearizable, and shrinks those that are not. Porcupine does the search.
 //
 //	linear.go   the operations, and the check of a run's histories
-//	model.go    the register as Porcupine sees it, and the bounds of one search
+//	model.go    the register as Porcupine sees it
+//	search.go   the search for an order of one history, and its bounds
 //	shrink.go   the smallest set of operations that no order explains
 package linear
 
@@ -23,8 +24,8 @@ const (
 const (
 	// TimeLimit bounds the check of one run, with room for a busy machine. Histories that are left then are undecided.
 	TimeLimit = time.Minute
-	// maxShrunk is how many wrong histories are shrunk in search of the smallest example. The others are only counted.
-	maxShrunk = 8
+	// MaxWrong is after how many wrong histories a check stops. They are enough for a small example, and each costs a full search.
+	MaxWrong = 8
 )
 
 // Kind is the type of an operation.
@@ -69,25 +70,25 @@ const (
 type Result struct {
 	Verdict Verdict
 	// Core has the ascending indexes of operations that no order explains, whatever the other operations did. It is nil unless the
-	// history was shrunk.
+	// history is wrong.
 	Core []int
 	// NeedsMissing says that the history is wrong only because reads found no key. It is set only with Core.
 	NeedsMissing bool
 }
 
-// Check judges each history, and then shrinks the first wrong ones. It stops at the limit, or when ctx ends.
+// Check judges the histories in turn, and shrinks the wrong ones. It stops after MaxWrong of those, at the limit, or when ctx ends.
+// The histories that are left then are undecided.
 func Check(ctx context.Context, histories [][]Op, limit time.Duration) []Result {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	results := make([]Result, len(histories))
-	for i, history := range histories {
-		results[i].Verdict = search(ctx, history, keepAll(history))
-	}
-	shrunk := 0
-	for i, history := range histories {
-		if results[i].Verdict == NotLinearizable && shrunk < maxShrunk {
-			results[i].Core, results[i].NeedsMissing = shrink(ctx, history)
-			shrunk++
+	wrong := 0
+	for i := 0; i < len(histories) && wrong < MaxWrong; i++ {
+		result := &results[i]
+		result.Verdict = search(ctx, histories[i], keepAll(histories[i]))
+		if result.Verdict == NotLinearizable {
+			result.Core, result.NeedsMissing = shrink(ctx, histories[i])
+			wrong++
 		}
 	}
 	return results

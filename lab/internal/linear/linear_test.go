@@ -112,12 +112,17 @@ func randomHistory(rng *rand.Rand) (history []Op) {
 func TestVerdictsAndCoresAgreeWithTryingAllOrders(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	verdicts := map[Verdict]int{}
-	for range 3000 {
+	ctx, cancel := context.WithTimeout(t.Context(), noLimit)
+	defer cancel()
+	for range 1500 {
 		history := randomHistory(rng)
 		got := checkOne(t.Context(), history)
 		verdicts[got.Verdict]++
 		if hasOrder(history, keepAll(history), 0, Missing) != (got.Verdict == Linearizable) {
 			t.Fatalf("%+v is judged %+v", history, got)
+		}
+		if deep := newSearcher(ctx, history, keepAll(history)).deepen(); deep != got.Verdict {
+			t.Fatalf("%+v is judged %v by the search for hard histories", history, deep)
 		}
 		if got.Verdict == Linearizable {
 			continue
@@ -137,7 +142,7 @@ func TestVerdictsAndCoresAgreeWithTryingAllOrders(t *testing.T) {
 			core[i] = true
 		}
 	}
-	if verdicts[Linearizable] < 500 || verdicts[NotLinearizable] < 500 || verdicts[Undecided] > 0 {
+	if verdicts[Linearizable] < 250 || verdicts[NotLinearizable] < 250 || verdicts[Undecided] > 0 {
 		t.Errorf("the verdicts are %v", verdicts)
 	}
 }
@@ -159,6 +164,25 @@ func tangle() (history []Op) {
 		history = append(history, write(i%Values, 0, 1))
 	}
 	return append(history, read(Foreign, 2, 3))
+}
+
+func TestManyUnknownWritesDoNotHideAViolation(t *testing.T) {
+	// Each read can be explained by the write beside it, or by an unknown one. Without pruning, that makes 2^20 sets.
+	var history []Op
+	for i := range 20 {
+		at := time.Duration(10 * i)
+		history = append(history, timedOut(write(i%2, 0, 0)), read(i%2, at+1, at+4), write(i%2, at+2, at+3))
+	}
+	history = append(history, write(3, 300, 301), write(4, 302, 303), read(3, 304, 305))
+	if got := checkOne(t.Context(), history); got.Verdict != NotLinearizable || len(got.Core) != 2 {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestTooManyUnknownOperationsAreUndecided(t *testing.T) {
+	if got := checkOne(t.Context(), slices.Repeat([]Op{timedOut(write(1, 0, 0))}, maxUnknown+1)); got.Verdict != Undecided {
+		t.Errorf("%+v", got)
+	}
 }
 
 func TestASearchEndsAtItsTimeLimit(t *testing.T) {
@@ -216,13 +240,14 @@ func busyHistory(rng *rand.Rand, clients, operations int) (history []Op) {
 	return history
 }
 
-// busyRun has 20,000 operations. If it is wrong, each key ends with a stale read, which is the most costly place for one.
+// busyRun has 20,000 operations. If it is wrong, its last keys end with a read that misses a write. That is the most costly place.
 func busyRun(clients int, wrong bool) (histories [][]Op) {
 	const perKey = 250
 	rng := rand.New(rand.NewPCG(3, 4))
-	for range 20_000 / perKey {
+	const keys = 20_000 / perKey
+	for key := range keys {
 		history := busyHistory(rng, clients, perKey)
-		if wrong {
+		if wrong && key >= keys-MaxWrong {
 			history = append(history, write(1, time.Second, time.Second+1), read(Missing, time.Second+2, time.Second+3))
 		}
 		histories = append(histories, history)
@@ -239,13 +264,14 @@ func wantAll(t testing.TB, results []Result, want Verdict) {
 	}
 }
 
-func TestALongRunIsDecidedAndOnlyItsFirstWrongKeysAreShrunk(t *testing.T) {
+func TestALongRunIsDecided(t *testing.T) {
 	wantAll(t, Check(t.Context(), busyRun(6, false), noLimit), Linearizable)
-	results := Check(t.Context(), busyRun(6, true)[:maxShrunk+1], noLimit)
-	wantAll(t, results, NotLinearizable)
-	if len(results[maxShrunk-1].Core) != 2 || results[maxShrunk].Core != nil {
-		t.Errorf("%+v", results)
-	}
+}
+
+func TestACheckStopsAfterEnoughWrongKeys(t *testing.T) {
+	results := Check(t.Context(), slices.Repeat([][]Op{{read(1, 2, 3)}}, MaxWrong+1), noLimit)
+	wantAll(t, results[:MaxWrong], NotLinearizable)
+	wantAll(t, results[MaxWrong:], Undecided)
 }
 
 // BenchmarkRun checks 20,000 operations of three and of five nodes. It reports all memory that the process has taken from the system.
@@ -255,7 +281,11 @@ func BenchmarkRun(b *testing.B) {
 			b.Run(fmt.Sprintf("clients=%d/wrong=%v", clients, want == NotLinearizable), func(b *testing.B) {
 				histories := busyRun(clients, want == NotLinearizable)
 				for b.Loop() {
-					wantAll(b, Check(b.Context(), histories, TimeLimit), want)
+					results := Check(b.Context(), histories, TimeLimit)
+					if want == NotLinearizable {
+						results = results[len(results)-MaxWrong:]
+					}
+					wantAll(b, results, want)
 				}
 				var memory runtime.MemStats
 				runtime.ReadMemStats(&memory)

@@ -1,14 +1,14 @@
 package linear
 
 import (
-	"context"
+	"math/rand/v2"
 	"time"
 
 	"github.com/anishathalye/porcupine"
 )
 
-// maxStates bounds how many partial orders one search remembers. Each takes about 200 bytes. Beyond it the search is undecided.
-const maxStates = 750_000
+// maxUnknown is how many unknown operations fit a set of bits. A history with more is undecided.
+const maxUnknown = 64
 
 // state is a register after some order of operations.
 type state struct {
@@ -35,6 +35,8 @@ const (
 type step struct {
 	Op
 	role role
+	// mark identifies the step in a set. An unknown step has a bit of its own, and any other a random number.
+	mark uint64
 }
 
 // after returns the state that follows a step, and whether the step is possible.
@@ -62,15 +64,6 @@ func (s state) after(x step) (state, bool) {
 	return state{values: bit(x.From)}, true
 }
 
-func (s state) hash() uint64 {
-	const spread = 0x9e3779b97f4a7c15 // Porcupine combines this hash with another by XOR, so it must use all bits.
-	h := uint64(s.values)
-	if s.unobserved {
-		h |= 1 << 8
-	}
-	return h * spread
-}
-
 // stepsOf turns a history into Porcupine's. Only the operations that keep marks must take effect as they were recorded. Any other
 // read is dropped, and any other write or cas may store its value or not. That only permits more orders, so if no order exists for
 // the result, none exists for the whole history.
@@ -81,8 +74,10 @@ func stepsOf(history []Op, keep []bool) []porcupine.Operation {
 	}
 	end := int64(last) + 1
 	steps := []porcupine.Operation{{Input: step{role: ending}, Call: end, Return: end}}
+	marks := rand.NewPCG(1, 1)
+	unknowns := 0
 	for i, op := range history {
-		x := step{Op: op}
+		x := step{Op: op, mark: marks.Uint64()}
 		returns := int64(op.Return)
 		if !keep[i] {
 			if !op.Stores() {
@@ -93,47 +88,11 @@ func stepsOf(history []Op, keep []bool) []porcupine.Operation {
 		}
 		if op.Unknown {
 			x.role = unknown
+			x.mark = 1 << unknowns
+			unknowns++
 			returns = end + 1
 		}
 		steps = append(steps, porcupine.Operation{Input: x, Call: int64(op.Call), Return: returns})
 	}
 	return steps
-}
-
-// search looks for an order of a history, of which it keeps some operations as stepsOf describes. Ctx must have a deadline.
-func search(ctx context.Context, history []Op, keep []bool) Verdict {
-	deadline, _ := ctx.Deadline()
-	left := time.Until(deadline)
-	if left <= 0 { // Porcupine takes that for no limit.
-		return Undecided
-	}
-	// Porcupine has no bound on memory. It remembers each state after a possible step, unless it finds an equal one.
-	states := 0
-	gaveUp := false
-	model := porcupine.Model{
-		Init: func() any { return state{values: bit(Missing)} },
-		Step: func(before, input, _ any) (bool, any) {
-			gaveUp = gaveUp || states > maxStates || ctx.Err() != nil
-			next, possible := before.(state).after(input.(step))
-			if gaveUp || !possible {
-				return false, nil
-			}
-			states++
-			return true, next
-		},
-		Equal: func(a, b any) bool {
-			if a == b {
-				states--
-			}
-			return a == b
-		},
-		Hash: func(s any) uint64 { return s.(state).hash() },
-	}
-	switch result := porcupine.CheckOperationsTimeout(model, stepsOf(history, keep), left); {
-	case result == porcupine.Ok:
-		return Linearizable
-	case result == porcupine.Illegal && !gaveUp:
-		return NotLinearizable
-	}
-	return Undecided
 }

@@ -60,7 +60,6 @@ func (c *Cluster) TakeResults(results []linear.Result) {
 	if !ok {
 		return
 	}
-	var wrong int
 	var undecided []*register
 	var examples []fleet.NodeExample
 	for i, result := range results {
@@ -68,21 +67,22 @@ func (c *Cluster) TakeResults(results []linear.Result) {
 		case linear.Undecided:
 			undecided = append(undecided, k.keys[i])
 		case linear.NotLinearizable:
-			wrong++
-		}
-		if result.Core != nil {
 			examples = append(examples, k.example(k.keys[i], result))
 		}
 	}
-	if wrong > 0 {
+	if wrong := len(examples); wrong > 0 {
 		smallest := slices.MinFunc(examples, func(a, b fleet.NodeExample) int { return exampleCost(a) - exampleCost(b) })
-		smallest.Text += fmt.Sprintf(" (not linearizable: %s of %s)", quantity.Number(wrong), quantity.Count(len(results), "key"))
+		smallest.Text += fmt.Sprintf(" (not linearizable: %d of %s)", wrong, quantity.Count(len(results)-len(undecided), "checked key"))
 		c.anomaly(smallest)
 		c.report.Wrong += wrong - 1
 	}
 	if len(undecided) > 0 {
 		first := undecided[0].ops[0]
-		c.complain(c.nodes[first.node-1], undecidedKeys(first.invoked, undecided[0].key, len(undecided)))
+		p := undecidedKeys(first.invoked, undecided[0].key, len(undecided))
+		if len(examples) == linear.MaxWrong {
+			p.text = fmt.Sprintf("has %s that the check skipped, since it stops after %d wrong ones", quantity.Count(len(undecided), "key"), linear.MaxWrong)
+		}
+		c.complain(c.nodes[first.node-1], p)
 	}
 }
 
