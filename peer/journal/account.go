@@ -13,7 +13,7 @@ import (
 
 // Consult sets the function that the log calls to learn whether the peer has all messages of a time range. Without such a
 // function, the log assumes that the peer has them all.
-func (g *Log) Consult(judge func(lack.Query) lack.Verdict) { g.reading.judge = judge }
+func (g *Log) Consult(judge func(lack.Query) lack.Verdict) { g.reading.setJudge(judge) }
 
 // Overdue records whether a neighbor has announced messages that should have arrived by now. While messages are overdue, no
 // reader's position counts as caught up.

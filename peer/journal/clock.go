@@ -18,6 +18,9 @@ type logClock struct {
 // now returns the current log time, as set by the last call of Log.Advance.
 func (c *logClock) now() time.Duration { return c.evidence.Now() }
 
+// setWallAhead records how far the wall clock has been set forward since the peer started.
+func (c *logClock) setWallAhead(ahead time.Duration) { c.wallAhead = ahead }
+
 // instant converts a time.Time to log time.
 func (c *logClock) instant(t time.Time) time.Duration { return loss.Bounded(t.Sub(c.started)) }
 

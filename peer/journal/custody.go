@@ -44,15 +44,29 @@ func (g *Log) Unshared() time.Time { return g.clock.started.Add(g.store.custody.
 // next local message. Shared has a separate note written if the peer is leaving, or if the next startup would otherwise treat
 // many acknowledged messages as unacknowledged.
 func (g *Log) Shared(until time.Duration, leaving bool) {
-	c := &g.store.custody
-	if until <= c.unshared {
-		return
-	}
-	if leaving || until-c.unshared > catchUpAfter {
+	step := g.store.custody.acknowledge(until)
+	if step > catchUpAfter || leaving && step > 0 {
 		g.evidence.SaveAgain()
 	}
-	c.unshared = until
 }
+
+// acknowledge records that a neighbor has all messages dated before until. It returns how far the acknowledged time advanced.
+func (c *custody) acknowledge(until time.Duration) (step time.Duration) {
+	if until <= c.unshared {
+		return 0
+	}
+	step = until - c.unshared
+	c.unshared = until
+	return step
+}
+
+// restore sets the state that the data folder reports at startup.
+func (c *custody) restore(unshared, behind time.Duration) {
+	*c = custody{unshared: unshared, behind: behind}
+}
+
+// noteHold records that the data folder has a message whose date was moved forward by a downtime.
+func (c *custody) noteHold() { c.holds = true }
 
 // isUnshared reports whether the last message of o is local and unacknowledged. The next startup may move the date of such a
 // message forward.

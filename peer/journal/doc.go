@@ -26,7 +26,7 @@
 //
 // A Log has these. Each holds the parts that it needs, and none holds the Log. The Log itself has only the order in which a
 // message is added, a chunk evicted (log.go) and a disk restored (restore.go). Its other methods forward to a part. Those for readers
-// are in log_read.go.
+// are in log_read.go. Only a part's own methods write its fields.
 //
 //	store          what is kept, in memory or in the files       store.go, hole.go
 //	  memory       the chunks                                    memory.go, relink.go

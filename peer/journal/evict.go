@@ -43,7 +43,7 @@ type demand struct {
 	backfillBegan time.Duration // when the first message of the latest backfill arrived
 	backfillLast  time.Duration // when the last message of the latest backfill arrived
 	backfillRoom  int           // how many more bytes of the latest backfill may be protected from eviction
-	noRoom        uint64        // how many messages were evicted during their own backfill
+	noRoom        uint64        // how many messages were evicted during their own backfill, or refused for lack of room
 
 	settles int // counts the calls of Log.Settle; when it changes, readers check for backfilled messages
 	// slack is the number of extra calls of Log.Settle for which a reader's wait stays valid. It is 1 for a log with a data
@@ -80,6 +80,12 @@ func (d *demand) grow(now time.Duration) {
 	}
 	d.looked = false
 }
+
+// settle implements [Log.Settle].
+func (d *demand) settle() { d.settles++ }
+
+// extendWaits keeps a reader's wait valid for one more call of [Log.Settle]. A log with a data folder needs that; see d.slack.
+func (d *demand) extendWaits() { d.slack = 1 }
 
 // noteBackfill is called before a backfilled message is added. limit is the log's size limit in bytes.
 func (d *demand) noteBackfill(mem *memory, limit int, now time.Duration) {
@@ -147,6 +153,9 @@ func (d *demand) countNoRoom(mem *memory, c *Chunk, now time.Duration) {
 		d.noRoom += uint64(len(c.entries))
 	}
 }
+
+// countRefused adds messages to d.noRoom that are not backfilled because the data folder has no room for them.
+func (d *demand) countRefused(messages uint64) { d.noRoom += messages }
 
 // endsAtChange keeps delayed and timely messages in separate chunks. It closes c if the next message is of the other kind, and
 // reports whether it did. A chunk smaller than 1/chunkShare of a full chunk stays open, which bounds the number of chunks.

@@ -68,6 +68,29 @@ func (fs *fileStore) date(at time.Duration) int64 {
 	return fs.zero + int64(at)
 }
 
+// setExpiredBefore records that each run of messages that ended before then has expired. It does not update the origins.
+func (fs *fileStore) setExpiredBefore(then time.Duration) { fs.expiredBefore = fs.date(then) }
+
+// trackUnsaved records the cursor that yields the messages to save.
+func (fs *fileStore) trackUnsaved(u *Unsaved) { fs.unsaved = u }
+
+// queueFetch queues a disk read for the caller of [Log.Fetches].
+func (fs *fileStore) queueFetch(f *Fetch) { fs.fetches = append(fs.fetches, f) }
+
+// takeFetches implements [Log.Fetches].
+func (fs *fileStore) takeFetches() []*Fetch {
+	due := fs.fetches
+	fs.fetches = nil
+	return due
+}
+
+// takeHoled implements [Log.Holed].
+func (fs *fileStore) takeHoled() []*Origin {
+	holed := fs.holed
+	fs.holed = nil
+	return holed
+}
+
 // takeCatalog switches to a new catalog, and returns the origins whose holes have changed.
 func (fs *fileStore) takeCatalog(c *segment.Catalog) (damaged []*Origin) {
 	gone := map[*segment.Extent]bool{}
@@ -128,7 +151,7 @@ func (fs *fileStore) restock(o *Origin, added []*segment.Part, gone map[*segment
 // expire drops the runs whose messages were all published before then. The saver may delete their files later. expire also
 // starts a verification pass when one is due.
 func (fs *fileStore) expire(then time.Duration) {
-	fs.expiredBefore = fs.date(then)
+	fs.setExpiredBefore(then)
 	if fs.verifying == nil && fs.evidence.Now()-fs.verifyingSince >= verifyEvery {
 		fs.verifyingSince = fs.evidence.Now()
 		fs.lastVerified = ""
@@ -214,7 +237,7 @@ func (fs *fileStore) hasRoom(o *Origin, h *Hole) bool {
 	}
 	if h.Awaited && !o.hadNoRoom {
 		o.hadNoRoom = true
-		fs.demand.noRoom += h.High - h.Low
+		fs.demand.countRefused(h.High - h.Low)
 	}
 	return false
 }

@@ -12,12 +12,25 @@ import (
 // Attach makes lane the log for the transient messages of g. The lane must be empty.
 func (g *Log) Attach(lane *Log) {
 	g.lane = lane
-	g.reading.lane = &lane.reading
-	lane.reading.presenter.transient = true
-	lane.values.transient = true
-	lane.values.table = g.values.table
-	lane.clock.wallAhead = g.clock.wallAhead
-	lane.store.memory.onBurst = g.store.memory.onBurst
+	g.reading.attachLane(&lane.reading)
+	lane.values.becomeLaneOf(g.values)
+	lane.clock.setWallAhead(g.clock.wallAhead)
+	lane.store.memory.setOnBurst(g.store.memory.onBurst)
+}
+
+// attachLane makes lane serve the transient messages for the readers of d.
+func (d *reading) attachLane(lane *reading) {
+	d.lane = lane
+	lane.presenter.becomeLane()
+}
+
+// becomeLane makes pr the presenter of the log of transient messages.
+func (pr *presenter) becomeLane() { pr.transient = true }
+
+// becomeLaneOf makes k offer transient messages to the main log's table of values, in place of its own table.
+func (k *keptValues) becomeLaneOf(main *keptValues) {
+	k.transient = true
+	k.table = main.table
 }
 
 // Lane returns the log of transient messages. It returns nil until the mesh has had a transient message.

@@ -19,7 +19,7 @@ func (g *Log) Stored(c *segment.Catalog) (damaged []*Origin) {
 // Fetches returns the disk reads that were queued since the last call. The caller must run them.
 func (g *Log) Fetches() (due []*Fetch) {
 	if s := g.store.files; s != nil {
-		due, s.fetches = s.fetches, nil
+		due = s.takeFetches()
 	}
 	return due
 }
@@ -38,7 +38,7 @@ func (g *Log) Unsaved() Unsaved {
 func (g *Log) NextUnsaved(u *Unsaved, r *Record) bool {
 	g.demand.look(u.at)
 	if g.store.files != nil {
-		g.store.files.unsaved = u
+		g.store.files.trackUnsaved(u)
 	}
 	if body := u.notes.Next(g.evidence, g.store.view()); body != nil {
 		*r = Record{Note: true, Published: g.Now(), Unshared: g.Unshared(), Body: body}
@@ -66,8 +66,7 @@ func (g *Log) DiskBehind() bool {
 // Holed returns the origins that got a new hole since the last call, because messages were evicted before they were saved.
 func (g *Log) Holed() (holed []*Origin) {
 	if s := g.store.files; s != nil {
-		holed = s.holed
-		s.holed = nil
+		holed = s.takeHoled()
 	}
 	return holed
 }

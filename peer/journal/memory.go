@@ -329,3 +329,22 @@ func (mem *memory) recount(now, retain, grace time.Duration) (bytes, messages in
 	}
 	return bytes, messages, nil
 }
+
+// setOnBurst implements [Log.OnBurst].
+func (mem *memory) setOnBurst(prepare func([]byte)) { mem.onBurst = prepare }
+
+// countSweep records a call of [Log.Expire]. Each reader then counts its missed messages at its next Read.
+func (mem *memory) countSweep() { mem.sweeps++ }
+
+// noteCrowdedOut is called before c is evicted for lack of space.
+func (mem *memory) noteCrowdedOut(c *Chunk) { mem.crowdedOut = max(mem.crowdedOut, c.newest) }
+
+// addSpare keeps a buffer of chunkMax bytes, so that a new chunk can reuse it during [Log.Restore].
+func (mem *memory) addSpare(buf []byte) { mem.spare = append(mem.spare, buf) }
+
+// finishRestore records that all messages added so far were loaded from disk, and frees the spare buffers.
+func (mem *memory) finishRestore() {
+	mem.spare = nil
+	mem.restoredEnd = mem.end()
+	mem.restored = mem.appended.all
+}

@@ -76,7 +76,7 @@ func (fs *fileStore) verifyNext() {
 		if (x.Unread || fs.verifyingSince > 0) && x.Name > fs.lastVerified {
 			fs.lastVerified = x.Name
 			fs.verifying = &Fetch{verify: x}
-			fs.fetches = append(fs.fetches, fs.verifying)
+			fs.queueFetch(fs.verifying)
 			return
 		}
 	}

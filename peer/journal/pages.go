@@ -64,7 +64,7 @@ func (p *Pages) ask(fs *fileStore, f *Fetch) bool {
 	}
 	p.fetch = f
 	p.next = 0
-	fs.fetches = append(fs.fetches, f)
+	fs.queueFetch(f)
 	return true
 }
 

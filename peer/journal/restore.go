@@ -70,10 +70,9 @@ func (g *Log) restoreAll(s *Saved, table Table) Restored {
 		run, m := h.take()
 		g.restore(s, run.origin, m, table.Clock(m.published))
 		if free := s.release(m); cap(free) == chunkMax && g.Limit/chunkShare >= chunkMax {
-			g.store.memory.spare = append(g.store.memory.spare, free)
+			g.store.memory.addSpare(free)
 		}
 	}
-	g.store.memory.spare = nil
 	for _, run := range runs {
 		did.Holes += g.arrangeHoles(run.origin)
 		run.origin.claim.Restore(run.origin.Upto)
@@ -81,8 +80,7 @@ func (g *Log) restoreAll(s *Saved, table Table) Restored {
 	did.Messages = g.Messages
 	did.Publishers = len(runs)
 	did.Evicted = s.dropped + total - g.Messages
-	g.store.memory.restoredEnd = g.store.memory.end()
-	g.store.memory.restored = g.store.memory.appended.all
+	g.store.memory.finishRestore()
 	*s = Saved{}
 	return did
 }

@@ -18,6 +18,9 @@ type store struct {
 	custody custody     // tracks which local messages no neighbor has acknowledged
 }
 
+// attachFiles makes s retain the messages in the data folder too.
+func (s *store) attachFiles(files *fileStore) { s.files = files }
+
 // nextStored returns the first run of messages of o that a cursor may have to read from disk. The run follows sequence number
 // after, and has a message published at or after since.
 func (s *store) nextStored(o *Origin, after uint64, since time.Duration) (segment.Run, bool) {
