@@ -8,29 +8,35 @@ import (
 // Client is the value of Packet.From or Packet.To for the lab's client.
 const Client = -1
 
-// maxBodyBytes limits the total body size of the messages in a Log. Above it, the oldest quarter of the packets is dropped.
+// maxBodyBytes limits the total body size of the messages in a Log. The oldest packets are dropped until a new body fits.
+// A single body that exceeds the limit is kept alone.
 const maxBodyBytes = 16 << 20
 
 // Message is like Sent, but for one Maelstrom message with a type and a body.
 func (l *Log) Message(from, to int, kind, body string, now, due time.Time) uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.packets) == maxPackets || l.bodyBytes > maxBodyBytes {
-		old := l.packets[:len(l.packets)/4]
-		for i := range old {
-			l.bodyBytes -= len(old[i].Frames[0].Text)
-		}
-		if l.spill != nil {
-			l.spill(slices.Clone(old))
-		}
-		l.dropped += uint64(len(old))
-		l.packets = slices.Delete(l.packets, 0, len(old))
+	for len(l.packets) == maxPackets || len(l.packets) > 0 && l.bodyBytes+len(body) > maxBodyBytes {
+		l.dropOldestQuarter()
 	}
 	l.bodyBytes += len(body)
 	number := l.dropped + uint64(len(l.packets)) + 1
 	frames := []Frames{{Verb: kind, Count: 1, Text: body}}
 	l.packets = append(l.packets, Packet{Number: number, From: from, To: to, Sent: Millis(now), Due: Millis(due), Frames: frames})
 	return number
+}
+
+// dropOldestQuarter drops a quarter of the packets that Message has added, and at least one. The log must not be empty.
+func (l *Log) dropOldestQuarter() {
+	old := l.packets[:max(len(l.packets)/4, 1)]
+	for i := range old {
+		l.bodyBytes -= len(old[i].Frames[0].Text)
+	}
+	if l.spill != nil {
+		l.spill(slices.Clone(old))
+	}
+	l.dropped += uint64(len(old))
+	l.packets = slices.Delete(l.packets, 0, len(old))
 }
 
 // Lost notes that a packet will never arrive, and why. HasArrived reports that like an arrival.

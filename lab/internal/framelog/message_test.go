@@ -24,6 +24,25 @@ func TestBodiesAreBounded(t *testing.T) {
 	}
 }
 
+func TestLargeBodiesStayWithinTheLimit(t *testing.T) {
+	large := strings.Repeat("x", maxBodyBytes*2/3)
+	now := time.Unix(1, 0)
+	for _, smallFirst := range []int{0, 100} {
+		var l Log
+		spilled := 0
+		l.spill = func(packets []Packet) { spilled += len(packets) }
+		for range smallFirst {
+			l.Message(1, 2, "gossip", "{}", now, now)
+		}
+		for range 4 {
+			number := l.Message(1, 2, "gossip", large, now, now)
+			if l.bodyBytes > maxBodyBytes || uint64(spilled+len(l.packets)) != number {
+				t.Fatalf("after message %d, %d packets of %d bytes are kept, and %d are spilled", number, len(l.packets), l.bodyBytes, spilled)
+			}
+		}
+	}
+}
+
 func TestAStepStopsAtADropAndAtTheClientOnlyIfAsked(t *testing.T) {
 	var l Log
 	send := func(ms int64, from, to int, kind string) uint64 {
