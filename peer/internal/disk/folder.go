@@ -255,8 +255,11 @@ func (f *Folder) Sync(name string) error {
 	if f.listed {
 		return nil
 	}
+	if err := SyncFolder(f.path); err != nil {
+		return err
+	}
 	f.listed = true
-	return SyncFolder(f.path)
+	return nil
 }
 
 // Mark renames the empty file former to name. If former is "" or does not exist, Mark creates the file.
