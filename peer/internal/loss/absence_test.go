@@ -235,7 +235,7 @@ func TestALateArrivalIsNeverForgottenAndOnlyALimitOrItsAgeWidensIt(t *testing.T)
 			l.arrived = l.published + time.Duration(rapid.IntRange(2, 9).Draw(t, "took"))*s
 			added = append(added, l)
 			all.add(l, limit)
-			if all.add(l, limit) || len(all.recent) > limit {
+			if isNews, _ := all.add(l, limit); isNews || len(all.recent) > limit {
 				t.Fatalf("%v is news twice, or there are too many: %v", l, all.recent)
 			}
 			all.age(aged)

@@ -48,6 +48,8 @@ const (
 
 	limitDoubts     = "doubts"
 	limitSuspicions = "suspicions"
+	limitLate       = "late-arrivals"
+	limitReported   = "reported-losses"
 )
 
 func (e *Evidence) overflow(limit string) {

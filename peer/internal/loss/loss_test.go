@@ -195,7 +195,10 @@ func TestLateArrivalsOfOtherDaysDoNotAddUp(t *testing.T) {
 	all := newPeer(1).late
 	for d := range 3 * maxLate {
 		at := time.Duration(d) * day
-		if late := (lateArrival{at, at + time.Minute}); !all.add(late, maxLate) || all.add(late, maxLate) {
+		late := lateArrival{at, at + time.Minute}
+		first, _ := all.add(late, maxLate)
+		second, _ := all.add(late, maxLate)
+		if !first || second {
 			t.Fatalf("the late arrival of day %d is not news exactly once", d)
 		}
 	}
