@@ -56,7 +56,7 @@ func (o *Outbox) Accept(now time.Time, p *Post, parent wire.Context) (Receipt, e
 // AcceptOnce is like Accept, but deduplicates by the post's key even if the key is empty. It is shared: call it under the
 // node's lock.
 func (o *Outbox) AcceptOnce(now time.Time, p *Post, parent wire.Context) (Receipt, error) {
-	return o.once(now, p, func() (Receipt, error) { return o.accept(now, p, parent) })
+	return o.acceptUnlessRetry(now, p, func() (Receipt, error) { return o.accept(now, p, parent) })
 }
 
 // AcceptOwn accepts a transient message that the peer sends for itself. The message must have a topic. Flush does not wait for
@@ -88,12 +88,12 @@ func (o *Outbox) accept(now time.Time, p *Post, parent wire.Context) (Receipt, e
 		if err != nil {
 			return Receipt{}, err
 		}
-		return o.added(now, p, id, parent), nil
+		return o.newReceipt(now, p, id, parent), nil
 	}
 	if err := o.admit(p.Lane()); err != nil {
 		return Receipt{}, err
 	}
-	return o.added(now, p, o.addHeaded(now, p, p.head(), parent), parent), nil
+	return o.newReceipt(now, p, o.addHeaded(now, p, p.head(), parent), parent), nil
 }
 
 // admit returns an error if the lane cannot accept a message now.
@@ -132,15 +132,16 @@ func (o *Outbox) addHeaded(now time.Time, p *Post, head *wire.Head, parent wire.
 	return id
 }
 
-// added returns the receipt for a newly queued post, and records how it is traced. It is not called for a retry.
-func (o *Outbox) added(now time.Time, p *Post, id ID, parent wire.Context) Receipt {
-	r := o.sent(p, id, parent)
+// newReceipt returns the receipt for a newly queued post, and records how it is traced. It is not called for a retry.
+func (o *Outbox) newReceipt(now time.Time, p *Post, id ID, parent wire.Context) Receipt {
+	r := o.receiptForCaller(p, id, parent)
 	r.NotSampled = o.noteTracing(now, p, id, parent)
 	return r
 }
 
-// sent records that the most recently queued message comes from a caller, so that Flush waits for it. It returns the receipt.
-func (o *Outbox) sent(p *Post, id ID, parent wire.Context) Receipt {
+// receiptForCaller records that the most recently queued message comes from a caller, so that Flush waits for it. It returns the
+// receipt.
+func (o *Outbox) receiptForCaller(p *Post, id ID, parent wire.Context) Receipt {
 	if p.Transient {
 		o.sentTransient = o.lanes[Transient].Accepted()
 	}

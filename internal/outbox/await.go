@@ -186,7 +186,7 @@ func (o *Outbox) settle(now time.Time) {
 			r.own = acks.ticket(r.Spans)
 		}
 		late := !now.Before(r.until)
-		coming := late && o.coming(now, r) && !planted.On(planted.IgnoreProgress)
+		coming := late && o.expectsCopies(now, r) && !planted.On(planted.IgnoreProgress)
 		if coming && now.Before(r.limit) {
 			r.until = now.Add(min(reviewEvery, r.limit.Sub(now)))
 			late = false
@@ -210,9 +210,9 @@ func (o *Outbox) settle(now time.Time) {
 	})
 }
 
-// coming reports whether a request still lacks copies at neighbors, and enough neighbors have recently made progress to provide
-// them.
-func (o *Outbox) coming(now time.Time, r *Request) (coming bool) {
+// expectsCopies reports whether a request still lacks copies at neighbors, and enough neighbors have recently made progress to
+// provide them.
+func (o *Outbox) expectsCopies(now time.Time, r *Request) (coming bool) {
 	needed := r.Copies
 	if r.own == nil && !o.cfg.Visitor || r.own != nil && r.own.err == nil {
 		needed--

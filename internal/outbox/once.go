@@ -7,8 +7,8 @@ import (
 	"hearsay/internal/segment"
 )
 
-// once calls accept and remembers the post's key, unless the post is a retry.
-func (o *Outbox) once(now time.Time, p *Post, accept func() (Receipt, error)) (Receipt, error) {
+// acceptUnlessRetry calls accept and remembers the post's key, unless the post is a retry.
+func (o *Outbox) acceptUnlessRetry(now time.Time, p *Post, accept func() (Receipt, error)) (Receipt, error) {
 	head := p.head()
 	if p.Keep {
 		head.Version = 1
@@ -19,7 +19,7 @@ func (o *Outbox) once(now time.Time, p *Post, accept func() (Receipt, error)) (R
 		return Receipt{}, ErrKeyUsed
 	case known:
 		o.saveAgain(now, retry.Resave)
-		r := o.sent(p, retry.ID, retry.Parent)
+		r := o.receiptForCaller(p, retry.ID, retry.Parent)
 		r.Repeated = p.Bulk
 		return r, nil
 	}

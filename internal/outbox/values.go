@@ -20,10 +20,10 @@ func (o *Outbox) AcceptValue(now time.Time, p *Post, parent wire.Context) (Recei
 		if o.closed {
 			return Receipt{}, ErrClosed
 		}
-		return o.added(now, p, o.addHeaded(now, p, head, parent), parent), nil
+		return o.newReceipt(now, p, o.addHeaded(now, p, head, parent), parent), nil
 	}
 	if p.Key != "" {
-		return o.once(now, p, accept)
+		return o.acceptUnlessRetry(now, p, accept)
 	}
 	return accept()
 }
@@ -57,7 +57,7 @@ func (o *Outbox) AcceptDated(now time.Time, p *Post, parent wire.Context, date D
 		return Receipt{}, err
 	}
 	head.Version = min(version, wire.MaxVersion)
-	return o.added(now, p, o.addHeaded(now, p, head, parent), parent), nil
+	return o.newReceipt(now, p, o.addHeaded(now, p, head, parent), parent), nil
 }
 
 func (o *Outbox) valueMustWait(p *Post) bool {

@@ -42,7 +42,7 @@ func (v *view) setWanted(now time.Time, wanted bool) {
 	}
 	v.wanted = wanted
 	v.changes = nil
-	v.callDue = wanted && !v.linkedAt.IsZero() && v.calledAt.IsZero() && !v.heardAll(now)
+	v.callDue = wanted && !v.linkedAt.IsZero() && v.calledAt.IsZero() && !v.hasAllHeartbeats(now)
 	tooLarge := !wanted && v.bytes > idleViewBytes
 	for _, h := range v.holders {
 		h.askAt = now
@@ -52,8 +52,8 @@ func (v *view) setWanted(now time.Time, wanted bool) {
 	}
 }
 
-// heardAll reports whether the peer has had links long enough to receive a heartbeat from every holder.
-func (v *view) heardAll(now time.Time) bool {
+// hasAllHeartbeats reports whether the peer has had links long enough to receive a heartbeat from every holder.
+func (v *view) hasAllHeartbeats(now time.Time) bool {
 	return now.Sub(v.linkedAt) > periodFor(len(v.holders)+1)+callFor
 }
 

@@ -96,7 +96,9 @@ func (s *Saver) budget() int64 {
 
 // stuck reports whether settleTime is over, but a disk error keeps the saver from settling. The disk may be full, so the saver
 // must then apply the lower budget to free space.
-func (s *Saver) stuck() bool { return s.retention.settling && !s.settled() && s.status.Err != nil }
+func (s *Saver) stuck() bool {
+	return s.retention.settleTimePassed && !s.settled() && s.status.Err != nil
+}
 
 // firstIsOutdated reports whether the other segments fill the budget with messages that are at least as new as the newest
 // message of the first segment.

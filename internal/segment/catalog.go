@@ -224,8 +224,9 @@ func (s *Saver) dropIndex(segment *Segment) {
 	}
 }
 
-// tendCatalog runs at the end of each Step. It rescans one suspect segment, and publishes a new catalog if anything has changed.
-func (s *Saver) tendCatalog(now time.Time) {
+// updateCatalog runs at the end of each Step. It rescans one suspect segment, and publishes a new catalog if anything has
+// changed.
+func (s *Saver) updateCatalog(now time.Time) {
 	c := s.catalog
 	if c == nil {
 		return

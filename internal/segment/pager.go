@@ -75,14 +75,14 @@ type Pager struct {
 	ready   []readyRecord
 
 	// These fields describe the page that is being read.
-	query     *Query
-	sink      Sink
-	cursors   []cursor
-	byOrigin  map[wire.Origin]*cursor
-	prefixes  []uint64
-	selective bool
-	reads     int
-	gave      bool // the page has made progress: it has a stop, or a message not older than Want.Since
+	query        *Query
+	sink         Sink
+	cursors      []cursor
+	byOrigin     map[wire.Origin]*cursor
+	prefixes     []uint64
+	selective    bool
+	reads        int
+	madeProgress bool // the page has made progress: it has a stop, or a message not older than Want.Since
 }
 
 type cachedTable struct {
@@ -123,7 +123,7 @@ func (p *Pager) Page(q *Query, sink Sink) Outcome {
 		switch {
 		case c == nil:
 			return Outcome{Next: math.MaxInt64}
-		case c.at > horizon, p.gave && (sink.Full() || p.reads >= pageReads):
+		case c.at > horizon, p.madeProgress && (sink.Full() || p.reads >= pageReads):
 			return Outcome{Next: c.at}
 		}
 		if x := c.part.In; !p.step(c) {
@@ -136,7 +136,7 @@ func (p *Pager) begin(q *Query, sink Sink) {
 	p.query = q
 	p.sink = sink
 	p.reads = 0
-	p.gave = false
+	p.madeProgress = false
 	p.prefixes = p.prefixes[:0]
 	p.selective = q.Filters != nil
 	for _, f := range q.Filters {
@@ -211,7 +211,7 @@ func (p *Pager) after(seq uint64) uint64 {
 func (p *Pager) moveBehind(c *cursor, seq uint64, published int64) {
 	if published >= c.Since {
 		c.Since = math.MinInt64
-		p.gave = true
+		p.madeProgress = true
 	}
 	c.From = p.after(seq)
 	c.done = seq == c.To
@@ -234,7 +234,7 @@ func (p *Pager) pass(c *cursor, r Run) {
 
 func (p *Pager) stop(c *cursor) {
 	p.sink.Stop(c.index, c.From, c.run.Before)
-	p.gave = true
+	p.madeProgress = true
 	c.done = true
 	c.Continues = false
 }
@@ -303,7 +303,7 @@ func (p *Pager) read(c *cursor, b block) bool {
 	for i := range p.cursors {
 		other := &p.cursors[i]
 		before := len(p.ready)
-		ends := other.done || p.line(other)
+		ends := other.done || p.queueNextRecords(other)
 		if !ends || other.Continues {
 			horizon = min(horizon, other.Ends)
 		}
@@ -343,8 +343,9 @@ func (p *Pager) gather(x *Extent, b block) {
 	})
 }
 
-// line appends the consecutive next records of c from the current block to p.ready. It reports whether they include c.To.
-func (p *Pager) line(c *cursor) bool {
+// queueNextRecords appends the consecutive next records of c from the current block to p.ready. It reports whether they include
+// c.To.
+func (p *Pager) queueNextRecords(c *cursor) bool {
 	slices.SortFunc(c.found, func(a, b int) int {
 		if p.query.Backward {
 			a, b = b, a

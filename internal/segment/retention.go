@@ -19,11 +19,11 @@ const (
 // retention is the state with which a Saver decides on deletions. The saver deletes only the oldest segments, in two steps.
 // First it retires a segment, which removes it from the marker. It deletes the file once that marker is synced.
 type retention struct {
-	started     time.Time // the time of the first Step, not of opening, because a restore may take long
-	stepped     bool      // Step has been called
-	weightFound int64     // the total weight of the segments at startup
-	settling    bool      // settleTime has passed since started
-	settledAt   uint64    // Saver.added at the moment when settleTime had passed
+	started          time.Time // the time of the first Step, not of opening, because a restore may take long
+	stepped          bool      // Step has been called
+	weightFound      int64     // the total weight of the segments at startup
+	settleTimePassed bool      // settleTime has passed since started
+	settledAt        uint64    // Saver.added at the moment when settleTime had passed
 
 	retired   []Segment // the segments that are waiting to be deleted, oldest first
 	busyAt    time.Time // when a segment was last retired, or a caller last waited for a sync
@@ -31,10 +31,10 @@ type retention struct {
 
 	copiesPending bool // copies of the first segment's messages are waiting to be synced
 
-	endless         bool   // there is no retention limit; segments stay until Supersede is called
-	supersededBelow uint64 // the segments with lower numbers are superseded
-	holding         bool   // a retired segment with a kept value stays until Release covers it
-	released        uint64 // the highest segment number passed to Release
+	endless           bool   // there is no retention limit; segments stay until Supersede is called
+	supersededBelow   uint64 // the segments with lower numbers are superseded
+	keepsUntilRelease bool   // a retired segment with a kept value stays until Release covers it
+	released          uint64 // the highest segment number passed to Release
 }
 
 func (t *retention) observe(now time.Time, added uint64) {
@@ -42,14 +42,16 @@ func (t *retention) observe(now time.Time, added uint64) {
 		t.stepped = true
 		t.started = now
 	}
-	if !t.settling && now.Sub(t.started) >= settleTime {
-		t.settling = true
+	if !t.settleTimePassed && now.Sub(t.started) >= settleTime {
+		t.settleTimePassed = true
 		t.settledAt = added
 	}
 }
 
 // settled reports whether the peer has run for settleTime, and has synced all records that were added in that time.
-func (s *Saver) settled() bool { return s.retention.settling && s.saved >= s.retention.settledAt }
+func (s *Saver) settled() bool {
+	return s.retention.settleTimePassed && s.saved >= s.retention.settledAt
+}
 
 // retireOld retires the oldest segments for as long as they are due for deletion.
 func (s *Saver) retireOld(now time.Time) {
@@ -98,7 +100,7 @@ func (s *Saver) deleteRetired(now time.Time) {
 		limit = math.MaxUint64
 	}
 	for i := 0; err == nil && i < len(t.retired) && t.retired[i].id.number < limit; {
-		if t.holds(&t.retired[i]) {
+		if t.awaitsRelease(&t.retired[i]) {
 			i++
 			continue
 		}
@@ -121,7 +123,7 @@ func (s *Saver) deleteFailed(now time.Time, err error) {
 
 func (t *retention) hasDeletable() bool {
 	for i := range t.retired {
-		if !t.holds(&t.retired[i]) {
+		if !t.awaitsRelease(&t.retired[i]) {
 			return true
 		}
 	}
@@ -183,7 +185,7 @@ func (s *Saver) retireDeadline() time.Time {
 	switch {
 	case len(s.segments) == 0 || s.retention.endless:
 		return time.Time{}
-	case !s.retention.settling:
+	case !s.retention.settleTimePassed:
 		return s.retention.started.Add(settleTime)
 	case !s.settled() || s.inUse():
 		return time.Time{}

@@ -55,12 +55,12 @@ func Supersede(s *Saver, number uint64) { s.retention.supersededBelow = number }
 func Weight(s *Saver) int64 { return s.weight() }
 
 // HoldValues makes the saver keep each segment with a kept value until [Release] covers it. Call it before the first Step.
-func HoldValues(s *Saver) { s.retention.holding = true }
+func HoldValues(s *Saver) { s.retention.keepsUntilRelease = true }
 
 // Held returns the number of the last segment that is waiting for [Release], or 0 if there is none.
 func Held(s *Saver) (number uint64) {
 	for i := range s.retention.retired {
-		if segment := &s.retention.retired[i]; s.retention.holds(segment) {
+		if segment := &s.retention.retired[i]; s.retention.awaitsRelease(segment) {
 			number = segment.id.number
 		}
 	}
@@ -73,8 +73,10 @@ func Held(s *Saver) (number uint64) {
 // Release tells the saver that the kept values in the segments up to number have been saved elsewhere.
 func Release(s *Saver, number uint64) { s.retention.released = max(s.retention.released, number) }
 
-// holds reports whether the retired segment s must stay because its kept values have not been released.
-func (t *retention) holds(s *Segment) bool { return t.holding && s.values && s.id.number > t.released }
+// awaitsRelease reports whether the retired segment s must stay because its kept values have not been released.
+func (t *retention) awaitsRelease(s *Segment) bool {
+	return t.keepsUntilRelease && s.values && s.id.number > t.released
+}
 
 // MayKeep reports whether body may belong to a kept message. It does not verify the seal of the body's head, so false positives
 // are possible.

@@ -29,8 +29,8 @@ func (s *Server) measureDelay(ctx context.Context, f fleet.Fault) delay {
 	if i < 0 || f.By.Mean == 0 {
 		return d
 	}
-	id := s.ask(ctx, peers[i].Number)
-	ctx, cancel := s.within(ctx, d.limit())
+	id := s.publishProbe(ctx, peers[i].Number)
+	ctx, cancel := s.withFleetTimeout(ctx, d.limit())
 	defer cancel()
 	alone := false
 	// After a timeout firstMS is still negative.

@@ -23,8 +23,8 @@ func (s *Server) slowed() bool {
 	return pace.Slowed()
 }
 
-// within is like context.WithTimeout, but uses the fleet's clock, which may be paused or slowed down.
-func (s *Server) within(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
+// withFleetTimeout is like context.WithTimeout, but uses the fleet's clock, which may be paused or slowed down.
+func (s *Server) withFleetTimeout(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
 	if _, paced := fleet.PaceOf(s.cfg.Fleet); !paced {
 		return context.WithTimeout(ctx, d)
 	}

@@ -12,7 +12,7 @@ func TestTheManualNamesTheProbeOnceAndDoesNotSendIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	before, probes, _ := strings.Cut(string(manual), "### Probes")
-	if strings.Contains(before, question) || strings.Count(probes, question) != 1 {
-		t.Errorf("docs/lab.md must have %q once, under Probes: in an example, readers take the lab's message for their own", question)
+	if strings.Contains(before, probeText) || strings.Count(probes, probeText) != 1 {
+		t.Errorf("docs/lab.md must have %q once, under Probes: in an example, readers take the lab's message for their own", probeText)
 	}
 }

@@ -13,14 +13,14 @@ import (
 )
 
 const (
-	// mendWithin is how long the lab waits for the mesh to recover. After a fault that closes no connection, recovery takes
+	// recoveryTimeout is how long the lab waits for the mesh to recover. After a fault that closes no connection, recovery takes
 	// three seconds.
-	mendWithin = 15 * time.Second
+	recoveryTimeout = 15 * time.Second
 	// slotsWithin is how long the lab waits for peers to replace lost links. After some faults they replace none.
 	slotsWithin = time.Second
-	// question is the text of the probe message that a peer publishes after a fault. The time until it reaches all peers shows
+	// probeText is the text of the probe message that a peer publishes after a fault. The time until it reaches all peers shows
 	// how soon messages flow again.
-	question = "are you there?"
+	probeText = "are you there?"
 )
 
 // recovery is what the lab sees of the mesh at one moment after an action.
@@ -74,13 +74,13 @@ func (s *Server) addTrace(ctx context.Context, a *action, o *Outcome) {
 	o.TraceURL = jaeger.TraceURL(s.cfg.Jaeger, o.Trace)
 }
 
-// awaitRecovery waits until the recovery is complete and returns it. After mendWithin, it returns the incomplete recovery.
+// awaitRecovery waits until the recovery is complete and returns it. After recoveryTimeout, it returns the incomplete recovery.
 func (s *Server) awaitRecovery(ctx context.Context, a *action) recovery {
 	probed := false
 	if !a.fault.Cuts() {
-		probed = s.ask(ctx, s.beside(a.fault.Peers)) != ""
+		probed = s.publishProbe(ctx, s.probePeer(a.fault.Peers)) != ""
 	}
-	ctx, cancel := s.within(ctx, mendWithin)
+	ctx, cancel := s.withFleetTimeout(ctx, recoveryTimeout)
 	defer cancel()
 	begun := time.Now()
 	var r recovery
@@ -103,7 +103,7 @@ func observe(m *watch.Model, a *action) recovery {
 		r.Aftermath = m.Aftermath(f)
 	}
 	figures := m.Figures()
-	r.Waited = mendWithin
+	r.Waited = recoveryTimeout
 	r.Flaw = figures.Why
 	r.Deserted = r.Breaks() && m.Running() == 0
 	r.needsRoot = a.root && r.Ends() && len(m.Cut()) == 0
@@ -136,9 +136,9 @@ func sentence(clause string) string {
 	return " " + strings.ToUpper(clause[:1]) + clause[1:] + "."
 }
 
-// beside returns a peer that can publish a probe on the same side of the network as the peers in hit. It returns 0 if that
+// probePeer returns a peer that can publish a probe on the same side of the network as the peers in hit. It returns 0 if that
 // side has no second peer to receive the probe.
-func (s *Server) beside(hit []int) int {
+func (s *Server) probePeer(hit []int) int {
 	peers := s.cfg.Fleet.Peers()
 	s.cfg.Watch.Read(func(m *watch.Model) {
 		peers = slices.DeleteFunc(peers, func(p fleet.Peer) bool { return p.Answers() != nil || len(hit) > 0 && m.Apart(p.Number, hit[0]) })
@@ -149,9 +149,9 @@ func (s *Server) beside(hit []int) int {
 	return peers[0].Number
 }
 
-// ask publishes a probe message at a peer. It returns the message's ID, or "" if publishing fails.
-func (s *Server) ask(ctx context.Context, from int) string {
-	p, err := s.cfg.Fleet.Publish(ctx, from, []byte(question))
+// publishProbe publishes a probe message at a peer. It returns the message's ID, or "" if publishing fails.
+func (s *Server) publishProbe(ctx context.Context, from int) string {
+	p, err := s.cfg.Fleet.Publish(ctx, from, []byte(probeText))
 	if err != nil {
 		return ""
 	}

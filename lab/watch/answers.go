@@ -30,7 +30,7 @@ type workloadView struct {
 type answers struct {
 	ring[answer]
 	view   workloadView
-	untold bool // view has changed since the last batch
+	unsent bool // view has changed since the last batch
 }
 
 func newAnswers() answers {
@@ -38,7 +38,7 @@ func newAnswers() answers {
 }
 
 func (a *answers) take(e *fleet.Event) {
-	a.untold = true
+	a.unsent = true
 	next := answer{At: millis(e.At), Peer: e.Peer, Text: e.Reason}
 	switch e.Kind {
 	case maelstrom.Service:
@@ -62,11 +62,11 @@ func (a *answers) current() *workloadView {
 	return &workloadView{Services: maps.Clone(a.view.Services), Latest: maps.Clone(a.view.Latest)}
 }
 
-// tell adds the answers and the view to a batch, if they have changed.
-func (a *answers) tell(b *Batch) {
-	if a.untold {
+// addToBatch adds the answers and the view to a batch, if they have changed.
+func (a *answers) addToBatch(b *Batch) {
+	if a.unsent {
 		b.Answers = a.changed()
 		b.Workload = a.current()
 	}
-	a.untold = false
+	a.unsent = false
 }

@@ -35,10 +35,10 @@ const (
 	// startGrace is the tolerance for a peer that starts at about the time when a message is published. The lab cannot tell
 	// exactly which happened first.
 	startGrace = 25 * time.Millisecond
-	// handedOn is the time that a publisher needs to forward a message. If the publisher lives that long after publishing,
+	// forwardTime is the time that a publisher needs to forward a message. If the publisher lives that long after publishing,
 	// with a link and without network faults, the message is expected at all peers, even if no living peer has it. One second
 	// allows for a link that stalls for one or two retransmissions.
-	handedOn = time.Second
+	forwardTime = time.Second
 	// lateAfter is how long a delivery may take when no fault blocks it. After that, the message counts as lost.
 	lateAfter = 10 * time.Second
 	// keptFor is the share of the retention window during which a message is certainly kept. It is below 1 because a log
@@ -82,8 +82,8 @@ func (ex *expectations) eachStanding(msg *message, do func(p *place, r *run, wha
 			}
 			what = ex.blocked(msg, p, holders)
 		}
-		if msg.mayLapse() {
-			what = ex.lapse(msg, p, r, what)
+		if msg.mayExpire() {
+			what = ex.applyExpiry(msg, p, r, what)
 		}
 		do(p, r, what)
 	}
@@ -137,9 +137,9 @@ func (ex *expectations) mayBeOld(msg *message, p *place, r *run) bool {
 
 // holders describes the peers that can still supply a message.
 type holders struct {
-	any   bool         // a living peer has the message
-	sides map[int]bool // the sides of the network on which a running peer has the message
-	firm  bool         // the publisher had enough time to forward the message to all peers
+	any              bool         // a living peer has the message
+	sides            map[int]bool // the sides of the network on which a running peer has the message
+	hadTimeToForward bool         // the publisher had enough time to forward the message to all peers
 }
 
 func (ex *expectations) holders(msg *message) *holders {
@@ -166,11 +166,11 @@ func (ex *expectations) holders(msg *message) *holders {
 			add(msg.hops[i].to)
 		}
 	}
-	by, until := ex.roster.publisher(msg), msg.publishedAt.Add(handedOn)
+	by, until := ex.roster.publisher(msg), msg.publishedAt.Add(forwardTime)
 	if by == nil {
 		return h
 	}
-	until = later(until, by.linkedAt.Add(handedOn)) // a peer can publish before it has a link
+	until = later(until, by.linkedAt.Add(forwardTime)) // a peer can publish before it has a link
 	ended := by.ended
 	if !by.killedAt.IsZero() {
 		ended = by.killedAt
@@ -183,7 +183,7 @@ func (ex *expectations) holders(msg *message) *holders {
 		until = ended
 	}
 	// The publisher could forward the message if the network had no fault and no peer was paused during that time.
-	h.firm = !ex.topology.networkHistory().during(msg.publishedAt, until, func(n fleet.Network) bool { return !n.Whole() }) &&
+	h.hadTimeToForward = !ex.topology.networkHistory().during(msg.publishedAt, until, func(n fleet.Network) bool { return !n.Whole() }) &&
 		!slices.ContainsFunc(ex.roster.all(), func(p *place) bool {
 			return p.pauses.during(msg.publishedAt, until, func(paused bool) bool { return paused })
 		})
@@ -194,7 +194,7 @@ func (ex *expectations) holders(msg *message) *holders {
 func (ex *expectations) blocked(msg *message, p *place, h *holders) standing {
 	reach := h.sides[side(ex.topology.network(), p.Number)]
 	switch {
-	case !h.any && !h.firm && !msg.saved:
+	case !h.any && !h.hadTimeToForward && !msg.saved:
 		return diedWithPublisher
 	case p.unreachable() && ex.env.now.Sub(msg.publishedAt) > ex.env.cfg.Retain:
 		return wasUnserved
@@ -202,7 +202,7 @@ func (ex *expectations) blocked(msg *message, p *place, h *holders) standing {
 		return isUnserved
 	case !msg.transient && !ex.env.nodes && ex.expired(msg, p):
 		return isExpired
-	case p.Paused || !reach && (!h.firm || msg.saved && p.Started.After(msg.publishedAt)):
+	case p.Paused || !reach && (!h.hadTimeToForward || msg.saved && p.Started.After(msg.publishedAt)):
 		return isBlocked
 	}
 	return isDue
@@ -214,7 +214,7 @@ func (ex *expectations) expired(msg *message, p *place) bool {
 	paused := func(paused bool) bool { return paused }
 	apart := func(n fleet.Network) bool { return side(n, p.Number) != side(n, msg.origin.number) }
 	// A fault can also block a message that was published just before the fault began.
-	until := later(msg.publishedAt, ex.lastReturn(msg, p)).Add(handedOn)
+	until := later(msg.publishedAt, ex.lastReturn(msg, p)).Add(forwardTime)
 	for again := true; again; {
 		again = false
 		periods := []*period{p.pauses.period(until, paused), ex.topology.networkHistory().period(until, apart), ex.relinking(msg, p, until)}
@@ -229,7 +229,7 @@ func (ex *expectations) expired(msg *message, p *place) bool {
 			}
 		}
 	}
-	if until.Equal(msg.publishedAt.Add(handedOn)) {
+	if until.Equal(msg.publishedAt.Add(forwardTime)) {
 		return false
 	}
 	tooOld := until.Sub(msg.publishedAt) > time.Duration(float64(ex.env.cfg.Retain)*keptFor)
@@ -242,7 +242,7 @@ func (ex *expectations) neverRead(msg *message) bool {
 		return false
 	}
 	h := ex.holders(msg)
-	return !h.any && !h.firm
+	return !h.any && !h.hadTimeToForward
 }
 
 // diedUnread is like neverRead, but requires that the publisher is known to have ended. An unreachable publisher may come

@@ -20,7 +20,7 @@ func (ex *expectations) keepers(msg *message) (k keeping) {
 	if !until.After(ex.env.now) {
 		return k
 	}
-	heirs := ex.heirs(msg)
+	heirs := ex.backfilledRuns(msg)
 	for _, p := range ex.roster.all() {
 		c := p.current()
 		if c == nil || !p.Alive {
@@ -47,10 +47,10 @@ func (ex *expectations) keepers(msg *message) (k keeping) {
 	return k
 }
 
-// heirs returns the runs that began after a message was published and received it by backfill. Peers do not report backfill,
-// so this is an estimate. A run counts if the logs had room for the message, and another run that had the message was
+// backfilledRuns returns the runs that began after a message was published and received it by backfill. Peers do not report
+// backfill, so this is an estimate. A run counts if the logs had room for the message, and another run that had the message was
 // reachable for one second after the start.
-func (ex *expectations) heirs(msg *message) (list []runRef) {
+func (ex *expectations) backfilledRuns(msg *message) (list []runRef) {
 	if msg.transient {
 		return nil
 	}
@@ -71,7 +71,7 @@ func (ex *expectations) heirs(msg *message) (list []runRef) {
 	}
 	slices.SortFunc(later, func(a, b life) int { return a.began.Compare(b.began) })
 	for _, r := range later {
-		until := r.began.Add(handedOn)
+		until := r.began.Add(forwardTime)
 		if ex.messages.bytesPublishedAfter(msg, until) < float64(ex.env.cfg.RetainBytes)/2 && slices.ContainsFunc(had, func(h life) bool {
 			apart := func(n fleet.Network) bool { return n.Apart(h.ref.number, r.ref.number) }
 			return (h.ended.IsZero() || h.ended.After(until)) && !ex.topology.networkHistory().during(r.began, until, apart)

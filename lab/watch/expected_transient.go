@@ -6,9 +6,9 @@ import "hearsay/peer/mesh"
 // delivery is not guaranteed. A message with a time to live is expected until that time ends. After that no reader receives
 // it, although peers still replicate an expired event between their logs.
 
-// lapse adjusts the standing what, which was computed for an ordinary event, for a message that is transient or has a time to
-// live.
-func (ex *expectations) lapse(msg *message, p *place, r *run, what standing) standing {
+// applyExpiry adjusts the standing what, which was computed for an ordinary event, for a message that is transient or has a time
+// to live.
+func (ex *expectations) applyExpiry(msg *message, p *place, r *run, what standing) standing {
 	switch {
 	case what == hasIt && msg.deadAt(msg.hopTo(runRef{p.Number, r.number}).at):
 		return ttlEnded

@@ -48,7 +48,7 @@ func (xp *explainer) account(what string) (*Account, error) {
 			}
 			a.Missing = append(a.Missing, x)
 		case what == ttlEnded || what == missedTransient:
-			a.Others = append(a.Others, Other{Peer: p.Number, Name: p.displayName(), Why: whyLapsed(msg, what)})
+			a.Others = append(a.Others, Other{Peer: p.Number, Name: p.displayName(), Why: whyNoLongerExpected(msg, what)})
 		case (what == notExpected || what == endedFirst || what == diedWithPublisher || what == lostToValue || what.unserved()) && p.seen:
 			a.Others = append(a.Others, Other{p.Number, p.displayName(), xp.whyNotExpected(msg, p, r, what), xp.expected.expectedOnReturn(msg, p)})
 		}

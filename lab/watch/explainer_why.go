@@ -71,8 +71,8 @@ func lasted(s period) string {
 	return " for " + quantity.Time(s.until.Sub(s.from))
 }
 
-// onItsWay is how long a missing message is described as in flight when no other reason is known.
-const onItsWay = time.Second
+// inFlightFor is how long a missing message is described as in flight when no other reason is known.
+const inFlightFor = time.Second
 
 // whyMissing explains why an expected message has not reached a peer, and says whether it can still arrive.
 func (xp *explainer) whyMissing(msg *message, p *place, what standing) Missing {
@@ -123,7 +123,7 @@ func (xp *explainer) whyMissing(msg *message, p *place, what standing) Missing {
 			}
 			since(by.ended)
 		}
-	case xp.env.now.Sub(msg.publishedAt) < onItsWay:
+	case xp.env.now.Sub(msg.publishedAt) < inFlightFor:
 		x.Why = "on its way"
 	default:
 		with := slices.IndexFunc(k.by, func(n int) bool { return slices.Contains(x.Part, n) })
@@ -191,8 +191,8 @@ func endedText(how string) string {
 	return "ended"
 }
 
-// whyLapsed explains why a message with the standing ttlEnded or missedTransient is no longer expected at a peer.
-func whyLapsed(msg *message, what standing) string {
+// whyNoLongerExpected explains why a message with the standing ttlEnded or missedTransient is no longer expected at a peer.
+func whyNoLongerExpected(msg *message, what standing) string {
 	if what == ttlEnded {
 		return "its time to live of " + quantity.Time(msg.ttl) + " ended before it came"
 	}

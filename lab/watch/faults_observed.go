@@ -12,8 +12,8 @@ import (
 // The lab observes some faults that it did not inject, such as a `docker kill`. It learns of them late, often after the peer's
 // neighbors have reported their lost links. So the time of such a fault is taken from the neighbors' reports.
 
-// announcement returns the injected fault that explains what happened to a peer, or nil if there is none.
-func (fl *faultLog) announcement(p *place, at time.Time, explains func(fleet.FaultKind) bool) (found *Fault) {
+// injectedFaultFor returns the injected fault that explains what happened to a peer, or nil if there is none.
+func (fl *faultLog) injectedFaultFor(p *place, at time.Time, explains func(fleet.FaultKind) bool) (found *Fault) {
 	fl.openFaults(func(f *Fault) {
 		if f.Observed || !explains(f.Kind) || !slices.Contains(f.Peers, p.Number) {
 			return
@@ -85,8 +85,8 @@ func (fl *faultLog) findEarlyHeals(f *Fault) {
 	}
 }
 
-// brokeOff reports whether links ended abruptly: at least one with EOF or a reset, and none with a goodbye.
-func brokeOff(notices []notice) (broke bool) {
+// endedAbruptly reports whether links ended abruptly: at least one with EOF or a reset, and none with a goodbye.
+func endedAbruptly(notices []notice) (broke bool) {
 	for _, n := range notices {
 		switch wire.Reason(n.reason) {
 		case wire.ReasonGoodbye:

@@ -185,11 +185,11 @@ func (fd *feed) changedMessages() (out []MessageView) {
 			continue
 		}
 		v := fd.explainer.viewMessage(msg)
-		look := v.look()
-		if look == msg.look {
+		look := v.summary()
+		if look == msg.lastSummary {
 			continue
 		}
-		msg.look = look
+		msg.lastSummary = look
 		if hops += len(v.Hops.To); hops > batchHops {
 			v.Hops = nil
 		}
@@ -199,8 +199,8 @@ func (fd *feed) changedMessages() (out []MessageView) {
 	return out
 }
 
-// look summarizes the view of a message. When it changes, the message is sent to the web page again.
-type look struct {
+// viewSummary summarizes the view of a message. When it changes, the message is sent to the web page again.
+type viewSummary struct {
 	delivered, expected, expired, duplicates, hops, senders int
 	took                                                    float64
 	// a span may report a message before an event supplies these fields
@@ -208,8 +208,8 @@ type look struct {
 	probe, confirmed, died bool
 }
 
-func (v *MessageView) look() look {
-	l := look{
+func (v *MessageView) summary() viewSummary {
+	l := viewSummary{
 		delivered: v.Heard, expected: v.Owed, expired: v.Expired, duplicates: v.Further, hops: len(v.Hops.To),
 		took: v.Took, topic: v.Topic, text: v.Text, probe: v.Probe, confirmed: true, died: v.Died,
 	}

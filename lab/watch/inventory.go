@@ -57,10 +57,10 @@ func (inv *inventory) heldByLiving(msg *message) bool {
 	})
 }
 
-// inherited reports whether a message has outlived the runs that received it, because later runs backfilled it from each
+// survivesByBackfill reports whether a message has outlived the runs that received it, because later runs backfilled it from each
 // other. Peers do not report backfill, so this is an estimate: each later run must have had a link while an earlier holder was
 // alive.
-func (inv *inventory) inherited(msg *message, linked []*run) bool {
+func (inv *inventory) survivesByBackfill(msg *message, linked []*run) bool {
 	if inv.env.nodes {
 		return false
 	}
@@ -99,7 +99,7 @@ func (inv *inventory) holdings(msg *message, linked []*run) []holding {
 			sources[component[p.Number]] = true
 		}
 	}
-	inherited := len(sources) == 0 && inv.inherited(msg, linked)
+	inherited := len(sources) == 0 && inv.survivesByBackfill(msg, linked)
 	row := make([]holding, len(inv.roster.all()))
 	for i, p := range inv.roster.all() {
 		row[i] = inv.inTable(msg, p)

@@ -58,5 +58,5 @@ func (inv *inventory) mayBeGone(msg *message, linked []*run) bool {
 	if !msg.kept && inv.env.now.Sub(msg.publishedAt) > inv.env.cfg.Retain {
 		return false
 	}
-	return !inv.heldByLiving(msg) && !inv.inherited(msg, linked)
+	return !inv.heldByLiving(msg) && !inv.survivesByBackfill(msg, linked)
 }

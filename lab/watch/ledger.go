@@ -174,7 +174,7 @@ func (led *ledger) takeDelivery(e *fleet.Event) {
 		return
 	}
 	led.noteValue(p, msg)
-	if at.run == p.Run && !led.outOfTurn(e.Message) {
+	if at.run == p.Run && !led.mayArriveOutOfOrder(e.Message) {
 		led.checkOrder(p, msg, e)
 	}
 	h := led.messages.hopOrNew(msg, at)

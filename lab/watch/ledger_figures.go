@@ -86,7 +86,7 @@ func (led *ledger) settled(msg *message, now time.Time, flowed func(msg *message
 		flowed(msg, led.sample(msg).took)
 	}
 	if t.missing()+t.unserved() > 0 || !msg.confirmed {
-		led.messages.keepChecking(msg, msg.confirmed && msg.mayLapse())
+		led.messages.keepChecking(msg, msg.confirmed && msg.mayExpire())
 		return false
 	}
 	if led.expected.unreported(msg) && now.Sub(msg.changedAt) < lateAfter {

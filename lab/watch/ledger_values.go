@@ -68,8 +68,8 @@ func (led *ledger) noteValue(p *place, msg *message) {
 	}
 }
 
-// outOfTurn reports whether a reader may receive a message out of its publisher's order. That is allowed for a value that may
-// come from the table.
-func (led *ledger) outOfTurn(told *fleet.Message) bool {
+// mayArriveOutOfOrder reports whether a reader may receive a message out of its publisher's order. That is allowed for a value
+// that may come from the table.
+func (led *ledger) mayArriveOutOfOrder(told *fleet.Message) bool {
 	return told.Current || told.Kept && !led.env.cfg.Own
 }

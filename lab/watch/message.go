@@ -52,9 +52,9 @@ type message struct {
 	closed    bool      // no further deliveries or spans are expected
 	recheck   bool      // the next call of settle checks whether the message can be closed
 
-	compared    bool // set by valueTables: the message was added to the writes of its topic
-	overwritten bool // set by inventory: this value was replaced at every peer that had it
-	look        look // set by feed: the summary of the message in the last batch that included it
+	compared    bool        // set by valueTables: the message was added to the writes of its topic
+	overwritten bool        // set by inventory: this value was replaced at every peer that had it
+	lastSummary viewSummary // set by feed: the summary of the message in the last batch that included it
 }
 
 // how is the way in which a message reached a peer.
@@ -160,8 +160,8 @@ func (msg *message) heldBy(p *place) bool {
 // deadAt reports whether a message's time to live has ended by t.
 func (msg *message) deadAt(t time.Time) bool { return msg.ttl > 0 && t.Sub(msg.publishedAt) >= msg.ttl }
 
-// mayLapse reports whether a message can stop being expected just because time passes.
-func (msg *message) mayLapse() bool { return msg.transient || msg.ttl > 0 }
+// mayExpire reports whether a message can stop being expected just because time passes.
+func (msg *message) mayExpire() bool { return msg.transient || msg.ttl > 0 }
 
 // labelled reports whether word is the label or the value of a Maelstrom broadcast.
 func (msg *message) labelled(word string) bool {

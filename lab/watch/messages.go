@@ -151,7 +151,7 @@ func (ml *messageLog) closeIf(settled func(*message) bool) {
 			return false
 		}
 		msg.closed = true
-		if msg.mayLapse() {
+		if msg.mayExpire() {
 			ml.dirty[msg] = true // the passing of time may have changed which peers expect the message
 		}
 		return true

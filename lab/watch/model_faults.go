@@ -37,10 +37,10 @@ func (m *Model) openFault(f Fault) *Fault {
 // died handles the end of a living peer. It returns how the peer ended, corrected by what its neighbors reported.
 func (m *Model) died(p *place, how fleet.FaultKind, at time.Time) fleet.FaultKind {
 	notices := m.roster.earlyNotices(p, at)
-	if f := m.faults.announcement(p, at, deadly); f != nil {
+	if f := m.faults.injectedFaultFor(p, at, deadly); f != nil {
 		// A busy Docker engine reports a kill seconds after the links broke.
 		for _, n := range notices {
-			if f.Kind == fleet.Kill && !n.at.Before(f.at) && brokeOff([]notice{n}) {
+			if f.Kind == fleet.Kill && !n.at.Before(f.at) && endedAbruptly([]notice{n}) {
 				at = earlier(at, n.at)
 			}
 		}
@@ -52,7 +52,7 @@ func (m *Model) died(p *place, how fleet.FaultKind, at time.Time) fleet.FaultKin
 		at = earlier(at, n.at)
 	}
 	// A container that is removed by force leaves no exit code, so the fleet reports it as stopped.
-	if how == fleet.Stop && brokeOff(notices) {
+	if how == fleet.Stop && endedAbruptly(notices) {
 		how = fleet.Kill
 	}
 	m.roster.describeEnd(p, how, how == fleet.Stop)
@@ -64,7 +64,7 @@ func (m *Model) died(p *place, how fleet.FaultKind, at time.Time) fleet.FaultKin
 // pausedOrResumed handles the report that a peer was paused or resumed.
 func (m *Model) pausedOrResumed(p *place, how fleet.FaultKind, at time.Time) {
 	isNews := p.Alive && p.Paused != (how == fleet.Pause)
-	announced := m.faults.announcement(p, at, func(k fleet.FaultKind) bool { return k == how }) != nil
+	announced := m.faults.injectedFaultFor(p, at, func(k fleet.FaultKind) bool { return k == how }) != nil
 	if how == fleet.Pause {
 		m.paused(p, at)
 	} else {

@@ -106,7 +106,7 @@ func (m *Model) Flush(now time.Time) *Batch {
 	b.Events = m.events.takeUnsent()
 	b.Discoveries = m.discoveries.changed()
 	b.Faults, b.Heals = m.faults.changed()
-	m.answers.tell(b)
+	m.answers.addToBatch(b)
 	m.feed.addTopology(b)
 	m.feed.addMeasures(b, now, m.Figures)
 	return m.feed.finish(b, now)

@@ -20,13 +20,13 @@ func (m *Multicast) join(ifi net.Interface) error {
 		err = m.shared.JoinGroup(&ifi, m.groupAddr())
 	}
 	if runtime.GOOS == "linux" && errors.Is(err, syscall.ENOBUFS) {
-		return m.joinApart(ifi)
+		return m.joinWithOwnSocket(ifi)
 	}
 	return err
 }
 
-// joinApart joins the multicast group on ifi with a dedicated socket.
-func (m *Multicast) joinApart(ifi net.Interface) error {
+// joinWithOwnSocket joins the multicast group on ifi with a dedicated socket.
+func (m *Multicast) joinWithOwnSocket(ifi net.Interface) error {
 	conn, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
 		conn, err = net.ListenUDP("udp4", nil) // loopback is down

@@ -21,5 +21,5 @@ func (k *link) cut(s *state) bool {
 	return caller != nil && len(s.admit) > 0 && !s.admit[*caller]
 }
 
-// easy reports whether the fault rules s let writes on this connection through without delay.
-func (k *link) easy(s *state) bool { return s.easy(k.far) && !k.cut(s) }
+// unimpaired reports whether the fault rules s let writes on this connection through without delay.
+func (k *link) unimpaired(s *state) bool { return s.easy(k.far) && !k.cut(s) }

@@ -24,8 +24,8 @@ type Embedded struct {
 // PauseFunc) (*node.Node, error), node.Start calls that method with a PauseFunc instead of starting the node itself.
 type PauseFunc = func(n *node.Node, until <-chan struct{}) bool
 
-// lastWordsFor is how long the lab has to read a stopped node's remaining events.
-const lastWordsFor = 2 * time.Second
+// drainTimeout is how long the lab has to read a stopped node's remaining events.
+const drainTimeout = 2 * time.Second
 
 // Embed starts a node that a lab controls. It reads the lab's commands from in, and writes replies and events to out. It
 // returns once the lab has allowed the node to start. It closes out when the node has stopped, or has failed to start. api is
@@ -40,7 +40,7 @@ func Embed(cfg node.Config, pause PauseFunc, api string, in io.Reader, out io.Wr
 	s := Open(Hello{ID: string(cfg.ID), Name: cfg.Name, API: api}, in, out)
 	end := func() {
 		s.network.law.end()
-		s.Close(lastWordsFor)
+		s.Close(drainTimeout)
 		_ = out.Close() // out is a pipe, so closing it cannot fail
 	}
 	cfg.Network = s.Network(node.SystemNetwork())

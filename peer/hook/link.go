@@ -121,7 +121,7 @@ func (k *link) Write(p []byte) (int, error) {
 			return 0, errors.Join(err, net.ErrClosed)
 		}
 		s := k.law.now.Load()
-		if !k.pumping && k.easy(s) {
+		if !k.pumping && k.unimpaired(s) {
 			k.mu.Unlock()
 			return k.Conn.Write(p)
 		}

@@ -15,14 +15,14 @@ const (
 	// startMargin allows for inexact timestamps. A message dated up to this long after the peer's start may still be treated as
 	// history.
 	startMargin = time.Second
-	// crowdedFor is how long tellRecovered pauses while the event queue to the lab is half full. The pause keeps old messages
-	// from pushing new events out of the queue.
-	crowdedFor = 10 * time.Millisecond
+	// fullQueuePause is how long reportRecovered pauses while the event queue to the lab is half full. The pause keeps old
+	// messages from pushing new events out of the queue.
+	fullQueuePause = 10 * time.Millisecond
 )
 
-// tellRecovered reports to the lab each readable message that was published before the peer started. Config.Watch is not called
-// for such messages. tellRecovered runs until the peer stops.
-func (s *Session) tellRecovered(n *node.Node) {
+// reportRecovered reports to the lab each readable message that was published before the peer started. Config.Watch is not called
+// for such messages. reportRecovered runs until the peer stops.
+func (s *Session) reportRecovered(n *node.Node) {
 	until := time.Now().Add(startMargin)
 	sub := n.SubscribeWith(node.SubscribeOptions{History: true})
 	defer sub.Close()
@@ -34,7 +34,7 @@ func (s *Session) tellRecovered(n *node.Node) {
 			select {
 			case <-s.end:
 				return
-			case <-time.After(crowdedFor):
+			case <-time.After(fullQueuePause):
 			}
 		}
 		s.out.told(&Event{Kind: kindRecovered, At: time.Now(), Message: &api.Message{ID: m.ID(), Seq: m.Seq, Hops: m.Hops}})

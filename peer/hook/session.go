@@ -69,7 +69,7 @@ func (s *Session) Tell(e node.Event) { s.out.event(e) }
 func (s *Session) Serve(n *node.Node) {
 	s.node.Store(n)
 	if n != nil && n.Saves() {
-		go s.tellRecovered(n)
+		go s.reportRecovered(n)
 	}
 	close(s.serving)
 }

@@ -37,7 +37,7 @@ func (b *timeBounds) setEnd(end, now time.Duration) {
 // whose date was moved forward (Entry.Held). It returns false if e may have been published after the read began, because an
 // estimate is no reason to skip such a message.
 func (b *timeBounds) beginsAfter(e *Entry) bool {
-	return b.hasStart && e.guess() < b.start && e.Published < b.askedAt
+	return b.hasStart && e.estimatedPublished() < b.start && e.Published < b.askedAt
 }
 
 // endsBefore reports whether the reader has an end time that is earlier than published.

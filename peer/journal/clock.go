@@ -34,7 +34,7 @@ func (c *logClock) oldestExpected() time.Duration { return c.now() - c.retain + 
 
 // dateEntry sets m.Published to the estimated publication time of e, and sets m.Late.
 func (c *logClock) dateEntry(m *Message, e *Entry) {
-	c.dateMessage(m, e.guess())
+	c.dateMessage(m, e.estimatedPublished())
 	m.ahead -= e.Held
 	m.Late = e.Flags&HeldBack != 0
 }

@@ -31,11 +31,11 @@ type custody struct {
 	holds    bool          // the data folder has messages whose dates were moved forward by a downtime
 }
 
-// guess returns the estimated publication time of the message.
-func (e *Entry) guess() time.Duration { return e.Published - e.Held }
+// estimatedPublished returns the estimated publication time of the message.
+func (e *Entry) estimatedPublished() time.Duration { return e.Published - e.Held }
 
-// guess returns the estimated publication time of the origin's last message.
-func (o *Origin) guess() time.Duration { return o.Published - o.lastHeld }
+// estimatedPublished returns the estimated publication time of the origin's last message.
+func (o *Origin) estimatedPublished() time.Duration { return o.Published - o.lastHeld }
 
 // Unshared returns the date from which on no neighbor has acknowledged the local messages.
 func (g *Log) Unshared() time.Time { return g.clock.started.Add(g.store.custody.unshared) }

@@ -77,7 +77,7 @@
 // what no message has shown yet, so nothing is forgotten. Package loss decides where a position lies at another peer, and what its
 // reader is told there.
 //
-// A reader with an end stops each origin at its first message that was published later (walker.reads, and Reader.miss if that
+// A reader with an end stops each origin at its first message that was published later (walker.tryAdvance, and Reader.miss if that
 // message is gone). It need not meet the later ones: it does not go back for them, and fetches none from the files.
 //
 // A reader may select topics, and gets from the table the values whose messages it has not got.

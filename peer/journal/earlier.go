@@ -46,7 +46,7 @@ func (pr *presenter) earlierStored(m *Message, filter wire.Filter, ran *Fetch) (
 	if o == nil || ran != nil && ran.outcome.Bad != nil {
 		return nil, nil
 	}
-	upto := min(m.Seq-1, o.left)
+	upto := min(m.Seq-1, o.droppedSeq)
 	for i := 0; ran != nil && i < len(ran.spans); i++ {
 		upto = ran.spans[i].first - 1
 		if ran.spans[i].kind < spanPassed {

@@ -36,7 +36,7 @@ const (
 // to demand. It keeps no reference to a cursor, so a reader does not have to be closed.
 type demand struct {
 	slowest    Place         // the lowest place that a cursor has reported since the last message was added
-	looked     bool          // some cursor has reported its place since the last message was added
+	hasReport  bool          // some cursor has reported its place since the last message was added
 	unreadFrom Place         // the value of slowest when the log last grew; endOfAll if no cursor is active
 	unreadAt   time.Duration // when unreadFrom was last set from a cursor's report
 
@@ -60,25 +60,25 @@ type awaited struct {
 
 var endOfAll = Place{math.MaxUint32, 0}
 
-// look records that a cursor has not yet read the messages from the place at onward.
-func (d *demand) look(at Place) {
-	if !d.looked || at.Before(d.slowest) {
+// reportPlace records that a cursor has not yet read the messages from the place at onward.
+func (d *demand) reportPlace(at Place) {
+	if !d.hasReport || at.Before(d.slowest) {
 		d.slowest = at
 	}
-	d.looked = true
+	d.hasReport = true
 }
 
 // grow is called when a message is added to the log. Every cursor reports its place after each iteration of the event loop. If
 // none has reported within longestTurn, grow assumes that no cursor is left.
 func (d *demand) grow(now time.Duration) {
 	switch {
-	case d.looked:
+	case d.hasReport:
 		d.unreadFrom = d.slowest
 		d.unreadAt = now
 	case now-d.unreadAt > longestTurn:
 		d.unreadFrom = endOfAll
 	}
-	d.looked = false
+	d.hasReport = false
 }
 
 // settle implements [Log.Settle].
@@ -126,8 +126,8 @@ func (d *demand) isAwaited(o *Origin, seq uint64, published time.Duration) bool 
 	return a.round > 0 && a.round >= d.settles-d.slack && seq > a.above && published >= a.since
 }
 
-// age returns the time that ranks c for eviction. The chunk with the earliest time is evicted first.
-func (d *demand) age(c *Chunk) time.Duration {
+// evictionTime returns the time that ranks c for eviction. The chunk with the earliest time is evicted first.
+func (d *demand) evictionTime(c *Chunk) time.Duration {
 	if _, end := c.bounds(); c.number >= middle && d.unreadFrom.Before(end) {
 		return max(c.newest, c.opened)
 	}
@@ -136,9 +136,9 @@ func (d *demand) age(c *Chunk) time.Duration {
 
 // oldest returns the index of the chunk to evict. It never picks the last chunk, whose messages are still being sent.
 func (d *demand) oldest(chunks []*Chunk) (pick int) {
-	oldest := d.age(chunks[0])
+	oldest := d.evictionTime(chunks[0])
 	for i, c := range chunks[:len(chunks)-1] {
-		if age := d.age(c); age < oldest {
+		if age := d.evictionTime(c); age < oldest {
 			pick = i
 			oldest = age
 		}
@@ -157,9 +157,9 @@ func (d *demand) countNoRoom(mem *memory, c *Chunk, now time.Duration) {
 // countRefused adds messages to d.noRoom that are not backfilled because the data folder has no room for them.
 func (d *demand) countRefused(messages uint64) { d.noRoom += messages }
 
-// endsAtChange keeps delayed and timely messages in separate chunks. It closes c if the next message is of the other kind, and
-// reports whether it did. A chunk smaller than 1/chunkShare of a full chunk stays open, which bounds the number of chunks.
-func (c *Chunk) endsAtChange(delayed bool, limit int) bool {
+// closeIfKindChanges keeps delayed and timely messages in separate chunks. It closes c if the next message is of the other kind,
+// and reports whether it did. A chunk smaller than 1/chunkShare of a full chunk stays open, which bounds the number of chunks.
+func (c *Chunk) closeIfKindChanges(delayed bool, limit int) bool {
 	full := min(chunkMax, limit/chunkShare)
 	if c.timely != delayed || len(c.buf) < full/chunkShare {
 		return false

@@ -42,11 +42,11 @@ type fileStore struct {
 
 // originInFiles is what a fileStore knows of one origin.
 type originInFiles struct {
-	stock     segment.Stock // the origin's runs of consecutive messages on disk
-	left      uint64        // the highest sequence number that has been dropped from memory
-	leftAt    time.Duration // the latest publication time among the messages dropped from memory
-	lateUpto  uint64        // the highest sequence number of a message with the flag Late
-	hadNoRoom bool          // do not count this origin's backfill under limitNoRoom again
+	stock            segment.Stock // the origin's runs of consecutive messages on disk
+	droppedSeq       uint64        // the highest sequence number that has been dropped from memory
+	droppedPublished time.Duration // the latest publication time among the messages dropped from memory
+	lateUpto         uint64        // the highest sequence number of a message with the flag Late
+	hadNoRoom        bool          // do not count this origin's backfill under limitNoRoom again
 }
 
 // instant converts a timestamp on disk (Unix nanoseconds) to log time.
@@ -213,10 +213,10 @@ func (fs *fileStore) noteLeaving(c *Chunk) (lost bool) {
 		if o == nil {
 			continue
 		}
-		if o.left == 0 || e.Published > o.leftAt {
-			o.leftAt = e.Published
+		if o.droppedSeq == 0 || e.Published > o.droppedPublished {
+			o.droppedPublished = e.Published
 		}
-		o.left = max(o.left, e.Seq)
+		o.droppedSeq = max(o.droppedSeq, e.Seq)
 		if !o.stock.Has(e.Seq) {
 			lost = lost || e.Seq == o.Upto
 			fs.leaveUnsaved(o, e)

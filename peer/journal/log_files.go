@@ -36,7 +36,7 @@ func (g *Log) Unsaved() Unsaved {
 // NextUnsaved fills r with the next record to save, and reports whether there is one. r.Body points into the log's memory, and
 // must not be modified.
 func (g *Log) NextUnsaved(u *Unsaved, r *Record) bool {
-	g.demand.look(u.at)
+	g.demand.reportPlace(u.at)
 	if g.store.files != nil {
 		g.store.files.trackUnsaved(u)
 	}

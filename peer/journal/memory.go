@@ -52,7 +52,7 @@ func newMemory(retain time.Duration) memory {
 // tail is the number of bytes that are guaranteed to stay in memory.
 func (mem *memory) chunkAtEnd(m *wire.Msg, delayed bool, now time.Duration, limit, tail int) *Chunk {
 	c := mem.chunk(mem.back)
-	if !mem.takes(c, m, now) || c.endsAtChange(delayed, limit) {
+	if !mem.hasRoomIn(c, m, now) || c.closeIfKindChanges(delayed, limit) {
 		mem.back++
 		c = mem.open(mem.back, c, m, now, tail)
 		c.before = mem.appended
@@ -80,7 +80,7 @@ func (mem *memory) addAtEnd(c *Chunk, o *Origin, e *Entry) Place {
 // chunkAtStart returns the chunk for the backfilled message m, and creates a chunk if necessary.
 func (mem *memory) chunkAtStart(m *wire.Msg, now time.Duration, tail int) *Chunk {
 	c := mem.chunk(mem.front)
-	if !mem.takes(c, m, now) {
+	if !mem.hasRoomIn(c, m, now) {
 		mem.front--
 		c = mem.open(mem.front, c, m, now, tail)
 		c.before.all = uint64(mem.prepended)
@@ -133,8 +133,8 @@ func (mem *memory) remove(i int) {
 	mem.chunks = slices.Delete(mem.chunks, i, i+1)
 }
 
-// takes reports whether a message may be added to c.
-func (mem *memory) takes(c *Chunk, m *wire.Msg, now time.Duration) bool {
+// hasRoomIn reports whether a message may be added to c.
+func (mem *memory) hasRoomIn(c *Chunk, m *wire.Msg, now time.Duration) bool {
 	return c != nil && cap(c.buf)-len(c.buf) >= headMax+len(m.Body) && now-c.opened <= mem.span
 }
 

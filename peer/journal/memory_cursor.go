@@ -8,7 +8,7 @@ type memoryCursor struct {
 	place   Place   // the place of the next message to examine; zero before the first read
 	backlog []Place // passed messages to read first: backfill, and messages that waited for backfill
 
-	heldBack      bool // the cursor has passed messages that must wait for the backfill of earlier ones
+	blocked       bool // the cursor has passed messages that must wait for the backfill of earlier ones
 	awaitsHistory bool // backfill that the reader must receive has not yet arrived
 	uncounted     bool // an origin's last message is gone; it is counted as missed after the earlier ones are read
 
@@ -34,7 +34,7 @@ func (c *memoryCursor) popBacklog() Place {
 }
 
 // waitsForHistory reports whether the reader cannot catch up until more backfill has arrived or has been abandoned.
-func (c *memoryCursor) waitsForHistory() bool { return c.awaitsHistory || c.heldBack }
+func (c *memoryCursor) waitsForHistory() bool { return c.awaitsHistory || c.blocked }
 
 // beginLookBack empties the backlog, and reports whether the reader should search for backfilled messages. A search is due if
 // Log.Settle was called since the last search, or if backfill has arrived while the reader was blocked. The arguments are the
@@ -42,12 +42,12 @@ func (c *memoryCursor) waitsForHistory() bool { return c.awaitsHistory || c.held
 func (c *memoryCursor) beginLookBack(settles, prepended int) (due, hasSettled bool) {
 	c.backlog = nil
 	hasSettled = c.settlesSeen != settles
-	if !hasSettled && (!c.heldBack || c.prependedSeen == prepended) {
+	if !hasSettled && (!c.blocked || c.prependedSeen == prepended) {
 		return false, false
 	}
 	c.prependedSeen = prepended
 	c.settlesSeen = settles
-	c.heldBack = false
+	c.blocked = false
 	return true, hasSettled
 }
 

@@ -49,7 +49,7 @@ func (w *walker) dateQueue(q *queue) bool {
 		return false
 	}
 	_, e := w.store.memory.at(q.places[0])
-	q.next = max(q.next, e.guess())
+	q.next = max(q.next, e.estimatedPublished())
 	return true
 }
 

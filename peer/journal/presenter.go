@@ -104,7 +104,7 @@ func (pr *presenter) selects(r *Reader, m *Message, c *Chunk, e *Entry) bool {
 		m.Copy = h.Of.Seq > 0
 		return true
 	}
-	if h.TTL > 0 && pr.clock.now()-e.guess()+h.Of.Age >= h.TTL {
+	if h.TTL > 0 && pr.clock.now()-e.estimatedPublished()+h.Of.Age >= h.TTL {
 		return false
 	}
 	return r.selection.selects(h.Topic, h.Hidden) && (!m.Kept || pr.selectsValue(r, m, &h, e))
@@ -170,7 +170,7 @@ func (pr *presenter) restate(r *Reader, list []Message, most int, revision uint6
 			return list
 		}
 		s.revision = v.Revision
-		if !v.Replaced && !r.bounds.endsBefore(v.Published) && pr.needs(r, v) {
+		if !v.Replaced && !r.bounds.endsBefore(v.Published) && pr.takeValue(r, v) {
 			list = append(list, pr.values.messageOf(v))
 			m := &list[len(list)-1]
 			m.Current = true
@@ -186,8 +186,8 @@ func (pr *presenter) mayHaveMissed(r *Reader) bool {
 	return pr.values.table.Unlogged() > r.selection.revision || r.loss.FromPast || r.loss.Missed > 0 || r.loss.Gaps > 0 || r.files.used
 }
 
-// needs reports whether the table's value v should be delivered to r. If r needs v, it records v as seen.
-func (pr *presenter) needs(r *Reader, v *values.Value) bool {
+// takeValue reports whether the table's value v should be delivered to r. If r needs v, it records v as seen.
+func (pr *presenter) takeValue(r *Reader, v *values.Value) bool {
 	s := &r.selection
 	last, seen := s.seen.Last(v.Topic)
 	if seen && !v.Beats(last) || !seen && !pr.wants(r, v) {

@@ -58,7 +58,7 @@ func (g *Log) restoreAll(s *Saved, table Table) Restored {
 	g.store.origins.allowSavedSplits()
 	g.values.restore(&s.values)
 	runs := g.dropExpired(s, &did)
-	runs = g.dropCrowd(s, runs, table.Room, &did)
+	runs = g.dropExcessOrigins(s, runs, table.Room, &did)
 	total := 0
 	for _, run := range runs {
 		run.origin = table.Meet(run.id, run.name)
@@ -109,8 +109,9 @@ func (g *Log) dropExpired(s *Saved, did *Restored) []*savedRun {
 	})
 }
 
-// dropCrowd returns the runs that published most recently, up to room of them. It records the others as forgotten origins.
-func (g *Log) dropCrowd(s *Saved, runs []*savedRun, room int, did *Restored) []*savedRun {
+// dropExcessOrigins returns the runs that published most recently, up to room of them. It records the others as forgotten
+// origins.
+func (g *Log) dropExcessOrigins(s *Saved, runs []*savedRun, room int, did *Restored) []*savedRun {
 	slices.SortFunc(runs, func(a, b *savedRun) int {
 		return cmp.Or(cmp.Compare(a.last().published, b.last().published), cmp.Compare(a.id, b.id))
 	})

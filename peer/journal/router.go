@@ -88,9 +88,9 @@ func (t *Router) Remove(r *Reader) {
 	}
 }
 
-// give adds the message at p to the matches of r. The filter tree may return a reader twice, so give ignores duplicates. The
-// tree may also return false matches, which the reader removes when it checks its own filters.
-func (t *Router) give(r *Reader, p Place) {
+// addMatch adds the message at p to the matches of r. The filter tree may return a reader twice, so addMatch ignores duplicates.
+// The tree may also return false matches, which the reader removes when it checks its own filters.
+func (t *Router) addMatch(r *Reader, p Place) {
 	s := &r.routing
 	if len(s.routed) == 0 || s.routed[len(s.routed)-1] != p {
 		s.routed = append(s.routed, p)
@@ -180,7 +180,7 @@ func (t *Router) route(d *reading) {
 		}
 		t.usable = i < maxBatch && t.extend(d.store.origins.of(e), e)
 		if t.usable && e.head > 0 {
-			t.filters.Match(d.presenter.headOf(c, e).Topic, func(r *Reader) { t.give(r, at) })
+			t.filters.Match(d.presenter.headOf(c, e).Topic, func(r *Reader) { t.addMatch(r, at) })
 		}
 		at.Index++
 	}
@@ -232,7 +232,7 @@ func (t *Router) inStep(r *Reader) bool {
 			continue
 		}
 		m := r.upTo(run.origin)
-		// This is a new publisher. Handle its first message as walker.reads does.
+		// This is a new publisher. Handle its first message as walker.tryAdvance does.
 		if !m.marked && run.first == 1 && m.seq == 0 && r.owed(m, run.begun) {
 			r.loss.PassOver(run.begun)
 			m.marked = true

@@ -24,11 +24,11 @@ func (s *store) attachFiles(files *fileStore) { s.files = files }
 // nextStored returns the first run of messages of o that a cursor may have to read from disk. The run follows sequence number
 // after, and has a message published at or after since.
 func (s *store) nextStored(o *Origin, after uint64, since time.Duration) (segment.Run, bool) {
-	if after >= o.left || o.leftAt < since {
+	if after >= o.droppedSeq || o.droppedPublished < since {
 		return segment.Run{}, false
 	}
 	for _, run := range o.stock.From(after + 1) {
-		if run.First <= o.left && run.Newest >= s.files.date(since) {
+		if run.First <= o.droppedSeq && run.Newest >= s.files.date(since) {
 			run.First = max(run.First, after+1)
 			return run, true
 		}
@@ -86,8 +86,8 @@ func (s *store) runs(o *Origin) (runs [][2]uint64) {
 		}
 	}
 	for _, r := range o.stock.From(o.lateUpto + 1) {
-		if first := max(r.First, o.lateUpto+1); first <= o.left {
-			runs = append(runs, [2]uint64{first, min(r.Last, o.left)})
+		if first := max(r.First, o.lateUpto+1); first <= o.droppedSeq {
+			runs = append(runs, [2]uint64{first, min(r.Last, o.droppedSeq)})
 		}
 	}
 	slices.SortFunc(runs, func(a, b [2]uint64) int { return cmp.Compare(a[0], b[0]) })
@@ -126,12 +126,12 @@ func (s *store) count() uint64 {
 		return count
 	}
 	for o := range s.origins.all {
-		count += o.stock.Count(1, o.left)
+		count += o.stock.Count(1, o.droppedSeq)
 	}
 	for _, c := range s.memory.chunks {
 		for i := range c.entries {
 			e := &c.entries[i]
-			if o := s.origins.of(e); o != nil && e.Seq <= o.left && o.stock.Has(e.Seq) {
+			if o := s.origins.of(e); o != nil && e.Seq <= o.droppedSeq && o.stock.Has(e.Seq) {
 				count--
 			}
 		}

@@ -14,7 +14,7 @@ func (w *walker) unread(r *Reader) uint64 {
 	n := uint64(len(r.memory.backlog))
 	for o := range w.store.origins.all {
 		if limit := r.readableUpTo(o); limit < o.Upto {
-			n += w.store.memory.countHeldBack(o, limit, r.memory.place)
+			n += w.store.memory.countBlocked(o, limit, r.memory.place)
 		}
 	}
 	for _, c := range w.store.memory.chunks[w.store.memory.find(r.memory.place.chunk):] {
@@ -23,26 +23,26 @@ func (w *walker) unread(r *Reader) uint64 {
 	return n
 }
 
-// heldBack caches the number of an origin's messages that a cursor has passed without reading, because they must wait for
+// blockedCount caches the number of an origin's messages that a cursor has passed without reading, because they must wait for
 // backfill. Counting them takes a walk through the origin's messages. Readers that wait for the same backfill are all at the end
 // of the log, so they can share one cached count.
-type heldBack struct {
-	question heldBackQuestion
-	count    uint64
+type blockedCount struct {
+	query blockedQuery
+	count uint64
 }
 
-// heldBackQuestion is the cache key of a heldBack count. It has all inputs that the count depends on.
-type heldBackQuestion struct {
+// blockedQuery is the cache key of a blockedCount. It has all inputs that the count depends on.
+type blockedQuery struct {
 	limit   uint64 // the highest sequence number that the reader may read
 	cursor  Place  // the reader's place
 	added   uint64 // the total number of messages added to the log
 	evicted uint64 // the total number of bytes dropped from memory
 }
 
-// countHeldBack returns the number of messages of o that lie before cursor and have a sequence number above limit.
-func (mem *memory) countHeldBack(o *Origin, limit uint64, cursor Place) uint64 {
-	question := heldBackQuestion{limit, cursor, mem.appended.all + uint64(mem.prepended), mem.evictedBytes}
-	if o.heldBack != nil && o.heldBack.question == question {
+// countBlocked returns the number of messages of o that lie before cursor and have a sequence number above limit.
+func (mem *memory) countBlocked(o *Origin, limit uint64, cursor Place) uint64 {
+	query := blockedQuery{limit, cursor, mem.appended.all + uint64(mem.prepended), mem.evictedBytes}
+	if o.heldBack != nil && o.heldBack.query == query {
 		return o.heldBack.count
 	}
 	var count uint64
@@ -54,7 +54,7 @@ func (mem *memory) countHeldBack(o *Origin, limit uint64, cursor Place) uint64 {
 			count++
 		}
 	}
-	o.heldBack = &heldBack{question, count}
+	o.heldBack = &blockedCount{query, count}
 	return count
 }
 
@@ -63,22 +63,22 @@ func (w *walker) unreadInFiles(r *Reader) (count uint64) {
 	for o := range w.store.origins.all {
 		after, since := r.need(o)
 		if run, ok := w.store.nextStored(o, after, since); ok {
-			count += o.stock.Count(run.First, o.left) + o.Upto - o.left
+			count += o.stock.Count(run.First, o.droppedSeq) + o.Upto - o.droppedSeq
 		} else if o.Published >= since {
-			count += o.Upto - min(max(after, o.left), o.Upto)
+			count += o.Upto - min(max(after, o.droppedSeq), o.Upto)
 		}
 	}
 	return count + w.unreadHistory(r)
 }
 
 // unreadHistory counts the backfilled messages in memory that r has yet to read, and that unreadInFiles has not counted. Those
-// are the messages that are not on disk and have a sequence number up to Origin.left.
+// are the messages that are not on disk and have a sequence number up to Origin.droppedSeq.
 func (w *walker) unreadHistory(r *Reader) (count uint64) {
 	for _, c := range w.store.memory.chunks[:w.store.memory.find(middle)] {
 		for i := range c.entries {
 			e := &c.entries[i]
 			o := w.store.origins.of(e)
-			if o == nil || e.Seq > o.left {
+			if o == nil || e.Seq > o.droppedSeq {
 				continue
 			}
 			after, since := r.need(o)

@@ -114,7 +114,7 @@ func (k *keptValues) admit(o *Origin, e *Entry, p Place, m *wire.Msg) {
 	if h.Version == 0 {
 		return
 	}
-	a := values.Arrival{Head: &h, Text: m.Body[size:], Origin: o.ID, Seq: m.Seq, Name: o.Name, Published: e.guess(), Hops: int(e.Hops), Own: o.Own}
+	a := values.Arrival{Head: &h, Text: m.Body[size:], Origin: o.ID, Seq: m.Seq, Name: o.Name, Published: e.estimatedPublished(), Hops: int(e.Hops), Own: o.Own}
 	if h.Of.Seq == 0 {
 		a.Context = m.Context
 	}

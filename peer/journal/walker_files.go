@@ -24,7 +24,7 @@ func (w *walker) followMoves(r *Reader) {
 		return
 	}
 	for o := range w.store.origins.all {
-		if o.left > 0 && w.hasInFiles(r, o) {
+		if o.droppedSeq > 0 && w.hasInFiles(r, o) {
 			r.memory.backlog = nil
 			r.files.active = true
 			return
@@ -43,7 +43,7 @@ func (w *walker) plan(r *Reader, ready []*Origin) []Place {
 	r.files.used = true
 	f, inMemory := w.fetchFor(r, ready)
 	if len(f.origins) > 0 {
-		inMemory = slices.DeleteFunc(inMemory, func(o *Origin) bool { return !cut || w.store.files.date(o.guess()) > cutAt })
+		inMemory = slices.DeleteFunc(inMemory, func(o *Origin) bool { return !cut || w.store.files.date(o.estimatedPublished()) > cutAt })
 	}
 	if places := w.readableByTime(r, inMemory); len(places) > 0 {
 		r.files.early = true // the disk may have older messages
@@ -60,11 +60,11 @@ func (w *walker) beforeFiles(r *Reader, origins []*Origin, places []Place) []Pla
 	horizon := loss.Century
 	for _, o := range origins {
 		if w.hasInFiles(r, o) {
-			horizon = min(horizon, o.guess())
+			horizon = min(horizon, o.estimatedPublished())
 		}
 	}
 	for i := 1; i < len(places); i++ {
-		if _, e := w.store.memory.at(places[i]); e.guess() > horizon {
+		if _, e := w.store.memory.at(places[i]); e.estimatedPublished() > horizon {
 			return places[:i]
 		}
 	}
@@ -88,11 +88,11 @@ func (w *walker) fetchFor(r *Reader, ready []*Origin) (f *Fetch, inMemory []*Ori
 		if run, ok := w.store.nextInFiles(o, after, since, 0); ok && run.First <= limit {
 			want := f.want(o, run.First, min(run.Last, limit))
 			want.Since = s.date(since)
-			want.Ends = s.date(o.guess())
+			want.Ends = s.date(o.estimatedPublished())
 			want.Continues = run.Last < limit
 		} else if e := w.store.memory.highestBelow(o, limit+1); e != nil && e.Seq > after && e.Published >= since {
 			inMemory = append(inMemory, o)
-			f.query.Horizon = min(f.query.Horizon, s.date(o.guess()))
+			f.query.Horizon = min(f.query.Horizon, s.date(o.estimatedPublished()))
 		}
 	}
 	return f, inMemory
@@ -113,9 +113,9 @@ func (w *walker) nextPaged(r *Reader) (*Chunk, *Entry) {
 		w.skipOlderInMemory(r, o, s.first)
 		switch s.kind {
 		case spanStop:
-			w.reads(r, o, e)
+			w.tryAdvance(r, o, e)
 		case spanPassed:
-			w.passOver(r, o, *e, s.first)
+			w.skipStored(r, o, *e, s.first)
 		default:
 			r.files.noteMessage(e, s)
 			return c, e
@@ -131,16 +131,16 @@ func (w *walker) skipOlderInMemory(r *Reader, o *Origin, below uint64) {
 		return
 	}
 	if e := w.store.memory.highestBelow(o, below); e != nil && !r.owed(m, e.Published) {
-		w.reads(r, o, e)
+		w.tryAdvance(r, o, e)
 	}
 }
 
-// passOver advances r past the messages on disk from sequence number first to e.Seq, which r does not want. It treats the range
+// skipStored advances r past the messages on disk from sequence number first to e.Seq, which r does not want. It treats the range
 // as one message.
-func (w *walker) passOver(r *Reader, o *Origin, e Entry, first uint64) {
+func (w *walker) skipStored(r *Reader, o *Origin, e Entry, first uint64) {
 	last := e.Seq
 	e.Seq = first
-	owed := w.reads(r, o, &e)
+	owed := w.tryAdvance(r, o, &e)
 	if m := r.upTo(o); m.seq == first {
 		m.seq = last
 		e.Seq = last

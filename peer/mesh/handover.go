@@ -54,7 +54,7 @@ func (m *Mesh) HandOver(now, since time.Time) lack.Handover {
 	m.handoverAsOf = max(m.handoverAsOf, asOf) // a handover as of a later time also covers the earlier ones
 	best := lack.Handover{Obstacle: lack.NobodyThere}
 	for _, l := range m.noteLinks {
-		if !l.stays() {
+		if !l.isLongLived() {
 			continue
 		}
 		if h := m.handOverTo(now, l, asOf); compareHandovers(h, best) < 0 {
@@ -101,7 +101,7 @@ func (m *Mesh) handOverTo(now time.Time, l *noteLink, asOf uint64) lack.Handover
 // differ by a chunk or a segment.
 func (m *Mesh) takeoverNote(now time.Time) wire.Note {
 	bytes, limit := m.Log().Size()
-	oldest := max(m.age()-m.Log().Reach(now).Oldest, m.Log().Brink())
+	oldest := max(m.uptime()-m.Log().Reach(now).Oldest, m.Log().Brink())
 	return wire.Note{Kind: noteTakeover, Subject: m.handoverAsOf, Count: uint64(min(bytes, limit)), Age: m.tree.Shown(oldest)}
 }
 
@@ -134,7 +134,7 @@ func (m *Mesh) answerTakeover(l *noteLink, question wire.Note) {
 	h := &l.handover
 	if question.Subject != h.takes {
 		h.takes = question.Subject
-		h.takesAsOf = m.age()
+		h.takesAsOf = m.uptime()
 	}
 	if m.ran.Sub(h.answeredAt) < takeoverEvery/2 || m.keeper.leaving {
 		return

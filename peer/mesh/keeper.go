@@ -48,16 +48,16 @@ type keeper struct {
 
 // keeperLink is what the keeper knows of one neighbor.
 type keeperLink struct {
-	retain      time.Duration // the neighbor's retention time; zero until it reports one
-	retainBytes int
-	toldBytes   uint64 // the size limit exactly as the neighbor reported it, even if below leastBytes
+	retain        time.Duration // the neighbor's retention time; zero until it reports one
+	retainBytes   int
+	reportedBytes uint64 // the size limit exactly as the neighbor reported it, even if below leastBytes
 
-	digest   uint64
-	deleted  uint64    // the digest of the neighbor's deletions
-	digestAt time.Time // when the neighbor sent digest and deleted; zero if it has not
-	told     bool      // we have sent the neighbor a digest
-	toldOf   uint64    // the last digest that we sent
-	compared uint64    // the XOR of the two digests when all values were last copied
+	digest     uint64
+	deleted    uint64    // the digest of the neighbor's deletions
+	digestAt   time.Time // when the neighbor sent digest and deleted; zero if it has not
+	digestSent bool      // we have sent the neighbor a digest
+	sentDigest uint64    // the last digest that we sent
+	compared   uint64    // the XOR of the two digests when all values were last copied
 }
 
 const (
@@ -76,9 +76,9 @@ const (
 	// moment.
 	reviewJitter = 200 * time.Millisecond
 
-	// tellAfter is how long the table must be unchanged before its digest is sent. differAfter is how long two digests must
+	// digestAfter is how long the table must be unchanged before its digest is sent. differAfter is how long two digests must
 	// differ before all values are copied. These delays give the broadcast layer time to repair lost messages.
-	tellAfter   = 2 * time.Second
+	digestAfter = 2 * time.Second
 	differAfter = 5 * time.Second
 
 	// olderFor is how long a neighbor of an earlier release takes to copy the values that a newly linked peer is missing.
@@ -123,9 +123,9 @@ func (m *Mesh) valueNotes(l *noteLink) []wire.Note {
 }
 
 func (m *Mesh) digestNote(l *noteLink) wire.Note {
-	l.told = true
-	l.toldOf, _ = m.Log().Digest()
-	return wire.Note{Kind: wire.NoteValues, Subject: l.toldOf, Count: m.Log().DeletionsDigest()}
+	l.digestSent = true
+	l.sentDigest, _ = m.Log().Digest()
+	return wire.Note{Kind: wire.NoteValues, Subject: l.sentDigest, Count: m.Log().DeletionsDigest()}
 }
 
 // takeValueNote handles a note about values or retention limits. It returns false for any other note.
@@ -134,7 +134,7 @@ func (l *keeperLink) takeValueNote(note wire.Note, at time.Time) bool {
 	case wire.NoteKeeps:
 		l.retain = max(note.Age, leastRetain)
 		l.retainBytes = int(min(max(note.Count, leastBytes), math.MaxInt))
-		l.toldBytes = note.Count
+		l.reportedBytes = note.Count
 	case wire.NoteValues:
 		l.digest = note.Subject
 		l.deleted = note.Count
@@ -179,7 +179,7 @@ func (m *Mesh) copyValues(now time.Time) {
 		k.changedAt = now
 	}
 	for _, l := range m.noteLinks {
-		if m.isOlder(l) && l.upgraded {
+		if m.isOlder(l) && l.understandsNotes {
 			m.compareValues(now, l, digest)
 		}
 	}
@@ -227,7 +227,7 @@ func (m *Mesh) watchOlder(now time.Time) {
 // compareValues sends our digest to a neighbor. If the neighbor's digest stays different, it schedules a copy of all values.
 func (m *Mesh) compareValues(now time.Time, l *noteLink, digest uint64) {
 	k := &m.keeper
-	if !l.told || l.toldOf != digest && k.reached(now, k.changedAt.Add(tellAfter)) {
+	if !l.digestSent || l.sentDigest != digest && k.reached(now, k.changedAt.Add(digestAfter)) {
 		m.sendNotes(l.conn, []wire.Note{m.digestNote(l)})
 	}
 	difference := digest ^ l.digest // a change that both peers apply does not alter this XOR
@@ -268,7 +268,7 @@ func (m *Mesh) reviewValues(now time.Time) {
 		return
 	}
 	if k.differing {
-		horizon.Age = min(horizon.Age, tellAfter)
+		horizon.Age = min(horizon.Age, digestAfter)
 	}
 	k.due = m.Log().DueValues(horizon)
 	k.differing = false

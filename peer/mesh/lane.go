@@ -167,7 +167,7 @@ func (a *lane) join(now time.Time, l *laneLink) {
 // takeCan handles the capability bits of a remote peer. If both peers support the lane, it adds the link to the lane.
 func (m *Mesh) takeCan(conn wire.Conn, can uint64) {
 	l := m.lane.link(conn)
-	if l == nil || l.capable || can&m.can()&wire.CanLanes == 0 {
+	if l == nil || l.capable || can&m.capabilities()&wire.CanLanes == 0 {
 		return
 	}
 	l.capable = true
@@ -259,8 +259,8 @@ func (m *Mesh) unsentTransient() uint64 {
 	return m.lane.tree.Unsent()
 }
 
-// laneHandedOn reports whether a neighbor has this peer's own transient messages, or no neighbor is able to receive them.
-func (m *Mesh) laneHandedOn() bool {
+// laneForwarded reports whether a neighbor has this peer's own transient messages, or no neighbor is able to receive them.
+func (m *Mesh) laneForwarded() bool {
 	a := &m.lane
 	if a.tree == nil {
 		return true

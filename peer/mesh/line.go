@@ -33,7 +33,7 @@ func (m *Mesh) Measure(now time.Time, conn wire.Conn, bytes int, waited time.Dur
 		return
 	}
 	for _, l := range m.noteLinks {
-		m.tellLine(l)
+		m.sendLineVerdict(l)
 		m.describe(l)
 	}
 }
@@ -41,8 +41,8 @@ func (m *Mesh) Measure(now time.Time, conn wire.Conn, bytes int, waited time.Dur
 // Line returns this peer's measurement of the speed of its network connection.
 func (m *Mesh) Line() gauge.Reading { return m.gauge.Reading }
 
-// tellLine sends a neighbor our verdict on the speed of our line, if there is one.
-func (m *Mesh) tellLine(l *noteLink) {
+// sendLineVerdict sends a neighbor our verdict on the speed of our line, if there is one.
+func (m *Mesh) sendLineVerdict(l *noteLink) {
 	if m.gauge.Verdict != gauge.Unknown && m.shares(l, canGauge) {
 		m.sendNotes(l.conn, []wire.Note{{Kind: noteLine, Count: uint64(m.gauge.Verdict)}})
 	}

@@ -20,7 +20,7 @@ type Window struct {
 // neighbor cannot supply the messages that this peer misses in a long absence. The result is false until the neighbor has sent
 // its initial high-water marks.
 func (m *Mesh) KeepsMuchLess(conn wire.Conn) (Window, bool) {
-	i := slices.IndexFunc(m.noteLinks, func(l *noteLink) bool { return l.conn == conn && l.ready && !l.visits() })
+	i := slices.IndexFunc(m.noteLinks, func(l *noteLink) bool { return l.conn == conn && l.ready && !l.isShortLived() })
 	if i < 0 {
 		return Window{}, false
 	}

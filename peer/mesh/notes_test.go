@@ -128,7 +128,7 @@ func TestNeighborVouchesOnlyWithItsMarks(t *testing.T) {
 
 // It has only begun to copy the mesh's messages, and would leave before it could say which it lacks.
 func TestAPeerThatStopsAtOnceVouchesForItsOwnRunOnly(t *testing.T) {
-	for ran, vouches := range map[time.Duration]bool{100 * time.Millisecond: false, fleetingFor: true} {
+	for ran, vouches := range map[time.Duration]bool{100 * time.Millisecond: false, shortLivedUptime: true} {
 		s := newScripted(t)
 		s.receive(notePrefix + "0 covers,0,0\nIHAVE\n")
 		s.wait(ran)

@@ -26,7 +26,7 @@ type room struct {
 }
 
 // roomLink holds the last noteRoom that was received on a link, and the last one that was sent.
-type roomLink struct{ heard, told room }
+type roomLink struct{ received, sent room }
 
 func (r room) note() wire.Note {
 	return wire.Note{Kind: noteRoom, Subject: r.hops, Count: uint64(r.bytes)}
@@ -38,7 +38,7 @@ func (m *Mesh) takeRoom(l *noteLink, note wire.Note) bool {
 	if note.Kind != noteRoom {
 		return false
 	}
-	l.room.heard = room{max(int(min(note.Count, math.MaxInt)), values.HeldBeside(0)), min(note.Subject, maxRoomHops) + 1}
+	l.room.received = room{max(int(min(note.Count, math.MaxInt)), values.HeldBeside(0)), min(note.Subject, maxRoomHops) + 1}
 	m.shareRoom()
 	return true
 }
@@ -47,8 +47,8 @@ func (m *Mesh) takeRoom(l *noteLink, note wire.Note) bool {
 func (m *Mesh) leastRoom(without *noteLink) room {
 	least := room{bytes: m.Log().ValueTable().Holds()}
 	for _, l := range m.noteLinks {
-		r := cmp.Or(l.room.heard, room{values.HeldBeside(l.window().Bytes), 1})
-		counts := l != without && l.ready && !l.visits() && r.hops <= maxRoomHops
+		r := cmp.Or(l.room.received, room{values.HeldBeside(l.window().Bytes), 1})
+		counts := l != without && l.ready && !l.isShortLived() && r.hops <= maxRoomHops
 		if counts && cmp.Or(cmp.Compare(r.bytes, least.bytes), cmp.Compare(r.hops, least.hops)) < 0 {
 			least = r
 		}
@@ -64,8 +64,8 @@ func (m *Mesh) shareRoom() {
 	}
 	m.Log().ValueTable().Fit(m.leastRoom(nil).bytes)
 	for _, l := range m.noteLinks {
-		if least := m.leastRoom(l); l.ready && l.upgraded && least != l.room.told {
-			l.room.told = least
+		if least := m.leastRoom(l); l.ready && l.understandsNotes && least != l.room.sent {
+			l.room.sent = least
 			m.sendNotes(l.conn, []wire.Note{least.note()})
 		}
 	}
@@ -74,9 +74,9 @@ func (m *Mesh) shareRoom() {
 // firstRoom returns the noteRoom for a new link. It returns nil if the neighbor can derive the same capacity from the size of
 // our log.
 func (m *Mesh) firstRoom(l *noteLink) []wire.Note {
-	l.room.told = m.leastRoom(l)
-	if l.room.told == (room{bytes: values.HeldBeside(m.cfg.RetainBytes)}) && m.cfg.DiskBytes == 0 {
+	l.room.sent = m.leastRoom(l)
+	if l.room.sent == (room{bytes: values.HeldBeside(m.cfg.RetainBytes)}) && m.cfg.DiskBytes == 0 {
 		return nil
 	}
-	return []wire.Note{l.room.told.note()}
+	return []wire.Note{l.room.sent.note()}
 }

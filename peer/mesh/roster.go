@@ -43,7 +43,7 @@ func (m *Mesh) judgeRead(q lack.Query) lack.Verdict {
 }
 
 func (m *Mesh) rosterLinkUp(l *noteLink) {
-	if m.roster != nil && l.stays() {
+	if m.roster != nil && l.isLongLived() {
 		m.hasMet = true
 		m.roster.LinkUp(m.Log().Now(), l.conn, l.name)
 	}

@@ -21,10 +21,10 @@ const (
 // holding describes a neighbor's log, as of its last noteLogSize. The zero value means that the neighbor has not sent one.
 // Releases before 0.7.0 never do.
 type holding struct {
-	told   bool
-	count  uint64
-	bytes  uint64
-	oldest time.Duration // when the neighbor's oldest message was published
+	reported bool
+	count    uint64
+	bytes    uint64
+	oldest   time.Duration // when the neighbor's oldest message was published
 }
 
 // takeHolding answers a noteTell, and records a noteLogSize. It returns true only for a noteLogSize, because the broadcast
@@ -35,7 +35,7 @@ func (m *Mesh) takeHolding(l *noteLink, note wire.Note) bool {
 		bytes, _ := log.Size()
 		m.sendNotes(l.conn, []wire.Note{{Kind: noteLogSize, Count: log.Count(), Subject: uint64(bytes), Age: log.Reach(log.Now()).Oldest}})
 	case noteLogSize:
-		l.holding = holding{told: true, count: note.Count, bytes: note.Subject, oldest: m.age() - note.Age}
+		l.holding = holding{reported: true, count: note.Count, bytes: note.Subject, oldest: m.uptime() - note.Age}
 		return true
 	}
 	return false
@@ -47,7 +47,7 @@ func (m *Mesh) takeHolding(l *noteLink, note wire.Note) bool {
 func (m *Mesh) Shortfall() (worst lack.Shortfall) {
 	for _, l := range m.noteLinks {
 		s := m.shortfallBeside(l)
-		if l.stays() && s.Any() && (!worst.Any() || s.Messages > worst.Messages) {
+		if l.isLongLived() && s.Any() && (!worst.Any() || s.Messages > worst.Messages) {
 			worst = s
 		}
 	}
@@ -66,9 +66,9 @@ func (m *Mesh) shortfallBeside(l *noteLink) lack.Shortfall {
 	smaller := limit < s.Theirs.Bytes
 	full := !isClearlyLess(bytes, limit)
 	held := l.holding
-	if !held.told {
+	if !held.reported {
 		s.ByAge = shorter
-		s.BySize = smaller && (full || log.Horizon() > m.age()-m.cfg.Retain)
+		s.BySize = smaller && (full || log.Horizon() > m.uptime()-m.cfg.Retain)
 		return s
 	}
 	if held.count <= log.Count() {
@@ -76,7 +76,7 @@ func (m *Mesh) shortfallBeside(l *noteLink) lack.Shortfall {
 	}
 	s.Held = held.count
 	s.Messages = held.count - log.Count()
-	s.ByAge = shorter && held.oldest < m.age()-m.cfg.Retain
+	s.ByAge = shorter && held.oldest < m.uptime()-m.cfg.Retain
 	s.BySize = smaller && (full || log.Horizon() >= held.oldest || held.bytes > uint64(limit))
 	return s
 }

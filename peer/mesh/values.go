@@ -12,8 +12,8 @@ import (
 // This file drives package rounds, which keeps the table of values in sync with the neighbors' tables (anti-entropy).
 // keeper.go does the same for neighbors of earlier releases.
 
-// knowWithin is how long a new peer waits for the mesh's values. After that, it may set values without having loaded them.
-const knowWithin = 10 * time.Second
+// valuesLoadTimeout is how long a new peer waits for the mesh's values. After that, it may set values without having loaded them.
+const valuesLoadTimeout = 10 * time.Second
 
 // tableState is the Mesh's state for values that is not part of package rounds.
 type tableState struct {
@@ -59,8 +59,8 @@ func (m *Mesh) PublishHeadedSince(now, accepted time.Time, body []byte, parent w
 	return m.tree.PublishSince(now, accepted, body, parent)
 }
 
-// age returns this peer's uptime, as of the last call that passed the time to the Mesh.
-func (m *Mesh) age() time.Duration { return m.Log().Now().Sub(m.started) }
+// uptime returns this peer's uptime, as of the last call that passed the time to the Mesh.
+func (m *Mesh) uptime() time.Duration { return m.Log().Now().Sub(m.started) }
 
 // tendValues expires, compares and copies values as far as that is due. It runs before the broadcast layer advances.
 func (m *Mesh) tendValues() {
@@ -69,14 +69,14 @@ func (m *Mesh) tendValues() {
 	}
 	now := m.Log().Now()
 	table := m.Log().ValueTable()
-	table.Expire(m.age())
+	table.Expire(m.uptime())
 	m.keeper.deadline = time.Time{}
 	m.watchOlder(now)
-	m.rounds.Advance(m.age(), m.keeper.older)
+	m.rounds.Advance(m.uptime(), m.keeper.older)
 	v := &m.values
 	v.deadline = time.Time{}
 	if v.knownAt.IsZero() {
-		v.knownAt = now.Add(knowWithin)
+		v.knownAt = now.Add(valuesLoadTimeout)
 	}
 	v.known = v.known || m.rounds.State() != rounds.Loading || !now.Before(v.knownAt)
 	if !v.known {

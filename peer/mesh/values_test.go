@@ -7,7 +7,7 @@ import (
 
 func TestTheSearchForValuesBeginsAfterALongRestore(t *testing.T) {
 	m, _ := restoredPeer(powerBack, 1<<20, nil)
-	running := powerBack.Add(2 * knowWithin)
+	running := powerBack.Add(2 * valuesLoadTimeout)
 	m.Advance(running)
 	m.Effects()
 	m.Done()

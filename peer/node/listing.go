@@ -23,9 +23,9 @@ const (
 	// passEvery is the write interval for a reader that only skips messages of other topics. Without these writes, the recorded
 	// position would fall out of the log, and the reader would appear to have lost messages.
 	passEvery = 10 * time.Second
-	// listPatience is the timeout of one write. A write may wait for the mesh's values to load, or for room in the transient
+	// listTimeout is the timeout of one write. A write may wait for the mesh's values to load, or for room in the transient
 	// log.
-	listPatience = 15 * time.Second
+	listTimeout = 15 * time.Second
 )
 
 // listing publishes a named reader's progress record, which is a kept value, and holds its presence token. The methods that a
@@ -113,8 +113,8 @@ func (l *listing) fail(text string) {
 	l.change(func(r *lag.Record) { r.Failure = lag.NewFailure(text, time.Now()) })
 }
 
-// pass stores a position for the next write, without scheduling one.
-func (l *listing) pass(position string) {
+// setPosition stores a position for the next write, without scheduling one.
+func (l *listing) setPosition(position string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.record.Position = position
@@ -184,7 +184,7 @@ func (l *listing) write() error {
 			return err
 		}
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), listPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
 	defer cancel()
 	post := outbox.Post{Topic: lag.Topic(l.name), Text: record.Text(), Keep: true, Transient: true}
 	if !last.Open || !record.Open { // save the first and last record promptly, so that they survive a power failure

@@ -52,9 +52,9 @@ const (
 	// MaxTokenData is the maximum size of a token's data, in bytes.
 	MaxTokenData = presence.MaxData
 
-	// presencePatience is how long Presence waits for other peers' token lists. It is long enough for a crashed peer to time
+	// presenceTimeout is how long Presence waits for other peers' token lists. It is long enough for a crashed peer to time
 	// out.
-	presencePatience = 15 * time.Second
+	presenceTimeout = 15 * time.Second
 	// presencePoll is how often Presence checks whether the token lists have arrived.
 	presencePoll = 20 * time.Millisecond
 )
@@ -182,7 +182,7 @@ func (v *services) watchTokens(ctx context.Context, filter string) (*PresenceWat
 // turn of the event loop, so that no change is lost.
 func (v *services) beginWatch(w *PresenceWatch) error {
 	var lacking []string
-	for waited := time.Duration(0); waited < presencePatience; waited += presencePoll {
+	for waited := time.Duration(0); waited < presenceTimeout; waited += presencePoll {
 		err := v.shell.Call(w.ctx, func(now time.Time) {
 			v.tendPresence(now)
 			state := v.presence.state
@@ -203,7 +203,7 @@ func (v *services) beginWatch(w *PresenceWatch) error {
 		}
 	}
 	return fmt.Errorf("%w: the lists of [%s] have not come within %v; check its links and limits (`peer status`), and try again",
-		ErrPresenceIncomplete, strings.Join(lacking, ", "), presencePatience)
+		ErrPresenceIncomplete, strings.Join(lacking, ", "), presenceTimeout)
 }
 
 func (v *services) wantsPresence() bool { return len(v.presence.watches) > 0 || v.groups.Active() }

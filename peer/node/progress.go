@@ -6,14 +6,14 @@ import (
 	"hearsay/peer/journal"
 )
 
-// atHandStep is how often progress.atHand is updated during a long batch, in messages. Updating it for every message would slow
-// down a fast reader.
-const atHandStep = 16
+// undeliveredStep is how often progress.undelivered is updated during a long batch, in messages. Updating it for every message
+// would slow down a fast reader.
+const undeliveredStep = 16
 
 // progress tracks how many of a subscription's messages the application has received and handled.
 type progress struct {
 	confirms       bool
-	atHand         atomic.Int64  // messages of the current batch that the application has not received yet
+	undelivered    atomic.Int64  // messages of the current batch that the application has not received yet
 	given, handled atomic.Uint64 // totals of received and acknowledged messages; used only with confirms
 	listing        *listing      // nil unless the reader has a name
 	moved          bool          // listing has an outdated position; only the reading goroutine uses this field
@@ -21,7 +21,7 @@ type progress struct {
 
 func (p *progress) waiting() uint64 {
 	given := p.given.Load()
-	return uint64(p.atHand.Load()) + given - min(given, p.handled.Load())
+	return uint64(p.undelivered.Load()) + given - min(given, p.handled.Load())
 }
 
 // give records that the application has received count more messages of the current batch.
@@ -31,8 +31,8 @@ func (s *Subscription) give(count int) {
 		p.moved = true
 	}
 	s.reader.Give(count)
-	if rest := len(s.reader.Rest()); rest < atHandStep || rest%atHandStep == 0 || p.confirms {
-		p.atHand.Store(int64(rest))
+	if rest := len(s.reader.Rest()); rest < undeliveredStep || rest%undeliveredStep == 0 || p.confirms {
+		p.undelivered.Store(int64(rest))
 	}
 	if p.confirms {
 		p.given.Add(uint64(count))
@@ -52,7 +52,7 @@ func (s *Subscription) noteDone() {
 // of other topics, and past lost messages.
 func (s *Subscription) notePassed() {
 	if p := &s.progress; p.listing != nil && p.waiting() == 0 {
-		p.listing.pass(s.Position())
+		p.listing.setPosition(s.Position())
 	}
 }
 

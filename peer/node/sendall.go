@@ -45,7 +45,7 @@ func (n *Node) postAll(ctx context.Context, posts []Post) ([]Receipt, error) {
 		if !first.Keep {
 			continue
 		}
-		if receipts, err = n.keepAtOnce(ctx, valuesForOneTurn(posts[len(receipts):]), receipts); err != nil {
+		if receipts, err = n.setValuesInOneTurn(ctx, valuesForOneTurn(posts[len(receipts):]), receipts); err != nil {
 			return receipts, err
 		}
 	}
@@ -69,9 +69,9 @@ func valuesForOneTurn(posts []Post) []Post {
 	return posts
 }
 
-// keepAtOnce sets several values in one turn of the event loop, and appends their receipts. It stops at the first value that
-// would have to wait.
-func (n *Node) keepAtOnce(ctx context.Context, values []Post, receipts []Receipt) ([]Receipt, error) {
+// setValuesInOneTurn sets several values in one turn of the event loop, and appends their receipts. It stops at the first value
+// that would have to wait.
+func (n *Node) setValuesInOneTurn(ctx context.Context, values []Post, receipts []Receipt) ([]Receipt, error) {
 	if len(values) == 0 {
 		return receipts, nil
 	}

@@ -28,7 +28,7 @@ const stateEvery = 250 * time.Millisecond
 //
 // The channel holds only the latest state. It is closed when the context ends or the node stops.
 func (n *Node) WatchState(ctx context.Context) <-chan LogState {
-	w := &stateWatcher{states: make(chan LogState, 1), told: LogComplete}
+	w := &stateWatcher{states: make(chan LogState, 1), lastSent: LogComplete}
 	if err := n.shell.Call(ctx, func(time.Time) { n.states.add(w) }); err != nil {
 		close(w.states)
 		return w.states
@@ -52,21 +52,21 @@ type stateWatch struct {
 }
 
 type stateWatcher struct {
-	states chan LogState // holds the latest state that was not received yet
-	told   LogState      // the last state that was sent on states
+	states   chan LogState // holds the latest state that was not received yet
+	lastSent LogState      // the last state that was sent on states
 }
 
 func (s *stateWatch) add(w *stateWatcher) {
 	s.watchers = append(s.watchers, w)
-	s.lookAtState()
+	s.checkState()
 }
 
 func (s *stateWatch) remove(w *stateWatcher) {
 	s.watchers = slices.DeleteFunc(s.watchers, func(other *stateWatcher) bool { return other == w })
 }
 
-// lookAtState notifies the watchers if the state has changed, and schedules the next check.
-func (s *stateWatch) lookAtState() {
+// checkState notifies the watchers if the state has changed, and schedules the next check.
+func (s *stateWatch) checkState() {
 	if len(s.watchers) == 0 || s.shell.Leaving() {
 		return
 	}
@@ -75,7 +75,7 @@ func (s *stateWatch) lookAtState() {
 	searching := account.State == lack.Loading && account.Missing == 0 && account.Awaited <= 1
 	if !searching {
 		for _, w := range s.watchers {
-			w.tell(LogState(account.State))
+			w.notify(LogState(account.State))
 		}
 	}
 	if s.planned {
@@ -84,15 +84,15 @@ func (s *stateWatch) lookAtState() {
 	s.planned = true
 	s.shell.After(stateEvery, func(time.Time) {
 		s.planned = false
-		s.lookAtState()
+		s.checkState()
 	})
 }
 
-func (w *stateWatcher) tell(state LogState) {
-	if state == w.told {
+func (w *stateWatcher) notify(state LogState) {
+	if state == w.lastSent {
 		return
 	}
-	w.told = state
+	w.lastSent = state
 	select {
 	case <-w.states:
 	default:

@@ -23,8 +23,8 @@ type ValueStatus = journal.ValueStats
 // ErrIncomplete means that the node knows that it lacks some kept values. It is wrapped with the cause.
 var ErrIncomplete = errors.New("this peer does not have all kept values")
 
-// loadPatience is how long a reader waits for the values to load while no new value arrives.
-const loadPatience = 10 * time.Second
+// loadTimeout is how long a reader waits for the values to load while no new value arrives.
+const loadTimeout = 10 * time.Second
 
 // Snapshot holds the kept values at one point in time.
 type Snapshot struct {
@@ -77,7 +77,7 @@ func (r *reading) withAllValues(ctx context.Context, read func(now time.Time)) e
 		return sending.ErrNoValues
 	}
 	var progress uint64
-	for stalled := time.Duration(0); stalled <= loadPatience; stalled += time.Second {
+	for stalled := time.Duration(0); stalled <= loadTimeout; stalled += time.Second {
 		var state journal.ValueState
 		var loaded chan struct{}
 		before := progress
@@ -110,7 +110,7 @@ func (r *reading) withAllValues(ctx context.Context, read func(now time.Time)) e
 			return context.Cause(ctx)
 		}
 	}
-	return fmt.Errorf("%w: none has come from its neighbors for %v; check its links (`peer status`), and try again", ErrIncomplete, loadPatience)
+	return fmt.Errorf("%w: none has come from its neighbors for %v; check its links (`peer status`), and try again", ErrIncomplete, loadTimeout)
 }
 
 func (r *reading) whenLoaded() chan struct{} {

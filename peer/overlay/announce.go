@@ -191,7 +191,7 @@ func (o *Overlay) living() (n int) {
 // answer answers a peer that seeks links, if we have a slot for it. A peer without any link is answered by full ones
 // too: they make room for it, or know where there is some.
 func (o *Overlay) answer(from netip.AddrPort, a *wire.Announcement) {
-	full := o.Slots().Free() == 0 && o.spareGuest() == nil
+	full := o.Slots().Free() == 0 && o.guestToEvict() == nil
 	if !o.takesLinks() || o.linkTo(a.ID) != nil || full && a.Slots.Degree() > 0 {
 		return
 	}

@@ -41,7 +41,7 @@ func (o *Overlay) fill() {
 				o.close(c, wire.ReasonFull)
 			}
 		}
-		o.seekOneThatStays()
+		o.seekLongLivedNeighbor()
 		return
 	}
 	if planted.On(planted.NeverReplace) && !o.heal.began.IsZero() && o.degree() > 0 {
@@ -99,7 +99,7 @@ func (o *Overlay) dialPeer(p *peer, purpose wire.Purpose) *conn {
 	}
 	p.dialed = o.present
 	c := o.dial(p.addr, purpose, parent)
-	c.asSender = purpose == wire.PurposeLink && o.mayVisit(p)
+	c.asSender = purpose == wire.PurposeLink && o.mayDialAsSender(p)
 	p.visited = p.visited || c.asSender
 	c.peer, c.name, c.by = p.id, p.name, p.by
 	return c
@@ -179,7 +179,7 @@ func (o *Overlay) mayDial(p *peer) bool {
 
 // resume is when a candidate may be dialled for a link again.
 func (o *Overlay) resume(p *peer) moment {
-	if o.mayVisit(p) && !p.visited {
+	if o.mayDialAsSender(p) && !p.visited {
 		return 0
 	}
 	if alone := o.degree() == 0 || o.degree() == 1 && p.known(); alone && p.dialed != 0 {

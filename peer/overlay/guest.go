@@ -27,9 +27,9 @@ const guestPart = 6
 // value is safe to reuse: a dial for a link never has this purpose, and earlier releases ignore the accepting peer's purpose.
 const beyondShareMark = wire.PurposeVerify
 
-// isVouched reports whether the remote peer of c is known not to be a guest. Such a peer has answered a dial at its address,
-// and accepts at least as many links as it opens.
-func (o *Overlay) isVouched(c *conn) bool {
+// isVerifiedServer reports whether the remote peer of c is known not to be a guest. Such a peer has answered a dial at its
+// address, and accepts at least as many links as it opens.
+func (o *Overlay) isVerifiedServer(c *conn) bool {
 	p := o.at(c.addr)
 	return p != nil && p.met && p.id == c.peer && c.serves() || planted.On(planted.ServeSiphoners)
 }
@@ -65,7 +65,7 @@ func (o *Overlay) roomForGuest(c, old *conn) bool {
 	if !alone || c.purpose != wire.PurposeUrgent {
 		return false
 	}
-	victim := o.spareGuest()
+	victim := o.guestToEvict()
 	if victim == nil || victim.slots.Out < 2 {
 		return false
 	}
@@ -85,9 +85,9 @@ func (o *Overlay) declines(c, old *conn) bool {
 	return c.purpose != wire.PurposeBridge || !o.apartFrom(c.hello)
 }
 
-// spareGuest returns the guest to evict first: the one with the most outgoing links, and the newest one in a tie. It skips a
+// guestToEvict returns the guest to evict first: the one with the most outgoing links, and the newest one in a tie. It skips a
 // peer whose first dial-back may still succeed.
-func (o *Overlay) spareGuest() *conn {
+func (o *Overlay) guestToEvict() *conn {
 	var best *conn
 	for _, l := range o.conns {
 		proven := l.unverified || o.now.Sub(l.since) > dialFor

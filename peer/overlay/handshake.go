@@ -186,7 +186,7 @@ func (o *Overlay) judge(c *conn) {
 		return
 	}
 	old, claim := o.rival(c)
-	c.vouched = c.vouched || o.isVouched(c)
+	c.vouched = c.vouched || o.isVerifiedServer(c)
 	beyondShare := !c.vouched && o.guestsFull(old)
 	switch {
 	case claim == duplicate:

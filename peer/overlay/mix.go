@@ -79,8 +79,8 @@ func (m *mix) referred(o *Overlay, c *conn, candidates []wire.Candidate) {
 	}
 }
 
-// ring runs when mixTimer fires. It makes the next dial, or ends the search.
-func (m *mix) ring(o *Overlay) {
+// onTimer runs when mixTimer fires. It makes the next dial, or ends the search.
+func (m *mix) onTimer(o *Overlay) {
 	linked := m.dial != nil && m.dial.state == up
 	m.far = slices.DeleteFunc(m.far, func(p *peer) bool { return o.at(p.addr) != p || !o.possible(p) })
 	if linked || m.tries == 0 || len(m.far) == 0 {

@@ -20,7 +20,7 @@ func (o *Overlay) roomFor(c, old *conn) bool {
 	if o.taken(old) < o.cfg.Serve || planted.On(planted.IgnoreCapacity) {
 		return true
 	}
-	if guest := o.spareGuest(); guest != nil {
+	if guest := o.guestToEvict(); guest != nil {
 		return o.giveUp(guest, c)
 	}
 	urgent := c.purpose == wire.PurposeUrgent && c.hello.Slots.Degree() < 2 && c.hello.Slots.Free() > 0

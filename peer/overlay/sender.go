@@ -22,9 +22,9 @@ const (
 	// senderTurn is how long a sender is protected from eviction. Publishing and disconnecting take only a fraction of this
 	// time.
 	senderTurn = time.Second
-	// fleetingFor is the minimum uptime after which a stopping peer hands its messages over to any neighbor. Package plumtree
-	// has the same threshold.
-	fleetingFor = time.Second
+	// shortLivedUptime is the minimum uptime after which a stopping peer hands its messages over to any neighbor. Package
+	// plumtree has the same threshold.
+	shortLivedUptime = time.Second
 )
 
 // onlySends reports whether s describes a publish-only peer, which has zero slots.
@@ -95,9 +95,9 @@ func (o *Overlay) receiveFromSender(c *conn, f *wire.Frame) bool {
 	return true
 }
 
-// seekOneThatStays replaces one link if this peer and all its neighbors are stopping. Short-lived programs that start together
-// fill their slots with each other, but each needs a long-running neighbor to hand its messages to.
-func (o *Overlay) seekOneThatStays() {
+// seekLongLivedNeighbor replaces one link if this peer and all its neighbors are stopping. Short-lived programs that start
+// together fill their slots with each other, but each needs a long-running neighbor to hand its messages to.
+func (o *Overlay) seekLongLivedNeighbor() {
 	if !o.stopping {
 		return
 	}
@@ -112,9 +112,9 @@ func (o *Overlay) seekOneThatStays() {
 	}
 }
 
-// mayVisit reports whether to dial p as a publish-only peer. We do so if we are stopping within our first second, and p has no
-// free slot or has recently refused us.
-func (o *Overlay) mayVisit(p *peer) bool {
+// mayDialAsSender reports whether to dial p as a publish-only peer. We do so if we are stopping within our first second, and p
+// has no free slot or has recently refused us.
+func (o *Overlay) mayDialAsSender(p *peer) bool {
 	return o.fleeting && !p.dead && (p.free == 0 || p.resume > o.present)
 }
 

@@ -37,7 +37,7 @@ func (o *Overlay) ring() {
 		case rotateTimer:
 			o.rotate()
 		case mixTimer:
-			o.mix.ring(o)
+			o.mix.onTimer(o)
 		}
 	}
 }

@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// tracesMost is the maximum number of traced messages that wait for their sync. Further messages get no sync span.
-	tracesMost = 4096
+	// maxTraces is the maximum number of traced messages that wait for their sync. Further messages get no sync span.
+	maxTraces = 4096
 	// A sync that no caller waited for is added to a message's trace only if it starts within promptSync after the publication.
 	// A later sync would only make the trace look slow.
 	promptSync = 100 * time.Millisecond
@@ -37,7 +37,7 @@ func (w *Writer) Trace(published *plumtree.Event, own uint64) {
 	if own <= w.acks.Synced() { // the message was synced before it was published (write-ahead)
 		t.sync = w.heldSync
 	}
-	if len(w.traces) < tracesMost {
+	if len(w.traces) < maxTraces {
 		w.traces = append(w.traces, t)
 	}
 }

@@ -34,7 +34,7 @@ func (v *view) bridge() (found []Finding) {
 		found = append(found, good("a bridge can start with these settings; only a running one tries the far end"))
 	}
 	for _, t := range b.Troubles {
-		found = append(found, problem(t.Cause, "%s", t.Text).withRemedy("%s", t.Remedy).mildIf(t.Cause != BridgeDown))
+		found = append(found, problem(t.Cause, "%s", t.Text).withRemedy("%s", t.Remedy).warningIf(t.Cause != BridgeDown))
 	}
 	return found
 }

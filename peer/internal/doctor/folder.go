@@ -77,7 +77,7 @@ func (v *view) folder() []Finding {
 	found := v.Folder.findings()
 	for i, f := range found {
 		f.Text = "--data: " + f.Text
-		found[i] = f.mildIf(v.Folder.User == 0 && !v.Settings.Service)
+		found[i] = f.warningIf(v.Folder.User == 0 && !v.Settings.Service)
 	}
 	return found
 }

@@ -97,8 +97,8 @@ func names(peers []Peer) string {
 	return list(all)
 }
 
-// mildIf lowers the finding to a warning if works is true, which means that a peer works despite the finding.
-func (f Finding) mildIf(works bool) Finding {
+// warningIf lowers the finding to a warning if works is true, which means that a peer works despite the finding.
+func (f Finding) warningIf(works bool) Finding {
 	if works {
 		f.Level = Warning
 	}

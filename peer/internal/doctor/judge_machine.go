@@ -40,7 +40,7 @@ func (v *view) interfaces() []Finding {
 		return []Finding{good("this machine has a network")}
 	case len(live) == 0:
 		return []Finding{problem(NoInterface, "no interface in use has a carrier, multicast and an address for the group %s", v.Multicast.Group).withRemedy(
-			"check --interface and the cable; where there is only IPv6, use --group '[ff12::4d4d]:49152'; without multicast, use --join").mildIf(v.joinWorks())}
+			"check --interface and the cable; where there is only IPv6, use --group '[ff12::4d4d]:49152'; without multicast, use --join").warningIf(v.joinWorks())}
 	}
 	// A network bridge without ports also has a carrier. Only the peers that were found show which interfaces matter.
 	leading := slices.DeleteFunc(slices.Clone(live), func(i Interface) bool { return !v.hasPeers(i) })
@@ -102,7 +102,7 @@ func (v *view) ports() (found []Finding) {
 		case !s.Taken:
 			found = append(found, problem(BadAddress, "--%s: %s", s.Flag, s.Err).withRemedy("name an address of this machine, or none"))
 		case !peerHere:
-			found = append(found, problem(PortTaken, "--%s: %s", s.Flag, s.Err).withRemedy("stop the program that has it, or choose another port").mildIf(!certain))
+			found = append(found, problem(PortTaken, "--%s: %s", s.Flag, s.Err).withRemedy("stop the program that has it, or choose another port").warningIf(!certain))
 		}
 	}
 	return found

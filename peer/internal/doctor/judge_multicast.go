@@ -14,10 +14,10 @@ func (v *view) multicast() []Finding {
 		return nil // another check reports the cause
 	case m.SendErr != "":
 		return []Finding{problem(MulticastOut, "announcements cannot be sent: %s", m.SendErr).withRemedy(
-			"let UDP to %s out of this machine's firewall, or name peers with --join", m.Group).mildIf(v.joinWorks())}
+			"let UDP to %s out of this machine's firewall, or name peers with --join", m.Group).warningIf(v.joinWorks())}
 	case m.Asked && !m.Echo && !m.Foreign:
 		return []Finding{problem(MulticastDeaf, "this machine does not even hear its own announcements to %s", m.Group).withRemedy(
-			"open UDP port %d in this machine's firewall, or name peers with --join", port).mildIf(v.joinWorks())}
+			"open UDP port %d in this machine's firewall, or name peers with --join", port).warningIf(v.joinWorks())}
 	}
 	remote := where(v.Peers, func(p Peer) bool { return !p.Local && p.ID != "" })
 	hearing := where(remote, func(p Peer) bool { return p.HearsUs == Yes })

@@ -23,7 +23,7 @@ func (v *view) dials() (found []Finding) {
 			continue // other checks report these failures
 		}
 		// A peer that is known only by referral may be a guest that cannot be dialled, or may have just stopped.
-		found = append(found, p.explain(v.keyed()).mildIf(p.By == ByReferral))
+		found = append(found, p.explain(v.keyed()).warningIf(p.By == ByReferral))
 	}
 	found = first(found)
 	if len(v.reached) > 0 {
@@ -79,7 +79,7 @@ func (v *view) mismatches(reason wire.Reason, mild bool) (found []Finding) {
 		strangers = slices.DeleteFunc(strangers, func(s Stranger) bool { return s.Addr == p.Addr })
 	}
 	for _, s := range strangers {
-		found = append(found, s.explain(v.keyed()).mildIf(mild))
+		found = append(found, s.explain(v.keyed()).warningIf(mild))
 	}
 	return first(found)
 }
@@ -126,7 +126,7 @@ func (v *view) clocks() (found []Finding) {
 			way = "behind"
 		}
 		f := problem(ClockOffset, "the clock of %s is %v %s this machine's", p.Name, offset.Round(100*time.Millisecond), way)
-		found = append(found, f.withRemedy("run NTP on both; messages still arrive, but traces and logs do not line up").mildIf(offset < ClockProblem))
+		found = append(found, f.withRemedy("run NTP on both; messages still arrive, but traces and logs do not line up").warningIf(offset < ClockProblem))
 	}
 	switch {
 	case len(found) > 0:

@@ -101,7 +101,7 @@ func (s *Solitude) Explain(now time.Time, set Setting) []Finding {
 		}
 	}
 	if len(found) == 0 {
-		add(set.nobody())
+		add(set.noPeerFinding())
 	}
 	if set.MovedTo != 0 {
 		moved := Moved(set.MovedTo)
@@ -130,8 +130,8 @@ func (s *Solitude) guessed(d Dial) bool {
 		slices.ContainsFunc(s.dials, func(other seen[Dial]) bool { return other.what.Addr == first })
 }
 
-// nobody returns the finding for a peer that has seen no sign of any other peer.
-func (set *Setting) nobody() Finding {
+// noPeerFinding returns the finding for a peer that has seen no sign of any other peer.
+func (set *Setting) noPeerFinding() Finding {
 	where := cmp.Or(list(set.Interfaces), "this network")
 	switch {
 	case set.GroupPort == 0 && set.Join:

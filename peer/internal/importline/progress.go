@@ -10,8 +10,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// postsAtOnce is how many lines are parsed before they are sent: enough to fill a turn of the node's loop.
-const postsAtOnce = 1024
+// postsPerBatch is how many lines are parsed before they are sent: enough to fill a turn of the node's loop.
+const postsPerBatch = 1024
 
 // MaxKeyed is how many lines of one import may have an idempotency key. A peer remembers somewhat more keys, so that it
 // recognizes all lines of a repeated import, even after smaller imports in between.
@@ -122,7 +122,7 @@ type batch struct {
 // parse clears the batch and fills it from the start of lines. It stops at an invalid line.
 func (b *batch) parse(lines []byte, defaults Defaults, keysLeft int) (rest []byte, err error) {
 	*b = batch{posts: b.posts[:0], linesBefore: b.linesBefore[:0]}
-	for ; len(lines) > 0 && len(b.posts) < postsAtOnce; b.lines++ {
+	for ; len(lines) > 0 && len(b.posts) < postsPerBatch; b.lines++ {
 		var line []byte
 		line, lines, _ = bytes.Cut(lines, []byte("\n"))
 		line = Trim(line)

@@ -16,18 +16,18 @@ type absence struct {
 	seq       uint64
 	published time.Duration // the latest possible publication time
 
-	waitingSince time.Duration // when this peer started to wait for the message; set only for expected messages
-	unlikely     bool          // a neighbor with a shorter retention has reported the message as gone
-	lastHere     uint64        // the publisher's last local sequence number when the wait for an unlikely message started
+	waitingSince   time.Duration // when this peer started to wait for the message; set only for expected messages
+	goneAtNeighbor bool          // a neighbor with a shorter retention has reported the message as gone
+	lastHere       uint64        // the publisher's last local sequence number when the wait for an unlikely message started
 }
 
 // absences tracks the messages that a peer knows of but cannot deliver to its readers.
 type absences struct {
-	gone     newest // messages that are no longer available
-	expected newest // messages that this peer or a neighbor lacks, and that may still arrive
-	lacking  bool   // the last review found a message that was still expected
-	overdue  bool   // see Evidence.Overdue
-	losses   losses // the queue of losses that the connected readers must process
+	gone     absenceList // messages that are no longer available
+	expected absenceList // messages that this peer or a neighbor lacks, and that may still arrive
+	lacking  bool        // the last review found a message that was still expected
+	overdue  bool        // see Evidence.Overdue
+	losses   losses      // the queue of losses that the connected readers must process
 
 	copiedAt time.Duration // when backfill last delivered a message
 }
@@ -35,9 +35,9 @@ type absences struct {
 const (
 	// maxWait is how long a peer waits for an announced message, unless the message expires sooner.
 	maxWait = 10 * time.Minute
-	// unlikelyFor is how long a peer waits for a message that a neighbor has reported as gone. The wait restarts whenever
+	// goneAtNeighborWait is how long a peer waits for a message that a neighbor has reported as gone. The wait restarts whenever
 	// another message of the same publisher arrives.
-	unlikelyFor = 30 * time.Second
+	goneAtNeighborWait = 30 * time.Second
 )
 
 func (a absence) fact(kind wire.NoteKind) fact {
@@ -51,24 +51,24 @@ func (p Publisher) last() absence {
 	return absence{publisher: p.ID, seq: p.Last, published: p.Published}
 }
 
-// newest is a list of absences, sorted by byImportance. It has at most one entry per publisher.
-type newest []absence
+// absenceList is a list of absences, sorted by byImportance. It has at most one entry per publisher.
+type absenceList []absence
 
 // byImportance sorts the newest absence first. The entry for outages precedes all others, because the number of outages must
 // never be dropped.
 func byImportance(a, b absence) int {
 	switch {
 	case a.publisher == b.publisher:
-	case a.publisher == outage:
+	case a.publisher == outagePublisher:
 		return -1
-	case b.publisher == outage:
+	case b.publisher == outagePublisher:
 		return 1
 	}
 	return cmp.Compare(b.published, a.published)
 }
 
 // seq returns the sequence number of the publisher's absent message, or 0 if the list has no entry for the publisher.
-func (list newest) seq(publisher uint64) uint64 {
+func (list absenceList) seq(publisher uint64) uint64 {
 	for i := range list {
 		if list[i].publisher == publisher {
 			return list[i].seq
@@ -78,11 +78,11 @@ func (list newest) seq(publisher uint64) uint64 {
 }
 
 // has reports whether the list contains the message a, or a later message of the same publisher.
-func (list newest) has(a absence) bool { return list.seq(a.publisher) >= a.seq }
+func (list absenceList) has(a absence) bool { return list.seq(a.publisher) >= a.seq }
 
 // add inserts a, and removes any earlier entry of the same publisher. If the list then exceeds the limit, add drops the last
 // entry and returns it. The dropped entry may be a itself.
-func (list *newest) add(a absence, limit int) (dropped absence, full bool) {
+func (list *absenceList) add(a absence, limit int) (dropped absence, full bool) {
 	rest := slices.DeleteFunc(*list, func(x absence) bool { return x.publisher == a.publisher })
 	i := sort.Search(len(rest), func(i int) bool { return byImportance(a, rest[i]) < 0 })
 	rest = slices.Insert(rest, i, a)
@@ -92,7 +92,7 @@ func (list *newest) add(a absence, limit int) (dropped absence, full bool) {
 
 // newestOf returns the newest absences, at most limit of them. cutAt is the publication time of the newest absence that did not
 // fit, or LongAgo if all fit.
-func newestOf(all []absence, limit int) (kept newest, cutAt time.Duration) {
+func newestOf(all []absence, limit int) (kept absenceList, cutAt time.Duration) {
 	// A peer with a disk runs this code at each eviction, and plain times sort many times faster than absences.
 	if len(all) > 2*limit {
 		times := make([]time.Duration, len(all))
@@ -101,7 +101,7 @@ func newestOf(all []absence, limit int) (kept newest, cutAt time.Duration) {
 		}
 		slices.Sort(times)
 		oldest := times[len(times)-limit-1]
-		all = slices.DeleteFunc(all, func(a absence) bool { return a.published < oldest && a.publisher != outage })
+		all = slices.DeleteFunc(all, func(a absence) bool { return a.published < oldest && a.publisher != outagePublisher })
 	}
 	slices.SortStableFunc(all, byImportance)
 	if len(all) <= limit {
@@ -110,7 +110,7 @@ func newestOf(all []absence, limit int) (kept newest, cutAt time.Duration) {
 	return all[:limit], all[limit].published
 }
 
-func (list newest) facts(kind wire.NoteKind) []fact {
+func (list absenceList) facts(kind wire.NoteKind) []fact {
 	var facts []fact
 	for _, a := range list {
 		facts = append(facts, a.fact(kind))
@@ -195,7 +195,7 @@ func (e *Evidence) learnGone(log Log, a absence) {
 			a.published = max(a.published, known.published)
 		}
 	}
-	late := a.publisher != outage && e.isLate(a.published, e.now)
+	late := a.publisher != outagePublisher && e.isLate(a.published, e.now)
 	e.addLoss(lossEvent{absence: a, late: late})
 	if !e.keepGone(a) {
 		return
@@ -252,7 +252,7 @@ func isClaimed(log Log, a absence) bool {
 func (e *Evidence) reviewAbsences(log Log) (unshared bool) {
 	all := &e.absences
 	for i, a := range all.expected {
-		if last := e.lastHere(log, a.publisher); a.unlikely && a.lastHere != last {
+		if last := e.lastHere(log, a.publisher); a.goneAtNeighbor && a.lastHere != last {
 			all.expected[i].lastHere = last
 			all.expected[i].waitingSince = e.now
 		}
@@ -296,12 +296,12 @@ func (e *Evidence) isOverdue(a absence) bool {
 	if a.published < 0 {
 		waited = min(waited, e.now-e.absences.copiedAt)
 	}
-	return e.HasExpired(a.published) || waited > maxWait || a.unlikely && waited > unlikelyFor
+	return e.HasExpired(a.published) || waited > maxWait || a.goneAtNeighbor && waited > goneAtNeighborWait
 }
 
 // goneHere lists the messages that a new neighbor can never get from this peer. It returns at most limit messages, and a
 // watermark that covers the rest.
-func (e *Evidence) goneHere(log Log, limit int) (newest, watermark) {
+func (e *Evidence) goneHere(log Log, limit int) (absenceList, watermark) {
 	var all []absence
 	for _, a := range e.absences.gone {
 		if p, ok := log.Publisher(a.publisher); !ok || p.Last < a.seq {
@@ -321,7 +321,7 @@ func (e *Evidence) goneHere(log Log, limit int) (newest, watermark) {
 
 // lackingHere lists the messages that a new neighbor cannot get from this peer yet. Messages beyond the limit are omitted but
 // not forgotten: this peer keeps waiting for them, and notifies its neighbors if they do not arrive.
-func (e *Evidence) lackingHere(log Log, limit int) newest {
+func (e *Evidence) lackingHere(log Log, limit int) absenceList {
 	var all []absence
 	for _, a := range e.absences.expected {
 		if e.isAbsent(log, a) {

@@ -58,8 +58,8 @@ func TestAMessageIsAwaitedForAsLongAsItMayCome(t *testing.T) {
 		"announced, and soon expired":     {announce(3*time.Minute - retain), nil, 2 * time.Minute},
 		"history, while more of it comes": {announce(-1), copied, progressAt + maxWait},
 		"lacked by a neighbor":            {func(p *peer) { p.hear(lacks(7, 5, 0)) }, comes, maxWait},
-		"gone at a smaller neighbor":      {goneThere(0), copied, unlikelyFor},
-		"gone there, while others come":   {goneThere(0), comes, progressAt + unlikelyFor},
+		"gone at a smaller neighbor":      {goneThere(0), copied, goneAtNeighborWait},
+		"gone there, while others come":   {goneThere(0), comes, progressAt + goneAtNeighborWait},
 		"gone there, and expired here":    {goneThere(retain + 1), nil, 0},
 		"given up by the broadcast":       {func(p *peer) { p.publishers[0].Lost = 5 }, nil, 0},
 	} {
@@ -165,16 +165,18 @@ func TestAListKeepsTheOutagesAndTheNewestAbsences(t *testing.T) {
 		limit := rapid.IntRange(1, 4).Draw(t, "limit")
 		var all []absence
 		for i, published := range rapid.SliceOfNDistinct(rapid.IntRange(0, 50), 0, 12, rapid.ID).Draw(t, "times") {
-			all = append(all, absence{publisher: outage - 2 + uint64(i), seq: 1, published: time.Duration(published)})
+			all = append(all, absence{publisher: outagePublisher - 2 + uint64(i), seq: 1, published: time.Duration(published)})
 		}
-		rank := func(a absence) int { return map[bool]int{true: -100}[a.publisher == outage] - int(a.published) }
+		rank := func(a absence) int {
+			return map[bool]int{true: -100}[a.publisher == outagePublisher] - int(a.published)
+		}
 		want := slices.SortedFunc(slices.Values(all), func(a, b absence) int { return rank(a) - rank(b) })
 		wantCut := LongAgo
 		if len(want) > limit {
 			wantCut = want[limit].published
 			want = want[:limit]
 		}
-		var list newest
+		var list absenceList
 		cut := LongAgo
 		for _, a := range all {
 			if dropped, full := list.add(a, limit); full {
@@ -238,14 +240,14 @@ func TestALateArrivalIsNeverForgottenAndOnlyALimitOrItsAgeWidensIt(t *testing.T)
 			if isNews, _ := all.add(l, limit); isNews || len(all.recent) > limit {
 				t.Fatalf("%v is news twice, or there are too many: %v", l, all.recent)
 			}
-			all.age(aged)
+			all.mergeOlderThan(aged)
 		}
 		for before := time.Duration(0); before <= 40*s; before += s {
 			for after := before; after <= 40*s; after += s {
 				within := func(slack time.Duration) bool {
 					return slices.ContainsFunc(added, func(l lateArrival) bool { return l.published-slack < before && l.arrived+slack >= after })
 				}
-				got := all.cameLate(before, after) || all.older.spans(before, after)
+				got := all.anyRecentSpans(before, after) || all.older.spans(before, after)
 				exact := limit > len(added) && aged == 0
 				if within(0) && !got || exact && got && !within(lateAfter) {
 					t.Fatalf("%+v has one from before %v to after %v: %t", all, before, after, got)
@@ -284,14 +286,14 @@ func TestAMessageIsLateUnlessItsPeerIsCatchingUp(t *testing.T) {
 		{arrived, false, lateAfter + 1, 0, true},
 		{isGone, false, lateAfter, 0, false},
 		{isGone, false, lateAfter + 1, 0, true},
-		{isGone, false, unlikelyFor, -1, false},
-		{isGone, false, unlikelyFor + 1, -1, true},
+		{isGone, false, goneAtNeighborWait, -1, false},
+		{isGone, false, goneAtNeighborWait + 1, -1, true},
 		{arrived, false, 60 * s, 0, true},
 		{arrived, false, 9 * s, -9 * s, false},
 		{arrived, false, 60 * s, -1, true},
-		{arrived, true, unlikelyFor, -60 * s, false},
+		{arrived, true, goneAtNeighborWait, -60 * s, false},
 		{arrived, true, 9 * s, -60*s - 1, true}, // from before this peer's own stop
-		{arrived, true, unlikelyFor + 1, 0, true},
+		{arrived, true, goneAtNeighborWait + 1, 0, true},
 		{arrived, true, 60 * s, 59 * s, false},
 	} {
 		p := newPeer(1)

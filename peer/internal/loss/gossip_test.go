@@ -47,7 +47,7 @@ func (p *peer) knowledge() string {
 // knowsLateArrivalsOf reports whether a crowded position gets a gap at p wherever it must at the other peer.
 func (p *peer) knowsLateArrivalsOf(other *peer) bool {
 	return !slices.ContainsFunc(other.late.facts(), func(f fact) bool {
-		known := p.late.cameLate(f.at+1, f.second) || p.late.older.spans(f.at+1, f.second)
+		known := p.late.anyRecentSpans(f.at+1, f.second) || p.late.older.spans(f.at+1, f.second)
 		return !known && f.second >= p.now-2*testRetain
 	})
 }
@@ -248,7 +248,7 @@ func TestALongRunOfNewsIsRetoldOnceASecond(t *testing.T) {
 	flood(10)
 	first := retold(newsDelay)
 	flood(20)
-	if got := []bool{first, retold(retellEvery - 50*time.Millisecond), retold(newsDelay), retold(time.Minute)}; !slices.Equal(got, []bool{true, false, true, false}) {
+	if got := []bool{first, retold(resendEvery - 50*time.Millisecond), retold(newsDelay), retold(time.Minute)}; !slices.Equal(got, []bool{true, false, true, false}) {
 		t.Errorf("it retells %v", got)
 	}
 	if p.Overflows()[limitNews] != 2 {

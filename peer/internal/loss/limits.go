@@ -22,7 +22,7 @@ const (
 	// maxSuspicions limits the list of suspicions. At the limit, the two oldest entries are merged.
 	maxSuspicions = 16
 	// maxNews is how many notes a peer forwards in one batch, so that a faulty neighbor cannot flood the mesh with notes. If
-	// there are more, the peer sends all its evidence again, at most once per retellEvery.
+	// there are more, the peer sends all its evidence again, at most once per resendEvery.
 	maxNews = MaxShortNotes
 	// maxReported is the number of publishers for which a cursor remembers the losses that it has reported. At the limit, the
 	// cursor forgets them all. From then on it reports gaps, because a count might include messages that were counted before.

@@ -203,11 +203,11 @@ func TestLateArrivalsOfOtherDaysDoNotAddUp(t *testing.T) {
 		}
 	}
 	for d := range 3 * maxLate {
-		if at := time.Duration(d) * day; !all.cameLate(at+time.Second, at+time.Second) {
+		if at := time.Duration(d) * day; !all.anyRecentSpans(at+time.Second, at+time.Second) {
 			t.Errorf("the late arrival of day %d is forgotten", d)
 		}
 	}
-	if last := (3*maxLate - 1) * day; len(all.recent) > maxLate || all.cameLate(last-time.Hour, last-time.Minute) {
+	if last := (3*maxLate - 1) * day; len(all.recent) > maxLate || all.anyRecentSpans(last-time.Hour, last-time.Minute) {
 		t.Errorf("a message of an earlier day seems to have come on the last: %v", all.recent)
 	}
 }
@@ -253,21 +253,21 @@ func TestAReaderThatBeganAfterAnOutageIsToldOfItAtNoPeer(t *testing.T) {
 		first := newPeer(1)
 		first.wait(time.Minute)
 		if knownAtStart {
-			first.hear(gone(outage, 1, outageMargin))
+			first.hear(gone(outagePublisher, 1, outageMargin))
 		}
 		from := first.position()
 		r := first.tail()
 		r.EachReport(r.Mark)
-		first.hear(gone(outage, 1, outageMargin))
+		first.hear(gone(outagePublisher, 1, outageMargin))
 		r.want(t, 0, 0)
 		from.Marks = r.marks
 
 		second := newPeer(1)
 		second.wait(time.Minute + time.Second)
-		second.hear(gone(outage, 1, outageMargin))
+		second.hear(gone(outagePublisher, 1, outageMargin))
 		r = second.resume(from)
 		r.want(t, 0, 0)
-		second.hear(gone(outage, 2, 0))
+		second.hear(gone(outagePublisher, 2, 0))
 		r.want(t, 0, 1)
 	}
 }
@@ -280,12 +280,12 @@ func TestAnOutageThatAPositionTakesForReadIsToldAtNoPeer(t *testing.T) {
 	r := first.tail()
 	r.ReportFrom = 0
 	r.unmarkedFrom = time.Minute
-	first.hear(gone(outage, 1, outageMargin))
+	first.hear(gone(outagePublisher, 1, outageMargin))
 	r.want(t, 0, 0)
 	from.Marks = r.marks
 
 	second := newPeer(1)
 	second.wait(time.Minute + time.Second)
-	second.hear(gone(outage, 1, 0))
+	second.hear(gone(outagePublisher, 1, 0))
 	second.resume(from).want(t, 0, 0)
 }

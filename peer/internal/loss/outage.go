@@ -40,8 +40,8 @@ type suspectStop struct {
 }
 
 const (
-	// outage is the ID of a fictitious publisher. Each outage is recorded as a gone message of this publisher.
-	outage uint64 = 0x6f7574616765
+	// outagePublisher is the ID of a fictitious publisher. Each outage is recorded as a gone message of this publisher.
+	outagePublisher uint64 = 0x6f7574616765
 	// outageMargin dates an outage slightly before the peers' restart, so that readers that start at the restart get no gap.
 	outageMargin = 50 * time.Millisecond
 	// disklessFor is how long a peer without a disk counts as part of the mesh after it was last reported. Its neighbors report
@@ -118,9 +118,9 @@ func (e *Evidence) disklessFacts() []fact {
 }
 
 // outages returns the number of known outages.
-func (e *Evidence) outages() uint64 { return e.absences.gone.seq(outage) }
+func (e *Evidence) outages() uint64 { return e.absences.gone.seq(outagePublisher) }
 
-func (s suspectStop) stands() bool {
+func (s suspectStop) isSuspect() bool {
 	return (s.diskless || s.damaged) && !planted.On(planted.TrustDisks)
 }
 
@@ -138,24 +138,24 @@ func (e *Evidence) unclearedStop() suspectStop {
 
 // mayDeclareOutage reports whether this peer may still declare an outage. The peer decides when it has run for evidenceFor.
 func (e *Evidence) mayDeclareOutage() bool {
-	return e.disks.stop.stands() && e.unclearedStop().stands()
+	return e.disks.stop.isSuspect() && e.unclearedStop().isSuspect()
 }
 
 // reviewStop decides whether this peer's last stop may have lost messages. If neighbors have had time to connect and have not
 // ruled that out, it declares an outage. It returns true if it is too early to decide.
 func (e *Evidence) reviewStop(log Log) (undecided bool) {
 	s := &e.disks.stop
-	if !s.stands() {
+	if !s.isSuspect() {
 		return false
 	}
 	e.revision++
 	*s = e.unclearedStop()
 	switch {
-	case !s.stands():
+	case !s.isSuspect():
 	case e.now < evidenceFor:
 		return true
 	default:
-		e.learnGone(log, absence{publisher: outage, seq: e.outages() + 1, published: max(e.coverage.since-outageMargin, s.at)})
+		e.learnGone(log, absence{publisher: outagePublisher, seq: e.outages() + 1, published: max(e.coverage.since-outageMargin, s.at)})
 		*s = suspectStop{}
 	}
 	return false

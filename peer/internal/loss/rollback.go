@@ -58,7 +58,7 @@ func (c *Cursor) marksAhead(e *Evidence, log Log, made time.Duration) (ahead []p
 // isReport reports whether a mark's key was made by reportKey, and so is not a publisher's ID.
 func (c *Cursor) isReport(e *Evidence, log Log, key uint64) bool {
 	publisher := reportKey(key)
-	return publisher == outage || e.lastKnown(log, publisher) > 0 || c.marks[publisher] >= c.marks[key] && e.lastKnown(log, key) == 0
+	return publisher == outagePublisher || e.lastKnown(log, publisher) > 0 || c.marks[publisher] >= c.marks[key] && e.lastKnown(log, key) == 0
 }
 
 // lastKnown returns the publisher's highest sequence number that this peer knows of from any source.

@@ -147,15 +147,15 @@ func (e *Evidence) Dated(claim *Claim, seq uint64, date, moved time.Duration) {
 	}
 }
 
-// mayPassOver reports whether a message that s describes may seem older than the start of a resumed reader. Two start times
+// maySkip reports whether a message that s describes may seem older than the start of a resumed reader. Two start times
 // matter. The reader gets the messages since its first peer started, but gets loss reports only since it first connected.
-func (c *Cursor) mayPassOver(e *Evidence, s suspicion) bool {
+func (c *Cursor) maySkip(e *Evidence, s suspicion) bool {
 	ahead := c.resumed.ahead
 	if s.from < c.Since+ahead {
 		return true
 	}
 	untold := func(a absence) bool {
-		suspected := a.publisher != outage && s.from-timeError <= a.published && a.published <= s.until
+		suspected := a.publisher != outagePublisher && s.from-timeError <= a.published && a.published <= s.until
 		return suspected && a.published < c.ReportFrom-c.margin+ahead
 	}
 	return c.ReportFrom-c.margin <= s.until && slices.ContainsFunc(e.absences.gone, untold)
@@ -173,7 +173,7 @@ func (c *Cursor) reportSuspicions(e *Evidence) {
 	told := max(readUntil-lateAfter, from.suspectedUntil)
 	for _, s := range e.suspicions.list {
 		getsThem := s.redated && c.unmarkedFrom >= 0
-		if s.arrived > told && c.Since <= s.until && !getsThem && c.mayPassOver(e, s) {
+		if s.arrived > told && c.Since <= s.until && !getsThem && c.maySkip(e, s) {
 			from.suspectedUntil = e.now + lateAfter
 			if !c.gapPending {
 				c.Flag(WrongClock)

@@ -18,7 +18,7 @@ type watermark struct {
 
 // surpriseFor is how long after watermark.surprisedAt a neighbor's watermark may cover more losses that this peer does not know
 // of. It is long enough for the neighbor to send all its evidence again once.
-const surpriseFor = 2 * retellEvery
+const surpriseFor = 2 * resendEvery
 
 // raise raises the watermark to at least the given time, and reports whether it has changed.
 func (w *watermark) raise(published time.Duration) bool {

@@ -124,14 +124,14 @@ func TestNewsThatDoNotFitAreToldWithAllTheRest(t *testing.T) {
 	if news := p.wait(newsDelay); !slices.Contains(news, gone(7, 1, newsDelay)) || p.Overflows()[limitNews] != 1 {
 		t.Errorf("the news are %v, and the overflows %v", news, p.Overflows())
 	}
-	if news := p.wait(retellEvery); len(news) > 0 {
+	if news := p.wait(resendEvery); len(news) > 0 {
 		t.Errorf("it goes on with %v", news)
 	}
 }
 
 func TestTheCountOfOutagesIsNeverDropped(t *testing.T) {
 	p := smallPeer(1)
-	p.hear(gone(outage, 3, 0))
+	p.hear(gone(outagePublisher, 3, 0))
 	lostBehindOthers(p, 8)
 	if got := newcomer(p.Notes(p)).outages(); got != 3 {
 		t.Errorf("a newcomer knows of %d outages", got)

@@ -15,9 +15,9 @@ var (
 	// universal matches the ways in which people write UTC in TZ, other than the names in the time zone database.
 	universal = regexp.MustCompile(`(?i)^(|z|(utc|gmt)([-+]?0+(:00)*)?)$`)
 
-	// homes maps each unambiguous zone abbreviation to a time zone that uses it. CST, IST and PST are ambiguous, so they are
-	// omitted.
-	homes = map[string]string{
+	// zoneByAbbreviation maps each unambiguous zone abbreviation to a time zone that uses it. CST, IST and PST are ambiguous, so
+	// they are omitted.
+	zoneByAbbreviation = map[string]string{
 		"WET": "Europe/Lisbon", "WEST": "Europe/Lisbon", "BST": "Europe/London", "CET": "Europe/Berlin", "CEST": "Europe/Berlin",
 		"EET": "Europe/Athens", "EEST": "Europe/Athens", "MSK": "Europe/Moscow", "SAST": "Africa/Johannesburg",
 		"EST": "America/New_York", "EDT": "America/New_York", "MST": "America/Denver", "MDT": "America/Denver", "PDT": "America/Los_Angeles",
@@ -89,7 +89,7 @@ func (c Clock) resolve(d dated) (time.Time, error) {
 func (c Clock) resolveAbbreviated(d dated) (time.Time, error) {
 	name := strings.ToUpper(d.zone)
 	t, err := c.resolveIn(c.Now.Location(), d, name)
-	if home, known := homes[name]; known && errors.Is(err, errSkipped) {
+	if home, known := zoneByAbbreviation[name]; known && errors.Is(err, errSkipped) {
 		if zone, unknown := time.LoadLocation(home); unknown == nil {
 			t, err = c.resolveIn(zone, d, name)
 		}

@@ -50,9 +50,9 @@ type mark struct {
 
 // answered is the last answer that another peer has sent to this peer.
 type answered struct {
-	calledAt  time.Time // when the answered call was made; zero if there is no answer
-	writtenAt time.Time // when this peer received the answer
-	marks     []mark
+	calledAt   time.Time // when the answered call was made; zero if there is no answer
+	receivedAt time.Time // when this peer received the answer
+	marks      []mark
 
 	lacked     uint64    // how many messages up to the answer's marks the log lacked at the last check
 	progressAt time.Time // when the field lacked last changed
@@ -125,7 +125,7 @@ func (r *Roster) takeAnswer(now time.Time, m *journal.Message) {
 		return
 	}
 	last.calledAt = calledAt
-	last.writtenAt = now
+	last.receivedAt = now
 	last.marks = a.Marks
 	r.check.wakeAt = now
 }
@@ -136,7 +136,7 @@ func (r *Roster) judgeMarks(now time.Time, a *answered, q lack.Query) lack.Verdi
 	var lacked uint64
 	needed := false
 	for _, m := range a.marks {
-		published := log.Instant(a.writtenAt) - time.Duration(min(max(m.AgeMS, 0), wire.MaxTTL.Milliseconds()))*time.Millisecond
+		published := log.Instant(a.receivedAt) - time.Duration(min(max(m.AgeMS, 0), wire.MaxTTL.Milliseconds()))*time.Millisecond
 		var upto uint64
 		passed := false // The log has a message of this publisher from after the end of the read.
 		if o := log.OriginOf(m.Publisher); o != nil && o.Upto > 0 {

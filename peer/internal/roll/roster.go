@@ -112,7 +112,7 @@ func (r *Roster) Tend(now time.Time) {
 	if !r.begun {
 		return
 	}
-	r.tendOwnRecord(now)
+	r.repairOwnRecord(now)
 	send := func() bool { return len(r.unmarked(now, nil)) > 0 && r.post(CallTopic, nil) }
 	result := r.call.Advance(now, send)
 	if result != nil {
@@ -186,8 +186,8 @@ func (r *Roster) noteSeen(name string) {
 	}
 }
 
-// tendOwnRecord writes this peer's record again after another peer has changed it.
-func (r *Roster) tendOwnRecord(now time.Time) {
+// repairOwnRecord writes this peer's record again after another peer has changed it.
+func (r *Roster) repairOwnRecord(now time.Time) {
 	revision := r.revisionOf(r.topic)
 	if revision != r.revision && r.enlistAt.IsZero() && !r.isEnlisted() {
 		r.enlistAt = now.Add(enlistEvery)

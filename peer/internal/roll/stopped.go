@@ -18,9 +18,9 @@ const (
 	// maxStopped is how many stopped machines are listed. The oldest are omitted. A limit is needed because containers may get
 	// a new name at each start.
 	maxStopped = 100
-	// strangerFor is how long a machine counts as locked out after it was last seen with a different key. It is long because
+	// lockedOutFor is how long a machine counts as locked out after it was last seen with a different key. It is long because
 	// peers that have links announce themselves only about once a minute, and take turns.
-	strangerFor = 5 * time.Minute
+	lockedOutFor = 5 * time.Minute
 )
 
 // StoppedMachine is a machine that was stopped cleanly, and has not returned.
@@ -76,7 +76,7 @@ func (r *Roster) NoteStranger(now time.Time, name string, addr netip.Addr) bool 
 // LockedOut returns the machines that are locked out, sorted by name.
 func (r *Roster) LockedOut(now time.Time) (list []LockedOut) {
 	for name, m := range r.lockedOut {
-		if now.Sub(m.seenAt) < strangerFor && m.revision == r.revisionOf(Topic(name)) && r.isAbsent(now, name) {
+		if now.Sub(m.seenAt) < lockedOutFor && m.revision == r.revisionOf(Topic(name)) && r.isAbsent(now, name) {
 			list = append(list, m)
 		} else {
 			delete(r.lockedOut, name)

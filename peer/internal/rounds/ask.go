@@ -15,9 +15,9 @@ import (
 // neighbors must request its own round.
 
 const (
-	// patience is how long a round may make no progress before the peer asks another neighbor too. It is also how long a value
-	// waits for its own message while no message of that publisher arrives.
-	patience = 10 * time.Second
+	// progressTimeout is how long a round may make no progress before the peer asks another neighbor too. It is also how long a
+	// value waits for its own message while no message of that publisher arrives.
+	progressTimeout = 10 * time.Second
 	// askAfter is how long a peer with a complete table waits before it requests a round. Most differences are only messages
 	// that are still in flight.
 	askAfter = 100 * time.Millisecond
@@ -41,12 +41,12 @@ type askLink struct {
 	synced   bool          // the neighbor's digest has matched this peer's, or a round with the neighbor has finished
 	demanded bool          // request a round immediately, even if the digests are equal
 
-	open     bool          // a round is in progress
-	askedAt  time.Duration // when the round started
-	heardAt  time.Duration // when the round last made progress
-	dropped  uint64        // how many values the table had dropped when the round started
-	answered bool          // the round's last slice has arrived, but some values may still wait for their messages
-	complete bool          // the last slice said that the neighbor's table was complete
+	open       bool          // a round is in progress
+	askedAt    time.Duration // when the round started
+	progressAt time.Duration // when the round last made progress
+	dropped    uint64        // how many values the table had dropped when the round started
+	answered   bool          // the round's last slice has arrived, but some values may still wait for their messages
+	complete   bool          // the last slice said that the neighbor's table was complete
 }
 
 // heldValue is a value that arrived in a round, and that waits because its own message is still in flight.
@@ -58,7 +58,7 @@ type heldValue struct {
 // compare schedules a round if a neighbor's digest differs from this peer's. It is called when the neighbor reports its digest.
 func (r *Rounds) compare(l *link) {
 	a := &l.ask
-	if r.equal(l) || a.wanted {
+	if r.markSyncedIfEqual(l) || a.wanted {
 		return
 	}
 	a.wanted = true
@@ -72,17 +72,17 @@ func (r *Rounds) compare(l *link) {
 	}
 }
 
-// equal reports whether the neighbor's last reported digest matches this peer's. If so, it updates the state as if a round had
-// finished in both directions.
-func (r *Rounds) equal(l *link) bool {
-	if l.heard.digest != r.table.Digest() {
+// markSyncedIfEqual reports whether the neighbor's last reported digest matches this peer's. If so, it updates the state as if a
+// round had finished in both directions.
+func (r *Rounds) markSyncedIfEqual(l *link) bool {
+	if l.received.digest != r.table.Digest() {
 		return false
 	}
 	l.ask.wanted = false
 	l.ask.synced = true
 	l.covered = true
 	r.completion.overflowed = false
-	if l.heard.distance == 0 {
+	if l.received.distance == 0 {
 		r.completion.onSource()
 	}
 	return true
@@ -94,9 +94,9 @@ func (r *Rounds) askNext() {
 	for _, l := range r.links {
 		a := &l.ask
 		if a.wanted {
-			r.equal(l)
+			r.markSyncedIfEqual(l)
 		}
-		busy = busy || a.open && !r.reached(a.heardAt+patience)
+		busy = busy || a.open && !r.reached(a.progressAt+progressTimeout)
 	}
 	if busy || planted.On(planted.NeverAsk) {
 		return
@@ -109,11 +109,11 @@ func (r *Rounds) askNext() {
 		if !a.demanded && (!a.wanted || !r.mayAsk(l) || !r.reached(a.wantedAt)) {
 			continue
 		}
-		*a = askLink{synced: a.synced, open: true, askedAt: r.now, heardAt: r.now, dropped: r.table.Stats().Dropped}
+		*a = askLink{synced: a.synced, open: true, askedAt: r.now, progressAt: r.now, dropped: r.table.Stats().Dropped}
 		sums := r.table.Sums()
 		r.sends = append(r.sends, Send{l.conn, wire.AppendSums(nil, &sums)})
 		r.stats.Rounds++
-		r.reached(r.now + patience)
+		r.reached(r.now + progressTimeout)
 		return
 	}
 }
@@ -122,14 +122,14 @@ func (r *Rounds) askNext() {
 // table is reachable, the peer waits until a neighbor is complete.
 func (r *Rounds) mayAsk(l *link) bool {
 	c := &r.completion
-	if c.complete && l.heard.distance > 0 && len(l.serve.topics) > 0 {
+	if c.complete && l.received.distance > 0 && len(l.serve.topics) > 0 {
 		return false // the neighbor is still loading from this peer, and would send back what it has received
 	}
-	return c.complete || c.distance == unreachable || l.heard.distance == 0
+	return c.complete || c.distance == unreachable || l.received.distance == 0
 }
 
 func (r *Rounds) onValue(l *link, v *wire.Round) {
-	l.ask.heardAt = r.now
+	l.ask.progressAt = r.now
 	r.stats.Received++
 	a := values.Arrival{Head: &v.Head, Text: v.Text, Published: r.now, Context: v.Context, Hops: 1, Unlogged: true}
 	source := &v.Head.Of
@@ -161,7 +161,7 @@ func (r *Rounds) offer(a *values.Arrival) {
 
 func (r *Rounds) onSynced(l *link, how wire.Synced) {
 	a := &l.ask
-	a.heardAt = r.now
+	a.progressAt = r.now
 	if how == wire.SyncedSome {
 		if planted.On(planted.CompleteTooEarly) {
 			r.completion.onSource()
@@ -195,7 +195,7 @@ func (r *Rounds) release() {
 }
 
 func (r *Rounds) offerUnlessExpected(v heldValue) (offered bool) {
-	since := r.now - patience
+	since := r.now - progressTimeout
 	if v.heldAt > since {
 		since = longAgo
 	}
@@ -211,7 +211,7 @@ func (r *Rounds) endRound(l *link) {
 	a := &l.ask
 	a.answered = false
 	a.synced = true
-	l.levelAsOf = a.askedAt
+	l.syncedAsOf = a.askedAt
 	switch {
 	case r.table.Stats().Dropped > a.dropped:
 		a.wanted = true

@@ -94,8 +94,8 @@ func (r *Rounds) HasLostSource() bool {
 	return c.state == Loading && c.distance == unreachable && c.nearAt+sourceLostAfter <= r.now && r.now < c.nearAt+sourceMemory
 }
 
-// judge updates the table's state and the distance to the nearest complete table.
-func (r *Rounds) judge(older Older) {
+// updateState updates the table's state and the distance to the nearest complete table.
+func (r *Rounds) updateState(older Older) {
 	c := &r.completion
 	c.began = min(c.began, r.now)
 	if dropped := r.table.Stats().Dropped; dropped > c.dropped {
@@ -108,7 +108,7 @@ func (r *Rounds) judge(older Older) {
 		c.linkedAt = min(c.linkedAt, r.now)
 	}
 	if !c.complete {
-		r.approach(older, linked)
+		r.updateDistance(older, linked)
 	}
 	if c.complete {
 		c.distance = 0
@@ -125,15 +125,15 @@ func (r *Rounds) judge(older Older) {
 	}
 }
 
-// approach updates the distance from an incomplete table to the nearest complete one. It declares the table complete if it is
-// the first in its mesh, or equals the table of an older neighbor.
-func (r *Rounds) approach(older Older, linked bool) {
+// updateDistance updates the distance from an incomplete table to the nearest complete one. It declares the table complete if it
+// is the first in its mesh, or equals the table of an older neighbor.
+func (r *Rounds) updateDistance(older Older, linked bool) {
 	c := &r.completion
 	wasNear := c.distance < unreachable
 	c.distance = unreachable
 	for _, l := range r.links {
-		if l.capable && l.heard.distance+1 < waiting {
-			c.distance = min(c.distance, l.heard.distance+1)
+		if l.capable && l.received.distance+1 < waiting {
+			c.distance = min(c.distance, l.received.distance+1)
 		}
 	}
 	if wasNear || c.distance < unreachable {
@@ -151,7 +151,7 @@ func (r *Rounds) approach(older Older, linked bool) {
 
 // hasNews reports whether the neighbor may have values that this peer has not received yet.
 func (l *link) hasNews() bool {
-	return !l.visitor && l.heard.digest != 0 && (l.ask.wanted || l.ask.open || l.ask.answered)
+	return !l.visitor && l.received.digest != 0 && (l.ask.wanted || l.ask.open || l.ask.answered)
 }
 
 func (r *Rounds) mayBeFirst(older Older) bool {
@@ -160,7 +160,7 @@ func (r *Rounds) mayBeFirst(older Older) bool {
 	if r.table.Len() > 0 {
 		wait = firstWithValues
 	}
-	unsynced := func(l *link) bool { return l.capable && (!l.ask.synced || l.heard.distance < unreachable) }
+	unsynced := func(l *link) bool { return l.capable && (!l.ask.synced || l.received.distance < unreachable) }
 	return r.reached(c.nearAt+sourceMemory) && r.reached(c.linkedAt+wait) &&
 		!slices.ContainsFunc(r.links, unsynced) && (!older.Linked || older.Drained)
 }
@@ -175,8 +175,8 @@ func (r *Rounds) searched() bool {
 	return r.reached(max(c.began+search, c.nearAt+sourceMemory, c.lackedAt+sourceMemory))
 }
 
-// toldDistance returns the distance that this peer advertises to its neighbors.
-func (r *Rounds) toldDistance() int {
+// advertisedDistance returns the distance that this peer advertises to its neighbors.
+func (r *Rounds) advertisedDistance() int {
 	c := &r.completion
 	if c.distance == unreachable && !r.reached(c.nearAt+sourceMemory) {
 		return waiting

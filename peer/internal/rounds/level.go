@@ -7,7 +7,7 @@ import "time"
 func (r *Rounds) Level(asOf time.Duration) bool {
 	level := true
 	for _, l := range r.links {
-		if !l.capable || l.visitor || l.levelAsOf >= asOf {
+		if !l.capable || l.visitor || l.syncedAsOf >= asOf {
 			continue
 		}
 		level = false

@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	// tellAfter is the delay between a change and sending the new digest to the neighbors. By then the neighbors have received
-	// the change itself as a message.
-	tellAfter = 10 * time.Second
-	// relayAfter replaces tellAfter for a change that arrived in a round. No message spreads such a change, so each hop adds
+	// advertiseAfter is the delay between a change and sending the new digest to the neighbors. By then the neighbors have
+	// received the change itself as a message.
+	advertiseAfter = 10 * time.Second
+	// relayAfter replaces advertiseAfter for a change that arrived in a round. No message spreads such a change, so each hop adds
 	// this delay.
 	relayAfter = 250 * time.Millisecond
 	// overflowedEvery is how often a full table is compared with its neighbors. It differs from all other tables, and each
@@ -69,19 +69,19 @@ type link struct {
 	capable bool // the neighbor supports rounds, and has reported which messages it has
 	visitor bool // the neighbor is a short-lived peer
 
-	heard   standing      // what the neighbor last reported; empty before its first note
-	told    standing      // what this peer last reported to the neighbor
-	tellAt  time.Duration // when to send this peer's digest, if it differs from told.digest
-	covered bool          // the neighbor has reported this peer's digest, or was sent a whole round
+	received    tableSummary  // what the neighbor last reported; empty before its first note
+	advertised  tableSummary  // what this peer last reported to the neighbor
+	advertiseAt time.Duration // when to send this peer's digest, if it differs from told.digest
+	covered     bool          // the neighbor has reported this peer's digest, or was sent a whole round
 
-	levelAsOf time.Duration // this peer has every value that the neighbor had at this time
+	syncedAsOf time.Duration // this peer has every value that the neighbor had at this time
 
 	ask   askLink
 	serve serveLink
 }
 
-// standing is the summary of a table that neighbors send each other.
-type standing struct {
+// tableSummary is the summary of a table that neighbors send each other.
+type tableSummary struct {
 	digest   uint64
 	floor    uint64
 	distance int
@@ -98,7 +98,7 @@ func (r *Rounds) ShrinkSlices(bytes int) { r.sliceBytes = bytes }
 
 // LinkUp adds a new neighbor of any release, and returns the first notes to send on its link.
 func (r *Rounds) LinkUp(conn wire.Conn) []wire.Note {
-	l := &link{conn: conn, heard: standing{distance: unreachable}, tellAt: never}
+	l := &link{conn: conn, received: tableSummary{distance: unreachable}, advertiseAt: never}
 	r.links = append(r.links, l)
 	return r.notes(l)
 }
@@ -143,11 +143,11 @@ func (r *Rounds) TakeNote(now time.Duration, conn wire.Conn, note wire.Note) boo
 		r.table.RaiseFloor(min(note.Count, wire.MaxVersion))
 	default:
 		r.now = now
-		l.heard.digest = note.Subject
+		l.received.digest = note.Subject
 		// Ignore a visitor's distance: its table may count as complete only because this peer's table was the only one that it
 		// found.
 		if !l.visitor {
-			l.heard.distance = int(min(note.Count, unreachable))
+			l.received.distance = int(min(note.Count, unreachable))
 		}
 		r.compare(l)
 	}
@@ -178,11 +178,11 @@ func (r *Rounds) Advance(now time.Duration, older Older) {
 	r.now = now
 	r.deadline = never
 	r.release()
-	r.judge(older)
+	r.updateState(older)
 	r.askNext()
 	for _, l := range r.links {
 		if l.capable {
-			r.tell(l)
+			r.advertise(l)
 			r.serve(l)
 		}
 	}
@@ -209,7 +209,7 @@ func (r *Rounds) HandedOn() bool {
 		if !l.capable || l.visitor {
 			continue
 		}
-		if l.covered && l.heard.distance == 0 {
+		if l.covered && l.received.distance == 0 {
 			return true
 		}
 		takers++
@@ -225,17 +225,17 @@ func (r *Rounds) reached(at time.Duration) bool {
 	return r.now >= at
 }
 
-// tell sends a neighbor a new distance or floor immediately, and a new digest after a delay. Further changes do not extend the
-// delay, because the table may never stop changing.
-func (r *Rounds) tell(l *link) {
-	changed := l.told.digest != r.table.Digest()
+// advertise sends a neighbor a new distance or floor immediately, and a new digest after a delay. Further changes do not extend
+// the delay, because the table may never stop changing.
+func (r *Rounds) advertise(l *link) {
+	changed := l.advertised.digest != r.table.Digest()
 	if changed && r.completion.overflowed {
-		l.tellAt = min(l.tellAt, r.now+overflowedEvery)
+		l.advertiseAt = min(l.advertiseAt, r.now+overflowedEvery)
 	} else if changed {
-		l.tellAt = min(l.tellAt, r.now+tellAfter)
+		l.advertiseAt = min(l.advertiseAt, r.now+advertiseAfter)
 	}
-	urgent := l.told.distance != r.toldDistance() || l.told.floor != r.table.Floor()
-	if !urgent && (!changed || !r.reached(l.tellAt)) {
+	urgent := l.advertised.distance != r.advertisedDistance() || l.advertised.floor != r.table.Floor()
+	if !urgent && (!changed || !r.reached(l.advertiseAt)) {
 		return
 	}
 	var frames []byte
@@ -249,7 +249,7 @@ func (r *Rounds) tell(l *link) {
 func (r *Rounds) relay() {
 	for _, l := range r.links {
 		if !r.completion.overflowed {
-			l.tellAt = min(l.tellAt, r.now+relayAfter)
+			l.advertiseAt = min(l.advertiseAt, r.now+relayAfter)
 		}
 	}
 }
@@ -257,11 +257,11 @@ func (r *Rounds) relay() {
 // notes returns the notes that describe this peer's table to a neighbor. The floor comes first, because it may change the
 // neighbor's digest.
 func (r *Rounds) notes(l *link) (notes []wire.Note) {
-	own := standing{digest: r.table.Digest(), floor: r.table.Floor(), distance: r.toldDistance()}
-	if own.floor != l.told.floor {
+	own := tableSummary{digest: r.table.Digest(), floor: r.table.Floor(), distance: r.advertisedDistance()}
+	if own.floor != l.advertised.floor {
 		notes = append(notes, wire.Note{Kind: wire.NoteFloor, Count: own.floor})
 	}
-	l.told = own
-	l.tellAt = never
+	l.advertised = own
+	l.advertiseAt = never
 	return append(notes, wire.Note{Kind: wire.NoteTable, Subject: own.digest, Count: uint64(own.distance)})
 }

@@ -153,7 +153,7 @@ func TestASilentNeighborIsPassedOver(t *testing.T) {
 	m, a, n := interrupted(t)
 	a.frozen = true
 	m.link(m.addComplete("b", "x", "y", "z"), n)
-	m.run(patience - time.Second)
+	m.run(progressTimeout - time.Second)
 	m.want(n, Loading, 1)
 	m.run(2 * time.Second)
 	m.want(n, Complete, 3)
@@ -193,7 +193,7 @@ func TestAValueWaitsForItsMessageButNotForEver(t *testing.T) {
 	a, n := m.addComplete("a", "x"), m.add("n")
 	n.expected = true
 	m.link(a, n)
-	m.run(patience - time.Second)
+	m.run(progressTimeout - time.Second)
 	m.want(n, Loading, 0)
 	m.run(2 * time.Second)
 	m.want(n, Complete, 1)

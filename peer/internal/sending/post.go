@@ -62,11 +62,11 @@ func (s *Sender) postMessage(ctx context.Context, p *outbox.Post, o *Options) (r
 		s.mu.Lock()
 		receipt, err = s.accept(now, p, o)
 		if err == nil {
-			s.added(receipt.Lane)
+			s.wakeLoopIfFirst(receipt.Lane)
 			s.mu.Unlock()
 			return receipt, nil
 		}
-		if err := s.refused(ctx, p.Lane(), err); err != nil {
+		if err := s.unlockAndWaitForRoom(ctx, p.Lane(), err); err != nil {
 			return outbox.Receipt{}, err
 		}
 	}
@@ -91,11 +91,11 @@ func (s *Sender) PostText(ctx context.Context, text []byte, parent wire.Context)
 		s.mu.Lock()
 		id, err := s.outbox.AcceptText(text, parent)
 		if err == nil {
-			s.added(outbox.Events)
+			s.wakeLoopIfFirst(outbox.Events)
 			s.mu.Unlock()
 			return id, nil
 		}
-		if err := s.refused(ctx, outbox.Events, err); err != nil {
+		if err := s.unlockAndWaitForRoom(ctx, outbox.Events, err); err != nil {
 			return outbox.ID{}, err
 		}
 	}
@@ -107,13 +107,13 @@ func (s *Sender) PostOwn(p outbox.Post, parent wire.Context, mayTrace bool) (out
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	receipt, err := s.outbox.AcceptOwn(s.loop.Now(), p, parent, mayTrace)
-	s.added(outbox.Transient)
+	s.wakeLoopIfFirst(outbox.Transient)
 	return receipt, err
 }
 
-// refused handles an error from the outbox, and releases s.mu. If the lane was only full, refused waits for room and returns
-// nil.
-func (s *Sender) refused(ctx context.Context, lane outbox.Lane, why error) error {
+// unlockAndWaitForRoom handles an error from the outbox, and releases s.mu. If the lane was only full, it waits for room and
+// returns nil.
+func (s *Sender) unlockAndWaitForRoom(ctx context.Context, lane outbox.Lane, why error) error {
 	if !errors.Is(why, outbox.ErrBusy) {
 		s.mu.Unlock()
 		return WithRemedy(why)
@@ -131,8 +131,8 @@ func (s *Sender) refused(ctx context.Context, lane outbox.Lane, why error) error
 	}
 }
 
-// added wakes the event loop if the message that was just accepted is the first one waiting in its lane.
-func (s *Sender) added(lane outbox.Lane) {
+// wakeLoopIfFirst wakes the event loop if the message that was just accepted is the first one waiting in its lane.
+func (s *Sender) wakeLoopIfFirst(lane outbox.Lane) {
 	if s.outbox.Waiting(lane) == 1 {
 		s.loop.Wake()
 	}

@@ -32,7 +32,7 @@ func (t *Table) Restore(offer func()) {
 	t.restoring = true
 	offer()
 	t.restoring = false
-	t.ceiling = max(t.ceiling, t.stats.Bytes+t.limit)
+	t.acceptLimit = max(t.acceptLimit, t.stats.Bytes+t.limit)
 }
 
 // admits reports whether the table has room for v, which beats the topic's current value.
@@ -41,7 +41,7 @@ func (t *Table) admits(v *Value) bool {
 		return true
 	}
 	count, size := t.sizeWith(v.Topic, v.weight)
-	fits := count <= 2*MaxValues && size <= t.ceiling
+	fits := count <= 2*MaxValues && size <= t.acceptLimit
 	if fits || size <= t.stats.Bytes {
 		return true
 	}

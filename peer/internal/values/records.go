@@ -35,7 +35,7 @@ func (t *Table) Urgent() uint64 { return max(t.urgent, t.unlogged) }
 func (t *Table) CheckReserve(h *wire.Head, text int) error {
 	count, size := t.sizeWith(h.Topic, weigh(h, text))
 	tooMany := count > t.stats.Count && count > MaxValues+MaxValues/reserveShare
-	tooLarge := size > t.stats.Bytes && size > min(t.Limit()+max(t.Limit()/reserveShare, minReserve), cmp.Or(t.smallest, t.ceiling))
+	tooLarge := size > t.stats.Bytes && size > min(t.Limit()+max(t.Limit()/reserveShare, minReserve), cmp.Or(t.smallest, t.acceptLimit))
 	if text == 0 || !tooMany && !tooLarge {
 		return nil
 	}

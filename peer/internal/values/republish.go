@@ -13,8 +13,8 @@ import (
 // DeletionLife is how long release 0.3.0 remembers a deletion. Older deletions are not republished.
 const DeletionLife = 100 * 24 * time.Hour
 
-// copies is the table's state for republishing values to neighbors of older releases.
-type copies struct {
+// republishState is the table's state for republishing values to neighbors of older releases.
+type republishState struct {
 	traffic uint64        // the total bytes added to the log, not counting republished values
 	oldest  time.Duration // a lower bound for the time at which any value last appeared in the log
 	orphans bool          // the log may no longer serve the messages that carry some values
@@ -26,7 +26,7 @@ type copies struct {
 
 // count adds v to the digests, or removes it if it was added before. Release 0.3.0 counts an expired value as a value, not as a
 // deletion.
-func (c *copies) count(v *Value) {
+func (c *republishState) count(v *Value) {
 	s := v.Stamp
 	s.Expired = false
 	if v.Deleted() && !v.Expired {
@@ -37,10 +37,12 @@ func (c *copies) count(v *Value) {
 }
 
 // Digests returns the two digests that release 0.3.0 compares: one of the values, and one of the deletions.
-func (t *Table) Digests() (values, deletions uint64) { return t.copies.values, t.copies.deletions }
+func (t *Table) Digests() (values, deletions uint64) {
+	return t.republish.values, t.republish.deletions
+}
 
 // HadTransient reports whether any value has arrived as a transient message.
-func (t *Table) HadTransient() bool { return t.copies.transient }
+func (t *Table) HadTransient() bool { return t.republish.transient }
 
 // Carrier is the log's identifier for the origin of a message that carries a value. The log never serves the zero Carrier.
 type Carrier struct{ Slot, Serial uint32 }
@@ -78,33 +80,33 @@ type dueValue struct {
 func (d *Due) Len() int { return len(d.values) }
 
 // AddTraffic counts bytes that were added to the log, other than republished values. Traffic returns the total.
-func (t *Table) AddTraffic(bytes int) { t.copies.traffic += uint64(bytes) }
-func (t *Table) Traffic() uint64      { return t.copies.traffic }
+func (t *Table) AddTraffic(bytes int) { t.republish.traffic += uint64(bytes) }
+func (t *Table) Traffic() uint64      { return t.republish.traffic }
 
 // Carried records that a message in the log carries v. It reports whether that message is the newest one that carries v.
 func (t *Table) Carried(v *Value, by Carrier, published time.Duration) bool {
 	if published < v.carried.at {
 		return false
 	}
-	v.carried = carriage{by, published, t.copies.traffic}
-	t.copies.oldest = min(t.copies.oldest, published)
+	v.carried = carriage{by, published, t.republish.traffic}
+	t.republish.oldest = min(t.republish.oldest, published)
 	return true
 }
 
 // Orphaned records that the log has stopped serving some carrier's messages.
-func (t *Table) Orphaned() { t.copies.orphans = true }
+func (t *Table) Orphaned() { t.republish.orphans = true }
 
 // OldestCarried returns a time since which every value has appeared in the log. It returns false if the table is empty.
 func (t *Table) OldestCarried() (time.Duration, bool) {
-	if t.copies.orphans {
+	if t.republish.orphans {
 		return longAgo, t.Len() > 0
 	}
-	return t.copies.oldest, t.Len() > 0
+	return t.republish.oldest, t.Len() > 0
 }
 
 // Due lists the values that must be republished now.
 func (t *Table) Due(now time.Duration, h Horizon) Due {
-	c := &t.copies
+	c := &t.republish
 	var due Due
 	horizon := max(h.ByAge, h.ByBytes)
 	if !c.orphans && c.oldest > horizon {

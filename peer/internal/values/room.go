@@ -8,16 +8,16 @@ import (
 // SetLimits sets the table's size limits in bytes. This peer refuses to set values beyond sets. The table accepts at least
 // holds bytes from other peers. Call SetLimits before the table is used.
 func (t *Table) SetLimits(sets, holds int) {
-	t.own = sets
+	t.configuredLimit = sets
 	t.limit = sets
-	t.ceiling = max(2*sets, holds, minBytes)
+	t.acceptLimit = max(2*sets, holds, minBytes)
 }
 
 // Holds returns how many bytes of values the table accepts from other peers.
-func (t *Table) Holds() int { return t.ceiling }
+func (t *Table) Holds() int { return t.acceptLimit }
 
 // HeldBeside returns the value of Holds for a peer of a release before 0.5.0 whose log is limited to logBytes.
-func HeldBeside(logBytes int) int { return NewTable(logBytes).ceiling }
+func HeldBeside(logBytes int) int { return NewTable(logBytes).acceptLimit }
 
 // sharedReserve is the part of the mesh's smallest table that is reserved for gateways' records and for concurrent writes.
 const sharedReserve = 2 << 20
@@ -25,14 +25,14 @@ const sharedReserve = 2 << 20
 // Fit lowers the table's limit, so that this peer sets no values that the mesh's smallest table could not hold. smallest is the
 // capacity of that table in bytes.
 func (t *Table) Fit(smallest int) {
-	t.own = cmp.Or(t.own, t.limit)
-	t.limit = min(t.own, smallest-sharedReserve)
+	t.configuredLimit = cmp.Or(t.configuredLimit, t.limit)
+	t.limit = min(t.configuredLimit, smallest-sharedReserve)
 	t.smallest = smallest
 }
 
 // errNoBytes returns the error for a value that exceeds the table's size limit.
 func (t *Table) errNoBytes() error {
-	if t.limit < t.own {
+	if t.limit < t.configuredLimit {
 		return fmt.Errorf("%w: the limit is %d bytes, since another peer can hold no more: upgrade that peer or raise its --value-bytes, or delete values", ErrFull, t.limit)
 	}
 	return fmt.Errorf("%w: the limit is %d bytes: raise --value-bytes on all peers, or delete values", ErrFull, t.limit)

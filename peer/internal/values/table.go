@@ -14,12 +14,12 @@ const ageError = time.Second
 
 // Table holds the kept values of one peer. Create one with NewTable.
 type Table struct {
-	limit        int  // the size in bytes beyond which this peer refuses to set more values
-	own          int  // the configured limit; the field limit is lower if another peer's table is smaller
-	smallest     int  // the capacity of the mesh's smallest table in bytes; 0 if unknown
-	ceiling      int  // the size in bytes beyond which the table drops values from other peers
-	restoring    bool // Restore is running, so the ceiling does not apply
-	maxDeletions int
+	limit           int  // the size in bytes beyond which this peer refuses to set more values
+	configuredLimit int  // the configured limit; the field limit is lower if another peer's table is smaller
+	smallest        int  // the capacity of the mesh's smallest table in bytes; 0 if unknown
+	acceptLimit     int  // the size in bytes beyond which the table drops values from other peers
+	restoring       bool // Restore is running, so the ceiling does not apply
+	maxDeletions    int
 
 	byTopic  map[string]*Value
 	changes  []*Value // sorted by revision; replaced values are removed when they make up half of the list
@@ -39,7 +39,7 @@ type Table struct {
 	stats     Stats
 	overruled Overruled
 	outdated  map[*Value]struct{} // the values in byTopic that have overruled a value of this peer
-	copies    copies
+	republish republishState
 
 	displaced displaced
 	urgent    uint64 // the revision of the last value with UrgentHeader
@@ -63,7 +63,7 @@ type Stats struct {
 // NewTable returns an empty table for a peer whose log is limited to logBytes.
 func NewTable(logBytes int) *Table {
 	limit := logBytes / logShare
-	return &Table{limit: limit, ceiling: max(2*limit, minBytes), maxDeletions: MaxDeletions}
+	return &Table{limit: limit, acceptLimit: max(2*limit, minBytes), maxDeletions: MaxDeletions}
 }
 
 // Offer passes a kept message to the table, which stores it if it beats the topic's current value. Offer returns the topic's
@@ -95,7 +95,7 @@ func (t *Table) Offer(now time.Duration, a *Arrival) *Value {
 	if old != nil && a.Transient {
 		v.carried = old.carried // otherwise every sensor reading would be republished into the log
 	}
-	t.copies.transient = t.copies.transient || a.Transient && !v.isRoster()
+	t.republish.transient = t.republish.transient || a.Transient && !v.isRoster()
 	t.noteWinner(v, old)
 	t.set(v)
 	if a.Head.Hidden && Header(a.Head.Headers, UrgentHeader) != "" {
@@ -117,7 +117,7 @@ func (t *Table) set(v *Value) {
 	if t.byTopic == nil {
 		t.byTopic = map[string]*Value{}
 		t.sums = new(wire.Sums)
-		t.copies.oldest = never
+		t.republish.oldest = never
 	}
 	old := t.byTopic[v.Topic]
 	if !t.remembers(v) {
@@ -134,7 +134,7 @@ func (t *Table) set(v *Value) {
 	v.Revision = t.revision
 	t.byTopic[v.Topic] = v
 	t.count(v, 1)
-	t.copies.oldest = min(t.copies.oldest, v.carried.at)
+	t.republish.oldest = min(t.republish.oldest, v.carried.at)
 	if len(t.changes) > 2*len(t.byTopic) {
 		t.changes = slices.DeleteFunc(t.changes, func(v *Value) bool { return v.Replaced })
 	}
@@ -158,7 +158,7 @@ func (t *Table) count(v *Value, sign int) {
 	if v.isRoster() {
 		t.roster.add(v, sign)
 	} else {
-		t.copies.count(v)
+		t.republish.count(v)
 	}
 	if v.Deleted() {
 		t.deletedBytes += sign * v.weight

@@ -24,7 +24,7 @@ func (r *run) advertised() netip.AddrPort {
 		host = at.Addr()
 	}
 	port := r.backPort()
-	if r.running == nil && r.standsIn() {
+	if r.running == nil && r.usesOtherPort() {
 		port = cmp.Or(portOf(r.cfg.Advertise), r.seen.Ports.Wanted)
 	}
 	return netip.AddrPortFrom(host.Unmap(), port)
@@ -40,7 +40,7 @@ func (r *run) dialAdvertised(ctx context.Context) (a doctor.Advertised) {
 	a.Addr = at
 	a.Own = r.isLocal(at.Addr())
 	a.Near = slices.ContainsFunc(r.own, func(p netip.Prefix) bool { return p.Contains(at.Addr()) })
-	if r.running == nil && r.standsIn() {
+	if r.running == nil && r.usesOtherPort() {
 		return a
 	}
 	conn, err := r.dial(ctx, at, findHostFor)

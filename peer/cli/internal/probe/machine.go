@@ -17,7 +17,7 @@ import (
 )
 
 func ownAddresses() (own []netip.Prefix) {
-	addrs, _ := net.InterfaceAddrs() // lookAtInterfaces reports the same error
+	addrs, _ := net.InterfaceAddrs() // checkInterfaces reports the same error
 	for _, a := range addrs {
 		if prefix, err := netip.ParsePrefix(a.String()); err == nil {
 			own = append(own, prefix)
@@ -43,7 +43,7 @@ func (r *run) discovery() discovery.Config {
 	return discovery.Config{Group: r.cfg.Group, Interfaces: r.cfg.Interfaces, Source: r.source}
 }
 
-func (r *run) lookAtInterfaces() {
+func (r *run) checkInterfaces() {
 	n := &r.seen.Network
 	all, err := net.Interfaces()
 	n.Err = text(err)
@@ -80,9 +80,9 @@ func leadsOut(i net.Interface) bool {
 	return len(addrs) > 0
 }
 
-// lookAtPorts checks whether the peer's ports are free, and returns the listener for dial-backs. The listener uses the peer's
+// checkPorts checks whether the peer's ports are free, and returns the listener for dial-backs. The listener uses the peer's
 // own address if that is free. The result is nil if no port can be opened.
-func (r *run) lookAtPorts() net.Listener {
+func (r *run) checkPorts() net.Listener {
 	p := &r.seen.Ports
 	for _, flag := range slices.Sorted(maps.Keys(r.cfg.Services)) {
 		l, err := net.Listen("tcp", r.cfg.Services[flag])

@@ -37,7 +37,7 @@ func (r *run) listenAndAsk(ctx context.Context) {
 		return
 	}
 	defer func() { _ = group.Close() }()
-	r.hear(ctx, group, listenFor)
+	r.listenForAnnouncements(ctx, group, listenFor)
 	if len(r.seen.Peers) == 0 && len(r.seen.Strangers) > 0 {
 		return
 	}
@@ -46,7 +46,7 @@ func (r *run) listenAndAsk(ctx context.Context) {
 	send := func() error { return group.Send(r.cfg.Keys.Sign(r.meshTime(), wire.AppendAnnouncement(nil, self))) }
 	for range questions {
 		m.SendErr = text(send())
-		r.hear(ctx, group, answerFor)
+		r.listenForAnnouncements(ctx, group, answerFor)
 	}
 	self.Leaving = true // a peer of an older release has recorded the doctor as a candidate
 	_ = send()          // if this fails, that peer forgets the doctor once its dials fail
@@ -67,20 +67,20 @@ func (r *run) meshTime() time.Time {
 	return time.Now().Add(min(0, slices.Max(offsets)))
 }
 
-func (r *run) hear(ctx context.Context, group *discovery.Multicast, d time.Duration) {
+func (r *run) listenForAnnouncements(ctx context.Context, group *discovery.Multicast, d time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
 	for {
 		select {
 		case datagram := <-group.Receive():
-			r.heard(datagram)
+			r.onDatagram(datagram)
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-func (r *run) heard(d discovery.Datagram) {
+func (r *run) onDatagram(d discovery.Datagram) {
 	line, keyErr := r.cfg.Keys.Verify(time.Now(), d.Data)
 	a, err := wire.ParseAnnouncement(line)
 	refusal, _ := errors.AsType[*wire.Error](err)
@@ -102,11 +102,11 @@ func (r *run) heard(d discovery.Datagram) {
 	case errors.Is(keyErr, keys.ErrOtherKey): // an apparent replay is a member whose clock differs, so it is not handled here
 		r.addStranger(doctor.Stranger{Name: a.Name, Addr: addr, Reason: wire.ReasonKey})
 	default:
-		r.heardMember(d, &a, addr, local)
+		r.onMemberAnnouncement(d, &a, addr, local)
 	}
 }
 
-func (r *run) heardMember(d discovery.Datagram, a *wire.Announcement, addr netip.AddrPort, local bool) {
+func (r *run) onMemberAnnouncement(d discovery.Datagram, a *wire.Announcement, addr netip.AddrPort, local bool) {
 	// The announcements of a peer on this machine arrive on every interface, so such a peer is matched by its ID.
 	i := slices.IndexFunc(r.seen.Peers, func(p doctor.Peer) bool { return p.Addr == addr || local && p.ID == a.ID })
 	if i < 0 {

@@ -16,7 +16,7 @@ import (
 // room for it.
 func (r *run) askOlder(ctx context.Context, p *doctor.Peer) (named []wire.Candidate) {
 	p.BackPort = r.ownPort()
-	p.Doubtful = r.standsIn()
+	p.Doubtful = r.usesOtherPort()
 	if r.calls.has(p.ID) {
 		p.DialBack = doctor.Yes
 		p.HearsUs = doctor.Yes

@@ -58,8 +58,8 @@ func Run(ctx context.Context, cfg Config) *doctor.Observations {
 	if at, err := netip.ParseAddrPort(cfg.ListenAddr()); err == nil && !at.Addr().IsUnspecified() {
 		r.source = at.Addr()
 	}
-	r.lookAtInterfaces()
-	listener := r.lookAtPorts()
+	r.checkInterfaces()
+	listener := r.checkPorts()
 	r.calls = answerCalls(listener, cfg.Keys)
 	defer r.calls.close()
 	if cfg.KeyErr != nil {

@@ -16,7 +16,7 @@ import (
 // instead of its own temporary port.
 type running struct {
 	doctor.Peer
-	told uint16 // the port that the peer advertises to others
+	advertisedPort uint16 // the port that the peer advertises to others
 }
 
 // findRunning looks for a running peer by dialling the local ports that a peer may use. If it finds several, it chooses the
@@ -106,7 +106,7 @@ func (r *run) knock(ctx context.Context, at netip.AddrPort) (found running) {
 			t.close()
 			found.ID = hello.ID
 			found.Name = hello.Name
-			found.told = hello.Port
+			found.advertisedPort = hello.Port
 		}
 		if found.Reason != wire.ReasonRefused {
 			break
@@ -115,15 +115,15 @@ func (r *run) knock(ctx context.Context, at netip.AddrPort) (found running) {
 	return found
 }
 
-// standsIn reports whether the doctor's port differs, or may differ, from the port that the peer uses.
-func (r *run) standsIn() bool {
+// usesOtherPort reports whether the doctor's port differs, or may differ, from the port that the peer uses.
+func (r *run) usesOtherPort() bool {
 	ports := &r.seen.Ports
 	return r.running != nil || ports.Got != ports.Wanted && (ports.Got == 0 || ports.Fixed || ports.Unsure != "")
 }
 
 // ownPort is the port at which others can dial the doctor.
 func (r *run) ownPort() uint16 {
-	if r.standsIn() {
+	if r.usesOtherPort() {
 		return cmp.Or(r.seen.Ports.Got, wire.MinPort)
 	}
 	return cmp.Or(portOf(r.cfg.Advertise), r.seen.Ports.Got)
@@ -134,5 +134,5 @@ func (r *run) backPort() uint16 {
 	if r.running == nil {
 		return r.ownPort()
 	}
-	return cmp.Or(portOf(r.cfg.Advertise), r.running.told)
+	return cmp.Or(portOf(r.cfg.Advertise), r.running.advertisedPort)
 }

@@ -21,9 +21,9 @@ const (
 	dialFor = 2 * time.Second
 	// handshakeFor is the handshake timeout. It is slightly longer than the timeout that peers use with each other.
 	handshakeFor = 2500 * time.Millisecond
-	// gaveUpAfter separates two cases of a closed connection. Before this time, the remote side rejected us. After it, the
+	// remoteTimeoutAfter separates two cases of a closed connection. Before this time, the remote side rejected us. After it, the
 	// remote side timed out waiting for us. Either side ends a stalled TLS handshake after two seconds.
-	gaveUpAfter = 1500 * time.Millisecond
+	remoteTimeoutAfter = 1500 * time.Millisecond
 	// maxRest limits how many bytes are read after a handshake. A peer of an older release sends its high-water marks at the
 	// start of a link.
 	maxRest = 1 << 20
@@ -131,7 +131,7 @@ func (r *run) greet(ctx context.Context, p *doctor.Peer, frames []byte) (*talk, 
 	t := newTalk(ctx, r.cfg.Keys.Client(conn), handshakeFor)
 	t.write(frames)
 	hello, reason := t.readHello()
-	if reason == wire.ReasonEOF && time.Since(begun)-p.Connect > gaveUpAfter {
+	if reason == wire.ReasonEOF && time.Since(begun)-p.Connect > remoteTimeoutAfter {
 		reason = wire.ReasonHandshake
 	}
 	if hello == nil {

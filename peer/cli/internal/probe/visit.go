@@ -160,7 +160,7 @@ func (r *run) ask(ctx context.Context, p *doctor.Peer) (reply doctor.Reply, repl
 		p.DialBack = result(reply.Answered == r.running.ID)
 	default:
 		p.DialBack = result(reply.Reason == "" && r.calls.has(p.ID))
-		p.Doubtful = r.standsIn()
+		p.Doubtful = r.usesOtherPort()
 	}
 	return reply, true
 }
