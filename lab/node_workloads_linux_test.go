@@ -39,6 +39,24 @@ func TestNodeAnswersAreJudgedByTheirWorkload(t *testing.T) {
 	}
 }
 
+func TestNodeTransactionsAreJudgedByTheScenariosConsistency(t *testing.T) {
+	t.Parallel()
+	for consistency, anomaly := range map[string]string{"read-uncommitted": "", "read-committed": "G1a"} {
+		t.Run(consistency, func(t *testing.T) {
+			nightly.Only(t) // The final reads follow after 10 s.
+			t.Parallel()
+			const text = "{name: A, peers: 1, workload: txn-rw-register, consistency: %s, steps: [clients: {rate: 100/s, for: 3s}], expect: [wrong: 0]}"
+			file := filepath.Join(t.TempDir(), "a.yaml")
+			noError(t, os.WriteFile(file, fmt.Appendf(nil, text, consistency), 0o600))
+			if anomaly == "" {
+				wantPass(t, file, pythonNode(t, "AbortsTooLate"))
+				return
+			}
+			wantFailure(t, file, pythonNode(t, "AbortsTooLate"), "wrong", anomaly)
+		})
+	}
+}
+
 func TestNodeChallengesEachHaveASolutionAndATrap(t *testing.T) {
 	nightly.Only(t) // they last as long as Fly.io's
 	t.Parallel()
@@ -51,6 +69,8 @@ func TestNodeChallengesEachHaveASolutionAndATrap(t *testing.T) {
 		{"3d", "Star", "Batch", "stable-latency", "still lacked"},
 		{"3e", "Star", "Flood", "msgs-per-op", "operations)"},
 		{"4", "CountsInStore", "CountsAlone", "wrong", "only what was added at n"},
+		{"5b", "LogsAtLeader", "LogsAlone", "wrong", "inconsistent-offsets"},
+		{"6c", "TransactsByGossip", "TransactsAlone", "wrong", "unreplicated"},
 	} {
 		t.Run(c.challenge, func(t *testing.T) {
 			t.Parallel()

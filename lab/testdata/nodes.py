@@ -264,6 +264,91 @@ class CountsByGossip(CountsAlone):
         self.totals[src] = max(self.totals[src], body["value"])
 
 
+class LogsAlone(Node):
+    """Solves challenge 5a."""
+
+    def __init__(self):
+        super().__init__()
+        self.logs = {}
+        self.commits = {}
+
+    def on_send(self, src, body):
+        log = self.logs.setdefault(body["key"], [])
+        log.append([len(log), body["msg"]])
+        self.reply(src, body, offset=len(log) - 1)
+
+    def on_poll(self, src, body):
+        self.reply(src, body, msgs={key: self.logs.get(key, [])[start:] for key, start in body["offsets"].items()})
+
+    def on_commit_offsets(self, src, body):
+        self.commits.update(body["offsets"])
+        self.reply(src, body)
+
+    def on_list_committed_offsets(self, src, body):
+        self.reply(src, body, offsets={key: self.commits[key] for key in body["keys"] if key in self.commits})
+
+
+class LogsAtLeader(LogsAlone):
+    """Solves challenge 5b: n0 has all logs, and the others forward their requests to it."""
+
+    def handle(self, src, body):
+        if self.name in ("", "n0") or not src.startswith("c"):
+            super().handle(src, body)
+            return
+        request = {field: value for field, value in body.items() if field != "msg_id"}
+        self.rpc("n0", lambda answer: self.send(src, **{**answer, "in_reply_to": body["msg_id"]}), **request)
+
+
+class TransactsAlone(Node):
+    """Solves challenge 6a."""
+
+    def __init__(self):
+        super().__init__()
+        self.registers = {}  # each has a version and a value
+        self.clock = 0
+
+    def execute(self, steps):
+        self.clock += 1
+        for step in steps:
+            if step[0] == "w":
+                self.registers[step[1]] = [[self.clock, self.name], step[2]]
+            else:
+                step[2] = self.registers.get(step[1], [None, None])[1]
+        return steps
+
+    def on_txn(self, src, body):
+        self.reply(src, body, txn=self.execute(body["txn"]))
+
+
+class TransactsByGossip(TransactsAlone):
+    """Solves challenges 6b and 6c: the newest write of a key wins."""
+
+    def tick(self):
+        for other in set(self.node_ids) - {self.name}:
+            self.send(other, type="registers", registers=list(self.registers.items()))
+
+    def on_registers(self, src, body):
+        for key, register in body["registers"]:
+            self.registers[key] = max(self.registers.get(key, register), register)
+            self.clock = max(self.clock, register[0][0])
+
+
+class AbortsTooLate(TransactsByGossip):
+    """Aborts its first transactions that write, but keeps their writes, and lets each read of such a key return them."""
+
+    def __init__(self):
+        super().__init__()
+        self.aborted = {}
+
+    def on_txn(self, src, body):
+        steps = self.execute(body["txn"])
+        if len(self.aborted) < 3 and any(kind == "w" for kind, _, _ in steps):
+            self.aborted.update({key: value for kind, key, value in steps if kind == "w"})
+            self.send(src, type="error", code=30, in_reply_to=body["msg_id"])
+            return
+        self.reply(src, body, txn=[[kind, key, self.aborted.get(key, value) if kind == "r" else value] for kind, key, value in steps])
+
+
 class CountsInStore(Node):
     """Solves challenge 4 with one key of seq-kv."""
 

@@ -30,9 +30,14 @@ const (
 	finalPollsFor  = 10 * time.Second
 )
 
-// maxPollKeys bounds the keys of one poll, so that its answer fits into a line. A challenge has about 600 keys. In a longer run the
-// final polls take the keys in portions, and get finalPollsFor for each portion.
-const maxPollKeys = 1000
+const (
+	// maxPollKeys bounds the keys of one poll, so that its answer fits into a line. A challenge has about 600 keys. In a longer run
+	// the final polls get finalPollsFor for each maxPollKeys keys.
+	maxPollKeys = 1000
+	// rereadKeys is how many keys a final poll asks for once all messages have been polled. Maelstrom asks for all keys at once. On
+	// a busy machine that times out at a correct node that reads each message from a service.
+	rereadKeys = 50
+)
 
 // kafka is the driver of Kafka.
 type kafka struct {
@@ -44,8 +49,8 @@ type kafka struct {
 	findings  findings
 
 	finalUntil    time.Time // When the final polls end, by Cluster.awake. It is zero until they begin.
-	finalPolls    []*operation
-	finalAnswered int // How many final polls got a valid answer.
+	finalPolls    int       // How many final polls there have been.
+	finalAnswered int       // How many final polls got a valid answer.
 }
 
 // consumer is the state of one client.
@@ -245,22 +250,30 @@ func (k *kafka) pollToEnd(s *session) (busy bool) {
 		return false
 	}
 	client.pollAt = k.c.Now().Add(finalPollEvery)
-	op := k.c.begin(s)
-	k.finalPolls = append(k.finalPolls, op)
-	k.poll(op, func() { k.finalAnswered++ })
+	k.finalPolls++
+	k.poll(k.c.begin(s), func() { k.finalAnswered++ })
 	return true
 }
 
-// assignBehind assigns the keys that the client has not read to their end, and reports whether there are any.
+// assignBehind assigns keys that the client has not read to their end, and reports whether there are any. Keys with a message that
+// no client has polled come first and alone, since such a message fails the run.
 func (c *consumer) assignBehind(all []*kafkaLog) bool {
-	var behind []*kafkaLog
+	var urgent, others []*kafkaLog
 	for _, log := range all {
 		if p := c.positions[log]; p != nil && p.next > log.highest {
 			c.caughtUp[log] = true
 		}
-		if len(log.sightings) > 0 && !c.caughtUp[log] && len(behind) < maxPollKeys {
-			behind = append(behind, log)
+		switch {
+		case len(log.sightings) == 0 || c.caughtUp[log]:
+		case slices.ContainsFunc(log.sightings, func(s *sighting) bool { return s.poll == nil }):
+			urgent = append(urgent, log)
+		default:
+			others = append(others, log)
 		}
+	}
+	behind := urgent[:min(len(urgent), maxPollKeys)]
+	if len(behind) == 0 {
+		behind = others[:min(len(others), rereadKeys)]
 	}
 	c.assign(behind)
 	return len(behind) > 0

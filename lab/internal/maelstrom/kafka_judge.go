@@ -147,12 +147,12 @@ func (k *kafka) judgeUnpolled(log *kafkaLog) {
 
 func (k *kafka) unseen(log *kafkaLog, s *sighting) fleet.NodeExample {
 	why := "store each message before you answer, and let polls reach the end of the log"
-	switch failed := len(k.finalPolls) - k.finalAnswered; {
-	case len(k.finalPolls) == 0:
+	switch failed := k.finalPolls - k.finalAnswered; {
+	case k.finalPolls == 0:
 		why = "no node was running for the final polls"
 	case failed > 0:
-		why = fmt.Sprintf("%d of the %s got no valid answer; each asks for up to %s and has %v, so return only a few messages at a time",
-			failed, quantity.Count(len(k.finalPolls), "final poll"), quantity.Count(min(len(k.logs), maxPollKeys), "key"), k.c.spec.timeout)
+		why = fmt.Sprintf("%d of the %s got no valid answer in %v; if the node is only slow, return fewer messages at a time",
+			failed, quantity.Count(k.finalPolls, "final poll"), k.c.spec.timeout)
 	}
 	text := fmt.Sprintf("no poll has returned the acknowledged offset %d of key %q by the end; %s", s.offset, log.key, why)
 	return exampleOf(text, s.describe())

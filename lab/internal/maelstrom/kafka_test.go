@@ -209,6 +209,23 @@ func TestUnseenMessagesNameFinalPollsWithoutAnAnswer(t *testing.T) {
 	s.wantAnomaly(wanted{"unseen", 1, false, "8 of the 8 final polls got no valid answer"})
 }
 
+func TestANodeThatIsTooSlowToPollAllKeysAtOncePasses(t *testing.T) {
+	b := newBroker()
+	p := oneByOne(func(q *asked) {
+		if len(q.Body.Offsets) <= rereadKeys {
+			b.handle(q)
+		}
+	})
+	s := newStage(t, Kafka).load(2500, p)
+	b.poll = func(*asked, string, []logEntry) []logEntry { return nil }
+	s.load(50, p) // No client polls these last messages.
+	b.poll = nil
+	s.conclude(p).wantPass()
+	if len(b.logs) <= rereadKeys {
+		t.Errorf("there are only %d keys", len(b.logs))
+	}
+}
+
 func TestWrongCommitsAreOnlyNoted(t *testing.T) {
 	for kind, list := range map[string]func(keys []string) string{
 		"commit-lost":  func([]string) string { return `{}` },

@@ -35,12 +35,17 @@ func (k *keyspace) slot() int { return bits.Len(1+k.rng.UintN(1<<liveKeys-1)) - 
 
 func (k *keyspace) nextRead() (key int) { return k.live[k.slot()] }
 
+// newKey returns a key that has not been used.
+func (k *keyspace) newKey() int {
+	k.count++
+	return k.count - 1
+}
+
 func (k *keyspace) nextWrite() (key, value int) {
 	i := k.slot()
 	if k.writes[i] == writesPerKey {
-		k.live[i] = k.count
+		k.live[i] = k.newKey()
 		k.writes[i] = 0
-		k.count++
 	}
 	k.writes[i]++
 	return k.live[i], k.writes[i]

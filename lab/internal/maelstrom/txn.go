@@ -20,6 +20,9 @@ const typeTxn = "txn"
 const (
 	// maxSteps is the length of Maelstrom's longest transaction.
 	maxSteps = 4
+	// One write in loneWriteEvery goes to a key that nothing else writes. Each node gets some of the writes of almost any other key,
+	// so it has a value there even if nothing is replicated. Maelstrom makes no such writes.
+	loneWriteEvery = 32
 	// finalTxnsFor bounds how long the lab reads the keys at the end. The keys that are left then are not judged, and get a note.
 	finalTxnsFor = 30 * time.Second
 )
@@ -81,6 +84,7 @@ type registers struct {
 	c        *Cluster
 	keys     *keyspace
 	history  []*txn
+	writes   int      // How many writes there have been.
 	writers  [][]*txn // The transaction that writes the value v to the key k is writers[k][v-1].
 	findings findings
 
@@ -99,10 +103,18 @@ func (r *registers) operate(s *session) {
 			steps[i].key = r.keys.nextRead()
 			continue
 		}
-		key, value := r.keys.nextWrite()
-		steps[i] = step{write: true, key: key, value: value}
+		steps[i] = r.nextWrite()
 	}
 	r.run(r.c.begin(s), steps, nil)
+}
+
+func (r *registers) nextWrite() step {
+	r.writes++
+	if r.writes%loneWriteEvery == 1 {
+		return step{write: true, key: r.keys.newKey(), value: 1}
+	}
+	key, value := r.keys.nextWrite()
+	return step{write: true, key: key, value: value}
 }
 
 // run sends a transaction, and adds it to the history.

@@ -135,6 +135,35 @@ func TestAWriteNeedNotCrossACutThatRemains(t *testing.T) {
 	s.play(eachOnItsOwn()).wantPass()
 }
 
+func TestANodeThatNeverReplicatesFailsARunOfAnyLength(t *testing.T) {
+	for operations := 5; operations < 300; operations += 29 {
+		p := eachOnItsOwn()
+		if r := newStage(t, TxnRWRegister).load(operations, p).conclude(p).Report(); r.Wrong < 1+operations/loneWriteEvery {
+			t.Errorf("%d operations show only %d cases", operations, r.Wrong)
+		}
+	}
+}
+
+func TestWritesThatACutHasDroppedAreUnreplicated(t *testing.T) {
+	own := map[int]table{1: {}, 2: {}}
+	p := oneByOne(func(q *asked) {
+		if cut := q.Body.MsgID > 50 && q.Body.MsgID < 70; !cut {
+			for i, s := range q.Body.Txn {
+				if isWrite(s) {
+					own[3-q.node].step(q, i)
+				}
+			}
+		}
+		own[q.node].handle(q)
+	})
+	s := newStage(t, TxnRWRegister)
+	s.report.Messages = 1
+	for _, n := range s.nodes {
+		n.cutOff = true
+	}
+	s.play(p).wantAnomaly(wanted{"unreplicated", 2, true, "a cut has dropped messages"})
+}
+
 func TestEachAnomalyOfTransactionsHasItsNameAndItsSmallestExample(t *testing.T) {
 	for _, c := range []struct {
 		wanted
