@@ -9,22 +9,23 @@ import (
 	"hearsay/peer/wire"
 )
 
-// This file is the one account of what we lack. It keeps no state: it reads what repair and backfill work from.
+// This file works out which messages this peer is missing. It has no state of its own, and reads that of repair and
+// backfill.
 //
-//   - Above our marks we lack what a neighbor offers.
-//   - Below them we lack the holes that are awaited, and those that were given up, until each neighbor has been asked for them.
+// - Above our high-water marks, a message is missing if a neighbor offers it.
+// - Below them, awaited holes are missing. An abandoned hole counts too, until we have asked each neighbor for it.
 //   - A message that no neighbor offers, but that is known to exist, is expected for 30 seconds after the last news of it.
-//   - We know of nothing that a neighbor has not told. So a verdict waits for a new word of each (word.go).
+// - We learn of messages only from neighbors. So a verdict waits for fresh marks from each neighbor (word.go).
 //   - For two seconds after the start, or after the last link has ended, we may not have found the neighbors that have more.
 
 const (
 	// searchFor is how long a peer looks for neighbors before it relies on having none, or only new ones.
 	searchFor = 2 * time.Second
-	// underWayFor is how long a message may be under way before a peer that lacks it counts as loading.
+	// underWayFor is how long a missing message may be in flight before this peer reports its state as loading.
 	underWayFor = time.Second
 )
 
-// Account says what we lack now.
+// Account returns a summary of the messages that this peer is missing now.
 func (t *Tree) Account() lack.Account {
 	a := lack.Account{State: t.state()}
 	a.Missing, a.Awaited = t.countLacks()
@@ -50,7 +51,7 @@ func (t *Tree) state() lack.State {
 	all := lack.Query{Since: unknown, Until: never}
 	switch {
 	case t.cfg.SendOnly:
-		return lack.Complete // it keeps nothing of others
+		return lack.Complete // A send-only peer stores no messages of other peers.
 	case t.isSearching():
 		return lack.Loading
 	case !t.hasNeighbor():
@@ -61,7 +62,8 @@ func (t *Tree) state() lack.State {
 	return lack.Complete
 }
 
-// Judge says whether we have the messages of a time. It has the neighbors asked for their word, so the caller asks again.
+// Judge reports whether this peer has all messages in the time range of q. It may need to ask the neighbors for their
+// high-water marks first. The verdict is then Wait, and the caller must call Judge again later.
 func (t *Tree) Judge(q lack.Query) lack.Verdict {
 	wait := lack.Verdict{Wait: true}
 	heard := t.word.heardSince(q.AsOf)
@@ -88,14 +90,17 @@ func (t *Tree) Judge(q lack.Query) lack.Verdict {
 	return heard
 }
 
-// mayOfferOfTime reports whether the next message of o on l may lie in the time of a query. What follows a message is no older. But
-// each hop makes that message seem younger, and a slow line by seconds. So a query that reaches to the present also goes by the word.
+// mayOfferOfTime reports whether the next message of o on l may lie in the time range of q.
+//
+// The next message is never older than our last one. But each hop makes our last message seem newer, and a slow link does so
+// by seconds. So a query that reaches the present also checks the high-water mark that the neighbor reported on request.
 func mayOfferOfTime(l *link, o *origin, q lack.Query) bool {
 	return o.Published-clockError <= q.Until || q.Until >= q.AsOf-clockError && l.view(o).atWord > l.after(o)
 }
 
-// judgeAlone is Judge without a neighbor. It waits for a hole until a lone peer has given it up (restore.go). It says NoNeighbor only
-// if we know of nothing more, so that a site with one peer can rely on that answer.
+// judgeAlone implements Judge for a peer without neighbors. It waits for a hole until such a peer would abandon the hole
+// (restore.go). It returns NoNeighbor only if no message is known to be missing, so a site with one peer can rely on that
+// cause.
 func (t *Tree) judgeAlone(q lack.Query) lack.Verdict {
 	lacksHistory := t.lacksHistory(q)
 	isNew := func(o *origin) bool {
@@ -115,17 +120,19 @@ func (t *Tree) judgeAlone(q lack.Query) lack.Verdict {
 	return lack.Verdict{Cause: lack.NoNeighbor}
 }
 
-// Drained reports whether we lack nothing that a neighbor has said it has.
+// Drained reports whether this peer has every message that its neighbors have announced.
 func (t *Tree) Drained() bool {
 	return len(t.repair.behind) == 0 && !slices.ContainsFunc(t.backfill.incomplete.list, t.backfill.isClaimed)
 }
 
-// counts reports whether the far side of l has told its marks, and stays.
+// counts reports whether the remote peer is a full neighbor: it has sent its initial marks, and is neither send-only nor a
+// visitor.
 func (l *link) counts() bool { return l.ready && !l.sender && !l.far.Visitor }
 
 func (t *Tree) hasNeighbor() bool { return slices.ContainsFunc(t.links, (*link).counts) }
 
-// isSearching reports whether we have just started, and have not found a neighbor that has had the time to look itself.
+// isSearching reports whether this peer started less than searchFor ago, and has no neighbor that has run for at least that
+// long.
 func (t *Tree) isSearching() bool {
 	if t.now >= t.word.startedAt+searchFor {
 		return false
@@ -134,16 +141,16 @@ func (t *Tree) isSearching() bool {
 	return !slices.ContainsFunc(t.links, settled)
 }
 
-// isOverdue reports whether a neighbor offers messages of o that are not merely under way.
+// isOverdue reports whether a neighbor offers messages of o that should have arrived by now.
 func (t *Tree) isOverdue(o *origin) bool {
 	late := t.now-max(o.Published, t.repair.behindSince) > underWayFor
 	return slices.ContainsFunc(t.links, func(l *link) bool {
-		hadAtFirst := !l.ready || l.view(o).opening > l.after(o) // the end of its first marks may be held up
+		hadAtFirst := !l.ready || l.view(o).opening > l.after(o) // The end of the neighbor's initial marks may be delayed.
 		return t.repair.offers(l, o) && (late || hadAtFirst)
 	})
 }
 
-// lacksHistory reports whether backfill may yet bring messages of a time.
+// lacksHistory reports whether backfill may still fetch messages in the time range of q.
 func (t *Tree) lacksHistory(q lack.Query) bool {
 	return slices.ContainsFunc(t.backfill.incomplete.list, func(o *origin) bool {
 		if o.Upto == 0 {
@@ -158,7 +165,7 @@ func (t *Tree) lacksHistory(q lack.Query) bool {
 	})
 }
 
-// expected judges the messages of a time that are known to exist, whether or not a neighbor offers them.
+// expected returns the verdict on messages in the time range of q that are known to exist, even if no neighbor offers them.
 func (t *Tree) expected(q lack.Query) (v lack.Verdict) {
 	for x := range t.log.Expected() {
 		news := x.Since

@@ -6,14 +6,14 @@ import (
 	"hearsay/peer/journal"
 )
 
-// The waiting side of backfill: whether a hole may still be filled, and when it is given up.
+// This file decides whether a hole may still be filled, and when backfill abandons it.
 
-// waitsSince is since when nothing has come for a hole. A later hole does not prolong that, or a peer that falls behind again and
-// again would give up none.
+// waitsSince returns when hole h opened or when backfill of o last made progress, whichever is later. A newer hole does not
+// restart this wait. Otherwise a peer that repeatedly falls behind would never abandon a hole.
 func (o *origin) waitsSince(h *journal.Hole) instant { return max(h.Opened, o.backfill.progressAt) }
 
-// dateHole notes when a message was published that we did not take. If it is the last of a hole, readers need not wait for that until
-// the later messages expire too.
+// dateHole records the publish time of a message that we rejected. If it is the last message of a hole, the hole gets that
+// time. Readers then need not wait for the hole until the later messages expire too.
 func (o *origin) dateHole(seq uint64, published instant) {
 	for h := range o.Awaited {
 		if h.High == seq {
@@ -22,7 +22,7 @@ func (o *origin) dateHole(seq uint64, published instant) {
 	}
 }
 
-// followDisk pauses backfill while the disk is behind. The time of a pause does not count against a hole.
+// followDisk pauses backfill while disk writes are behind. The pause does not count toward a hole's timeout.
 func (b *backfill) followDisk() {
 	wasPaused := b.pausedAt != never
 	switch {
@@ -41,10 +41,10 @@ func (b *backfill) followDisk() {
 	}
 }
 
-// isStalled reports whether the disk has kept backfill waiting for as long as readers should.
+// isStalled reports whether a slow disk has paused backfill for so long that readers should stop waiting.
 func (b *backfill) isStalled() bool { return b.pausedAt <= b.now-unclaimedPatience }
 
-// mayRegain reports whether a neighbor may have messages of o that we have given up, and has yet to be asked for them.
+// mayRegain reports whether a neighbor that we have not asked yet may have messages of o that we have abandoned.
 func (b *backfill) mayRegain(o *origin) bool {
 	top := b.log.Wants(&o.Origin, o.Upto)
 	if top == 0 || b.expired(o.Top().At) {
@@ -56,13 +56,14 @@ func (b *backfill) mayRegain(o *origin) bool {
 	})
 }
 
-// searchesSmallLog reports whether a neighbor with less room has announced a message of o below its GAP, which has yet to come.
+// searchesSmallLog reports whether we still expect a message of o that a neighbor with a smaller log announced below its
+// GAP.
 func (b *backfill) searchesSmallLog(l *link, o *origin) bool {
 	v := &l.view(o).backfill
 	return l.far.LessRoom && (l == b.from && v.asked > 0 || b.splits(o, b.log.Wants(&o.Origin, v.below)))
 }
 
-// reviewHoles gives up the holes that no longer come, and reports whether we await no history.
+// reviewHoles abandons the holes that can no longer be filled. It reports whether backfill is complete.
 func (b *backfill) reviewHoles() (done bool) {
 	done = true
 	for _, o := range b.incomplete.list {
@@ -75,18 +76,18 @@ func (b *backfill) reviewHoles() (done bool) {
 		if b.pending(o) > 0 || o.Upto == 0 && b.repair.waitsFor(o) {
 			done = false
 		}
-		// A GAP may be a lie, so we go on asking for the highest hole, as long as the log can take it.
+		// A GAP may be false, so we keep requesting the highest hole as long as the log can accept its messages.
 		switch wants := b.log.Wants(&o.Origin, o.Upto) > 0; {
 		case !done, wants && !b.policy().keepsForDays:
 			b.askIn(holeCheckEvery)
-		case wants: // for days
+		case wants: // This peer retains messages for days, so it checks less often.
 			b.askIn(givenUpCheckEvery)
 		}
 	}
 	return done
 }
 
-// hopeless reports whether readers should go on without the messages of a hole.
+// hopeless reports whether readers should continue without the messages of hole h.
 func (b *backfill) hopeless(o *origin, h *journal.Hole) bool {
 	switch {
 	case b.outwaited(o.waitsSince(h)), b.unclaimedTooLong(o, h):
@@ -116,7 +117,7 @@ func (b *backfill) isClaimed(o *origin) bool {
 	return o.Upto == 0 && b.pending(o) > 0
 }
 
-// unoffered is how many messages in the holes of o we would keep, and no neighbor has.
+// unoffered counts the messages in the holes of o that we would retain, but that no neighbor has.
 func (b *backfill) unoffered(o *origin) (n uint64) {
 	for h := range o.Holes {
 		wanted := !b.expired(h.At) && h.At > b.log.Horizon()
@@ -127,8 +128,9 @@ func (b *backfill) unoffered(o *origin) (n uint64) {
 	return n
 }
 
-// unsearched reports whether a neighbor may yet announce a message of a hole, in a mesh with disks. A search that has long
-// brought nothing does not count, or the GAP of a disk that gives up after 30 s would begin another wait.
+// unsearched reports whether a neighbor may still announce a message of hole h. That happens only in a mesh with disks. A
+// search without recent progress is ignored. Otherwise a neighbor with a disk that sends GAP after 30 s would start another
+// wait.
 func (b *backfill) unsearched(o *origin, h *journal.Hole) bool {
 	recent := b.now-max(o.waitsSince(h), b.linkedAt) < holeClaimPatience
 	return b.policy().holesMayFill && recent && slices.ContainsFunc(b.links, func(l *link) bool {
@@ -136,7 +138,7 @@ func (b *backfill) unsearched(o *origin, h *journal.Hole) bool {
 	})
 }
 
-// believes reports whether a neighbor says that a hole is gone, and we believe it.
+// believes reports whether the neighbor with view v says that the messages of hole h are gone, and we accept that as true.
 func (b *backfill) believes(v *view, o *origin, h *journal.Hole) bool {
 	said := &v.backfill.lack
 	if !said.gone || said.upto < h.High {

@@ -8,9 +8,10 @@ import (
 	"hearsay/peer/wire"
 )
 
-// The serving side of backfill: a neighbor asks for history, and gets it slice by slice.
+// This file has the serving side of backfill. A neighbor requests history, and we send it in batches called slices.
 
-// onHistory takes a HISTORY frame, before its marks. One without marks asks for a slice, and one with marks begins anew.
+// onHistory handles a HISTORY frame, before its marks are handled. A frame without marks requests the next slice. A frame
+// with marks starts a new request.
 func (b *backfill) onHistory(l *link, hasMarks bool) {
 	c := &l.backfill
 	c.wantsSlice = !hasMarks
@@ -24,16 +25,18 @@ func (b *backfill) onHistory(l *link, hasMarks bool) {
 	}
 }
 
-// onHistoryMark takes one mark of a HISTORY frame.
+// onHistoryMark handles one mark of a HISTORY frame.
 func (b *backfill) onHistoryMark(l *link, o *origin, seq uint64) {
 	b.tellBelow(l, &o.Origin, seq)
-	if o.Hole(seq).High == o.Upto && l.view(o).has == 0 { // damage has taken the last ones, and any message can be its first
+	// Damage destroyed our last messages, and the neighbor can start at any message.
+	if o.Hole(seq).High == o.Upto && l.view(o).has == 0 {
 		seq = cmp.Or(o.Had(seq), seq)
 	}
-	inLowerHole := seq <= o.Top().Low && o.Had(seq) != seq // told of that, it would graft in vain
+	inLowerHole := seq <= o.Top().Low && o.Had(seq) != seq // If told of such a hole, the neighbor would graft in vain.
 	if seq <= o.Upto && !inLowerHole {
 		l.view(o).backfill.wants = seq
-		// A far side that asks for what we are known to lack may have all the rest. An earlier release takes only what it asks for.
+		// A neighbor that requests a message that we lack may have all the others, so it gets nothing below our holes. A
+		// neighbor of an earlier release accepts only the messages that it requested.
 		l.view(o).backfill.passesHoles = o.Had(seq) == seq && l.far.Answers
 		b.tellIfGone(l, o, seq)
 		if e := b.keptLast(l, o); e != nil && e.Seq < seq {
@@ -42,7 +45,7 @@ func (b *backfill) onHistoryMark(l *link, o *origin, seq uint64) {
 	}
 }
 
-// serveAt is when l gets its next slice.
+// serveAt returns when the next slice of history is due on l.
 func (b *backfill) serveAt(l *link) instant {
 	if !l.backfill.wantsSlice || l.full || l.backfill.inFiles && l.backfill.pages.Waits(&b.log) {
 		return never
@@ -50,7 +53,7 @@ func (b *backfill) serveAt(l *link) instant {
 	return max(b.now, l.backfill.sliceAt)
 }
 
-// serve sends l a slice of the history that its far side wants, if that is due.
+// serve sends the next slice of the requested history on l, if a slice is due.
 func (b *backfill) serve(l *link) {
 	if b.now < b.serveAt(l) {
 		return
@@ -68,7 +71,7 @@ func (b *backfill) serve(l *link) {
 		switch {
 		case e != nil:
 			slice = b.appendOld(slice, l, chunk, e)
-		case waits: // the slice goes on with the next page, since each hole ends one
+		case waits: // The slice continues with the next page, because each hole ends a page.
 			c.wantsSlice = true
 			c.sliceSent += len(slice)
 			if len(slice) > 0 {
@@ -82,7 +85,7 @@ func (b *backfill) serve(l *link) {
 	b.send(l, wire.AppendMore(slice, more))
 }
 
-// appendOld adds a message to a slice if it is the next that the far side wants.
+// appendOld appends message e to slice if e is the next message that the neighbor wants.
 func (b *backfill) appendOld(slice []byte, l *link, chunk *journal.Chunk, e *journal.Entry) []byte {
 	o := b.log.Of(e)
 	v := &l.views[e.Slot]
@@ -123,7 +126,8 @@ func (b *backfill) appendOld(slice []byte, l *link, chunk *journal.Chunk, e *jou
 	return slice
 }
 
-// passHole is called where we lack the message that l wants. Among disks we announce the next lower one, and go on there if we may.
+// passHole is called when we lack the message that the neighbor on l wants. In a mesh with disks, it announces the next
+// lower message that we have. Serving continues from there if passesHoles is set.
 func (b *backfill) passHole(l *link, o *journal.Origin) {
 	v := &l.views[o.Slot].backfill
 	lacked := v.wants
@@ -140,7 +144,8 @@ func (b *backfill) passHole(l *link, o *journal.Origin) {
 	}
 }
 
-// tellStoredBelow is tellsKept for a folder: it announces the highest message that we keep below an evicted one.
+// tellStoredBelow announces the highest message in the data folder below an evicted message. It does for files what
+// tellsKept decides for memory.
 func (b *backfill) tellStoredBelow(l *link, o *journal.Origin, evicted uint64) {
 	if !l.far.MoreRoom || !l.far.Answers || !b.log.Saves() {
 		return
@@ -153,7 +158,8 @@ func (b *backfill) tellStoredBelow(l *link, o *journal.Origin, evicted uint64) {
 	}
 }
 
-// keptBelow returns the next lower message than e that we keep, if l is told of such ones. Otherwise it is 0.
+// keptBelow returns the number of the next retained message below e, if tellsKept allows announcing it on l. Otherwise it
+// returns 0.
 func (b *backfill) keptBelow(l *link, e *journal.Entry) uint64 {
 	if _, lower := b.log.At(e.Prev); b.tellsKept(l, lower) {
 		return lower.Seq
@@ -161,7 +167,8 @@ func (b *backfill) keptBelow(l *link, e *journal.Entry) uint64 {
 	return 0
 }
 
-// keptLast returns the highest message of o that we keep, if we have evicted the last and l is told of such ones. Otherwise it is nil.
+// keptLast returns the highest retained message of o, if we have evicted the last message of o and tellsKept allows
+// announcing it on l. Otherwise it returns nil.
 func (s *shared) keptLast(l *link, o *origin) *journal.Entry {
 	for _, e := range s.log.Back(&o.Origin) {
 		if e.Seq < o.Upto && s.tellsKept(l, e) {
@@ -172,9 +179,12 @@ func (s *shared) keptLast(l *link, o *origin) *journal.Entry {
 	return nil
 }
 
-// tellsKept reports whether we announce a message that lies below evicted ones: to a far side that has room for more than we have.
-// A full log evicts in the order of arrival, so it may lack a run in the middle of an origin, or its end. That is no hole, and no GAP
-// shows its start. A neighbor of an earlier release would ask for both sides of the run by turns (onLack).
+// tellsKept reports whether we announce message e, which lies below evicted messages. We do so only to a neighbor with a
+// larger log.
+//
+// A full log evicts messages in arrival order, so it may lack a range in the middle or at the end of an origin. That range
+// is not a hole, and no GAP shows where it starts. A neighbor of an earlier release is not told, because it would request
+// the two sides of the range alternately (see onLack).
 func (s *shared) tellsKept(l *link, e *journal.Entry) bool {
 	return e != nil && !s.expired(e.Published) && l.far.MoreRoom && l.far.Answers && !s.log.Saves()
 }

@@ -2,15 +2,16 @@ package plumtree
 
 import "hearsay/peer/wire"
 
-// A catch-up is the span that tells how we got what a new link's far side had and we lacked. It decides nothing.
+// A catch-up is a trace span that records how we fetched missing messages from a new neighbor. It does not affect the
+// protocol.
 
-// catchUp is one that is under way, or empty.
+// catchUp is a catch-up in progress. The zero value means that there is none.
 type catchUp struct {
 	start      instant
-	asked, got uint64 // messages
+	asked, got uint64 // The numbers of messages that we expect and have received.
 }
 
-// beginCatchUp is called when the far side of l has told its marks.
+// beginCatchUp starts the catch-up span of l. It is called when the neighbor has sent its initial marks.
 func (s *shared) beginCatchUp(l *link) {
 	l.catchUp = catchUp{start: s.now}
 	for _, o := range s.origins {
@@ -19,7 +20,8 @@ func (s *shared) beginCatchUp(l *link) {
 	}
 }
 
-// countCatchUp notes a message that has raised our mark. If it is the first of its origin, those before it are history.
+// countCatchUp counts a message that has raised our mark. If it is our first of its origin, the earlier messages count as
+// history.
 func countCatchUp(a *arrival, first bool) {
 	c := &a.link.catchUp
 	if a.old {
@@ -33,7 +35,7 @@ func countCatchUp(a *arrival, first bool) {
 	}
 }
 
-// endCatchUps is called when we lack nothing that a neighbor has.
+// endCatchUps ends all catch-up spans. It is called when we have every message that the neighbors offer.
 func (s *shared) endCatchUps() {
 	for _, l := range s.links {
 		if l.catchUp.asked == 0 {

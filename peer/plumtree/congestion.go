@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// These rules are for a peer whose own line is full, as the overlay finds. All its links share that line, so a second copy of a
-// message only takes the place of others.
+// These rules apply when the overlay finds that this peer's own network connection is saturated. All links share that
+// connection, so a duplicate takes bandwidth from other messages.
 //
 //   - It grafts no second source. Only a message that it has dropped, or the next window of a link, is asked for at once.
 //   - It takes the messages after a GAP or FLOOR at once. The missing ones become a hole, so backfill asks for those alone. Where
@@ -15,16 +15,18 @@ import (
 //     beyond the true ones.
 
 const (
-	// congestedFor is how long the overlay's word lasts, which it repeats each second.
+	// congestedFor is how long a congestion report from the overlay stays valid. The overlay repeats the report every
+	// second.
 	congestedFor = 2500 * time.Millisecond
-	// passGapsFor is how long after that word gaps are passed. The line is idle while a GAP is waited out, and full again after it.
+	// passGapsFor is how long after a congestion report we skip gaps without waiting. It is longer than congestedFor because
+	// the connection is idle while we wait at a gap, and saturated again afterwards.
 	passGapsFor = 10 * time.Second
-	// maxHeld bounds how long a full line can put a graft off, since the parent may be lying.
+	// maxHeld limits how long congestion can postpone a graft, because the parent may be lying.
 	maxHeld = time.Minute
 )
 
-// Congested says that messages have been queued for this peer's own line for a second or longer. It reports whether that line
-// carries duplicates: one has come lately, or a lazy link has asked for some.
+// Congested reports to the tree that messages have been queued for this peer's own network connection for at least a second.
+// It returns whether the connection carries duplicates: one arrived recently, or a lazy neighbor grafted us recently.
 func (t *Tree) Congested(now time.Time) (duplicates bool) {
 	t.Advance(now)
 	t.repair.congestedAt = t.now
@@ -33,7 +35,7 @@ func (t *Tree) Congested(now time.Time) (duplicates bool) {
 	return t.repair.duplicateAt > lately || slices.ContainsFunc(t.links, graftsUs)
 }
 
-// heldUntil is until when our full line puts a graft for o off.
+// heldUntil returns the time until which local congestion postpones a graft for o.
 func (r *repair) heldUntil(o *origin) instant {
 	if o.repair.dropped || o.repair.paused {
 		return unknown
@@ -41,7 +43,8 @@ func (r *repair) heldUntil(o *origin) instant {
 	return min(r.congestedAt+congestedFor, o.repair.since+maxHeld)
 }
 
-// passesGap reports whether our full line has us take message seq of o now, although l has said that it lacks those before it.
+// passesGap reports whether, because of local congestion, we accept message seq of o now. The neighbor on l has reported
+// that it lacks the messages before seq.
 func (r *repair) passesGap(l *link, o *origin, seq uint64) bool {
 	if r.now >= r.congestedAt+passGapsFor || !o.MaySplit() && !l.view(o).repair.lack.gone {
 		return false
@@ -51,7 +54,7 @@ func (r *repair) passesGap(l *link, o *origin, seq uint64) bool {
 	return slices.ContainsFunc(r.links, confirms) || !slices.ContainsFunc(r.links, second)
 }
 
-// onDropped is called for a message that came too early. It comes again only after a graft.
+// onDropped is called when we drop a message of o that arrived out of order. The neighbor resends it only after a graft.
 func (r *repair) onDropped(o *origin) {
 	r.miss(o)
 	o.repair.dropped = true

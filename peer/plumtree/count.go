@@ -7,18 +7,18 @@ import (
 	"hearsay/peer/wire"
 )
 
-// This file decides whether a message that we take is delivered, or is history from before our start.
+// This file decides whether an accepted message is delivered to readers, or is history from before this peer started.
 
-// clockError is more than peers can be wrong about the time of a message.
+// clockError is an upper bound on the error in a peer's estimate of a message's publish time.
 const clockError = time.Second
 
-// isHistory reports whether a message is from before our start, so that readers pass over it. Once they have had a message of an
-// origin they get all later ones, even if a faster link makes those seem older.
+// isHistory reports whether a message was published before this peer started, so that readers skip it. Once readers have
+// received one message of an origin, they get all later ones, even if a faster link makes those seem older.
 func (t *Tree) isHistory(o *origin, a *arrival) bool {
 	return a.published < t.log.Since && (o.firstDelivered == 0 || a.Seq < o.firstDelivered)
 }
 
-// count counts what becomes of a message that we take, and returns the flags that readers need.
+// count updates the statistics for an accepted message, and returns the flags that readers need.
 func (t *Tree) count(o *origin, a *arrival) journal.Flags {
 	readersPassed := a.old && a.Seq <= o.Early && !t.cfg.History
 	givenUp := a.old && o.Hole(a.Seq).GivenUp
@@ -30,7 +30,7 @@ func (t *Tree) count(o *origin, a *arrival) journal.Flags {
 	case t.isHistory(o, a), readersPassed, givenUp:
 		t.stats.History++
 		t.traceHistory(a)
-	case t.expired(a.published): // we may have forgotten its origin, and had it before
+	case t.expired(a.published): // We may have received the message before, and have since forgotten its origin.
 		t.drop(a, reasonExpired)
 		return journal.Late
 	default:
@@ -57,8 +57,9 @@ func (t *Tree) traceHistory(a *arrival) {
 	a.span = wire.Context{}
 }
 
-// dateAsCounted puts the times of an entry on the side of our start on which its message was counted. Readers go by those times,
-// and links differ about them: history from a slow link can seem newer than the message after it.
+// dateAsCounted adjusts the times of log entry e to before this peer's start if the message was counted as history, and to
+// after the start otherwise. Readers rely on these times, but links disagree about them: history from a slow link can seem
+// newer than the message after it.
 func (t *Tree) dateAsCounted(o *origin, a *arrival, e *journal.Entry) {
 	const start instant = 0
 	if e.Published.Abs() > clockError || t.cfg.History {
@@ -68,7 +69,7 @@ func (t *Tree) dateAsCounted(o *origin, a *arrival, e *journal.Entry) {
 	case a.old && a.Seq <= o.Early:
 		e.Published = min(e.Published, start-1)
 		e.Before = min(e.Before, e.Published)
-	case wire.MayExpire(a.Body): // it must never seem younger than it is
+	case wire.MayExpire(a.Body): // A message with a TTL must never seem newer than it is.
 	case o.firstDelivered > 0 && a.Seq > o.firstDelivered:
 		e.Published = max(e.Published, start)
 		e.Before = max(e.Before, start)

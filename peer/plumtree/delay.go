@@ -3,17 +3,17 @@ package plumtree
 import "time"
 
 const (
-	// graftDelayMin and graftDelayMax bound the graft delay. A busy machine's scheduling looks like loss below the first, and a
-	// person notices the second.
+	// graftDelayMin and graftDelayMax bound the graft delay. Below the minimum, scheduling delays on a busy machine look
+	// like loss. Above the maximum, a person notices the wait.
 	graftDelayMin = 2 * time.Millisecond
 	graftDelayMax = 500 * time.Millisecond
-	// delayHalfLife is the time after which half of an increase is forgotten.
+	// delayHalfLife is the half-life of an increase in the graft delay.
 	delayHalfLife = 20 * time.Second
 	// brokenFor is how long the overlay takes to replace a root that failed in silence.
 	brokenFor = 7 * time.Second
-	// graftBreak is the time without a graft that ends a run of grafts: twice the time that a repeated graft lasts.
+	// graftBreak is the time without a graft that ends a series of grafts. It is twice as long as a repeated graft lasts.
 	graftBreak = 2 * time.Second
-	// slowStep is more than a deep tree takes on a slow LAN.
+	// slowStep is added to the graft delay when the tree is slow. It exceeds the delivery time of a deep tree on a slow LAN.
 	slowStep = 30 * time.Millisecond
 )
 
@@ -25,26 +25,26 @@ const (
 //     only slow: the delay doubles, plus 30 ms.
 //   - The increase halves every 20 seconds, and ends when our links or the tree change.
 type graftDelay struct {
-	excess    instant // over graftDelayMin, when it was last raised
+	excess    instant // excess is the delay above graftDelayMin at the time of the last increase.
 	raisedAt  instant
-	runBegan  instant // the first graft of the current run of grafts
+	runBegan  instant // runBegan is the time of the first graft in the current series.
 	lastGraft instant
 }
 
-// reset starts again. Otherwise a few failures in a row would look like one slow tree.
+// reset returns the delay to its minimum. Without a reset, several consecutive failures would look like one slow tree.
 func (d *graftDelay) reset() {
 	d.excess = 0
 	d.lastGraft = unknown
 }
 
-// at is the delay at a time.
+// at returns the graft delay at time now.
 func (d *graftDelay) at(now instant) instant {
 	halvings := min((now-d.raisedAt)/delayHalfLife, 60)
 	return graftDelayMin + d.excess>>halvings
 }
 
-// onGraft notes that a link is grafted. We may never see the copies of a slow tree: the grafted ones travel along it, and meet
-// them at other peers.
+// onGraft records a graft, and raises the delay if grafts have continued for longer than brokenFor. Duplicates alone may not
+// reveal a slow tree: the grafted copies travel along the tree too, and meet the slow copies at other peers.
 func (d *graftDelay) onGraft(now instant) {
 	if now-d.lastGraft > graftBreak {
 		d.runBegan = now
@@ -56,8 +56,8 @@ func (d *graftDelay) onGraft(now instant) {
 	}
 }
 
-// raise doubles the delay and adds step, at most once for each graft. How late the tree was does not count. Otherwise a
-// neighbor that stalled once would delay the messages of the next fault for as long.
+// raise doubles the delay and adds step, at most once per graft. The increase does not depend on how late the message was.
+// Otherwise one stall of a neighbor would delay recovery from the next fault by the length of that stall.
 func (d *graftDelay) raise(step, now instant) {
 	if d.lastGraft > d.raisedAt {
 		d.excess = min(2*d.at(now)+step, graftDelayMax) - graftDelayMin

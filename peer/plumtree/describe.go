@@ -2,7 +2,8 @@ package plumtree
 
 import "hearsay/peer/wire"
 
-// describe adds what its body tells of a message to an event that has its origin and number.
+// describe fills in the fields of e that come from the message body, such as size and topic. e must have its Origin and Seq
+// set.
 func (t *Tree) describe(e Event, body []byte) Event {
 	e.Size = len(body)
 	if len(body) == 0 || body[0] != '@' {

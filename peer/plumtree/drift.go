@@ -3,22 +3,24 @@ package plumtree
 import "time"
 
 const (
-	// driftShare of the time between two CLOCKs may be drift. chrony slews a clock by up to a twelfth, so two clocks that
-	// it slews in opposite directions differ by 18 %.
+	// Up to 1/driftShare of the time between two CLOCK frames may be clock drift. chrony slews a clock by up to a twelfth,
+	// so two clocks that it slews in opposite directions differ by 18 %.
 	driftShare = 4
-	// leastDrift is twice the rate by which ntpd corrects a clock at most. Jitter hides so little, so it is always assumed.
+	// leastDrift is the drift rate that we always assume, because jitter would hide such a small drift. It is twice ntpd's
+	// maximum correction rate.
 	leastDrift = 0.001
-	// driftMemory is how far back the measurement looks: long against jitter, and short against a slew.
+	// driftMemory is the length of the measurement window. It is long compared with jitter, and short compared with a clock
+	// slew.
 	driftMemory = 8 * time.Second
 )
 
-// drift measures how fast our clock gains on that of a link's far side. The zero value has measured nothing.
+// drift measures how much faster our clock runs than a neighbor's clock. The zero value has no measurements.
 type drift struct {
 	gained  time.Duration
-	watched time.Duration // by the far side's clock
+	watched time.Duration // watched is the length of the measurement, on the neighbor's clock.
 }
 
-// add notes that our clock has gained so much between two CLOCKs that were not stalled.
+// add records that our clock gained gain during elapsed, between two CLOCK frames that were not delayed.
 func (d *drift) add(gain, elapsed time.Duration) {
 	if d.watched > driftMemory {
 		d.gained /= 2
@@ -28,7 +30,7 @@ func (d *drift) add(gain, elapsed time.Duration) {
 	d.watched += elapsed
 }
 
-// over is how much our clock gains in a time. In doubt it is more, which makes messages younger.
+// over estimates how much our clock gains during elapsed. It prefers to overestimate, which makes messages seem newer.
 func (d *drift) over(elapsed time.Duration) time.Duration {
 	rate := float64(d.gained) / float64(max(d.watched, 1))
 	return time.Duration(min(max(rate, leastDrift), 1.0/driftShare) * float64(elapsed))

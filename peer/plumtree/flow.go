@@ -8,8 +8,8 @@ import (
 	"hearsay/peer/wire"
 )
 
-// flow slows publishers down while a peer cannot keep up. So a burst that is larger than a log loses nothing, if the log can
-// hold what is sent before the word arrives: some megabytes for each link.
+// flow applies backpressure: it slows publishers down while some peer cannot keep up. So even a burst that is larger than a
+// log loses nothing. The log must only hold what is sent before the HOLD frame arrives, which is a few megabytes per link.
 //
 //   - A link lags when its cursor is a sixteenth of the log behind, and until it is half as far behind. History does not count.
 //   - While a link lags, every other eager link is told HOLD 31. A peer that is told HOLD n tells its other eager links
@@ -20,37 +20,39 @@ import (
 type flow struct {
 	*shared
 	push      *push
-	held      bool    // we are held back
-	publishAt instant // while we are, nothing is published before
+	held      bool    // held is true while publishing at this peer is throttled.
+	publishAt instant // While throttled, this peer publishes nothing before publishAt.
 }
 
-// flowLink is what flow knows of one link.
+// flowLink is the flow control state of one link.
 type flowLink struct {
-	lags  bool // its cursor is too far behind
-	heard int  // the hops of its last HOLD
-	told  int  // the hops of ours
+	lags  bool // The link's push cursor is too far behind the end of the log.
+	heard int  // heard is the hop count in the last HOLD frame received.
+	told  int  // told is the hop count in the last HOLD frame sent.
 }
 
 const (
-	// holdShare of the log is how far a link may be behind before it holds publishers back: seconds before messages are
-	// lost, and so little that others do not wait long behind a burst.
+	// A link throttles publishers when it is more than 1/holdShare of the log behind. That is seconds before messages would
+	// be lost, and little enough that other messages do not wait long behind a burst.
 	holdShare = 16
-	// maxHold is how many links a HOLD goes. The tree of ten thousand peers is not half as deep.
+	// maxHold is the hop limit of a HOLD frame. A tree of ten thousand peers is less than half as deep.
 	maxHold = 32
-	// holdRate is what all publishers together may publish in a second while a peer cannot keep up, in bytes: some 6,000
-	// short messages. A peer that takes less loses messages when the logs are full.
+	// holdRate is the combined rate of all publishers while throttled, in bytes per second: about 6,000 short messages. A
+	// peer that reads more slowly than this loses messages once the logs are full.
 	holdRate = 1 << 20
-	// sharerFor is how long after its last message a publisher has a part of holdRate.
+	// sharerFor is how long a publisher keeps its share of holdRate after its last message.
 	sharerFor = time.Second
-	// maxSharers is how many publishers share it at most. A neighbor can invent thousands, and would silence the others.
+	// maxSharers limits the number of publishers that share holdRate. A neighbor could otherwise invent thousands of
+	// publishers and starve the real ones.
 	maxSharers = 256
-	// maxPause is how long a publisher that is held back waits after one message, at most.
+	// maxPause is the longest that a throttled publisher waits after one message.
 	maxPause = 500 * time.Millisecond
-	// paceSlack is how long a publisher that is held back may have published less than its part, and make up for it.
+	// paceSlack is how much unused time a throttled publisher may save up and spend in a burst.
 	paceSlack = 10 * time.Millisecond
 )
 
-// hops is over how many more links to tell that a peer at the far side, or beyond, cannot keep up. It is 0 if all can.
+// hops returns the remaining hop count of the backpressure from this link. It is 0 if the neighbor and all peers behind it
+// keep up.
 func (f *flowLink) hops() int {
 	if f.lags {
 		return maxHold
@@ -60,19 +62,20 @@ func (f *flowLink) hops() int {
 
 func (f *flow) onHold(l *link, hops int) { l.flow.heard = min(hops, maxHold) }
 
-// measure notes whether l lags.
+// measure updates whether the push cursor of l is too far behind.
 func (f *flow) measure(l *link) {
 	if l.push.pages.Open() && f.push.open(l) {
 		return
 	}
 	most := f.log.Limit / holdShare
 	if l.flow.lags {
-		most /= 2 // or it would lag again at once
+		most /= 2 // Hysteresis: otherwise the link would lag again immediately.
 	}
 	l.flow.lags = f.push.backlog(l) > most
 }
 
-// advance tells each eager link whether a peer on our side cannot keep up, if that has changed.
+// advance sends HOLD on each eager link whose hop count has changed. HOLD says that a peer on our side of the link cannot
+// keep up.
 func (f *flow) advance() {
 	wasHeld := f.held
 	f.held = slices.ContainsFunc(f.links, func(l *link) bool { return l.flow.hops() > 0 })
@@ -91,7 +94,7 @@ func (f *flow) advance() {
 	}
 }
 
-// hopsFor is what a HOLD on l has to say.
+// hopsFor returns the hop count for a HOLD frame on l. Zero means no backpressure.
 func (f *flow) hopsFor(l *link) (hops int) {
 	if !f.push.eager(l) {
 		return 0
@@ -104,7 +107,8 @@ func (f *flow) hopsFor(l *link) (hops int) {
 	return hops
 }
 
-// admit reports whether a message of a size may be published now, and charges it to our part.
+// admit reports whether a message of size bytes may be published now. If so, it charges the message to our share of
+// holdRate.
 func (f *flow) admit(size int) bool {
 	if !f.held {
 		return true

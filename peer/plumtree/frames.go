@@ -8,30 +8,30 @@ import (
 	"hearsay/peer/wire"
 )
 
-// This file writes the frames that more than one machine sends.
+// This file writes the frames that several of the package's state machines send.
 //
 //   - ORIGIN comes before the first frame that names an origin on a link, and CLOCK before a frame with a TIME.
 //   - A TIME cannot lie before the beginning of our clock. The note "earlier" comes before a frame that needs such a time.
 //   - If the far side needs messages that we lack, we say FLOOR while backfill may still bring them, and GAP otherwise.
 
-// clockEvery is how often a busy link is told our clock. Between two frames clocks hardly drift.
+// clockEvery is the interval between CLOCK frames on a busy link. Clocks hardly drift in that time.
 const clockEvery = 100 * time.Millisecond
 
 // noteEarlier says that the time of the next GAP, FLOOR, SKIP or OLD is Age before its TIME.
 const noteEarlier wire.NoteKind = "earlier"
 
-// outbound is what we need to write frames to a far side.
+// outbound is the state for writing frames to one neighbor.
 type outbound struct {
-	clockAt  instant        // when it was last told our clock
-	messages journal.Frames // about to be sent: those that lie side by side in the log go as one piece
+	clockAt  instant        // clockAt is when we last sent a CLOCK frame.
+	messages journal.Frames // messages holds unsent messages. Messages that are adjacent in the log are sent as one piece.
 }
 
-// clock is what our own clock shows at x. It began a retention window before we did, so that it has a time for all that is
-// kept.
+// clock converts x to the time that we send on the wire. The wire clock starts one retention period before this peer did, so
+// it can express the time of every retained message.
 func (s *shared) clock(x instant) time.Duration { return x + s.cfg.Retain + time.Millisecond - 1 }
 
-// appendEarlier prepares a frame for a time at which our clock had not begun. A quiet publisher's last message may be of any age,
-// and a reader that began after it must not be told that it missed it.
+// appendEarlier appends the note "earlier" if x lies before the start of our wire clock. An idle publisher's last message
+// may be of any age. A reader that started after that message must not be told that it missed the message.
 func (s *shared) appendEarlier(b []byte, l *link, x instant) []byte {
 	shown := s.clock(x)
 	if shown >= 0 || !l.far.Answers {
@@ -40,7 +40,7 @@ func (s *shared) appendEarlier(b []byte, l *link, x instant) []byte {
 	return wire.AppendNote(b, wire.Note{Kind: noteEarlier, Age: -shown})
 }
 
-// tellClock tells the far side our clock, if it was not told lately.
+// tellClock sends a CLOCK frame on l, unless one was sent recently.
 func (s *shared) tellClock(l *link) {
 	if s.now-l.out.clockAt >= clockEvery {
 		l.out.clockAt = s.now
@@ -48,7 +48,8 @@ func (s *shared) tellClock(l *link) {
 	}
 }
 
-// mark returns the mark for a message of o. First it tells the far side our number for o, if it does not know it.
+// mark returns the wire mark for message seq of o. It first sends an ORIGIN frame if the neighbor does not know our number
+// for o.
 func (s *shared) mark(l *link, o *journal.Origin, seq uint64) wire.Mark {
 	v := &l.views[o.Slot]
 	if !v.named {
@@ -58,13 +59,13 @@ func (s *shared) mark(l *link, o *journal.Origin, seq uint64) wire.Mark {
 	return wire.Mark{Number: o.Slot, Seq: seq}
 }
 
-// send sends a small frame, in its place among the messages.
+// send sends a control frame on l. It flushes buffered messages first, to preserve the order.
 func (s *shared) send(l *link, frame []byte) {
 	s.flush(l)
 	s.out.Sends = append(s.out.Sends, Send{l.conn, frame})
 }
 
-// sendMessage sends a message from the log, at the next flush.
+// sendMessage buffers a message from the log, to be sent on l at the next flush.
 func (s *shared) sendMessage(l *link, o *journal.Origin, c *journal.Chunk, e *journal.Entry) {
 	if note := l.appendHeld(nil, o, e); note != nil {
 		s.send(l, note)
@@ -108,7 +109,8 @@ func (s *shared) sendUpTo(l *link, write func([]byte, time.Duration, wire.Mark) 
 	s.send(l, write(s.appendEarlier(nil, l, published), s.clock(published), mark))
 }
 
-// tellLack tells the far side that we lack the messages up to seq. When our holes change, repair tells it again.
+// tellLack sends FLOOR or GAP to report that we lack the messages up to seq. When our holes change, repair sends a new
+// report.
 func (s *shared) tellLack(l *link, o *journal.Origin, seq uint64, published instant) {
 	write := wire.AppendGap
 	if o.Hole(seq).Awaited {
@@ -118,7 +120,8 @@ func (s *shared) tellLack(l *link, o *journal.Origin, seq uint64, published inst
 	s.sendUpTo(l, write, o, seq, published)
 }
 
-// tellHole tells the far side that we lack the messages before e, if message next is among them. It reports whether it is.
+// tellHole reports whether message next is in a range that we lack just before e. If so, it sends FLOOR or GAP for that
+// range.
 func (s *shared) tellHole(l *link, o *journal.Origin, e *journal.Entry, next uint64) bool {
 	if s.log.KeepsBefore(o, e, next-1, unknown) {
 		return false
@@ -127,8 +130,8 @@ func (s *shared) tellHole(l *link, o *journal.Origin, e *journal.Entry, next uin
 	return true
 }
 
-// tellIfGone says GAP if the far side asks for a message that we had, and we keep none of that origin any more. It reports
-// whether it did.
+// tellIfGone sends GAP or FLOOR if the neighbor requests a message that we once had, and we retain no such message of o any
+// more. It reports whether it sent a frame.
 func (s *shared) tellIfGone(l *link, o *origin, seq uint64) bool {
 	_, last := s.log.At(o.Last)
 	switch {
@@ -142,7 +145,7 @@ func (s *shared) tellIfGone(l *link, o *origin, seq uint64) bool {
 	return true
 }
 
-// isHistoryAt reports whether the far side is not pushed our last message of o, and must ask for it as history.
+// isHistoryAt reports whether the neighbor on l must request our last message of o as history, because we will not push it.
 func (s *shared) isHistoryAt(l *link, o *origin) bool {
 	if _, last := s.log.At(o.Last); last != nil {
 		return l.skips(last)

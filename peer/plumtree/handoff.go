@@ -8,8 +8,8 @@ import (
 	"hearsay/peer/planted"
 )
 
-// handoff finds out when a neighbor has our messages, and when we may stop. It sends no frame of its own: a PONG shows that the
-// neighbor has read all that came before the PING, and the overlay sends both.
+// handoff finds out when a neighbor has our messages, and so when this peer may shut down. It sends no frames of its own. It
+// uses the overlay's pings: a PONG proves that the neighbor has read everything sent before the PING.
 //
 //   - A peer that stops pushes to each neighbor what that lacks, since no other peer may have it. Then it pings the neighbor.
 //   - A neighbor that answers a ping becomes responsible for all before it: if it stops, it hands that on in turn. So we may go
@@ -23,45 +23,46 @@ type handoff struct {
 	*shared
 	push *push
 
-	leaving    bool          // we stop once all before end is handed on
-	shortLived bool          // and have not run for longRunning
-	end        journal.Place // of what we are responsible for in the log
+	leaving    bool          // This peer stops once a neighbor has all of the log before end.
+	shortLived bool          // This peer is leaving, and is send-only or has run for less than longRunning.
+	end        journal.Place // end is the end of the part of the log that we must hand over.
 
-	heard     uint64 // how many of our own messages some neighbor has read
-	confirmed uint64 // how many a long-running neighbor has
-	flushing  uint64 // for how many a caller waits
+	heard     uint64 // heard counts our own messages that some neighbor has read.
+	confirmed uint64 // confirmed counts our own messages that a long-running neighbor has.
+	flushing  uint64 // flushing is the value of confirmed that a caller of Flush waits for.
 }
 
-// handoffLink is what handoff knows of one link.
+// handoffLink is the handoff state of one link.
 type handoffLink struct {
-	ping         ping          // the last that went out
-	answeredOwn  uint64        // how many of our own messages the far peer has read
-	safe         journal.Place // up to which it has the log, and hands it on should it stop
-	lacksHistory bool          // it may lack history that we have
-	stopping     bool          // it has said that it stops
+	ping         ping          // ping describes the last ping that we sent.
+	answeredOwn  uint64        // answeredOwn counts our own messages that the neighbor has read.
+	safe         journal.Place // The neighbor has the log up to safe, and will hand it over if it stops.
+	lacksHistory bool          // The neighbor may lack history that we have.
+	stopping     bool          // The neighbor has announced that it is shutting down.
 	longRunning  bool
 }
 
-// ping is what the answer to a ping will prove.
+// ping records the state when a PING was sent. The PONG confirms that state.
 type ping struct {
-	open    bool          // it is not answered yet
-	reached journal.Place // how much of the log the far side had been sent
-	own     uint64        // how many of our own messages it had been sent
-	until   instant       // it had been sent all messages that are dated before this
-	mature  bool          // it had run for longRunning
+	open    bool          // The PONG has not arrived yet.
+	reached journal.Place // The neighbor had been sent the log up to this position.
+	own     uint64        // The neighbor had been sent this many of our own messages.
+	until   instant       // The neighbor had been sent all messages dated before this time.
+	mature  bool          // The neighbor had been running for at least longRunning.
 }
 
-// longRunning is how long a peer must have run before short-lived ones rely on it. A program that starts, publishes and closes
-// its node takes milliseconds, and a peer that has just started qualifies within the two seconds that they wait.
+// longRunning is how long a peer must have run before short-lived peers rely on it. A program that starts, publishes and
+// closes its node takes only milliseconds. A peer that has just started still qualifies within the two seconds that such a
+// program waits.
 const longRunning = time.Second
 
 func (h *handoff) linkUp(l *link) {
 	newcomer := l.since() > 0
-	keepsOthers := h.log.Count() > h.stats.Published // an older peer is pushed all our own messages
+	keepsOthers := h.log.Count() > h.stats.Published // A neighbor that started before us is pushed all our own messages.
 	l.handoff.lacksHistory = newcomer || keepsOthers
 }
 
-// takeResponsibility has us hand on all that is in the log now.
+// takeResponsibility makes this peer responsible for handing over everything that is in the log now.
 func (h *handoff) takeResponsibility() { h.end = h.log.End() }
 
 func (h *handoff) leave() {
@@ -73,13 +74,13 @@ func (h *handoff) leave() {
 
 func (h *handoff) flush(messages uint64) { h.flushing = max(h.flushing, messages) }
 
-// sentOwn is how many of our own messages the far side of l has, or was sent.
+// sentOwn returns how many of our own messages the neighbor on l has or was sent.
 func (h *handoff) sentOwn(l *link) uint64 {
 	lacks := h.self.Upto - min(h.self.Upto, l.view(h.self).sent)
 	return h.stats.Published - lacks
 }
 
-// pingAt is when a ping on l would tell us something that we wait for.
+// pingAt returns when to ping l to get a confirmation that shutdown or Flush is waiting for.
 func (h *handoff) pingAt(l *link) instant {
 	flushing := h.confirmed < h.flushing
 	if !h.leaving && !flushing || l.sender {
@@ -105,7 +106,7 @@ func (h *handoff) onPingSent(l *link) {
 	l.handoff.ping = ping{open: true, reached: h.push.reached(l), own: h.sentOwn(l), until: h.pushedUntil(l), mature: h.now-l.started >= longRunning}
 }
 
-// onPong is called for the answer. The far side stays if it does not stop before we do.
+// onPong handles a PONG on l. stays is true if the neighbor will not stop before this peer does.
 func (h *handoff) onPong(l *link, stays bool) {
 	n := &l.handoff
 	n.ping.open = false
@@ -123,7 +124,8 @@ func (h *handoff) onPong(l *link, stays bool) {
 	h.confirm(l)
 }
 
-// onStopping is called when the far side says that it stops. It is no longer responsible for what it got.
+// onStopping is called when the neighbor announces its shutdown. The neighbor is then no longer responsible for our
+// messages.
 func (h *handoff) onStopping(l *link) {
 	l.handoff.stopping = true
 	l.handoff.safe = journal.Place{}
@@ -134,7 +136,7 @@ func (h *handoff) onDone(l *link, done bool) {
 	h.confirm(l)
 }
 
-// confirm counts our own messages that the far side of l has, if it is long-running.
+// confirm counts our own messages that the neighbor on l has read as confirmed, if that neighbor is long-running.
 func (h *handoff) confirm(l *link) {
 	n := &l.handoff
 	copying := n.lacksHistory && l.since() > 0
@@ -143,7 +145,7 @@ func (h *handoff) confirm(l *link) {
 	}
 }
 
-// done reports whether we may stop.
+// done reports whether the handoff is complete, so that this peer may stop.
 func (h *handoff) done() bool {
 	if h.shortLived && h.unsent() > 0 {
 		return false
@@ -151,7 +153,7 @@ func (h *handoff) done() bool {
 	return h.log.Messages == 0 && h.log.Count() == 0 || slices.ContainsFunc(h.links, h.takesOver)
 }
 
-// takesOver reports whether the far side of l has all that we are responsible for, and will hand it on.
+// takesOver reports whether the neighbor on l has all messages that we are responsible for, and will pass them on.
 func (h *handoff) takesOver(l *link) bool {
 	n := &l.handoff
 	if l.sender || n.safe.Before(h.end) || n.lacksHistory {

@@ -5,14 +5,15 @@ import (
 	"slices"
 )
 
-// incomplete lists the origins at which backfill has to look: those that may have a hole, or of which we have nothing. Most of
-// thousands are complete, and to look at all would make each new publisher cost more than the one before.
+// incomplete lists the origins that backfill must examine: those that may have a hole, and those of which we have no
+// message. There can be thousands of origins, and most are complete. Scanning them all would make each new publisher cost
+// more than the last.
 type incomplete struct {
-	list []*origin // in the order of the table
-	met  int       // how many origins the table has had
+	list []*origin // list is sorted in the order of the origin table.
+	met  int       // met counts all origins ever added to the origin table.
 }
 
-// meet takes an origin that is new in the table.
+// meet adds an origin that is new in the origin table.
 func (c *incomplete) meet(o *origin) {
 	c.met++
 	o.backfill.rank = c.met

@@ -9,8 +9,8 @@ import (
 	"hearsay/peer/wire"
 )
 
-// A message is late if it was held back while its publisher was off or alone. Its TIME may then be later than the best guess of its
-// publication, so that no reader skips it for a wrong clock (package journal).
+// A message is late if it could not be sent because its publisher was down or had no neighbors. Its TIME may then be later
+// than the best estimate of its publish time, so that a wrong clock cannot make a reader skip it (package journal).
 //
 //   - A neighbor confirms our messages with a PONG, once it has been pushed all that it lacked and awaits no history.
 //   - The note "held" says that the MSGs after it are late, and by how much their TIME is later than the best guess. It stands
@@ -19,7 +19,8 @@ import (
 //   - Each time that a neighbor tells us is dated by the doubts that it has told us.
 
 const (
-	// noteHeld has the Count 1 for late messages, and 0 for others. Its Age is journal.Entry.Held.
+	// noteHeld is the note that marks late messages. Its Count is 1 for late messages and 0 for others. Its Age is
+	// journal.Entry.Held.
 	noteHeld wire.NoteKind = "held"
 	// aloneFor is how long a message must have waited for a link to count as late. Peers find each other within a second.
 	aloneFor = 3 * time.Second
@@ -31,21 +32,21 @@ type lateness struct {
 	held time.Duration
 }
 
-// lateLink is what a link knows of late messages.
+// lateLink is one link's state for late messages.
 type lateLink struct {
-	in, out  lateness    // of the next MSG in each direction
-	doubts   loss.Doubts // how much of the far side's dates is guessed
-	unshared instant     // when the link came up, no neighbor had confirmed our local messages from this date on
+	in, out  lateness    // in and out are the lateness of the next MSG received and sent.
+	doubts   loss.Doubts // doubts records how uncertain the neighbor's timestamps are.
+	unshared instant     // When the link came up, no neighbor had confirmed our local messages from this time on.
 }
 
-// LearnDoubt takes a note of the kind loss.NoteDoubt, which arrived on conn at the given time.
+// LearnDoubt handles a note of the kind loss.NoteDoubt, which arrived on conn at the given time.
 func (t *Tree) LearnDoubt(conn wire.Conn, note wire.Note, arrived time.Time) {
 	if l := t.link(conn); l != nil {
 		t.log.LearnDoubt(&l.late.doubts, note, arrived)
 	}
 }
 
-// DateNote returns a note that arrived on conn, with the date at which we take the message that it names.
+// DateNote returns a note that arrived on conn, adjusted to the local timestamp of the message that the note refers to.
 func (t *Tree) DateNote(conn wire.Conn, note wire.Note, arrived time.Time) wire.Note {
 	if l := t.link(conn); l != nil {
 		return t.log.DateNote(&l.late.doubts, note, arrived)
@@ -53,12 +54,12 @@ func (t *Tree) DateNote(conn wire.Conn, note wire.Note, arrived time.Time) wire.
 	return note
 }
 
-// date returns the date at which we take a message that the far side of l has dated.
+// date returns the local timestamp for message seq of o, given the publish time that the neighbor on l reported.
 func (s *shared) date(l *link, o *origin, seq uint64, published instant) instant {
 	return s.log.Date(&l.late.doubts, &o.Origin, seq, published)
 }
 
-// noteLateness gives the entry of a message what its link and we know of its lateness.
+// noteLateness records in log entry e whether the message is late, and by how much its timestamp was moved.
 func (s *shared) noteLateness(o *origin, a *arrival, e *journal.Entry) {
 	s.log.Dated(&o.Origin, a.Seq, a.published, a.moved)
 	if said := a.link.late.in; said.late || a.moved > 0 {
@@ -67,13 +68,13 @@ func (s *shared) noteLateness(o *origin, a *arrival, e *journal.Entry) {
 	}
 }
 
-// latenessOf says how a message is sent on l.
+// latenessOf returns the lateness to report when message e is sent on l.
 func (l *link) latenessOf(o *journal.Origin, e *journal.Entry) lateness {
 	waited := o.Local && e.Published >= l.late.unshared && e.Published < l.transit.linkedAt-aloneFor
 	return lateness{late: waited || e.Flags&journal.HeldBack != 0, held: e.Held}
 }
 
-// appendHeld adds the note that must come before a message, if one must.
+// appendHeld appends a "held" note if the lateness of e differs from that of the previous message on l.
 func (l *link) appendHeld(b []byte, o *journal.Origin, e *journal.Entry) []byte {
 	next := l.latenessOf(o, e)
 	if next == l.late.out || !l.far.TakesHeld {
@@ -87,8 +88,8 @@ func (l *link) appendHeld(b []byte, o *journal.Origin, e *journal.Entry) []byte 
 	return wire.AppendNote(b, note)
 }
 
-// shortened returns the frame of a held message with a time to live, for a far side that would take its TIME for the publication.
-// It returns nil if the frame in the log will do.
+// shortened re-encodes a late message with a reduced TTL, for a neighbor that does not know the "held" note. That neighbor
+// would take the message's TIME for its publish time. shortened returns nil if the frame in the log can be sent unchanged.
 func (l *link) shortened(o *journal.Origin, c *journal.Chunk, e *journal.Entry) []byte {
 	if e.Held == 0 || l.far.TakesHeld || !wire.MayExpire(c.Text(e)) {
 		return nil
@@ -108,13 +109,14 @@ func (l *link) shortened(o *journal.Origin, c *journal.Chunk, e *journal.Entry) 
 	sealer.Seal(body, e.Seq)
 	m := wire.Msg{Time: f.Msg.Time, Hops: f.Msg.Hops, Span: f.Msg.Span, Number: f.Msg.Number, Seq: e.Seq, Context: f.Msg.Context}
 	m.Body = append(body, f.Msg.Body[size:]...)
-	if len(m.Body) > wire.MaxBody { // another publisher may escape less of a head than we do
+	if len(m.Body) > wire.MaxBody { // The header may have grown, because another publisher may escape fewer bytes than we do.
 		return nil
 	}
 	return wire.AppendMsg(nil, &m)
 }
 
-// pushedUntil is the date before which the far side of l has been sent all messages that it lacked; unknown if there is none.
+// pushedUntil returns a time such that the neighbor on l has been sent all older messages that it lacked. It returns unknown
+// if there is no such time.
 func (h *handoff) pushedUntil(l *link) instant {
 	reached := h.push.reached(l)
 	if reached == (journal.Place{}) || !h.push.open(l) {

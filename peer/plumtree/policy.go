@@ -1,21 +1,25 @@
 package plumtree
 
-// diskPolicy is all that disks change about the broadcast. The machines ask it, and not the log. With the zero value, messages live
-// in memory for minutes, and one that no running peer has is gone.
+// diskPolicy lists every way in which data folders change the broadcast. The state machines consult it instead of the log.
+// The zero value is for a mesh without disks: messages stay in memory for minutes, and a message that no running peer has is
+// lost.
 type diskPolicy struct {
-	// keepsForDays says that this peer has a disk. So it gives up holes that no neighbor claims,
-	// looks at those rarely, and forgets origins with expired messages first. restore.go has the numbers.
+	// keepsForDays is true if this peer has a data folder. The peer then abandons holes that no neighbor can fill, and
+	// rechecks them rarely. It also forgets origins with expired messages first. restore.go has the limits.
 	keepsForDays bool
 
-	// holesMayFill says that some peer of the mesh has a disk. That may return late, or damaged, with any part of an origin. So
-	// lost messages become a hole and are not jumped, and neighbors are searched again for each hole.
+	// holesMayFill is true if some peer of the mesh has a data folder. That peer may return late, or damaged, with any part
+	// of an origin's messages. So lost messages are recorded as a hole instead of being skipped, and neighbors are searched
+	// again for each hole.
 	holesMayFill bool
 
-	// ordersRuns says the same. A peer with a disk shows a machine's runs in the order of their times, so links get more CLOCKs.
+	// ordersRuns is true if some peer of the mesh has a data folder. Such a peer orders a machine's successive runs by their
+	// timestamps, so links carry more CLOCK frames.
 	ordersRuns bool
 }
 
-// policy is the present one. It changes when the log is restored, and when the first disk is heard of.
+// policy returns the current diskPolicy. The policy changes when the log is restored, and when we first learn of a peer with
+// a disk.
 func (s *shared) policy() diskPolicy {
 	amongDisks := s.log.AmongDisks()
 	return diskPolicy{keepsForDays: s.log.Saves(), holesMayFill: amongDisks, ordersRuns: amongDisks}

@@ -7,9 +7,10 @@ import (
 	"hearsay/peer/wire"
 )
 
-// These are the calls by which rounds of values stay behind the messages.
+// Package rounds uses the methods in this file, so that the synchronization of values does not overtake the messages.
 
-// Expects reports whether a message that readers will get is on its way from a neighbor, and some of its origin has come since a time.
+// Expects reports whether message seq of the named origin is in flight from a neighbor, and will be delivered to readers. It
+// returns false if no message of that origin has arrived since the given time.
 func (t *Tree) Expects(name wire.Origin, seq uint64, since time.Duration) bool {
 	o := t.byName[name]
 	if o == nil || max(o.movedAt, o.backfill.progressAt) < since {
@@ -18,14 +19,14 @@ func (t *Tree) Expects(name wire.Origin, seq uint64, since time.Duration) bool {
 	return t.repair.brings(o, seq) || t.backfill.brings(o, seq)
 }
 
-// brings reports whether a neighbor is to push message seq of o.
+// brings reports whether we expect a neighbor to push message seq of o.
 func (r *repair) brings(o *origin, seq uint64) bool {
 	has := func(l *link) bool { return l.after(o) < seq && seq <= l.view(o).has }
 	return r.waitsFor(o) && slices.ContainsFunc(r.links, has)
 }
 
-// brings reports whether a neighbor is to send message seq of o as history, although it may be from after our start. That is how it
-// passes on what it got as history itself.
+// brings reports whether we expect a neighbor to send message seq of o as history, although it may be newer than our start.
+// A neighbor does that with messages that it received as history itself.
 func (b *backfill) brings(o *origin, seq uint64) bool {
 	if o.Upto == 0 {
 		return b.anyView(o, func(v *view) bool {
@@ -36,7 +37,7 @@ func (b *backfill) brings(o *origin, seq uint64) bool {
 	return h.Awaited && h.At >= 0 && b.claimed(o, &h)
 }
 
-// Announce tells the far side of conn every mark that it does not know.
+// Announce sends on conn all our high-water marks that the neighbor does not know yet.
 func (t *Tree) Announce(conn wire.Conn) {
 	if l := t.link(conn); l != nil {
 		t.repair.announce.tellAll(l)

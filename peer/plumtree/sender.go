@@ -13,12 +13,12 @@ import (
 //   - The peer that serves it pushes nothing. It waits for the sender's marks, and answers with its own marks of those origins
 //     alone. So a sender costs the same however many origins the peer knows.
 
-// SenderUp says that conn brings the messages of a peer that only sends. LinkDown says when it has ended.
+// SenderUp adds conn as a link from a send-only peer. Call LinkDown when the link ends.
 func (t *Tree) SenderUp(now time.Time, conn wire.Conn) {
 	t.addLink(now, conn, 0).sender = true
 }
 
-// greetSender answers the marks with which a sender begins.
+// greetSender answers a send-only peer's initial marks with our own marks for the same origins.
 func (t *Tree) greetSender(l *link) {
 	var marks []wire.Mark
 	for _, o := range t.origins {
@@ -30,7 +30,7 @@ func (t *Tree) greetSender(l *link) {
 	t.send(l, wire.AppendIHave(nil, nil))
 }
 
-// concernsSender reports whether a sender should look at f. It removes the marks of other origins from f.
+// concernsSender reports whether a send-only peer needs to handle frame f. It removes the marks of other origins from f.
 func (t *Tree) concernsSender(l *link, f *wire.Frame) bool {
 	switch f.Verb {
 	case wire.VerbMsg, wire.VerbOld:

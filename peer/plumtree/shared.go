@@ -11,7 +11,7 @@ import (
 	"hearsay/peer/wire"
 )
 
-// instant is a time as the core keeps it: since this peer started. What is older is negative.
+// instant is a time relative to this peer's start. Earlier times are negative.
 type instant = time.Duration
 
 const (
@@ -19,27 +19,28 @@ const (
 	unknown instant = -never / 2    // long ago
 )
 
-// maxWait is how long a message is awaited that no neighbor has, if it does not expire before. Its last holder may only be
-// cut off, but readers wait for it meanwhile. It is the default retention: an honest guess.
+// maxWait is the longest wait for an unexpired message that no neighbor has. The last peer that has the message may only be
+// partitioned, but readers are blocked during the wait. The value is a guess, and equals the default retention.
 const maxWait = 10 * time.Minute
 
-// shared is what the five machines have in common: facts about this peer and its neighbors, and no timer.
+// shared is the state that push, repair, backfill, flow and handoff all use. It describes this peer and its neighbors, and
+// has no timers.
 type shared struct {
 	cfg   Config
 	rng   *rand.Rand
-	spans *rand.Rand // names spans; apart from rng, so that whether they are recorded decides nothing
+	spans *rand.Rand // spans generates span IDs. It is separate from rng, so that tracing cannot change the protocol's decisions.
 	now   instant
 
 	log     journal.Log
-	origins []*origin // in the order in which we met them, since that of a map must not reach the wire
-	self    *origin   // of what is published here
-	links   []*link   // in the order in which they came up
+	origins []*origin // origins is in order of discovery. A map's random order must not reach the wire.
+	self    *origin   // self is the origin of the messages that this peer publishes.
+	links   []*link   // links is in the order in which the links came up.
 
 	stats Stats
-	out   Effects // since the last call of Tree.Effects
+	out   Effects // out collects the effects since the last call of Tree.Effects.
 }
 
-// at converts a time; when converts it back.
+// at converts a time.Time to an instant. The method when does the reverse.
 func (s *shared) at(x time.Time) instant   { return x.Sub(s.cfg.Started) }
 func (s *shared) when(x instant) time.Time { return s.cfg.Started.Add(x) }
 
@@ -49,7 +50,7 @@ func (s *shared) jitter(d instant) instant { return instant(s.rng.Int64N(int64(d
 // expired reports whether a message is older than the retention window.
 func (s *shared) expired(published instant) bool { return s.now-published > s.cfg.Retain }
 
-// outwaited reports whether a wait for missing messages has lasted too long. It began at the given time.
+// outwaited reports whether a wait for missing messages that began at since has exceeded maxWait.
 func (s *shared) outwaited(since instant) bool {
 	return s.now-since > maxWait && !planted.On(planted.WaitWithoutLimit)
 }
@@ -64,7 +65,8 @@ func (s *shared) link(conn wire.Conn) *link {
 	return nil
 }
 
-// nextLink returns the first link after the given one of which f is true, going round once; or nil.
+// nextLink returns the first link after the given one for which f is true, in round-robin order. It returns nil if there is
+// none.
 func (s *shared) nextLink(after *link, f func(*link) bool) *link {
 	last := slices.Index(s.links, after)
 	for i := range s.links {
@@ -76,7 +78,7 @@ func (s *shared) nextLink(after *link, f func(*link) bool) *link {
 	return nil
 }
 
-// anyView reports whether f is true of what some neighbor has of o.
+// anyView reports whether f is true for at least one neighbor's view of o.
 func (s *shared) anyView(o *origin, f func(*view) bool) bool {
 	return slices.ContainsFunc(s.links, func(l *link) bool { return f(l.view(o)) })
 }

@@ -7,43 +7,45 @@ import (
 	"hearsay/peer/wire"
 )
 
-// A message's age is told by the far side's CLOCK. The time at which that arrives leaves out how long it was on its way: in a
-// stalled link, or in the kernel of a paused peer. Such messages would seem newer than later ones that came by another link. So
-// a CLOCK that is later than drift can explain moves the offset between the two clocks only by their usual drift. The first
-// CLOCK after the stall corrects that guess.
+// We compute a message's age from the neighbor's CLOCK frames. A CLOCK does not show how long it was in transit, for example
+// in a stalled link or in the socket buffer of a paused peer. Delayed messages would then seem newer than later messages
+// from another link. So if a CLOCK arrives later than drift can explain, the offset between the two clocks moves only by the
+// usual drift. The first CLOCK after the stall corrects that estimate.
 //
-// That offset is an upper bound: in doubt a message is younger. A message with a time to live needs a lower bound.
+// That offset is an upper bound, so errors make a message seem newer. A message with a TTL needs a lower bound instead.
 //
-// A frame that comes behind a PONG was sent after our PING. So each CLOCK bounds the offset between the two clocks from both
-// sides: by when it came, and by when that PING left. We keep the highest lower bound, which never makes a message too young,
-// however the clocks drift. To keep it tight, a timed link gets a CLOCK behind a PONG now and then.
+// A frame that follows a PONG was sent after our PING. So each CLOCK gives two bounds on the offset: one from its arrival
+// time, and one from the send time of that PING. We keep the highest lower bound, which never makes a message seem too new,
+// however the clocks drift. To keep that bound tight, a timed link (see Tree.Time) periodically gets a CLOCK after a PONG.
 //
-// The first bound comes before the first message. A second empty IHAVE answers the marks with which a link begins, as a PONG
-// would, and a CLOCK follows it. An earlier CLOCK may be older than our end of the link.
+// The first bound is set before the first message. A second empty IHAVE acknowledges a link's initial marks, as a PONG
+// would, and a CLOCK follows it. An earlier CLOCK gives no bound, because it may have been sent before our end of the link
+// came up.
 
 const (
 	// tightenEvery is how often a timed link gets a CLOCK behind a PONG. Clocks drift by a few milliseconds in that time.
 	tightenEvery = 10 * time.Second
-	// tightenAmongDisks is less than the time between two pings. Where peers have disks, times decide the order of a machine's
-	// runs, and after ten quiet seconds a stall of one would pass for drift.
+	// tightenAmongDisks replaces tightenEvery in a mesh with disks, and is shorter than the ping interval. In such a mesh,
+	// timestamps order a machine's runs. After ten idle seconds, a stall of one second would be mistaken for drift.
 	tightenAmongDisks = 500 * time.Millisecond
-	// leastStall is the shortest time on the way that is counted. Less is the round trip of a LAN.
+	// leastStall is the shortest transit time that counts as a stall. Anything shorter is a normal round trip on a LAN.
 	leastStall = 5 * time.Millisecond
 )
 
-// transit is what a link knows of the time that its frames spend on their way.
+// transit is one link's state for estimating how long its frames are in transit.
 type transit struct {
-	timed bool // the far side does its part
+	timed bool // The neighbor sends CLOCK frames after PONGs too (see Tree.Time).
 
-	linkedAt    instant // when our first marks left
-	pingedAt    instant // when our last PING left
-	sentAfter   instant // whatever comes from now on was sent after this
-	offset      instant // from the far side's clock to ours, at least
-	tightenedAt instant // when it last got a CLOCK behind a PONG
+	linkedAt    instant // linkedAt is when we sent our initial marks.
+	pingedAt    instant // pingedAt is when we sent our last PING.
+	sentAfter   instant // Every frame that arrives from now on was sent after this time.
+	offset      instant // offset is a lower bound on our clock minus the neighbor's clock.
+	tightenedAt instant // tightenedAt is when we last sent a CLOCK after a PONG.
 
-	shown      time.Duration // by its last CLOCK
-	cameAt     instant       // when that came
-	guessedFor time.Duration // for how long CLOCKs have been stalled, so that the offset has moved by the usual drift alone
+	shown  time.Duration // shown is the time in the neighbor's last CLOCK frame.
+	cameAt instant       // cameAt is when that frame arrived.
+	// guessedFor is how long CLOCK frames have been delayed. During that time the offset has moved only by the usual drift.
+	guessedFor time.Duration
 	drift      drift
 }
 
@@ -51,7 +53,7 @@ func newTransit(now instant) transit {
 	return transit{linkedAt: now, sentAfter: unknown, offset: unknown, tightenedAt: unknown}
 }
 
-// onClock takes a CLOCK that shows a time, and has arrived at another.
+// onClock handles a CLOCK frame that carries the time shown and arrived at local time at.
 func (l *link) onClock(shown time.Duration, at instant) {
 	x := &l.transit
 	offset := at - shown
@@ -59,7 +61,7 @@ func (l *link) onClock(shown time.Duration, at instant) {
 	elapsed := max(shown-x.shown, 0)
 	gain := offset - l.in.offset
 	mayDriftFor := elapsed
-	if at-x.cameAt >= clockEvery/2 { // it was not in one queue with the last CLOCK, so it may correct our guess
+	if at-x.cameAt >= clockEvery/2 { // This CLOCK was not queued with the previous one, so it may correct our estimate.
 		mayDriftFor += x.guessedFor
 	}
 	switch {
@@ -78,20 +80,22 @@ func (l *link) onClock(shown time.Duration, at instant) {
 	l.in.clocked = true
 }
 
-// onMarksAnswered is called when the far side says that it has our first marks.
+// onMarksAnswered is called when the neighbor acknowledges our initial marks.
 func (x *transit) onMarksAnswered() { x.sentAfter = max(x.sentAfter, x.linkedAt) }
 
-// Time says that the far side of a link keeps the bounds on its clock tight, and expects the same.
+// Time marks the link conn as timed: both ends periodically send a CLOCK after a PONG, to keep the bounds on their clock
+// offset tight.
 func (t *Tree) Time(conn wire.Conn) {
 	if l := t.link(conn); l != nil {
 		l.transit.timed = true
 	}
 }
 
-// Shown is a time of our log as our CLOCK shows it. A neighbor converts it with Dated.
+// Shown converts a time of our log to the time that our CLOCK frames use. A neighbor converts the result with Dated.
 func (t *Tree) Shown(at time.Duration) time.Duration { return t.clock(at) }
 
-// Dated converts a time that the far side of conn has shown to that of our log. Before its first CLOCK that is our start, less the retention.
+// Dated converts a time from the neighbor on conn to a time of our log. Until the neighbor's first CLOCK frame arrives,
+// Dated returns this peer's start time minus the retention.
 func (t *Tree) Dated(conn wire.Conn, shown time.Duration) time.Duration {
 	if l := t.link(conn); l != nil && l.in.clocked {
 		return shown + l.in.offset
@@ -99,10 +103,10 @@ func (t *Tree) Dated(conn wire.Conn, shown time.Duration) time.Duration {
 	return -t.cfg.Retain
 }
 
-// stalled reports whether what l brings now has been on its way for longer than usual.
+// stalled reports whether the frames that now arrive on l have been in transit for longer than usual.
 func (l *link) stalled() bool { return l.transit.timed && l.in.offset-l.transit.offset > leastStall }
 
-// publishedAt is when a message was published that has come at a time.
+// publishedAt estimates the publish time of message m, which arrived at local time at.
 func (l *link) publishedAt(m *wire.Msg, at instant) instant {
 	offset := l.in.offset
 	if l.stalled() && wire.MayExpire(m.Body) && !planted.On(planted.IgnoreTransit) {
@@ -111,15 +115,16 @@ func (l *link) publishedAt(m *wire.Msg, at instant) instant {
 	return min(m.Time+offset, at)
 }
 
-// noteStall has a message that was held up in its link count as a late arrival, whatever its age says. A reader may have left
-// meanwhile, with a position that takes the message for read.
+// noteStall records a message that was delayed in its link as a late arrival, whatever its timestamp says. A reader may have
+// disconnected during the delay, with a position that wrongly counts the message as read.
 func (s *shared) noteStall(a *arrival) {
 	if l := a.link; l.stalled() {
 		s.log.HeldUp(a.Time+l.transit.offset, s.now)
 	}
 }
 
-// answerMarks gives a timed link its first bound. A sender gets no messages, and needs none.
+// answerMarks acknowledges the initial marks on a timed link and sends a CLOCK, which gives the neighbor its first bound on
+// the clock offset. A send-only peer receives no messages, so it needs no bound.
 func (s *shared) answerMarks(l *link) {
 	if l.transit.timed && !l.sender {
 		s.send(l, wire.AppendIHave(nil, nil))
@@ -127,7 +132,7 @@ func (s *shared) answerMarks(l *link) {
 	}
 }
 
-// tighten sends a timed link our clock, whenever it was last told.
+// tighten sends a CLOCK frame on a timed link, even if one was sent recently.
 func (s *shared) tighten(l *link) {
 	if l.transit.timed {
 		l.out.clockAt = unknown
@@ -135,7 +140,7 @@ func (s *shared) tighten(l *link) {
 	}
 }
 
-// tightenBehindPong is called when we have answered a ping.
+// tightenBehindPong sends a CLOCK frame if one is due. It is called after we have sent a PONG on l.
 func (s *shared) tightenBehindPong(l *link) {
 	every := tightenEvery
 	if s.policy().ordersRuns {
