@@ -4,11 +4,12 @@ import (
 	"hearsay/peer/journal"
 )
 
-// Amender changes what one reader gets, at this peer alone. The loop calls it with the queue after each Fill: the messages from
-// the index first on are new. It may append messages that move no position, and must remove none.
+// An Amender adds messages to what one reader receives, at this peer only. The event loop calls it with the queue after each
+// Fill. The messages from index first onward are new. An Amender may append messages that do not move the position, and must
+// not remove any.
 type Amender func(cursor *journal.Reader, queue []journal.Message, first int) []journal.Message
 
-// Amend sets the reader's Amender, which may be nil. It is shared.
+// Amend sets the reader's Amender, which may be nil. The caller must hold the reader's lock.
 func (r *Reader) Amend(a Amender) {
 	r.amender = a
 	r.amend(0)

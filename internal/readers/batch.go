@@ -2,7 +2,7 @@ package readers
 
 import "hearsay/peer/journal"
 
-// Release ends the batch, all of which the program has been given. It comes before Take.
+// Release discards the current batch, after all its messages have been delivered to the program. Call it before Take.
 func (r *Reader) Release() {
 	r.note()
 	clear(r.batch)
@@ -11,7 +11,8 @@ func (r *Reader) Release() {
 	r.noted = 0
 }
 
-// Take makes the queue the next batch. It reports whether the queue was full, so that the loop should fill it again. It is shared.
+// Take turns the queue into the next batch. It reports whether the queue was full, in which case the event loop should fill
+// it again. The caller must hold the reader's lock.
 func (r *Reader) Take() (wasFull bool) {
 	if len(r.queue) == 0 {
 		return false
@@ -29,13 +30,14 @@ func (r *Reader) Take() (wasFull bool) {
 	return wasFull
 }
 
-// Rest is what the program has yet to be given of the batch.
+// Rest returns the messages of the batch that have not been delivered to the program yet.
 func (r *Reader) Rest() []journal.Message { return r.batch[r.given:] }
 
-// Give notes that the program has so many more messages of the batch.
+// Give records that count more messages of the batch have been delivered to the program.
 func (r *Reader) Give(count int) { r.given += count }
 
-// Opening reports whether more of the first values may follow. Ended says that the queue gets no more. It is shared.
+// Opening reports whether more of the initial snapshot of values may follow. ended is true if the queue will get no more
+// messages. The caller must hold the reader's lock.
 func (r *Reader) Opening(ended bool) bool {
 	if rest := r.Rest(); len(rest) > 0 {
 		return rest[0].Current || r.catchingUp

@@ -1,7 +1,8 @@
-// Package readers has the rules for a peer's local readers: where each begins, how far it reads ahead, and when its position
-// moves. The node drives it with goroutines and locks, and the simulator without.
+// Package readers has the rules for a peer's local subscriptions: where each one starts, how far it prefetches, and when its
+// position advances. The node calls the package from several goroutines, under locks. The simulator needs neither.
 //
-// It is pure: no clock, files, goroutines or locks. Which message comes next, and what is missing, is decided in package journal.
+// The package is pure: it uses no clock, files, goroutines or locks. Package journal decides which message is next, and
+// which messages are missing.
 //
 // # Terms
 //
@@ -16,10 +17,10 @@
 //
 // # Sides
 //
-// A [Reader] has two sides, the event loop and the program. Methods that touch what both use say that they are shared, and the
-// shell calls them under one lock for each reader. Methods that take the log run on the loop.
+// A [Reader] has two users: the event loop and the subscribing program. The caller keeps one lock for each reader. Methods
+// that access the state of both users say that this lock must be held. Methods with a log parameter run on the event loop.
 //
-// A [Set] belongs to the loop, and says which readers to fill in a turn.
+// A [Set] belongs to the event loop. It selects the readers to fill in each turn of the loop.
 //
 // # Invariants
 //

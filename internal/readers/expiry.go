@@ -6,19 +6,20 @@ import (
 	"hearsay/peer/journal"
 )
 
-// A message with a time to live may expire while it waits in a subscription. Its reader then does not get it.
+// A message with a TTL may expire while it waits in a subscription. The reader then does not receive it.
 
-// untold is what expired messages would have told their reader. The next message tells it.
+// untold holds the loss reports that were attached to expired messages. The next delivered message carries them instead.
 type untold struct {
 	missed    uint64
 	transient uint64
 	gap       bool
 }
 
-// Perishes reports whether the batch may have a message with a time to live. If not, Rest is as good as Unexpired.
+// Perishes reports whether the batch may contain a message with a TTL. If not, the caller can use Rest instead of Unexpired.
 func (r *Reader) Perishes() bool { return r.checks }
 
-// Unexpired returns the first run of Rest that has not expired, which may be empty. Those before it count as given.
+// Unexpired returns the first consecutive unexpired messages of Rest. The result may be empty. Expired messages before them
+// count as delivered.
 func (r *Reader) Unexpired(now time.Time) []journal.Message {
 	expired := func(m *journal.Message) bool { return m.TTL > 0 && m.TimeLeft(now) <= 0 }
 	rest := r.Rest()
@@ -43,7 +44,8 @@ func (u *untold) takeFrom(m *journal.Message) {
 	m.Gap = false
 }
 
-// giveTo has a message tell the losses of its own kind.
+// giveTo attaches the pending loss reports to m. A transient message reports only transient losses, and any other message
+// the rest.
 func (u *untold) giveTo(m *journal.Message) {
 	if m.Transient {
 		m.TransientMissed += u.transient

@@ -11,20 +11,22 @@ import (
 // Located reports whether the reader keeps a position.
 func (r *Reader) Located() bool { return r.position != nil }
 
-// Locate begins to keep one: the cursor's, less what the program does not have yet. The program waits meanwhile. It is shared.
+// Locate starts tracking the reader's position. The position is that of the cursor, minus the messages not yet delivered to
+// the program. The program must wait during the call, and the caller must hold the reader's lock.
 func (r *Reader) Locate(log *journal.Log) {
 	r.position = new(log.Position(&r.cursor, slices.Concat(r.Rest(), r.queue)...))
 	r.noted = r.given
 }
 
-// note moves the position behind what the program has been given, unless that confirms by itself.
+// note advances the position past the messages delivered to the program, unless the program acknowledges messages manually.
 func (r *Reader) note() {
 	for ; !r.feed && r.Located() && r.noted < r.given; r.noted++ {
 		r.position.Advance(&r.batch[r.noted])
 	}
 }
 
-// Confirm moves a feed's position behind its oldest unconfirmed message, which is m. It is shared.
+// Confirm acknowledges m and advances the position past it. m must be the oldest unacknowledged message of a reader with
+// manual acknowledgement. The caller must hold the reader's lock.
 func (r *Reader) Confirm(m *journal.Message) {
 	if r.Located() && !m.Transient {
 		r.position.Advance(m)
@@ -32,8 +34,9 @@ func (r *Reader) Confirm(m *journal.Message) {
 	}
 }
 
-// Settle reports whether the program is done with all that was read from the log. If so, the position moves on to the
-// checkpoint. The program calls it, or for a feed the loop. It is shared.
+// Settle reports whether the program has finished with all messages read from the log. If so, the position advances to the
+// checkpoint. The program calls Settle, or the event loop does if the reader acknowledges manually. The caller must hold the
+// reader's lock.
 func (r *Reader) Settle() (done bool) {
 	r.note()
 	if r.feed {
@@ -47,10 +50,11 @@ func (r *Reader) Settle() (done bool) {
 	return done
 }
 
-// AtEnd reports whether the last Fill has reached the end of the log. The loop calls it.
+// AtEnd reports whether the last Fill reached the end of the log. Only the event loop may call it.
 func (r *Reader) AtEnd() bool { return r.cursor.AtEnd() }
 
-// Position is the text of the position after Settle, or empty if there is none. For a feed it is shared.
+// Position returns the position as text, or "" if the reader tracks none. Call Settle first. If the reader acknowledges
+// manually, the caller must hold the reader's lock.
 func (r *Reader) Position(now time.Time) string {
 	if !r.Located() {
 		return ""

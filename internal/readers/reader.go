@@ -9,16 +9,17 @@ import (
 	"hearsay/peer/wire"
 )
 
-// ReadAhead messages, or readAheadBytes of them, fill a queue. They are taken from the log readStep at a time.
+// A reader's queue is full at ReadAhead messages or readAheadBytes bytes. Fill reads readStep messages from the log at a
+// time.
 const (
 	ReadAhead      = 1024
 	readAheadBytes = 1 << 20
 	readStep       = 64
 )
 
-// Options say what a reader gets, and where it begins. Most are those of node.ListenOptions.
+// Options select a reader's messages and its starting point. Most fields are documented in node.ListenOptions.
 type Options struct {
-	From        *journal.Position // to resume from; the reader keeps it, and moves it
+	From        *journal.Position // From is the position to resume from. The reader keeps the pointer and advances the position.
 	Filters     []wire.Filter
 	Own         bool
 	History     bool
@@ -28,48 +29,48 @@ type Options struct {
 	NoTransient bool
 	Gap         bool
 
-	TransientAge time.Duration // it also gets the earlier transient messages up to this age
+	TransientAge time.Duration // The reader also gets earlier transient messages up to this age.
 
 	Since, Until time.Time
 	ToEnd        bool
 
-	Feed      bool // its filters can change, and without any it gets nothing
-	Confirms  bool // its position moves by Confirm, as that of a feed does
-	Resumable bool // it keeps a position from the start
-	Raw       bool // it also gets copies of values, and values that have lost
+	Feed      bool // The reader's filters can change. Without any filter it gets no messages.
+	Confirms  bool // The position advances only through Confirm. Feed implies this.
+	Resumable bool // The reader tracks its position from the start.
+	Raw       bool // The reader also gets copies of values, and values that lost to a higher version.
 }
 
-// Losses count what a reader will never get.
+// Losses counts the messages and gaps that a reader has missed permanently.
 type Losses struct{ Missed, Gaps, Transient uint64 }
 
 // Reader is the state of one subscription.
 type Reader struct {
 	feed   bool
-	endsIn time.Duration  // from its start, with Options.Until
-	cursor journal.Reader // of the loop alone
+	endsIn time.Duration  // endsIn is the time from the reader's start to Options.Until.
+	cursor journal.Reader // Only the event loop accesses cursor.
 
-	// Shared.
+	// The event loop and the program share these fields, under the reader's lock.
 	queue       []journal.Message
-	bytes       int  // of the texts in queue
-	full        bool // and the log may have more
-	perishes    bool // queue has had a message with a time to live
+	bytes       int  // bytes is the total payload size in queue.
+	full        bool // The queue is full, and the log may have more messages.
+	perishes    bool // The queue has held a message with a TTL.
 	losses      Losses
 	checkpoint  *journal.Checkpoint
-	opening     bool // current values are to follow queue
-	unconfirmed int  // events that a feed with a position has taken
+	opening     bool // More current values will follow the messages in queue.
+	unconfirmed int  // unconfirmed counts the events that were taken and still await Confirm.
 	amender     Amender
 
-	// Of the program alone. A feed shares its position.
-	batch      []journal.Message // its memory is the next queue's
-	given      int               // how many of batch the program has
-	noted      int               // how many of batch the position is behind
-	checks     bool              // batch may have a message with a time to live
+	// Only the program accesses these fields. With manual acknowledgement, the event loop also accesses position.
+	batch      []journal.Message // The memory of batch is reused for the next queue.
+	given      int               // given counts the messages of batch that were delivered to the program.
+	noted      int               // noted counts the messages of batch that the position has passed.
+	checks     bool              // The batch may contain a message with a TTL.
 	untold     untold
-	catchingUp bool              // it has Options.CatchUp, and Opening has not yet been false
-	position   *journal.Position // nil until one is wanted
+	catchingUp bool              // Options.CatchUp is set, and Opening has not returned false yet.
+	position   *journal.Position // position is nil until the reader starts tracking it.
 }
 
-// Open begins a reader in the log of a peer that publishes as self.
+// Open creates a reader of log. self is the origin under which this peer publishes.
 func Open(log *journal.Log, now time.Time, self wire.Origin, o Options) *Reader {
 	r := &Reader{feed: o.Feed || o.Confirms, position: o.From, cursor: start(log, now, self, &o)}
 	if o.Feed {
@@ -121,15 +122,15 @@ func start(log *journal.Log, now time.Time, self wire.Origin, o *Options) journa
 	return log.Tail(o.Own)
 }
 
-// Fill reads what comes next in the log, as far as the queue has room. It reports whether the queue has stopped being empty,
-// and the new losses. It is shared.
+// Fill reads messages from the log until the queue is full or the log has no more. It returns whether the queue went from
+// empty to non-empty, and the losses since the last call. The caller must hold the reader's lock.
 func (r *Reader) Fill(log *journal.Log) (first bool, lost Losses) {
 	wasEmpty := len(r.queue) == 0
 	queued := len(r.queue)
-	log.Read(&r.cursor, nil, 0) // counts what a reader with a full queue has missed
+	log.Read(&r.cursor, nil, 0) // This counts missed messages even if the queue is full.
 	for !r.full {
 		had := len(r.queue)
-		if had >= readStep && cap(r.queue) < had+readStep { // append would leave many smaller queues behind
+		if had >= readStep && cap(r.queue) < had+readStep { // Grow in large steps, because append would make more garbage.
 			r.queue = slices.Grow(r.queue, min(3*had, ReadAhead+readStep-had))
 		}
 		if r.queue = log.Read(&r.cursor, r.queue, had+readStep); len(r.queue) == had {
@@ -149,31 +150,32 @@ func (r *Reader) Fill(log *journal.Log) (first bool, lost Losses) {
 	return wasEmpty && len(r.queue) > 0, Losses{r.losses.Missed - before.Missed, r.losses.Gaps - before.Gaps, r.losses.Transient - before.Transient}
 }
 
-// Losses are all since the reader began. It is shared.
+// Losses returns the total losses since the reader started. The caller must hold the reader's lock.
 func (r *Reader) Losses() Losses { return r.losses }
 
-// Cause is that of the last gap. The loop calls it.
+// Cause returns the cause of the last gap. Only the event loop may call it.
 func (r *Reader) Cause() journal.GapCause { return r.cursor.Cause }
 
-// Queued is how many messages wait for Take. It is shared.
+// Queued returns the number of messages that wait for Take. The caller must hold the reader's lock.
 func (r *Reader) Queued() int { return len(r.queue) }
 
-// Unread is how many messages wait in the log, in the queue, and for their confirmation. It is shared.
+// Unread returns the number of messages that are still in the log, queued, or unacknowledged. The caller must hold the
+// reader's lock.
 func (r *Reader) Unread(log *journal.Log) uint64 {
 	return log.Unread(&r.cursor) + uint64(len(r.queue)+max(r.unconfirmed, 0))
 }
 
-// EndsIn is how long after its start the time of Options.Until comes.
+// EndsIn returns the time from the reader's start to Options.Until.
 func (r *Reader) EndsIn() time.Duration { return r.endsIn }
 
-// Ended reports whether the queue has got all up to that time. The loop calls it.
+// Ended reports whether all messages up to Options.Until have been queued. Only the event loop may call it.
 func (r *Reader) Ended(log *journal.Log) bool { return log.Ended(&r.cursor) }
 
-// Incomplete says why the reader may not have had all messages of its time. The loop calls it.
+// Incomplete returns why the reader may have missed messages in its time range. Only the event loop may call it.
 func (r *Reader) Incomplete() lack.Cause { return r.cursor.Incomplete() }
 
-// Absent names the peers for which Incomplete is lack.Unreached.
+// Absent returns the unreachable peers that made Incomplete return lack.Unreached.
 func (r *Reader) Absent() lack.Absent { return r.cursor.Absent() }
 
-// Refilter changes the filters of a feed. The loop calls it.
+// Refilter adds and removes topic filters of a reader with Options.Feed. Only the event loop may call it.
 func (r *Reader) Refilter(add, remove []wire.Filter) { r.cursor.Refilter(add, remove) }

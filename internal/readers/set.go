@@ -8,25 +8,28 @@ import (
 )
 
 const (
-	// SpareFrom is from how many readers on idle ones are spared. To look at fewer costs less than the timer.
+	// SpareFrom is the number of readers from which a turn skips the idle ones. With fewer readers, checking them all costs
+	// less than the timer.
 	SpareFrom = 16
-	// SpareFor is how late an idle reader may learn of a loss, or of a value that came by no message.
+	// SpareFor is how long an idle reader may be skipped. The reader may learn that much later of a loss, or of a value that
+	// arrived without a message.
 	SpareFor = 100 * time.Millisecond
 )
 
-// Set is the readers of one peer, each with its owner in the shell. The zero value is empty.
+// Set holds the readers of one peer. Each reader has an Owner, which is the caller's object for it. The zero value is empty.
 //
-// With many readers, a turn fills only those for which the router has messages. The others are spared for a moment, and then
-// jump over all that has come at once. So a thousand idle readers cost the messages of others almost nothing.
+// With many readers, a turn of the event loop fills only those for which the router has messages. The idle readers are
+// skipped briefly, and then pass all new messages in one step. So a thousand idle readers hardly slow down other readers'
+// messages.
 type Set[Owner comparable] struct {
 	owners   []Owner
 	byCursor map[*journal.Reader]Owner
 	router   journal.Router
-	filledAt time.Time // when all were last filled
-	until    time.Time // when they must be again; zero if none has been spared since
+	filledAt time.Time // filledAt is when all readers were last filled.
+	until    time.Time // until is when all must be filled again. It is zero if no reader is being skipped.
 }
 
-// Add has the turns fill a reader.
+// Add adds a reader to the set, so that Turn fills it.
 func (s *Set[Owner]) Add(r *Reader, owner Owner) {
 	if s.byCursor == nil {
 		s.byCursor = map[*journal.Reader]Owner{}
@@ -53,7 +56,8 @@ func (s *Set[Owner]) All() []Owner { return s.owners }
 // Deadline is when the next Turn is due. The zero time means never.
 func (s *Set[Owner]) Deadline() time.Time { return s.until }
 
-// Turn calls fill for the owners whose readers are to be filled now. It asks for the time only if there are many.
+// Turn calls fill for the owner of each reader that should be filled now. It calls now only if there are at least SpareFrom
+// readers.
 func (s *Set[Owner]) Turn(log *journal.Log, now func() time.Time, fill func(Owner)) {
 	if s.until.IsZero() {
 		s.router.Route(log)
@@ -76,7 +80,7 @@ func (s *Set[Owner]) Turn(log *journal.Log, now func() time.Time, fill func(Owne
 	}
 }
 
-// spareUntil is until when idle readers need not be filled. It is zero if they must be now.
+// spareUntil returns the time until which idle readers may be skipped, or the zero time if they must be filled now.
 func (s *Set[Owner]) spareUntil(log *journal.Log, now time.Time) time.Time {
 	if until := s.filledAt.Add(SpareFor); now.Before(until) && s.router.Spares(log) {
 		return until
@@ -85,7 +89,7 @@ func (s *Set[Owner]) spareUntil(log *journal.Log, now time.Time) time.Time {
 	return time.Time{}
 }
 
-// StopSparing has the next Turn fill all readers. It reports whether any are being spared.
+// StopSparing makes the next Turn fill all readers. It reports whether idle readers are currently being skipped.
 func (s *Set[Owner]) StopSparing() bool {
 	s.filledAt = time.Time{}
 	return !s.until.IsZero()
