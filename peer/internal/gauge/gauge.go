@@ -1,12 +1,15 @@
-// Package gauge measures how fast a peer's line brings bytes. It is pure.
+// Package gauge estimates the incoming bandwidth of a peer's network connection, which it calls the line. The package is
+// pure.
 //
-// Lateness cannot tell a narrow line from a busy peer, but the reads can. A sender writes whole frames, so a read that ends within a
-// frame has left bytes behind that were already sent. If the receiver is slow, they wait in its socket, and the next read returns at
-// once. If the line is slow, the next read waits for them. A sample is therefore a read that begins and ends within frames, and its
-// rate is its size by the time that it waited. Time outside of the read does not count, be it lost to a shortage of processors or to
-// a slow disk. A pause within one read spoils one sample, and a verdict takes several.
+// Message delay cannot distinguish a slow line from a busy peer, but the timing of socket reads can. A sender writes whole
+// frames. So if a read ends in the middle of a frame, the rest of that frame has already been sent. If the receiver is slow,
+// the rest is waiting in its socket, and the next read returns immediately. If the line is slow, the next read blocks.
 //
-// A verdict stands until the opposite is measured. A peer that has had little traffic has none.
+// A sample is therefore a read that starts and ends in the middle of a frame. Its rate is its size divided by the time that
+// it blocked. Time outside the read, such as a wait for a CPU or a slow disk, does not count. A pause during a read spoils
+// only one sample, and a verdict needs several.
+//
+// A verdict remains valid until the opposite is measured. A peer that has had little traffic has no verdict.
 package gauge
 
 import (
@@ -14,10 +17,10 @@ import (
 	"time"
 )
 
-// Verdict is what the samples show of a line.
+// Verdict classifies a network connection as fast (Wide) or slow (Narrow).
 type Verdict uint8
 
-// The verdicts. Their numbers are on the wire.
+// These are the verdicts. Their numeric values are part of the wire format.
 const (
 	Unknown Verdict = iota
 	Wide
@@ -27,20 +30,22 @@ const (
 func (v Verdict) String() string { return [...]string{"unknown", "wide", "narrow"}[v] }
 
 const (
-	// wideRate is the least that a wide line brings, in bytes a second. It drains the queue of a link in a quarter of a second.
+	// wideRate is the lowest rate that counts as Wide, in bytes per second. At this rate a link's queue drains in a quarter
+	// of a second.
 	wideRate = 4 << 20
-	// batch is how many samples are judged together. On a line of 2 Mbit/s they take 50 ms.
+	// batch is the number of samples that are evaluated together. At 2 Mbit/s they take 50 ms.
 	batch = 8
-	// outliers of a batch may be fast although the line is narrow: a reader that was held up finds several packets at once.
+	// outliers is the number of fastest samples that are ignored in each batch. Even on a slow connection, a delayed reader
+	// finds several packets at once.
 	outliers = 2
-	// wideBytes must come in fast batches, with no slow one between them. After a lost packet, TCP hands over all that came
-	// behind it at once, and on a line of 2 Mbit/s that can be over 128 KiB.
+	// wideBytes is how many bytes must arrive in consecutive fast batches before the verdict is Wide. After a lost packet,
+	// TCP delivers all later data at once. At 2 Mbit/s that burst can exceed 128 KiB.
 	wideBytes = 512 << 10
-	// leastWait stands for the wait of a read that returned at once.
+	// leastWait is the wait that is assumed for a read that returned immediately.
 	leastWait = time.Microsecond
 )
 
-// Sample is one read that has begun and ended within what its sender wrote at once.
+// Sample is one socket read that started and ended inside data that the sender wrote in one piece.
 type Sample struct {
 	Bytes  int
 	Waited time.Duration
@@ -53,16 +58,16 @@ type Reading struct {
 	At      time.Time // zero if the verdict is Unknown
 }
 
-// Gauge takes the samples of all links of a peer. The zero value has none.
+// Gauge collects the samples of all links of a peer. The zero value has no samples.
 type Gauge struct {
 	Reading
 
 	rates     [batch]int64
-	count     int // of rates
-	fastBytes int // what the samples have brought since the last slow batch, up to wideBytes
+	count     int // count is the number of samples in rates.
+	fastBytes int // fastBytes counts the bytes sampled since the last slow batch, up to wideBytes.
 }
 
-// Add takes a sample, and reports whether the verdict has changed.
+// Add records a sample, and reports whether the verdict has changed.
 func (g *Gauge) Add(now time.Time, bytes int, waited time.Duration) (changed bool) {
 	g.rates[g.count] = int64(bytes) * int64(time.Second) / int64(max(waited, leastWait))
 	g.fastBytes = min(g.fastBytes+bytes, wideBytes)
