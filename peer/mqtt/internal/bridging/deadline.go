@@ -6,7 +6,8 @@ const (
 	// answerWithin is how long a foreign broker may take to answer a request that it has received. With a PINGREQ every ten seconds,
 	// a missing answer is noticed after 20 to 30 seconds.
 	answerWithin = 15 * time.Second
-	// peerAnswerWithin is the same for a peer, which may wait a minute for the copies of a message.
+	// peerAnswerWithin replaces answerWithin if the far end is a hearsay peer, which may wait a minute for a message to be
+	// replicated.
 	peerAnswerWithin = time.Minute + answerWithin
 )
 
@@ -20,7 +21,7 @@ type answerTimer struct {
 
 func (t *answerTimer) start(now time.Time) { *t = answerTimer{startedAt: now} }
 
-// expired handles a PINGRESP whose PINGREQ was sent at pingedAt.
+// expired handles a PINGRESP whose PINGREQ was sent at pingedAt. It reports whether the request has missed its deadline.
 func (t *answerTimer) expired(now, pingedAt time.Time, far FarEnd) bool {
 	if t.receivedBy.IsZero() {
 		if pingedAt.After(t.startedAt) {

@@ -1,4 +1,5 @@
-// Package bridging has the rules of a peer's bridge to another site. It is pure. Package crossing has those of a message's trail.
+// Package bridging has the rules of a peer's MQTT bridge to another site. The package is pure. Package crossing has the
+// rules for a message's trail.
 //
 // # Terms
 //
@@ -14,24 +15,30 @@
 //
 // # Rules
 //
-// 1. The way out is a consumer group with one shard. Its holder dials, the log is the queue, and PUBACK confirms.
+// 1. Outgoing messages are read by a consumer group with one shard. The peer that holds the shard dials the far end. The log
+// serves as the queue, and a PUBACK acknowledges a message to the group.
 //
-// 2. The way in is a persistent session at the far end. A message is acknowledged once it has its copies here.
+// 2. Incoming messages arrive through a persistent session at the far end. The bridge acknowledges a message once this site
+// has stored the required number of copies.
 //
 // 3. A message never enters a site that it has left, and never leaves one twice.
 //
-// 4. An event enters under an idempotency key that is made of its first ID. So a window that crosses again makes no second message at
-// the same peer, and a bridge returns to the peer that it had before it takes another.
+// 4. An incoming event is published with an idempotency key made from its original ID. So resent messages cause no
+// duplicates at the same peer. A bridge therefore reconnects to its previous peer before it tries another.
 //
-// 5. A failure is the connection's until there is evidence against one message: a permanent refusal, or five strikes. Then the
-// message is set aside, and an event becomes a dead letter. If nothing passes, the bridge waits and warns.
+// 5. A failure is blamed on the connection until there is evidence against one message: a permanent refusal, or five
+// strikes. That message is then set aside, and an event becomes a dead letter. If no message passes, the bridge waits and
+// warns.
 //
-// 6. Each topic has one writing site. A value enters unless the same or a later one of that site is there. The log does not have
-// all values, so a comparison follows on each connection. It waits for the backlog, whose earlier changes would otherwise be dropped.
+// 6. Only one site writes each topic. An incoming value is stored unless the same or a later value from that site is
+// present. The log does not have all values, so each connection also makes a comparison. The comparison waits until the
+// backlog is sent. Otherwise the earlier changes in the backlog would be dropped.
 //
-// 7. A loss is told to the far end, which counts it, and marks the next message. An event that the far end's ACL withholds is one.
+// 7. The bridge reports lost messages to the far end, which counts them and flags the next message. An event that the far
+// end's ACL withholds counts as lost.
 //
-// 8. A client ID is one site's while that is connected. Afterwards another inherits the session, and the first is told so if it returns.
+// 8. A client ID belongs to one site while that site is connected. Afterwards another site may inherit the session. The
+// first site is notified of that if it reconnects.
 //
 // 9. Each request has a deadline, which counts from when the far end has received the request.
 //
@@ -39,7 +46,8 @@
 //
 // # A trial
 //
-// Here the far end always fails message 1. If 1 passed in any round, the trial would end and its strikes would be void.
+// In this example the far end always fails message 1. If message 1 passed in any round, the trial would end and its strikes
+// would be cleared.
 //
 //	bridge                far end
 //	  1 2 3     ------>   fails 1, takes 2 and 3     no evidence: several were in flight

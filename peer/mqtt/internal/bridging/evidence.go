@@ -2,9 +2,10 @@ package bridging
 
 import "time"
 
-// This file has what a window concludes from passes and failures. The file trial.go has the timing.
+// This file decides from acknowledgements and failures whether a message or the connection is at fault. trial.go has the
+// timing.
 
-// StuckSince is when the present trial began, or the zero time if messages are flowing.
+// StuckSince returns when the current series of retries (the trial) began, or the zero time if messages are flowing.
 func (w *Window[M]) StuckSince() time.Time {
 	if !w.trial.active {
 		return time.Time{}
@@ -34,7 +35,7 @@ func (w *Window[M]) pass(now time.Time, i int) {
 	switch {
 	case !w.trial.active:
 		w.withheld = max(w.withheld-1, 0)
-	case !w.probing: // it was in flight when the trial began
+	case !w.probing: // The message was already in flight when the trial began.
 	case w.trial.failures == 0:
 		w.acquit()
 	default:
@@ -42,7 +43,8 @@ func (w *Window[M]) pass(now time.Time, i int) {
 	}
 }
 
-// acquit ends the trial, because the oldest message has passed. The fault was the connection's, so all evidence is void.
+// acquit ends the trial because the oldest message was acknowledged. The connection was at fault, so all strikes are
+// cleared.
 func (w *Window[M]) acquit() {
 	w.trial.active = false
 	for i := range w.flights {
@@ -50,7 +52,7 @@ func (w *Window[M]) acquit() {
 	}
 }
 
-// strike ends a round in which a message has passed after others have failed. That counts against each of them.
+// strike ends a round in which one message was acknowledged after others had failed. Each failed message gets a strike.
 func (w *Window[M]) strike(now time.Time) {
 	needed := w.trial.strikesToConvict(now)
 	for i := range w.flights {
@@ -61,7 +63,7 @@ func (w *Window[M]) strike(now time.Time) {
 		f.strikes++
 		if f.strikes >= needed {
 			f.Fate = Convicted
-			w.trial.lastStrike = time.Time{} // or the pauses would grow with each bad message
+			w.trial.lastStrike = time.Time{} // Otherwise the pauses would grow with each bad message.
 		}
 	}
 	w.trial.endRoundWithPass(now)

@@ -2,10 +2,10 @@ package bridging
 
 import "strconv"
 
-// Loss is the messages that were gone before they could cross. The zero value is none.
+// Loss counts the messages that were lost before the bridge could forward them. The zero value means no loss.
 type Loss struct {
 	Missed uint64
-	Gap    bool // there are more, of unknown number
+	Gap    bool // An unknown number of further messages was lost.
 }
 
 // ParseLoss reads what String has written. Any other text is a gap.
@@ -24,13 +24,13 @@ func (l Loss) String() string {
 	return strconv.FormatUint(l.Missed, 10)
 }
 
-// Add adds another.
+// Add adds other to l.
 func (l *Loss) Add(other Loss) {
 	l.Missed += other.Missed
 	l.Gap = l.Gap || other.Gap
 }
 
-// Count counts a gap as one message.
+// Count returns the number of lost messages. A gap counts as one message.
 func (l Loss) Count() uint64 {
 	if l.Gap {
 		return l.Missed + 1

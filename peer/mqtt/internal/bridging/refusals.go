@@ -17,20 +17,20 @@ const (
 	serverMoved        packet.Reason = 0x9D
 )
 
-// ConnectAgain is MQTT's "maximum connect time". A peer gives it to a bridge that is to return at once.
+// ConnectAgain is MQTT's reason code "maximum connect time". A peer sends it to make a bridge reconnect immediately.
 const ConnectAgain packet.Reason = 0xA0
 
-// Shuns reports whether a bridge that is sent away for a reason tries its other addresses first.
+// Shuns reports whether a bridge that was disconnected with reason r should try its other addresses first.
 func Shuns(r packet.Reason) bool {
 	return r != packet.TakenOver && r != packet.KeepAliveTimeout && r != ConnectAgain && !objectsToPacket(r)
 }
 
-// objectsToPacket reports whether a reason objects to something that the bridge has sent. In a DISCONNECT it does not say to what.
+// objectsToPacket reports whether reason r blames a packet that the bridge sent. A DISCONNECT does not say which packet.
 func objectsToPacket(r packet.Reason) bool {
 	return r == packet.Malformed || r == packet.ProtocolError || namesMessageFault(r)
 }
 
-// namesMessageFault reports whether a reason names something about a message that a second attempt does not change.
+// namesMessageFault reports whether reason r is a fault of the message itself, which a retry cannot fix.
 func namesMessageFault(r packet.Reason) bool {
 	switch r {
 	case packet.NotAuthorized, packet.BadTopic, packet.TooLarge, packet.BadPayloadFormat, retainNotSupported, qosNotSupported:
@@ -39,19 +39,19 @@ func namesMessageFault(r packet.Reason) bool {
 	return false
 }
 
-// isPermanent reports whether a failing PUBACK is evidence enough against its message. A peer ends the connection for any temporary
-// trouble, so all its refusals are permanent.
+// isPermanent reports whether a PUBACK with error reason r rejects its message permanently. A hearsay peer closes the
+// connection on any temporary problem, so all its refusals are permanent.
 func isPermanent(r packet.Reason, far FarEnd) bool { return far.Hearsay || namesMessageFault(r) }
 
-// Ending is how a connection has ended. The zero value is for a broken line, or a cause at this site.
+// Ending describes how a connection ended. The zero value means a network failure, or a cause at this site.
 type Ending struct {
 	Closed     bool          // the far end has closed the connection
-	Reason     packet.Reason // that of its DISCONNECT; 0 if it sent none
+	Reason     packet.Reason // Reason is the code in the far end's DISCONNECT, or 0 if it sent none.
 	Unanswered bool          // a message has missed its deadline
 }
 
-// mayConcernMessage reports whether a message in flight may be the cause. Foreign brokers close the connection over a message with
-// many reasons, or with none. A peer always answers a message that it can read.
+// mayConcernMessage reports whether a message in flight may have ended the connection. Other brokers react to a bad message
+// by disconnecting with various reason codes, or with none. A hearsay peer always answers a message that it can parse.
 func (e Ending) mayConcernMessage(far FarEnd) bool {
 	if far.Hearsay {
 		return objectsToPacket(e.Reason)
@@ -88,9 +88,9 @@ var meanings = map[packet.Reason]string{
 	serverMoved:             "it has moved",
 }
 
-// Explain puts the reason of the far end's packet into words.
+// Explain returns a readable description of the reason code in a packet from the remote broker.
 func Explain(kind packet.Type, r packet.Reason, properties packet.Properties) string {
-	if kind == packet.Connack && r == packet.NotAuthorized { // as Mosquitto says it
+	if kind == packet.Connack && r == packet.NotAuthorized { // Mosquitto reports a wrong password with this code.
 		r = packet.BadPassword
 	}
 	text, known := meanings[r]

@@ -8,17 +8,18 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Route is the topics that cross in one direction, and the prefix that they get: FILTER or FILTER=PREFIX.
+// Route selects the topics that a bridge forwards in one direction, and the prefix to add. Its text is FILTER or
+// FILTER=PREFIX.
 type Route struct {
 	Filter wire.Filter
 	Prefix string
 }
 
-// Routes are those of one direction. The first that matches a topic counts.
+// Routes lists the routes of one direction. The first route that matches a topic applies.
 type Routes []Route
 
-// ParseRoutes reads routes. A filter with an equals sign of its own needs another at its end. Spaces around a filter or a prefix
-// do not count.
+// ParseRoutes parses routes. A filter that contains an equals sign needs another one at its end. Spaces around a filter or a
+// prefix are ignored.
 func ParseRoutes(texts []string) (routes Routes, err error) {
 	for _, text := range texts {
 		var r Route
@@ -50,10 +51,10 @@ func ParseRoutes(texts []string) (routes Routes, err error) {
 	return routes, nil
 }
 
-// target is the filter of the route's topics after they have crossed.
+// target returns the filter that matches the route's topics after the prefix is added.
 func (r Route) target() string { return r.Prefix + r.Filter.String() }
 
-// Map returns what a topic is called after it has crossed, and whether it crosses.
+// Map returns the name of topic on the other side of the bridge, and whether any route forwards it.
 func (routes Routes) Map(topic string) (string, bool) {
 	for _, r := range routes {
 		if r.Filter.Match(topic) {
@@ -63,7 +64,7 @@ func (routes Routes) Map(topic string) (string, bool) {
 	return "", false
 }
 
-// Filters are the texts of their filters, sorted, and each once.
+// Filters returns the routes' topic filters, sorted and without duplicates.
 func (routes Routes) Filters() (texts []string) {
 	for _, r := range routes {
 		texts = append(texts, r.Filter.String())
@@ -72,7 +73,7 @@ func (routes Routes) Filters() (texts []string) {
 	return slices.Compact(texts)
 }
 
-// CheckDirections says why one bridge cannot have these routes: a topic would cross both ways.
+// CheckDirections returns an error if the routes would forward some topic in both directions.
 func CheckDirections(out, in Routes) error {
 	for _, i := range in {
 		for _, o := range out {

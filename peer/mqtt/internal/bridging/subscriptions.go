@@ -18,7 +18,8 @@ const (
 	subscriptionID = LastID + 1
 )
 
-// Subscriptions brings the filters of the far end's session in line with those of the bridge. Each connection has its own.
+// Subscriptions updates the bridge's session at the remote broker to the configured topic filters. Each connection has its
+// own Subscriptions.
 type Subscriptions struct {
 	far      FarEnd
 	wanted   []string
@@ -29,10 +30,11 @@ type Subscriptions struct {
 
 	request  *packet.Packet // the request in flight, or nil
 	timer    answerTimer
-	problems map[string]string // by filter: why it brings no messages, or not all
+	problems map[string]string // problems says for each filter why it delivers no messages, or not all of them.
 }
 
-// NewSubscriptions takes the filters that the bridge wants, and those that earlier connections have left in the session.
+// NewSubscriptions returns the state for a new connection. wanted lists the configured filters, and earlier lists the
+// filters that previous connections left in the session.
 func NewSubscriptions(far FarEnd, wanted, earlier []string) *Subscriptions {
 	obsolete := slices.DeleteFunc(slices.Clone(earlier), func(filter string) bool { return slices.Contains(wanted, filter) })
 	return &Subscriptions{far: far, wanted: wanted, obsolete: obsolete, due: wanted, problems: map[string]string{}}
@@ -57,7 +59,8 @@ func (s *Subscriptions) Next(now time.Time) *packet.Packet {
 	return s.request
 }
 
-// takeRequest moves filters from a queue into a request. A peer gets all at once, because it sends all values for each SUBSCRIBE.
+// takeRequest moves filters from queue into a new request. A hearsay peer gets all filters in one request, because it
+// resends all values for each SUBSCRIBE.
 func (s *Subscriptions) takeRequest(kind packet.Type, queue *[]string) *packet.Packet {
 	count := len(*queue)
 	if !s.far.Hearsay {
@@ -78,7 +81,7 @@ func (s *Subscriptions) Answer(now time.Time, p *packet.Packet) {
 		return
 	}
 	s.request = nil
-	if request.Type == packet.Unsubscribe { // if that has failed, the filter's events become dead letters here
+	if request.Type == packet.Unsubscribe { // If it failed, the filter's events become dead letters here.
 		return
 	}
 	for i, filter := range request.Filters {

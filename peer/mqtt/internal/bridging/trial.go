@@ -6,20 +6,21 @@ const (
 	// minStrikes is in how many rounds a message must fail, with a later message passing in each, before it is set aside. One round
 	// proves nothing, because the far end may have recovered in the middle of it. The number is a guess that the model test supports.
 	minStrikes = 5
-	// maxStrikes bounds that number for a far end that fails at random. See strikesToConvict.
+	// maxStrikes limits the number of strikes required when the remote broker fails at random. See strikesToConvict.
 	maxStrikes = 25
-	// distrustFor is how long the higher number lasts.
+	// distrustFor is how long more strikes are required after a message with strikes was acknowledged after all.
 	distrustFor = time.Hour
 
 	// firstPause is the pause after a failure. It doubles up to lastPause while nothing passes.
 	firstPause = time.Second
 	lastPause  = 8 * time.Second
-	// maxRest bounds the pause after a strike. A far end that takes less than one message in this time may get dead letters.
+	// maxRest limits the pause after a strike. If the remote broker accepts less than one message in this time, valid
+	// messages may become dead letters.
 	maxRest = time.Minute
 )
 
-// trial finds out whether a failure is the connection's or a message's. It has rounds, with a pause before each. A round sends the
-// pending messages one at a time, as probes, from the oldest until one passes.
+// trial finds out whether the connection or one message causes a failure. A trial runs in rounds, with a pause before each.
+// A round sends the pending messages one at a time as probes, oldest first, until one is acknowledged.
 type trial struct {
 	active bool
 	began  time.Time
@@ -52,7 +53,8 @@ func (t *trial) beginRound() {
 	t.failures = 0
 }
 
-// roundIsOver takes whether the window has a further message to probe with.
+// roundIsOver reports whether the round has used all its probes. hasMore says whether the window has another message to
+// probe with.
 func (t *trial) roundIsOver(hasMore bool) bool {
 	return t.failures >= t.depth || t.failures > 0 && !hasMore
 }
@@ -66,8 +68,9 @@ func (t *trial) endRoundWithoutPass(now time.Time) {
 	t.beginRound()
 }
 
-// endRoundWithPass pauses for longer than the time between the last two strikes. If a rate limit is the cause, it has allowed a message
-// within that time, so it will allow the oldest one. With a fixed pause, each round could spend the allowance on a later message.
+// endRoundWithPass ends a round in which a probe was acknowledged. It pauses for longer than the time between the last two
+// strikes. If a rate limit is the cause, that limit allowed a message within this time, so it will now allow the oldest
+// message. With a fixed pause, each round could spend the allowance on a later message.
 func (t *trial) endRoundWithPass(now time.Time) {
 	rest := firstPause
 	if !t.lastStrike.IsZero() {
@@ -78,7 +81,7 @@ func (t *trial) endRoundWithPass(now time.Time) {
 	t.beginRound()
 }
 
-// noteFalseStrikes takes the strikes of a message that has passed.
+// noteFalseStrikes records how many strikes a message had when it was finally acknowledged.
 func (t *trial) noteFalseStrikes(now time.Time, strikes int) {
 	if strikes > 0 {
 		t.falseStrikes = max(t.recentFalseStrikes(now), strikes)
@@ -93,8 +96,9 @@ func (t *trial) recentFalseStrikes(now time.Time) int {
 	return t.falseStrikes
 }
 
-// strikesToConvict asks for more evidence from a far end that has lately given false evidence. With a fixed number, one that fails
-// half of all messages at random would have one in some dozens set aside.
+// strikesToConvict returns how many strikes make the bridge give up on a message. The number rises if recent strikes proved
+// false. With a fixed number, a broker that fails half of all messages at random would make the bridge give up on one in a
+// few dozen.
 func (t *trial) strikesToConvict(now time.Time) int {
 	return min(minStrikes+2*t.recentFalseStrikes(now), maxStrikes)
 }

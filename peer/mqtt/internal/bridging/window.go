@@ -9,24 +9,25 @@ import (
 const (
 	// MaxWindow is how many messages may be in flight across a bridge in one direction: 12,800 a second at a round trip of 80 ms.
 	MaxWindow = 1024
-	// MaxHeld is how many messages a bridge takes from the log before it acknowledges the oldest. The others wait there. Those beyond
-	// MaxWindow are sent only as probes, so that a trial has some left even if all messages in flight have passed.
+	// MaxHeld is how many unacknowledged messages a bridge takes from the log. Further messages wait in the log. Messages
+	// beyond MaxWindow are sent only as probes, so that a trial has probes left even if all messages in flight were
+	// acknowledged.
 	MaxHeld = 2 * MaxWindow
 	// LastID is the highest packet ID of a message. Higher ones are for subscriptions.
 	LastID = 1 << 15
 )
 
-// FarEnd is what CONNACK says about the far end.
+// FarEnd describes the remote broker, as reported in its CONNACK.
 type FarEnd struct {
-	Hearsay        bool // it is a peer that knows bridges, and no foreign broker
-	Retains        bool // it has retained messages
-	ReceiveMaximum int  // how many unanswered messages it accepts
+	Hearsay        bool // The broker is a hearsay peer that supports bridges.
+	Retains        bool // The broker supports retained messages.
+	ReceiveMaximum int  // ReceiveMaximum is how many unacknowledged messages the broker accepts.
 }
 
-// Fate is what has become of a message.
+// Fate is the outcome of forwarding a message.
 type Fate uint8
 
-// The fates. A message leaves the window with any but Pending.
+// These are the outcomes. A message can leave the window once its Fate is not Pending.
 const (
 	Pending    Fate = iota
 	Passed          // the far end has acknowledged it, or it was sent at QoS 0
@@ -49,8 +50,9 @@ type Flight[M any] struct {
 	strikes    int    // the rounds in which it failed and a later message passed
 }
 
-// Window holds the outgoing messages in order, from when a bridge takes them until each has a fate. It decides which message is sent
-// when, and what a failure means. It outlasts connections. The zero value is empty, and sends nothing before Connect.
+// Window holds the outgoing messages in order, from when the bridge reads them until each has a final outcome. It decides
+// when each message is sent, and how to handle failures. A Window survives reconnections. The zero value is empty, and sends
+// nothing before Connect.
 type Window[M any] struct {
 	flights []Flight[M]
 	far     FarEnd
@@ -59,8 +61,8 @@ type Window[M any] struct {
 	lastID  uint16
 	timer   answerTimer // runs for the oldest message that awaits an answer
 
-	// withheld is how many of the MaxWindow places may not be used. After a failure only one place is left, and each message that
-	// passes frees another, as in TCP's slow start. So a rate limit refuses few messages.
+	// withheld is how many of the MaxWindow slots are blocked. After a failure only one slot is usable. Each acknowledged
+	// message frees another, as in TCP's slow start. So a broker's rate limit refuses only a few messages.
 	withheld int
 
 	trial        trial
@@ -117,11 +119,12 @@ func (w *Window[M]) Deadline(now time.Time) time.Time {
 	return time.Time{}
 }
 
-// NeedsAnswers reports whether even a transient message must be sent at QoS 1. Without an answer it would be no use as a probe, and a
-// stream of such messages would fill the window before any evidence is found. A peer would make an event of it, so it gets QoS 0.
+// NeedsAnswers reports whether even a transient message must be sent at QoS 1. During a trial, a QoS 0 message is useless as
+// a probe, and a stream of them would fill the window before the fault is found. A hearsay peer still gets QoS 0, because it
+// would store a QoS 1 message as an event.
 func (w *Window[M]) NeedsAnswers() bool { return w.trial.active && !w.far.Hearsay }
 
-// Sent records that the message of Next was sent, and awaits an answer.
+// Sent records that the message returned by Next was sent and awaits a PUBACK.
 func (w *Window[M]) Sent(now time.Time) {
 	f := &w.flights[w.next]
 	f.id = w.lastID
@@ -134,7 +137,7 @@ func (w *Window[M]) Sent(now time.Time) {
 	w.awaited++
 }
 
-// Settle gives the message of Next a fate without an answer: Passed at QoS 0, Skipped or Refused.
+// Settle sets the outcome of the message returned by Next when no PUBACK will arrive: Passed at QoS 0, Skipped or Refused.
 func (w *Window[M]) Settle(fate Fate) {
 	w.flights[w.next].Fate = fate
 	if fate == Passed {
@@ -189,8 +192,8 @@ func (w *Window[M]) release(f *Flight[M]) {
 	}
 }
 
-// supersede keeps older values of a topic from being sent after the one that has passed. A foreign broker would retain the last one
-// that it gets. A peer compares versions, and logs each change.
+// supersede stops older values of a topic from being sent after a newer one was acknowledged. Another broker would retain
+// whichever value arrives last. A hearsay peer needs no such help: it compares versions, and logs each change.
 func (w *Window[M]) supersede(passed int) {
 	topic := w.flights[passed].valueTopic
 	if topic == "" || w.far.Hearsay || !w.far.Retains {
@@ -234,7 +237,7 @@ func (w *Window[M]) Disconnect(now time.Time, end Ending) (suspect *M) {
 	return suspect
 }
 
-// Take removes the oldest message if it has a fate, and reports whether it did.
+// Take removes and returns the oldest message if that is no longer Pending. It reports whether it did.
 func (w *Window[M]) Take() (f Flight[M], ok bool) {
 	if len(w.flights) == 0 || w.flights[0].Fate == Pending {
 		return f, false
