@@ -1,16 +1,20 @@
 // Package dating orders the connections of a client, and its retained writes. It is pure.
 //
-// A retained write gets the version of any kept value, so between two clients the later one wins. It also names its [Writer].
-// A write that a peer handles late, after its client has moved on, is dropped if the peer knows of a later one ([Writer.Stale]).
-// Otherwise it wins at first, and a peer that sees both sets the later one again ([Displaced]).
+// A retained write gets a version like any other kept value, so between two clients the later write wins. The write also
+// names its [Writer].
+//
+// A peer may handle a write late, after the client has written again elsewhere. The peer drops that write if it knows of the
+// later one ([Writer.Stale]). Otherwise the stale write wins at first, and a peer that sees both restores the later one
+// ([Displaced]).
 package dating
 
 import (
 	"time"
 )
 
-// Clock numbers connections, in microseconds. It is a hybrid clock: it runs with the fastest wall clock that it has heard of, so
-// a peer whose own is behind still gives a later connection the higher number. The zero value is ready.
+// Clock is a hybrid logical clock that numbers connections, in microseconds. It follows the most advanced wall clock that it
+// has observed. So a peer with a slow wall clock still gives a later connection the higher number. The zero value is ready
+// to use.
 type Clock struct {
 	reading uint64
 	at      time.Time
@@ -23,7 +27,7 @@ func (c *Clock) read(now time.Time) uint64 {
 	return c.reading + uint64(max(now.Sub(c.at).Microseconds(), 0))
 }
 
-// Observe takes what a wall clock, or another Clock, read so long ago.
+// Observe advances the clock to a reading of a wall clock or of another Clock. age is how long ago the reading was taken.
 func (c *Clock) Observe(now time.Time, reading uint64, age time.Duration) {
 	reading += uint64(max(age.Microseconds(), 0))
 	if reading > c.read(now) {
@@ -31,7 +35,7 @@ func (c *Clock) Observe(now time.Time, reading uint64, age time.Duration) {
 	}
 }
 
-// Next returns a number above all that it has returned or observed.
+// Next returns a number higher than any that the clock has returned or observed.
 func (c *Clock) Next(now time.Time) uint64 {
 	*c = Clock{c.read(now) + 1, now}
 	return c.reading

@@ -9,12 +9,13 @@ import (
 // it forgets the older half. An outdated value on a forgotten topic stays until the bridge connects again.
 const MaxOffers = values.MaxValues + values.MaxDeletions
 
-// An outdated value is reported only if it stays for some calls of Outdated, since there are cheaper repairs than a comparison.
+// An outdated value is reported only after it has survived several calls of Outdated. Cheaper repairs than a full resync of
+// the bridge's values may fix it first.
 const (
 	// restoreTicks leaves time to set a [Displaced] write again.
 	restoreTicks = 4
-	// backlogTicks applies if this peer has set the outdated value itself. A comparison can overtake the end of a backlog, and the
-	// rest of that backlog then usually brings the newer value.
+	// backlogTicks applies if this peer set the outdated value itself. A resync can overtake the end of a backlog, and the
+	// rest of that backlog then usually delivers the newer value.
 	backlogTicks = 30
 )
 
@@ -49,7 +50,7 @@ type suspect struct {
 	ticksLeft int
 }
 
-// Outdated is a value in the table that is older than one that a connection has brought.
+// Outdated identifies a value in the table that is older than a value received from the connection From.
 type Outdated[Connection any] struct {
 	Topic string
 	From  Connection
@@ -123,7 +124,7 @@ func (o *Offers[Connection]) laterOffer(v *values.Value) (offer[Connection], boo
 		return offer[Connection]{}, false
 	}
 	latest, known := o.find(Hash(v.Topic))
-	// If the value is from before the offer, the table has refused the offer. A comparison would not change that.
+	// If the value predates the offer, the table has refused the offer. A resync would not change that.
 	return latest, known && v.Revision > latest.revision && latest.follows(&trail)
 }
 
