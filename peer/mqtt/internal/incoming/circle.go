@@ -6,19 +6,20 @@ import (
 )
 
 const (
-	// recent is how many messages a Circle remembers. A further one takes the place of another.
+	// recent is how many messages a Circle remembers. A new message may overwrite an older one.
 	recent = 1024
-	// A bridge is in a circle if it returns minReturns messages within returnsWithin. Two brokers may publish the same by chance,
-	// but hardly so often, and one message makes that many rounds on a line with a round trip of 200 ms.
+	// A bridge is in a forwarding loop if it returns minReturns messages within returnsWithin. Two brokers may publish the
+	// same message by chance, but hardly that often. One looping message reaches the count even with a round trip of 200 ms.
 	minReturns    = 50
 	returnsWithin = 10 * time.Second
 )
 
-// Circle finds a bridge that returns what the mesh has got over another one. Its zero value is ready.
+// Circle detects a forwarding loop: a bridge that sends back messages that the mesh received over another bridge. The zero
+// value is ready to use.
 type Circle struct {
-	sent    map[uint32]relayed // by the message's print, modulo recent
+	sent    map[uint32]relayed // The key of sent is the message's checksum modulo recent.
 	since   time.Time
-	returns int // since then
+	returns int // returns counts the messages returned after the time in since.
 }
 
 type relayed struct {
@@ -30,7 +31,7 @@ func printOf(topic string, payload []byte) uint32 {
 	return crc32.Update(crc32.ChecksumIEEE([]byte(topic)), crc32.IEEETable, payload)
 }
 
-// Sent notes a message to the bridge, which another client has published.
+// Sent records a message that was sent to the bridge. from is the client that published it.
 func (c *Circle) Sent(topic string, payload []byte, from string) {
 	if c.sent == nil {
 		c.sent = map[uint32]relayed{}
@@ -39,7 +40,8 @@ func (c *Circle) Sent(topic string, payload []byte, from string) {
 	c.sent[p%recent] = relayed{p, from}
 }
 
-// Received notes a message of the bridge. If that shows a circle, it returns the other client, once in returnsWithin.
+// Received records a message from the bridge. If that reveals a loop, it returns the other client in the loop, at most once
+// per returnsWithin. Otherwise it returns "".
 func (c *Circle) Received(now time.Time, topic string, payload []byte) (other string) {
 	if len(c.sent) == 0 {
 		return ""

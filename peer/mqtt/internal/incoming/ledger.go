@@ -8,28 +8,29 @@ import (
 // maxSums bounds the payloads that are remembered for a topic. Beyond it the oldest is forgotten, and would count as a change.
 const maxSums = 4
 
-// Sum stands for a payload. That of a deletion is 0.
+// Sum is the checksum of a payload. A deletion has the Sum 0.
 type Sum uint32
 
-// SumOf is stored, so it must never change. It is the checksum of a parts.Manifest too.
+// SumOf returns the checksum of payload. Sums are stored, so the function must never change. A parts.Manifest uses the same
+// checksum.
 func SumOf(payload []byte) Sum { return Sum(crc32.ChecksumIEEE(payload)) }
 
-// Ledger has the retained messages that have crossed one bridge. It serves one connection, and its zero value is that of a bridge
-// which has never connected.
+// Ledger records the retained messages that have crossed one bridge. Each connection has its own Ledger. The zero value
+// describes a bridge that has never connected.
 type Ledger struct {
 	pages   [Pages]page
-	known   bool // an earlier connection has left a page
+	known   bool // A page from an earlier connection was loaded.
 	opening opening
 	flights map[uint16]flight // by packet ID; the window of the connection bounds them
 }
 
-// entry is a topic in a Ledger.
+// entry is the state of one topic in a Ledger.
 type entry struct {
-	sums      []Sum // of the payloads that the broker may have; the last one counts as crossed
-	before    []Sum // those at CONNECT
+	sums      []Sum // sums lists the payloads that the broker may have. The last one counts as having crossed.
+	before    []Sum // before is the value of sums when the broker connected.
 	stored    bool  // the broker is known to have a retained message, which it has yet to send
-	settled   bool  // the broker's further fresh messages are live
-	overruled bool  // the mesh's value has gone out again, which answers the whole queue
+	settled   bool  // The broker's further messages on the topic are live, unless they were queued.
+	overruled bool  // We have resent the mesh's value, which overrides all queued messages on the topic.
 	overtaken bool  // a live message has arrived, so a queued or stored one is outdated
 }
 
@@ -39,11 +40,11 @@ type flight struct {
 	sum   Sum
 }
 
-// Value is what the mesh has on a topic.
+// Value describes the mesh's retained value for a topic.
 type Value struct {
 	Sum      Sum
-	Own      bool // it came over this bridge
-	Outgoing bool // the bridge is sent it
+	Own      bool // The value arrived over this bridge.
+	Outgoing bool // The mesh forwards this topic to the bridge.
 	Expires  bool
 }
 
@@ -58,13 +59,14 @@ const (
 	Overrule                // acknowledge it, and send the bridge the mesh's value or deletion
 )
 
-// Doubts reports whether the retained message that was last received needs a call of Judge. Otherwise its verdict is Take.
+// Doubts reports whether the retained message just received on topic must be passed to Judge. If not, its verdict is Take.
 func (l *Ledger) Doubts(topic string) bool {
 	e := l.entryOf(topic)
 	return e != nil && (!e.settled || l.opening.queued || e.overtaken && !l.opening.live)
 }
 
-// Judge follows the call of Received for a retained message. The value is nil if the mesh has no trace of one.
+// Judge decides what to do with a retained message from the broker. Call Received first. v is nil if the mesh knows of no
+// value or deletion for the topic.
 func (l *Ledger) Judge(topic string, sum Sum, v *Value) Verdict {
 	if !l.Doubts(topic) {
 		return Take
@@ -78,7 +80,7 @@ func (l *Ledger) Judge(topic string, sum Sum, v *Value) Verdict {
 	if v != nil {
 		verdict = l.verdict(e, sum, v)
 	}
-	// The stored message follows those of the queue.
+	// The broker's stored message will follow its queued messages.
 	e.stored = l.opening.queued && sum != 0
 	e.settled = e.settled || !l.opening.queued
 	if verdict == Drop && sum == v.Sum {
@@ -89,7 +91,8 @@ func (l *Ledger) Judge(topic string, sum Sum, v *Value) Verdict {
 
 func (l *Ledger) verdict(e *entry, sum Sum, v *Value) Verdict {
 	queued := l.opening.queued
-	unaware := !l.opening.live && (queued || e.stored || last(e.sums) != v.Sum) // the broker wrote it before it had the value
+	// The broker wrote this message before it received the mesh's value.
+	unaware := !l.opening.live && (queued || e.stored || last(e.sums) != v.Sum)
 	meshChanged := l.known && v.Outgoing && !v.Own && v.Sum != last(e.before)
 	repeats := !l.opening.live && (queued || e.stored || v.Own) && sum == v.Sum && !v.Expires
 	superseded := !v.Own && sum != 0 && sum != v.Sum && slices.Contains(e.before, sum)
@@ -106,10 +109,10 @@ func (l *Ledger) verdict(e *entry, sum Sum, v *Value) Verdict {
 	return Take
 }
 
-// Took notes a retained message of the broker that the mesh has published.
+// Took records that the mesh has published a retained message from the broker.
 func (l *Ledger) Took(topic string, sum Sum, verdict Verdict) { l.cross(topic, sum, verdict != Echo) }
 
-// Sent notes a retained message to the broker. Its packet ID is 0 at QoS 0.
+// Sent records a retained message that was sent to the broker. id is its packet ID, or 0 at QoS 0.
 func (l *Ledger) Sent(topic string, sum Sum, id uint16) {
 	if id == 0 {
 		l.cross(topic, sum, false)
@@ -131,7 +134,7 @@ func (l *Ledger) Acknowledged(id uint16) bool {
 	return ok
 }
 
-// cross notes a payload. Unless it is certain, the broker may still have an earlier one.
+// cross records that a payload has crossed the bridge. If certain is false, the broker may still have an earlier payload.
 func (l *Ledger) cross(topic string, sum Sum, certain bool) {
 	e := l.entryOf(topic)
 	if e == nil {

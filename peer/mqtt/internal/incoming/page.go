@@ -10,9 +10,11 @@ import (
 )
 
 const (
-	// Pages is how many records a Ledger is stored in, so that a change writes few bytes. It must never change.
+	// Pages is the number of records that store a Ledger, so that one change rewrites only a few bytes. It must never
+	// change.
 	Pages = 64
-	// maxEntries bounds a page to one message. All pages take more topics than a peer may retain. The broker wins on any further one.
+	// maxEntries limits a page so that it fits in one message. All pages together hold more topics than a peer may retain.
+	// For a topic that does not fit, the broker's message always wins.
 	maxEntries = 2500
 
 	format = 1
@@ -20,7 +22,7 @@ const (
 
 var errPage = errors.New("it is damaged, or of a later release")
 
-// key stands for a topic within its page.
+// key is the hash that identifies a topic within its page.
 type key [6]byte
 
 type page struct {
@@ -33,7 +35,7 @@ func (l *Ledger) pageOf(topic string) (*page, key) {
 	return &l.pages[sum[0]%Pages], key(sum[1:])
 }
 
-// entryOf returns nil if the page is full.
+// entryOf returns the entry for topic, and creates it if necessary. It returns nil if the page has no room for it.
 func (l *Ledger) entryOf(topic string) *entry {
 	p, k := l.pageOf(topic)
 	if p.entries == nil {
@@ -45,7 +47,7 @@ func (l *Ledger) entryOf(topic string) *entry {
 	return p.entries[k]
 }
 
-// Load takes a page that an earlier connection has saved.
+// Load restores a page that an earlier connection saved.
 func (l *Ledger) Load(index int, text []byte) error {
 	if len(text) == 0 || text[0] != format {
 		return errPage
@@ -72,7 +74,8 @@ func (l *Ledger) Load(index int, text []byte) error {
 	return nil
 }
 
-// Touch has a page saved again. The first is saved even without a topic, to show that the bridge is known.
+// Touch marks a page to be saved again. An empty page is skipped, except page 0, which records that the bridge has connected
+// before.
 func (l *Ledger) Touch(index int) {
 	p := &l.pages[index]
 	p.changed = p.changed || index == 0 || len(p.entries) > 0
