@@ -1,7 +1,7 @@
-// Package lineage tells a data folder from its clones. It is pure.
+// Package lineage distinguishes a data folder from copies of it (clones). The package is pure.
 //
-// A clone has the site name of the original, so a far end takes its bridge for the original's. But each run of a
-// bridge appends a random name to a list in its folder. From the first run after the copy, the two lists differ.
+// A clone has the same site name as the original, so a remote broker would confuse their bridges. To prevent that, each run
+// of a bridge appends a random name to a list in its data folder. From the first run after the copy, the two lists differ.
 //
 // A lineage is stored, and is sent to far ends, so its format must never change:
 //
@@ -16,15 +16,15 @@ import (
 )
 
 const (
-	// MaxRuns bounds the runs that a lineage lists. It drops older ones. So a clone goes unnoticed if the original starts this often
-	// between the clone's last run and its own next connection.
+	// MaxRuns limits the runs that a lineage lists. Older runs are dropped. So a clone goes unnoticed if the original
+	// restarts MaxRuns times between the clone's last run and the original's next connection.
 	MaxRuns = 32
 	// RunLen is the length of a run's name, which has capital letters and digits. With 5 random bits in each
 	// character, two runs practically never share a name.
 	RunLen = 8
 )
 
-// Lineage is the latest runs of a bridge on one data folder. The zero value is that of a folder without runs.
+// Lineage lists the latest runs of a bridge on one data folder. The zero value describes a folder without runs.
 type Lineage struct {
 	Folder string   // The name of the folder's first run. Clones share it.
 	First  uint64   // The number of Runs[0]. The folder's first run has the number 0.
@@ -70,7 +70,8 @@ func (l Lineage) next() uint64 { return l.First + uint64(len(l.Runs)) }
 // Last is the name of the latest run. The lineage must have one.
 func (l Lineage) Last() string { return l.Runs[len(l.Runs)-1] }
 
-// Includes reports whether the last run of another lineage of the folder is one of l's, or is too old to check.
+// Includes reports whether the last run of other is one of the runs of l, or is too old to check. Both lineages must be of
+// the same folder.
 func (l Lineage) Includes(other Lineage) bool {
 	for number := max(l.First, other.First); number < min(l.next(), other.next()); number++ {
 		if l.Runs[number-l.First] != other.Runs[number-other.First] {
@@ -92,8 +93,9 @@ const (
 	Clone
 )
 
-// Judge decides on the last run of a lineage. It takes this peer's own lineage, which may be zero, and the lineages that the site's
-// peers have recorded for the same folder. There are several if one site has several clones.
+// Judge decides whether the last run of the lineage run belongs to this site or to a clone. own is this peer's lineage, and
+// may be zero. recorded has the lineages that the site's peers have recorded for the same folder. There are several if the
+// site contains several clones.
 func Judge(run, own Lineage, recorded []Lineage) Verdict {
 	known := recorded
 	if own.Folder == run.Folder {
