@@ -5,7 +5,8 @@ import (
 	"fmt"
 )
 
-// MaxFilters bounds the filters of one packet, since each takes more memory than bytes. A packet with more is refused.
+// MaxFilters limits the topic filters in one packet, because a decoded filter takes more memory than its bytes on the wire.
+// A packet with more is refused.
 const MaxFilters = 10_000
 
 // Size returns the length of the packet that begins b, or 0 if b is too short to tell.
@@ -23,7 +24,7 @@ func Size(b []byte) (int, error) {
 	return 0, nil
 }
 
-// Decode reads one whole packet into p. CONNECT names its own version, which p.Login has also after an error.
+// Decode parses one whole packet into p. A CONNECT packet carries its own version, which is in p.Login even after an error.
 func Decode(p *Packet, b []byte, v Version) error {
 	d := decoder{rest: b, version: v}
 	return d.packet(p)
@@ -37,7 +38,7 @@ func (d *decoder) packet(p *Packet) error {
 		d.fail(Malformed, "the packet is not as long as it says")
 	}
 	p.Type = Type(first >> 4)
-	if len(b) > 1 && first == 0x16 && b[1] == 3 { // a handshake record, which is no valid CONNECT
+	if len(b) > 1 && first == 0x16 && b[1] == 3 { // This is a TLS handshake record, and never a valid CONNECT.
 		d.fail(Malformed, "the client speaks TLS, and this address does not: turn TLS off in the client, or give it an address with tls://")
 	}
 	d.flags(p, first&0x0F)
@@ -51,7 +52,7 @@ func (d *decoder) packet(p *Packet) error {
 	return nil
 }
 
-// decoder reads the fields of one packet. After an error, all further ones are zero.
+// decoder reads the fields of one packet. After an error, every further field reads as zero.
 type decoder struct {
 	rest    []byte
 	version Version
@@ -76,7 +77,7 @@ func (d *decoder) flags(p *Packet, flags byte) {
 		return
 	}
 	if d.version == V31 {
-		flags &^= 8 // it marks any packet that is sent again
+		flags &^= 8 // MQTT 3.1 sets the DUP flag on any retransmitted packet.
 	}
 	if flags != fixedFlags(p.Type) {
 		d.fail(Malformed, "the packet has reserved flags")
@@ -119,7 +120,7 @@ func (d *decoder) body(p *Packet) {
 	}
 }
 
-// outcome reads a reason and properties, which may be left out.
+// outcome reads the optional reason code and properties at the end of a packet.
 func (d *decoder) outcome(p *Packet) {
 	if d.version == V5 && len(d.rest) > 0 {
 		p.Reason = Reason(d.byte())
@@ -245,7 +246,7 @@ func (d *decoder) properties(in Type) (list Properties) {
 	case inner.err == nil:
 	case d.lenient && in == Publish:
 		d.flaw = inner.err
-		return list[:len(list)-1] // the last one is the cause
+		return list[:len(list)-1] // Drop the last property, which caused the error.
 	default:
 		d.fail(inner.err.Reason, inner.err.Text)
 	}

@@ -58,7 +58,7 @@ func appendBody(b []byte, p *Packet, v Version) []byte {
 	return b
 }
 
-// returnCode is that of CONNACK (MQTT 3.1.1, section 3.2.2.3).
+// returnCode converts r to the CONNACK code of version v (MQTT 3.1.1, section 3.2.2.3).
 func returnCode(r Reason, v Version) byte {
 	switch {
 	case v == V5 || !r.Failed():

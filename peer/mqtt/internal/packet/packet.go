@@ -1,4 +1,5 @@
-// Package packet reads and writes the packets of MQTT 3.1, 3.1.1 and 5, in both directions. Sections are those of MQTT 5.
+// Package packet encodes and decodes the packets of MQTT 3.1, 3.1.1 and 5, for both clients and servers. Section numbers
+// refer to the MQTT 5 specification.
 package packet
 
 import (
@@ -52,7 +53,7 @@ const (
 // Reason is a reason code of MQTT 5. For earlier versions, Append writes the nearest return code.
 type Reason byte
 
-// The reasons that this server gives or tells apart (section 2.4).
+// These are the reason codes that this server sends or recognizes (section 2.4).
 const (
 	Success          Reason = 0x00
 	NoSubscription   Reason = 0x11
@@ -89,25 +90,25 @@ type Packet struct {
 	Reason     Reason
 	Properties Properties
 
-	// Of PUBLISH.
+	// Only PUBLISH packets use these fields.
 	Topic   string
-	Payload []byte // part of the bytes that were decoded
+	Payload []byte // Payload points into the buffer that was decoded.
 	QoS     byte
 	Retain  bool
 	Dup     bool
 
-	Login   *Login   // of CONNECT
-	Present bool     // of CONNACK: the session was there
-	Filters []Filter // of SUBSCRIBE and UNSUBSCRIBE
-	Reasons []Reason // of SUBACK and UNSUBACK
+	Login   *Login   // Login is set only in CONNECT.
+	Present bool     // Present is the Session Present flag of CONNACK.
+	Filters []Filter // Filters is set only in SUBSCRIBE and UNSUBSCRIBE.
+	Reasons []Reason // Reasons is set only in SUBACK and UNSUBACK.
 }
 
-// Login is what CONNECT has beside its properties.
+// Login holds the fields of a CONNECT packet, except its properties.
 type Login struct {
 	Version     Version
 	ClientID    string
 	Clean       bool
-	Bridge      bool   // the client is a broker, as Mosquitto says it before MQTT 5
+	Bridge      bool   // The client has set Mosquitto's bridge flag, which is used before MQTT 5.
 	KeepAlive   uint16 // seconds
 	HasUser     bool
 	User        string
@@ -122,7 +123,7 @@ type Filter struct {
 	Options Options
 }
 
-// Options are those of a subscription (section 3.8.3.1).
+// Options holds the subscription options of a topic filter (section 3.8.3.1).
 type Options byte
 
 // The bits of Options above the QoS.
@@ -133,10 +134,10 @@ const (
 	RetainedNever     Options = 1 << 5
 )
 
-// QoS is the highest one that the subscriber wants.
+// QoS returns the maximum QoS that the subscriber requested.
 func (o Options) QoS() byte { return byte(o & 3) }
 
-// Error is a packet that cannot be accepted.
+// Error says why a packet cannot be accepted.
 type Error struct {
 	Reason Reason
 	Text   string
@@ -148,8 +149,8 @@ func tooLarge(size, limit int) *Error {
 	return &Error{TooLarge, fmt.Sprintf("the packet has %d bytes, the limit is %d", size, limit)}
 }
 
-// ValidText reports whether a string may stand in a packet. Section 1.5.4 lets a receiver close the connection for control
-// characters and noncharacters, and Mosquitto's clients do.
+// ValidText reports whether text is allowed as a string in a packet. Section 1.5.4 lets a receiver close the connection on
+// control characters and noncharacters, and Mosquitto's clients do so.
 func ValidText(text string) bool {
 	for i := range len(text) {
 		if text[i] < ' ' || text[i] > '~' {

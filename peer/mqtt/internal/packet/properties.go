@@ -34,11 +34,11 @@ const (
 	SharedAvailable    PropertyID = 0x2A
 )
 
-// maxProperties bounds those of one packet, since each takes more memory than bytes. It is far above the headers of a message.
-// A packet with more is refused.
+// maxProperties limits the properties in one packet, because a decoded property takes more memory than its bytes on the
+// wire. The limit is far above the number of headers that a message can have. A packet with more is refused.
 const maxProperties = 1024
 
-// Property has a Number or a Text, by its ID. A user property has a Key too.
+// Property is an MQTT 5 property. Its ID decides whether Number or Text holds the value. A user property also has a Key.
 type Property struct {
 	ID     PropertyID
 	Number uint32
@@ -46,7 +46,7 @@ type Property struct {
 	Text   string
 }
 
-// Properties keep their order.
+// Properties lists the properties of a packet, in their order on the wire.
 type Properties []Property
 
 // Find returns the first property with an ID, and whether there is one.
@@ -59,7 +59,7 @@ func (list Properties) Find(id PropertyID) (Property, bool) {
 	return Property{}, false
 }
 
-// Number is the value of a numeric property, or otherwise if there is none.
+// Number returns the value of the numeric property id. If the property is absent, it returns the argument otherwise.
 func (list Properties) Number(id PropertyID, otherwise uint32) uint32 {
 	if p, found := list.Find(id); found {
 		return p.Number
@@ -80,7 +80,7 @@ const (
 	asPair
 )
 
-// will stands for the properties of a will, among the types of packets.
+// will is a pseudo packet type for the will properties in a CONNECT packet.
 const will Type = 0
 
 const (
@@ -89,7 +89,7 @@ const (
 	inAnswers = 1<<Connack | 1<<Puback | 1<<Pubrec | 1<<Pubrel | 1<<Pubcomp | 1<<Suback | 1<<Unsuback | 1<<Disconnect | 1<<Auth
 )
 
-// rule says how a property is written, and where it may stand.
+// rule says how a property is encoded, and which packet types may contain it.
 type rule struct {
 	encoding encoding
 	types    uint16 // a bit for each Type

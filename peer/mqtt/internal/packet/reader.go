@@ -3,33 +3,38 @@ package packet
 import "io"
 
 const (
-	// smallBuffer is what a Reader begins with, and so what a quiet connection costs.
+	// smallBuffer is a Reader's initial buffer size, and so the memory cost of an idle connection.
 	smallBuffer = 512
-	// busyBuffer is up to where it grows for many small packets, and the most that it keeps after a large one.
+	// busyBuffer is the size to which the buffer grows for many small packets. After a large packet, the buffer shrinks to
+	// this size.
 	busyBuffer = 32 << 10
-	// maxPublishHead is the most that a PUBLISH has up to its packet ID: the fixed header, and the longest topic.
+	// maxPublishHead is the maximum length of a PUBLISH through its packet ID: the fixed header, the longest topic, and the
+	// ID.
 	maxPublishHead = 5 + 2 + 0xFFFF + 2
 )
 
-// Reader takes packets from a stream. Its buffer grows only when bytes have filled it, never by what a packet claims.
+// Reader reads packets from a stream. Its buffer grows only when received bytes have filled it, never because of the length
+// that a packet declares.
 type Reader struct {
 	From    io.Reader
 	Version Version
-	Limit   int  // bytes of a packet
-	Skips   bool // a larger PUBLISH is no error: Read gives its flags, topic and ID, and passes over the rest
-	Skipped int  // the size of the last packet, if it was such a one
+	Limit   int // Limit is the maximum packet size in bytes.
+	// If Skips is true, a PUBLISH above Limit is not an error. Read returns its flags, topic and ID, and discards the rest.
+	Skips   bool
+	Skipped int // Skipped is the size of the last packet if Read discarded its payload, and otherwise 0.
 
-	// Lenient accepts any bytes in a text, and a PUBLISH whose properties cannot be read. A client needs that, because a broker would
-	// send the same message on each new connection.
+	// Lenient makes Read accept invalid strings, and a PUBLISH whose properties cannot be parsed. A client needs that,
+	// because the broker would resend the same message on each new connection.
 	Lenient bool
 	// Flaw says why the properties of the last packet are incomplete. It is nil unless Lenient has accepted such a PUBLISH.
 	Flaw *Error
 
 	buffer []byte
-	start  int // of what is not decoded yet
+	start  int // start is the offset of the first byte in buffer that is not decoded yet.
 }
 
-// Read reads the next packet into p. The payload is good until the next call. An error is the stream's, or an *Error.
+// Read reads the next packet into p. The payload is valid until the next call. The error comes from the stream, or is an
+// *Error.
 func (r *Reader) Read(p *Packet) error {
 	r.Skipped = 0
 	r.Flaw = nil
@@ -57,7 +62,7 @@ func (r *Reader) Read(p *Packet) error {
 	}
 }
 
-// skip passes over a PUBLISH, and never holds more than its beginning.
+// skip discards an oversized PUBLISH. It buffers only the beginning of the packet.
 func (r *Reader) skip(p *Packet, size int) error {
 	*p = Packet{}
 	head := min(size, maxPublishHead)
@@ -66,7 +71,8 @@ func (r *Reader) skip(p *Packet, size int) error {
 			return err
 		}
 	}
-	d := decoder{rest: r.buffer[r.start:][:head], version: V311, lenient: r.Lenient} // which has no properties
+	// MQTT 3.1.1 has no properties, so none are parsed.
+	d := decoder{rest: r.buffer[r.start:][:head], version: V311, lenient: r.Lenient}
 	first := d.byte()
 	d.varint()
 	p.Type = Publish
@@ -88,7 +94,7 @@ func (r *Reader) skip(p *Packet, size int) error {
 	return nil
 }
 
-// fill reads once. The size is that of the next packet, or 0 if it is unknown.
+// fill reads from the stream once. size is the size of the next packet, or 0 if that is unknown.
 func (r *Reader) fill(size int) error {
 	rest := r.buffer[r.start:]
 	needed := max(size, busyBuffer)
@@ -111,10 +117,10 @@ func (r *Reader) fill(size int) error {
 	return err
 }
 
-// Buffered reports whether bytes of a further packet have come.
+// Buffered reports whether bytes of the next packet are already in the buffer.
 func (r *Reader) Buffered() bool { return r.start < len(r.buffer) }
 
-// Peek waits until that is so. The error is the stream's.
+// Peek blocks until at least one byte of the next packet is buffered. Any error comes from the stream.
 func (r *Reader) Peek() error {
 	if r.Buffered() {
 		return nil
