@@ -1,4 +1,5 @@
-// Package roster is the connections that one MQTT server has in sight. It is pure: its owner tells it what presence shows.
+// Package roster tracks the client connections, anywhere in the mesh, that one MQTT server can currently see. The package is
+// pure: the caller passes in the arrivals and departures that presence reports.
 package roster
 
 import (
@@ -11,10 +12,10 @@ import (
 
 // Connection names one connection of a client, in the whole mesh.
 type Connection struct {
-	Name  string  `json:"name"`  // of its token, which stands for the client ID
-	Since uint64  `json:"since"` // is greater for a later connection of that client
+	Name  string  `json:"name"`  // Name is the name of the presence token, which represents the client ID.
+	Since uint64  `json:"since"` // Since is higher for a later connection of the same client.
 	Peer  wire.ID `json:"peer"`
-	Site  string  `json:"site,omitempty"` // of a bridge
+	Site  string  `json:"site,omitempty"` // Site is the remote site's name if the client is a bridge.
 }
 
 // Supersedes reports whether c is later than another connection of its client.
@@ -22,7 +23,7 @@ func (c Connection) Supersedes(other Connection) bool {
 	return cmp.Or(cmp.Compare(c.Since, other.Since), cmp.Compare(c.Peer, other.Peer)) > 0
 }
 
-// Roster has connections by the dating.Hash of their names.
+// Roster holds connections, keyed by the dating.Hash of their names.
 type Roster map[uint64][]Connection
 
 // Client is the key of the connection in a Roster.
@@ -31,7 +32,7 @@ func (c Connection) Client() uint64 { return dating.Hash(c.Name) }
 // Arrived notes a connection.
 func (r Roster) Arrived(c Connection) { r[c.Client()] = append(r[c.Client()], c) }
 
-// Left notes that a connection has ended, or is out of sight.
+// Left removes a connection that has ended, or is no longer visible from this peer.
 func (r Roster) Left(c Connection) {
 	client := c.Client()
 	r[client] = slices.DeleteFunc(r[client], func(other Connection) bool { return other == c })
