@@ -13,54 +13,57 @@ import (
 )
 
 const (
-	// Grace is how long a client must be out of sight, besides its Will Delay. A record may come before its token.
+	// Grace is how long a client must be invisible, in addition to its Will Delay, before its will is due. The grace period
+	// is needed because a will record may arrive before the client's presence token.
 	Grace = 3 * time.Second
-	// AbandonAfter is how long a will is only shown. Then its peer is taken for gone.
+	// AbandonAfter is how long a due will is only shown to local readers. After that, the will's own peer is assumed to be
+	// gone.
 	AbandonAfter = 24 * time.Hour
-	// lingerFor is how long a shown will outlasts its record, since the published one may come after the deletion.
+	// lingerFor is how long a will is still shown after its record is deleted, because the published will may arrive after
+	// the deletion.
 	lingerFor = 2 * time.Second
 )
 
 type state byte
 
 const (
-	absent state = iota // out of sight, and not due
+	absent state = iota // The client is not visible, and its will is not due yet.
 	due
 	connected
-	superseded // its device has another connection
+	superseded // The same device has a later connection.
 )
 
-// Entry is a record on a board.
+// Entry is a will record and its state on a Board.
 type Entry struct {
 	Record
 	Key      string       // the record's topic
-	Stamp    values.Stamp // of the record
+	Stamp    values.Stamp // Stamp is the stamp of the kept value that holds the record.
 	PeerName string
-	Began    time.Duration // when the connection did, in the table's time
-	DueAt    time.Time     // zero while the client is in sight
+	Began    time.Duration // Began is when the connection started, on the clock of the table of values.
+	DueAt    time.Time     // DueAt is when the will becomes due. It is zero while the client is visible.
 
 	source  Source
 	state   state
 	removed time.Time // zero while the record exists
 }
 
-// Action has the shell delete a record, and perhaps publish its will before.
+// Action asks the caller to delete a will record. If Publish is true, the caller publishes the will first.
 type Action struct {
 	Entry
 	Publish bool
 }
 
-// Board is the records that one peer knows. The table of values bounds their number.
+// Board holds the will records that one peer knows. The size limit of the table of values also limits their number.
 type Board struct {
 	self    wire.ID
-	earlier []wire.ID // the runs that had this peer's folder
+	earlier []wire.ID // earlier lists the IDs of previous runs on this peer's data folder.
 	table   *values.Table
 
 	byKey     map[string]*Entry
-	byTopic   map[string][]*Entry // of the will; with those that linger
-	due       []*Entry            // the earliest connection first
-	retracted []retraction        // the last maxShown
-	revision  uint64              // rises when viewers may have something to do; 0 before the first Advance
+	byTopic   map[string][]*Entry // byTopic is keyed by will topic, and includes deleted records that linger.
+	due       []*Entry            // due lists the wills that are due, earliest connection first.
+	retracted []retraction        // retracted holds the last maxShown retractions.
+	revision  uint64              // revision rises when viewers may need an update. It is 0 before the first Advance.
 	changed   bool
 }
 
@@ -74,7 +77,7 @@ func NewBoard(self wire.ID, earlier []wire.ID, table *values.Table) *Board {
 	return &Board{self: self, earlier: earlier, table: table, byKey: map[string]*Entry{}, byTopic: map[string][]*Entry{}, changed: true}
 }
 
-// Set takes a new or changed record.
+// Set adds or updates a will record.
 func (b *Board) Set(now time.Time, e Entry) {
 	b.changed = true
 	e.source = e.Source()
@@ -88,7 +91,7 @@ func (b *Board) Set(now time.Time, e Entry) {
 	b.byTopic[e.Will.Topic] = append(b.byTopic[e.Will.Topic], &e)
 }
 
-// Remove takes the deletion of a record.
+// Remove handles the deletion of a will record.
 func (b *Board) Remove(now time.Time, key string) {
 	e := b.byKey[key]
 	if e == nil {
@@ -113,7 +116,8 @@ func (b *Board) drop(e *Entry) {
 // Entries yields the records in no stated order. They are read only.
 func (b *Board) Entries() iter.Seq[*Entry] { return maps.Values(b.byKey) }
 
-// Advance decides anew, by the connections in sight. An action is repeated until its record is gone.
+// Advance recomputes the state of every will from the visible connections in sight. It returns the same action on each call
+// until that action's record is deleted.
 func (b *Board) Advance(now time.Time, sight roster.Roster) (actions []Action, changed bool) {
 	shown := slices.Clone(b.due)
 	b.due = slices.DeleteFunc(b.due, func(e *Entry) bool { return e.removed.IsZero() || now.Sub(e.removed) >= lingerFor })
@@ -127,7 +131,7 @@ func (b *Board) Advance(now time.Time, sight roster.Roster) (actions []Action, c
 			actions = append(actions, Action{Entry: *e})
 		case e.state != due:
 		case own:
-			e.state = absent // readers get the published will
+			e.state = absent // Readers will get the published will instead.
 			actions = append(actions, Action{*e, !e.Will.Keep || b.covers(e)})
 		case now.Sub(e.DueAt) >= AbandonAfter:
 			actions = append(actions, Action{*e, e.Will.Keep && b.covers(e)})
@@ -160,7 +164,7 @@ func (b *Board) judge(now time.Time, e *Entry, sight roster.Roster) state {
 		return connected
 	case b.successor(e, sight).Name != "":
 		return superseded
-	case len(connections) > 0: // an earlier one that is about to end, or a later one with a wrong number
+	case len(connections) > 0: // This is an earlier connection about to end, or a later one with a wrong number.
 		return connected
 	}
 	e.DueAt = cmp.Or(dueAt, now.Add(Grace+e.Delay))
@@ -170,13 +174,13 @@ func (b *Board) judge(now time.Time, e *Entry, sight roster.Roster) state {
 	return due
 }
 
-// successor returns a later connection of the device that is in sight, or the zero value.
+// successor returns a visible later connection of the same device, or the zero value.
 func (b *Board) successor(e *Entry, sight roster.Roster) roster.Connection {
 	if newest, _ := sight.Newest(e.source.Client); newest.Supersedes(e.Connection) {
 		return newest
 	}
 	for _, other := range b.byTopic[e.Will.Topic] {
-		isState := other.Will.Keep || other.Birth != nil // otherwise many clients may share one alarm
+		isState := other.Will.Keep || other.Birth != nil // Other wills may be one alarm that many clients share.
 		if isState && other.source.follows(e.source) && slices.Contains(sight[other.source.Client], other.Connection) {
 			return other.Connection
 		}
@@ -184,7 +188,7 @@ func (b *Board) successor(e *Entry, sight roster.Roster) roster.Connection {
 	return roster.Connection{}
 }
 
-// noteRetractions finds those among the wills that were due which no longer are.
+// noteRetractions records a retraction for each will in before that is no longer due.
 func (b *Board) noteRetractions(now time.Time, before []*Entry) {
 	for _, e := range before {
 		if !e.removed.IsZero() && now.Sub(e.removed) >= lingerFor {
@@ -198,7 +202,7 @@ func (b *Board) noteRetractions(now time.Time, before []*Entry) {
 	b.retracted = b.retracted[max(len(b.retracted)-maxShown, 0):]
 }
 
-// RetractedSince lists what a reader that left this peer at some time may have been shown.
+// RetractedSince returns the wills retracted after the time left. A reader that disconnected then may have been shown them.
 func (b *Board) RetractedSince(left time.Time) (list []Shown) {
 	for _, r := range b.retracted {
 		if r.at.After(left) {
@@ -210,7 +214,7 @@ func (b *Board) RetractedSince(left time.Time) (list []Shown) {
 
 func (b *Board) covers(e *Entry) bool { return e.Covers(b.table.Get(e.Will.Topic)) }
 
-// Cover returns the retained will that stands in for a topic's value, or nil.
+// Cover returns the due retained will that readers get instead of the value of topic, or nil.
 func (b *Board) Cover(topic string) (latest *Entry) {
 	if len(b.due) == 0 {
 		return nil
@@ -233,7 +237,7 @@ func (b *Board) Covering(selects func(topic string) bool) (list []*Entry) {
 	return list
 }
 
-// stands reports whether a will that a reader has had is still true, or may soon be.
+// stands reports whether a will that a reader has received is still valid, or may soon be valid again.
 func (b *Board) stands(s *Shown) bool {
 	return slices.ContainsFunc(b.byTopic[s.Topic], func(e *Entry) bool {
 		if e.state != absent && e.state != due || e.Will.Keep != s.Retained {
@@ -243,7 +247,8 @@ func (b *Board) stands(s *Shown) bool {
 	})
 }
 
-// birthAfter returns the connected device whose birth answers a will, or nil. The reader has had the published wills of some.
+// birthAfter returns the connected device whose birth message cancels the will s, or nil. It skips the connections in dead,
+// whose published wills the reader has already received.
 func (b *Board) birthAfter(s *Shown, dead []Source) (latest *Entry) {
 	for _, e := range b.byTopic[s.Topic] {
 		answers := (e.source.follows(s.Source) || e.source == s.Source) && !slices.Contains(dead, e.source)

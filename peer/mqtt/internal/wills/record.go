@@ -1,8 +1,9 @@
-// Package wills decides what becomes of the wills of connections that are out of sight. It is pure.
+// Package wills decides what happens to the MQTT will of a client that this peer can no longer see. The package is pure.
 //
-// The peer that holds a connection keeps its will in a [Record], and publishes it. Silence is only a guess, so any other peer
-// merely shows the will to its own readers, and retracts it when the client is in sight again. The [Board] says which wills are
-// due at a peer, and a [Viewer] what one reader has been shown.
+// The peer that holds a connection stores its will in a [Record], and is the one that publishes the will. Other peers cannot
+// be sure that a silent client is gone. So they only "show" the will: they deliver it to their own readers, and retract it
+// when the client is visible again. The [Board] tracks which wills are due at a peer. A [Viewer] tracks which wills one
+// reader has been shown.
 //
 // A birth is a client's last message on the topic of its will.
 package wills
@@ -17,17 +18,19 @@ import (
 	"hearsay/peer/wire"
 )
 
-// Topics begins the topic of every record: PEER/SLOT follows. Slots are reused, so random client IDs leave no deletions behind.
+// Topics is the prefix of every will record's topic. PEER/SLOT follows it. Slots are reused, so clients with random IDs
+// leave no tombstones behind.
 const Topics = "$hearsay/will/"
 
-// Record is a connection's will, as a kept value has it in JSON. It is stored, so fields may only be added.
+// Record is a connection's will, stored as JSON in a kept value. Because records are stored, fields may only be added.
 type Record struct {
 	roster.Connection
-	Age     time.Duration `json:"age"` // of the connection, when this was written
-	Delay   time.Duration `json:"delay,omitempty"`
-	Version uint64        `json:"version,omitempty"` // that a value of the topic would have got when the connection began
-	Will    Message       `json:"will"`
-	Birth   *Message      `json:"birth,omitempty"`
+	Age   time.Duration `json:"age"` // Age is the connection's age when the record was written.
+	Delay time.Duration `json:"delay,omitempty"`
+	// Version is the version that a value on the will's topic would have got when the connection began.
+	Version uint64   `json:"version,omitempty"`
+	Will    Message  `json:"will"`
+	Birth   *Message `json:"birth,omitempty"`
 }
 
 // Message is a will or a birth.
@@ -40,7 +43,7 @@ type Message struct {
 	TTL       time.Duration `json:"ttl,omitempty"`
 }
 
-// Covers reports whether a retained will stands in for its topic's value, which may be nil.
+// Covers reports whether the retained will takes precedence over v, the current value of its topic. v may be nil.
 func (r *Record) Covers(v *values.Value) bool {
 	if v == nil {
 		return true
@@ -51,20 +54,20 @@ func (r *Record) Covers(v *values.Value) bool {
 	return v.Version < r.Version || v.Origin.ID() == r.Peer
 }
 
-// VersionIn is the version at which a retained will is published. It beats the value in the table, and loses to a later one that is
-// still on its way.
+// VersionIn returns the version at which to publish a retained will. That version replaces the value in table, but loses to
+// a later value that is still in flight.
 func (r *Record) VersionIn(table *values.Table) uint64 {
 	return max(dating.Following(table, table.Get(r.Will.Topic)), r.Version)
 }
 
-// Source is the connection that a will or a birth is of.
+// Source identifies the connection that a will or a birth message belongs to.
 type Source struct {
-	Client uint64 // the hash of its name
-	Will   uint64 // that of its will's topic and payload, by which a device is known under a new client ID
+	Client uint64 // Client is the hash of the connection's name.
+	Will   uint64 // Will is the hash of the will's topic and payload. It identifies a device under a new client ID.
 	Since  uint64
 }
 
-// Source is that of the record's will and birth.
+// Source returns the Source of the record's will and birth message.
 func (r *Record) Source() Source {
 	return Source{r.Client(), dating.Hash(r.Will.Topic + "\x00" + string(r.Will.Text)), r.Since}
 }
@@ -74,7 +77,7 @@ func (s Source) follows(other Source) bool {
 	return s.Since > other.Since && (s.Client == other.Client || s.Will == other.Will)
 }
 
-// MarkHeader is the key under which a published will or birth has its Mark.
+// MarkHeader is the header that carries the Mark of a published will or birth message.
 const MarkHeader = "mqtt-will"
 
 // Kind says what a marked message is.
@@ -87,7 +90,8 @@ const (
 	Death Kind = "death" // a will that follows a birth
 )
 
-// Mark is stored with messages, so its text must never change.
+// Mark labels a published will or birth message with its kind and connection. Marks are stored, so their text must never
+// change.
 type Mark struct {
 	Kind Kind
 	Source
@@ -108,7 +112,7 @@ func MarkIn(headers []wire.Header) (Mark, bool) {
 	return m, err == nil
 }
 
-// WillMark is that of the record's will.
+// WillMark returns the Mark for the record's will.
 func (r *Record) WillMark() Mark {
 	if r.Birth != nil {
 		return Mark{Death, r.Source()}
@@ -116,7 +120,7 @@ func (r *Record) WillMark() Mark {
 	return Mark{Will, r.Source()}
 }
 
-// Outdated reports whether m is that of a will from one peer, whose client is connected to another by now.
+// Outdated reports whether m marks a will from the peer from, although its client has since connected to another peer.
 func (m Mark) Outdated(from wire.ID, sight roster.Roster) bool {
 	newest, _ := sight.Newest(m.Client)
 	return m.Kind != Birth && newest.Since > m.Since && newest.Peer != from

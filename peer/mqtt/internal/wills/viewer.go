@@ -7,20 +7,21 @@ import (
 	"time"
 )
 
-// maxShown bounds the wills that are no longer due, and whose births a viewer still awaits. Further ones are forgotten: their
-// readers get a birth only as it is published.
+// maxShown limits how many wills a viewer remembers that are no longer due and still await a birth message. Further wills
+// are forgotten. The reader then gets their birth messages only at the time they are published.
 const maxShown = 1024
 
-// Shown is a will that a reader has had. Sessions store it in JSON, so fields may only be added.
+// Shown is a will that was delivered to a reader. Sessions store it as JSON, so fields may only be added.
 type Shown struct {
 	Topic     string `json:"topic"`
 	Source    Source `json:"source"`
 	Retained  bool   `json:"retained,omitempty"`
-	Published bool   `json:"published,omitempty"` // by its own peer
-	Awaits    bool   `json:"awaits,omitempty"`    // a birth would answer it
-	Unsure    bool   `json:"unsure,omitempty"`    // the reader may not have got it, or has got an earlier birth since
+	Published bool   `json:"published,omitempty"` // The client's own peer published the will.
+	Awaits    bool   `json:"awaits,omitempty"`    // A birth message would cancel the will.
+	// The reader may have missed the will, or has since received an earlier birth message.
+	Unsure bool `json:"unsure,omitempty"`
 
-	// A published one has these, to be repeated.
+	// ID and Text are set for a published will, so that it can be delivered again.
 	ID   string `json:"id,omitempty"`
 	Text []byte `json:"text,omitempty"`
 
@@ -32,27 +33,28 @@ func (e *Entry) shown() Shown {
 	return Shown{Topic: e.Will.Topic, Source: e.source, Retained: e.Will.Keep, Awaits: true, at: e.DueAt}
 }
 
-// Notice is what a reader is to get: the will or the birth of an entry, a published will again, or else the topic's value.
+// Notice is something to deliver to a reader. If Entry is set, it is that entry's will or birth message. If Again is set, it
+// is a repeat of a published will. Otherwise it is the current value of Topic.
 type Notice struct {
 	Topic string
 	Entry *Entry
 	Birth bool
 	Again *Shown
-	At    time.Time // when the will was due, also for what retracts it; zero if that is unknown
+	At    time.Time // At is when the will was due, even if the notice retracts the will. It is zero if unknown.
 }
 
-// Viewer is what one reader has been shown.
+// Viewer tracks which wills one reader has been shown.
 type Viewer struct {
 	// Changed is set when the result of Save changes.
 	Changed bool
 
 	board    *Board
-	revision uint64 // of the board, when the viewer was last up to date
+	revision uint64 // revision is the board's revision at the viewer's last update.
 	byTopic  map[string][]Shown
-	answered []Shown // the last maxShown whose answers the reader has not confirmed
+	answered []Shown // answered holds the last maxShown wills whose retraction the reader has not acknowledged.
 }
 
-// Viewer returns that of a reader that has been shown some wills, at any peer.
+// Viewer returns a Viewer for a reader that has already been shown the given wills, at any peer.
 func (b *Board) Viewer(shown []Shown) *Viewer {
 	v := &Viewer{board: b}
 	for _, s := range shown {
@@ -73,7 +75,7 @@ func (v *Viewer) Recall(shown []Shown) {
 	}
 }
 
-// index finds the place of a will among those of its topic, which has one for all retained ones.
+// index returns the position of s among the wills of its topic, or -1. All retained wills of a topic share one position.
 func (v *Viewer) index(s *Shown) int {
 	return slices.IndexFunc(v.byTopic[s.Topic], func(other Shown) bool {
 		return other.Retained == s.Retained && (s.Retained || other.Source == s.Source)
@@ -92,7 +94,7 @@ func (v *Viewer) put(s Shown) {
 	}
 }
 
-// sift calls keep for the wills of a topic, which may change them.
+// sift removes the wills of topic for which keep returns false. keep may modify the wills.
 func (v *Viewer) sift(topic string, keep func(*Shown) bool) {
 	list := v.byTopic[topic]
 	kept := list[:0]
@@ -111,7 +113,8 @@ func (v *Viewer) sift(topic string, keep func(*Shown) bool) {
 	}
 }
 
-// Show notes that the reader gets the will of an entry, and reports whether that is news to it.
+// Show records that the will of e is delivered to the reader. It returns false if the reader certainly has that will
+// already.
 func (v *Viewer) Show(e *Entry) bool {
 	s := e.shown()
 	if i := v.index(&s); i >= 0 && v.byTopic[s.Topic][i].Source == s.Source && !v.byTopic[s.Topic][i].Unsure {
@@ -122,7 +125,7 @@ func (v *Viewer) Show(e *Entry) bool {
 	return true
 }
 
-// GotValue notes that the reader gets a value of the table or the log.
+// GotValue records that the reader receives a value of topic, from the table or from the log. That replaces a retained will.
 func (v *Viewer) GotValue(topic string) {
 	if len(v.byTopic) > 0 {
 		v.sift(topic, func(s *Shown) bool { return !s.Retained })
@@ -132,14 +135,15 @@ func (v *Viewer) GotValue(topic string) {
 	}
 }
 
-// GotMarked notes that the reader gets a birth, or a will that no value retracts. It reports whether that will was shown before.
+// GotMarked records that the reader receives a birth message, or a published will that no value retracts. It reports whether
+// the reader was already shown that will.
 func (v *Viewer) GotMarked(topic, id string, text []byte, m Mark, published time.Time) (repeated bool) {
 	v.revision = 0
 	if m.Kind == Birth {
 		v.sift(topic, func(s *Shown) bool {
 			s.Awaits = s.Awaits && !m.follows(s.Source)
 			s.Unsure = s.Unsure || s.Awaits && (s.Source == m.Source || s.Source.follows(m.Source))
-			return s.Retained || s.Published || s.Source != m.Source // a will that is still due must follow again
+			return s.Retained || s.Published || s.Source != m.Source // A will that is still due must be delivered again.
 		})
 		return false
 	}
@@ -148,7 +152,7 @@ func (v *Viewer) GotMarked(topic, id string, text []byte, m Mark, published time
 	if i >= 0 {
 		before := &v.byTopic[topic][i]
 		repeated = !before.Published && !before.Unsure && before.Awaits
-		if before.Published && before.at.After(s.at) { // another feed of the reader has brought it
+		if before.Published && before.at.After(s.at) { // Another feed of the same reader has delivered it.
 			s.at = before.at
 		}
 	}
@@ -161,7 +165,8 @@ func (v *Viewer) GotMarked(topic, id string, text []byte, m Mark, published time
 // Behind reports whether Update may have something to do.
 func (v *Viewer) Behind() bool { return v.revision != v.board.revision }
 
-// Update returns what the reader is to get, once it has had all messages of its peer.
+// Update returns the wills and retractions to deliver to the reader. Call it once the reader has received all of its peer's
+// messages.
 func (v *Viewer) Update(selects func(topic string) bool) (notices []Notice) {
 	b := v.board
 	if !v.Behind() {
@@ -204,7 +209,7 @@ func (v *Viewer) Update(selects func(topic string) bool) (notices []Notice) {
 	return notices
 }
 
-// Confirm notes that the reader has got all so far.
+// Confirm records that the reader has acknowledged everything delivered so far.
 func (v *Viewer) Confirm() {
 	v.answered = nil
 	for _, list := range v.byTopic {
@@ -214,11 +219,11 @@ func (v *Viewer) Confirm() {
 	}
 }
 
-// Save lists what the reader's next viewer begins with.
+// Save returns the state from which the reader's next Viewer starts.
 func (v *Viewer) Save() (list []Shown) {
 	v.Changed = false
 	for _, s := range v.answered {
-		s.Unsure = !s.Published // the log repeats that
+		s.Unsure = !s.Published // The log itself redelivers a published will.
 		list = append(list, s)
 	}
 	for _, topic := range slices.Sorted(maps.Keys(v.byTopic)) {
