@@ -16,7 +16,7 @@ import (
 	"hearsay/peer/wire"
 )
 
-// queryTimeout returns how long a query wants to wait for answers.
+// queryTimeout returns the timeout parameter of query, or usual if there is none.
 func queryTimeout(query url.Values, usual time.Duration) (time.Duration, error) {
 	if !query.Has("timeout") {
 		return usual, nil
@@ -28,11 +28,12 @@ func queryTimeout(query url.Values, usual time.Duration) (time.Duration, error) 
 	return timeout, nil
 }
 
-// stay takes a place for a request that lasts, or answers with an error. The caller calls leave when it is done.
+// stay reserves one of the maxStreams slots for a long-running request. If none is free, it writes an error response and
+// returns false. Otherwise the caller must call leave when the request ends.
 func (s *Server) stay(w http.ResponseWriter) (leave func(), ok bool) {
 	select {
 	case s.streams <- struct{}{}:
-		_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // it outlives the time for a request
+		_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // The request may outlast the server's read timeout.
 		return func() { <-s.streams }, true
 	default:
 		fail(w, http.StatusServiceUnavailable, fmt.Sprintf("%d clients read, ask or announce already, which is the limit; try again later", maxStreams))
@@ -40,13 +41,13 @@ func (s *Server) stay(w http.ResponseWriter) (leave func(), ok bool) {
 	}
 }
 
-// ask serves POST /ask. The status waits for the first answer, so that a client can tell silence by it.
+// ask serves POST /ask. It sends the HTTP status only after the first reply arrives, so the status can report a timeout.
 func (s *Server) ask(w http.ResponseWriter, r *http.Request) {
 	query, queryErr := strictQuery(r)
 	post, postErr := postOf(query)
 	all, allErr := bareSwitch(query, "all")
 	timeout, timeoutErr := queryTimeout(query, node.DefaultAskFor)
-	post.Key = r.Header.Get("Idempotency-Key") // so that it is refused
+	post.Key = r.Header.Get("Idempotency-Key") // Set the key so that CheckRequest rejects it.
 	if err := cmp.Or(queryErr, postErr, allErr, timeoutErr, post.CheckRequest()); err != nil {
 		fail(w, http.StatusBadRequest, err.Error())
 		return

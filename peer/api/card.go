@@ -8,8 +8,9 @@ import (
 	"strings"
 )
 
-// A running peer leaves two kinds of file, named after its process, for commands of the same user. A card says all that
-// there is to know. A note has only the name and the TCP address, and is what earlier releases write and read.
+// A running peer writes two kinds of discovery file, named after its process ID, so that the same user's commands can find
+// it. A "card" has the peer's name and all its addresses. A "note" has only the name and the TCP address. Earlier releases
+// write and read only notes.
 const (
 	cardPrefix = "card-"
 	notePrefix = "peer-"
@@ -18,19 +19,19 @@ const (
 // Local is a peer that runs on this machine.
 type Local struct {
 	Name   string `json:"name"`
-	Addr   string `json:"addr,omitempty"`   // of its API by TCP, if it has that
-	Socket string `json:"socket,omitempty"` // the path of its Unix socket, if it has one
+	Addr   string `json:"addr,omitempty"`   // Addr is the TCP address of the peer's API, if it has one.
+	Socket string `json:"socket,omitempty"` // Socket is the path of the peer's Unix socket, if it has one.
 }
 
 type card struct {
 	Local
-	// Session marks a copy, for commands outside the peer's session. Other sessions pass over it: a user who sets
-	// XDG_RUNTIME_DIR to another folder wants to keep peers apart.
+	// Session marks a second copy of the card, for commands that run outside the peer's login session. Commands in other
+	// sessions ignore that copy, because a user who sets XDG_RUNTIME_DIR to another folder wants to keep peers apart.
 	Session bool `json:"session,omitempty"`
 }
 
-// Register lets commands of this user find the peer, until the returned function is called. Where no file can be left,
-// as in a read-only container, nothing happens.
+// Register writes the files that let this user's commands find the peer. The returned function removes them. If no file can
+// be written, as in a read-only container, Register does nothing.
 func Register(peer Local) (remove func()) {
 	pid := os.Getpid()
 	folders := ownFolders()
@@ -44,7 +45,7 @@ func Register(peer Local) (remove func()) {
 				old.remove()
 			}
 		}
-		data, _ := json.Marshal(card{peer, copied}) // strings cannot fail
+		data, _ := json.Marshal(card{peer, copied}) // Encoding strings cannot fail.
 		copied = os.WriteFile(pidFile(dir, cardPrefix, pid), data, 0o600) == nil
 	}
 	removeNote := func() {}
@@ -57,8 +58,8 @@ func Register(peer Local) (remove func()) {
 	}
 }
 
-// Note leaves a note that the peer of this name serves its API at addr, until the returned function is
-// called. Where no note can be left, as in a read-only container, nothing happens.
+// Note writes a file that tells this user's commands that the named peer serves its API at addr. The returned function
+// removes the file. If no file can be written, as in a read-only container, Note does nothing.
 func Note(name, addr string) (remove func()) {
 	dir, err := NoteDir()
 	if err != nil {
@@ -66,7 +67,7 @@ func Note(name, addr string) (remove func()) {
 	}
 	for _, old := range readEntries(dir) {
 		if old.Addr == addr && old.isNote() {
-			_ = os.Remove(old.file) // its peer was killed, and this one has its address
+			_ = os.Remove(old.file) // The old note's peer was killed, and this peer now has its address.
 		}
 	}
 	path := pidFile(dir, notePrefix, os.Getpid())
@@ -76,7 +77,7 @@ func Note(name, addr string) (remove func()) {
 	return func() { _ = os.Remove(path) }
 }
 
-// Forget removes the note and the cards of another process, which was killed and could not do so itself.
+// Forget removes the files that [Register] or [Note] wrote for process pid. Use it after that process was killed.
 func Forget(pid int) {
 	if dir, err := NoteDir(); err == nil {
 		_ = os.Remove(pidFile(dir, notePrefix, pid))
@@ -87,7 +88,7 @@ func Forget(pid int) {
 func removeCards(folders []string, pid int) {
 	for _, dir := range folders {
 		if checkPrivate(dir) == nil {
-			_ = os.Remove(pidFile(dir, cardPrefix, pid)) // a command removes what is left
+			_ = os.Remove(pidFile(dir, cardPrefix, pid)) // If this fails, a later command removes the file.
 		}
 	}
 }
@@ -96,16 +97,16 @@ func pidFile(dir, prefix string, pid int) string {
 	return filepath.Join(dir, prefix+strconv.Itoa(pid))
 }
 
-// entry is a card or a note, whose peer may be gone.
+// entry is one discovery file: a card or a note. The peer that wrote it may no longer run.
 type entry struct {
 	card
 	file    string
-	written int64 // in nanoseconds
+	written int64 // written is the file's modification time, in Unix nanoseconds.
 }
 
 func (e entry) isNote() bool { return strings.HasPrefix(filepath.Base(e.file), notePrefix) }
 
-// noteFile is the file of the note of the same process.
+// noteFile returns the path of the note that the same process wrote.
 func (e entry) noteFile() string {
 	dir, name := filepath.Split(e.file)
 	return dir + strings.Replace(name, cardPrefix, notePrefix, 1)
@@ -116,7 +117,7 @@ func (e entry) hasCard(other entry) bool {
 	return !other.isNote() && other.noteFile() == e.file && other.Addr == e.Addr
 }
 
-// remove removes what a killed peer has left. If that fails, the next command tries again.
+// remove deletes the discovery files of a killed peer. If that fails, the next command tries again.
 func (e entry) remove() {
 	_ = os.Remove(e.file)
 	note := entry{file: e.noteFile()}
@@ -127,7 +128,7 @@ func (e entry) remove() {
 
 // readEntries returns the cards and notes in a folder.
 func readEntries(dir string) []entry {
-	files, _ := os.ReadDir(dir) // then there are none
+	files, _ := os.ReadDir(dir) // An unreadable folder has no entries.
 	var entries []entry
 	for _, file := range files {
 		info, err := file.Info()
@@ -142,10 +143,10 @@ func readEntries(dir string) []entry {
 	return entries
 }
 
-// read reports whether the file is a whole card or note.
+// read loads the entry from its file, and reports whether the file is a complete card or note.
 func (e *entry) read() bool {
 	if !e.isNote() && !strings.HasPrefix(filepath.Base(e.file), cardPrefix) {
-		return false // a lab's
+		return false // The file belongs to a lab.
 	}
 	data, err := os.ReadFile(e.file)
 	if err != nil {

@@ -20,10 +20,11 @@ import (
 	"hearsay/peer/node"
 )
 
-// ErrNoRequests is what an error wraps if the peer lacks the routes for requests, members and presence.
+// ErrNoRequests is wrapped in the returned error if the peer's release has no routes for requests, members and presence.
 var ErrNoRequests = errors.New("it is of an earlier release, which has no requests, members or presence: upgrade it")
 
-// lineReader reads a stream of JSON lines. It gives up on a peer that is silent for longer than its keep-alive allows.
+// lineReader reads a stream of JSON lines. It cancels the request if the peer sends nothing, not even a keep-alive, for
+// silentFor.
 type lineReader struct {
 	header  http.Header
 	body    io.Closer
@@ -33,7 +34,7 @@ type lineReader struct {
 	silence *time.Timer
 }
 
-// open makes a request whose answer may take long, and may be endless.
+// open sends a request whose response may be slow, or may stream forever.
 func (c *Client) open(ctx context.Context, method, path string, query url.Values, body []byte, traceparent string) (*lineReader, error) {
 	l := new(lineReader)
 	l.ctx, l.cancel = context.WithCancelCause(ctx)
@@ -72,7 +73,7 @@ func (c *Client) begin(ctx context.Context, method, target string, body []byte, 
 	return nil, c.refusal(resp, data)
 }
 
-// readLine returns the next line that is not empty. The error is io.EOF if the peer has ended the stream in good order.
+// readLine decodes the next non-empty line. The error is io.EOF if the peer has ended the stream normally.
 func readLine[T streamed | node.MemberList | []Token](l *lineReader) (line T, err error) {
 	defer l.silence.Stop()
 	for {
@@ -90,21 +91,22 @@ func readLine[T streamed | node.MemberList | []Token](l *lineReader) (line T, er
 
 func (l *lineReader) close() {
 	l.cancel(context.Canceled)
-	_ = l.body.Close() // nothing was written
+	_ = l.body.Close() // Closing a response body cannot lose data.
 }
 
-// AskOptions say how to ask.
+// AskOptions configure [Client.Ask].
 type AskOptions struct {
-	// Timeout is the request's time to live, and how long answers are awaited. Zero is node.DefaultAskFor.
+	// Timeout is the request's time to live, and how long Ask waits for replies. Zero means node.DefaultAskFor.
 	Timeout time.Duration
-	// All waits for the whole time, and not only for the first answer.
+	// All makes Ask collect replies until the timeout, instead of stopping at the first.
 	All bool
 	// Traceparent makes the request part of a trace, if it is valid.
 	Traceparent string
 }
 
-// Ask publishes a request with the topic, headers and text of post, when the iteration begins. It yields at least one answer or
-// an error, which ends it. Without an answer that is a *Refusal with the status 504.
+// Ask publishes a request with the topic, headers and text of post, and yields the replies. The request is sent when the
+// iteration begins. Ask yields at least one reply or an error, and an error ends the iteration. If no reply arrives in time,
+// the error is a *Refusal with status 504.
 func (c *Client) Ask(ctx context.Context, post node.Post, options AskOptions) iter.Seq2[Message, error] {
 	query := queryOf(&post)
 	query.Set("timeout", cmp.Or(options.Timeout, node.DefaultAskFor).String())
@@ -125,7 +127,8 @@ func (c *Client) Ask(ctx context.Context, post node.Post, options AskOptions) it
 	}
 }
 
-// Reply answers a request with the headers and the text of post. Traceparent is the answer's parent; empty is the request.
+// Reply answers request with the headers and the text of post. traceparent is the parent span of the reply. If it is empty,
+// the request is the parent.
 func (c *Client) Reply(ctx context.Context, request *Message, post node.Post, traceparent string) (Published, error) {
 	post.Topic = node.ReplyTopic(request.AllHeaders())
 	if post.Topic == "" {
@@ -140,7 +143,7 @@ func (c *Client) Reply(ctx context.Context, request *Message, post node.Post, tr
 	return c.Post(ctx, post, traceparent)
 }
 
-// Members returns the peers that answer within the timeout. Zero is node.DefaultMembersFor.
+// Members returns the peers that answer within timeout. A zero timeout means node.DefaultMembersFor.
 func (c *Client) Members(ctx context.Context, timeout time.Duration) (node.MemberList, error) {
 	l, err := c.open(ctx, http.MethodGet, "/members", url.Values{"timeout": {cmp.Or(timeout, node.DefaultMembersFor).String()}}, nil, "")
 	if err != nil {

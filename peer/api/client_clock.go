@@ -6,10 +6,11 @@ import (
 	"time"
 )
 
-// timeHeader has the peer's clock in an answer of /healthz.
+// timeHeader is the header that carries the peer's current time in a response from /healthz.
 const timeHeader = "Hearsay-Time"
 
-// ClockAhead returns how far the peer's clock is ahead of this machine's, at least. It is 0 if the two may agree.
+// ClockAhead returns the smallest offset between the peer's clock and this machine's that fits the measurement. The result
+// is negative if the peer's clock is behind, and 0 if the clocks may agree.
 func (c *Client) ClockAhead(ctx context.Context) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(ctx, callFor)
 	defer cancel()
@@ -19,10 +20,10 @@ func (c *Client) ClockAhead(ctx context.Context) (time.Duration, error) {
 		return 0, err
 	}
 	answered := time.Now()
-	_ = resp.Body.Close() // nothing was written
+	_ = resp.Body.Close() // Closing a response body cannot lose data.
 	earliest, err := time.Parse(time.RFC3339Nano, resp.Header.Get(timeHeader))
 	latest := earliest
-	if err != nil { // a peer before release 0.6.0
+	if err != nil { // A peer before release 0.6.0 sends only the Date header.
 		if earliest, err = http.ParseTime(resp.Header.Get("Date")); err != nil {
 			return 0, nil
 		}

@@ -13,9 +13,11 @@ import (
 	"hearsay/peer/node"
 )
 
-// Join is [node.Node.Join] at the peer. The member leaves when the feed is closed, or its context ends, so confirm first: by
-// [Feed.Handled], with the count of all messages of the feed that are handled, and without a position. Each such call is also a sign
-// of life. A peer of a release before 0.6.0 gives an error that wraps [errors.ErrUnsupported].
+// Join joins a consumer group through the peer, like [node.Node.Join]. The member leaves the group when the feed is closed
+// or ctx ends, so acknowledge messages before that.
+//
+// To acknowledge, call [Feed.Handled] with the total number of the feed's messages handled so far, and an empty position.
+// Each such call also counts as a heartbeat. If the peer's release is before 0.6.0, the error wraps [errors.ErrUnsupported].
 func (c *Client) Join(ctx context.Context, options node.GroupOptions) (*Feed, error) {
 	if options.Patience != 0 || options.SaveEvery != 0 || options.Temporary {
 		return nil, errors.New("a member that joins by the API cannot choose Patience, SaveEvery or Temporary: leave them out, or embed a node")
@@ -47,8 +49,9 @@ func (c *Client) Join(ctx context.Context, options node.GroupOptions) (*Feed, er
 	return f, nil
 }
 
-// Attempt is Handled for a member of a consumer group, and then [node.Worker.Attempt] for the next message. The error is a *Refusal
-// with status 410 if the member has ended, so that the message belongs to another.
+// Attempt acknowledges messages like [Feed.Handled], and then counts an attempt at the next message like
+// [node.Worker.Attempt]. It is for members of a consumer group. If the membership has ended, the message belongs to another
+// member, and the error is a *Refusal with status 410.
 func (f *Feed) Attempt(ctx context.Context, messages uint64) (count int, err error) {
 	data, err := f.post(ctx, confirmation{Messages: messages, Attempt: attemptBegin})
 	if err != nil {
@@ -59,7 +62,8 @@ func (f *Feed) Attempt(ctx context.Context, messages uint64) (count int, err err
 	return counted.Attempt, err
 }
 
-// Fail is NoteError for a member of a consumer group, and then [node.Worker.Others]. A peer of release 0.6.0 always answers 0.
+// Fail reports an error like [Feed.NoteError], for a member of a consumer group. It returns how many other members could
+// take over, like [node.Worker.Others]. A peer of release 0.6.0 always returns 0.
 func (f *Feed) Fail(ctx context.Context, messages uint64, text string) (others int, err error) {
 	data, err := f.post(ctx, confirmation{Messages: messages, Error: lag.NewFailure(text, time.Time{}).Text})
 	if err != nil {
@@ -70,12 +74,12 @@ func (f *Feed) Fail(ctx context.Context, messages uint64, text string) (others i
 	return counted.Others, err
 }
 
-// Withdraw is [node.Worker.Withdraw] for a member of a consumer group.
+// Withdraw undoes the attempt that a member of a consumer group has begun. See [node.Worker.Withdraw].
 func (f *Feed) Withdraw(ctx context.Context) error {
 	return f.confirm(ctx, confirmation{Attempt: attemptWithdraw})
 }
 
-// newFeed returns a feed whose peer has yet to answer. The caller stops its timer then.
+// newFeed returns a feed with a running silence timer. The caller must stop that timer once the peer has responded.
 func (c *Client) newFeed(ctx context.Context) *Feed {
 	f := &Feed{client: c}
 	f.ctx, f.cancel = context.WithCancelCause(ctx)

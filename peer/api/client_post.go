@@ -14,14 +14,14 @@ import (
 	"hearsay/peer/node"
 )
 
-// ErrNoTopics is what an error wraps if the peer lacks the routes for topics, values and batches.
+// ErrNoTopics is wrapped in the returned error if the peer's release has no routes for topics, values and batches.
 var ErrNoTopics = errors.New("it is of an earlier release, which has no topics: upgrade it")
 
-// Post publishes a message, with all that the post has but Hidden. An error says so if the message may have been published
-// all the same. A peer of a release without transient messages or a time to live refuses such a post. The tracestate and the
-// baggage of ctx go with the traceparent.
+// Post publishes post as one message. The field Hidden is ignored. If the message may have been published despite an error,
+// the error says so. A peer whose release has no transient messages or TTLs rejects a post that uses them. The tracestate
+// and the baggage of ctx are sent with traceparent.
 func (c *Client) Post(ctx context.Context, post node.Post, traceparent string) (Published, error) {
-	path := "/messages" // which every release has
+	path := "/messages" // Every release has this route.
 	if query := queryOf(&post); len(query) > 0 {
 		path = "/publish?" + encodeQuery(query)
 	}
@@ -40,23 +40,24 @@ func (c *Client) Post(ctx context.Context, post node.Post, traceparent string) (
 	return published, c.checkKind(&post, published.Transient)
 }
 
-// TakesBatches reports whether the peer has said, in its answer to a message, that it takes [Client.PostLines].
+// TakesBatches reports whether the peer supports [Client.PostLines]. The client learns that from the response to a published
+// message.
 func (c *Client) TakesBatches() bool { return c.batches.Load() }
 
-// PostLines publishes each line of the post's text as a message: see [LineText], [MaxBatchBytes] and [MaxBatchLines].
-// Also after an error, the batch counts the lines that are known to be published. With ids it names them.
+// PostLines publishes each line of post.Text as a message: see [LineText], [MaxBatchBytes] and [MaxBatchLines]. Even after
+// an error, the returned Batch counts the lines that are known to be published. If ids is true, it also lists their IDs.
 func (c *Client) PostLines(ctx context.Context, post node.Post, ids bool, traceparent string) (Batch, error) {
 	query := queryOf(&post)
 	if ids {
 		query.Set("ids", "true")
 	}
-	if bytes.HasPrefix(post.Text, byteOrderMark) { // the peer drops one, and this one is text
+	if bytes.HasPrefix(post.Text, byteOrderMark) { // The peer strips one byte order mark, but this one is payload.
 		post.Text = slices.Concat(byteOrderMark, post.Text)
 	}
 	var batch Batch
 	body, _, err := c.post(ctx, "/publish/lines?"+encodeQuery(query), &post, traceparent, "this line and the following ones")
 	if err != nil {
-		_ = json.Unmarshal(body, &batch) // without an answer none is known to be
+		_ = json.Unmarshal(body, &batch) // Without a response, no line is known to be published.
 		return batch, c.needsTopics(err)
 	}
 	if err := json.Unmarshal(body, &batch); err != nil || batch.Count == 0 {
@@ -65,8 +66,8 @@ func (c *Client) PostLines(ctx context.Context, post node.Post, ids bool, tracep
 	return batch, c.checkKind(&post, batch.Transient)
 }
 
-// checkKind makes sure that a transient message has not become an event. Every release refuses a parameter that it lacks, but a
-// proxy may drop one.
+// checkKind returns an error if the peer published a transient message as an event. Every release rejects parameters that it
+// does not know, but a proxy may drop a parameter.
 func (c *Client) checkKind(post *node.Post, transient bool) error {
 	if post.Transient && !transient {
 		return fmt.Errorf("the peer at %s has published an event, and no transient message: check that the query reaches it, and upgrade it", c.where())
@@ -74,7 +75,7 @@ func (c *Client) checkKind(post *node.Post, transient bool) error {
 	return nil
 }
 
-// post sends the post's text. It returns the body of a refusal too.
+// post sends post.Text to path. It returns the response body even if the peer rejects the request.
 func (c *Client) post(ctx context.Context, path string, post *node.Post, traceparent, what string) ([]byte, http.Header, error) {
 	header := http.Header{"Content-Type": {"text/plain; charset=utf-8"}}
 	if post.Key != "" {
@@ -84,7 +85,7 @@ func (c *Client) post(ctx context.Context, path string, post *node.Post, tracepa
 		header.Set(singleHeader, "true")
 	}
 	setTraceHeaders(ctx, header, traceparent)
-	var sent atomic.Bool // and not answered
+	var sent atomic.Bool // sent is true while the request is sent but unanswered.
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		WroteHeaders:         func() { sent.Store(true) },
 		GotFirstResponseByte: func() { sent.Store(false) },
@@ -99,7 +100,7 @@ func (c *Client) post(ctx context.Context, path string, post *node.Post, tracepa
 	return body, answered, err
 }
 
-// needsTopics explains a 404 from a route with topics.
+// needsTopics converts a 404 from a route with topics into an error that wraps ErrNoTopics.
 func (c *Client) needsTopics(err error) error {
 	if refusal, ok := errors.AsType[*Refusal](err); ok && refusal.Status == http.StatusNotFound {
 		return fmt.Errorf("the peer at %s: %w", c.where(), ErrNoTopics)

@@ -10,8 +10,8 @@ import (
 	"net/url"
 )
 
-// Announce holds a name at the peer until the context ends. It returns once the name is held. The channel then gets one error,
-// which says why it no longer is: the context's, or that the peer has gone.
+// Announce registers name in the mesh's presence until ctx ends. It returns once the name is registered. When the
+// registration ends, the channel receives one error: either ctx has ended, or the peer has gone away.
 func (c *Client) Announce(ctx context.Context, name string, data []byte) (ended <-chan error, err error) {
 	l, err := c.open(ctx, http.MethodPost, "/presence", url.Values{"name": {name}}, data, "")
 	if err != nil {
@@ -44,8 +44,8 @@ func presenceQuery(filter string) url.Values {
 	return url.Values{"name": {filter}}
 }
 
-// Tokens returns the present tokens whose names match the filter, sorted by name. The empty filter matches all. A warning says
-// why the list may mislead.
+// Tokens returns the current presence tokens whose names match filter, sorted by name. The empty filter matches all names. A
+// non-empty warning says why the list may be misleading.
 func (c *Client) Tokens(ctx context.Context, filter string) (tokens []Token, warning string, err error) {
 	l, err := c.open(ctx, http.MethodGet, "/presence", presenceQuery(filter), nil, "")
 	if err != nil {
@@ -56,8 +56,8 @@ func (c *Client) Tokens(ctx context.Context, filter string) (tokens []Token, war
 	return tokens, l.header.Get(warningHeader), err
 }
 
-// Presence yields the present tokens whose names match the filter, then EventLive, and then arrivals and departures. It ends with
-// an error: the context's, or that the peer has gone.
+// Presence yields the current tokens whose names match filter, then EventLive, and then arrivals and departures. The
+// iteration always ends with an error: either ctx has ended, or the peer has gone away.
 func (c *Client) Presence(ctx context.Context, filter string) iter.Seq2[PresenceEvent, error] {
 	query := presenceQuery(filter)
 	query.Set("watch", "true")

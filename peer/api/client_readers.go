@@ -14,15 +14,17 @@ import (
 	"hearsay/peer/node"
 )
 
-// Handled is [node.Subscription.Handled], for a feed with Confirms. It may follow Close by a few seconds. At a peer of an earlier
-// release it does nothing. For a member of a consumer group, see [Client.Join].
+// Handled acknowledges messages of a feed that was opened with Confirms. See [node.Subscription.Handled]. It may be called
+// up to a few seconds after Close. It does nothing if the peer's release has no acknowledgements. For a member of a consumer
+// group, see [Client.Join].
 func (f *Feed) Handled(ctx context.Context, messages uint64, position string) error {
 	return f.confirm(ctx, confirmation{Messages: messages, Position: position})
 }
 
-// NoteError is Handled, and then [node.Subscription.NoteError] for the next message. A peer of release 0.5.0 refuses it.
+// NoteError acknowledges messages like Handled, and then reports that the next message has failed. See
+// [node.Subscription.NoteError]. A peer of release 0.5.0 rejects the call.
 func (f *Feed) NoteError(ctx context.Context, messages uint64, position, text string) error {
-	text = lag.NewFailure(text, time.Time{}).Text // so that the request has room for it
+	text = lag.NewFailure(text, time.Time{}).Text // Shorten the text so that it fits in the request.
 	return f.confirm(ctx, confirmation{Messages: messages, Position: position, Error: text})
 }
 
@@ -36,13 +38,13 @@ func (f *Feed) confirm(ctx context.Context, c confirmation) error {
 
 func (f *Feed) post(ctx context.Context, c confirmation) (answer []byte, err error) {
 	c.Stream = f.stream
-	body, _ := json.Marshal(c) // strings and numbers cannot fail
+	body, _ := json.Marshal(c) // Encoding strings and numbers cannot fail.
 	return f.client.do(ctx, http.MethodPost, "/handled", nil, bytes.NewReader(body))
 }
 
-// Readers is [node.Node.Readers] at the peer.
+// Readers returns the mesh's named readers, as the peer sees them. See [node.Node.Readers].
 func (c *Client) Readers(ctx context.Context) ([]node.Reader, error) {
-	ctx, cancel := context.WithTimeout(ctx, 2*callFor) // the peer may wait for its neighbors' names and values
+	ctx, cancel := context.WithTimeout(ctx, 2*callFor) // The peer may first wait for its neighbors' presence and values.
 	defer cancel()
 	resp, err := c.get(ctx, "/readers", nil)
 	if err != nil {
@@ -54,7 +56,7 @@ func (c *Client) Readers(ctx context.Context) ([]node.Reader, error) {
 	return list.Readers, err
 }
 
-// RemoveReader is [node.Node.RemoveReader] at the peer.
+// RemoveReader asks the peer to remove a named reader. See [node.Node.RemoveReader].
 func (c *Client) RemoveReader(ctx context.Context, name string) error {
 	_, err := c.do(ctx, http.MethodDelete, "/readers?"+encodeQuery(url.Values{"name": {name}}), nil, nil)
 	return c.needsReaders(err)

@@ -11,8 +11,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// WaitCaughtUp is [node.Node.WaitCaughtUp] at the peer. Progress comes about once a second. A peer of a release before 0.6.0 gives
-// an error that wraps [errors.ErrUnsupported].
+// WaitCaughtUp blocks until the peer has caught up. See [node.Node.WaitCaughtUp]. It calls options.Progress about once a
+// second. If the peer's release is before 0.6.0, the error wraps [errors.ErrUnsupported].
 func (c *Client) WaitCaughtUp(ctx context.Context, options node.WaitOptions) error {
 	query := url.Values{}
 	if options.AllowAlone {
@@ -21,7 +21,7 @@ func (c *Client) WaitCaughtUp(ctx context.Context, options node.WaitOptions) err
 	return c.wait(ctx, "/wait/caught-up", query, options.Progress)
 }
 
-// WaitHandedOver is [node.Node.WaitHandedOver] at the peer, in the way of [Client.WaitCaughtUp].
+// WaitHandedOver runs [node.Node.WaitHandedOver] on the peer. It reports progress and errors like [Client.WaitCaughtUp].
 func (c *Client) WaitHandedOver(ctx context.Context, options node.WaitOptions) error {
 	return c.wait(ctx, "/wait/handed-over", url.Values{}, options.Progress)
 }

@@ -9,13 +9,15 @@ import (
 )
 
 const (
-	// postFor is how long a publication may take while its peer answers other requests: it may be waiting for copies.
+	// postFor is the timeout for a publish request while the peer still answers health probes. It is long because the peer
+	// may be waiting for neighbors to replicate the message.
 	postFor = callFor + outbox.CopiesLimit
-	// probeFor is how long the peer has for such an answer.
+	// probeFor is the timeout for one health probe.
 	probeFor = 5 * time.Second
 )
 
-// whilePeerAnswers returns the context of a publication. It ends after callFor at a peer that hangs, like any other call.
+// whilePeerAnswers returns the context for a publish request. The context stays alive while the peer answers health probes.
+// If the peer hangs, the context ends after callFor, like that of any other call.
 func (c *Client) whilePeerAnswers(ctx context.Context) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	watch := time.AfterFunc(callFor-probeFor, func() {
@@ -34,7 +36,8 @@ func (c *Client) whilePeerAnswers(ctx context.Context) (_ context.Context, stop 
 	}
 }
 
-// answersProbe is false only if the peer is silent. One that stops refuses new connections, and still answers the publication.
+// answersProbe sends a health probe, and returns false only if the probe times out. Other errors do not count: a peer that
+// is shutting down refuses new connections, but still answers the publish request.
 func (c *Client) answersProbe(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, probeFor)
 	defer cancel()

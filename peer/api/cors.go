@@ -5,8 +5,8 @@ import (
 	"net/url"
 )
 
-// shareWithPage adds the CORS headers by which a page from one of the allowed hosts may read the answer. It reports whether the
-// request is from such a page.
+// shareWithPage adds the CORS headers that let a web page from one of the allowed hosts read the response. It reports
+// whether the request comes from such a page.
 func (s *Server) shareWithPage(w http.ResponseWriter, r *http.Request) bool {
 	if len(s.options.Hosts) == 0 {
 		return false
@@ -22,7 +22,7 @@ func (s *Server) shareWithPage(w http.ResponseWriter, r *http.Request) bool {
 	return true
 }
 
-// isPreflight reports whether a browser asks if its page may make a request.
+// isPreflight reports whether r is a CORS preflight request.
 func isPreflight(r *http.Request) bool {
 	return r.Method == http.MethodOptions && r.Header.Get("Access-Control-Request-Method") != ""
 }

@@ -9,11 +9,11 @@ import (
 	"hearsay/peer/node"
 )
 
-// driftShare is how much slower than the reader's the clock of another machine may run: 100 in a million, twice what a
-// cheap crystal does.
+// Another machine's clock may run slower than the reader's by 1/driftShare. That is 100 ppm, twice the error of a cheap
+// crystal.
 const driftShare = 10_000
 
-// ToMessageAt is [ToMessage] with what is left of the time to live, which only the node that has delivered m knows.
+// ToMessageAt is like [ToMessage], but also sets the remaining time to live. n must be the node that delivered m.
 func ToMessageAt(n *node.Node, m *node.Message) Message {
 	out := ToMessage(m)
 	if m.TTL > 0 {
@@ -22,12 +22,13 @@ func ToMessageAt(n *node.Node, m *node.Message) Message {
 	return out
 }
 
-// streamClock tells when a line of a stream was written. Lines wait in buffers for as long as their reader is busy or paused, and
-// that time counts against a time to live. No wall clock matters: the line that came quickest shows when the stream began.
+// streamClock estimates when the peer wrote each line of a stream. Lines wait in buffers while the reader is busy or paused,
+// and that time counts against a message's TTL. The estimate needs no wall clock: the line with the shortest delay shows
+// when the stream began.
 type streamClock struct {
-	began  time.Time // by the reader's clock
-	looked time.Time // when began was last set
-	remote bool      // the peer may have another clock
+	began  time.Time // began is the estimated start of the stream, on the reader's clock.
+	looked time.Time // looked is when began was last updated.
+	remote bool      // The peer may run on another machine, with its own clock.
 }
 
 func (c *Client) newStreamClock(now time.Time) streamClock {
@@ -40,7 +41,8 @@ func isLoopback(host string) bool {
 	return host == "localhost" || net.ParseIP(host).IsLoopback()
 }
 
-// written returns when a line that has come now was written, which was so long after the stream began.
+// written estimates when the peer wrote a line that arrived at now. after is the age of the stream when the line was
+// written.
 func (c *streamClock) written(now time.Time, after time.Duration) time.Time {
 	if c.remote {
 		c.began = c.began.Add(now.Sub(c.looked) / driftShare)
@@ -52,7 +54,7 @@ func (c *streamClock) written(now time.Time, after time.Duration) time.Time {
 	return c.began.Add(after)
 }
 
-// date sets when the message of a line expires, and takes the time that it has waited off its time to live.
+// date sets line.Expires, and subtracts the time that the line spent in buffers from its TTL.
 func (c *streamClock) date(line *Line, now time.Time) {
 	written := c.written(now, time.Duration(line.StreamMS)*time.Millisecond)
 	line.Expires = written.Add(time.Duration(line.TTLMS) * time.Millisecond)

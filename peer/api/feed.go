@@ -18,55 +18,59 @@ import (
 )
 
 const (
-	// maxLine bounds a line of a stream. The longest message, with every byte escaped and also in base64, has half of it.
+	// maxLine limits the length of a line in a stream. The largest message needs half of that, with every byte escaped and a
+	// base64 copy.
 	maxLine = 1 << 20
-	// silentFor is how long a stream may lack its keep-alive, before the peer counts as gone.
+	// silentFor is how long a stream may go without a keep-alive before the client treats the peer as gone.
 	silentFor = 3 * keepAliveEvery
 )
 
 var errSilent = fmt.Errorf("the peer has been silent for %v", silentFor)
 
-// Line is a line of a stream: a message, or if it has no ID a notice with Position, Missed, Gap, Live, State, Incomplete, Warning or End.
+// Line is one line of a stream. A line with an ID is a message. Any other line is a notice, which sets Position, Missed,
+// Gap, Live, State, Incomplete, Warning or End.
 type Line struct {
 	Message
 	// Live says that the current values are complete, and that changes follow.
 	Live bool `json:"live,omitempty"`
-	// End says that the stream has come to the end that was asked for.
+	// End says that the stream has reached the requested end.
 	End bool `json:"end,omitempty"`
-	// Incomplete is the cause for which a read by time may lack messages: see [node.Subscription.Incomplete]. It comes with End, and
-	// for expired also when the stream begins. Warning then has it in words, with the remedy. A peer before release 0.6.0 sends neither.
+	// Incomplete is the reason why a read by time may lack messages: see [node.Subscription.Incomplete]. It is sent with
+	// End. The reason "expired" is also sent when the stream begins. Warning then explains the reason and the remedy. A peer
+	// before release 0.6.0 sends neither field.
 	Incomplete string `json:"incomplete,omitempty"`
 	Warning    string `json:"warning,omitempty"`
 	// State says that the peer is alone, is catching up, or has caught up again: see [node.Node.WatchState].
 	State node.LogState `json:"state,omitempty"`
-	// Working says whether a member of a consumer group has work from now on, or stands by. It is nil in other lines.
+	// Working says whether a member of a consumer group is now active (true) or on standby (false). It is nil in other
+	// lines.
 	Working *bool `json:"working,omitempty"`
-	// Forgotten comes with Live: see [node.Subscription.Forgotten].
+	// Forgotten is sent together with Live: see [node.Subscription.Forgotten].
 	Forgotten string `json:"forgotten,omitempty"`
 	// Expires is when the message's time to live ends, or zero. It may have passed while the line waited for its reader.
 	Expires time.Time `json:"-"`
 }
 
-// Feed is a stream with notices.
+// Feed is a subscription over HTTP: a stream of messages and notices.
 type Feed struct {
-	// Start is the position at which it begins. It is empty if a proxy has left that out.
+	// Start is the position at which the feed begins. It is empty if the position was too long to pass through a proxy.
 	Start string
-	// Alone says that the current values are those of a peer without a neighbor. Other peers may have newer ones.
+	// Alone says that the peer had no neighbor when it sent the current values. Other peers may have newer values.
 	Alone bool
 
 	client  *Client
-	stream  string // its name for Handled; empty if the peer takes no such word
+	stream  string // stream identifies the feed in POST /handled. It is empty if the peer accepts no acknowledgements for it.
 	ctx     context.Context
 	cancel  context.CancelCauseFunc
 	body    io.Closer
 	lines   *bufio.Reader
 	clock   streamClock
-	silence *time.Timer // ends ctx; nil if the peer sends no keep-alive
+	silence *time.Timer // silence cancels ctx when it fires. It is nil if the peer sends no keep-alives.
 }
 
-// Subscribe begins a feed, which ends with the context. It has the peer's own messages, whatever the options say.
-// With Current it waits and fails as [Client.Snapshot] does. A peer of a release without one of the options gives an error that
-// wraps [errors.ErrUnsupported].
+// Subscribe opens a feed, which ends when ctx does. The feed always includes the peer's own messages, whatever the options
+// say. With options.Current, Subscribe waits and fails as [Client.Snapshot] does. If the peer's release lacks one of the
+// options, the error wraps [errors.ErrUnsupported].
 func (c *Client) Subscribe(ctx context.Context, options node.ListenOptions) (*Feed, error) {
 	query := url.Values{"topic": options.Topics, "notices": {"true"}, "keepalive": {"true"}}
 	if options.Position != "" || options.Gap {
@@ -95,13 +99,13 @@ func (c *Client) Subscribe(ctx context.Context, options node.ListenOptions) (*Fe
 	f := c.newFeed(ctx)
 	silence := f.silence
 	defer silence.Stop()
-	if options.Current { // a peer that loads its values sends nothing yet
+	if options.Current { // A peer sends nothing while it loads its values.
 		silence.Stop()
 		stop := c.watchLoad(f.ctx, f.cancel)
 		defer stop()
 	}
 	resp, err := c.getWith(f.ctx, "/subscribe", query, http.Header{confirmHeader: {strconv.FormatBool(options.Confirms)}})
-	if errors.Is(err, errors.ErrUnsupported) && options.NoTransient { // such a peer has no transient messages to leave out
+	if errors.Is(err, errors.ErrUnsupported) && options.NoTransient { // Such an old peer has no transient messages anyway.
 		query.Del("transient")
 		resp, err = c.get(f.ctx, "/subscribe", query)
 	}
@@ -118,7 +122,7 @@ func (c *Client) Subscribe(ctx context.Context, options node.ListenOptions) (*Fe
 	return f, nil
 }
 
-// begin has the feed read the peer's answer.
+// begin makes the feed read from the peer's response.
 func (f *Feed) begin(resp *http.Response) {
 	f.Start = resp.Header.Get("Last-Event-ID")
 	f.Alone = resp.Header.Get(valuesHeader) == valuesAlone
@@ -128,7 +132,7 @@ func (f *Feed) begin(resp *http.Response) {
 	f.lines = bufio.NewReaderSize(resp.Body, maxLine)
 }
 
-// Next waits for the next line. That of a keep-alive is the zero Line.
+// Next waits for the next line. It returns the zero Line for a keep-alive.
 func (f *Feed) Next() (line Line, err error) {
 	if f.silence != nil && !f.Ready() {
 		f.silence.Reset(silentFor)
@@ -150,7 +154,7 @@ func (f *Feed) Next() (line Line, err error) {
 	return line, err
 }
 
-// Ready reports whether Next has a line at hand.
+// Ready reports whether a whole line is buffered, so that Next will not block.
 func (f *Feed) Ready() bool {
 	buffered, _ := f.lines.Peek(f.lines.Buffered())
 	return bytes.IndexByte(buffered, '\n') >= 0
@@ -159,5 +163,5 @@ func (f *Feed) Ready() bool {
 // Close ends the feed.
 func (f *Feed) Close() {
 	f.cancel(context.Canceled)
-	_ = f.body.Close() // nothing was written
+	_ = f.body.Close() // Closing a response body cannot lose data.
 }

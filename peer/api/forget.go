@@ -21,7 +21,7 @@ func (s *Server) forgetMember(w http.ResponseWriter, r *http.Request) {
 		fail(w, http.StatusBadRequest, err.Error())
 		return
 	}
-	_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // its end would end the context
+	_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // An expired read deadline would cancel the context.
 	switch err := s.node.ForgetMember(r.Context(), query.Get("name")); {
 	case err == nil:
 		answer(w, http.StatusOK, struct{}{})
@@ -32,7 +32,7 @@ func (s *Server) forgetMember(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// ForgetMember is [node.Node.ForgetMember] at the peer.
+// ForgetMember asks the peer to forget a missing machine. See [node.Node.ForgetMember].
 func (c *Client) ForgetMember(ctx context.Context, name string) error {
 	_, err := c.do(ctx, http.MethodDelete, "/members?"+encodeQuery(url.Values{"name": {name}}), nil, nil)
 	if refusal, ok := errors.AsType[*Refusal](err); ok && (refusal.Status == http.StatusNotFound || refusal.Status == http.StatusMethodNotAllowed) {

@@ -17,16 +17,18 @@ import (
 	"hearsay/peer/node"
 )
 
-// standbyAfter is how long after it has joined a member is told that it stands by. One that is to work does so before.
+// standbyAfter is how long after joining a member is notified that it is on standby. A member that gets work starts before
+// then.
 const standbyAfter = time.Second
 
-// memberParameters are those of GET /subscribe that need consumer_group, and notForMembers those that it cannot have.
+// memberParameters are the parameters of GET /subscribe that require consumer_group. notForMembers are the parameters that
+// cannot be combined with consumer_group.
 var (
 	memberParameters = []string{"share", "window", "label", "standby"}
 	notForMembers    = []string{"after", "current", "deletions", "catchup", "positions", "transient", "since", "until", "name"}
 )
 
-// parseMember returns what a query says of a member of a consumer group, or nil if it names no group.
+// parseMember returns the consumer group options in query, or nil if the query names no group.
 func parseMember(query url.Values, want *streamRequest) (*node.GroupOptions, error) {
 	if !query.Has("consumer_group") {
 		if i := slices.IndexFunc(memberParameters, query.Has); i >= 0 {
@@ -54,7 +56,7 @@ func parseMember(query url.Values, want *streamRequest) (*node.GroupOptions, err
 	return options, err
 }
 
-// serveMember serves GET /subscribe with consumer_group. The member leaves when its client goes.
+// serveMember serves GET /subscribe with consumer_group. The member leaves the group when its client disconnects.
 func (s *Server) serveMember(w http.ResponseWriter, r *http.Request, want *streamRequest, options *node.GroupOptions) {
 	if want.events || r.Method == http.MethodHead {
 		fail(w, http.StatusBadRequest, "a member of a consumer group reads JSON lines by GET, and confirms them by POST /handled: leave text/event-stream out")
@@ -66,7 +68,7 @@ func (s *Server) serveMember(w http.ResponseWriter, r *http.Request, want *strea
 	}
 	defer release()
 	rc := http.NewResponseController(w)
-	_ = rc.SetReadDeadline(time.Time{}) // the stream outlives the time for a request
+	_ = rc.SetReadDeadline(time.Time{}) // The stream outlasts the server's read timeout.
 	worker, err := s.node.Join(r.Context(), *options)
 	_ = rc.SetWriteDeadline(time.Now().Add(streamFor))
 	if err != nil {
@@ -93,13 +95,14 @@ func statusOfJoin(err error) int {
 	return http.StatusBadRequest
 }
 
-// memberNotice says whether a member works, or why its stream ends.
+// memberNotice tells a group member whether it is active or on standby, or why its stream ends.
 type memberNotice struct {
 	Working *bool  `json:"working,omitempty"`
 	Warning string `json:"warning,omitempty"`
 }
 
-// memberStream is the stream of one member. A write that fails makes the next flush fail.
+// memberStream is the response stream of one group member. Writes are not checked, because a failed write makes the next
+// flush fail.
 type memberStream struct {
 	server *Server
 	worker *node.Worker
@@ -107,13 +110,13 @@ type memberStream struct {
 	want   *streamRequest
 	began  time.Time
 
-	missed, gaps uint64 // as much as notices have told
+	missed, gaps uint64 // missed and gaps are the losses already reported in notices.
 
-	mu        sync.Mutex // keeps the client's requests in order
+	mu        sync.Mutex // mu serializes the client's acknowledgement requests.
 	confirmed uint64
 }
 
-// run writes messages and notices until the client goes, or the member ends.
+// run writes messages and notices until the client disconnects or the membership ends.
 func (m *memberStream) run(r *http.Request) {
 	ctx, cancel := context.WithCancelCause(r.Context())
 	var pumping sync.WaitGroup
@@ -159,7 +162,7 @@ func (m *memberStream) run(r *http.Request) {
 	}
 }
 
-// pump hands the member's messages over, and returns why there are no more.
+// pump sends the member's messages to batches. It returns the error that ends them.
 func (m *memberStream) pump(ctx context.Context, batches chan<- []node.Message) error {
 	for {
 		batch, err := m.worker.Next(ctx)
@@ -205,7 +208,7 @@ func (m *memberStream) tellWork() (changed <-chan struct{}) {
 	return changed
 }
 
-// tell writes a notice, if the client has asked for those.
+// tell writes a notice, if the client has asked for notices.
 func tell[T notice | stateNotice | memberNotice](m *memberStream, line T) {
 	if m.want.notices {
 		_ = NewEncoder(m.w).Encode(line)
@@ -218,13 +221,13 @@ const (
 	attemptWithdraw = "withdraw"
 )
 
-// attemptAnswer is that to POST /handled for a member.
+// attemptAnswer is the response to POST /handled for a member of a consumer group.
 type attemptAnswer struct {
 	Attempt int `json:"attempt,omitempty"`
 	Others  int `json:"others,omitempty"` // after an error: how many other members could take over
 }
 
-// handled serves POST /handled for the member. Each such request is a sign of life.
+// handled serves POST /handled for the member. Each such request also counts as a heartbeat.
 func (m *memberStream) handled(w http.ResponseWriter, r *http.Request, c *confirmation) {
 	if c.Attempt != "" && c.Attempt != attemptBegin && c.Attempt != attemptWithdraw {
 		fail(w, http.StatusBadRequest, fmt.Sprintf("attempt is %.64q; it must be %s", c.Attempt, strings.Join([]string{attemptBegin, attemptWithdraw}, " or ")))
@@ -232,7 +235,7 @@ func (m *memberStream) handled(w http.ResponseWriter, r *http.Request, c *confir
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if c.Messages > m.confirmed { // an earlier request may come late
+	if c.Messages > m.confirmed { // Requests may arrive out of order.
 		more := c.Messages - m.confirmed
 		if err := m.worker.Confirm(int(min(more, 1<<30))); err != nil {
 			fail(w, http.StatusBadRequest, "messages counts those of the whole stream, and is too high: "+err.Error())
@@ -250,7 +253,7 @@ func (m *memberStream) handled(w http.ResponseWriter, r *http.Request, c *confir
 	case attemptWithdraw:
 		m.worker.Withdraw()
 	case attemptBegin:
-		counted.Attempt, _ = m.worker.Attempt(r.Context()) // a peer that stops has no message for it
+		counted.Attempt, _ = m.worker.Attempt(r.Context()) // The count is 0 if the peer is shutting down.
 		if counted.Attempt == 0 {
 			fail(w, http.StatusGone, "this member has no unconfirmed message to attempt; if its stream has ended, join again")
 			return
@@ -259,10 +262,10 @@ func (m *memberStream) handled(w http.ResponseWriter, r *http.Request, c *confir
 	answer(w, http.StatusOK, counted)
 }
 
-// memberStreams are the streams of members, by the name that their clients know.
+// memberStreams holds the open streams of group members, keyed by the stream ID that their clients send.
 type memberStreams struct{ streams sync.Map }
 
-// add names a stream, and returns the function for its end.
+// add registers m under a new stream ID. The caller must call ended when the stream ends.
 func (ms *memberStreams) add(w http.ResponseWriter, m *memberStream) (ended func()) {
 	id := nameStream(w)
 	ms.streams.Store(id, m)

@@ -15,10 +15,10 @@ import (
 // Headers are a message's headers. In JSON they are an object, which has the last value of a key that repeats.
 // They are held in one string, so that a Message stays comparable. The zero value is no headers.
 type Headers struct {
-	packed string // each key and each value ends with NUL, which no header has
+	packed string // In packed, each key and each value ends with NUL, which no header may contain.
 }
 
-// HeaderList is Headers that in JSON are a list of keys and values, in their order and with repeats.
+// HeaderList is like Headers, but its JSON form is a list of keys and values. The list keeps their order and repeated keys.
 type HeaderList Headers
 
 // NewHeaders returns the headers of a list.
@@ -50,7 +50,7 @@ func (h Headers) MarshalJSON() ([]byte, error) {
 		if i > 0 {
 			out.WriteByte(',')
 		}
-		_ = enc.Encode(header.Key) // a string and a buffer cannot fail
+		_ = enc.Encode(header.Key) // Encoding a string into a buffer cannot fail.
 		out.WriteByte(':')
 		_ = enc.Encode(header.Value)
 	}
@@ -101,7 +101,7 @@ func (l *HeaderList) UnmarshalJSON(data []byte) error {
 	return (*Headers)(l).set(list)
 }
 
-// lastOfEach leaves out each header whose key comes again.
+// lastOfEach returns list with only the last header for each key.
 func lastOfEach(list []node.Header) []node.Header {
 	var last []node.Header
 	for i, h := range list {
@@ -120,7 +120,8 @@ func (m *Message) setHeaders(list []node.Header) {
 	}
 }
 
-// takeFrom sets From, and returns the other headers. So a program that sends them again does not claim another site's message.
+// takeFrom sets m.From, and returns the headers without the one that names the message's site of origin. So a program that
+// republishes the headers does not pass its message off as another site's.
 func (m *Message) takeFrom(from *node.Message) []node.Header {
 	if m.From = from.From(); m.From.ID == "" {
 		return from.Headers

@@ -7,10 +7,10 @@ import (
 	"strings"
 )
 
-// Hosts are DNS names that the operator trusts to stand for this API, each with or without a port.
+// Hosts lists the DNS names under which the operator allows this API to be reached. Each name may have a port.
 type Hosts []string
 
-// Check reports an entry that no request could match.
+// Check returns an error if an entry could never match a request.
 func (h Hosts) Check() error {
 	for _, entry := range h {
 		u, err := url.Parse("//" + entry)
@@ -21,14 +21,16 @@ func (h Hosts) Check() error {
 	return nil
 }
 
-// hasName reports whether a request's Host is one of the names, at any port: proxies drop and change that.
+// hasName reports whether a request's Host header matches one of the names. It ignores the port, because proxies drop or
+// change it.
 func (h Hosts) hasName(host string) bool {
 	return slices.ContainsFunc(h, func(entry string) bool {
 		return strings.EqualFold(withoutPort(entry), withoutPort(host))
 	})
 }
 
-// hasOrigin reports whether a page is from one of the entries. Here the port counts, since another port is another program's.
+// hasOrigin reports whether a web page's origin matches one of the entries. The port must match too, because another port
+// belongs to another program.
 func (h Hosts) hasOrigin(origin *url.URL) bool {
 	return slices.ContainsFunc(h, func(entry string) bool { return strings.EqualFold(entry, origin.Host) })
 }

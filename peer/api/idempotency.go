@@ -5,12 +5,13 @@ import (
 	"strings"
 )
 
-// quotedKey is a string of RFC 8941, section 3.3.3, that is not empty. The draft for Idempotency-Key asks for that form.
+// quotedKey matches a non-empty quoted string of RFC 8941, section 3.3.3. The IETF draft for Idempotency-Key requires that
+// form.
 var quotedKey = regexp.MustCompile(`^"((?:[^"\\]|\\["\\])+)"$`)
 
 var keyEscapes = strings.NewReplacer(`\"`, `"`, `\\`, `\`)
 
-// unquoteKey returns the key that a header names, so that "k1" and k1 are one key.
+// unquoteKey removes the quotes from an Idempotency-Key header, so that "k1" and k1 are the same key.
 func unquoteKey(header string) string {
 	match := quotedKey.FindStringSubmatch(header)
 	if match == nil {

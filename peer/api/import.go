@@ -18,37 +18,38 @@ import (
 	"hearsay/peer/node"
 )
 
-// importBuffers hold the part of a body that is being imported. A body of any length takes one.
+// importBuffers is a pool of buffers for the part of a request body that is being imported. A body of any length needs only
+// one.
 var importBuffers = sync.Pool{New: func() any { return new([MaxBatchBytes]byte) }}
 
 var errBody = errors.New("the body cannot be read")
 
 // Imported is the answer to POST /import.
 type Imported struct {
-	Count      int    `json:"count"`                 // messages that were published: those of the first lines
-	Set        int    `json:"set"`                   // how many of them set a value
-	Deleted    int    `json:"deleted"`               // how many of them delete one
-	Transient  int    `json:"transient,omitempty"`   // how many of them are transient
-	Keyed      int    `json:"keyed,omitempty"`       // lines that had an idempotency key
-	Repeated   int    `json:"repeated,omitempty"`    // how many of those were published before, and are not in Count
-	IgnoredIDs int    `json:"ignored_ids,omitempty"` // lines without a key whose "id" looks as if it were meant as one
-	Line       int    `json:"line,omitempty"`        // at which the import stopped, from 1 and with blank lines
-	Error      string `json:"error,omitempty"`       // why it stopped
+	Count      int    `json:"count"`                 // Count is the number of messages published, from the first line on.
+	Set        int    `json:"set"`                   // Set counts the published messages that set a value.
+	Deleted    int    `json:"deleted"`               // Deleted counts the published messages that delete a value.
+	Transient  int    `json:"transient,omitempty"`   // Transient counts the published messages that are transient.
+	Keyed      int    `json:"keyed,omitempty"`       // Keyed counts the lines that had an idempotency key.
+	Repeated   int    `json:"repeated,omitempty"`    // Repeated counts the keyed lines that were duplicates. Count excludes them.
+	IgnoredIDs int    `json:"ignored_ids,omitempty"` // IgnoredIDs counts the lines without a key whose "id" looks like one.
+	Line       int    `json:"line,omitempty"`        // Line is where the import stopped, counted from 1 with blank lines.
+	Error      string `json:"error,omitempty"`       // Error says why the import stopped.
 }
 
 // ImportOptions apply to each line of an import.
 type ImportOptions struct {
-	// Transient makes each a transient message.
+	// Transient publishes every line as a transient message.
 	Transient bool
-	// TTL is the time to live of each that has none of its own and is no deletion. Zero is none.
+	// TTL is the time to live for lines that have no TTL of their own and are not deletions. Zero means none.
 	TTL time.Duration
-	// Copies is that of node.Post.
+	// Copies has the same meaning as node.Post.Copies.
 	Copies int
-	// Keyed is the sum of Imported.Keyed, if earlier requests had the first lines of the same import.
+	// Keyed continues an import that spans several requests. Set it to the sum of Imported.Keyed from the earlier requests.
 	Keyed int
 }
 
-// importLines serves POST /import. It publishes the body part by part, and waits until each is acknowledged.
+// importLines serves POST /import. It publishes the body in parts, and waits until each part is acknowledged.
 func (s *Server) importLines(w http.ResponseWriter, r *http.Request) {
 	query, queryErr := strictQuery(r)
 	kind, kindErr := kindOf(query)
@@ -65,7 +66,7 @@ func (s *Server) importLines(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	buffer := importBuffers.Get().(*[MaxBatchBytes]byte)
-	defer importBuffers.Put(buffer) // the node copies what it publishes
+	defer importBuffers.Put(buffer) // The node copies what it publishes, so the buffer can be reused.
 	body := importBody{in: r.Body, conn: http.NewResponseController(w), buffer: buffer[:]}
 	done := importline.Progress{Defaults: importline.Defaults{Transient: kind.Transient, TTL: kind.TTL, Copies: kind.Copies}, Keyed: int(keyed)}
 	var accepted []node.Receipt
@@ -121,16 +122,16 @@ func importStatus(err error) int {
 	return statusOf(err)
 }
 
-// importBody cuts a body of any length into parts of whole lines.
+// importBody splits a request body of any length into parts that consist of whole lines.
 type importBody struct {
 	in     io.Reader
 	conn   *http.ResponseController
 	buffer []byte
-	rest   []byte // the start of a line, at the end of the buffer
+	rest   []byte // rest is the incomplete line at the end of the buffer.
 	ended  bool   // nothing more can be read
 }
 
-// next returns lines that are valid until the next call. An error is about the line behind them.
+// next returns the next whole lines, which are valid until the next call. An error concerns the line after them.
 func (b *importBody) next() (lines []byte, err error) {
 	_ = b.conn.SetReadDeadline(time.Now().Add(requestFor))
 	size := copy(b.buffer, b.rest)
@@ -139,7 +140,7 @@ func (b *importBody) next() (lines []byte, err error) {
 		n, err = b.in.Read(b.buffer[size:])
 		size += n
 	}
-	_ = b.conn.SetReadDeadline(time.Time{}) // or it would cut short the wait for the node
+	_ = b.conn.SetReadDeadline(time.Time{}) // The deadline would otherwise cancel the wait for the node.
 	b.ended = err != nil
 	if errors.Is(err, io.EOF) {
 		return b.buffer[:size], nil
@@ -155,7 +156,8 @@ func (b *importBody) next() (lines []byte, err error) {
 	return lines, nil
 }
 
-// drain reads what is left, for a while. A client that is still writing would get a reset in place of the answer.
+// drain discards the rest of the body, for at most requestFor. Otherwise a client that is still writing would get a TCP
+// reset instead of the response.
 func (b *importBody) drain() {
 	if !b.ended {
 		_ = b.conn.SetReadDeadline(time.Now().Add(requestFor))
@@ -163,9 +165,9 @@ func (b *importBody) drain() {
 	}
 }
 
-// Import publishes a message for each of the JSON lines, which are as [Message] is encoded. At most [MaxBatchBytes] of them
-// get their answer within the client's patience. Also after an error, the result counts what is known to be published.
-// A peer of a release without imports answers with a [Refusal] of status 404.
+// Import publishes one message for each JSON line. The lines have the JSON format of [Message]. Pass at most [MaxBatchBytes]
+// in one call, or the response may not arrive before the client's timeout. Even after an error, the result counts the
+// messages that are known to be published. A peer whose release has no imports returns a [Refusal] with status 404.
 func (c *Client) Import(ctx context.Context, lines []byte, traceparent string) (Imported, error) {
 	return c.ImportWith(ctx, lines, ImportOptions{}, traceparent)
 }
@@ -183,7 +185,7 @@ func (c *Client) ImportWith(ctx context.Context, lines []byte, options ImportOpt
 	var result Imported
 	body, _, err := c.post(ctx, path, &node.Post{Text: lines}, traceparent, "this line and the following ones")
 	if err != nil {
-		_ = json.Unmarshal(body, &result) // without an answer none is known to be
+		_ = json.Unmarshal(body, &result) // Without a response, no line is known to be published.
 		return result, err
 	}
 	return result, json.Unmarshal(body, &result)

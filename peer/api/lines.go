@@ -9,7 +9,7 @@ import (
 	"hearsay/peer/node"
 )
 
-// writeFor is how long a client of answers or of presence may read nothing.
+// writeFor is the write timeout for streams of replies and of presence events.
 const writeFor = time.Minute
 
 // lineWriter writes a stream of JSON lines, or of server-sent events.
@@ -20,7 +20,7 @@ type lineWriter struct {
 	events bool
 }
 
-// streamed are the types of the lines of such a stream.
+// streamed lists the types that a lineWriter can write as lines.
 type streamed interface {
 	Message | Token | PresenceEvent | waitLine
 }
@@ -35,17 +35,17 @@ func beginLines(w http.ResponseWriter, events bool) *lineWriter {
 	return &lineWriter{w: w, rc: http.NewResponseController(w), enc: NewEncoder(w), events: events}
 }
 
-// writeLine reports whether the stream goes on.
+// writeLine writes one line, and reports whether the write succeeded.
 func writeLine[T streamed](l *lineWriter, line T) bool {
 	if l.events {
 		l.text("data: ")
 		defer l.text("\n")
 	}
-	_ = l.rc.SetWriteDeadline(time.Now().Add(writeFor)) // every server of this package can
+	_ = l.rc.SetWriteDeadline(time.Now().Add(writeFor)) // Every server of this package supports deadlines.
 	return l.enc.Encode(line) == nil
 }
 
-// text writes without a check. A write that fails shows in the next flush.
+// text writes text and ignores errors. A failed write makes the next flush fail.
 func (l *lineWriter) text(text string) {
 	_ = l.rc.SetWriteDeadline(time.Now().Add(writeFor))
 	_, _ = io.WriteString(l.w, text)
@@ -60,10 +60,10 @@ func (l *lineWriter) keepAlive() {
 
 func (l *lineWriter) flush() bool { return l.rc.Flush() == nil }
 
-// answerList answers with what other peers have said, which may hold any character.
+// answerList writes list as a JSON response. The list comes from other peers, so its strings may contain any character.
 func answerList[T node.MemberList | []Token](w http.ResponseWriter, list T) {
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeFor))
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("Content-Type", "application/json")
-	_ = NewEncoder(w).Encode(list) // the client has gone
+	_ = NewEncoder(w).Encode(list) // An error means that the client has disconnected.
 }

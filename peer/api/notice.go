@@ -9,24 +9,25 @@ import (
 	"hearsay/peer/node"
 )
 
-// notice is a line of GET /messages?notices=true that tells of a loss, without waiting for a message.
+// notice is a line of GET /messages?notices=true. It reports a loss immediately, instead of with the next message.
 type notice struct {
-	Missed uint64 `json:"missed,omitempty"` // since the last notice
+	Missed uint64 `json:"missed,omitempty"` // Missed counts the messages lost since the last notice.
 	Gap    bool   `json:"gap,omitempty"`
 }
 
-// notifier writes the notices of one stream. Nil writes none.
+// notifier writes the notices of one stream. A nil notifier writes nothing.
 type notifier struct {
 	sub    *node.Subscription
 	events bool   // the stream is server-sent events
-	missed uint64 // as much of the subscription's as notices have told
-	gaps   uint64 // likewise
+	missed uint64 // missed counts the missed messages already reported in notices.
+	gaps   uint64 // gaps counts the gaps already reported in notices.
 	state  stateTeller
 
-	sharesName bool // as the client knows it
+	sharesName bool // The client has been told that another reader has its name.
 }
 
-// writeNotice writes a line, or an event of this name. A write that fails makes the next flush fail.
+// writeNotice writes line as a JSON line, or as a server-sent event with the given name. A failed write makes the next flush
+// fail.
 func writeNotice[T notice | windowNotice | stateNotice | sharedNameNotice](w io.Writer, events bool, name string, line T) {
 	if events {
 		_, _ = io.WriteString(w, "event: "+name+"\ndata: ")
@@ -37,7 +38,7 @@ func writeNotice[T notice | windowNotice | stateNotice | sharedNameNotice](w io.
 	}
 }
 
-// tell writes a notice if there is a new loss, and reports whether the stream goes on.
+// tell writes a notice if there is a new loss. It returns false if the write failed.
 func (n *notifier) tell(w http.ResponseWriter) bool {
 	if n == nil {
 		return true
@@ -55,7 +56,8 @@ func (n *notifier) tell(w http.ResponseWriter) bool {
 	return rc.Flush() == nil
 }
 
-// untilLoss returns a context that also ends at the next loss, or change of the peer's state. Once stop has returned, a later call sees all further losses.
+// untilLoss returns a child of parent that is also canceled at the next loss, or at the next change of the peer's state.
+// Once stop has returned, a later call sees all further losses.
 func (n *notifier) untilLoss(parent context.Context) (ctx context.Context, stop func()) {
 	if n == nil {
 		return parent, func() {}

@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// loadFor is how long a client waits for a peer that loads its values. The peer gives up by itself when none comes, so this
-	// only has to cover a full table on the slowest link.
+	// loadFor is how long a client waits for a peer that is loading its values. The peer has its own timeout for a load that
+	// makes no progress. So loadFor only has to cover a full table on the slowest link.
 	loadFor = time.Hour
 	// probeEvery is how often a waiting client checks that the peer still answers.
 	probeEvery = 10 * time.Second
@@ -16,8 +16,8 @@ const (
 
 var errStillLoading = fmt.Errorf("the peer has not sent its values within %v; check its links (`peer status`)", loadFor)
 
-// watchLoad cancels a request for values when the peer stops answering, until stop is called. A time limit alone cannot tell a
-// slow load from a frozen peer.
+// watchLoad probes the peer's health until stop is called, and cancels a request for values if the peer stops answering. A
+// timeout alone cannot distinguish a slow load from a frozen peer.
 func (c *Client) watchLoad(ctx context.Context, cancel context.CancelCauseFunc) (stop func()) {
 	ctx, end := context.WithCancel(ctx)
 	done := make(chan struct{})

@@ -9,17 +9,18 @@ import (
 	"strconv"
 )
 
-// A user has up to two folders for notes and sockets. A login session names one by XDG_RUNTIME_DIR. Cron and system
-// services have none, and use one in the temporary folder, which a session knows too.
+// A user has up to two folders for discovery files and sockets. In a login session, XDG_RUNTIME_DIR names the first. Cron
+// jobs and system services lack that variable, and use a folder in the temporary directory. Login sessions use that second
+// folder too.
 
 // sessionRoot is where logind keeps the users' runtime folders. It is a variable for tests.
 var sessionRoot = "/run/user"
 
-// errForeignFolder is what an error wraps if another user could change what is in a folder.
+// errForeignFolder is wrapped in the returned error if another user could modify a folder's contents.
 var errForeignFolder = errors.New("set XDG_RUNTIME_DIR to a folder of your own")
 
-// NoteDir is a folder of this user's alone, made if need be: what stands in it decides where `peer send` sends to,
-// and which lab a command of the lab's speaks with.
+// NoteDir returns a folder that only this user can access, and creates it if necessary. The files in it decide which peer
+// `peer send` uses, and which running lab the lab's commands talk to.
 func NoteDir() (string, error) {
 	dir := ownFolders()[0]
 	if err := makePrivate(dir); err != nil {
@@ -30,7 +31,7 @@ func NoteDir() (string, error) {
 
 func inSession() bool { return os.Getenv("XDG_RUNTIME_DIR") != "" }
 
-// ownFolders are those in which a peer of this process leaves its card, the preferred one first.
+// ownFolders returns the folders in which this process writes its discovery files, the preferred one first.
 func ownFolders() []string {
 	temporary := filepath.Join(os.TempDir(), fmt.Sprintf("hearsay-%d", os.Getuid()))
 	if !inSession() {
@@ -39,7 +40,7 @@ func ownFolders() []string {
 	return []string{filepath.Join(os.Getenv("XDG_RUNTIME_DIR"), "hearsay"), temporary}
 }
 
-// searchedFolders are those in which a command looks for a peer, in order.
+// searchedFolders returns the folders in which a command looks for a running peer, in search order.
 func searchedFolders() []string {
 	if inSession() {
 		return ownFolders()

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// maxPositionsEvery bounds ?positions=. A reader that resumes gets the messages of that time again.
+// maxPositionsEvery limits the interval in ?positions=. A reader that resumes may receive the messages of one interval
+// again.
 const maxPositionsEvery = time.Hour
 
 // positionForm is how a stream writes a position that comes without a message.
@@ -21,8 +22,9 @@ const (
 	positionEvent                     // an event named position, with an id and data
 )
 
-// positionFormOf chooses the form that a client can read. Firefox drops an event without data together with its id, and would
-// reconnect without a position. A program may take the data of every event for a message, so it gets named events only if it asks.
+// positionFormOf chooses a form of position that the client can read. Firefox drops an event without data, including its id,
+// and would reconnect without a position. Other programs may treat the data of every event as a message, so they get named
+// events only on request.
 func positionFormOf(r *http.Request, want streamRequest) positionForm {
 	browser := fromBrowser(r) || strings.HasPrefix(r.UserAgent(), "Mozilla/")
 	switch {
@@ -34,7 +36,7 @@ func positionFormOf(r *http.Request, want streamRequest) positionForm {
 	return positionID
 }
 
-// write writes a position. A write that fails shows in the stream's next flush.
+// write writes a position. A failed write makes the stream's next flush fail.
 func (f positionForm) write(w io.Writer, position string) {
 	switch f {
 	case positionLine:

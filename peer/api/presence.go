@@ -17,12 +17,12 @@ import (
 
 // Token is a name that a running program holds.
 type Token struct {
-	ID       string `json:"id,omitempty"` // no other token has the same
+	ID       string `json:"id,omitempty"` // ID is unique among all tokens.
 	Name     string `json:"name,omitempty"`
-	Peer     string `json:"peer,omitempty"` // the ID of the peer at which it is held
+	Peer     string `json:"peer,omitempty"` // Peer is the ID of the peer at which the token is registered.
 	PeerName string `json:"peer_name,omitempty"`
-	Text     string `json:"text,omitempty"`   // its data
-	Base64   string `json:"base64,omitempty"` // the bytes of its data, if that is not UTF-8
+	Text     string `json:"text,omitempty"`   // Text is the token's data.
+	Base64   string `json:"base64,omitempty"` // Base64 has the exact data if it is not valid UTF-8.
 }
 
 // PresenceEvent is a line of GET /presence?watch=true.
@@ -34,9 +34,9 @@ type PresenceEvent struct {
 
 // The events with which a watch begins.
 const (
-	// EventPresent is for each token that was there at the start.
+	// EventPresent is sent for each token that existed when the watch started.
 	EventPresent = "present"
-	// EventLive follows those, and has no token.
+	// EventLive follows the last EventPresent, and has no token.
 	EventLive = "live"
 )
 
@@ -73,7 +73,8 @@ func (s *Server) announce(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer leave()
-	if err := s.node.Announce(r.Context(), query.Get("name"), data); err != nil { // the context ends when this returns
+	// The name is released when this handler returns.
+	if err := s.node.Announce(r.Context(), query.Get("name"), data); err != nil {
 		code := statusOf(err)
 		if errors.Is(err, node.ErrTooManyTokens) {
 			code = http.StatusConflict
@@ -141,7 +142,7 @@ func (s *Server) presence(w http.ResponseWriter, r *http.Request) {
 	s.relayChanges(out, r, watch, blankLines || out.events)
 }
 
-// relayChanges writes the changes of a watch until it or the client ends.
+// relayChanges writes presence changes until the watch ends or the client disconnects.
 func (s *Server) relayChanges(out *lineWriter, r *http.Request, watch *node.PresenceWatch, keepAlive bool) {
 	for out.flush() {
 		quiet, cancel := context.WithTimeout(r.Context(), cmp.Or(s.options.keepAlive, keepAliveEvery))

@@ -8,16 +8,18 @@ import (
 	"hearsay/peer/node"
 )
 
-// progressEvery is how soon a stream tells that its position has passed over messages. It is well below the shortest retention.
+// progressEvery is how soon a stream reports that its position has moved past messages that it does not deliver. The
+// interval is well below the shortest retention.
 const progressEvery = 200 * time.Millisecond
 
-// progress tells a client of GET /subscribe where it is. Without that, the reader of a rare topic would resume from a position
-// whose messages are long gone. Nil tells nothing. A write that fails shows in the stream's next flush.
+// progress sends position updates to a client of GET /subscribe. Without them, the reader of a rarely used topic would
+// resume from a position whose messages expired long ago. A nil progress writes nothing. A failed write makes the stream's
+// next flush fail.
 type progress struct {
 	sub     *node.Subscription
 	form    positionForm
 	events  bool   // the stream is server-sent events
-	told    string // the last position that the client has
+	told    string // told is the last position sent to the client.
 	opening bool   // the client waits for the end of the current values
 }
 
@@ -41,7 +43,7 @@ func (p *progress) tellPosition(w io.Writer) {
 	p.form.write(w, position)
 }
 
-// tellLive says, once, that the client has all current values. It reports whether it wrote that.
+// tellLive writes the "live" notice once, when the client has all current values. It reports whether it wrote the notice.
 func (p *progress) tellLive(w io.Writer) bool {
 	if p == nil || !p.opening || p.sub.Opening() {
 		return false
@@ -57,7 +59,7 @@ func (p *progress) tellLive(w io.Writer) bool {
 	return true
 }
 
-// liveNotice ends the current values.
+// liveNotice marks the end of the current values in a stream.
 type liveNotice struct {
 	Live      bool   `json:"live"`
 	Alone     bool   `json:"alone,omitempty"`

@@ -7,12 +7,13 @@ import (
 )
 
 const (
-	// keepAliveEvery is how long a stream stays silent at most. Proxies cut one after 30 or 60 seconds.
+	// keepAliveEvery is the interval between keep-alives on an idle stream. Proxies close idle streams after 30 or 60
+	// seconds.
 	keepAliveEvery = 15 * time.Second
 	// maxProxiedPosition is the longest position in a response header that may pass a proxy. nginx answers 502 if all headers
 	// together exceed 4 KiB. A longer position is left out.
 	maxProxiedPosition = 3 << 10
-	// retryAfter is when a browser that found no place for its stream asks again.
+	// retryAfter is how long a browser waits before it reconnects when all stream slots were in use.
 	retryAfter = 5 * time.Second
 )
 
@@ -22,7 +23,8 @@ func proxied(r *http.Request) bool {
 	return !r.ProtoAtLeast(1, 1) || slices.ContainsFunc([]string{"Via", "Forwarded", "X-Forwarded-For", "X-Real-Ip"}, has)
 }
 
-// setStreamHeaders sets what a stream needs to pass a proxy. Events have their first position in the body too.
+// setStreamHeaders sets the headers that a stream needs to pass through a proxy. It may omit a long position. A stream of
+// server-sent events also has its first position in the body.
 func setStreamHeaders(header http.Header, r *http.Request, position string, events bool) {
 	header.Set("Cache-Control", "no-store")
 	header.Set("X-Accel-Buffering", "no")

@@ -20,27 +20,27 @@ import (
 const (
 	// MaxBatchBytes bounds the body of POST /publish/lines, which is held in memory as a whole.
 	MaxBatchBytes = 1 << 20
-	// MaxBatchLines bounds its lines, and so the size of the answer.
+	// MaxBatchLines limits the number of lines in POST /publish/lines, and so the size of the response.
 	MaxBatchLines = 16384
-	// batchHeader has that limit in the answer to a single message. A client cannot just try a batch: a peer without the route
-	// may hang up on a long body before its 404 is read.
+	// batchHeader advertises MaxBatchLines in the response to a single message. A client cannot simply try a batch, because
+	// a peer without that route may close the connection on a long body before the client reads the 404.
 	batchHeader = "Batch-Lines"
-	// syncFor is how long beyond publishFor a request waits for the disk. The answer still comes within callFor.
+	// syncFor is how much longer than publishFor a request may wait for the disk. The response still arrives within callFor.
 	syncFor = 3 * time.Second
 )
 
-// batchBuffers spare a stream of batches as much garbage as it has bytes.
+// batchBuffers is a pool of buffers for request bodies. Without it, every batch would allocate its full size.
 var batchBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
 var errSlowDisk = fmt.Errorf("the disk has not synced within %v", publishFor+syncFor)
 
 // Batch is the answer to POST /publish/lines.
 type Batch struct {
-	Count     int         `json:"count"`               // how many lines were published: the first ones
-	Published []Published `json:"published,omitempty"` // of each, with ?ids=true
-	Transient bool        `json:"transient,omitempty"` // they are transient messages
-	Error     string      `json:"error,omitempty"`     // why the next line was not
-	Warning   string      `json:"warning,omitempty"`   // the messages may not be what the request meant
+	Count     int         `json:"count"`               // Count is the number of lines published, from the first on.
+	Published []Published `json:"published,omitempty"` // Published has an entry for each line if ?ids=true is set.
+	Transient bool        `json:"transient,omitempty"` // Transient says that the messages are transient.
+	Error     string      `json:"error,omitempty"`     // Error says why the next line was not published.
+	Warning   string      `json:"warning,omitempty"`   // Warning says how the messages may differ from what was intended.
 }
 
 // publishPlain serves POST /messages.
@@ -73,7 +73,7 @@ func (s *Server) publishBody(w http.ResponseWriter, r *http.Request, post node.P
 		fail(w, http.StatusBadRequest, fmt.Sprintf("the Idempotency-Key is longer than %d bytes", node.MaxKey))
 		return
 	}
-	if err := post.Check(); err != nil { // before a key that is known could stand for it
+	if err := post.Check(); err != nil { // Validate first, or a known idempotency key would hide an invalid post.
 		fail(w, statusOf(err), "not published: "+err.Error())
 		return
 	}
@@ -111,7 +111,7 @@ func (s *Server) publishLines(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	buffer := batchBuffers.Get().(*bytes.Buffer)
-	defer batchBuffers.Put(buffer) // the node copies what it publishes
+	defer batchBuffers.Put(buffer) // The node copies what it publishes, so the buffer can be reused.
 	body, ok := readBody(w, r, buffer, "batch", MaxBatchBytes)
 	if !ok {
 		return
@@ -160,8 +160,8 @@ func (s *Server) publishLines(w http.ResponseWriter, r *http.Request) {
 	answer(w, code, batch)
 }
 
-// sync waits until messages are acknowledged. It has syncFor more than publishing had, which may have used up its own time.
-// A wait for the copies of neighbors has the node's limits instead.
+// sync waits until the messages are acknowledged. Its deadline is syncFor after that of publishing, because publishing may
+// have used up its own time. A wait for copies on neighbors uses the node's timeouts instead.
 func (s *Server) sync(publishing context.Context, r *http.Request, copies int, receipts ...node.Receipt) error {
 	if cmp.Or(copies, s.node.Copies()) > 1 {
 		return s.node.Await(r.Context(), receipts...)
@@ -184,7 +184,7 @@ func LineText(line []byte) []byte {
 	return line
 }
 
-// checkLines finds what is too long before any line is published.
+// checkLines returns an error if a line or the whole batch is too long. It runs before any line is published.
 func checkLines(post node.Post, body []byte) error {
 	var number, longest int
 	for line := range bytes.Lines(body) {
@@ -203,7 +203,7 @@ func checkLines(post node.Post, body []byte) error {
 	return nil
 }
 
-// readBody returns the body, or answers with an error.
+// readBody returns the request body. If that fails, it writes an error response and returns false.
 func readBody(w http.ResponseWriter, r *http.Request, buffer *bytes.Buffer, what string, limit int64) (body []byte, ok bool) {
 	buffer.Reset()
 	buffer.Grow(int(min(max(r.ContentLength, 0), limit)) + bytes.MinRead)
@@ -217,12 +217,12 @@ func readBody(w http.ResponseWriter, r *http.Request, buffer *bytes.Buffer, what
 	case err != nil:
 		fail(w, http.StatusBadRequest, "the body cannot be read: "+err.Error())
 	default:
-		_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // or it would cut short the wait for the node
+		_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // The deadline would cancel the wait for the node.
 	}
 	return buffer.Bytes(), err == nil
 }
 
-// publishContext is in the caller's trace, and ends after publishFor.
+// publishContext returns a context that continues the caller's trace and times out after publishFor.
 func publishContext(r *http.Request) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(inTraceOf(r.Context(), r), publishFor)
 }
@@ -242,5 +242,5 @@ func statusOf(err error) int {
 	return http.StatusServiceUnavailable
 }
 
-// byteOrderMark begins a file as Windows saves it, and is no part of its first line.
+// byteOrderMark is the UTF-8 BOM that Windows programs put at the start of a file. It is not part of the first line.
 var byteOrderMark = []byte("\ufeff")

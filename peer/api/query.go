@@ -17,8 +17,8 @@ import (
 	"hearsay/peer/units"
 )
 
-// parameters are those that each route with topics takes. It refuses others: with a mistyped one it would publish a plain
-// message, or ignore a filter.
+// parameters lists the query parameters that each strict route accepts. These routes reject all others. Otherwise a mistyped
+// parameter would silently publish a message without a topic, or disable a filter.
 var parameters = map[string][]string{
 	"/publish":       {"topic", "header", "keep", "transient", "ttl", "copies"},
 	"/publish/lines": {"topic", "header", "keep", "transient", "ttl", "copies", "ids"},
@@ -37,7 +37,8 @@ var parameters = map[string][]string{
 	"/wait/handed-over": {"timeout", "progress"},
 }
 
-// parametersOf prefers an entry for the method. It reports false for a route that ignores unknown parameters.
+// parametersOf returns the parameters that a route accepts. An entry for the method and path takes precedence over one for
+// the path alone. strict is false for a route that ignores unknown parameters.
 func parametersOf(method, path string) (names []string, strict bool) {
 	if names, strict = parameters[method+" "+path]; !strict {
 		names, strict = parameters[path]
@@ -45,10 +46,11 @@ func parametersOf(method, path string) (names []string, strict bool) {
 	return names, strict
 }
 
-// noParameter is in the refusal of an unknown parameter, in every release. A client knows an earlier release by it.
+// noParameter is part of the error text for an unknown parameter, in every release. Clients use it to detect an earlier
+// release.
 const noParameter = "has no parameter"
 
-// strictQuery returns the query of a route with topics.
+// strictQuery parses the request's query, and returns an error for any parameter that the route does not accept.
 func strictQuery(r *http.Request) (url.Values, error) {
 	query, err := url.ParseQuery(r.URL.RawQuery)
 	if err != nil {
@@ -63,12 +65,13 @@ func strictQuery(r *http.Request) (url.Values, error) {
 	return query, nil
 }
 
-// refuseTopics keeps a client of /messages from believing that its topic had an effect. Earlier releases ignore one there,
-// so topics have routes of their own, which those answer with 404.
+// refuseTopics returns an error if a request to /messages has a topic or a related parameter, which would have no effect
+// there. Earlier releases silently ignore such parameters. That is why topics have their own routes, which earlier releases
+// answer with 404.
 func refuseTopics(r *http.Request, instead string) error {
 	query := r.URL.Query()
 	names := []string{"topic", "header", "keep", "current", "deletions", "catchup", "ttl", "since", "until", "consumer_group"}
-	if r.Method == http.MethodPost { // a stream may leave transient messages out, since earlier releases have none
+	if r.Method == http.MethodPost { // A GET may exclude transient messages, since earlier releases have none anyway.
 		names = append(names, "transient", "copies")
 	}
 	for _, name := range names {
@@ -79,7 +82,7 @@ func refuseTopics(r *http.Request, instead string) error {
 	return nil
 }
 
-// postOf returns what a query says of a message.
+// postOf builds a post, without its text, from the parameters of query.
 func postOf(query url.Values) (post node.Post, err error) {
 	if len(query["topic"]) > 1 {
 		return post, errors.New("a message has one topic, and the query names several")
@@ -95,7 +98,7 @@ func postOf(query url.Values) (post node.Post, err error) {
 		}
 		post.Headers = append(post.Headers, header)
 	}
-	// A bare ?keep must not publish a message that is not kept.
+	// ?keep without a value means true. Otherwise the message would silently not be kept.
 	if post.Keep, err = bareSwitch(query, "keep"); err != nil {
 		return post, err
 	}
@@ -107,11 +110,11 @@ func postOf(query url.Values) (post node.Post, err error) {
 	post.TTL = kind.TTL
 	post.Copies = kind.Copies
 	sample := post
-	sample.Text = []byte("?") // without a text it would be taken for a deletion
+	sample.Text = []byte("?") // A kept post without text would count as a deletion.
 	return post, sample.Check()
 }
 
-// kindOf returns whether a query asks for transient messages, for what time to live, and for how many copies.
+// kindOf parses the parameters transient, ttl and copies.
 func kindOf(query url.Values) (kind ImportOptions, err error) {
 	if query.Has("copies") {
 		if kind.Copies, err = copies.Parse(strings.Join(query["copies"], ",")); err != nil {
@@ -160,18 +163,19 @@ func queryOf(post *node.Post) url.Values {
 	return query
 }
 
-// encodeQuery writes a space as %20, so that it is never taken for a wildcard.
+// encodeQuery encodes query with %20 for a space. The usual + could be mistaken for a wildcard.
 func encodeQuery(query url.Values) string {
 	return strings.ReplaceAll(query.Encode(), "+", "%20")
 }
 
 var rawSlash = regexp.MustCompile(`/|%2[Ff]`)
 
-// filtersOf returns the filters of a query that strictQuery has accepted. Both wildcards mean something else in a URL, and
-// a filter that is typed as it is would match nothing without a word: + is a space, and # ends the query.
+// filtersOf returns the topic filters of a query that strictQuery has accepted. Both MQTT wildcards have another meaning in
+// a URL: + is a space, and # ends the query. An unescaped filter would silently match nothing. So filtersOf treats a level
+// that is just + as the wildcard, and rejects a filter that seems to be cut off at a #.
 func filtersOf(r *http.Request) ([]string, error) { return filtersNamed(r, "topic") }
 
-// filtersNamed is filtersOf for the parameter of this name.
+// filtersNamed is like filtersOf, but reads the given parameter instead of "topic".
 func filtersNamed(r *http.Request, parameter string) ([]string, error) {
 	var filters []string
 	for pair := range strings.SplitSeq(r.URL.RawQuery, "&") {
@@ -202,13 +206,13 @@ func querySwitch(query url.Values, name string) (bool, error) {
 	return on, nil
 }
 
-// bareSwitch is querySwitch for one that is on if it has no value.
+// bareSwitch parses a boolean parameter. A parameter without a value, such as ?keep, is true.
 func bareSwitch(query url.Values, name string) (bool, error) {
 	on, err := querySwitch(query, name)
 	return on || query.Has(name) && query.Get(name) == "", err
 }
 
-// switchedOff is for a switch that is on unless the query says false.
+// switchedOff reports whether query sets a boolean parameter to false. It is for parameters that default to true.
 func switchedOff(query url.Values, name string) (bool, error) {
 	on, err := bareSwitch(query, name)
 	return query.Has(name) && !on, err

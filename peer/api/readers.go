@@ -17,13 +17,13 @@ import (
 )
 
 const (
-	// confirmHeader asks for a stream whose client says what it has handled. It is no parameter, which an earlier release would
-	// refuse. The answer names the stream in streamHeader.
+	// confirmHeader requests a stream with manual acknowledgement. It is a header because earlier releases would reject an
+	// unknown parameter. The response has the stream's ID in streamHeader.
 	confirmHeader = "Hearsay-Confirm"
 	streamHeader  = "Hearsay-Stream"
 )
 
-// parseReader reads what a client says of itself.
+// parseReader reads the reader's name, and whether the client will acknowledge messages.
 func (want *streamRequest) parseReader(r *http.Request, query url.Values) error {
 	want.Name = query.Get("name")
 	want.Confirms = r.Header.Get(confirmHeader) == "true"
@@ -38,7 +38,7 @@ type sharedNameNotice struct {
 	Warning string `json:"warning"`
 }
 
-// tellSharedName writes a notice when that begins.
+// tellSharedName writes a warning when another connected reader starts to use the same name.
 func (n *notifier) tellSharedName(w io.Writer, name string) {
 	if n == nil {
 		return
@@ -51,16 +51,17 @@ func (n *notifier) tellSharedName(w io.Writer, name string) {
 	n.sharesName = shares
 }
 
-// lastWordFor is how long after the end of its stream a client may say what it has handled.
+// lastWordFor is how long a client may still acknowledge messages after its stream has ended.
 const lastWordFor = 5 * time.Second
 
-// confirming is the streams whose clients say what they have handled.
+// confirming holds the streams with manual acknowledgement, keyed by stream ID.
 type confirming struct {
 	mu      sync.Mutex
 	streams map[string]*node.Subscription
 }
 
-// add names a stream, and returns the function for its end. Of the streams that have ended, maxStreams wait for a last word.
+// add registers sub under a new stream ID. The caller must call ended when the stream ends. The stream then stays registered
+// for lastWordFor, unless more than maxStreams streams were registered when it began.
 func (c *confirming) add(w http.ResponseWriter, sub *node.Subscription) (ended func()) {
 	id := nameStream(w)
 	c.mu.Lock()
@@ -80,7 +81,7 @@ func (c *confirming) add(w http.ResponseWriter, sub *node.Subscription) (ended f
 	return func() { time.AfterFunc(lastWordFor, remove) }
 }
 
-// nameStream gives a stream a name that only its client knows.
+// nameStream generates a secret random stream ID, and sends it to the client in a response header.
 func nameStream(w http.ResponseWriter) string {
 	id := rand.Text()
 	w.Header().Set(streamHeader, id)
@@ -98,11 +99,11 @@ type confirmation struct {
 	Stream   string `json:"stream"`
 	Messages uint64 `json:"messages"`
 	Position string `json:"position,omitempty"`
-	Error    string `json:"error,omitempty"`   // why the next message has failed
-	Attempt  string `json:"attempt,omitempty"` // of a member: it begins one at the next message, or withdraws it
+	Error    string `json:"error,omitempty"`   // Error says why the next message failed.
+	Attempt  string `json:"attempt,omitempty"` // Attempt is "begin" or "withdraw". Only group members set it.
 }
 
-// maxConfirmation has room for the longest position.
+// maxConfirmation limits the body of POST /handled. The longest position fits.
 const maxConfirmation = 32 << 10
 
 // handled serves POST /handled.
@@ -149,7 +150,7 @@ func (s *Server) readers(w http.ResponseWriter, r *http.Request) {
 		fail(w, http.StatusBadRequest, err.Error())
 		return
 	}
-	_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // its end would end the context
+	_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // An expired read deadline would cancel the context.
 	list, err := s.node.Readers(r.Context())
 	if err != nil {
 		fail(w, http.StatusServiceUnavailable, err.Error())
@@ -168,7 +169,7 @@ func (s *Server) removeReader(w http.ResponseWriter, r *http.Request) {
 		fail(w, http.StatusBadRequest, err.Error())
 		return
 	}
-	_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // its end would end the context
+	_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // An expired read deadline would cancel the context.
 	switch err := s.node.RemoveReader(r.Context(), query.Get("name")); {
 	case err == nil:
 		answer(w, http.StatusOK, struct{}{})

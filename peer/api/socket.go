@@ -16,11 +16,11 @@ import (
 // SocketName is the name of the default socket of the first peer in a folder.
 const SocketName = "peer.sock"
 
-// furtherSocketName is that of any other peer.
+// furtherSocketName returns the socket name that a peer uses if SocketName is already in use.
 func furtherSocketName(pid int) string { return fmt.Sprintf("peer.%d.sock", pid) }
 
-// ListenSocket opens a Unix socket for [Serve]. Whoever may write to it can use the API, without a key. The group may be nil.
-// An empty path is the default place, in a folder of this user's alone.
+// ListenSocket opens a Unix socket for [Serve]. Any user with write permission on the socket can use the API without a key.
+// group may be nil. An empty path selects the default location, in a folder that only this user can access.
 func ListenSocket(path string, mode fs.FileMode, group *int) (net.Listener, error) {
 	access := socket.Access{Mode: mode, Group: group}
 	if path != "" {
@@ -48,7 +48,7 @@ func listenIn(dir string, access socket.Access) (net.Listener, error) {
 	return l, err
 }
 
-// onSocket reports whether the file system has admitted this server's clients.
+// onSocket reports whether the server listens on a Unix socket, where file permissions control access.
 func (s *Server) onSocket() bool { return s.l.Addr().Network() == "unix" }
 
 // NewSocketClient returns a client of the peer whose API is on the Unix socket at path.
@@ -58,7 +58,7 @@ func NewSocketClient(path string) *Client {
 	return &Client{base: "http://localhost", socket: path, http: http.Client{Timeout: callFor, Transport: transport}}
 }
 
-// where names the peer in errors.
+// where returns the peer's socket path or URL, for error messages.
 func (c *Client) where() string {
 	if c.socket != "" {
 		return c.socket

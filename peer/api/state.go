@@ -12,17 +12,17 @@ type stateNotice struct {
 	State node.LogState `json:"state"`
 }
 
-// stateTeller follows the peer's state for one stream. The zero value tells nothing.
+// stateTeller tracks the peer's catch-up state for one stream. The zero value reports nothing.
 type stateTeller struct {
-	changes <-chan node.LogState // nil once it is closed
-	latest  node.LogState        // by the last change
-	told    node.LogState        // as the client knows it
+	changes <-chan node.LogState // changes is set to nil once the channel is closed.
+	latest  node.LogState        // latest is the last state received from changes.
+	told    node.LogState        // told is the last state sent to the client.
 }
 
 func watchState(ctx context.Context, n *node.Node) stateTeller {
 	t := stateTeller{changes: n.WatchState(ctx), latest: node.LogComplete, told: node.LogComplete}
 	select {
-	case state, open := <-t.changes: // a peer that is alone or behind says so at once
+	case state, open := <-t.changes: // A peer that is alone or behind reports that immediately.
 		t.received(state, open)
 	default:
 	}
@@ -37,7 +37,7 @@ func (t *stateTeller) received(state node.LogState, open bool) {
 	t.latest = state
 }
 
-// tellState writes a notice if the state has changed. Nothing may be waiting in untilLoss.
+// tellState writes a notice if the state has changed. It must not run while a call of untilLoss is active.
 func (n *notifier) tellState(w io.Writer) {
 	if n == nil || n.state.latest == n.state.told {
 		return

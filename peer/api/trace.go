@@ -9,9 +9,10 @@ import (
 )
 
 const (
-	// singleHeader is true in a request to publish a post with node.Post.Single. Earlier releases ignore it, and would refuse a parameter.
+	// singleHeader is "true" in a publish request that sets node.Post.Single. It is a header because earlier releases ignore
+	// unknown headers, but reject unknown parameters.
 	singleHeader = "Single-Send"
-	// notSampledHeader has node.Receipt.NotSampled in the answer to such a request.
+	// notSampledHeader carries node.Receipt.NotSampled in the response to a publish request.
 	notSampledHeader = "Not-Sampled"
 )
 

@@ -10,10 +10,10 @@ import (
 
 // unacknowledged is the answer to a request whose messages were accepted, and not acknowledged.
 type unacknowledged struct {
-	*Imported        // what an import has got acknowledged before
+	*Imported        // Imported has the part of an import that was acknowledged before the failure.
 	Error     string `json:"error"`
 	Messages  int    `json:"unacknowledged"`
-	Copies    *int   `json:"copies,omitempty"` // if they are too few
+	Copies    *int   `json:"copies,omitempty"` // Copies is the number of copies made, if there are too few.
 }
 
 func (u unacknowledged) fail(w http.ResponseWriter, err error, advice string) {

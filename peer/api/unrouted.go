@@ -5,7 +5,8 @@ import (
 	"net/http"
 )
 
-// route serves a request by its route. Without one it answers in JSON, where the mux would answer in plain text.
+// route dispatches a request to its handler. If no route matches, it writes the error as JSON instead of the mux's plain
+// text.
 func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 	refusal, pattern := s.mux.Handler(r)
 	if pattern != "" {

@@ -14,11 +14,11 @@ import (
 	"hearsay/peer/node"
 )
 
-// valuesHeader says what is amiss with the peer's values. It is absent if they are complete.
+// valuesHeader reports a problem with the peer's values. It is absent if the values are complete.
 const (
 	valuesHeader     = "Hearsay-Values"
-	valuesAlone      = "alone"      // with the values
-	valuesIncomplete = "incomplete" // with 503
+	valuesAlone      = "alone"      // The peer has no neighbor. The response still has the values.
+	valuesIncomplete = "incomplete" // The peer lacks some values. The status is 503.
 )
 
 // Snapshot is the kept values of a peer at one moment.
@@ -47,7 +47,7 @@ func (s *Server) values(w http.ResponseWriter, r *http.Request) {
 	}
 	s.warnOfFilters(w, filters)
 	rc := http.NewResponseController(w)
-	_ = rc.SetReadDeadline(time.Time{}) // a new node first waits for the values of the mesh
+	_ = rc.SetReadDeadline(time.Time{}) // A new node first waits for the mesh's values.
 	snapshot, err := s.node.Snapshot(r.Context(), filters...)
 	if err != nil {
 		failValues(w, err)
@@ -56,7 +56,7 @@ func (s *Server) values(w http.ResponseWriter, r *http.Request) {
 	if snapshot.Alone {
 		w.Header().Set(valuesHeader, valuesAlone)
 	}
-	_ = rc.SetWriteDeadline(time.Now().Add(time.Minute)) // a client that does not read must not hold the list for ever
+	_ = rc.SetWriteDeadline(time.Now().Add(time.Minute)) // A stalled client must not pin the list in memory.
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("Content-Type", "application/json")
 	enc := NewEncoder(w)

@@ -13,16 +13,16 @@ import (
 	"hearsay/peer/units"
 )
 
-// waitLineEvery is how often a wait with progress writes a line while its cause stays the same.
+// waitLineEvery is the interval between progress lines while the reason for waiting stays the same.
 const waitLineEvery = time.Second
 
-// waitFunc is one of the node's waits.
+// waitFunc is Node.WaitCaughtUp or Node.WaitHandedOver.
 type waitFunc func(context.Context, node.WaitOptions) error
 
-// waitLine is the answer to a wait, or a line of its progress.
+// waitLine is the response to a wait request, or one of its progress lines.
 type waitLine struct {
 	node.WaitProgress
-	Error string `json:"error,omitempty"` // why the wait has ended before it was done
+	Error string `json:"error,omitempty"` // Error says why the wait ended early.
 }
 
 // waitCaughtUp serves GET /wait/caught-up.
@@ -35,7 +35,8 @@ func (s *Server) waitHandedOver(w http.ResponseWriter, r *http.Request) {
 	s.wait(w, r, s.node.WaitHandedOver)
 }
 
-// wait answers when the wait has ended, so that the status tells how. With progress it answers at once, and the last line tells.
+// wait serves a wait request. It responds when the wait ends, and the HTTP status gives the outcome. With ?progress it
+// responds immediately, and the last line gives the outcome.
 func (s *Server) wait(w http.ResponseWriter, r *http.Request, wait waitFunc) {
 	query, queryErr := strictQuery(r)
 	timeout, timeoutErr := waitTimeout(query)
@@ -78,7 +79,7 @@ func (s *Server) wait(w http.ResponseWriter, r *http.Request, wait waitFunc) {
 	answer(w, code, last)
 }
 
-// waitTimeout is zero if the query sets no limit.
+// waitTimeout returns the timeout parameter of query, or zero if there is none.
 func waitTimeout(query url.Values) (time.Duration, error) {
 	if !query.Has("timeout") {
 		return 0, nil
@@ -90,7 +91,7 @@ func waitTimeout(query url.Values) (time.Duration, error) {
 	return timeout, nil
 }
 
-// waitReport keeps the last progress of a wait, and writes some of it.
+// waitReport stores the latest progress of a wait, and writes progress lines at a limited rate.
 type waitReport struct {
 	out     *lineWriter // nil if the client wants no progress
 	last    node.WaitProgress
@@ -105,5 +106,5 @@ func (r *waitReport) note(progress node.WaitProgress) {
 	}
 	r.written = time.Now()
 	writeLine(r.out, waitLine{WaitProgress: progress})
-	r.out.flush() // a client that has gone ends the request's context
+	r.out.flush() // Errors are ignored, because a disconnect cancels the request's context.
 }

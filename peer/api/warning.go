@@ -14,11 +14,12 @@ import (
 const (
 	// warningHeader carries a warning in an answer whose body has no place for one.
 	warningHeader = "Hearsay-Warning"
-	// logWarningEvery keeps a client that reconnects all the time from filling the log.
+	// logWarningEvery limits how often the warning is logged, so that a client that keeps reconnecting cannot fill the log.
 	logWarningEvery = time.Minute
 )
 
-// warnOfFilters warns of the first filter that is valid, and probably not what the client means. It returns the warning, if any.
+// warnOfFilters sets a warning header for the first filter that is valid but probably a mistake. It returns the warning, or
+// "".
 func (s *Server) warnOfFilters(w http.ResponseWriter, filters []string) string {
 	for _, filter := range filters {
 		warning := hint.SharedSubscription(filter)
@@ -36,7 +37,8 @@ func (s *Server) warnOfFilters(w http.ResponseWriter, filters []string) string {
 	return ""
 }
 
-// publishWarning says how a message that was published may differ from what was meant. Source names where its text came from.
+// publishWarning says how a published message may differ from what the client intended. source names the part of the request
+// that held the text, such as "body".
 func publishWarning(r *http.Request, post *node.Post, source string) string {
 	var warnings []string
 	if post.Keep && len(post.Text) == 0 {
@@ -51,7 +53,8 @@ func publishWarning(r *http.Request, post *node.Post, source string) string {
 	return strings.Join(warnings, "; ")
 }
 
-// plusWarning says that a + in a topic or header has become a space. It is no error, since many libraries write a space so.
+// plusWarning returns a warning if a + in the topic or a header was decoded as a space. That is not an error, because many
+// libraries encode a space as +.
 func plusWarning(r *http.Request) string {
 	for pair := range strings.SplitSeq(r.URL.RawQuery, "&") {
 		name, raw, _ := strings.Cut(pair, "=")

@@ -19,7 +19,8 @@ import (
 // clockSlack is how far the clock of a client may be ahead.
 const clockSlack = time.Minute
 
-// parseWindow reads since and until. A client with notices may ask for nothing but its first position.
+// parseWindow parses the parameters since and until. A client with notices may request an empty time range, to get only its
+// starting position.
 func (want *streamRequest) parseWindow(query url.Values) error {
 	if !query.Has("since") && !query.Has("until") {
 		return nil
@@ -43,7 +44,8 @@ func (want *streamRequest) parseWindow(query url.Values) error {
 	return nil
 }
 
-// timeIn returns the text of a time, or nil. A URL turns the plus of +1h into a space.
+// timeIn returns the text of a time parameter, or nil if it is absent. It restores the plus in "+1h", which URL decoding
+// turns into a space.
 func timeIn(query url.Values, name string) *string {
 	if !query.Has(name) {
 		return nil
@@ -68,7 +70,8 @@ func setWindow(query url.Values, options *node.ListenOptions) {
 	}
 }
 
-// end ends a stream with until. One that has not come so far is cut, so that its client does not take it for whole.
+// end finishes a stream that has an until parameter. If the stream has not reached that time, end aborts the response, so
+// that the client does not mistake it for complete.
 func (o *relay) end() {
 	past, cancel := context.WithCancel(context.Background())
 	cancel()
@@ -99,7 +102,8 @@ func windowNoticeOf(incomplete *node.Warning) windowNotice {
 	return windowNotice{Incomplete: incomplete.Cause, Warning: incomplete.Text + "; " + incomplete.Remedy}
 }
 
-// tellExpired says at the start of a stream that its time has expired. The stream may have no end, or be resumed without its since.
+// tellExpired warns at the start of a stream that messages in its time range have expired. The warning cannot wait for the
+// end, because the stream may be endless, or be resumed without its since parameter.
 func (n *notifier) tellExpired(w io.Writer) {
 	if incomplete := n.sub.Incomplete(); incomplete != nil && incomplete.Cause == string(lack.Expired) {
 		writeNotice(w, n.events, "incomplete", windowNoticeOf(incomplete))
