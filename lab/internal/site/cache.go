@@ -7,16 +7,16 @@ import (
 	"time"
 )
 
-// cache is the last reading of one part of a site, which all pages share. The zero value has none.
+// cache holds the last result of one query to the peer. All open pages share it. The zero value is empty.
 type cache[T any] struct {
-	mu    sync.Mutex // held during a reading, so there is one at a time
+	mu    sync.Mutex // mu is held during a query, so only one runs at a time.
 	value T
 	err   error
 	until time.Time
 }
 
-// get returns the last reading, or a new one once that is too old. Read says for how long its result is good. It goes on if the page
-// that has asked is closed, since others may wait for it.
+// get returns the cached result, and calls read first if that result has expired. read also returns how long its result
+// stays valid. read continues even if ctx is canceled, because other pages may be waiting for the result.
 func (c *cache[T]) get(ctx context.Context, read func(context.Context) (T, time.Duration, error)) (T, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

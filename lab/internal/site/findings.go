@@ -12,30 +12,30 @@ import (
 	"hearsay/peer/node"
 )
 
-// Finding is one thing that is wrong.
+// Finding is one problem that the page reports, with its remedy.
 type Finding struct {
 	Cause  string `json:"cause"`
 	Text   string `json:"text"`
 	Remedy string `json:"remedy"`
-	// Command ends the remedy, if it is set. It can be pasted into a shell.
+	// Command is an optional shell command that completes the remedy. It can be pasted as it is.
 	Command string `json:"command,omitempty"`
-	// Minor says that messages are neither held up nor at risk.
+	// Minor says that the problem neither delays nor endangers messages.
 	Minor bool `json:"minor,omitempty"`
-	// Note says that it may be intended, and so does not count as wrong. A note is also minor.
+	// Note says that the situation may be intended, and does not count as a problem. A note is also Minor.
 	Note bool `json:"note,omitempty"`
 }
 
-// look is what the peers have answered at one moment.
+// look is a snapshot of the mesh: the peers' answers to one Members request.
 type look struct {
 	node.MemberList
-	self node.Status // of the peer that has asked
+	self node.Status // self is the status of the local peer, which sent the request.
 	at   time.Time
 }
 
-// findingsPerCause is how many findings of one cause the page has. One more sums up the rest.
+// findingsPerCause limits the findings that the page shows for one cause. One more finding summarizes the rest.
 const findingsPerCause = 4
 
-// findings says what is wrong with the machines. Before is the previous look, or nil.
+// findings returns the problems of the machines. before is the previous snapshot, or nil.
 func findings(now, before *look) []Finding {
 	return slices.Concat(cutOff(now), missing(now), warned(now), behind(now, before), mixed(now), unlisted(now), stopped(now))
 }
@@ -47,7 +47,8 @@ func peerDown(err error) Finding {
 	}
 }
 
-// warningsOf are those that a member gives, or would give if it were of this release.
+// warningsOf returns the warnings of member m. For a peer of an earlier release, it derives the disk warning from the disk's
+// status.
 func (l *look) warningsOf(m *node.Member) []node.Warning {
 	switch {
 	case m.ID == l.self.ID:
@@ -58,7 +59,8 @@ func (l *look) warningsOf(m *node.Member) []node.Warning {
 	return m.Warnings
 }
 
-// warned has the warnings of `health` at each peer, and those of `members`. Peers that say the same share a sentence.
+// warned returns findings for each peer's `health` warnings and for the warnings of `members`. Peers with the same warning
+// share one finding.
 func warned(l *look) (all []Finding) {
 	type said struct {
 		node.Warning
@@ -107,13 +109,15 @@ func isBehind(m *node.Member) bool {
 	return m.State == node.LogLoading || isOld(m) && m.Behind > 0
 }
 
-// wasBehind reports whether a peer was behind at this look, or too slow to say so: on a full line, the question waits behind history.
+// wasBehind reports whether the peer was behind in this snapshot, or did not answer in time. On a saturated link, the
+// request is queued behind the backfill.
 func (l *look) wasBehind(id string) bool {
 	return slices.ContainsFunc(l.Members, func(m node.Member) bool { return m.ID == id && isBehind(&m) }) ||
 		slices.ContainsFunc(l.Silent, func(m node.KnownStatus) bool { return m.ID == id })
 }
 
-// behind has the peers that have not caught up. Under traffic any peer lacks a message for a moment, so it must have been so before.
+// behind returns a finding for the peers that have not caught up. Under load any peer briefly lacks a message, so a peer is
+// listed only if it was also behind in the previous snapshot, or there is no previous snapshot.
 func behind(now, before *look) []Finding {
 	var peers []string
 	var most uint64
@@ -130,7 +134,7 @@ func behind(now, before *look) []Finding {
 	if len(peers) > 1 {
 		text = names(peers) + " have not caught up, so their readers may be stale."
 	}
-	if most > 1 { // a peer that is loading says 1 until it knows better
+	if most > 1 { // A loading peer reports 1 until it knows the real number.
 		text += fmt.Sprintf(" Up to %s have yet to come.", quantity.Count(int(most), "message"))
 	}
 	return []Finding{{
@@ -139,7 +143,7 @@ func behind(now, before *look) []Finding {
 	}}
 }
 
-// mixed tells of several releases. Builds of one release count as the same.
+// mixed returns a finding if the peers run different releases. Different builds of one release count as the same.
 func mixed(l *look) []Finding {
 	peers := map[string][]string{}
 	for _, m := range l.Members {
@@ -159,7 +163,7 @@ func mixed(l *look) []Finding {
 	}}
 }
 
-// unlisted tells of a peer that cannot say who is missing.
+// unlisted returns a finding if the local peer's release is too old to list missing machines.
 func unlisted(l *look) []Finding {
 	if !slices.ContainsFunc(l.Members, func(m node.Member) bool { return m.ID == l.self.ID && isOld(&m) }) {
 		return nil

@@ -8,42 +8,42 @@ import (
 	"hearsay/peer/node"
 )
 
-// lockedOut is the cause of a warning about another machine than the one that gives it.
+// lockedOut is the cause of a warning that concerns another machine, not the one that reports it.
 const lockedOut = "locked-out"
 
-// Mesh is the machines of a site, and what is wrong with them. It has no machines if the peer does not answer.
+// Mesh lists the machines of a site and their problems. It has no machines if the local peer does not answer.
 type Mesh struct {
-	Self     string    `json:"self,omitempty"` // the name of the peer that is asked
+	Self     string    `json:"self,omitempty"` // Self is the name of the local peer.
 	Findings []Finding `json:"findings"`
 	Machines []Machine `json:"machines"`
 	Links    []Link    `json:"links"`
 }
 
-// Machine is a peer that answers, is linked, is missing, or was stopped.
+// Machine is one peer on the page. It has answered, is linked but silent, is missing, or was stopped.
 type Machine struct {
-	Number  int    `json:"number"` // from 1, in the order of the names
+	Number  int    `json:"number"` // Number counts from 1, in the order of the names.
 	Name    string `json:"name"`
 	Addr    string `json:"addr"`
 	Release string `json:"release"`
-	State   string `json:"state"` // in words
+	State   string `json:"state"` // State is text for display.
 	Uptime  string `json:"uptime"`
 	Disk    string `json:"disk"`
 	Missing bool   `json:"missing"`
 	Stopped bool   `json:"stopped,omitempty"`
 	Root    bool   `json:"root"`
-	// Troubles are the causes of what is wrong with it.
+	// Troubles lists the cause codes of the machine's problems.
 	Troubles []string `json:"troubles"`
 
-	id string // empty if it is missing or stopped
+	id string // id is the peer's ID. It is empty for a missing or stopped machine.
 }
 
 // Link joins two machines, by their numbers.
 type Link struct {
 	From int `json:"from"`
 	To   int `json:"to"`
-	// Push is whether messages go from From to To, and whether back.
+	// Push[0] says whether the link pushes messages from From to To. Push[1] is for the opposite direction.
 	Push [2]bool `json:"push"`
-	// Agreed says that both ends have told of it.
+	// Agreed says that both ends have reported the link.
 	Agreed bool `json:"agreed"`
 }
 
@@ -101,12 +101,12 @@ func linksOf(members []node.Member, machines []Machine) (links []Link) {
 			numbers[m.id] = m.Number
 		}
 	}
-	index := map[[2]int]int{} // of a link, by its ends
+	index := map[[2]int]int{} // index maps a link's two ends to its position in links.
 	for _, m := range members {
 		for _, neighbor := range m.Neighbors {
 			from := numbers[m.ID]
 			to := numbers[neighbor.ID]
-			pushes := !neighbor.Lazy && !isOld(&m) // an earlier release does not say
+			pushes := !neighbor.Lazy && !isOld(&m) // An earlier release does not report whether a link is lazy.
 			if i, known := index[[2]int{to, from}]; known {
 				links[i].Agreed = true
 				links[i].Push[1] = pushes

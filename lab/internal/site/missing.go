@@ -10,10 +10,11 @@ import (
 	"hearsay/peer/node"
 )
 
-// togetherWithin is how far apart two machines may be missed after one cut: links end by a timeout, and a roll call may have to wait.
+// togetherWithin is how far apart two machines may go missing and still count as one network fault. The times differ because
+// links end by timeout, and a roll call may be delayed.
 const togetherWithin = 15 * time.Second
 
-// cutOff tells of an asking peer that has lost all others. A site with one peer is in order.
+// cutOff returns a finding if the local peer has lost all other peers. A site that has only one peer gets no finding.
 func cutOff(l *look) []Finding {
 	if l.self.AloneMS == 0 || len(l.Missing) == 0 {
 		return nil
@@ -24,7 +25,8 @@ func cutOff(l *look) []Finding {
 	}}
 }
 
-// missing tells of the machines that do not answer, the latest first. From one side, a split looks like several that went together.
+// missing returns findings for the machines that do not answer, the most recent first. Machines that disappeared together
+// share a finding, because that is how a partition looks from one side.
 func missing(l *look) (all []Finding) {
 	list := slices.Clone(l.Missing)
 	slices.SortStableFunc(list, func(a, b node.MissingMember) int { return cmp.Compare(a.AwayMS, b.AwayMS) })

@@ -13,11 +13,12 @@ import (
 )
 
 const (
-	// behindFrom is the lag from which a reader is a finding. Its progress is a few seconds old, and a restart takes some more.
+	// behindFrom is the lag at which a reader gets a finding. It allows for progress reports that are a few seconds old, and
+	// for a restart.
 	behindFrom = 30 * time.Second
-	// gaveUpFor is how long a message that was given up is a finding, once the reader has handled another.
+	// gaveUpFor is how long a discarded message remains a finding, once the reader has handled another message.
 	gaveUpFor = time.Hour
-	// shownReaders is how many readers the page has: a site may have thousands of MQTT sessions.
+	// shownReaders limits the readers that the page lists, because a site may have thousands of MQTT sessions.
 	shownReaders = 200
 )
 
@@ -30,7 +31,7 @@ const (
 	readerStopped    = "reader-stopped"
 	readerSharesName = "reader-shares-name"
 	bridgeStopped    = "bridge-stopped"
-	// toldByPeer gets no finding here: the peer that runs a bridge warns that it is down or behind.
+	// toldByPeer produces no reader finding, because the peer that runs the bridge already warns that it is down or behind.
 	toldByPeer = "told-by-peer"
 )
 
@@ -41,7 +42,7 @@ type Readers struct {
 	Rows     []Reader  `json:"rows"`
 }
 
-// Reader is one of them, in words.
+// Reader is one row in the table of readers, formatted for display.
 type Reader struct {
 	Name      string `json:"name"`
 	Kind      string `json:"kind"`
@@ -58,9 +59,9 @@ type Reader struct {
 type presence int
 
 const (
-	peerPresent presence = iota // or nothing is known
+	peerPresent presence = iota // The peer is in the mesh, or its state is unknown.
 	peerMissing
-	peerUnlisted // it was stopped cleanly, is forgotten, or keeps no roster
+	peerUnlisted // The peer was stopped cleanly, was forgotten, or keeps no roster.
 )
 
 func presenceOf(peer string, machines []Machine) presence {
@@ -89,7 +90,7 @@ func readersOf(list []node.Reader, machines ...Machine) Readers {
 	}
 	slices.SortStableFunc(troubled, func(a, b judged) int { return cmp.Compare(b.LagMS, a.LagMS) })
 	result := Readers{Total: len(list)}
-	told := map[string]int{} // by cause
+	told := map[string]int{} // told counts the troubled readers for each cause.
 	var untold []string
 	for _, r := range troubled {
 		told[r.cause]++
@@ -112,7 +113,8 @@ func readersOf(list []node.Reader, machines ...Machine) Readers {
 	return result
 }
 
-// troubleOf is the cause of a reader's finding, or empty. One that has stopped is in order while nothing waits for it.
+// troubleOf returns the cause code of a reader's problem, or "". A stopped reader has no problem while no messages wait for
+// it.
 func troubleOf(r *node.Reader) string {
 	behind := r.LagMS >= behindFrom.Milliseconds() || r.AtRisk || r.Missed > 0
 	switch {
@@ -136,7 +138,7 @@ func troubleOf(r *node.Reader) string {
 	return ""
 }
 
-// trouble says what is wrong with a reader, without the figures.
+// trouble returns the finding for a reader's problem, without the backlog figures.
 func trouble(r *node.Reader, cause string, peer presence) Finding {
 	who := fmt.Sprintf("The %s %s at %s", kindOf(r), r.Name, cmp.Or(r.Peer, "an unknown peer"))
 	remove := "hearsay readers " + paste.Option("--remove", r.Name)
@@ -167,7 +169,8 @@ func trouble(r *node.Reader, cause string, peer presence) Finding {
 	return Finding{Text: who + " has stopped.", Remedy: "Start it. If it is no longer needed:", Command: remove}
 }
 
-// withoutPeer ends a sentence about a peer that is not in the mesh. A machine that is missing is expected back, until it is forgotten.
+// withoutPeer returns the finding for a reader whose peer is not in the mesh. subject is the start of the finding's
+// sentence. A missing machine is expected to return until an operator forgets it.
 func withoutPeer(subject string, peer presence, remove string) Finding {
 	if peer == peerMissing {
 		return Finding{Text: subject + " has crashed, hangs or is cut off.", Remedy: "Bring that machine back. A reader that still runs then catches up by itself."}
@@ -181,7 +184,7 @@ func withoutPeer(subject string, peer presence, remove string) Finding {
 func readerFinding(r *node.Reader, cause string, peer presence) Finding {
 	f := trouble(r, cause, peer)
 	f.Cause = cause
-	if cause == readerSharesName { // its twin has the same finding, and other figures
+	if cause == readerSharesName { // Omit the figures, so that the findings of both readers are equal and merge.
 		return f
 	}
 	if r.Waiting > 0 {
@@ -205,7 +208,7 @@ func kindOf(r *node.Reader) string {
 	return r.Kind()
 }
 
-// whereOf is the peer of a reader, or those of a group's members.
+// whereOf returns the name of a reader's peer. For a group it lists the peers of its members.
 func whereOf(r *node.Reader) string {
 	if len(r.Members) == 0 {
 		return r.Peer
@@ -243,7 +246,7 @@ func lastErrorOf(r *node.Reader) string {
 	return age(r.LastErrorMS) + " ago: " + r.LastError
 }
 
-// waitingOf qualifies a count of the waiting messages.
+// waitingOf prefixes count with "over" if more messages are waiting than were counted.
 func waitingOf(r *node.Reader, count string) string {
 	if r.More {
 		return "over " + count

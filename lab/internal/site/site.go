@@ -1,6 +1,7 @@
 // Package site shows a real mesh as one of its peers sees it, for `lab watch`. It only reads, and only through that peer's socket.
 //
-// A [Site] asks the peer, and only while a page asks it. The other files are pure, and turn the answers into what the page shows:
+// A [Site] queries the peer, and does so only when a web page requests data. The other files are pure, and turn the peer's
+// answers into what the page shows:
 //
 //	findings.go   what is wrong with the machines, in sentences. missing.go has those that do not answer
 //	readers.go    the readers, and what is wrong with them
@@ -23,28 +24,30 @@ import (
 )
 
 const (
-	// meshEvery is the least time between two calls of Members, to which meshEveryPerPeer is added for each peer: a call makes every
-	// peer send to every other.
+	// The minimum interval between two calls of Members is meshEvery, plus meshEveryPerPeer for each peer. It grows with the
+	// mesh because each call makes every peer send a message to every other.
 	meshEvery        = time.Second
 	meshEveryPerPeer = 50 * time.Millisecond
-	// answerWithin is how long the peers have for their answers. One that is slower seems to be missing.
+	// answerWithin is the timeout for the peers' answers. A slower peer appears to be missing.
 	answerWithin = 2 * time.Second
-	// lookWithin bounds a look at the mesh, so that a page soon shows a peer that hangs. A busy peer has three seconds beside answerWithin.
+	// lookWithin is the timeout for a whole snapshot of the mesh, so that the page soon shows a hung local peer. It gives a
+	// busy peer three seconds in addition to answerWithin.
 	lookWithin = answerWithin + 3*time.Second
-	// compareWithin is how old a look may be, to tell with the next one that a state lasts.
+	// compareWithin is the maximum age of the previous snapshot for deciding that a problem persists.
 	compareWithin = 30 * time.Second
 
-	// The least times between two readings of the other parts.
+	// These are the minimum intervals between two queries for the readers, the values and the topics.
 	readersEvery = 2 * time.Second
 	valuesEvery  = 2 * time.Second
 	topicsEvery  = 20 * time.Second
-	// restShare is how many times as long as a reading has taken the next one waits, so that the page stays a small load on the peer.
+	// After a query for values or topics, the next waits restShare times as long as that query took. This limits the load on
+	// the peer.
 	restShare = 10
-	// patience bounds each reading. A peer gives up writing its values after that time.
+	// patience is the timeout for each query. A peer stops writing its list of values after the same time.
 	patience = time.Minute
 )
 
-// Site is the mesh of one peer. Any goroutine may call its methods.
+// Site is the mesh as one peer sees it. Its methods are safe for concurrent use.
 type Site struct {
 	peer *api.Client
 	via  string // see New
@@ -54,13 +57,14 @@ type Site struct {
 	topics  cache[Topics]
 	values  cache[table]
 
-	lastLook *look // only the reading of the mesh uses it
+	lastLook *look // lastLook is the previous snapshot. Only Mesh accesses it, under the lock of its cache.
 }
 
-// New returns the site of a peer. Via is the --via that a command on this machine needs to reach that peer, or empty.
+// New returns the Site that peer belongs to. via is the --via value that commands on this machine need to reach that peer,
+// or "".
 func New(peer *api.Client, via string) *Site { return &Site{peer: peer, via: via} }
 
-// addVia makes the commands that are for this machine reach the same peer as the page does.
+// addVia adds --via to the suggested commands that run on this machine, so that they reach the same peer as the page.
 func (s *Site) addVia(findings []Finding) {
 	for i := range findings {
 		command := &findings[i].Command
@@ -116,7 +120,7 @@ func (s *Site) status(ctx context.Context) (status node.Status, err error) {
 // Readers returns the named readers, and what is wrong with them.
 func (s *Site) Readers(ctx context.Context) (Readers, error) {
 	return s.readers.get(ctx, func(ctx context.Context) (Readers, time.Duration, error) {
-		mesh, _ := s.Mesh(ctx) // without machines, no peer counts as absent
+		mesh, _ := s.Mesh(ctx) // If this fails, there are no machines, and no reader's peer counts as absent.
 		list, err := s.peer.Readers(ctx)
 		readers := readersOf(list, mesh.Machines...)
 		s.addVia(readers.Findings)
@@ -137,7 +141,7 @@ func (s *Site) Values(ctx context.Context, q Query) (Values, error) {
 	return all.query(q, time.Now())
 }
 
-// Topics returns the topics that take most of the log's newest part.
+// Topics returns the topics that use the most space among the log's newest messages.
 func (s *Site) Topics(ctx context.Context) (Topics, error) {
 	return s.topics.get(ctx, func(ctx context.Context) (Topics, time.Duration, error) {
 		began := time.Now()
@@ -146,7 +150,7 @@ func (s *Site) Topics(ctx context.Context) (Topics, error) {
 	})
 }
 
-// sampleLog reads ever more of the log, until it has a fair sample.
+// sampleLog reads increasingly long time spans of the log, until the sample is large enough.
 func (s *Site) sampleLog(ctx context.Context) (Topics, error) {
 	status, err := s.status(ctx)
 	if err != nil {

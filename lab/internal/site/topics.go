@@ -14,42 +14,43 @@ import (
 )
 
 const (
-	// A sample of the log ends at each of these limits. The page then says so.
+	// Sampling of the log stops at any of these limits. The page then says so.
 	sampleMessages = 100_000
 	sampleBytes    = 32 << 20
 	sampleFor      = 10 * time.Second
-	// widening is by how much the next read goes further back, if a sample is so many times smaller than it may be.
+	// If a sample is below 1/widening of its limits, the next read goes widening times as far back.
 	widening = 4
-	// perMessage is about what a message takes in the log beside its topic, headers and text.
+	// perMessage is the approximate overhead of a message in the log, beyond its topic, headers and text.
 	perMessage = 64
 
-	// shownBranches is how many first levels the page has, and shownPerBranch how many topics of each.
+	// shownBranches limits the first topic levels that the page shows. shownPerBranch limits the topics shown under each.
 	shownBranches  = 8
 	shownPerBranch = 3
 )
 
-// Topics is what fills the log.
+// Topics shows which topics use the space in the log.
 type Topics struct {
 	Summary string  `json:"summary"`
 	Rows    []Topic `json:"rows"`
 }
 
-// Topic is the share of one topic, or of all that have one first level. The largest of those follow it, with Within.
+// Topic is the share of the log that one topic uses, or the sum for all topics with the same first level. The row of a sum
+// is followed by rows for its largest topics, which have Within set.
 type Topic struct {
 	Name     string  `json:"name"`
 	Within   bool    `json:"within"`
 	Topics   int     `json:"topics"`
 	Messages int     `json:"messages"`
 	Size     string  `json:"size"`
-	Share    float64 `json:"share"` // of the sample's bytes
+	Share    float64 `json:"share"` // Share is the fraction of the sample's bytes.
 
 	bytes int64
 }
 
 // sample counts the newest messages of the log.
 type sample struct {
-	span     time.Duration // how far it goes back
-	whole    bool          // it has all messages of that time
+	span     time.Duration // span is how far back in time the sample reaches.
+	whole    bool          // The sample has all messages of that time span.
 	messages int
 	bytes    int64
 	topics   map[string]*Topic
@@ -76,13 +77,14 @@ func (s *sample) add(m *api.Message) {
 
 func (s *sample) full() bool { return s.messages >= sampleMessages || s.bytes >= sampleBytes }
 
-// longestSpan leaves out the messages that are about to leave the log. A reader that lost them would raise an alert.
+// longestSpan returns how far back a sample may reach. It excludes messages that are about to be evicted, because a reader
+// that missed them would trigger an alert.
 func longestSpan(log *node.MessageStatus) time.Duration {
-	const slack = time.Second // since the status was taken
+	const slack = time.Second // slack allows for the time since the status was read.
 	return min(time.Duration(log.OldestMS)*time.Millisecond+slack, time.Duration(log.ExpectedRetainMS)*time.Millisecond/10*9)
 }
 
-// firstSpan is the time that half fills a sample, at even traffic. It is 0 for an empty log.
+// firstSpan returns the time span that would half fill a sample if traffic were even. It returns 0 for an empty log.
 func firstSpan(log *node.MessageStatus) time.Duration {
 	if log.Retained == 0 {
 		return 0
@@ -91,7 +93,7 @@ func firstSpan(log *node.MessageStatus) time.Duration {
 	return time.Duration(float64(longestSpan(log)) / max(2*samples, 1))
 }
 
-// nextSpan is the time to read after a sample, or 0 if that will do.
+// nextSpan returns the time span to read after sample s, or 0 if s is sufficient.
 func nextSpan(log *node.MessageStatus, s *sample) time.Duration {
 	if s.span >= longestSpan(log) || s.messages > sampleMessages/widening || s.bytes > sampleBytes/widening {
 		return 0
@@ -117,7 +119,8 @@ func topicsOf(log *node.MessageStatus, s *sample) Topics {
 	return Topics{Summary: summary, Rows: rows}
 }
 
-// largest sums up the topics by their first level: a thousand sensors fill a log, and none of them stands out.
+// largest returns the rows for the largest topics, grouped by first level. Without grouping, a thousand sensors could fill a
+// log and none of them would stand out.
 func (s *sample) largest() (rows []Topic) {
 	bySize := func(a, b *Topic) int { return cmp.Or(cmp.Compare(b.bytes, a.bytes), strings.Compare(a.Name, b.Name)) }
 	sums := map[string]*Topic{}

@@ -13,13 +13,13 @@ import (
 )
 
 const (
-	// shownValues is how many values the page has. It says how many more match.
+	// shownValues limits the values that the page lists. The page says how many more match.
 	shownValues = 100
-	// shownText is how many bytes of a value it has.
+	// shownText limits the bytes that the page shows of each value.
 	shownText = 200
 )
 
-// Order is that of the values on the page.
+// Order is the sort order of the values on the page.
 type Order string
 
 // The orders. The empty one is ByTopic.
@@ -29,28 +29,28 @@ const (
 	NewestFirst Order = "newest"
 )
 
-// ErrBadQuery is for a query that cannot be used. It comes with the cause.
+// ErrBadQuery is wrapped in the error for an invalid Query. That error also gives the cause.
 var ErrBadQuery = errors.New("the values cannot be selected so")
 
 // Query selects values.
 type Query struct {
-	// Filter is a topic filter if it has a wildcard. Otherwise it is a part of a topic, or of a writer's name.
+	// Filter is a topic filter if it has a wildcard. Otherwise it matches a substring of the topic or of the writer's name.
 	Filter string
 	Order  Order
 }
 
-// Values are the first of those that a query selects.
+// Values holds the first values that match a Query.
 type Values struct {
 	Total    int     `json:"total"`
 	Matching int     `json:"matching"`
-	Read     string  `json:"read"` // how long ago the peer was asked
+	Read     string  `json:"read"` // Read says how long ago the peer was queried.
 	Rows     []Value `json:"rows"`
 }
 
 // Value is a kept value.
 type Value struct {
 	Topic  string `json:"topic"`
-	Text   string `json:"text"` // its beginning
+	Text   string `json:"text"` // Text is the beginning of the value.
 	Writer string `json:"writer"`
 	Age    string `json:"age"`
 
@@ -67,7 +67,7 @@ func tableOf(list []api.Message, at time.Time) table {
 	values := make([]Value, len(list))
 	for i := range list {
 		m := &list[i]
-		set, _ := time.Parse(time.RFC3339Nano, m.Time) // a peer writes no other
+		set, _ := time.Parse(time.RFC3339Nano, m.Time) // A peer always writes this format.
 		values[i] = Value{Topic: m.Topic, Text: beginning(m), Writer: m.Name, set: set}
 	}
 	return table{values: values, at: at}
@@ -106,7 +106,7 @@ func (t table) query(q Query, now time.Time) (Values, error) {
 	result := Values{Total: len(t.values), Matching: len(found), Read: age(now.Sub(t.at).Milliseconds())}
 	for _, v := range found[:min(len(found), shownValues)] {
 		row := *v
-		row.Age = age(t.at.Sub(v.set).Milliseconds()) // by now it may have been set again
+		row.Age = age(t.at.Sub(v.set).Milliseconds()) // Use the age at query time, since the value may have changed since.
 		result.Rows = append(result.Rows, row)
 	}
 	return result, nil

@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// namedAtMost is how many names a sentence has.
+// namedAtMost limits the names that one sentence lists.
 const namedAtMost = 6
 
-// names is a list in a sentence: "a, b and c".
+// names formats list for use in a sentence: "a, b and c".
 func names(list []string) string {
 	if more := len(list) - namedAtMost; more > 0 {
 		return fmt.Sprintf("%s and %d more", strings.Join(list[:namedAtMost], ", "), more)
@@ -21,7 +21,7 @@ func names(list []string) string {
 	return strings.Join(list[:last], ", ") + " and " + list[last]
 }
 
-// age is a time in its two largest units, and without seconds from a minute on.
+// age formats a duration in its two largest units. From one minute on, it omits the seconds.
 func age(ms int64) string {
 	const day = 24 * time.Hour
 	switch d := time.Duration(max(ms, 0)) * time.Millisecond; {
@@ -36,7 +36,7 @@ func age(ms int64) string {
 	}
 }
 
-// moment is a time in the past, in the zone of this machine's logs, and how long ago that is.
+// moment formats the time agoMS before now, and how long ago that was. It uses the time zone of this machine's logs.
 func moment(now time.Time, agoMS int64) string {
 	then := now.Add(-time.Duration(agoMS) * time.Millisecond)
 	layout := "Mon 2 Jan 15:04 MST"
@@ -46,7 +46,7 @@ func moment(now time.Time, agoMS int64) string {
 	return fmt.Sprintf("%s (%s ago)", then.Format(layout), age(agoMS))
 }
 
-// size is a number of bytes.
+// size formats a number of bytes.
 func size(bytes int64) string {
 	switch {
 	case bytes >= 1<<30:
@@ -57,10 +57,10 @@ func size(bytes int64) string {
 	return fmt.Sprintf("%.1f KiB", float64(bytes)/(1<<10))
 }
 
-// installed gives the commands in a peer's text the name under which the program is installed. The peer calls it peer.
+// installed replaces the command name `peer` in a peer's text with `hearsay`, the name under which the program is installed.
 func installed(text string) string { return strings.ReplaceAll(text, "`peer ", "`hearsay ") }
 
-// sentence makes one of a peer's text.
+// sentence turns a peer's text into a sentence, with a capital letter and a full stop.
 func sentence(text string) string {
 	text = installed(text)
 	if text == "" {
