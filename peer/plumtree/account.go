@@ -12,10 +12,10 @@ import (
 // This file works out which messages this peer is missing. It has no state of its own, and reads that of repair and
 // backfill.
 //
-// - Above our high-water marks, a message is missing if a neighbor offers it.
-// - Below them, awaited holes are missing. An abandoned hole counts too, until we have asked each neighbor for it.
+//   - Above our high-water marks, a message is missing if a neighbor offers it.
+//   - Below them, awaited holes are missing. An abandoned hole counts too, until we have asked each neighbor for it.
 //   - A message that no neighbor offers, but that is known to exist, is expected for 30 seconds after the last news of it.
-// - We learn of messages only from neighbors. So a verdict waits for fresh marks from each neighbor (word.go).
+//   - We learn of messages only from neighbors. So a verdict waits for fresh marks from each neighbor (word.go).
 //   - For two seconds after the start, or after the last link has ended, we may not have found the neighbors that have more.
 
 const (

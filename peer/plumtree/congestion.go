@@ -8,11 +8,12 @@ import (
 // These rules apply when the overlay finds that this peer's own network connection is saturated. All links share that
 // connection, so a duplicate takes bandwidth from other messages.
 //
-//   - It grafts no second source. Only a message that it has dropped, or the next window of a link, is asked for at once.
-//   - It takes the messages after a GAP or FLOOR at once. The missing ones become a hole, so backfill asks for those alone. Where
-//     the origin has no room for a hole, it believes a GAP.
-//   - For that a second neighbor must have announced the message, if there is one. So a forged message cannot move a mark
-//     beyond the true ones.
+//   - The peer does not graft a second source. It immediately requests only a message that it has dropped, or a link's next
+//     send window.
+//   - The peer immediately accepts the messages after a GAP or FLOOR. The missing messages become a hole, so backfill
+//     requests only those. If the origin cannot have another hole, the peer believes a GAP.
+//   - Before it skips ahead like this, a second neighbor must have announced the message, if there is a second neighbor. So a
+//     forged message cannot move a high-water mark beyond the real messages.
 
 const (
 	// congestedFor is how long a congestion report from the overlay stays valid. The overlay repeats the report every

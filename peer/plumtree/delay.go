@@ -20,7 +20,7 @@ const (
 // graftDelay is how long repair waits for an announced message before it grafts. On an idle LAN that is hardly any time. Where
 // the processors are busy, or the tree is deep, messages are late, and early grafts make duplicates and more load.
 //
-//   - It doubles when the tree brings a message that we grafted for, once for each graft.
+//   - The delay doubles when the tree delivers a message that we grafted for, at most once per graft.
 //   - A broken tree is replaced within seven seconds. So if we graft for that long, with no break of two seconds, the tree is
 //     only slow: the delay doubles, plus 30 ms.
 //   - The increase halves every 20 seconds, and ends when our links or the tree change.

@@ -11,12 +11,13 @@ import (
 // flow applies backpressure: it slows publishers down while some peer cannot keep up. So even a burst that is larger than a
 // log loses nothing. The log must only hold what is sent before the HOLD frame arrives, which is a few megabytes per link.
 //
-//   - A link lags when its cursor is a sixteenth of the log behind, and until it is half as far behind. History does not count.
-//   - While a link lags, every other eager link is told HOLD 31. A peer that is told HOLD n tells its other eager links
-//     HOLD n-1, so in a circle the word dies out. HOLD 0 ends it. Only a change is told.
-//   - While a link of ours lags or says HOLD, we are held back ("hold"). All publishers together then publish 1 MiB a second.
-//     Each takes its part, by the number of those that published in the last second.
-//   - Publishers never stop, so a peer that takes nothing, or lies, costs the others little.
+//   - A link starts to lag when its cursor is a sixteenth of the log behind, and stops at half that distance. History does
+//     not count.
+//   - While a link lags, we send HOLD 31 on every other eager link. A peer that receives HOLD n sends HOLD n-1 on its other
+//     eager links, so the signal dies out in a cycle. HOLD 0 ends the backpressure. Only changes are sent.
+//   - While one of our links lags or has sent HOLD, this peer is throttled ("hold"). All publishers together then publish 1
+//     MiB per second. The rate is divided equally among those that published in the last second.
+//   - Publishers never stop completely, so a stalled or lying peer does limited harm to the others.
 type flow struct {
 	*shared
 	push      *push

@@ -12,7 +12,7 @@ import (
 //
 //   - ORIGIN comes before the first frame that names an origin on a link, and CLOCK before a frame with a TIME.
 //   - A TIME cannot lie before the beginning of our clock. The note "earlier" comes before a frame that needs such a time.
-//   - If the far side needs messages that we lack, we say FLOOR while backfill may still bring them, and GAP otherwise.
+//   - If the neighbor needs messages that we lack, we send FLOOR while backfill may still fetch them, and GAP otherwise.
 
 // clockEvery is the interval between CLOCK frames on a busy link. Clocks hardly drift in that time.
 const clockEvery = 100 * time.Millisecond

@@ -11,13 +11,16 @@ import (
 // handoff finds out when a neighbor has our messages, and so when this peer may shut down. It sends no frames of its own. It
 // uses the overlay's pings: a PONG proves that the neighbor has read everything sent before the PING.
 //
-//   - A peer that stops pushes to each neighbor what that lacks, since no other peer may have it. Then it pings the neighbor.
-//   - A neighbor that answers a ping becomes responsible for all before it: if it stops, it hands that on in turn. So we may go
-//     when one neighbor has answered. One that may lack history counts only after its DONE 1.
-//   - A neighbor that says that it stops, too, no longer counts, and is pinged again. Of the two, the lower ID goes first.
-//   - A neighbor is long-running once it has answered a ping that went out when it had run for a second, and it was not stopping.
-//   - A peer is short-lived if it only publishes, or stops within its first second. Its own messages count as sent only when a
-//     long-running neighbor has them. It waits for a younger neighbor to become one, and pings it then.
+//   - A stopping peer pushes to each neighbor the messages that the neighbor lacks, since no other peer may have them. Then
+//     it pings the neighbor.
+//   - A neighbor that answers the ping becomes responsible for all earlier messages: if it stops, it hands them over in turn.
+//     So we may stop once one neighbor has answered. A neighbor that may lack history counts only after its DONE 1.
+//   - A neighbor that announces its own shutdown no longer counts, and is pinged again. Of two stopping peers, the one with
+//     the lower ID stops first.
+//   - A neighbor is long-running once it has answered a ping that was sent after it had run for a second, unless it was
+//     stopping.
+//   - A peer is short-lived if it only publishes, or stops within its first second. Its own messages count as sent only when
+//     a long-running neighbor has them. It waits until a younger neighbor has run long enough, and then pings that neighbor.
 //   - Flush asks for the same confirmation without stopping.
 type handoff struct {
 	*shared

@@ -12,11 +12,12 @@ import (
 // A message is late if it could not be sent because its publisher was down or had no neighbors. Its TIME may then be later
 // than the best estimate of its publish time, so that a wrong clock cannot make a reader skip it (package journal).
 //
-//   - A neighbor confirms our messages with a PONG, once it has been pushed all that it lacked and awaits no history.
-//   - The note "held" says that the MSGs after it are late, and by how much their TIME is later than the best guess. It stands
-//     until the next such note.
-//   - A neighbor of an earlier release gets no such note. So that it lets no message outlive its time to live, it gets a shorter one.
-//   - Each time that a neighbor tells us is dated by the doubts that it has told us.
+//   - A neighbor's PONG confirms our messages, once we have pushed everything that it lacked and it awaits no history.
+//   - The note "held" says that the following MSG frames are late, and how much later their TIME is than the best estimate.
+//     It applies until the next such note.
+//   - A neighbor of an earlier release does not get that note. We shorten the message's TTL instead, so that it still expires
+//     on time there.
+//   - Every timestamp from a neighbor is adjusted by the clock uncertainty that the neighbor has reported (loss.Doubts).
 
 const (
 	// noteHeld is the note that marks late messages. Its Count is 1 for late messages and 0 for others. Its Age is
