@@ -129,6 +129,7 @@ func (l *kafkaLog) takeSend(send *sent) {
 func (l *kafkaLog) takeRecord(r record, poll, before *polled) {
 	s := l.sighting(r)
 	if s == nil {
+		poll.more = true
 		return
 	}
 	if s.poll == nil {
