@@ -115,3 +115,16 @@ func TestChangesOfFiltersNeitherSkipNorRepeatAMessage(t *testing.T) {
 		}
 	})
 }
+
+func TestAnAddedFilterBeginsEvenIfItsMemberNeverWorks(t *testing.T) {
+	s, a, b := newSite(t)
+	old := a.join(Options{Topics: ordersOnly})
+	a.post("1", "orders")
+	s.want(old.take(), "orders 1") // The shard cannot move until this job is confirmed.
+	b.join(Options{Topics: withRefunds}).leave()
+	old.confirm(1)
+	a.post("2", "refunds", "orders")
+	s.want(s.workFor(2*time.Second, old), "orders 2")
+	old.leave()
+	s.want(b.join(Options{Topics: withRefunds}).work(), "refunds 2")
+}
