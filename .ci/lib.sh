@@ -86,9 +86,9 @@ as_images_are_built() {
 # goroutines share most. Nightly they are all but the pure ones, which have no races, and those that only watch other processes.
 with_race() {
 	if nightly; then
-		go list ./... | grep -vE '/(integration|peer/(mesh|overlay|plumtree|trickle|wire|planted)|lab/(internal/lesson|plots|quantity|report|sim|scenario|scenarios|graph))(/|$)'
+		go list ./... | grep -vE '/(integration|internal/core|lab/(internal/lesson|plots|quantity|report|sim|scenario|scenarios|graph))(/|$)'
 	else
-		go list ./... | grep -E '/peer/(node|api|mqtt|cli/internal/consumer|internal/disk)$'
+		go list ./peer/{node,api,mqtt,cli/internal/consumer,internal/shell/disk}   # fails if one of them has moved
 	fi
 }
 without_race() { go list ./... | grep -vFx "$(with_race)"; }

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // The table of metrics is generated from a peer's /metrics: TestTableOfMetrics, in peer/telemetry, checks it.
@@ -103,7 +103,7 @@ func TestReferenceOfSpans(t *testing.T) {
 }
 
 func TestReferenceOfVariables(t *testing.T) {
-	code := sourceOf(t, "peer", "lab")
+	code := sourceOf(t, "peer", "lab", "internal/core")
 	variables := code.arguments("Getenv", "LookupEnv")
 	variables = append(variables, code.literals(`(?:OTEL|PEER|LAB)_[A-Z_]*[A-Z]`)...)
 	variables = append(variables, matches(`\$\{([A-Z_]+)`, read(t, "compose.yaml"))...)
@@ -150,7 +150,7 @@ func TestReferenceOfStatus(t *testing.T) {
 		reasons = append(reasons, string(reason))
 	}
 	wantAll(t, page, "reason", reasons)
-	code := sourceOf(t, "peer")
+	code := sourceOf(t, "peer", "internal/core")
 	wantAll(t, page, "limit", append(code.arguments("limit"), code.keys("Limits")...))
 }
 

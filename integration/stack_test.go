@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/control"
 	"hearsay/peer/api"
 	"hearsay/peer/node"
 	"hearsay/peer/telemetry"
-	"hearsay/peer/wire"
 )
 
 // stack is the project of compose.yaml, running.

@@ -12,6 +12,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/control"
 	"hearsay/lab/graph"
 	"hearsay/lab/internal/maelstrom"
@@ -20,7 +21,6 @@ import (
 	"hearsay/lab/watch"
 	"hearsay/peer/api"
 	"hearsay/peer/units"
-	"hearsay/peer/wire"
 )
 
 // remote is what commands have in common that tell a running lab what to do.

@@ -13,10 +13,10 @@ import (
 
 	"golang.org/x/term"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/replicas"
 	"hearsay/lab/quantity"
-	"hearsay/peer/wire"
 )
 
 // console reads what a person types, and prints what happens above it.

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/core/mesh"
 	"hearsay/lab/plots"
 	"hearsay/lab/quantity"
 	"hearsay/lab/report"
@@ -19,7 +20,6 @@ import (
 	"hearsay/lab/sim/machine"
 	"hearsay/lab/sim/otlp"
 	"hearsay/lab/sim/tell"
-	"hearsay/peer/mesh"
 )
 
 type simCmd struct {

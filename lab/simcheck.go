@@ -10,13 +10,13 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/core/planted"
 	"hearsay/lab/internal/armed"
 	"hearsay/lab/quantity"
 	"hearsay/lab/sim"
 	"hearsay/lab/sim/check"
 	"hearsay/lab/sim/otlp"
 	"hearsay/lab/sim/tell"
-	"hearsay/peer/planted"
 )
 
 type simCheckCmd struct {

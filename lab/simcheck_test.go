@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/core/planted"
 	"hearsay/internal/nightly"
 	"hearsay/lab/sim/check"
-	"hearsay/peer/planted"
 )
 
 func simCheck(t *testing.T, args ...string) (code int, out, err string) {

@@ -17,8 +17,10 @@ import (
 
 // measured lists the folders of the packages that are mutated.
 var measured = []string{
-	"internal/group", "internal/outbox", "internal/readers", "internal/replica", "internal/segment", "peer/internal/lag",
-	"peer/internal/loss", "peer/internal/sessions", "peer/journal", "peer/mqtt/internal/bridging", "peer/mqtt/internal/wills",
+	"internal/core/log/journal", "internal/core/log/loss", "internal/core/log/segment",
+	"internal/core/send/outbox", "internal/core/send/replica",
+	"internal/core/read/group", "internal/core/read/lag", "internal/core/read/readers",
+	"internal/core/mqtt/bridging", "internal/core/mqtt/sessions", "internal/core/mqtt/wills",
 }
 
 func main() {

@@ -16,7 +16,7 @@ import (
 
 // hasRoster reports whether a build's peer keeps the records of machines, as from release 0.6.0 on.
 func (b build) hasRoster() bool {
-	_, err := os.Stat(filepath.Join(b.source, "peer", "internal", "roll"))
+	_, err := os.Stat(filepath.Join(b.source, "peer", "node", "roster.go"))
 	return err == nil
 }
 

@@ -20,7 +20,7 @@ import (
 	"syscall"
 	"time"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // greed is how many links it says it wants.

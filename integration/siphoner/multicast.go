@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/net/ipv4"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // group is where peers announce themselves.

@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strconv"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/fleet"
-	"hearsay/peer/wire"
 )
 
 const TokenHeader = "X-Lab-Token"

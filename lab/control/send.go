@@ -7,12 +7,12 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
 	"hearsay/peer/api"
-	"hearsay/peer/wire"
 )
 
 const (

@@ -5,7 +5,7 @@ package scenario
 import (
 	"testing"
 
-	"hearsay/peer/planted"
+	"hearsay/internal/core/planted"
 )
 
 func TestPlantedAcknowledgementBeforeTheSyncFailsTheShippedBlackout(t *testing.T) {

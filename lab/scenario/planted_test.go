@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"hearsay/peer/planted"
+	"hearsay/internal/core/planted"
 )
 
 // show are the bugs that show in what a scenario can expect, and the expectation that must fail. Of a run in which the

@@ -9,9 +9,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
-	"hearsay/peer/wire"
 )
 
 // What a send says if the file does not tell: a short line, often enough to show each moment of a fault.

@@ -8,9 +8,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
-	"hearsay/peer/wire"
 )
 
 const (

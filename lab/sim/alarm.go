@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/peer/journal"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/wire"
 )
 
 // The judge of gaps: a reader that lacks nothing is told of none, where the mesh can plainly tell that.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/outbox"
+	"hearsay/internal/core/send/outbox"
 )
 
 // A sender that waits for the copies of several messages at once, as SendAll and imports do in package node.

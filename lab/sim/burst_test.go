@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/plumtree"
+	"hearsay/internal/core/plumtree"
 )
 
 // TestABurstComesOnce has all peers speak at once, faster than their links carry it. What waits in the queues of the tree is

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/internal/readers"
-	"hearsay/peer/journal"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/read/readers"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
 )
 
 // consumer reads orders through a feed, as an MQTT session does, and is its own judge.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"net/netip"
 
-	"hearsay/peer/mesh"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/mesh"
+	"hearsay/internal/core/wire"
 )
 
 // waves is in how many groups the receivers of a multicast hear it. Each at its own time would take too many events.

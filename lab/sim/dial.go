@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 type dial struct {

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"time"
 
-	files "hearsay/internal/segment"
-	"hearsay/peer/journal"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/log/journal"
+	files "hearsay/internal/core/log/segment"
+	"hearsay/internal/core/wire"
 )
 
 // disk is a host's data folder. A power cut keeps what was synced, and a random part of the rest.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/core/mesh"
+	"hearsay/internal/core/wire"
 	"hearsay/lab/quantity"
-	"hearsay/peer/mesh"
-	"hearsay/peer/wire"
 )
 
 // pair is two hosts by number, in the direction in which something travels.

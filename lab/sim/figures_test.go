@@ -1,7 +1,7 @@
 package sim
 
 import (
-	"hearsay/peer/journal"
+	"hearsay/internal/core/log/journal"
 	"testing"
 	"time"
 )

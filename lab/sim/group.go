@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"hearsay/internal/group"
-	"hearsay/internal/outbox"
-	"hearsay/peer/journal"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/read/group"
+	"hearsay/internal/core/send/outbox"
 )
 
 // A host drives the peers' own rules for consumer groups, as package node does. worker.go has the programs of the fault search.

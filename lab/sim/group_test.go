@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/internal/group"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/read/group"
+	"hearsay/internal/core/wire"
 )
 
 // twoStarts is a group that began at one peer, and later at another that was cut off.

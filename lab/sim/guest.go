@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/peer/overlay"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/wire"
 )
 
 // guestKnownAfter is when a peer knows that a neighbor cannot be dialled: a dial-back takes a second, on a clock that may run

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // The judges of "I have everything" compare a peer with what others had at an earlier time. They note each arrival themselves.

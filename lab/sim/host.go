@@ -8,13 +8,13 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/internal/readers"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/mesh"
+	"hearsay/internal/core/read/readers"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
 	"hearsay/lab/quantity"
-	"hearsay/peer/journal"
-	"hearsay/peer/mesh"
-	"hearsay/peer/overlay"
-	"hearsay/peer/wire"
 )
 
 // Host is a machine with one peer, which may be started many times. Each run has an ID of its own.

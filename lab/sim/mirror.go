@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/peer/journal"
+	"hearsay/internal/core/log/journal"
 )
 
 // mirror is a program that keeps a copy of all values, and moves from peer to peer. Like `peer listen --current --resume`, it

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/outbox"
+	"hearsay/internal/core/send/outbox"
 )
 
 // The judge of senders that use ids, and wait for copies.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/internal/outbox"
+	"hearsay/internal/core/send/outbox"
 )
 
 // lostWithThePublisher destroys a publisher at one of its acknowledgements, in a blackout of all peers. It returns how many

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/outbox"
+	"hearsay/internal/core/mesh"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
 	"hearsay/lab/quantity"
-	"hearsay/peer/mesh"
-	"hearsay/peer/wire"
 )
 
 // A host sends through the peers' own outbox, as package node does. The judges learn of a message when that publishes it.

@@ -7,10 +7,10 @@ import (
 	"sort"
 	"time"
 
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/wire"
 	"hearsay/lab/quantity"
-	"hearsay/peer/journal"
-	"hearsay/peer/overlay"
-	"hearsay/peer/wire"
 )
 
 // What is owed to whom, as the promises have it: a message goes to every peer that was started before it was

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/internal/outbox"
+	"hearsay/internal/core/send/outbox"
 )
 
 // peers starts some on a LAN and lets them mesh.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // slowest notes how long messages take.

@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // pipe is one direction of a connection, and what is under way in it. Bytes never overtake one another.

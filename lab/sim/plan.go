@@ -6,8 +6,8 @@ import (
 	"math"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/quantity"
-	"hearsay/peer/wire"
 )
 
 // Plan is one run: a mesh forms, one peer speaks, something breaks, the mesh heals while people go on talking,

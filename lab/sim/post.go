@@ -3,9 +3,9 @@ package sim
 import (
 	"errors"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/journal"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
 )
 
 // ErrValuesUnknown is returned for a value that is set at a peer which still waits for the values of the mesh. Try again soon.

@@ -7,12 +7,12 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"hearsay/internal/outbox"
-	files "hearsay/internal/segment"
+	"hearsay/internal/core/log/journal"
+	files "hearsay/internal/core/log/segment"
+	"hearsay/internal/core/mesh"
+	"hearsay/internal/core/planted"
+	"hearsay/internal/core/send/outbox"
 	"hearsay/lab/quantity"
-	"hearsay/peer/journal"
-	"hearsay/peer/mesh"
-	"hearsay/peer/planted"
 )
 
 // A host with Options.Data does what package node does with a data folder: it restores its log when it starts, and drives the

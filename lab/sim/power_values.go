@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"hearsay/peer/journal"
-	"hearsay/peer/mesh"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/mesh"
 )
 
 // A host with a disk has a second folder for its values, which fails and fills with the first.

@@ -7,11 +7,11 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/internal/presence"
-	"hearsay/peer/journal"
-	"hearsay/peer/mesh"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/member/presence"
+	"hearsay/internal/core/mesh"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
 )
 
 // The judge of presence.

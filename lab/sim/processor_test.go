@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/core/plumtree"
+	"hearsay/internal/core/wire"
 	"hearsay/lab/quantity"
-	"hearsay/peer/plumtree"
-	"hearsay/peer/wire"
 )
 
 // The rules for a flood on a shared processor, for each million deliveries. A mesh that blames its lines changes parents and

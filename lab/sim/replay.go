@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/readers"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/read/readers"
+	"hearsay/internal/core/wire"
 )
 
 // The judge of reads by time: each ends, and has all messages of its time or says that it may not.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/outbox"
+	"hearsay/internal/core/send/outbox"
 )
 
 // Sender is a short-lived program that starts a peer, publishes one message and closes the peer again.

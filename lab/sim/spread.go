@@ -5,9 +5,9 @@ import (
 	"strconv"
 	"time"
 
-	"hearsay/internal/outbox"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
 	"hearsay/lab/quantity"
-	"hearsay/peer/wire"
 )
 
 // This file has a run's kept values and transient messages. One peer publishes them while nothing is broken, and a survivor does

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/wire"
 	"hearsay/lab/quantity"
-	"hearsay/peer/journal"
-	"hearsay/peer/wire"
 )
 
 // steady is messages of one peer at an even pace. The first of them let the tree form, and are not counted.

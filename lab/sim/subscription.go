@@ -1,8 +1,8 @@
 package sim
 
 import (
-	"hearsay/internal/readers"
-	"hearsay/peer/journal"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/read/readers"
 )
 
 // Subscription is a reader at a peer, with the same rules as a subscription of package node. It gets the peer's own messages

@@ -3,7 +3,7 @@ package sim
 import (
 	"time"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // Tap is told of everything that crosses the network. It must not call the World, and so cannot change a run.

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/journal"
-	"hearsay/peer/mesh"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/mesh"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
 )
 
 // The judge of transient messages. They are not in the ledger, so all its rules hold as if they did not exist.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/peer/journal"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/wire"
 )
 
 // The judge of kept values. It has its own record of every write, and orders them itself.

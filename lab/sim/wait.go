@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/lack"
-	files "hearsay/internal/segment"
+	"hearsay/internal/core/log/lack"
+	files "hearsay/internal/core/log/segment"
 	"hearsay/lab/quantity"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/group"
-	"hearsay/peer/journal"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/read/group"
 )
 
 // pausedPoll is how often a worker whose machine is paused looks whether it may go on.

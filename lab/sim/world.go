@@ -18,14 +18,14 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/outbox"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/mesh"
+	"hearsay/internal/core/plumtree"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
 	"hearsay/lab/internal/armed"
 	"hearsay/lab/quantity"
-	"hearsay/peer/journal"
-	"hearsay/peer/mesh"
-	"hearsay/peer/overlay"
-	"hearsay/peer/plumtree"
-	"hearsay/peer/wire"
 )
 
 // epoch is when virtual time begins; any instant does.

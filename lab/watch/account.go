@@ -4,8 +4,8 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/quantity"
-	"hearsay/peer/wire"
 )
 
 type Account struct {

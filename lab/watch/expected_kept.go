@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/core/mesh"
 	"hearsay/lab/fleet"
-	"hearsay/peer/mesh"
 )
 
 // keeping says which peers still retain a message for peers that missed it, and until when.

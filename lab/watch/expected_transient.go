@@ -1,6 +1,6 @@
 package watch
 
-import "hearsay/peer/mesh"
+import "hearsay/internal/core/mesh"
 
 // Transient messages are tracked like events (ordinary messages). They count in none of the figures for events, because their
 // delivery is not guaranteed. A message with a time to live is expected until that time ends. After that no reader receives

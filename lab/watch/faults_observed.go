@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
-	"hearsay/peer/wire"
 )
 
 // The lab observes some faults that it did not inject, such as a `docker kill`. It learns of them late, often after the peer's

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/peer/mesh"
+	"hearsay/internal/core/mesh"
 )
 
 // inventory is the part of the Model that says which peers have a message now. A delivery shows only that a peer once had it.

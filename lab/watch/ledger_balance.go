@@ -3,7 +3,7 @@ package watch
 import (
 	"slices"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // Balance holds the lab's message counts for the current run of one peer. The peer's own counters must agree with them.

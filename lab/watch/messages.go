@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
-	"hearsay/peer/wire"
 )
 
 // messageLog is the part of the Model that remembers the newest messages, and which of them are open. The ledger fills in the

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // roster is the part of the Model that knows the peers: their places, their runs, and what each reports about itself and its

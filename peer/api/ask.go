@@ -10,10 +10,10 @@ import (
 	"net/url"
 	"time"
 
-	"hearsay/peer/internal/unanswered"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/diag/unanswered"
 	"hearsay/peer/node"
 	"hearsay/peer/units"
-	"hearsay/peer/wire"
 )
 
 // queryTimeout returns the timeout parameter of query, or usual if there is none.

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 func TestAClientAsksAndAnotherReplies(t *testing.T) {

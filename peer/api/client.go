@@ -16,9 +16,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // Client talks to a running peer.

@@ -15,8 +15,8 @@ import (
 	"strconv"
 	"time"
 
-	"hearsay/peer/internal/correlation"
-	"hearsay/peer/internal/tracing"
+	"hearsay/peer/internal/format/correlation"
+	"hearsay/peer/internal/format/tracing"
 	"hearsay/peer/node"
 )
 

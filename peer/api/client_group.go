@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"hearsay/peer/internal/lag"
+	"hearsay/internal/core/read/lag"
 	"hearsay/peer/node"
 )
 

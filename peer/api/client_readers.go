@@ -10,7 +10,7 @@ import (
 	"net/url"
 	"time"
 
-	"hearsay/peer/internal/lag"
+	"hearsay/internal/core/read/lag"
 	"hearsay/peer/node"
 )
 

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"hearsay/peer/internal/unanswered"
+	"hearsay/peer/internal/diag/unanswered"
 	"hearsay/peer/node"
 )
 

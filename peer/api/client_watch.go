@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"hearsay/internal/outbox"
+	"hearsay/internal/core/send/outbox"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"time"
 
-	"hearsay/peer/internal/ttl"
+	"hearsay/peer/internal/format/ttl"
 	"hearsay/peer/node"
 )
 

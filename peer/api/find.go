@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/peer/internal/socket"
+	"hearsay/peer/internal/sys/socket"
 )
 
 // answersWithin is how long a peer may take to accept a connection from its own machine.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"hearsay/peer/internal/crossing"
+	"hearsay/internal/core/log/crossing"
 	"hearsay/peer/node"
 )
 

@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/peer/internal/importline"
+	"hearsay/peer/internal/format/importline"
 	"hearsay/peer/node"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/peer/internal/importline"
+	"hearsay/peer/internal/format/importline"
 	"hearsay/peer/node"
 )
 

@@ -20,8 +20,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // openAPI is the part of docs/reference/openapi.yaml that these tests compare with the server.

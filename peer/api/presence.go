@@ -11,8 +11,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // Token is a name that a running program holds.

@@ -4,7 +4,7 @@ import (
 	"io"
 	"time"
 
-	"hearsay/peer/journal"
+	"hearsay/internal/core/log/journal"
 	"hearsay/peer/node"
 )
 

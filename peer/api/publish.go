@@ -13,8 +13,8 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 	"strconv"
 	"strings"
 
-	"hearsay/peer/internal/copies"
-	"hearsay/peer/internal/ttl"
+	"hearsay/peer/internal/format/copies"
+	"hearsay/peer/internal/format/ttl"
 	"hearsay/peer/node"
 	"hearsay/peer/units"
 )

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/peer/internal/lag"
+	"hearsay/internal/core/read/lag"
 	"hearsay/peer/node"
 )
 

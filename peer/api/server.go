@@ -19,9 +19,9 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"hearsay/peer/internal/doctor"
+	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 const (

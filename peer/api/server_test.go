@@ -17,11 +17,11 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/internal/nightly"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
-	"hearsay/peer/wire"
 )
 
 // serve starts a node without multicast, and its API.

@@ -10,7 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"hearsay/peer/internal/socket"
+	"hearsay/peer/internal/sys/socket"
 )
 
 // SocketName is the name of the default socket of the first peer in a folder.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/peer/journal"
+	"hearsay/internal/core/log/journal"
 	"hearsay/peer/node"
 )
 

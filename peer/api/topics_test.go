@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/journal"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 func must(t testing.TB, err error) {

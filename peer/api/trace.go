@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"hearsay/peer/internal/tracing"
+	"hearsay/peer/internal/format/tracing"
 )
 
 const (

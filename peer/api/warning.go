@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/peer/internal/hint"
+	"hearsay/peer/internal/diag/hint"
 	"hearsay/peer/node"
 )
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/internal/lack"
-	"hearsay/peer/internal/moment"
+	"hearsay/internal/core/log/lack"
+	"hearsay/peer/internal/format/moment"
 	"hearsay/peer/node"
 	"hearsay/peer/units"
 )

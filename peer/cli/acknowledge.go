@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"hearsay/peer/internal/copies"
+	"hearsay/peer/internal/format/copies"
 	"hearsay/peer/node"
 )
 

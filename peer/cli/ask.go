@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/core/doctor"
 	"hearsay/peer/api"
-	"hearsay/peer/internal/doctor"
 	"hearsay/peer/node"
 )
 

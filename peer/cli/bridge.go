@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"hearsay/peer/internal/doctor"
+	"hearsay/internal/core/doctor"
 	"hearsay/peer/mqtt"
 	"hearsay/peer/node"
 )

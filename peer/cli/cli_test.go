@@ -19,10 +19,10 @@ import (
 	"time"
 	"unicode"
 
+	"hearsay/internal/core/wire"
 	"hearsay/internal/nightly"
 	"hearsay/peer/api"
 	"hearsay/peer/telemetry"
-	"hearsay/peer/wire"
 )
 
 // The test binary is also the program: with this variable it runs as `peer`.

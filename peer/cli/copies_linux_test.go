@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"hearsay/peer/api"
-	"hearsay/peer/internal/importline"
+	"hearsay/peer/internal/format/importline"
 )
 
 func TestARepeatedImportWithKeysDoublesNothing(t *testing.T) {

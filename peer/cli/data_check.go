@@ -9,7 +9,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"hearsay/internal/segment"
+	"hearsay/internal/core/log/segment"
 	"hearsay/peer/api"
 )
 

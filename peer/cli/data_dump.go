@@ -5,11 +5,11 @@ import (
 	"cmp"
 	"fmt"
 
-	"hearsay/internal/segment"
+	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
-	"hearsay/peer/internal/disk"
+	"hearsay/peer/internal/shell/disk"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // dataDumpCmd prints the messages of a data folder.

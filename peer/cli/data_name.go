@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"hearsay/internal/segment"
-	"hearsay/peer/internal/disk"
+	"hearsay/internal/core/log/segment"
+	"hearsay/peer/internal/shell/disk"
 )
 
 // dataCmd looks into a data folder, without starting a peer.

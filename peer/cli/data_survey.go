@@ -6,8 +6,8 @@ import (
 	"io/fs"
 	"log/slog"
 
-	"hearsay/peer/internal/disk"
-	"hearsay/peer/internal/doctor"
+	"hearsay/internal/core/doctor"
+	"hearsay/peer/internal/shell/disk"
 )
 
 // surveyData looks at the data folder, once nameData has named it.

@@ -12,11 +12,11 @@ import (
 	"slices"
 	"strings"
 
-	"hearsay/internal/segment"
-	"hearsay/peer/internal/disk"
-	"hearsay/peer/internal/valuefile"
-	"hearsay/peer/internal/values"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/kv/valuefile"
+	"hearsay/internal/core/kv/values"
+	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/shell/disk"
 )
 
 // valueContent is what the files of values in a data folder hold.

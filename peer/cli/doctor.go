@@ -17,8 +17,8 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"hearsay/internal/core/doctor"
 	"hearsay/peer/cli/internal/probe"
-	"hearsay/peer/internal/doctor"
 	"hearsay/peer/telemetry"
 )
 

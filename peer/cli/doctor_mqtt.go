@@ -8,7 +8,7 @@ import (
 	"net"
 	"strings"
 
-	"hearsay/peer/internal/doctor"
+	"hearsay/internal/core/doctor"
 	"hearsay/peer/node"
 )
 

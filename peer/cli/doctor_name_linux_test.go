@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/peer/internal/doctor"
+	"hearsay/internal/core/doctor"
 )
 
 func TestTheDoctorCallsTheProgramByItsName(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"hearsay/internal/core/doctor"
 	"hearsay/peer/cli/internal/bookmark"
-	"hearsay/peer/internal/doctor"
 )
 
 // checkPaths looks at the files that a peer would write. It makes, changes and locks nothing.

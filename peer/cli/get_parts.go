@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"hearsay/peer/api"
-	"hearsay/peer/internal/parts"
+	"hearsay/peer/internal/format/parts"
 )
 
 // wholePayload is that of a value, also if an MQTT client has published it in parts.

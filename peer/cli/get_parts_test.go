@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/peer/internal/parts"
+	"hearsay/peer/internal/format/parts"
 )
 
 func TestALargeMQTTPayloadIsExportedImportedAndReadWhole(t *testing.T) {

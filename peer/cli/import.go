@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"hearsay/peer/api"
-	"hearsay/peer/internal/importline"
+	"hearsay/peer/internal/format/importline"
 	"hearsay/peer/node"
 )
 

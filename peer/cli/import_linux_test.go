@@ -17,7 +17,7 @@ import (
 	"unicode/utf16"
 
 	"hearsay/peer/api"
-	"hearsay/peer/internal/importline"
+	"hearsay/peer/internal/format/importline"
 )
 
 func setLine(topic, text string) string {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // sendTo runs `peer send` against an API that only records, and returns the bodies that it got.

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
-	"hearsay/peer/wire"
 )
 
 func callAs(name string, args ...string) (code int, output string) {

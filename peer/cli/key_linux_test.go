@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 func TestReadersSeeTheSendersID(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"io"
 	"log/slog"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // publishLines publishes each line of in. Its end is not the peer's. A line that is too long is named

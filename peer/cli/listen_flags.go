@@ -10,9 +10,9 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"hearsay/internal/core/read/lag"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/cli/internal/consumer"
-	"hearsay/peer/internal/lag"
-	"hearsay/peer/wire"
 )
 
 // filters are those of --topic and of the arguments.

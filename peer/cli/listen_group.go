@@ -7,7 +7,7 @@ import (
 	"log/slog"
 	"os"
 
-	"hearsay/internal/group"
+	"hearsay/internal/core/read/group"
 	"hearsay/peer/node"
 )
 

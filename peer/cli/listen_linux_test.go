@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"testing"
 
+	"hearsay/internal/core/log/journal"
 	"hearsay/peer/cli/internal/bookmark"
-	"hearsay/peer/journal"
 )
 
 // listen returns when the command reads.

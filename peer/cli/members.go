@@ -11,9 +11,9 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"hearsay/internal/core/doctor"
 	"hearsay/internal/paste"
 	"hearsay/peer/api"
-	"hearsay/peer/internal/doctor"
 	"hearsay/peer/node"
 )
 

@@ -3,7 +3,7 @@ package cli
 import (
 	"testing"
 
-	"hearsay/peer/internal/values"
+	"hearsay/internal/core/kv/values"
 	"hearsay/peer/node"
 )
 

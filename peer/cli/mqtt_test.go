@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/internal/access"
+	"hearsay/peer/internal/format/access"
 )
 
 func TestPasswdSetsAndRemovesAUser(t *testing.T) {

@@ -9,10 +9,10 @@ import (
 	"os"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
 	"hearsay/peer/node"
 	"hearsay/peer/telemetry"
-	"hearsay/peer/wire"
 )
 
 // joining is what a peer needs to know that joins a mesh for one message.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
-	"hearsay/peer/wire"
 )
 
 // onceListener starts a peer, and returns it with the arguments that send to it.

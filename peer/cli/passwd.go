@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/term"
 
-	"hearsay/peer/internal/access"
+	"hearsay/peer/internal/format/access"
 )
 
 // maxPassword bounds what is read as one. MQTT could not carry a longer one beside the rest of CONNECT.

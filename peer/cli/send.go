@@ -10,11 +10,11 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
-	"hearsay/peer/internal/hint"
-	"hearsay/peer/internal/ttl"
+	"hearsay/peer/internal/diag/hint"
+	"hearsay/peer/internal/format/ttl"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // sendCmd publishes a text at a running peer.

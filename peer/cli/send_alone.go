@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/internal/core/doctor"
 	"hearsay/peer/api"
-	"hearsay/peer/internal/doctor"
 	"hearsay/peer/node"
 )
 

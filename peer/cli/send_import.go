@@ -9,7 +9,7 @@ import (
 	"io"
 
 	"hearsay/peer/api"
-	"hearsay/peer/internal/importline"
+	"hearsay/peer/internal/format/importline"
 )
 
 // importChunkBytes is the most that is read at once.

@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 func TestValuesAreSetReadAndDeleted(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 	"net/http"
 	"sort"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // chunksAhead is how many chunks, of 64 KiB at most, are read while a batch is under way. Beyond that the input waits.

@@ -16,7 +16,7 @@ import (
 
 	"hearsay/peer/api"
 	"hearsay/peer/cli/internal/systemd"
-	"hearsay/peer/internal/socket"
+	"hearsay/peer/internal/sys/socket"
 	"hearsay/peer/node"
 )
 

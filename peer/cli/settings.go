@@ -14,8 +14,8 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"hearsay/internal/core/doctor"
 	"hearsay/peer/cli/internal/envfile"
-	"hearsay/peer/internal/doctor"
 )
 
 // maxSettings bounds a settings file, so that a wrong path such as /dev/zero is an error.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"hearsay/peer/internal/disk"
+	"hearsay/peer/internal/shell/disk"
 )
 
 // programPrefix is what people put before a variable who know the program as hearsay.

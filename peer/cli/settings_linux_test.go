@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/peer/internal/doctor"
+	"hearsay/internal/core/doctor"
 )
 
 func settingsFile(t *testing.T, text string) string {

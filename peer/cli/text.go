@@ -10,7 +10,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // maxInput bounds what is read for one message: the longest body in UTF-16, with a byte order mark and CRLF.

@@ -6,9 +6,9 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"hearsay/peer/internal/hint"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/diag/hint"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // exactTexts are the values of a flag that may be repeated. The parser's own lists are split at commas, and have U+FFFD

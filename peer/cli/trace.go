@@ -4,7 +4,7 @@ import (
 	"context"
 	"os"
 
-	"hearsay/peer/internal/tracing"
+	"hearsay/peer/internal/format/tracing"
 )
 
 // callersTrace has the W3C context of TRACEPARENT, TRACESTATE and BAGGAGE. What is not valid is ignored, as the API ignores it.

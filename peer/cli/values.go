@@ -12,8 +12,8 @@ import (
 	"github.com/alecthomas/kong"
 	"golang.org/x/text/unicode/norm"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/units"
-	"hearsay/peer/wire"
 )
 
 // Units has a command line read durations and switches by package units. The peer and the lab share it.

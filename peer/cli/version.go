@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"runtime/debug"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // release is the number of the release that this source is, or will be. The Makefile reads it from this line.

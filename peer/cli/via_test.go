@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
-	"hearsay/peer/wire"
 )
 
 // Two peers of one machine have different names, by which a command finds the one that it wants.

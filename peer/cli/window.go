@@ -7,7 +7,7 @@ import (
 	"time"
 	_ "time/tzdata" // the image has no zone files
 
-	"hearsay/peer/internal/moment"
+	"hearsay/peer/internal/format/moment"
 )
 
 // window is what --since and --until say.

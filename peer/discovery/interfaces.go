@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"hearsay/peer/internal/iface"
+	"hearsay/peer/internal/sys/iface"
 )
 
 // Interface is one on which the group is joined.

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // MaxTargets is how many items a join list may have. A name can stand for any number of peers, so

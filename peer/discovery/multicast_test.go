@@ -15,7 +15,7 @@ import (
 	"go.uber.org/goleak"
 	"golang.org/x/net/ipv4"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 func TestMain(m *testing.M) {

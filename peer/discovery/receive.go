@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/net/ipv4"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // readPause is how long a reader rests after an error that is not ours, so that an error that stays

@@ -7,7 +7,7 @@ import (
 	"net/netip"
 	"time"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // sendTimeout is how long a call may wait for room in the kernel's buffer, so that a network card that

@@ -1,6 +1,6 @@
 package hook
 
-import "hearsay/peer/wire"
+import "hearsay/internal/core/wire"
 
 // Admit records which peer dialled this incoming connection, as given in its HELLO. It reports whether the lab's fault rules
 // allow traffic from that peer. The node calls it during the handshake.

@@ -7,10 +7,10 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/discovery"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 const (

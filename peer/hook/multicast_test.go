@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/discovery"
-	"hearsay/peer/wire"
 )
 
 // fakeGroup is a group of one, by hand.

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // LookEvery is how often an onlooker is to look at its peer's status: an eye's delay, at a thousandth of a core.

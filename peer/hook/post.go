@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // Values is the reply to DoValues: one page of a peer's kept values, sorted by topic.

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // The announcement of a keyed peer has a second line:

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 var (

@@ -12,7 +12,7 @@ import (
 	"math/big"
 	"time"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // A certificate carries the public key of one process and, for each key that the process holds, a voucher: the MAC of

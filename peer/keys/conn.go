@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // handshakeFor is how long the TLS handshake may take. On a LAN it takes a few milliseconds.

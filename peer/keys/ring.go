@@ -11,7 +11,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // Ring is one process's keys and identity. Its methods may be called from several goroutines at once.

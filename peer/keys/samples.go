@@ -5,7 +5,7 @@ import (
 	"net"
 	"time"
 
-	"hearsay/peer/internal/gauge"
+	"hearsay/internal/core/member/gauge"
 )
 
 // maxSamples is the maximum number of socket reads that are recorded during one Conn.Read. A full TLS record spans twelve

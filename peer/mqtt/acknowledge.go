@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"errors"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/send/outbox"
 	"hearsay/peer/node"
 )
 

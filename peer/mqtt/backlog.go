@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/internal/topic"
-	"hearsay/peer/mqtt/internal/wills"
+	"hearsay/internal/core/log/topic"
+	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/internal/core/mqtt/wills"
 	"hearsay/peer/node"
 )
 

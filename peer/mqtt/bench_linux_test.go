@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/packet"
 )
 
 const (

@@ -9,14 +9,14 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/peer/internal/parts"
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/internal/values"
-	"hearsay/peer/mqtt/internal/dating"
-	"hearsay/peer/mqtt/internal/incoming"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/kv/values"
+	"hearsay/internal/core/mqtt/dating"
+	"hearsay/internal/core/mqtt/incoming"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/format/parts"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // This file serves the bridge of another broker, such as Mosquitto, by the rules of package incoming.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"hearsay/peer/mqtt/internal/bridging"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/bridging"
+	"hearsay/internal/core/mqtt/packet"
 )
 
 // This file hands the far end's answers to the window, and carries out what the window decides.

@@ -11,9 +11,9 @@ import (
 	"slices"
 	"strings"
 
-	"hearsay/peer/internal/lag"
-	"hearsay/peer/mqtt/internal/bridging"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/bridging"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/read/lag"
 	"hearsay/peer/node"
 )
 

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
-	"hearsay/peer/mqtt/internal/bridging"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/bridging"
+	"hearsay/internal/core/mqtt/packet"
 )
 
 // slowestLine is the rate, in bytes a second, at which a large message may be on its way before silence counts as a broken line.

@@ -14,9 +14,9 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/peer/mqtt/internal/bridging"
-	"hearsay/peer/mqtt/internal/lineage"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/bridging"
+	"hearsay/internal/core/mqtt/lineage"
+	"hearsay/internal/core/mqtt/packet"
 )
 
 const (

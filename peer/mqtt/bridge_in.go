@@ -6,11 +6,11 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/internal/values"
-	"hearsay/peer/mqtt/internal/bridging"
-	"hearsay/peer/mqtt/internal/packet"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/kv/values"
+	"hearsay/internal/core/mqtt/bridging"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/internal/core/wire"
 )
 
 // bridgeTopics begins the hidden value that has the filters of a bridge's session, one in a line. By it any peer of the site knows

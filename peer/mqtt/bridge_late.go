@@ -3,7 +3,7 @@ package mqtt
 import (
 	"time"
 
-	"hearsay/peer/mqtt/internal/bridging"
+	"hearsay/internal/core/mqtt/bridging"
 )
 
 // This file keeps a foreign broker's retained messages right when this peer has been paused or partitioned.

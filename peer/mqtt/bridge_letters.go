@@ -8,13 +8,13 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/internal/crossing"
-	"hearsay/peer/internal/deadletter"
-	"hearsay/peer/mqtt/internal/bridging"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/log/crossing"
+	"hearsay/internal/core/mqtt/bridging"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/format/deadletter"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // This file stores the events that cannot cross as dead letters. A value needs no letter, because its writing site still has it and

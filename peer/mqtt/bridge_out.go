@@ -6,8 +6,8 @@ import (
 	"math"
 	"time"
 
-	"hearsay/peer/mqtt/internal/bridging"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/bridging"
+	"hearsay/internal/core/mqtt/packet"
 	"hearsay/peer/node"
 )
 

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/peer/internal/doctor"
-	"hearsay/peer/mqtt/internal/bridging"
+	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/mqtt/bridging"
 	"hearsay/peer/node"
 )
 

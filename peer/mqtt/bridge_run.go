@@ -11,10 +11,10 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/internal/group"
-	"hearsay/peer/internal/lag"
-	"hearsay/peer/mqtt/internal/bridging"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/bridging"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/read/group"
+	"hearsay/internal/core/read/lag"
 	"hearsay/peer/node"
 )
 

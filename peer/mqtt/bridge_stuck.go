@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/peer/internal/doctor"
+	"hearsay/internal/core/doctor"
 	"hearsay/peer/node"
 )
 

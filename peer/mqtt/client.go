@@ -8,12 +8,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/peer/internal/access"
-	"hearsay/peer/internal/quickio"
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/mqtt/internal/dating"
-	"hearsay/peer/mqtt/internal/packet"
-	"hearsay/peer/mqtt/internal/roster"
+	"hearsay/internal/core/mqtt/dating"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/roster"
+	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/peer/internal/format/access"
+	"hearsay/peer/internal/sys/quickio"
 	"hearsay/peer/node"
 )
 

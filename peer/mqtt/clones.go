@@ -11,8 +11,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"hearsay/peer/mqtt/internal/bridging"
-	"hearsay/peer/mqtt/internal/lineage"
+	"hearsay/internal/core/mqtt/bridging"
+	"hearsay/internal/core/mqtt/lineage"
 )
 
 // This file notices when a clone of a data folder has taken events that were meant for the original site.

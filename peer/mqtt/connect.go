@@ -8,10 +8,10 @@ import (
 	"strconv"
 	"time"
 
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/mqtt/internal/dating"
-	"hearsay/peer/mqtt/internal/packet"
-	"hearsay/peer/mqtt/internal/roster"
+	"hearsay/internal/core/mqtt/dating"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/roster"
+	"hearsay/internal/core/mqtt/sessions"
 )
 
 const (

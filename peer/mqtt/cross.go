@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/peer/internal/crossing"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/log/crossing"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // This file has a message leave its site, from a bridge or from the server at its far end. Package bridging has the rules.

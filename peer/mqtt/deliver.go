@@ -7,13 +7,13 @@ import (
 	"strconv"
 	"time"
 
-	"hearsay/peer/internal/access"
-	"hearsay/peer/internal/attempt"
-	"hearsay/peer/internal/parts"
-	"hearsay/peer/mqtt/internal/bridging"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/bridging"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/diag/attempt"
+	"hearsay/peer/internal/format/access"
+	"hearsay/peer/internal/format/parts"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // missedProperty tells a client of MQTT 5 how many messages it has missed, or "unknown".

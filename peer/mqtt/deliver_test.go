@@ -11,15 +11,15 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/mesh"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/plumtree"
+	"hearsay/internal/core/wire"
 	"hearsay/internal/nightly"
-	"hearsay/peer/internal/attempt"
-	"hearsay/peer/internal/parts"
-	"hearsay/peer/mesh"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/peer/internal/diag/attempt"
+	"hearsay/peer/internal/format/parts"
 	"hearsay/peer/node"
-	"hearsay/peer/overlay"
-	"hearsay/peer/plumtree"
-	"hearsay/peer/wire"
 )
 
 func TestEveryQoSCrossesPeersAndSubscribersGetOneAtMost(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/packet"
 )
 
 // device is a client that says what a test tells it to.

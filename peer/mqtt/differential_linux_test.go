@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/nightly"
-	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
 )
 

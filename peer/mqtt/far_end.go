@@ -6,13 +6,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/internal/readers"
-	"hearsay/peer/internal/access"
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/mqtt/internal/bridging"
-	"hearsay/peer/mqtt/internal/lineage"
-	"hearsay/peer/mqtt/internal/packet"
-	"hearsay/peer/mqtt/internal/roster"
+	"hearsay/internal/core/mqtt/bridging"
+	"hearsay/internal/core/mqtt/lineage"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/roster"
+	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/internal/core/read/readers"
+	"hearsay/peer/internal/format/access"
 	"hearsay/peer/node"
 )
 

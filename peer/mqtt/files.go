@@ -9,7 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"hearsay/peer/internal/access"
+	"hearsay/peer/internal/format/access"
 	"hearsay/peer/node"
 )
 

@@ -4,12 +4,12 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/readers"
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/internal/topic"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/log/topic"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/internal/core/read/readers"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 const (

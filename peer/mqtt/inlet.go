@@ -9,14 +9,14 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/internal/crossing"
-	"hearsay/peer/internal/doctor"
-	"hearsay/peer/internal/values"
-	"hearsay/peer/mqtt/internal/bridging"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/kv/values"
+	"hearsay/internal/core/log/crossing"
+	"hearsay/internal/core/mqtt/bridging"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // errKnown is for a value that does not replace the one that is here.

@@ -14,8 +14,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // lan is peers with MQTT servers, in memory and in virtual time.

@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/internal/deadletter"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/format/deadletter"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // postFrom returns a message as the post from which its dead letter is made.

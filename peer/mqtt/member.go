@@ -8,11 +8,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/internal/group"
-	"hearsay/peer/internal/access"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/read/group"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/format/access"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 const (

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/peer/internal/correlation"
-	"hearsay/peer/internal/crossing"
-	"hearsay/peer/internal/values"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/kv/values"
+	"hearsay/internal/core/log/crossing"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/format/correlation"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 const (

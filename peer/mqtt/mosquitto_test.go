@@ -11,11 +11,11 @@ import (
 
 	"github.com/coder/websocket"
 
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/mqtt/internal/packet"
-	"hearsay/peer/mqtt/internal/wills"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/internal/core/mqtt/wills"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 func TestABegunDeliveryIsRepeatedWithItsPacketIDAlsoAfterUnsubscribe(t *testing.T) {

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/readers"
+	"hearsay/internal/core/read/readers"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // Events and transient messages have no order between them. Only a will gets one: it names its client's last message in the other

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"sync"
 
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 const (

@@ -5,10 +5,10 @@ import (
 	"log/slog"
 	"time"
 
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/internal/values"
-	"hearsay/peer/mqtt/internal/bridging"
-	"hearsay/peer/mqtt/internal/dating"
+	"hearsay/internal/core/kv/values"
+	"hearsay/internal/core/mqtt/bridging"
+	"hearsay/internal/core/mqtt/dating"
+	"hearsay/internal/core/mqtt/sessions"
 )
 
 // This file keeps bridged values in the order of their writing site. A peer that was paused or partitioned can set a value after the

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/internal/crossing"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/log/crossing"
+	"hearsay/internal/core/mqtt/packet"
 	"hearsay/peer/node"
 )
 

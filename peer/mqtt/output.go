@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/peer/internal/quickio"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/peer/internal/sys/quickio"
 )
 
 const (

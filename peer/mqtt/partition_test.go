@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/nightly"
-	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
 )
 

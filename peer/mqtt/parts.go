@@ -11,12 +11,12 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/peer/internal/deadletter"
-	"hearsay/peer/internal/parts"
-	"hearsay/peer/internal/values"
-	"hearsay/peer/mqtt/internal/dating"
+	"hearsay/internal/core/kv/values"
+	"hearsay/internal/core/mqtt/dating"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/format/deadletter"
+	"hearsay/peer/internal/format/parts"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // A payload that does not fit one message goes in parts: see package parts. Those of a retained payload are kept values too.

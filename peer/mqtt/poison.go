@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/internal/group"
-	"hearsay/internal/outbox"
-	"hearsay/peer/internal/deadletter"
-	"hearsay/peer/internal/sessions"
+	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/internal/core/read/group"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/format/deadletter"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // This file keeps one message of a shared subscription from crashing its clients for ever. A crash counts against each job that the

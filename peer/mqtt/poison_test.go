@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/internal/deadletter"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/format/deadletter"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // workUntil acknowledges the jobs that come. It stops at a burst that has the poison, and acknowledges nothing of that burst, as a

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/mqtt/internal/roster"
+	"hearsay/internal/core/mqtt/roster"
+	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/peer/node"
 )
 

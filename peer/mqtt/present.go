@@ -1,9 +1,9 @@
 package mqtt
 
 import (
-	"hearsay/internal/readers"
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/journal"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/internal/core/read/readers"
 	"hearsay/peer/node"
 )
 

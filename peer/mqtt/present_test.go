@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/peer/node"
 )
 

@@ -10,13 +10,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/peer/internal/access"
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/mqtt/internal/dating"
-	"hearsay/peer/mqtt/internal/incoming"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/dating"
+	"hearsay/internal/core/mqtt/incoming"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/format/access"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // inbound is what the reader of a client keeps.

@@ -5,10 +5,10 @@ import (
 	"maps"
 	"time"
 
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // secureWithin is how long a connection that ends waits for the copies of its messages of QoS 2: less than handOverWithin.

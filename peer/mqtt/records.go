@@ -9,11 +9,11 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/internal/values"
-	"hearsay/peer/mqtt/internal/dating"
-	"hearsay/peer/mqtt/internal/wills"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/kv/values"
+	"hearsay/internal/core/mqtt/dating"
+	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/internal/core/mqtt/wills"
+	"hearsay/internal/core/wire"
 )
 
 // records follows the sessions and wills in the table of values. It belongs to the node's loop.

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/packet"
 	"hearsay/peer/node"
 )
 

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/internal/access"
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/peer/internal/format/access"
 	"hearsay/peer/node"
 )
 

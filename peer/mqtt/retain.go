@@ -6,13 +6,13 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/peer/internal/parts"
-	"hearsay/peer/internal/values"
-	"hearsay/peer/mqtt/internal/dating"
-	"hearsay/peer/mqtt/internal/packet"
-	"hearsay/peer/mqtt/internal/wills"
+	"hearsay/internal/core/kv/values"
+	"hearsay/internal/core/mqtt/dating"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/wills"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/format/parts"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 const (

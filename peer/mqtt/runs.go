@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"hearsay/peer/internal/disk"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/shell/disk"
 )
 
 const (

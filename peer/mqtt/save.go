@@ -7,12 +7,12 @@ import (
 	"strconv"
 	"time"
 
-	"hearsay/internal/readers"
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/mqtt/internal/packet"
-	"hearsay/peer/mqtt/internal/wills"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/internal/core/mqtt/wills"
+	"hearsay/internal/core/read/readers"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 const (

@@ -12,11 +12,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/peer/internal/attempt"
-	"hearsay/peer/mqtt/internal/dating"
-	"hearsay/peer/mqtt/internal/roster"
+	"hearsay/internal/core/mqtt/dating"
+	"hearsay/internal/core/mqtt/roster"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/diag/attempt"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 const (

@@ -5,10 +5,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // A persistent session is a kept value: its filters, and the position before the oldest message that is not acknowledged. It has no

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/internal/nightly"
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
 )
 

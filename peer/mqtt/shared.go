@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/peer/internal/access"
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/mqtt/internal/packet"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/format/access"
 )
 
 // A shared subscription is a filter of its session like any other, under its whole text, and matches nothing in the client's feed.

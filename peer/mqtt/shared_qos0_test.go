@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/packet"
 )
 
 func (d *device) sayAtQoS0(topic string, every time.Duration, texts ...string) {

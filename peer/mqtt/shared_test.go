@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/packet"
 	"hearsay/peer/node"
 )
 

@@ -6,15 +6,15 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/readers"
-	"hearsay/peer/internal/position"
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/internal/values"
-	"hearsay/peer/journal"
-	"hearsay/peer/mqtt/internal/dating"
-	"hearsay/peer/mqtt/internal/wills"
+	"hearsay/internal/core/kv/values"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/log/position"
+	"hearsay/internal/core/mqtt/dating"
+	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/internal/core/mqtt/wills"
+	"hearsay/internal/core/read/readers"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // This file shows the wills that are due to the readers of this peer, native ones too. All of it runs on the node's loop.

@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/peer/mqtt/internal/packet"
-	"hearsay/peer/mqtt/internal/wills"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/wills"
 	"hearsay/peer/node"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/packet"
 	"hearsay/peer/node"
 )
 

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/mqtt/internal/bridging"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/bridging"
+	"hearsay/internal/core/mqtt/packet"
 	"hearsay/peer/node"
 )
 

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/core/mqtt/bridging"
+	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/nightly"
-	"hearsay/peer/mqtt/internal/bridging"
-	"hearsay/peer/mqtt/internal/packet"
 	"hearsay/peer/node"
 )
 

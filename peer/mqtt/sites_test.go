@@ -15,11 +15,11 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/internal/crossing"
-	"hearsay/peer/mqtt/internal/bridging"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/log/crossing"
+	"hearsay/internal/core/mqtt/bridging"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 func shopTo(addrs ...string) BridgeConfig {

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/peer/internal/doctor"
+	"hearsay/internal/core/doctor"
 	"hearsay/peer/node"
 )
 

@@ -5,12 +5,12 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/internal/readers"
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/journal"
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/internal/core/read/readers"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 const (

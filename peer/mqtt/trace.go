@@ -3,9 +3,9 @@ package mqtt
 import (
 	"slices"
 
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // tracedProperties returns the properties of a message with the span that published it as their traceparent. It reports false if the

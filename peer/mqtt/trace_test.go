@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
-	"hearsay/peer/mqtt/internal/packet"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 func TestASubscribersParentIsTheLastRecordedSpan(t *testing.T) {

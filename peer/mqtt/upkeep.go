@@ -7,11 +7,11 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/peer/internal/parts"
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/internal/values"
-	"hearsay/peer/journal"
-	"hearsay/peer/mqtt/internal/dating"
+	"hearsay/internal/core/kv/values"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/mqtt/dating"
+	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/peer/internal/format/parts"
 )
 
 const (

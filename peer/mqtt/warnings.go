@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/peer/internal/access"
+	"hearsay/peer/internal/format/access"
 	"hearsay/peer/node"
 )
 

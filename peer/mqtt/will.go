@@ -12,11 +12,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/internal/sessions"
-	"hearsay/peer/mqtt/internal/dating"
-	"hearsay/peer/mqtt/internal/packet"
-	"hearsay/peer/mqtt/internal/wills"
+	"hearsay/internal/core/mqtt/dating"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/internal/core/mqtt/wills"
+	"hearsay/internal/core/send/outbox"
 	"hearsay/peer/node"
 )
 

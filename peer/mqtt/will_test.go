@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/mqtt/internal/packet"
-	"hearsay/peer/mqtt/internal/wills"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/wills"
+	"hearsay/internal/core/send/outbox"
 	"hearsay/peer/node"
 )
 

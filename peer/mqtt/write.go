@@ -5,14 +5,14 @@ import (
 	"errors"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/internal/attempt"
-	"hearsay/peer/internal/gateway"
-	"hearsay/peer/internal/sending"
-	"hearsay/peer/internal/values"
-	"hearsay/peer/mqtt/internal/dating"
+	"hearsay/internal/core/kv/values"
+	"hearsay/internal/core/mqtt/dating"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/diag/attempt"
+	"hearsay/peer/internal/shell/gateway"
+	"hearsay/peer/internal/shell/sending"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // errChanged is for a write that was meant for a value which the topic no longer has.

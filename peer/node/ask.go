@@ -10,12 +10,12 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/internal/readers"
-	"hearsay/peer/internal/correlation"
-	"hearsay/peer/internal/tracing"
-	"hearsay/peer/internal/unanswered"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/read/readers"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/diag/unanswered"
+	"hearsay/peer/internal/format/correlation"
+	"hearsay/peer/internal/format/tracing"
 )
 
 const (

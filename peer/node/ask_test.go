@@ -11,10 +11,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/peer/mesh"
-	"hearsay/peer/overlay"
-	"hearsay/peer/plumtree"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/mesh"
+	"hearsay/internal/core/plumtree"
+	"hearsay/internal/core/wire"
 )
 
 func meshOf(t *testing.T, count int, edit func(int, *Config)) *lan {

@@ -18,11 +18,11 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/discovery"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
 	"hearsay/peer/telemetry"
-	"hearsay/peer/wire"
 )
 
 // What a neighbor does that does not keep to the protocol: a member of a keyed mesh, or anybody in an open one.

@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/keys"
-	"hearsay/peer/wire"
 )
 
 // What somebody does who has no key, or who never becomes a neighbor.

@@ -11,11 +11,11 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/discovery"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
-	"hearsay/peer/wire"
 )
 
 // attack is what hostile peers do to a node. While it goes on, an honest peer talks to another and to the victim.

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/internal/sending"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/peer/internal/shell/sending"
 	"hearsay/peer/node/internal/diagnosis"
 	"hearsay/peer/node/internal/shell"
 )

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/internal/outbox"
+	"hearsay/internal/core/send/outbox"
 )
 
 // withMachines runs a test on linked nodes, of which the first few have a data folder.

@@ -1,6 +1,6 @@
 package node
 
-import "hearsay/peer/internal/crossing"
+import "hearsay/internal/core/log/crossing"
 
 // From describes a message that crossed a bridge, as it was published at its original site. Its fields:
 //

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"hearsay/peer/internal/doctor"
+	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node/internal/transport"
-	"hearsay/peer/wire"
 )
 
 // Many doctors ask at once, and their dial-backs hang. Each gets a reply, and the peer dials only so many.

@@ -9,18 +9,18 @@ import (
 	"net/netip"
 	"time"
 
-	"hearsay/internal/outbox"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/mesh"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/discovery"
-	"hearsay/peer/internal/disk"
-	"hearsay/peer/internal/iface"
 	"hearsay/peer/internal/release"
-	"hearsay/peer/journal"
+	"hearsay/peer/internal/shell/disk"
+	"hearsay/peer/internal/sys/iface"
 	"hearsay/peer/keys"
-	"hearsay/peer/mesh"
 	"hearsay/peer/node/internal/diagnosis"
 	"hearsay/peer/node/internal/folder"
 	"hearsay/peer/node/internal/transport"
-	"hearsay/peer/wire"
 )
 
 // The defaults of Config.

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/internal/disk"
-	"hearsay/peer/internal/sending"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/peer/internal/shell/disk"
+	"hearsay/peer/internal/shell/sending"
 	"hearsay/peer/node/internal/folder"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/internal/segment"
+	"hearsay/internal/core/log/segment"
 )
 
 // startSmall starts a node with the smallest log.

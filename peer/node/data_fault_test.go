@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/internal/segment"
+	"hearsay/internal/core/log/segment"
 )
 
 func TestAFailingDiskAcknowledgesNothingAndRecovers(t *testing.T) {

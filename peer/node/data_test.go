@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/internal/segment"
+	"hearsay/internal/core/log/segment"
 )
 
 func TestABlackoutLosesNothingThatWasAcknowledged(t *testing.T) {

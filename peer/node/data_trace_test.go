@@ -7,10 +7,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/peer/mesh"
-	"hearsay/peer/overlay"
-	"hearsay/peer/plumtree"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/mesh"
+	"hearsay/internal/core/plumtree"
+	"hearsay/internal/core/wire"
 )
 
 // lastEvents traces everything, and keeps the last event of each kind.

@@ -35,14 +35,14 @@
 package node
 
 // Internally, a node is a thin I/O shell around the pure protocol core in package mesh. The fields of Node list its components.
-// turn.go runs them in the order that hearsay/internal/turn defines. Read peer/internal/loop first, because it defines the
+// turn.go runs them in the order that hearsay/internal/core/turn defines. Read peer/internal/shell/loop first, because it defines the
 // terms that all components use. These components are separate packages:
 //
 //	shell     internal/shell            the event loop, the protocol core and the logger
 //	links     internal/transport        the TCP listener, connections and announcements. network.go opens the sockets
 //	folder    internal/folder           the data folder
 //	monitor   internal/diagnosis        detects and reports problems between the node and its mesh
-//	sender    ../internal/sending       the single entry point for publishing
+//	sender    ../internal/shell/sending the single entry point for publishing
 //
 // listen.go is about subscribing to messages, not about sockets. "Log" has two meanings: Mesh.Log stores the messages (package
 // journal), and Config.Log is the logger for the operator.

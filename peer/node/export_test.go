@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/internal/sending"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/shell/sending"
 )
 
 // call runs f on the node's loop.

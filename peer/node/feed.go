@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"hearsay/internal/readers"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/read/readers"
+	"hearsay/internal/core/wire"
 )
 
 // Feed is a subscription for a server that forwards messages to one of its own clients. Its filters can be changed while it

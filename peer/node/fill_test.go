@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/internal/readers"
+	"hearsay/internal/core/read/readers"
 	"hearsay/peer/node/nodetest"
 )
 

@@ -11,9 +11,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hearsay/internal/core/read/readers"
+	"hearsay/internal/core/wire"
 	"hearsay/internal/nightly"
-	"hearsay/internal/readers"
-	"hearsay/peer/wire"
 )
 
 // readerLAN is a mesh in virtual time whose peers come and go, for tests of what readers are told.

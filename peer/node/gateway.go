@@ -3,9 +3,9 @@ package node
 import (
 	"cmp"
 
-	"hearsay/internal/group"
-	"hearsay/internal/readers"
-	"hearsay/peer/internal/gateway"
+	"hearsay/internal/core/read/group"
+	"hearsay/internal/core/read/readers"
+	"hearsay/peer/internal/shell/gateway"
 )
 
 func init() {

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/internal/group"
-	"hearsay/peer/internal/attempt"
-	"hearsay/peer/internal/sending"
+	"hearsay/internal/core/read/group"
+	"hearsay/peer/internal/diag/attempt"
+	"hearsay/peer/internal/shell/sending"
 	"hearsay/peer/node/internal/shell"
 )
 

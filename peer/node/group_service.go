@@ -3,8 +3,8 @@ package node
 import (
 	"time"
 
-	"hearsay/internal/group"
-	"hearsay/peer/journal"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/read/group"
 )
 
 // newGroups returns the state of this node's members of consumer groups. Package group has the rules.

@@ -11,12 +11,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/internal/group"
-	"hearsay/peer/internal/attempt"
-	"hearsay/peer/mesh"
-	"hearsay/peer/overlay"
-	"hearsay/peer/plumtree"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/mesh"
+	"hearsay/internal/core/plumtree"
+	"hearsay/internal/core/read/group"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/diag/attempt"
 )
 
 var (

@@ -4,7 +4,7 @@ import (
 	"runtime"
 	"runtime/metrics"
 
-	"hearsay/peer/internal/pages"
+	"hearsay/peer/internal/sys/pages"
 	"hearsay/peer/node/internal/folder"
 	"hearsay/peer/node/internal/shell"
 )

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node/internal/diagnosis"
-	"hearsay/peer/wire"
 )
 
 // hello is a HELLO that would be welcome, but for what edit changes.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"hearsay/internal/lack"
+	"hearsay/internal/core/log/lack"
 	"hearsay/internal/paste"
 	"hearsay/peer/node/internal/shell"
 )

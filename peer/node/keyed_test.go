@@ -18,11 +18,11 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/internal/nightly"
 	"hearsay/peer/discovery"
 	"hearsay/peer/keys"
 	"hearsay/peer/node/nodetest"
-	"hearsay/peer/wire"
 )
 
 // newRing returns a ring of its own for each peer that has the key file.

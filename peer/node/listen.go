@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"time"
 
-	"hearsay/internal/lack"
-	"hearsay/internal/readers"
-	"hearsay/peer/internal/lag"
-	"hearsay/peer/internal/sending"
-	"hearsay/peer/journal"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/log/lack"
+	"hearsay/internal/core/read/lag"
+	"hearsay/internal/core/read/readers"
+	"hearsay/peer/internal/shell/sending"
 )
 
 // ListenOptions select a subscription's messages and its starting point. The zero value selects all messages that other peers

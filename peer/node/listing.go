@@ -10,11 +10,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/internal/lag"
-	"hearsay/peer/internal/sending"
-	table "hearsay/peer/internal/values"
-	"hearsay/peer/journal"
+	table "hearsay/internal/core/kv/values"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/read/lag"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/peer/internal/shell/sending"
 )
 
 const (

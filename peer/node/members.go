@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/internal/roll"
+	"hearsay/internal/core/member/roll"
+	"hearsay/internal/core/send/outbox"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // wantStopped checks which machines a node lists as stopped. Each is NAME@MINUTES, with the time since it stopped.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/peer/internal/doctor"
+	"hearsay/internal/core/doctor"
 )
 
 // namedClocks is the maximum number of peers that the warning about wrong clocks lists. The rest are only counted.

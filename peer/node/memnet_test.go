@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/discovery"
-	"hearsay/peer/wire"
 )
 
 // memNet is a LAN in memory, for nodes under testing/synctest: TCP-like connections with a buffer and

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"hearsay/peer/internal/lag"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/read/lag"
+	"hearsay/internal/core/wire"
 )
 
 // A namesake is another connected reader with the same name. A second presence token does not prove that one exists. The token

@@ -7,18 +7,18 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/internal/presence"
-	"hearsay/peer/internal/loop"
-	"hearsay/peer/internal/roll"
-	"hearsay/peer/internal/sending"
+	"hearsay/internal/core/member/presence"
+	"hearsay/internal/core/member/roll"
+	"hearsay/internal/core/mesh"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/shell/loop"
+	"hearsay/peer/internal/shell/sending"
 	"hearsay/peer/keys"
-	"hearsay/peer/mesh"
 	"hearsay/peer/node/internal/diagnosis"
 	"hearsay/peer/node/internal/folder"
 	"hearsay/peer/node/internal/shell"
 	"hearsay/peer/node/internal/transport"
-	"hearsay/peer/wire"
 )
 
 // ErrClosed is returned once the node has been closed.

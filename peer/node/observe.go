@@ -4,11 +4,11 @@ import (
 	"context"
 	"time"
 
-	"hearsay/peer/mesh"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/mesh"
+	"hearsay/internal/core/plumtree"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node/internal/shell"
-	"hearsay/peer/overlay"
-	"hearsay/peer/plumtree"
-	"hearsay/peer/wire"
 )
 
 // Telemetry is told what a node does, on the node's own loop, so its methods must not block. The one in package

@@ -3,8 +3,8 @@ package node
 import (
 	"context"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/internal/sending"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/peer/internal/shell/sending"
 )
 
 // MaxKey is the longest key of PublishOnce, in bytes: a UUID has 36.

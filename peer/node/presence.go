@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/internal/presence"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/member/presence"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
 )
 
 // Token is a name that a running program has announced to the mesh. Origin and Serial together identify it uniquely. Its fields

@@ -7,7 +7,7 @@ import (
 	"iter"
 	"sync"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // maxUnreadChanges is the maximum number of unread changes that a watch buffers. Beyond it, the watch ends with ErrSlowWatch.

@@ -3,7 +3,7 @@ package node
 import (
 	"sync/atomic"
 
-	"hearsay/peer/journal"
+	"hearsay/internal/core/log/journal"
 )
 
 // undeliveredStep is how often progress.undelivered is updated during a long batch, in messages. Updating it for every message

@@ -7,10 +7,10 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/internal/sending"
-	"hearsay/peer/plumtree"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/plumtree"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/shell/sending"
 )
 
 // ErrTooLong is returned for a message longer than wire.MaxBody bytes.

@@ -9,11 +9,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/mesh"
-	"hearsay/peer/overlay"
-	"hearsay/peer/plumtree"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/mesh"
+	"hearsay/internal/core/plumtree"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
 )
 
 // eventLog is a Telemetry that traces everything, and keeps the events of messages.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // ErrSlow once ended a subscription whose reader fell behind.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"testing"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 func TestPublishAllKeepsTheOrderAndReturnsAReceiptForEach(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/peer/internal/lag"
-	"hearsay/peer/internal/loop"
+	"hearsay/internal/core/read/lag"
+	"hearsay/peer/internal/shell/loop"
 	"hearsay/peer/node/internal/shell"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/peer/internal/loop"
-	"hearsay/peer/journal"
+	"hearsay/internal/core/log/journal"
+	"hearsay/peer/internal/shell/loop"
 )
 
 // ReadersStatus sums up [Node.Readers]. A call of Status has it measured anew, unless it is only seconds old.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/internal/lag"
+	"hearsay/internal/core/read/lag"
 )
 
 func (l *readerLAN) wantReader(at *testNode, connected bool, waiting uint64, atRisk bool) {

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"hearsay/internal/readers"
-	"hearsay/peer/journal"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/read/readers"
 )
 
 // Position says how far the subscription has been read: behind the last message that All or Next has given. Resume goes

@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node/internal/diagnosis"
-	"hearsay/peer/wire"
 )
 
 // store is what a consumer keeps: its results, and with each its position.

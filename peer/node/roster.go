@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/internal/roll"
-	"hearsay/peer/internal/sending"
+	"hearsay/internal/core/member/roll"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/shell/sending"
 	"hearsay/peer/node/internal/shell"
-	"hearsay/peer/wire"
 )
 
 // MissingMember is a machine that was in the mesh, did not shut down cleanly, and does not answer. Only peers with

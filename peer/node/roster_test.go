@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/peer/internal/roll"
+	"hearsay/internal/core/member/roll"
 )
 
 func onRoster(_ int, c *Config) { c.Roster = true }

@@ -5,11 +5,11 @@ import (
 	"math/bits"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/internal/sending"
-	"hearsay/peer/internal/tracing"
-	"hearsay/peer/journal"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/format/tracing"
+	"hearsay/peer/internal/shell/sending"
 )
 
 // Header is one header of a message. Headers keep their order, and a key may repeat. Its fields:

@@ -3,10 +3,10 @@ package node
 import (
 	"context"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/internal/sending"
-	"hearsay/peer/internal/tracing"
-	"hearsay/peer/journal"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/peer/internal/format/tracing"
+	"hearsay/peer/internal/shell/sending"
 )
 
 // valueBytesPerTurn limits the bytes of values that SendAll sets in one turn of the event loop. Links send nothing until the

@@ -4,10 +4,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/internal/group"
-	"hearsay/internal/presence"
-	"hearsay/peer/internal/roll"
-	"hearsay/peer/internal/sending"
+	"hearsay/internal/core/member/presence"
+	"hearsay/internal/core/member/roll"
+	"hearsay/internal/core/read/group"
+	"hearsay/peer/internal/shell/sending"
 	"hearsay/peer/node/internal/diagnosis"
 	"hearsay/peer/node/internal/shell"
 )

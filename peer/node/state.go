@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/lack"
+	"hearsay/internal/core/log/lack"
 	"hearsay/peer/node/internal/shell"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 func (l *readerLAN) post(n *testNode, p Post) {

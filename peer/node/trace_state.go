@@ -7,9 +7,9 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/internal/sending"
-	"hearsay/peer/internal/tracing"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/peer/internal/format/tracing"
+	"hearsay/peer/internal/shell/sending"
 )
 
 // InTraceOf returns a context that continues the trace of m. The context carries the span that published m, and the sender's

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"hearsay/peer/internal/tracing"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/format/tracing"
 )
 
 var callersSpan = wire.Context{Trace: wire.TraceID{1}, Span: wire.SpanID{2}, Sampled: true}

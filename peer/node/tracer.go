@@ -3,9 +3,9 @@ package node
 import (
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/internal/tracing"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/format/tracing"
 )
 
 // singleLimiter has the optional methods that package telemetry implements in addition to TraceLimiter.

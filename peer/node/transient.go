@@ -4,11 +4,11 @@ import (
 	"math"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/internal/loop"
-	"hearsay/peer/journal"
-	"hearsay/peer/plumtree"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/plumtree"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/shell/loop"
 )
 
 // ownTopics is the topic prefix of the internal transient messages that peers send to each other.

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/journal"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/wire"
 )
 
 func (l *readerLAN) chat(n *testNode, topic string, texts ...string) {

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/peer/internal/sending"
-	"hearsay/peer/journal"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/shell/sending"
 )
 
 // MaxFilters is the maximum number of filters for one reader or one call of Values. Every message is matched against each

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
-	"hearsay/peer/internal/roll"
-	"hearsay/peer/internal/sending"
-	"hearsay/peer/internal/unanswered"
+	"hearsay/internal/core/member/roll"
+	"hearsay/peer/internal/diag/unanswered"
+	"hearsay/peer/internal/shell/sending"
 	"hearsay/peer/node/internal/diagnosis"
 	"hearsay/peer/node/internal/folder"
 	"hearsay/peer/node/internal/shell"

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/internal/lack"
-	"hearsay/peer/internal/disk"
-	"hearsay/peer/journal"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/log/lack"
+	"hearsay/peer/internal/shell/disk"
 	"hearsay/peer/node/internal/shell"
 )
 

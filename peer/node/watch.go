@@ -5,10 +5,10 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/peer/journal"
-	"hearsay/peer/mesh"
-	"hearsay/peer/overlay"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/mesh"
+	"hearsay/internal/core/wire"
 )
 
 // EventKind names what an Event tells.

@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node/internal/shell"
-	"hearsay/peer/wire"
 )
 
 // What a watcher is told adds up to what the status says: the same links, the same modes, the same root, and

@@ -6,7 +6,7 @@ import (
 	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
-	"hearsay/peer/internal/attempt"
+	"hearsay/peer/internal/diag/attempt"
 )
 
 // maxAttempts is the capacity of the queue of `listen --exec` runs that wait to become spans. Processes cannot start fast

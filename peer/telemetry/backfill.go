@@ -7,8 +7,8 @@ import (
 
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
-	"hearsay/peer/plumtree"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/plumtree"
+	"hearsay/internal/core/wire"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/plumtree"
+	"hearsay/internal/core/plumtree"
 )
 
 func TestABulkCopyOfHistoryIsSummarizedWithinTheLimit(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // batch is the spans that will go to a backlog next, in memory that is used again for those after them. One

@@ -21,7 +21,7 @@ import (
 	"go.uber.org/goleak"
 	"google.golang.org/grpc"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 func TestMain(m *testing.M) {

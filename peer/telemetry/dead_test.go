@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/mesh"
-	"hearsay/peer/overlay"
-	"hearsay/peer/plumtree"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/mesh"
+	"hearsay/internal/core/plumtree"
 )
 
 // nobody returns an address where nobody listens.

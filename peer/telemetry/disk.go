@@ -5,9 +5,9 @@ import (
 	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
+	"hearsay/internal/core/plumtree"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/plumtree"
-	"hearsay/peer/wire"
 )
 
 // diskInstrument describes one integer metric that is read from a node.DiskStatus.

@@ -5,7 +5,7 @@ import (
 
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
-	"hearsay/peer/plumtree"
+	"hearsay/internal/core/plumtree"
 )
 
 func TestASyncIsASpanBeneathThePublication(t *testing.T) {

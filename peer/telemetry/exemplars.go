@@ -8,10 +8,10 @@ import (
 
 	"go.opentelemetry.io/otel/sdk/metric/metricdata"
 
-	"hearsay/peer/internal/tracing"
-	"hearsay/peer/journal"
-	"hearsay/peer/plumtree"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/plumtree"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/format/tracing"
 )
 
 // exemplarEvery is the minimum interval between exemplars in one histogram bucket. Each exemplar allocates memory, and a scrape

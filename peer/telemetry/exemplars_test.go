@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/overlay"
+	"hearsay/internal/core/member/overlay"
 )
 
 func TestASlowBucketNamesATrace(t *testing.T) {

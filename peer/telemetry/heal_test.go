@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/overlay"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/wire"
 )
 
 // heals tells the heal spans of these events: outcome, start and end in milliseconds, and events.

@@ -3,8 +3,8 @@ package telemetry
 import (
 	"time"
 
-	"hearsay/peer/plumtree"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/plumtree"
+	"hearsay/internal/core/wire"
 )
 
 // maxLateSpans is the maximum number of late duplicates in one trace. The next duplicate starts a new trace.

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/plumtree"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/plumtree"
+	"hearsay/internal/core/wire"
 )
 
 func TestALateDuplicateLeavesAFinishedTraceAlone(t *testing.T) {

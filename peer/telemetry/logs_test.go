@@ -9,8 +9,8 @@ import (
 
 	logspb "go.opentelemetry.io/proto/otlp/logs/v1"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 func TestLogs(t *testing.T) {

@@ -10,10 +10,10 @@ import (
 
 	metricspb "go.opentelemetry.io/proto/otlp/metrics/v1"
 
-	"hearsay/peer/journal"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
-	"hearsay/peer/overlay"
-	"hearsay/peer/wire"
 )
 
 // points are the values of a metric that counts, by the values of its attributes.

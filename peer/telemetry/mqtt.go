@@ -10,7 +10,7 @@ import (
 	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
-	"hearsay/peer/internal/attempt"
+	"hearsay/peer/internal/diag/attempt"
 	"hearsay/peer/node"
 )
 

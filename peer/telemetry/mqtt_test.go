@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"testing"
 
-	"hearsay/peer/internal/attempt"
-	"hearsay/peer/plumtree"
+	"hearsay/internal/core/plumtree"
+	"hearsay/peer/internal/diag/attempt"
 )
 
 func TestADeliveryIsASpanBeneathItsMessage(t *testing.T) {

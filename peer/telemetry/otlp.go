@@ -11,7 +11,7 @@ import (
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // The fields of OTLP that we write: opentelemetry-proto 1.11, trace/v1/trace.proto and

@@ -3,8 +3,8 @@ package telemetry
 import (
 	"sync"
 
-	"hearsay/peer/internal/attempt"
-	"hearsay/peer/plumtree"
+	"hearsay/internal/core/plumtree"
+	"hearsay/peer/internal/diag/attempt"
 )
 
 // maxPublications is the number of recent messages whose MQTT client is remembered, separately for transient and other

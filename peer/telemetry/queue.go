@@ -5,10 +5,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/peer/internal/attempt"
-	"hearsay/peer/mesh"
-	"hearsay/peer/overlay"
-	"hearsay/peer/plumtree"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/mesh"
+	"hearsay/internal/core/plumtree"
+	"hearsay/peer/internal/diag/attempt"
 )
 
 const (

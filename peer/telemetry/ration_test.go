@@ -3,8 +3,8 @@ package telemetry
 import (
 	"testing"
 
-	"hearsay/peer/overlay"
-	"hearsay/peer/plumtree"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/plumtree"
 )
 
 // However much a hostile peer samples, the collector gets a ration. This peer's own spans are no part of it.

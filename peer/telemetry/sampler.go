@@ -9,7 +9,7 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/trace"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // sampler is what OTEL_TRACES_SAMPLER names, taken apart: the SDK's own ParentBased wants its parent

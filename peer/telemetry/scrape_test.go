@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/peer/overlay"
+	"hearsay/internal/core/member/overlay"
 )
 
 var update = flag.Bool("update", false, "write the table in docs/reference/metrics.md anew")

@@ -14,8 +14,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"hearsay/peer/overlay"
-	"hearsay/peer/plumtree"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/plumtree"
 )
 
 // scripted is a collector whose answer a test sets. It counts the spans of the requests that it takes, by name.

@@ -23,7 +23,7 @@ import (
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/keepalive"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 // schema names the version of the semantic conventions that our attributes follow.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 func TestSettings(t *testing.T) {

@@ -3,7 +3,7 @@ package telemetry
 import (
 	"go.opentelemetry.io/otel/metric"
 
-	"hearsay/peer/journal"
+	"hearsay/internal/core/log/journal"
 	"hearsay/peer/node"
 )
 

@@ -4,7 +4,7 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
 
-	"hearsay/peer/plumtree"
+	"hearsay/internal/core/plumtree"
 )
 
 // Span names. No id is ever part of one: whoever looks for slow hops groups by name.

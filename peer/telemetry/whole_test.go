@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
-	"hearsay/peer/wire"
 )
 
 // publishAmongSix has one of six real nodes publish bursts of messages, 10 ms apart. It returns how many messages have a

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/fleet"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 const (

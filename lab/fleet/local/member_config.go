@@ -6,11 +6,11 @@ import (
 	"strconv"
 	"strings"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/quantity"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
 	"hearsay/peer/units"
-	"hearsay/peer/wire"
 )
 
 // memberConfig is the Config of a node that is set up like the fleet's processes.

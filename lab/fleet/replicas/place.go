@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/base"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 type place = base.Place[*run]

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/fleet"
-	"hearsay/peer/wire"
 )
 
 func TestATopicGoesThroughThePeersAPIs(t *testing.T) {

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/wire"
 	"hearsay/lab/fleet"
 	"hearsay/lab/sim"
-	"hearsay/peer/journal"
-	"hearsay/peer/wire"
 )
 
 const (

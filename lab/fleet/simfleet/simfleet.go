@@ -11,11 +11,11 @@ import (
 
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/framelog"
 	"hearsay/lab/sim"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 const (

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"fmt"
 
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/plumtree"
 	"hearsay/lab/fleet"
 	"hearsay/lab/sim"
 	"hearsay/peer/api"
-	"hearsay/peer/journal"
-	"hearsay/peer/overlay"
-	"hearsay/peer/plumtree"
 )
 
 // watcher is the fleet as the simulator sees it, with the fleet's mu held.

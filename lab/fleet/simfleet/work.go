@@ -1,7 +1,7 @@
 package simfleet
 
 import (
-	"hearsay/internal/group"
+	"hearsay/internal/core/read/group"
 	"hearsay/lab/fleet"
 	"hearsay/lab/sim"
 )

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 const (

@@ -27,9 +27,9 @@ import (
 
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
-	"hearsay/peer/wire"
 )
 
 // Engine is the name of a fleet of such nodes.

@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
-	"hearsay/peer/wire"
 )
 
 // Only a read proves that a node has a value. Messages say from where it came, and when.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
-	"hearsay/peer/wire"
 )
 
 const (

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/plumtree"
+	"hearsay/internal/core/wire"
 	"hearsay/lab/sim"
-	"hearsay/peer/overlay"
-	"hearsay/peer/plumtree"
-	"hearsay/peer/wire"
 )
 
 // Account is a Watcher that keeps what happens in a run, to explain a violation.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/sim"
-	"hearsay/peer/wire"
 )
 
 // Programs that ask a peer whether it has everything: reads by time, and the two waits. Package sim has the judges.

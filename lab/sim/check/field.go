@@ -9,11 +9,11 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/internal/group"
-	"hearsay/internal/outbox"
+	"hearsay/internal/core/read/group"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
 	"hearsay/lab/quantity"
 	"hearsay/peer/units"
-	"hearsay/peer/wire"
 )
 
 // leastMemory is the least that the search draws. A real peer has 1 MiB at least.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/sim"
-	"hearsay/peer/wire"
 )
 
 // What act two demands, and within what time. The README promises less time, but a schedule may end with several faults at

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/core/planted"
 	"hearsay/internal/nightly"
-	"hearsay/peer/planted"
 )
 
 // within is how many schedules may pass until a planted bug is found.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/quantity"
 	"hearsay/lab/sim"
-	"hearsay/peer/wire"
 )
 
 // Transient messages in schedules. Package sim has the judge.

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/quantity"
 	"hearsay/lab/sim"
-	"hearsay/peer/wire"
 )
 
 // Kept values in schedules: how they are drawn, set, and judged in act two. Package sim has the judge.

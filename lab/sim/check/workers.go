@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/group"
+	"hearsay/internal/core/read/group"
+	"hearsay/internal/core/wire"
 	"hearsay/lab/sim"
-	"hearsay/peer/wire"
 )
 
 // Consumer groups in schedules. Package sim has the judge.

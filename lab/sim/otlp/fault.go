@@ -5,9 +5,9 @@ import (
 
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/sim"
 	"hearsay/peer/telemetry"
-	"hearsay/peer/wire"
 )
 
 const (

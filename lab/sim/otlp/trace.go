@@ -17,11 +17,11 @@ import (
 	resourcepb "go.opentelemetry.io/proto/otlp/resource/v1"
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/wire"
 	"hearsay/lab/sim"
 	"hearsay/lab/watch/otlp"
-	"hearsay/peer/overlay"
 	"hearsay/peer/telemetry"
-	"hearsay/peer/wire"
 )
 
 // MaxSpans is how many spans a Trace holds: what a browser can show. Of more the older half is forgotten, and counted, so a

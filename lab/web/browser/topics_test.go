@@ -9,9 +9,9 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
+	"hearsay/internal/core/wire"
 	"hearsay/lab/fleet"
 	"hearsay/lab/watch"
-	"hearsay/peer/wire"
 )
 
 func (l *lab) post(from int, p fleet.Post) {

@@ -28,7 +28,7 @@ contents:
   - {src: README.md, dst: /usr/share/doc/hearsay/README.md, file_info: *text}
   - {src: SECURITY.md, dst: /usr/share/doc/hearsay/SECURITY.md, file_info: *text}
   - {src: integration/nemesis/README.md, dst: /usr/share/doc/hearsay/integration/nemesis/README.md, file_info: *text}
-  - {src: internal/segment/README.md, dst: /usr/share/doc/hearsay/internal/segment/README.md, file_info: *text}
+  - {src: internal/core/log/segment/README.md, dst: /usr/share/doc/hearsay/internal/core/log/segment/README.md, file_info: *text}
   - {src: lab/README.md, dst: /usr/share/doc/hearsay/lab/README.md, file_info: *text}
   - {src: lab/control/README.md, dst: /usr/share/doc/hearsay/lab/control/README.md, file_info: *text}
   - {src: lab/scenario/README.md, dst: /usr/share/doc/hearsay/lab/scenario/README.md, file_info: *text}
@@ -36,8 +36,8 @@ contents:
   - {src: lab/sim/check/README.md, dst: /usr/share/doc/hearsay/lab/sim/check/README.md, file_info: *text}
   - {src: peer/README.md, dst: /usr/share/doc/hearsay/peer/README.md, file_info: *text}
   - {src: peer/cli/README.md, dst: /usr/share/doc/hearsay/peer/cli/README.md, file_info: *text}
-  - {src: peer/internal/doctor/README.md, dst: /usr/share/doc/hearsay/peer/internal/doctor/README.md, file_info: *text}
-  - {src: peer/internal/position/README.md, dst: /usr/share/doc/hearsay/peer/internal/position/README.md, file_info: *text}
+  - {src: internal/core/doctor/README.md, dst: /usr/share/doc/hearsay/internal/core/doctor/README.md, file_info: *text}
+  - {src: internal/core/log/position/README.md, dst: /usr/share/doc/hearsay/internal/core/log/position/README.md, file_info: *text}
   - {src: peer/mqtt/README.md, dst: /usr/share/doc/hearsay/peer/mqtt/README.md, file_info: *text}
   - {src: peer/telemetry/README.md, dst: /usr/share/doc/hearsay/peer/telemetry/README.md, file_info: *text}
   - {src: docs/*.md, dst: /usr/share/doc/hearsay/docs/, file_info: *text}

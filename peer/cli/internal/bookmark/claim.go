@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"hearsay/peer/internal/disk"
-	"hearsay/peer/internal/filelock"
+	"hearsay/peer/internal/shell/disk"
+	"hearsay/peer/internal/sys/filelock"
 )
 
 const (

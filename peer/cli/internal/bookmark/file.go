@@ -13,7 +13,7 @@ import (
 	"regexp"
 	"time"
 
-	"hearsay/peer/internal/disk"
+	"hearsay/peer/internal/shell/disk"
 )
 
 // maxFileBytes is the maximum size of a resume file. It is more than the longest position.

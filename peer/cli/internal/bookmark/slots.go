@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/peer/internal/disk"
+	"hearsay/peer/internal/shell/disk"
 )
 
 // Slots stores the position of standard output in one file of the data folder. The file has three slots. They are overwritten in

@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"hearsay/peer/journal"
+	"hearsay/internal/core/log/journal"
 )
 
 // BatchBytes is how many bytes a caller should pass to one Print. A batch may exceed it by one line. A write of up to 4 KiB to a

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"hearsay/peer/cli/internal/bookmark"
-	"hearsay/peer/internal/disk"
+	"hearsay/peer/internal/shell/disk"
 )
 
 const (

@@ -14,8 +14,8 @@ import (
 	"syscall"
 	"testing"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
-	"hearsay/peer/wire"
 )
 
 // newHandler is one run of a reader. Its commands print to the buffer.

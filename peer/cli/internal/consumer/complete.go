@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 
-	"hearsay/internal/lack"
+	"hearsay/internal/core/log/lack"
 	"hearsay/peer/api"
 	"hearsay/peer/node"
 )

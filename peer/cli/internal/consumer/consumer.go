@@ -8,12 +8,12 @@ import (
 	"log/slog"
 	"time"
 
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/read/lag"
 	"hearsay/peer/api"
 	"hearsay/peer/cli/internal/bookmark"
-	"hearsay/peer/internal/lag"
-	"hearsay/peer/internal/moment"
-	"hearsay/peer/internal/parts"
-	"hearsay/peer/journal"
+	"hearsay/peer/internal/format/moment"
+	"hearsay/peer/internal/format/parts"
 	"hearsay/peer/node"
 )
 

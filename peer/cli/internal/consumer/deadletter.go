@@ -11,7 +11,7 @@ import (
 
 	"hearsay/internal/paste"
 	"hearsay/peer/api"
-	"hearsay/peer/internal/deadletter"
+	"hearsay/peer/internal/format/deadletter"
 	"hearsay/peer/node"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"hearsay/peer/api"
-	"hearsay/peer/internal/tracing"
+	"hearsay/peer/internal/format/tracing"
 )
 
 const (

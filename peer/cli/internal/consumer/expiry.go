@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"hearsay/peer/api"
-	"hearsay/peer/internal/ttl"
+	"hearsay/peer/internal/format/ttl"
 )
 
 // errExpired says that a command was not started, since its message had expired.

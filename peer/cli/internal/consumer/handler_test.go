@@ -12,10 +12,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
-	"hearsay/peer/internal/deadletter"
+	"hearsay/peer/internal/format/deadletter"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // hanging is a command that ends only when it is stopped, and then with 0.

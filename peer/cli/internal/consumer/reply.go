@@ -8,7 +8,7 @@ import (
 	"log/slog"
 
 	"hearsay/peer/api"
-	"hearsay/peer/internal/unanswered"
+	"hearsay/peer/internal/diag/unanswered"
 	"hearsay/peer/node"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
-	"hearsay/peer/wire"
 )
 
 // errRebuild ends a reader whose copy of the values cannot be corrected any more.

@@ -6,7 +6,7 @@ import (
 	"net/http"
 
 	"hearsay/peer/api"
-	"hearsay/peer/internal/moment"
+	"hearsay/peer/internal/format/moment"
 	"hearsay/peer/node"
 )
 

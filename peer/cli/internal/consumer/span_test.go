@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"hearsay/peer/api"
-	"hearsay/peer/internal/moment"
+	"hearsay/peer/internal/format/moment"
 )
 
 var toEnd = moment.Span{ToEnd: true}

@@ -8,9 +8,9 @@ import (
 	"os/exec"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
-	"hearsay/peer/internal/attempt"
-	"hearsay/peer/wire"
+	"hearsay/peer/internal/diag/attempt"
 )
 
 // A Tracer records attempts as spans.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/peer/internal/doctor"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/wire"
 )
 
 // findHostFor is the timeout for dialling the advertised address. It is longer than the three seconds after which a machine or

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/keys"
-	"hearsay/peer/wire"
 )
 
 // calls records which peers dial the doctor. It answers only with a CLOSE frame. If it sent HELLO, the caller would treat the

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/internal/core/doctor"
 	"hearsay/peer/discovery"
-	"hearsay/peer/internal/doctor"
 )
 
 // lookUpFor is the timeout of a DNS lookup. It allows for two dead name servers, which take five seconds each.

@@ -10,10 +10,10 @@ import (
 	"strconv"
 	"syscall"
 
+	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/discovery"
-	"hearsay/peer/internal/doctor"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 func ownAddresses() (own []netip.Prefix) {

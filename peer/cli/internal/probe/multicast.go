@@ -10,10 +10,10 @@ import (
 	"strconv"
 	"time"
 
+	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/discovery"
-	"hearsay/peer/internal/doctor"
 	"hearsay/peer/keys"
-	"hearsay/peer/wire"
 )
 
 const (

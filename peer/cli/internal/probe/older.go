@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"context"
 
-	"hearsay/peer/internal/doctor"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/wire"
 )
 
 // askOlder tests whether a peer of the first release can dial back. It returns the other peers that this peer reports.

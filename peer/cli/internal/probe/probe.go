@@ -13,10 +13,10 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/discovery"
-	"hearsay/peer/internal/doctor"
 	"hearsay/peer/node"
-	"hearsay/peer/wire"
 )
 
 // maxPeers is the most addresses that the doctor visits. The report says if there are more.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"sync"
 
+	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/discovery"
-	"hearsay/peer/internal/doctor"
-	"hearsay/peer/wire"
 )
 
 // running is the peer of this mesh that runs on this machine. If there is such a peer, the doctor tests that peer's port

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
-	"hearsay/peer/internal/doctor"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/wire"
 )
 
 const (

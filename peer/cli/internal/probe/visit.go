@@ -7,9 +7,9 @@ import (
 	"slices"
 	"sync"
 
+	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/discovery"
-	"hearsay/peer/internal/doctor"
-	"hearsay/peer/wire"
 )
 
 // visitAll concurrently tests the peers found by multicast, the peers in the join list, and their neighbors.

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/peer/internal/doctor"
-	"hearsay/peer/internal/loop"
-	"hearsay/peer/internal/unanswered"
+	"hearsay/internal/core/doctor"
+	"hearsay/peer/internal/diag/unanswered"
+	"hearsay/peer/internal/shell/loop"
 	"hearsay/peer/node/internal/shell"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/peer/overlay"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/wire"
 )
 
 // maxEndedLinks is the maximum number of closed links that the status lists. It exceeds the number of links that a peer has

@@ -3,8 +3,8 @@ package diagnosis
 import (
 	"time"
 
-	"hearsay/peer/internal/doctor"
-	"hearsay/peer/overlay"
+	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/member/overlay"
 )
 
 // reachability tracks whether other peers can dial this node.

@@ -3,7 +3,7 @@ package diagnosis
 import (
 	"time"
 
-	"hearsay/peer/internal/gauge"
+	"hearsay/internal/core/member/gauge"
 )
 
 // lineLogEvery is the minimum interval between log messages about this peer's bandwidth. If a neighbor has a slow connection,

@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
-	"hearsay/peer/internal/doctor"
+	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node/internal/shell"
-	"hearsay/peer/overlay"
-	"hearsay/peer/wire"
 )
 
 // LinkLines is the maximum number of link changes that are logged in each shell.WarnEvery. It allows for the few dozen changes

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/member/roll"
 	"hearsay/internal/paste"
-	"hearsay/peer/internal/doctor"
-	"hearsay/peer/internal/roll"
 )
 
 // WatchRoster gives the monitor the list of the mesh's machines. It must be called before the event loop starts.

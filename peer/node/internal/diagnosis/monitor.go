@@ -5,12 +5,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/peer/internal/doctor"
-	"hearsay/peer/internal/roll"
+	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/member/roll"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/keys"
 	"hearsay/peer/node/internal/shell"
-	"hearsay/peer/overlay"
-	"hearsay/peer/wire"
 )
 
 // Config holds the fields of node.Config that the monitor needs. They are documented there.

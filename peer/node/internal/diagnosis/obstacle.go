@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"hearsay/peer/internal/doctor"
-	"hearsay/peer/internal/loop"
+	"hearsay/internal/core/doctor"
+	"hearsay/peer/internal/shell/loop"
 )
 
 // explainWithin is how much longer a call that has timed out waits for the event loop to supply the cause.

@@ -4,10 +4,10 @@ import (
 	"net/netip"
 	"time"
 
-	"hearsay/peer/internal/doctor"
+	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node/internal/shell"
-	"hearsay/peer/overlay"
-	"hearsay/peer/wire"
 )
 
 const otherVersionText = "a peer here speaks another version of the protocol; messages do not pass between it and this one"

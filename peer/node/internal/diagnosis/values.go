@@ -5,10 +5,10 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/peer/internal/doctor"
-	table "hearsay/peer/internal/values"
-	"hearsay/peer/journal"
-	"hearsay/peer/mesh"
+	"hearsay/internal/core/doctor"
+	table "hearsay/internal/core/kv/values"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/mesh"
 	"hearsay/peer/node/internal/shell"
 )
 

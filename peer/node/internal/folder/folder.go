@@ -4,13 +4,13 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/internal/outbox"
-	"hearsay/internal/segment"
-	"hearsay/peer/internal/disk"
-	"hearsay/peer/internal/sending"
-	"hearsay/peer/journal"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/plumtree"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/peer/internal/shell/disk"
+	"hearsay/peer/internal/shell/sending"
 	"hearsay/peer/node/internal/shell"
-	"hearsay/peer/plumtree"
 )
 
 // Config is the part of a node's configuration that concerns the data folder.

@@ -3,8 +3,8 @@ package folder
 import (
 	"time"
 
+	"hearsay/internal/core/member/overlay"
 	"hearsay/peer/node/internal/shell"
-	"hearsay/peer/overlay"
 )
 
 // WindowToldWithin is the time after a link comes up by which the neighbor has certainly reported its retention limits.

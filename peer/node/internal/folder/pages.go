@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/peer/journal"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/wire"
 )
 
 // Fetch starts the disk reads that cursors have requested. The event loop calls it at the end of each turn.

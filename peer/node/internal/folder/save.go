@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 
-	"hearsay/internal/outbox"
-	"hearsay/peer/internal/loop"
-	"hearsay/peer/internal/sending"
-	"hearsay/peer/plumtree"
+	"hearsay/internal/core/plumtree"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/peer/internal/shell/loop"
+	"hearsay/peer/internal/shell/sending"
 )
 
 // Start starts the writer goroutine, which gets its records from unsaved. Call it before the first turn of the event loop.

@@ -5,10 +5,10 @@ import (
 	"path/filepath"
 	"time"
 
-	"hearsay/internal/segment"
-	"hearsay/peer/internal/disk"
-	"hearsay/peer/internal/valuefile"
-	"hearsay/peer/journal"
+	"hearsay/internal/core/kv/valuefile"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/log/segment"
+	"hearsay/peer/internal/shell/disk"
 	"hearsay/peer/node/internal/shell"
 )
 

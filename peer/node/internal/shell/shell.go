@@ -10,9 +10,9 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
-	"hearsay/peer/internal/loop"
-	"hearsay/peer/mesh"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/mesh"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/shell/loop"
 )
 
 // Shell is what all parts of a node share.

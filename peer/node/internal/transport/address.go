@@ -9,10 +9,10 @@ import (
 	"strconv"
 	"strings"
 
+	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/discovery"
-	"hearsay/peer/internal/doctor"
-	"hearsay/peer/internal/iface"
-	"hearsay/peer/wire"
+	"hearsay/peer/internal/sys/iface"
 )
 
 // Addr is the address of the listener. Any goroutine may call it.

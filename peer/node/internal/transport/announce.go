@@ -7,11 +7,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/wire"
 	"hearsay/peer/discovery"
-	"hearsay/peer/internal/doctor"
 	"hearsay/peer/keys"
 	"hearsay/peer/node/internal/shell"
-	"hearsay/peer/wire"
 )
 
 // selfTestFor is how long a peer waits to receive its own first announcements.

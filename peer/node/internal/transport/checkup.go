@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/peer/internal/doctor"
-	"hearsay/peer/overlay"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/wire"
 )
 
 // MaxCheckups is the most dial-backs for `peer doctor` that run concurrently. Further requests are answered with "busy", and

@@ -9,12 +9,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/peer/internal/disk"
-	"hearsay/peer/internal/gauge"
-	"hearsay/peer/internal/loop"
-	"hearsay/peer/internal/quickio"
+	"hearsay/internal/core/member/gauge"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/shell/disk"
+	"hearsay/peer/internal/shell/loop"
+	"hearsay/peer/internal/sys/quickio"
 	"hearsay/peer/keys"
-	"hearsay/peer/wire"
 )
 
 const (

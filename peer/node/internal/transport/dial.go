@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
 )
 
 const (

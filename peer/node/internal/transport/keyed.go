@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/keys"
-	"hearsay/peer/wire"
 )
 
 const (

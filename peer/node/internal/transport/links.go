@@ -8,11 +8,11 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/discovery"
-	"hearsay/peer/internal/disk"
+	"hearsay/peer/internal/shell/disk"
 	"hearsay/peer/keys"
 	"hearsay/peer/node/internal/shell"
-	"hearsay/peer/wire"
 )
 
 // Network dials and looks up names. It is part of node.Network.

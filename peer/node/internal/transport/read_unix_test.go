@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/peer/internal/quickio"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/sys/quickio"
 )
 
 // socketPair returns the two ends of a TCP connection on loopback.

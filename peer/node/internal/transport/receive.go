@@ -3,8 +3,8 @@ package transport
 import (
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/keys"
-	"hearsay/peer/wire"
 )
 
 // Inbox delivers the inputs that were too large for a quick turn, or that arrived while the event loop was busy. The loop

@@ -4,8 +4,8 @@ import (
 	"net/netip"
 	"time"
 
-	"hearsay/peer/overlay"
-	"hearsay/peer/wire"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/wire"
 )
 
 // Perform carries out a network effect of the overlay.

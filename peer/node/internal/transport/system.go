@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/discovery"
-	"hearsay/peer/wire"
 )
 
 // System implements Network with the operating system's TCP and DNS.

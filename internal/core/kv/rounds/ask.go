@@ -1,0 +1,224 @@
+package rounds
+
+import (
+	"bytes"
+	"slices"
+	"time"
+
+	"hearsay/internal/core/kv/values"
+	"hearsay/internal/core/planted"
+	"hearsay/internal/core/wire"
+)
+
+// A peer requests a round from a neighbor whose digest differs from its own. A peer with an incomplete table also requests one
+// from a complete neighbor. A peer asks one neighbor at a time. Values flow only toward the requesting peer, so each of two
+// neighbors must request its own round.
+
+const (
+	// progressTimeout is how long a round may make no progress before the peer asks another neighbor too. It is also how long a
+	// value waits for its own message while no message of that publisher arrives.
+	progressTimeout = 10 * time.Second
+	// askAfter is how long a peer with a complete table waits before it requests a round. Most differences are only messages
+	// that are still in flight.
+	askAfter = 100 * time.Millisecond
+	// releaseEvery is how often the peer checks the values that wait for their messages.
+	releaseEvery = 50 * time.Millisecond
+	// maxHeldBytes limits the total size of the waiting values. Beyond it, values enter the table before their messages arrive.
+	maxHeldBytes = 32 << 20
+)
+
+// asker is the state of the rounds that this peer has requested.
+type asker struct {
+	held      []heldValue
+	heldBytes int
+	releaseAt time.Duration
+}
+
+// askLink is this peer's state for requesting rounds from one neighbor.
+type askLink struct {
+	wanted   bool          // the neighbor's table differed from this peer's, so a round is needed
+	wantedAt time.Duration // the earliest time at which to request the round
+	synced   bool          // the neighbor's digest has matched this peer's, or a round with the neighbor has finished
+	demanded bool          // request a round immediately, even if the digests are equal
+
+	open       bool          // a round is in progress
+	askedAt    time.Duration // when the round started
+	progressAt time.Duration // when the round last made progress
+	dropped    uint64        // how many values the table had dropped when the round started
+	answered   bool          // the round's last slice has arrived, but some values may still wait for their messages
+	complete   bool          // the last slice said that the neighbor's table was complete
+}
+
+// heldValue is a value that arrived in a round, and that waits because its own message is still in flight.
+type heldValue struct {
+	values.Arrival
+	heldAt time.Duration
+}
+
+// compare schedules a round if a neighbor's digest differs from this peer's. It is called when the neighbor reports its digest.
+func (r *Rounds) compare(l *link) {
+	a := &l.ask
+	if r.markSyncedIfEqual(l) || a.wanted {
+		return
+	}
+	a.wanted = true
+	switch {
+	case r.completion.overflowed && a.synced:
+		a.wantedAt = r.now + overflowedEvery
+	case r.completion.complete:
+		a.wantedAt = r.now + askAfter
+	default:
+		a.wantedAt = r.now
+	}
+}
+
+// markSyncedIfEqual reports whether the neighbor's last reported digest matches this peer's. If so, it updates the state as if a
+// round had finished in both directions.
+func (r *Rounds) markSyncedIfEqual(l *link) bool {
+	if l.received.digest != r.table.Digest() {
+		return false
+	}
+	l.ask.wanted = false
+	l.ask.synced = true
+	l.covered = true
+	r.completion.overflowed = false
+	if l.received.distance == 0 {
+		r.completion.onSource()
+	}
+	return true
+}
+
+// askNext requests a round from a neighbor whose table differs, unless another round is making progress.
+func (r *Rounds) askNext() {
+	busy := false
+	for _, l := range r.links {
+		a := &l.ask
+		if a.wanted {
+			r.markSyncedIfEqual(l)
+		}
+		busy = busy || a.open && !r.reached(a.progressAt+progressTimeout)
+	}
+	if busy || planted.On(planted.NeverAsk) {
+		return
+	}
+	for _, l := range r.links {
+		a := &l.ask
+		if !l.capable || a.open || a.answered {
+			continue
+		}
+		if !a.demanded && (!a.wanted || !r.mayAsk(l) || !r.reached(a.wantedAt)) {
+			continue
+		}
+		*a = askLink{synced: a.synced, open: true, askedAt: r.now, progressAt: r.now, dropped: r.table.Stats().Dropped}
+		sums := r.table.Sums()
+		r.sends = append(r.sends, Send{l.conn, wire.AppendSums(nil, &sums)})
+		r.stats.Rounds++
+		r.reached(r.now + progressTimeout)
+		return
+	}
+}
+
+// mayAsk reports whether a round with the neighbor is worth its traffic. If this peer's table is incomplete and a complete
+// table is reachable, the peer waits until a neighbor is complete.
+func (r *Rounds) mayAsk(l *link) bool {
+	c := &r.completion
+	if c.complete && l.received.distance > 0 && len(l.serve.topics) > 0 {
+		return false // the neighbor is still loading from this peer, and would send back what it has received
+	}
+	return c.complete || c.distance == unreachable || l.received.distance == 0
+}
+
+func (r *Rounds) onValue(l *link, v *wire.Round) {
+	l.ask.progressAt = r.now
+	r.stats.Received++
+	a := values.Arrival{Head: &v.Head, Text: v.Text, Published: r.now, Context: v.Context, Hops: 1, Unlogged: true}
+	source := &v.Head.Of
+	coming := r.broadcast.Expects(source.Origin, source.Seq, longAgo) && !planted.On(planted.OvertakeLog)
+	if !coming || r.asker.heldBytes > maxHeldBytes {
+		r.offer(&a)
+		return
+	}
+	head := v.Head
+	a.Head = &head
+	a.Text = bytes.Clone(v.Text)
+	r.asker.held = append(r.asker.held, heldValue{a, r.now})
+	r.asker.heldBytes += heldSize(&a)
+}
+
+// heldSize returns the approximate memory size of a waiting value.
+func heldSize(a *values.Arrival) int {
+	size, _ := a.Head.Check() // the decoder has checked it
+	return size + len(a.Text) + wire.KeptRoom
+}
+
+func (r *Rounds) offer(a *values.Arrival) {
+	before := r.table.Digest()
+	r.table.Offer(r.now, a)
+	if r.table.Digest() != before {
+		r.relay()
+	}
+}
+
+func (r *Rounds) onSynced(l *link, how wire.Synced) {
+	a := &l.ask
+	a.progressAt = r.now
+	if how == wire.SyncedSome {
+		if planted.On(planted.CompleteTooEarly) {
+			r.completion.onSource()
+		}
+		r.sends = append(r.sends, Send{l.conn, wire.AppendSums(nil, nil)})
+		return
+	}
+	a.open = false
+	a.answered = true
+	a.complete = how == wire.SyncedComplete && !l.visitor
+}
+
+// release passes waiting values to the table once their messages have arrived or are no longer expected. When no value waits
+// any more, it ends the rounds whose last slice has arrived.
+func (r *Rounds) release() {
+	k := &r.asker
+	if len(k.held) > 0 && r.now >= k.releaseAt {
+		k.releaseAt = r.now + releaseEvery
+		k.held = slices.DeleteFunc(k.held, r.offerUnlessExpected)
+	}
+	if len(k.held) > 0 {
+		r.reached(k.releaseAt)
+		return
+	}
+	k.held = nil
+	for _, l := range r.links {
+		if l.ask.answered {
+			r.endRound(l)
+		}
+	}
+}
+
+func (r *Rounds) offerUnlessExpected(v heldValue) (offered bool) {
+	since := r.now - progressTimeout
+	if v.heldAt > since {
+		since = longAgo
+	}
+	if r.broadcast.Expects(v.Head.Of.Origin, v.Head.Of.Seq, since) {
+		return false
+	}
+	r.asker.heldBytes -= heldSize(&v.Arrival)
+	r.offer(&v.Arrival)
+	return true
+}
+
+func (r *Rounds) endRound(l *link) {
+	a := &l.ask
+	a.answered = false
+	a.synced = true
+	l.syncedAsOf = a.askedAt
+	switch {
+	case r.table.Stats().Dropped > a.dropped:
+		a.wanted = true
+		a.wantedAt = r.now + overflowedEvery
+	case a.complete:
+		r.completion.onSource()
+	default:
+		r.completion.overflowed = false
+	}
+}

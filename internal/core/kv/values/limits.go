@@ -1,0 +1,92 @@
+package values
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"hearsay/internal/core/planted"
+	"hearsay/internal/core/wire"
+)
+
+const (
+	// MaxValues is how many topics may have a value. By default, the values may use 1/logShare of the log's size limit. At
+	// either limit, a peer refuses to set more values.
+	MaxValues = 100_000
+	logShare  = 4
+	// minBytes is the least that the table accepts from other peers. They may have accepted more values than this peer would,
+	// during a partition or with a larger log. So the table accepts up to twice its own limits from them. Beyond that, it drops
+	// values that would make it grow, and counts them in Stats.Dropped.
+	minBytes = 32 << 20
+)
+
+// ErrFull is wrapped by the errors that NextVersion returns.
+var ErrFull = errors.New("the table of kept values is full")
+
+// Limit returns the total size of values, in bytes, beyond which this peer refuses to set more.
+func (t *Table) Limit() int { return t.limit }
+
+// Restore calls offer, which must offer the values that were saved on disk. The table accepts all of them, regardless of its
+// current limits, and then leaves room for further changes.
+func (t *Table) Restore(offer func()) {
+	t.restoring = true
+	offer()
+	t.restoring = false
+	t.acceptLimit = max(t.acceptLimit, t.stats.Bytes+t.limit)
+}
+
+// admits reports whether the table has room for v, which beats the topic's current value.
+func (t *Table) admits(v *Value) bool {
+	if v.Deleted() || t.restoring {
+		return true
+	}
+	count, size := t.sizeWith(v.Topic, v.weight)
+	fits := count <= 2*MaxValues && size <= t.acceptLimit
+	if fits || size <= t.stats.Bytes {
+		return true
+	}
+	t.stats.Dropped++
+	return false
+}
+
+// sizeWith returns the number and total size that the values would have if the topic got a value of the given weight.
+func (t *Table) sizeWith(topic string, weight int) (count, size int) {
+	if old := t.byTopic[topic]; old != nil && !old.Deleted() {
+		return t.stats.Count, t.stats.Bytes - old.weight + weight
+	}
+	return t.stats.Count + 1, t.stats.Bytes + weight
+}
+
+// NextVersion returns the version for a value that is set now. text is the payload's size. NextVersion returns an error if the
+// table is full. There is always room for a deletion, and for a value that is no larger than the one it replaces.
+//
+// The version is the wall clock in milliseconds, but at least the current value's version plus that value's age. So the new
+// value beats the current one even if clocks are wrong. If two peers replace the same value, the later write wins. An uncertain
+// age is underestimated, because versions would otherwise run ahead of correct clocks.
+func (t *Table) NextVersion(now time.Duration, wall time.Time, h *wire.Head, text int) (uint64, error) {
+	if err := t.checkRoom(h, text); err != nil {
+		t.stats.Refused++
+		return 0, err
+	}
+	version := max(uint64(max(wall.UnixMilli(), 0)), t.floor+1)
+	if old := t.byTopic[h.Topic]; old != nil && !planted.On(planted.VersionByClock) {
+		age := max((now - old.setBy).Milliseconds(), 1)
+		version = max(version, old.Version+uint64(age))
+	}
+	return min(version, wire.MaxVersion), nil
+}
+
+func (t *Table) checkRoom(h *wire.Head, text int) error {
+	count, size := t.sizeWith(h.Topic, weigh(h, text))
+	switch {
+	case text == 0:
+		return nil
+	case isRoster(h.Topic, text):
+		return t.checkRosterRoom(h.Topic)
+	case count > t.stats.Count && count-t.roster.count > MaxValues:
+		return fmt.Errorf("%w: the limit is %d topics: delete values", ErrFull, MaxValues)
+	case size > t.stats.Bytes && size-t.roster.bytes > t.limit:
+		return t.errNoBytes()
+	}
+	return nil
+}

@@ -1,0 +1,153 @@
+package values
+
+import (
+	"time"
+
+	"hearsay/internal/core/wire"
+)
+
+// Peers of older releases do not compare tables, so they get values only from the log. A peer with such a neighbor therefore
+// republishes each value before the log evicts it. The republished message is called a copy, and has the stamp of the original.
+// Package mesh decides when to republish. This file tracks which values are due.
+
+// DeletionLife is how long release 0.3.0 remembers a deletion. Older deletions are not republished.
+const DeletionLife = 100 * 24 * time.Hour
+
+// republishState is the table's state for republishing values to neighbors of older releases.
+type republishState struct {
+	traffic uint64        // the total bytes added to the log, not counting republished values
+	oldest  time.Duration // a lower bound for the time at which any value last appeared in the log
+	orphans bool          // the log may no longer serve the messages that carry some values
+
+	transient bool // some value arrived as a transient message, which older peers do not receive
+
+	values, deletions uint64 // the digests that release 0.3.0 compares
+}
+
+// count adds v to the digests, or removes it if it was added before. Release 0.3.0 counts an expired value as a value, not as a
+// deletion.
+func (c *republishState) count(v *Value) {
+	s := v.Stamp
+	s.Expired = false
+	if v.Deleted() && !v.Expired {
+		c.deletions ^= s.hash()
+	} else {
+		c.values ^= s.hash()
+	}
+}
+
+// Digests returns the two digests that release 0.3.0 compares: one of the values, and one of the deletions.
+func (t *Table) Digests() (values, deletions uint64) {
+	return t.republish.values, t.republish.deletions
+}
+
+// HadTransient reports whether any value has arrived as a transient message.
+func (t *Table) HadTransient() bool { return t.republish.transient }
+
+// Carrier is the log's identifier for the origin of a message that carries a value. The log never serves the zero Carrier.
+type Carrier struct{ Slot, Serial uint32 }
+
+// carriage describes the newest message in the log that carries a value.
+type carriage struct {
+	by      Carrier
+	at      time.Duration // when the message was published
+	traffic uint64        // the value of copies.traffic when the message arrived
+}
+
+// Horizon defines which values must be republished. A value is due if it meets any of the conditions.
+type Horizon struct {
+	// ByAge selects the values that last appeared in the log at or before this time.
+	ByAge time.Duration
+	// ByBytes is like ByAge, but selects a value only if Bytes/4 of other messages have arrived since it appeared in the log.
+	ByBytes time.Duration
+	// Bytes is the size of the part of the log that is newer than ByBytes.
+	Bytes int
+	// Serves reports whether the log still serves a carrier's messages to other peers. If not, the carrier's values are due.
+	Serves func(Carrier) bool
+}
+
+// Due is a snapshot of the values that must be republished.
+type Due struct {
+	values []dueValue
+}
+
+type dueValue struct {
+	*Value
+	wasCarriedAt time.Duration
+}
+
+// Len returns an upper bound for the number of values that remain to be republished.
+func (d *Due) Len() int { return len(d.values) }
+
+// AddTraffic counts bytes that were added to the log, other than republished values. Traffic returns the total.
+func (t *Table) AddTraffic(bytes int) { t.republish.traffic += uint64(bytes) }
+func (t *Table) Traffic() uint64      { return t.republish.traffic }
+
+// Carried records that a message in the log carries v. It reports whether that message is the newest one that carries v.
+func (t *Table) Carried(v *Value, by Carrier, published time.Duration) bool {
+	if published < v.carried.at {
+		return false
+	}
+	v.carried = carriage{by, published, t.republish.traffic}
+	t.republish.oldest = min(t.republish.oldest, published)
+	return true
+}
+
+// Orphaned records that the log has stopped serving some carrier's messages.
+func (t *Table) Orphaned() { t.republish.orphans = true }
+
+// OldestCarried returns a time since which every value has appeared in the log. It returns false if the table is empty.
+func (t *Table) OldestCarried() (time.Duration, bool) {
+	if t.republish.orphans {
+		return longAgo, t.Len() > 0
+	}
+	return t.republish.oldest, t.Len() > 0
+}
+
+// Due lists the values that must be republished now.
+func (t *Table) Due(now time.Duration, h Horizon) Due {
+	c := &t.republish
+	var due Due
+	horizon := max(h.ByAge, h.ByBytes)
+	if !c.orphans && c.oldest > horizon {
+		return due
+	}
+	c.orphans = false
+	c.oldest = never
+	for _, v := range t.changes {
+		if v.Replaced || v.isRoster() || v.Deleted() && now-v.Published > DeletionLife {
+			continue
+		}
+		// Republished values do not count as traffic. Otherwise the copies of a large table would evict each other forever.
+		pushedOut := v.carried.at <= h.ByBytes && c.traffic-v.carried.traffic >= uint64(h.Bytes/4)
+		if v.carried.at <= h.ByAge || pushedOut || !h.Serves(v.carried.by) {
+			due.values = append(due.values, dueValue{v, v.carried.at})
+		} else {
+			c.oldest = min(c.oldest, v.carried.at)
+		}
+	}
+	if len(due.values) > 0 { // the values remain due until their copies are in the log
+		c.oldest = min(c.oldest, horizon)
+	}
+	return due
+}
+
+// AppendDue appends the unsealed message body for the next value to republish. It skips values that have changed, or that
+// another peer has republished in the meantime. It returns false when no value is left.
+func (t *Table) AppendDue(b []byte, now time.Duration, due *Due) ([]byte, bool) {
+	for len(due.values) > 0 {
+		v := due.values[0]
+		due.values = due.values[1:]
+		if v.Replaced || v.carried.at != v.wasCarriedAt {
+			continue
+		}
+		body := v.AppendCopy(b, now)
+		if len(body)-len(b) > wire.MaxBody { // the value's publisher did not leave wire.KeptRoom free
+			continue
+		}
+		t.stats.Copied++
+		return body, true
+	}
+	due.values = nil
+	return b, false
+}

@@ -1,0 +1,129 @@
+package values
+
+import (
+	"bytes"
+	"math"
+	"slices"
+	"time"
+
+	"hearsay/internal/core/wire"
+)
+
+const (
+	// overhead is added to the size of each value's head and payload. It approximates the memory that a Value uses.
+	overhead = 256
+
+	never   time.Duration = math.MaxInt64
+	longAgo               = -100 * 365 * 24 * time.Hour
+)
+
+// Value is a topic's current value or deletion. Its times are durations since this peer's start. Only its Table may change it.
+type Value struct {
+	Stamp
+	Topic     string
+	Headers   []wire.Header
+	Key       string // the key that the sender gave the message, if the key arrived with the value
+	Text      []byte // empty for a deletion
+	Name      string // the name of the peer that set the value
+	Published time.Duration
+	TTL       time.Duration // 0 if it does not expire
+	Context   wire.Context  // the trace context of the message that set the value, if known
+	Hops      int           // the number of links that the value travelled to reach this peer
+	Own       bool          // this peer set the value in its current run
+	Hidden    bool          // see wire.Head
+	Transient bool          // the value arrived here as a transient message
+	Bucket    uint8         // see wire.Buckets
+
+	Replaced bool   // the value has left the table; all other fields except Revision are cleared
+	Revision uint64 // the table's revision when the value entered it
+	ShownAt  uint64 // the log offset of the first message that delivers the value to readers; 0 if there was none
+
+	setBy time.Duration // the latest possible time at which the value was set
+
+	follows bool // this peer set the value with its predecessor's version plus 1, so that any other write beats it
+	weight  int  // how many bytes the value counts toward the limits
+	carried carriage
+}
+
+// Arrival is a kept message, or a republished copy, that is offered to the table. The table does not retain the slice Text.
+type Arrival struct {
+	Head      *wire.Head
+	Text      []byte
+	Origin    wire.Origin
+	Seq       uint64
+	Name      string // the name of the message's publisher
+	Published time.Duration
+	Context   wire.Context
+	Hops      int
+	Own       bool
+	Unlogged  bool // the value comes from a neighbor's table or from the disk, not from a log
+	Saved     bool // the value comes from the table's own files
+	Transient bool // the message is in the log of transient messages
+}
+
+func (a *Arrival) isCopy() bool { return a.Head.Of.Seq > 0 }
+
+// set returns when the value was set.
+func (a *Arrival) set() time.Duration { return max(a.Published-a.Head.Of.Age, longAgo) }
+
+// stamp returns the value's stamp at the time now. An expired value is transmitted with its time to live but without its
+// payload.
+func (a *Arrival) stamp(now time.Duration) Stamp {
+	s := StampOf(a.Head, a.Origin, a.Seq)
+	s.Expired = a.Head.TTL > 0 && (len(a.Text) == 0 || now-a.set() >= a.Head.TTL)
+	return s
+}
+
+// setBy returns the latest possible time at which the value was set, if it arrives now. A value with a time to live seems older
+// with each hop, so that it never lives too long. Any other value seems newer with each hop.
+func (a *Arrival) setBy(now time.Duration) time.Duration {
+	if a.Head.TTL == 0 || a.Own && !a.isCopy() {
+		return a.set()
+	}
+	return min(a.set()+ageError, now)
+}
+
+func newValue(now time.Duration, a *Arrival, s Stamp) *Value {
+	h := a.Head
+	v := &Value{
+		Stamp: s, Topic: h.Topic, Headers: slices.Clip(h.Headers), Text: slices.Clip(bytes.Clone(a.Text)),
+		Name: a.Name, Published: a.set(), TTL: h.TTL, Context: a.Context, Hops: a.Hops, Hidden: h.Hidden, Transient: a.Transient,
+		weight: weigh(h, len(a.Text)), carried: carriage{at: longAgo}, setBy: a.setBy(now),
+	}
+	// If the key does not fit, no peer would accept a copy of the value with that key.
+	if h.Key != "" && h.KeyFits(len(a.Text)) {
+		v.Key = h.Key
+	}
+	if a.isCopy() {
+		v.Name = h.Of.Name
+	} else {
+		v.Own = a.Own
+	}
+	if s.Expired {
+		v.expire()
+	}
+	return v
+}
+
+// weigh returns how many bytes a value counts toward the limits. The result is the same at every peer, and for a republished
+// copy.
+func weigh(h *wire.Head, text int) int {
+	size, _ := h.Check() // the head was validated earlier
+	return overhead + size + text
+}
+
+// Deleted reports whether v is a deletion.
+func (v *Value) Deleted() bool { return len(v.Text) == 0 }
+
+// Head returns the head of the message that set v.
+func (v *Value) Head() wire.Head {
+	return wire.Head{Topic: v.Topic, Headers: v.Headers, Version: v.Version, TTL: v.TTL, Hidden: v.Hidden, Key: v.Key}
+}
+
+// AppendCopy appends the unsealed body of a message that republishes v now. The body identifies the message that set v, and
+// gives its age.
+func (v *Value) AppendCopy(b []byte, now time.Duration) []byte {
+	head := v.Head()
+	head.Of = wire.Source{Origin: v.Origin, Seq: v.Seq, Name: v.Name, Age: now - v.Published}
+	return append(wire.AppendHead(b, &head), v.Text...)
+}

@@ -1,0 +1,59 @@
+package journal
+
+import (
+	"iter"
+	"time"
+
+	"hearsay/internal/core/log/lack"
+	"hearsay/internal/core/log/loss"
+)
+
+// Package plumtree works out which messages a peer lacks, in the terms of package lack. This file has the Log methods that
+// plumtree needs for that, apart from the methods about holes.
+
+// Consult sets the function that the log calls to learn whether the peer has all messages of a time range. Without such a
+// function, the log assumes that the peer has them all.
+func (g *Log) Consult(judge func(lack.Query) lack.Verdict) { g.reading.setJudge(judge) }
+
+// Overdue records whether a neighbor has announced messages that should have arrived by now. While messages are overdue, no
+// reader's position counts as caught up.
+func (g *Log) Overdue(overdue bool) { g.evidence.Overdue(overdue) }
+
+// Expected yields, for each publisher, the last message that is known to exist and may still arrive.
+func (g *Log) Expected() iter.Seq[loss.Expected] { return g.evidence.Expected(g.store.view()) }
+
+// IsGone reports whether readers have been notified that the messages of o up to seq will not arrive.
+func (g *Log) IsGone(o *Origin, seq uint64) bool { return g.evidence.IsGone(o.publisher, seq) }
+
+// Company returns an empty Company, which lists no neighbor.
+//
+// Deprecated: Use node.Node.Members, which lists the machines that are missing.
+func (g *Log) Company() *loss.Company { return new(loss.Company) }
+
+// LateAt returns the last time at which a message arrived more than a second after its publication, as happens after a
+// partition. The backfill of a new peer does not count.
+func (g *Log) LateAt() time.Time { return g.clock.started.Add(g.evidence.LateAt()) }
+
+// Horizon returns the publication time up to which the log has evicted messages for lack of space. If the log has never been
+// full, the result is far in the past.
+func (g *Log) Horizon() time.Duration {
+	if s := g.store.files; s != nil {
+		return s.instant(s.catalog.Horizon)
+	}
+	return g.store.memory.crowdedOut
+}
+
+// Brink returns the publication time up to which messages are about to be evicted, because newer messages already fill seven
+// eighths of the size limit. If there are no such messages, the result is far in the past.
+func (g *Log) Brink() time.Duration {
+	if s := g.store.files; s != nil {
+		return s.instant(s.catalog.Brink)
+	}
+	return g.store.memory.followedBy(g.Limit - g.Limit/8)
+}
+
+// Saving returns the counters that show how much of the log has been written to disk.
+func (g *Log) Saving() *lack.Saving {
+	g.saving.Entered = g.store.memory.appended.all - g.store.memory.restored + uint64(g.store.memory.prepended)
+	return &g.saving
+}

@@ -1,0 +1,26 @@
+package journal
+
+import (
+	"testing"
+	"time"
+
+	"hearsay/internal/core/wire"
+)
+
+func TestOnlyABurstHasItsMemoryPrepared(t *testing.T) {
+	const messages, size = 400, 10 << 10
+	for pause, want := range map[time.Duration]bool{time.Millisecond: true, 100 * time.Millisecond: false} {
+		log := New(time.Time{}, 64<<20, time.Hour)
+		prepared := 0
+		log.OnBurst(func(buf []byte) { prepared += cap(buf) - len(buf) })
+		o := &Origin{ID: "a"}
+		log.Meet(o)
+		for i := range messages {
+			now := time.Duration(i) * pause
+			log.Append(o, Entry{Published: now}, &wire.Msg{Time: time.Hour + now, Hops: 1, Seq: uint64(i + 1), Body: make([]byte, size)}, now)
+		}
+		if most := prepared > messages*size*3/4; most != want || !want && prepared > 0 {
+			t.Errorf("with a message every %v, %d of %d bytes were prepared", pause, prepared, messages*size)
+		}
+	}
+}

@@ -1,0 +1,49 @@
+package journal
+
+import (
+	"time"
+
+	"hearsay/internal/core/log/loss"
+)
+
+// logClock converts between log time, which is the duration since the peer started, and wall-clock time. It never reads a real
+// clock. Its current time is the last time that was passed to Log.Advance.
+type logClock struct {
+	started   time.Time      // when the peer started, which is log time zero
+	retain    time.Duration  // the retention time of messages
+	wallAhead time.Duration  // how far the wall clock has been set forward since the peer started
+	evidence  *loss.Evidence // stores the current time
+}
+
+// now returns the current log time, as set by the last call of Log.Advance.
+func (c *logClock) now() time.Duration { return c.evidence.Now() }
+
+// setWallAhead records how far the wall clock has been set forward since the peer started.
+func (c *logClock) setWallAhead(ahead time.Duration) { c.wallAhead = ahead }
+
+// instant converts a time.Time to log time.
+func (c *logClock) instant(t time.Time) time.Duration { return loss.Bounded(t.Sub(c.started)) }
+
+// byWall converts a wall-clock time that a user has given to log time. It allows for changes of the wall clock since the peer
+// started.
+func (c *logClock) byWall(t time.Time) time.Duration { return c.instant(t.Round(0)) - c.wallAhead }
+
+// oldestExpected returns the publication time of the oldest message that a reader of past messages can rely on getting. Older
+// messages may expire during the backfill.
+func (c *logClock) oldestExpected() time.Duration { return c.now() - c.retain + c.retain/8 }
+
+// dateEntry sets m.Published to the estimated publication time of e, and sets m.Late.
+func (c *logClock) dateEntry(m *Message, e *Entry) {
+	c.dateMessage(m, e.estimatedPublished())
+	m.ahead -= e.Held
+	m.Late = e.Flags&HeldBack != 0
+}
+
+// dateMessage sets m.Published to the wall-clock time that corresponds to the log time published.
+func (c *logClock) dateMessage(m *Message, published time.Duration) {
+	m.Published = c.started.Add(published)
+	if c.wallAhead != 0 {
+		m.Published = m.Published.Round(0).Add(c.wallAhead) // setting the wall clock did not move the monotonic one
+		m.ahead = c.wallAhead
+	}
+}

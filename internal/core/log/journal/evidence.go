@@ -1,0 +1,118 @@
+package journal
+
+import (
+	"maps"
+	"time"
+
+	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/wire"
+)
+
+// Package loss tracks what a peer knows about messages that are not in its log. This file forwards the log's events and the
+// neighbors' notes (wire.Note) to that package.
+
+// MaxNotes is the maximum number of notes that [Log.Notes] returns.
+const MaxNotes = loss.MaxShortNotes
+
+// Join tells the log that its peer is part of a mesh, and starts as the origin self. From then on the caller must exchange Notes
+// and News with the neighbors, call Advance whenever time has passed, and let the readers read at each Deadline.
+func (g *Log) Join(self wire.Origin) { g.evidence.Join(Publisher(self)) }
+
+// Advance sets the current time of the log, and of its log of transient messages.
+func (g *Log) Advance(now time.Time) {
+	g.evidence.Advance(now)
+	if g.lane != nil {
+		g.lane.Advance(now)
+	}
+}
+
+// Deadline returns when the caller must next call News and let the readers read. The zero time means never.
+func (g *Log) Deadline() time.Time { return g.evidence.Deadline() }
+
+// Review schedules a check for messages that neighbors have announced and that have not arrived.
+func (g *Log) Review() { g.evidence.Review() }
+
+// News runs the checks that are due, and returns the notes to send to all neighbors.
+func (g *Log) News() []wire.Note { return g.evidence.News(g.store.view()) }
+
+// AllNotes returns the notes to send to a new neighbor.
+func (g *Log) AllNotes() []wire.Note { return g.evidence.Notes(g.store.view()) }
+
+// Notes is like AllNotes, but returns at most MaxNotes notes. They identify fewer missing messages, so the neighbor's readers
+// are notified of more gaps.
+func (g *Log) Notes() []wire.Note { return g.evidence.ShortNotes(g.store.view()) }
+
+// Limits returns, for each named limit of the log and of its loss tracking, how often that limit caused data to be dropped.
+func (g *Log) Limits() map[string]uint64 {
+	counts := maps.Clone(g.evidence.Overflows())
+	if g.demand.noRoom == 0 {
+		return counts
+	}
+	if counts == nil {
+		counts = map[string]uint64{}
+	}
+	counts[limitNoRoom] = g.demand.noRoom
+	return counts
+}
+
+// ShrinkLimits limits every loss-tracking table and every position to the given number of entries, clamped to between 2 and 16.
+// Simulators use it so that short runs reach those limits. Call it before the log is used.
+func (g *Log) ShrinkLimits(entries int) {
+	entries = min(max(entries, 2), 16)
+	g.evidence.Shrink(entries)
+	g.reading.tracker.limitMarks(entries)
+}
+
+// Learn processes a neighbor's note, which arrived at the given time.
+func (g *Log) Learn(note wire.Note, arrived time.Time) {
+	before := g.AmongDisks()
+	g.evidence.Learn(g.store.view(), note, arrived)
+	if g.AmongDisks() != before {
+		g.store.origins.allowSavedSplits()
+	}
+}
+
+// LearnGoneThere is like Learn, for a note that reports a message as gone and comes from a neighbor that retains less than this
+// peer. Another neighbor may still have the message, so readers are notified of a loss only if it does not arrive soon.
+func (g *Log) LearnGoneThere(note wire.Note, arrived time.Time) {
+	g.evidence.LearnGoneThere(g.store.view(), note, arrived)
+}
+
+// LearnUptime records the start time of a neighbor that does not send notes. Such a neighbor does not report which messages have
+// expired.
+func (g *Log) LearnUptime(started time.Time) { g.evidence.LearnUptime(started) }
+
+// Saves reports whether the log belongs to a peer with a data folder, which is the case after [Log.Restore].
+func (g *Log) Saves() bool { return g.evidence.Saves() }
+
+// AmongDisks reports whether some peer of the mesh has a disk.
+func (g *Log) AmongDisks() bool { return g.evidence.AmongDisks() }
+
+// WasLinked reports whether this peer had a neighbor before it last stopped.
+func (g *Log) WasLinked() bool { return g.evidence.WasLinked() }
+
+// Met records that a neighbor is connected. For a neighbor without a disk, the caller must repeat the call periodically.
+func (g *Log) Met(hasDisk bool) { g.evidence.Linked(hasDisk) }
+
+// Announced records that a neighbor has the origin's messages up to seq. Message seq was published no later than published. If
+// the messages never arrive, readers are notified of the loss.
+func (o *Origin) Announced(seq uint64, published time.Duration) {
+	if !o.Own && seq > o.Upto {
+		o.claim.Announce(seq, published)
+	}
+}
+
+// originView adapts a forgotten Origin to the interface loss.Forgotten.
+type originView Origin
+
+func (v *originView) Final() loss.Publisher { return (*Origin)(v).progress() }
+
+func (o *Origin) progress() loss.Publisher {
+	return loss.Publisher{
+		ID: o.publisher, Slot: o.Slot, Own: o.Own, Last: o.Upto, Published: o.Published, Lost: o.Lost, LostAt: o.RumorAt, Claim: &o.claim,
+	}
+}
+
+// HeldUp records that a newly arrived message was delayed in transit. It may have been published as early as published, although
+// its date is later.
+func (g *Log) HeldUp(published, now time.Duration) { g.evidence.Arrived(published, now) }

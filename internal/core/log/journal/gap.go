@@ -1,0 +1,63 @@
+package journal
+
+import (
+	"time"
+
+	"hearsay/internal/core/log/loss"
+)
+
+// GapCause says why messages may be missing.
+type GapCause string
+
+// The causes of a gap.
+const (
+	// GapDamaged means that the reader's position could not be read.
+	GapDamaged = GapCause(loss.Damaged)
+	// GapUnknown means that no peer remembers the position's time. Either all peers were restarted, or the position is from
+	// another mesh.
+	GapUnknown = GapCause(loss.Unknown)
+	// GapClock means that the position's time was interpreted with a wrong wall clock, or that the reader skipped messages whose
+	// age was estimated from a wall clock.
+	GapClock = GapCause(loss.WrongClock)
+	// GapGone means that messages of a publisher are gone. They cannot be counted, because the reader has no sequence number for
+	// that publisher.
+	GapGone = GapCause(loss.Gone)
+	// GapCrowded means that the position had no room for all publishers, so it is unknown whether some messages were read.
+	GapCrowded = GapCause(loss.Crowded)
+	// GapEarlier means that the position was saved after a gap occurred, but before a message had reported that gap.
+	GapEarlier = GapCause(loss.Earlier)
+	// GapRestored means that the reader has read messages that no peer knows of, as happens after a restore from backups.
+	GapRestored = GapCause(loss.Restored)
+)
+
+// FlagGap records a gap with the cause GapDamaged. Call it if the reader's saved position could not be read.
+func (r *Reader) FlagGap() {
+	r.loss.Flag(loss.Damaged)
+	r.export()
+}
+
+// export copies the loss counters from r.loss to the exported fields of r. Every exported function that may change the counters
+// must call export before it returns.
+func (r *Reader) export() {
+	r.Missed = r.loss.Missed
+	r.Gaps = r.loss.Gaps
+	r.Cause = GapCause(r.loss.Cause)
+	r.Since = r.loss.Since
+}
+
+// readerView adapts a Reader to the interface through which its loss.Cursor calls back.
+type readerView Reader
+
+func (r *Reader) view() *readerView { return (*readerView)(r) }
+
+func (v *readerView) ReadsOwn() bool { return v.Own }
+
+func (v *readerView) MissRest(forgotten loss.Forgotten) {
+	r := (*Reader)(v)
+	o := (*Origin)(forgotten.(*originView)) // Log.Forget passes only this type
+	r.miss(r.upTo(o), o.Upto, o.Published)
+}
+
+func (v *readerView) Mark(key, seq uint64, published time.Duration) {
+	(*Reader)(v).pass(key, seq, published)
+}

@@ -1,0 +1,161 @@
+package journal
+
+import (
+	"time"
+
+	"hearsay/internal/core/log/lack"
+	"hearsay/internal/core/log/loss"
+)
+
+// Reader is a cursor for somebody on this machine who reads what is delivered here. It may be as slow as the log is long.
+// It gets each message that it is owed once, and those of an origin in order.
+type Reader struct {
+	Own    bool          // read what is published here, too
+	Missed uint64        // messages that it is owed and did not get, since they are no longer kept
+	Gaps   uint64        // how often it has learned that messages may be gone, and not how many
+	Cause  GapCause      // the cause of the last gap
+	Since  time.Duration // of a publisher of which it has read nothing, it is owed what was published since then
+
+	started  time.Time   // what the log's times count from
+	progress []readUpTo  // how far it has read each origin, by Origin.Slot
+	loss     loss.Cursor // what it expects, and what it was told of losses
+
+	// These are held by value, so that a Reader can be returned and stored by value.
+	memory    memoryCursor // where it is among the chunks
+	files     fileCursor   // where it is in the files
+	bounds    timeBounds   // where it ends
+	tracking  tracking     // what its position has yet to learn
+	selection selection    // what it is shown
+	routing   routing      // what a router has found for it
+
+	lane *Reader // its cursor among the transient messages; nil if it has none yet, or wants none
+}
+
+// readUpTo is how far a reader has read one origin.
+type readUpTo struct {
+	origin  *Origin // tells the slot's present origin from a forgotten one
+	seq     uint64  // the last message that it has read, missed or did not want; it stays before those that must wait
+	marked  bool    // it is owed all that comes behind seq
+	stopped bool    // the next message is later than the reader's end
+
+	skippedAt int // the origin's index in selection.skipped, if it is there
+}
+
+// upTo is how far r has read an origin.
+func (r *Reader) upTo(o *Origin) *readUpTo {
+	for o.Slot >= len(r.progress) {
+		r.progress = append(r.progress, readUpTo{})
+	}
+	m := &r.progress[o.Slot]
+	if m.origin != o {
+		*m = readUpTo{origin: o, seq: o.known}
+		if read := r.loss.Mark(o.publisher); read > 0 {
+			m.seq, m.marked = max(read, o.known), true
+		}
+	}
+	return m
+}
+
+// owed reports whether r is owed a message that it has not read, and that was published at the given time.
+func (r *Reader) owed(m *readUpTo, published time.Duration) bool {
+	return m.marked || published >= r.sinceFor(m.origin)
+}
+
+// sinceFor is the date from which r is owed the messages of an origin of which it has read nothing. A hold can move messages that
+// r has passed beyond its start. Its position has marks for those, unless it is crowded. Then the start moves too, but only as
+// far as all of the origin's messages have moved: a repeat is better than a loss.
+func (r *Reader) sinceFor(o *Origin) time.Duration {
+	if o.allHeld > 0 && r.loss.IsCrowded() {
+		return r.loss.Since + o.allHeld
+	}
+	return r.loss.Since
+}
+
+// readableUpTo is how far r may read o. Beyond that lies history that r is owed, and that may still come.
+func (r *Reader) readableUpTo(o *Origin) uint64 {
+	for h := range o.Awaited {
+		if m := r.upTo(o); o.holdsUp(*h) && m.seq < h.High && r.owed(m, h.At) {
+			return h.Low
+		}
+	}
+	return o.Upto
+}
+
+// miss counts messages up to seq as missed, if r has not read them and is owed them. The last of them was published at the
+// given time.
+func (r *Reader) miss(m *readUpTo, seq uint64, published time.Duration) {
+	if !r.owed(m, published) || !m.marked && r.loss.Predates(published) {
+		return
+	}
+	if !m.marked && r.Since >= 0 {
+		m.seq = max(m.seq, m.origin.Early)
+	}
+	if !m.marked {
+		r.skipOlderRuns(m, seq)
+	}
+	if seq > m.seq && r.bounds.endsBefore(published) { // some of them may lie before its end
+		if !m.stopped {
+			r.loss.Flag(loss.Gone)
+		}
+		r.stop(m)
+		return
+	}
+	if seq > m.seq {
+		if m.seq < m.origin.sureFrom || m.seq == 0 && r.loss.DroppedOld() {
+			r.loss.Flag(loss.Gone) // it may have read them
+		} else {
+			r.loss.Miss(m.origin.publisher, m.seq, seq)
+		}
+		r.pass(m.origin.publisher, seq, published)
+		m.seq, m.marked = seq, true
+	}
+}
+
+// expectsHistory reports whether messages have yet to come that r is owed, and that were published before this peer started.
+func (r *Reader) expectsHistory(origins *originTable) bool {
+	for o := range origins.all {
+		if r.expectsHistoryOf(o) {
+			return true
+		}
+	}
+	return false
+}
+
+func (r *Reader) expectsHistoryOf(o *Origin) bool {
+	seq, published, claimed := o.claim.Pending(o.Upto)
+	m := r.upTo(o)
+	return claimed && !o.Stalled && published < 0 && seq > m.seq && r.owed(m, published) || r.readableUpTo(o) < o.Upto
+}
+
+// need is where r is in an origin.
+func (r *Reader) need(o *Origin) (after uint64, since time.Duration) {
+	switch m := r.upTo(o); {
+	case o.Own && !r.Own, m.stopped:
+		return o.Upto, loss.LongAgo
+	case m.marked:
+		return m.seq, loss.LongAgo
+	default:
+		return m.seq, r.sinceFor(o)
+	}
+}
+
+// skipOlderRuns moves r behind the runs in the files that lie before its time, as it would pass them in memory.
+func (r *Reader) skipOlderRuns(m *readUpTo, below uint64) {
+	for _, run := range m.origin.stock.From(m.seq + 1) {
+		if run.Last <= below && !r.owed(m, time.Duration(run.Newest-r.started.UnixNano())) {
+			m.seq = run.Last
+		}
+	}
+}
+
+// stop ends an origin for r. Its position stays before the rest.
+func (r *Reader) stop(m *readUpTo) {
+	m.stopped = true
+	r.bounds.someStopped = true
+}
+
+// Incomplete says why r may not have had all messages of its time. Until it has Ended, only lack.Expired is known.
+func (r *Reader) Incomplete() lack.Cause { return r.bounds.incomplete }
+
+// Absent names the peers for which Incomplete is lack.Unreached.
+func (r *Reader) Absent() lack.Absent { return r.bounds.absent }

@@ -1,0 +1,157 @@
+package journal
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/wire"
+)
+
+// InFiles makes [Log.Restore] leave the messages on disk. The log then keeps only tail bytes of saved messages in memory. After
+// this call, Add stores only notes and values. Restore calls catalog to learn which messages are on disk.
+func (s *Saved) InFiles(tail int, catalog func() *segment.Catalog) {
+	s.tail = tail
+	s.catalog = catalog
+}
+
+// restoreStored implements [Log.Restore] for a log whose messages stay on disk.
+func (g *Log) restoreStored(saved *Saved, table Table) Restored {
+	s := &fileStore{
+		memory: &g.store.memory, origins: &g.store.origins, evidence: g.evidence, demand: g.demand,
+		catalog: saved.catalog(), tail: saved.tail, zero: g.clock.started.UnixNano(), frameOffset: table.Clock(0), moves: 1,
+	}
+	s.setExpiredBefore(g.clock.now() - g.clock.retain)
+	g.store.attachFiles(s)
+	g.demand.extendWaits()
+	found := s.savedOrigins()
+	newest := loss.LongAgo
+	for _, o := range found {
+		newest = max(newest, o.Published)
+	}
+	for _, run := range s.catalog.Gone {
+		newest = max(newest, s.instant(run.Newest))
+	}
+	g.evidence.Restore(g.store.view(), loss.Saved{
+		Record: saved.note.Body, HasRecord: saved.note.Note, Written: saved.note.Published, Newest: newest, Damaged: saved.Damaged,
+		Returns: s.catalog.Return.Guessed > math.MinInt64, Outage: s.catalog.Return.Outage, Guessed: s.instant(s.catalog.Return.Guessed),
+	})
+	g.store.custody.restore(s.instant(s.catalog.Return.Unshared), s.catalog.Return.Behind)
+	g.store.origins.allowSavedSplits()
+	g.values.restore(&saved.values)
+	g.values.offerSaved(&saved.logged, false)
+	s.noteExpired(g.store.view(), found)
+
+	did := Restored{Expired: s.catalog.Expired}
+	for i, f := range found {
+		count := int(f.stock.Count(1, f.Upto))
+		if len(found)-i > table.Room { // keep only the origins that published most recently
+			did.Forgotten += count
+			g.forgetSaved(f.ID, f.Upto, f.Published)
+			continue
+		}
+		did.Holes += s.restoreOrigin(table.Meet(f.ID, f.Name), f)
+		if f.held > 0 {
+			g.store.custody.noteHold()
+		}
+		did.Messages += count
+		did.Publishers++
+	}
+	s.verifyNext()
+	*saved = Saved{}
+	return did
+}
+
+// savedOrigins lists the origins in the catalog, sorted by the time of their last message.
+func (fs *fileStore) savedOrigins() (found []*Origin) {
+	parts := map[wire.Origin][]*segment.Part{}
+	for _, x := range fs.catalog.Extents {
+		x.AddTo(parts)
+	}
+	for id, list := range parts {
+		o := &Origin{ID: id, Name: list[0].Name, Published: loss.LongAgo, allHeld: list[0].LeastHeld()}
+		o.stock = o.stock.Update(list, nil, math.MinInt64)
+		for _, part := range list {
+			o.lastHeld = max(o.lastHeld, part.Held)
+			o.allHeld = min(o.allHeld, part.LeastHeld())
+			if part.Local {
+				o.Local = true
+				o.held = max(o.held, part.Held)
+			}
+		}
+		for _, run := range o.stock.Runs {
+			o.Upto = run.Last
+			o.Published = max(o.Published, fs.instant(run.Newest))
+		}
+		if o.Upto > fs.catalog.Gone[id].Last || fs.date(o.Published) >= fs.expiredBefore {
+			found = append(found, o)
+		}
+		o.stock = o.stock.Update(nil, nil, fs.expiredBefore)
+	}
+	slices.SortFunc(found, func(a, b *Origin) int { return cmp.Or(cmp.Compare(a.Published, b.Published), cmp.Compare(a.ID, b.ID)) })
+	return found
+}
+
+// forgetSaved records a saved origin as forgotten, because the table of origins has no room for it.
+func (g *Log) forgetSaved(id wire.Origin, last uint64, published time.Duration) {
+	g.evidence.Gone(g.store.view(), Publisher(id), last, published)
+	o := &Origin{ID: id}
+	g.Meet(o)
+	o.Upto = last
+	o.Published = published
+	g.Forget(o)
+}
+
+// noteExpired reports to loss.Evidence the origins that have no messages left. It does not set their high-water marks: if this
+// peer's clock is ahead, the neighbors still have the messages.
+func (fs *fileStore) noteExpired(view *storeView, found []*Origin) {
+	gone := maps.Clone(fs.catalog.Gone)
+	for _, o := range found {
+		delete(gone, o.ID)
+	}
+	for _, id := range slices.Sorted(maps.Keys(gone)) {
+		fs.evidence.Gone(view, Publisher(id), gone[id].Last, fs.instant(gone[id].Newest))
+	}
+}
+
+// restoreOrigin copies the state found on disk into o, and opens holes for the missing messages. It returns the number of holes
+// between messages.
+func (fs *fileStore) restoreOrigin(o, found *Origin) (between int) {
+	low := o.Upto
+	o.restored = true
+	o.Upto = max(o.Upto, found.Upto)
+	o.Early = o.Upto
+	o.Published = found.Published
+	o.Last = Place{chunk: middle} // no chunk has that number
+	o.Local = found.Local
+	o.held = found.held
+	o.allHeld = found.allHeld
+	o.lastHeld = found.lastHeld
+	o.claim.Restore(o.Upto)
+	o.lostBefore = o.Lost
+	o.originInFiles = originInFiles{stock: found.stock, droppedSeq: o.Upto, droppedPublished: o.Published, hadNoRoom: true}
+	previous := loss.LongAgo
+	for _, run := range o.stock.Runs {
+		if run.First > low+1 {
+			o.Changes++
+			at := max(fs.instant(run.Before), previous)
+			heldFromHere := at+o.held <= fs.instant(run.Oldest)
+			// If this peer's clock is wrong, the neighbors that acknowledged the missing messages still have them.
+			if heldFromHere && fs.evidence.HasExpired(at) {
+				at += o.held
+			}
+			if !fs.evidence.HasExpired(at) {
+				o.holes = append(o.holes, Hole{Low: low, High: run.First - 1, At: at, Awaited: true})
+				between += int(min(low, 1))
+			}
+		}
+		low = max(low, run.Last)
+		previous = fs.instant(run.Newest)
+	}
+	slices.Reverse(o.holes)
+	return between
+}

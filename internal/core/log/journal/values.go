@@ -1,0 +1,215 @@
+package journal
+
+import (
+	"slices"
+
+	"hearsay/internal/core/kv/rounds"
+	"hearsay/internal/core/kv/valuefile"
+	"hearsay/internal/core/kv/values"
+	"hearsay/internal/core/wire"
+)
+
+// This file feeds the table of kept values (retained messages), which package values implements. Every kept message that is
+// added to the log is offered to the table.
+
+const (
+	// MaxValues is the maximum number of topics that have a value.
+	MaxValues = values.MaxValues
+	// DeletionLife is the minimum time for which the table remembers a deletion, as long as it has at most 100,000 deletions.
+	DeletionLife = values.DeletionLife
+)
+
+// ErrTooManyValues is wrapped by the errors that [Log.NextVersion] returns.
+var ErrTooManyValues = values.ErrFull
+
+// ValueState says whether a peer's table of values is complete enough to be read.
+type ValueState string
+
+// The states of a table.
+const (
+	// ValuesComplete means that the peer has synced with a neighbor whose table was complete, or was the first peer of its mesh.
+	ValuesComplete = ValueState(rounds.Complete)
+	// ValuesAlone means that the peer has no neighbor. It answers from its own table, but other peers may have newer values.
+	ValuesAlone = ValueState(rounds.Alone)
+	// ValuesLoading means that other peers have values that this peer has not yet received.
+	ValuesLoading = ValueState(rounds.Loading)
+	// ValuesOverflowed means that other peers have values for which the table has no room.
+	ValuesOverflowed = ValueState(rounds.Overflowed)
+)
+
+// ValueStats counts kept values.
+type ValueStats struct {
+	Count      int    `json:"count"`       // Topics that have a value
+	Deletions  int    `json:"deletions"`   // Topics whose deletion is remembered
+	Bytes      int    `json:"bytes"`       // Size of the values
+	Limit      int    `json:"limit_bytes"` // Size beyond which this peer refuses to set more
+	Copied     uint64 `json:"copied"`      // Copies that this peer has published for neighbors of earlier releases. They count in messages too
+	Superseded uint64 `json:"superseded"`  // Kept messages that came after a newer value of their topic
+	Refused    uint64 `json:"refused"`     // Values that this peer refused to set, at a limit
+	Dropped    uint64 `json:"dropped"`     // Values of other peers for which it had no room. It then lacks them
+	Forgotten  uint64 `json:"forgotten"`   // Deletions that are no longer remembered, at their limit
+	Overruled  uint64 `json:"overruled"`   // Its own values that lost to one that was set earlier. A clock is wrong
+	Expired    uint64 `json:"expired"`     // Values whose time to live has ended
+
+	// A log alone leaves these zero.
+	State    ValueState `json:"state,omitempty"` // complete; alone: it has no neighbor, and answers with what it has; loading: values have yet to come; overflowed: it has no room for them
+	Rounds   uint64     `json:"rounds"`          // Times that it has asked a neighbor for values that differ
+	Received uint64     `json:"received"`        // Values that came in answer
+	Sent     uint64     `json:"sent"`            // Values that it sent when asked
+}
+
+// keptValues updates the table of values from new log messages and from disk, and converts values back to Messages. It has no
+// knowledge of readers.
+type keptValues struct {
+	table  *values.Table     // shared by the main log and the log of transient messages
+	clock  *logClock         // converts publication times to wall-clock time
+	feeder *valuefile.Feeder // yields the changes to save to disk; nil unless the log was restored
+	// transient is true in the log of transient messages. Its messages do not count as carrying a value to other peers.
+	transient bool
+}
+
+// Version returns a string that orders the values and deletions of one topic. At every peer, the message with the greater string
+// wins. The string is otherwise opaque. It is empty for a message that is not kept.
+func (m *Message) Version() string {
+	if m.version == 0 {
+		return ""
+	}
+	return values.Stamp{Version: m.version, Origin: m.Origin, Seq: m.Seq, Expired: m.expired}.String()
+}
+
+// shownAt returns the place of the first log message that delivers v to readers.
+func shownAt(v *values.Value) Place { return Place{uint32(v.ShownAt >> 32), uint32(v.ShownAt)} }
+
+// messageOf returns the message that set v.
+func (k *keptValues) messageOf(v *values.Value) Message {
+	m := Message{
+		Origin: v.Origin, Seq: v.Seq, Name: v.Name, Hops: v.Hops, Context: v.Context,
+		Text: v.Text, Topic: v.Topic, Headers: v.Headers, Kept: true, key: v.Key, version: v.Version, expired: v.Expired,
+	}
+	if !v.Expired {
+		m.TTL = v.TTL
+	}
+	k.clock.dateMessage(&m, v.Published)
+	return m
+}
+
+// admit parses the head of a message that is being added to the log. If the message is a kept one, admit offers its value to the
+// table.
+func (k *keptValues) admit(o *Origin, e *Entry, p Place, m *wire.Msg) {
+	size := o.sealer.HeadLen(m.Body, m.Seq)
+	if size == 0 || wire.SimpleTopic(m.Body[:size]) != nil {
+		e.head = uint16(size)
+		k.addTraffic(m)
+		return
+	}
+	h, ok := wire.ParseHead(m.Body[:size])
+	if h.Of.Seq == 0 {
+		k.addTraffic(m)
+	}
+	if !ok {
+		return
+	}
+	e.head = uint16(size)
+	e.Flags |= parsed
+	if h.Version == 0 {
+		return
+	}
+	a := values.Arrival{Head: &h, Text: m.Body[size:], Origin: o.ID, Seq: m.Seq, Name: o.Name, Published: e.estimatedPublished(), Hops: int(e.Hops), Own: o.Own}
+	if h.Of.Seq == 0 {
+		a.Context = m.Context
+	}
+	a.Transient = k.transient
+	v := k.table.Offer(k.clock.now(), &a)
+	if v == nil || k.transient {
+		return
+	}
+	if k.table.Carried(v, values.Carrier{Slot: uint32(o.Slot), Serial: o.serial}, e.Published) {
+		o.carries = true
+	}
+	if v.ShownAt == 0 && e.Flags&Late == 0 {
+		v.ShownAt = uint64(p.chunk)<<32 | uint64(p.Index)
+	}
+}
+
+// addTraffic adds the size of m to the table's traffic counter. The counter shows how close the messages with values are to
+// eviction.
+func (k *keptValues) addTraffic(m *wire.Msg) {
+	if !k.transient {
+		k.table.AddTraffic(len(m.Body) + EntryBytes)
+	}
+}
+
+// matching returns the values of the topics that match a filter, or all without filters.
+func (k *keptValues) matching(filters []wire.Filter) []Message {
+	var list []Message
+	add := func(v *values.Value) {
+		if v != nil && !v.Deleted() {
+			list = append(list, k.messageOf(v))
+			list[len(list)-1].Current = true
+		}
+	}
+	if len(filters) == 1 && wire.CheckTopic(filters[0].String()) == nil { // the filter has no wildcard
+		add(k.table.Get(filters[0].String()))
+		return list
+	}
+	for _, v := range k.table.Since(0) {
+		if !v.Replaced && matches(filters, v.Topic, v.Hidden) {
+			add(v)
+		}
+	}
+	return list
+}
+
+// matchingMany implements [Log.ValuesOfMany].
+func (k *keptValues) matchingMany(filters []wire.Filter) (list []Message) {
+	add := func(v *values.Value) {
+		if v != nil && !v.Deleted() {
+			list = append(list, k.messageOf(v))
+			list[len(list)-1].Current = true
+		}
+	}
+	hasWildcard := func(f wire.Filter) bool { return wire.CheckTopic(f.String()) != nil }
+	scan := slices.ContainsFunc(filters, hasWildcard)
+	set := newFilterSet()
+	for _, f := range filters {
+		if set.Add(f) && !scan {
+			add(k.table.Get(f.String()))
+		}
+	}
+	if !scan {
+		return list
+	}
+	for _, v := range k.table.Since(0) {
+		if !v.Replaced && set.match(v.Topic) {
+			add(v)
+		}
+	}
+	return list
+}
+
+// stats returns the counters of the table.
+func (k *keptValues) stats() ValueStats {
+	s := k.table.Stats()
+	return ValueStats{
+		Count: s.Count, Deletions: s.Deletions, Bytes: s.Bytes, Limit: k.table.Limit(),
+		Copied: s.Copied, Superseded: s.Superseded, Refused: s.Refused, Dropped: s.Dropped,
+		Forgotten: s.Forgotten, Overruled: s.Overruled, Expired: s.Expired,
+	}
+}
+
+// forgotten implements [Log.Forgotten].
+func (k *keptValues) forgotten() string {
+	if k.table.Floor() == 0 {
+		return ""
+	}
+	return values.Stamp{Version: k.table.Floor() + 1}.String()
+}
+
+// replacedBy implements [Log.ReplacedBy].
+func (k *keptValues) replacedBy(h *wire.Head, origin wire.Origin, seq uint64) string {
+	v := k.table.Get(h.Topic)
+	if v == nil || !v.Beats(values.StampOf(h, origin, seq)) {
+		return ""
+	}
+	return wire.MessageID(v.Origin, v.Seq)
+}

@@ -1,0 +1,241 @@
+package loss
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/internal/core/wire"
+)
+
+// Clock is a mesh clock: it counts the time since some peer started. Neighbors pass the clock on, so it outlives that peer. It
+// ends only when all peers stop.
+//
+// A position contains a clock's ID and a reading of that clock. A peer that knows the clock can therefore tell when the
+// position was written, without relying on wall clocks. It also knows that an unbroken chain of linked peers leads from then to
+// now.
+type Clock struct {
+	ID       uint64        // the hash of the first origin of the peer that started the clock; 0 means no clock
+	Zero     time.Duration // when the clock started
+	lastUsed time.Duration // the last known time at which a position referred to the clock
+	repeatAt time.Duration // when to send the clock to the neighbors a second time; 0 if no repeat is due
+}
+
+// clocks holds the mesh clocks that a peer knows.
+type clocks struct {
+	oldest  Clock   // the clock that new positions refer to
+	used    []Clock // the clocks that existing positions may refer to
+	private []Clock // clocks from a disk that was off for longer than the retention time; never sent to neighbors
+}
+
+const (
+	// clockTolerance is how much two peers' readings of a clock may differ before the lower reading is corrected.
+	clockTolerance = 20 * time.Millisecond
+	// minJump is the smallest correction of a clock that counts as a jump. Readers already tolerate smaller errors.
+	minJump = timeError
+	// repeatAfter is the delay after which a peer sends the note of a used clock a second time. A link that stalls for this
+	// long has already timed out.
+	repeatAfter = 4 * time.Second
+)
+
+func (c Clock) fact(kind wire.NoteKind) fact {
+	return fact{kind: kind, subject: c.ID, at: c.Zero, second: c.lastUsed}
+}
+
+func (cs *clocks) usedFacts() []fact {
+	var facts []fact
+	for _, c := range cs.used {
+		facts = append(facts, c.fact(wire.NoteUsed))
+	}
+	return facts
+}
+
+func indexOfClock(list []Clock, id uint64) int {
+	return slices.IndexFunc(list, func(c Clock) bool { return c.ID == id })
+}
+
+// find returns the clock with an ID, and whether it is known.
+func (cs *clocks) find(id uint64) (Clock, bool) {
+	if c, ok := cs.findShared(id); ok {
+		return c, true
+	}
+	if i := indexOfClock(cs.private, id); i >= 0 {
+		return cs.private[i], true
+	}
+	return Clock{}, false
+}
+
+// findShared is like find, but ignores private clocks.
+func (cs *clocks) findShared(id uint64) (Clock, bool) {
+	if id == cs.oldest.ID {
+		return cs.oldest, id != 0
+	}
+	if i := indexOfClock(cs.used, id); i >= 0 {
+		return cs.used[i], true
+	}
+	return Clock{}, false
+}
+
+// stalest returns the index of the least recently used clock. It never selects cs.oldest.
+func (cs *clocks) stalest() int {
+	pick := -1
+	for i, c := range cs.used {
+		if c.ID != cs.oldest.ID && (pick < 0 || c.lastUsed < cs.used[pick].lastUsed) {
+			pick = i
+		}
+	}
+	return pick
+}
+
+// admissionThreshold returns the threshold for entering a full table: a clock is rejected if its last use is not later than
+// this. The margin is needed because each hop makes a use seem slightly later. Without it, two clocks would evict each other
+// forever, and their readings would drift.
+func (cs *clocks) admissionThreshold() time.Duration {
+	return cs.used[cs.stalest()].lastUsed + timeError
+}
+
+// trustedClock returns the clock with the given ID, and whether it is reliable enough to convert a position's times.
+//
+// In a mesh with disks, clocks can jump. A peer that evicts a clock also forgets its jumps, and may later get the reading from
+// before the jumps from another peer. All peers share their clocks, so no peer has evicted a clock that started after the
+// watermark.
+func (e *Evidence) trustedClock(id uint64) (Clock, bool) {
+	cs := &e.clocks
+	c, known := cs.find(id)
+	mayBeDropped := len(cs.used) == e.limits.clocks && id != cs.oldest.ID && indexOfClock(cs.used, id) >= 0
+	if e.disks.inMesh && mayBeDropped {
+		return c, c.Zero > cs.admissionThreshold()
+	}
+	return c, known
+}
+
+// keepPrivate stores a clock that only this peer's readers use. If the list is full, the new clock is dropped and counted.
+func (e *Evidence) keepPrivate(c Clock) {
+	cs := &e.clocks
+	if indexOfClock(cs.private, c.ID) >= 0 {
+		return
+	}
+	if len(cs.private) == maxClocks {
+		e.overflow(limitClocks)
+		return
+	}
+	cs.private = append(cs.private, c)
+}
+
+// learnClock processes a neighbor's oldest clock. Of two readings of one clock the higher one wins, because a delay in transit
+// can only make a reading too low.
+func (e *Evidence) learnClock(c Clock) {
+	cs := &e.clocks
+	// Existing positions that refer to the clock must use the new reading too.
+	if i := indexOfClock(cs.used, c.ID); i >= 0 {
+		e.keepClock(Clock{ID: c.ID, Zero: c.Zero, lastUsed: cs.used[i].lastUsed})
+	}
+	switch {
+	case c.ID == 0:
+	case c.ID == cs.oldest.ID:
+		if c.Zero < cs.oldest.Zero-clockTolerance {
+			cs.oldest.Zero = c.Zero
+		}
+	case c.Zero < cs.oldest.Zero:
+		if i := indexOfClock(cs.used, cs.oldest.ID); i >= 0 {
+			cs.used[i].lastUsed = e.now
+		}
+		cs.oldest = c
+		e.share(c.fact(wire.NoteClock))
+	}
+}
+
+// DateClock corrects a clock note for its time in transit, which may have been as long as onItsWay. It changes only the first
+// note about a clock that positions use.
+//
+// If the reading were too low, the readers of those positions would skip messages. The only other peer that knows the clock may
+// stop before it repeats the note. Placement already tolerates an error of Slack/2, so only the excess is added. If the note
+// was not delayed after all, readers get a few more old messages.
+func (e *Evidence) DateClock(note wire.Note, onItsWay time.Duration) wire.Note {
+	if note.Kind != wire.NoteUsed {
+		return note
+	}
+	if _, known := e.clocks.findShared(note.Subject); !known {
+		note.Age += max(min(onItsWay, repeatAfter)-Slack/2, 0)
+	}
+	return note
+}
+
+// OldestClock is the clock to which new positions refer.
+func (e *Evidence) OldestClock() Clock { return e.clocks.oldest }
+
+// UseClock returns the clock for a new position, and makes sure that the other peers remember that clock.
+func (e *Evidence) UseClock() Clock {
+	c := e.clocks.oldest
+	if e.joined && indexOfClock(e.clocks.used, c.ID) < 0 {
+		c.lastUsed = e.now
+		e.keepClock(c)
+		e.reviewIn(0) // the reader may resume at a neighbor immediately
+	}
+	return c
+}
+
+// keepClock remembers a clock to which a position refers.
+func (e *Evidence) keepClock(c Clock) {
+	cs := &e.clocks
+	if i := indexOfClock(cs.used, c.ID); i >= 0 {
+		known := &cs.used[i]
+		wasLate := known.Zero-c.Zero >= minJump
+		known.Zero = min(known.Zero, c.Zero)
+		known.lastUsed = max(known.lastUsed, c.lastUsed)
+		if wasLate && !e.disks.inMesh {
+			e.share(known.fact(wire.NoteUsed))
+		}
+		return
+	}
+	if len(cs.used) == e.limits.clocks {
+		e.overflow(limitClocks)
+		if c.ID != cs.oldest.ID && c.lastUsed <= cs.admissionThreshold() {
+			return
+		}
+		stalest := cs.stalest()
+		cs.used = slices.Delete(cs.used, stalest, stalest+1)
+	}
+	c.repeatAt = e.now + repeatAfter
+	cs.used = append(cs.used, c)
+	e.share(c.fact(wire.NoteUsed))
+}
+
+// repeatClocks sends each used clock to the neighbors a second time, and returns when the next repeat is due. A stalled link
+// may have delayed the first note, and with that low reading every position would seem to be in the future. A mesh with disks
+// repeats nothing, because the correction would count as a jump there.
+func (e *Evidence) repeatClocks() (next time.Duration) {
+	next = never
+	for i := range e.clocks.used {
+		switch c := &e.clocks.used[i]; {
+		case c.repeatAt == 0 || e.disks.inMesh:
+		case e.now < c.repeatAt:
+			next = min(next, c.repeatAt)
+		default:
+			c.repeatAt = 0
+			e.share(c.fact(wire.NoteUsed))
+		}
+	}
+	return next
+}
+
+// takeJump adopts a neighbor's reading of a clock if it is at least minJump higher than this peer's reading.
+//
+// A clock that is restored from disk advances by the downtime, as measured by the machine's wall clock. Machines may disagree
+// about that downtime. The highest reading wins, so the clock jumps forward at the other peers. Positions depend on the
+// reading, so the peer sends and saves a jump immediately.
+func (e *Evidence) takeJump(kind wire.NoteKind, c Clock) {
+	cs := &e.clocks
+	known, ok := cs.findShared(c.ID)
+	if !e.disks.inMesh || !ok || known.Zero-c.Zero < minJump {
+		return
+	}
+	e.SaveAgain()
+	if c.ID == cs.oldest.ID {
+		cs.oldest.Zero = c.Zero
+	}
+	if i := indexOfClock(cs.used, c.ID); i >= 0 {
+		cs.used[i].Zero = min(cs.used[i].Zero, c.Zero)
+	}
+	e.share(c.fact(kind))
+	e.reviewIn(0)
+}

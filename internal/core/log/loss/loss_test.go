@@ -1,0 +1,291 @@
+package loss
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"hearsay/internal/core/log/position"
+	"hearsay/internal/core/wire"
+)
+
+const testRetain = 10 * time.Minute
+
+var testStart = time.Unix(1e9, 0)
+
+// peer is evidence with a log that holds no messages, and knows only how far some publishers have come.
+type peer struct {
+	Evidence
+	publishers []Publisher
+	evicted    []uint64 // the publishers whose last message has left the log
+}
+
+func newPeer(id uint64) *peer {
+	p := &peer{Evidence: New(testStart, testRetain)}
+	p.Join(id)
+	return p
+}
+
+func (p *peer) Publisher(id uint64) (Publisher, bool) {
+	if i := slices.IndexFunc(p.publishers, func(x Publisher) bool { return x.ID == id }); i >= 0 {
+		return p.publishers[i], true
+	}
+	return Publisher{}, false
+}
+
+func (p *peer) Publishers(yield func(Publisher) bool) { slices.Values(p.publishers)(yield) }
+
+func (p *peer) HoldsLast(of Publisher) bool { return !slices.Contains(p.evicted, of.ID) }
+
+func (p *peer) wall() time.Time { return testStart.Add(p.now) }
+
+// wait lets time pass, and returns the news.
+func (p *peer) wait(d time.Duration) []wire.Note {
+	p.Advance(p.wall().Add(d))
+	p.Swept()
+	return p.News(p)
+}
+
+func (p *peer) hear(notes ...wire.Note) {
+	for _, note := range notes {
+		p.Learn(p, note, p.wall())
+	}
+}
+
+// receive has the messages of a publisher up to seq come now.
+func (p *peer) receive(id, seq uint64) *Claim {
+	p.publishers = append(p.publishers, Publisher{ID: id, Last: seq, Published: p.now, Claim: &Claim{}})
+	return p.publishers[len(p.publishers)-1].Claim
+}
+
+// position is that of a reader which begins now.
+func (p *peer) position() position.Fields {
+	c := p.UseClock()
+	now := p.wall()
+	return position.Fields{Made: now, Since: now, ReportFrom: now, Complete: now, Clock: c.ID, ClockZero: testStart.Add(c.Zero)}
+}
+
+// reader is a cursor that keeps the marks for its position.
+type reader struct {
+	Cursor
+	at    *peer
+	marks []position.Mark
+}
+
+func (p *peer) tail() *reader { return &reader{Cursor: p.Tail(0, p.now), at: p} }
+
+func (p *peer) resume(from position.Fields) *reader {
+	r := &reader{Cursor: p.Resume(from), at: p}
+	r.update()
+	return r
+}
+
+func (r *reader) ReadsOwn() bool { return true }
+
+func (r *reader) MissRest(f Forgotten) { r.Miss(f.Final().ID, 0, f.Final().Last) }
+
+func (r *reader) Mark(key, seq uint64, published time.Duration) {
+	r.marks = append(r.marks, position.Mark{Publisher: key, Seq: seq, Published: testStart.Add(published)})
+}
+
+func (r *reader) update() bool { return r.Update(&r.at.Evidence, r.at, r) }
+
+func (r *reader) want(t *testing.T, missed, gaps uint64) {
+	t.Helper()
+	if mayRead := r.update(); !mayRead || r.Missed != missed || r.Gaps != gaps {
+		t.Fatalf("the reader may read: %v, has missed %d and has %d gaps (%s); want %d and %d", mayRead, r.Missed, r.Gaps, r.Cause, missed, gaps)
+	}
+}
+
+// final is a forgotten publisher.
+type final Publisher
+
+func (f final) Final() Publisher { return Publisher(f) }
+
+func gone(publisher, seq uint64, age time.Duration) wire.Note {
+	return wire.Note{Kind: wire.NoteGone, Subject: publisher, Count: seq, Age: age}
+}
+
+func TestGoneMessagesAreCountedIfThePublisherIsKnownAndAGapOtherwise(t *testing.T) {
+	p := newPeer(1)
+	p.wait(time.Minute)
+	r := p.tail()
+	p.receive(7, 2)
+	p.hear(gone(7, 5, 0), gone(7, 5, 0), gone(8, 1, time.Second))
+	r.want(t, 3, 0)
+	p.hear(gone(9, 1, 0))
+	r.want(t, 3, 1)
+}
+
+func TestAResumedReaderIsNotToldTwice(t *testing.T) {
+	p := newPeer(1)
+	from := p.position()
+	p.wait(time.Minute)
+	p.hear(gone(7, 5, 0))
+	r := p.resume(from)
+	r.want(t, 0, 1)
+	from.Marks = r.marks
+	p.resume(from).want(t, 0, 0)
+}
+
+func TestAnAnnouncedMessageIsSharedAndThenGivenUp(t *testing.T) {
+	p := newPeer(1)
+	r := p.tail()
+	p.receive(7, 1).Announce(3, 0)
+	p.wait(0)
+	if news := p.wait(shareAfter); len(news) != 1 || news[0].Kind != wire.NoteLacks {
+		t.Errorf("the news are %v", news)
+	}
+	r.want(t, 0, 0)
+	p.wait(maxWait)
+	r.want(t, 2, 0)
+}
+
+func TestAForgottenPublisherIsCountedAndKnownAgain(t *testing.T) {
+	p := newPeer(1)
+	r := p.tail()
+	p.Forget(p, final{ID: 7, Last: 4, Claim: &Claim{}})
+	r.want(t, 4, 0)
+	if before := p.Meet(7, &Claim{}); before.Last != 4 {
+		t.Errorf("the publisher goes on behind %d", before.Last)
+	}
+}
+
+// Whatever a neighbor notes, the evidence stays within its limits, and keeps the clock that most positions refer to.
+func TestEvidenceIsBounded(t *testing.T) {
+	p := newPeer(1)
+	r := p.tail()
+	from := p.position()
+	for i := range uint64(3 * maxLosses) {
+		p.Advance(p.wall().Add(time.Millisecond))
+		for _, kind := range []wire.NoteKind{wire.NoteUsed, wire.NoteGone, wire.NoteLacks, wire.NoteLate} {
+			p.hear(wire.Note{Kind: kind, Subject: i<<8 | uint64(len(kind)), Count: 1})
+		}
+	}
+	if notes, news, losses := len(p.Notes(p)), len(p.News(p)), len(p.absences.losses.queue); notes > MaxNotes || news > maxNews+MaxNotes || losses > maxLosses {
+		t.Errorf("%d notes, %d of them news, and %d losses", notes, news, losses)
+	}
+	if p.resume(from).resumed.method != byClock {
+		t.Error("the oldest clock is forgotten")
+	}
+	r.want(t, 0, 1)
+}
+
+// Otherwise it would go round the mesh for ever.
+func TestAJumpIsPassedOnOnce(t *testing.T) {
+	for _, kind := range []wire.NoteKind{wire.NoteClock, wire.NoteUsed} {
+		for clock, age := range map[uint64]time.Duration{1: 2 * time.Hour, 2: 2 * time.Minute} {
+			p := newPeer(9)
+			p.hear(wire.Note{Kind: wire.NoteDisk})
+			p.hear(wire.Note{Kind: wire.NoteClock, Subject: 1, Age: time.Hour}, wire.Note{Kind: wire.NoteUsed, Subject: 2, Age: time.Minute})
+			p.wait(time.Second)
+			jump := wire.Note{Kind: kind, Subject: clock, Age: age}
+			for _, want := range []bool{true, false} {
+				p.hear(jump)
+				if news := p.News(p); (len(news) > 0) != want {
+					t.Errorf("after %+v the news are %v, want any: %v", jump, news, want)
+				}
+			}
+		}
+	}
+}
+
+func TestLateArrivalsOfOtherDaysDoNotAddUp(t *testing.T) {
+	const day = 24 * time.Hour
+	all := newPeer(1).late
+	for d := range 3 * maxLate {
+		at := time.Duration(d) * day
+		late := lateArrival{at, at + time.Minute}
+		first, _ := all.add(late, maxLate)
+		second, _ := all.add(late, maxLate)
+		if !first || second {
+			t.Fatalf("the late arrival of day %d is not news exactly once", d)
+		}
+	}
+	for d := range 3 * maxLate {
+		if at := time.Duration(d) * day; !all.anyRecentSpans(at+time.Second, at+time.Second) {
+			t.Errorf("the late arrival of day %d is forgotten", d)
+		}
+	}
+	if last := (3*maxLate - 1) * day; len(all.recent) > maxLate || all.anyRecentSpans(last-time.Hour, last-time.Minute) {
+		t.Errorf("a message of an earlier day seems to have come on the last: %v", all.recent)
+	}
+}
+
+// restart saves the evidence, and restores it a minute later.
+func (p *peer) restart(damaged bool) *peer {
+	var recorder Recorder
+	saved := Saved{Record: recorder.Next(&p.Evidence, p), HasRecord: true, Written: testStart.Add(-time.Minute), Newest: LongAgo, Damaged: damaged}
+	next := newPeer(p.clocks.oldest.ID + 1)
+	next.Restore(next, saved)
+	return next
+}
+
+func TestAPositionOutlivesAStopUnlessRecordsAreDamaged(t *testing.T) {
+	p := newPeer(1)
+	from := p.position()
+	p.wait(time.Second)
+	p.restart(false).resume(from).want(t, 0, 0)
+
+	damaged := p.restart(true)
+	r := damaged.resume(from)
+	if r.update() {
+		t.Error("the reader does not wait for a neighbor")
+	}
+	damaged.wait(evidenceFor)
+	r.want(t, 0, 1)
+}
+
+func TestEvidenceAtRestIsSavedOnce(t *testing.T) {
+	p := newPeer(1)
+	var recorder Recorder
+	for i, want := range []bool{true, false, false} {
+		if saved := recorder.Next(&p.Evidence, p) != nil; saved != want {
+			t.Errorf("call %d saves a record: %v", i, saved)
+		}
+		p.wait(time.Hour)
+	}
+}
+
+// The note reaches the second peer a second late, so there the outage seems to be from after the reader's start.
+func TestAReaderThatBeganAfterAnOutageIsToldOfItAtNoPeer(t *testing.T) {
+	for _, knownAtStart := range []bool{true, false} {
+		first := newPeer(1)
+		first.wait(time.Minute)
+		if knownAtStart {
+			first.hear(gone(outagePublisher, 1, outageMargin))
+		}
+		from := first.position()
+		r := first.tail()
+		r.EachReport(r.Mark)
+		first.hear(gone(outagePublisher, 1, outageMargin))
+		r.want(t, 0, 0)
+		from.Marks = r.marks
+
+		second := newPeer(1)
+		second.wait(time.Minute + time.Second)
+		second.hear(gone(outagePublisher, 1, outageMargin))
+		r = second.resume(from)
+		r.want(t, 0, 0)
+		second.hear(gone(outagePublisher, 2, 0))
+		r.want(t, 0, 1)
+	}
+}
+
+// A position that has dropped marks takes all before a time for read, and so an outage from then too.
+func TestAnOutageThatAPositionTakesForReadIsToldAtNoPeer(t *testing.T) {
+	first := newPeer(1)
+	from := first.position()
+	first.wait(time.Minute)
+	r := first.tail()
+	r.ReportFrom = 0
+	r.unmarkedFrom = time.Minute
+	first.hear(gone(outagePublisher, 1, outageMargin))
+	r.want(t, 0, 0)
+	from.Marks = r.marks
+
+	second := newPeer(1)
+	second.wait(time.Minute + time.Second)
+	second.hear(gone(outagePublisher, 1, 0))
+	second.resume(from).want(t, 0, 0)
+}

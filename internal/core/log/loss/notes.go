@@ -1,0 +1,192 @@
+package loss
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/internal/core/wire"
+)
+
+// fact is the in-memory form of a wire.Note. A fact's times are durations since the peer's start. A note carries ages instead,
+// because an age means the same at every peer.
+type fact struct {
+	kind    wire.NoteKind
+	subject uint64        // the ID of a clock or of a publisher
+	count   uint64        // the note's Count, unless Count holds a second age
+	at      time.Duration // the note's Age, converted to a time
+	second  time.Duration // the note's Count, converted to a time; only for the kinds "used", "late" and "suspect"
+}
+
+const (
+	// MaxNotes is the maximum number of notes that Notes returns: five single notes, the watermark, and the entries of the
+	// tables.
+	MaxNotes = 6 + maxDoubts + maxSuspicions + maxLate + maxClocks + 2*maxAbsences
+	// MaxShortNotes is the maximum number of notes that ShortNotes returns. A peer of release 0.3 accepts this many notes on a
+	// new link.
+	MaxShortNotes = 5 + maxLate + maxClocks + 2*shortAbsences
+	// shortAbsences is how many gone messages, and how many expected messages, a peer of release 0.3 stores.
+	shortAbsences = 32
+	// resendEvery is the minimum interval at which a peer sends all its evidence to its neighbors again.
+	resendEvery = time.Second
+	// newsDelay is how long a peer collects new facts before it sends them as one batch.
+	newsDelay = 50 * time.Millisecond
+	// syncEvery is how often neighbors compare the oldest clock. Quartz clocks drift apart by some 60 ms in that time.
+	syncEvery = 10 * time.Minute
+	// lackingEvery is how often a peer checks the messages that it still expects, so that their timeouts fire on time. With a
+	// long retention time, the log's expiry checks are too rare for that.
+	lackingEvery = 10 * time.Second
+)
+
+// share queues a fact for sending to the neighbors.
+func (e *Evidence) share(f fact) {
+	e.revision++
+	if !e.joined {
+		return
+	}
+	e.reviewIn(newsDelay)
+	if len(e.news) < e.limits.news {
+		e.news = append(e.news, f)
+	} else if !e.mustResend {
+		e.mustResend = true
+		e.overflow(limitNews)
+	}
+}
+
+// News runs the periodic checks if they are due, and returns the notes to send to all neighbors.
+func (e *Evidence) News(log Log) []wire.Note {
+	if e.now < e.reviewAt {
+		return nil
+	}
+	unshared := e.reviewAbsences(log)
+	undecided := e.reviewStop(log)
+	e.reviewSuspicions()
+	if e.now >= e.syncAt {
+		e.syncAt = e.now + syncEvery
+		e.share(e.clocks.oldest.fact(wire.NoteClock))
+	}
+	repeatAt := e.repeatClocks()
+	notes := e.asNotes(e.news)
+	e.news = nil
+	e.reviewAt = repeatAt
+	if e.mustResend && e.now >= e.resendAt {
+		e.mustResend = false
+		e.resendAt = e.now + resendEvery
+		notes = append(notes, e.Notes(log)...)
+	}
+	if e.mustResend {
+		e.reviewIn(e.resendAt - e.now)
+	}
+	if unshared {
+		e.reviewIn(shareAfter)
+	}
+	if undecided {
+		e.reviewIn(evidenceFor - e.now)
+	}
+	if e.absences.lacking {
+		e.reviewIn(lackingEvery)
+	}
+	return notes
+}
+
+// Notes returns all evidence, as the notes to send to a new neighbor. The notes that a peer of release 0.3 can use come first,
+// because such a peer ignores the rest.
+func (e *Evidence) Notes(log Log) []wire.Note {
+	gone, mark := e.goneHere(log, e.limits.absences)
+	lacking := e.lackingHere(log, e.limits.absences)
+	goneFirst := min(len(gone), shortAbsences)
+	lackingFirst := min(len(lacking), shortAbsences)
+	return e.asNotes(slices.Concat(
+		e.openingFacts(), gone[:goneFirst].facts(wire.NoteGone), lacking[:lackingFirst].facts(wire.NoteLacks),
+		gone[goneFirst:].facts(wire.NoteGone), lacking[lackingFirst:].facts(wire.NoteLacks), mark.facts(),
+		e.doubts.facts(0), e.suspicions.facts(),
+	))
+}
+
+// ShortNotes is like Notes, but returns at most MaxShortNotes notes. It lists fewer absences, so its watermark is higher.
+func (e *Evidence) ShortNotes(log Log) []wire.Note {
+	gone, mark := e.goneHere(log, shortAbsences)
+	lacking := e.lackingHere(log, shortAbsences-1)
+	return e.asNotes(slices.Concat(e.openingFacts(), gone.facts(wire.NoteGone), lacking.facts(wire.NoteLacks), mark.facts()))
+}
+
+// openingFacts returns the facts that a new neighbor gets before the absences: disks, clocks, coverage and late arrivals.
+func (e *Evidence) openingFacts() []fact {
+	single := []fact{e.clocks.oldest.fact(wire.NoteClock), e.coverage.fact()}
+	return slices.Concat(e.diskFacts(), single, e.late.facts(), e.clocks.usedFacts())
+}
+
+func (c coverage) fact() fact {
+	f := fact{kind: wire.NoteCovers, at: c.since}
+	if c.mixed {
+		f.count = 1
+	}
+	return f
+}
+
+func (e *Evidence) asNotes(facts []fact) []wire.Note {
+	var notes []wire.Note
+	for _, f := range facts {
+		note := wire.Note{Kind: f.kind, Subject: f.subject, Count: f.count, Age: e.now - f.at}
+		if f.kind == wire.NoteUsed || f.kind == wire.NoteLate || f.kind == noteSuspect {
+			note.Count = uint64(max(e.now-f.second, 0).Milliseconds())
+		}
+		notes = append(notes, note)
+	}
+	return notes
+}
+
+// asFact converts a note that was made at the given time.
+func asFact(note wire.Note, made time.Duration) fact {
+	secondAge := time.Duration(min(note.Count, uint64(wire.MaxTime.Milliseconds()))) * time.Millisecond
+	return fact{kind: note.Kind, subject: note.Subject, count: note.Count, at: made - note.Age, second: made - secondAge}
+}
+
+// Learn processes a neighbor's note, which arrived at the given time.
+func (e *Evidence) Learn(log Log, note wire.Note, arrived time.Time) {
+	e.learn(log, asFact(note, min(e.instant(arrived), e.now)))
+}
+
+func (e *Evidence) learn(log Log, f fact) {
+	switch f.kind {
+	case wire.NoteClock:
+		c := Clock{ID: f.subject, Zero: f.at}
+		e.takeJump(f.kind, c)
+		e.learnClock(c)
+	case wire.NoteUsed:
+		c := Clock{ID: f.subject, Zero: f.at, lastUsed: f.second}
+		e.takeJump(f.kind, c)
+		e.keepClock(c)
+	case wire.NoteCovers:
+		e.cover(coverage{since: f.at, mixed: f.count > 0})
+	case wire.NoteGone:
+		e.learnGone(log, f.absence())
+	case wire.NoteLacks:
+		e.expect(log, f.absence())
+	case wire.NoteDropped:
+		e.learnWatermark(f.at)
+	case wire.NoteLate:
+		e.arrivedLate(lateArrival{published: f.at, arrived: f.second})
+	case noteSuspect:
+		e.learnSuspicion(f.suspicion())
+	case wire.NoteDisk:
+		e.learnDisks()
+		if !e.disks.saves || f.count > uint64(e.retain.Milliseconds()) {
+			e.disks.outlasted = true
+		}
+	case wire.NoteDiskless:
+		e.learnDiskless(f.at)
+	}
+}
+
+// LearnGoneThere replaces Learn for a "gone" note from a neighbor with a shorter retention than this peer's. Another neighbor
+// may still have the message, so the loss is reported to readers only if the message does not arrive soon.
+func (e *Evidence) LearnGoneThere(log Log, note wire.Note, arrived time.Time) {
+	a := asFact(note, min(e.instant(arrived), e.now)).absence()
+	if a.publisher == outagePublisher || e.HasExpired(a.published) {
+		e.learnGone(log, a)
+		return
+	}
+	a.goneAtNeighbor = true
+	a.lastHere = e.lastHere(log, a.publisher)
+	e.expect(log, a)
+}

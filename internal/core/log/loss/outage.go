@@ -1,0 +1,162 @@
+package loss
+
+import (
+	"time"
+
+	"hearsay/internal/core/planted"
+	"hearsay/internal/core/wire"
+)
+
+// A clock that was restored from disk proves that the disks reach back to a position. It does not prove that they hold every
+// message. Messages may have been lost with peers that have no disk, or in damaged records.
+//
+// In that case the peer declares an outage: it records a gone message of a reserved, fictitious publisher. Every reader that
+// started earlier then gets one gap. A reader that started later stores the outage's sequence number in its position, so no
+// peer reports that outage to it.
+
+// disks is what a peer knows about its own data folder and the data folders of other peers.
+type disks struct {
+	saves  bool // this peer has a data folder
+	inMesh bool // some peer of the mesh has one
+
+	outlasted bool // some data folder may keep messages for longer than this peer does
+
+	linked     bool          // this peer has had a neighbor in this run
+	wasLinked  bool          // this peer had a neighbor in its previous run
+	joinedAt   time.Duration // when this peer first had a neighbor in a mesh with disks
+	disklessAt time.Duration // the last known time at which a peer without a disk was in the mesh
+	lastSaved  time.Duration // when the previous run wrote its newest record
+	stop       suspectStop   // this peer's last stop, until it is known whether that stop lost messages
+}
+
+// suspectStop describes a stop of this peer that may have lost messages undetected. The zero value means no such stop.
+type suspectStop struct {
+	diskless bool          // the mesh had peers without a disk; reset when it turns out that some peer kept running
+	damaged  bool          // some records are unreadable; reset when any neighbor connects, because the neighbor repairs them
+	at       time.Duration // when this peer was last known to run
+	// the reading of the oldest clock at startup; if the clock jumps later, the field at is corrected by the jump
+	clock   Clock
+	outages uint64 // how many outages were declared before the stop
+}
+
+const (
+	// outagePublisher is the ID of a fictitious publisher. Each outage is recorded as a gone message of this publisher.
+	outagePublisher uint64 = 0x6f7574616765
+	// outageMargin dates an outage slightly before the peers' restart, so that readers that start at the restart get no gap.
+	outageMargin = 50 * time.Millisecond
+	// disklessFor is how long a peer without a disk counts as part of the mesh after it was last reported. Its neighbors report
+	// it again once per syncEvery.
+	disklessFor = 3 * syncEvery
+)
+
+// Saves reports whether this peer has a data folder.
+func (e *Evidence) Saves() bool { return e.disks.saves }
+
+// AmongDisks reports whether some peer of the mesh has a data folder.
+func (e *Evidence) AmongDisks() bool { return e.disks.inMesh }
+
+// Outlasted reports whether a data folder may keep messages for longer than this peer does.
+func (e *Evidence) Outlasted() bool { return e.disks.outlasted }
+
+// WasLinked reports whether this peer had a neighbor before it last stopped.
+func (e *Evidence) WasLinked() bool { return e.disks.wasLinked }
+
+// Linked records that the peer has a neighbor. For a neighbor without a disk, the caller repeats the call periodically.
+func (e *Evidence) Linked(hasDisk bool) {
+	d := &e.disks
+	if !d.linked {
+		d.linked = true
+		d.joinedAt = e.now
+		e.revision++
+	}
+	if !hasDisk && d.saves {
+		e.learnDiskless(e.now)
+	}
+}
+
+// learnDisks records that some peer has a disk, and forwards that fact to the neighbors.
+func (e *Evidence) learnDisks() {
+	if e.disks.inMesh {
+		return
+	}
+	e.disks.inMesh = true
+	e.disks.joinedAt = e.now
+	e.share(e.diskFact())
+}
+
+// learnDiskless records a time at which a peer without a disk was in the mesh. It forwards that fact to the neighbors at most
+// once per syncEvery.
+func (e *Evidence) learnDiskless(at time.Duration) {
+	if at > e.disks.disklessAt+syncEvery {
+		e.disks.disklessAt = at
+		e.share(fact{kind: wire.NoteDiskless, at: at})
+	}
+}
+
+func (e *Evidence) diskFact() fact {
+	f := fact{kind: wire.NoteDisk, at: e.now}
+	if e.disks.saves {
+		f.count = uint64(e.retain.Milliseconds())
+	}
+	return f
+}
+
+// diskFacts returns the facts about disks for a new neighbor. In a mesh without disks it returns nothing.
+func (e *Evidence) diskFacts() (facts []fact) {
+	if e.disks.inMesh {
+		facts = append(facts, e.diskFact())
+	}
+	return append(facts, e.disklessFacts()...)
+}
+
+// disklessFacts returns one fact if a peer without a disk was in the mesh within disklessFor, and otherwise nil.
+func (e *Evidence) disklessFacts() []fact {
+	if e.now-e.disks.disklessAt >= disklessFor {
+		return nil
+	}
+	return []fact{{kind: wire.NoteDiskless, at: e.disks.disklessAt}}
+}
+
+// outages returns the number of known outages.
+func (e *Evidence) outages() uint64 { return e.absences.gone.seq(outagePublisher) }
+
+func (s suspectStop) isSuspect() bool {
+	return (s.diskless || s.damaged) && !planted.On(planted.TrustDisks)
+}
+
+// unclearedStop returns this peer's last stop, without the reasons for suspicion that the neighbors' evidence has ruled out.
+func (e *Evidence) unclearedStop() suspectStop {
+	s := e.disks.stop
+	at := s.at
+	if c, ok := e.clocks.find(s.clock.ID); ok { // the downtime may have been longer than the wall clock showed
+		at += c.Zero - s.clock.Zero
+	}
+	s.diskless = s.diskless && e.coverage.since > at && e.outages() <= s.outages
+	s.damaged = s.damaged && !e.disks.linked
+	return s
+}
+
+// mayDeclareOutage reports whether this peer may still declare an outage. The peer decides when it has run for evidenceFor.
+func (e *Evidence) mayDeclareOutage() bool {
+	return e.disks.stop.isSuspect() && e.unclearedStop().isSuspect()
+}
+
+// reviewStop decides whether this peer's last stop may have lost messages. If neighbors have had time to connect and have not
+// ruled that out, it declares an outage. It returns true if it is too early to decide.
+func (e *Evidence) reviewStop(log Log) (undecided bool) {
+	s := &e.disks.stop
+	if !s.isSuspect() {
+		return false
+	}
+	e.revision++
+	*s = e.unclearedStop()
+	switch {
+	case !s.isSuspect():
+	case e.now < evidenceFor:
+		return true
+	default:
+		e.learnGone(log, absence{publisher: outagePublisher, seq: e.outages() + 1, published: max(e.coverage.since-outageMargin, s.at)})
+		*s = suspectStop{}
+	}
+	return false
+}

@@ -1,0 +1,198 @@
+package loss
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/internal/core/planted"
+	"hearsay/internal/core/wire"
+)
+
+// A peer with a data folder saves its evidence as one record that consists of notes: the clocks, the gone messages, and which
+// kinds of peer were in the mesh. The record lets readers resume from their positions after all peers have stopped.
+
+// These kinds of note are only saved, and never sent.
+const (
+	noteLinked  wire.NoteKind = "linked"  // the peer has had a neighbor
+	notePrivate wire.NoteKind = "dormant" // the clock Subject started Age ago, by a wall clock that may be far ahead
+	noteStopped wire.NoteKind = "stopped" // the peer stopped Age ago, after Count outages, in a mesh with diskless peers
+	noteDamaged wire.NoteKind = "damaged" // the peer stopped Age ago, after Count outages, and then found damaged records
+)
+
+// recordTolerance is how far a clock may drift from its saved reading while messages are saved.
+const recordTolerance = 100 * time.Millisecond
+
+// Recorder decides when the evidence is saved again. The zero value has saved nothing.
+type Recorder struct {
+	facts    []fact // the facts in the last record
+	asked    uint64 // the value of Evidence.saveAgain when the last record was saved
+	revision uint64 // the value of Evidence.revision when the evidence was last compared with the last record
+	followed bool   // messages were saved since the last record
+}
+
+// SavedMessage records that a message was saved after the last record of evidence.
+func (r *Recorder) SavedMessage() { r.followed = true }
+
+// SaveAgain forces the next record to be saved, even if the evidence has not changed.
+func (e *Evidence) SaveAgain() {
+	e.saveAgain++
+	e.revision++
+}
+
+// Next returns the body of a record to save now, or nil if the last record is still up to date. An idle peer saves nothing.
+func (r *Recorder) Next(e *Evidence, log Log) (body []byte) {
+	if r.facts != nil && r.revision == e.revision {
+		return nil
+	}
+	r.revision = e.revision
+	facts := e.savedFacts(log)
+	if r.asked == e.saveAgain && slices.EqualFunc(facts, r.facts, r.same) {
+		return nil
+	}
+	*r = Recorder{facts: facts, revision: e.revision, asked: e.saveAgain}
+	for _, note := range e.asNotes(facts) {
+		body = wire.AppendNote(body, note)
+	}
+	return body
+}
+
+func (r *Recorder) same(a, b fact) bool {
+	moved := (a.at - b.at).Abs() > recordTolerance
+	drifted := moved && (r.followed && a.kind != wire.NoteDiskless || a.kind == wire.NoteDropped)
+	return a.kind == b.kind && a.subject == b.subject && a.count == b.count && !drifted
+}
+
+// savedFacts returns the facts to save. It omits messages that are only expected, because they are on another peer's disk, and
+// that peer may return at any time.
+func (e *Evidence) savedFacts(log Log) []fact {
+	d := &e.disks
+	facts := []fact{e.correction.corrected(e.clocks.oldest).fact(wire.NoteClock)}
+	for _, c := range e.clocks.used {
+		facts = append(facts, e.correction.corrected(c).fact(wire.NoteUsed))
+	}
+	for _, c := range e.clocks.private {
+		if _, better := e.clocks.findShared(c.ID); !better {
+			facts = append(facts, e.correction.corrected(c).fact(notePrivate))
+		}
+	}
+	facts = append(facts, e.late.facts()...)
+	facts = append(facts, e.doubts.facts(e.correction.longer)...)
+	facts = append(facts, e.suspicions.facts()...)
+	facts = append(facts, e.exposure.facts()...)
+	gone, mark := e.goneHere(log, e.limits.absences)
+	facts = append(facts, gone.facts(wire.NoteGone)...)
+	facts = append(facts, mark.facts()...)
+	facts = append(facts, e.disklessFacts()...)
+	if d.linked || d.wasLinked && e.now < maxWait {
+		facts = append(facts, fact{kind: noteLinked})
+	}
+	if d.stop.diskless {
+		facts = append(facts, fact{kind: noteStopped, count: d.stop.outages, at: d.stop.at})
+	}
+	if d.stop.damaged {
+		facts = append(facts, fact{kind: noteDamaged, count: d.stop.outages, at: d.stop.at})
+	}
+	return facts
+}
+
+// Saved is what a data folder holds when its peer starts.
+type Saved struct {
+	Record    []byte        // the body of the newest record of notes
+	HasRecord bool          // there is such a record
+	Written   time.Time     // when Record was written
+	Newest    time.Duration // when the newest message was published; LongAgo if there is none
+	Damaged   bool          // some records that were readable at the previous start are now unreadable
+
+	Returns bool          // the folder is not new, so Outage and Guessed are valid
+	Outage  time.Duration // how long the folder was off, according to the wall clock
+	Guessed time.Duration // the latest date of any message whose age includes the estimated Outage
+}
+
+// Restore loads the evidence from a data folder, and records that this peer has a disk. Call it before the peer has readers or
+// neighbors.
+func (e *Evidence) Restore(log Log, s Saved) {
+	d := &e.disks
+	d.saves = true
+	e.learnDisks()
+	written := min(e.instant(s.Written), 0)
+	d.lastSaved = s.Newest
+	if s.HasRecord {
+		d.lastSaved = max(s.Newest, written)
+	}
+	d.stop = suspectStop{damaged: s.Damaged, at: d.lastSaved, outages: wire.MaxSeq}
+	e.exposure.until = d.lastSaved
+	for _, note := range decodeNotes(s.Record) {
+		e.restoreFact(log, asFact(note, written), written, s.Outage)
+	}
+	e.exposure.endedAt = e.exposure.until
+	if s.Returns {
+		e.addDoubt(&e.doubts, doubt{until: s.Guessed, latest: s.Guessed}.after(s.Outage))
+	}
+	d.stop.clock = e.clocks.oldest
+	d.stop.outages = min(d.stop.outages, e.outages())
+	e.reviewIn(0)
+}
+
+func (e *Evidence) restoreFact(log Log, f fact, written, outage time.Duration) {
+	d := &e.disks
+	switch f.kind {
+	case wire.NoteClock, wire.NoteUsed, notePrivate:
+		e.restoreClock(f, written)
+	case wire.NoteLate, wire.NoteGone, wire.NoteDropped, noteSuspect:
+		e.learn(log, f)
+	case NoteDoubt:
+		e.addDoubt(&e.doubts, f.doubt().after(outage))
+	case noteAlone:
+		e.exposure.until = f.at
+	case wire.NoteDiskless:
+		d.stop.diskless = true
+	case noteLinked:
+		d.wasLinked = true
+	case noteStopped, noteDamaged: // the previous run ended before it could decide about an outage
+		d.stop.diskless = d.stop.diskless || f.kind == noteStopped
+		d.stop.damaged = d.stop.damaged || f.kind == noteDamaged
+		d.stop.at = f.at
+		d.stop.outages = f.count
+	}
+}
+
+// restoreClock loads a saved clock, and advances it by the downtime according to the wall clock.
+//
+// If the downtime exceeds the retention time, the wall clock may be years ahead, and no retained message depends on the
+// reading. The clock is then private: only this peer's readers use it. The clock is also private if the record is older than
+// the newest message by more than the retention time. In that case later records were damaged, and the wall clock may have
+// jumped in between.
+func (e *Evidence) restoreClock(f fact, written time.Duration) {
+	if planted.On(planted.ForgetClocks) {
+		return
+	}
+	c := Clock{ID: f.subject, Zero: f.at, lastUsed: written}
+	if f.kind == wire.NoteUsed {
+		c.lastUsed = f.second
+	}
+	e.correction.clocks = append(e.correction.clocks, c)
+	lastSaved := e.disks.lastSaved
+	if f.kind == notePrivate || e.HasExpired(lastSaved) || lastSaved-written > e.retain {
+		e.keepPrivate(c)
+		return
+	}
+	if f.kind == wire.NoteClock {
+		e.learnClock(c)
+	}
+	e.keepClock(c)
+}
+
+// decodeNotes decodes the notes in the body of a record. It stops at the first error.
+func decodeNotes(body []byte) (notes []wire.Note) {
+	var f wire.Frame
+	for {
+		n, err := wire.Decode(body, &f)
+		if n == 0 || err != nil {
+			return notes
+		}
+		body = body[n:]
+		if note, ok := f.Note(); ok {
+			notes = append(notes, note)
+		}
+	}
+}

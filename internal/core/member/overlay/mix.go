@@ -1,0 +1,110 @@
+package overlay
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/internal/core/planted"
+	"hearsay/internal/core/wire"
+)
+
+// During a network partition, the peers on each side fill their slots with links to each other. Afterwards a single bridge link
+// may join the two sides, and one crash would split them again. To prevent that, each peer that adopts the other side's root
+// replaces one outgoing link with a link to the other side.
+//
+// A peer cannot distinguish a merge from other root changes, and does not need to. It dials only candidates that were
+// unreachable. If those candidates are really dead, no link changes.
+
+const (
+	// mixMin and mixMax bound the random delay before the first dial. The delay lets the two sides catch up over the bridge,
+	// and keeps peers from replacing their links all at the same time.
+	mixMin, mixMax = 3 * time.Second, 10 * time.Second
+	// mixEvery is the interval between dials. It is longer than the timeout of a dial that gets no answer.
+	mixEvery = 2 * time.Second
+	// mixTries is the maximum number of dials after one root change. If half of the candidates are dead, all six dials fail at
+	// one peer in 64.
+	mixTries = 6
+	// A candidate counts as having been in another partition if it announced the new root at least apartFor before that root's
+	// beacon reached us. On an unpartitioned LAN, an announcement arrives less than apartFor ahead of the beacon.
+	apartFor = 20 * time.Millisecond
+)
+
+// mix is the state of the search for one link to the other side of a partition that has just healed.
+type mix struct {
+	far   []*peer // candidates that were unreachable; at most maxPassive
+	tries int     // the number of dials that remain
+	dial  *conn   // the most recent dial
+}
+
+// beforeBeacon is called before we accept a new beacon from root id. It starts a search if the root has changed, or if our
+// root's beacons were missing for cutOffFor.
+func (m *mix) beforeBeacon(o *Overlay, id wire.ID) {
+	r := &o.root
+	if id == r.id && o.now.Sub(r.heard) < cutOffFor || planted.On(planted.NeverMix) {
+		return
+	}
+	if o.cfg.Links < 2 || !o.takesLinks() {
+		return // replacing a peer's only outgoing link could split its side of the mesh
+	}
+	settled := o.now.Sub(o.cfg.Started) >= rootFor // peers that start together are already well mixed
+	for _, p := range o.peers {
+		ago := o.since(p.part.at)
+		apart := settled && id != r.id && p.part.root == id && p.part.links > 0 && ago >= apartFor && ago < partFor
+		if apart || p.dead && p.known() {
+			m.add(o, p)
+		}
+	}
+	if len(m.far) > 0 {
+		m.tries = mixTries
+		o.hasten(mixTimer, o.between(mixMin, mixMax))
+	}
+}
+
+func (m *mix) add(o *Overlay, p *peer) {
+	if p != nil && o.possible(p) && len(m.far) < maxPassive && !slices.Contains(m.far, p) {
+		m.far = append(m.far, p)
+	}
+}
+
+// referred is called for each referral, and adds its candidates to the search if it answers our dial. A peer on the other side
+// that has no free slot refers us to other peers there, and we may know no others.
+func (m *mix) referred(o *Overlay, c *conn, candidates []wire.Candidate) {
+	if c != m.dial {
+		return
+	}
+	for _, k := range candidates {
+		if p := o.at(plain(k.Addr)); p != nil && p.by == "referral" && k.Free > 0 {
+			m.add(o, p)
+		}
+	}
+}
+
+// onTimer runs when mixTimer fires. It makes the next dial, or ends the search.
+func (m *mix) onTimer(o *Overlay) {
+	linked := m.dial != nil && m.dial.state == up
+	m.far = slices.DeleteFunc(m.far, func(p *peer) bool { return o.at(p.addr) != p || !o.possible(p) })
+	if linked || m.tries == 0 || len(m.far) == 0 {
+		*m = mix{}
+		return
+	}
+	m.tries--
+	o.set(mixTimer, o.jitter(mixEvery))
+	ready := slices.DeleteFunc(slices.Clone(m.far), func(p *peer) bool { return !o.mayDial(p) })
+	if len(ready) == 0 || !o.canExchange() {
+		return
+	}
+	to := ready[o.rng.IntN(len(ready))]
+	m.far = slices.DeleteFunc(m.far, func(p *peer) bool { return p == to })
+	m.dial = o.dialPeer(to, wire.PurposeLink)
+	m.dial.swap = true
+}
+
+// canExchange reports whether all outgoing slots are in use, and one outgoing link can be closed with enough links left at both
+// ends.
+func (o *Overlay) canExchange() bool {
+	if o.out < o.cfg.Links || o.degree() < rotateFrom {
+		return false
+	}
+	spare := o.spare(true, wire.PurposeLink)
+	return spare != nil && spare.slots.Degree() >= rotateFrom
+}

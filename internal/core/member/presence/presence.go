@@ -1,0 +1,216 @@
+package presence
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"hearsay/internal/core/wire"
+)
+
+// Topic is the topic of all presence messages.
+const Topic = "$hearsay/here"
+
+const (
+	// MaxTokens is the maximum number of tokens at one peer: twice the number of clients of an MQTT server. Further tokens are
+	// refused.
+	MaxTokens = 2000
+	// MaxData is the maximum size of a token's data in bytes. Every peer that watches presence keeps the data in memory.
+	MaxData = 4096
+)
+
+// Hold returns these errors, or wire.ErrBadTopic for an invalid name.
+var (
+	ErrTooManyTokens = errors.New("too many announced names")
+	ErrTooMuchData   = errors.New("too much data with a name")
+)
+
+// Token is a name that a running program holds.
+type Token struct {
+	Name string
+	Data []byte // read only
+
+	Origin   wire.Origin // the run of the peer at which the token is held
+	PeerName string
+	Serial   uint64 // numbers the tokens of that run from 1; announcing a name twice creates two tokens
+}
+
+// Peer is the ID of the peer at which the token is held.
+func (t Token) Peer() wire.ID { return t.Origin.ID() }
+
+// Compare orders tokens by name, and then by holder.
+func Compare(a, b Token) int {
+	return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.PeerName, b.PeerName), cmp.Compare(a.Origin, b.Origin), cmp.Compare(a.Serial, b.Serial))
+}
+
+// Kind says what has happened to a token.
+type Kind string
+
+// The kinds of a Change.
+const (
+	Arrived  Kind = "arrived"
+	Released Kind = "released" // the program released the token, or its peer stopped cleanly
+	Silent   Kind = "silent"   // the token's peer has crashed, hangs, or is unreachable
+)
+
+// Change reports that a token has appeared or disappeared.
+type Change struct {
+	Kind Kind
+	Token
+}
+
+// Message is a message that the caller must publish on Topic, as a transient and hidden message with the given time to live.
+type Message struct {
+	Text []byte
+	TTL  time.Duration
+}
+
+// State is one peer's own tokens, and its view of the other peers' tokens.
+type State struct {
+	own     holding
+	view    view
+	retryAt time.Time // after a message could not be published, nothing is sent before this time
+	refused *Message
+	limits  map[string]uint64
+}
+
+// retryAfter is the delay before a message that could not be published is tried again.
+const retryAfter = 10 * time.Millisecond
+
+// New returns the state of a peer that starts now.
+func New(self wire.Origin, name string, now time.Time) *State {
+	s := &State{own: holding{origin: self, name: name}, limits: map[string]uint64{}}
+	s.view = view{started: now, holders: map[wire.Origin]*holder{}, limits: s.limits}
+	return s
+}
+
+// Check returns an error if the name or the data is not valid for a token.
+func Check(name string, data []byte) error {
+	if err := wire.CheckTopic(name); err != nil {
+		return fmt.Errorf("a name is written like a topic: %w", err)
+	}
+	if len(data) > MaxData {
+		return fmt.Errorf("%w: %d bytes, the limit is %d; keep more as a value", ErrTooMuchData, len(data), MaxData)
+	}
+	return nil
+}
+
+// Hold adds a token of this peer, and returns its serial number. It copies data.
+func (s *State) Hold(name string, data []byte) (serial uint64, err error) {
+	if err := Check(name, data); err != nil {
+		return 0, err
+	}
+	if len(s.own.tokens) >= MaxTokens {
+		s.limits["tokens"]++
+		return 0, fmt.Errorf("%w: the limit is %d for each peer; release some, or announce at another peer", ErrTooManyTokens, MaxTokens)
+	}
+	token := s.own.hold(name, data)
+	s.view.report(Arrived, token)
+	return token.Serial, nil
+}
+
+// Release removes a token of this peer, if it is still held.
+func (s *State) Release(serial uint64) {
+	if token, ok := s.own.release(serial); ok {
+		s.view.report(Released, token)
+	}
+}
+
+// ReleaseAll releases all of this peer's tokens when the peer shuts down. The next call of Advance publishes the final message.
+func (s *State) ReleaseAll() {
+	for len(s.own.tokens) > 0 {
+		s.Release(s.own.tokens[0].Serial)
+	}
+	s.retryAt = time.Time{}
+}
+
+// Receive processes a message on Topic. left is the message's remaining time to live.
+func (s *State) Receive(now time.Time, from wire.Origin, name string, text []byte, left time.Duration) {
+	if from.ID() == s.own.origin.ID() || left <= 0 {
+		return
+	}
+	m, ok := decode(text)
+	if !ok {
+		s.limits["presence-unreadable"]++
+		return
+	}
+	switch m.verb {
+	case verbCall:
+		s.own.called = true
+	case verbAsk:
+		s.own.asked = s.own.asked || m.names(s.own.origin.ID())
+	default:
+		s.view.receive(now, from, name, &m, min(left, beatsToLive*maxPeriod))
+	}
+}
+
+// Advance expires silent holders, and calls publish for each message that is due. If publish returns false, the same message is
+// tried again later. Call Advance after each call that changes the state, and at the time that Deadline returns.
+func (s *State) Advance(now time.Time, publish func(Message) bool) {
+	s.view.expire(now)
+	for !now.Before(s.retryAt) {
+		m := s.refused
+		if m == nil {
+			m = s.next(now)
+		}
+		if m == nil {
+			return
+		}
+		s.refused = nil
+		if !publish(*m) {
+			s.refused = m
+			s.retryAt = now.Add(retryAfter)
+		}
+	}
+}
+
+func (s *State) next(now time.Time) *Message {
+	if m := s.own.next(now, periodFor(len(s.view.holders)+1)); m != nil {
+		return m
+	}
+	return s.view.next(now)
+}
+
+// Deadline is when Advance must be called next; the zero time means never.
+func (s *State) Deadline() time.Time {
+	if s.refused != nil {
+		return earliest(s.retryAt, s.view.firstExpiry())
+	}
+	return earliest(s.own.deadline(), earliest(s.view.deadline(), s.view.firstExpiry()))
+}
+
+// Linked records that the peer has gained its first link (true), or lost its last link (false).
+func (s *State) Linked(now time.Time, linked bool) { s.view.setLinked(now, linked) }
+
+// Want sets whether a reader is using the view. Only then does the peer request missing lists and record Changes.
+func (s *State) Want(now time.Time, wanted bool) { s.view.setWanted(now, wanted) }
+
+// Complete reports whether the view has the lists of all reachable holders, as far as the peer can tell. Call Want first.
+func (s *State) Complete(now time.Time) bool { return s.view.complete(now) }
+
+// Lacking returns the names of the holders whose lists are missing or out of date.
+func (s *State) Lacking() []string { return s.view.lacking() }
+
+// Tokens returns all current tokens, including this peer's, in no particular order.
+func (s *State) Tokens() []Token {
+	return s.view.appendTokens(append([]Token(nil), s.own.tokens...))
+}
+
+// Changes returns the changes to the view since the last call. Changes are recorded only while the view is wanted.
+func (s *State) Changes() []Change {
+	changes := s.view.changes
+	s.view.changes = nil
+	return changes
+}
+
+// Limits returns how often each limit was reached, by the limit's name. The caller must not change the map.
+func (s *State) Limits() map[string]uint64 { return s.limits }
+
+func earliest(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
+}

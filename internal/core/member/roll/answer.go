@@ -1,0 +1,162 @@
+package roll
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/log/lack"
+	"hearsay/internal/core/wire"
+)
+
+// An answer can overtake the messages of the answering peer, for example when that peer has just returned with a backlog. So
+// the answer to a roll call for a read contains the peer's newest high-water marks. The read waits until the local log has
+// reached them.
+
+const (
+	// maxMarks limits the high-water marks in an answer: at most maxMarks for the peer's own runs, and as many for other
+	// publishers. The oldest marks are omitted. A link that is behind still reports those publishers in its rumors (package
+	// plumtree).
+	maxMarks = 16
+	// markTimeout is how long a read waits while the log makes no progress toward an answer's high-water marks. The broadcast
+	// layer waits equally long for a message that no neighbor offers.
+	markTimeout = 30 * time.Second
+
+	// plainAnswer is the payload of the answer to a roll call that is not for a read. It is not empty, because a read would
+	// mistake an empty payload for the answer of release 0.6.0, which has no high-water marks.
+	plainAnswer = "{}"
+)
+
+// question is the payload of a roll call for a read. Release 0.6.0 ignores the payload, and sends an empty answer.
+type question struct {
+	Caller wire.ID       `json:"caller"`
+	At     time.Duration `json:"at"` // the time of the call, since the caller's start
+}
+
+// answer is the payload of the answer to a question.
+type answer struct {
+	question
+	Marks []mark `json:"marks,omitempty"`
+}
+
+// mark is a high-water mark: the last message that a peer has from one publisher.
+type mark struct {
+	Publisher uint64 `json:"p"`
+	Seq       uint64 `json:"seq"`
+	AgeMS     int64  `json:"age_ms"`
+}
+
+// answered is the last answer that another peer has sent to this peer.
+type answered struct {
+	calledAt   time.Time // when the answered call was made; zero if there is no answer
+	receivedAt time.Time // when this peer received the answer
+	marks      []mark
+
+	lacked     uint64    // how many messages up to the answer's marks the log lacked at the last check
+	progressAt time.Time // when the field lacked last changed
+}
+
+func (q question) text() []byte {
+	text, _ := json.Marshal(q) // marshaling strings and numbers cannot fail
+	return text
+}
+
+func (r *Roster) answerForRead(now time.Time, call []byte) {
+	var a answer
+	if json.Unmarshal(call, &a.question) != nil || len(a.Caller) > len(r.peer.ID) {
+		return
+	}
+	a.Marks = r.newestMarks(now)
+	text, _ := json.Marshal(a) // marshaling strings and numbers cannot fail
+	r.post(AnswerTopic, text)
+}
+
+func (r *Roster) newestMarks(now time.Time) []mark {
+	log := r.peer.Log
+	var own, others []mark
+	for id := range log.Ends() {
+		publisher := journal.Publisher(id)
+		o := log.OriginOf(publisher)
+		if o == nil || !r.keeps(now, o.Published) { // the origins of transient messages are not in this log
+			continue
+		}
+		m := mark{Publisher: publisher, Seq: o.Upto, AgeMS: (log.Instant(now) - o.Published).Milliseconds()}
+		if o.Name == r.peer.Name {
+			own = append(own, m)
+		} else {
+			others = append(others, m)
+		}
+	}
+	if max(len(own), len(others)) > maxMarks {
+		r.limits["roster-marks"]++
+	}
+	return append(newest(own), newest(others)...)
+}
+
+func newest(marks []mark) []mark {
+	slices.SortFunc(marks, func(a, b mark) int {
+		return cmp.Or(cmp.Compare(a.AgeMS, b.AgeMS), cmp.Compare(a.Publisher, b.Publisher))
+	})
+	return marks[:min(len(marks), maxMarks)]
+}
+
+// keeps reports whether a message with the given publication time is within the retention limits of this peer's log.
+func (r *Roster) keeps(now time.Time, published time.Duration) bool {
+	log := r.peer.Log
+	return log.Instant(now)-published < r.peer.Retain && published > log.Horizon()
+}
+
+func (r *Roster) takeAnswer(now time.Time, m *journal.Message) {
+	last := r.check.answers[m.Name]
+	if last == nil {
+		return
+	}
+	var a answer
+	calledAt := r.check.calledAt // An empty answer does not say which call it answers.
+	if len(m.Text) > 0 {
+		if json.Unmarshal(m.Text, &a) != nil || a.Caller != r.peer.ID || len(a.Marks) > 2*maxMarks {
+			return
+		}
+		calledAt = r.started.Add(a.At)
+	}
+	if !calledAt.After(last.calledAt) || calledAt.After(now) {
+		return
+	}
+	last.calledAt = calledAt
+	last.receivedAt = now
+	last.marks = a.Marks
+	r.check.wakeAt = now
+}
+
+// judgeMarks checks whether the log has reached an answer's high-water marks, for the messages in the query's time range.
+func (r *Roster) judgeMarks(now time.Time, a *answered, q lack.Query) lack.Verdict {
+	log := r.peer.Log
+	var lacked uint64
+	needed := false
+	for _, m := range a.marks {
+		published := log.Instant(a.receivedAt) - time.Duration(min(max(m.AgeMS, 0), wire.MaxTTL.Milliseconds()))*time.Millisecond
+		var upto uint64
+		passed := false // The log has a message of this publisher from after the end of the read.
+		if o := log.OriginOf(m.Publisher); o != nil && o.Upto > 0 {
+			upto = o.Upto
+			passed = o.Published > q.Until
+		}
+		if upto < m.Seq && r.keeps(now, published) {
+			lacked += m.Seq - upto
+			needed = needed || !passed && published >= q.Since
+		}
+	}
+	if lacked != a.lacked {
+		a.lacked = lacked
+		a.progressAt = now
+	}
+	switch {
+	case !needed:
+		return lack.Verdict{}
+	case now.Sub(a.progressAt) < markTimeout:
+		return lack.Verdict{Wait: true}
+	}
+	return lack.Verdict{Cause: lack.Unreached}
+}

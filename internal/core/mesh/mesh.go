@@ -1,0 +1,503 @@
+package mesh
+
+import (
+	"math/rand/v2"
+	"net/netip"
+	"time"
+
+	"hearsay/internal/core/kv/rounds"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/member/gauge"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/member/roll"
+	"hearsay/internal/core/plumtree"
+	"hearsay/internal/core/send/replica"
+	"hearsay/internal/core/wire"
+)
+
+// Config is what a peer is. Whoever fills it in checks it: overlay.Config and wire say what is possible.
+type Config struct {
+	ID          wire.ID
+	Epoch       uint64 // of the origin: another at each run under one ID
+	Name        string
+	Port        uint16 // where the shell listens
+	Links       int    // outgoing links wanted
+	Serve       int    // incoming links offered
+	Join        bool   // there is a join list: Resolve effects will be answered
+	Proven      bool   // the shell has the far side of each connection prove its ID
+	Retain      time.Duration
+	RetainBytes int
+	History     bool // owed all that is retained, not only what is said from now on
+	Flood       bool // pass every message on to every neighbor, always
+	SendOnly    bool // only publish: dial one peer, and neither receive, keep nor relay the messages of others
+	ShortLived  bool // it ends soon, so it lets no peer link to it
+	Saves       bool // the shell saves the log to a disk
+	// DiskBytes is what its folder keeps, where RetainBytes is only what memory holds. DiskChosen says that it is no default.
+	DiskBytes  int64
+	DiskChosen bool
+
+	// Older has the peer offer and take nothing that release 0.3.0 lacks on the wire. It is for simulators.
+	Older bool
+	// Advertise is where others can dial this peer, and JoinPorts how many ports it tries at a host of the join list.
+	Advertise netip.AddrPort
+	JoinPorts int
+	// Sample decides on a trace that begins here, or (with a valid parent) goes on here. It must be a
+	// function of its arguments alone. Nil never samples.
+	Sample func(parent wire.Context, trace wire.TraceID) bool
+	// Admit has the last word on the trace of a message that is published here and that Sample chose. It may keep
+	// state, to limit the rate of traces. Nil admits all.
+	Admit func(now time.Time) bool
+}
+
+// Mesh is one peer's protocol state.
+type Mesh struct {
+	overlay  *overlay.Overlay
+	tree     *plumtree.Tree
+	lane     lane
+	announce announcer
+	cfg      Config
+	started  time.Time
+	ran      time.Time // when it was last called as it is all the time while it runs
+	out      Effects
+	frame    wire.Frame // reused
+	received Received
+
+	noteLinks []*noteLink
+	gauge     gauge.Gauge
+	fleeting  bool // it stops, and began to within shortLivedUptime of its start
+	rounds    *rounds.Rounds
+	replicas  replica.State
+	values    tableState
+	keeper    keeper
+	sealer    wire.Sealer // of Self
+
+	catchUp      catchUp
+	handoverAsOf uint64 // the Subject of the note "takeover"
+
+	roster *roll.Roster // nil unless the shell has started it
+	hasMet bool         // this run has had a neighbor that stays
+}
+
+// Effects is what the shell must do: the overlay's effects first, in order, then the datagrams, then
+// the broadcast's sends. Its slices are reused after the next call of a method of Mesh.
+type Effects struct {
+	Overlay   []overlay.Effect // Dial, Send, Hangup, Up, Down and Resolve only
+	Datagrams []Datagram
+	Broadcast *plumtree.Effects
+	Events    []overlay.Event
+	Announced []Announced
+}
+
+// Datagram is an announcement to be sent by multicast, or to To alone if that is valid.
+type Datagram struct {
+	Data []byte
+	To   netip.AddrPort
+}
+
+// Announced tells of one announcement, for traces, metrics and logs.
+type Announced struct {
+	At      time.Time
+	Why     string // start, seeking, trickle, change, beacon, answer or goodbye
+	Context wire.Context
+	To      netip.AddrPort
+}
+
+// New returns the state of a peer that starts now, and asks to be found.
+func New(cfg Config, now time.Time, rng *rand.Rand) *Mesh {
+	m := &Mesh{cfg: cfg, started: now, ran: now}
+	m.overlay = overlay.New(overlay.Config{
+		ID: cfg.ID, Name: cfg.Name, Port: cfg.Port, Links: cfg.Links, Serve: cfg.Serve,
+		Started: now, Join: cfg.Join, Proven: cfg.Proven, SendOnly: cfg.SendOnly, Sample: cfg.Sample,
+		Advertise: cfg.Advertise, JoinPorts: cfg.JoinPorts, ShortLived: cfg.ShortLived,
+	}, now, rng)
+	m.tree = plumtree.New(plumtree.Config{
+		Self: wire.NewOrigin(cfg.ID, cfg.Epoch), Name: cfg.Name, Started: now,
+		Retain: cfg.Retain, RetainBytes: cfg.RetainBytes, History: cfg.History, Flood: cfg.Flood, Sample: cfg.Sample,
+		Admit: cfg.Admit, SendOnly: cfg.SendOnly,
+	}, rng)
+	m.Log().Join(m.Self())
+	m.catchUp = catchUp{savedAsOf: loss.LongAgo, hasAsOf: loss.LongAgo}
+	m.rounds = rounds.New(m.Log().ValueTable(), (*trees)(m), cfg.ShortLived)
+	m.keeper = newKeeper(m.Self())
+	m.sealer = wire.NewSealer(m.Self())
+	m.lane.renew(cfg.ID, cfg.Epoch)
+	m.announce = newAnnouncer(now, rng, cfg.Sample)
+	m.pump(now)
+	return m
+}
+
+// Accepted names a connection that was accepted from remote. The far side speaks first.
+func (m *Mesh) Accepted(now time.Time, remote netip.AddrPort) wire.Conn {
+	conn := m.overlay.Accepted(now, remote)
+	m.pump(now)
+	return conn
+}
+
+// Opened says that a Dial succeeded.
+func (m *Mesh) Opened(now time.Time, conn wire.Conn, remote netip.AddrPort) {
+	m.overlay.Opened(now, conn, remote)
+	m.pump(now)
+}
+
+// Closed says that a Dial failed, or that a connection ended other than by Hangup.
+func (m *Mesh) Closed(now time.Time, conn wire.Conn, reason wire.Reason) {
+	m.overlay.Closed(now, conn, reason)
+	m.pump(now)
+}
+
+// Break ends a connection whose far side sent what it must not, and tells it why.
+func (m *Mesh) Break(now time.Time, conn wire.Conn, reason wire.Reason) {
+	m.overlay.Break(now, conn, reason)
+	m.pump(now)
+}
+
+// Relink dials the far side of a link anew, if we dialled it. The new link takes the old one's place.
+func (m *Mesh) Relink(now time.Time, conn wire.Conn) {
+	m.overlay.Relink(now, conn)
+	m.pump(now)
+}
+
+// Receive takes what was read from conn, at the given time, and returns how much of it was whole frames: the
+// caller keeps the rest, and hands it over again with what follows. None of the memory is kept. An error says
+// what the far side sent that it must not; the connection is hung up then, with a word that says why. Frames for
+// a connection that is no longer known are ignored: they were under way when it was hung up.
+func (m *Mesh) Receive(now time.Time, conn wire.Conn, b []byte, at time.Time) (used int, err error) {
+	if now != m.ran {
+		m.wake(now)
+	}
+	linked := m.overlay.Alive(now, conn)
+	lane := m.lane.link(conn)
+	f := &m.frame
+	for used < len(b) {
+		n, err := wire.Decode(b[used:], f)
+		if err != nil {
+			m.Break(now, conn, err.(*wire.Error).Reason)
+			return used, err
+		}
+		if n == 0 {
+			break
+		}
+		used += n
+		m.received.Frames++
+		inLane := lane != nil && lane.inside
+		if f.Verb == wire.VerbMsg && !inLane {
+			m.received.Messages++
+		}
+		if linked && f.Verb >= wire.VerbOrigin {
+			if f.Verb != wire.VerbMsg && !inLane && m.takeNote(conn, f, at) {
+				continue
+			}
+			if reason := m.receiveOnLink(now, conn, lane, f, at); reason != "" {
+				m.Break(now, conn, reason)
+				return used, &wire.Error{Reason: reason, Detail: "an unexpected " + f.Verb.String()}
+			}
+			continue
+		}
+		// A message on a connection that is no link is either late, after a Hangup, or out of turn.
+		m.overlay.Receive(now, conn, f)
+		m.pump(now)
+		linked = m.overlay.Alive(now, conn)
+		lane = m.lane.link(conn)
+	}
+	if m.overlay.Took(conn, used) {
+		m.replicas.Draining(now, conn)
+	}
+	m.tree.Partial(now, conn, used < len(b))
+	if m.lane.tree != nil {
+		m.lane.tree.Partial(now, conn, used < len(b))
+	}
+	return used, nil
+}
+
+// receiveOnLink passes a frame to the broadcast of its lane, or to the rounds. A reason says that the far side must not send it.
+func (m *Mesh) receiveOnLink(now time.Time, conn wire.Conn, lane *laneLink, f *wire.Frame, at time.Time) wire.Reason {
+	switch {
+	case f.Verb < wire.VerbSums && lane != nil && lane.inside:
+		return m.lane.tree.Receive(now, conn, f, at)
+	case f.Verb < wire.VerbSums:
+		return m.tree.Receive(now, conn, f, at)
+	case m.cfg.Older:
+		return wire.ReasonVerb
+	case f.Verb == wire.VerbLane:
+		return m.onLane(now, lane, f.Flag)
+	case !m.rounds.Receive(m.uptime(), conn, f):
+		return wire.ReasonFrame
+	}
+	return ""
+}
+
+// ShrinkLimits is [journal.Log.ShrinkLimits], and makes each slice of a round one value.
+func (m *Mesh) ShrinkLimits(entries int) {
+	m.Log().ShrinkLimits(entries)
+	m.rounds.ShrinkSlices(1)
+}
+
+// Received counts what came over connections since the start.
+func (m *Mesh) Received() Received {
+	m.received.History = m.tree.History()
+	return m.received
+}
+
+// Received is how many frames came, how many of them were messages, and how many of those were kept as history.
+type Received struct{ Frames, Messages, History uint64 }
+
+// Full says that what is queued for conn passed the shell's high mark (true), or has drained below
+// its low mark (false).
+func (m *Mesh) Full(now time.Time, conn wire.Conn, full bool) {
+	m.tree.Full(now, conn, full)
+	if l := m.lane.link(conn); l != nil {
+		l.full = full
+	}
+	if m.lane.tree != nil {
+		m.lane.tree.Full(now, conn, full)
+	}
+}
+
+// Heard takes an announcement that came from the given address.
+func (m *Mesh) Heard(now time.Time, from netip.AddrPort, a *wire.Announcement) {
+	if m.overlay.Heard(now, from, a) {
+		m.announce.consistent()
+	}
+	m.pump(now)
+}
+
+// HearsFrom is when the next announcement is heard. Heard ignores those that come before, so the shell need not call it.
+func (m *Mesh) HearsFrom() time.Time { return m.overlay.HearsFrom() }
+
+// Reannounce has the peer announce itself anew: others than before may hear it now.
+func (m *Mesh) Reannounce(now time.Time) {
+	m.announce.reset(now)
+}
+
+// Joined takes the addresses that the join list stands for now.
+func (m *Mesh) Joined(now time.Time, addrs []netip.AddrPort) {
+	m.overlay.Joined(now, addrs)
+	m.pump(now)
+}
+
+// Publish sends body to every peer, as number Next of origin Self. The errors are plumtree's: ErrTooLong and
+// ErrBusy.
+func (m *Mesh) Publish(now time.Time, body []byte, parent wire.Context) error {
+	return m.tree.Publish(now, body, parent)
+}
+
+// Self is the origin of what is published here, and Next the number of the next message.
+func (m *Mesh) Self() wire.Origin { return m.tree.Self() }
+func (m *Mesh) Next() uint64      { return m.tree.Next() }
+
+// Forged reports whether somebody speaks in this peer's name. Then Renew has it publish as another origin.
+func (m *Mesh) Forged() bool { return m.tree.Forged() || m.lane.tree != nil && m.lane.tree.Forged() }
+
+// Renew begins a new epoch of this peer's messages.
+func (m *Mesh) Renew(now time.Time, epoch uint64) {
+	m.tree.Renew(now, wire.NewOrigin(m.cfg.ID, epoch))
+	m.sealer = wire.NewSealer(m.Self())
+	m.lane.renew(m.cfg.ID, epoch)
+	if m.lane.tree != nil {
+		m.lane.tree.Renew(now, m.lane.self)
+	}
+}
+
+// Log is what readers on this machine read.
+func (m *Mesh) Log() *journal.Log { return m.tree.Log() }
+
+// Replicas is what the peer's outbox counts copies with.
+func (m *Mesh) Replicas() *replica.State { return &m.replicas }
+
+// LeaveFor is how long a peer that stops tries to hand on what it has.
+const LeaveFor = 2 * time.Second
+
+// Leaving has the peer hand on all that it has. Leave should come as soon as HandedOn, and after LeaveFor in any case.
+func (m *Mesh) Leaving(now time.Time) {
+	m.keeper.leaving = true
+	m.overlay.Leaving()
+	m.fleeting = now.Sub(m.started) < shortLivedUptime
+	m.tree.Leaving(now)
+	if m.lane.tree != nil {
+		m.lane.tree.Leaving(now)
+	}
+}
+
+// HandedOn reports whether another peer has all that this one is answerable for, or nobody is left who could take it.
+func (m *Mesh) HandedOn() bool {
+	return m.tree.HandedOn() && m.rounds.HandedOn() && m.laneForwarded() || m.Unsent() == 0 && m.overlay.Forlorn()
+}
+
+// Unheard is how many of this peer's own messages no other peer is known to have.
+func (m *Mesh) Unheard() uint64 { return m.tree.Unheard() }
+
+// Unsent is how many of this peer's own messages do not count as sent, once it is Leaving. Those of a short-lived peer count
+// only when a long-running one has them.
+func (m *Mesh) Unsent() uint64 { return m.tree.Unsent() + m.unsentTransient() }
+
+// Flush has the peer find out soon when a long-running peer has its first n messages.
+func (m *Mesh) Flush(now time.Time, n uint64) { m.tree.Flush(now, n) }
+
+// Published is how many messages this peer has published, and Confirmed how many of those a long-running peer is known to have.
+func (m *Mesh) Published() uint64 { return m.tree.Published() }
+func (m *Mesh) Confirmed() uint64 { return m.tree.Confirmed() }
+
+// Leave says goodbye to everybody. What it asks for is the last that should be done.
+func (m *Mesh) Leave(now time.Time) {
+	m.overlay.Leave(now)
+	m.pump(now)
+}
+
+// Advance lets time pass.
+func (m *Mesh) Advance(now time.Time) {
+	m.wake(now)
+	m.overlay.Advance(now)
+	m.tree.Advance(now)
+	if conn := m.tree.Unasked(); conn != 0 {
+		m.overlay.Ask(now, conn)
+	} else if t := m.lane.tree; t != nil {
+		if t.Advance(now); t.Unasked() != 0 {
+			m.overlay.Ask(now, t.Unasked())
+		}
+	}
+	m.pump(now)
+	crowded := now.Before(m.overlay.HearsFrom())
+	quiet := crowded || m.cfg.SendOnly // a sender speaks only while it seeks
+	if why := m.announce.advance(now, m.overlay.Seeking(), quiet); why != "" {
+		m.say(now, why, netip.AddrPort{})
+	}
+}
+
+// wake parts with all links if we have not run for a good part of the window. Our kernel went on, and in its buffers
+// messages do not age: they would come as news, to us and to those who have forgotten their origins since. The far
+// sides have given us up by now, and what we are owed is asked for over new links.
+func (m *Mesh) wake(now time.Time) {
+	window := m.cfg.Retain
+	if m.cfg.Saves { // its neighbors may have no disk
+		window = min(window, assumedRetain)
+	}
+	if window > 0 && now.Sub(m.ran) >= max(window/2, overlay.SilentFor) {
+		m.overlay.Slept(now)
+		m.pump(now)
+	}
+	m.ran = now
+	m.Log().Advance(now)
+}
+
+// Deadline is when Advance must be called next; the zero time means never.
+func (m *Mesh) Deadline() time.Time {
+	broadcast := earliest(m.tree.Deadline(), m.Log().Deadline())
+	broadcast = earliest(broadcast, m.lane.deadline())
+	broadcast = earliest(broadcast, m.rosterDeadline())
+	broadcast = earliest(broadcast, earliest(m.keeper.deadline, m.values.deadline))
+	return earliest(m.overlay.Deadline(), earliest(broadcast, m.announce.deadline()))
+}
+
+// Effects returns what is to be done since the last call.
+func (m *Mesh) Effects() *Effects {
+	m.tendValues()
+	m.out.Broadcast = m.tree.Effects()
+	m.lane.addEffects(m.Log().Now(), m.out.Broadcast)
+	m.sendRounds(m.out.Broadcast)
+	m.shareNews()
+	m.replicas.Sends(m.sendNotes)
+	return &m.out
+}
+
+// Done empties Effects, once they are performed.
+func (m *Mesh) Done() {
+	clear(m.out.Overlay)
+	clear(m.out.Datagrams)
+	clear(m.out.Events)
+	m.out.Overlay = m.out.Overlay[:0]
+	m.out.Datagrams = m.out.Datagrams[:0]
+	m.out.Events = m.out.Events[:0]
+	m.out.Announced = m.out.Announced[:0]
+}
+
+// Check looks at everything that must hold at every moment between two calls: tables within their bounds,
+// no two links of one pair, no neighbor among the candidates. It is for simulators and tests; an error is a
+// bug of ours.
+func (m *Mesh) Check() error {
+	if err := m.overlay.Check(); err != nil {
+		return err
+	}
+	if m.lane.tree != nil {
+		if err := m.lane.tree.Check(); err != nil {
+			return err
+		}
+	}
+	return m.tree.Check()
+}
+
+// pump carries the overlay's word to the broadcast and the announcer, and the rest to the shell. It
+// runs after every call into the overlay, so that no message frame meets a link the broadcast does
+// not know.
+func (m *Mesh) pump(now time.Time) {
+	m.Log().Advance(now)
+	m.tree.Advance(now)
+	// The last call finds nothing, and gives the overlay its list back. So it needs only one.
+	for effects := m.overlay.Effects(); len(effects) > 0; effects = m.overlay.Effects() {
+		m.route(now, effects)
+	}
+	for events := m.overlay.Events(); len(events) > 0; events = m.overlay.Events() {
+		m.out.Events = append(m.out.Events, events...)
+	}
+}
+
+// route hands each of the overlay's effects to the part that it concerns.
+func (m *Mesh) route(now time.Time, effects []overlay.Effect) {
+	for _, e := range effects {
+		m.lane.follow(now, &e)
+		switch e.Action {
+		case overlay.Announce:
+			m.say(now, e.Why, e.Addr)
+			continue
+		case overlay.Inconsistent:
+			m.announce.reset(now)
+			continue
+		case overlay.Toward:
+			m.tree.Follow(now, e.Conn)
+			continue
+		case overlay.Congested:
+			if m.tree.Congested(now) {
+				m.overlay.Shed(now)
+			}
+			continue
+		case overlay.Asked:
+			m.tree.Asked(e.Conn)
+			m.notePing(now, &e)
+			continue
+		case overlay.Answered:
+			m.tree.Answered(e.Conn, !e.Leaves)
+			m.notePing(now, &e)
+			continue
+		case overlay.Answers:
+			m.tree.Answers(e.Conn, e.Leaves)
+			continue
+		case overlay.SenderUp:
+			m.tree.SenderUp(now, e.Conn)
+			m.replicas.LinkUp(e.Conn, netip.AddrPort{})
+			m.sendCan(e.Conn)
+			continue
+		case overlay.SenderDown:
+			m.tree.LinkDown(now, e.Conn)
+			m.replicas.LinkDown(e.Conn)
+			continue
+		case overlay.Up:
+			m.tree.LinkUp(now, e.Conn, e.Link.Uptime)
+			m.replicas.LinkUp(e.Conn, e.Link.Addr)
+			m.out.Overlay = append(m.out.Overlay, e)
+			m.notesUp(now, &e)
+			continue
+		case overlay.Down:
+			m.tree.LinkDown(now, e.Conn)
+			m.replicas.LinkDown(e.Conn)
+			m.notesDown(&e)
+		}
+		m.out.Overlay = append(m.out.Overlay, e)
+	}
+}
+
+func earliest(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
+}

@@ -1,0 +1,231 @@
+package mesh
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/member/gauge"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/wire"
+)
+
+// shortLivedUptime is the minimum uptime of a stopping peer that still reports what the whole mesh retains. See Mesh.noteToSend.
+const shortLivedUptime = time.Second
+
+// noteLink is the state of the exchange of notes with one neighbor. Notes are control frames from which readers learn whether
+// they have missed messages.
+type noteLink struct {
+	conn             wire.Conn
+	name             string    // the neighbor's name
+	started          time.Time // when the neighbor started
+	understandsNotes bool      // the neighbor has sent a note, so it understands our notes
+	ready            bool      // the neighbor has sent all its initial high-water marks
+	stale            bool      // we skipped notes for the neighbor while it was not ready
+	can              uint64    // the neighbor's capability bits; see wire.CanRounds
+
+	pingedAt time.Time // when we sent our last PING
+	// sentAfter is a lower bound for the send time of all frames that arrive from now on. It is the start of the connection,
+	// or the time of the last answered PING.
+	sentAfter time.Time
+
+	line     gauge.Verdict // the neighbor's verdict on the speed of its own line
+	savesFor time.Duration // how long the neighbor's disk keeps messages; 0 if it has no disk
+
+	// opening buffers the notes that arrived before the neighbor was ready. A neighbor's claims about what the mesh retains
+	// are applied only together with its high-water marks. Otherwise, if the link broke between the notes and the marks, this
+	// peer would believe the claims without knowing which messages it is missing.
+	opening []receivedNote
+
+	keeperLink
+	room     roomLink
+	handover handoverLink
+	holding  holding
+}
+
+type receivedNote struct {
+	wire.Note
+	at time.Time
+}
+
+// notesUp begins the exchange of notes on a new link. The notes must be sent before the broadcast layer's frames: see
+// wire.Note.
+func (m *Mesh) notesUp(now time.Time, e *overlay.Effect) {
+	if e.Link.AsSender {
+		m.sendCan(e.Conn)
+		return
+	}
+	l := &noteLink{conn: e.Conn, name: e.Link.Name, started: now.Add(-min(e.Link.Uptime, wire.MaxTime))}
+	l.sentAfter = e.Link.Began
+	m.noteLinks = append(m.noteLinks, l)
+	m.describe(l)
+	notes := append(m.Log().AllNotes(), m.valueNotes(l)...)
+	if !m.cfg.Older {
+		// This goes before the notes of package rounds, because the table of a short-lived peer counts for less.
+		notes = append(notes, wire.Note{Kind: wire.NoteCan, Count: m.capabilities()})
+		notes = append(notes, m.rounds.LinkUp(e.Conn)...)
+		notes = append(notes, m.firstRoom(l)...)
+	}
+	m.sendNotes(e.Conn, notes)
+}
+
+// notePing tracks the pings of a link. They give an upper bound on how long the neighbor's notes were in flight.
+func (m *Mesh) notePing(now time.Time, e *overlay.Effect) {
+	switch l := m.noteLink(e.Conn); {
+	case l == nil:
+	case e.Action == overlay.Asked:
+		l.pingedAt = now
+	default:
+		l.sentAfter = l.pingedAt
+	}
+}
+
+// noteLink returns the state of the neighbor on conn, or nil if there is none.
+func (m *Mesh) noteLink(conn wire.Conn) *noteLink {
+	for _, l := range m.noteLinks {
+		if l.conn == conn {
+			return l
+		}
+	}
+	return nil
+}
+
+// sendCan sends our capability bits on a link to or from a send-only peer. Such a link gets no other opening notes.
+func (m *Mesh) sendCan(conn wire.Conn) {
+	if !m.cfg.Older {
+		m.sendNotes(conn, []wire.Note{{Kind: wire.NoteCan, Count: m.capabilities()}})
+	}
+}
+
+// capabilities returns this peer's capability bits, which it sends as the Count of its NoteCan.
+func (m *Mesh) capabilities() uint64 {
+	switch {
+	case m.cfg.Older:
+		return 0
+	case m.cfg.ShortLived:
+		return wire.CanRounds | wire.CanLanes | canTell | canHold | canGauge | wire.CanOnlyVisit
+	}
+	return wire.CanRounds | wire.CanLanes | canTell | canHold | canGauge
+}
+
+// shares reports whether both ends of a link have the given capability.
+func (m *Mesh) shares(l *noteLink, ability uint64) bool { return l.can&m.capabilities()&ability != 0 }
+
+// isShortLived reports whether the neighbor is a short-lived peer.
+func (l *noteLink) isShortLived() bool { return l.can&wire.CanOnlyVisit != 0 }
+
+// notesDown ends the exchange of notes on a link that went down. Messages that the neighbor announced may now never arrive.
+func (m *Mesh) notesDown(e *overlay.Effect) {
+	m.noteLinks = slices.DeleteFunc(m.noteLinks, func(l *noteLink) bool { return l.conn == e.Conn })
+	m.rounds.LinkDown(e.Conn)
+	m.rosterLinkDown(e)
+	m.shareRoom()
+	m.Log().Review()
+}
+
+// takeNote inspects a frame of the broadcast layer, and handles it if it is a note or ends the initial marks. It reports
+// whether the frame was a note.
+func (m *Mesh) takeNote(conn wire.Conn, f *wire.Frame, at time.Time) bool {
+	note, isNote := f.Note()
+	endsMarks := f.Verb == wire.VerbIHave && len(f.Marks) == 0
+	if !isNote && !endsMarks {
+		return false
+	}
+	if isNote && !m.cfg.Older && m.replicas.TakeNote(m.ran, conn, note) {
+		return true
+	}
+	if note.Kind == wire.NoteCan {
+		m.takeCan(conn, note.Count)
+	}
+	l := m.noteLink(conn)
+	if l == nil {
+		return isNote
+	}
+	l.understandsNotes = l.understandsNotes || isNote
+	switch {
+	case isNote && note.Kind == loss.NoteDoubt: // this note applies to the marks that follow, so it cannot be buffered
+		m.tree.LearnDoubt(conn, note, at)
+	case isNote && note.Kind == wire.NoteCan:
+		if !l.ready {
+			l.can = note.Count
+			m.sendLineVerdict(l)
+		}
+		if l.isShortLived() {
+			m.rounds.Visits(conn)
+		}
+	case isNote && (l.takeValueNote(note, at) || m.takeRoom(l, note) || m.takeLine(l, note) || m.rounds.TakeNote(m.uptime(), conn, note)):
+	case isNote && m.shares(l, canTell) && (m.takeHolding(l, note) || m.tree.TakeNote(conn, note) || m.takeHandover(l, note)):
+	case isNote && l.ready:
+		m.learn(l, note, at)
+	case isNote && len(l.opening) < loss.MaxNotes:
+		l.opening = append(l.opening, receivedNote{note, at})
+	case endsMarks && !l.ready:
+		m.notesReady(l)
+	}
+	if note.Kind == wire.NoteCan || note.Kind == wire.NoteKeeps {
+		m.describe(l)
+	}
+	return isNote
+}
+
+// notesReady applies a neighbor's buffered notes, once the neighbor has sent all its initial high-water marks.
+func (m *Mesh) notesReady(l *noteLink) {
+	l.ready = true
+	for _, note := range l.opening {
+		m.learn(l, note.Note, note.at)
+	}
+	l.opening = nil
+	m.rosterLinkUp(l)
+	m.shareRoom()
+	if m.shares(l, wire.CanRounds) {
+		m.rounds.Ready(l.conn)
+	}
+	if !l.understandsNotes {
+		m.Log().LearnUptime(l.started)
+	} else if l.stale {
+		m.sendNotes(l.conn, m.Log().AllNotes())
+	}
+	m.Log().Review()
+}
+
+// shareNews sends the log's new notes to the neighbors.
+func (m *Mesh) shareNews() {
+	m.meetNeighbors()
+	news := m.Log().News()
+	if len(news) == 0 {
+		return
+	}
+	for _, l := range m.noteLinks {
+		if !l.ready {
+			l.stale = true
+		} else if l.understandsNotes {
+			m.sendNotes(l.conn, news)
+		}
+	}
+}
+
+func (m *Mesh) sendNotes(conn wire.Conn, notes []wire.Note) {
+	var frames []byte
+	for _, note := range notes {
+		if note, ok := m.noteToSend(note); ok {
+			frames = wire.AppendNote(frames, note)
+		}
+	}
+	if len(frames) == 0 {
+		return
+	}
+	m.out.Overlay = append(m.out.Overlay, overlay.Effect{Action: overlay.Send, Conn: conn, Frame: frames})
+}
+
+// noteToSend returns the note in the form in which this peer may send it, and whether it may send it at all. A NoteClock promises
+// that the peer has the mesh's messages, or will report which ones it is missing. A peer that stops within its first second
+// has only begun to copy those messages, so its notes cover only its own uptime.
+func (m *Mesh) noteToSend(note wire.Note) (wire.Note, bool) {
+	if !m.fleeting {
+		return note, true
+	}
+	if note.Kind == wire.NoteCovers {
+		note.Age = min(note.Age, m.ran.Sub(m.started))
+	}
+	return note, note.Kind != wire.NoteClock && note.Kind != wire.NoteUsed
+}

@@ -1,0 +1,59 @@
+package mesh
+
+import (
+	"time"
+
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/wire"
+)
+
+// Restore loads the saved state s into the peer. The caller must not use s afterward. A peer with a disk calls Restore once,
+// even if the disk is empty: right after New, before it has links or readers. From then on it saves what
+// [journal.Log.NextUnsaved] yields.
+func (m *Mesh) Restore(now time.Time, s *journal.Saved) journal.Restored {
+	m.ran = now
+	m.cfg.Saves = true
+	m.Log().Advance(now)
+	return m.tree.Restore(now, s)
+}
+
+// learn passes a neighbor's note to the log. If the neighbor keeps less than this peer, a message that is gone there may still
+// exist elsewhere, so such a note is recorded as applying only to the neighbor.
+func (m *Mesh) learn(l *noteLink, note wire.Note, at time.Time) {
+	if note.Kind == wire.NoteDisk {
+		l.savesFor = time.Duration(min(note.Count, uint64(wire.MaxTime.Milliseconds()))) * time.Millisecond
+	}
+	note = m.tree.DateNote(l.conn, note, at)
+	note = m.Log().DateClock(note, at.Sub(l.sentAfter))
+	if note.Kind == wire.NoteGone && m.keepsLess(l) {
+		m.Log().LearnGoneThere(note, at)
+		return
+	}
+	m.Log().Learn(note, at)
+}
+
+// keepsLess reports whether a neighbor may have dropped a message that this peer would keep.
+func (m *Mesh) keepsLess(l *noteLink) bool {
+	retain := l.window().Retain
+	if m.Log().Saves() {
+		retain = l.savesFor
+	}
+	return retain < m.cfg.Retain.Truncate(time.Millisecond) || m.hasLessRoom(l)
+}
+
+// meetNeighbors tells the log that this peer has neighbors, and whether they have disks. It does nothing on a peer without a
+// disk.
+func (m *Mesh) meetNeighbors() {
+	if !m.Log().Saves() {
+		return
+	}
+	for _, l := range m.noteLinks {
+		if l.ready && !l.isShortLived() { // like a send-only peer, a short-lived peer is never a message's only holder
+			m.Log().Met(l.savesFor > 0)
+		}
+	}
+}
+
+// Stored passes the current catalog of the data folder to a peer that was restored from that folder.
+func (m *Mesh) Stored(now time.Time, c *segment.Catalog) { m.tree.Stored(now, c) }

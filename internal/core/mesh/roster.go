@@ -1,0 +1,69 @@
+package mesh
+
+import (
+	"time"
+
+	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/log/lack"
+	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/member/roll"
+)
+
+// The broadcast layer compares a peer only with its neighbors. This file extends the comparison to the other machines of the
+// site. Package roll keeps the list of those machines.
+
+// RosterConfig is the configuration that a shell provides for the list of machines.
+type RosterConfig = roll.Config
+
+// StartRoster creates the list of machines. It must be called before the peer has a link. The shell calls the roster's Tend in
+// each turn, and its Leave before [Mesh.Leaving]. Without a roster, a read by time compares the peer only with its neighbors.
+func (m *Mesh) StartRoster(cfg RosterConfig) *roll.Roster {
+	peer := roll.Peer{
+		ID: m.cfg.ID, Name: m.cfg.Name, Visitor: m.cfg.SendOnly || m.cfg.ShortLived, Retain: m.cfg.Retain,
+		Log: m.Log(), KnowsValues: m.KnowsValues,
+	}
+	m.roster = roll.New(cfg, peer, m.started)
+	m.Log().Consult(m.judgeRead)
+	return m.roster
+}
+
+// judgeRead decides whether this peer has all of the site's messages in the time range of q.
+func (m *Mesh) judgeRead(q lack.Query) lack.Verdict {
+	verdict := m.tree.Judge(q).And(m.roster.Judge(m.Log().Now(), q))
+	// The records of the machines are values, so a peer that is still loading values may not know all machines. A send-only
+	// peer loads no values.
+	if verdict == (lack.Verdict{}) && !m.cfg.SendOnly && m.ValueState() == journal.ValuesLoading {
+		if m.rounds.HasLostSource() {
+			return lack.Verdict{Cause: lack.Unreached}
+		}
+		verdict.Wait = true
+	}
+	return verdict
+}
+
+func (m *Mesh) rosterLinkUp(l *noteLink) {
+	if m.roster != nil && l.isLongLived() {
+		m.hasMet = true
+		m.roster.LinkUp(m.Log().Now(), l.conn, l.name)
+	}
+}
+
+func (m *Mesh) rosterLinkDown(e *overlay.Effect) {
+	if m.roster != nil {
+		m.roster.LinkDown(m.Log().Now(), e.Conn, doctor.Broke(e.Reason))
+	}
+}
+
+// hasYetToFindSite reports whether the peer started recently, knows of other machines in its site, and has not linked to
+// any of them yet. Such a peer has not begun to catch up.
+func (m *Mesh) hasYetToFindSite() bool {
+	return m.roster != nil && !m.hasMet && m.roster.MissesRecently(m.Log().Now())
+}
+
+func (m *Mesh) rosterDeadline() time.Time {
+	if m.roster == nil {
+		return time.Time{}
+	}
+	return m.roster.Deadline()
+}

@@ -1,0 +1,114 @@
+package mesh
+
+import (
+	"time"
+
+	"hearsay/internal/core/kv/rounds"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/plumtree"
+	"hearsay/internal/core/wire"
+)
+
+// This file drives package rounds, which keeps the table of values in sync with the neighbors' tables (anti-entropy).
+// keeper.go does the same for neighbors of earlier releases.
+
+// valuesLoadTimeout is how long a new peer waits for the mesh's values. After that, it may set values without having loaded them.
+const valuesLoadTimeout = 10 * time.Second
+
+// tableState is the Mesh's state for values that is not part of package rounds.
+type tableState struct {
+	known    bool      // see KnowsValues
+	knownAt  time.Time // when known becomes true at the latest; the timeout starts after the restore, which may be slow
+	deadline time.Time
+}
+
+// KnowsValues reports whether this peer may set values: it has loaded the mesh's values, or has waited for ten seconds. Once
+// true, it stays true.
+func (m *Mesh) KnowsValues() bool { return m.values.known }
+
+// ValueState says whether the values may be read.
+func (m *Mesh) ValueState() journal.ValueState { return journal.ValueState(m.rounds.State()) }
+
+// ValueProgress returns a counter that increases while values arrive from neighbors.
+func (m *Mesh) ValueProgress() uint64 {
+	if m.keeper.older.Linked {
+		return m.rounds.Stats().Received + m.Received().Messages
+	}
+	return m.rounds.Stats().Received
+}
+
+// ValueStats returns statistics of the table of values and of its anti-entropy rounds.
+func (m *Mesh) ValueStats() journal.ValueStats {
+	s := m.Log().ValueStats()
+	counts := m.rounds.Stats()
+	s.State = m.ValueState()
+	s.Rounds = counts.Rounds
+	s.Received = counts.Received
+	s.Sent = counts.Sent
+	return s
+}
+
+// PublishHeaded is Publish for a body that begins with the result of wire.AppendHead. It writes the seal into body.
+func (m *Mesh) PublishHeaded(now time.Time, body []byte, parent wire.Context) error {
+	return m.PublishHeadedSince(now, now, body, parent)
+}
+
+// PublishHeadedSince is PublishHeaded for a message whose age counts from when it was accepted.
+func (m *Mesh) PublishHeadedSince(now, accepted time.Time, body []byte, parent wire.Context) error {
+	m.sealer.Seal(body, m.Next())
+	return m.tree.PublishSince(now, accepted, body, parent)
+}
+
+// uptime returns this peer's uptime, as of the last call that passed the time to the Mesh.
+func (m *Mesh) uptime() time.Duration { return m.Log().Now().Sub(m.started) }
+
+// tendValues expires, compares and copies values as far as that is due. It runs before the broadcast layer advances.
+func (m *Mesh) tendValues() {
+	if m.cfg.SendOnly {
+		return
+	}
+	now := m.Log().Now()
+	table := m.Log().ValueTable()
+	table.Expire(m.uptime())
+	m.keeper.deadline = time.Time{}
+	m.watchOlder(now)
+	m.rounds.Advance(m.uptime(), m.keeper.older)
+	v := &m.values
+	v.deadline = time.Time{}
+	if v.knownAt.IsZero() {
+		v.knownAt = now.Add(valuesLoadTimeout)
+	}
+	v.known = v.known || m.rounds.State() != rounds.Loading || !now.Before(v.knownAt)
+	if !v.known {
+		v.deadline = v.knownAt
+	}
+	if at, due := m.rounds.Deadline(); due {
+		v.deadline = earliest(v.deadline, m.started.Add(at))
+	}
+	if at, due := table.NextExpiry(); due {
+		v.deadline = earliest(v.deadline, m.started.Add(at))
+	}
+	m.copyValues(now)
+}
+
+// sendRounds appends the frames of package rounds after the broadcast layer's frames, so that the high-water marks are sent
+// first.
+func (m *Mesh) sendRounds(e *plumtree.Effects) {
+	for _, s := range m.rounds.Sends() {
+		e.Sends = append(e.Sends, plumtree.Send(s))
+	}
+}
+
+// trees adapts both broadcast trees to the interface that package rounds needs.
+type trees Mesh
+
+func (t *trees) Expects(origin wire.Origin, seq uint64, since time.Duration) bool {
+	return t.tree.Expects(origin, seq, since) || t.lane.tree != nil && t.lane.tree.Expects(origin, seq, since)
+}
+
+func (t *trees) Announce(conn wire.Conn) {
+	t.tree.Announce(conn)
+	if t.lane.tree != nil {
+		t.lane.tree.Announce(conn)
+	}
+}

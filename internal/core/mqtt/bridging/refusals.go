@@ -1,0 +1,107 @@
+package bridging
+
+import (
+	"fmt"
+
+	"hearsay/internal/core/mqtt/packet"
+)
+
+// Reasons that only other brokers give (MQTT 5, section 2.4).
+const (
+	serverBusy         packet.Reason = 0x89
+	banned             packet.Reason = 0x8A
+	rateTooHigh        packet.Reason = 0x96
+	retainNotSupported packet.Reason = 0x9A
+	qosNotSupported    packet.Reason = 0x9B
+	useAnotherServer   packet.Reason = 0x9C
+	serverMoved        packet.Reason = 0x9D
+)
+
+// ConnectAgain is MQTT's reason code "maximum connect time". A peer sends it to make a bridge reconnect immediately.
+const ConnectAgain packet.Reason = 0xA0
+
+// Shuns reports whether a bridge that was disconnected with reason r should try its other addresses first.
+func Shuns(r packet.Reason) bool {
+	return r != packet.TakenOver && r != packet.KeepAliveTimeout && r != ConnectAgain && !objectsToPacket(r)
+}
+
+// objectsToPacket reports whether reason r blames a packet that the bridge sent. A DISCONNECT does not say which packet.
+func objectsToPacket(r packet.Reason) bool {
+	return r == packet.Malformed || r == packet.ProtocolError || namesMessageFault(r)
+}
+
+// namesMessageFault reports whether reason r is a fault of the message itself, which a retry cannot fix.
+func namesMessageFault(r packet.Reason) bool {
+	switch r {
+	case packet.NotAuthorized, packet.BadTopic, packet.TooLarge, packet.BadPayloadFormat, retainNotSupported, qosNotSupported:
+		return true
+	}
+	return false
+}
+
+// isPermanent reports whether a PUBACK with error reason r rejects its message permanently. A hearsay peer closes the
+// connection on any temporary problem, so all its refusals are permanent.
+func isPermanent(r packet.Reason, far FarEnd) bool { return far.Hearsay || namesMessageFault(r) }
+
+// Ending describes how a connection ended. The zero value means a network failure, or a cause at this site.
+type Ending struct {
+	Closed     bool          // the far end has closed the connection
+	Reason     packet.Reason // Reason is the code in the far end's DISCONNECT, or 0 if it sent none.
+	Unanswered bool          // a message has missed its deadline
+}
+
+// mayConcernMessage reports whether a message in flight may have ended the connection. Other brokers react to a bad message
+// by disconnecting with various reason codes, or with none. A hearsay peer always answers a message that it can parse.
+func (e Ending) mayConcernMessage(far FarEnd) bool {
+	if far.Hearsay {
+		return objectsToPacket(e.Reason)
+	}
+	switch e.Reason {
+	case packet.TakenOver, packet.ShuttingDown, packet.KeepAliveTimeout, ConnectAgain:
+		return false
+	}
+	return e.Closed || e.Unanswered
+}
+
+var meanings = map[packet.Reason]string{
+	packet.Success:          "it gives no reason",
+	packet.Malformed:        "it cannot read the packet",
+	packet.BadVersion:       "it does not speak MQTT 5",
+	packet.BadClientID:      "it does not take the client ID (--bridge-id)",
+	packet.BadPassword:      "the user or the password is wrong (--bridge-user, --bridge-password-file)",
+	packet.NotAuthorized:    "the far end's ACL does not allow that",
+	packet.Unavailable:      "it is not ready",
+	serverBusy:              "it is busy",
+	banned:                  "it has banned this client",
+	packet.ShuttingDown:     "it is stopping",
+	packet.KeepAliveTimeout: "it has got nothing for too long",
+	packet.TakenOver:        "another connection has the same client ID: give each site its own --bridge-id, and all peers of one the same addresses, or mend this site's partition",
+	ConnectAgain:            "it wants a new connection",
+	packet.BadFilter:        "it does not take the filter",
+	packet.BadTopic:         "it does not take the topic",
+	packet.TooLarge:         "the message is too large",
+	rateTooHigh:             "the messages come too fast",
+	packet.QuotaExceeded:    "a quota is used up",
+	packet.BadPayloadFormat: "the payload is not the UTF-8 that it claims to be",
+	retainNotSupported:      "it has no retained messages",
+	useAnotherServer:        "another server is to be used for now",
+	serverMoved:             "it has moved",
+}
+
+// Explain returns a readable description of the reason code in a packet from the remote broker.
+func Explain(kind packet.Type, r packet.Reason, properties packet.Properties) string {
+	if kind == packet.Connack && r == packet.NotAuthorized { // Mosquitto reports a wrong password with this code.
+		r = packet.BadPassword
+	}
+	text, known := meanings[r]
+	if !known {
+		text = fmt.Sprintf("its reason code is %#x", byte(r))
+	}
+	if own, given := properties.Find(packet.ReasonString); given {
+		text += fmt.Sprintf("; it says %.200q", own.Text)
+	}
+	if other, given := properties.Find(packet.ServerReference); given {
+		text += fmt.Sprintf("; it redirects to %.200q: if you trust that server, name it in --bridge", other.Text)
+	}
+	return text
+}

@@ -1,0 +1,129 @@
+package bridging
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"hearsay/internal/core/mqtt/packet"
+)
+
+const (
+	// maxFilters is how many filters one request to a foreign broker has. AWS IoT Core documents this limit. Others follow in further
+	// requests.
+	maxFilters = 8
+	// resubscribeAfter is how long a refused filter waits for its next try.
+	resubscribeAfter = time.Minute
+	// subscriptionID is the packet ID of SUBSCRIBE and UNSUBSCRIBE. Only one of them is in flight at a time.
+	subscriptionID = LastID + 1
+)
+
+// Subscriptions updates the bridge's session at the remote broker to the configured topic filters. Each connection has its
+// own Subscriptions.
+type Subscriptions struct {
+	far      FarEnd
+	wanted   []string
+	obsolete []string // filters that are still to be unsubscribed
+	due      []string // filters that are still to be subscribed
+	refused  []string // filters that are subscribed again at retryAt
+	retryAt  time.Time
+
+	request  *packet.Packet // the request in flight, or nil
+	timer    answerTimer
+	problems map[string]string // problems says for each filter why it delivers no messages, or not all of them.
+}
+
+// NewSubscriptions returns the state for a new connection. wanted lists the configured filters, and earlier lists the
+// filters that previous connections left in the session.
+func NewSubscriptions(far FarEnd, wanted, earlier []string) *Subscriptions {
+	obsolete := slices.DeleteFunc(slices.Clone(earlier), func(filter string) bool { return slices.Contains(wanted, filter) })
+	return &Subscriptions{far: far, wanted: wanted, obsolete: obsolete, due: wanted, problems: map[string]string{}}
+}
+
+// Next returns the request to send now, or nil.
+func (s *Subscriptions) Next(now time.Time) *packet.Packet {
+	if s.request != nil {
+		return nil
+	}
+	if len(s.due) == 0 && !now.Before(s.retryAt) {
+		s.due = s.refused
+		s.refused = nil
+	}
+	switch {
+	case len(s.obsolete) > 0:
+		s.request = s.takeRequest(packet.Unsubscribe, &s.obsolete)
+	case len(s.due) > 0:
+		s.request = s.takeRequest(packet.Subscribe, &s.due)
+	}
+	s.timer.start(now)
+	return s.request
+}
+
+// takeRequest moves filters from queue into a new request. A hearsay peer gets all filters in one request, because it
+// resends all values for each SUBSCRIBE.
+func (s *Subscriptions) takeRequest(kind packet.Type, queue *[]string) *packet.Packet {
+	count := len(*queue)
+	if !s.far.Hearsay {
+		count = min(count, maxFilters)
+	}
+	p := &packet.Packet{Type: kind, ID: subscriptionID}
+	for _, text := range (*queue)[:count] {
+		p.Filters = append(p.Filters, packet.Filter{Text: text, Options: 1 | packet.RetainAsPublished})
+	}
+	*queue = (*queue)[count:]
+	return p
+}
+
+// Answer handles a SUBACK or an UNSUBACK.
+func (s *Subscriptions) Answer(now time.Time, p *packet.Packet) {
+	request := s.request
+	if request == nil || p.ID != request.ID {
+		return
+	}
+	s.request = nil
+	if request.Type == packet.Unsubscribe { // If it failed, the filter's events become dead letters here.
+		return
+	}
+	for i, filter := range request.Filters {
+		reason := packet.Unspecified // for a SUBACK with too few reasons
+		if i < len(p.Reasons) {
+			reason = p.Reasons[i]
+		}
+		if reason.Failed() {
+			s.refused = append(s.refused, filter.Text)
+			s.retryAt = now.Add(resubscribeAfter)
+		}
+		s.problems[filter.Text] = s.problemOf(filter.Text, reason, p.Properties)
+	}
+}
+
+func (s *Subscriptions) problemOf(filter string, reason packet.Reason, properties packet.Properties) string {
+	warning, warns := properties.Find(packet.ReasonString)
+	switch {
+	case reason.Failed():
+		return fmt.Sprintf("the far end refuses the filter %q: %s", filter, Explain(packet.Suback, reason, properties))
+	case reason == 0:
+		return fmt.Sprintf("the far end grants the filter %q only QoS 0, so a broken line loses messages", filter)
+	case warns && s.far.Hearsay:
+		return fmt.Sprintf("the far end says %.200q", warning.Text)
+	}
+	return ""
+}
+
+// Overdue is [Window.Overdue] for the request in flight.
+func (s *Subscriptions) Overdue(now, pingedAt time.Time) bool {
+	return s.request != nil && s.timer.expired(now, pingedAt, s.far)
+}
+
+// Answered reports whether the far end has answered for every filter.
+func (s *Subscriptions) Answered() bool { return len(s.problems) == len(s.wanted) }
+
+// Problem says why a filter brings no messages, or not all. It is empty if no filter has a problem.
+func (s *Subscriptions) Problem() string {
+	for _, filter := range slices.Concat(s.refused, s.wanted) { // a refusal matters most
+		if s.problems[filter] != "" {
+			return s.problems[filter]
+		}
+	}
+	return ""
+}

@@ -1,0 +1,122 @@
+package bridging
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hearsay/internal/core/mqtt/packet"
+)
+
+func filtersFrom(first, count int) (list []string) {
+	for i := range count {
+		list = append(list, fmt.Sprintf("f/%02d", first+i))
+	}
+	return list
+}
+
+// For five minutes the broker refuses filters and omits answers at random. Afterwards its session must have the wanted filters.
+func TestTheSessionEndsWithExactlyTheWantedFilters(t *testing.T) {
+	for seed := range 200 {
+		rng := rand.New(rand.NewPCG(uint64(seed), 75))
+		wanted := filtersFrom(rng.IntN(20), 1+rng.IntN(30))
+		earlier := filtersFrom(0, rng.IntN(30))
+		session := map[string]bool{}
+		for _, filter := range earlier {
+			session[filter] = true
+		}
+		s := NewSubscriptions(foreign, wanted, earlier)
+		for second := range 480 {
+			now := epoch.Add(time.Duration(second) * time.Second)
+			fails := func() bool { return second < 300 && rng.IntN(3) == 0 }
+			if s.Overdue(now, now) {
+				s = NewSubscriptions(foreign, wanted, earlier)
+			}
+			request := s.Next(now)
+			if request == nil || fails() {
+				continue
+			}
+			if len(request.Filters) == 0 || len(request.Filters) > 8 || request.ID <= LastID {
+				t.Fatalf("seed %d: the request is %+v", seed, request)
+			}
+			answer := packet.Packet{ID: request.ID}
+			for _, f := range request.Filters {
+				reason := packet.Reason(f.Options.QoS())
+				switch {
+				case request.Type == packet.Unsubscribe:
+					delete(session, f.Text)
+				case fails():
+					reason = packet.QuotaExceeded
+				default:
+					session[f.Text] = true
+				}
+				answer.Reasons = append(answer.Reasons, reason)
+			}
+			s.Answer(now, &answer)
+			lacks := slices.ContainsFunc(wanted, func(filter string) bool { return !session[filter] })
+			if lacks && s.Answered() && s.Problem() == "" {
+				t.Fatalf("seed %d: a filter is missing, and nothing says so", seed)
+			}
+		}
+		if got := slices.Sorted(maps.Keys(session)); !slices.Equal(got, wanted) || !s.Answered() || s.Problem() != "" {
+			t.Fatalf("seed %d: the session has %v, want %v; %s", seed, got, wanted, s.Problem())
+		}
+	}
+}
+
+func TestARefusedFilterIsSubscribedAgainAfterAMinute(t *testing.T) {
+	s := NewSubscriptions(foreign, []string{"a", "b", "c"}, nil)
+	request := s.Next(epoch)
+	s.Answer(epoch, &packet.Packet{ID: request.ID + 1, Reasons: []packet.Reason{1, 1, 1}})
+	if s.Answered() || s.Next(epoch) != nil {
+		t.Fatal("an answer with another ID counts")
+	}
+	s.Answer(epoch, &packet.Packet{ID: request.ID, Reasons: []packet.Reason{0, 1}})
+	s.Answer(epoch, &packet.Packet{ID: request.ID, Reasons: []packet.Reason{1, 1, 1}})
+	if !strings.Contains(s.Problem(), `refuses the filter "c"`) || s.Next(epoch.Add(59*time.Second)) != nil {
+		t.Fatalf("the problem is %q", s.Problem())
+	}
+	request = s.Next(epoch.Add(time.Minute))
+	if want := []packet.Filter{{Text: "c", Options: 1 | packet.RetainAsPublished}}; !slices.Equal(request.Filters, want) {
+		t.Fatalf("the request is %+v", request)
+	}
+	s.Answer(epoch, &packet.Packet{ID: request.ID, Reasons: []packet.Reason{1}})
+	if !strings.Contains(s.Problem(), `"a" only QoS 0`) || s.Next(epoch.Add(time.Hour)) != nil {
+		t.Errorf("the problem is %q", s.Problem())
+	}
+}
+
+func TestOnlyAPeerGetsAllFiltersAtOnceAndMayWarnInItsAnswer(t *testing.T) {
+	for far, want := range map[FarEnd]int{hearsay: 20, foreign: 8} {
+		s := NewSubscriptions(far, filtersFrom(0, 20), nil)
+		request := s.Next(epoch)
+		warning := packet.Properties{{ID: packet.ReasonString, Text: "see the ACL"}}
+		s.Answer(epoch, &packet.Packet{ID: request.ID, Reasons: slices.Repeat([]packet.Reason{1}, want), Properties: warning})
+		if len(request.Filters) != want || strings.Contains(s.Problem(), "see the ACL") != far.Hearsay {
+			t.Errorf("%+v gets %d filters, and the problem is %q", far, len(request.Filters), s.Problem())
+		}
+	}
+}
+
+func TestEachRequestHasItsOwnDeadline(t *testing.T) {
+	s := NewSubscriptions(foreign, filtersFrom(0, 9), nil)
+	request := s.Next(epoch)
+	var overdue []int
+	for second := 5; second <= 40; second += 5 {
+		now := epoch.Add(time.Duration(second) * time.Second)
+		if s.Overdue(now, now) {
+			overdue = append(overdue, second)
+		}
+		if second == 15 || second == 35 {
+			s.Answer(now, &packet.Packet{ID: request.ID, Reasons: slices.Repeat([]packet.Reason{1}, 8)})
+			request = s.Next(now)
+		}
+	}
+	if !slices.Equal(overdue, []int{35}) {
+		t.Errorf("a request is overdue at the seconds %v", overdue)
+	}
+}

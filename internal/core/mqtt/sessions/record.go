@@ -1,0 +1,195 @@
+package sessions
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"slices"
+	"strings"
+
+	"hearsay/internal/core/wire"
+)
+
+const (
+	format = 1
+	// A record that is larger than plainBytes is compressed. maxBytes limits the compressed size, so that a message has room
+	// for the record and its head.
+	plainBytes = 4 << 10
+	maxBytes   = 60 << 10
+	// FilterRoom is the part of maxBytes that the filters may use. The rest is for the position (at most 12 KiB) and the
+	// watermarks.
+	FilterRoom = 44 << 10
+	// maxUnpacked limits the size of a decompressed record. It is more than 10,000 filters of the maximum length need.
+	maxUnpacked = 16 << 20
+)
+
+// Record is the state of a session as one connection saved it. It is encoded as JSON, which may be compressed with gzip.
+// Records are stored, so fields may only be added.
+//
+// A record's times are on the connection's clock, which starts at Since microseconds.
+type Record struct {
+	Format   int                      `json:"format"`
+	ClientID string                   `json:"client"`
+	Since    uint64                   `json:"since"`  // the number of the connection
+	Expiry   uint32                   `json:"expiry"` // in seconds; also the time to live of a connection's final record
+	Position string                   `json:"position"`
+	Filters  []Filter                 `json:"filters,omitempty"` // sorted
+	Barriers []map[wire.Origin]uint64 `json:"barriers,omitempty"`
+	Resend   bool                     `json:"resend,omitempty"` // retained messages were still in flight
+
+	Written uint64 `json:"written,omitempty"` // the time of writing, in microseconds; 0 in release 0.4.0
+	// Floor is the number of the last connection with a clean start. Records of earlier connections are ignored.
+	Floor    uint64          `json:"floor,omitempty"`
+	Removed  []Removal       `json:"removed,omitempty"`
+	Backlogs []Backlog       `json:"backlogs,omitempty"`
+	Shown    json.RawMessage `json:"shown,omitempty"`  // the wills that the client has received
+	Mirror   bool            `json:"mirror,omitempty"` // the record is a copy for peers of release 0.4.0
+	Closed   bool            `json:"closed,omitempty"` // the record's connection has ended
+
+	// Values is the set of kept values that the client has received for its filters. Releases up to 0.5.0 leave it nil.
+	Values *Watermarks `json:"values,omitempty"`
+
+	// Site is the site of the bridge that uses the session. No other site has used the session since the connection SiteSince.
+	Site      string `json:"site,omitempty"`
+	SiteSince uint64 `json:"site_since,omitempty"`
+	// SiteReader is the lineage of the bridge that last acknowledged an event. Releases up to 0.6.0 leave it empty.
+	SiteReader string `json:"site_reader,omitempty"`
+
+	// Only a connection's final record has the following fields, because they go out of date immediately.
+	Received   []Received `json:"received,omitempty"`
+	Unreleased []uint16   `json:"unreleased,omitempty"` // the form of Received in release 0.4.0
+	InFlight   []Flight   `json:"in_flight,omitempty"`
+	LastID     uint16     `json:"last_id,omitempty"` // the last packet ID sent to the client
+
+	// The following fields are set by a merge, and are not stored.
+	Gap            bool              `json:"-"` // the merge dropped a backlog that was not drained
+	ShownElsewhere []json.RawMessage `json:"-"` // the Shown fields of the other records
+}
+
+// Filter is a subscription.
+type Filter struct {
+	Text    string `json:"filter"`
+	Options byte   `json:"options,omitempty"` // as in SUBSCRIBE
+	ID      uint32 `json:"id,omitempty"`
+	Barrier int    `json:"barrier,omitempty"` // a 1-based index into Record.Barriers; 0 means none
+	Merged  bool   `json:"merged,omitempty"`  // a merge has created a backlog for the filter
+	Grant
+}
+
+// SharePrefix is the filter prefix of a shared subscription, which uses the position of its consumer group.
+const SharePrefix = "$share/"
+
+// Queues reports whether the session queues messages for the filter while the client is offline.
+func (f *Filter) Queues() bool { return f.Options&3 > 0 && !strings.HasPrefix(f.Text, SharePrefix) }
+
+// Received is a QoS 2 message from the client that was published, and whose PUBREL has not arrived.
+type Received struct {
+	ID  uint16 `json:"id"`
+	Sum uint32 `json:"sum"` // see Checksum; 0 in release 0.4.0
+	// Unsafe holds the IDs of the message and its parts, until they are replicated to the required number of peers.
+	Unsafe []string `json:"unsafe,omitempty"`
+}
+
+// Checksum distinguishes a retransmitted message from a new message with the same packet ID. It never returns 0.
+func Checksum(topic string, payload []byte) uint32 {
+	return max(crc32.Update(crc32.ChecksumIEEE([]byte(topic+"\x00")), crc32.IEEETable, payload), 1)
+}
+
+// Repeats reports whether a message with r's packet ID, in a later connection, is a retransmission of r. The packet ID alone
+// proves nothing: the client may have completed the exchange at an unreachable peer, and then reused the ID.
+func (r *Received) Repeats(dup bool, sum uint32) bool { return dup && (r.Sum == sum || r.Sum == 0) }
+
+// Flight is a message that was sent to the client, and that the client has not acknowledged.
+type Flight struct {
+	ID      uint16 `json:"id"`
+	Message string `json:"message"`
+	Topic   string `json:"topic"`
+}
+
+// Encode returns the record as the payload of a kept value. If the record is too large, Encode omits the fields that only
+// prevent duplicates.
+func (r Record) Encode() []byte {
+	r.Format = format
+	if text := r.pack(); len(text) <= maxBytes {
+		return text
+	}
+	r.Resend = r.Resend || r.Shown != nil
+	r.Shown = nil
+	r.Barriers = nil
+	r.Received = nil
+	r.Unreleased = nil
+	r.InFlight = nil
+	if text := r.pack(); len(text) <= maxBytes {
+		return text
+	}
+	r.Filters = slices.Clone(r.Filters)
+	for i := range r.Filters {
+		r.Filters[i].Grant = Grant{}
+	}
+	return r.pack()
+}
+
+func (r *Record) pack() []byte {
+	text, _ := json.Marshal(r) // marshaling strings and numbers cannot fail
+	if len(text) <= plainBytes {
+		return text
+	}
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	_, _ = w.Write(text) // writing to a buffer cannot fail
+	_ = w.Close()
+	return packed.Bytes()
+}
+
+// Decode reads a record of any release.
+func Decode(text []byte) (*Record, error) {
+	var from io.Reader = bytes.NewReader(text)
+	if !bytes.HasPrefix(text, []byte("{")) {
+		unpacked, err := gzip.NewReader(from)
+		if err != nil {
+			return nil, errors.New("it is neither JSON nor gzip")
+		}
+		from = io.LimitReader(unpacked, maxUnpacked)
+	}
+	r := new(Record)
+	if err := json.NewDecoder(from).Decode(r); err != nil {
+		return nil, err
+	}
+	if r.Format != format {
+		return nil, fmt.Errorf("it has format %d, which this release does not know", r.Format)
+	}
+	slices.SortFunc(r.Filters, byText)
+	for i := range r.Filters {
+		if f := &r.Filters[i]; f.Tag == 0 {
+			f.Grant = Grant{Tag: r.Since, First: r.Since}
+		}
+	}
+	if r.Written == 0 { // release 0.4.0 does not record unsubscribes, so older records must be ignored
+		r.Floor = r.Since
+	}
+	for _, id := range r.Unreleased {
+		r.Received = append(r.Received, Received{ID: id})
+	}
+	r.Unreleased = nil
+	return r, nil
+}
+
+func byText(a, b Filter) int { return strings.Compare(a.Text, b.Text) }
+
+// Mirrored returns a copy of the record for peers of release 0.4.0.
+func (r *Record) Mirrored() Record {
+	old := Record{
+		ClientID: r.ClientID, Since: r.Since, Expiry: r.Expiry, Position: r.Position, Filters: r.Filters, Barriers: r.Barriers,
+		Resend: r.Resend || r.Shown != nil, Written: r.Written, Closed: r.Closed, Mirror: true,
+	}
+	for _, m := range r.Received {
+		if len(m.Unsafe) == 0 {
+			old.Unreleased = append(old.Unreleased, m.ID)
+		}
+	}
+	return old
+}

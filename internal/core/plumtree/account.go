@@ -1,0 +1,188 @@
+package plumtree
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/internal/core/log/lack"
+	"hearsay/internal/core/planted"
+	"hearsay/internal/core/wire"
+)
+
+// This file works out which messages this peer is missing. It has no state of its own, and reads that of repair and
+// backfill.
+//
+//   - Above our high-water marks, a message is missing if a neighbor offers it.
+//   - Below them, awaited holes are missing. An abandoned hole counts too, until we have asked each neighbor for it.
+//   - A message that no neighbor offers, but that is known to exist, is expected for 30 seconds after the last news of it.
+//   - We learn of messages only from neighbors. So a verdict waits for fresh marks from each neighbor (word.go).
+//   - For two seconds after the start, or after the last link has ended, we may not have found the neighbors that have more.
+
+const (
+	// searchFor is how long a peer looks for neighbors before it relies on having none, or only new ones.
+	searchFor = 2 * time.Second
+	// underWayFor is how long a missing message may be in flight before this peer reports its state as loading.
+	underWayFor = time.Second
+)
+
+// Account returns a summary of the messages that this peer is missing now.
+func (t *Tree) Account() lack.Account {
+	a := lack.Account{State: t.state()}
+	a.Missing, a.Awaited = t.countLacks()
+	for _, o := range t.backfill.incomplete.list {
+		a.Unoffered = min(a.Unoffered+t.backfill.unoffered(o), wire.MaxSeq)
+	}
+	if a.State == lack.Loading {
+		a.Awaited = max(a.Awaited, 1)
+	}
+	return a
+}
+
+func (t *Tree) countLacks() (missing, awaited uint64) {
+	for _, o := range t.origins {
+		missing = min(missing+t.repair.missing(o), wire.MaxSeq)
+		missing = min(missing+o.Owed(), wire.MaxSeq)
+		awaited = min(awaited+t.backfill.pending(o), wire.MaxSeq)
+	}
+	return missing, awaited
+}
+
+func (t *Tree) state() lack.State {
+	all := lack.Query{Since: unknown, Until: never}
+	switch {
+	case t.cfg.SendOnly:
+		return lack.Complete // A send-only peer stores no messages of other peers.
+	case t.isSearching():
+		return lack.Loading
+	case !t.hasNeighbor():
+		return lack.Alone
+	case slices.ContainsFunc(t.repair.behind, t.isOverdue), t.lacksHistory(all), t.expected(all).Wait:
+		return lack.Loading
+	}
+	return lack.Complete
+}
+
+// Judge reports whether this peer has all messages in the time range of q. It may need to ask the neighbors for their
+// high-water marks first. The verdict is then Wait, and the caller must call Judge again later.
+func (t *Tree) Judge(q lack.Query) lack.Verdict {
+	wait := lack.Verdict{Wait: true}
+	heard := t.word.heardSince(q.AsOf)
+	switch {
+	case t.isSearching(), !t.hasNeighbor() && t.now < t.word.unlinkedAt+searchFor:
+		return wait
+	case !t.hasNeighbor():
+		return t.judgeAlone(q)
+	}
+	offered := func(o *origin) bool {
+		return slices.ContainsFunc(t.links, func(l *link) bool { return t.repair.offers(l, o) && mayOfferOfTime(l, o, q) })
+	}
+	switch lacksHistory := t.lacksHistory(q); {
+	case heard.Wait, planted.On(planted.AwaitForEver), slices.ContainsFunc(t.repair.behind, offered):
+		return wait
+	case lacksHistory && t.backfill.isStalled():
+		return lack.Verdict{Cause: lack.DiskStalled}
+	case lacksHistory:
+		return wait
+	}
+	if expected := t.expected(q); expected != (lack.Verdict{}) {
+		return expected
+	}
+	return heard
+}
+
+// mayOfferOfTime reports whether the next message of o on l may lie in the time range of q.
+//
+// The next message is never older than our last one. But each hop makes our last message seem newer, and a slow link does so
+// by seconds. So a query that reaches the present also checks the high-water mark that the neighbor reported on request.
+func mayOfferOfTime(l *link, o *origin, q lack.Query) bool {
+	return o.Published-clockError <= q.Until || q.Until >= q.AsOf-clockError && l.view(o).atWord > l.after(o)
+}
+
+// judgeAlone implements Judge for a peer without neighbors. It waits for a hole until such a peer would abandon the hole
+// (restore.go). It returns NoNeighbor only if no message is known to be missing, so a site with one peer can rely on that
+// cause.
+func (t *Tree) judgeAlone(q lack.Query) lack.Verdict {
+	lacksHistory := t.lacksHistory(q)
+	isNew := func(o *origin) bool {
+		for h := range o.Awaited {
+			if t.now-o.waitsSince(h) <= unclaimedPatience+holeCheckEvery {
+				return true
+			}
+		}
+		return false
+	}
+	switch {
+	case lacksHistory && slices.ContainsFunc(t.backfill.incomplete.list, isNew) && t.backfill.pausedAt == never:
+		return lack.Verdict{Wait: true}
+	case lacksHistory, t.expected(q) != (lack.Verdict{}):
+		return lack.Verdict{Cause: lack.Unreached}
+	}
+	return lack.Verdict{Cause: lack.NoNeighbor}
+}
+
+// Drained reports whether this peer has every message that its neighbors have announced.
+func (t *Tree) Drained() bool {
+	return len(t.repair.behind) == 0 && !slices.ContainsFunc(t.backfill.incomplete.list, t.backfill.isClaimed)
+}
+
+// counts reports whether the remote peer is a full neighbor: it has sent its initial marks, and is neither send-only nor a
+// visitor.
+func (l *link) counts() bool { return l.ready && !l.sender && !l.far.Visitor }
+
+func (t *Tree) hasNeighbor() bool { return slices.ContainsFunc(t.links, (*link).counts) }
+
+// isSearching reports whether this peer started less than searchFor ago, and has no neighbor that has run for at least that
+// long.
+func (t *Tree) isSearching() bool {
+	if t.now >= t.word.startedAt+searchFor {
+		return false
+	}
+	settled := func(l *link) bool { return l.counts() && t.now-l.started >= searchFor }
+	return !slices.ContainsFunc(t.links, settled)
+}
+
+// isOverdue reports whether a neighbor offers messages of o that should have arrived by now.
+func (t *Tree) isOverdue(o *origin) bool {
+	late := t.now-max(o.Published, t.repair.behindSince) > underWayFor
+	return slices.ContainsFunc(t.links, func(l *link) bool {
+		hadAtFirst := !l.ready || l.view(o).opening > l.after(o) // The end of the neighbor's initial marks may be delayed.
+		return t.repair.offers(l, o) && (late || hadAtFirst)
+	})
+}
+
+// lacksHistory reports whether backfill may still fetch messages in the time range of q.
+func (t *Tree) lacksHistory(q lack.Query) bool {
+	return slices.ContainsFunc(t.backfill.incomplete.list, func(o *origin) bool {
+		if o.Upto == 0 {
+			return t.backfill.pending(o) > 0 && t.anyView(o, func(v *view) bool { return v.skip > 0 && v.skipAt >= q.Since })
+		}
+		for h := range o.Awaited {
+			if h.At >= q.Since {
+				return true
+			}
+		}
+		return o.Top().At >= q.Since && t.backfill.mayRegain(o)
+	})
+}
+
+// expected returns the verdict on messages in the time range of q that are known to exist, even if no neighbor offers them.
+func (t *Tree) expected(q lack.Query) (v lack.Verdict) {
+	for x := range t.log.Expected() {
+		news := x.Since
+		if known := t.log.OriginOf(x.Publisher); known != nil {
+			o := t.byName[known.ID]
+			if o.Published > q.Until {
+				continue
+			}
+			news = max(news, o.movedAt, o.repair.rumorSince)
+		}
+		switch {
+		case x.Published < q.Since:
+		case t.now-news < unclaimedPatience:
+			return lack.Verdict{Wait: true}
+		default:
+			v.Cause = lack.Unreached
+		}
+	}
+	return v
+}

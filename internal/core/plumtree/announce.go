@@ -1,0 +1,238 @@
+package plumtree
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/internal/core/planted"
+	"hearsay/internal/core/wire"
+)
+
+// announcer is the part of repair that sends our high-water marks to neighbors.
+//
+//   - On a new link we send all our marks, and then an empty IHAVE. Before a FOLLOW or a GRAFT, and in answer to a FOLLOW, we
+//     send all marks that the neighbor does not know yet. Otherwise it would push messages that we already got from others.
+//   - At other times we announce only messages that the neighbor lacks and that we will not push. So marks mostly go to lazy
+//     links. An eager neighbor also learns of messages that it announced and we got elsewhere, since it may withhold later
+//     messages until then.
+//   - A single message is announced 2 to 3 ms after it arrives, and later if the processors are busy.
+//   - Messages of one origin that arrive within 50 ms of each other form a stream. A stream's marks are sent only every 100
+//     ms, because an IHAVE costs as much as a message. Instead, a peer that misses a message reports it. When the next
+//     message is late by half the usual interval plus 2 ms, the peer sends its mark on all lazy links, even to neighbors that
+//     know it. That ends the stream.
+//   - If a neighbor's IHAVE is behind our mark, we answer immediately with the marks that the neighbor lacks.
+//   - If the neighbor would treat our last message of an origin as history, a SKIP precedes the IHAVE. If that message is no
+//     longer in our log, we send GAP instead, so that the loss is visible.
+//   - After sending FLOOR or GAP to a neighbor, we send an update when our holes change.
+//   - A rumor is a mark above ours that arrived in a GAP, FLOOR or SKIP. We forward it once, as a SKIP, to each neighbor that
+//     has some messages of the origin, but fewer. So a false mark reaches the publisher.
+type announcer struct {
+	*shared
+	push    *push
+	due     instant   // due is when marks are next sent.
+	delay   instant   // delay is the wait between a single message and its announcement.
+	streams []*origin // streams lists the origins whose next message is expected soon.
+}
+
+// stream tracks the intervals between an origin's messages, to detect when the next message is overdue.
+type stream struct {
+	running   bool    // the origin is in announcer.streams
+	pause     instant // pause is the longest interval between the origin's recent messages.
+	overdueAt instant // overdueAt is when the origin's next message becomes overdue.
+}
+
+const (
+	// ihaveDelayMin is the shortest wait before we announce our marks after a message or a tree change. Marks are needed
+	// when a peer fails silently, but cost as much to send as messages. So the messages go first.
+	ihaveDelayMin = 2 * time.Millisecond
+	// ihaveLate is the threshold for detecting CPU load. If marks are sent this much later than planned, the delay grows.
+	ihaveLate = 2 * time.Millisecond
+	// ihaveDelayMax is the upper limit of the delay before marks are announced.
+	ihaveDelayMax = 100 * time.Millisecond
+	// streamPause is the longest interval between two messages of a stream. With longer intervals, announcing marks only
+	// every ihaveDelayMax would save little.
+	streamPause = ihaveDelayMax / 2
+	// maxStreams limits the number of streams, because each turn of the event loop scans them all ("streams"). Messages of
+	// further origins are announced as single messages.
+	maxStreams = 128
+)
+
+// within schedules an announcement of our marks no later than d from now.
+func (a *announcer) within(d instant) { a.due = min(a.due, a.now+d) }
+
+// soon schedules an announcement of our marks, late enough that the tree can deliver the messages first.
+func (a *announcer) soon() { a.within(a.delay + a.jitter(a.delay/2)) }
+
+// afterTreeChange schedules an announcement of our marks with the shortest delay. afterHistory uses the longest delay,
+// because more backfilled messages are likely to follow.
+func (a *announcer) afterTreeChange() { a.within(ihaveDelayMin) }
+func (a *announcer) afterHistory()    { a.within(ihaveDelayMax) }
+
+// onMessage is called when a message has raised our mark of o, before o.movedAt is updated. direct is true if the message
+// arrived over the tree.
+func (a *announcer) onMessage(o *origin, direct bool) {
+	s := &o.repair.stream
+	pause := a.now - o.movedAt
+	if pause == 0 && s.running {
+		return // The message arrived in the same batch as the previous one.
+	}
+	if o.Upto <= 1 || pause > streamPause {
+		s.pause = 0
+		a.soon()
+		return
+	}
+	last := a.now
+	if direct || s.pause == 0 {
+		s.pause = max(pause, s.pause-s.pause/8)
+	} else { // The message was delayed, so its arrival time does not predict the next one.
+		last = max(o.Published, a.now-s.pause)
+	}
+	s.overdueAt = last + s.pause + s.pause/2 + a.delay
+	if s.running {
+		a.within(ihaveDelayMax)
+		return
+	}
+	a.soon()
+	if len(a.streams) == maxStreams {
+		a.stats.Limits["streams"]++
+		return
+	}
+	s.running = true
+	a.streams = append(a.streams, o)
+}
+
+// onBehind is called when an IHAVE of l has a mark below ours.
+func (a *announcer) onBehind(l *link) {
+	if l.ready && !l.full && a.now >= l.repair.answerAt {
+		l.repair.answerAt = a.now + a.delay // Without this limit, two peers would answer each other as long as messages flow.
+		a.tell(l, false)
+	}
+}
+
+func (a *announcer) deadline() instant {
+	d := a.due
+	for _, o := range a.streams {
+		d = min(d, o.repair.stream.overdueAt)
+	}
+	return d
+}
+
+// endOverdueStreams ends each stream whose next message is overdue, and announces its mark on the lazy links.
+func (a *announcer) endOverdueStreams() {
+	var overdue []*origin
+	a.streams = slices.DeleteFunc(a.streams, func(o *origin) bool {
+		s := &o.repair.stream
+		s.running = a.now < s.overdueAt && !o.forgotten
+		if !s.running && !o.forgotten {
+			overdue = append(overdue, o)
+		}
+		return !s.running
+	})
+	if len(overdue) == 0 || planted.On(planted.NoMarks) {
+		return
+	}
+	for _, l := range a.links {
+		if !l.ready || l.full || a.push.eager(l) {
+			continue
+		}
+		var marks []wire.Mark
+		for _, o := range overdue {
+			v := l.view(o)
+			if a.prepareMark(l, o, false) || !v.fresh() && max(v.told, v.sent) >= o.Upto {
+				v.told = max(v.told, o.Upto)
+				marks = append(marks, a.mark(l, &o.Origin, o.Upto))
+			}
+		}
+		a.sendMarks(l, wire.AppendIHave, marks)
+	}
+}
+
+// advance announces our marks if an announcement is due.
+func (a *announcer) advance() {
+	a.endOverdueStreams()
+	if a.now < a.due {
+		return
+	}
+	if a.now-a.due > ihaveLate {
+		a.delay = min(a.delay+a.delay/4, ihaveDelayMax)
+	} else {
+		a.delay = max(a.delay-a.delay/256, ihaveDelayMin)
+	}
+	a.due = never
+	for _, l := range a.links {
+		if l.full {
+			a.soon()
+		} else {
+			a.tell(l, false)
+		}
+	}
+}
+
+// tellAll sends on l all our high-water marks that the neighbor does not know yet.
+func (a *announcer) tellAll(l *link) { a.tell(l, true) }
+
+func (a *announcer) tell(l *link, all bool) {
+	if l.sender || planted.On(planted.NoMarks) && l.ready || planted.On(planted.NoCatchUp) && all {
+		return
+	}
+	var marks []wire.Mark
+	for _, o := range a.origins {
+		a.tellRumor(l, o)
+		a.tellChangedHoles(l, o)
+		if a.prepareMark(l, o, all) {
+			l.view(o).told = o.Upto
+			marks = append(marks, a.mark(l, &o.Origin, o.Upto))
+		}
+	}
+	a.sendMarks(l, wire.AppendIHave, marks)
+}
+
+// prepareMark reports whether the caller should announce our mark of o on l. If a SKIP must precede the mark, or a GAP must
+// replace it, prepareMark sends that frame.
+func (a *announcer) prepareMark(l *link, o *origin, all bool) bool {
+	v := l.view(o)
+	if v.told >= o.Upto || !all && v.sent >= o.Upto && !a.mayWithhold(l) {
+		return false
+	}
+	_, last := a.log.At(o.Last)
+	if last == nil && !a.log.InFiles(&o.Origin, 0, unknown) && !o.Hole(o.Upto).Awaited {
+		// Do not report the loss to a peer that never had this origin. Otherwise peers would remind each other of it
+		// forever.
+		notDue := o.Published < l.since() || o.taken == 0 && !o.Own
+		if !v.fresh() || !notDue {
+			a.sendUpTo(l, wire.AppendGap, &o.Origin, o.Upto, o.Published)
+		} else if e := a.keptLast(l, o); e != nil && v.told < e.Seq {
+			a.sendUpTo(l, wire.AppendSkip, &o.Origin, e.Seq, e.Published)
+			a.sendIHave(l, &o.Origin, e.Seq)
+		}
+		return false
+	}
+	if a.isHistoryAt(l, o) {
+		a.sendUpTo(l, wire.AppendSkip, &o.Origin, o.Upto, o.Published)
+		return true
+	}
+	return all || !a.push.brings(l, o)
+}
+
+// mayWithhold reports whether the neighbor on l may hold back later messages until it knows that we have the earlier ones.
+func (a *announcer) mayWithhold(l *link) bool { return l.far.Withholds && a.push.eager(l) }
+
+func (a *announcer) tellRumor(l *link, o *origin) {
+	v := l.view(o)
+	if v.sent > 0 && o.Rumor > max(v.sent, v.repair.rumor) {
+		v.repair.rumor = o.Rumor
+		a.tellClock(l)
+		a.send(l, wire.AppendSkip(nil, a.clock(a.now), a.mark(l, &o.Origin, o.Rumor)))
+	}
+}
+
+func (a *announcer) tellChangedHoles(l *link, o *origin) {
+	told := l.view(o).toldHoles
+	if told > 0 && told != o.Changes {
+		lowest := o.Hole(1)
+		a.tellLack(l, &o.Origin, lowest.High, lowest.At)
+		if top := o.Top(); top.Awaited { // Without this IHAVE, a search would delay the request that our GAP answers.
+			a.tellBelow(l, &o.Origin, top.High)
+		}
+	}
+}

@@ -1,0 +1,155 @@
+package plumtree
+
+import (
+	"slices"
+
+	"hearsay/internal/core/log/journal"
+)
+
+// This file decides whether a hole may still be filled, and when backfill abandons it.
+
+// waitsSince returns when hole h opened or when backfill of o last made progress, whichever is later. A newer hole does not
+// restart this wait. Otherwise a peer that repeatedly falls behind would never abandon a hole.
+func (o *origin) waitsSince(h *journal.Hole) instant { return max(h.Opened, o.backfill.progressAt) }
+
+// dateHole records the publish time of a message that we rejected. If it is the last message of a hole, the hole gets that
+// time. Readers then need not wait for the hole until the later messages expire too.
+func (o *origin) dateHole(seq uint64, published instant) {
+	for h := range o.Awaited {
+		if h.High == seq {
+			h.At = min(h.At, published)
+		}
+	}
+}
+
+// followDisk pauses backfill while disk writes are behind. The pause does not count toward a hole's timeout.
+func (b *backfill) followDisk() {
+	wasPaused := b.pausedAt != never
+	switch {
+	case len(b.incomplete.list) == 0 || !b.log.DiskBehind():
+		b.pausedAt = never
+	case !wasPaused:
+		b.pausedAt = b.now
+		b.stats.Limits["disk-behind"]++
+	}
+	if !wasPaused && b.pausedAt == never {
+		return
+	}
+	for _, o := range b.incomplete.list {
+		o.backfill.progressAt = b.now
+		o.Stalled = b.isStalled()
+	}
+}
+
+// isStalled reports whether a slow disk has paused backfill for so long that readers should stop waiting.
+func (b *backfill) isStalled() bool { return b.pausedAt <= b.now-unclaimedPatience }
+
+// mayRegain reports whether a neighbor that we have not asked yet may have messages of o that we have abandoned.
+func (b *backfill) mayRegain(o *origin) bool {
+	top := b.log.Wants(&o.Origin, o.Upto)
+	if top == 0 || b.expired(o.Top().At) {
+		return false
+	}
+	return slices.ContainsFunc(b.links, func(l *link) bool {
+		v := l.view(o)
+		return l.counts() && (!l.backfill.spent && min(v.has, top) > v.backfill.lack.upto || b.searchesSmallLog(l, o))
+	})
+}
+
+// searchesSmallLog reports whether we still expect a message of o that a neighbor with a smaller log announced below its
+// GAP.
+func (b *backfill) searchesSmallLog(l *link, o *origin) bool {
+	v := &l.view(o).backfill
+	return l.far.LessRoom && (l == b.from && v.asked > 0 || b.splits(o, b.log.Wants(&o.Origin, v.below)))
+}
+
+// reviewHoles abandons the holes that can no longer be filled. It reports whether backfill is complete.
+func (b *backfill) reviewHoles() (done bool) {
+	done = true
+	for _, o := range b.incomplete.list {
+		for h := range o.Awaited {
+			if b.hopeless(o, h) {
+				b.lose(o, o.GiveUp(h), h.High)
+				b.repair.announce.soon()
+			}
+		}
+		if b.pending(o) > 0 || o.Upto == 0 && b.repair.waitsFor(o) {
+			done = false
+		}
+		// A GAP may be false, so we keep requesting the highest hole as long as the log can accept its messages.
+		switch wants := b.log.Wants(&o.Origin, o.Upto) > 0; {
+		case !done, wants && !b.policy().keepsForDays:
+			b.askIn(holeCheckEvery)
+		case wants: // This peer retains messages for days, so it checks less often.
+			b.askIn(givenUpCheckEvery)
+		}
+	}
+	return done
+}
+
+// hopeless reports whether readers should continue without the messages of hole h.
+func (b *backfill) hopeless(o *origin, h *journal.Hole) bool {
+	switch {
+	case b.outwaited(o.waitsSince(h)), b.unclaimedTooLong(o, h):
+		return true
+	case b.log.Wants(&o.Origin, h.High) == 0:
+		return true
+	case b.expired(h.At) && b.now-b.cameAt >= holeClaimPatience:
+		return true
+	case b.expired(h.At-lastCall) && !b.claimed(o, h):
+		return true
+	}
+	return b.anyView(o, func(v *view) bool { return b.believes(v, o, h) })
+}
+
+// claimed reports whether some neighbor may have a message of a hole.
+func (b *backfill) claimed(o *origin, h *journal.Hole) bool {
+	return b.anyView(o, func(v *view) bool { return min(v.has, h.High) > max(v.backfill.lack.upto, h.Low) })
+}
+
+// isClaimed reports whether some neighbor may have history of o that we await.
+func (b *backfill) isClaimed(o *origin) bool {
+	for h := range o.Awaited {
+		if b.claimed(o, h) {
+			return true
+		}
+	}
+	return o.Upto == 0 && b.pending(o) > 0
+}
+
+// unoffered counts the messages in the holes of o that we would retain, but that no neighbor has.
+func (b *backfill) unoffered(o *origin) (n uint64) {
+	for h := range o.Holes {
+		wanted := !b.expired(h.At) && h.At > b.log.Horizon()
+		if wanted && (!h.Awaited || !b.claimed(o, &h)) {
+			n += h.High - h.Low
+		}
+	}
+	return n
+}
+
+// unsearched reports whether a neighbor may still announce a message of hole h. That happens only in a mesh with disks. A
+// search without recent progress is ignored. Otherwise a neighbor with a disk that sends GAP after 30 s would start another
+// wait.
+func (b *backfill) unsearched(o *origin, h *journal.Hole) bool {
+	recent := b.now-max(o.waitsSince(h), b.linkedAt) < holeClaimPatience
+	return b.policy().holesMayFill && recent && slices.ContainsFunc(b.links, func(l *link) bool {
+		return l.backfill.unfinished || l.view(o).backfill.older > h.Low
+	})
+}
+
+// believes reports whether the neighbor with view v says that the messages of hole h are gone, and we accept that as true.
+func (b *backfill) believes(v *view, o *origin, h *journal.Hole) bool {
+	said := &v.backfill.lack
+	if !said.gone || said.upto < h.High {
+		return false
+	}
+	waited := b.now - max(said.goneSince, b.cameAt)
+	if b.claimed(o, h) || b.unsearched(o, h) {
+		return waited >= holeClaimPatience
+	}
+	agrees := func(other *view) bool {
+		return other != v && other.backfill.lack.gone && other.backfill.lack.upto > h.Low
+	}
+	return waited >= holePatience || b.anyView(o, agrees)
+}

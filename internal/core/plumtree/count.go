@@ -1,0 +1,77 @@
+package plumtree
+
+import (
+	"time"
+
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/wire"
+)
+
+// This file decides whether an accepted message is delivered to readers, or is history from before this peer started.
+
+// clockError is an upper bound on the error in a peer's estimate of a message's publish time.
+const clockError = time.Second
+
+// isHistory reports whether a message was published before this peer started, so that readers skip it. Once readers have
+// received one message of an origin, they get all later ones, even if a faster link makes those seem older.
+func (t *Tree) isHistory(o *origin, a *arrival) bool {
+	return a.published < t.log.Since && (o.firstDelivered == 0 || a.Seq < o.firstDelivered)
+}
+
+// count updates the statistics for an accepted message, and returns the flags that readers need.
+func (t *Tree) count(o *origin, a *arrival) journal.Flags {
+	readersPassed := a.old && a.Seq <= o.Early && !t.cfg.History
+	givenUp := a.old && o.Hole(a.Seq).GivenUp
+	switch {
+	case a.old && o.Hole(a.Seq).Damage:
+		t.stats.History++
+	case readersPassed && a.published > clockError:
+		t.drop(a, reasonLate)
+	case t.isHistory(o, a), readersPassed, givenUp:
+		t.stats.History++
+		t.traceHistory(a)
+	case t.expired(a.published): // We may have received the message before, and have since forgotten its origin.
+		t.drop(a, reasonExpired)
+		return journal.Late
+	default:
+		t.stats.Delivered++
+		if o.firstDelivered == 0 || a.Seq < o.firstDelivered {
+			o.firstDelivered = a.Seq
+		}
+		t.stats.Delays.Add(a.at - a.published)
+		if a.span.Sampled {
+			t.processed(a, Delivered, a.way(o), t.push.relays(o, a.Seq))
+		}
+	}
+	return 0
+}
+
+// traceHistory reports the hop of a traced message that is taken as history. Telemetry may summarize such hops, so later hops must not
+// name this span as their parent.
+func (t *Tree) traceHistory(a *arrival) {
+	if !a.Context.Sampled {
+		return
+	}
+	a.span = a.Context.Child(t.spans)
+	t.processed(a, Delivered, reasonHistory, 0)
+	a.span = wire.Context{}
+}
+
+// dateAsCounted adjusts the times of log entry e to before this peer's start if the message was counted as history, and to
+// after the start otherwise. Readers rely on these times, but links disagree about them: history from a slow link can seem
+// newer than the message after it.
+func (t *Tree) dateAsCounted(o *origin, a *arrival, e *journal.Entry) {
+	const start instant = 0
+	if e.Published.Abs() > clockError || t.cfg.History {
+		return
+	}
+	switch {
+	case a.old && a.Seq <= o.Early:
+		e.Published = min(e.Published, start-1)
+		e.Before = min(e.Before, e.Published)
+	case wire.MayExpire(a.Body): // A message with a TTL must never seem newer than it is.
+	case o.firstDelivered > 0 && a.Seq > o.firstDelivered:
+		e.Published = max(e.Published, start)
+		e.Before = max(e.Before, start)
+	}
+}

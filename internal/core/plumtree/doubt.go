@@ -1,0 +1,151 @@
+package plumtree
+
+import (
+	"math"
+
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/planted"
+)
+
+// A message is "in doubt" if the neighbor may also be receiving it on another link. Such messages are limited by a send
+// window with slow start. Other messages have no window.
+//
+//   - These messages are in doubt: those that left the tree on their path (detours), all on a lazy link, those that we had
+//     when the link became eager or was grafted, and those of an origin that the neighbor pushes to us.
+//   - For each origin, we push up to 8 KiB of messages in doubt. We withhold further messages and only announce them, until
+//     the neighbor grafts or gets them elsewhere.
+//   - A GRAFT opens a window of 16 KiB, or at least one message, for each origin that it names. It doubles the window if the
+//     last one was used up and fully received. The window closes when the graft ends.
+//   - A message that is not in doubt resets the window.
+//   - Messages withheld on an eager link count as its backlog, so they can throttle publishers (flow.go).
+//   - An eager link has no window once the neighbor has measured that its connection is fast. Duplicates cost little there,
+//     and a graft for each window would turn all later messages into detours. A lazy link keeps its window, since the tree
+//     delivers the same messages.
+//   - A neighbor of release 0.6.0 does not measure its connection, and has a window only on a lazy link. A neighbor of an
+//     earlier release has no window, because it does not graft again immediately.
+
+const (
+	// doubtBytes is the initial send window for messages in doubt ("withheld"). It holds dozens of short messages, which can
+	// then cross a broken tree without a graft at each hop. Sending it takes 30 ms at 2 Mbit/s.
+	doubtBytes = 8 << 10
+	// maxDoublings limits the window to 128 MiB. At that size, the round trip of a graft is negligible.
+	maxDoublings = 14
+	// headerBytes is the approximate size of a MSG frame without its body.
+	headerBytes = 32
+)
+
+// onDescribed is called when the neighbor on l has reported its properties. If an eager neighbor needs no send window,
+// because its connection is fast, the withheld messages are released.
+func (p *push) onDescribed(l *link) {
+	if !l.far.Windowed && l.push.withholds && p.eager(l) {
+		p.release(l)
+		l.push.rewind = true
+	}
+}
+
+// pushView is the send window of one origin at one neighbor.
+type pushView struct {
+	doubtful  uint64 // the messages up to this one are in doubt
+	withheld  uint64 // withheld is the last message that we announced instead of pushing it.
+	spent     int32  // spent is the number of bytes of the window that are used.
+	doublings uint8  // doublings is how often the window has doubled. It is 0 until a GRAFT opens it.
+}
+
+// passed returns the last message that the push cursor need not examine again.
+func (v *view) passed() uint64 { return max(v.sent, v.push.withheld) }
+
+// onPushed is called when the neighbor has pushed us a message of this origin. The neighbor evidently has another source, so
+// all messages of the origin are in doubt until it grafts.
+func (v *pushView) onPushed() { v.doubtful = math.MaxUint64 }
+
+// doubtBacklog marks all current messages as in doubt, just before l becomes eager. The neighbor's previous links may
+// already have queued everything that it lacks.
+func (p *push) doubtBacklog(l *link) {
+	if p.eager(l) {
+		return
+	}
+	for _, o := range p.origins {
+		v := &l.view(o).push
+		v.doubtful = o.Upto
+		v.withheld = 0 // A neighbor of an earlier release must get the withheld messages now.
+	}
+}
+
+// openWindow opens or doubles the send window of o on l. It is called for each mark of a GRAFT frame.
+func (p *push) openWindow(l *link, o *origin, mark uint64) {
+	v := l.view(o)
+	doublings := uint8(1)
+	if v.push.withheld > v.sent && mark >= v.sent {
+		doublings = min(v.push.doublings+1, maxDoublings)
+		l.push.rewindAt = min(l.push.rewindAt, p.now) // Otherwise each window of a long backlog would wait for rewindEvery.
+	}
+	v.push = pushView{doubtful: o.Upto, doublings: doublings}
+}
+
+// inDoubt reports whether a message counts against the window of l.
+func (p *push) inDoubt(l *link, e *journal.Entry) bool {
+	switch {
+	case p.toAll || p.cfg.Flood || planted.On(planted.IgnoreFullLine):
+		return false
+	case !p.eager(l):
+		return l.far.Answers
+	}
+	return l.far.Windowed && (e.Flags&journal.Detour != 0 || e.Seq <= l.views[e.Slot].push.doubtful)
+}
+
+// admit charges a message to the send window of l, and reports whether it may be pushed. The charge ignores the real frame
+// length, because otherwise tracing would change the peer's behavior.
+func (p *push) admit(l *link, chunk *journal.Chunk, e *journal.Entry) bool {
+	v := &l.views[e.Slot]
+	w := &v.push
+	if w.withheld > v.sent {
+		return false
+	}
+	if !p.inDoubt(l, e) {
+		w.spent = 0
+		w.doublings = 0
+		return true
+	}
+	spent := w.spent + int32(len(chunk.Text(e))+headerBytes)
+	asked := l.push.grafted && w.doublings > 0
+	fits := spent <= doubtBytes || asked && (spent <= doubtBytes<<w.doublings || w.spent == 0)
+	if !fits {
+		return false
+	}
+	w.spent = spent
+	return true
+}
+
+// withhold announces a message instead of pushing it. The first IHAVE is sent even if the neighbor knows that mark, because
+// it signals that no more messages follow.
+func (p *push) withhold(l *link, o *journal.Origin, seq uint64) {
+	v := &l.views[o.Slot]
+	first := v.push.withheld <= v.sent
+	if first {
+		p.stats.Limits["withheld"]++
+	}
+	if first || v.told < seq {
+		v.told = max(v.told, o.Upto)
+		p.sendIHave(l, o, o.Upto)
+	}
+	if _, stands := l.firstWithheld(); !stands {
+		l.push.withheldAt = l.push.at
+		l.push.withheldOf = o.Slot
+	}
+	v.push.withheld = max(v.push.withheld, seq)
+	l.push.withholds = true
+}
+
+// firstWithheld returns the log position at which l began to withhold an origin, and whether it still withholds that origin.
+func (l *link) firstWithheld() (journal.Place, bool) {
+	c := &l.push
+	return c.withheldAt, c.withholds && l.views[c.withheldOf].push.withheld > l.views[c.withheldOf].sent
+}
+
+// release clears the record of withheld messages on l, so that the push cursor considers them again.
+func (p *push) release(l *link) {
+	l.push.withholds = false
+	for i := range l.views {
+		l.views[i].push.withheld = 0
+	}
+}

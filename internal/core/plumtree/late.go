@@ -1,0 +1,135 @@
+package plumtree
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/wire"
+)
+
+// A message is late if it could not be sent because its publisher was down or had no neighbors. Its TIME may then be later
+// than the best estimate of its publish time, so that a wrong clock cannot make a reader skip it (package journal).
+//
+//   - A neighbor's PONG confirms our messages, once we have pushed everything that it lacked and it awaits no history.
+//   - The note "held" says that the following MSG frames are late, and how much later their TIME is than the best estimate.
+//     It applies until the next such note.
+//   - A neighbor of an earlier release does not get that note. We shorten the message's TTL instead, so that it still expires
+//     on time there.
+//   - Every timestamp from a neighbor is adjusted by the clock uncertainty that the neighbor has reported (loss.Doubts).
+
+const (
+	// noteHeld is the note that marks late messages. Its Count is 1 for late messages and 0 for others. Its Age is
+	// journal.Entry.Held.
+	noteHeld wire.NoteKind = "held"
+	// aloneFor is how long a message must have waited for a link to count as late. Peers find each other within a second.
+	aloneFor = 3 * time.Second
+)
+
+// lateness is what a note "held" says. The zero value is that of a message that is not late.
+type lateness struct {
+	late bool
+	held time.Duration
+}
+
+// lateLink is one link's state for late messages.
+type lateLink struct {
+	in, out  lateness    // in and out are the lateness of the next MSG received and sent.
+	doubts   loss.Doubts // doubts records how uncertain the neighbor's timestamps are.
+	unshared instant     // When the link came up, no neighbor had confirmed our local messages from this time on.
+}
+
+// LearnDoubt handles a note of the kind loss.NoteDoubt, which arrived on conn at the given time.
+func (t *Tree) LearnDoubt(conn wire.Conn, note wire.Note, arrived time.Time) {
+	if l := t.link(conn); l != nil {
+		t.log.LearnDoubt(&l.late.doubts, note, arrived)
+	}
+}
+
+// DateNote returns a note that arrived on conn, adjusted to the local timestamp of the message that the note refers to.
+func (t *Tree) DateNote(conn wire.Conn, note wire.Note, arrived time.Time) wire.Note {
+	if l := t.link(conn); l != nil {
+		return t.log.DateNote(&l.late.doubts, note, arrived)
+	}
+	return note
+}
+
+// date returns the local timestamp for message seq of o, given the publish time that the neighbor on l reported.
+func (s *shared) date(l *link, o *origin, seq uint64, published instant) instant {
+	return s.log.Date(&l.late.doubts, &o.Origin, seq, published)
+}
+
+// noteLateness records in log entry e whether the message is late, and by how much its timestamp was moved.
+func (s *shared) noteLateness(o *origin, a *arrival, e *journal.Entry) {
+	s.log.Dated(&o.Origin, a.Seq, a.published, a.moved)
+	if said := a.link.late.in; said.late || a.moved > 0 {
+		e.Flags |= journal.HeldBack
+		e.Held = loss.Bounded(said.held + a.moved)
+	}
+}
+
+// latenessOf returns the lateness to report when message e is sent on l.
+func (l *link) latenessOf(o *journal.Origin, e *journal.Entry) lateness {
+	waited := o.Local && e.Published >= l.late.unshared && e.Published < l.transit.linkedAt-aloneFor
+	return lateness{late: waited || e.Flags&journal.HeldBack != 0, held: e.Held}
+}
+
+// appendHeld appends a "held" note if the lateness of e differs from that of the previous message on l.
+func (l *link) appendHeld(b []byte, o *journal.Origin, e *journal.Entry) []byte {
+	next := l.latenessOf(o, e)
+	if next == l.late.out || !l.far.TakesHeld {
+		return b
+	}
+	l.late.out = next
+	note := wire.Note{Kind: noteHeld, Age: next.held}
+	if next.late {
+		note.Count = 1
+	}
+	return wire.AppendNote(b, note)
+}
+
+// shortened re-encodes a late message with a reduced TTL, for a neighbor that does not know the "held" note. That neighbor
+// would take the message's TIME for its publish time. shortened returns nil if the frame in the log can be sent unchanged.
+func (l *link) shortened(o *journal.Origin, c *journal.Chunk, e *journal.Entry) []byte {
+	if e.Held == 0 || l.far.TakesHeld || !wire.MayExpire(c.Text(e)) {
+		return nil
+	}
+	var f wire.Frame
+	if _, err := wire.Decode(c.Frame(e), &f); err != nil {
+		panic("the log has a frame that cannot be decoded: " + err.Error())
+	}
+	sealer := wire.NewSealer(o.ID)
+	size := sealer.HeadLen(f.Msg.Body, e.Seq)
+	head, ok := wire.ParseHead(f.Msg.Body[:size])
+	if !ok || head.TTL == 0 {
+		return nil
+	}
+	head.TTL = max(head.TTL-e.Held, time.Millisecond)
+	body := wire.AppendHead(nil, &head)
+	sealer.Seal(body, e.Seq)
+	m := wire.Msg{Time: f.Msg.Time, Hops: f.Msg.Hops, Span: f.Msg.Span, Number: f.Msg.Number, Seq: e.Seq, Context: f.Msg.Context}
+	m.Body = append(body, f.Msg.Body[size:]...)
+	if len(m.Body) > wire.MaxBody { // The header may have grown, because another publisher may escape fewer bytes than we do.
+		return nil
+	}
+	return wire.AppendMsg(nil, &m)
+}
+
+// pushedUntil returns a time such that the neighbor on l has been sent all older messages that it lacked. It returns unknown
+// if there is no such time.
+func (h *handoff) pushedUntil(l *link) instant {
+	reached := h.push.reached(l)
+	if reached == (journal.Place{}) || !h.push.open(l) {
+		return unknown
+	}
+	if _, next := h.log.Next(&reached); next != nil {
+		return next.Published
+	}
+	return h.now
+}
+
+// noteNeighbors tells the log whether we have a neighbor.
+func (s *shared) noteNeighbors() {
+	s.log.HasNeighbors(slices.ContainsFunc(s.links, func(l *link) bool { return l.ready && !l.sender }))
+}

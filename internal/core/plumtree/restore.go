@@ -1,0 +1,88 @@
+package plumtree
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/wire"
+)
+
+// A peer with a data folder starts with the messages that it has saved. These count as history: readers get them only if
+// they resume or request history. Such a peer retains messages for days, so it differs from other peers in these ways:
+//
+//   - Its origin table has room for 10,000 origins.
+//   - After a power cut, all peers may await the same hole. A hole that no neighbor can fill is abandoned after 30 seconds
+//     without progress.
+//   - The wait is 5 seconds if the peer had no neighbor before it stopped. It is also 5 seconds if the hole is at the start
+//     of an origin and the log is more than half full, because those messages were evicted. Damage may destroy the record
+//     that the peer had a neighbor. So a damaged folder with messages from other peers gets the full 30 seconds.
+
+const (
+	// maxSavedOrigins is the size of the origin table at a peer with a data folder. It is the most origins that frames can
+	// number.
+	maxSavedOrigins = wire.MaxNumber + 1
+	// unclaimedPatience is how long a peer with a data folder awaits a hole that no neighbor can fill. It is a guess at how
+	// far apart machines boot. briefPatience applies if the hole is unlikely to be filled. It is long enough to find the
+	// running peers.
+	unclaimedPatience = 30 * time.Second
+	briefPatience     = 5 * time.Second
+	// givenUpCheckEvery is how often such a peer rechecks abandoned holes. A new neighbor is asked for them immediately.
+	givenUpCheckEvery = 10 * time.Second
+)
+
+// Restore fills the log from the saved data s, which must not be used afterwards. Call it once, before any other method.
+func (t *Tree) Restore(now time.Time, s *journal.Saved) journal.Restored {
+	t.Advance(now)
+	meet := func(id wire.Origin, name string) *journal.Origin {
+		o := t.byName[id]
+		if o == nil {
+			o = t.meet(id, name)
+		}
+		return &o.Origin
+	}
+	t.room = maxSavedOrigins
+	t.word.startedAt = t.now
+	damaged := s.Damaged
+	did := t.log.Restore(s, journal.Table{Room: t.room - len(t.origins), Meet: meet, Clock: t.clock})
+	for _, o := range t.origins {
+		if o.Upto > 0 {
+			o.movedAt = o.Published
+			o.taken = int(min(o.Upto-min(o.Upto, o.Pending()), maxSavedOrigins))
+			t.backfill.onHole(o)
+			t.backfill.mayHaveLinked = t.backfill.mayHaveLinked || damaged && o.Name != t.cfg.Name
+		}
+	}
+	if did.Forgotten > 0 {
+		t.stats.Limits["origins"]++
+	}
+	return did
+}
+
+// mayReturn reports whether lost messages of o may still be on the disk of a stopped peer. published is the time of the last
+// one. Such messages become a hole, because a skipped number can never be accepted later or passed on to joining peers.
+func (s *shared) mayReturn(o *origin, published instant) bool {
+	return s.policy().holesMayFill && o.MaySplit() && !s.expired(published)
+}
+
+// unclaimedTooLong reports whether we have waited long enough for a hole that no neighbor can fill. It applies only if this
+// peer has a data folder, or if a neighbor with smaller retention limits has reported the hole as gone.
+func (b *backfill) unclaimedTooLong(o *origin, h *journal.Hole) bool {
+	goneThere := func(v *view) bool { return v.backfill.lack.limited && v.backfill.lack.upto >= h.High }
+	if !b.policy().keepsForDays && !b.anyView(o, goneThere) {
+		return false
+	}
+	linked := slices.ContainsFunc(b.links, func(l *link) bool { return l.ready && !l.sender })
+	bytes, limit := b.log.Size()
+	evicted := h.Low == 0 && bytes > limit/2
+	lone := !linked && !b.log.WasLinked() && b.linkedAt == unknown
+	patience := unclaimedPatience
+	switch {
+	case evicted, lone && !b.mayHaveLinked:
+		patience = briefPatience
+	case !linked && !lone:
+		return false
+	}
+	// New links cannot extend the wait forever, because maxWait counts from the last progress.
+	return b.now-max(o.waitsSince(h), b.linkedAt) >= patience && !b.claimed(o, h)
+}

@@ -1,0 +1,111 @@
+package plumtree
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/log/segment"
+)
+
+// At a peer with a folder, most of the log is in files. Push and backfill read those in pages, by the same rules as memory.
+//
+//   - A push cursor that is repositioned first reads all messages that it needs from the files. Meanwhile it throttles
+//     publishers only if it did so before.
+//   - Backfill serves memory first, and then the files.
+//   - Messages that the disk has lost, or did not write in time, become holes, which backfill fills.
+
+// Stored updates the tree with the current catalog of the data folder.
+func (t *Tree) Stored(now time.Time, c *segment.Catalog) {
+	t.Advance(now)
+	t.mend(t.log.Stored(c))
+}
+
+// mend makes backfill fetch again the messages of these origins that this process once had and has since lost.
+func (t *Tree) mend(origins []*journal.Origin) {
+	for _, o := range origins {
+		damaged := t.byName[o.ID]
+		if damaged == nil {
+			continue
+		}
+		for _, l := range t.links {
+			l.view(damaged).backfill.lack = shortfall{} // The neighbor's last report was about other holes.
+		}
+		t.backfill.onJump(damaged)
+		t.repair.announce.soon()
+	}
+}
+
+// need returns which messages of o the neighbor still needs: those with a number above after and a time from since on.
+func (l *link) need(o *journal.Origin) (after uint64, since instant) {
+	v := &l.views[o.Slot]
+	if !v.fresh() {
+		return v.passed(), unknown
+	}
+	return max(v.early, v.push.withheld), l.since()
+}
+
+// inFiles reports whether the data folder has messages of o that we must push on l.
+func (s *shared) inFiles(l *link, o *origin) bool {
+	after, since := l.need(&o.Origin)
+	return s.log.InFiles(&o.Origin, after, since)
+}
+
+func (p *push) anyInFiles(l *link) bool {
+	return p.log.Saves() && slices.ContainsFunc(p.origins, func(o *origin) bool { return p.inFiles(l, o) })
+}
+
+// sendPage sends a batch of messages from the files on l, or requests the next page from disk. It returns false once the
+// cursor can continue in memory.
+func (p *push) sendPage(l *link) bool {
+	c := &l.push
+	defer p.flush(l)
+	for left := sliceBytes; left > 0; {
+		chunk, e := c.pages.Next(&p.log)
+		if e == nil {
+			return c.pages.Open() || c.pages.AskForward(&p.log, l.need)
+		}
+		if chunk != nil {
+			left -= p.offer(l, chunk, e)
+		} else if p.log.Of(e) != nil {
+			l.views[e.Slot].early = e.Seq
+		}
+	}
+	return true
+}
+
+// nextOld returns the next candidate message for a neighbor that has requested history. If there is none, waits reports
+// whether a page is still being read from disk.
+func (b *backfill) nextOld(l *link) (_ *journal.Chunk, _ *journal.Entry, waits bool) {
+	c := &l.backfill
+	if !c.inFiles {
+		if chunk, e := b.log.Previous(&c.at); e != nil {
+			return chunk, e, false
+		}
+		c.inFiles = true
+	}
+	wants := func(o *journal.Origin) uint64 { return l.views[o.Slot].backfill.wants }
+	for chunk, e := c.pages.Next(&b.log); e != nil; chunk, e = c.pages.Next(&b.log) {
+		if e.Seq == l.views[e.Slot].backfill.wants { // the page may be that of an earlier request
+			return chunk, e, false
+		}
+	}
+	return nil, nil, c.pages.Open() || c.pages.AskBackward(&b.log, wants)
+}
+
+// tellUnserved runs at the end of a pass over the log. It reports to the neighbor the requested messages that the files
+// lack, and that were therefore not read. It returns whether the pass continues below those messages.
+func (b *backfill) tellUnserved(l *link) (goesOn bool) {
+	for _, o := range b.origins {
+		wants := &l.view(o).backfill.wants
+		if *wants == 0 || !b.log.InFiles(&o.Origin, 0, unknown) {
+			continue
+		}
+		if first, before := b.log.KeptFrom(&o.Origin, *wants); first > *wants {
+			b.tellLack(l, &o.Origin, first-1, before)
+			b.passHole(l, &o.Origin)
+			goesOn = goesOn || *wants > 0
+		}
+	}
+	return goesOn
+}

@@ -1,0 +1,170 @@
+package group
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
+)
+
+// A record of progress is valid only for its own filters. So a group has a position for each set of filters that its members have
+// had, and a member with fewer filters moves no position past a message that it does not read.
+
+// includes reports whether a list has all filters of another. Filters are compared as text. An empty list, which reads all
+// messages, counts as one more filter.
+func includes(list, other []string) bool {
+	if len(other) == 0 {
+		return len(list) == 0
+	}
+	return !slices.ContainsFunc(other, func(filter string) bool { return !slices.Contains(list, filter) })
+}
+
+// known returns those of the filters that the group has read before in a shard, from any start.
+func (b board) known(start *record, shard int, filters []string) []string {
+	return slices.DeleteFunc(slices.Clone(filters), func(filter string) bool {
+		has := func(e *entry) bool { return e.Shard == shard && slices.Contains(e.Filters, filter) }
+		return !slices.Contains(start.Filters, filter) && !slices.ContainsFunc(b, has)
+	})
+}
+
+// checkFilters refuses a joining member whose filters do not fit the group. It reports false while the board lacks the records
+// that tell the filters of the active members.
+func (g *group) checkFilters(m *Member) (decided bool, err error) {
+	wanted := m.options.Topics
+	if len(g.active) == 0 {
+		// A member that keeps no filter is more likely mistyped than meant.
+		before := g.board.newest().Filters
+		if len(g.admitted) == 0 && !slices.Equal(before, wanted) && len(without(before, wanted)) == len(before) {
+			return true, fmt.Errorf("%w: %q reads %s, and this member %s: keep one of the group's filters, choose another name, or remove the group and what waits for it",
+				ErrMismatch, g.name, inWords(before), inWords(wanted))
+		}
+		return true, nil
+	}
+	first := &g.active[0]
+	if m.token.agrees(first) {
+		return true, nil
+	}
+	i := slices.IndexFunc(g.board, func(e *entry) bool { return digest(e.Filters) == first.Filters })
+	if i < 0 {
+		return false, nil
+	}
+	if theirs := g.board[i].Filters; !includes(wanted, theirs) && !includes(theirs, wanted) {
+		return true, mismatch(m, first)
+	}
+	return true, nil
+}
+
+// without returns the filters of a list that another lacks.
+func without(list, other []string) []string {
+	return slices.DeleteFunc(slices.Clone(list), func(filter string) bool { return slices.Contains(other, filter) })
+}
+
+// saveAddedFilters has the filters that a joining member adds begin at the group's present position. It reports true once the board
+// has that position for each shard. The records are events, as a start is, since they say what the group expects.
+func (g *group) saveAddedFilters(now time.Time, m *Member) (saved bool, err error) {
+	start, wanted := &g.starts.all[0].record, m.options.Topics
+	saved = true
+	for i := range m.token.Shards {
+		if len(g.board.known(start, i, wanted)) == len(wanted) {
+			continue
+		}
+		saved = false
+		if m.savedShards&(1<<i) != 0 {
+			continue
+		}
+		base, position := g.board.resume(start, i, wanted)
+		r := record{
+			Group: g.name, Shards: start.Shards, Shard: i, Start: start.Start, Filters: wanted, Peer: g.peer.cfg.Name,
+			Position: position.String(), Loss: base.Loss, Attempts: base.Attempts,
+		}
+		err := g.peer.set(now, g.name, outbox.Post{Topic: g.recordTopic(start, i, wanted), Text: r.text(), Transient: start.Temporary})
+		if errors.Is(err, outbox.ErrBusy) {
+			return false, nil
+		}
+		if err != nil {
+			return false, fmt.Errorf("%w: the position of its new filters cannot be saved: %w", ErrNotAdmitted, err)
+		}
+		m.savedShards |= 1 << i
+	}
+	return saved, nil
+}
+
+// recordTopic returns the topic of this peer's record in a shard. Records of different filters never replace each other.
+func (g *group) recordTopic(start *record, shard int, filters []string) string {
+	topic := progressTopic(g.key, shard, string(g.peer.cfg.Self.ID()))
+	taken := func(e *entry) bool { return e.value.Topic == topic && !slices.Equal(e.Filters, filters) } // by release 0.6.0
+	if slices.Equal(filters, start.Filters) && !slices.ContainsFunc(g.board, taken) {
+		return topic
+	}
+	return topic + "/" + digest(filters)
+}
+
+// reportDroppedFilters warns if a member that is about to work reads less than the group did.
+func (m *Member) reportDroppedFilters() {
+	g := m.group
+	if len(g.active) > 0 || len(g.board) == 0 {
+		return
+	}
+	if dropped := without(g.board.newest().Filters, m.options.Topics); len(dropped) > 0 {
+		err := fmt.Errorf("it no longer reads %s; those messages wait if a member with that filter joins within the retention time", inWords(dropped))
+		g.peer.cfg.Report(Report{Group: g.name, Err: err})
+	}
+}
+
+// partial is the progress of a member that lacked some of a holder's filters.
+type partial struct {
+	filters  []wire.Filter
+	position *journal.Position
+}
+
+// partials holds one for each set of filters, by its digest.
+type partials map[string]*partial
+
+func (p partials) add(e *entry) {
+	key := digest(e.Filters)
+	if known := p[key]; known != nil {
+		known.position.Join(e.position())
+		return
+	}
+	added := &partial{position: e.position()}
+	for _, text := range e.Filters {
+		if filter, err := wire.ParseFilter(text); err == nil {
+			added.filters = append(added.filters, filter)
+		}
+	}
+	p[key] = added
+}
+
+// covers reports whether one of those members has handled a message.
+func (p partials) covers(m *journal.Message) bool {
+	for _, other := range p {
+		if other.position.Covers(m) && slices.ContainsFunc(other.filters, func(f wire.Filter) bool { return f.Match(m.Topic) }) {
+			return true
+		}
+	}
+	return false
+}
+
+// replaces reports whether the shard's own record makes another one needless. One with a filter that the holder lacks stays for the
+// retention time, and then that filter counts as dropped. One with fewer filters stays until the holder has caught up.
+func (s *shard) replaces(now time.Time, e *entry) bool {
+	own := s.holder.options.Topics
+	switch {
+	case slices.Equal(e.Filters, own) || e.Shards != s.holder.token.Shards:
+		return true
+	case includes(own, e.Filters):
+		return s.atEnd && s.cursor.Settle()
+	}
+	return age(&e.value, now) > s.group.peer.cfg.Retain
+}
+
+func inWords(filters []string) string {
+	if len(filters) == 0 {
+		return "all messages"
+	}
+	return fmt.Sprintf("%.80q", filters)
+}

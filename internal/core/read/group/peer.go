@@ -1,0 +1,207 @@
+package group
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/member/presence"
+	"hearsay/internal/core/read/readers"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
+)
+
+const (
+	// pollEvery is how often a Peer looks again at what has no deadline of its own: a view that is not complete, a full lane.
+	pollEvery = 20 * time.Millisecond
+	// urgentHeader has each disk save a transient value within a second. It is values.UrgentHeader.
+	urgentHeader = "save-soon"
+)
+
+// Config is what a Peer needs of its shell.
+type Config struct {
+	Self     wire.Origin // one run of the peer
+	Name     string      // the peer's
+	Log      *journal.Log
+	Presence *presence.State // the shell must want its view while Peer.Active
+	Retain   time.Duration
+
+	// HasValues reports whether the table has the values of all peers in reach.
+	HasValues func() bool
+	// Set queues a kept value. After outbox.ErrBusy it is called again.
+	Set func(now time.Time, post *outbox.Post) error
+	// Report tells the operator of a loss or a fault.
+	Report func(Report)
+}
+
+// Report is something that the operator should know of a group. It has either a loss or an error.
+type Report struct {
+	Group string
+	readers.Losses
+	Cause journal.GapCause // of the last gap
+	Err   error
+}
+
+// Peer is the members of all groups at one peer.
+type Peer struct {
+	cfg     Config
+	groups  []*group
+	cursors readers.Set[*shard] // those that are open
+	joined  int                 // how many members have joined; numbers them
+	limits  map[string]uint64
+
+	staleRosters bool      // a token of a group has changed
+	wrote        bool      // this turn has set a value, or changed a token
+	more         bool      // a cursor has had a full queue, so the log may have more for it
+	due          time.Time // see Deadline
+}
+
+// NewPeer returns a peer without members. It costs nothing until one joins.
+func NewPeer(cfg Config) *Peer { return &Peer{cfg: cfg, limits: map[string]uint64{}} }
+
+// Join adds a member, which later turns admit or refuse. Tend calls changed whenever something is new for the member's program.
+func (p *Peer) Join(now time.Time, options Options, changed func()) (*Member, error) {
+	filters, err := options.complete()
+	if err != nil {
+		return nil, err
+	}
+	p.joined++
+	m := &Member{options: options, filters: filters, changed: changed, joinedAt: now}
+	m.token = token{
+		ID: fmt.Sprintf("%s-%06d", p.cfg.Self, p.joined), Label: options.Label, Shards: options.shards(), Filters: digest(options.Topics),
+		Width: max(1, len(options.Topics)),
+	}
+	if m.serial, err = p.cfg.Presence.Hold(Key(options.Name), m.token.data()); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrNotAdmitted, err)
+	}
+	m.announced = m.token
+	m.position = p.positionNow(now, options.History)
+	m.group = p.groupOf(options.Name)
+	m.group.members = append(m.group.members, m)
+	p.touchTokens()
+	return m, nil
+}
+
+// positionNow is the position of a reader that begins now.
+func (p *Peer) positionNow(now time.Time, history bool) string {
+	r := readers.Open(p.cfg.Log, now, p.cfg.Self, readers.Options{Own: true, History: history, Resumable: true, NoTransient: true})
+	return r.Position(now)
+}
+
+func (p *Peer) groupOf(name string) *group {
+	if i := slices.IndexFunc(p.groups, func(g *group) bool { return g.name == name }); i >= 0 {
+		return p.groups[i]
+	}
+	g := &group{peer: p, name: name, key: Key(name)}
+	p.groups = append(p.groups, g)
+	return g
+}
+
+// Active reports whether the peer has a member.
+func (p *Peer) Active() bool { return len(p.groups) > 0 }
+
+// See takes the changes of presence. Tend follows in the same turn.
+func (p *Peer) See(changes []presence.Change) {
+	if p.Active() && slices.ContainsFunc(changes, func(c presence.Change) bool { return strings.HasPrefix(c.Name, Prefix) }) {
+		p.staleRosters = true
+	}
+}
+
+// Tend runs in each turn, once the log and presence have what has come. It reports whether it has set a value or changed a token.
+// The shell then publishes the values first, lets presence advance, and takes another turn.
+func (p *Peer) Tend(now time.Time) (wrote bool) {
+	p.due = time.Time{}
+	if !p.Active() {
+		return false
+	}
+	p.more = false
+	p.cursors.Turn(p.cfg.Log, func() time.Time { return now }, (*shard).fill)
+	p.readRosters()
+	for _, g := range p.groups {
+		g.tend(now)
+	}
+	p.groups = slices.DeleteFunc(p.groups, func(g *group) bool { return len(g.members) == 0 })
+	p.wakeAt(p.cursors.Deadline())
+	if p.more {
+		p.wakeAt(now)
+	}
+	wrote = p.wrote
+	p.wrote = false
+	return wrote
+}
+
+func (p *Peer) readRosters() {
+	if !p.staleRosters {
+		return
+	}
+	p.staleRosters = false
+	byKey := rosters(p.cfg.Presence.Tokens())
+	for _, g := range p.groups {
+		g.see(byKey[g.key])
+	}
+}
+
+// Stop saves the progress of all members, and ends them. The shell then releases all tokens.
+func (p *Peer) Stop(now time.Time, why error) {
+	for _, g := range p.groups {
+		g.stop(now, why)
+	}
+	p.groups = nil
+}
+
+// Deadline is when Tend is due without further input. The zero time means never.
+func (p *Peer) Deadline() time.Time {
+	if !p.Active() {
+		return time.Time{}
+	}
+	return p.due
+}
+
+// Limits counts how often each named limit was reached. The map is the peer's own.
+func (p *Peer) Limits() map[string]uint64 { return p.limits }
+
+func (p *Peer) wakeAt(t time.Time) {
+	if !t.IsZero() && (p.due.IsZero() || t.Before(p.due)) {
+		p.due = t
+	}
+}
+
+// passed reports whether a time has come. If not, Tend is due then.
+func (p *Peer) passed(now, t time.Time) bool {
+	if now.Before(t) {
+		p.wakeAt(t)
+		return false
+	}
+	return true
+}
+
+func (p *Peer) touchTokens() {
+	p.staleRosters = true
+	p.wrote = true
+}
+
+// set queues a hidden value. Any failure but a full lane is reported.
+func (p *Peer) set(now time.Time, group string, post outbox.Post) error {
+	post.Keep = true
+	post.Hidden = true
+	err := p.cfg.Set(now, &post)
+	switch {
+	case err == nil:
+		p.wrote = true
+	case errors.Is(err, outbox.ErrBusy):
+		p.wakeAt(now.Add(pollEvery))
+	case !errors.Is(err, outbox.ErrReplaced):
+		p.limits["group-record"]++
+		p.cfg.Report(Report{Group: group, Err: fmt.Errorf("its position cannot be saved, so the next member repeats more: %w", err)})
+	}
+	return err
+}
+
+// remove deletes a record, unless its writer has set another meanwhile.
+func (p *Peer) remove(now time.Time, e *entry) {
+	post := outbox.Post{Topic: e.value.Topic, Replaces: e.value.ID(), Transient: e.value.Transient || e.Shard != startShard}
+	_ = p.set(now, e.Group, post) // a record that stays is removed by a later call
+}

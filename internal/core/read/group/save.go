@@ -1,0 +1,155 @@
+package group
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/planted"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
+)
+
+const (
+	// saveEvery is how often a shard that makes progress is saved, and so how much a machine's crash repeats. The record is a
+	// transient value, which the disks take once a minute.
+	saveEvery = time.Second
+	// A busy shard is also saved after saveAfter confirmations, but not more often than each saveGap.
+	saveAfter = 512
+	saveGap   = 50 * time.Millisecond
+	// A position also moves over messages of other topics. If its record stood still, their expiry would be reported as a loss. So a
+	// shard without progress is saved each lookEvery if it has moved, and each refreshEvery anyway. A short retention shortens both.
+	lookEvery    = time.Minute
+	refreshEvery = time.Hour
+	retainShare  = 10
+	// removeAfter is the age at which another peer's record is removed. By then the disks have one that covers it.
+	removeAfter = 2 * time.Minute
+	// releaseWithin is how long a shard that yields waits for its record to be published.
+	releaseWithin = 2 * time.Second
+)
+
+// saving is what a shard knows of its record.
+type saving struct {
+	text     []byte // the last that was set
+	position string // in that, or in the record from which it went on
+	error    string // likewise
+
+	progressed bool // since then
+	confirmed  int  // messages, since then
+	atOnce     bool // it cannot wait for saveEvery
+
+	savedAt   time.Time
+	lookedAt  time.Time // when it was last saved, or found not to have moved
+	urgentAt  time.Time // when the disks were last asked to take it at once
+	drainedAt time.Time // when a shard that yields had its last confirmation; zero until then
+	final     bool      // text is from after that
+}
+
+func (s *shard) saveIfDue(now time.Time) {
+	peer, v := s.group.peer, &s.saving
+	limit := peer.cfg.Retain / retainShare
+	switch {
+	case v.atOnce:
+	case planted.On(planted.SaveSeldom) && !peer.passed(now, v.savedAt.Add(5*saveEvery)):
+		return
+	case v.progressed && v.confirmed >= saveAfter && peer.passed(now, v.savedAt.Add(saveGap)):
+	case v.progressed || v.error != s.holder.lastError || s.holder.givenUp.At.After(s.givenUp.At):
+		if !peer.passed(now, v.savedAt.Add(saveEvery)) {
+			return
+		}
+	case !peer.passed(now, v.lookedAt.Add(max(saveEvery, min(lookEvery, limit)))):
+		return
+	case now.Sub(v.savedAt) < min(refreshEvery, limit) && journal.SamePlace(s.positionText(now), v.position):
+		v.lookedAt = now
+		peer.wakeAt(now.Add(saveEvery))
+		return
+	}
+	every := s.holder.options.SaveEvery
+	urgent := every > 0 && v.progressed && now.Sub(v.urgentAt) >= every
+	retried := v.atOnce && len(s.attempts) > 0 && s.attempts[len(s.attempts)-1].Count > 1
+	if s.save(now, urgent || retried) == nil {
+		s.removeCovered(now)
+	}
+	peer.wakeAt(now.Add(saveEvery))
+}
+
+func (s *shard) positionText(now time.Time) string {
+	s.cursor.Settle()
+	return s.cursor.Position(now)
+}
+
+// save sets the shard's record. If it is urgent, the disks take it within a second.
+func (s *shard) save(now time.Time, urgent bool) error {
+	g, v := s.group, &s.saving
+	s.givenUp.keepLater(s.holder.givenUp)
+	r := record{
+		Group: g.name, Shards: s.holder.token.Shards, Shard: s.index, Start: s.start, Filters: s.holder.options.Topics, Peer: g.peer.cfg.Name,
+		Position: s.positionText(now), Loss: s.untold, Attempts: s.attempts, Error: s.holder.lastError, Held: !s.yielding,
+		GivenUp: s.givenUp.store(now), Handover: s.handover(now),
+	}
+	for i := range s.pending {
+		r.add(s.pending[i].shown)
+	}
+	post := outbox.Post{Topic: s.topic, Text: r.text(), Transient: true}
+	if urgent && !g.starts.temporary() {
+		post.Headers = []wire.Header{{Key: urgentHeader, Value: "1"}}
+		v.urgentAt = now
+	}
+	err := g.peer.set(now, g.name, post)
+	if errors.Is(err, outbox.ErrBusy) {
+		return err
+	}
+	v.savedAt = now
+	v.lookedAt = now
+	v.atOnce = false
+	v.confirmed = 0
+	if err == nil {
+		v.text = post.Text
+		v.position = r.Position
+		v.error = r.Error
+		v.progressed = false
+	}
+	return err
+}
+
+// removeCovered removes the old records of other peers in this shard, right after its own was saved. That covers them, or they are
+// of another start.
+func (s *shard) removeCovered(now time.Time) {
+	g := s.group
+	if len(g.starts.all) != 1 || g.roster.heldByOther(s.index, s.holder.token.ID) {
+		return
+	}
+	for _, e := range slices.Clone(g.board) {
+		ours := e.Shard == s.index || e.Shard >= s.holder.token.Shards
+		if ours && e.value.Topic != s.topic && age(&e.value, now) > removeAfter && s.replaces(now, e) {
+			g.peer.remove(now, e)
+		}
+	}
+}
+
+// yield awaits the holder's confirmations and saves. It reports true once the table has that record, which then reaches the next
+// holder before the release does.
+func (s *shard) yield(now time.Time) (released bool) {
+	peer, v := s.group.peer, &s.saving
+	s.yielding = true
+	if s.cursor == nil {
+		return true
+	}
+	if len(s.pending) > 0 && s.holder.err == nil {
+		s.saveIfDue(now)
+		return false
+	}
+	if v.drainedAt.IsZero() {
+		v.drainedAt = now
+	}
+	if !v.final && !planted.On(planted.ReleaseUnsaved) {
+		v.final = !errors.Is(s.save(now, true), outbox.ErrBusy)
+	}
+	saved := v.final && s.group.board.has(s.topic, v.text)
+	if !saved && !peer.passed(now, v.drainedAt.Add(releaseWithin)) {
+		return false
+	}
+	peer.cursors.Remove(s.cursor)
+	return true
+}

@@ -1,0 +1,300 @@
+package group
+
+import (
+	"hash/fnv"
+	"slices"
+	"time"
+
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/planted"
+	"hearsay/internal/core/read/readers"
+	"hearsay/internal/core/wire"
+)
+
+const (
+	// claimFor is how long a claim stands before its member begins. Two members that join at once see each other in that time.
+	claimFor = 250 * time.Millisecond
+
+	// An event that comes later than saveEvery may be in a record from the other side of a partition. The cursor's queue then rests
+	// for restFor, in which that record comes. It is a transient value, which may wait a second behind others that are gone.
+	restFor = 2 * time.Second
+
+	// maxPending is how many messages a shard reads from its oldest unconfirmed one on. Then it waits for that confirmation.
+	maxPending = MaxWindow + readers.ReadAhead
+	// maxAttempts is for how many messages a record counts attempts. Peers order publishers differently, so it needs more than one.
+	maxAttempts = 8
+)
+
+// ShardOf returns the shard of a message, in a group with so many. The changes of one value keep their order.
+func ShardOf(m *journal.Message, shards int) int {
+	if shards == 1 {
+		return 0
+	}
+	h := fnv.New64a()
+	var seq uint64
+	if m.Kept {
+		_, _ = h.Write([]byte(m.Topic)) // a hash cannot fail
+	} else {
+		_, _ = h.Write([]byte(m.Origin))
+		seq = m.Seq
+	}
+	// The finalizer of SplitMix64. Without it, a publisher that sends its topics in turn would fill only some shards.
+	x := h.Sum64() + seq*0x9e3779b97f4a7c15
+	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
+	x = (x ^ x>>27) * 0x94d049bb133111eb
+	return int((x ^ x>>31) % uint64(shards))
+}
+
+// shard is one that a member at this peer has claimed.
+type shard struct {
+	group     *group
+	index     int
+	holder    *Member
+	claimedAt time.Time
+	yielding  bool
+
+	start    string            // the ID of the start from which it reads
+	topic    string            // the topic of its record
+	partials partials          // what members with other filters have handled
+	cursor   *readers.Reader   // nil until it is open
+	position *journal.Position // the cursor's
+	pending  []pending         // begins with a message that the holder has taken, or is empty
+	untold   Loss              // of messages that it has passed over
+	attempts []attempt
+	givenUp  GivenUp // as in its last record
+
+	atEnd     bool                   // the last fill has reached the end of the log
+	backlog   map[wire.Origin]uint64 // the last event of each publisher that the peer had when the shard was opened
+	lateAt    time.Time              // when the last late event came
+	restUntil time.Time              // zero unless the cursor's queue may have a late event
+
+	waitingSince time.Time // since when a message is ready while the holder has none from this shard; otherwise zero
+
+	transients transients
+	saving     saving
+}
+
+// pending is a message behind which the position has yet to move.
+type pending struct {
+	message journal.Message
+	taken   bool // by the holder; otherwise it was passed over
+	shown   Loss // what it has told of messages that were passed over
+}
+
+// claimHasStood reports whether rivals have had the time to show. A peer that has just got its links back has yet to hear of them,
+// and of their records.
+func (s *shard) claimHasStood(now time.Time) bool {
+	peer := s.group.peer
+	if peer.cfg.Presence.Complete(now) {
+		return peer.passed(now, s.claimedAt.Add(claimFor))
+	}
+	peer.wakeAt(now.Add(pollEvery))
+	return now.Sub(s.claimedAt) >= restFor
+}
+
+// open begins to read behind all that the records cover.
+func (s *shard) open(now time.Time) {
+	g := s.group
+	start := g.starts.current
+	base, position := g.board.resume(start, s.index, s.holder.options.Topics)
+	s.start = start.Start
+	s.topic = g.recordTopic(start, s.index, s.holder.options.Topics)
+	s.position = position
+	s.partials = partials{}
+	for _, e := range g.board {
+		if e.Shard == s.index && e.follows(s.start) && !includes(e.Filters, s.holder.options.Topics) {
+			s.partials.add(e)
+		}
+	}
+	s.untold = base.Loss
+	s.adoptGivenUp(now)
+	if !planted.On(planted.ForgetAttempts) {
+		s.attempts = s.withOwnAttempts(base.Attempts)
+	}
+	s.saving = saving{position: base.Position, savedAt: now, lookedAt: now, error: base.Error}
+	s.saving.progressed = true // so that a record names the new holder
+	// Without Own, the position would pass this peer's messages for ever.
+	options := readers.Options{From: position, Filters: s.holder.filters, Confirms: true, Own: true, TransientAge: s.inheritTransients(now)}
+	s.cursor = readers.Open(g.peer.cfg.Log, now, g.peer.cfg.Self, options)
+	g.peer.cursors.Add(s.cursor, s)
+	s.backlog = g.peer.cfg.Log.Ends()
+	if until := g.peer.cfg.Log.LateAt().Add(restFor); until.After(now) && !planted.On(planted.NeverRest) {
+		s.restUntil = until
+	}
+	s.cursor.Amend(s.noteLate)
+	s.fill()
+	s.saveIfDue(now)
+}
+
+// withOwnAttempts adds those of this peer's earlier record to a list, since the next save replaces that record. After a
+// partition the shard may go on from the record of the other side.
+func (s *shard) withOwnAttempts(others []attempt) []attempt {
+	all := slices.Clone(others)
+	for _, e := range s.group.board {
+		if e.value.Topic != s.topic || !e.follows(s.start) {
+			continue
+		}
+		for _, own := range e.Attempts {
+			if i := slices.IndexFunc(all, func(a attempt) bool { return a.ID == own.ID }); i >= 0 {
+				all[i].Count = max(all[i].Count, own.Count)
+			} else {
+				all = append(all, own)
+			}
+		}
+	}
+	return all[max(0, len(all)-maxAttempts):]
+}
+
+// join moves the position behind what another holder has handled.
+func (s *shard) join(e *entry) {
+	switch {
+	case s.cursor == nil || !e.follows(s.start) || e.value.Topic == s.topic:
+	case !includes(e.Filters, s.holder.options.Topics):
+		s.partials.add(e)
+	default:
+		s.position.Join(e.position())
+		s.adoptGivenUp(s.group.peer.cfg.Log.Now())
+		s.saving.progressed = true
+	}
+}
+
+func (s *shard) fill() {
+	_, lost := s.cursor.Fill(s.group.peer.cfg.Log)
+	s.holder.noteLoss(lost, s.cursor.Cause())
+	s.atEnd = s.cursor.AtEnd()
+}
+
+// noteLate is the cursor's readers.Amender, and changes nothing. A shard that is behind anyway does not rest: it cannot repeat much
+// before the record comes.
+func (s *shard) noteLate(_ *journal.Reader, queue []journal.Message, first int) []journal.Message {
+	now := s.group.peer.cfg.Log.Now()
+	late := func(m journal.Message) bool {
+		return !m.Current && m.Seq > s.backlog[m.Origin] && age(&m, now) > saveEvery
+	}
+	if !slices.ContainsFunc(queue[first:], late) {
+		return queue
+	}
+	inBacklog := !s.atEnd && now.Sub(s.lateAt) < restFor // a cursor that waits for something is not at the end either
+	s.lateAt = now
+	if !inBacklog && s.restUntil.IsZero() && !planted.On(planted.NeverRest) {
+		s.restUntil = now.Add(restFor)
+	}
+	return queue
+}
+
+// ready passes over what is not for the holder, and reports whether a message for it comes next.
+func (s *shard) ready(now time.Time) bool {
+	peer := s.group.peer
+	for len(s.pending) < maxPending {
+		if len(s.cursor.Rest()) == 0 {
+			if !peer.passed(now, s.restUntil) {
+				return false
+			}
+			s.restUntil = time.Time{}
+			s.cursor.Release()
+			if wasFull := s.cursor.Take(); wasFull {
+				peer.more = true
+			}
+			if len(s.cursor.Rest()) == 0 {
+				if s.atEnd {
+					s.transients.reach(now)
+				}
+				return false
+			}
+		}
+		m := &s.cursor.Rest()[0]
+		expired := m.TTL > 0 && m.TimeLeft(now) <= 0
+		if ShardOf(m, s.holder.token.Shards) == s.index && !s.position.Covers(m) && !expired && !s.partials.covers(m) && !s.transients.covers(m) {
+			return true
+		}
+		s.cursor.Give(1)
+		s.untold.add(s.lossOf(m))
+		if len(s.pending) == 0 {
+			s.cursor.Confirm(m)
+		} else {
+			s.pending = append(s.pending, pending{message: *m})
+		}
+	}
+	return false
+}
+
+// noteWaiting tracks how long a message has waited for a holder that works in other shards.
+func (s *shard) noteWaiting(now time.Time, ready bool) {
+	if !ready || len(s.pending) > 0 {
+		s.waitingSince = time.Time{}
+	} else if s.waitingSince.IsZero() {
+		s.waitingSince = now
+	}
+}
+
+// lossOf is what a message tells this shard. One of several cannot know how many of the missed messages were its own.
+func (s *shard) lossOf(m *journal.Message) Loss {
+	if s.holder.token.Shards > 1 {
+		return Loss{Gap: m.Gap || m.Missed > 0}
+	}
+	return Loss{Missed: m.Missed, Gap: m.Gap}
+}
+
+// take returns the message that ready has found.
+func (s *shard) take() journal.Message {
+	s.waitingSince = time.Time{}
+	read := &s.cursor.Rest()[0]
+	s.cursor.Give(1)
+	if planted.On(planted.ConfirmOnTake) {
+		s.position.Advance(read)
+	}
+	if read.Transient {
+		s.transients.noteTaken(s.group.peer.cfg.Log.Now(), read)
+	}
+	m := *read
+	own := s.lossOf(read)
+	m.Missed = own.Missed
+	m.Gap = own.Gap
+	s.pending = append(s.pending, pending{message: *read, taken: true, shown: s.untold.show(&m)})
+	return m
+}
+
+// confirm moves the position behind the oldest message that the holder has taken, and those that were passed over behind it.
+func (s *shard) confirm() {
+	first := &s.pending[0].message
+	s.saving.progressed = s.saving.progressed || !first.Transient
+	s.saving.confirmed++
+	if len(s.attempts) > 0 {
+		id := first.ID()
+		s.attempts = slices.DeleteFunc(s.attempts, func(a attempt) bool { return a.ID == id })
+	}
+	done := 0
+	for ; done == 0 || done < len(s.pending) && !s.pending[done].taken; done++ {
+		s.cursor.Confirm(&s.pending[done].message)
+	}
+	clear(s.pending[:done])
+	s.pending = s.pending[done:]
+}
+
+// attempt counts one at the oldest message that the holder has taken. The count is saved at once, since the message may end its member.
+func (s *shard) attempt() int { return s.attemptAt(s.pending[0].message.ID()) }
+
+func (s *shard) attemptAt(id string) int {
+	a := attempt{ID: id, Count: 1}
+	if i := slices.IndexFunc(s.attempts, func(earlier attempt) bool { return earlier.ID == a.ID }); i >= 0 {
+		a.Count += s.attempts[i].Count
+		s.attempts = slices.Delete(s.attempts, i, i+1)
+	}
+	for _, e := range s.group.board { // the other side of a partition has counted too
+		for _, counted := range e.Attempts {
+			if counted.ID == a.ID && e.value.Topic != s.topic && !planted.On(planted.ForgetAttempts) {
+				a.Count = max(a.Count, counted.Count+1)
+			}
+		}
+	}
+	s.attempts = append(s.attempts[max(0, len(s.attempts)+1-maxAttempts):], a)
+	s.saving.atOnce = true
+	return a.Count
+}
+
+func (s *shard) withdraw() {
+	if last := len(s.attempts) - 1; last >= 0 && s.attempts[last].ID == s.pending[0].message.ID() && s.attempts[last].Count > 0 {
+		s.attempts[last].Count--
+		s.saving.atOnce = true
+	}
+}

@@ -1,0 +1,104 @@
+package group
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"hearsay/internal/core/member/presence"
+)
+
+// token is what a member announces. Its JSON goes to other releases, so fields may only be added.
+type token struct {
+	ID      string `json:"id"`
+	Label   string `json:"label,omitempty"`
+	Shards  int    `json:"shards"`
+	Filters string `json:"filters"`          // their digest
+	Active  bool   `json:"active,omitempty"` // it was admitted, and does not leave: it is dealt shards
+	Holds   uint16 `json:"holds,omitempty"`  // a bit for each shard that it has claimed, and not released
+
+	// Release 0.6.0 has none of these fields.
+	Width  int    `json:"width,omitempty"`  // how many filters it has, and 1 if it reads all messages
+	Paused bool   `json:"paused,omitempty"` // it was admitted, and is not active for now
+	Busy   bool   `json:"busy,omitempty"`   // it shares, and has had work for slowAfter without a break
+	Job    string `json:"job,omitempty"`    // the ID of its oldest unacknowledged message, once that has taken slowAfter
+
+	peer string // the name of its peer
+}
+
+func (t *token) data() []byte {
+	data, _ := json.Marshal(t) // strings and numbers cannot fail
+	return data
+}
+
+func (t *token) holds(shard int) bool { return t.Holds&(1<<shard) != 0 }
+
+// agrees reports whether two members want the same of their group.
+func (t *token) agrees(other *token) bool {
+	return t.Shards == other.Shards && t.Filters == other.Filters
+}
+
+// idle reports whether a member has time for more work. One of release 0.6.0 does not say.
+func (t *token) idle() bool { return t.Width > 0 && !t.Busy }
+
+func (t *token) admitted() bool { return t.Active || t.Paused }
+
+// ranksAgainst reports whether two members can be in one group although their filters differ. The one with fewer then pauses.
+func (t *token) ranksAgainst(other *token) bool {
+	return t.Shards == other.Shards && t.Width > 0 && other.Width > 0 && t.Width != other.Width
+}
+
+func digest(filters []string) string {
+	sum := sha256.Sum256([]byte(strings.Join(filters, "\x00")))
+	return hex.EncodeToString(sum[:8])
+}
+
+// roster is the tokens of one group, sorted by ID.
+type roster []token
+
+// rosters returns those of all groups, by key.
+func rosters(tokens []presence.Token) map[string]roster {
+	byKey := map[string]roster{}
+	for _, held := range tokens {
+		t := token{peer: held.PeerName}
+		if strings.HasPrefix(held.Name, Prefix) && json.Unmarshal(held.Data, &t) == nil {
+			byKey[held.Name] = append(byKey[held.Name], t)
+		}
+	}
+	for _, r := range byKey {
+		slices.SortFunc(r, func(a, b token) int { return strings.Compare(a.ID, b.ID) })
+	}
+	return byKey
+}
+
+func (r roster) active() roster {
+	return slices.DeleteFunc(slices.Clone(r), func(t token) bool { return !t.Active })
+}
+
+func (r roster) admitted() roster {
+	return slices.DeleteFunc(slices.Clone(r), func(t token) bool { return !t.admitted() })
+}
+
+// hasWider reports whether an admitted member has more filters than this one.
+func (r roster) hasWider(than *token) bool {
+	return slices.ContainsFunc(r, func(t token) bool { return t.Width > than.Width && t.admitted() && t.ranksAgainst(than) })
+}
+
+// deal returns the member that is to hold a shard, among active ones. A sole shard stays with its holder, so that a standby which
+// joins interrupts nothing. Of two holders, the first keeps it.
+func (r roster) deal(shard int) *token {
+	if len(r) == 0 {
+		return nil
+	}
+	if r[0].Shards > 1 {
+		return &r[shard%len(r)]
+	}
+	return &r[max(0, slices.IndexFunc(r, func(t token) bool { return t.holds(shard) }))]
+}
+
+// heldByOther reports whether another member than this one holds a shard.
+func (r roster) heldByOther(shard int, id string) bool {
+	return slices.ContainsFunc(r, func(t token) bool { return t.ID != id && t.holds(shard) })
+}

@@ -1,0 +1,55 @@
+package lag
+
+import (
+	"encoding/json"
+
+	"hearsay/internal/core/member/presence"
+)
+
+// Each reader name has one stored record. Two connected readers with the same name would overwrite each other's record. So each
+// reader also attaches its record to its presence token, which ends when the reader disconnects.
+
+// TokenData returns the record as the data for a presence token. If the record is too large, TokenData omits the position, and
+// the reader is listed without a count.
+func (r *Record) TokenData() []byte {
+	if text := r.Text(); len(text) <= presence.MaxData {
+		return text
+	}
+	short := Record{Peer: r.Peer, Failure: r.Failure}
+	return short.Text()
+}
+
+// Connect uses the presence tokens to set Connected in each record. If several connected readers share a name, the result has
+// one record for each of them.
+func Connect(records []Record, tokens []presence.Token) (list []Record) {
+	byName := map[string][]presence.Token{}
+	for _, t := range tokens {
+		byName[t.Name] = append(byName[t.Name], t)
+	}
+	for _, r := range records {
+		held := byName[r.Token()]
+		r.Connected = len(held) > 0
+		if r.MQTT || !r.Connected {
+			list = append(list, r)
+			continue
+		}
+		r.Shared = len(held) > 1
+		for _, t := range held {
+			list = append(list, r.ofHolder(t))
+		}
+	}
+	return list
+}
+
+// ofHolder returns the record of the reader that holds t, a presence token for r's name.
+func (r *Record) ofHolder(t presence.Token) Record {
+	own := Record{Name: r.Name, Topics: r.Topics, Connected: true, Shared: r.Shared, Peer: t.PeerName}
+	switch {
+	case json.Unmarshal(t.Data, &own) == nil:
+	case !r.Shared || r.Peer == t.PeerName:
+		return *r
+	default: // the reader's peer runs release 0.5.0, and the stored position belongs to the other reader
+		own.Filters = r.Filters
+	}
+	return own
+}

@@ -1,0 +1,50 @@
+package readers
+
+import "hearsay/internal/core/log/journal"
+
+// Release discards the current batch, after all its messages have been delivered to the program. Call it before Take.
+func (r *Reader) Release() {
+	r.note()
+	clear(r.batch)
+	r.batch = r.batch[:0]
+	r.given = 0
+	r.noted = 0
+}
+
+// Take turns the queue into the next batch. It reports whether the queue was full, in which case the event loop should fill
+// it again. The caller must hold the reader's lock.
+func (r *Reader) Take() (wasFull bool) {
+	if len(r.queue) == 0 {
+		return false
+	}
+	wasFull = r.full
+	r.queue, r.batch = r.batch, r.queue
+	r.full = false
+	r.bytes = 0
+	r.checks = r.perishes
+	for i := 0; r.feed && r.Located() && i < len(r.batch); i++ {
+		if !r.batch[i].Transient {
+			r.unconfirmed++
+		}
+	}
+	return wasFull
+}
+
+// Rest returns the messages of the batch that have not been delivered to the program yet.
+func (r *Reader) Rest() []journal.Message { return r.batch[r.given:] }
+
+// Give records that count more messages of the batch have been delivered to the program.
+func (r *Reader) Give(count int) { r.given += count }
+
+// Opening reports whether more of the initial snapshot of values may follow. ended is true if the queue will get no more
+// messages. The caller must hold the reader's lock.
+func (r *Reader) Opening(ended bool) bool {
+	if rest := r.Rest(); len(rest) > 0 {
+		return rest[0].Current || r.catchingUp
+	}
+	if len(r.queue) > 0 {
+		return r.queue[0].Current || r.catchingUp
+	}
+	r.catchingUp = r.catchingUp && r.opening
+	return r.opening || ended
+}

@@ -1,0 +1,181 @@
+package readers
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/log/lack"
+	"hearsay/internal/core/wire"
+)
+
+// A reader's queue is full at ReadAhead messages or readAheadBytes bytes. Fill reads readStep messages from the log at a
+// time.
+const (
+	ReadAhead      = 1024
+	readAheadBytes = 1 << 20
+	readStep       = 64
+)
+
+// Options select a reader's messages and its starting point. Most fields are documented in node.ListenOptions.
+type Options struct {
+	From        *journal.Position // From is the position to resume from. The reader keeps the pointer and advances the position.
+	Filters     []wire.Filter
+	Own         bool
+	History     bool
+	Current     bool
+	Deletions   bool
+	CatchUp     bool
+	NoTransient bool
+	Gap         bool
+
+	TransientAge time.Duration // The reader also gets earlier transient messages up to this age.
+
+	Since, Until time.Time
+	ToEnd        bool
+
+	Feed      bool // The reader's filters can change. Without any filter it gets no messages.
+	Confirms  bool // The position advances only through Confirm. Feed implies this.
+	Resumable bool // The reader tracks its position from the start.
+	Raw       bool // The reader also gets copies of values, and values that lost to a higher version.
+}
+
+// Losses counts the messages and gaps that a reader has missed permanently.
+type Losses struct{ Missed, Gaps, Transient uint64 }
+
+// Reader is the state of one subscription.
+type Reader struct {
+	feed   bool
+	endsIn time.Duration  // endsIn is the time from the reader's start to Options.Until.
+	cursor journal.Reader // Only the event loop accesses cursor.
+
+	// The event loop and the program share these fields, under the reader's lock.
+	queue       []journal.Message
+	bytes       int  // bytes is the total payload size in queue.
+	full        bool // The queue is full, and the log may have more messages.
+	perishes    bool // The queue has held a message with a TTL.
+	losses      Losses
+	checkpoint  *journal.Checkpoint
+	opening     bool // More current values will follow the messages in queue.
+	unconfirmed int  // unconfirmed counts the events that were taken and still await Confirm.
+	amender     Amender
+
+	// Only the program accesses these fields. With manual acknowledgement, the event loop also accesses position.
+	batch      []journal.Message // The memory of batch is reused for the next queue.
+	given      int               // given counts the messages of batch that were delivered to the program.
+	noted      int               // noted counts the messages of batch that the position has passed.
+	checks     bool              // The batch may contain a message with a TTL.
+	untold     untold
+	catchingUp bool              // Options.CatchUp is set, and Opening has not returned false yet.
+	position   *journal.Position // position is nil until the reader starts tracking it.
+}
+
+// Open creates a reader of log. self is the origin under which this peer publishes.
+func Open(log *journal.Log, now time.Time, self wire.Origin, o Options) *Reader {
+	r := &Reader{feed: o.Feed || o.Confirms, position: o.From, cursor: start(log, now, self, &o)}
+	if o.Feed {
+		r.cursor.Refilter(o.Filters, nil)
+	} else {
+		log.Select(&r.cursor, o.Filters, o.Current)
+	}
+	if o.Current && o.Deletions {
+		r.cursor.SelectDeletions()
+	}
+	if o.Current && o.CatchUp {
+		r.cursor.CatchUp()
+		r.catchingUp = true
+	}
+	if o.Raw {
+		r.cursor.Raw()
+	}
+	if o.ToEnd || !o.Until.IsZero() {
+		r.endsIn = log.Until(&r.cursor, o.Until)
+	}
+	if o.Gap {
+		r.cursor.FlagGap()
+	}
+	if o.Resumable && !r.Located() {
+		r.Locate(log)
+	}
+	if !o.NoTransient {
+		r.cursor.Transient()
+		r.cursor.RecallTransient(o.TransientAge)
+	}
+	return r
+}
+
+func start(log *journal.Log, now time.Time, self wire.Origin, o *Options) journal.Reader {
+	if o.From != nil {
+		cursor := log.Resume(now, o.From, o.Own)
+		if !o.Own {
+			o.From.Pass(self)
+		}
+		return cursor
+	}
+	log.Advance(now)
+	if !o.Since.IsZero() {
+		return log.HistorySince(o.Own, o.Since)
+	}
+	if o.History {
+		return log.History(o.Own)
+	}
+	return log.Tail(o.Own)
+}
+
+// Fill reads messages from the log until the queue is full or the log has no more. It returns whether the queue went from
+// empty to non-empty, and the losses since the last call. The caller must hold the reader's lock.
+func (r *Reader) Fill(log *journal.Log) (first bool, lost Losses) {
+	wasEmpty := len(r.queue) == 0
+	queued := len(r.queue)
+	log.Read(&r.cursor, nil, 0) // This counts missed messages even if the queue is full.
+	for !r.full {
+		had := len(r.queue)
+		if had >= readStep && cap(r.queue) < had+readStep { // Grow in large steps, because append would make more garbage.
+			r.queue = slices.Grow(r.queue, min(3*had, ReadAhead+readStep-had))
+		}
+		if r.queue = log.Read(&r.cursor, r.queue, had+readStep); len(r.queue) == had {
+			break
+		}
+		for i := had; i < len(r.queue); i++ {
+			r.bytes += len(r.queue[i].Text)
+			r.perishes = r.perishes || r.queue[i].TTL > 0
+		}
+		r.full = len(r.queue) >= ReadAhead || r.bytes >= readAheadBytes
+	}
+	r.amend(queued)
+	before := r.losses
+	r.losses = Losses{r.cursor.Missed, r.cursor.Gaps, r.cursor.TransientMissed()}
+	r.checkpoint = r.cursor.Checkpoint()
+	r.opening = r.cursor.Opening()
+	return wasEmpty && len(r.queue) > 0, Losses{r.losses.Missed - before.Missed, r.losses.Gaps - before.Gaps, r.losses.Transient - before.Transient}
+}
+
+// Losses returns the total losses since the reader started. The caller must hold the reader's lock.
+func (r *Reader) Losses() Losses { return r.losses }
+
+// Cause returns the cause of the last gap. Only the event loop may call it.
+func (r *Reader) Cause() journal.GapCause { return r.cursor.Cause }
+
+// Queued returns the number of messages that wait for Take. The caller must hold the reader's lock.
+func (r *Reader) Queued() int { return len(r.queue) }
+
+// Unread returns the number of messages that are still in the log, queued, or unacknowledged. The caller must hold the
+// reader's lock.
+func (r *Reader) Unread(log *journal.Log) uint64 {
+	return log.Unread(&r.cursor) + uint64(len(r.queue)+max(r.unconfirmed, 0))
+}
+
+// EndsIn returns the time from the reader's start to Options.Until.
+func (r *Reader) EndsIn() time.Duration { return r.endsIn }
+
+// Ended reports whether all messages up to Options.Until have been queued. Only the event loop may call it.
+func (r *Reader) Ended(log *journal.Log) bool { return log.Ended(&r.cursor) }
+
+// Incomplete returns why the reader may have missed messages in its time range. Only the event loop may call it.
+func (r *Reader) Incomplete() lack.Cause { return r.cursor.Incomplete() }
+
+// Absent returns the unreachable peers that made Incomplete return lack.Unreached.
+func (r *Reader) Absent() lack.Absent { return r.cursor.Absent() }
+
+// Refilter adds and removes topic filters of a reader with Options.Feed. Only the event loop may call it.
+func (r *Reader) Refilter(add, remove []wire.Filter) { r.cursor.Refilter(add, remove) }

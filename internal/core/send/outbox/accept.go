@@ -1,0 +1,149 @@
+package outbox
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"hearsay/internal/core/plumtree"
+	"hearsay/internal/core/wire"
+)
+
+// These errors say why a message is not accepted.
+var (
+	ErrClosed   = errors.New("the node is closed")
+	ErrKeyUsed  = errors.New("the same id was given to another text, topic or header before, and that one stands: take a new id")
+	ErrReplaced = errors.New("the value has changed")
+
+	// ErrBusy means that the caller must try again after the event loop has taken the lane's messages.
+	ErrBusy = plumtree.ErrBusy
+	// ErrValue means that the caller must pass the post to the event loop, which calls [Outbox.AcceptValue].
+	ErrValue = errors.New("a value needs the event loop")
+)
+
+// DiskError is a failure of the peer's own disk.
+type DiskError struct{ Err error }
+
+func (e *DiskError) Error() string { return e.Err.Error() }
+func (e *DiskError) Unwrap() error { return e.Err }
+
+// Receipt says that a message was accepted.
+type Receipt struct {
+	ID
+	Lane     Lane
+	Parent   wire.Context // the publisher's span, if it has one
+	Copies   int          // the number of copies that the sender asked for
+	Keyed    bool
+	Repeated bool // the receipt is for a retry of a bulk post
+
+	NotSampled string // why a post with Single is not traced; empty for any other message, and for a retry
+}
+
+// AcceptText is like Accept, for a plain event of at most wire.MaxBody bytes. It is shared: call it under the node's lock.
+func (o *Outbox) AcceptText(text []byte, parent wire.Context) (ID, error) {
+	return o.addPlain(Events, text, parent, "")
+}
+
+// Accept copies a prepared post into the queue, and assigns its ID. now is used only if the post has a time to live, a key, or
+// Single set. Accept is shared: call it under the node's lock.
+func (o *Outbox) Accept(now time.Time, p *Post, parent wire.Context) (Receipt, error) {
+	if p.Key != "" {
+		return o.AcceptOnce(now, p, parent)
+	}
+	return o.accept(now, p, parent)
+}
+
+// AcceptOnce is like Accept, but deduplicates by the post's key even if the key is empty. It is shared: call it under the
+// node's lock.
+func (o *Outbox) AcceptOnce(now time.Time, p *Post, parent wire.Context) (Receipt, error) {
+	return o.acceptUnlessRetry(now, p, func() (Receipt, error) { return o.accept(now, p, parent) })
+}
+
+// AcceptOwn accepts a transient message that the peer sends for itself. The message must have a topic. Flush does not wait for
+// it. AcceptOwn is shared: call it under the node's lock.
+func (o *Outbox) AcceptOwn(now time.Time, p Post, parent wire.Context, mayTrace bool) (Receipt, error) {
+	p.Transient = true
+	if err := o.Prepare(&p); err != nil {
+		return Receipt{}, fmt.Errorf("a message of the peer itself: %w", err)
+	}
+	if err := o.admit(Transient); err != nil {
+		return Receipt{}, err
+	}
+	id := o.addHeaded(now, &p, p.head(), parent)
+	if !mayTrace {
+		o.lanes[Transient].Untrace()
+	}
+	return Receipt{ID: id, Lane: Transient, Parent: parent, NotSampled: o.noteTracing(now, &p, id, parent)}, nil
+}
+
+// UntraceOwn turns tracing off for the transient message that was just accepted. It is shared: call it under the node's lock.
+func (o *Outbox) UntraceOwn() { o.lanes[Transient].Untrace() }
+
+func (o *Outbox) accept(now time.Time, p *Post, parent wire.Context) (Receipt, error) {
+	if p.Keep {
+		return Receipt{}, ErrValue
+	}
+	if p.Topic == "" {
+		id, err := o.addPlain(p.Lane(), p.Text, parent, o.keyToSave(p))
+		if err != nil {
+			return Receipt{}, err
+		}
+		return o.newReceipt(now, p, id, parent), nil
+	}
+	if err := o.admit(p.Lane()); err != nil {
+		return Receipt{}, err
+	}
+	return o.newReceipt(now, p, o.addHeaded(now, p, p.head(), parent), parent), nil
+}
+
+// admit returns an error if the lane cannot accept a message now.
+func (o *Outbox) admit(lane Lane) error {
+	switch {
+	case o.closed:
+		return ErrClosed
+	case o.lanes[lane].Full():
+		return ErrBusy
+	}
+	return nil
+}
+
+func (o *Outbox) addPlain(lane Lane, text []byte, parent wire.Context, key string) (ID, error) {
+	if err := o.admit(lane); err != nil {
+		return ID{}, err
+	}
+	q := &o.lanes[lane]
+	if !q.LooksSealed(text) {
+		return q.Add(nil, text, parent, key), nil
+	}
+	// The text starts with a valid seal, so readers would mistake it for a head. An empty head in front prevents that.
+	head := &wire.Head{}
+	if room := wire.MaxBody - len(wire.AppendHead(nil, head)); len(text) > room {
+		return ID{}, fmt.Errorf("%w: %d bytes, the limit is %d for one that begins with its own seal", plumtree.ErrTooLong, len(text), room)
+	}
+	return q.Add(head, text, parent, key), nil
+}
+
+func (o *Outbox) addHeaded(now time.Time, p *Post, head *wire.Head, parent wire.Context) ID {
+	q := &o.lanes[p.Lane()]
+	id := q.Add(head, p.Text, parent, o.keyToSave(p))
+	if head.TTL > 0 {
+		q.Date(max(now.Sub(o.started), 1))
+	}
+	return id
+}
+
+// newReceipt returns the receipt for a newly queued post, and records how it is traced. It is not called for a retry.
+func (o *Outbox) newReceipt(now time.Time, p *Post, id ID, parent wire.Context) Receipt {
+	r := o.receiptForCaller(p, id, parent)
+	r.NotSampled = o.noteTracing(now, p, id, parent)
+	return r
+}
+
+// receiptForCaller records that the most recently queued message comes from a caller, so that Flush waits for it. It returns the
+// receipt.
+func (o *Outbox) receiptForCaller(p *Post, id ID, parent wire.Context) Receipt {
+	if p.Transient {
+		o.sentTransient = o.lanes[Transient].Accepted()
+	}
+	return Receipt{ID: id, Lane: p.Lane(), Parent: parent, Copies: p.Copies, Keyed: p.Key != ""}
+}

@@ -1,0 +1,70 @@
+package outbox
+
+import (
+	"fmt"
+	"time"
+
+	"hearsay/internal/core/log/segment"
+)
+
+// acceptUnlessRetry calls accept and remembers the post's key, unless the post is a retry.
+func (o *Outbox) acceptUnlessRetry(now time.Time, p *Post, accept func() (Receipt, error)) (Receipt, error) {
+	head := p.head()
+	if p.Keep {
+		head.Version = 1
+	}
+	fingerprint := o.keys.Fingerprint(head, p.Text)
+	switch retry, known := o.keys.Retry(p.Key, fingerprint, p.Text); {
+	case retry.Conflict:
+		return Receipt{}, ErrKeyUsed
+	case known:
+		o.saveAgain(now, retry.Resave)
+		r := o.receiptForCaller(p, retry.ID, retry.Parent)
+		r.Repeated = p.Bulk
+		return r, nil
+	}
+	if err := o.diskErr(); err != nil {
+		return Receipt{}, &DiskError{needsDisk(err)}
+	}
+	r, err := accept()
+	if err == nil {
+		o.keys.Remember(p.storedKey(), fingerprint, r.ID, r.Parent)
+	}
+	return r, err
+}
+
+// keyToSave returns the key to save with the message, or the empty string if the peer has no disk.
+func (o *Outbox) keyToSave(p *Post) string {
+	if o.cfg.Disk == nil {
+		return ""
+	}
+	return p.storedKey()
+}
+
+// storedKey returns the post's key in the form in which it is saved.
+func (p *Post) storedKey() string {
+	if p.Bulk && p.Key != "" {
+		return bulkPrefix + p.Key
+	}
+	return p.Key
+}
+
+// saveAgain saves the record of a retried message from an earlier run again. r may be nil. An expired record is not saved: if
+// the clock has jumped, that record would hide the copy that a neighbor sends back.
+func (o *Outbox) saveAgain(now time.Time, r *segment.Record) {
+	if r == nil {
+		return
+	}
+	if o.cfg.Retain == 0 || now.Sub(r.Published) <= o.cfg.Retain {
+		o.cfg.Disk.Borrow().Add(r)
+		o.cfg.Disk.Return()
+	}
+	o.lanes[Events].Adopt(ID{r.Origin, r.Seq})
+}
+
+func needsDisk(cause error) error {
+	return fmt.Errorf("a message with an id needs this peer's own disk: %w", cause)
+}
+
+// ForgottenBulkKeys returns how many keys from imports were evicted by newer ones. It is shared: call it under the node's lock.
+func (o *Outbox) ForgottenBulkKeys() uint64 { return o.keys.forgotten }

@@ -1,0 +1,120 @@
+package outbox
+
+import (
+	"time"
+
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/send/replica"
+	"hearsay/internal/core/wire"
+)
+
+// RetryEvery is the retry interval while the outbox is busy. It is short compared with the time that a full link takes to
+// drain, and long compared with one turn of the event loop.
+const RetryEvery = time.Millisecond
+
+// Lane identifies one of the two queues. Transient messages have their own queue, so they never wait for the disk, and a flood
+// of them does not delay events.
+type Lane uint8
+
+// The lanes, and their number.
+const (
+	Events Lane = iota
+	Transient
+	Lanes
+)
+
+// Core is the part of mesh.Mesh that the outbox uses. It is an interface because package mesh imports this package.
+type Core interface {
+	Log() *journal.Log
+	Replicas() *replica.State
+
+	Self() wire.Origin
+	Next() uint64
+	Published() uint64
+	Publish(now time.Time, body []byte, parent wire.Context) error
+	PublishHeadedSince(now, accepted time.Time, body []byte, parent wire.Context) error
+	AppendCopy(b []byte) ([]byte, bool)
+	PublishCopy(now time.Time, body []byte) error
+
+	TransientSelf() wire.Origin
+	NextTransient() uint64
+	PublishTransient(now, accepted time.Time, body []byte, headed bool, parent wire.Context) error
+	PublishTransientUntraced(now time.Time, body []byte) error
+
+	Flush(now time.Time, n uint64)
+	FlushTransient(now time.Time, n uint64)
+	Confirmed() uint64
+	ConfirmedTransient() uint64
+	HandedOn() bool
+	Unsent() uint64
+}
+
+// Disk is the code that drives the saver. It shares the Acks with the outbox.
+type Disk interface {
+	// Borrow gives the caller exclusive access to the Acks until it calls Return.
+	Borrow() *Acks
+	// Return releases the Acks. If [Acks.Pending] is true, it makes the saver run soon.
+	Return()
+}
+
+// Config is what the outbox must know of its peer.
+type Config struct {
+	Name            string
+	LogBytes        [Lanes]int    // the size limit of each lane's log
+	Retain          time.Duration // the retention time of the log of events; 0 means forever
+	TransientTopics []wire.Filter
+	Keys            Keys // includes the keys that were restored from the data folder
+	Disk            Disk // nil without a data folder
+	Copies          int  // the number of copies for senders that do not choose one
+	Visitor         bool // the peer is short-lived, so it does not count as a copy
+	Tracer          Tracer
+}
+
+// Outbox manages a peer's own messages. Methods that are documented as "shared" must be called under the node's lock. See the
+// package documentation.
+type Outbox struct {
+	cfg     Config
+	core    Core
+	started time.Time
+
+	// Both the publishers' goroutines and the event loop access these fields.
+	lanes         [Lanes]Queue
+	keys          Keys
+	sentTransient uint64 // the count of the last transient message that a caller has sent
+	closed        bool
+
+	// Only the event loop accesses these fields.
+	cursor   *Cursor // nil without a disk
+	feeder   Feeder
+	flushes  []flush
+	requests []*Request // the oldest first
+	promises []promise
+	deadline time.Time
+
+	spans      publishSpans
+	publishing struct { // the message that the core is publishing, for Admit
+		message *Message
+		lane    Lane
+	}
+}
+
+// New returns the outbox for a newly created core. If the peer has a disk, the core must already be restored from it.
+func New(cfg Config, core Core, now time.Time) *Outbox {
+	o := &Outbox{cfg: cfg, core: core, started: now, keys: cfg.Keys}
+	for lane := range Lanes {
+		o.lanes[lane] = NewQueue(cfg.LogBytes[lane])
+	}
+	o.Renumber()
+	if cfg.Disk != nil {
+		o.cursor = NewCursor(core.Log())
+		o.feeder = NewFeeder(o.cursor, now)
+	}
+	return o
+}
+
+// Renumber switches the queues to the core's new epoch. Queued messages are published in the new epoch too, because no peer
+// would accept them in the old one. Their receipts still name the old epoch. Renumber is shared: call it under the node's lock.
+func (o *Outbox) Renumber() {
+	o.lanes[Events].Renumber(ID{o.core.Self(), o.core.Next()})
+	o.lanes[Transient].Renumber(ID{o.core.TransientSelf(), o.core.NextTransient()})
+}

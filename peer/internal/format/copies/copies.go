@@ -1,0 +1,30 @@
+// Package copies parses and formats the number of copies that a sender waits for, in the notation of the commands and the HTTP
+// API.
+package copies
+
+import (
+	"fmt"
+	"strconv"
+
+	"hearsay/internal/core/send/outbox"
+)
+
+// Parse returns the value for node.Post.Copies. In that field zero selects the default, so "0" becomes outbox.Unsynced.
+func Parse(text string) (int, error) {
+	switch count, err := strconv.Atoi(text); {
+	case err != nil || count < 0 || count > outbox.MaxCopies:
+		return 0, fmt.Errorf("%.20q is not 0 (the peer has the message), 1 (its disk has it), 2 or 3 (so many peers have it)", text)
+	case count == 0:
+		return outbox.Unsynced, nil
+	default:
+		return count, nil
+	}
+}
+
+// Format is the reverse of Parse.
+func Format(count int) string {
+	if count == outbox.Unsynced {
+		return "0"
+	}
+	return strconv.Itoa(count)
+}

@@ -1,0 +1,152 @@
+package importline
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"time"
+
+	"hearsay/internal/core/send/outbox"
+	"hearsay/peer/node"
+)
+
+// postsPerBatch is how many lines are parsed before they are sent: enough to fill a turn of the node's loop.
+const postsPerBatch = 1024
+
+// MaxKeyed is how many lines of one import may have an idempotency key. A peer remembers somewhat more keys, so that it
+// recognizes all lines of a repeated import, even after smaller imports in between.
+const MaxKeyed = 100_000
+
+const _ = uint(outbox.MaxBulkKeys - MaxKeyed) // fails to compile if a peer remembers fewer keys
+
+var errTooManyKeys = fmt.Errorf("an import may have %d lines with an idempotency_key, since the peer could not recognize more when they are repeated; "+
+	"import the rest by itself, and do not repeat these afterwards", MaxKeyed)
+
+// SendAll is [node.Node.SendAll], or a function that behaves like it.
+type SendAll func(context.Context, []node.Post) ([]node.Receipt, error)
+
+// An Error says why a line is not a valid message.
+type Error struct{ Err error }
+
+func (e *Error) Error() string { return e.Err.Error() }
+func (e *Error) Unwrap() error { return e.Err }
+
+// Defaults apply to each line.
+type Defaults struct {
+	Transient bool
+	TTL       time.Duration // for lines that have no time to live and are not deletions
+	Copies    int
+}
+
+func (d Defaults) apply(post *node.Post) error {
+	post.Async = true
+	if d == (Defaults{}) {
+		return nil
+	}
+	post.Transient = post.Transient || d.Transient
+	post.Copies = d.Copies
+	if deletes := post.Keep && len(post.Text) == 0; post.TTL == 0 && !deletes {
+		post.TTL = d.TTL
+	}
+	return post.Check()
+}
+
+// Progress is the state of an import. The zero value is the start.
+type Progress struct {
+	Defaults Defaults
+
+	Lines     int // finished lines, including blank ones; after an error, the next line caused it
+	Count     int // messages that were published
+	Set       int // published messages that set a value
+	Deleted   int // published messages that delete a value
+	Transient int // published messages that are transient
+
+	Keyed      int // lines with a key
+	Repeated   int // lines with a key that had already been published
+	IgnoredIDs int // see ignoresID
+}
+
+// Import sends the message of each line, in order. It stops at the first line that is invalid or that send rejects. The caller
+// must wait for the acknowledgements.
+func (p *Progress) Import(ctx context.Context, lines []byte, send SendAll) error {
+	var b batch
+	for len(lines) > 0 {
+		var bad error
+		lines, bad = b.parse(lines, p.Defaults, MaxKeyed-p.Keyed)
+		receipts, err := send(ctx, b.posts)
+		p.count(b.posts[:len(receipts)], receipts)
+		if err != nil {
+			p.Lines += b.linesBefore[len(receipts)]
+			return err
+		}
+		p.Lines += b.lines
+		p.IgnoredIDs += b.ignoredIDs
+		if bad != nil {
+			return &Error{bad}
+		}
+	}
+	return nil
+}
+
+func (p *Progress) count(sent []node.Post, receipts []node.Receipt) {
+	for i := range sent {
+		if sent[i].Key != "" {
+			p.Keyed++
+		}
+		if receipts[i].Repeated {
+			p.Repeated++
+			continue
+		}
+		p.Count++
+		if receipts[i].Transient {
+			p.Transient++
+		}
+		switch {
+		case !sent[i].Keep:
+		case len(sent[i].Text) == 0:
+			p.Deleted++
+		default:
+			p.Set++
+		}
+	}
+}
+
+// batch holds the messages of consecutive lines.
+type batch struct {
+	posts       []node.Post
+	linesBefore []int // for each post, how many lines of the batch come before its own
+	lines       int   // the number of lines in the batch
+	ignoredIDs  int
+}
+
+// parse clears the batch and fills it from the start of lines. It stops at an invalid line.
+func (b *batch) parse(lines []byte, defaults Defaults, keysLeft int) (rest []byte, err error) {
+	*b = batch{posts: b.posts[:0], linesBefore: b.linesBefore[:0]}
+	for ; len(lines) > 0 && len(b.posts) < postsPerBatch; b.lines++ {
+		var line []byte
+		line, lines, _ = bytes.Cut(lines, []byte("\n"))
+		line = Trim(line)
+		if len(line) == 0 {
+			continue
+		}
+		var f fields
+		post, err := f.parse(line)
+		if err == nil {
+			err = defaults.apply(&post)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if post.Key != "" {
+			if keysLeft--; keysLeft < 0 {
+				return nil, errTooManyKeys
+			}
+		}
+		if f.ignoresID() {
+			b.ignoredIDs++
+		}
+		b.posts = append(b.posts, post)
+		b.linesBefore = append(b.linesBefore, b.lines)
+	}
+	return lines, nil
+}

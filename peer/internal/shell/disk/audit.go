@@ -1,0 +1,56 @@
+package disk
+
+import (
+	"time"
+
+	"hearsay/internal/core/log/lack"
+	"hearsay/internal/core/log/segment"
+)
+
+// AuditRemedy says what to do about a folder that has lost files.
+const AuditRemedy = "restart the peer, so that it fetches the lost data from its neighbors"
+
+// auditSlot holds the event loop's request to check that the data folder still has its files, and the writer's result. Writer.mu
+// guards it.
+type auditSlot struct {
+	lack.Audit
+	retryAt time.Time // when to repeat a failed audit; zero if the last audit passed
+}
+
+// Audit passes a request for an audit from a to the writer, and copies the writer's last result to a. The writer wakes the event
+// loop when it has a new result.
+func (w *Writer) Audit(a *lack.Audit) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if a.Wanted > w.audit.Wanted {
+		w.audit.Wanted = a.Wanted
+		w.signal()
+	}
+	*a = w.audit.Audit
+}
+
+// runAudit checks the files if an audit is due. It returns when to run again, or the zero time if no retry is needed.
+func (w *Writer) runAudit(now time.Time) (next time.Time) {
+	w.mu.Lock()
+	before := w.audit
+	w.mu.Unlock()
+	if !before.Due() || now.Before(before.retryAt) {
+		return before.retryAt
+	}
+	err := segment.Audit(w.saver, 0)
+	if err == nil && w.files != nil {
+		err = w.files.Audit()
+	}
+	if err != nil {
+		next = now.Add(segment.RetryInterval)
+	}
+	w.mu.Lock()
+	w.audit.Note(before.Wanted, err)
+	w.audit.retryAt = next
+	w.mu.Unlock()
+	if err != nil && before.Err == nil {
+		w.log.Error("the data folder has lost files while the peer was running, so the peer takes no handover", "err", err, "remedy", AuditRemedy)
+	}
+	w.wakeLoop()
+	return next
+}

@@ -1,0 +1,42 @@
+package disk
+
+import (
+	"slices"
+
+	"hearsay/internal/core/log/segment"
+)
+
+// Catalog returns the current list of the messages on disk.
+func (w *Writer) Catalog() *segment.Catalog { return w.catalog.Load() }
+
+// Recheck asks the saver to rescan the segment of x, in which a reader has found damage.
+func (w *Writer) Recheck(x *segment.Extent) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !slices.Contains(w.suspects, x) {
+		w.suspects = append(w.suspects, x)
+	}
+	w.signal()
+}
+
+// Allow makes the saver's size limit follow the free space on the disk. Call it before Run.
+func (w *Writer) Allow(a *Allowance) {
+	w.allowance = a
+	w.followRoom()
+}
+
+func (w *Writer) followRoom() {
+	if w.allowance != nil {
+		segment.SetLimit(w.saver, w.allowance.Limit(w.saver.Status().Bytes, segment.Weight(w.saver)))
+	}
+}
+
+// passCatalog publishes the saver's catalog to the event loop, and reports whether the catalog has changed.
+func (w *Writer) passCatalog() bool {
+	c := segment.CatalogOf(w.saver)
+	if w.catalog.Swap(c) == c {
+		return false
+	}
+	w.followRoom()
+	return true
+}

@@ -1,0 +1,112 @@
+package disk
+
+import (
+	"time"
+
+	"hearsay/internal/core/kv/valuefile"
+	"hearsay/internal/core/log/segment"
+)
+
+// valueSlot holds the state that the event loop and the writer share for the files of kept values. Writer.mu guards it.
+type valueSlot struct {
+	batch  *valuefile.Batch // the batch that the writer has not taken yet, or nil
+	open   bool             // the event loop may add the next batch
+	demand valuefile.Demand
+	status segment.SaverStatus
+}
+
+// SaveValues makes the writer also write the files of kept values. Call it before Run.
+func (w *Writer) SaveValues(files *valuefile.Files) {
+	w.files = files
+	w.values = valueSlot{open: true, demand: files.Demand(), status: files.Status()}
+}
+
+// ValueDemand returns which values the files of kept values need next, and whether the writer accepts a batch now.
+func (w *Writer) ValueDemand() (valuefile.Demand, bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.values.demand, w.values.open
+}
+
+// AddValues queues a batch of values for saving. The writer wakes the event loop when it accepts the next batch.
+func (w *Writer) AddValues(batch *valuefile.Batch) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.values.batch = batch
+	w.values.open = false
+	w.signal()
+}
+
+// ValueStatus returns a copy of the counters of the files of values.
+func (w *Writer) ValueStatus() segment.SaverStatus {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.values.status
+}
+
+// commitValues writes the queued batch of values, if there is one. It then updates the result of ValueDemand.
+func (w *Writer) commitValues(now time.Time) error {
+	if w.files == nil {
+		return nil
+	}
+	w.mu.Lock()
+	batch := w.values.batch
+	w.values.batch = nil
+	wallAhead := w.wallAhead
+	w.mu.Unlock()
+	if batch != nil {
+		w.files.Add(batch)
+	}
+	err := w.files.Step(now, now.Add(wallAhead))
+
+	w.mu.Lock()
+	before := w.values
+	w.values.open = before.batch == nil && w.files.Takes()
+	w.values.demand = w.files.Demand()
+	w.values.status = w.files.Status()
+	news := w.values.open && (!before.open || w.values.demand != before.demand)
+	w.mu.Unlock()
+	if news {
+		w.wakeLoop()
+	}
+	switch {
+	case err != nil && before.status.Err == nil:
+		w.log.Error("kept values cannot be saved in their files, so old messages that have values stay on the disk; saving resumes by itself", "err", err, "remedy", Remedy(err))
+	case err == nil && before.status.Err != nil:
+		w.log.Info("kept values are being saved again")
+	}
+	return err
+}
+
+// finishValues saves all remaining values after the event loop has ended. feed must add the next batch, and report whether there
+// was one.
+func (w *Writer) finishValues(feed func() bool) {
+	if w.files == nil {
+		return
+	}
+	now := w.now()
+	if w.files.Status().Err != nil {
+		now = now.Add(segment.RetryInterval) // make the final attempt without waiting for the retry interval
+	}
+	for more := true; more; {
+		more = w.commitValues(now) == nil && feed()
+	}
+	w.files.Stop()
+}
+
+// deadline returns when the log's saver or the values' saver must next run. The zero time means never.
+func (w *Writer) deadline() time.Time {
+	at := w.saver.Deadline()
+	if w.files == nil {
+		return at
+	}
+	return sooner(at, w.files.Deadline())
+}
+
+// sooner returns the earlier of two deadlines. The zero time means never.
+func sooner(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
+}

@@ -1,0 +1,164 @@
+package loop
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"hearsay/internal/core/mesh"
+	"hearsay/internal/core/send/outbox"
+)
+
+const (
+	// callsLen is how many calls from other goroutines may be queued for the loop. Further callers block.
+	callsLen = 64
+	// turnCalls is the maximum number of queued calls that run in one turn.
+	turnCalls = 16
+)
+
+// ErrClosed is returned for a call after the loop has ended.
+var ErrClosed = outbox.ErrClosed
+
+// Steps are the callbacks that a loop runs for its owner.
+type Steps struct {
+	// BeginTurn runs before a turn processes its input.
+	BeginTurn func()
+	// EndTurn runs after a turn has processed its input. It returns how long the loop may wait for more input.
+	EndTurn func() time.Duration
+	// BeginLeaving runs once, in a turn after Stop was called.
+	BeginLeaving func()
+	// MayEnd is called after each turn once the loop is leaving. It reports whether the loop may end. After mesh.LeaveFor, the
+	// loop ends in any case.
+	MayEnd func() bool
+	// End runs as the last turn.
+	End func()
+}
+
+// Loop is an event loop. It runs one turn at a time. Any goroutine may call its methods, unless a method's documentation says
+// otherwise.
+type Loop struct {
+	Clock *Clock
+
+	steps Steps
+	calls chan func(now time.Time)
+	wake  chan struct{} // has an element if a turn without input is due
+
+	turn    sync.Mutex  // held during a turn, before the first turn, and permanently after the last
+	timer   *time.Timer // fires when the wait that EndTurn returned is over
+	leaving bool        // BeginLeaving has run
+
+	stopOnce sync.Once
+	stopping chan struct{} // closed by Stop
+	done     chan struct{} // closed when the loop has ended
+	afterEnd sync.Mutex    // guards the loop's state once the loop has ended
+
+	ctx        context.Context    // is cancelled when the loop ends
+	cancel     context.CancelFunc // cancels ctx
+	goroutines sync.WaitGroup     // counts the goroutines that Stop waits for
+}
+
+// New returns a loop that runs no turn until Run is called. Until then, the caller owns the loop's state.
+func New(steps Steps) *Loop {
+	l := &Loop{
+		Clock: newClock(), steps: steps, timer: time.NewTimer(time.Hour),
+		calls: make(chan func(time.Time), callsLen), wake: make(chan struct{}, 1),
+		stopping: make(chan struct{}), done: make(chan struct{}),
+	}
+	l.ctx, l.cancel = context.WithCancel(context.Background())
+	l.turn.Lock()
+	return l
+}
+
+// Run runs turns until the loop ends. For each item from inbox, it runs a turn that calls take.
+func Run[Input any](l *Loop, inbox <-chan *Input, take func(*Input)) {
+	defer l.end()
+	stopping := l.stopping
+	var patience <-chan time.Time
+	l.endTurn()
+	for {
+		var input *Input
+		var call func(time.Time)
+		l.turn.Unlock()
+		select {
+		case <-stopping:
+			stopping = nil
+		case <-patience:
+			l.turn.Lock()
+			return
+		case input = <-inbox:
+		case call = <-l.calls:
+		case <-l.wake:
+		case <-l.timer.C:
+		}
+		l.turn.Lock()
+		l.beginTurn()
+		switch {
+		case input != nil:
+			take(input)
+		case call != nil:
+			call(l.Now())
+			l.callMore()
+		case stopping == nil && !l.leaving:
+			l.leaving = true
+			patience = time.After(mesh.LeaveFor)
+			l.steps.BeginLeaving()
+		}
+		l.endTurn()
+		if l.leaving && l.steps.MayEnd() {
+			return
+		}
+	}
+}
+
+func (l *Loop) beginTurn() {
+	l.Clock.check()
+	l.steps.BeginTurn()
+}
+
+func (l *Loop) endTurn() {
+	// Never use 0: a timer that is already due when it is set crashes the race detector in a synctest bubble (Go 1.26).
+	l.timer.Reset(max(time.Nanosecond, l.steps.EndTurn()))
+}
+
+func (l *Loop) callMore() {
+	for range turnCalls - 1 {
+		select {
+		case f := <-l.calls:
+			f(l.Now())
+		default:
+			return
+		}
+	}
+}
+
+func (l *Loop) end() {
+	l.steps.End()
+	l.timer.Stop()
+	l.cancel()
+	close(l.done)
+}
+
+// Now is the time of the loop's Clock.
+func (l *Loop) Now() time.Time { return l.Clock.Now() }
+
+// Go starts a goroutine that Stop waits for.
+func (l *Loop) Go(f func()) { l.goroutines.Go(f) }
+
+// Stop starts the loop's shutdown. It returns once the loop and all goroutines started with Go have ended.
+func (l *Loop) Stop() {
+	l.stopOnce.Do(func() { close(l.stopping) })
+	<-l.done
+	l.goroutines.Wait()
+}
+
+// Stopping is closed once Stop has been called.
+func (l *Loop) Stopping() <-chan struct{} { return l.stopping }
+
+// Leaving reports whether the loop has started its shutdown. Call it only on the loop.
+func (l *Loop) Leaving() bool { return l.leaving }
+
+// Done is closed once the loop has ended.
+func (l *Loop) Done() <-chan struct{} { return l.done }
+
+// Context returns a context that is cancelled when the loop ends.
+func (l *Loop) Context() context.Context { return l.ctx }

@@ -1,0 +1,139 @@
+package sending
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
+)
+
+// Options say how a post is accepted.
+type Options struct {
+	// Parent is the publisher's span, if it has one.
+	Parent wire.Context
+	// Once deduplicates by the post's key even if the key is empty.
+	Once bool
+	// TryTurn publishes the post on the caller's goroutine if the event loop is idle. Use it if no further post follows
+	// immediately.
+	TryTurn bool
+	// Date chooses the version of a value without a key. If it is nil, the value replaces the one that the node currently has.
+	Date outbox.Dater
+	// Accepted, if not nil, is called with the receipt before the message can be published. It runs under the Sender's lock, so
+	// it must neither block nor send.
+	Accepted func(outbox.Receipt)
+}
+
+// Prepare validates a post, and decides its lane. Post calls Prepare itself.
+func (s *Sender) Prepare(p *outbox.Post) error { return s.outbox.Prepare(p) }
+
+// Post returns once a copy of p is accepted. It waits for room in the queue. For a kept value, it also waits until the node has
+// loaded its neighbors' values. It does not wait for replication.
+func (s *Sender) Post(ctx context.Context, p *outbox.Post, o Options) (outbox.Receipt, error) {
+	if err := s.outbox.Prepare(p); err != nil {
+		return outbox.Receipt{}, err
+	}
+	if p.Keep && p.Key == "" {
+		return s.postValue(ctx, *p, o)
+	}
+	receipt, err := s.postMessage(ctx, p, &o)
+	if errors.Is(err, outbox.ErrValue) { // the key is new, so the post is not a retry
+		return s.postValue(ctx, *p, o)
+	}
+	return receipt, err
+}
+
+// postMessage implements Post for messages that can be accepted outside the event loop.
+func (s *Sender) postMessage(ctx context.Context, p *outbox.Post, o *Options) (receipt outbox.Receipt, err error) {
+	inTurn := func(now time.Time) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		receipt, err = s.accept(now, p, o)
+	}
+	if o.TryTurn && s.loop.Try(inTurn) && !errors.Is(err, outbox.ErrBusy) {
+		return receipt, WithRemedy(err)
+	}
+	for {
+		var now time.Time
+		if p.TTL > 0 || p.Key != "" || p.Single || o.Once {
+			now = s.loop.Now()
+		}
+		s.mu.Lock()
+		receipt, err = s.accept(now, p, o)
+		if err == nil {
+			s.wakeLoopIfFirst(receipt.Lane)
+			s.mu.Unlock()
+			return receipt, nil
+		}
+		if err := s.unlockAndWaitForRoom(ctx, p.Lane(), err); err != nil {
+			return outbox.Receipt{}, err
+		}
+	}
+}
+
+// accept passes a post to the outbox. The caller must hold s.mu.
+func (s *Sender) accept(now time.Time, p *outbox.Post, o *Options) (receipt outbox.Receipt, err error) {
+	if o.Once {
+		receipt, err = s.outbox.AcceptOnce(now, p, o.Parent)
+	} else {
+		receipt, err = s.outbox.Accept(now, p, o.Parent)
+	}
+	if err == nil && o.Accepted != nil {
+		o.Accepted(receipt)
+	}
+	return receipt, err
+}
+
+// PostText is a faster variant of Post for a plain event of at most wire.MaxBody bytes.
+func (s *Sender) PostText(ctx context.Context, text []byte, parent wire.Context) (outbox.ID, error) {
+	for {
+		s.mu.Lock()
+		id, err := s.outbox.AcceptText(text, parent)
+		if err == nil {
+			s.wakeLoopIfFirst(outbox.Events)
+			s.mu.Unlock()
+			return id, nil
+		}
+		if err := s.unlockAndWaitForRoom(ctx, outbox.Events, err); err != nil {
+			return outbox.ID{}, err
+		}
+	}
+}
+
+// PostOwn accepts a transient message that the peer sends for itself. It runs on the event loop, so it returns outbox.ErrBusy
+// instead of waiting.
+func (s *Sender) PostOwn(p outbox.Post, parent wire.Context, mayTrace bool) (outbox.Receipt, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	receipt, err := s.outbox.AcceptOwn(s.loop.Now(), p, parent, mayTrace)
+	s.wakeLoopIfFirst(outbox.Transient)
+	return receipt, err
+}
+
+// unlockAndWaitForRoom handles an error from the outbox, and releases s.mu. If the lane was only full, it waits for room and
+// returns nil.
+func (s *Sender) unlockAndWaitForRoom(ctx context.Context, lane outbox.Lane, why error) error {
+	if !errors.Is(why, outbox.ErrBusy) {
+		s.mu.Unlock()
+		return WithRemedy(why)
+	}
+	if s.room[lane] == nil {
+		s.room[lane] = make(chan struct{})
+	}
+	room := s.room[lane]
+	s.mu.Unlock()
+	select {
+	case <-room:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// wakeLoopIfFirst wakes the event loop if the message that was just accepted is the first one waiting in its lane.
+func (s *Sender) wakeLoopIfFirst(lane outbox.Lane) {
+	if s.outbox.Waiting(lane) == 1 {
+		s.loop.Wake()
+	}
+}

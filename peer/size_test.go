@@ -1,0 +1,36 @@
+package main_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"hearsay/internal/nightly"
+)
+
+// The README's program with a peer inside takes under 12.5 MB, since it carries no exporters for telemetry and, without a key, no TLS.
+func TestSizeOfSmallProgram(t *testing.T) {
+	nightly.Long(t)
+	readme, err := os.ReadFile("../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, program, _ := strings.Cut(string(readme), "```go\n")
+	program, _, _ = strings.Cut(program, "```")
+	dir := t.TempDir()
+	source, binary := filepath.Join(dir, "main.go"), filepath.Join(dir, "small")
+	program = `package main
+		import ("context"; "fmt"; "log"; "hearsay/peer/node")
+		func main() { ctx := context.Background(); ` + program + `}`
+	if err := os.WriteFile(source, []byte(program), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if out, err := exec.Command("go", "build", "-o", binary, source).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	if info, err := os.Stat(binary); err != nil || info.Size() > 12.5e6 {
+		t.Errorf("it takes %d bytes (%v)", info.Size(), err)
+	}
+}
