@@ -174,3 +174,23 @@ func TestADeadLetterThatCrashesItsClientsGetsNoFurtherLetter(t *testing.T) {
 		letters.want()
 	})
 }
+
+func TestAGroupOfCleanSessionsThatEndsWithJobsIsCounted(t *testing.T) {
+	for _, jobs := range []int{0, 20} {
+		withLAN(t, 2, func(l *lan) {
+			workers := []*device{l.peers[0].worker("a"), l.peers[1].worker("b")}
+			l.peers[0].connect("pub").say("jobs", numbered(1, jobs)...)
+			for _, d := range workers {
+				d.hold()
+			}
+			for _, d := range workers {
+				d.drop()
+			}
+			time.Sleep(5 * time.Second)
+			ended := l.peers[0].status().Faults.Limits["group-ended"] + l.peers[1].status().Faults.Limits["group-ended"]
+			if (ended > 0) != (jobs > 0) {
+				l.t.Errorf("with %d jobs the end is counted %d times", jobs, ended)
+			}
+		})
+	}
+}

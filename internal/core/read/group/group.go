@@ -108,9 +108,10 @@ func (g *group) tend(now time.Time) {
 	for _, m := range g.members {
 		m.tend(now)
 	}
+	last := g.members[0]
 	g.members = slices.DeleteFunc(g.members, func(m *Member) bool { return m.gone })
 	if len(g.members) == 0 {
-		g.close(now)
+		g.close(now, last)
 	}
 }
 
@@ -161,8 +162,9 @@ func (g *group) stop(now time.Time, why error) {
 
 // close follows the last member at this peer. A temporary group ends when the last of all leaves, but not when it falls silent: it
 // may only be cut off.
-func (g *group) close(now time.Time) {
+func (g *group) close(now time.Time, last *Member) {
 	if len(g.admitted) == 0 && g.starts.temporary() {
+		g.reportAbandoned(now, last)
 		for _, e := range g.board {
 			g.peer.remove(now, e)
 		}
