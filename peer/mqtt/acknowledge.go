@@ -3,6 +3,7 @@ package mqtt
 import (
 	"cmp"
 	"errors"
+	"sync"
 
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/send/outbox"
@@ -21,40 +22,61 @@ type acknowledgement struct {
 	receipt sent // zero if nothing was published
 }
 
+// acknowledger sends PUBACK and PUBREC for a client's messages, and remembers its QoS 2 messages until PUBREL.
+type acknowledger struct {
+	client *client
+
+	mu       sync.Mutex
+	synced   sync.Cond
+	unsynced []acknowledgement // These wait until their messages have enough copies.
+	syncing  bool              // A goroutine is running acknowledgeSynced.
+
+	diskFails  bool // The acknowledgements wait for a disk that works.
+	unanswered bool // Some acknowledgements were dropped while no disk worked.
+
+	unreleased map[uint16]unreleased // by packet ID
+}
+
+func (k *acknowledger) init(c *client) {
+	k.client = c
+	k.synced.L = &k.mu
+}
+
 // acknowledge answers a message once it has the node's number of copies. Answers keep their order.
-func (c *client) acknowledge(a *acknowledgement) {
+func (k *acknowledger) acknowledge(a *acknowledgement) {
+	c := k.client
 	if n := c.server.node; n.Copies() == node.Unsynced || n.Copies() == 1 && !n.Saves() {
 		c.answer(&packet.Packet{Type: a.kind, ID: a.id}, a.refusal)
 		return
 	}
-	in := &c.inbound
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	for in.syncing && len(in.unsynced) >= maxUnsynced && !in.diskFails {
-		in.synced.Wait()
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for k.syncing && len(k.unsynced) >= maxUnsynced && !k.diskFails {
+		k.synced.Wait()
 	}
-	if len(in.unsynced) >= maxUnsynced {
-		in.unanswered = true
+	if len(k.unsynced) >= maxUnsynced {
+		k.unanswered = true
 		return
 	}
-	in.unsynced = append(in.unsynced, *a)
-	if !in.syncing {
-		in.syncing = true
-		c.server.wg.Go(c.acknowledgeSynced)
+	k.unsynced = append(k.unsynced, *a)
+	if !k.syncing {
+		k.syncing = true
+		c.server.wg.Go(k.acknowledgeSynced)
 	}
 }
 
 // acknowledgeSynced answers until none waits. One wait serves all that have come meanwhile.
-func (c *client) acknowledgeSynced() {
-	for batch := c.inbound.takeUnsynced(); len(batch) > 0; batch = c.inbound.takeUnsynced() {
+func (k *acknowledger) acknowledgeSynced() {
+	c := k.client
+	for batch := k.takeUnsynced(); len(batch) > 0; batch = k.takeUnsynced() {
 		var receipts []node.Receipt
 		for i := range batch {
 			receipts = batch[i].receipt.appendTo(receipts)
 		}
-		shortfall, final := c.awaitCopies(receipts)
+		shortfall, final := k.awaitCopies(receipts)
 		if final {
 			for i := range batch {
-				c.inbound.settle(batch[i].id, batch[i].receipt.head, false) // so that a repeat is published
+				k.settle(batch[i].id, batch[i].receipt.head, false) // so that a repeat is published
 			}
 			c.end(shortfall)
 		}
@@ -64,7 +86,7 @@ func (c *client) acknowledgeSynced() {
 				a.refusal = cmp.Or(shortfall, a.refusal)
 			}
 			if a.kind == packet.Pubrec && a.receipt.head.Seq > 0 {
-				c.inbound.settle(a.id, a.receipt.head, a.refusal == nil)
+				k.settle(a.id, a.receipt.head, a.refusal == nil)
 			}
 			c.answer(&packet.Packet{Type: a.kind, ID: a.id}, a.refusal)
 		}
@@ -74,13 +96,14 @@ func (c *client) acknowledgeSynced() {
 
 // awaitCopies returns what an MQTT 5 client is told if there are too few. An older client cannot be told, so it waits as long as
 // more can come. After a final refusal, only a new connection has it send the messages again.
-func (c *client) awaitCopies(receipts []node.Receipt) (_ *refusal, final bool) {
+func (k *acknowledger) awaitCopies(receipts []node.Receipt) (_ *refusal, final bool) {
+	c := k.client
 	for c.ctx.Err() == nil {
 		err := c.server.node.Await(c.ctx, receipts...)
 		short, isShort := errors.AsType[*node.CopiesError](err)
 		unsaved := errors.Is(err, node.ErrNotSaved)
 		diskFails := unsaved && !errors.Is(err, outbox.ErrEvicted) && c.version != packet.V5
-		unanswered := c.inbound.noteDisk(diskFails)
+		unanswered := k.noteDisk(diskFails)
 		switch {
 		case err == nil && unanswered:
 			return errUnanswered, true
@@ -93,7 +116,7 @@ func (c *client) awaitCopies(receipts []node.Receipt) (_ *refusal, final bool) {
 		case diskFails:
 			c.refused(refuse(causeUnavailable, 0, "messages are delivered, and their acknowledgements wait for a disk: %v", err))
 			sleep(c.ctx, tick)
-		case !isShort || short.Gone || c.inbound.full(): // a client that is not read could die unnoticed
+		case !isShort || short.Gone || k.full(): // a client that is not read could die unnoticed
 			return refusalOf(err), true
 		}
 	}
@@ -101,26 +124,26 @@ func (c *client) awaitCopies(receipts []node.Receipt) (_ *refusal, final bool) {
 }
 
 // noteDisk reports whether messages were left unanswered.
-func (in *inbound) noteDisk(fails bool) (unanswered bool) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	in.diskFails = fails
-	in.synced.Broadcast()
-	return in.unanswered
+func (k *acknowledger) noteDisk(fails bool) (unanswered bool) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.diskFails = fails
+	k.synced.Broadcast()
+	return k.unanswered
 }
 
-func (in *inbound) takeUnsynced() []acknowledgement {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	batch := in.unsynced
-	in.unsynced = nil
-	in.syncing = len(batch) > 0
-	in.synced.Broadcast()
+func (k *acknowledger) takeUnsynced() []acknowledgement {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	batch := k.unsynced
+	k.unsynced = nil
+	k.syncing = len(batch) > 0
+	k.synced.Broadcast()
 	return batch
 }
 
-func (in *inbound) full() bool {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	return len(in.unsynced) >= maxUnsynced
+func (k *acknowledger) full() bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return len(k.unsynced) >= maxUnsynced
 }

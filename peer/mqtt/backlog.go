@@ -114,7 +114,7 @@ func (s *sender) deliverBacklog(b *backlog) {
 			return
 		}
 		if missed, gaps := b.feed.Lost(); missed != toldMissed || gaps != toldGaps {
-			s.tellLosses(missed-toldMissed, gaps-toldGaps)
+			s.reportLosses(missed-toldMissed, gaps-toldGaps)
 			toldMissed = missed
 			toldGaps = gaps
 		}

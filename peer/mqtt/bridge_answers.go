@@ -11,13 +11,13 @@ import (
 // This file hands the far end's answers to the window, and carries out what the window decides.
 
 // drainAnswers handles the answers that have arrived.
-func (c *connection) drainAnswers() {
+func (c *bridgeConnection) drainAnswers() {
 	for range len(c.answers) {
 		c.onAnswer(<-c.answers)
 	}
 }
 
-func (c *connection) onAnswer(a answer) {
+func (c *bridgeConnection) onAnswer(a answer) {
 	switch a.Type {
 	case packet.Puback:
 		c.onPuback(a.Packet)
@@ -28,7 +28,7 @@ func (c *connection) onAnswer(a answer) {
 	}
 }
 
-func (c *connection) checkDeadlines(pingedAt time.Time) {
+func (c *bridgeConnection) checkDeadlines(pingedAt time.Time) {
 	now := time.Now()
 	switch {
 	case c.window.Overdue(now, pingedAt):
@@ -38,7 +38,7 @@ func (c *connection) checkDeadlines(pingedAt time.Time) {
 	}
 }
 
-func (c *connection) onPuback(p *packet.Packet) {
+func (c *bridgeConnection) onPuback(p *packet.Packet) {
 	f := c.window.Answer(time.Now(), p.ID, p.Reason)
 	if f == nil {
 		return
@@ -62,25 +62,25 @@ func (c *connection) onPuback(p *packet.Packet) {
 }
 
 // noteFailure reports a failure after which the message is sent again.
-func (c *connection) noteFailure(l *leaving, why string) {
+func (c *bridgeConnection) noteFailure(l *outgoing, why string) {
 	l.failure = why
 	c.heldUntil = c.bridge.gate.core.Now()
 	c.bridge.report.warn(causeRetried, failureText(l)+"; it is sent again")
 }
 
-func failureText(l *leaving) string {
+func failureText(l *outgoing) string {
 	return fmt.Sprintf("the far end has not taken a message on %.64q: %s", l.Topic, l.failure)
 }
 
 // confirm takes the settled messages from the window. It acknowledges them to the group once their dead letters are stored.
-func (c *connection) confirm() {
+func (c *bridgeConnection) confirm() {
 	for f, ok := c.window.Take(); ok; f, ok = c.window.Take() {
 		l := &f.Message
 		if f.Fate == bridging.Refused || f.Fate == bridging.Convicted {
 			c.setAsideOutgoing(f)
 		}
 		if f.Fate != bridging.Passed {
-			c.untold.Add(l.told)
+			c.unreported.Add(l.told)
 		}
 		if l.ofGroup() {
 			c.unsaved.messages++
@@ -97,7 +97,7 @@ func (c *connection) confirm() {
 }
 
 // reportOldest reports the message that has waited longest.
-func (c *connection) reportOldest() {
+func (c *bridgeConnection) reportOldest() {
 	report := &c.bridge.report
 	if c.window.Len() == 0 {
 		c.underway.Store(0)

@@ -22,10 +22,10 @@ const slowestLine = 4 << 10
 // maxPings bounds the unanswered pings whose times are kept: those of nearly three hours. A further ping is sent all the same.
 const maxPings = 1024
 
-// connection is a bridge on one line. The goroutine of run sends, and owns the outlet. Another receives.
-type connection struct {
+// bridgeConnection is a bridge on one line. The goroutine of run sends, and owns the outlet. Another receives.
+type bridgeConnection struct {
 	bridge *Bridge
-	line   *dialed
+	line   *dialedConn
 	far    bridging.FarEnd
 	ctx    context.Context // its cause is why the connection ends
 	end    context.CancelCauseFunc
@@ -36,9 +36,9 @@ type connection struct {
 	pings     chan time.Time // when each unanswered PINGREQ was sent
 	answers   chan answer
 
-	*outlet
+	*siteEgress
 	departures
-	inlet        inlet
+	ingress      siteIngress
 	subscription subscribing
 }
 
@@ -59,16 +59,16 @@ var (
 	errNoSuback = errors.New("the far end has not answered a change of the subscriptions in time, although it answers pings")
 )
 
-// sentAway is the far end's DISCONNECT.
-type sentAway struct {
+// disconnectError is the far end's DISCONNECT.
+type disconnectError struct {
 	reason packet.Reason
 	words  string
 }
 
-func (e *sentAway) Error() string { return "the far end has ended the connection: " + e.words }
+func (e *disconnectError) Error() string { return "the far end has ended the connection: " + e.words }
 
 // run returns why the connection has ended.
-func (c *connection) run(ctx context.Context) error {
+func (c *bridgeConnection) run(ctx context.Context) error {
 	b := c.bridge
 	c.ctx, c.end = context.WithCancelCause(ctx)
 	c.keepAlive = cmp.Or(time.Duration(c.line.connack.Properties.Number(packet.ServerKeepAlive, 0))*time.Second, bridgeKeepAlive)
@@ -100,7 +100,7 @@ func (c *connection) run(ctx context.Context) error {
 			c.ping()
 		}
 	})
-	c.openInlet(&wg)
+	c.openIngress(&wg)
 	wg.Go(func() { c.end(c.receive()) })
 	c.end(c.send())
 	wg.Wait()
@@ -110,13 +110,13 @@ func (c *connection) run(ctx context.Context) error {
 }
 
 // explainEnd reports the end of the connection to the window, and returns its cause in words.
-func (c *connection) explainEnd(err error) error {
+func (c *bridgeConnection) explainEnd(err error) error {
 	if _, isRead := errors.AsType[readError](err); isRead && isDeadLine(c.out.failure) {
 		err = c.out.failure // a socket gives its error once, so the reader may have seen only an end
 	}
 	_, isRead := errors.AsType[readError](err)
 	end := bridging.Ending{Closed: isRead && !isDeadLine(err), Unanswered: errors.Is(err, errNoPuback)}
-	if away, ok := errors.AsType[*sentAway](err); ok {
+	if away, ok := errors.AsType[*disconnectError](err); ok {
 		end.Closed = true
 		end.Reason = away.reason
 	} else {
@@ -148,7 +148,7 @@ func isDeadLine(err error) bool {
 	return false
 }
 
-func (c *connection) ping() {
+func (c *bridgeConnection) ping() {
 	select {
 	case c.pings <- time.Now():
 	default:
@@ -156,13 +156,13 @@ func (c *connection) ping() {
 	c.write(&packet.Packet{Type: packet.Pingreq})
 }
 
-func (c *connection) write(p *packet.Packet) {
+func (c *bridgeConnection) write(p *packet.Packet) {
 	c.out.add(p, packet.V5, math.MaxUint32)
 	c.out.flush(writeSize)
 }
 
-func (c *connection) hangUp() {
-	abort := time.AfterFunc(partWithin, func() { _ = c.line.raw.Close() })
+func (c *bridgeConnection) hangUp() {
+	abort := time.AfterFunc(lastPacketWithin, func() { _ = c.line.raw.Close() })
 	defer abort.Stop()
 	c.out.add(&packet.Packet{Type: packet.Disconnect}, packet.V5, math.MaxUint32)
 	c.out.flush(0)
@@ -170,7 +170,7 @@ func (c *connection) hangUp() {
 }
 
 // Read is for the packet.Reader. The far end answers each PINGREQ, so silence means a broken line.
-func (c *connection) Read(b []byte) (int, error) {
+func (c *bridgeConnection) Read(b []byte) (int, error) {
 	for since := time.Now(); ; {
 		patience := c.keepAlive*5/4 + time.Duration(c.underway.Load()/slowestLine)*time.Second
 		if time.Since(since) >= patience {
@@ -184,7 +184,7 @@ func (c *connection) Read(b []byte) (int, error) {
 }
 
 // receive handles the far end's packets, and returns why there are no more.
-func (c *connection) receive() (err error) {
+func (c *bridgeConnection) receive() (err error) {
 	for err == nil && c.ctx.Err() == nil {
 		p := new(packet.Packet)
 		err = c.line.reader.Read(p)
@@ -199,7 +199,7 @@ func (c *connection) receive() (err error) {
 	return err
 }
 
-func (c *connection) handle(p *packet.Packet) error {
+func (c *bridgeConnection) handle(p *packet.Packet) error {
 	switch p.Type {
 	case packet.Publish:
 		return c.onPublish(p)
@@ -213,7 +213,7 @@ func (c *connection) handle(p *packet.Packet) error {
 		case <-c.ctx.Done():
 		}
 	case packet.Disconnect:
-		return &sentAway{p.Reason, bridging.Explain(p.Type, p.Reason, p.Properties)}
+		return &disconnectError{p.Reason, bridging.Explain(p.Type, p.Reason, p.Properties)}
 	default:
 		return fmt.Errorf("the far end has sent a packet of type %d, which has no place here", p.Type)
 	}

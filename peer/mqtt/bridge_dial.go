@@ -68,8 +68,8 @@ type dialer struct {
 	lastHandshake time.Time // when the last handshake ended, whether or not it succeeded
 }
 
-// dialed is a connection that the far end has accepted.
-type dialed struct {
+// dialedConn is a connection that the far end has accepted.
+type dialedConn struct {
 	net.Conn
 	raw net.Conn // beneath TLS and WebSocket
 	route
@@ -79,7 +79,7 @@ type dialed struct {
 }
 
 // connect tries each address once. The error has the cause for each.
-func (d *dialer) connect(ctx context.Context, here string) (*dialed, error) {
+func (d *dialer) connect(ctx context.Context, here string) (*dialedConn, error) {
 	secrets, err := d.readSecrets()
 	if err != nil {
 		return nil, err
@@ -88,7 +88,7 @@ func (d *dialer) connect(ctx context.Context, here string) (*dialed, error) {
 	returns := slices.Contains(targets, d.last) && !d.shunned
 	began := time.Now()
 	for i, t := range d.inOrder(targets, returns) {
-		var l *dialed
+		var l *dialedConn
 		var err error
 		// If no TCP connection has succeeded yet, the line may have come back just now, and only the last peer knows the keys.
 		if returns && i > 0 && !d.lastHandshake.After(began) {
@@ -175,7 +175,7 @@ func lookUp(ctx context.Context, a address) (targets []target, err error) {
 }
 
 // socket returns a line that reaches the far end, and on which nothing has been sent to it.
-func (d *dialer) socket(ctx context.Context, t target, s secrets) (*dialed, error) {
+func (d *dialer) socket(ctx context.Context, t target, s secrets) (*dialedConn, error) {
 	dialing, cancel := context.WithTimeout(ctx, dialWithin)
 	defer cancel()
 	raw, err := d.dial(dialing, "tcp", t.dialAt)
@@ -186,14 +186,14 @@ func (d *dialer) socket(ctx context.Context, t target, s secrets) (*dialed, erro
 	case err != nil:
 		return nil, proxyFailure(err)
 	case direct:
-		return &dialed{Conn: raw, raw: raw, target: t}, nil
+		return &dialedConn{Conn: raw, raw: raw, target: t}, nil
 	}
 	tunnel, err := t.proxy.tunnel(ctx, raw, t.hostPort, s.ca)
 	if err != nil {
 		_ = raw.Close() // The error of the tunnel comes first.
 		return nil, err
 	}
-	return &dialed{Conn: tunnel, raw: raw, target: t}, nil
+	return &dialedConn{Conn: tunnel, raw: raw, target: t}, nil
 }
 
 func (d *dialer) probe(ctx context.Context, t target, s secrets) error {
@@ -207,7 +207,7 @@ func (d *dialer) probe(ctx context.Context, t target, s secrets) error {
 // open connects to one target. Two sites recognize each other by user properties in CONNECT, which Azure Event Grid refuses. So a
 // refusal that may have that cause is followed by a CONNECT without them. The dialer does not remember this for the next
 // connection, because a peer may have replaced the broker by then.
-func (d *dialer) open(ctx context.Context, t target, s secrets, here string) (*dialed, error) {
+func (d *dialer) open(ctx context.Context, t target, s secrets, here string) (*dialedConn, error) {
 	l, err := d.handshake(ctx, t, s, here, d.introduction(here))
 	if refusal, ok := errors.AsType[*connectRefusal](err); ok && refusal.mayBlameUserProperties() {
 		return d.handshake(ctx, t, s, here, nil)
@@ -228,7 +228,7 @@ func (d *dialer) introduction(here string) packet.Properties {
 }
 
 // handshake makes one connection, up to the far end's CONNACK.
-func (d *dialer) handshake(ctx context.Context, t target, s secrets, here string, introduction packet.Properties) (*dialed, error) {
+func (d *dialer) handshake(ctx context.Context, t target, s secrets, here string, introduction packet.Properties) (*dialedConn, error) {
 	sleep(ctx, time.Until(d.lastHandshake.Add(connectInterval)))
 	l, err := d.socket(ctx, t, s)
 	if err != nil {
@@ -254,7 +254,7 @@ func (d *dialer) handshake(ctx context.Context, t target, s secrets, here string
 }
 
 // openTransport puts TLS and WebSocket on the line, as far as its address asks for them.
-func (l *dialed) openTransport(ctx context.Context, s secrets) error {
+func (l *dialedConn) openTransport(ctx context.Context, s secrets) error {
 	if !l.target.encrypted() {
 		return nil
 	}
@@ -297,7 +297,7 @@ func (r *connectRefusal) mayBlameUserProperties() bool {
 }
 
 // greet sends CONNECT, and reads the answer.
-func (d *dialer) greet(l *dialed, password, here string, introduction packet.Properties) error {
+func (d *dialer) greet(l *dialedConn, password, here string, introduction packet.Properties) error {
 	connect := packet.Packet{Type: packet.Connect, Login: &packet.Login{
 		Version: packet.V5, ClientID: d.ID, KeepAlive: uint16(bridgeKeepAlive / time.Second),
 		HasUser: d.User != "", User: d.User, HasPassword: password != "", Password: password,

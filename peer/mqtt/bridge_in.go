@@ -31,24 +31,24 @@ type subscribing struct {
 	recorded bool // this connection has saved the record
 }
 
-// openInlet lets messages in, and prepares the subscriptions.
-func (c *connection) openInlet(wg *sync.WaitGroup) {
+// openIngress lets messages in, and prepares the subscriptions.
+func (c *bridgeConnection) openIngress(wg *sync.WaitGroup) {
 	b := c.bridge
 	remedy := missedRemedy
 	if c.line.far == "" {
 		remedy = foreignMissedRemedy
 	}
-	c.inlet = inlet{
+	c.ingress = siteIngress{
 		gate: b.gate, bridge: b.dialer.group, client: b.dialer.ID, out: &c.out, counts: &b.report.crossings, postOf: postOf,
 		missed:       func(loss bridging.Loss) { b.report.miss("from", loss, remedy) },
 		setAside:     c.setAsideIncoming,
 		acknowledged: func() { b.report.obstacles.clear(unstored) },
 	}
-	c.inlet.start(c.ctx, wg, func(err error) { c.end(c.blockedBy(err)) })
-	c.inlet.order.reconnect = c.end
+	c.ingress.start(c.ctx, wg, func(err error) { c.end(c.blockedBy(err)) })
+	c.ingress.order.reconnect = c.end
 	c.watchForClone(wg)
 	if c.line.far == "" && len(b.dialer.in) > 0 {
-		c.inlet.orderByConnection(c.ctx)
+		c.ingress.orderByConnection(c.ctx)
 	}
 	s := &c.subscription
 	s.topic = bridgeTopics + sessions.Hash(b.dialer.group)
@@ -68,26 +68,26 @@ func (c *connection) openInlet(wg *sync.WaitGroup) {
 	s.requests = bridging.NewSubscriptions(c.far, s.wanted, earlier)
 	switch {
 	case s.saved != "" && !c.line.connack.Present: // the session has expired, or the far end has lost it
-		c.inlet.untold.Gap = true
-		b.report.miss("from", c.inlet.untold, remedy)
+		c.ingress.unreported.Gap = true
+		b.report.miss("from", c.ingress.unreported, remedy)
 	case s.saved != "" && s.session != "" && s.session != c.session():
-		c.inlet.untold.Gap = true
-		b.report.miss("from", c.inlet.untold, "rebuild what depends on those messages; another site or client has had this bridge's session: "+sharedIDRemedy)
+		c.ingress.unreported.Gap = true
+		b.report.miss("from", c.ingress.unreported, "rebuild what depends on those messages; another site or client has had this bridge's session: "+sharedIDRemedy)
 	}
 }
 
 // subscribe sends the next SUBSCRIBE or UNSUBSCRIBE, if one is due.
-func (c *connection) subscribe() {
+func (c *bridgeConnection) subscribe() {
 	if request := c.subscription.requests.Next(time.Now()); request != nil {
 		c.write(request)
 	}
 }
 
 // onSuback handles a SUBACK or an UNSUBACK.
-func (c *connection) onSuback(p *packet.Packet) {
+func (c *bridgeConnection) onSuback(p *packet.Packet) {
 	s := &c.subscription
 	s.requests.Answer(time.Now(), p)
-	c.bridge.report.lack(s.requests.Problem())
+	c.bridge.report.noteFilterProblem(s.requests.Problem())
 	if s.requests.Answered() && !s.recorded {
 		s.recorded = true
 		c.bridge.report.obstacles.clear(unsubscribed)
@@ -95,9 +95,11 @@ func (c *connection) onSuback(p *packet.Packet) {
 	}
 }
 
-func (c *connection) session() string { return userText(c.line.connack.Properties, sessionProperty) }
+func (c *bridgeConnection) session() string {
+	return userText(c.line.connack.Properties, sessionProperty)
+}
 
-func (c *connection) saveFilters(list []string) {
+func (c *bridgeConnection) saveFilters(list []string) {
 	if text := strings.Join(list, "\n"); text != c.subscription.saved || text != "" && c.session() != c.subscription.session {
 		s := c.bridge.gate
 		w := s.recordOf(c.subscription.topic, []byte(text))
@@ -108,7 +110,7 @@ func (c *connection) saveFilters(list []string) {
 	}
 }
 
-func (c *connection) onPublish(p *packet.Packet) error {
+func (c *bridgeConnection) onPublish(p *packet.Packet) error {
 	var denied *refusal
 	topic, routed := c.bridge.dialer.in.Map(p.Topic)
 	if routed {
@@ -125,14 +127,14 @@ func (c *connection) onPublish(p *packet.Packet) error {
 	case reader.Flaw != nil:
 		denied = refuse(causeMalformed, packet.Unacceptable, "%v", reader.Flaw)
 	}
-	if err := c.inlet.take(c.ctx, p, denied); err != nil {
+	if err := c.ingress.take(c.ctx, p, denied); err != nil {
 		return c.blockedBy(err)
 	}
 	return nil
 }
 
 // blockedBy reports an error that keeps incoming messages out, unless the connection has ended already. It returns the error.
-func (c *connection) blockedBy(err error) error {
+func (c *bridgeConnection) blockedBy(err error) error {
 	if c.ctx.Err() == nil {
 		c.bridge.report.obstacles.set(unstored, time.Now(), fmt.Sprintf("this site cannot take the next message: %v", err))
 	}

@@ -17,12 +17,12 @@ import (
 const lateMargin = 2 * time.Second
 
 // compareLate sends the values that were published before the connection began, and that have entered the table since. Call it each tick.
-func (c *connection) compareLate() {
+func (c *bridgeConnection) compareLate() {
 	if !c.comparesLate() || !c.comparison.done() {
 		return
 	}
 	s := c.bridge.gate
-	var late []leaving
+	var late []outgoing
 	s.onLoop(func(time.Time) {
 		before := s.core.Log.Instant(c.began) + lateMargin
 		for _, v := range s.table.Since(max(c.lateAfter, c.comparison.until)) {
@@ -36,7 +36,7 @@ func (c *connection) compareLate() {
 			if _, crosses := c.bridge.dialer.out.Map(v.Topic); crosses {
 				m := s.core.Log.MessageOf(v)
 				m.Current = true
-				late = append(late, leaving{Message: m, compared: true})
+				late = append(late, outgoing{Message: m, compared: true})
 			}
 		}
 	})
@@ -46,13 +46,13 @@ func (c *connection) compareLate() {
 	}
 }
 
-func (c *connection) comparesLate() bool {
+func (c *bridgeConnection) comparesLate() bool {
 	return !c.far.Hearsay && c.far.Retains && len(c.bridge.dialer.out) > 0
 }
 
 // leftToComparison reports whether a value must be skipped, because it is from before the connection and is in no order with the log.
 // It could follow a newer value of its topic. If it is still the topic's value, a comparison sends it.
-func (c *connection) leftToComparison(l *leaving) bool {
+func (c *bridgeConnection) leftToComparison(l *outgoing) bool {
 	unordered := l.Kept && !l.compared && !isLogged(&l.Message)
 	return unordered && c.comparesLate() && ageOf(&l.Message, c.began) > 0
 }

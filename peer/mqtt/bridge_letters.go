@@ -39,7 +39,7 @@ type unsaved struct {
 }
 
 // setAsideOutgoing reports a message that cannot cross, and queues the dead letter of an event.
-func (c *connection) setAsideOutgoing(f bridging.Flight[leaving]) {
+func (c *bridgeConnection) setAsideOutgoing(f bridging.Flight[outgoing]) {
 	l := &f.Message
 	m := &l.Message
 	who := "the far end"
@@ -60,7 +60,7 @@ func (c *connection) setAsideOutgoing(f bridging.Flight[leaving]) {
 }
 
 // saveLetters publishes the queued dead letters, and waits for their copies. It reports whether all are stored.
-func (c *connection) saveLetters() bool {
+func (c *bridgeConnection) saveLetters() bool {
 	u := &c.unsaved
 	if len(u.failures) == 0 && len(u.receipts) == 0 {
 		return true
@@ -85,7 +85,7 @@ func (c *connection) saveLetters() bool {
 	return false
 }
 
-func (c *connection) publishLetters() error {
+func (c *bridgeConnection) publishLetters() error {
 	u := &c.unsaved
 	for len(u.failures) > 0 {
 		receipt, err := c.bridge.publishLetter(c.ctx, "out", u.failures[0])
@@ -101,7 +101,7 @@ func (c *connection) publishLetters() error {
 
 // setAsideIncoming reports a message that this site refuses, and publishes the dead letter of an event. The inlet acknowledges the
 // message once the letter has its copies.
-func (c *connection) setAsideIncoming(ctx context.Context, p *packet.Packet, a *arrival, ack *acknowledgement) error {
+func (c *bridgeConnection) setAsideIncoming(ctx context.Context, p *packet.Packet, a *arrival, ack *acknowledgement) error {
 	b := c.bridge
 	why := ack.refusal.text
 	if !c.far.Hearsay {

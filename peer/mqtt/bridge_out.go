@@ -33,7 +33,7 @@ type departures struct {
 }
 
 // send passes messages on, and returns why it no longer can.
-func (c *connection) send() error {
+func (c *bridgeConnection) send() error {
 	c.began = c.bridge.gate.core.Now()
 	c.heldUntil = c.began
 	c.maxPacket = c.line.connack.Properties.Number(packet.MaximumPacketSize, math.MaxUint32)
@@ -64,7 +64,7 @@ func (c *connection) send() error {
 	return context.Cause(c.ctx)
 }
 
-func (c *connection) beginComparison() {
+func (c *bridgeConnection) beginComparison() {
 	s := c.bridge.gate
 	var next comparison
 	if c.far.Retains && len(c.bridge.dialer.out) > 0 {
@@ -77,7 +77,7 @@ func (c *connection) beginComparison() {
 	c.resumesComparison = false
 }
 
-func (c *connection) onTick() {
+func (c *bridgeConnection) onTick() {
 	report := &c.bridge.report
 	c.noteLosses()
 	c.caughtUp = c.caughtUp || c.quiet
@@ -100,7 +100,7 @@ func valueTopic(m *node.Message) string {
 	return ""
 }
 
-func (c *connection) holdsLogged() bool {
+func (c *bridgeConnection) holdsLogged() bool {
 	for i := range c.window.Len() {
 		if isLogged(&c.window.At(i).Message) {
 			return true
@@ -109,11 +109,11 @@ func (c *connection) holdsLogged() bool {
 	return false
 }
 
-func (c *connection) add(batch []node.Message) {
+func (c *bridgeConnection) add(batch []node.Message) {
 	c.noteLosses()
 	for i := range batch {
 		m := &batch[i]
-		c.window.Add(leaving{Message: *m}, valueTopic(m))
+		c.window.Add(outgoing{Message: *m}, valueTopic(m))
 		if isLogged(m) {
 			c.quiet = false
 			c.caughtUp = c.caughtUp || ageOf(m, c.began) < 0
@@ -122,19 +122,19 @@ func (c *connection) add(batch []node.Message) {
 }
 
 // noteLosses reports what the group has lost since the last call, and has a notice tell the far end.
-func (c *connection) noteLosses() {
+func (c *bridgeConnection) noteLosses() {
 	missed, gaps := c.member.Lost()
 	loss := bridging.Loss{Missed: missed - c.missed, Gap: gaps > c.gaps}
 	c.missed = missed
 	c.gaps = gaps
 	if loss != (bridging.Loss{}) && len(c.bridge.dialer.out) > 0 {
 		c.bridge.report.miss("to", loss, missedRemedy)
-		c.window.Add(leaving{notice: loss}, "")
+		c.window.Add(outgoing{notice: loss}, "")
 	}
 }
 
 // pump sends all that the window allows.
-func (c *connection) pump() {
+func (c *bridgeConnection) pump() {
 	crosses := func(topic string) bool {
 		_, routed := c.bridge.dialer.out.Map(topic)
 		return routed
@@ -151,14 +151,14 @@ func (c *connection) pump() {
 			break
 		}
 		for _, m := range c.bridge.gate.compare(&c.comparison, crosses) {
-			c.window.Add(leaving{Message: m, compared: true}, m.Topic)
+			c.window.Add(outgoing{Message: m, compared: true}, m.Topic)
 			c.compared++
 		}
 	}
 	c.out.flush(writeSize)
 }
 
-func (c *connection) transmitAll() {
+func (c *bridgeConnection) transmitAll() {
 	for c.ctx.Err() == nil {
 		l, id := c.window.Next(time.Now())
 		if l == nil {
@@ -175,14 +175,14 @@ func (c *connection) transmitAll() {
 }
 
 // transmit sends a message if it must and can cross. The fate is Pending if an answer is due.
-func (c *connection) transmit(l *leaving, id uint16) bridging.Fate {
+func (c *bridgeConnection) transmit(l *outgoing, id uint16) bridging.Fate {
 	s := c.bridge.gate
 	report := &c.bridge.report
 	m := &l.Message
 	p := packet.Packet{Type: packet.Publish, QoS: 1, ID: id, Topic: noticeTopic}
 	switch {
 	case l.notice != bridging.Loss{} && !c.far.Hearsay:
-		c.untold.Add(l.notice)
+		c.unreported.Add(l.notice)
 		return bridging.Skipped
 	case l.notice != bridging.Loss{}:
 		p.Properties = packet.Properties{userProperty(missedProperty, l.notice.String())}
@@ -192,11 +192,11 @@ func (c *connection) transmit(l *leaving, id uint16) bridging.Fate {
 		return bridging.Skipped
 	case c.leftToComparison(l):
 		return bridging.Skipped
-	case s.circles(m, c.line.route):
+	case s.wouldLoop(m, c.line.route):
 		report.looped.Add(1)
 		return bridging.Skipped
 	}
-	c.untold.Add(l.told) // its last attempt may not have arrived
+	c.unreported.Add(l.told) // its last attempt may not have arrived
 	l.told = bridging.Loss{}
 	why := c.pack(&p, m)
 	l.unfit = why != ""
@@ -210,8 +210,8 @@ func (c *connection) transmit(l *leaving, id uint16) bridging.Fate {
 			len(p.Payload), c.maxPacket)
 		return bridging.Refused
 	}
-	l.told = c.untold
-	c.untold = bridging.Loss{}
+	l.told = c.unreported
+	c.unreported = bridging.Loss{}
 	l.size = len(p.Payload)
 	c.underway.CompareAndSwap(0, int64(l.size))
 	c.probeSize = 0
@@ -229,7 +229,7 @@ func (c *connection) transmit(l *leaving, id uint16) bridging.Fate {
 }
 
 // pack puts a message into a PUBLISH, or says why it cannot.
-func (c *connection) pack(p *packet.Packet, m *node.Message) (why string) {
+func (c *bridgeConnection) pack(p *packet.Packet, m *node.Message) (why string) {
 	s := c.bridge.gate
 	p.Topic, _ = c.bridge.dialer.out.Map(m.Topic)
 	if !packet.ValidText(p.Topic) {
@@ -246,8 +246,8 @@ func (c *connection) pack(p *packet.Packet, m *node.Message) (why string) {
 		}
 	}
 	c.properties = s.appendCrossing(c.properties[:0], m, c.line.route)
-	if c.untold != (bridging.Loss{}) {
-		c.properties = append(c.properties, userProperty(missedProperty, c.untold.String()))
+	if c.unreported != (bridging.Loss{}) {
+		c.properties = append(c.properties, userProperty(missedProperty, c.unreported.String()))
 	}
 	p.Properties = c.properties
 	return ""

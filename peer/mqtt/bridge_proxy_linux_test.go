@@ -94,7 +94,7 @@ func dialLoopback(far string) func(context.Context, string, string) (net.Conn, e
 }
 
 // connectOnce makes one round of attempts. The far end can be dialed directly at the given address, unless that is empty.
-func connectOnce(t *testing.T, cfg BridgeConfig, direct string) (*dialed, error) {
+func connectOnce(t *testing.T, cfg BridgeConfig, direct string) (*dialedConn, error) {
 	cfg.ID = "shop"
 	cfg.Out = []string{"sales/#"}
 	settings, err := cfg.settings()

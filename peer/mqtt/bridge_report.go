@@ -42,24 +42,24 @@ type bridgeReport struct {
 	sent, refused, missed atomic.Uint64
 	deadLetters           atomic.Uint64
 	obstacles             obstacles
-	lastRefusal, lastLoss recent
+	lastRefusal, lastLoss recentWarning
 	logged                refusals
 
-	mu         sync.Mutex
-	member     *node.Worker // nil while it is none
-	state      string
-	since      time.Time // of the state
-	addr       string    // of the connection
-	lastError  string
-	lacking    string    // why a filter of this connection brings no messages, or not all
-	waitsSince time.Time // when the oldest message that has yet to cross was published; zero if there is none
-	heldSince  time.Time // likewise, of those that no connection has taken yet
+	mu            sync.Mutex
+	member        *node.Worker // nil while it is none
+	state         string
+	since         time.Time // of the state
+	addr          string    // of the connection
+	lastError     string
+	filterProblem string    // why a filter of this connection brings no messages, or not all
+	waitsSince    time.Time // when the oldest message that has yet to cross was published; zero if there is none
+	heldSince     time.Time // likewise, of those that no connection has taken yet
 
 	named       int // refusals since namingSince
 	namingSince time.Time
 }
 
-func (r *bridgeReport) tell(m *node.Worker) {
+func (r *bridgeReport) setMember(m *node.Worker) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.member = m
@@ -75,7 +75,7 @@ func (r *bridgeReport) enter(state, addr string) bool {
 	}
 	r.state = state
 	r.addr = addr
-	r.lacking = ""
+	r.filterProblem = ""
 	return isNew
 }
 
@@ -166,14 +166,14 @@ func (r *bridgeReport) refuse(who, topic, why, letters string) {
 	}
 }
 
-// lack takes why a filter brings no messages, or an empty text if all filters work.
-func (r *bridgeReport) lack(text string) {
+// noteFilterProblem takes why a filter brings no messages, or an empty text if all filters work.
+func (r *bridgeReport) noteFilterProblem(text string) {
 	r.mu.Lock()
-	isNew := text != "" && text != r.lacking
+	isNew := text != "" && text != r.filterProblem
 	if isNew {
 		r.lastError = text
 	}
-	r.lacking = text
+	r.filterProblem = text
 	r.mu.Unlock()
 	if isNew {
 		r.warn(causeForbidden, text)
@@ -234,8 +234,8 @@ func (r *bridgeReport) addTo(status *node.Status) {
 		s.StuckMS = max(s.StuckMS, time.Since(o.since).Milliseconds())
 		status.Warnings = append(status.Warnings, o.warning())
 	}
-	if r.lacking != "" {
-		warn(doctor.BridgeRefused, r.lacking, "correct the far end's ACL or --bridge-in; the bridge subscribes again each minute")
+	if r.filterProblem != "" {
+		warn(doctor.BridgeRefused, r.filterProblem, "correct the far end's ACL or --bridge-in; the bridge subscribes again each minute")
 	}
 	r.lastRefusal.addTo(status, doctor.BridgeRefused)
 	r.lastLoss.addTo(status, doctor.BridgeMissed)

@@ -111,14 +111,14 @@ func (b *Bridge) Close() {
 	b.wg.Wait()
 }
 
-// outlet is the way out of this site, for as long as the bridge is a member of its group.
-type outlet struct {
-	member  *node.Worker
-	batches chan []node.Message
-	window  bridging.Window[leaving]
-	passed  uint64 // how many messages the far end has acknowledged
-	unsaved unsaved
-	untold  bridging.Loss // that the next message will show a foreign broker
+// siteEgress is the way out of this site, for as long as the bridge is a member of its group.
+type siteEgress struct {
+	member     *node.Worker
+	batches    chan []node.Message
+	window     bridging.Window[outgoing]
+	passed     uint64 // how many messages the far end has acknowledged
+	unsaved    unsaved
+	unreported bridging.Loss // that the next message will show a foreign broker
 
 	comparison comparison
 	compared   int // how many messages of the window a comparison has brought
@@ -129,8 +129,8 @@ type outlet struct {
 	missed, gaps uint64 // of the member, as far as the window has notices of them
 }
 
-// leaving is one message in the window.
-type leaving struct {
+// outgoing is one message in the window.
+type outgoing struct {
 	node.Message
 	notice   bridging.Loss // of a notice, which has no message
 	compared bool          // a comparison has brought it
@@ -141,7 +141,7 @@ type leaving struct {
 }
 
 // ofGroup reports whether the member has given it.
-func (l *leaving) ofGroup() bool { return !l.compared && l.notice == bridging.Loss{} }
+func (l *outgoing) ofGroup() bool { return !l.compared && l.notice == bridging.Loss{} }
 
 // serve joins the group, and dials whenever it holds that. It returns why it is a member no more.
 func (b *Bridge) serve(ctx context.Context) error {
@@ -153,9 +153,9 @@ func (b *Bridge) serve(ctx context.Context) error {
 		return err
 	}
 	defer member.Close()
-	b.report.tell(member)
-	defer b.report.tell(nil)
-	o := &outlet{member: member, batches: make(chan []node.Message)}
+	b.report.setMember(member)
+	defer b.report.setMember(nil)
+	o := &siteEgress{member: member, batches: make(chan []node.Message)}
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	ctx, end := context.WithCancelCause(ctx)
@@ -188,7 +188,7 @@ func (b *Bridge) serve(ctx context.Context) error {
 }
 
 // read passes the member's messages on. Without a connection it holds the first batch.
-func (b *Bridge) read(ctx context.Context, o *outlet) error {
+func (b *Bridge) read(ctx context.Context, o *siteEgress) error {
 	defer b.report.holds(time.Time{})
 	for {
 		b.report.holds(time.Time{})
@@ -234,7 +234,7 @@ func (b *Bridge) hasStandby(ctx context.Context) bool {
 }
 
 // hold keeps a connection up until the context ends, or returns errHandedOver.
-func (b *Bridge) hold(ctx context.Context, o *outlet) error {
+func (b *Bridge) hold(ctx context.Context, o *siteEgress) error {
 	b.gaveUp = false
 	b.report.down(nil)
 	o.member.NoteError(dialing)
@@ -260,7 +260,7 @@ func (b *Bridge) hold(ctx context.Context, o *outlet) error {
 		if connected && (time.Since(began) > lastRetry || o.passed > passed) {
 			retry = firstRetry
 		}
-		if away, ok := errors.AsType[*sentAway](err); ok {
+		if away, ok := errors.AsType[*disconnectError](err); ok {
 			b.dialer.shunned = bridging.Shuns(away.reason)
 			if away.reason == packet.TakenOver {
 				// The other side of a partition gets a turn. A longer one would leave the bridge idle after the heal.
@@ -274,7 +274,7 @@ func (b *Bridge) hold(ctx context.Context, o *outlet) error {
 }
 
 // connect runs one connection to its end.
-func (b *Bridge) connect(ctx context.Context, o *outlet) (connected bool, _ error) {
+func (b *Bridge) connect(ctx context.Context, o *siteEgress) (connected bool, _ error) {
 	here, err := b.gate.siteName(ctx)
 	if err != nil {
 		return false, err
@@ -284,5 +284,5 @@ func (b *Bridge) connect(ctx context.Context, o *outlet) (connected bool, _ erro
 	if err != nil {
 		return false, err
 	}
-	return true, (&connection{bridge: b, line: l, outlet: o}).run(ctx)
+	return true, (&bridgeConnection{bridge: b, line: l, siteEgress: o}).run(ctx)
 }

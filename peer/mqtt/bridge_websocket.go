@@ -37,7 +37,7 @@ func withoutQuery(text string) string {
 }
 
 // openWebSocket upgrades a line whose TLS handshake is complete.
-func (l *dialed) openWebSocket(ctx context.Context) error {
+func (l *dialedConn) openWebSocket(ctx context.Context) error {
 	encrypted := l.Conn
 	client := &http.Client{
 		Transport: &http.Transport{DialTLSContext: func(context.Context, string, string) (net.Conn, error) { return encrypted, nil }},

@@ -13,13 +13,12 @@ import (
 	"hearsay/internal/core/mqtt/roster"
 	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/peer/internal/format/access"
-	"hearsay/peer/internal/sys/quickio"
 	"hearsay/peer/node"
 )
 
 const (
-	// partWithin is how long a client has to take the server's last packet.
-	partWithin = time.Second
+	// lastPacketWithin is how long a client has to take the server's last packet.
+	lastPacketWithin = time.Second
 	// finishWithin is how long the last record of a session, and a will, may each wait for the node.
 	finishWithin = 5 * time.Second
 	// maxReasonText bounds the text with a reason code, since small devices have small buffers.
@@ -39,33 +38,37 @@ type client struct {
 	out    output
 
 	// CONNECT sets these, before another goroutine knows of the client.
-	id        string
-	hash      string // of the ID
-	user      string // empty unless a password has proven it
-	password  string // the user's entry in the password file
-	version   packet.Version
-	keepAlive time.Duration // how long it may be silent; 0 is for ever
-	maxPacket uint32        // that it takes
-	terse     bool          // it wants no text with the reason in an acknowledgement
-	bridge    bridge
+	id            string
+	hash          string // of the ID
+	user          string // empty unless a password has proven it
+	password      string // the user's entry in the password file
+	version       packet.Version
+	keepAlive     time.Duration // how long it may be silent; 0 is for ever
+	maxPacket     uint32        // that it takes
+	noProblemInfo bool          // it wants no text with the reason in an acknowledgement
 
 	connection roster.Connection
 	opened     time.Time     // when it got its number, by the node's clock
 	writer     dating.Writer // of its last retained message
 
-	accepted   atomic.Bool                  // it has got a CONNACK without an error
-	rules      atomic.Pointer[access.Rules] // nil without an ACL
-	superseded context.Context              // ends when its will is cancelled, or with another cause when that is due at once
-	supersede  context.CancelCauseFunc
-	release    context.CancelFunc // of its token; nil if it has none
-	done       chan struct{}      // closed when the next connection of the client may begin
+	accepted atomic.Bool                  // it has got a CONNACK without an error
+	rules    atomic.Pointer[access.Rules] // nil without an ACL
+	release  context.CancelFunc           // of its token; nil if it has none
+	done     chan struct{}                // closed when the next connection of the client may begin
 
-	feed     *node.Feed
-	view     *view // of the node's loop
-	session  session
-	will     will
-	inbound  inbound
-	outbound outbound
+	warnedOfResponseTopic bool // Only the reader goroutine accesses this field.
+
+	feed *node.Feed
+	view *view // of the node's loop
+
+	// Each of these parts has its own state and methods.
+	input         input
+	acks          acknowledger
+	outbound      outbound
+	session       session
+	will          will
+	shares        shares
+	foreignBridge foreignBridge
 
 	filterCount         atomic.Int64
 	sharedCount         atomic.Int64 // shared subscriptions among those
@@ -77,19 +80,20 @@ type client struct {
 func (s *Server) serve(k socket) {
 	c := &client{server: s, socket: k, began: time.Now(), version: packet.V311, maxPacket: math.MaxUint32, done: make(chan struct{})}
 	c.ctx, c.end = context.WithCancelCause(s.ctx)
-	c.superseded, c.supersede = context.WithCancelCause(context.Background())
 	c.out.conn = k.Conn
 	c.out.counts = &s.counts.out
-	c.inbound.socket = quickio.ReaderOf(k.Conn)
 	c.out.quick.Attach(k.Conn)
 	c.out.written.L = &c.out.mu
 	c.out.stalled = func() {
 		c.end(refuse(causeStalled, 0, "the client has not read its messages for %v", stallFor))
 	}
-	c.inbound.init(c)
+	c.input.init(c)
+	c.acks.init(c)
 	c.outbound.init(c.ctx)
-	c.session.lock = make(chan struct{}, 1)
-	c.will.lock = make(chan struct{}, 1)
+	c.session.init(c)
+	c.will.init(c)
+	c.shares.init(c)
+	c.foreignBridge.client = c
 
 	hungUp := make(chan struct{})
 	context.AfterFunc(c.ctx, func() {
@@ -99,18 +103,18 @@ func (s *Server) serve(k socket) {
 	err := c.connect()
 	if err == nil {
 		c.startBacklogs()
-		c.tendMembers()
+		c.shares.update()
 		s.wg.Go(c.deliver)
 		err = c.receive()
 	}
-	c.inbound.ended.Store(true)
+	c.input.ended.Store(true)
 	c.end(err)
 	if r, ok := errors.AsType[*refusal](context.Cause(c.ctx)); ok {
 		c.refused(r)
 	}
 	c.finish()
 	<-hungUp
-	s.greeting.remove(k.raw)
+	s.pendingLogins.remove(k.raw)
 }
 
 // hangUp tells the client why its connection ends, and closes that.
@@ -118,16 +122,16 @@ func (c *client) hangUp() {
 	c.outbound.wake()
 	r, refused := errors.AsType[*refusal](context.Cause(c.ctx))
 	if r == errStopping {
-		c.publishWill() // first, or it could follow what the client says at its next peer
+		c.will.publish() // first, or it could follow what the client says at its next peer
 	}
-	abort := time.AfterFunc(partWithin, func() { _ = c.socket.raw.Close() })
+	abort := time.AfterFunc(lastPacketWithin, func() { _ = c.socket.raw.Close() })
 	defer abort.Stop()
 	if refused && r.reason.Failed() && c.accepted.Load() && c.version == packet.V5 {
 		c.answer(&packet.Packet{Type: packet.Disconnect}, r)
 	}
 	c.out.flush(0)
 	// To close a socket with unread bytes resets the connection, and the client may then not get the reason.
-	if half, ok := c.socket.Conn.(interface{ CloseWrite() error }); ok && refused && c.inbound.ended.Load() && half.CloseWrite() == nil {
+	if half, ok := c.socket.Conn.(interface{ CloseWrite() error }); ok && refused && c.input.ended.Load() && half.CloseWrite() == nil {
 		_, _ = io.Copy(io.Discard, c.socket.Conn) // it ends at the latest with abort
 	}
 	_ = c.socket.Close() // nothing is left to be done about an error
@@ -137,10 +141,10 @@ func (c *client) hangUp() {
 // finish leaves the session and the will to the mesh.
 func (c *client) finish() {
 	if c.accepted.Load() {
-		c.closeSession()
+		c.session.close()
 	}
-	if c.accepted.Load() && c.bridge.is {
-		c.closeLedger()
+	if c.accepted.Load() && c.foreignBridge.detected {
+		c.foreignBridge.closeLedger()
 	}
 	if c.feed != nil {
 		c.feed.Close()
@@ -149,27 +153,27 @@ func (c *client) finish() {
 	c.dropBacklogs(func(*backlog) bool { return true })
 	c.takeFilters(new(sessions.Record))
 	<-c.session.lock
-	c.awaitWillDelay()
-	c.publishWill()
+	c.will.awaitDelay()
+	c.will.publish()
 	if c.release != nil {
 		c.release()
 	}
 	c.server.remove(c)
-	c.supersede(nil)
+	c.will.supersede(nil)
 	close(c.done)
 }
 
 // dismiss ends the connection without a will.
 func (c *client) dismiss(why *refusal) {
-	c.supersede(nil)
+	c.will.supersede(nil)
 	c.end(why)
 }
 
 // yield ends the connection for a later one at this peer, which waits for the will. A delayed one is cancelled, unless the
 // session ends (section 3.1.4).
 func (c *client) yield(cleanStart bool) {
-	if c.willDelay() == 0 || cleanStart {
-		c.supersede(errTakenOver)
+	if c.will.delay() == 0 || cleanStart {
+		c.will.supersede(errTakenOver)
 	}
 	c.dismiss(errTakenOver)
 	<-c.done
@@ -180,7 +184,7 @@ func (c *client) answer(p *packet.Packet, r *refusal) {
 	if r != nil {
 		p.Reason = r.reason
 	}
-	mayExplain := !c.terse || p.Type == packet.Connack || p.Type == packet.Disconnect
+	mayExplain := !c.noProblemInfo || p.Type == packet.Connack || p.Type == packet.Disconnect
 	if r != nil && mayExplain {
 		explained := *p
 		explained.Properties = r.properties()

@@ -78,7 +78,7 @@ func (b *Bridge) recordRun(ctx context.Context) error {
 
 // watchForClone reports a loss if a clone has taken the last events of the session. The verdict on another peer of this site may
 // have to wait, because that peer may be switched off, or may have had the bridge on the other side of a partition.
-func (c *connection) watchForClone(wg *sync.WaitGroup) {
+func (c *bridgeConnection) watchForClone(wg *sync.WaitGroup) {
 	reader, named := lineage.Parse(userText(c.line.connack.Properties, lineageProperty))
 	if !named || c.judgeReader(reader) {
 		return
@@ -93,7 +93,7 @@ func (c *connection) watchForClone(wg *sync.WaitGroup) {
 }
 
 // judgeReader reports whether it has reached a verdict.
-func (c *connection) judgeReader(reader lineage.Lineage) (decided bool) {
+func (c *bridgeConnection) judgeReader(reader lineage.Lineage) (decided bool) {
 	b := c.bridge
 	recorded, err := b.gate.recordedLineages(c.ctx, reader.Folder)
 	if err != nil {
@@ -104,7 +104,7 @@ func (c *connection) judgeReader(reader lineage.Lineage) (decided bool) {
 		return verdict == lineage.Own
 	}
 	// The far end names the clone until this site has acknowledged an event. So the mark outlasts a reconnect or a restart.
-	c.inlet.cloned.Store(true)
+	c.ingress.cloned.Store(true)
 	if b.reportedClone != reader.String() {
 		b.reportedClone = reader.String()
 		b.report.miss("from", bridging.Loss{Gap: true}, cloneRemedy)

@@ -24,13 +24,13 @@ const (
 
 // connect reads CONNECT, and answers it.
 func (c *client) connect() error {
-	c.inbound.deadline = c.began.Add(connectWithin)
-	if err := c.socket.handshake(c.ctx, c.inbound.deadline); err != nil {
+	c.input.deadline = c.began.Add(connectWithin)
+	if err := c.socket.handshake(c.ctx, c.input.deadline); err != nil {
 		return err
 	}
-	_ = c.socket.SetReadDeadline(c.inbound.deadline) // it fails only if Read does
+	_ = c.socket.SetReadDeadline(c.input.deadline) // it fails only if Read does
 	var p packet.Packet
-	err := c.read(&p)
+	err := c.input.read(&p)
 	if p.Login != nil {
 		c.version = p.Login.Version
 	}
@@ -39,7 +39,7 @@ func (c *client) connect() error {
 		return refuse(causeMalformed, 0, "the first packet is not CONNECT: is this an MQTT client, and does it use the right transport?")
 	case err != nil && p.Type != packet.Connect:
 		return err
-	case c.gaveUp():
+	case c.input.isAbandoned():
 		return errBroken
 	}
 	connack := packet.Packet{Type: packet.Connack}
@@ -53,15 +53,15 @@ func (c *client) connect() error {
 		}
 		return r
 	}
-	if c.bridge.is {
-		c.openLedger()
+	if c.foreignBridge.detected {
+		c.foreignBridge.openLedger()
 	}
-	c.openWill()
+	c.will.open()
 	c.answer(&connack, nil)
 	c.accepted.Store(true)
 	c.server.counts.accepted.Add(1)
 	c.server.log.Debug("MQTT: a client has connected", "client", c.id, "user", c.user, "session_present", connack.Present)
-	c.inbound.open(c)
+	c.input.open()
 	return nil
 }
 
@@ -81,7 +81,7 @@ func (c *client) open(p, connack *packet.Packet) error {
 		return err
 	}
 	c.applyAccess()
-	if err := c.takeWill(p.Login.Will); err != nil {
+	if err := c.will.accept(p.Login.Will); err != nil {
 		return err
 	}
 	select {
@@ -100,7 +100,7 @@ func (c *client) open(p, connack *packet.Packet) error {
 	if err != nil {
 		return err
 	}
-	s.greeting.remove(c.socket.raw)
+	s.pendingLogins.remove(c.socket.raw)
 	c.applyAccess() // a file may have changed before the server knew of the client
 	if previous != nil {
 		previous.yield(p.Login.Clean)
@@ -114,7 +114,7 @@ func (c *client) open(p, connack *packet.Packet) error {
 	if c.ctx.Err() != nil {
 		return context.Cause(c.ctx)
 	}
-	if connack.Present, err = c.openSession(p.Login); err != nil {
+	if connack.Present, err = c.session.open(p.Login); err != nil {
 		return unavailable(err)
 	}
 	if c.outbound.farEnd != nil {
@@ -138,10 +138,10 @@ func unavailable(err error) *refusal {
 func (c *client) takeLogin(p *packet.Packet) error {
 	l := p.Login
 	c.maxPacket = p.Properties.Number(packet.MaximumPacketSize, math.MaxUint32)
-	c.terse = p.Properties.Number(packet.RequestProblemInfo, 1) == 0
+	c.noProblemInfo = p.Properties.Number(packet.RequestProblemInfo, 1) == 0
 	c.outbound.window = min(int(p.Properties.Number(packet.ReceiveMaximum, maxInFlight)), cmp.Or(c.server.cfg.InFlight, defaultInFlight))
-	c.outbound.memberWindow = min(int(p.Properties.Number(packet.ReceiveMaximum, defaultMemberWindow)), c.outbound.window)
-	c.bridge.is = isBridge(l)
+	c.shares.window = min(int(p.Properties.Number(packet.ReceiveMaximum, defaultMemberWindow)), c.outbound.window)
+	c.foreignBridge.detected = isBridge(l)
 	c.keepAlive = time.Duration(l.KeepAlive) * time.Second * 3 / 2 // section 3.1.2.10
 	c.session.setExpiry(p)
 	_, enhanced := p.Properties.Find(packet.AuthMethod)

@@ -28,8 +28,8 @@ const (
 	noticeTopic = ownLevel + "/missed"
 )
 
-// comparedAtOnce bounds the values that a comparison takes from the table in one turn of the loop.
-const comparedAtOnce = 256
+// comparisonBatch bounds the values that a comparison takes from the table in one turn of the loop.
+const comparisonBatch = 256
 
 func userProperty(key, text string) packet.Property {
 	return packet.Property{ID: packet.UserProperty, Key: key, Text: text}
@@ -51,9 +51,9 @@ type route struct {
 	far  string // that of the other; empty if it is a foreign broker
 }
 
-// circles reports whether a message must stay: it has left this site before, or the other one. One that an ordinary client has
+// wouldLoop reports whether a message must stay: it has left this site before, or the other one. One that an ordinary client has
 // brought back, such as another broker's bridge, has its trail in an ordinary header.
-func (s *gate) circles(m *node.Message, r route) bool {
+func (s *gate) wouldLoop(m *node.Message, r route) bool {
 	for _, h := range m.Headers {
 		if h.Key != crossing.Header && h.Key != fromProperty {
 			continue
@@ -123,7 +123,7 @@ func (s *gate) compare(c *comparison, crosses func(topic string) bool) (list []n
 			switch {
 			case v.Revision > c.until:
 				return
-			case len(list) == comparedAtOnce:
+			case len(list) == comparisonBatch:
 				after = v.Revision - 1
 				return
 			case !v.Replaced && crosses(v.Topic):

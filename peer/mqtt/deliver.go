@@ -95,7 +95,7 @@ func (s *sender) grantsOf(r *retained, m *node.Message) (list []grant) {
 	s.outbound.mu.Lock()
 	defer s.outbound.mu.Unlock()
 	r.filters.matching(m.Topic, func(sub *subscription) {
-		if s.bridge.is && s.isEcho(sub, m) { // its broker may have a newer one
+		if s.foreignBridge.detected && s.isEcho(sub, m) { // its broker may have a newer one
 			return
 		}
 		if r.each || len(list) == 0 {
@@ -149,8 +149,8 @@ func (s *sender) send(m *node.Message, g grant, from *node.Feed) {
 	if wanted {
 		sent, full = s.emit(&p, m, g.ids)
 	}
-	if sent && s.bridge.is {
-		s.bridge.noteSent(&p, m, !atStart)
+	if sent && s.foreignBridge.detected {
+		s.foreignBridge.noteSent(&p, m, !atStart)
 	}
 	if s.job != nil {
 		o.trackJob(p.ID, s.job)
@@ -299,7 +299,7 @@ func (s *sender) noteLosses() {
 	if s.filterCount.Load() == s.sharedCount.Load() {
 		return
 	}
-	s.tellLosses(newlyMissed, newGaps)
+	s.reportLosses(newlyMissed, newGaps)
 	if newGaps == 0 || acquire(s.ctx, s.session.lock) != nil {
 		return
 	}
@@ -309,7 +309,7 @@ func (s *sender) noteLosses() {
 	}
 }
 
-func (s *sender) tellLosses(newlyMissed, newGaps uint64) {
+func (s *sender) reportLosses(newlyMissed, newGaps uint64) {
 	s.missed += newlyMissed
 	s.gap = s.gap || newGaps > 0
 	if s.outbound.farEnd != nil {

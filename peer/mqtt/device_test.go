@@ -59,7 +59,7 @@ func as(user, password string) option {
 // socket opens a connection on which nothing has been said.
 func (p *peer) socket() net.Conn {
 	ours, theirs := net.Pipe()
-	p.server.greet(theirs)
+	p.server.addPendingLogin(theirs)
 	p.server.wg.Go(func() { p.server.serve(socket{Conn: theirs, raw: theirs, transport: overTCP}) })
 	p.lan.t.Cleanup(func() { _ = ours.Close() })
 	return ours

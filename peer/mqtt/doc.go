@@ -31,10 +31,10 @@
 //	session.go, save.go       a persistent session, and its record
 //	will.go, show.go          the wills of this peer's clients, and those of other peers'
 //	records.go, upkeep.go     the other peers' records, and the removal of what has expired
-//	bridge.go                 another broker's bridge
+//	foreign_bridge.go         another broker's bridge
 //	older.go                  what servers of release 0.4.0 need
 //	bridge_*.go               a peer's own bridge to another site; far_end.go is the server's side of it
-//	cross.go, inlet.go        a message as it leaves a site, and as it enters one; site.go has the site's names
+//	cross.go, site_ingress.go a message as it leaves a site, and as it enters one; site.go has the site's names
 //	outdated.go               the repair of a bridged value that has lost to an older one; bridge_late.go does that at a foreign broker
 //	clones.go                 the warning that a clone of a data folder has taken a site's events
 //

@@ -23,9 +23,9 @@ const saveAfter = bridging.MaxWindow / 2
 // farEnd is what the server keeps for a client that is the bridge of another site.
 type farEnd struct {
 	route
-	names  []string // all of the other site
-	inlet  inlet
-	reader lastReader
+	names   []string // all of the other site
+	ingress siteIngress
+	reader  lastReader
 
 	acknowledged atomic.Uint64 // by the bridge
 
@@ -78,13 +78,13 @@ func (c *client) openFarEnd(connect, connack *packet.Packet) error {
 	c.connection.Site = far
 	connack.Properties = append(connack.Properties, userProperty(siteProperty, here))
 	c.outbound.window = min(int(connect.Properties.Number(packet.ReceiveMaximum, maxInFlight)), bridging.MaxWindow)
-	f.inlet = inlet{
+	f.ingress = siteIngress{
 		gate: s.gate, bridge: c.user + "\x00" + c.id, client: c.id, out: &c.out, counts: &s.crossings, postOf: c.postOf,
 		refused: func(_ string, r *refusal) { c.refused(r) },
 		missed:  func(loss bridging.Loss) { c.bridgeMissed("from", loss) },
 	}
-	f.inlet.order.reconnect = c.end
-	f.inlet.start(c.ctx, &s.wg, c.end)
+	f.ingress.order.reconnect = c.end
+	f.ingress.start(c.ctx, &s.wg, c.end)
 	c.outbound.farEnd = f
 	return nil
 }
@@ -97,17 +97,17 @@ func (s *Server) hasOtherSite(c *client, names []string) bool {
 	return slices.ContainsFunc(s.roster[c.connection.Client()], isOther)
 }
 
-// claimSession notes which site has a bridge's session, and since when. Another name may be that of the same site without its disks,
+// claimForSite notes which site has a bridge's session, and since when. Another name may be that of the same site without its disks,
 // so it inherits what waits. If the earlier one returns, it finds another time than the one that it knows.
-func (c *client) claimSession(r *sessions.Record) {
-	f := c.outbound.farEnd
+func (s *session) claimForSite(r *sessions.Record) {
+	f := s.client.outbound.farEnd
 	switch {
 	case f == nil:
 	case r != nil && slices.Contains(f.names, r.Site):
-		c.session.siteSince = r.SiteSince
+		s.siteSince = r.SiteSince
 		f.reader.prior = r.SiteReader
 	default:
-		c.session.siteSince = c.connection.Since
+		s.siteSince = s.client.connection.Since
 	}
 }
 
@@ -124,7 +124,7 @@ func (c *client) onCrossing(p *packet.Packet) error {
 	if p.Topic != noticeTopic {
 		c.received.Add(1)
 	}
-	return c.outbound.farEnd.inlet.take(c.ctx, p, c.checkTopic(p.Topic))
+	return c.outbound.farEnd.ingress.take(c.ctx, p, c.checkTopic(p.Topic))
 }
 
 // checkReadable tells a bridge of a filter that the ACL does not wholly allow. It is granted, so that what is withheld is counted.
@@ -163,7 +163,7 @@ func (s *sender) mayCross(m *node.Message) bool {
 	if m.Seq == 0 || header(m, headerShown) != "" && m.Version() == "" {
 		return false
 	}
-	if s.server.circles(m, s.outbound.farEnd.route) {
+	if s.server.wouldLoop(m, s.outbound.farEnd.route) {
 		s.server.crossings.looped.Add(1)
 		return false
 	}
@@ -178,8 +178,8 @@ func (s *sender) tendFarEnd() {
 	due := f.due
 	f.due = false
 	o.mu.Unlock()
-	untold := s.missed > 0 || s.gap
-	if !due && !untold && f.waiting.done() {
+	unreported := s.missed > 0 || s.gap
+	if !due && !unreported && f.waiting.done() {
 		return
 	}
 	wasAtEnd := f.atEnd && !due
@@ -193,7 +193,7 @@ func (s *sender) tendFarEnd() {
 			idle = f.atEnd && r.Queued() == 0
 		})
 	})
-	if idle && untold {
+	if idle && unreported {
 		notice := packet.Packet{Type: packet.Publish, Topic: noticeTopic, Properties: packet.Properties{userProperty(missedProperty, missedText(s.missed, s.gap))}}
 		s.out.add(&notice, s.version, s.maxPacket)
 		s.missed = 0

@@ -144,7 +144,7 @@ func (s *Server) rereadFiles() {
 		for _, c := range s.allClients() {
 			c.applyAccess()
 			if c.accepted.Load() {
-				c.tendMembers()
+				c.shares.update()
 			}
 		}
 	}

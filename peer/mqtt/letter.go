@@ -25,10 +25,10 @@ func (s *gate) postLetter(ctx context.Context, topic string, f deadletter.Failur
 	letter, _ := f.Letter(topic)
 	if len(letter.Text) < len(f.Message.Text) {
 		// The parts are stored under the event's own topic, where readers look for them after a replay.
-		if err := acquire(ctx, s.parting); err != nil {
+		if err := acquire(ctx, s.partsLock); err != nil {
 			return sent{}, err
 		}
-		defer func() { <-s.parting }()
+		defer func() { <-s.partsLock }()
 		whole := write{Post: f.Message}
 		whole.Keep = false
 		manifest, receipts, err := s.postParts(ctx, whole)

@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// maxGreeting bounds the connections that have not logged in. At the limit the oldest is closed, so that silent ones lock
+	// maxPendingLogins bounds the connections that have not logged in. At the limit the oldest is closed, so that silent ones lock
 	// nobody out.
-	maxGreeting = maxClients
+	maxPendingLogins = maxClients
 	// acceptRetry is the pause after an error of a listener, such as a lack of file descriptors.
 	acceptRetry = 100 * time.Millisecond
 )
@@ -73,7 +73,7 @@ func (s *Server) accept(l net.Listener, transport string) {
 			sleep(s.ctx, acceptRetry)
 			continue
 		}
-		s.greet(rawOf(conn))
+		s.addPendingLogin(rawOf(conn))
 		s.wg.Go(func() { s.serve(socket{Conn: conn, raw: rawOf(conn), transport: transport}) })
 	}
 }
@@ -100,25 +100,25 @@ func (k socket) handshake(ctx context.Context, by time.Time) error {
 	return refuse(causeTLS, 0, "%v; the client must speak TLS 1.2 or later, and trust the certificate", err)
 }
 
-// greeting is the connections that have not logged in, the oldest first.
-type greeting struct {
+// pendingLogins is the connections that have not logged in, the oldest first.
+type pendingLogins struct {
 	mu    sync.Mutex
 	conns []net.Conn
 }
 
-func (s *Server) greet(raw net.Conn) {
-	g := &s.greeting
+func (s *Server) addPendingLogin(raw net.Conn) {
+	g := &s.pendingLogins
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if len(g.conns) >= maxGreeting {
-		s.refused(refuse(causeBusy, 0, "%d connections have not logged in, so the oldest is closed", maxGreeting), "addr", g.conns[0].RemoteAddr().String())
+	if len(g.conns) >= maxPendingLogins {
+		s.refused(refuse(causeBusy, 0, "%d connections have not logged in, so the oldest is closed", maxPendingLogins), "addr", g.conns[0].RemoteAddr().String())
 		_ = g.conns[0].Close() // its goroutine ends with that
 		g.conns = slices.Delete(g.conns, 0, 1)
 	}
 	g.conns = append(g.conns, raw)
 }
 
-func (g *greeting) remove(raw net.Conn) {
+func (g *pendingLogins) remove(raw net.Conn) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if i := slices.Index(g.conns, raw); i >= 0 {

@@ -54,7 +54,8 @@ type job struct {
 	finished      bool
 }
 
-func (c *client) startMember(text string) *member {
+func (sh *shares) startMember(text string) *member {
+	c := sh.client
 	topics, _ := topicsOf(text) // SUBSCRIBE has checked it
 	ctx, leave := context.WithCancel(c.ctx)
 	m := &member{client: c, group: text, topics: topics, leave: leave, joined: make(chan struct{}), confirmed: make(chan struct{}, 1)}
@@ -62,16 +63,16 @@ func (c *client) startMember(text string) *member {
 	return m
 }
 
-// patience is how long the client may have jobs and acknowledge none. MQTT has no packet for "still working", so the client sets
+// ackTimeout is how long the client may have jobs and acknowledge none. MQTT has no packet for "still working", so the client sets
 // this by its keep-alive. That is also all the time that a handler has if it blocks its library.
-func (c *client) patience() time.Duration { return max(c.keepAlive, group.DefaultPatience) }
+func (sh *shares) ackTimeout() time.Duration { return max(sh.client.keepAlive, group.DefaultPatience) }
 
 func (m *member) run(ctx context.Context) {
 	c := m.client
 	defer c.server.members.Add(-1)
 	w, err := m.join(ctx, c.server.members.Add(1))
 	if err != nil {
-		c.refuseMember(ctx, m, refusalOf(err))
+		c.shares.refuseMember(ctx, m, refusalOf(err))
 		close(m.joined)
 		return
 	}
@@ -85,7 +86,7 @@ func (m *member) run(ctx context.Context) {
 	switch err := m.deliver(ctx, w); {
 	case errors.Is(err, node.ErrMemberSilent):
 		c.end(refuse(causeStalled, packet.Administrative,
-			"the client has acknowledged no message of %.64q for %v, so other members get them: for longer jobs, raise its keep-alive", m.group, c.patience()))
+			"the client has acknowledged no message of %.64q for %v, so other members get them: for longer jobs, raise its keep-alive", m.group, c.shares.ackTimeout()))
 	case err != nil && ctx.Err() == nil:
 		c.end(refusalOf(err))
 	default:
@@ -101,7 +102,7 @@ func (m *member) join(ctx context.Context, count int64) (*node.Worker, error) {
 	c := m.client
 	w, err := c.server.node.Join(ctx, node.GroupOptions{
 		Name: m.group, Topics: []string{m.topics.String()}, Share: true, Temporary: !c.session.persistent,
-		Window: c.outbound.memberWindow, Patience: c.patience(), Label: c.id,
+		Window: c.shares.window, Patience: c.shares.ackTimeout(), Label: c.id,
 	})
 	if err != nil {
 		return nil, err
@@ -126,7 +127,7 @@ func (m *member) deliver(ctx context.Context, w *node.Worker) error {
 			return err
 		}
 		if missed, gaps := w.Lost(); missed != toldMissed || gaps != toldGaps {
-			s.tellLosses(missed-toldMissed, gaps-toldGaps)
+			s.reportLosses(missed-toldMissed, gaps-toldGaps)
 			toldMissed = missed
 			toldGaps = gaps
 		}
@@ -229,7 +230,7 @@ func (m *member) drain() {
 	for m.hasJobs() {
 		select {
 		case <-m.confirmed:
-		case <-time.After(m.client.patience()):
+		case <-time.After(m.client.shares.ackTimeout()):
 			return
 		case <-m.client.ctx.Done():
 			return

@@ -25,7 +25,6 @@ const (
 type outbound struct {
 	farEnd        *farEnd                // nil unless the client is the bridge of another site
 	window        int                    // how many messages may be in flight
-	memberWindow  int                    // how many of them each shared subscription may have
 	endsAtConnect map[wire.Origin]uint64 // of a session that resumes: the last message of each publisher then
 
 	mu      sync.Mutex
@@ -36,9 +35,6 @@ type outbound struct {
 	backlogs     []*backlog      // likewise
 	overlap      map[string]bool // the IDs of messages that two feeds may bring
 	overlapUntil sessions.Second // none of which was sent later
-
-	members []*member     // of its shared subscriptions
-	suspect chan struct{} // holds a value while one of those has a suspect in flight: see poison.go
 
 	barriers      []*barrier
 	retained      []*retained // wait to be sent, before any message that the feed gives later
@@ -68,7 +64,6 @@ type flight struct {
 
 func (o *outbound) init(ctx context.Context) {
 	o.changed.L = &o.mu
-	o.suspect = make(chan struct{}, 1)
 	o.waiting, o.interrupt = context.WithCancel(ctx)
 }
 
@@ -139,8 +134,8 @@ func (o *outbound) savedFlights() []sessions.Flight {
 	return list
 }
 
-// owesRetained reports whether retained messages wait, or are in flight.
-func (o *outbound) owesRetained() bool {
+// hasRetainedPending reports whether retained messages wait, or are in flight.
+func (o *outbound) hasRetainedPending() bool {
 	return o.retainedCount > 0 || slices.ContainsFunc(o.flights, func(f flight) bool { return f.feed == nil && f.job == nil && f.id != 0 })
 }
 
@@ -192,7 +187,7 @@ func (o *outbound) trackJob(id uint16, j *job) {
 
 func (c *client) onPuback(id uint16) {
 	c.noteReader(id)
-	j, oldest := c.outbound.land(id)
+	j, oldest := c.outbound.endFlight(id)
 	if f := c.outbound.farEnd; f != nil && f.acknowledged.Add(1)%saveAfter == 0 {
 		c.session.unsaved.Store(true)
 	}
@@ -200,12 +195,12 @@ func (c *client) onPuback(id uint16) {
 		j.member.finish(j)
 	}
 	if oldest {
-		c.vouch()
+		c.shares.reportAlive()
 	}
 }
 
-// land ends a flight. It returns its job, if it has one, and whether it was the oldest flight.
-func (o *outbound) land(id uint16) (j *job, oldest bool) {
+// endFlight ends a flight. It returns its job, if it has one, and whether it was the oldest flight.
+func (o *outbound) endFlight(id uint16) (j *job, oldest bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	i := slices.IndexFunc(o.flights, func(f flight) bool { return f.id == id })

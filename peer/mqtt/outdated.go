@@ -32,7 +32,7 @@ type valueOrder struct {
 
 // orderByConnection prepares the inlet for the values of a foreign broker. The number of the connection is the version of a record
 // that each connection replaces, so it grows after a failover even if the new peer's clock is behind.
-func (in *inlet) orderByConnection(ctx context.Context) {
+func (in *siteIngress) orderByConnection(ctx context.Context) {
 	s := in.gate
 	topic := bridgeTopics + sessions.Hash(in.bridge) + "/connection"
 	s.onLoop(func(now time.Time) {
@@ -43,7 +43,7 @@ func (in *inlet) orderByConnection(ctx context.Context) {
 }
 
 // inOrder adds the order of the writing site to the retention of an incoming message.
-func (in *inlet) inOrder(r retention, topic string, a *arrival) retention {
+func (in *siteIngress) inOrder(r retention, topic string, a *arrival) retention {
 	if in.order.writer.Client != 0 {
 		in.order.writer.Count++
 		r.writer = in.order.writer

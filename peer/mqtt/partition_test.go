@@ -213,9 +213,9 @@ func TestAConnectThatWaitedAtAPausedPeerTakesNobodyOver(t *testing.T) {
 	withLAN(t, 2, func(l *lan) {
 		paused, moved := l.peers[0], l.peers[1].connect("plug")
 		time.Sleep(time.Second)
-		paused.server.pulse.mu.Lock()
-		paused.server.pulse.last = time.Now().Add(-time.Minute)
-		paused.server.pulse.mu.Unlock()
+		paused.server.pauseDetector.mu.Lock()
+		paused.server.pauseDetector.last = time.Now().Add(-time.Minute)
+		paused.server.pauseDetector.mu.Unlock()
 		conn := paused.socket()
 		_, err := conn.Write(packet.Append(nil, connectPacket("plug"), packet.V5))
 		must(l.t, errors.Join(err, conn.Close()))

@@ -50,10 +50,10 @@ func (s *gate) send(ctx context.Context, w write, r *retention) (sent, error) {
 		return sent{head: receipt}, err
 	}
 	// One at a time, so that the parts of two payloads do not mix.
-	if err := acquire(ctx, s.parting); err != nil {
+	if err := acquire(ctx, s.partsLock); err != nil {
 		return sent{}, err
 	}
-	defer func() { <-s.parting }()
+	defer func() { <-s.partsLock }()
 	count := partCount(w.Text)
 	if r != nil {
 		r.parts = count

@@ -15,14 +15,14 @@ const (
 	hangUpWithin = 100 * time.Millisecond
 )
 
-// pulse notices pauses.
-type pulse struct {
+// pauseDetector notices pauses.
+type pauseDetector struct {
 	mu            sync.Mutex
 	last, resumed time.Time
 }
 
 // beat reports whether the server has just been paused. Each tick calls it.
-func (p *pulse) beat() (paused bool) {
+func (p *pauseDetector) beat() (paused bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := time.Now()
@@ -33,11 +33,12 @@ func (p *pulse) beat() (paused bool) {
 	return now.Sub(p.resumed) < pausedAfter
 }
 
-// gaveUp reports whether a client has sent only CONNECT to a paused server, and hung up. The other transports cannot get so far.
-func (c *client) gaveUp() bool {
-	if c.socket.transport != overTCP || !c.server.pulse.beat() {
+// isAbandoned reports whether a client has sent only CONNECT to a paused server, and hung up. The other transports cannot get so far.
+func (in *input) isAbandoned() bool {
+	c := in.client
+	if c.socket.transport != overTCP || !c.server.pauseDetector.beat() {
 		return false
 	}
 	_ = c.socket.SetReadDeadline(time.Now().Add(hangUpWithin)) // it fails only if Read does
-	return isHangUp(c.inbound.reader.Peek())
+	return isHangUp(in.reader.Peek())
 }

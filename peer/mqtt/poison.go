@@ -68,12 +68,12 @@ func (m *member) sendSuspect(ctx context.Context, s *sender, suspect []node.Mess
 		return false, err
 	}
 	if crashes >= s.server.maxAttempts() {
-		return true, m.giveUp(ctx, m.begin(), &suspect[0], crashes)
+		return true, m.deadLetter(ctx, m.begin(), &suspect[0], crashes)
 	}
 	// The patience of the member that has the other suspect bounds this wait.
 	for taken := false; !taken; {
 		select {
-		case s.outbound.suspect <- struct{}{}:
+		case s.shares.suspect <- struct{}{}:
 			taken = true
 		case <-time.After(tick):
 			m.worker.Load().Alive()
@@ -83,7 +83,7 @@ func (m *member) sendSuspect(ctx context.Context, s *sender, suspect []node.Mess
 	}
 	defer func() {
 		if !errors.Is(err, node.ErrMemberSilent) { // The connection is about to end, and that must count against no other suspect.
-			<-s.outbound.suspect
+			<-s.shares.suspect
 		}
 	}()
 	if whole := m.sendJobs(ctx, s, suspect); !whole {
@@ -94,7 +94,7 @@ func (m *member) sendSuspect(ctx context.Context, s *sender, suspect []node.Mess
 		// A group of clean sessions may end with this member. After an error, the crash is counted and the next member writes the letter.
 		last, cancel := context.WithTimeout(s.server.ctx, finishWithin)
 		defer cancel()
-		_ = m.giveUp(last, s.job, &suspect[0], crashes+1)
+		_ = m.deadLetter(last, s.job, &suspect[0], crashes+1)
 	}
 	return true, err
 }
@@ -113,8 +113,8 @@ func (m *member) awaitJobs(ctx context.Context) (err error) {
 	return err
 }
 
-// giveUp stores a message as a dead letter, and then finishes its job. While the letter cannot be stored, the member's later messages wait.
-func (m *member) giveUp(ctx context.Context, j *job, message *node.Message, crashes int) error {
+// deadLetter stores a message as a dead letter, and then finishes its job. While the letter cannot be stored, the member's later messages wait.
+func (m *member) deadLetter(ctx context.Context, j *job, message *node.Message, crashes int) error {
 	c, w := m.client, m.worker.Load()
 	failure := deadletter.Failure{
 		Message: c.server.postFrom(message), ID: message.ID(), Attempts: crashes,

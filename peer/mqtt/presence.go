@@ -104,7 +104,7 @@ func (s *Server) followPresence() {
 func (s *Server) takePresent(tokens []node.Token) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.sighted = true
+	s.rosterLoaded = true
 	clear(s.roster)
 	clear(s.older)
 	for _, t := range tokens {

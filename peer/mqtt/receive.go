@@ -2,13 +2,8 @@ package mqtt
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"strings"
-	"sync"
-	"sync/atomic"
-	"time"
 
 	"hearsay/internal/core/mqtt/dating"
 	"hearsay/internal/core/mqtt/incoming"
@@ -19,80 +14,6 @@ import (
 	"hearsay/peer/node"
 )
 
-// inbound is what the reader of a client keeps.
-type inbound struct {
-	reader   packet.Reader
-	socket   io.Reader
-	warned   bool        // of a Response Topic
-	deadline time.Time   // of the present read; zero if there is none
-	ended    atomic.Bool // the reader reads no more
-
-	lateSubacks chan struct{} // holds a value for each SUBACK that waits for a group
-	vouchedAt   time.Time     // when its members last got a sign
-
-	mu       sync.Mutex
-	synced   sync.Cond
-	unsynced []acknowledgement
-	syncing  bool // a goroutine sees to them
-
-	diskFails  bool // they wait for a disk that works
-	unanswered bool // some were dropped meanwhile
-
-	unreleased map[uint16]unreleased
-}
-
-func (in *inbound) init(c *client) {
-	in.reader = packet.Reader{From: c, Limit: maxConnect}
-	in.synced.L = &in.mu
-}
-
-// open lifts the limits of CONNECT.
-func (in *inbound) open(c *client) {
-	in.reader.Version = c.version
-	in.reader.Limit = c.server.maxPacket
-	in.reader.Skips = c.bridge.is
-	in.deadline = time.Time{}
-	_ = c.socket.SetReadDeadline(in.deadline) // it fails only if Read does
-}
-
-// Read is for the packet.Reader, which calls it when it has no whole packet left. So the answers to many go out together.
-func (c *client) Read(b []byte) (int, error) {
-	if c.filterCount.Load() > 0 {
-		c.out.flushAside()
-	} else {
-		c.out.flush(writeSize)
-	}
-	if c.keepAlive > 0 {
-		c.inbound.deadline = time.Now().Add(c.keepAlive)
-		_ = c.socket.SetReadDeadline(c.inbound.deadline) // it fails only if Read does
-	}
-	n, err := c.inbound.socket.Read(b)
-	c.server.counts.in.bytes.Add(uint64(n))
-	return n, err
-}
-
-// read reads one packet. The error is a refusal, or errBroken.
-func (c *client) read(p *packet.Packet) error {
-	err := c.inbound.reader.Read(p)
-	if err == nil {
-		c.server.counts.in.packets.Add(1)
-		return nil
-	}
-	if bad, ok := errors.AsType[*packet.Error](err); ok {
-		if bad.Reason == packet.TooLarge && c.accepted.Load() {
-			return tooLarge(bad.Text)
-		}
-		return refusalOf(err)
-	}
-	switch deadline := c.inbound.deadline; {
-	case deadline.IsZero() || time.Now().Before(deadline):
-		return errBroken
-	case c.accepted.Load():
-		return refuse(causeKeepAlive, packet.KeepAliveTimeout, "the client has been silent for %v, one and a half times its keep-alive", c.keepAlive)
-	}
-	return refuse(causeSlowConnect, 0, "CONNECT has not come within %v: is this an MQTT client, and does it use the right transport?", connectWithin)
-}
-
 func tooLarge(text string) *refusal {
 	return refuse(causeTooLarge, packet.TooLarge, "%s: a payload may have 4 MiB, or a sixteenth of --retain-bytes if that is given, and %d MiB at most; raise that on all peers, or send less",
 		text, maxPayload>>20)
@@ -102,7 +23,7 @@ func tooLarge(text string) *refusal {
 func (c *client) receive() (err error) {
 	var p packet.Packet
 	for err == nil && c.ctx.Err() == nil {
-		if err = c.read(&p); err == nil {
+		if err = c.input.read(&p); err == nil {
 			err = c.handle(&p)
 		}
 	}
@@ -110,8 +31,8 @@ func (c *client) receive() (err error) {
 }
 
 func (c *client) handle(p *packet.Packet) error {
-	if c.bridge.is {
-		c.bridge.noteReceived(p)
+	if c.foreignBridge.detected {
+		c.foreignBridge.noteReceived(p)
 	}
 	switch p.Type {
 	case packet.Publish:
@@ -136,10 +57,10 @@ func (c *client) handle(p *packet.Packet) error {
 
 func (c *client) onPublish(p *packet.Packet) error {
 	unfit := checkProperties(p)
-	if size := c.inbound.reader.Skipped; size > 0 {
+	if size := c.input.reader.Skipped; size > 0 {
 		unfit = tooLarge(fmt.Sprintf("the packet has %d bytes, the limit is %d", size, c.server.maxPacket))
 	}
-	if unfit != nil && !c.bridge.is {
+	if unfit != nil && !c.foreignBridge.detected {
 		return unfit
 	}
 	if p.Topic == "" {
@@ -152,7 +73,7 @@ func (c *client) onPublish(p *packet.Packet) error {
 	repeated := false
 	if p.QoS == 2 {
 		a.kind = packet.Pubrec
-		a.receipt, repeated = c.inbound.repeats(p)
+		a.receipt, repeated = c.acks.repeats(p)
 	}
 	if unfit != nil {
 		a.refusal = refuse(unfit.cause, packet.Unacceptable, "%s", unfit.text) // an acknowledgement has fewer reasons
@@ -161,9 +82,9 @@ func (c *client) onPublish(p *packet.Packet) error {
 	}
 	canTell := c.version == packet.V5 && p.QoS > 0
 	if p.QoS == 2 && (a.refusal == nil || !canTell && a.refusal.cause == causeUnretained) {
-		c.inbound.hold(p.ID, unreleased{sum: sessions.Checksum(p.Topic, p.Payload), unsafe: a.receipt})
+		c.acks.hold(p.ID, unreleased{sum: sessions.Checksum(p.Topic, p.Payload), unsafe: a.receipt})
 	}
-	if r := a.refusal; r != nil && c.bridge.is && r.isPermanent() {
+	if r := a.refusal; r != nil && c.foreignBridge.detected && r.isPermanent() {
 		// After the end of the connection, its broker would send the same message first, for ever.
 		c.refused(refuse(r.cause, 0, "a bridge's message on %.64q is passed over: %s", p.Topic, r.text))
 	} else if r != nil {
@@ -178,7 +99,7 @@ func (c *client) onPublish(p *packet.Packet) error {
 		a.refusal = nil
 	}
 	if p.QoS > 0 {
-		c.acknowledge(&a)
+		c.acks.acknowledge(&a)
 	}
 	return nil
 }
@@ -223,8 +144,8 @@ func (c *client) postOf(p *packet.Packet) node.Post {
 			continue
 		}
 		post.Headers[i].Key = headerClientsReplyTo
-		if !c.inbound.warned {
-			c.inbound.warned = true
+		if !c.warnedOfResponseTopic {
+			c.warnedOfResponseTopic = true
 			c.refused(refuse(causeForbidden, 0, "only MQTT clients can answer a request, since its client may not publish to the Response Topic %.64q", h.Value))
 		}
 	}
@@ -235,11 +156,11 @@ func (c *client) publish(p *packet.Packet) (sent, *refusal) {
 	if r := c.checkTopic(p.Topic); r != nil {
 		return sent{}, r
 	}
-	c.awaitMembers(p.Topic)
-	w := write{Post: c.postOf(p), client: c.id, alone: !c.inbound.reader.Buffered()}
+	c.shares.awaitJoined(p.Topic)
+	w := write{Post: c.postOf(p), client: c.id, alone: !c.input.reader.Buffered()}
 	w.parent = parentIn(w.Headers)
 	w.Async = true // its acknowledgement waits for the copies
-	verdict, err := c.judge(p)
+	verdict, err := c.foreignBridge.judge(p)
 	if err != nil {
 		c.end(refusalOf(err))
 		return sent{}, refusalOf(err)
@@ -247,7 +168,7 @@ func (c *client) publish(p *packet.Packet) (sent, *refusal) {
 	if verdict == incoming.Drop || verdict == incoming.Overrule {
 		return sent{}, nil
 	}
-	if (c.bridge.is || c.noLocal.Load() > 0) && verdict != incoming.Echo {
+	if (c.foreignBridge.detected || c.noLocal.Load() > 0) && verdict != incoming.Echo {
 		w.Headers = append(w.Headers, node.Header{Key: headerClient, Value: c.hash})
 	}
 	if w.Keep {
@@ -273,15 +194,15 @@ func (c *client) publish(p *packet.Packet) (sent, *refusal) {
 	if err != nil {
 		return receipt, refusalOf(err)
 	}
-	if c.bridge.is {
-		c.notePublished(p, verdict)
+	if c.foreignBridge.detected {
+		c.foreignBridge.notePublished(p, verdict)
 	}
 	return receipt, nil
 }
 
 func (c *client) onPubrel(id uint16) {
 	pubcomp := packet.Packet{Type: packet.Pubcomp, ID: id}
-	if !c.inbound.release(id) {
+	if !c.acks.release(id) {
 		pubcomp.Reason = packet.IDNotFound
 	}
 	c.answer(&pubcomp, nil)
@@ -295,7 +216,7 @@ func (c *client) onDisconnect(p *packet.Packet) error {
 		c.session.expiry.Store(min(expiry.Number, maxExpiry))
 	}
 	if p.Reason == packet.Success {
-		c.supersede(nil)
+		c.will.supersede(nil)
 	}
 	return errGoodbye
 }

@@ -22,56 +22,55 @@ type unreleased struct {
 }
 
 // repeats reports whether a message of QoS 2 was published before. Its PUBREC then waits for the same copies as the first did.
-func (in *inbound) repeats(p *packet.Packet) (sent, bool) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	u, held := in.unreleased[p.ID]
+func (k *acknowledger) repeats(p *packet.Packet) (sent, bool) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	u, held := k.unreleased[p.ID]
 	earlier := sessions.Received{Sum: u.sum}
 	if u.inherited && !earlier.Repeats(p.Dup, sessions.Checksum(p.Topic, p.Payload)) {
-		delete(in.unreleased, p.ID)
+		delete(k.unreleased, p.ID)
 		return sent{}, false
 	}
 	return u.unsafe, held
 }
 
-func (in *inbound) hold(id uint16, u unreleased) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	if in.unreleased == nil {
-		in.unreleased = map[uint16]unreleased{}
+func (k *acknowledger) hold(id uint16, u unreleased) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.unreleased == nil {
+		k.unreleased = map[uint16]unreleased{}
 	}
-	in.unreleased[id] = u
+	k.unreleased[id] = u
 }
 
 // settle comes before a PUBREC. One that refuses gets no PUBREL, and the client may use its ID again.
-func (in *inbound) settle(id uint16, message node.Receipt, safe bool) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	switch u, held := in.unreleased[id]; {
+func (k *acknowledger) settle(id uint16, message node.Receipt, safe bool) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	switch u, held := k.unreleased[id]; {
 	case !held || u.unsafe.head != message:
 	case safe:
 		u.unsafe = sent{}
-		in.unreleased[id] = u
+		k.unreleased[id] = u
 	default:
-		delete(in.unreleased, id)
+		delete(k.unreleased, id)
 	}
 }
 
 // release takes a PUBREL, and reports whether its ID was held.
-func (in *inbound) release(id uint16) bool {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	_, held := in.unreleased[id]
-	delete(in.unreleased, id)
+func (k *acknowledger) release(id uint16) bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	_, held := k.unreleased[id]
+	delete(k.unreleased, id)
 	return held
 }
 
 // secureReceived waits a moment for copies that are on their way, so that any peer may acknowledge a repeat.
-func (c *client) secureReceived() {
-	in := &c.inbound
-	in.mu.Lock()
-	held := maps.Clone(in.unreleased)
-	in.mu.Unlock()
+func (k *acknowledger) secureReceived() {
+	k.mu.Lock()
+	held := maps.Clone(k.unreleased)
+	k.mu.Unlock()
 	var receipts []node.Receipt
 	for _, u := range held {
 		receipts = u.unsafe.appendTo(receipts)
@@ -79,18 +78,18 @@ func (c *client) secureReceived() {
 	ctx, cancel := context.WithCancel(context.Background()) // a deadline would count as a shortfall
 	defer cancel()
 	defer time.AfterFunc(secureWithin, cancel).Stop()
-	if c.server.node.Await(ctx, receipts...) != nil {
+	if k.client.server.node.Await(ctx, receipts...) != nil {
 		return
 	}
 	for id, u := range held {
-		in.settle(id, u.unsafe.head, true)
+		k.settle(id, u.unsafe.head, true)
 	}
 }
 
-func (in *inbound) savedReceived() (list []sessions.Received) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	for id, u := range in.unreleased {
+func (k *acknowledger) savedReceived() (list []sessions.Received) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for id, u := range k.unreleased {
 		saved := sessions.Received{ID: id, Sum: u.sum}
 		for _, r := range u.unsafe.appendTo(nil) {
 			saved.Unsafe = append(saved.Unsafe, r.ID())
@@ -102,7 +101,7 @@ func (in *inbound) savedReceived() (list []sessions.Received) {
 
 // inherit takes those of the previous connection. Only its publisher can wait for a message's copies, so another peer publishes
 // the repeat of an unsafe one.
-func (in *inbound) inherit(list []sessions.Received, self wire.ID) {
+func (k *acknowledger) inherit(list []sessions.Received, self wire.ID) {
 	for _, saved := range list {
 		u := unreleased{sum: saved.Sum, inherited: true}
 		for _, id := range saved.Unsafe {
@@ -110,7 +109,7 @@ func (in *inbound) inherit(list []sessions.Received, self wire.ID) {
 			u.unsafe = sent{node.Receipt{Origin: origin, Seq: seq}, u.unsafe.appendTo(nil)}
 		}
 		if len(saved.Unsafe) == 0 || u.unsafe.head.Origin.ID() == self {
-			in.hold(saved.ID, u)
+			k.hold(saved.ID, u)
 		}
 	}
 }

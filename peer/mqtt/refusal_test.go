@@ -94,7 +94,7 @@ func TestWhatIsNotOfferedIsAnnouncedAndRefused(t *testing.T) {
 func TestSilentConnectionsEndAndLockNobodyOut(t *testing.T) {
 	withLAN(t, 1, func(l *lan) {
 		p := l.peers[0]
-		for range maxGreeting {
+		for range maxPendingLogins {
 			p.socket()
 		}
 		slow := p.socket()
@@ -106,7 +106,7 @@ func TestSilentConnectionsEndAndLockNobodyOut(t *testing.T) {
 		if _, err := slow.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
 			l.t.Errorf("a slow CONNECT gets %v", err)
 		}
-		if s := p.status().MQTT; s.Refused["busy"] != 2 || s.Refused["slow-connect"] != maxGreeting-1 || s.Connections != 1 {
+		if s := p.status().MQTT; s.Refused["busy"] != 2 || s.Refused["slow-connect"] != maxPendingLogins-1 || s.Connections != 1 {
 			l.t.Errorf("got %+v", s)
 		}
 	})

@@ -25,21 +25,22 @@ const (
 )
 
 // record is the session as it is now. The caller has its lock.
-func (c *client) record() *sessions.Record {
+func (s *session) record() *sessions.Record {
+	c := s.client
 	o := &c.outbound
 	o.mu.Lock()
 	o.progress = false
 	o.mu.Unlock()
 	position, atEnd := c.feed.Position()
 	r := &sessions.Record{
-		ClientID: c.id, Since: c.connection.Since, Expiry: c.session.expiry.Load(), Position: position, Closed: c.session.closed,
-		Floor: c.session.floor, Removed: c.session.removed, Backlogs: c.savedBacklogs(), Written: c.now(),
-		Site: c.connection.Site, SiteSince: c.session.siteSince, SiteReader: o.farEnd.lineage(),
+		ClientID: c.id, Since: c.connection.Since, Expiry: s.expiry.Load(), Position: position, Closed: s.closed,
+		Floor: s.floor, Removed: s.removed, Backlogs: c.savedBacklogs(), Written: c.now(),
+		Site: c.connection.Site, SiteSince: s.siteSince, SiteReader: o.farEnd.lineage(),
 	}
-	r.Shown, r.Values = c.savedView()
+	r.Shown, r.Values = s.savedView()
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	r.Resend = o.owesRetained()
+	r.Resend = o.hasRetainedPending()
 	if atEnd {
 		o.dropBarriers(len(o.barriers))
 	}
@@ -53,21 +54,21 @@ func (c *client) record() *sessions.Record {
 	if r.Closed {
 		r.InFlight = o.savedFlights()
 		r.LastID = o.lastID
-		r.Received = c.inbound.savedReceived()
+		r.Received = c.acks.savedReceived()
 	}
 	return r
 }
 
-func (c *client) savedView() (text []byte, had *sessions.Watermarks) {
-	s := c.server
+func (s *session) savedView() (text []byte, had *sessions.Watermarks) {
+	c := s.client
 	var shown []wills.Shown
-	s.onLoop(func(now time.Time) {
-		s.followRecords(now)
-		s.core.WithReader(c.feed, func(r *readers.Reader) {
+	c.server.onLoop(func(now time.Time) {
+		c.server.followRecords(now)
+		c.server.core.WithReader(c.feed, func(r *readers.Reader) {
 			if r.Settle() {
 				c.view.viewer.Confirm()
 			}
-			had = c.view.present.save(r, &s.records.values)
+			had = c.view.present.save(r, &c.server.records.values)
 		})
 		shown = c.view.viewer.Save()
 	})
@@ -85,98 +86,99 @@ func (o *outbound) savedFilters() (list []sessions.Filter) {
 	return list
 }
 
-// recordHasRoom reports whether the record takes more filters. The caller has the session's lock.
-func (c *client) recordHasRoom(added []packet.Filter) bool {
+// hasRoom reports whether the record takes more filters. The caller has the session's lock.
+func (s *session) hasRoom(added []packet.Filter) bool {
 	for _, f := range added {
-		c.session.room -= filterOverhead + len(f.Text)
+		s.room -= filterOverhead + len(f.Text)
 	}
-	if c.session.room >= 0 {
+	if s.room >= 0 {
 		return true
 	}
-	r := sessions.Record{Filters: c.outbound.savedFilters()}
+	r := sessions.Record{Filters: s.client.outbound.savedFilters()}
 	for _, f := range added {
 		r.Filters = append(r.Filters, sessions.Filter{Text: f.Text, Options: byte(f.Options)})
 	}
 	for i := range r.Filters {
 		r.Filters[i].Grant = sessions.Grant{} // a record can do without
 	}
-	c.session.room = sessions.FilterRoom - len(r.Encode())
-	return c.session.room >= 0
+	s.room = sessions.FilterRoom - len(r.Encode())
+	return s.room >= 0
 }
 
 // saveFilters follows a change of them. The caller has the session's lock.
-func (c *client) saveFilters() {
+func (s *session) saveFilters() {
+	c := s.client
 	switch {
-	case !c.session.persistent || c.session.saveDue:
+	case !s.persistent || s.saveDue:
 	case c.outbound.filters.Len() <= fewFilters:
-		c.saveSession(c.ctx, urgently)
+		s.save(c.ctx, urgently)
 	default:
-		c.session.saveDue = true
+		s.saveDue = true
 		c.server.wg.Go(func() {
-			if !sleep(c.ctx, gatherFor) || acquire(c.ctx, c.session.lock) != nil {
+			if !sleep(c.ctx, gatherFor) || acquire(c.ctx, s.lock) != nil {
 				return // the closing record has them
 			}
-			defer func() { <-c.session.lock }()
-			c.session.saveDue = false
-			if !c.session.closed {
-				c.saveSession(c.ctx, urgently)
+			defer func() { <-s.lock }()
+			s.saveDue = false
+			if !s.closed {
+				s.save(c.ctx, urgently)
 			}
 		})
 	}
 }
 
-// saveSession writes the record of a persistent session, and then deletes those that it replaces. It returns the record's size.
+// save writes the record of a persistent session, and then deletes those that it replaces. It returns the record's size.
 // After an error the client stays, and the next tick tries again. The caller has the session's lock, or is CONNECT.
-func (c *client) saveSession(ctx context.Context, headers []node.Header) (size int) {
-	s := c.server
-	c.session.unsaved.Store(false)
-	if c.session.expiry.Load() == 0 {
-		c.deleteAbsorbed(ctx)
+func (s *session) save(ctx context.Context, headers []node.Header) (size int) {
+	c := s.client
+	s.unsaved.Store(false)
+	if s.expiry.Load() == 0 {
+		s.deleteAbsorbed(ctx)
 		return 0
 	}
-	r := c.record()
-	w := s.recordOf(c.sessionTopic(), r.Encode())
+	r := s.record()
+	w := c.server.recordOf(s.topic(), r.Encode())
 	w.Headers = append(slices.Clip(headers), node.Header{Key: headerClock, Value: strconv.FormatUint(r.Written, 10)})
 	w.TTL = wire.MaxTTL // only with a time to live does a stalled link count toward its age
 	if r.Closed {
 		w.TTL = time.Duration(r.Expiry) * time.Second
 	}
-	if _, err := s.post(ctx, w); err != nil {
-		c.session.unsaved.Store(true)
+	if _, err := c.server.post(ctx, w); err != nil {
+		s.unsaved.Store(true)
 		if c.ctx.Err() == nil || r.Closed {
 			c.refused(refuse(refusalOf(err).cause, 0, "a session is not saved, so its client may lose filters, or get messages again: %v", err))
 		}
 		return 0
 	}
-	c.session.position = r.Position
-	c.session.savedAt.Store(int64(time.Since(c.began)))
-	c.deleteAbsorbed(ctx)
-	if s.seesOlder() {
-		s.mirror(ctx, r, w.TTL)
+	s.position = r.Position
+	s.savedAt.Store(int64(time.Since(c.began)))
+	s.deleteAbsorbed(ctx)
+	if c.server.seesOlder() {
+		c.server.mirror(ctx, r, w.TTL)
 	}
 	return len(w.Text)
 }
 
-func (c *client) deleteAbsorbed(ctx context.Context) {
-	for _, k := range c.session.absorbed {
-		c.server.deleteValue(ctx, k.topic, k.stamp)
+func (s *session) deleteAbsorbed(ctx context.Context) {
+	for _, k := range s.absorbed {
+		s.client.server.deleteValue(ctx, k.topic, k.stamp)
 	}
-	c.session.absorbed = nil
+	s.absorbed = nil
 }
 
-// closeSession writes the last record of the connection, with which the expiry begins.
-func (c *client) closeSession() {
-	c.session.lock <- struct{}{} // its holder ends with the connection's context
-	defer func() { <-c.session.lock }()
-	c.session.closed = true
-	if !c.session.persistent {
+// close writes the last record of the connection, with which the expiry begins.
+func (s *session) close() {
+	s.lock <- struct{}{} // its holder ends with the connection's context
+	defer func() { <-s.lock }()
+	s.closed = true
+	if !s.persistent {
 		return
 	}
-	if c.session.expiry.Load() == 0 { // DISCONNECT has ended the session
-		c.session.absorbed = c.storedSessions()
+	if s.expiry.Load() == 0 { // DISCONNECT has ended the session
+		s.absorbed = s.stored()
 	}
-	c.secureReceived()
+	s.client.acks.secureReceived()
 	ctx, cancel := context.WithTimeout(context.Background(), finishWithin)
 	defer cancel()
-	c.saveSession(ctx, urgently)
+	s.save(ctx, urgently)
 }

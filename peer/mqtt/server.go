@@ -42,10 +42,10 @@ type Server struct {
 	log     *slog.Logger
 	files   *files
 
-	listeners []net.Listener
-	urls      []string
-	greeting  greeting
-	pulse     pulse
+	listeners     []net.Listener
+	urls          []string
+	pendingLogins pendingLogins
+	pauseDetector pauseDetector
 
 	ctx     context.Context
 	stop    context.CancelCauseFunc
@@ -63,7 +63,7 @@ type Server struct {
 	loaded      atomic.Bool // a client has waited for the values
 	mirrorsDue  atomic.Bool // a server of release 0.4.0 has come into sight
 
-	bridgeLoss, bridgeRefusal recent
+	bridgeLoss, bridgeRefusal recentWarning
 
 	// The node's loop takes mu for the status, so its holder must not call the node.
 	mu            sync.Mutex
@@ -73,7 +73,7 @@ type Server struct {
 	willSlots     map[string]*client // by the topic of their record
 	freeSlots     []string
 	roster        roster.Roster
-	sighted       bool             // the roster has the clients of other peers
+	rosterLoaded  bool             // the roster has the clients of other peers
 	older         map[wire.ID]bool // servers of release 0.4.0
 	clock         dating.Clock
 	wall          func() time.Time
@@ -126,7 +126,7 @@ func start(n *node.Node, cfg Config, addresses []address) (*Server, error) {
 	}
 	s.logWarnings()
 	s.every(warnEvery, s.logWarnings)
-	s.every(tick, func() { s.pulse.beat() })
+	s.every(tick, func() { s.pauseDetector.beat() })
 	s.every(tick, s.rereadFiles)
 	s.every(tick, s.watchLosses)
 	s.every(tick, s.tendWills)

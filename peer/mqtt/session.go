@@ -19,6 +19,8 @@ const maxExpiry = 90 * 24 * 60 * 60
 
 // session is a connection's part in that.
 type session struct {
+	client *client
+
 	persistent bool          // CONNECT gave it an expiry
 	resumable  bool          // its feed has a position
 	siteSince  uint64        // of its record
@@ -37,6 +39,11 @@ type session struct {
 	saveDue  bool            // a timer is about to write it
 }
 
+func (s *session) init(c *client) {
+	s.client = c
+	s.lock = make(chan struct{}, 1)
+}
+
 func (s *session) setExpiry(connect *packet.Packet) {
 	expiry := min(connect.Properties.Number(packet.SessionExpiry, 0), maxExpiry)
 	if connect.Login.Version != packet.V5 && !connect.Login.Clean {
@@ -46,8 +53,8 @@ func (s *session) setExpiry(connect *packet.Packet) {
 	s.persistent = expiry > 0
 }
 
-func (c *client) sessionTopic() string {
-	return sessions.Topics + c.hash + "/" + string(c.connection.Peer)
+func (s *session) topic() string {
+	return sessions.Topics + s.client.hash + "/" + string(s.client.connection.Peer)
 }
 
 // now is the connection's clock, in microseconds. Only ages move it.
@@ -63,18 +70,19 @@ func (c *client) sentAt(m *node.Message) sessions.Second {
 // ageOf is that of a message at a time of the node's clock.
 func ageOf(m *node.Message, at time.Time) time.Duration { return m.TTL - m.TimeLeft(at) }
 
-func (c *client) storedSessions() (list []storedSession) {
-	s := c.server
-	s.onLoop(func(now time.Time) {
-		s.followRecords(now)
-		c.session.unmerged.Store(false)
-		list = s.storedSessions(c.hash)
+func (s *session) stored() (list []storedSession) {
+	c := s.client
+	c.server.onLoop(func(now time.Time) {
+		c.server.followRecords(now)
+		s.unmerged.Store(false)
+		list = c.server.storedSessions(c.hash)
 	})
 	return list
 }
 
 // decode returns a record by the connection's clock, or nil.
-func (c *client) decode(k storedSession) *sessions.Record {
+func (s *session) decode(k storedSession) *sessions.Record {
+	c := s.client
 	r, err := sessions.Decode(k.text)
 	if err != nil {
 		c.refused(refuse(causeUnavailable, 0, "a stored session cannot be read, and is dropped: %v; are all peers of one release?", err))
@@ -84,24 +92,25 @@ func (c *client) decode(k storedSession) *sessions.Record {
 	return r
 }
 
-// openSession resumes the client's session or begins one, and reports whether it has resumed.
-func (c *client) openSession(l *packet.Login) (present bool, err error) {
+// open resumes the client's session or begins one, and reports whether it has resumed.
+func (s *session) open(l *packet.Login) (present bool, err error) {
+	c := s.client
 	var records []*sessions.Record
-	c.session.absorbed = c.storedSessions()
-	for _, k := range c.session.absorbed {
-		if r := c.decode(k); r != nil && !l.Clean {
+	s.absorbed = s.stored()
+	for _, k := range s.absorbed {
+		if r := s.decode(k); r != nil && !l.Clean {
 			records = append(records, r)
 		}
 	}
 	if l.Clean {
-		c.session.floor = c.connection.Since
+		s.floor = c.connection.Since
 	}
 	r := sessions.Merge(records, c.now())
-	c.claimSession(r)
+	s.claimForSite(r)
 	if err := c.openFeed(r); err != nil {
 		return false, err
 	}
-	c.saveSession(c.ctx, urgently)
+	s.save(c.ctx, urgently)
 	return r != nil, nil
 }
 
@@ -121,7 +130,7 @@ func (c *client) openFeed(r *sessions.Record) (err error) {
 		c.takeFilters(r)
 		options.Position = r.Position
 		options.Topics = append(textsOf(o.filters.All()), o.takeFlights(r)...)
-		c.inbound.inherit(r.Received, c.connection.Peer)
+		c.acks.inherit(r.Received, c.connection.Peer)
 	}
 	if c.feed, err = s.openFeed(options); err != nil {
 		return err
@@ -196,39 +205,41 @@ func (c *client) takeDue(r *sessions.Record) error {
 	return c.resendRetained()
 }
 
-// mergeSession takes the records that have come since CONNECT. The caller has the session's lock.
-func (c *client) mergeSession() error {
+// merge takes the records that have come since CONNECT. The caller has the session's lock.
+func (s *session) merge() error {
+	c := s.client
 	var others []*sessions.Record
-	stored := c.storedSessions()
-	isOwn := func(k storedSession) bool { return k.topic == c.sessionTopic() }
+	stored := s.stored()
+	isOwn := func(k storedSession) bool { return k.topic == s.topic() }
 	if !slices.ContainsFunc(stored, isOwn) { // it was deleted under a client that is still here
-		c.session.unsaved.Store(true)
+		s.unsaved.Store(true)
 	}
 	var absorbed []storedSession
 	for _, k := range slices.DeleteFunc(stored, isOwn) {
-		r := c.decode(k)
+		r := s.decode(k)
 		switch {
 		case r == nil || r.Mirror:
 			continue
 		case r.Since > c.connection.Since && k.written > c.writer.Began:
 			return errTakenOver
-		case c.session.floor != c.connection.Since:
+		case s.floor != c.connection.Since:
 			others = append(others, r)
 		}
 		absorbed = append(absorbed, k)
-		c.session.unsaved.Store(true)
+		s.unsaved.Store(true)
 	}
 	if len(others) > 0 {
-		if err := c.absorb(others); err != nil {
+		if err := s.absorb(others); err != nil {
 			return err
 		}
 	}
-	c.session.absorbed = absorbed
+	s.absorbed = absorbed
 	return nil
 }
 
-func (c *client) absorb(others []*sessions.Record) error {
-	own := c.record()
+func (s *session) absorb(others []*sessions.Record) error {
+	c := s.client
+	own := s.record()
 	own.Resend = false
 	for _, r := range others {
 		own.Absorb(r, c.now())
@@ -236,6 +247,6 @@ func (c *client) absorb(others []*sessions.Record) error {
 	c.refilter(c.takeFilters(own))
 	c.server.onLoop(func(time.Time) { c.recallShown(own) })
 	defer c.startBacklogs()
-	c.tendMembers()
+	c.shares.update()
 	return c.takeDue(own)
 }

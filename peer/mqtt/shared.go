@@ -18,6 +18,25 @@ import (
 // maxLateSubacks bounds a client's SUBACKs that wait for their groups. At the limit the server stops reading from it.
 const maxLateSubacks = 64
 
+// shares holds a client's memberships in consumer groups, one for each shared subscription.
+type shares struct {
+	client  *client
+	window  int           // how many messages each member may have in flight
+	suspect chan struct{} // holds a value while one of the members has a suspect in flight; see poison.go
+
+	// outbound.mu guards members, because the list must change together with the client's filters.
+	members []*member
+
+	// Only the client's reader goroutine sets these fields.
+	lateSubacks     chan struct{} // holds a value for each SUBACK that waits for a group
+	reportedAliveAt time.Time     // when the members were last reported as alive
+}
+
+func (sh *shares) init(c *client) {
+	sh.client = c
+	sh.suspect = make(chan struct{}, 1)
+}
+
 func (s *subscription) isShared() bool { return strings.HasPrefix(s.String(), sessions.SharePrefix) }
 
 // topicsOf returns the filter within a subscription's text: all of that, unless it is shared.
@@ -37,9 +56,9 @@ func topicsOf(text string) (wire.Filter, *refusal) {
 	return filter, nil
 }
 
-// checkShare says why the client cannot be a member for a subscription. A message that it may not read would be lost to all members.
-func (c *client) checkShare(s *subscription) *refusal {
-	rules := c.rules.Load()
+// check says why the client cannot be a member for a subscription. A message that it may not read would be lost to all members.
+func (sh *shares) check(s *subscription) *refusal {
+	rules := sh.client.rules.Load()
 	if rules == nil || !s.isShared() {
 		return nil
 	}
@@ -49,67 +68,69 @@ func (c *client) checkShare(s *subscription) *refusal {
 	return refuse(causeForbidden, packet.NotAuthorized, "the client gets nothing of %.64q: one line of the ACL must let it read all topics of that filter, and none may deny any", s.String())
 }
 
-// tendMembers follows CONNACK, and each change of the filters or the ACL.
-func (c *client) tendMembers() {
-	c.outbound.mu.Lock()
-	defer c.outbound.mu.Unlock()
-	c.matchMembers()
+// update follows CONNACK, and each change of the filters or the ACL.
+func (sh *shares) update() {
+	sh.client.outbound.mu.Lock()
+	defer sh.client.outbound.mu.Unlock()
+	sh.updateLocked()
 }
 
-// matchMembers has the client be a member for each shared subscription that it may read, and for no other. The caller has the lock.
-func (c *client) matchMembers() {
+// updateLocked has the client be a member for each shared subscription that it may read, and for no other. The caller has the lock.
+func (sh *shares) updateLocked() {
+	c := sh.client
 	o := &c.outbound
-	o.members = slices.DeleteFunc(o.members, func(m *member) bool {
+	sh.members = slices.DeleteFunc(sh.members, func(m *member) bool {
 		s := o.filters.Get(m.group)
-		over := s == nil || c.checkShare(s) != nil
+		over := s == nil || sh.check(s) != nil
 		if over {
 			m.leave()
 		}
 		return over
 	})
-	if int64(len(o.members)) == c.sharedCount.Load() || c.ctx.Err() != nil {
+	if int64(len(sh.members)) == c.sharedCount.Load() || c.ctx.Err() != nil {
 		return
 	}
 	for _, s := range o.filters.All() {
-		if !s.isShared() || o.member(s.String()) != nil {
+		if !s.isShared() || sh.member(s.String()) != nil {
 			continue
 		}
-		if r := c.checkShare(s); r != nil {
+		if r := sh.check(s); r != nil {
 			c.refused(r)
 			continue
 		}
-		o.members = append(o.members, c.startMember(s.String()))
+		sh.members = append(sh.members, sh.startMember(s.String()))
 	}
 }
 
 // member returns that of a group, or nil. The caller has the lock.
-func (o *outbound) member(group string) *member {
-	if i := slices.IndexFunc(o.members, func(m *member) bool { return m.group == group }); i >= 0 {
-		return o.members[i]
+func (sh *shares) member(group string) *member {
+	if i := slices.IndexFunc(sh.members, func(m *member) bool { return m.group == group }); i >= 0 {
+		return sh.members[i]
 	}
 	return nil
 }
 
 // reserveSuback checks the shared subscriptions of a SUBSCRIBE, if it has any, and waits until its SUBACK may be a late one.
-func (c *client) reserveSuback(p *packet.Packet) error {
+func (sh *shares) reserveSuback(p *packet.Packet) error {
 	if !slices.ContainsFunc(p.Filters, isSharedFilter) {
 		return nil
 	}
 	if slices.ContainsFunc(p.Filters, func(f packet.Filter) bool { return isSharedFilter(f) && f.Options&packet.NoLocal != 0 }) {
 		return refuse(causeMalformed, packet.ProtocolError, "a shared subscription cannot have No Local: leave that out") // section 3.8.3.1
 	}
-	if c.inbound.lateSubacks == nil {
-		c.inbound.lateSubacks = make(chan struct{}, maxLateSubacks)
+	if sh.lateSubacks == nil {
+		sh.lateSubacks = make(chan struct{}, maxLateSubacks)
 	}
-	return acquire(c.ctx, c.inbound.lateSubacks)
+	return acquire(sh.client.ctx, sh.lateSubacks)
 }
 
 // answerOnceJoined sends SUBACK once the groups of its shared subscriptions get all that is published. That takes about a second, in
 // which the client's other packets are handled.
-func (c *client) answerOnceJoined(p, suback *packet.Packet) {
-	members := c.membersFor(p, suback)
+func (sh *shares) answerOnceJoined(p, suback *packet.Packet) {
+	c := sh.client
+	members := sh.membersFor(p, suback)
 	c.server.wg.Go(func() {
-		defer func() { <-c.inbound.lateSubacks }()
+		defer func() { <-sh.lateSubacks }()
 		for i, m := range members {
 			<-m.joined
 			if m.refusal != nil {
@@ -124,14 +145,14 @@ func (c *client) answerOnceJoined(p, suback *packet.Packet) {
 }
 
 // membersFor begins the members that a SUBSCRIBE was granted, and returns them by the index of their filter.
-func (c *client) membersFor(p, suback *packet.Packet) map[int]*member {
-	o := &c.outbound
+func (sh *shares) membersFor(p, suback *packet.Packet) map[int]*member {
+	o := &sh.client.outbound
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	c.matchMembers()
+	sh.updateLocked()
 	members := map[int]*member{}
 	for i, f := range p.Filters {
-		if m := o.member(f.Text); m != nil && !suback.Reasons[i].Failed() {
+		if m := sh.member(f.Text); m != nil && !suback.Reasons[i].Failed() {
 			m.asked = true
 			members[i] = m
 		}
@@ -141,32 +162,33 @@ func (c *client) membersFor(p, suback *packet.Packet) map[int]*member {
 
 func isSharedFilter(f packet.Filter) bool { return strings.HasPrefix(f.Text, sessions.SharePrefix) }
 
-// awaitMembers has a client's message wait for its own shared subscriptions of that topic, since it need not wait for SUBACK.
-func (c *client) awaitMembers(topic string) {
-	for _, m := range c.allMembers() {
+// awaitJoined has a client's message wait for its own shared subscriptions of that topic, since it need not wait for SUBACK.
+func (sh *shares) awaitJoined(topic string) {
+	for _, m := range sh.allMembers() {
 		if m.topics.Match(topic) {
 			<-m.joined
 		}
 	}
 }
 
-func (c *client) allMembers() []*member {
+func (sh *shares) allMembers() []*member {
+	c := sh.client
 	if c.sharedCount.Load() == 0 {
 		return nil
 	}
 	c.outbound.mu.Lock()
 	defer c.outbound.mu.Unlock()
-	return slices.Clone(c.outbound.members)
+	return slices.Clone(sh.members)
 }
 
-// vouch follows the acknowledgement of the client's oldest message. The jobs of its members may only wait behind that one, so it is
+// reportAlive follows the acknowledgement of the client's oldest message. The jobs of its members may only wait behind that one, so it is
 // a sign for all. PINGREQ is none: a library sends it while the handler hangs.
-func (c *client) vouch() {
-	if c.sharedCount.Load() == 0 || time.Since(c.inbound.vouchedAt) < tick {
+func (sh *shares) reportAlive() {
+	if sh.client.sharedCount.Load() == 0 || time.Since(sh.reportedAliveAt) < tick {
 		return
 	}
-	c.inbound.vouchedAt = time.Now()
-	for _, m := range c.allMembers() {
+	sh.reportedAliveAt = time.Now()
+	for _, m := range sh.allMembers() {
 		if w := m.worker.Load(); w != nil {
 			w.Alive()
 		}
@@ -174,7 +196,8 @@ func (c *client) vouch() {
 }
 
 // refuseMember ends a shared subscription whose group cannot be joined. Without a SUBACK to say so, it ends the connection.
-func (c *client) refuseMember(ctx context.Context, m *member, r *refusal) {
+func (sh *shares) refuseMember(ctx context.Context, m *member, r *refusal) {
+	c := sh.client
 	if acquire(ctx, c.session.lock) != nil {
 		return
 	}

@@ -32,7 +32,7 @@ type retained struct {
 }
 
 func (c *client) onSubscribe(p *packet.Packet) error {
-	if err := c.reserveSuback(p); err != nil {
+	if err := c.shares.reserveSuback(p); err != nil {
 		return err
 	}
 	if err := acquire(c.ctx, c.session.lock); err != nil {
@@ -52,7 +52,7 @@ func (c *client) onSubscribe(p *packet.Packet) error {
 			return r // MQTT 3.1.1, section 4.8
 		}
 		if r == nil {
-			r = c.checkShare(s)
+			r = c.shares.check(s)
 		}
 		if r == nil && c.outbound.filters.Get(f.Text) == nil {
 			r = full
@@ -63,7 +63,7 @@ func (c *client) onSubscribe(p *packet.Packet) error {
 			continue
 		}
 		suback.Reasons[i] = packet.Reason(s.options.QoS())
-		if c.bridge.is && c.version != packet.V5 {
+		if c.foreignBridge.detected && c.version != packet.V5 {
 			s.options |= packet.NoLocal | packet.RetainAsPublished
 		}
 		wanted = append(wanted, s)
@@ -72,10 +72,10 @@ func (c *client) onSubscribe(p *packet.Packet) error {
 		if err := c.subscribe(wanted); err != nil {
 			return refusalOf(err)
 		}
-		c.saveFilters()
+		c.session.saveFilters()
 	}
 	if slices.ContainsFunc(p.Filters, isSharedFilter) {
-		c.answerOnceJoined(p, &suback)
+		c.shares.answerOnceJoined(p, &suback)
 	} else {
 		c.answer(&suback, c.checkReadable(wanted))
 	}
@@ -111,7 +111,7 @@ func (c *client) checkRoom(asked []packet.Filter) *refusal {
 		return errFilterMemory
 	case have.Len()+len(added) > maxFilters:
 		return refuse(causeQuota, packet.QuotaExceeded, "the client would have more than %d filters: use wildcards", maxFilters)
-	case c.session.persistent && len(added) > 0 && !c.recordHasRoom(added):
+	case c.session.persistent && len(added) > 0 && !c.session.hasRoom(added):
 		return refuse(causeQuota, packet.QuotaExceeded, "the filters of a persistent session must fit one message: use wildcards, or a clean session")
 	}
 	return nil
@@ -154,7 +154,7 @@ func (c *client) addToFeed(list []*subscription) (kept []node.Message, ends map[
 		set.Add(sub)
 		added[i] = sub.filter
 	}
-	s.atOnce(func(now time.Time) {
+	s.onLoopInline(func(now time.Time) {
 		s.core.WithReader(c.feed, func(r *readers.Reader) {
 			if !r.Settle() || !r.AtEnd() {
 				ends = s.core.Log.Ends()
@@ -262,11 +262,11 @@ func (c *client) unsubscribe(list []packet.Filter) []packet.Reason {
 			c.session.removed = sessions.Remove(c.session.removed, sessions.Removal{Text: f.Text, Tag: s.Tag})
 		}
 	}
-	c.matchMembers()
+	c.shares.updateLocked()
 	o.mu.Unlock()
 	if len(removed) > 0 {
 		c.refilter(nil, removed)
-		c.saveFilters()
+		c.session.saveFilters()
 	}
 	return reasons
 }

@@ -45,9 +45,9 @@ func (v *saver) save() {
 		if !c.accepted.Load() {
 			continue
 		}
-		c.tendWill()
+		c.will.refresh()
 		if c.session.unmerged.Load() || c.session.unsaved.Load() {
-			c.tendSession(false)
+			c.session.refresh(false)
 		}
 		age := time.Since(c.began) - time.Duration(c.session.savedAt.Load())
 		switch {
@@ -61,7 +61,7 @@ func (v *saver) save() {
 	for _, list := range [][]dueSession{due, quiet} {
 		slices.SortFunc(list, func(a, b dueSession) int { return cmp.Compare(b.age, a.age) })
 		for i := 0; i < len(list) && v.debt < saveRate; i++ {
-			v.debt += list[i].client.tendSession(true)
+			v.debt += list[i].client.session.refresh(true)
 		}
 	}
 }
@@ -79,30 +79,31 @@ func (c *client) hasProgress() bool {
 }
 
 // hasPassed reports whether the position is beyond that of the record. The caller has the session's lock.
-func (c *client) hasPassed() bool {
-	position, _ := c.feed.Position()
-	return !journal.SamePlace(position, c.session.position)
+func (s *session) hasPassed() bool {
+	position, _ := s.client.feed.Position()
+	return !journal.SamePlace(position, s.position)
 }
 
-// tendSession merges the session, and writes what has changed. It returns how many bytes that took.
-func (c *client) tendSession(progress bool) int {
-	if !tryAcquire(c.session.lock) {
+// refresh merges the session, and writes what has changed. It returns how many bytes that took.
+func (s *session) refresh(progress bool) int {
+	c := s.client
+	if !tryAcquire(s.lock) {
 		return 0
 	}
-	defer func() { <-c.session.lock }()
-	if c.ctx.Err() == nil && c.session.unmerged.Load() {
-		if err := c.mergeSession(); err != nil {
+	defer func() { <-s.lock }()
+	if c.ctx.Err() == nil && s.unmerged.Load() {
+		if err := s.merge(); err != nil {
 			c.end(refusalOf(err))
 		}
 	}
 	switch {
 	case c.ctx.Err() != nil:
-	case c.session.unsaved.Load():
-		return c.saveSession(c.ctx, urgently)
-	case progress && (c.hasProgress() || c.hasPassed()):
-		return c.saveSession(c.ctx, nil)
+	case s.unsaved.Load():
+		return s.save(c.ctx, urgently)
+	case progress && (c.hasProgress() || s.hasPassed()):
+		return s.save(c.ctx, nil)
 	case progress:
-		c.session.savedAt.Store(int64(time.Since(c.began)))
+		s.savedAt.Store(int64(time.Since(c.began)))
 	}
 	return 0
 }

@@ -66,7 +66,7 @@ func (w *wan) at(n int, p *peer) string {
 		}
 		defer p.server.wg.Done()
 		ours, theirs := net.Pipe()
-		p.server.greet(theirs)
+		p.server.addPendingLogin(theirs)
 		p.server.wg.Go(func() { p.server.serve(socket{Conn: theirs, raw: theirs, transport: overTCP}) })
 		return ours
 	})

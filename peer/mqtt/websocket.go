@@ -26,12 +26,12 @@ func (s *Server) serveWebSockets(l net.Listener, a address) {
 		ReadTimeout: connectWithin, MaxHeaderBytes: maxRequest,
 		ErrorLog: log.New(handshakeErrors{s}, "", 0),
 		ConnContext: func(ctx context.Context, conn net.Conn) context.Context {
-			s.greet(rawOf(conn))
+			s.addPendingLogin(rawOf(conn))
 			return context.WithValue(ctx, rawKey{}, rawOf(conn))
 		},
 		ConnState: func(conn net.Conn, state http.ConnState) {
 			if state == http.StateClosed {
-				s.greeting.remove(rawOf(conn))
+				s.pendingLogins.remove(rawOf(conn))
 			}
 		},
 	}

@@ -30,6 +30,11 @@ const (
 
 // will is a connection's.
 type will struct {
+	client *client
+
+	superseded context.Context // ends when the will is cancelled, or with another cause when that is due at once
+	supersede  context.CancelCauseFunc
+
 	record  *wills.Record             // nil if there is none
 	unsaved atomic.Bool               // the table lacks the record as it is now
 	dueAt   atomic.Pointer[time.Time] // nil until its delay begins
@@ -40,15 +45,21 @@ type will struct {
 	last  [outbox.Lanes]node.Receipt // of the client's messages
 }
 
-// takeWill checks the will of CONNECT, which may be nil. One that the client may not publish is dropped, as in Mosquitto.
-func (c *client) takeWill(p *packet.Packet) error {
+func (w *will) init(c *client) {
+	w.client = c
+	w.superseded, w.supersede = context.WithCancelCause(context.Background())
+	w.lock = make(chan struct{}, 1)
+}
+
+// accept checks the will of CONNECT, which may be nil. One that the client may not publish is dropped, as in Mosquitto.
+func (w *will) accept(p *packet.Packet) error {
 	if p == nil {
 		return nil
 	}
 	if err := checkProperties(p); err != nil {
 		return err
 	}
-	if r := c.checkTopic(p.Topic); r != nil && r.cause != causeForbidden {
+	if r := w.client.checkTopic(p.Topic); r != nil && r.cause != causeForbidden {
 		return r
 	}
 	delay := time.Duration(p.Properties.Number(packet.WillDelay, 0)) * time.Second
@@ -56,21 +67,21 @@ func (c *client) takeWill(p *packet.Packet) error {
 	if size := len(packet.Append(nil, p, packet.V5)); size > maxWill {
 		return refuse(causeTooLarge, packet.TooLarge, "the will has %d bytes with its topic, the limit is %d", size, maxWill)
 	}
-	post := c.postOf(p)
+	post := w.client.postOf(p)
 	if err := post.Check(); err != nil {
 		return err
 	}
-	if c.mayLeaveWill(p.Topic) {
-		c.will.record = &wills.Record{Will: recorded(&post), Delay: delay}
-		c.will.record.Delay = c.willDelay()
+	if w.allowed(p.Topic) {
+		w.record = &wills.Record{Will: recorded(&post), Delay: delay}
+		w.record.Delay = w.delay()
 	}
 	return nil
 }
 
-func (c *client) mayLeaveWill(topic string) bool {
-	r := c.checkTopic(topic)
+func (w *will) allowed(topic string) bool {
+	r := w.client.checkTopic(topic)
 	if r != nil {
-		c.refused(refuse(r.cause, 0, "a will is dropped: %s", r.text))
+		w.client.refused(refuse(r.cause, 0, "a will is dropped: %s", r.text))
 	}
 	return r == nil
 }
@@ -79,48 +90,48 @@ func recorded(p *node.Post) wills.Message {
 	return wills.Message{Topic: p.Topic, Headers: p.Headers, Text: bytes.Clone(p.Text), Keep: p.Keep, Transient: p.Transient, TTL: p.TTL}
 }
 
-// openWill gives the will a slot, and writes its record.
-func (c *client) openWill() {
+// open gives the will a slot, and writes its record.
+func (w *will) open() {
+	c := w.client
 	s := c.server
-	r := c.will.record
+	r := w.record
 	if r == nil {
 		return
 	}
 	r.Connection = c.connection
 	s.onLoop(func(now time.Time) { r.Version = s.nextVersion(now, r.Will.Topic) })
 	s.mu.Lock()
-	c.will.slot = fmt.Sprintf("%s%s/%d", wills.Topics, s.node.ID(), len(s.willSlots))
+	w.slot = fmt.Sprintf("%s%s/%d", wills.Topics, s.node.ID(), len(s.willSlots))
 	if last := len(s.freeSlots) - 1; last >= 0 {
-		c.will.slot = s.freeSlots[last]
+		w.slot = s.freeSlots[last]
 		s.freeSlots = s.freeSlots[:last]
 	}
-	s.willSlots[c.will.slot] = c
+	s.willSlots[w.slot] = c
 	s.mu.Unlock()
-	c.saveWill(urgently)
+	w.save(urgently)
 }
 
-// saveWill writes the record. The caller has the will's lock, or is CONNECT.
-func (c *client) saveWill(headers []node.Header) {
-	s := c.server
-	if err := c.writeWill(s.ctx, *c.will.record, headers); err != nil && s.ctx.Err() == nil {
-		c.will.unsaved.Store(true)
-		c.refused(refuse(refusalOf(err).cause, 0, "a will is not recorded, and would be lost with this peer: %v", err))
+// save writes the record. The caller has the will's lock, or is CONNECT.
+func (w *will) save(headers []node.Header) {
+	s := w.client.server
+	if err := w.write(s.ctx, *w.record, headers); err != nil && s.ctx.Err() == nil {
+		w.unsaved.Store(true)
+		w.client.refused(refuse(refusalOf(err).cause, 0, "a will is not recorded, and would be lost with this peer: %v", err))
 	}
 }
 
-func (c *client) writeWill(ctx context.Context, r wills.Record, headers []node.Header) error {
-	s := c.server
-	r.Age = s.core.Now().Sub(c.opened)
+func (w *will) write(ctx context.Context, r wills.Record, headers []node.Header) error {
+	s := w.client.server
+	r.Age = s.core.Now().Sub(w.client.opened)
 	text, _ := json.Marshal(r) // it has only strings and numbers
-	w := s.recordOf(c.will.slot, text)
-	w.Headers = headers
-	_, err := s.post(ctx, w)
+	post := s.recordOf(w.slot, text)
+	post.Headers = headers
+	_, err := s.post(ctx, post)
 	return err
 }
 
-// tendWill brings the record up to date, or drops a will that the ACL no longer allows.
-func (c *client) tendWill() {
-	w := &c.will
+// refresh brings the record up to date, or drops a will that the ACL no longer allows.
+func (w *will) refresh() {
 	if w.record == nil || !w.unsaved.Load() || !tryAcquire(w.lock) {
 		return
 	}
@@ -128,10 +139,10 @@ func (c *client) tendWill() {
 	w.unsaved.Store(false)
 	switch {
 	case w.ended:
-	case c.mayLeaveWill(w.record.Will.Topic):
-		c.saveWill(nil)
+	case w.allowed(w.record.Will.Topic):
+		w.save(nil)
 	default:
-		c.closeWill(c.server.ctx)
+		w.close(w.client.server.ctx)
 	}
 }
 
@@ -148,27 +159,27 @@ func (w *will) noteBirth(post *node.Post) {
 	addHeader(post, wills.MarkHeader, wills.Mark{Kind: wills.Birth, Source: w.record.Source()}.String())
 }
 
-// willDelay ends with the session at the latest (section 3.1.3.2.2).
-func (c *client) willDelay() time.Duration {
-	if c.will.record == nil {
+// delay ends with the session at the latest (section 3.1.3.2.2).
+func (w *will) delay() time.Duration {
+	if w.record == nil {
 		return 0
 	}
-	return min(c.will.record.Delay, time.Duration(c.session.expiry.Load())*time.Second)
+	return min(w.record.Delay, time.Duration(w.client.session.expiry.Load())*time.Second)
 }
 
-// awaitWillDelay gives the client time to return. Its token stays meanwhile, so that no other peer shows the will.
-func (c *client) awaitWillDelay() {
-	s := c.server
-	if c.willDelay() == 0 || !c.accepted.Load() || s.ctx.Err() != nil || !s.countDelayed(1) {
+// awaitDelay gives the client time to return. Its token stays meanwhile, so that no other peer shows the will.
+func (w *will) awaitDelay() {
+	s := w.client.server
+	if w.delay() == 0 || !w.client.accepted.Load() || s.ctx.Err() != nil || !s.countDelayed(1) {
 		return
 	}
 	defer s.countDelayed(-1)
-	c.will.dueAt.Store(new(time.Now().Add(c.willDelay())))
-	timer := time.NewTimer(c.willDelay())
+	w.dueAt.Store(new(time.Now().Add(w.delay())))
+	timer := time.NewTimer(w.delay())
 	defer timer.Stop()
 	select {
 	case <-timer.C:
-	case <-c.superseded.Done():
+	case <-w.superseded.Done():
 	case <-s.ctx.Done():
 	}
 }
@@ -185,9 +196,9 @@ func (s *Server) countDelayed(change int) (ok bool) {
 	return ok
 }
 
-// publishWill publishes the client's will once, if it is due, and deletes its record. One that is not due at a stop keeps that.
-func (c *client) publishWill() {
-	w := &c.will
+// publish publishes the client's will once, if it is due, and deletes its record. One that is not due at a stop keeps that.
+func (w *will) publish() {
+	c := w.client
 	if !c.accepted.Load() || w.record == nil {
 		return
 	}
@@ -199,39 +210,39 @@ func (c *client) publishWill() {
 	s := c.server
 	ctx, cancel := context.WithTimeout(context.Background(), finishWithin)
 	defer cancel()
-	cancelled := errors.Is(context.Cause(c.superseded), context.Canceled)
-	if !cancelled && c.mayLeaveWill(w.record.Will.Topic) {
-		if c.handOverWill(ctx) {
+	cancelled := errors.Is(context.Cause(w.superseded), context.Canceled)
+	if !cancelled && w.allowed(w.record.Will.Topic) {
+		if w.handOver(ctx) {
 			w.ended = true
 			return
 		}
 		s.onLoop(func(time.Time) {}) // so that the client's messages go out in an earlier turn
 		s.sendWill(ctx, w.record, c.writer.Began, c.id, w.last)
 	}
-	c.closeWill(ctx)
+	w.close(ctx)
 }
 
-// handOverWill leaves the rest of a will's delay to the other peers and to the next run, as a crash does (section 3.1.2.5). It reports
+// handOver leaves the rest of a will's delay to the other peers and to the next run, as a crash does (section 3.1.2.5). It reports
 // false unless the server stops, some delay is left, and the record says so. The caller has the will's lock.
-func (c *client) handOverWill(ctx context.Context) bool {
-	r := *c.will.record
-	r.Delay = c.willDelay()
-	if dueAt := c.will.dueAt.Load(); dueAt != nil {
+func (w *will) handOver(ctx context.Context) bool {
+	r := *w.record
+	r.Delay = w.delay()
+	if dueAt := w.dueAt.Load(); dueAt != nil {
 		r.Delay = time.Until(*dueAt)
 	}
-	waits := c.server.ctx.Err() != nil && c.superseded.Err() == nil && r.Delay > 0
-	return waits && c.writeWill(ctx, r, nil) == nil
+	waits := w.client.server.ctx.Err() != nil && w.superseded.Err() == nil && r.Delay > 0
+	return waits && w.write(ctx, r, nil) == nil
 }
 
-// closeWill frees the slot. The caller has the will's lock.
-func (c *client) closeWill(ctx context.Context) {
-	s := c.server
-	c.will.ended = true
-	_, _ = s.post(ctx, s.recordOf(c.will.slot, nil)) // after an error, the slot's next will replaces it
+// close frees the slot. The caller has the will's lock.
+func (w *will) close(ctx context.Context) {
+	s := w.client.server
+	w.ended = true
+	_, _ = s.post(ctx, s.recordOf(w.slot, nil)) // after an error, the slot's next will replaces it
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.willSlots, c.will.slot)
-	s.freeSlots = append(s.freeSlots, c.will.slot)
+	delete(s.willSlots, w.slot)
+	s.freeSlots = append(s.freeSlots, w.slot)
 }
 
 // sendWill publishes a will behind the last messages of its client. It reports false if that is worth another try.
@@ -273,7 +284,7 @@ func (s *Server) tendWills() {
 		s.followRecords(now)
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if !s.sighted {
+		if !s.rosterLoaded {
 			return
 		}
 		var changed bool

@@ -27,7 +27,7 @@ type gate struct {
 	publishers publishers    // likewise
 	maxPacket  int           // the largest packet that it takes
 	site       siteNames
-	parting    chan struct{} // holds a value while a payload is sent in parts
+	partsLock  chan struct{} // holds a value while a payload is sent in parts
 
 	// offers has the values that bridges have brought. Only the node's loop accesses it.
 	offers dating.Offers[func(error)]
@@ -36,7 +36,7 @@ type gate struct {
 func openGate(n *node.Node, telemetry node.Telemetry) *gate {
 	core := gateway.Open(n)
 	s := &gate{
-		node: n, core: core, table: core.Log.ValueTable(), parting: make(chan struct{}, 1),
+		node: n, core: core, table: core.Log.ValueTable(), partsLock: make(chan struct{}, 1),
 		maxPacket: int(min(core.SetBytes/payloadShare, maxPayload)) + packetRoom,
 	}
 	s.tracer, _ = telemetry.(tracer)
@@ -70,8 +70,8 @@ func (s *gate) onLoop(do func(now time.Time)) {
 	_ = s.core.Call(context.Background(), s.turn(do))
 }
 
-// atOnce is onLoop on the caller's goroutine if the loop is idle, so that a later PUBLISH does not overtake it.
-func (s *gate) atOnce(do func(now time.Time)) {
+// onLoopInline is onLoop on the caller's goroutine if the loop is idle, so that a later PUBLISH does not overtake it.
+func (s *gate) onLoopInline(do func(now time.Time)) {
 	if !s.core.Try(s.turn(do)) {
 		s.onLoop(do)
 	}

@@ -36,11 +36,12 @@ const (
 // bridgeState matches the one topic under $SYS that a client may publish to, as in Mosquitto.
 var bridgeState, _ = wire.ParseFilter("$SYS/broker/connection/+/state")
 
-// bridge is a connection of another broker.
-type bridge struct {
-	is      bool
-	changed chan struct{} // holds a value if the ledger may have changed
-	saved   chan struct{} // is closed after the last save
+// foreignBridge is a connection of another broker.
+type foreignBridge struct {
+	client   *client
+	detected bool
+	changed  chan struct{} // holds a value if the ledger may have changed
+	saved    chan struct{} // is closed after the last save
 
 	mu     sync.Mutex // is taken last
 	ledger *incoming.Ledger
@@ -60,8 +61,8 @@ func isBridge(l *packet.Login) bool {
 }
 
 // note tells the ledger something. For any other client it does nothing.
-func (b *bridge) note(tell func(*incoming.Ledger)) {
-	if !b.is {
+func (b *foreignBridge) note(tell func(*incoming.Ledger)) {
+	if !b.detected {
 		return
 	}
 	b.mu.Lock()
@@ -74,7 +75,7 @@ func (b *bridge) note(tell func(*incoming.Ledger)) {
 }
 
 // noteReceived is for each packet of the bridge.
-func (b *bridge) noteReceived(p *packet.Packet) {
+func (b *foreignBridge) noteReceived(p *packet.Packet) {
 	b.note(func(l *incoming.Ledger) {
 		switch {
 		case p.Type == packet.Subscribe, p.Type == packet.Unsubscribe, p.Type == packet.Publish && bridgeState.Match(p.Topic):
@@ -90,7 +91,7 @@ func (b *bridge) noteReceived(p *packet.Packet) {
 }
 
 // noteSent is for each message to the bridge, before it can be acknowledged.
-func (b *bridge) noteSent(p *packet.Packet, m *node.Message, live bool) {
+func (b *foreignBridge) noteSent(p *packet.Packet, m *node.Message, live bool) {
 	b.note(func(l *incoming.Ledger) {
 		if p.Retain {
 			l.Sent(p.Topic, incoming.SumOf(p.Payload), p.ID)
@@ -101,13 +102,14 @@ func (b *bridge) noteSent(p *packet.Packet, m *node.Message, live bool) {
 	})
 }
 
-func (c *client) pageTopic(index int) string {
-	return ledgerTopics + c.hash + "/" + strconv.Itoa(index)
+func (b *foreignBridge) pageTopic(index int) string {
+	return ledgerTopics + b.client.hash + "/" + strconv.Itoa(index)
 }
 
 // openLedger loads what has crossed in earlier connections, at whichever peer, and keeps that up to date.
-func (c *client) openLedger() {
-	s, b := c.server, &c.bridge
+func (b *foreignBridge) openLedger() {
+	c := b.client
+	s := c.server
 	s.awaitValues(c.ctx)
 	b.ledger = new(incoming.Ledger)
 	b.changed = make(chan struct{}, 1)
@@ -116,7 +118,7 @@ func (c *client) openLedger() {
 	var unread error
 	s.onLoop(func(now time.Time) {
 		for index := range incoming.Pages {
-			v := s.table.Get(c.pageTopic(index))
+			v := s.table.Get(b.pageTopic(index))
 			if v == nil || v.Deleted() {
 				b.ledger.Touch(index)
 			} else if err := b.ledger.Load(index, v.Text); err != nil {
@@ -130,16 +132,16 @@ func (c *client) openLedger() {
 		c.refused(refuse(causeUnavailable, 0, "a record of what has crossed a bridge cannot be read, so the wrong retained message may win once: %v", unread))
 	}
 	b.urgent = true
-	s.wg.Go(func() { c.keepLedger(renewAfter - oldest) })
+	s.wg.Go(func() { b.keepLedger(renewAfter - oldest) })
 }
 
 // keepLedger saves a change at once, unless the bridge is busy.
-func (c *client) keepLedger(renewIn time.Duration) {
-	b := &c.bridge
+func (b *foreignBridge) keepLedger(renewIn time.Duration) {
+	c := b.client
 	defer close(b.saved)
 	renew := time.NewTimer(renewIn)
 	defer renew.Stop()
-	for sleep(c.ctx, c.saveLedger(c.ctx)) {
+	for sleep(c.ctx, b.saveLedger(c.ctx)) {
 		select {
 		case <-c.ctx.Done():
 		case <-b.changed:
@@ -155,23 +157,23 @@ func (c *client) keepLedger(renewIn time.Duration) {
 }
 
 // closeLedger saves the last changes, for the bridge's next connection.
-func (c *client) closeLedger() {
-	<-c.bridge.saved
+func (b *foreignBridge) closeLedger() {
+	<-b.saved
 	ctx, cancel := context.WithTimeout(context.Background(), finishWithin)
 	defer cancel()
-	c.saveLedger(ctx)
+	b.saveLedger(ctx)
 }
 
 // saveLedger returns how long the next save must wait.
-func (c *client) saveLedger(ctx context.Context) (rest time.Duration) {
-	b := &c.bridge
+func (b *foreignBridge) saveLedger(ctx context.Context) (rest time.Duration) {
+	c := b.client
 	b.mu.Lock()
 	pages := b.ledger.Changes()
 	urgent := b.urgent
 	b.urgent = false
 	b.mu.Unlock()
 	for index, text := range pages {
-		w := c.server.recordOf(c.pageTopic(index), text)
+		w := c.server.recordOf(b.pageTopic(index), text)
 		w.TTL = maxExpiry * time.Second
 		if !urgent { // values at QoS 0 spare the disks, and so does their record
 			w.Headers = nil
@@ -192,26 +194,27 @@ func (c *client) saveLedger(ctx context.Context) (rest time.Duration) {
 }
 
 // judge says what to do with a client's message. If the verdict is Overrule, the mesh's value is on its way.
-func (c *client) judge(p *packet.Packet) (incoming.Verdict, error) {
-	s, b := c.server, &c.bridge
+func (b *foreignBridge) judge(p *packet.Packet) (incoming.Verdict, error) {
+	s := b.client.server
 	doubts := false
 	b.note(func(l *incoming.Ledger) { doubts = p.Retain && !bridgeState.Match(p.Topic) && l.Doubts(p.Topic) })
 	if !doubts {
 		return incoming.Take, nil
 	}
 	var value *incoming.Value
-	s.atOnce(func(time.Time) { value = c.valueOf(s.table.Get(p.Topic)) })
+	s.onLoopInline(func(time.Time) { value = b.valueOf(s.table.Get(p.Topic)) })
 	sum := incoming.SumOf(p.Payload)
 	var verdict incoming.Verdict
 	b.note(func(l *incoming.Ledger) { verdict = l.Judge(p.Topic, sum, value) })
 	if verdict != incoming.Overrule {
 		return verdict, nil
 	}
-	return verdict, c.resendValue(p.Topic)
+	return verdict, b.client.resendValue(p.Topic)
 }
 
 // valueOf is a value of the table, which may be nil, as the bridge sees it.
-func (c *client) valueOf(v *values.Value) *incoming.Value {
+func (b *foreignBridge) valueOf(v *values.Value) *incoming.Value {
+	c := b.client
 	if v == nil {
 		return nil
 	}
@@ -238,15 +241,15 @@ func (c *client) resendValue(topic string) error {
 	o.pause(true) // or a later value could come first
 	defer o.pause(false)
 	r := &retained{filters: &o.filters}
-	c.server.atOnce(func(time.Time) { r.values = append(r.values, c.server.presentValue(topic, shownAsValue)) })
+	c.server.onLoopInline(func(time.Time) { r.values = append(r.values, c.server.presentValue(topic, shownAsValue)) })
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.addRetained(r)
 }
 
 // notePublished is for each message of the client that the mesh has taken.
-func (c *client) notePublished(p *packet.Packet, verdict incoming.Verdict) {
-	b := &c.bridge
+func (b *foreignBridge) notePublished(p *packet.Packet, verdict incoming.Verdict) {
+	c := b.client
 	var other string
 	b.note(func(l *incoming.Ledger) {
 		if p.Retain && !bridgeState.Match(p.Topic) {

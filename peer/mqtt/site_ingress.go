@@ -22,8 +22,8 @@ import (
 // errKnown is for a value that does not replace the one that is here.
 var errKnown = errors.New("the value is known")
 
-// inlet has the messages of one connection enter this site: at a bridge, or at the server that is its far end.
-type inlet struct {
+// siteIngress has the messages of one connection enter this site: at a bridge, or at the server that is its far end.
+type siteIngress struct {
 	gate   *gate
 	bridge string // whose idempotency keys they get
 	client string // for their spans
@@ -38,10 +38,10 @@ type inlet struct {
 	setAside     func(context.Context, *packet.Packet, *arrival, *acknowledgement) error // takes the place of refused
 	acknowledged func()
 
-	unsynced chan *acknowledgement // at its limit, the connection is not read
-	untold   bridging.Loss         // that the next message will show
-	cloned   atomic.Bool           // A clone of this site has taken events, which untold does not say yet.
-	order    valueOrder
+	unsynced   chan *acknowledgement // at its limit, the connection is not read
+	unreported bridging.Loss         // that the next message will show
+	cloned     atomic.Bool           // A clone of this site has taken events, which untold does not say yet.
+	order      valueOrder
 }
 
 // arrival is what a PUBLISH has beside the message.
@@ -83,13 +83,13 @@ func unpack(p *packet.Packet) (a arrival) {
 }
 
 // take handles a PUBLISH under its topic here, unless that is denied. After an error no later message may be taken.
-func (in *inlet) take(ctx context.Context, p *packet.Packet, denied *refusal) error {
+func (in *siteIngress) take(ctx context.Context, p *packet.Packet, denied *refusal) error {
 	if p.QoS == 2 {
 		return refuse(causeUnsupported, packet.ProtocolError, "a bridge has no QoS 2")
 	}
 	a := unpack(p)
 	if a.loss != (bridging.Loss{}) {
-		in.untold.Add(a.loss)
+		in.unreported.Add(a.loss)
 		in.missed(a.loss)
 	}
 	ack := &acknowledgement{id: p.ID}
@@ -140,7 +140,7 @@ func lastingRefusal(err error) *refusal {
 	return nil
 }
 
-func (in *inlet) publish(ctx context.Context, p *packet.Packet, a *arrival) (receipt sent, err error) {
+func (in *siteIngress) publish(ctx context.Context, p *packet.Packet, a *arrival) (receipt sent, err error) {
 	w := write{Post: in.postOf(p), client: in.client, parent: a.parent}
 	w.Async = true // its acknowledgement waits for the copies
 	if !w.parent.Valid() {
@@ -154,11 +154,11 @@ func (in *inlet) publish(ctx context.Context, p *packet.Packet, a *arrival) (rec
 		w.Bulk = true
 	}
 	if in.cloned.Swap(false) {
-		in.untold.Gap = true
+		in.unreported.Gap = true
 	}
-	tells := in.untold != (bridging.Loss{}) && !w.Keep && !w.Transient // a value would show it for ever
+	tells := in.unreported != (bridging.Loss{}) && !w.Keep && !w.Transient // a value would show it for ever
 	if tells {
-		addHeader(&w.Post, missedProperty, in.untold.String())
+		addHeader(&w.Post, missedProperty, in.unreported.String())
 	}
 	var known node.Receipt
 	r := retention{admits: func(old *values.Value) error {
@@ -192,14 +192,14 @@ func (in *inlet) publish(ctx context.Context, p *packet.Packet, a *arrival) (rec
 	case receipt.head.Seq > 0:
 		in.counts.received.Add(1)
 		if tells {
-			in.untold = bridging.Loss{}
+			in.unreported = bridging.Loss{}
 		}
 	}
 	return receipt, err
 }
 
 // start begins to acknowledge. The connection ends if messages get too few copies, so that they come again.
-func (in *inlet) start(ctx context.Context, wg *sync.WaitGroup, end func(error)) {
+func (in *siteIngress) start(ctx context.Context, wg *sync.WaitGroup, end func(error)) {
 	in.unsynced = make(chan *acknowledgement, bridging.MaxWindow)
 	wg.Go(func() {
 		for ctx.Err() == nil {
@@ -215,7 +215,7 @@ func (in *inlet) start(ctx context.Context, wg *sync.WaitGroup, end func(error))
 }
 
 // acknowledge answers a message and all that wait behind it, after one wait for their copies.
-func (in *inlet) acknowledge(ctx context.Context, first *acknowledgement) error {
+func (in *siteIngress) acknowledge(ctx context.Context, first *acknowledgement) error {
 	batch := []*acknowledgement{first}
 	for range len(in.unsynced) {
 		batch = append(batch, <-in.unsynced)
@@ -249,8 +249,8 @@ func (in *inlet) acknowledge(ctx context.Context, first *acknowledgement) error 
 	return nil
 }
 
-// recent is a trouble that the status warns of for a while.
-type recent struct {
+// recentWarning is a trouble that the status warns of for a while.
+type recentWarning struct {
 	mu     sync.Mutex
 	text   string
 	remedy string
@@ -260,7 +260,7 @@ type recent struct {
 // shownFor is that while: as long as the alerts last.
 const shownFor = 10 * time.Minute
 
-func (r *recent) set(text, remedy string) {
+func (r *recentWarning) set(text, remedy string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.text = text
@@ -268,7 +268,7 @@ func (r *recent) set(text, remedy string) {
 	r.at = time.Now()
 }
 
-func (r *recent) addTo(status *node.Status, cause doctor.Cause) {
+func (r *recentWarning) addTo(status *node.Status, cause doctor.Cause) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.text != "" && time.Since(r.at) < shownFor {

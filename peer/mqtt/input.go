@@ -1,0 +1,76 @@
+package mqtt
+
+import (
+	"errors"
+	"io"
+	"sync/atomic"
+	"time"
+
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/peer/internal/sys/quickio"
+)
+
+// input reads a client's packets from the socket, and enforces the keep-alive. It belongs to the client's reader goroutine.
+type input struct {
+	client   *client
+	reader   packet.Reader
+	socket   io.Reader
+	deadline time.Time   // when the current read times out; zero if it never does
+	ended    atomic.Bool // The reader goroutine has stopped reading. Other goroutines may check this field.
+}
+
+func (in *input) init(c *client) {
+	in.client = c
+	in.socket = quickio.ReaderOf(c.socket.Conn)
+	in.reader = packet.Reader{From: in, Limit: maxConnect}
+}
+
+// open lifts the limits of CONNECT.
+func (in *input) open() {
+	c := in.client
+	in.reader.Version = c.version
+	in.reader.Limit = c.server.maxPacket
+	in.reader.Skips = c.foreignBridge.detected
+	in.deadline = time.Time{}
+	_ = c.socket.SetReadDeadline(in.deadline) // it fails only if Read does
+}
+
+// Read is for the packet.Reader, which calls it when it has no whole packet left. So the answers to many go out together.
+func (in *input) Read(b []byte) (int, error) {
+	c := in.client
+	if c.filterCount.Load() > 0 {
+		c.out.flushAside()
+	} else {
+		c.out.flush(writeSize)
+	}
+	if c.keepAlive > 0 {
+		in.deadline = time.Now().Add(c.keepAlive)
+		_ = c.socket.SetReadDeadline(in.deadline) // it fails only if Read does
+	}
+	n, err := in.socket.Read(b)
+	c.server.counts.in.bytes.Add(uint64(n))
+	return n, err
+}
+
+// read reads one packet. The error is a refusal, or errBroken.
+func (in *input) read(p *packet.Packet) error {
+	c := in.client
+	err := in.reader.Read(p)
+	if err == nil {
+		c.server.counts.in.packets.Add(1)
+		return nil
+	}
+	if bad, ok := errors.AsType[*packet.Error](err); ok {
+		if bad.Reason == packet.TooLarge && c.accepted.Load() {
+			return tooLarge(bad.Text)
+		}
+		return refusalOf(err)
+	}
+	switch deadline := in.deadline; {
+	case deadline.IsZero() || time.Now().Before(deadline):
+		return errBroken
+	case c.accepted.Load():
+		return refuse(causeKeepAlive, packet.KeepAliveTimeout, "the client has been silent for %v, one and a half times its keep-alive", c.keepAlive)
+	}
+	return refuse(causeSlowConnect, 0, "CONNECT has not come within %v: is this an MQTT client, and does it use the right transport?", connectWithin)
+}
