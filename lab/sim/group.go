@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/read/group"
 	"hearsay/internal/core/send/outbox"
 )
@@ -49,6 +50,15 @@ func (m *Member) Work(confirm int) ([]journal.Message, group.State) {
 func (m *Member) Leave() {
 	m.member.Leave()
 	m.host.perform()
+}
+
+// leastBytes is the size of a real peer's table of values, and of its log of transient messages, at the lowest --retain-bytes.
+const leastBytes = 256 << 10
+
+// needsRoomForGroup reports whether the host has a smaller log than any real peer, in a run with workers. Those two must not shrink
+// with it, or the records and the tokens of twelve shards would not fit.
+func (h *Host) needsRoomForGroup() bool {
+	return h.w.crew != nil && h.memory()/mesh.TransientShare < leastBytes
 }
 
 // join is followed by a turn.

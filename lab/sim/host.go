@@ -236,6 +236,9 @@ func (h *Host) Start() {
 		Retain: h.retain(), RetainBytes: h.memory(), History: h.options.History, Flood: w.cfg.Flood,
 		SendOnly: h.sendOnly(), Older: h.options.Older,
 	}
+	if h.needsRoomForGroup() {
+		c.LaneBytes = leastBytes
+	}
 	if h.outgrowsMemory() {
 		c.DiskBytes = int64(h.retainBytes())
 	}
@@ -251,6 +254,9 @@ func (h *Host) Start() {
 	h.origin = w.Ledger.begin(h)
 	h.reuseEpoch(&c, earlier)
 	h.mesh = mesh.New(c, h.local(), rng)
+	if h.needsRoomForGroup() {
+		h.mesh.Log().ValueTable().SetLimits(leastBytes, 0)
+	}
 	if w.cfg.Limits > 0 {
 		h.mesh.ShrinkLimits(w.cfg.Limits)
 	}

@@ -54,6 +54,9 @@ func (h *Host) callBack() {
 func (h *Host) openOutbox(keys outbox.Keys) {
 	limit := h.memory()
 	cfg := outbox.Config{Name: h.Name, Keys: keys, Retain: h.retain(), LogBytes: [outbox.Lanes]int{limit, limit / mesh.TransientShare}}
+	if h.needsRoomForGroup() {
+		cfg.LogBytes[outbox.Transient] = leastBytes
+	}
 	cfg.Visitor = h.sendOnly()
 	if h.disk != nil {
 		cfg.Disk = h.saving

@@ -106,8 +106,11 @@ func (r *reach) since(at time.Duration) []period {
 }
 
 // ranSince reports whether a worker's peer has not been paused since a time.
-func (r *reach) ranSince(k *Worker, at time.Duration) bool {
-	return !slices.ContainsFunc(r.since(at), func(p period) bool { return p.of(k.host).paused })
+func (r *reach) ranSince(k *Worker, at time.Duration) bool { return !r.paused(k.host, at) }
+
+// paused reports whether a host has been paused since a time.
+func (r *reach) paused(h *Host, at time.Duration) bool {
+	return slices.ContainsFunc(r.since(at), func(p period) bool { return p.of(h).paused })
 }
 
 // together reports whether nothing has come between two workers since the first took a job, nor before. Its peer may have stopped in

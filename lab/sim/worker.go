@@ -22,6 +22,8 @@ type Worker struct {
 	options group.Options
 	takes   time.Duration // for each job
 
+	nextTakes time.Duration // if positive, how long its next job takes instead
+
 	joined    time.Duration
 	stoppedAt time.Duration // when its peer began to stop in good order; 0 if it has not
 
@@ -30,17 +32,19 @@ type Worker struct {
 	admitted bool
 	quitting bool // it leaves after the present job
 	hung     bool
+	broken   bool // each of its attempts fails
 	ended    bool
 }
 
-// Hire has a program join the group of World.JudgeGroup at a running peer. Each job takes it so long.
+// Hire has a program join the group of World.JudgeGroup at a running peer. Each job takes it so long. Its topics are the judge's,
+// and perhaps a second one, which is the same for all workers.
 func (h *Host) Hire(options group.Options, takes time.Duration) (*Worker, error) {
 	k := &Worker{host: h, run: h.run, options: options, takes: takes, joined: h.w.Now()}
 	member, err := h.join(options, func() { k.after(0, k.look) })
 	if err != nil {
 		return nil, err
 	}
-	h.w.crew.hired++
+	h.w.crew.noteHired(k)
 	k.name = fmt.Sprint("worker-", h.w.crew.hired)
 	k.member = member
 	h.workplace.workers = append(h.workplace.workers, k)
@@ -109,7 +113,18 @@ func (k *Worker) begin() {
 	if k.options.Window == 1 {
 		k.host.w.crew.judgeAttempt(k, k.member.Attempt(k.host.local()))
 	}
-	k.after(k.takes, k.finish)
+	slow := k.nextTakes
+	k.nextTakes = 0
+	switch {
+	case k.broken:
+		k.after(failsAfter, k.finish)
+	case slow > 0:
+		k.tell("begins a job of %v", slow)
+		k.host.w.crew.troubledAt = k.host.w.Now()
+		k.plod(k.host.w.Now(), slow)
+	default:
+		k.after(k.takes, k.finish)
+	}
 }
 
 func (k *Worker) finish() {
@@ -118,6 +133,10 @@ func (k *Worker) finish() {
 		return
 	}
 	if k.member.Unconfirmed() == 0 { // it was put out, and has yet to learn that
+		return
+	}
+	if k.broken {
+		k.fail()
 		return
 	}
 	k.host.w.crew.noteConfirmed(k)
@@ -159,6 +178,7 @@ func (k *Worker) State() group.State { return k.member.State() }
 
 func (k *Worker) end() {
 	k.ended = true
+	k.host.w.crew.troubledAt = k.host.w.Now()
 	place := k.host.workplace
 	place.workers = slices.DeleteFunc(place.workers, func(other *Worker) bool { return other == k })
 }

@@ -28,6 +28,7 @@
 //	retain.go, parts.go       retained messages, and payloads that are larger than a message
 //	subscribe.go, deliver.go  a client's filters, and its feed on the way out
 //	shared.go, member.go      shared subscriptions, each a member of a consumer group
+//	poison.go, letter.go      jobs that crash their clients, and dead letters
 //	session.go, save.go       a persistent session, and its record
 //	will.go, show.go          the wills of this peer's clients, and those of other peers'
 //	records.go, upkeep.go     the other peers' records, and the removal of what has expired

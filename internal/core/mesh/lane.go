@@ -274,6 +274,9 @@ func (m *Mesh) laneForwarded() bool {
 const maxLaneWithDisk = 128 << 20
 
 func (c *Config) laneBytes() int {
+	if c.LaneBytes > 0 {
+		return c.LaneBytes
+	}
 	if c.DiskChosen {
 		return int(min(c.DiskBytes/TransientShare, maxLaneWithDisk))
 	}

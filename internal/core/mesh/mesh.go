@@ -36,6 +36,8 @@ type Config struct {
 	// DiskBytes is what its folder keeps, where RetainBytes is only what memory holds. DiskChosen says that it is no default.
 	DiskBytes  int64
 	DiskChosen bool
+	// LaneBytes, if positive, is the size of the log of transient messages. Only the simulator sets it.
+	LaneBytes int
 
 	// Older has the peer offer and take nothing that release 0.3.0 lacks on the wire. It is for simulators.
 	Older bool

@@ -94,6 +94,10 @@ const (
 	IgnoreRoster
 	TrustGuesses
 	SilentSuspicion
+	UnsavedStart
+	NeverPause
+	IgnoreFilters
+	JoinDroppedMarks
 	AgeUnshared
 	count
 )
@@ -185,6 +189,10 @@ var infos = [...]Info{
 	{IgnoreRoster, "ignore-roster", "a read by time is called complete although a machine beyond the neighbors is missing"},
 	{TrustGuesses, "trust-guesses", "a peer believes the dates that a returning folder has guessed"},
 	{SilentSuspicion, "silent-suspicion", "a resumed reader is not told that it may have passed over messages for their dates"},
+	{UnsavedStart, "unsaved-start", "the start of a consumer group is a transient value, which a power cut can take"},
+	{NeverPause, "never-pause", "a member with a slow job keeps its other shards, beside idle members"},
+	{IgnoreFilters, "ignore-filters", "a member continues from the record of one that lacks some of its filters"},
+	{JoinDroppedMarks, "join-dropped-marks", "an older record brings back a publisher that a full position has dropped"},
 	{AgeUnshared, "age-unshared", "an outage counts toward the age of messages that no other peer has"},
 }
 

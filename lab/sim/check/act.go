@@ -88,7 +88,7 @@ func (s *Schedule) Run(o Options) (out *Outcome) {
 	if s.holds() {
 		p.w.JudgePresence()
 	}
-	if s.has(work) {
+	if s.hasWorkers() {
 		p.w.JudgeGroup(eventTopic(jobTopic))
 	}
 	if s.asks() || s.has(Narrow) || len(s.Keeps) > 0 || s.Memory > 0 {
@@ -238,7 +238,7 @@ func (p *play) apply(s *Step, h *sim.Host) {
 		p.hold(h, s)
 	case Release:
 		h.Release(s.Count)
-	case work, quit, abort, hang:
+	case work, deploy, prolong, fail, quit, abort, hang:
 		p.manage(h, s)
 	case Job, Once:
 		p.runSenders(h, 0, s)

@@ -51,9 +51,7 @@ func (m *maker) wrongDates() bool {
 	s.heal()
 	m.End = s.now
 	m.Steps = slices.DeleteFunc(m.Steps, func(step Step) bool { return step.At > m.End })
-	if s.worker == 0 { // no schedule with workers fills a position
-		m.limits()
-	}
+	m.limits()
 	return true
 }
 

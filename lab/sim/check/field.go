@@ -93,7 +93,9 @@ func (s *Step) fields() []field {
 		return []field{{"count", &s.Count, 1, maxOrders}, {"every", &s.Every, 0, end}}
 	case Hold:
 		return []field{{"count", &s.Count, 1, maxHeld}, {"size", &s.Bytes, 0, maxHeldBytes}}
-	case work:
+	case prolong:
+		return []field{{"for", &s.For, float64(time.Millisecond), float64(maxSlowJob)}}
+	case work, deploy:
 		return []field{{"window", &s.Count, 1, group.MaxWindow}, {"takes", &s.Every, 0, float64(maxJobTime)}}
 	case Release:
 		return []field{{"count", &s.Count, 1, maxHeld}}

@@ -23,7 +23,7 @@ var tooRare = map[planted.Bug]bool{
 	planted.NeverCopy: true, planted.OvertakeLog: true, planted.DeleteUnsavedValues: true,
 	planted.EndWithoutVerdict: true, planted.AwaitForEver: true, planted.CatchUpUnsaved: true, planted.HandOverAtOnce: true,
 	planted.TrustSmallLogs: true, planted.IgnoreProgress: true, planted.IgnoreFullLine: true, planted.JoinOtherStarts: true,
-	planted.IgnoreRoster: true,
+	planted.IgnoreRoster: true, planted.JoinDroppedMarks: true,
 }
 
 // foundAt are seeds that find the bugs which the first few do not. A landing begins each search there. After a change of the
@@ -38,6 +38,7 @@ var foundAt = map[planted.Bug]uint64{
 	planted.LaterStartWins: workersFrom, planted.DateStartsByWall: workersFrom,
 	planted.ReleaseUnsaved: workersFrom, planted.ConfirmOnTake: workersFrom, planted.SaveSeldom: workersFrom, planted.NeverRest: workersFrom + 21,
 	planted.EndlessPatience: workersFrom, planted.ForgetAttempts: workersFrom, planted.ReverseJobs: workersFrom,
+	planted.UnsavedStart: workersFrom + 50, planted.NeverPause: workersFrom + 66, planted.IgnoreFilters: workersFrom + 13,
 	planted.AgeUnshared: clocksFrom, planted.TrustGuesses: clocksFrom, planted.SilentSuspicion: clocksFrom,
 }
 
@@ -47,6 +48,7 @@ var onlyBy = map[planted.Bug]string{
 	planted.ForgetKeys: "doubled", planted.PublishBeforeSync: "doubled", planted.PassUnconfirmed: "redelivery", planted.HoldUnsynced: "copies",
 	planted.LaterStartWins: "undone", planted.DateStartsByWall: "undone", planted.ConfirmOnTake: "undone",
 	planted.NeverRest: "redone", planted.EndlessPatience: "hung", planted.ForgetAttempts: "attempts", planted.ReverseJobs: "disorder",
+	planted.UnsavedStart: "undone", planted.NeverPause: "blocked",
 }
 
 // TestPlantedBugs plants each bug in turn, and wants it found. What is never found was not looked for.
@@ -68,7 +70,7 @@ func TestPlantedBugs(t *testing.T) {
 			s.Parallel = runtime.NumCPU()
 		}
 		r := s.Run()
-		for onlyBy[info.Bug] != "" && s.From < workersFrom && len(r.Found) > 0 && r.Found[0].Schedule.has(work) {
+		for onlyBy[info.Bug] != "" && s.From < workersFrom && len(r.Found) > 0 && r.Found[0].Schedule.hasWorkers() {
 			s.From = r.Found[0].Seed + 1 // groups are built on readers and presence, so they break with those
 			r = s.Run()
 		}
@@ -159,6 +161,8 @@ func TestPlantedBugsInKeptSchedules(t *testing.T) {
 		{planted.IgnoreProgress, "copies_over_a_narrow_line", "impatient"},
 		{planted.IgnoreFullLine, "slow_root_gets_each_message_once", "waste"},
 		{planted.JoinOtherStarts, "jobs_wait_while_a_newcomer_starts_cut_off", "undone"},
+		{planted.UnsavedStart, "only_machine_dies_just_after_a_group_begins", "undone"},
+		{planted.JoinDroppedMarks, "full_position_joins_an_older_record", "repeated"},
 	} {
 		text, err := os.ReadFile(filepath.Join("testdata", "found", c.file+".txt"))
 		if err != nil {

@@ -109,11 +109,14 @@ const (
 	Hold    Verb = "hold"    // programs at the peer announce so many names
 	Release Verb = "release" // and release so many, the oldest first
 
-	// Members of a consumer group. All but the first concern the peer's oldest one.
-	work  Verb = "work"  // one joins
-	quit  Verb = "quit"  // it finishes its job, and leaves
-	abort Verb = "abort" // it leaves in the middle of its job
-	hang  Verb = "hang"  // it never finishes a job again
+	// Members of a consumer group. All but the first two concern the peer's oldest one.
+	work    Verb = "work"    // one joins
+	deploy  Verb = "deploy"  // one joins that reads a second topic too
+	prolong Verb = "prolong" // its next job is slow
+	fail    Verb = "fail"    // all its attempts fail from now on
+	quit    Verb = "quit"    // it finishes its job, and leaves
+	abort   Verb = "abort"   // it leaves in the middle of its job
+	hang    Verb = "hang"    // it never finishes a job again
 
 	// Programs beside the peers.
 	Job     Verb = "job"    // Go programs that start an ordinary node, publish and close it
@@ -152,7 +155,7 @@ var verbs = []Verb{
 	Post, Replay, Await, Handover,
 	Order, Batch, Consume,
 	Hold, Release,
-	work, quit, abort, hang,
+	work, deploy, prolong, fail, quit, abort, hang,
 	Job, Once, Read, Recall, Unread, SetTime,
 	Blackout, Flip, Erase, Fill, Unfill, Stall, Unstall,
 	Narrow, Widen,

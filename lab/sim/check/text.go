@@ -302,7 +302,7 @@ func (s *Schedule) check() error {
 		return fmt.Errorf("serve %d is below links %d: newcomers would find no free connection", serve, links)
 	case alone && (s.NoMulticast || s.Domains > 1):
 		return errors.New("peers that multicast does not connect need a join list to meet")
-	case s.has(work) && !s.allowsWorkers():
+	case s.hasWorkers() && !s.allowsWorkers():
 		return errors.New("the judge of workers knows no values, names, batches or older peers: leave out work, or keep, chat on a topic, hold, batch and older")
 	case s.has(Batch) && s.keepsValues():
 		return errors.New("the judge of values knows none that only a disk had: leave out batch, or keep and chat on a topic")

@@ -18,14 +18,19 @@ const (
 	workersOneIn = 16
 	workersFrom  = 500_000_000_000
 
-	// jobTopic is the number of the topic whose events are the jobs.
-	jobTopic = 1
+	// jobTopic is the number of the topic whose events are the jobs. The workers of the step deploy read addedTopic too.
+	jobTopic   = 1
+	addedTopic = 2
 	// patience is that of each worker, and maxJobTime well below it.
 	patience   = 5 * time.Second
 	maxJobTime = 2 * time.Second
+	// maxSlowJob is the longest job of the step prolong, during which the worker gives signs.
+	maxSlowJob = 20 * time.Second
 	// takeoverWithin is how long a group may take to go on: for the tokens of a dead peer to end, and for the jobs that wait.
 	takeoverWithin = 60 * time.Second
 )
+
+func (s *Schedule) hasWorkers() bool { return s.has(work, deploy) }
 
 // allowsWorkers reports whether the other judges of the schedule can ignore a group's records and tokens.
 func (s *Schedule) allowsWorkers() bool {
@@ -36,11 +41,9 @@ func (s *Schedule) allowsWorkers() bool {
 func (m *maker) workers() {
 	m.rng = rand.New(rand.NewPCG(m.Seed, 0x776f726b657273))
 	drawn := m.rng.IntN(workersOneIn) == 0 || workersFrom <= m.Seed && m.Seed < scarceFrom
-	fillsPositions := m.Limits > 0 || slices.ContainsFunc(m.Steps, func(s Step) bool { return s.Verb == Once && s.Count > 100 }) // those repeat
-	if !drawn || !m.allowsWorkers() || m.orphans || fillsPositions || m.asks() {
+	if !drawn || !m.allowsWorkers() || m.orphans || m.asks() {
 		return
 	}
-	m.RetainBytes = 16 << 20 // a small log has no room for the records of a long cut, and they then come late
 	m.share = m.chance(50)
 	if m.chance(50) { // repeats are judged only where news can travel
 		m.Loss = 0
@@ -74,9 +77,11 @@ func (m *maker) crewOf(count int) []int {
 	return peers[:min(count, len(peers))]
 }
 
-func (m *maker) join(at time.Duration, peer int) {
+func (m *maker) join(at time.Duration, peer int) { m.joinBy(work, at, peer) }
+
+func (m *maker) joinBy(verb Verb, at time.Duration, peer int) {
 	takes := one(m, 0, time.Millisecond, 20*time.Millisecond, 150*time.Millisecond)
-	m.add(Step{At: at, Verb: work, Peers: []int{peer}, Count: one(m, 1, 1, 4, group.DefaultWindow), Every: takes})
+	m.add(Step{At: at, Verb: verb, Peers: []int{peer}, Count: one(m, 1, 1, 4, group.DefaultWindow), Every: takes})
 }
 
 // jobs has one or two peers publish some throughout a time.
@@ -84,7 +89,12 @@ func (m *maker) jobs(from, to time.Duration) {
 	for range m.number(1, 2) {
 		count := m.number(8, 24)
 		every := max(time.Millisecond, ((to - from) / time.Duration(count)).Truncate(time.Millisecond))
-		m.add(Step{At: from, Verb: Post, Peers: m.speaker(), Topic: jobTopic, Count: count, Every: every, Bytes: 20})
+		step := Step{At: from, Verb: Post, Peers: m.speaker(), Topic: jobTopic, Count: count, Every: every, Bytes: 20}
+		m.add(step)
+		if m.has(deploy) {
+			step.Topic = addedTopic
+			m.add(step)
+		}
 	}
 }
 
@@ -97,9 +107,15 @@ func (m *maker) shift(crew []int) {
 	m.add(Step{At: begin, Verb: Start, Peers: slices.Sorted(slices.Values(crew))})
 	m.join(begin, crew[0])
 	at := begin + m.time(7*time.Second, 9*time.Second)
-	end := one(m, m.comeAndGo, m.comeAndGo, m.loseMachine, m.loseMachine, m.splitCrew, m.splitCrew, m.cutOffNewcomer, m.poison)(at, crew)
+	end := one(m,
+		m.comeAndGo, m.comeAndGo, m.loseMachine, m.loseMachine, m.splitCrew, m.splitCrew, m.cutOffNewcomer, m.poison,
+		m.slowJob, m.breakMachine, m.changeFilters,
+	)(at, crew)
 	if m.chance(20) {
 		m.add(Step{At: m.time(at, end), Verb: one(m, hang, abort), Peers: first})
+	}
+	if m.chance(20) { // One of the other troubles comes on top.
+		end = max(end, one(m, m.slowJob, m.breakMachine, m.changeFilters)(m.time(at-time.Second, end), crew))
 	}
 	m.End = end + m.time(time.Second, 4*time.Second)
 	m.jobs(at-2*time.Second, m.End)
@@ -176,6 +192,42 @@ func (m *maker) poison(at time.Duration, crew []int) (end time.Duration) {
 	return at
 }
 
+// slowJob has one job take longer than a worker's patience, beside a quick worker.
+func (m *maker) slowJob(at time.Duration, crew []int) (end time.Duration) {
+	m.add(Step{At: at - 2*time.Second, Verb: work, Peers: crew[len(crew)-1:], Count: 1, Every: time.Millisecond})
+	takes := m.time(2*time.Second, 14*time.Second)
+	m.add(Step{At: at, Verb: prolong, Peers: crew[:1], For: takes})
+	return at + takes
+}
+
+// breakMachine has all attempts of one worker fail for the rest of the run, mostly beside a healthy one.
+func (m *maker) breakMachine(at time.Duration, crew []int) (end time.Duration) {
+	if m.chance(70) {
+		m.join(at-2*time.Second, crew[len(crew)-1])
+	}
+	m.add(Step{At: at, Verb: fail, Peers: crew[:1]})
+	return at + m.time(2*time.Second, 8*time.Second)
+}
+
+// changeFilters has workers with a second topic join and leave, among those without it.
+func (m *maker) changeFilters(at time.Duration, crew []int) (end time.Duration) {
+	m.joinBy(deploy, at, one(m, crew...))
+	for range m.number(2, 5) {
+		at += m.time(0, 3*time.Second)
+		peer := one(m, crew...)
+		switch verb := one(m, deploy, work, quit, abort, Restart, fail); verb {
+		case deploy, work:
+			m.joinBy(verb, at, peer)
+		case quit: // The deploy is rolled back.
+			m.dismiss(at, crew)
+			m.join(at+time.Second, peer)
+		default:
+			m.add(Step{At: at, Verb: verb, Peers: []int{peer}})
+		}
+	}
+	return at + time.Second
+}
+
 // dismiss has the workers quit that a schedule is likely to have.
 func (m *maker) dismiss(at time.Duration, crew []int) {
 	for range 4 {
@@ -195,20 +247,27 @@ func (m *maker) cutOff(from, to time.Duration, peer int, others []int) {
 
 // manage carries out a step that concerns a worker.
 func (p *play) manage(h *sim.Host, s *Step) {
-	if s.Verb == work {
-		p.hire(h, s.Count, s.Every)
+	if s.Verb == work || s.Verb == deploy {
+		p.hire(h, s.Count, s.Every, s.Verb == deploy)
 		return
 	}
-	if workers := h.Workers(); len(workers) > 0 && !h.Paused() {
-		map[Verb]func(){quit: workers[0].Quit, abort: workers[0].Kill, hang: workers[0].Hang}[s.Verb]()
+	workers := h.Workers()
+	if len(workers) == 0 || h.Paused() {
+		return
 	}
+	k := workers[0]
+	map[Verb]func(){quit: k.Quit, abort: k.Kill, hang: k.Hang, fail: k.Break, prolong: func() { k.Prolong(s.For) }}[s.Verb]()
 }
 
 // hire returns nil if the peer does not run. One that asks for history begins a new group with that.
-func (p *play) hire(h *sim.Host, window int, takes time.Duration) *sim.Worker {
+func (p *play) hire(h *sim.Host, window int, takes time.Duration, bothTopics bool) *sim.Worker {
 	p.programs++
+	topics := []string{eventTopic(jobTopic)}
+	if bothTopics {
+		topics = append(topics, eventTopic(addedTopic))
+	}
 	k, _ := h.Hire(group.Options{
-		Name: "crew", Topics: []string{eventTopic(jobTopic)}, Share: p.s.share, History: slices.Contains(p.s.History, h.Number),
+		Name: "crew", Topics: topics, Share: p.s.share, History: slices.Contains(p.s.History, h.Number),
 		Window: window, Patience: patience,
 	}, takes)
 	return k
@@ -217,20 +276,20 @@ func (p *play) hire(h *sim.Host, window int, takes time.Duration) *sim.Worker {
 // worked has one more worker join the healed mesh, and demands that all jobs are done or reported, a last few too. Then all workers
 // leave, so that the mesh can come to rest.
 func (p *play) worked() bool {
-	if !p.s.has(work) {
+	if !p.s.hasWorkers() {
 		return true
 	}
 	h := p.honest()
 	if h == nil {
 		return true
 	}
-	k := p.hire(h, 1, time.Millisecond)
+	k := p.hire(h, 1, time.Millisecond, p.s.has(deploy))
 	admitted := p.within(takeoverWithin, func() *sim.Violation {
 		if k.State().Admitted {
 			return nil
 		}
 		if k.State().Err != nil { // the judge has excused that
-			k = p.hire(h, 1, time.Millisecond)
+			k = p.hire(h, 1, time.Millisecond, p.s.has(deploy))
 		}
 		return &sim.Violation{Rule: "dismissed", Host: h, What: "a worker is not admitted at " + h.Name}
 	})

@@ -8,7 +8,7 @@ import (
 func TestSchedulesWithWorkersPassAndAreTheirText(t *testing.T) {
 	for seed, left := uint64(workersFrom), 4; left > 0; seed++ {
 		s := Make(seed, 6, 12)
-		if !s.has(work) {
+		if !s.hasWorkers() {
 			continue
 		}
 		left--

@@ -49,6 +49,31 @@ func TestAJoinedPositionCoversWhatEitherHasRead(t *testing.T) {
 	})
 }
 
+func TestAnOlderPositionBringsNoDroppedPublisherBackToAFullOne(t *testing.T) {
+	start := time.Unix(1e9, 0)
+	begin := func(skew time.Duration) Position {
+		p := NewPosition(start.Add(skew), testRetain)
+		p.room = 2
+		return p
+	}
+	older := begin(time.Hour)
+	older.Read(anna, 1, start.Add(time.Hour+time.Second))
+	older.Stamp(start.Add(time.Hour + 2*time.Second))
+	full := begin(0)
+	full.Read(anna, 5, start.Add(5*time.Second))
+	full.Read(ben, 1, start.Add(20*time.Second))
+	full.Read(self, 1, start.Add(30*time.Second))
+	want := full.String()
+	full.JoinWritten(&older, start.Add(2*time.Second))
+	if full.String() != want {
+		t.Errorf("the marks have become %v", full.marks)
+	}
+	full.JoinWritten(&older, start.Add(time.Minute))
+	if !full.Covers(&Message{Origin: anna, Seq: 1}) {
+		t.Error("a recent mark of the other position is not taken")
+	}
+}
+
 func TestAPlacementSaysWhereAPositionLiesOnceTheNeighborsHaveTold(t *testing.T) {
 	const skew = time.Hour
 	first := firstPeer(t)

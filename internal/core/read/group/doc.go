@@ -18,6 +18,7 @@
 //  6. A member that has work and gives no sign for its patience is put out.
 //  7. A paused member is assigned no shards. It pauses while a member with more filters is present, when messages wait behind its
 //     slow job and another member is idle, and for its Options.StandBy. It resumes if no other member is active (pause.go).
+//  8. A shard that yields hands the transient messages that wait in it to the next holder (handover.go).
 //
 // # Invariant
 //

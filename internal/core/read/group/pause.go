@@ -3,6 +3,8 @@ package group
 import (
 	"slices"
 	"time"
+
+	"hearsay/internal/core/planted"
 )
 
 const (
@@ -47,7 +49,7 @@ func (m *Member) noteLoad(now time.Time) {
 func (m *Member) pauseOrResume(now time.Time) {
 	g, p := m.group, &m.pausing
 	if m.token.Active {
-		p.blocked = m.isBlocked(now)
+		p.blocked = m.isBlocked(now) && !planted.On(planted.NeverPause)
 		if p.blocked || g.roster.hasWider(&m.token) {
 			m.pause(now)
 		}
@@ -114,7 +116,8 @@ func (m *Member) anyOtherActive(matches func(*token) bool) bool {
 // Others is how many other members in reach could take over this member's work.
 func (m *Member) Others() (count int) {
 	for _, t := range m.group.admitted {
-		if t.ID != m.token.ID && t.agrees(&m.token) {
+		wider := t.Width > m.token.Width && t.ranksAgainst(&m.token)
+		if t.ID != m.token.ID && (t.agrees(&m.token) || wider) {
 			count++
 		}
 	}

@@ -136,6 +136,9 @@ func (b board) newest() *entry {
 // begin at that position.
 func (b board) resume(start *record, shard int, filters []string) (*record, *journal.Position) {
 	known := b.known(start, shard, filters)
+	if planted.On(planted.IgnoreFilters) {
+		known = start.Filters
+	}
 	progress := b.where(func(e *entry) bool { return e.Shard == shard && e.follows(start.Start) && includes(e.Filters, known) })
 	if len(progress) == 0 {
 		return start, start.position()
@@ -143,7 +146,8 @@ func (b board) resume(start *record, shard int, filters []string) (*record, *jou
 	base := progress.newest()
 	position := base.position()
 	for _, e := range progress {
-		position.Join(e.position())
+		earlierBy := age(&e.value, base.value.Published) - age(&base.value, base.value.Published)
+		position.JoinWritten(e.position(), position.Made.Add(-earlierBy))
 	}
 	return &base.record, position
 }

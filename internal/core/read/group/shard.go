@@ -152,8 +152,9 @@ func (s *shard) join(e *entry) {
 	case !includes(e.Filters, s.holder.options.Topics):
 		s.partials.add(e)
 	default:
-		s.position.Join(e.position())
-		s.adoptGivenUp(s.group.peer.cfg.Log.Now())
+		now := s.group.peer.cfg.Log.Now()
+		s.position.JoinWritten(e.position(), now.Add(-age(&e.value, now)))
+		s.adoptGivenUp(now)
 		s.saving.progressed = true
 	}
 }

@@ -128,7 +128,8 @@ func (s *starts) place(now time.Time, log *journal.Log) (done bool) {
 
 // setStart writes a start as an event, so that it outlasts a power cut as the events behind it do.
 func (g *group) setStart(now time.Time, start *record) error {
-	return g.peer.set(now, g.name, outbox.Post{Topic: startTopic(g.key, start.Start), Text: start.text(), Transient: start.Temporary})
+	transient := start.Temporary || planted.On(planted.UnsavedStart)
+	return g.peer.set(now, g.name, outbox.Post{Topic: startTopic(g.key, start.Start), Text: start.text(), Transient: transient})
 }
 
 // setLasting has a temporary start outlast the group's members.
