@@ -10,8 +10,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// maxUnsynced bounds the acknowledgements that wait for their copies. At the limit the server stops reading from that client.
-// While no disk works it reads on, and leaves the further ones unanswered.
+// maxUnsynced limits the acknowledgements that wait until their messages have enough copies. At the limit, the server stops reading
+// from the client. While no disk works, the server keeps reading, and does not acknowledge further messages.
 const maxUnsynced = 4096
 
 // acknowledgement is a PUBACK or PUBREC.
@@ -42,7 +42,8 @@ func (k *acknowledger) init(c *client) {
 	k.synced.L = &k.mu
 }
 
-// acknowledge answers a message once it has the node's number of copies. Answers keep their order.
+// acknowledge sends a PUBACK or PUBREC once its message has as many copies as the node requires. Acknowledgements are sent in the
+// order of their messages.
 func (k *acknowledger) acknowledge(a *acknowledgement) {
 	c := k.client
 	if n := c.server.node; n.Copies() == node.Unsynced || n.Copies() == 1 && !n.Saves() {
@@ -65,7 +66,7 @@ func (k *acknowledger) acknowledge(a *acknowledgement) {
 	}
 }
 
-// acknowledgeSynced answers until none waits. One wait serves all that have come meanwhile.
+// acknowledgeSynced sends the queued acknowledgements until the queue is empty. It waits for the copies of a whole batch at a time.
 func (k *acknowledger) acknowledgeSynced() {
 	c := k.client
 	for batch := k.takeUnsynced(); len(batch) > 0; batch = k.takeUnsynced() {
@@ -76,7 +77,7 @@ func (k *acknowledger) acknowledgeSynced() {
 		shortfall, final := k.awaitCopies(receipts)
 		if final {
 			for i := range batch {
-				k.settle(batch[i].id, batch[i].receipt.head, false) // so that a repeat is published
+				k.settle(batch[i].id, batch[i].receipt.head, false) // Forget the packet ID, so that a retransmission is published.
 			}
 			c.end(shortfall)
 		}
@@ -94,8 +95,9 @@ func (k *acknowledger) acknowledgeSynced() {
 	}
 }
 
-// awaitCopies returns what an MQTT 5 client is told if there are too few. An older client cannot be told, so it waits as long as
-// more can come. After a final refusal, only a new connection has it send the messages again.
+// awaitCopies waits until the messages have enough copies. If there are too few, it returns the refusal for an MQTT 5 client. Earlier
+// MQTT versions have no reason codes, so their clients wait for as long as more copies can arrive. If final is true, the connection
+// must end, because a client retransmits its messages only after it reconnects.
 func (k *acknowledger) awaitCopies(receipts []node.Receipt) (_ *refusal, final bool) {
 	c := k.client
 	for c.ctx.Err() == nil {
@@ -116,14 +118,14 @@ func (k *acknowledger) awaitCopies(receipts []node.Receipt) (_ *refusal, final b
 		case diskFails:
 			c.refused(refuse(causeUnavailable, 0, "messages are delivered, and their acknowledgements wait for a disk: %v", err))
 			sleep(c.ctx, tick)
-		case !isShort || short.Gone || k.full(): // a client that is not read could die unnoticed
+		case !isShort || short.Gone || k.full(): // With a full queue the server stops reading, and would not notice a dead client.
 			return refusalOf(err), true
 		}
 	}
 	return nil, false
 }
 
-// noteDisk reports whether messages were left unanswered.
+// noteDisk records whether the disk is failing. It reports whether any acknowledgements have been dropped.
 func (k *acknowledger) noteDisk(fails bool) (unanswered bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

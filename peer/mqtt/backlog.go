@@ -12,14 +12,16 @@ import (
 	"hearsay/peer/node"
 )
 
-// maxOverlap bounds the messages that a client remembers, so as not to get them from two of its feeds. Further ones may come twice.
+// maxOverlap limits the message IDs that a connection remembers to detect duplicates between its feeds. Beyond the limit, the client
+// may receive a message twice.
 const maxOverlap = 1024
 
-// backlog delivers a sessions.Backlog, on a goroutine of its own.
+// backlog delivers a sessions.Backlog: the messages that were still queued for a session record when that record was merged. Each
+// backlog has its own goroutine.
 type backlog struct {
 	id      string
 	feed    *node.Feed
-	spans   topic.Set[span] // guarded as the client's filters are
+	spans   topic.Set[span] // The locks that guard outbound.filters also guard spans.
 	started bool
 }
 
@@ -27,7 +29,8 @@ type span struct{ sessions.Span }
 
 func (s span) String() string { return s.Text }
 
-// takeBacklogs makes those of a record the client's. The caller has the session's lock, or is CONNECT.
+// takeBacklogs replaces the client's backlogs with the ones from a session record. The caller must hold the session's lock, except
+// while it handles CONNECT.
 func (c *client) takeBacklogs(list []sessions.Backlog) error {
 	o := &c.outbound
 	c.dropBacklogs(func(b *backlog) bool {
@@ -58,7 +61,7 @@ func (c *client) takeBacklogs(list []sessions.Backlog) error {
 	return nil
 }
 
-// dropBacklogs ends some. The caller has the session's lock.
+// dropBacklogs closes and removes the backlogs for which drop returns true. The caller must hold the session's lock.
 func (c *client) dropBacklogs(drop func(*backlog) bool) {
 	o := &c.outbound
 	var kept []*backlog
@@ -74,7 +77,7 @@ func (c *client) dropBacklogs(drop func(*backlog) bool) {
 	o.backlogs = kept
 }
 
-// savedBacklogs ends those that are over, and returns the others. The caller has the session's lock.
+// savedBacklogs closes the finished backlogs, and returns the others for the session record. The caller must hold the session's lock.
 func (c *client) savedBacklogs() (list []sessions.Backlog) {
 	c.dropBacklogs(func(b *backlog) bool {
 		saved := sessions.Backlog{ID: b.id}
@@ -82,7 +85,8 @@ func (c *client) savedBacklogs() (list []sessions.Backlog) {
 		for _, s := range b.spans.All() {
 			saved.Spans = append(saved.Spans, s.Span)
 		}
-		over := saved.Over(sessions.SecondOf(c.now())) && time.Since(c.began) >= saveEvery // a new peer may yet get history
+		// A peer that has just joined may still receive older messages.
+		over := saved.Over(sessions.SecondOf(c.now())) && time.Since(c.began) >= saveEvery
 		if !over {
 			list = append(list, saved)
 		}
@@ -91,7 +95,7 @@ func (c *client) savedBacklogs() (list []sessions.Backlog) {
 	return list
 }
 
-// startBacklogs follows CONNACK, and each merge.
+// startBacklogs starts a goroutine for each new backlog. It is called after CONNACK, and after each merge of session records.
 func (c *client) startBacklogs() {
 	o := &c.outbound
 	o.mu.Lock()
@@ -107,7 +111,7 @@ func (c *client) startBacklogs() {
 func (s *sender) deliverBacklog(b *backlog) {
 	var toldMissed, toldGaps uint64
 	for s.ctx.Err() == nil {
-		wait, cancel := context.WithTimeout(s.ctx, saveEvery) // no message need follow a loss
+		wait, cancel := context.WithTimeout(s.ctx, saveEvery) // The timeout lets us report a loss even if no message follows it.
 		batch, err := b.feed.Next(wait)
 		cancel()
 		if errors.Is(err, node.ErrClosed) {
@@ -122,7 +126,8 @@ func (s *sender) deliverBacklog(b *backlog) {
 		for i := 0; i < len(batch) && s.ctx.Err() == nil; i++ {
 			m := &batch[i]
 			var g grant
-			if m.Kept || !s.server.isOutdatedWill(m) { // the present value follows a kept one
+			// An outdated will that is retained is sent, because restate sends the current value after it.
+			if m.Kept || !s.server.isOutdatedWill(m) {
 				g = s.matchBacklog(b, m)
 			}
 			if g.matches && m.Kept {
@@ -138,8 +143,9 @@ func (s *sender) deliverBacklog(b *backlog) {
 	}
 }
 
-// noteMarked tells the view of a will or a birth that a backlog has brought, so that the truth follows if that is outdated.
-// It is dated now, since the answer bears its date and comes by the main feed, whose subscription is younger than the will.
+// noteMarked reports a will or birth message from a backlog to the client's view. If the message is outdated, the view then sends a
+// correction. The message is reported with the current time, because the correction gets the same time. The correction arrives through
+// the main feed, whose subscription is newer than the will and would exclude an older message.
 func (s *sender) noteMarked(m *node.Message) {
 	if mark, marked := wills.MarkIn(m.Headers); marked {
 		s.server.onLoop(func(now time.Time) {
@@ -165,9 +171,10 @@ func (s *sender) matchBacklog(b *backlog, m *node.Message) (g grant) {
 	return g
 }
 
-// overlaps reports whether another feed of the client has brought a message. The caller has the lock.
+// overlaps reports whether another feed of the client has already delivered m. The caller must hold o.mu.
 func (o *outbound) overlaps(m *node.Message, sent sessions.Second) bool {
-	if len(o.backlogs) == 0 || sent > o.overlapUntil || m.Kept || m.Current { // a value must come in its feed's order
+	// A retained message is never skipped, because it must arrive in the order of its feed.
+	if len(o.backlogs) == 0 || sent > o.overlapUntil || m.Kept || m.Current {
 		return false
 	}
 	if o.overlap[m.ID()] {
@@ -180,7 +187,8 @@ func (o *outbound) overlaps(m *node.Message, sent sessions.Second) bool {
 	return false
 }
 
-// restate has the present value follow the last one that a backlog has brought of each topic, where they differ.
+// restate queues the current retained message of each topic on which a backlog has delivered a different one. The map has the last
+// retained message that the backlog delivered on each topic.
 func (s *sender) restate(last map[string]*node.Message) {
 	if len(last) == 0 {
 		return
@@ -192,7 +200,7 @@ func (s *sender) restate(last map[string]*node.Message) {
 				r.values = append(r.values, present)
 			}
 		}
-		s.outbound.mu.Lock() // in this turn, so that they come before any later value
+		s.outbound.mu.Lock() // Queue the values in this turn of the loop, so that they precede any later value.
 		defer s.outbound.mu.Unlock()
 		if err := s.outbound.addRetained(r); err != nil {
 			s.end(err)

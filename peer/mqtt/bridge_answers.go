@@ -8,9 +8,9 @@ import (
 	"hearsay/internal/core/mqtt/packet"
 )
 
-// This file hands the far end's answers to the window, and carries out what the window decides.
+// This file passes the remote broker's acknowledgements to the bridge's send window, and carries out the window's decisions.
 
-// drainAnswers handles the answers that have arrived.
+// drainAnswers handles all acknowledgements and ping responses that are queued.
 func (c *bridgeConnection) drainAnswers() {
 	for range len(c.answers) {
 		c.onAnswer(<-c.answers)
@@ -72,7 +72,8 @@ func failureText(l *outgoing) string {
 	return fmt.Sprintf("the far end has not taken a message on %.64q: %s", l.Topic, l.failure)
 }
 
-// confirm takes the settled messages from the window. It acknowledges them to the group once their dead letters are stored.
+// confirm removes the settled messages from the send window. It acknowledges them to the bridge's consumer group once the dead letters
+// of the refused ones are stored.
 func (c *bridgeConnection) confirm() {
 	for f, ok := c.window.Take(); ok; f, ok = c.window.Take() {
 		l := &f.Message
@@ -90,13 +91,13 @@ func (c *bridgeConnection) confirm() {
 		}
 	}
 	if c.saveLetters() && c.unsaved.messages > 0 {
-		_ = c.member.Confirm(c.unsaved.messages) // it has given them all
+		_ = c.member.Confirm(c.unsaved.messages) // Confirm cannot fail, because the member has delivered all these messages.
 		c.unsaved.messages = 0
 	}
 	c.reportOldest()
 }
 
-// reportOldest reports the message that has waited longest.
+// reportOldest updates the bridge's status from the oldest message in the send window.
 func (c *bridgeConnection) reportOldest() {
 	report := &c.bridge.report
 	if c.window.Len() == 0 {

@@ -23,25 +23,28 @@ const maxBridgeID = 64
 // maxALPN is the length of the longest protocol name in TLS (RFC 7301, section 3.1).
 const maxALPN = 255
 
-// BridgeConfig is a bridge's. An error that a field is to blame for is a *node.ConfigError with that field's name.
+// BridgeConfig configures a [Bridge]. An invalid field causes a *node.ConfigError that names the field.
 type BridgeConfig struct {
-	// Addrs are those of the far end, such as tls://hq1:8883: peers of one mesh, or any broker for MQTT 5. One is used at a time.
-	// An address such as wss://broker.example/mqtt uses WebSocket. Encrypted connections obey HTTPS_PROXY and NO_PROXY.
+	// Addrs are the addresses of the far end, such as tls://hq1:8883. The far end is the peers of one other mesh, or any MQTT 5
+	// broker. The bridge uses one address at a time. An address such as wss://broker.example/mqtt uses WebSocket. Encrypted
+	// connections obey HTTPS_PROXY and NO_PROXY.
 	Addrs []string
-	// Out and In are the topics that go there, and that come from there: each is FILTER, or FILTER=PREFIX for topics that get a prefix.
+	// Out lists the topics that the bridge sends to the far end. In lists the topics that it receives from the far end. Each entry is
+	// FILTER, or FILTER=PREFIX to add a prefix to the matching topics.
 	Out, In []string
-	// User is its name at the far end. ID is its client ID, and is User if it is empty. Bridges of one mesh that have the same ID and
-	// the same addresses, in any order, stand by for each other.
+	// User is the bridge's user name at the far end. ID is its client ID, which defaults to User. Bridges in one mesh that have the
+	// same ID and the same addresses, in any order, are standbys for each other.
 	User, ID string
-	// PasswordFile has the password in its first line. CA has the certificates to trust in the place of the system's, and Cert and
-	// Key are the bridge's own, all in PEM. The files are read for each connection.
+	// PasswordFile names a file whose first line is the password. CA names a file of certificates to trust instead of the system's.
+	// Cert and Key name the bridge's client certificate and its key. CA, Cert and Key are PEM files. The bridge reads all these files
+	// again for each connection.
 	PasswordFile, CA, Cert, Key string
 	// ALPN is the protocol name that the TLS handshake offers, such as x-amzn-mqtt-ca. Some clouds need one on port 443.
 	ALPN string
 
 	// Log may be nil.
 	Log *slog.Logger
-	// Telemetry, if it is that of package telemetry, names the bridge in the spans of the messages that it brings.
+	// Telemetry is optional. If it comes from package telemetry, the spans of incoming messages name the bridge.
 	Telemetry node.Telemetry
 }
 
@@ -53,7 +56,7 @@ type bridgeSettings struct {
 	group     string
 }
 
-// Check says why StartBridge would refuse c. It reads the files, and dials nobody.
+// Check returns the error with which StartBridge would reject c. It reads the files, but makes no connection.
 func (c *BridgeConfig) Check() error {
 	_, err := c.settings()
 	return err
@@ -103,7 +106,7 @@ func (c *BridgeConfig) parseAddrs() (list []address, err error) {
 		return nil, errors.New("the bridge has no address: give one such as tls://hq1:8883")
 	}
 	for _, text := range c.Addrs {
-		if strings.Contains(text, "@") { // the error must not show it
+		if strings.Contains(text, "@") { // The error must not show the address, which may contain a password.
 			return nil, errors.New("an address cannot have a user or a password: they have settings of their own")
 		}
 		if strings.HasPrefix(strings.TrimSpace(text), overWS+"://") {

@@ -16,23 +16,26 @@ import (
 	"hearsay/internal/core/mqtt/packet"
 )
 
-// slowestLine is the rate, in bytes a second, at which a large message may be on its way before silence counts as a broken line.
+// slowestLine is the lowest upload rate that the bridge allows for, in bytes per second. While a large message is in flight, the read
+// timeout grows by the time that the message needs at this rate.
 const slowestLine = 4 << 10
 
-// maxPings bounds the unanswered pings whose times are kept: those of nearly three hours. A further ping is sent all the same.
+// maxPings limits the unanswered PINGREQs whose send times are stored. That is enough for nearly three hours. Beyond the limit,
+// PINGREQ is still sent.
 const maxPings = 1024
 
-// bridgeConnection is a bridge on one line. The goroutine of run sends, and owns the outlet. Another receives.
+// bridgeConnection is one network connection of a Bridge. The goroutine that calls run sends the messages, and owns the siteEgress. A
+// second goroutine receives.
 type bridgeConnection struct {
 	bridge *Bridge
 	line   *dialedConn
 	far    bridging.FarEnd
-	ctx    context.Context // its cause is why the connection ends
+	ctx    context.Context // The context's cause says why the connection ends.
 	end    context.CancelCauseFunc
 	out    output
 
 	keepAlive time.Duration
-	underway  atomic.Int64   // bytes of the oldest message that awaits its answer
+	underway  atomic.Int64   // the payload size of the oldest unacknowledged message
 	pings     chan time.Time // when each unanswered PINGREQ was sent
 	answers   chan answer
 
@@ -45,21 +48,21 @@ type bridgeConnection struct {
 // answer is a PUBACK, SUBACK, UNSUBACK or PINGRESP.
 type answer struct {
 	*packet.Packet
-	pingedAt time.Time // when the PINGREQ of a PINGRESP was sent
+	pingedAt time.Time // for a PINGRESP, when its PINGREQ was sent
 }
 
-// readError is an error of the socket.
+// readError wraps an error from reading the socket.
 type readError struct{ error }
 
 func (e readError) Unwrap() error { return e.error }
 
-// The causes for which a bridge ends a connection, so that it may send a request again.
+// The bridge ends a connection with these errors so that it can retransmit a packet. MQTT 5 allows that only on a new connection.
 var (
 	errNoPuback = errors.New("the far end has not acknowledged a message in time, although it answers pings")
 	errNoSuback = errors.New("the far end has not answered a change of the subscriptions in time, although it answers pings")
 )
 
-// disconnectError is the far end's DISCONNECT.
+// disconnectError reports that the far end has sent DISCONNECT.
 type disconnectError struct {
 	reason packet.Reason
 	words  string
@@ -67,7 +70,7 @@ type disconnectError struct {
 
 func (e *disconnectError) Error() string { return "the far end has ended the connection: " + e.words }
 
-// run returns why the connection has ended.
+// run serves the connection until it ends, and returns the reason.
 func (c *bridgeConnection) run(ctx context.Context) error {
 	b := c.bridge
 	c.ctx, c.end = context.WithCancelCause(ctx)
@@ -109,10 +112,10 @@ func (c *bridgeConnection) run(ctx context.Context) error {
 	return c.explainEnd(context.Cause(c.ctx))
 }
 
-// explainEnd reports the end of the connection to the window, and returns its cause in words.
+// explainEnd reports the end of the connection to the send window, and returns the cause as an error for users.
 func (c *bridgeConnection) explainEnd(err error) error {
 	if _, isRead := errors.AsType[readError](err); isRead && isDeadLine(c.out.failure) {
-		err = c.out.failure // a socket gives its error once, so the reader may have seen only an end
+		err = c.out.failure // A socket returns its error only once, so the reader may have seen only EOF.
 	}
 	_, isRead := errors.AsType[readError](err)
 	end := bridging.Ending{Closed: isRead && !isDeadLine(err), Unanswered: errors.Is(err, errNoPuback)}
@@ -138,7 +141,7 @@ func (c *bridgeConnection) explainEnd(err error) error {
 	return fmt.Errorf("%v: %w", c.line.target.address, err)
 }
 
-// isDeadLine reports whether an error means that the far end could not be reached. No message is the cause of that.
+// isDeadLine reports whether err means that the far end was unreachable. No message can be the cause of such an error.
 func isDeadLine(err error) bool {
 	for _, dead := range []error{os.ErrDeadlineExceeded, syscall.ETIMEDOUT, syscall.EHOSTUNREACH, syscall.ENETUNREACH} {
 		if errors.Is(err, dead) {
@@ -166,24 +169,25 @@ func (c *bridgeConnection) hangUp() {
 	defer abort.Stop()
 	c.out.add(&packet.Packet{Type: packet.Disconnect}, packet.V5, math.MaxUint32)
 	c.out.flush(0)
-	_ = c.line.raw.Close() // nothing is left to be done about an error
+	_ = c.line.raw.Close() // The connection is over, so an error does not matter.
 }
 
-// Read is for the packet.Reader. The far end answers each PINGREQ, so silence means a broken line.
+// Read implements io.Reader for the packet.Reader. The far end answers each PINGREQ, so a long silence means that the connection is
+// broken, and Read then times out.
 func (c *bridgeConnection) Read(b []byte) (int, error) {
 	for since := time.Now(); ; {
 		patience := c.keepAlive*5/4 + time.Duration(c.underway.Load()/slowestLine)*time.Second
 		if time.Since(since) >= patience {
 			return 0, os.ErrDeadlineExceeded
 		}
-		_ = c.line.SetReadDeadline(since.Add(patience)) // it fails only if Read does
+		_ = c.line.SetReadDeadline(since.Add(patience)) // If this fails, Read fails too.
 		if n, err := c.line.Read(b); n > 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
 			return n, err
 		}
 	}
 }
 
-// receive handles the far end's packets, and returns why there are no more.
+// receive handles the far end's packets until the connection ends, and returns the reason.
 func (c *bridgeConnection) receive() (err error) {
 	for err == nil && c.ctx.Err() == nil {
 		p := new(packet.Packet)

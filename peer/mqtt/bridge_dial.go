@@ -20,14 +20,16 @@ import (
 )
 
 const (
-	// dialWithin bounds the lookup of a name, and a TCP handshake. Then the next address is tried.
+	// dialWithin is the timeout for a DNS lookup, and for a TCP handshake. After a timeout, the bridge tries the next address.
 	dialWithin = 5 * time.Second
 	// maxTargets bounds the IP addresses that are tried for one name.
 	maxTargets = 8
-	// bridgeKeepAlive is a bridge's, unless the far end sets another. It sends PINGREQ twice in that time.
+	// bridgeKeepAlive is the bridge's Keep Alive, unless the far end sets a shorter one. The bridge sends PINGREQ twice in each
+	// period.
 	bridgeKeepAlive = 20 * time.Second
-	// handshakeWithin bounds the time from the TCP handshake to CONNACK. A peer may wait connectWithin for its turn to check the
-	// password. With the 25 seconds in which silence is noticed, the bridge leaves a hung peer within 45 seconds.
+	// handshakeWithin limits the time from the TCP handshake to CONNACK. It exceeds connectWithin, because a busy peer may wait that
+	// long before it checks the password. The bridge needs 25 seconds to notice a silent peer, so it leaves a hung peer within 45
+	// seconds.
 	handshakeWithin = connectWithin + 5*time.Second
 	// connectInterval is the least time between two handshakes. AWS IoT Core allows a client one CONNECT a second.
 	connectInterval = time.Second
@@ -53,17 +55,17 @@ func (t target) String() string {
 
 func (a address) String() string { return a.transport + "://" + a.hostPort }
 
-// dialer finds a far end that takes the bridge.
+// dialer tries the far end's addresses until one accepts the bridge.
 type dialer struct {
 	*bridgeSettings
 	maxPacket int
 	dial      func(ctx context.Context, network, addr string) (net.Conn, error)
 
-	aliases []string        // the further names of this site
+	aliases []string        // this site's other names
 	lineage lineage.Lineage // The runs of this peer's data folder. It is zero without a folder.
 
-	last    target // of the last connection; zero before the first
-	shunned bool   // that one has sent the bridge away, so the others come first
+	last    target // the target of the last connection; zero before the first connection
+	shunned bool   // The last target has disconnected the bridge, so the other targets are tried first.
 
 	lastHandshake time.Time // when the last handshake ended, whether or not it succeeded
 }
@@ -71,14 +73,15 @@ type dialer struct {
 // dialedConn is a connection that the far end has accepted.
 type dialedConn struct {
 	net.Conn
-	raw net.Conn // beneath TLS and WebSocket
+	raw net.Conn // the socket beneath TLS and WebSocket
 	route
 	target  target
 	reader  packet.Reader
 	connack packet.Packet
 }
 
-// connect tries each address once. The error has the cause for each.
+// connect tries each address once, and returns the first connection that succeeds. If all fail, the error lists the cause for each
+// address.
 func (d *dialer) connect(ctx context.Context, here string) (*dialedConn, error) {
 	secrets, err := d.readSecrets()
 	if err != nil {
@@ -90,10 +93,11 @@ func (d *dialer) connect(ctx context.Context, here string) (*dialedConn, error) 
 	for i, t := range d.inOrder(targets, returns) {
 		var l *dialedConn
 		var err error
-		// If no TCP connection has succeeded yet, the line may have come back just now, and only the last peer knows the keys.
+		// If no TCP connection has succeeded in this round, the network may have recovered only just now. Then try the last peer again
+		// first, because only that peer knows the idempotency keys of the messages that were sent.
 		if returns && i > 0 && !d.lastHandshake.After(began) {
 			if err = d.probe(ctx, t, secrets); err == nil {
-				l, _ = d.open(ctx, d.last, secrets, here) // its cause is listed already
+				l, _ = d.open(ctx, d.last, secrets, here) // The error of the last target is in causes already.
 			}
 		}
 		if l == nil && err == nil {
@@ -110,8 +114,8 @@ func (d *dialer) connect(ctx context.Context, here string) (*dialedConn, error) 
 	return nil, errors.New(strings.Join(slices.Compact(causes), "; "))
 }
 
-// inOrder begins with the last target if the bridge returns there, and otherwise with the next one. A proxy is bypassed only after
-// all other targets have failed.
+// inOrder sorts the targets for dialing. If returns is true, the last target comes first. Otherwise the target after it comes first.
+// Other targets that bypass a proxy come last.
 func (d *dialer) inOrder(targets []target, returns bool) []target {
 	first := slices.Index(targets, d.last)
 	if !returns {
@@ -136,8 +140,8 @@ func (d *dialer) noteFallback(t target, causes []string) {
 	}
 }
 
-// resolve lists the targets of all addresses. It leaves the name of an address that has a proxy to that proxy, since a company's
-// own resolver often knows no public names.
+// resolve lists the targets of all addresses. If an address has a proxy, the proxy resolves its name, because a company's own DNS
+// server often knows no public names.
 func (d *dialer) resolve(ctx context.Context) (targets []target, causes []string) {
 	for _, a := range d.addresses {
 		p, err := proxyFor(a)
@@ -164,7 +168,7 @@ func (d *dialer) resolve(ctx context.Context) (targets []target, causes []string
 
 // lookUp returns a target for each IP address of a name.
 func lookUp(ctx context.Context, a address) (targets []target, err error) {
-	host, port, _ := net.SplitHostPort(a.hostPort) // it was checked
+	host, port, _ := net.SplitHostPort(a.hostPort) // parseAddress has validated the address.
 	ctx, cancel := context.WithTimeout(ctx, dialWithin)
 	defer cancel()
 	ips, err := net.DefaultResolver.LookupHost(ctx, host)
@@ -174,7 +178,7 @@ func lookUp(ctx context.Context, a address) (targets []target, err error) {
 	return targets, err
 }
 
-// socket returns a line that reaches the far end, and on which nothing has been sent to it.
+// socket opens a TCP connection or a proxy tunnel to the far end. It sends nothing to the far end.
 func (d *dialer) socket(ctx context.Context, t target, s secrets) (*dialedConn, error) {
 	dialing, cancel := context.WithTimeout(ctx, dialWithin)
 	defer cancel()
@@ -190,7 +194,7 @@ func (d *dialer) socket(ctx context.Context, t target, s secrets) (*dialedConn, 
 	}
 	tunnel, err := t.proxy.tunnel(ctx, raw, t.hostPort, s.ca)
 	if err != nil {
-		_ = raw.Close() // The error of the tunnel comes first.
+		_ = raw.Close() // The tunnel's error is the one to report.
 		return nil, err
 	}
 	return &dialedConn{Conn: tunnel, raw: raw, target: t}, nil
@@ -199,7 +203,7 @@ func (d *dialer) socket(ctx context.Context, t target, s secrets) (*dialedConn, 
 func (d *dialer) probe(ctx context.Context, t target, s secrets) error {
 	l, err := d.socket(ctx, t, s)
 	if err == nil {
-		_ = l.raw.Close() // nothing was written
+		_ = l.raw.Close() // Nothing was written, so an error does not matter.
 	}
 	return err
 }
@@ -246,14 +250,14 @@ func (d *dialer) handshake(ctx context.Context, t target, s secrets, here string
 	if err == nil && keep() {
 		return l, nil
 	}
-	_ = l.raw.Close() // The error of the handshake comes first.
+	_ = l.raw.Close() // The handshake's error is the one to report.
 	if ctx.Err() != nil {
 		return nil, os.ErrDeadlineExceeded
 	}
 	return nil, err
 }
 
-// openTransport puts TLS and WebSocket on the line, as far as its address asks for them.
+// openTransport starts TLS and WebSocket on the connection, if its address requires them.
 func (l *dialedConn) openTransport(ctx context.Context, s secrets) error {
 	if !l.target.encrypted() {
 		return nil
@@ -275,7 +279,7 @@ func (l *dialedConn) openTransport(ctx context.Context, s secrets) error {
 var errNoAnswer = errors.New("the far end hangs up without an answer: check the port, and whether it needs tls:// or wss://, " +
 	"a client certificate (--bridge-cert), or ALPN (--bridge-alpn)")
 
-// connectRefusal is a CONNACK with a failure.
+// connectRefusal is a CONNACK whose reason code is an error.
 type connectRefusal struct {
 	reason     packet.Reason
 	properties packet.Properties
@@ -285,8 +289,9 @@ func (r *connectRefusal) Error() string {
 	return "the far end refuses the connection: " + bridging.Explain(packet.Connack, r.reason, r.properties)
 }
 
-// mayBlameUserProperties reports whether the reason is too general to rule the user properties out. It must be false for each refusal
-// by a peer. The peer would accept the next CONNECT as an ordinary client's, and the protections between two sites would be lost.
+// mayBlameUserProperties reports whether the reason code is so general that the user properties in CONNECT could be the cause. It must
+// return false for every refusal by a hearsay peer. Otherwise the bridge would reconnect without the properties, the peer would treat
+// it as an ordinary client, and the protections between two sites would be lost.
 func (r *connectRefusal) mayBlameUserProperties() bool {
 	switch r.reason {
 	case packet.Unspecified, packet.Malformed, packet.ProtocolError, packet.Unacceptable:
@@ -296,7 +301,7 @@ func (r *connectRefusal) mayBlameUserProperties() bool {
 	return false
 }
 
-// greet sends CONNECT, and reads the answer.
+// greet sends CONNECT, and reads CONNACK.
 func (d *dialer) greet(l *dialedConn, password, here string, introduction packet.Properties) error {
 	connect := packet.Packet{Type: packet.Connect, Login: &packet.Login{
 		Version: packet.V5, ClientID: d.ID, KeepAlive: uint16(bridgeKeepAlive / time.Second),
@@ -312,7 +317,7 @@ func (d *dialer) greet(l *dialedConn, password, here string, introduction packet
 	} else {
 		connect.Login.Clean = true
 	}
-	_, _ = l.Write(packet.Append(nil, &connect, packet.V5)) // the read fails too, and may bring the far end's reason
+	_, _ = l.Write(packet.Append(nil, &connect, packet.V5)) // If the write fails, the read fails too, or returns the far end's reason.
 	l.reader = packet.Reader{From: l.Conn, Version: packet.V5, Limit: d.maxPacket}
 	p := &l.connack
 	err := l.reader.Read(p)
@@ -338,7 +343,7 @@ func (d *dialer) greet(l *dialedConn, password, here string, introduction packet
 // noApplicationProtocol is the TLS alert for a wrong ALPN (RFC 7301, section 3.2). Only its text identifies a received alert.
 const noApplicationProtocol = tls.AlertError(120)
 
-// inWords says what an error of the network means for a bridge.
+// inWords turns a network error into an explanation for the bridge's operator.
 func inWords(err error) string {
 	op, _ := errors.AsType[*net.OpError](err)
 	timeout, _ := errors.AsType[net.Error](err)

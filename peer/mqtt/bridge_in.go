@@ -13,25 +13,26 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// bridgeTopics begins the hidden value that has the filters of a bridge's session, one in a line. By it any peer of the site knows
-// that the far end has lost the session, and which filters an earlier configuration has left there.
+// bridgeTopics is the topic prefix of the hidden value that lists the filters of a bridge's session, one per line. With this record,
+// any peer of the site can detect that the far end has lost the session. The record also shows which filters an earlier configuration
+// has left at the far end.
 const bridgeTopics = ownLevel + "/bridge/"
 
-// headerSession has the far end's sessionProperty in that value.
+// headerSession is the header in which the record of a bridge's filters stores the far end's sessionProperty.
 const headerSession = "mqtt-session"
 
-// subscribing is a connection's filters at the far end.
+// subscribing is the state of a bridge's subscriptions at the far end, for one connection.
 type subscribing struct {
-	topic   string // of their record
-	saved   string // its text
-	session string // its headerSession
+	topic   string // the topic of the record that lists the filters
+	saved   string // the text of that record
+	session string // the headerSession of that record
 	wanted  []string
 
 	requests *bridging.Subscriptions
 	recorded bool // this connection has saved the record
 }
 
-// openIngress lets messages in, and prepares the subscriptions.
+// openIngress prepares the connection to receive messages, and plans its SUBSCRIBE and UNSUBSCRIBE packets.
 func (c *bridgeConnection) openIngress(wg *sync.WaitGroup) {
 	b := c.bridge
 	remedy := missedRemedy
@@ -59,7 +60,7 @@ func (c *bridgeConnection) openIngress(wg *sync.WaitGroup) {
 			s.session = values.Header(v.Headers, headerSession)
 		}
 	})
-	if len(s.wanted) == 0 { // the connection has a clean session, so no filter is left there
+	if len(s.wanted) == 0 { // The connection uses Clean Start, so no filter remains at the far end.
 		s.requests = bridging.NewSubscriptions(c.far, nil, nil)
 		c.saveFilters(nil)
 		return
@@ -133,7 +134,7 @@ func (c *bridgeConnection) onPublish(p *packet.Packet) error {
 	return nil
 }
 
-// blockedBy reports an error that keeps incoming messages out, unless the connection has ended already. It returns the error.
+// blockedBy records in the status that err blocks incoming messages, unless the connection has already ended. It returns err.
 func (c *bridgeConnection) blockedBy(err error) error {
 	if c.ctx.Err() == nil {
 		c.bridge.report.obstacles.set(unstored, time.Now(), fmt.Sprintf("this site cannot take the next message: %v", err))

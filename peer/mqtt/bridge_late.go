@@ -6,13 +6,14 @@ import (
 	"hearsay/internal/core/mqtt/bridging"
 )
 
-// This file keeps a foreign broker's retained messages right when this peer has been paused or partitioned.
+// This file keeps a foreign broker's retained messages correct after this peer has been paused or partitioned.
 //
-// Such a peer takes the bridge back before it has the values that another holder has sent meanwhile. Its comparison then overwrites
-// them at the broker, which knows no versions. The group does not bring the newer values again, because the other holder has
-// acknowledged them. But they were all published before this connection began, and the bridge recognizes them by that.
+// Such a peer takes the bridge back before it has the values that another peer has bridged in the meantime. Its comparison then
+// overwrites those values at the broker, which has no versions. The consumer group does not deliver the newer values again, because
+// the other peer has acknowledged them. But they were all published before this connection began, so the bridge can recognize them by
+// their time and send them again.
 
-// lateMargin is added to the beginning of a connection, because a value from another peer can seem younger than it is. A value that
+// lateMargin is added to the start time of a connection, because a value from another peer can seem newer than it is. A value that
 // another peer publishes within the margin is sent twice.
 const lateMargin = 2 * time.Second
 
@@ -50,8 +51,9 @@ func (c *bridgeConnection) comparesLate() bool {
 	return !c.far.Hearsay && c.far.Retains && len(c.bridge.dialer.out) > 0
 }
 
-// leftToComparison reports whether a value must be skipped, because it is from before the connection and is in no order with the log.
-// It could follow a newer value of its topic. If it is still the topic's value, a comparison sends it.
+// leftToComparison reports whether the bridge must skip a retained message. That is so if the message is older than the connection and
+// is not in the log. Such a message has no defined order, so it could overwrite a newer value of its topic. If it is still the topic's
+// value, a comparison sends it.
 func (c *bridgeConnection) leftToComparison(l *outgoing) bool {
 	unordered := l.Kept && !l.compared && !isLogged(&l.Message)
 	return unordered && c.comparesLate() && ageOf(&l.Message, c.began) > 0

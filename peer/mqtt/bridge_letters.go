@@ -17,28 +17,32 @@ import (
 	"hearsay/peer/node"
 )
 
-// This file stores the events that cannot cross as dead letters. A value needs no letter, because its writing site still has it and
-// sends it on each connection. A transient message is not meant to be stored.
+// This file stores the events that cannot cross a bridge as dead letters. A retained message needs no dead letter, because its own
+// site still has it and sends it on each connection. A transient message is not meant to be stored.
 
-// letterTopics begins the topics of a bridge's dead letters. Its ID follows, and then "in" or "out". The filter # does not match them.
+// letterTopics is the topic prefix of a bridge's dead letters. The bridge's ID follows, and then "in" or "out". The filter # does not
+// match these topics.
 const letterTopics = "$dead/bridge/"
 
 func (b *Bridge) letterTopic(direction string) string {
 	return letterTopics + b.dialer.ID + "/" + direction
 }
 
-// allLetters is the filter for both directions, since a warning names only the latest refusal.
+// allLetters returns a filter for the dead letters of both directions. A warning uses this filter because its text names only the
+// latest refusal.
 func (b *Bridge) allLetters() string { return b.letterTopic("#") }
 
-// unsaved is what has left the window, and is not yet acknowledged to the group because a dead letter is not yet stored.
+// unsaved tracks the messages that have left the send window, but cannot be acknowledged to the consumer group until a dead letter is
+// stored.
 type unsaved struct {
-	messages int                  // how many of the group's messages wait for that
+	messages int                  // the number of messages to acknowledge to the group
 	failures []deadletter.Failure // the events whose letters are still to be published
 	receipts []node.Receipt       // the letters that are published, and may still lack copies
-	failed   bool                 // the last attempt failed, and the next tick allows another
+	failed   bool                 // The last attempt failed. The next tick allows another attempt.
 }
 
-// setAsideOutgoing reports a message that cannot cross, and queues the dead letter of an event.
+// setAsideOutgoing reports a message that cannot be sent to the far end. If the message is an event, setAsideOutgoing also queues its
+// dead letter.
 func (c *bridgeConnection) setAsideOutgoing(f bridging.Flight[outgoing]) {
 	l := &f.Message
 	m := &l.Message
@@ -50,7 +54,7 @@ func (c *bridgeConnection) setAsideOutgoing(f bridging.Flight[outgoing]) {
 	if f.Fate == bridging.Convicted {
 		why = fmt.Sprintf("it failed %d times while other messages passed: %s", f.Attempts, why)
 	}
-	// A bridge that forwards its own letters would otherwise make letters of them for ever.
+	// A dead letter gets no dead letter. Otherwise a bridge that forwards its own dead letters could create new ones forever.
 	if !isLogged(m) || m.Kept || strings.HasPrefix(m.Topic, letterTopics) {
 		c.bridge.report.refuse(who, m.Topic, why, "")
 		return
@@ -72,7 +76,7 @@ func (c *bridgeConnection) saveLetters() bool {
 	if err == nil {
 		err = c.bridge.gate.node.Await(c.ctx, u.receipts...)
 	}
-	// A letter that the retention has evicted can get no more copies, and its event, which is older, is gone too.
+	// An evicted dead letter can get no more copies. Its original event is older, and so has been evicted too.
 	if err == nil || errors.Is(err, outbox.ErrEvicted) {
 		u.receipts = nil
 		c.bridge.report.obstacles.clear(unlettered)
@@ -99,17 +103,17 @@ func (c *bridgeConnection) publishLetters() error {
 	return nil
 }
 
-// setAsideIncoming reports a message that this site refuses, and publishes the dead letter of an event. The inlet acknowledges the
-// message once the letter has its copies.
+// setAsideIncoming reports a message that this site refuses. If the message is an event, setAsideIncoming also publishes its dead
+// letter. The siteIngress acknowledges the message once the dead letter has enough copies.
 func (c *bridgeConnection) setAsideIncoming(ctx context.Context, p *packet.Packet, a *arrival, ack *acknowledgement) error {
 	b := c.bridge
 	why := ack.refusal.text
 	if !c.far.Hearsay {
-		ack.refusal = nil // Azure Event Grid closes the connection at a failing PUBACK, and sends the message again
+		ack.refusal = nil // After a PUBACK with an error, Azure Event Grid closes the connection and sends the message again.
 	}
 	failure := deadletter.Failure{Message: postOf(p), ID: rand.Text(), Cause: why, Attempts: 1, Unread: c.line.reader.Skipped > 0}
 	post := &failure.Message
-	returned := a.trail != nil && a.trail.HasLeft(b.gate.site.all()) // this site has it already
+	returned := a.trail != nil && a.trail.HasLeft(b.gate.site.all()) // The message has passed through this site before.
 	if post.Keep || post.Transient || returned {
 		b.report.refuse("this site", p.Topic, why, "")
 		return nil
@@ -128,7 +132,7 @@ func (c *bridgeConnection) setAsideIncoming(ctx context.Context, p *packet.Packe
 	return nil
 }
 
-// publishLetter does not wait for copies.
+// publishLetter publishes and counts a dead letter. It does not wait for copies.
 func (b *Bridge) publishLetter(ctx context.Context, direction string, f deadletter.Failure) (sent, error) {
 	receipt, err := b.gate.postLetter(ctx, b.letterTopic(direction), f)
 	if err == nil && !receipt.head.Repeated {

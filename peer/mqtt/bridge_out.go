@@ -11,28 +11,29 @@ import (
 	"hearsay/peer/node"
 )
 
-// staleAfter is the age at which a transient message that has waited for a connection is dropped, as the mesh would drop it.
+// staleAfter is the age at which the bridge drops a transient message that has waited for a connection. The mesh would drop such a
+// message too.
 const staleAfter = 30 * time.Second
 
-// unblockedAfter is how long a connection must last to show that nothing blocks incoming messages, if none arrives. It is longer than
-// any wait for copies.
+// unblockedAfter is the age at which a connection clears the warning that incoming messages are blocked, even if no message has
+// arrived. It is longer than any wait for copies.
 const unblockedAfter = 2 * time.Minute
 
-// departures is what a connection keeps of the way out.
+// departures is the state that one bridge connection needs to send messages.
 type departures struct {
 	began      time.Time
-	heldUntil  time.Time // when the connection began, or a message last failed; transient messages age until then
-	maxPacket  uint32    // that the far end takes
+	heldUntil  time.Time // When the connection began, or a message last failed. The age of a transient message is measured at this time.
+	maxPacket  uint32    // the far end's Maximum Packet Size
 	properties packet.Properties
-	probeSize  int // the payload's size, if the last message was sent as a probe
+	probeSize  int // the payload size of the last message if it was sent as a probe, or else 0
 
-	caughtUp bool // the backlog is over, so the comparison may go
-	quiet    bool // nothing of the log has been in the window since the last tick
+	caughtUp bool // The bridge has sent its backlog, so the comparison may start.
+	quiet    bool // No message from the log has been in the send window since the last tick.
 
 	lateAfter uint64 // compareLate has examined the table up to this revision.
 }
 
-// send passes messages on, and returns why it no longer can.
+// send forwards messages to the far end until the connection ends, and returns the reason.
 func (c *bridgeConnection) send() error {
 	c.began = c.bridge.gate.core.Now()
 	c.heldUntil = c.began
@@ -43,7 +44,7 @@ func (c *bridgeConnection) send() error {
 	defer ticker.Stop()
 	for c.ctx.Err() == nil {
 		c.subscribe()
-		now := time.Now() // before pump, so that a pause cannot end unnoticed between the two calls
+		now := time.Now() // Read the clock before pump, so that a pause of the window cannot end unnoticed between pump and Deadline.
 		c.pump()
 		var pauseEnds <-chan time.Time
 		if deadline := c.window.Deadline(now); !deadline.IsZero() {
@@ -92,7 +93,7 @@ func (c *bridgeConnection) onTick() {
 
 func isLogged(m *node.Message) bool { return !m.Transient && !m.Current && m.Seq > 0 }
 
-// valueTopic is the topic of a value, and empty for any other message.
+// valueTopic returns the topic of a retained message, and "" for any other message.
 func valueTopic(m *node.Message) string {
 	if m.Kept {
 		return m.Topic
@@ -121,7 +122,7 @@ func (c *bridgeConnection) add(batch []node.Message) {
 	}
 }
 
-// noteLosses reports what the group has lost since the last call, and has a notice tell the far end.
+// noteLosses reports the messages that the consumer group has lost since the last call. It also queues a loss notice for the far end.
 func (c *bridgeConnection) noteLosses() {
 	missed, gaps := c.member.Lost()
 	loss := bridging.Loss{Missed: missed - c.missed, Gap: gaps > c.gaps}
@@ -133,7 +134,7 @@ func (c *bridgeConnection) noteLosses() {
 	}
 }
 
-// pump sends all that the window allows.
+// pump sends as many messages as the send window allows.
 func (c *bridgeConnection) pump() {
 	crosses := func(topic string) bool {
 		_, routed := c.bridge.dialer.out.Map(topic)
@@ -167,14 +168,16 @@ func (c *bridgeConnection) transmitAll() {
 		switch fate := c.transmit(l, id); {
 		case fate == bridging.Pending:
 			c.window.Sent(time.Now())
-		case fate == bridging.Refused && c.ctx.Err() != nil: // the search for its parts was cut short, so the next connection tries again
+		case fate == bridging.Refused && c.ctx.Err() != nil:
+			// The connection ended during the search for the payload's parts. The next connection tries again.
 		default:
 			c.window.Settle(fate)
 		}
 	}
 }
 
-// transmit sends a message if it must and can cross. The fate is Pending if an answer is due.
+// transmit sends a message to the far end, unless the message must be skipped or cannot be sent. It returns Pending if a PUBACK is
+// expected.
 func (c *bridgeConnection) transmit(l *outgoing, id uint16) bridging.Fate {
 	s := c.bridge.gate
 	report := &c.bridge.report
@@ -196,7 +199,7 @@ func (c *bridgeConnection) transmit(l *outgoing, id uint16) bridging.Fate {
 		report.looped.Add(1)
 		return bridging.Skipped
 	}
-	c.unreported.Add(l.told) // its last attempt may not have arrived
+	c.unreported.Add(l.told) // The previous attempt may not have arrived, so report its loss again.
 	l.told = bridging.Loss{}
 	why := c.pack(&p, m)
 	l.unfit = why != ""
@@ -228,7 +231,7 @@ func (c *bridgeConnection) transmit(l *outgoing, id uint16) bridging.Fate {
 	return bridging.Passed
 }
 
-// pack puts a message into a PUBLISH, or says why it cannot.
+// pack fills in a PUBLISH packet from m. If that is impossible, it returns the reason.
 func (c *bridgeConnection) pack(p *packet.Packet, m *node.Message) (why string) {
 	s := c.bridge.gate
 	p.Topic, _ = c.bridge.dialer.out.Map(m.Topic)
@@ -239,7 +242,7 @@ func (c *bridgeConnection) pack(p *packet.Packet, m *node.Message) (why string) 
 	if m.Transient && !m.Current && !c.window.NeedsAnswers() {
 		p.QoS = 0
 	}
-	if m.TTL == 0 || s.node.TimeLeft(m) > 0 { // a value that has expired here deletes its predecessor there
+	if m.TTL == 0 || s.node.TimeLeft(m) > 0 { // An expired value is sent with an empty payload, which deletes the older value at the far end.
 		var whole bool
 		if p.Payload, whole = s.payload(c.ctx, m, false); !whole {
 			return "parts of its large payload are missing: publish it again"

@@ -20,13 +20,15 @@ import (
 )
 
 const (
-	// tunnelWithin bounds a proxy's answer to CONNECT. The proxy has to look the far end up and to dial it, each within dialWithin.
+	// tunnelWithin is the timeout for a proxy's response to HTTP CONNECT. The proxy must resolve the far end's name and dial it, and
+	// each step may take dialWithin.
 	tunnelWithin = 2 * dialWithin
-	// maxProxyAnswer bounds the head of that answer. A longer one fails the attempt, and the warning of the bridge says so.
+	// maxProxyAnswer limits the size of the proxy's response headers. With a longer response the attempt fails, and the bridge's
+	// warning says so.
 	maxProxyAnswer = 16 << 10
 )
 
-// errBadProxy does not repeat the variable, which may contain a password.
+// errBadProxy does not quote HTTPS_PROXY, which may contain a password.
 var errBadProxy = errors.New("HTTPS_PROXY is not a URL such as http://proxy:3128 or https://USER:PASSWORD@proxy: " +
 	"correct it, percent-encode the user and the password, or add the far end to NO_PROXY")
 
@@ -47,7 +49,7 @@ func proxyFor(a address) (proxy, error) {
 	if text == "" || !a.encrypted() {
 		return proxy{}, nil
 	}
-	// The library ignores a URL that it cannot parse. So it gets a valid one, and only applies the exceptions.
+	// The library silently ignores a URL that it cannot parse. So we give it a valid placeholder, and use it only to apply NO_PROXY.
 	settings.HTTPSProxy = "http://proxy"
 	chosen, err := settings.ProxyFunc()(&url.URL{Scheme: "https", Host: a.hostPort})
 	if chosen == nil {
@@ -96,7 +98,7 @@ func (p proxy) tunnel(ctx context.Context, raw net.Conn, hostPort, extraCA strin
 	if err != nil {
 		return nil, proxyFailure(err)
 	}
-	// The buffer takes nothing from the tunnel, because the far end says nothing before the TLS handshake begins.
+	// The buffered reader cannot consume bytes of the tunnel, because the far end sends nothing before the TLS handshake begins.
 	answer, err := http.ReadResponse(bufio.NewReader(io.LimitReader(conn, maxProxyAnswer)), request)
 	switch {
 	case err != nil:
@@ -128,7 +130,7 @@ func proxyFailure(cause error) error {
 	return fmt.Errorf("the proxy gives no valid answer (%.200v): check HTTPS_PROXY, or add the far end to NO_PROXY", cause)
 }
 
-// statusOf uses the standard text of a status, since the server's own could be anything.
+// statusOf returns an HTTP status code with its standard text. The server's own text is not trusted.
 func statusOf(answer *http.Response) string {
 	return strings.TrimSpace(fmt.Sprintf("%d %s", answer.StatusCode, http.StatusText(answer.StatusCode)))
 }

@@ -16,10 +16,10 @@ import (
 // behindAfter is the age of the oldest waiting message at which a bridge counts as behind.
 const behindAfter = time.Minute
 
-// maxNamed bounds the refused messages that the log names in logEvery. The others are only counted.
+// maxNamed limits how many refused messages are logged in each period of logEvery. Further ones are only counted.
 const maxNamed = 50
 
-// dialing stands for the error of a bridge whose first try has not ended.
+// dialing is shown in place of an error until the bridge's first connection attempt ends.
 const dialing = "it is dialing"
 
 // The states of a bridge.
@@ -29,10 +29,11 @@ const (
 	bridgeConnected = "connected"
 )
 
-// crossings counts the messages that come to a site.
+// crossings counts the messages that arrive at a site over bridges.
 type crossings struct{ received, duplicates, looped atomic.Uint64 }
 
-// bridgeReport is what a bridge says in the status and in the log. The node's loop takes mu, so its holder must not call the node.
+// bridgeReport collects what a bridge reports in the status and in the log. The node's loop locks mu, so code that holds mu must not
+// call the node.
 type bridgeReport struct {
 	name   string
 	log    *slog.Logger
@@ -46,16 +47,16 @@ type bridgeReport struct {
 	logged                refusals
 
 	mu            sync.Mutex
-	member        *node.Worker // nil while it is none
+	member        *node.Worker // nil while the bridge is not in its consumer group
 	state         string
-	since         time.Time // of the state
-	addr          string    // of the connection
+	since         time.Time // when the state began
+	addr          string    // the far end's address, while connected
 	lastError     string
-	filterProblem string    // why a filter of this connection brings no messages, or not all
-	waitsSince    time.Time // when the oldest message that has yet to cross was published; zero if there is none
-	heldSince     time.Time // likewise, of those that no connection has taken yet
+	filterProblem string    // why a subscription of this connection receives no messages, or only some
+	waitsSince    time.Time // when the oldest message in the send window was published; zero if there is none
+	heldSince     time.Time // when the oldest message that waits for a connection was published; zero if there is none
 
-	named       int // refusals since namingSince
+	named       int // the number of refusals since namingSince
 	namingSince time.Time
 }
 
@@ -65,7 +66,7 @@ func (r *bridgeReport) setMember(m *node.Worker) {
 	r.member = m
 }
 
-// enter reports whether the state is new.
+// enter sets the bridge's state, and reports whether the state has changed.
 func (r *bridgeReport) enter(state, addr string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -79,7 +80,8 @@ func (r *bridgeReport) enter(state, addr string) bool {
 	return isNew
 }
 
-// noteError keeps the last error, also for the list of readers, and reports whether it differs from the one before.
+// noteError stores the last error for the status and for the list of readers. It reports whether the error differs from the previous
+// one.
 func (r *bridgeReport) noteError(text string) bool {
 	r.mu.Lock()
 	isNew := text != r.lastError
@@ -101,7 +103,7 @@ func (r *bridgeReport) standBy() {
 	}
 }
 
-// down takes the cause, which is nil before the first try.
+// down records that the bridge is not connected. err is the cause, or nil before the first attempt.
 func (r *bridgeReport) down(err error) {
 	fell := r.enter(bridgeDown, "")
 	if err != nil && (r.noteError(err.Error()) || fell) {
@@ -127,7 +129,7 @@ func (r *bridgeReport) holds(since time.Time) {
 	r.heldSince = since
 }
 
-// whereMessagesWait says that of a bridge that is down.
+// whereMessagesWait returns a phrase that says where messages are queued while the bridge is down.
 func whereMessagesWait(cfg *BridgeConfig) string {
 	switch {
 	case len(cfg.In) == 0:
@@ -138,8 +140,8 @@ func whereMessagesWait(cfg *BridgeConfig) string {
 	return "in the log and at the far end"
 }
 
-// refuse reports a message that is set aside, and a filter for the bridge's dead letters if it gets one. The bridge goes on, so its
-// group is not failing.
+// refuse reports a message that was refused. If the message becomes a dead letter, letters is the filter for the bridge's dead
+// letters. The bridge continues with the next message, so its consumer group is not marked as failing.
 func (r *bridgeReport) refuse(who, topic, why, letters string) {
 	text := fmt.Sprintf("%s has refused a message on %.64q, which is passed over: %s", who, topic, why)
 	remedy := "correct the ACL, the limit or the message; only events become dead letters, and values are sent again on the next connection"
@@ -166,7 +168,7 @@ func (r *bridgeReport) refuse(who, topic, why, letters string) {
 	}
 }
 
-// noteFilterProblem takes why a filter brings no messages, or an empty text if all filters work.
+// noteFilterProblem records why a subscription receives no messages. An empty text means that all subscriptions work.
 func (r *bridgeReport) noteFilterProblem(text string) {
 	r.mu.Lock()
 	isNew := text != "" && text != r.filterProblem
@@ -180,7 +182,7 @@ func (r *bridgeReport) noteFilterProblem(text string) {
 	}
 }
 
-// noteObstacle has the status and the list of readers show why a connected bridge is stuck.
+// noteObstacle records why a connected bridge cannot send, for the status and for the list of readers.
 func (r *bridgeReport) noteObstacle() {
 	for _, o := range r.obstacles.lasting() {
 		if o.kind.isOutgoing() {
@@ -189,7 +191,7 @@ func (r *bridgeReport) noteObstacle() {
 	}
 }
 
-// miss reports a loss on the way to the far end, or from it.
+// miss reports lost messages. direction is "to" or "from" the far end.
 func (r *bridgeReport) miss(direction string, loss bridging.Loss, remedy string) {
 	text := fmt.Sprintf("messages %s the far end of the bridge have not crossed (%v, of any topic)", direction, loss)
 	r.missed.Add(loss.Count())
@@ -203,7 +205,7 @@ func (r *bridgeReport) warn(c cause, text string) {
 	}
 }
 
-// addTo runs on the node's loop.
+// addTo adds the bridge's state and warnings to the node's status. It runs on the node's loop.
 func (r *bridgeReport) addTo(status *node.Status) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

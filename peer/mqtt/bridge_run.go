@@ -19,23 +19,24 @@ import (
 )
 
 const (
-	// firstRetry is how long a bridge waits before it dials again. That doubles up to lastRetry, and is spread, since the bridges of
-	// a head office all break at once.
+	// firstRetry is the bridge's first delay before it dials again. The delay doubles up to lastRetry. It has jitter, because all
+	// bridges to a head office break at the same time.
 	firstRetry = 250 * time.Millisecond
 	lastRetry  = 8 * time.Second
-	// handOverAfter is how long a bridge is down before a peer that stands by gets its turn. That one's way out may work.
+	// handOverAfter is how long a bridge stays down before a standby peer takes over. The standby's network route may work.
 	handOverAfter = time.Minute
-	// savePositionEvery is how much crosses again after a blackout. The far end should still know its keys, and each save wears a card.
+	// savePositionEvery is how often the bridge saves its position. After a power cut, the messages of this period are sent again. A
+	// longer period risks that the far end has forgotten their idempotency keys. A shorter period wears out SD cards.
 	savePositionEvery = 10 * time.Second
 )
 
-// Bridge joins a node's mesh to another site, or to any broker, by topic.
+// Bridge forwards selected topics between a node's mesh and another site, or any MQTT 5 broker.
 type Bridge struct {
 	gate   *gate
 	dialer dialer
 	log    *slog.Logger
 	report bridgeReport
-	gaveUp bool // it has handed over since it was down, and has not seen another peer connect
+	gaveUp bool // This peer could not connect and handed the bridge over, and has not seen another peer connect since.
 
 	reportedClone string // The lineage of the last clone that was reported. Only one connection at a time accesses it.
 
@@ -43,8 +44,8 @@ type Bridge struct {
 	wg   sync.WaitGroup
 }
 
-// StartBridge runs a bridge until Close. It dials only while no other peer of the mesh does that for the same bridge, and tries again
-// after each failure: [node.Status] has its state. A node can have one.
+// StartBridge runs a bridge until Close is called. If several peers of the mesh have the same bridge, only one of them connects. The
+// bridge reconnects after each failure, and [node.Status] reports its state. A node can have only one bridge.
 func StartBridge(n *node.Node, cfg BridgeConfig) (*Bridge, error) {
 	return startBridge(n, cfg, (&net.Dialer{Control: limitSilence}).DialContext)
 }
@@ -54,7 +55,7 @@ func startBridge(n *node.Node, cfg BridgeConfig, dial func(context.Context, stri
 	if err != nil {
 		return nil, err
 	}
-	if _, err := n.Status(context.Background()); err != nil { // the node is closed
+	if _, err := n.Status(context.Background()); err != nil { // This fails if the node is closed.
 		return nil, err
 	}
 	b := &Bridge{gate: openGate(n, cfg.Telemetry), log: cmp.Or(cfg.Log, slog.New(slog.DiscardHandler)).With("bridge", settings.group)}
@@ -75,7 +76,8 @@ func startBridge(n *node.Node, cfg BridgeConfig, dial func(context.Context, stri
 		}
 	})
 	b.wg.Go(func() {
-		// The peer may have no MQTT server to do this, and a peer that stands by may be the only one that has the later value.
+		// The bridge runs these repairs itself, because the peer may have no MQTT server. A standby runs them too, because it may be
+		// the only peer that has the later value.
 		r := restorer{gate: b.gate}
 		for sleep(ctx, tick) {
 			r.restore(ctx)
@@ -105,45 +107,47 @@ func startBridge(n *node.Node, cfg BridgeConfig, dial func(context.Context, stri
 	return b, nil
 }
 
-// Close ends the connection, and leaves the bridge to a peer that stands by. Close the node after it.
+// Close ends the connection, and lets a standby peer take over the bridge. Call it before you close the node.
 func (b *Bridge) Close() {
 	b.stop()
 	b.wg.Wait()
 }
 
-// siteEgress is the way out of this site, for as long as the bridge is a member of its group.
+// siteEgress holds the messages that leave this site over a Bridge. It outlives connections, and lasts as long as the bridge is a
+// member of its consumer group.
 type siteEgress struct {
 	member     *node.Worker
 	batches    chan []node.Message
 	window     bridging.Window[outgoing]
 	passed     uint64 // how many messages the far end has acknowledged
 	unsaved    unsaved
-	unreported bridging.Loss // that the next message will show a foreign broker
+	unreported bridging.Loss // the loss that the next message will report to a foreign broker
 
 	comparison comparison
-	compared   int // how many messages of the window a comparison has brought
-	// resumesComparison says that a foreign broker has ended the connection during the comparison. It may do so for a rate limit, under
-	// which a comparison that began again each time would never end.
+	compared   int // how many messages in the window come from a comparison
+	// resumesComparison is true if a foreign broker ended the connection during the comparison. The next connection then continues
+	// that comparison. The cause may be the broker's rate limit, under which a comparison that always restarted would never finish.
 	resumesComparison bool
 
-	missed, gaps uint64 // of the member, as far as the window has notices of them
+	missed, gaps uint64 // the member's loss counters, as far as loss notices have been queued for them
 }
 
-// outgoing is one message in the window.
+// outgoing is one entry in the bridge's send window.
 type outgoing struct {
 	node.Message
-	notice   bridging.Loss // of a notice, which has no message
-	compared bool          // a comparison has brought it
-	size     int           // of its payload, once it is sent
+	notice   bridging.Loss // set if the entry is a loss notice instead of a message
+	compared bool          // The message comes from a comparison.
+	size     int           // the payload size, once the message has been sent
 	told     bridging.Loss // the loss that its last attempt reported to a foreign broker
 	failure  string        // why its last attempt failed
-	unfit    bool          // the bridge could not make a packet of it
+	unfit    bool          // The bridge could not encode the message as a packet.
 }
 
-// ofGroup reports whether the member has given it.
+// ofGroup reports whether the entry is a message from the consumer group.
 func (l *outgoing) ofGroup() bool { return !l.compared && l.notice == bridging.Loss{} }
 
-// serve joins the group, and dials whenever it holds that. It returns why it is a member no more.
+// serve joins the bridge's consumer group, and connects once the group makes this peer the active member. It returns the reason why
+// the membership has ended.
 func (b *Bridge) serve(ctx context.Context) error {
 	topics := append(b.dialer.out.Filters(), lag.NoTopic)
 	member, err := b.gate.node.Join(ctx, node.GroupOptions{
@@ -163,7 +167,7 @@ func (b *Bridge) serve(ctx context.Context) error {
 	wg.Go(func() { end(b.read(ctx, o)) })
 	wg.Go(func() {
 		for sleep(ctx, tick) {
-			member.Alive() // the line is to blame for its silence
+			member.Alive() // A bridge that waits for the network is not hung, so the group must not remove it.
 			b.gate.followSiteNames()
 		}
 	})
@@ -187,7 +191,7 @@ func (b *Bridge) serve(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// read passes the member's messages on. Without a connection it holds the first batch.
+// read passes batches of messages from the consumer group to the connection. While there is no connection, it blocks with one batch.
 func (b *Bridge) read(ctx context.Context, o *siteEgress) error {
 	defer b.report.holds(time.Time{})
 	for {
@@ -207,33 +211,35 @@ func (b *Bridge) read(ctx context.Context, o *siteEgress) error {
 	}
 }
 
-// errHandedOver ends a member whose bridge is down, so that another gets its turn.
+// errHandedOver ends the membership of a peer that cannot connect, so that a standby peer can try.
 var errHandedOver = errors.New("another peer takes the bridge over")
 
-// errYielded ends a member when the group has given the bridge to another peer, as after a pause or a partition. The group would
-// otherwise wait forever for the messages in the window to be confirmed, and could never give the bridge to this peer again.
+// errYielded ends the membership when the group has assigned the bridge to another peer, for example after a pause or a partition.
+// Otherwise the group would wait forever for the messages in the send window to be acknowledged, and could never assign the bridge to
+// this peer again.
 var errYielded = errors.New("another peer has the bridge")
 
-// standBy reports that state. A peer that has given up goes on warning until another has connected, since all may be down in turn.
+// standBy reports that this peer is a standby. A peer that has handed the bridge over keeps its warning until another peer has
+// connected, because every peer may fail in turn.
 func (b *Bridge) standBy(ctx context.Context) {
 	for b.gaveUp {
 		if !sleep(ctx, lastRetry) {
 			return
 		}
-		records, _ := b.gate.node.Values(ctx, group.Key(b.dialer.group)+"/#") // without them it looks again
+		records, _ := b.gate.node.Values(ctx, group.Key(b.dialer.group)+"/#") // After an error, the loop tries again.
 		groups := group.List(records, nil)
 		b.gaveUp = len(groups) == 0 || groups[0].Shards[0].Error != ""
 	}
 	b.report.standBy()
 }
 
-// hasStandby reports whether another peer in reach has the same bridge.
+// hasStandby reports whether another reachable peer has the same bridge.
 func (b *Bridge) hasStandby(ctx context.Context) bool {
-	members, _ := b.gate.node.Tokens(ctx, group.Key(b.dialer.group)) // without them it goes on dialing
+	members, _ := b.gate.node.Tokens(ctx, group.Key(b.dialer.group)) // After an error, this peer continues to dial.
 	return len(members) > 1
 }
 
-// hold keeps a connection up until the context ends, or returns errHandedOver.
+// hold connects and reconnects until ctx ends. It returns errHandedOver if this peer cannot connect and a standby should try.
 func (b *Bridge) hold(ctx context.Context, o *siteEgress) error {
 	b.gaveUp = false
 	b.report.down(nil)
@@ -249,7 +255,7 @@ func (b *Bridge) hold(ctx context.Context, o *siteEgress) error {
 		b.report.down(err)
 		if !connected {
 			o.resumesComparison = false   // the far end may have restarted, and lost its values
-			b.report.obstacles.clearAll() // the bridge is down, which has a warning of its own
+			b.report.obstacles.clearAll() // A bridge that is down has its own warning.
 		}
 		if connected {
 			downSince = time.Now()
@@ -263,7 +269,8 @@ func (b *Bridge) hold(ctx context.Context, o *siteEgress) error {
 		if away, ok := errors.AsType[*disconnectError](err); ok {
 			b.dialer.shunned = bridging.Shuns(away.reason)
 			if away.reason == packet.TakenOver {
-				// The other side of a partition gets a turn. A longer one would leave the bridge idle after the heal.
+				// A peer on the other side of a partition has taken the connection, so let it work for a while. A longer delay would
+				// leave the bridge idle after the partition heals.
 				retry = lastRetry
 			}
 		}
@@ -273,7 +280,7 @@ func (b *Bridge) hold(ctx context.Context, o *siteEgress) error {
 	}
 }
 
-// connect runs one connection to its end.
+// connect dials the far end, and serves that connection until it ends.
 func (b *Bridge) connect(ctx context.Context, o *siteEgress) (connected bool, _ error) {
 	here, err := b.gate.siteName(ctx)
 	if err != nil {

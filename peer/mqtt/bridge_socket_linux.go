@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// limitSilence ends a connection whose bytes the other machine has not acknowledged for bridgeKeepAlive (RFC 5482). PINGREQ cannot
-// tell a dead line from a slow one while it waits behind a large message.
+// limitSilence makes the kernel close a connection whose data stays unacknowledged for bridgeKeepAlive (RFC 5482). PINGREQ is not
+// enough: while it is queued behind a large message, it cannot distinguish a dead link from a slow one.
 func limitSilence(_, _ string, c syscall.RawConn) error {
 	var err error
 	closed := c.Control(func(fd uintptr) {

@@ -8,7 +8,7 @@ import (
 	"hearsay/peer/node"
 )
 
-// stuckAfter is how long an obstacle lasts before the bridge counts as stuck. A rate limit makes shorter ones all the time.
+// stuckAfter is how long an obstacle must last before the bridge counts as stuck. A rate limit causes shorter obstacles all the time.
 const stuckAfter = 5 * time.Second
 
 // obstacleKind is a way in which a direction of the bridge makes no progress although the far end accepts connections.
@@ -16,9 +16,9 @@ type obstacleKind int
 
 const (
 	untaken      obstacleKind = iota // the far end does not take the oldest outgoing message
-	interrupted                      // a peer has not answered or has hung up, which begins no trial, and no message has passed since
+	interrupted                      // a remote peer has timed out or disconnected, no message is suspected of that, and none has passed since
 	unlettered                       // this site cannot store the dead letter of an outgoing event
-	unsubscribed                     // the far end has not answered for every filter
+	unsubscribed                     // the far end has not acknowledged every SUBSCRIBE and UNSUBSCRIBE
 	unstored                         // this site cannot read or store an incoming message
 	obstacleKinds
 )
@@ -48,13 +48,14 @@ func (o *obstacle) warning() node.Warning {
 	return node.Warning{Cause: string(doctor.BridgeStuck), Text: text, Remedy: obstacleRemedies[o.kind]}
 }
 
-// obstacles outlast connections, because a stuck bridge may connect again and again. The zero value has none.
+// obstacles records why a bridge is stuck. It outlives connections, because a stuck bridge may reconnect again and again. The zero
+// value is empty.
 type obstacles struct {
 	mu     sync.Mutex
 	byKind [obstacleKinds]obstacle
 }
 
-// set records an obstacle. One that is there already keeps its time, and gets the new cause.
+// set records an obstacle. If one of that kind exists, it keeps its start time and gets the new cause.
 func (all *obstacles) set(kind obstacleKind, since time.Time, cause string) {
 	all.mu.Lock()
 	defer all.mu.Unlock()

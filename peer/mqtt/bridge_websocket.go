@@ -30,13 +30,13 @@ func parseWebSocketAddress(text string) (address, error) {
 	return a, err
 }
 
-// withoutQuery returns a URL that may be shown. Some brokers take a token in the query.
+// withoutQuery removes the query from a URL, so that the URL can be shown. Some brokers take a secret token in the query.
 func withoutQuery(text string) string {
 	shown, _, _ := strings.Cut(text, "?")
 	return shown
 }
 
-// openWebSocket upgrades a line whose TLS handshake is complete.
+// openWebSocket upgrades the connection to WebSocket. The TLS handshake must be complete.
 func (l *dialedConn) openWebSocket(ctx context.Context) error {
 	encrypted := l.Conn
 	client := &http.Client{
@@ -55,7 +55,7 @@ func (l *dialedConn) openWebSocket(ctx context.Context) error {
 	return nil
 }
 
-// upgradeFailure explains why a server has opened no WebSocket. The answer is nil if there was none.
+// upgradeFailure explains why a server has refused the WebSocket upgrade. answer is nil if the server sent no HTTP response.
 func upgradeFailure(answer *http.Response, err error) error {
 	if failed, ok := errors.AsType[*url.Error](err); ok {
 		err = failed.Err // The outer error shows the query.

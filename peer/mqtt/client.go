@@ -17,49 +17,49 @@ import (
 )
 
 const (
-	// lastPacketWithin is how long a client has to take the server's last packet.
+	// lastPacketWithin is how long the server waits for a client to read the last packet before it closes the socket.
 	lastPacketWithin = time.Second
-	// finishWithin is how long the last record of a session, and a will, may each wait for the node.
+	// finishWithin is the timeout for each final write to the node when a connection ends, such as the session record or the will.
 	finishWithin = 5 * time.Second
-	// maxReasonText bounds the text with a reason code, since small devices have small buffers.
+	// maxReasonText limits the length of a Reason String, because small devices have small buffers.
 	maxReasonText = 200
 )
 
-// errBroken is for a connection that ended without DISCONNECT.
+// errBroken means that a connection ended without DISCONNECT.
 var errBroken = errors.New("the connection has ended")
 
-// client is one connection. One goroutine reads from it, and another delivers messages to it.
+// client is one network connection of an MQTT client. One goroutine reads its packets, and another delivers messages to it.
 type client struct {
 	server *Server
 	socket socket
 	began  time.Time
-	ctx    context.Context // its cause is why the connection ends
+	ctx    context.Context // The context's cause says why the connection ends.
 	end    context.CancelCauseFunc
 	out    output
 
-	// CONNECT sets these, before another goroutine knows of the client.
+	// These fields are set from CONNECT, before any other goroutine can see the client.
 	id            string
-	hash          string // of the ID
-	user          string // empty unless a password has proven it
+	hash          string // the hash of the client ID
+	user          string // empty unless the client has authenticated with a password
 	password      string // the user's entry in the password file
 	version       packet.Version
-	keepAlive     time.Duration // how long it may be silent; 0 is for ever
-	maxPacket     uint32        // that it takes
-	noProblemInfo bool          // it wants no text with the reason in an acknowledgement
+	keepAlive     time.Duration // how long the client may be silent; 0 means no limit
+	maxPacket     uint32        // the client's Maximum Packet Size
+	noProblemInfo bool          // The client wants no Reason String in acknowledgements.
 
 	connection roster.Connection
-	opened     time.Time     // when it got its number, by the node's clock
-	writer     dating.Writer // of its last retained message
+	opened     time.Time     // when the connection got its number, by the node's clock
+	writer     dating.Writer // identifies the client's last retained message
 
-	accepted atomic.Bool                  // it has got a CONNACK without an error
+	accepted atomic.Bool                  // The server has sent a successful CONNACK.
 	rules    atomic.Pointer[access.Rules] // nil without an ACL
-	release  context.CancelFunc           // of its token; nil if it has none
-	done     chan struct{}                // closed when the next connection of the client may begin
+	release  context.CancelFunc           // releases the client's presence token; nil if it has none
+	done     chan struct{}                // closed when the client's next connection may proceed
 
 	warnedOfResponseTopic bool // Only the reader goroutine accesses this field.
 
 	feed *node.Feed
-	view *view // of the node's loop
+	view *view // Only the node's loop accesses the view.
 
 	// Each of these parts has its own state and methods.
 	input         input
@@ -71,12 +71,12 @@ type client struct {
 	foreignBridge foreignBridge
 
 	filterCount         atomic.Int64
-	sharedCount         atomic.Int64 // shared subscriptions among those
-	noLocal             atomic.Int64 // subscriptions with that option
+	sharedCount         atomic.Int64 // how many of the filters are shared subscriptions
+	noLocal             atomic.Int64 // how many of the filters have the No Local option
 	received, delivered atomic.Uint64
 }
 
-// serve runs a connection to its end.
+// serve handles a client's connection until it ends.
 func (s *Server) serve(k socket) {
 	c := &client{server: s, socket: k, began: time.Now(), version: packet.V311, maxPacket: math.MaxUint32, done: make(chan struct{})}
 	c.ctx, c.end = context.WithCancelCause(s.ctx)
@@ -117,12 +117,12 @@ func (s *Server) serve(k socket) {
 	s.pendingLogins.remove(k.raw)
 }
 
-// hangUp tells the client why its connection ends, and closes that.
+// hangUp sends the client the reason why its connection ends, if MQTT allows that, and closes the socket.
 func (c *client) hangUp() {
 	c.outbound.wake()
 	r, refused := errors.AsType[*refusal](context.Cause(c.ctx))
 	if r == errStopping {
-		c.will.publish() // first, or it could follow what the client says at its next peer
+		c.will.publish() // Publish the will first. Otherwise it could arrive after the messages that the client publishes at its next peer.
 	}
 	abort := time.AfterFunc(lastPacketWithin, func() { _ = c.socket.raw.Close() })
 	defer abort.Stop()
@@ -130,15 +130,16 @@ func (c *client) hangUp() {
 		c.answer(&packet.Packet{Type: packet.Disconnect}, r)
 	}
 	c.out.flush(0)
-	// To close a socket with unread bytes resets the connection, and the client may then not get the reason.
+	// Closing a socket that has unread bytes resets the connection, and the client may then not receive the reason code.
 	if half, ok := c.socket.Conn.(interface{ CloseWrite() error }); ok && refused && c.input.ended.Load() && half.CloseWrite() == nil {
-		_, _ = io.Copy(io.Discard, c.socket.Conn) // it ends at the latest with abort
+		_, _ = io.Copy(io.Discard, c.socket.Conn) // The abort timer limits this read.
 	}
-	_ = c.socket.Close() // nothing is left to be done about an error
+	_ = c.socket.Close() // The connection is over, so an error does not matter.
 	_ = c.socket.raw.Close()
 }
 
-// finish leaves the session and the will to the mesh.
+// finish cleans up after a connection has ended. It saves the session, publishes the will if that is due, and releases the presence
+// token.
 func (c *client) finish() {
 	if c.accepted.Load() {
 		c.session.close()
@@ -163,14 +164,14 @@ func (c *client) finish() {
 	close(c.done)
 }
 
-// dismiss ends the connection without a will.
+// dismiss ends the connection without publishing its will.
 func (c *client) dismiss(why *refusal) {
 	c.will.supersede(nil)
 	c.end(why)
 }
 
-// yield ends the connection for a later one at this peer, which waits for the will. A delayed one is cancelled, unless the
-// session ends (section 3.1.4).
+// yield ends the connection because the same client has connected to this peer again. It returns once the will has been handled. A
+// will with a Will Delay is cancelled, unless Clean Start ends the session (section 3.1.4).
 func (c *client) yield(cleanStart bool) {
 	if c.will.delay() == 0 || cleanStart {
 		c.will.supersede(errTakenOver)
@@ -179,7 +180,8 @@ func (c *client) yield(cleanStart bool) {
 	<-c.done
 }
 
-// answer gathers a packet that is no message. It carries the reason of a refusal, if there is one, and its text if that fits.
+// answer buffers a control packet other than PUBLISH for sending. If r is not nil, the packet carries its reason code. The packet also
+// carries the text of r as a Reason String if the client accepts that.
 func (c *client) answer(p *packet.Packet, r *refusal) {
 	if r != nil {
 		p.Reason = r.reason
@@ -201,10 +203,10 @@ func (c *client) may(right access.Right, topic string) bool {
 	return rules == nil || rules.Allow(right, topic)
 }
 
-// applyAccess has the present files apply to the client.
+// applyAccess applies the current ACL and password file to the client.
 func (c *client) applyAccess() {
 	files := c.server.files
-	for acl := (*access.ACL)(nil); acl != files.acl.Load(); { // again, if the file was read meanwhile
+	for acl := (*access.ACL)(nil); acl != files.acl.Load(); { // Repeat if the ACL was reloaded in the meantime.
 		acl = files.acl.Load()
 		rules := acl.For(c.user, c.id)
 		if before := c.rules.Swap(&rules); c.connection.Site != "" && before != nil && !before.Equal(rules) {

@@ -15,17 +15,20 @@ import (
 	"hearsay/internal/core/mqtt/lineage"
 )
 
-// This file notices when a clone of a data folder has taken events that were meant for the original site.
+// This file detects that a clone of a data folder has received events that were meant for the original site.
 //
-// A bridge names its lineage in CONNECT. The far end stores the lineage of the last bridge that has acknowledged an event, and
-// returns it in CONNACK. The site then checks that lineage against those of its own peers.
+// A lineage lists the runs of one data folder. A bridge sends its lineage in CONNECT. The far end stores the lineage of the last
+// bridge that has acknowledged an event, and returns it in CONNACK. The site then compares that lineage with the lineages of its own
+// peers.
 
 const (
-	// lineageProperty is the sender's lineage in CONNECT. In CONNACK it is the lineage that has last acknowledged an event.
+	// lineageProperty is a user property. In CONNECT, it has the bridge's lineage. In CONNACK, it has the lineage of the last bridge
+	// that acknowledged an event.
 	lineageProperty = "hearsay-lineage"
-	// lineageFile has the lineage of a data folder.
+	// lineageFile is the file in a data folder that stores the folder's lineage.
 	lineageFile = "bridge-runs"
-	// lineageTopics begins the hidden values that have the lineages of this site's peers. The names of the folder and the run follow.
+	// lineageTopics is the topic prefix of the hidden values that store the lineages of this site's peers. The names of the folder and
+	// the run follow.
 	lineageTopics = bridgeTopics + "lineage/"
 
 	cloneRemedy = "rebuild what depends on those messages; a clone of this site's data folder has received them, or the folder is from a backup: " +
@@ -34,7 +37,7 @@ const (
 
 func lineageTopic(l lineage.Lineage) string { return lineageTopics + l.Folder + "/" + l.Last() }
 
-// recordedLineages returns those that the site's peers have recorded for a folder.
+// recordedLineages returns the lineages that the site's peers have recorded for a data folder.
 func (s *gate) recordedLineages(ctx context.Context, folder string) (list []lineage.Lineage, err error) {
 	records, err := s.node.Values(ctx, lineageTopics+folder+"/+")
 	for _, m := range records {
@@ -45,8 +48,8 @@ func (s *gate) recordedLineages(ctx context.Context, folder string) (list []line
 	return list, err
 }
 
-// recordRun adds this run to the folder's lineage, and shares that with the site. A bridge that stands by does so too, so that the
-// others can recognize its clones.
+// recordRun adds this run to the data folder's lineage, and publishes the lineage to the site. A standby bridge does so too, so that
+// the other peers can recognize clones of its folder.
 func (b *Bridge) recordRun(ctx context.Context) error {
 	s := b.gate
 	if len(b.dialer.in) == 0 || s.core.Folder == "" {
@@ -76,8 +79,9 @@ func (b *Bridge) recordRun(ctx context.Context) error {
 	return nil
 }
 
-// watchForClone reports a loss if a clone has taken the last events of the session. The verdict on another peer of this site may
-// have to wait, because that peer may be switched off, or may have had the bridge on the other side of a partition.
+// watchForClone reports a loss if a clone has received the last events of the bridge's session. If the lineage in CONNACK may belong
+// to another peer of this site, the check repeats each tick. That peer may be switched off, or may have run the bridge on the other
+// side of a partition.
 func (c *bridgeConnection) watchForClone(wg *sync.WaitGroup) {
 	reader, named := lineage.Parse(userText(c.line.connack.Properties, lineageProperty))
 	if !named || c.judgeReader(reader) {
@@ -92,7 +96,7 @@ func (c *bridgeConnection) watchForClone(wg *sync.WaitGroup) {
 	})
 }
 
-// judgeReader reports whether it has reached a verdict.
+// judgeReader checks whether a lineage belongs to a clone, and reports a loss if so. It returns false if it cannot decide yet.
 func (c *bridgeConnection) judgeReader(reader lineage.Lineage) (decided bool) {
 	b := c.bridge
 	recorded, err := b.gate.recordedLineages(c.ctx, reader.Folder)
@@ -103,7 +107,8 @@ func (c *bridgeConnection) judgeReader(reader lineage.Lineage) (decided bool) {
 	if verdict != lineage.Clone {
 		return verdict == lineage.Own
 	}
-	// The far end names the clone until this site has acknowledged an event. So the mark outlasts a reconnect or a restart.
+	// The far end keeps returning the clone's lineage until this site has acknowledged an event. So this flag is set again after a
+	// reconnect or a restart.
 	c.ingress.cloned.Store(true)
 	if b.reportedClone != reader.String() {
 		b.reportedClone = reader.String()
@@ -119,7 +124,7 @@ type lastReader struct {
 	took  atomic.Bool // This connection has acknowledged an event.
 }
 
-// lineage returns the text for the session's record. The far end may be nil.
+// lineage returns the lineage to store in the session record. f may be nil.
 func (f *farEnd) lineage() string {
 	switch {
 	case f == nil:
@@ -130,8 +135,8 @@ func (f *farEnd) lineage() string {
 	return f.reader.prior
 }
 
-// noteReader is called for each PUBACK of a bridge, while the message is still in flight. Values do not count, because a
-// comparison sends them again.
+// noteReader records that this connection's bridge has acknowledged an event. Call it for each PUBACK, while the message is still in
+// flight. Retained messages do not count, because a comparison sends them again.
 func (c *client) noteReader(id uint16) {
 	o := &c.outbound
 	if o.farEnd == nil || o.farEnd.reader.took.Load() {

@@ -13,26 +13,28 @@ import (
 	"hearsay/peer/node"
 )
 
-// Config is a server's. An error that a field is to blame for is a *node.ConfigError with that field's name.
+// Config configures a [Server]. An invalid field causes a *node.ConfigError that names the field.
 type Config struct {
-	// Listen are addresses such as 127.0.0.1:1883. One may begin with tls://, ws:// or wss://.
+	// Listen lists the addresses to listen on, such as 127.0.0.1:1883. An address may begin with tls://, ws:// or wss://.
 	Listen []string
-	// Passwords and ACL name files in Mosquitto's formats. Cert and Key name files in PEM, for tls:// and wss://. All are read again
-	// when they change.
+	// Passwords and ACL name files in Mosquitto's formats. Cert and Key name PEM files, for tls:// and wss://. The server reloads each
+	// file when it changes.
 	Passwords, ACL, Cert, Key string
-	// Anonymous lets clients in without a user name. Without it or Passwords, only loopback in an open mesh is served.
+	// Anonymous allows clients to connect without a user name. If neither Anonymous nor Passwords is set, all addresses must be
+	// loopback addresses, and the mesh must have no key.
 	Anonymous bool
-	// AllowHosts are the names of the web pages that may connect by WebSocket, with their ports, and DNS names of this machine.
+	// AllowHosts lists the hosts, with their ports, whose web pages may connect by WebSocket. It also lists the DNS names of this
+	// machine.
 	AllowHosts []string
-	// InFlight is how many messages of QoS 1 a client may have to acknowledge, up to 32,768. Zero is 64.
+	// InFlight limits the unacknowledged QoS 1 messages to each client. The maximum is 32,768. Zero means 64.
 	InFlight int
-	// MaxAttempts is how many deliveries of a message to a shared subscription may end in a crash of the client. The message then becomes
-	// a dead letter on $dead/share/NAME. Zero is 3, and a negative number is no limit.
+	// MaxAttempts is how many deliveries of a message to a shared subscription may end in a crash of the client. The message then
+	// becomes a dead letter on $dead/share/NAME. Zero means 3, and a negative number means no limit.
 	MaxAttempts int
 
 	// Log may be nil.
 	Log *slog.Logger
-	// Telemetry, if it is that of package telemetry, gets a span for each delivery of a traced message.
+	// Telemetry is optional. If it comes from package telemetry, it records a span for each delivery of a traced message.
 	Telemetry node.Telemetry
 }
 
@@ -69,13 +71,14 @@ func parseAddress(text string) (address, error) {
 	if err != nil || schemes[scheme] == "" {
 		return address{}, fmt.Errorf("%q is not an address such as 127.0.0.1:1883, tls://:8883, ws://127.0.0.1:9001 or wss://:8884", text)
 	}
-	ip, _ := netip.ParseAddr(host) // a name is no loopback address
+	ip, _ := netip.ParseAddr(host) // A host name does not parse, and so does not count as a loopback address.
 	return address{transport: schemes[scheme], hostPort: hostPort, loopback: host == "localhost" || ip.IsLoopback()}, nil
 }
 
 func fieldError(field string, err error) error { return &node.ConfigError{Field: field, Err: err} }
 
-// Check says why Start would refuse c at a node with or without keys. It reads the files, and opens no port.
+// Check returns the error with which Start would reject c. keyed says whether the node's mesh has a key. Check reads the files, but
+// opens no port.
 func (c *Config) Check(keyed bool) error {
 	if _, err := c.addresses(keyed); err != nil {
 		return err

@@ -15,20 +15,21 @@ import (
 )
 
 const (
-	// connectWithin and maxConnect bound what a stranger may take for CONNECT. Then it is disconnected.
+	// connectWithin limits the time until a new client's CONNECT has arrived, and maxConnect limits the size of that packet. A client
+	// that exceeds either limit is disconnected.
 	connectWithin = 10 * time.Second
 	maxConnect    = 64 << 10
-	// maxClientID bounds an ID, which stands in records and in the status. A longer one is refused.
+	// maxClientID limits the length of a client ID, because IDs are stored in records and shown in the status. A longer ID is refused.
 	maxClientID = 256
 )
 
-// connect reads CONNECT, and answers it.
+// connect reads CONNECT, and sends CONNACK.
 func (c *client) connect() error {
 	c.input.deadline = c.began.Add(connectWithin)
 	if err := c.socket.handshake(c.ctx, c.input.deadline); err != nil {
 		return err
 	}
-	_ = c.socket.SetReadDeadline(c.input.deadline) // it fails only if Read does
+	_ = c.socket.SetReadDeadline(c.input.deadline) // If this fails, Read fails too.
 	var p packet.Packet
 	err := c.input.read(&p)
 	if p.Login != nil {
@@ -48,7 +49,7 @@ func (c *client) connect() error {
 	}
 	if err != nil {
 		r := refusalOf(err)
-		if r.cause != causeMalformed || c.version == packet.V5 { // earlier versions have no code for that
+		if r.cause != causeMalformed || c.version == packet.V5 { // Before MQTT 5, CONNACK has no code for a malformed packet.
 			c.answer(&packet.Packet{Type: packet.Connack}, r)
 		}
 		return r
@@ -65,7 +66,7 @@ func (c *client) connect() error {
 	return nil
 }
 
-// open checks CONNECT, takes the client ID over, and opens the session.
+// open validates CONNECT, takes over from any existing connection with the same client ID, and opens the session.
 func (c *client) open(p, connack *packet.Packet) error {
 	s := c.server
 	if err := c.takeLogin(p); err != nil {
@@ -95,13 +96,13 @@ func (c *client) open(p, connack *packet.Packet) error {
 	if !p.Login.Clean || c.session.persistent {
 		s.awaitValues(c.ctx)
 	}
-	s.onLoop(s.followRecords) // for the numbers of earlier connections
+	s.onLoop(s.followRecords) // Learn the numbers of earlier connections, so that this one gets a higher number.
 	previous, err := s.admit(c)
 	if err != nil {
 		return err
 	}
 	s.pendingLogins.remove(c.socket.raw)
-	c.applyAccess() // a file may have changed before the server knew of the client
+	c.applyAccess() // A file may have been reloaded before the client was registered.
 	if previous != nil {
 		previous.yield(p.Login.Clean)
 	}
@@ -126,7 +127,7 @@ func (c *client) open(p, connack *packet.Packet) error {
 	return nil
 }
 
-// unavailable is the refusal of CONNECT for an error of the node, so that the client tries another peer.
+// unavailable turns an error of the node into a refusal of CONNECT that makes the client try another peer.
 func unavailable(err error) *refusal {
 	r := *refusalOf(err)
 	if r.cause == causeUnavailable || r.cause == "" {
@@ -162,7 +163,8 @@ func (c *client) takeLogin(p *packet.Packet) error {
 	return nil
 }
 
-// authenticate sets the user. Without a password file, a name proves nothing, and every client is anonymous.
+// authenticate checks the password, and sets c.user. Without a password file, a user name proves nothing, so every client is
+// anonymous.
 func (c *client) authenticate(l *packet.Login) error {
 	s := c.server
 	passwords := s.files.passwords.Load()
@@ -186,8 +188,8 @@ func (c *client) authenticate(l *packet.Login) error {
 	return nil
 }
 
-// describeServer sets the properties of CONNACK, as far as they fit the client's maximum packet size. Topic aliases are off unless
-// they are announced.
+// describeServer sets as many properties of CONNACK as fit the client's Maximum Packet Size. It omits Topic Alias Maximum, which
+// disables topic aliases.
 func (c *client) describeServer(connect, connack *packet.Packet) error {
 	var list packet.Properties
 	if connect.Login.ClientID == "" {
@@ -207,7 +209,8 @@ func (c *client) describeServer(connect, connack *packet.Packet) error {
 	return refuse(causeTooLarge, packet.TooLarge, "CONNACK does not fit the client's maximum packet size of %d bytes: raise that, or give a client ID", c.maxPacket)
 }
 
-// admit makes c the latest connection of its client, and returns the previous one at this server, if there is one.
+// admit numbers the connection c, and registers it as the latest connection of its client ID. It returns the previous connection at
+// this server, or nil.
 func (s *Server) admit(c *client) (previous *client, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

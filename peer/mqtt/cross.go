@@ -13,29 +13,30 @@ import (
 	"hearsay/peer/node"
 )
 
-// This file has a message leave its site, from a bridge or from the server at its far end. Package bridging has the rules.
+// This file prepares messages that leave this site. Both a Bridge and the server at its far end use it. Package bridging has the
+// rules.
 
-// The user properties of a bridge. Only fromProperty and missedProperty go to a foreign broker.
+// These are the user properties that bridges use. Only fromProperty and missedProperty are added to messages for a foreign broker.
 const (
-	siteProperty    = "hearsay-site"    // in CONNECT and CONNACK: the name of the sender's site. CONNECT has its other names too
-	sessionProperty = "hearsay-session" // in CONNACK: it changes when the session is new, or another site has had it
-	fromProperty    = "hearsay-from"    // the message's trail
-	traceProperty   = "hearsay-trace"   // the span that published it at the last site
-	currentProperty = "hearsay-current" // it is a value from the table, and no change
-	escapedProperty = "hearsay-header"  // KEY=VALUE of a header that MQTT cannot hold, as in a URL's query
+	siteProperty    = "hearsay-site"    // In CONNECT and CONNACK: the name of the sender's site. CONNECT repeats it for each other name.
+	sessionProperty = "hearsay-session" // In CONNACK: a number that changes when the session is new, or another site has used it.
+	fromProperty    = "hearsay-from"    // The message's trail: its origin, and the sites that it has left.
+	traceProperty   = "hearsay-trace"   // The span that published the message at the previous site.
+	currentProperty = "hearsay-current" // The message is a stored value that a comparison sends, not a new write.
+	escapedProperty = "hearsay-header"  // A header that is not valid MQTT text, as URL-encoded KEY=VALUE.
 
-	// noticeTopic is that of a message which has only missedProperty, and is not published.
+	// noticeTopic is the topic of a loss notice. A notice carries only missedProperty, and the receiving site does not publish it.
 	noticeTopic = ownLevel + "/missed"
 )
 
-// comparisonBatch bounds the values that a comparison takes from the table in one turn of the loop.
+// comparisonBatch limits how many values a comparison reads from the table in one turn of the node's loop.
 const comparisonBatch = 256
 
 func userProperty(key, text string) packet.Property {
 	return packet.Property{ID: packet.UserProperty, Key: key, Text: text}
 }
 
-// userText is the text of the first user property with a key, or empty.
+// userText returns the value of the first user property with the given key, or "".
 func userText(list packet.Properties, key string) string {
 	for _, p := range list {
 		if p.ID == packet.UserProperty && p.Key == key {
@@ -45,14 +46,14 @@ func userText(list packet.Properties, key string) string {
 	return ""
 }
 
-// route is where a connection takes messages.
+// route names the two sites that a bridge connection links.
 type route struct {
 	here string // the name of this site
-	far  string // that of the other; empty if it is a foreign broker
+	far  string // the name of the other site; empty if the far end is a foreign broker
 }
 
-// wouldLoop reports whether a message must stay: it has left this site before, or the other one. One that an ordinary client has
-// brought back, such as another broker's bridge, has its trail in an ordinary header.
+// wouldLoop reports whether m must not be forwarded, because it has already left this site or the far site once. An ordinary client,
+// such as another broker's bridge, may have brought the message back. Its trail is then in the header fromProperty.
 func (s *gate) wouldLoop(m *node.Message, r route) bool {
 	for _, h := range m.Headers {
 		if h.Key != crossing.Header && h.Key != fromProperty {
@@ -66,13 +67,13 @@ func (s *gate) wouldLoop(m *node.Message, r route) bool {
 	return false
 }
 
-// trailOf is that of a message which leaves this site.
+// trailOf returns the trail of a message that leaves this site, with this site appended.
 func trailOf(m *node.Message, here string) crossing.Trail {
 	t, crossed := crossing.In(m.Headers)
 	if !crossed {
 		t.From = crossing.From{ID: m.ID(), Name: m.Name, Time: m.Published, Key: wire.KeyText(m.Key())}
 		version, _, _ := strings.Cut(m.Version(), "-")
-		t.Version, _ = strconv.ParseUint(version, 16, 64) // an event has none
+		t.Version, _ = strconv.ParseUint(version, 16, 64) // An event has no version, and gets 0.
 	}
 	t.Sites = append(t.Sites, here)
 	return t
@@ -105,19 +106,20 @@ func (s *gate) appendCrossing(list packet.Properties, m *node.Message, r route) 
 	return list
 }
 
-// comparison walks through the values and deletions that the table had when a connection began. The feed brings later ones.
+// comparison is a resync of retained messages over a bridge. It iterates over the values and deletions that were in the table when it
+// began. Later changes arrive through the feed.
 type comparison struct {
 	after, until uint64 // revisions of the table
 }
 
 func (c *comparison) done() bool { return c.after >= c.until }
 
-// beginComparison runs on the loop.
+// beginComparison returns a comparison of the whole table. It must run on the node's loop.
 func (s *gate) beginComparison() comparison { return comparison{until: s.table.Revision()} }
 
-// compare returns the next ones whose topics cross.
+// compare advances a comparison, and returns its next batch of values. It includes only the topics for which crosses returns true.
 func (s *gate) compare(c *comparison, crosses func(topic string) bool) (list []node.Message) {
-	after := c.until // also after the node's end
+	after := c.until // If the node has stopped, onLoop does nothing, and the comparison ends.
 	s.onLoop(func(time.Time) {
 		for _, v := range s.table.Since(c.after) {
 			switch {

@@ -16,22 +16,25 @@ import (
 	"hearsay/peer/node"
 )
 
-// missedProperty tells a client of MQTT 5 how many messages it has missed, or "unknown".
+// missedProperty is the user property that tells an MQTT 5 client how many messages it has missed. Its value is a number, or
+// "unknown".
 const missedProperty = "hearsay-missed"
 
-// keyProperty has the idempotency key that the sender gave a message.
+// keyProperty is the user property that carries the idempotency key which the publisher gave a message.
 const keyProperty = "hearsay-key"
 
-// lateProperty marks a message that was held back while its publisher was off or alone. It has the best guess of the publication.
+// lateProperty is the user property that marks a message which was delayed while its publishing peer was off or isolated. Its value is
+// the estimated time of publication.
 const lateProperty = "hearsay-late"
 
-// sender is the goroutine that delivers to a client.
+// sender is the state of one goroutine that delivers messages to a client. The main feed, each backlog and each shared subscription
+// have their own sender.
 type sender struct {
 	*client
-	properties packet.Properties // reused
-	job        *job              // of the message that it sends; nil unless it delivers for a member
+	properties packet.Properties // a buffer that is reused for each message
+	job        *job              // the job of the message being sent; nil except for a shared subscription
 
-	// What the client has yet to be told.
+	// These fields describe the losses that have not been reported to the client yet.
 	missed uint64
 	gap    bool
 }
@@ -55,7 +58,7 @@ func (c *client) deliver() {
 	}
 }
 
-// catchUp does what must come before the messages that the feed has given by now.
+// catchUp handles losses, and sends the queued retained messages. Both must precede the messages that the feed has returned so far.
 func (s *sender) catchUp() {
 	s.noteLosses()
 	for r := s.nextRetained(); r != nil; r = s.nextRetained() {
@@ -73,7 +76,8 @@ func (s *sender) catchUp() {
 	}
 }
 
-// nextRetained waits for a SUBSCRIBE that is being handled, and returns the next retained messages, or nil.
+// nextRetained returns the next batch of queued retained messages, or nil. It blocks while delivery is paused, for example during
+// SUBSCRIBE.
 func (s *sender) nextRetained() *retained {
 	o := &s.outbound
 	o.mu.Lock()
@@ -90,12 +94,12 @@ func (s *sender) nextRetained() *retained {
 	return r
 }
 
-// grantsOf says how often a retained message goes out, and how.
+// grantsOf returns one grant for each copy of a retained message that the client must receive.
 func (s *sender) grantsOf(r *retained, m *node.Message) (list []grant) {
 	s.outbound.mu.Lock()
 	defer s.outbound.mu.Unlock()
 	r.filters.matching(m.Topic, func(sub *subscription) {
-		if s.foreignBridge.detected && s.isEcho(sub, m) { // its broker may have a newer one
+		if s.foreignBridge.detected && s.isEcho(sub, m) { // Do not return a bridge's own message, because its broker may have a newer one.
 			return
 		}
 		if r.each || len(list) == 0 {
@@ -115,13 +119,14 @@ func (s *sender) sendNext(m *node.Message) {
 	s.send(m, g, s.feed)
 }
 
-// isPresent reports whether a new subscription would get a kept message.
+// isPresent reports whether the retained message m is still current, so that a new subscription would receive it.
 func (s *sender) isPresent(m *node.Message) (present bool) {
 	s.server.onLoop(func(time.Time) { present = m.Current || s.server.isValue(m) })
 	return present
 }
 
-// send sends a message of a feed or a member, or else a retained message at the start of a subscription.
+// send sends one message to the client. The message comes from the feed from, or from a shared subscription if s.job is set. With
+// neither, it is a retained message at the start of a subscription.
 func (s *sender) send(m *node.Message, g grant, from *node.Feed) {
 	atStart := from == nil && s.job == nil
 	o := &s.outbound
@@ -170,7 +175,7 @@ func (s *sender) send(m *node.Message, g grant, from *node.Feed) {
 	}
 }
 
-// accepts reports whether the client may get a message that matches.
+// accepts reports whether the client may receive a message that matches one of its subscriptions.
 func (s *sender) accepts(m *node.Message) bool {
 	crosses := s.outbound.farEnd != nil
 	if m.Expired() && !crosses || crosses && !s.mayCross(m) {
@@ -193,7 +198,7 @@ func (s *sender) payloadOf(m *node.Message, atStart bool) ([]byte, bool) {
 	if header(m, parts.Header) == "" {
 		return m.Text, true
 	}
-	s.out.flush(writeSize) // the parts may take a while
+	s.out.flush(writeSize) // Flush first, because collecting the parts may take a while.
 	payload, whole := s.server.payload(s.ctx, m, atStart)
 	if !whole && s.ctx.Err() == nil {
 		s.missed++
@@ -203,7 +208,8 @@ func (s *sender) payloadOf(m *node.Message, atStart bool) ([]byte, bool) {
 	return payload, whole
 }
 
-// emit gathers a PUBLISH. If the client does not take that size, its ID stays 0. The caller has the lock of outbound.
+// emit buffers a PUBLISH for sending. If the packet exceeds the client's Maximum Packet Size, sent is false and p.ID is 0. The caller
+// must hold outbound.mu.
 func (s *sender) emit(p *packet.Packet, m *node.Message, ids []uint32) (sent, full bool) {
 	if p.QoS > 0 && s.job != nil {
 		p.ID = s.outbound.nextID()
@@ -258,7 +264,7 @@ func (s *sender) propertiesOf(m *node.Message, ids []uint32) packet.Properties {
 	return list
 }
 
-// appendExpiry appends what is left of a message's time to live.
+// appendExpiry appends the Message Expiry Interval, which is the remaining lifetime of m.
 func (s *gate) appendExpiry(list packet.Properties, m *node.Message) packet.Properties {
 	if m.TTL == 0 {
 		return list
@@ -282,8 +288,9 @@ func (s *sender) trace(m *node.Message, p *packet.Packet, began time.Time) {
 	})
 }
 
-// noteLosses deals with what the feed has lost since the last call. The feed itself brings the values that a counted loss has
-// changed. After a gap nobody knows which those are, so all retained messages go out again.
+// noteLosses handles the messages that the feed has lost since the last call. If the number of lost messages is known, the feed itself
+// delivers the retained messages that have changed. After a gap of unknown size, the changed topics are unknown too, so all retained
+// messages are sent again.
 func (s *sender) noteLosses() {
 	o := &s.outbound
 	missed, gaps := s.feed.Lost()
@@ -321,7 +328,8 @@ func (s *sender) reportLosses(newlyMissed, newGaps uint64) {
 		missedText(newlyMissed, newGaps > 0)))
 }
 
-// watchLosses wakes the senders whose feeds have lost messages, since none may follow.
+// watchLosses wakes each sender whose feed has lost messages. Otherwise the sender would notice the loss only with its next message,
+// which may never arrive.
 func (s *Server) watchLosses() {
 	for _, c := range s.allClients() {
 		if !c.accepted.Load() {
@@ -330,7 +338,8 @@ func (s *Server) watchLosses() {
 		o := &c.outbound
 		missed, gaps := c.feed.Lost()
 		o.mu.Lock()
-		if missed != o.missed || gaps != o.gaps || o.farEnd != nil { // a bridge may wait for the end of its backlog
+		// Always wake a bridge's sender, whose comparison may be waiting for the end of the backlog.
+		if missed != o.missed || gaps != o.gaps || o.farEnd != nil {
 			o.interrupt()
 		}
 		o.mu.Unlock()

@@ -16,39 +16,39 @@ import (
 	"hearsay/peer/node"
 )
 
-// saveAfter is how many acknowledgements of a bridge have its session saved with the next tick. After saveEvery, a failover would
-// repeat more messages than the other site has keys for.
+// saveAfter is the number of PUBACKs from a bridge after which its session is saved on the next tick. Saving only every saveEvery is
+// not enough: a failover would resend more messages than the other site remembers idempotency keys for.
 const saveAfter = bridging.MaxWindow / 2
 
-// farEnd is what the server keeps for a client that is the bridge of another site.
+// farEnd is the server's state for a client that is the Bridge of another site.
 type farEnd struct {
 	route
-	names   []string // all of the other site
+	names   []string // all names of the other site
 	ingress siteIngress
 	reader  lastReader
 
-	acknowledged atomic.Uint64 // by the bridge
+	acknowledged atomic.Uint64 // the number of PUBACKs from the bridge
 
-	due     bool       // a comparison is, in the place of retained messages; under the lock of outbound
-	waiting comparison // for the end of the backlog; the sender's
-	atEnd   bool       // the batch that the sender took last has ended the backlog
+	due     bool       // A comparison must start, which replaces retained messages for a bridge. outbound.mu guards this field.
+	waiting comparison // The comparison that waits for the end of the backlog. Only the sender accesses it.
+	atEnd   bool       // The sender's last batch has reached the end of the backlog.
 }
 
-// What to do about a loss, by the kind of its sender.
+// These texts advise the operator after a loss. The advice depends on who sent the lost messages.
 const (
 	missedRemedy        = "rebuild what depends on those messages; at the site that sends them, check the ACL, use --data, or raise --retain and --retain-bytes"
 	foreignMissedRemedy = "rebuild what depends on those messages; have that broker keep its sessions (Mosquitto: persistence true), and give no other client this ID"
 	sharedIDRemedy      = "give each site its own --bridge-user or --bridge-id"
 )
 
-// ownSiteRefusal begins the only refusal of a bridge's CONNECT that has a general reason code. A bridge recognizes a peer of any
-// release by it, so it must never change.
+// ownSiteRefusal is the start of the Reason String when a bridge connects to its own site. No other refusal of a bridge's CONNECT has
+// a general reason code. A bridge recognizes a peer of any release by this text, so the text must never change.
 const ownSiteRefusal = "the bridge is of this very site"
 
-// maxAliases bounds the names of a site in CONNECT. With more, a far end may take it for another site once.
+// maxAliases limits the additional site names in CONNECT. If a site has more names, the far end may mistake it for another site once.
 const maxAliases = 64
 
-// openFarEnd answers a CONNECT that names a site with the name of this one.
+// openFarEnd sets up the client as the Bridge of another site, if its CONNECT names a site. It adds this site's name to CONNACK.
 func (c *client) openFarEnd(connect, connack *packet.Packet) error {
 	s := c.server
 	far := userText(connect.Properties, siteProperty)
@@ -89,7 +89,8 @@ func (c *client) openFarEnd(connect, connack *packet.Packet) error {
 	return nil
 }
 
-// hasOtherSite reports whether a client's ID is in use, at any peer, by the bridge of a site that has none of some names.
+// hasOtherSite reports whether the bridge of a different site is connected to any peer with the client ID of c. names are the names of
+// the site that c belongs to.
 func (s *Server) hasOtherSite(c *client, names []string) bool {
 	isOther := func(k roster.Connection) bool { return k.Site != "" && !slices.Contains(names, k.Site) }
 	s.mu.Lock()
@@ -97,8 +98,9 @@ func (s *Server) hasOtherSite(c *client, names []string) bool {
 	return slices.ContainsFunc(s.roster[c.connection.Client()], isOther)
 }
 
-// claimForSite notes which site has a bridge's session, and since when. Another name may be that of the same site without its disks,
-// so it inherits what waits. If the earlier one returns, it finds another time than the one that it knows.
+// claimForSite records which site owns a bridge's session, and since when. A site with a new name inherits the queued messages,
+// because it may be the same site after it lost its disks. If the earlier site returns, it sees that the time has changed, and so
+// knows that another site has used the session.
 func (s *session) claimForSite(r *sessions.Record) {
 	f := s.client.outbound.farEnd
 	switch {
@@ -111,7 +113,7 @@ func (s *session) claimForSite(r *sessions.Record) {
 	}
 }
 
-// bridgeMissed reports a loss on the way to the other site, or from it.
+// bridgeMissed reports lost messages. direction is "to" or "from" the other site.
 func (c *client) bridgeMissed(direction string, loss bridging.Loss) {
 	text := fmt.Sprintf("messages %s the site of the bridge %.64q have not crossed (%v, of any topic)", direction, c.id, loss)
 	c.server.counts.missed.Add(loss.Count())
@@ -119,7 +121,7 @@ func (c *client) bridgeMissed(direction string, loss bridging.Loss) {
 	c.refused(refuse(causeMissed, 0, "%s: %s", text, missedRemedy))
 }
 
-// onCrossing is onPublish for such a client.
+// onCrossing handles a PUBLISH from the Bridge of another site.
 func (c *client) onCrossing(p *packet.Packet) error {
 	if p.Topic != noticeTopic {
 		c.received.Add(1)
@@ -127,7 +129,8 @@ func (c *client) onCrossing(p *packet.Packet) error {
 	return c.outbound.farEnd.ingress.take(c.ctx, p, c.checkTopic(p.Topic))
 }
 
-// checkReadable tells a bridge of a filter that the ACL does not wholly allow. It is granted, so that what is withheld is counted.
+// checkReadable returns a warning for a bridge's SUBACK if the ACL denies some topics of a filter. The subscription is still granted,
+// so that the denied messages are counted.
 func (c *client) checkReadable(wanted []*subscription) *refusal {
 	rules := c.rules.Load()
 	if rules == nil || c.outbound.farEnd == nil {
@@ -143,9 +146,9 @@ func (c *client) checkReadable(wanted []*subscription) *refusal {
 	return nil
 }
 
-// withhold reports an event that the ACL denies to a bridge. The other site learns only how many there are.
+// withhold reports an event that the ACL does not let a bridge read. The other site learns only the number of such events.
 func (s *sender) withhold(m *node.Message) {
-	if !isLogged(m) || m.Kept { // a comparison brings a value, once the ACL allows that
+	if !isLogged(m) || m.Kept { // A retained message is not lost: a comparison sends it once the ACL allows that.
 		return
 	}
 	s.missed++
@@ -154,11 +157,12 @@ func (s *sender) withhold(m *node.Message) {
 	s.refused(refuse(causeForbidden, 0, "%s", text))
 }
 
-// errNewRules has a bridge subscribe and compare again, by which it learns what the ACL allows now.
+// errNewRules makes a bridge reconnect after the ACL has changed. The bridge then subscribes and compares values again under the new
+// rules.
 var errNewRules = &refusal{"", bridging.ConnectAgain, "the ACL has changed for this bridge"}
 
-// mayCross reports whether a message of the feed goes to the other site. A will that is only shown is a guess, which would become a
-// fact there.
+// mayCross reports whether a message from the feed may be sent to the other site. A will that this peer only shows is not sent: it is
+// a guess, and the other site would store it as a fact.
 func (s *sender) mayCross(m *node.Message) bool {
 	if m.Seq == 0 || header(m, headerShown) != "" && m.Version() == "" {
 		return false
@@ -170,7 +174,8 @@ func (s *sender) mayCross(m *node.Message) bool {
 	return true
 }
 
-// tendFarEnd sends what no message of the feed brings: the notice of a loss, and a comparison. The sender calls it between batches.
+// tendFarEnd sends a bridge the things that do not come from the feed: a loss notice, and the values of a comparison. The sender calls
+// it between batches.
 func (s *sender) tendFarEnd() {
 	o := &s.outbound
 	f := o.farEnd

@@ -13,10 +13,10 @@ import (
 	"hearsay/peer/node"
 )
 
-// maxFile bounds a file of passwords, rules or certificates: room for 100,000 users. A larger one is refused.
+// maxFile limits the size of a password, ACL or certificate file. It is enough for 100,000 users. A larger file is refused.
 const maxFile = 16 << 20
 
-// files are those of the Config, as they were last read without an error. Each is nil if the Config names none.
+// files holds the last valid contents of the files that the Config names. A pointer is nil if the Config names no such file.
 type files struct {
 	passwords   atomic.Pointer[access.Passwords]
 	acl         atomic.Pointer[access.ACL]
@@ -25,17 +25,17 @@ type files struct {
 	watched []*watchedFile
 
 	warning sync.Mutex
-	warned  []node.Warning // that are in the log, and still hold
+	warned  []node.Warning // the warnings that have been logged and still apply
 }
 
 // watchedFile is one file, or a certificate with its key.
 type watchedFile struct {
-	field string // of the Config
+	field string // the name of the Config field
 	paths []string
 	take  func(contents []string) error
 
 	loaded  string // the state of the files when they were last read
-	seen    string // and when they were last looked at
+	seen    string // the state of the files when they were last checked
 	trouble atomic.Pointer[error]
 }
 
@@ -75,7 +75,7 @@ func (f *files) takeCertificate(contents []string) error {
 	return nil
 }
 
-// state changes when one of the files does.
+// state returns a string that changes when the size, time or mode of one of the files changes.
 func (w *watchedFile) state() (state string) {
 	for _, path := range w.paths {
 		if info, err := os.Stat(path); err == nil {
@@ -114,8 +114,8 @@ func readFile(path string) (string, error) {
 	return string(data), err
 }
 
-// changed reports whether the files are to be read again. It waits until two calls find them the same, so that a file is not
-// read while it is written.
+// changed reports whether the files must be reloaded. It returns true only after two calls have seen the same state, so that a file is
+// not read while it is being written.
 func (w *watchedFile) changed() bool {
 	before := w.seen
 	w.seen = w.state()
@@ -126,7 +126,7 @@ func (w *watchedFile) changed() bool {
 	return true
 }
 
-// rereadFiles takes the files that have changed, and applies them to the connected clients.
+// rereadFiles reloads the files that have changed, and applies them to the connected clients.
 func (s *Server) rereadFiles() {
 	for _, w := range s.files.watched {
 		if !w.changed() {

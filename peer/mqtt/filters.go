@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// maxFilterBytes bounds the memory of all clients' filters, each of which counts filterBytes beside its text. A further one is
-	// refused. Sessions resume up to twice that.
+	// maxFilterBytes limits the memory for the filters of all clients. Each filter counts as its text plus filterBytes. At the limit,
+	// new subscriptions are refused. Existing sessions can resume until twice the limit is in use.
 	maxFilterBytes = 64 << 20
 	filterBytes    = 256
 )
@@ -26,25 +26,25 @@ var errFilterMemory = refuse(causeQuota, packet.QuotaExceeded,
 type subscription struct {
 	sessions.Grant
 	filter  wire.Filter
-	barrier *barrier       // nil unless the client lagged when it subscribed
+	barrier *barrier       // nil unless the client was behind the log when it subscribed
 	id      uint32         // its subscription identifier, or 0
-	options packet.Options // with the QoS that was granted
+	options packet.Options // the subscription options, with the granted QoS
 	merged  bool
 	removed bool
 }
 
 func (s *subscription) String() string { return s.filter.String() }
 
-// barrier keeps a new filter from matching the older messages that a lagging client has yet to pass.
+// barrier prevents a new subscription from matching older messages that a slow client's feed has not reached yet.
 type barrier struct {
-	ends map[wire.Origin]uint64 // the last older message of each publisher; nil once the client is past them
+	ends map[wire.Origin]uint64 // each publisher's last sequence number before the subscription; nil once the feed has passed them all
 }
 
-// filters are subscriptions. The zero value is empty.
+// filters is a set of subscriptions. The zero value is empty.
 type filters struct{ topic.Set[*subscription] }
 
 func (f *filters) matching(topic string, visit func(*subscription)) {
-	ordinary := topic != "" && topic[0] != '$' // the set is exact for those
+	ordinary := topic != "" && topic[0] != '$' // Match is exact for topics that do not begin with $. Other topics need a second check.
 	f.Match(topic, func(s *subscription) {
 		if !s.removed && (ordinary || s.filter.Match(topic) && !s.isShared()) {
 			visit(s)
@@ -57,7 +57,8 @@ func (f *filters) selects(topic string) (found bool) {
 	return found
 }
 
-// putFilter adds a subscription or changes that of its filter, and returns the client's. The caller has both locks.
+// putFilter adds a subscription, or updates the existing one with the same filter. It returns the subscription that is now stored. The
+// caller must hold the session's lock and outbound.mu.
 func (c *client) putFilter(s *subscription) *subscription {
 	c.countFilter(s, 1)
 	old := c.outbound.filters.Get(s.String())
@@ -66,12 +67,12 @@ func (c *client) putFilter(s *subscription) *subscription {
 		return s
 	}
 	c.countFilter(old, -1)
-	s.filter = old.filter // the feed shares its text
+	s.filter = old.filter // Keep the old filter, because the feed shares its string.
 	*old = *s
 	return old
 }
 
-// dropFilter undoes putFilter.
+// dropFilter removes a subscription. The caller must hold the session's lock and outbound.mu.
 func (c *client) dropFilter(s *subscription) {
 	s.removed = true
 	c.outbound.filters.Remove(s.String())
@@ -99,7 +100,7 @@ func (c *client) refilter(add, remove []wire.Filter) {
 	})
 }
 
-// grant is how a message goes to a client. It comes once, however many filters match.
+// grant says how a message is delivered to a client. It combines all matching subscriptions, so the client receives the message once.
 type grant struct {
 	matches bool
 	qos     byte
@@ -116,7 +117,8 @@ func (g *grant) add(s *subscription, m *node.Message) {
 	}
 }
 
-// match finds the subscriptions of a message of the feed. Those that began after it get it only as a retained message, by late.
+// match finds the subscriptions that match a message from the feed, and returns them in g. A subscription that began after the message
+// was published may receive it only as a retained message. Such subscriptions are returned in late.
 func (c *client) match(m *node.Message) (g, late grant) {
 	o := &c.outbound
 	o.mu.Lock()
@@ -140,10 +142,11 @@ func (c *client) match(m *node.Message) (g, late grant) {
 			missed = missed || queues && s.merged && len(o.backlogs) == 0
 		}
 	})
-	if missed && !g.matches { // a partition has held it back for longer than its backlog has waited
+	if missed && !g.matches { // A partition delayed the message until after its backlog had ended.
 		c.server.counts.missed.Add(1)
 	}
-	if len(o.unfinished) > 0 && m.Topic != "" && o.unfinished[m.ID()].ID != 0 { // section 3.10.4
+	// A delivery that has begun is completed even after UNSUBSCRIBE (section 3.10.4).
+	if len(o.unfinished) > 0 && m.Topic != "" && o.unfinished[m.ID()].ID != 0 {
 		g.matches = true
 		g.qos = 1
 	}

@@ -19,48 +19,54 @@ import (
 	"hearsay/peer/node"
 )
 
-// This file serves the bridge of another broker, such as Mosquitto, by the rules of package incoming.
+// This file serves the bridge of another broker, such as Mosquitto, which connects to this server as a client. Package incoming has
+// the rules. A ledger records which retained messages have crossed the bridge. It is stored in pages, each of which is a hidden value.
 
 const (
-	// ledgerTopics begins the topics of a ledger's pages. The hash of the client ID and the page's index follow.
+	// ledgerTopics is the topic prefix of a ledger's pages. The hash of the client ID and the page's index follow.
 	ledgerTopics = ownLevel + "/crossed/"
-	// ledgerRate is how many bytes of pages a bridge writes in a second, each of which counts ledgerOverhead more. Further changes gather.
+	// ledgerRate limits how many bytes of pages are written per second for one bridge. Each page counts as its text plus
+	// ledgerOverhead. Faster changes are combined into a later write.
 	ledgerRate     = 32 << 10
 	ledgerOverhead = 256
-	// A page lasts as long as a session can. While its bridge is connected, it is renewed at the age of renewAfter.
+	// renewAfter is the age at which a page is rewritten while its bridge is connected. Otherwise a page expires after maxExpiry, like
+	// a session.
 	renewAfter = 24 * time.Hour
-	// circleWarnsFor is how long the status has the warning of a circle after it was last seen.
+	// circleWarnsFor is how long the status warns of a message loop after the loop was last seen.
 	circleWarnsFor = time.Minute
 )
 
-// bridgeState matches the one topic under $SYS that a client may publish to, as in Mosquitto.
+// bridgeState matches the only topics under $SYS that a client may publish to, as in Mosquitto. A bridge reports its connection state
+// there.
 var bridgeState, _ = wire.ParseFilter("$SYS/broker/connection/+/state")
 
-// foreignBridge is a connection of another broker.
+// foreignBridge is the state for a client that is the bridge of another broker. Every client has one, which is unused unless detected
+// is true. The exported Bridge is a different feature: with it, this peer connects to another broker.
 type foreignBridge struct {
 	client   *client
 	detected bool
 	changed  chan struct{} // holds a value if the ledger may have changed
-	saved    chan struct{} // is closed after the last save
+	saved    chan struct{} // closed when keepLedger returns
 
-	mu     sync.Mutex // is taken last
+	mu     sync.Mutex // Take no other lock while holding mu.
 	ledger *incoming.Ledger
 	circle incoming.Circle
-	urgent bool // a change of the ledger is for a message that the disks have
+	urgent bool // An unsaved change concerns a message that is saved to disk, so peers must save the ledger soon too.
 }
 
-// circleWarning is the last circle that a server has seen.
+// circleWarning describes the last message loop between bridges that the server has seen.
 type circleWarning struct {
 	node.Warning
 	at time.Time
 }
 
-// isBridge knows one of MQTT 5, which has no flag for that, by its will.
+// isBridge reports whether a CONNECT comes from another broker's bridge. MQTT 5 has no bridge flag, so such a bridge is recognized by
+// the topic of its will.
 func isBridge(l *packet.Login) bool {
 	return l.Bridge || l.Will != nil && bridgeState.Match(l.Will.Topic)
 }
 
-// note tells the ledger something. For any other client it does nothing.
+// note calls tell with the ledger locked, and schedules a save. It does nothing if the client is not a bridge.
 func (b *foreignBridge) note(tell func(*incoming.Ledger)) {
 	if !b.detected {
 		return
@@ -74,7 +80,7 @@ func (b *foreignBridge) note(tell func(*incoming.Ledger)) {
 	}
 }
 
-// noteReceived is for each packet of the bridge.
+// noteReceived updates the ledger for a packet that the bridge has sent.
 func (b *foreignBridge) noteReceived(p *packet.Packet) {
 	b.note(func(l *incoming.Ledger) {
 		switch {
@@ -90,7 +96,7 @@ func (b *foreignBridge) noteReceived(p *packet.Packet) {
 	})
 }
 
-// noteSent is for each message to the bridge, before it can be acknowledged.
+// noteSent updates the ledger for a message to the bridge. Call it before the message's PUBACK can be handled.
 func (b *foreignBridge) noteSent(p *packet.Packet, m *node.Message, live bool) {
 	b.note(func(l *incoming.Ledger) {
 		if p.Retain {
@@ -106,7 +112,8 @@ func (b *foreignBridge) pageTopic(index int) string {
 	return ledgerTopics + b.client.hash + "/" + strconv.Itoa(index)
 }
 
-// openLedger loads what has crossed in earlier connections, at whichever peer, and keeps that up to date.
+// openLedger loads the ledger that the bridge's earlier connections have saved at any peer. It starts a goroutine that saves further
+// changes.
 func (b *foreignBridge) openLedger() {
 	c := b.client
 	s := c.server
@@ -135,7 +142,7 @@ func (b *foreignBridge) openLedger() {
 	s.wg.Go(func() { b.keepLedger(renewAfter - oldest) })
 }
 
-// keepLedger saves a change at once, unless the bridge is busy.
+// keepLedger saves each change of the ledger until the connection ends. It saves immediately, unless that would exceed ledgerRate.
 func (b *foreignBridge) keepLedger(renewIn time.Duration) {
 	c := b.client
 	defer close(b.saved)
@@ -164,7 +171,7 @@ func (b *foreignBridge) closeLedger() {
 	b.saveLedger(ctx)
 }
 
-// saveLedger returns how long the next save must wait.
+// saveLedger writes the pages that have changed. It returns how long the next save must wait.
 func (b *foreignBridge) saveLedger(ctx context.Context) (rest time.Duration) {
 	c := b.client
 	b.mu.Lock()
@@ -175,7 +182,7 @@ func (b *foreignBridge) saveLedger(ctx context.Context) (rest time.Duration) {
 	for index, text := range pages {
 		w := c.server.recordOf(b.pageTopic(index), text)
 		w.TTL = maxExpiry * time.Second
-		if !urgent { // values at QoS 0 spare the disks, and so does their record
+		if !urgent { // Retained messages at QoS 0 are not synced to disk immediately, so their ledger need not be either.
 			w.Headers = nil
 		}
 		rest += time.Duration(len(text)+ledgerOverhead) * time.Second / ledgerRate
@@ -193,7 +200,8 @@ func (b *foreignBridge) saveLedger(ctx context.Context) (rest time.Duration) {
 	return rest
 }
 
-// judge says what to do with a client's message. If the verdict is Overrule, the mesh's value is on its way.
+// judge decides what to do with a PUBLISH from the client. If the verdict is Overrule, judge has queued the mesh's retained message
+// for the client.
 func (b *foreignBridge) judge(p *packet.Packet) (incoming.Verdict, error) {
 	s := b.client.server
 	doubts := false
@@ -212,7 +220,7 @@ func (b *foreignBridge) judge(p *packet.Packet) (incoming.Verdict, error) {
 	return verdict, b.client.resendValue(p.Topic)
 }
 
-// valueOf is a value of the table, which may be nil, as the bridge sees it.
+// valueOf describes a value of the table from the bridge's point of view. It returns nil if v is nil.
 func (b *foreignBridge) valueOf(v *values.Value) *incoming.Value {
 	c := b.client
 	if v == nil {
@@ -231,14 +239,14 @@ func (b *foreignBridge) valueOf(v *values.Value) *incoming.Value {
 	}
 }
 
-// resendValue has the value or the deletion of a topic wait for the client.
+// resendValue queues the current retained message of a topic for the client. If the topic has none, it queues a deletion.
 func (c *client) resendValue(topic string) error {
 	if err := acquire(c.ctx, c.session.lock); err != nil {
 		return err
 	}
 	defer func() { <-c.session.lock }()
 	o := &c.outbound
-	o.pause(true) // or a later value could come first
+	o.pause(true) // Without the pause, a later value could be sent before this one.
 	defer o.pause(false)
 	r := &retained{filters: &o.filters}
 	c.server.onLoopInline(func(time.Time) { r.values = append(r.values, c.server.presentValue(topic, shownAsValue)) })
@@ -247,7 +255,8 @@ func (c *client) resendValue(topic string) error {
 	return o.addRetained(r)
 }
 
-// notePublished is for each message of the client that the mesh has taken.
+// notePublished updates the ledger after the mesh has accepted a message from the bridge. It warns if messages loop between two
+// bridges.
 func (b *foreignBridge) notePublished(p *packet.Packet, verdict incoming.Verdict) {
 	c := b.client
 	var other string
@@ -270,7 +279,7 @@ func (b *foreignBridge) notePublished(p *packet.Packet, verdict incoming.Verdict
 	c.server.log.Warn("MQTT: "+w.Text+": "+w.Remedy, "cause", w.Cause)
 }
 
-// clientID finds a client of any peer by its hash. For one that is out of sight, it returns the hash.
+// clientID returns the client ID that has the given hash. If no reachable peer has such a client, it returns the hash.
 func (s *Server) clientID(hash string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

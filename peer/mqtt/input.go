@@ -25,17 +25,18 @@ func (in *input) init(c *client) {
 	in.reader = packet.Reader{From: in, Limit: maxConnect}
 }
 
-// open lifts the limits of CONNECT.
+// open replaces the size and time limits for CONNECT with those for an accepted connection.
 func (in *input) open() {
 	c := in.client
 	in.reader.Version = c.version
 	in.reader.Limit = c.server.maxPacket
 	in.reader.Skips = c.foreignBridge.detected
 	in.deadline = time.Time{}
-	_ = c.socket.SetReadDeadline(in.deadline) // it fails only if Read does
+	_ = c.socket.SetReadDeadline(in.deadline) // If this fails, Read fails too.
 }
 
-// Read is for the packet.Reader, which calls it when it has no whole packet left. So the answers to many go out together.
+// Read implements io.Reader for the packet.Reader, which calls it only when no complete packet is buffered. Read first flushes the
+// output, so the responses to several packets are written together.
 func (in *input) Read(b []byte) (int, error) {
 	c := in.client
 	if c.filterCount.Load() > 0 {
@@ -45,7 +46,7 @@ func (in *input) Read(b []byte) (int, error) {
 	}
 	if c.keepAlive > 0 {
 		in.deadline = time.Now().Add(c.keepAlive)
-		_ = c.socket.SetReadDeadline(in.deadline) // it fails only if Read does
+		_ = c.socket.SetReadDeadline(in.deadline) // If this fails, Read fails too.
 	}
 	n, err := in.socket.Read(b)
 	c.server.counts.in.bytes.Add(uint64(n))

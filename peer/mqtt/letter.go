@@ -10,7 +10,7 @@ import (
 	"hearsay/peer/node"
 )
 
-// postFrom returns a message as the post from which its dead letter is made.
+// postFrom converts a message back into a Post, for use in a dead letter.
 func (s *gate) postFrom(m *node.Message) node.Post {
 	post := node.Post{Topic: m.Topic, Headers: m.Headers, Text: m.Text, Keep: m.Kept, Key: wire.KeyText(m.Key())}
 	if m.TTL > 0 {
@@ -19,7 +19,8 @@ func (s *gate) postFrom(m *node.Message) node.Post {
 	return post
 }
 
-// postLetter publishes a dead letter, and does not wait for copies. A message that fails again, as after a restart, gets no second letter at the same peer.
+// postLetter publishes a dead letter, and does not wait for copies. If the same message fails again at this peer, for example after a
+// restart, it gets no second dead letter.
 func (s *gate) postLetter(ctx context.Context, topic string, f deadletter.Failure) (receipt sent, err error) {
 	key := outbox.BridgeKey(topic, f.ID, f.Message.Topic, f.Message.Text)
 	letter, _ := f.Letter(topic)

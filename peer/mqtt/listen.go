@@ -12,20 +12,20 @@ import (
 )
 
 const (
-	// maxPendingLogins bounds the connections that have not logged in. At the limit the oldest is closed, so that silent ones lock
-	// nobody out.
+	// maxPendingLogins limits the connections that have not logged in. At the limit the oldest one is closed, so that idle connections
+	// cannot lock other clients out.
 	maxPendingLogins = maxClients
-	// acceptRetry is the pause after an error of a listener, such as a lack of file descriptors.
+	// acceptRetry is the delay after Accept has failed, for example for lack of file descriptors.
 	acceptRetry = 100 * time.Millisecond
 )
 
-// socket is a client's connection.
+// socket is a client's network connection.
 type socket struct {
 	net.Conn
-	raw       net.Conn // beneath TLS and WebSocket; closing it never waits
+	raw       net.Conn // the socket beneath TLS and WebSocket; closing it never blocks
 	transport string
 
-	needsPassword bool // it has called this peer by a name that --allow-host lacks
+	needsPassword bool // The client used a host name that is not in --allow-host, so it must log in.
 }
 
 func (s *Server) listen(addresses []address) error {
@@ -85,7 +85,8 @@ func rawOf(conn net.Conn) net.Conn {
 	return conn
 }
 
-// handshake completes that of TLS, so that its error is not taken for a client that went away.
+// handshake completes the TLS handshake, if the socket uses TLS. Doing this before the first read lets the server report a TLS error
+// as such, and not as a client that disconnected.
 func (k socket) handshake(ctx context.Context, by time.Time) error {
 	encrypted, ok := k.Conn.(*tls.Conn)
 	if !ok {
@@ -100,7 +101,7 @@ func (k socket) handshake(ctx context.Context, by time.Time) error {
 	return refuse(causeTLS, 0, "%v; the client must speak TLS 1.2 or later, and trust the certificate", err)
 }
 
-// pendingLogins is the connections that have not logged in, the oldest first.
+// pendingLogins lists the connections that have not logged in, oldest first.
 type pendingLogins struct {
 	mu    sync.Mutex
 	conns []net.Conn
@@ -112,7 +113,7 @@ func (s *Server) addPendingLogin(raw net.Conn) {
 	defer g.mu.Unlock()
 	if len(g.conns) >= maxPendingLogins {
 		s.refused(refuse(causeBusy, 0, "%d connections have not logged in, so the oldest is closed", maxPendingLogins), "addr", g.conns[0].RemoteAddr().String())
-		_ = g.conns[0].Close() // its goroutine ends with that
+		_ = g.conns[0].Close() // Closing the socket also ends its goroutine.
 		g.conns = slices.Delete(g.conns, 0, 1)
 	}
 	g.conns = append(g.conns, raw)

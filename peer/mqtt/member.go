@@ -16,55 +16,57 @@ import (
 )
 
 const (
-	// maxMembers bounds the shared subscriptions of a server's connected clients. Each takes one of the node's tokens, and a reader
-	// for each of its shards. A further one is refused.
+	// maxMembers limits the shared subscriptions of all connected clients of a server. Each one uses a presence token of the node, and
+	// a reader for each of its shards. At the limit, a new shared subscription is refused.
 	maxMembers = 500
-	// defaultMemberWindow is for a client without a Receive Maximum. It is Mosquitto's. A member hands work over to a new one only
-	// when it has confirmed so many messages.
+	// defaultMemberWindow limits a member's unacknowledged messages if the client sets no Receive Maximum. It is Mosquitto's default.
+	// A member hands work over to a new member only after it has acknowledged this many messages.
 	defaultMemberWindow = 20
-	// shardWithin is how long SUBACK waits for a first shard, without which transient messages pass a member by. A standby gets none.
+	// shardWithin is how long SUBACK waits for the group to assign the member its first shard. A member without a shard receives no
+	// transient messages. The wait needs a limit because a standby member gets no shard.
 	shardWithin = time.Second
 )
 
 var errMembers = refuse(causeQuota, packet.QuotaExceeded,
 	"this peer's clients have %d shared subscriptions, which is the limit: use wildcards, or connect to another peer", maxMembers)
 
-// member is a client's place in the consumer group of one shared subscription. It delivers on a goroutine of its own.
+// member is a client's membership in the consumer group of one shared subscription. Each member delivers on its own goroutine.
 type member struct {
 	client *client
-	group  string // the subscription's text
+	group  string // the whole filter, $share/NAME/FILTER, which is also the group's name
 	topics wire.Filter
 	leave  context.CancelFunc
 
-	asked   bool          // a SUBACK waits for it; under the lock of outbound
-	joined  chan struct{} // closed once it works, stands by or has ended
-	refusal *refusal      // for that SUBACK; set before
+	asked   bool          // A SUBACK waits for this member. outbound.mu guards this field.
+	joined  chan struct{} // closed once the member is active, is a standby, or has ended
+	refusal *refusal      // why the member could not join, for the SUBACK; set before joined is closed
 	worker  atomic.Pointer[node.Worker]
 
-	// The holder of mu may wait for the node's loop, so it must have no other lock.
+	// Code that holds mu may wait for the node's loop, so it must hold no other lock.
 	mu        sync.Mutex
-	jobs      []*job        // in the order of the worker, from the oldest one that is not confirmed
-	confirmed chan struct{} // gets a value when there are fewer
+	jobs      []*job        // in delivery order, starting at the oldest job that is not acknowledged to the group
+	confirmed chan struct{} // receives a value when jobs becomes shorter
 }
 
 // job is a message that a member has taken from its group.
 type job struct {
 	member        *member
-	needsNoPuback bool // it went out at QoS 0, or was skipped
+	needsNoPuback bool // The message was sent at QoS 0, or was skipped.
 	finished      bool
 }
 
 func (sh *shares) startMember(text string) *member {
 	c := sh.client
-	topics, _ := topicsOf(text) // SUBSCRIBE has checked it
+	topics, _ := topicsOf(text) // The filter was validated at SUBSCRIBE.
 	ctx, leave := context.WithCancel(c.ctx)
 	m := &member{client: c, group: text, topics: topics, leave: leave, joined: make(chan struct{}), confirmed: make(chan struct{}, 1)}
 	c.server.wg.Go(func() { m.run(ctx) })
 	return m
 }
 
-// ackTimeout is how long the client may have jobs and acknowledge none. MQTT has no packet for "still working", so the client sets
-// this by its keep-alive. That is also all the time that a handler has if it blocks its library.
+// ackTimeout returns how long the client may hold messages of a shared subscription without acknowledging any. MQTT has no packet for
+// "still working", so the client controls this timeout through its Keep Alive. A handler that blocks its MQTT library has no more time
+// than that anyway.
 func (sh *shares) ackTimeout() time.Duration { return max(sh.client.keepAlive, group.DefaultPatience) }
 
 func (m *member) run(ctx context.Context) {
@@ -94,7 +96,7 @@ func (m *member) run(ctx context.Context) {
 	}
 }
 
-// join joins the group. The count is that of the server's members, with this one.
+// join joins the consumer group. count is the number of members on this server, including this one.
 func (m *member) join(ctx context.Context, count int64) (*node.Worker, error) {
 	if count > maxMembers {
 		return nil, errMembers
@@ -117,7 +119,7 @@ func (m *member) join(ctx context.Context, count int64) (*node.Worker, error) {
 	return w, nil
 }
 
-// deliver sends the client its share, until the member or the subscription ends.
+// deliver sends the client its share of the group's messages, until the membership or the subscription ends.
 func (m *member) deliver(ctx context.Context, w *node.Worker) error {
 	s := sender{client: m.client}
 	var toldMissed, toldGaps uint64
@@ -137,7 +139,8 @@ func (m *member) deliver(ctx context.Context, w *node.Worker) error {
 	}
 }
 
-// sendBatch sends the suspects of a batch alone, and the messages between them together. It returns what sendJobs does.
+// sendBatch sends a batch of the group's messages. A message that is suspected of crashing clients is sent alone, and the others are
+// sent together. whole is false if the rest of the batch must go to other members.
 func (m *member) sendBatch(ctx context.Context, s *sender, batch []node.Message, crashes map[int]int) (whole bool, err error) {
 	next := 0
 	for i := range batch {
@@ -155,7 +158,7 @@ func (m *member) sendBatch(ctx context.Context, s *sender, batch []node.Message,
 	return m.sendJobs(ctx, s, batch[next:]), nil
 }
 
-// sendJobs reports false if the rest of the batch is for other members.
+// sendJobs sends messages to the client as jobs. It returns false if it stopped early, and the rest must go to other members.
 func (m *member) sendJobs(ctx context.Context, s *sender, batch []node.Message) (whole bool) {
 	var jobs []*job
 	for i := range batch {
@@ -202,7 +205,7 @@ func (m *member) begin() *job {
 	return j
 }
 
-// finish notes jobs as done, and confirms those before which none is open.
+// finish marks jobs as done. It acknowledges to the group all finished jobs up to the first unfinished one.
 func (m *member) finish(jobs ...*job) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -218,14 +221,15 @@ func (m *member) finish(jobs ...*job) {
 	}
 	clear(m.jobs[:count])
 	m.jobs = m.jobs[count:]
-	_ = m.worker.Load().Confirm(count) // each job is a message of Next
+	_ = m.worker.Load().Confirm(count) // Confirm cannot fail, because each job is a message that Next has returned.
 	select {
 	case m.confirmed <- struct{}{}:
 	default:
 	}
 }
 
-// drain waits for the acknowledgements of a client that has left the group and is still connected, so that no job is repeated.
+// drain waits for the remaining PUBACKs of a client that has left the group but is still connected. Otherwise the group would deliver
+// those messages again.
 func (m *member) drain() {
 	for m.hasJobs() {
 		select {

@@ -15,33 +15,34 @@ import (
 )
 
 const (
-	// ownLevel begins the topics of the peers themselves. Clients may only answer a request there.
+	// ownLevel is the first level of the topics that peers use internally. A client may publish there only under replyTopics, to
+	// answer a request.
 	ownLevel    = "$hearsay"
 	replyTopics = ownLevel + "/reply/"
 )
 
-// The headers that stand for properties. They are stored with messages, so they must never change.
+// These message headers represent MQTT properties and state. They are stored with messages, so their names must never change.
 const (
 	headerContentType = "content-type"
 	headerReplyTo     = "reply-to"
 	headerCorrelation = correlation.Header
 	headerUTF8        = "mqtt-utf8"
-	headerQoS         = "mqtt-qos"    // 0 on a retained message of that QoS, since a value does not say by which lane it came
-	headerClient      = "mqtt-client" // the hash of the publisher's ID, while that has a subscription with No Local
-	headerTopic       = "mqtt-topic"  // of a part: that of its payload
+	headerQoS         = "mqtt-qos"    // "0" on a retained message of QoS 0, because a stored value does not record its lane
+	headerClient      = "mqtt-client" // the hash of the publisher's client ID, if it is a bridge or has a No Local subscription
+	headerTopic       = "mqtt-topic"  // on a part of a large payload: the topic of the whole message
 
-	headerBytes          = "mqtt-bytes"    // the Payload Format is given as 0
-	headerExpiry         = "mqtt-expiry"   // seconds of the Message Expiry beyond the time to live
+	headerBytes          = "mqtt-bytes"    // the Payload Format Indicator is present and 0
+	headerExpiry         = "mqtt-expiry"   // the seconds by which the Message Expiry Interval exceeds the message's TTL
 	headerClientsReplyTo = "mqtt-reply-to" // a Response Topic that only MQTT clients get
-	headerAfter          = "mqtt-after"    // of a will: the ID of its client's last message in the other lane
-	headerShown          = "mqtt-shown"    // this peer shows the message, and no log has it
+	headerAfter          = "mqtt-after"    // on a will: the ID of its client's last message in the other lane
+	headerShown          = "mqtt-shown"    // marks a message that this peer makes for its own readers, and that is in no log
 
 	traceparent = "traceparent"
 	ownHeaders  = "mqtt-"
-	userHeaders = "mqtt-user-" // before the key of a user property that is reserved
+	userHeaders = "mqtt-user-" // the prefix that escapes a user property whose key is reserved
 )
 
-// postOf turns a client's message into the bus's.
+// postOf converts a client's PUBLISH into a Post for the node.
 func postOf(p *packet.Packet) node.Post {
 	post := node.Post{Topic: p.Topic, Text: p.Payload, Keep: p.Retain, Transient: p.QoS == 0}
 	if strings.HasPrefix(p.Topic, replyTopics) {
@@ -76,7 +77,7 @@ func postOf(p *packet.Packet) node.Post {
 		add(headerQoS, "0")
 	}
 	if post.Keep && len(post.Text) == 0 {
-		post.TTL = 0 // a deletion has none
+		post.TTL = 0 // A deletion does not expire.
 	}
 	return post
 }
@@ -88,7 +89,7 @@ func headerKey(key string) string {
 	return key
 }
 
-// parentIn is the span in a message's traceparent. One that is malformed is ignored, as W3C Trace Context asks.
+// parentIn returns the span context from a message's traceparent header. It ignores a malformed header, as W3C Trace Context requires.
 func parentIn(headers []node.Header) wire.Context {
 	for _, h := range headers {
 		if h.Key != traceparent {
@@ -112,7 +113,8 @@ func qosOf(m *node.Message) byte {
 	return 1
 }
 
-// appendProperties appends a message's headers. It leaves out those for which a client would close its connection.
+// appendProperties converts a message's headers to MQTT properties, and appends them to list. It omits headers that would be protocol
+// errors, because the client would close its connection.
 func appendProperties(list packet.Properties, headers []node.Header) packet.Properties {
 	for _, h := range headers {
 		p, ok := propertyOf(h)

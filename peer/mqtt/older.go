@@ -18,13 +18,13 @@ import (
 	"hearsay/peer/node"
 )
 
-// This file is for servers of release 0.4.0, in the mesh or after a rollback. They have one record for a session, and their
-// wills are in their tokens.
+// This file supports servers of release 0.4.0, which may be in the mesh or may run after a rollback. Those servers share one record
+// for each session, and store wills in their presence tokens.
 
 const (
-	// headerMirror marks the copy of a session for such servers, and orders the copies.
+	// headerMirror marks the copy of a session that is written for release 0.4.0. Its value orders the copies of one session.
 	headerMirror = "mqtt-mirror"
-	// maxOlderWills bounds the wills from their tokens that this peer shows. Further ones are dropped and counted.
+	// maxOlderWills limits how many wills from tokens of release 0.4.0 this peer shows. Further wills are dropped and counted.
 	maxOlderWills = 10_000
 )
 
@@ -34,7 +34,8 @@ func (s *Server) seesOlder() bool {
 	return len(s.older) > 0
 }
 
-// mirror writes a session's copy, unless a later one is there, or a record that has yet to be merged.
+// mirror writes a copy of a session for release 0.4.0. It does not overwrite a later copy, or a record of that release which has not
+// been merged yet.
 func (s *Server) mirror(ctx context.Context, r *sessions.Record, ttl time.Duration) {
 	w := s.recordOf(sessions.OldTopics+sessions.Hash(r.ClientID), r.Mirrored().Encode())
 	place := fmt.Sprintf("%016x %016x", r.Since, r.Written)
@@ -52,7 +53,8 @@ func (s *Server) mirror(ctx context.Context, r *sessions.Record, ttl time.Durati
 	}
 }
 
-// mirrorAll is for when such a server comes into sight, and for a stop, after which one may get the folder.
+// mirrorAll writes copies of all sessions for release 0.4.0. It is called when such a server appears. It is also called when this
+// server stops, because that release may use the data folder next.
 func (s *Server) mirrorAll(ctx context.Context) {
 	for _, stored := range s.allSessions() {
 		var records []*sessions.Record
@@ -70,7 +72,8 @@ func (s *Server) mirrorAll(ctx context.Context) {
 	}
 }
 
-// followOlderWills has the board show the wills in the tokens of a server that has fallen silent.
+// followOlderWills adds wills to the board when a server of release 0.4.0 stops responding. It reads the wills from the presence
+// tokens of that server's clients.
 func (s *Server) followOlderWills(changes []node.PresenceChange) {
 	if !slices.ContainsFunc(changes, func(c node.PresenceChange) bool { return len(willIn(&c.Token)) > 0 }) {
 		return

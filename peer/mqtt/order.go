@@ -10,21 +10,22 @@ import (
 	"hearsay/peer/node"
 )
 
-// Events and transient messages have no order between them. Only a will gets one: it names its client's last message in the other
-// lane. A general rule would stall subscribers behind each transient message that is lost.
+// Events and transient messages travel in two lanes, with no order between them. Only a will is ordered across the lanes: it names its
+// client's last message in the other lane, and is delivered after that message. Ordering all messages would stall subscribers whenever
+// a transient message is lost.
 
 const (
-	// overtakeAfter is how long a will waits while nothing comes that it waits for.
+	// overtakeAfter is how long a will waits for its client's earlier messages while none of them arrives. Then the will is sent.
 	overtakeAfter = 2 * time.Second
 	earlierPoll   = 10 * time.Millisecond
-	// maxHeld and maxHeldBytes bound the messages that wait behind a will. At the limit it goes out.
+	// maxHeld and maxHeldBytes limit the messages that are held back behind a waiting will. At either limit, the will is sent.
 	maxHeld      = 4 * readers.ReadAhead
 	maxHeldBytes = 4 << 20
 )
 
-// sendBatch sends messages of the feed.
+// sendBatch sends a batch of messages from the feed. It delays each will until its client's earlier messages have been sent.
 func (s *sender) sendBatch(batch []node.Message) {
-	var patience time.Time // shared, since one loss may concern many wills
+	var patience time.Time // All wills of the batch share one deadline, because one loss may affect many of them.
 	for ; len(batch) > 0 && s.ctx.Err() == nil; batch = batch[1:] {
 		if header(&batch[0], headerAfter) != "" && !batch[0].Current {
 			patience = cmp.Or(patience, time.Now().Add(overtakeAfter))
@@ -34,9 +35,10 @@ func (s *sender) sendBatch(batch []node.Message) {
 	}
 }
 
-// sendEarlier sends what must come before the will that begins held, and returns the rest.
+// sendEarlier sends the messages that must precede the will held[0]. It may read more messages from the feed. It returns the messages
+// that are still unsent, starting with the will.
 func (s *sender) sendEarlier(held []node.Message, patience time.Time) []node.Message {
-	origin, seq, _ := wire.ParseMessageID(header(&held[0], headerAfter)) // a bad one waits for nothing
+	origin, seq, _ := wire.ParseMessageID(header(&held[0], headerAfter)) // With an invalid ID, the will waits for no message.
 	expired := !held[0].Transient && ageOf(&held[0], s.server.core.Now()) > node.MaxAskFor
 	for complete := false; ; {
 		before := len(held)
@@ -56,7 +58,7 @@ func (s *sender) sendEarlier(held []node.Message, patience time.Time) []node.Mes
 		})
 		switch {
 		case queued > 0:
-			more, _ := s.feed.Next(s.ctx) // it does not wait
+			more, _ := s.feed.Next(s.ctx) // This does not block, because messages are queued.
 			s.catchUp()
 			held = append(held, more...)
 		case complete || time.Now().After(patience):
@@ -75,7 +77,8 @@ func textBytes(list []node.Message) (sum int) {
 	return sum
 }
 
-// sendUpTo sends the messages of the other lane than the first, in their order, up to a number of an origin. It returns the rest.
+// sendUpTo sends the held messages that are not in the lane of held[0], in order, up to message seq of origin. It returns the
+// remaining messages.
 func (s *sender) sendUpTo(held []node.Message, origin wire.Origin, seq uint64) []node.Message {
 	last := 0
 	for i := range held {
@@ -91,7 +94,8 @@ func (s *sender) sendUpTo(held []node.Message, origin wire.Origin, seq uint64) [
 			continue
 		}
 		for k := range rest {
-			if m.Kept && rest[k].Kept && rest[k].Topic == m.Topic { // the feed gives a topic's values in rising order
+			// The held value is older than m, because the feed returns a topic's values in order. It must not be sent after m.
+			if m.Kept && rest[k].Kept && rest[k].Topic == m.Topic {
 				withhold(&rest[k])
 			}
 		}

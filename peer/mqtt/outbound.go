@@ -13,53 +13,53 @@ import (
 )
 
 const (
-	// defaultInFlight bounds the messages of QoS 1 that a client has not acknowledged. At the limit its cursor in the log waits.
+	// defaultInFlight limits a client's unacknowledged QoS 1 messages, unless Config.InFlight is set. At the limit, delivery pauses.
 	defaultInFlight = 64
-	// maxInFlight is the most that Config.InFlight can be: half of the packet IDs.
+	// maxInFlight is the maximum of Config.InFlight. It is half of all packet IDs.
 	maxInFlight = 1 << 15
-	// maxFlights bounds the messages among those that need no acknowledgement. The cursor waits here too.
+	// maxFlights limits the extra entries in outbound.flights for messages that need no PUBACK. At the limit, delivery pauses.
 	maxFlights = 4096
 )
 
-// outbound is what a client has subscribed to, and what is on its way to it.
+// outbound holds a client's subscriptions, and the messages that are queued for it or in flight.
 type outbound struct {
 	farEnd        *farEnd                // nil unless the client is the bridge of another site
 	window        int                    // how many messages may be in flight
-	endsAtConnect map[wire.Origin]uint64 // of a session that resumes: the last message of each publisher then
+	endsAtConnect map[wire.Origin]uint64 // for a resumed session: each publisher's last sequence number at CONNECT
 
 	mu      sync.Mutex
 	changed sync.Cond
 	paused  bool
-	filters filters // a change needs the session's lock too, so either lock allows reading
+	filters filters // A change needs both mu and the session's lock, so either lock is enough for reading.
 
-	backlogs     []*backlog      // likewise
-	overlap      map[string]bool // the IDs of messages that two feeds may bring
-	overlapUntil sessions.Second // none of which was sent later
+	backlogs     []*backlog      // A change needs both locks, as for filters.
+	overlap      map[string]bool // the IDs of delivered messages that a second feed may also return
+	overlapUntil sessions.Second // No message that was published after this time can be in two feeds.
 
 	barriers      []*barrier
-	retained      []*retained // wait to be sent, before any message that the feed gives later
-	retainedCount int         // of their values
+	retained      []*retained // These are sent before any message that the feed returns later.
+	retainedCount int         // the total number of messages in retained
 	sys           sysSent
 
-	flights  []flight // in the order of the feed, from the oldest one that is not acknowledged
-	inFlight int      // how many of them are not
+	flights  []flight // in feed order, starting at the oldest unacknowledged message
+	inFlight int      // how many of the flights await a PUBACK
 	lastID   uint16
-	progress bool // the client has got messages since the last record of its session
+	progress bool // The client has received messages since the session was last saved.
 
-	unfinished map[string]sessions.Flight // of the previous connection, by message ID
+	unfinished map[string]sessions.Flight // the messages that the previous connection left unacknowledged, by message ID
 
-	missed, gaps uint64 // of the feed, as far as the server has dealt with them
+	missed, gaps uint64 // the feed's loss counters, as far as the server has handled them
 
-	waiting   context.Context // of the wait for the feed
+	waiting   context.Context // the context for Feed.Next; interrupt cancels it to wake the sender
 	interrupt context.CancelFunc
 }
 
-// flight is a message whose acknowledgement is awaited, or that follows such a one.
+// flight is a message that awaits its PUBACK, or that comes after such a message and so cannot be confirmed to its feed yet.
 type flight struct {
-	id      uint16        // 0 once it needs no acknowledgement
+	id      uint16        // the packet ID; 0 if no PUBACK is expected any more
 	message *node.Message // nil unless the session can be resumed
-	feed    *node.Feed    // that it is confirmed to; nil for a retained message
-	job     *job          // in place of both, for a shared subscription
+	feed    *node.Feed    // the feed to confirm the message to; nil for a queued retained message
+	job     *job          // set instead of message and feed, for a shared subscription
 }
 
 func (o *outbound) init(ctx context.Context) {
@@ -67,7 +67,7 @@ func (o *outbound) init(ctx context.Context) {
 	o.waiting, o.interrupt = context.WithCancel(ctx)
 }
 
-// wake has the sender look at its context.
+// wake wakes the blocked senders, so that they notice that the connection has ended.
 func (o *outbound) wake() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -81,7 +81,7 @@ func (o *outbound) pause(paused bool) {
 	o.changed.Broadcast()
 }
 
-// nextWait returns a context that ends when there is something to do besides the feed.
+// nextWait returns the context for the sender's next wait on the feed. The context is cancelled when the sender has other work.
 func (o *outbound) nextWait(ctx context.Context) context.Context {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -91,8 +91,8 @@ func (o *outbound) nextWait(ctx context.Context) context.Context {
 	return o.waiting
 }
 
-// number gives a PUBLISH of QoS 1 its packet ID. A repeat keeps the one that it had (section 4.4). Any other is unused, since
-// there are far fewer flights than IDs.
+// number assigns the packet ID of a QoS 1 PUBLISH. A retransmission keeps its earlier ID (section 4.4). A new ID cannot be in use,
+// because far fewer messages are in flight than there are IDs.
 func (o *outbound) number(p *packet.Packet, m *node.Message) {
 	if len(o.unfinished) > 0 {
 		id := o.unfinished[m.ID()].ID
@@ -111,7 +111,8 @@ func (o *outbound) nextID() uint16 {
 	return o.lastID
 }
 
-// takeFlights takes those of a record, and returns the topics among them that no filter matches any more.
+// takeFlights restores the unacknowledged messages from a session record. It returns those of their topics that no filter matches any
+// more.
 func (o *outbound) takeFlights(r *sessions.Record) (topics []string) {
 	o.lastID = r.LastID
 	o.unfinished = map[string]sessions.Flight{}
@@ -139,7 +140,8 @@ func (o *outbound) hasRetainedPending() bool {
 	return o.retainedCount > 0 || slices.ContainsFunc(o.flights, func(f flight) bool { return f.feed == nil && f.job == nil && f.id != 0 })
 }
 
-// awaitRoom waits until another flight may begin, and reports whether the connection still lasts. The caller has the lock.
+// awaitRoom waits until another message may be in flight. It returns false if the connection ends while there is no room. The caller
+// must hold outbound.mu, which is released during the wait.
 func (c *client) awaitRoom(qos byte) bool {
 	o := &c.outbound
 	isFull := func() bool { return qos > 0 && o.inFlight >= o.window || len(o.flights) >= o.window+maxFlights }
@@ -155,7 +157,7 @@ func (c *client) awaitRoom(qos byte) bool {
 	return !isFull()
 }
 
-// track notes a message that was sent or passed over. With an ID, it awaits its acknowledgement. The caller has the lock.
+// track records a message that was sent or skipped. A nonzero id means that a PUBACK is expected. The caller must hold outbound.mu.
 func (c *client) track(id uint16, m *node.Message, from *node.Feed) {
 	o := &c.outbound
 	confirms := c.session.resumable && from != nil && !m.Transient
@@ -167,7 +169,7 @@ func (c *client) track(id uint16, m *node.Message, from *node.Feed) {
 		f := flight{id: id, feed: from}
 		if c.session.resumable {
 			f.message = new(*m)
-			f.message.Text = nil // it would hold a piece of the log in memory
+			f.message.Text = nil // Keeping the payload would keep a piece of the log in memory.
 		}
 		o.flights = append(o.flights, f)
 	}
@@ -176,7 +178,7 @@ func (c *client) track(id uint16, m *node.Message, from *node.Feed) {
 	}
 }
 
-// trackJob is track for a shared subscription.
+// trackJob is like track, but for a message of a shared subscription.
 func (o *outbound) trackJob(id uint16, j *job) {
 	j.needsNoPuback = id == 0
 	if id != 0 {
@@ -199,13 +201,14 @@ func (c *client) onPuback(id uint16) {
 	}
 }
 
-// endFlight ends a flight. It returns its job, if it has one, and whether it was the oldest flight.
+// endFlight handles the PUBACK for a packet ID. It returns the message's job, or nil, and whether the message was the oldest in
+// flight.
 func (o *outbound) endFlight(id uint16) (j *job, oldest bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	i := slices.IndexFunc(o.flights, func(f flight) bool { return f.id == id })
 	if i < 0 {
-		return nil, false // for a message of an earlier connection, which comes again
+		return nil, false // The PUBACK is for a message of an earlier connection, which will be sent again.
 	}
 	o.flights[i].id = 0
 	o.inFlight--

@@ -22,16 +22,16 @@ import (
 // errOutdated ends a connection between two sites, so that the next connection compares their values.
 var errOutdated = &refusal{"", bridging.ConnectAgain, "an outdated value has arrived from a peer that was paused or partitioned, so the bridge connects again to compare values"}
 
-// valueOrder is what an inlet needs to keep its values in order.
+// valueOrder is the state with which a siteIngress keeps bridged values in order.
 type valueOrder struct {
-	// reconnect ends the inlet's connection.
+	// reconnect ends the bridge's connection, so that the bridge connects again.
 	reconnect func(error)
 	// writer identifies the last value from a foreign broker. It is zero if the far end is another site.
 	writer dating.Writer
 }
 
-// orderByConnection prepares the inlet for the values of a foreign broker. The number of the connection is the version of a record
-// that each connection replaces, so it grows after a failover even if the new peer's clock is behind.
+// orderByConnection numbers this connection, so that values from a foreign broker can be ordered. The number is the version of a
+// record that each connection replaces. So the number grows after a failover, even if the new peer's clock is behind.
 func (in *siteIngress) orderByConnection(ctx context.Context) {
 	s := in.gate
 	topic := bridgeTopics + sessions.Hash(in.bridge) + "/connection"
@@ -42,7 +42,7 @@ func (in *siteIngress) orderByConnection(ctx context.Context) {
 	_, _ = s.post(ctx, s.recordOf(topic, []byte("1")))
 }
 
-// inOrder adds the order of the writing site to the retention of an incoming message.
+// inOrder returns r with the information that orders an incoming retained message among the writes of its source.
 func (in *siteIngress) inOrder(r retention, topic string, a *arrival) retention {
 	if in.order.writer.Client != 0 {
 		in.order.writer.Count++

@@ -11,36 +11,40 @@ import (
 )
 
 const (
-	// writeSize is how many bytes are written at once, and how many bytes of messages may wait for that. Then the sender waits.
+	// writeSize is the most bytes that one write to the socket sends. It also limits the buffered bytes of messages. At that limit,
+	// the sender blocks.
 	writeSize = 64 << 10
-	// stallFor is how long a client may take for so many bytes. Then it is disconnected.
+	// stallFor is how long a client may take to read writeSize bytes. A slower client is disconnected.
 	stallFor = time.Minute
-	// maxUnsentAnswers bounds the answers for a client that does not read. At the limit the server stops reading from it.
+	// maxUnsentAnswers limits the buffered control packets for a client that does not read. At the limit, the server stops reading
+	// from that client.
 	maxUnsentAnswers = 1 << 16
 )
 
-// buffers are shared, so that an idle client has none.
+// buffers is a pool of output buffers, so that an idle client holds none.
 var buffers = sync.Pool{New: func() any { return new([]byte) }}
 
-// output gathers the packets for a client. Whoever calls flush writes them, unless another goroutine is doing that.
+// output buffers the packets for one connection. The goroutine that calls flush writes them, unless another goroutine is already
+// writing.
 type output struct {
 	conn    net.Conn
-	quick   quickio.Writer // writes what conn takes without waiting
+	quick   quickio.Writer // writes as much as conn accepts without blocking
 	counts  *traffic
 	stalled func() // is called when the client has not read for stallFor
 
 	mu      sync.Mutex
 	written sync.Cond
-	pending *[]byte // nil if there is nothing
-	packets int     // how many those are
-	answers int     // how many of the pending packets are no messages
+	pending *[]byte // the buffered packets; nil if there are none
+	packets int     // the number of pending packets
+	answers int     // the number of pending packets other than PUBLISH
 	writing bool
-	broken  bool  // a write has failed. The reader learns that by itself, after what the client has sent before
-	failure error // of that write
-	ended   bool  // the last packet is among them
+	broken  bool  // A write has failed. The reader is not stopped: it reads the remaining input, and then gets its own error.
+	failure error // the error of the failed write
+	ended   bool  // DISCONNECT has been buffered, so further packets are dropped.
 }
 
-// add gathers a packet, unless it has more than limit bytes. It never waits. It reports whether it is time to flush.
+// add buffers a packet, and never waits for the socket. If the packet is larger than limit, add drops it and fits is false. full
+// reports that the caller should flush.
 func (o *output) add(p *packet.Packet, v packet.Version, limit uint32) (fits, full bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -64,7 +68,8 @@ func (o *output) add(p *packet.Packet, v packet.Version, limit uint32) (fits, fu
 	return true, len(*o.pending) >= writeSize
 }
 
-// flush writes what is gathered. If another goroutine does that, it waits only while more than most bytes are left.
+// flush writes the buffered packets. If another goroutine is already writing, flush waits only while more than most bytes are
+// buffered. If most is 0, it waits until that goroutine has finished.
 func (o *output) flush(most int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -77,7 +82,7 @@ func (o *output) flush(most int) {
 	}
 }
 
-// flushAll reports whether the socket has taken all that was gathered.
+// flushAll flushes, and reports whether all buffered packets were written to the socket.
 func (o *output) flushAll() bool {
 	o.flush(0)
 	o.mu.Lock()
@@ -85,8 +90,9 @@ func (o *output) flushAll() bool {
 	return !o.broken && !o.ended
 }
 
-// flushAside is flush for the reader of a client that gets messages. Those may fill the socket, and a client may not read before it
-// has written. So the reader must not wait for the socket.
+// flushAside is like flush, but leaves a write that would block to a new goroutine. The reader of a client with subscriptions uses it.
+// Messages may fill that client's socket, and the client may not read until its own write completes. A reader that waited for the
+// socket would then deadlock.
 func (o *output) flushAside() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -112,7 +118,7 @@ func (o *output) flushAside() {
 	}()
 }
 
-// write writes until nothing is pending. The caller has the lock, and has set writing.
+// write writes until nothing is pending. The caller must hold o.mu, and must have set o.writing.
 func (o *output) write() {
 	for o.pending != nil {
 		b := o.take()
@@ -130,7 +136,7 @@ func (o *output) write() {
 	o.written.Broadcast()
 }
 
-// take returns what is pending, and counts it as sent.
+// take removes and returns the pending bytes, and counts them as sent.
 func (o *output) take() *[]byte {
 	b := o.pending
 	o.pending = nil
@@ -155,7 +161,7 @@ func (o *output) writeAll(b []byte) error {
 	defer func() { _ = o.conn.SetWriteDeadline(time.Time{}) }()
 	for len(b) > 0 {
 		by := time.Now().Add(stallFor)
-		_ = o.conn.SetWriteDeadline(by) // it fails only if Write does
+		_ = o.conn.SetWriteDeadline(by) // If this fails, Write fails too.
 		n, err := o.conn.Write(b[:min(len(b), writeSize)])
 		if err != nil && !time.Now().Before(by) {
 			o.stalled()

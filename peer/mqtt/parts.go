@@ -19,7 +19,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// A payload that does not fit one message goes in parts: see package parts. Those of a retained payload are kept values too.
+// A payload that does not fit in one message is split into parts; see package parts. A head message on the real topic describes the
+// parts. The parts of a retained payload are retained too.
 
 const (
 	// partsWithin is how long a delivery waits for parts that have not reached this peer yet. Then the message counts as missed.
@@ -27,16 +28,16 @@ const (
 	partsPoll   = 50 * time.Millisecond
 )
 
-// A count that the format does not allow would be negative here.
+// This fails to compile if the largest payload needs more parts than the format allows.
 const _ = uint(parts.MaxCount - (maxPayload+packetRoom)/parts.Size - 1)
 
-// sent is the receipts of one payload.
+// sent holds the receipts for one published payload.
 type sent struct {
-	head  node.Receipt // of the message on its topic
+	head  node.Receipt // the receipt of the message on the real topic
 	parts []node.Receipt
 }
 
-// appendTo appends those that need copies.
+// appendTo appends the receipts whose copies must be awaited. A transient message has none.
 func (s *sent) appendTo(list []node.Receipt) []node.Receipt {
 	if s.head.Seq == 0 || s.head.Transient {
 		return list
@@ -44,12 +45,12 @@ func (s *sent) appendTo(list []node.Receipt) []node.Receipt {
 	return append(append(list, s.parts...), s.head)
 }
 
-// send publishes a message of any size. The retention is nil unless it is retained.
+// send publishes a message of any size. r is nil unless the message is retained.
 func (s *gate) send(ctx context.Context, w write, r *retention) (sent, error) {
 	if receipt, err := s.post(ctx, w); !errors.Is(err, node.ErrTooLong) {
 		return sent{head: receipt}, err
 	}
-	// One at a time, so that the parts of two payloads do not mix.
+	// Send one large payload at a time, so that the parts of two payloads do not interleave.
 	if err := acquire(ctx, s.partsLock); err != nil {
 		return sent{}, err
 	}
@@ -60,7 +61,7 @@ func (s *gate) send(ctx context.Context, w write, r *retention) (sent, error) {
 	}
 	whole, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	// A client that leaves must not leave half a payload.
+	// If the client disconnects, allow finishWithin for the remaining parts, so that the payload is not left incomplete.
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(finishWithin, cancel) })()
 	return s.sendParts(whole, w, count)
 }
@@ -68,7 +69,7 @@ func (s *gate) send(ctx context.Context, w write, r *retention) (sent, error) {
 func (s *gate) sendParts(ctx context.Context, w write, count int) (sent, error) {
 	head := w
 	head.Post = headOf(w.Post, parts.Manifest{Count: count, Last: strings.Repeat("0", 100)})
-	if err := head.Check(); err != nil { // with room for any ID
+	if err := head.Check(); err != nil { // The placeholder in Last reserves room for any message ID.
 		return sent{}, err
 	}
 	manifest, receipts, err := s.postParts(ctx, w)
@@ -82,7 +83,7 @@ func (s *gate) sendParts(ctx context.Context, w write, count int) (sent, error) 
 
 func partCount(payload []byte) int { return (len(payload) + parts.Size - 1) / parts.Size }
 
-// headOf returns the message that stands for a payload in parts.
+// headOf returns the head message, which describes a payload that was split into parts.
 func headOf(post node.Post, f parts.Manifest) node.Post {
 	post.Text = fmt.Appendf(nil, "an MQTT payload of %d bytes, which only MQTT clients and `get --raw` get whole", len(post.Text))
 	post.Headers = append(slices.Clip(post.Headers), node.Header{Key: parts.Header, Value: f.String()})
@@ -103,7 +104,7 @@ func (s *gate) postParts(ctx context.Context, w write) (f parts.Manifest, receip
 	return f, receipts, nil
 }
 
-// partTopics are those of a topic's parts, from one index to another.
+// partTopics returns the topics of a payload's parts, for the indexes in [from, to).
 func partTopics(topic string, from, to int) (list []string) {
 	for i := from; i < to; i++ {
 		list = append(list, parts.Of(topic)+strconv.Itoa(i))
@@ -120,21 +121,21 @@ func partOf(w *write, topic string, text []byte) write {
 	return write{Post: part, date: w.date}
 }
 
-// payload returns that of a message, or false if parts of it are missing. It waits only for parts that may be on their way:
-// not for those of a head that the complete table had when a subscription began, or that was imported.
+// payload returns the whole payload of m, or false if parts are missing. It waits only for parts that may still be in flight. So it
+// does not wait if m was imported, or if atStart says that m was already in the complete table when the subscription began.
 func (s *gate) payload(ctx context.Context, m *node.Message, atStart bool) ([]byte, bool) {
 	f := parts.ManifestIn(m.Headers)
 	if f.Count == 0 {
 		return m.Text, true
 	}
 	filter := parts.Of(partsOwner(m)) + "+"
-	origin, seq, _ := wire.ParseMessageID(f.Last) // a bad one finds nothing
+	origin, seq, _ := wire.ParseMessageID(f.Last) // With an invalid ID, no parts are found.
 	imported := !m.Current && m.Origin != origin
 	for end := time.Now().Add(partsWithin); ; {
 		logged, _ := s.node.Earlier(ctx, &node.Message{Origin: origin, Seq: seq + 1}, filter, f.Count)
 		payload, whole := f.Join(byIndex(logged))
 		if !whole && m.Kept {
-			kept, _ := s.node.Values(ctx, filter) // after an error, they are missing
+			kept, _ := s.node.Values(ctx, filter) // After an error, the parts count as missing.
 			payload, whole = f.Join(byIndex(kept))
 		}
 		if whole || atStart || imported || time.Now().After(end) || !sleep(ctx, partsPoll) {
@@ -143,8 +144,9 @@ func (s *gate) payload(ctx context.Context, m *node.Message, atStart bool) ([]by
 	}
 }
 
-// partsOwner is the topic under whose hash a head's parts are stored. A dead letter shares the parts of its event, and so
-// has a manifest before its own headers. A letter that was split again, as at another site, has its manifest after them.
+// partsOwner returns the topic under whose hash the parts of a head message are stored. A dead letter shares the parts of its original
+// event, and its manifest header then precedes the dead-letter headers. If a dead letter was split again, for example at another site,
+// its manifest follows those headers, and it has its own parts.
 func partsOwner(m *node.Message) string {
 	if !strings.HasPrefix(m.Topic, letterTopics) && !strings.HasPrefix(m.Topic, shareLetterTopics) {
 		return m.Topic

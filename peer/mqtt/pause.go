@@ -5,23 +5,24 @@ import (
 	"time"
 )
 
-// While a peer is paused, its kernel still accepts connections. Their clients give up, and connect to another peer. When this one
-// goes on, such a CONNECT would take the client ID from the living connection.
+// While a peer is paused, its kernel still accepts connections. Those clients time out, and connect to another peer. When the paused
+// peer resumes, it must ignore their stale CONNECT packets, which would take over the clients' live connections.
 
 const (
-	// pausedAfter without a tick, the server counts as paused, and for so long again.
+	// pausedAfter is the time between two ticks that shows that the server was paused. After it resumes, the server counts as recently
+	// paused for the same time.
 	pausedAfter = tick * 3 / 2
-	// hangUpWithin is how long CONNECT then waits to see whether its client has gone.
+	// hangUpWithin is how long a recently paused server waits after CONNECT to see whether the client has closed the connection.
 	hangUpWithin = 100 * time.Millisecond
 )
 
-// pauseDetector notices pauses.
+// pauseDetector detects that the process was paused, from a gap between ticks.
 type pauseDetector struct {
 	mu            sync.Mutex
 	last, resumed time.Time
 }
 
-// beat reports whether the server has just been paused. Each tick calls it.
+// beat records that the server is running, and reports whether it was recently paused. Each tick calls it.
 func (p *pauseDetector) beat() (paused bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -33,12 +34,13 @@ func (p *pauseDetector) beat() (paused bool) {
 	return now.Sub(p.resumed) < pausedAfter
 }
 
-// isAbandoned reports whether a client has sent only CONNECT to a paused server, and hung up. The other transports cannot get so far.
+// isAbandoned reports whether the client sent CONNECT while the server was paused, and then closed the connection. Only plain TCP
+// needs this check. With TLS or WebSocket, a client cannot send CONNECT before the server has answered the handshake.
 func (in *input) isAbandoned() bool {
 	c := in.client
 	if c.socket.transport != overTCP || !c.server.pauseDetector.beat() {
 		return false
 	}
-	_ = c.socket.SetReadDeadline(time.Now().Add(hangUpWithin)) // it fails only if Read does
+	_ = c.socket.SetReadDeadline(time.Now().Add(hangUpWithin)) // If this fails, Read fails too.
 	return isHangUp(in.reader.Peek())
 }

@@ -16,23 +16,24 @@ import (
 	"hearsay/peer/node"
 )
 
-// This file keeps one message of a shared subscription from crashing its clients for ever. A crash counts against each job that the
-// client had not acknowledged. Such a job is a suspect, and is delivered alone from then on, so further crashes count against no other.
-// At the limit it becomes a dead letter. The counts are in the group's records, so they hold across peers.
+// This file stops one message of a shared subscription from crashing its clients forever. A crash counts against each message that the
+// client had not acknowledged. Such a message is a suspect. It is delivered alone from then on, so further crashes count against no
+// other message. After maxAttempts crashes it becomes a dead letter. The counts are stored in the group's records, so all peers share
+// them.
 
 const (
 	// defaultMaxAttempts is how many deliveries of a message may end in a crash. The first crash may be another message's
 	// fault, and the second a coincidence.
 	defaultMaxAttempts = 3
-	// shareLetterTopics begins the topics of the dead letters of shared subscriptions. The share name follows.
+	// shareLetterTopics is the topic prefix for the dead letters of shared subscriptions. The share name follows.
 	shareLetterTopics = "$dead/share/"
 )
 
-// maxAttempts is negative if there is no limit.
+// maxAttempts returns how many deliveries of a message may end in a crash. A negative number means no limit.
 func (s *Server) maxAttempts() int { return cmp.Or(s.cfg.MaxAttempts, defaultMaxAttempts) }
 
-// hasCrashed reports whether the connection has ended because the client has failed. A client that restarts before its keep-alive has
-// run out takes its own connection over.
+// hasCrashed reports whether the connection has ended because the client failed. A takeover counts as a crash, because a client that
+// restarts within its Keep Alive takes over its own connection.
 func (c *client) hasCrashed() bool {
 	why := context.Cause(c.ctx)
 	if r, refused := errors.AsType[*refusal](why); refused {
@@ -41,13 +42,14 @@ func (c *client) hasCrashed() bool {
 	return errors.Is(why, errBroken)
 }
 
-// onLoop lends the member of the group to a function, in a turn of the node's loop.
+// onLoop calls use with the member's group state, on the node's loop.
 func (m *member) onLoop(use func(*group.Member)) {
 	s := m.client.server
 	s.onLoop(func(time.Time) { s.core.WithMember(m.worker.Load(), use) })
 }
 
-// countCrash follows the end of the member's deliveries.
+// countCrash counts a crash against each unacknowledged job, if the client has crashed. It is called after the member has stopped
+// delivering.
 func (m *member) countCrash() {
 	if !m.client.hasCrashed() {
 		return
@@ -57,12 +59,14 @@ func (m *member) countCrash() {
 	m.onLoop(func(member *group.Member) { member.Crash(len(m.jobs)) })
 }
 
-// isSuspect reports whether a message with this many crashes must be delivered alone. The last permitted delivery always is.
+// isSuspect reports whether a message with this many crashes must be delivered alone. The last permitted attempt is always delivered
+// alone.
 func (s *Server) isSuspect(m *node.Message, crashes int) bool {
 	return crashes > 0 || s.maxAttempts() == 1 && !m.Transient
 }
 
-// sendSuspect delivers a message while the member has no other job, and its client has no other suspect. It returns what sendJobs does.
+// sendSuspect delivers one message while the member has no other job, and the client has no other suspect in flight. whole is false if
+// the rest of the batch must go to other members.
 func (m *member) sendSuspect(ctx context.Context, s *sender, suspect []node.Message, crashes int) (whole bool, err error) {
 	if err := m.awaitJobs(ctx); err != nil {
 		return false, err
@@ -70,7 +74,7 @@ func (m *member) sendSuspect(ctx context.Context, s *sender, suspect []node.Mess
 	if crashes >= s.server.maxAttempts() {
 		return true, m.deadLetter(ctx, m.begin(), &suspect[0], crashes)
 	}
-	// The patience of the member that has the other suspect bounds this wait.
+	// Wait until no other member of this client has a suspect in flight. That member's ackTimeout limits the wait.
 	for taken := false; !taken; {
 		select {
 		case s.shares.suspect <- struct{}{}:
@@ -82,7 +86,8 @@ func (m *member) sendSuspect(ctx context.Context, s *sender, suspect []node.Mess
 		}
 	}
 	defer func() {
-		if !errors.Is(err, node.ErrMemberSilent) { // The connection is about to end, and that must count against no other suspect.
+		// After ErrMemberSilent the connection is about to end. Keep the slot then, so that the crash counts against no other suspect.
+		if !errors.Is(err, node.ErrMemberSilent) {
 			<-s.shares.suspect
 		}
 	}()
@@ -91,7 +96,8 @@ func (m *member) sendSuspect(ctx context.Context, s *sender, suspect []node.Mess
 	}
 	err = m.awaitJobs(ctx)
 	if s.hasCrashed() && m.hasJobs() && crashes+1 >= s.server.maxAttempts() {
-		// A group of clean sessions may end with this member. After an error, the crash is counted and the next member writes the letter.
+		// Write the dead letter now, because a group of clean sessions may end with this member. If that fails, the crash is counted,
+		// and the next member writes the dead letter.
 		last, cancel := context.WithTimeout(s.server.ctx, finishWithin)
 		defer cancel()
 		_ = m.deadLetter(last, s.job, &suspect[0], crashes+1)
@@ -99,7 +105,7 @@ func (m *member) sendSuspect(ctx context.Context, s *sender, suspect []node.Mess
 	return true, err
 }
 
-// awaitJobs waits until the client has acknowledged all of the member's jobs. The error says why the member has ended before.
+// awaitJobs waits until the client has acknowledged all of the member's jobs. If the membership ends first, it returns the reason.
 func (m *member) awaitJobs(ctx context.Context) (err error) {
 	for err == nil && m.hasJobs() {
 		select {
@@ -121,7 +127,8 @@ func (m *member) deadLetter(ctx context.Context, j *job, message *node.Message, 
 		Cause: fmt.Sprintf("its client crashed or hung in %d of %d deliveries", crashes, crashes),
 	}
 	what := fmt.Sprintf("%s, for %s %s", failure.Cause, message.Topic, failure.ID)
-	if deadletter.Is(message.Headers) { // Otherwise a group that reads its own letters would make letters of them for ever.
+	// A dead letter gets no dead letter. Otherwise a group that reads its own dead letters could create new ones forever.
+	if deadletter.Is(message.Headers) {
 		what += "; it is a dead letter already"
 	} else {
 		if err := m.storeLetter(ctx, failure); err != nil {
@@ -135,7 +142,7 @@ func (m *member) deadLetter(ctx context.Context, j *job, message *node.Message, 
 	return nil
 }
 
-// storeLetter tries until the letter has its copies, or the context ends.
+// storeLetter publishes a dead letter, and retries until the letter has enough copies or ctx ends.
 func (m *member) storeLetter(ctx context.Context, failure deadletter.Failure) error {
 	s, w := m.client.server, m.worker.Load()
 	var receipt sent
@@ -150,7 +157,7 @@ func (m *member) storeLetter(ctx context.Context, failure deadletter.Failure) er
 			err = s.node.Await(try, receipt.appendTo(nil)...)
 		}
 		cancel()
-		// A letter that the retention has evicted can get no more copies, and its message, which is older, is gone too.
+		// An evicted dead letter can get no more copies. Its original message is older, and so has been evicted too.
 		if err == nil || errors.Is(err, outbox.ErrEvicted) {
 			return nil
 		}
@@ -163,7 +170,7 @@ func (m *member) storeLetter(ctx context.Context, failure deadletter.Failure) er
 	}
 }
 
-// letterTopic has the share name, or as much of it as fits.
+// letterTopic returns the topic for the member's dead letters. A share name that makes the topic too long is truncated.
 func (m *member) letterTopic() string {
 	name, _, _ := strings.Cut(strings.TrimPrefix(m.group, sessions.SharePrefix), "/")
 	topic := shareLetterTopics + name

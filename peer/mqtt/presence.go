@@ -15,17 +15,18 @@ import (
 	"hearsay/peer/node"
 )
 
-// The servers know of each other by presence. Each holds the token "mqtt", and one for each client, whose data is a line of JSON.
+// Servers learn about each other through presence tokens. Each server holds the token "mqtt". It also holds a token for each client,
+// whose data is one line of JSON.
 
 const (
 	serverToken = "mqtt"
-	// serverData tells a server from one of release 0.4.0, which has none.
+	// serverData is the data of a server's token. A server of release 0.4.0 has a token without data.
 	serverData = "records"
-	// handOverWithin is how long a client waits for its previous peer to write the session and let go. A peer that takes longer is
-	// probably dead, and the client gets some messages again.
+	// handOverWithin is how long CONNECT waits for the client's previous peer to save the session and release the client's token. A
+	// peer that takes longer is probably dead, and the client then receives some messages twice.
 	handOverWithin = time.Second
 	handOverPoll   = 5 * time.Millisecond
-	// sightWithin is how long the clients of a server that starts wait until it knows those of the others.
+	// sightWithin is how long a starting server delays CONNECT while it learns which clients are connected to other peers.
 	sightWithin = 2 * time.Second
 )
 
@@ -33,13 +34,14 @@ const (
 type tokenData struct {
 	Since uint64 `json:"since"`
 	Delay uint32 `json:"will_delay,omitempty"` // seconds; only in release 0.4.0
-	Site  string `json:"site,omitempty"`       // of a bridge
+	Site  string `json:"site,omitempty"`       // the client's site, if the client is a bridge
 }
 
-// announce holds the client's token, and waits until other peers have given up theirs.
+// announce publishes the client's presence token. It then waits up to handOverWithin for other peers to release their tokens for the
+// same client ID.
 func (c *client) announce() error {
 	s := c.server
-	line, _ := json.Marshal(tokenData{Since: c.connection.Since, Site: c.connection.Site}) // it has only numbers and a text
+	line, _ := json.Marshal(tokenData{Since: c.connection.Since, Site: c.connection.Site}) // Numbers and strings always marshal.
 	var held context.Context
 	held, c.release = context.WithCancel(context.Background())
 	if err := s.node.Announce(held, c.connection.Name, append(line, '\n')); err != nil {
@@ -59,7 +61,7 @@ func (s *Server) isElsewhere(c *client) bool {
 	return slices.ContainsFunc(s.roster[c.writer.Client], func(other roster.Connection) bool { return other.Peer != c.connection.Peer })
 }
 
-// connectionOf reads a client's token. Its number is 0 for a name that another program has announced.
+// connectionOf decodes a client's presence token. Since is 0 if the token was announced by a program other than an MQTT server.
 func connectionOf(t *node.Token) (roster.Connection, tokenData) {
 	line, _, _ := bytes.Cut(t.Data, []byte("\n"))
 	var data tokenData
@@ -69,7 +71,7 @@ func connectionOf(t *node.Token) (roster.Connection, tokenData) {
 	return roster.Connection{Name: t.Name, Since: data.Since, Peer: t.Peer(), Site: data.Site}, data
 }
 
-// joinServers holds the server's token, and begins to follow the others.
+// joinServers announces this server's token until held ends, and starts to watch the tokens of the other servers.
 func (s *Server) joinServers(held context.Context) error {
 	if err := s.node.Announce(held, serverToken, []byte(serverData)); err != nil {
 		return fmt.Errorf("announce the MQTT server: %w", err)
@@ -86,7 +88,7 @@ func (s *Server) followPresence() {
 		if err == nil {
 			s.takePresent(watch.Present)
 		}
-		markReady() // also without the others: a peer that is in trouble still serves its own clients
+		markReady() // Do this even after an error, so that a peer with problems still serves its own clients.
 		for err == nil {
 			var changes []node.PresenceChange
 			changes, err = watch.Next(s.ctx)

@@ -7,21 +7,23 @@ import (
 	"hearsay/peer/node"
 )
 
-// presentValues has a session end on the present value of each retained topic. A client has the values that its peer had, and
-// after a merge those that all of its peers had. It gets the others at the end of its queue. All of it runs on the node's loop.
+// presentValues ensures that a resumed session ends up with the current retained message of each topic. The client is assumed to have
+// the values that its previous peer had. After a merge of sessions, it is assumed to have only the values that all of its peers had.
+// The other values are sent after its queued messages. Only the node's loop accesses this state.
 type presentValues struct {
 	had         *sessions.Watermarks // the values that the client is known to have; nil if its record does not say
-	due         bool                 // the feed has yet to get the others
-	unconfirmed bool                 // the feed has got values that its position does not cover, and the client may lack them
+	due         bool                 // The values that the client lacks have not been added to the feed yet.
+	unconfirmed bool                 // The feed has returned values that its position does not cover, and the client may not have received them.
 }
 
-// resume takes the watermarks of a record, which may be nil.
+// resume starts from the watermarks of a session record. had may be nil.
 func (p *presentValues) resume(had *sessions.Watermarks) {
 	p.had = had
 	p.due = had != nil
 }
 
-// amend appends the values that are due to a feed's queue, whose messages are new from the index first on.
+// amend appends the values that the client lacks to the feed's queue, once the feed has reached the end of the log. queue[first:] are
+// the messages that are new since the last call.
 func (p *presentValues) amend(log *journal.Log, cursor *journal.Reader, queue []node.Message, first int) []node.Message {
 	if p.due && cursor.AtEnd() {
 		p.due = false
@@ -33,7 +35,8 @@ func (p *presentValues) amend(log *journal.Log, cursor *journal.Reader, queue []
 	return queue
 }
 
-// save returns the watermarks for a record. They become the peer's once the feed has had all of its values.
+// save returns the watermarks to store in the session record. Once the client has received all values, they equal this peer's
+// watermarks.
 func (p *presentValues) save(feed *readers.Reader, ofPeer *sessions.Watermarks) *sessions.Watermarks {
 	if feed.Settle() {
 		p.unconfirmed = false
@@ -41,7 +44,7 @@ func (p *presentValues) save(feed *readers.Reader, ofPeer *sessions.Watermarks) 
 	switch {
 	case feed.AtEnd() && !p.due && !p.unconfirmed:
 		p.had = ofPeer.Clone()
-	case p.had != nil: // meanwhile SUBSCRIBE may have given it the values of a peer that lags
+	case p.had != nil: // In the meantime, SUBSCRIBE may have sent the client older values, if this peer lags.
 		p.had = sessions.Intersect(p.had, ofPeer)
 	}
 	return p.had

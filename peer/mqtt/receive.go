@@ -19,7 +19,7 @@ func tooLarge(text string) *refusal {
 		text, maxPayload>>20)
 }
 
-// receive handles the client's packets, and returns why there are no more.
+// receive handles the client's packets until the connection ends, and returns the reason.
 func (c *client) receive() (err error) {
 	var p packet.Packet
 	for err == nil && c.ctx.Err() == nil {
@@ -76,7 +76,7 @@ func (c *client) onPublish(p *packet.Packet) error {
 		a.receipt, repeated = c.acks.repeats(p)
 	}
 	if unfit != nil {
-		a.refusal = refuse(unfit.cause, packet.Unacceptable, "%s", unfit.text) // an acknowledgement has fewer reasons
+		a.refusal = refuse(unfit.cause, packet.Unacceptable, "%s", unfit.text) // PUBACK and PUBREC allow fewer reason codes than DISCONNECT.
 	} else if !repeated {
 		a.receipt, a.refusal = c.publish(p)
 	}
@@ -85,10 +85,11 @@ func (c *client) onPublish(p *packet.Packet) error {
 		c.acks.hold(p.ID, unreleased{sum: sessions.Checksum(p.Topic, p.Payload), unsafe: a.receipt})
 	}
 	if r := a.refusal; r != nil && c.foreignBridge.detected && r.isPermanent() {
-		// After the end of the connection, its broker would send the same message first, for ever.
+		// Skip the message. If we disconnected, the other broker would reconnect and send the same message first, forever.
 		c.refused(refuse(r.cause, 0, "a bridge's message on %.64q is passed over: %s", p.Topic, r.text))
 	} else if r != nil {
-		// Where no reason can be given, only the end of the connection tells of a loss. A denial is silent, as in Mosquitto.
+		// If the client cannot receive a reason code, only closing the connection can tell it that a message was lost. A denial by the
+		// ACL is silent, as in Mosquitto.
 		lost := r.cause != causeForbidden && r.cause != causeUnretained
 		if !canTell && lost || r == errStopping || r == errTakenOver || c.ctx.Err() != nil {
 			return r
@@ -104,7 +105,7 @@ func (c *client) onPublish(p *packet.Packet) error {
 	return nil
 }
 
-// checkProperties finds the protocol errors in those of a message.
+// checkProperties returns a refusal if the properties of a PUBLISH or a will violate the protocol.
 func checkProperties(p *packet.Packet) *refusal {
 	for _, property := range p.Properties {
 		switch {
@@ -121,7 +122,7 @@ func checkProperties(p *packet.Packet) *refusal {
 
 func isTopicName(text string) bool { return text != "" && !strings.ContainsAny(text, "+#") }
 
-// checkTopic says why the client may not publish to a topic.
+// checkTopic returns a refusal if the client may not publish to the topic.
 func (c *client) checkTopic(topic string) *refusal {
 	if err := wire.CheckTopic(topic); err != nil {
 		return refuse(causeTopic, packet.BadTopic, "%v", err)
@@ -136,7 +137,8 @@ func (c *client) checkTopic(topic string) *refusal {
 	return nil
 }
 
-// postOf hides a Response Topic from native responders, unless the client may publish there itself: no ACL binds those.
+// postOf converts the client's PUBLISH into a Post. If the client may not publish to its own Response Topic, that topic is hidden from
+// responders that do not use MQTT. No ACL restricts those responders, so the client could otherwise use them to bypass its ACL.
 func (c *client) postOf(p *packet.Packet) node.Post {
 	post := postOf(p)
 	for i, h := range post.Headers {
@@ -159,7 +161,7 @@ func (c *client) publish(p *packet.Packet) (sent, *refusal) {
 	c.shares.awaitJoined(p.Topic)
 	w := write{Post: c.postOf(p), client: c.id, alone: !c.input.reader.Buffered()}
 	w.parent = parentIn(w.Headers)
-	w.Async = true // its acknowledgement waits for the copies
+	w.Async = true // The acknowledger waits for the copies.
 	verdict, err := c.foreignBridge.judge(p)
 	if err != nil {
 		c.end(refusalOf(err))
@@ -175,7 +177,7 @@ func (c *client) publish(p *packet.Packet) (sent, *refusal) {
 		c.writer.Count = min(c.writer.Count+1, dating.Last-1)
 	}
 	r := retention{writer: c.writer}
-	if c.will.record != nil { // no message may follow it
+	if c.will.record != nil { // Hold the will's lock, so that no message of the client is published after its will.
 		c.will.lock <- struct{}{}
 		defer func() { <-c.will.lock }()
 		if c.ctx.Err() != nil {

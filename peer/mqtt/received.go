@@ -11,17 +11,18 @@ import (
 	"hearsay/peer/node"
 )
 
-// secureWithin is how long a connection that ends waits for the copies of its messages of QoS 2: less than handOverWithin.
+// secureWithin is how long a closing connection waits for the copies of its QoS 2 messages. It is shorter than handOverWithin.
 const secureWithin = 750 * time.Millisecond
 
-// unreleased is a message of QoS 2 that was published, and whose PUBREL has not come.
+// unreleased is a QoS 2 message that has been published, and whose PUBREL has not arrived.
 type unreleased struct {
 	sum       uint32
-	unsafe    sent // zero once it has its copies
-	inherited bool // from an earlier connection
+	unsafe    sent // the message's receipts; zero once it has enough copies
+	inherited bool // An earlier connection received the message.
 }
 
-// repeats reports whether a message of QoS 2 was published before. Its PUBREC then waits for the same copies as the first did.
+// repeats reports whether p retransmits a QoS 2 message that is already published. It returns the receipts of the original, so that
+// the new PUBREC waits for the same copies.
 func (k *acknowledger) repeats(p *packet.Packet) (sent, bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -43,7 +44,8 @@ func (k *acknowledger) hold(id uint16, u unreleased) {
 	k.unreleased[id] = u
 }
 
-// settle comes before a PUBREC. One that refuses gets no PUBREL, and the client may use its ID again.
+// settle records whether a QoS 2 message has got enough copies. Call it before sending PUBREC. If the message is not safe, its packet
+// ID is forgotten: a PUBREC with an error gets no PUBREL, and the client may reuse the ID.
 func (k *acknowledger) settle(id uint16, message node.Receipt, safe bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -57,7 +59,7 @@ func (k *acknowledger) settle(id uint16, message node.Receipt, safe bool) {
 	}
 }
 
-// release takes a PUBREL, and reports whether its ID was held.
+// release forgets a packet ID after its PUBREL, and reports whether the ID was known.
 func (k *acknowledger) release(id uint16) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -66,7 +68,8 @@ func (k *acknowledger) release(id uint16) bool {
 	return held
 }
 
-// secureReceived waits a moment for copies that are on their way, so that any peer may acknowledge a repeat.
+// secureReceived waits up to secureWithin for the copies of the unreleased QoS 2 messages. Once a message has its copies, any peer can
+// acknowledge a retransmission without publishing it again.
 func (k *acknowledger) secureReceived() {
 	k.mu.Lock()
 	held := maps.Clone(k.unreleased)
@@ -75,7 +78,7 @@ func (k *acknowledger) secureReceived() {
 	for _, u := range held {
 		receipts = u.unsafe.appendTo(receipts)
 	}
-	ctx, cancel := context.WithCancel(context.Background()) // a deadline would count as a shortfall
+	ctx, cancel := context.WithCancel(context.Background()) // Await would count an expired deadline as a lack of copies, so cancel instead.
 	defer cancel()
 	defer time.AfterFunc(secureWithin, cancel).Stop()
 	if k.client.server.node.Await(ctx, receipts...) != nil {
@@ -99,13 +102,13 @@ func (k *acknowledger) savedReceived() (list []sessions.Received) {
 	return list
 }
 
-// inherit takes those of the previous connection. Only its publisher can wait for a message's copies, so another peer publishes
-// the repeat of an unsafe one.
+// inherit restores the unreleased QoS 2 messages of the previous connection. Only the peer that published a message can wait for its
+// copies. So a message of another peer that still lacks copies is forgotten, and its retransmission is published again.
 func (k *acknowledger) inherit(list []sessions.Received, self wire.ID) {
 	for _, saved := range list {
 		u := unreleased{sum: saved.Sum, inherited: true}
 		for _, id := range saved.Unsafe {
-			origin, seq, _ := wire.ParseMessageID(id) // a bad one is not this peer's
+			origin, seq, _ := wire.ParseMessageID(id) // An invalid ID counts as another peer's.
 			u.unsafe = sent{node.Receipt{Origin: origin, Seq: seq}, u.unsafe.appendTo(nil)}
 		}
 		if len(saved.Unsafe) == 0 || u.unsafe.head.Origin.ID() == self {

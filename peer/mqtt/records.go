@@ -16,13 +16,13 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// records follows the sessions and wills in the table of values. It belongs to the node's loop.
+// records indexes the session and will records in the table of values. Only the node's loop accesses it.
 type records struct {
-	revision  uint64              // of the table, up to which it has looked
-	erased    uint64              // the table's, at that time
-	sessions  map[string][]string // the topics of a client's records, by its hash
+	revision  uint64              // the table revision up to which the index is current
+	erased    uint64              // the result of table.Erased at the last update
+	sessions  map[string][]string // the topics of each client's session records, by the hash of the client ID
 	published map[string]bool     // the topics whose value is a will
-	values    sessions.Watermarks // of the values that the table has had, other than hidden ones
+	values    sessions.Watermarks // watermarks of all values that the table has had, except hidden ones
 	board     *wills.Board
 }
 
@@ -31,14 +31,15 @@ type storedSession struct {
 	topic   string
 	stamp   values.Stamp
 	text    []byte
-	written time.Duration // in the table's time
+	written time.Duration // when the record was written, by the table's clock
 	ttl     time.Duration
 }
 
-// headerClock has the reading of its writer's dating.Clock in a session's record, which a peer need not decode to follow that.
+// headerClock is the header of a session record that has its writer's dating.Clock reading. With it, a peer can advance its own clock
+// without decoding the record.
 const headerClock = "mqtt-clock"
 
-// openRecords begins to follow the records, and to show wills.
+// openRecords sets up the index of records, and starts to show wills to the node's readers.
 func (s *Server) openRecords() {
 	earlier, err := recordRun(s.core.Folder, s.node.ID())
 	if err != nil {
@@ -48,7 +49,7 @@ func (s *Server) openRecords() {
 	s.onLoop(func(time.Time) { s.core.SetOverlay(nativeViews{s}) })
 }
 
-// followRecords takes what has changed in the table. It runs on the loop.
+// followRecords updates the index with the changes in the table. It must run on the node's loop.
 func (s *Server) followRecords(now time.Time) {
 	r := &s.records
 	s.mu.Lock()
@@ -68,7 +69,7 @@ func (s *Server) followRecords(now time.Time) {
 	if r.erased == s.table.Erased() {
 		return
 	}
-	r.erased = s.table.Erased() // some deletions have left no entry
+	r.erased = s.table.Erased() // Some deletions have left no entry in the table, so check all indexed topics.
 	for e := range r.board.Entries() {
 		if strings.HasPrefix(e.Key, wills.Topics) && s.table.Get(e.Key) == nil {
 			r.board.Remove(now, e.Key)
@@ -111,8 +112,9 @@ func (s *Server) takeSessionRecord(now time.Time, v *values.Value) {
 	}
 }
 
-// takeRetained learns the number of a connection from its write. If that is the will of one that lives here, this peer was cut off
-// for a day, and the client must send its birth again.
+// takeRetained indexes a retained message, and advances the clock past the number of the connection that wrote it. The message may be
+// the will of a connection that is still open here. That means that this peer was partitioned for a day. The client is then
+// disconnected, so that it reconnects and publishes its birth message again.
 func (s *Server) takeRetained(now time.Time, v *values.Value) {
 	if !v.Hidden {
 		s.records.values.Add(v.Stamp)
@@ -134,7 +136,8 @@ func (s *Server) takeRetained(now time.Time, v *values.Value) {
 	}
 }
 
-// storedSessions returns the records of a client, and forgets those that are gone. It runs on the loop.
+// storedSessions returns the session records of one client, and removes deleted records from the index. It must run on the node's
+// loop.
 func (s *Server) storedSessions(hash string) (list []storedSession) {
 	index := s.records.sessions
 	index[hash] = slices.DeleteFunc(index[hash], func(topic string) bool {
@@ -151,7 +154,7 @@ func (s *Server) storedSessions(hash string) (list []storedSession) {
 	return list
 }
 
-// allSessions returns the records of each client.
+// allSessions returns all session records, grouped by client.
 func (s *Server) allSessions() (all [][]storedSession) {
 	s.onLoop(func(now time.Time) {
 		s.followRecords(now)
@@ -162,8 +165,8 @@ func (s *Server) allSessions() (all [][]storedSession) {
 	return all
 }
 
-// awaitValues gives a peer that has just started the time to load the values. Those that come later still reach their clients,
-// so a table that is full or incomplete refuses nobody.
+// awaitValues waits until a peer that has just started has loaded the table of values. It ignores a full or incomplete table, because
+// values that arrive later are still delivered to subscribers.
 func (s *Server) awaitValues(ctx context.Context) {
 	if !s.loaded.Load() {
 		_, _ = s.node.Values(ctx, ownLevel)

@@ -14,7 +14,7 @@ import (
 	"hearsay/peer/node"
 )
 
-// cause is why something was refused, as the status and the metrics name it.
+// cause is the category of a refusal, as it appears in the status and the metrics.
 type cause string
 
 const (
@@ -39,16 +39,16 @@ const (
 	causeSkipped     cause = "skipped"
 	causePoison      cause = "poison"
 	causeRetried     cause = "retried" // only in a bridge's log
-	causeMissed      cause = "missed"  // only in the log, since it has a count of its own
+	causeMissed      cause = "missed"  // only in the log, because missed messages have their own counter
 )
 
-// logEvery is how often the log has a line for one cause. It counts the others.
+// logEvery is the minimum interval between two log lines for one cause. Refusals in between are only counted.
 const logEvery = 10 * time.Second
 
-// refusal is why the server turns down a connection, a message or a filter.
+// refusal is the reason why the server rejects a connection, a message or a subscription.
 type refusal struct {
 	cause  cause
-	reason packet.Reason // 0 if the client cannot be told
+	reason packet.Reason // the MQTT reason code; 0 if none is sent to the client
 	text   string
 }
 
@@ -59,7 +59,7 @@ func (r *refusal) isPermanent() bool {
 	return r.cause == causeTopic || r.cause == causeTooLarge || r.cause == causeMalformed || r.cause == causeUnsupported
 }
 
-// properties has its text for the client, if a packet can hold that.
+// properties returns the refusal's text as a Reason String, or nil if the text is not valid in MQTT.
 func (r *refusal) properties() packet.Properties {
 	text := strings.ToValidUTF8(r.text[:min(len(r.text), maxReasonText)], "")
 	if !packet.ValidText(text) {
@@ -72,7 +72,7 @@ func refuse(c cause, reason packet.Reason, format string, args ...any) *refusal 
 	return &refusal{c, reason, fmt.Sprintf(format, args...)}
 }
 
-// Why connections end.
+// These errors are reasons why a connection ends.
 var (
 	errGoodbye    = errors.New("the client has disconnected")
 	errStopping   = &refusal{"", packet.ShuttingDown, "this peer stops: connect to another"}
@@ -81,7 +81,7 @@ var (
 	errDeclared   = &refusal{causeDeclared, packet.Administrative, "this peer was cut off for a day, and another has published the client's will: connect again"}
 )
 
-// refusalOf says what an error of the codec or the node means for a client.
+// refusalOf converts an error of the packet decoder or the node into a refusal for the client.
 func refusalOf(err error) *refusal {
 	if r, ok := errors.AsType[*refusal](err); ok {
 		return r
@@ -107,12 +107,12 @@ func refusalOf(err error) *refusal {
 	return refuse(causeUnavailable, packet.Unspecified, "%v", err)
 }
 
-// isHangUp reports whether an error is only the end of a connection.
+// isHangUp reports whether err only means that the connection was closed.
 func isHangUp(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) || errors.Is(err, syscall.ECONNRESET)
 }
 
-// refusals are counted by cause.
+// refusals counts refusals by cause, and limits how often they are logged.
 type refusals struct {
 	mu      sync.Mutex
 	byCause map[cause]*tally
@@ -120,11 +120,11 @@ type refusals struct {
 
 type tally struct {
 	count    uint64
-	logged   uint64 // the count at the last line
+	logged   uint64 // the value of count when the last line was logged
 	loggedAt time.Time
 }
 
-// note counts one, and returns for how many a line is due now.
+// note counts one refusal. If a log line is due, it returns the number of refusals since the last line. Otherwise it returns 0.
 func (r *refusals) note(c cause) (due uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -146,7 +146,7 @@ func (r *refusals) note(c cause) (due uint64) {
 	return due
 }
 
-// refused counts a refusal, and logs it with pairs of keys and values.
+// refused counts a refusal, and logs it unless its cause was logged recently. pairs are alternating keys and values for the log line.
 func (s *Server) refused(r *refusal, pairs ...string) {
 	if r.cause == "" {
 		return

@@ -16,27 +16,29 @@ import (
 )
 
 const (
-	// partOverhead is more than a part counts in the table beside its text.
+	// partOverhead is an upper bound on the bytes that a part uses in the table in addition to its payload.
 	partOverhead = 1 << 10
-	// leaveToWriter is for how many ticks a displaced write is left to the peer that set it.
+	// leaveToWriter is how many ticks other peers wait before they restore a displaced write. The peer that made the write goes first.
 	leaveToWriter = 2
 )
 
-// retention is one retained write, of one message or of many parts. Its Daters run on the loop.
+// retention is the state of one retained write, which is a single message or a payload in parts. Its date method runs on the node's
+// loop.
 type retention struct {
 	gate    *gate
 	topic   string
-	size    int // of the payload
+	size    int // the payload size
 	writer  dating.Writer
-	reserve bool          // it is on the topic of a will
-	will    *wills.Record // nil unless it is one
+	reserve bool          // The topic is that of a will, so the write may use the table's reserve.
+	will    *wills.Record // nil unless the message is a will
 
-	// admits is nil unless a bridge has brought it. It says why the write does not replace a value, which may be nil.
+	// admits is nil unless the message arrived over a bridge. It returns an error if the write must not replace the topic's current
+	// value. old is nil if the topic has no value.
 	admits func(old *values.Value) error
 
-	parts    int    // that it needs
-	oldParts int    // that the topic had
-	version  uint64 // 0 until its first message is accepted
+	parts    int    // the number of parts of the new payload
+	oldParts int    // the number of parts of the previous payload
+	version  uint64 // 0 until the write's first message is accepted
 }
 
 // date gives each message of the write the same version, so that all its parts win or lose together.
@@ -66,7 +68,8 @@ func (r *retention) begin(now time.Time, head *wire.Head) error {
 			return err
 		}
 	}
-	abandoned := r.will != nil && r.will.Peer != s.node.ID() // the board decided on it in an earlier turn
+	// The will is another peer's. The board chose it in an earlier turn of the loop, so check again that it still applies.
+	abandoned := r.will != nil && r.will.Peer != s.node.ID()
 	if r.writer.Stale(old) || abandoned && !r.will.Covers(old) {
 		return errTakenOver
 	}
@@ -86,7 +89,8 @@ func (r *retention) begin(now time.Time, head *wire.Head) error {
 	return nil
 }
 
-// checkRoom asks for the whole payload at once, so that one without room leaves its predecessor whole.
+// checkRoom checks that the table has room for all parts of the payload. Checking before the first part ensures that a payload which
+// does not fit leaves the previous payload intact.
 func (r *retention) checkRoom(now time.Time, first *wire.Head, partTopics []string) error {
 	s := r.gate
 	growth := r.size + r.parts*partOverhead
@@ -104,7 +108,7 @@ func (r *retention) checkRoom(now time.Time, first *wire.Head, partTopics []stri
 	return err
 }
 
-// addHeader adds one of the server's own, unless the client's have left no room for it.
+// addHeader adds one of the server's own headers to a post, unless the client's headers have left no room for it.
 func addHeader(post *node.Post, key, value string) {
 	head := wire.Head{Topic: post.Topic, Headers: append(slices.Clip(post.Headers), node.Header{Key: key, Value: value})}
 	if _, err := head.Check(); err == nil {
@@ -112,7 +116,8 @@ func addHeader(post *node.Post, key, value string) {
 	}
 }
 
-// publish sends a message of any size. If the table has no room, it goes out unretained, and comes with a refusal for that.
+// publish publishes a message of any size. If the table has no room for a retained message, publish sends it unretained, and returns
+// both the receipt and a refusal.
 func (s *gate) publish(ctx context.Context, w write, r retention) (sent, error) {
 	if !w.Keep {
 		return s.send(ctx, w, nil)
@@ -144,15 +149,16 @@ func (s *gate) retain(ctx context.Context, w write, r retention) (sent, error) {
 	for _, topic := range partTopics(w.Topic, r.parts, r.oldParts) {
 		deletion := partOf(&w, topic, nil)
 		deletion.TTL = 0
-		_, _ = s.post(ctx, deletion) // what stays is for the sweeper
+		_, _ = s.post(ctx, deletion) // After an error, the sweeper deletes the part.
 	}
 	return receipt, nil
 }
 
-// restorer sets the writes again that have lost to an earlier one of their client.
+// restorer repairs displaced writes. A retained write is displaced when an earlier write of the same client has overwritten it. The
+// restorer then publishes the later write again.
 type restorer struct {
 	gate   *gate
-	waited map[values.Stamp]int // ticks, by displaced write
+	waited map[values.Stamp]int // how many ticks each displaced write has waited
 }
 
 func (r *restorer) restore(ctx context.Context) {
@@ -166,7 +172,7 @@ func (r *restorer) restore(ctx context.Context) {
 				s.table.Dismiss(topic)
 			case !v.Own && r.waited[v.Stamp] < leaveToWriter:
 				waited[v.Stamp] = r.waited[v.Stamp] + 1
-			case !v.Hidden: // a part goes with its head
+			case !v.Hidden: // Parts are hidden, and are restored together with their head message.
 				list, version := dating.Restoration(s.table, v, partTopics(topic, 0, parts.ManifestIn(v.Headers).Count))
 				for _, v := range list {
 					writes = append(writes, s.restoring(now, v, version))
@@ -176,11 +182,11 @@ func (r *restorer) restore(ctx context.Context) {
 	})
 	r.waited = waited
 	for _, w := range writes {
-		_, _ = s.post(ctx, w) // after an error it stays displaced
+		_, _ = s.post(ctx, w) // After an error, the write is still displaced, and the next tick tries again.
 	}
 }
 
-// restoring is the write that sets a displaced one again.
+// restoring returns the write that publishes a displaced value again, with the given version.
 func (s *gate) restoring(now time.Time, v *values.Value, version uint64) write {
 	post := node.Post{Topic: v.Topic, Headers: slices.Clone(v.Headers), Text: v.Text, Keep: true, Transient: v.Transient, Hidden: v.Hidden}
 	if v.TTL > 0 && !v.Deleted() {

@@ -13,14 +13,15 @@ import (
 )
 
 const (
-	// runsFile lists the peer IDs that have served MQTT from a data folder. A peer publishes the wills that those have left.
-	// Copies of a folder share only runs that have ended, which would not be so with an ID for the folder.
+	// runsFile lists the peer IDs of the runs that have served MQTT from a data folder. A peer publishes the wills that these runs
+	// have left. One ID for the whole folder would not work, because a copy of the folder would have the same ID. With an ID for each
+	// run, copies share only runs that have ended.
 	runsFile = "mqtt-runs"
-	// maxRuns bounds them. The wills of an earlier one are shown, as those of any dead peer.
+	// maxRuns limits the runs in runsFile. The wills of an older run are only shown, like the wills of any dead peer.
 	maxRuns = 100
 )
 
-// recordRun adds a run to the folder's, and returns the earlier ones, also with an error.
+// recordRun adds this run to the folder's runsFile. It returns the earlier runs, even if writing the file fails.
 func recordRun(folder string, self wire.ID) (earlier []wire.ID, err error) {
 	if folder == "" {
 		return nil, nil

@@ -16,15 +16,15 @@ import (
 )
 
 const (
-	// A session of up to fewFilters is written at each change. A larger one gathers its changes for gatherFor, since a hub
-	// subscribes to its devices one by one.
+	// A session with up to fewFilters filters is saved after each change. A larger session collects its changes for gatherFor, because
+	// a hub may subscribe to its devices one by one.
 	fewFilters = 16
 	gatherFor  = 200 * time.Millisecond
-	// filterOverhead is more than a filter takes in a record beside its text.
+	// filterOverhead is an upper bound on the bytes that a filter uses in a session record in addition to its text.
 	filterOverhead = 128
 )
 
-// record is the session as it is now. The caller has its lock.
+// record returns the current state of the session as a record. The caller must hold s.lock.
 func (s *session) record() *sessions.Record {
 	c := s.client
 	o := &c.outbound
@@ -73,7 +73,7 @@ func (s *session) savedView() (text []byte, had *sessions.Watermarks) {
 		shown = c.view.viewer.Save()
 	})
 	if len(shown) > 0 {
-		text, _ = json.Marshal(shown) // it has only strings and numbers
+		text, _ = json.Marshal(shown) // Numbers and strings always marshal.
 	}
 	return text, had
 }
@@ -86,7 +86,7 @@ func (o *outbound) savedFilters() (list []sessions.Filter) {
 	return list
 }
 
-// hasRoom reports whether the record takes more filters. The caller has the session's lock.
+// hasRoom reports whether the added filters fit in the session record. The caller must hold s.lock.
 func (s *session) hasRoom(added []packet.Filter) bool {
 	for _, f := range added {
 		s.room -= filterOverhead + len(f.Text)
@@ -99,13 +99,13 @@ func (s *session) hasRoom(added []packet.Filter) bool {
 		r.Filters = append(r.Filters, sessions.Filter{Text: f.Text, Options: byte(f.Options)})
 	}
 	for i := range r.Filters {
-		r.Filters[i].Grant = sessions.Grant{} // a record can do without
+		r.Filters[i].Grant = sessions.Grant{} // A record that is too large can omit the grants.
 	}
 	s.room = sessions.FilterRoom - len(r.Encode())
 	return s.room >= 0
 }
 
-// saveFilters follows a change of them. The caller has the session's lock.
+// saveFilters saves a persistent session after its filters have changed. The caller must hold s.lock.
 func (s *session) saveFilters() {
 	c := s.client
 	switch {
@@ -116,7 +116,7 @@ func (s *session) saveFilters() {
 		s.saveDue = true
 		c.server.wg.Go(func() {
 			if !sleep(c.ctx, gatherFor) || acquire(c.ctx, s.lock) != nil {
-				return // the closing record has them
+				return // The connection has ended, and close saves the filters.
 			}
 			defer func() { <-s.lock }()
 			s.saveDue = false
@@ -127,8 +127,9 @@ func (s *session) saveFilters() {
 	}
 }
 
-// save writes the record of a persistent session, and then deletes those that it replaces. It returns the record's size.
-// After an error the client stays, and the next tick tries again. The caller has the session's lock, or is CONNECT.
+// save writes the record of a persistent session, and then deletes the records that it replaces. It returns the size of the record.
+// After an error, the client stays connected and the next tick tries again. The caller must hold s.lock, except while it handles
+// CONNECT.
 func (s *session) save(ctx context.Context, headers []node.Header) (size int) {
 	c := s.client
 	s.unsaved.Store(false)
@@ -139,7 +140,7 @@ func (s *session) save(ctx context.Context, headers []node.Header) (size int) {
 	r := s.record()
 	w := c.server.recordOf(s.topic(), r.Encode())
 	w.Headers = append(slices.Clip(headers), node.Header{Key: headerClock, Value: strconv.FormatUint(r.Written, 10)})
-	w.TTL = wire.MaxTTL // only with a time to live does a stalled link count toward its age
+	w.TTL = wire.MaxTTL // Time spent on a stalled link counts toward a message's age only if the message has a TTL.
 	if r.Closed {
 		w.TTL = time.Duration(r.Expiry) * time.Second
 	}
@@ -166,9 +167,9 @@ func (s *session) deleteAbsorbed(ctx context.Context) {
 	s.absorbed = nil
 }
 
-// close writes the last record of the connection, with which the expiry begins.
+// close writes the connection's last session record. The Session Expiry Interval starts with that record.
 func (s *session) close() {
-	s.lock <- struct{}{} // its holder ends with the connection's context
+	s.lock <- struct{}{} // This cannot block for long, because the lock's holder stops when the connection's context ends.
 	defer func() { <-s.lock }()
 	s.closed = true
 	if !s.persistent {

@@ -20,17 +20,19 @@ import (
 )
 
 const (
-	// maxClients bounds the connected clients, and with maxDelayedWills leaves some of the node's tokens to others. A further client
-	// is refused as busy.
+	// maxClients limits the connected clients. Together with maxDelayedWills, it leaves some of the node's presence tokens for other
+	// uses. A further client is refused as busy.
 	maxClients = 1500
-	// payloadShare of the log is the largest payload, and maxPayload the most that this can be. A larger one is refused.
+	// payloadShare divides the size limit of the log to give the largest payload, which is at most maxPayload. A larger payload is
+	// refused.
 	payloadShare = 16
 	maxPayload   = 64 << 20
-	// packetRoom is what a packet may have beside the largest payload: the most that the bus takes as topic and headers, twice.
+	// packetRoom is how many bytes a packet may have in addition to the largest payload. It is twice the bus's limit for topic and
+	// headers.
 	packetRoom = 8 << 10
-	// tick is how often the server looks at files, sessions, losses and wills.
+	// tick is how often the server checks files, sessions, losses and wills.
 	tick = time.Second
-	// sweepEvery is how often it looks for sessions and parts that a dead peer has left behind.
+	// sweepEvery is how often the server looks for sessions and payload parts that a dead peer has left behind.
 	sweepEvery = time.Hour
 )
 
@@ -49,40 +51,40 @@ type Server struct {
 
 	ctx     context.Context
 	stop    context.CancelCauseFunc
-	release context.CancelFunc // of the server's own token
+	release context.CancelFunc // releases the server's own presence token
 	wg      sync.WaitGroup
 	ready   chan struct{} // closed once the clients of other peers are known
 	hashing chan struct{} // holds a value for each password that is being checked
 
 	counts      counts
 	refusals    refusals
-	crossings   crossings // of the clients that are bridges
+	crossings   crossings // counts the messages of clients that are bridges of other sites
 	filterBytes atomic.Int64
-	members     atomic.Int64 // of groups, for shared subscriptions
+	members     atomic.Int64 // the number of group members for shared subscriptions
 	circle      atomic.Pointer[circleWarning]
-	loaded      atomic.Bool // a client has waited for the values
-	mirrorsDue  atomic.Bool // a server of release 0.4.0 has come into sight
+	loaded      atomic.Bool // awaitValues has completed once.
+	mirrorsDue  atomic.Bool // A server of release 0.4.0 has appeared, and needs copies of the sessions.
 
 	bridgeLoss, bridgeRefusal recentWarning
 
-	// The node's loop takes mu for the status, so its holder must not call the node.
+	// The node's loop locks mu to build the status, so code that holds mu must not call the node.
 	mu            sync.Mutex
-	clients       map[string]*client // by the name of their token; those too whose will is delayed
+	clients       map[string]*client // by token name; includes disconnected clients whose will is delayed
 	delayedWills  int
 	clientsByHash map[string]*client
-	willSlots     map[string]*client // by the topic of their record
+	willSlots     map[string]*client // by the topic of the will's record
 	freeSlots     []string
 	roster        roster.Roster
-	rosterLoaded  bool             // the roster has the clients of other peers
+	rosterLoaded  bool             // The roster includes the clients of other peers.
 	older         map[wire.ID]bool // servers of release 0.4.0
 	clock         dating.Clock
 	wall          func() time.Time
 }
 
-// tracer is what package telemetry has for deliveries.
+// tracer records a span for each delivery to a client. Package telemetry implements it.
 type tracer interface{ Delivered(*attempt.Delivery) }
 
-// publishers is what it has for the clients of messages.
+// publishers records which MQTT client published a message, for that message's span. Package telemetry implements it.
 type publishers interface{ Accepted(attempt.Publication) }
 
 // Start opens the listeners, and serves clients until Close. A node can have one server.
@@ -99,13 +101,13 @@ func start(n *node.Node, cfg Config, addresses []address) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := n.Status(context.Background()); err != nil { // the node is closed
+	if _, err := n.Status(context.Background()); err != nil { // This fails if the node is closed.
 		return nil, err
 	}
 	s := &Server{
 		gate: openGate(n, cfg.Telemetry), cfg: cfg, log: cmp.Or(cfg.Log, slog.New(slog.DiscardHandler)), files: files,
 		ready:   make(chan struct{}),
-		hashing: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)), // wrong passwords leave the node half of the machine
+		hashing: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)), // Password checks use at most half of the CPUs.
 		clients: map[string]*client{}, clientsByHash: map[string]*client{}, willSlots: map[string]*client{},
 		roster: roster.Roster{}, older: map[wire.ID]bool{}, wall: time.Now,
 	}
@@ -140,7 +142,7 @@ func start(n *node.Node, cfg Config, addresses []address) (*Server, error) {
 	return s, nil
 }
 
-// every calls do again and again, until the server stops.
+// every starts a goroutine that calls do once per period, until the server stops.
 func (s *Server) every(period time.Duration, do func()) {
 	s.wg.Go(func() {
 		for sleep(s.ctx, period) {
@@ -149,7 +151,7 @@ func (s *Server) every(period time.Duration, do func()) {
 	})
 }
 
-// sleep reports whether the time has passed before the context ended.
+// sleep waits for d. It returns false if ctx ends first.
 func sleep(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
@@ -161,7 +163,8 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// acquire takes a place in a channel that serves as a lock. Its holder may wait for long, so it can be given up.
+// acquire takes a slot in a channel that is used as a lock or semaphore. Unlike a mutex, it stops waiting when ctx ends. That matters
+// because the holder may block for a long time.
 func acquire(ctx context.Context, lock chan struct{}) error {
 	select {
 	case lock <- struct{}{}:
@@ -171,7 +174,7 @@ func acquire(ctx context.Context, lock chan struct{}) error {
 	}
 }
 
-// tryAcquire is acquire without the wait.
+// tryAcquire is like acquire, but returns false instead of waiting.
 func tryAcquire(lock chan struct{}) bool {
 	select {
 	case lock <- struct{}{}:
@@ -181,17 +184,17 @@ func tryAcquire(lock chan struct{}) bool {
 	}
 }
 
-// Addrs are those of the listeners, in the order of Config.Listen, such as tcp://127.0.0.1:1883.
+// Addrs returns the listeners' addresses, such as tcp://127.0.0.1:1883, in the order of Config.Listen.
 func (s *Server) Addrs() []string { return slices.Clone(s.urls) }
 
-// Close publishes the wills, saves the sessions and ends all connections. A will with a delay is left to the other peers and to the
-// next run. Close the node after it.
+// Close publishes the wills, saves the sessions and ends all connections. A will with a Will Delay is left to the other peers and to
+// this peer's next run. Call Close before you close the node.
 func (s *Server) Close() {
 	s.mu.Lock()
 	s.stop(errStopping)
 	s.mu.Unlock()
 	for _, l := range s.listeners {
-		_ = l.Close() // its HTTP server may have done so
+		_ = l.Close() // A WebSocket listener may already have been closed by its HTTP server.
 	}
 	s.wg.Wait()
 	ctx, cancel := context.WithTimeout(context.Background(), finishWithin)
@@ -201,7 +204,8 @@ func (s *Server) Close() {
 	s.release()
 }
 
-// enter has Close wait for a goroutine that the server did not start. It reports false if that is too late.
+// enter adds a goroutine that the server did not start to s.wg, so that Close waits for it. It returns false if the server is already
+// stopping.
 func (s *Server) enter() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

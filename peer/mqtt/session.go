@@ -11,32 +11,34 @@ import (
 	"hearsay/peer/node"
 )
 
-// A persistent session is a kept value: its filters, and the position before the oldest message that is not acknowledged. It has no
-// queue, since the log of every peer is that. This file opens and merges it, by the rules of package sessions.
+// A persistent session is stored as a hidden retained value, the session record. The record has the filters, and the log position
+// before the oldest unacknowledged message. It has no message queue, because every peer's log serves as the queue. This file opens and
+// merges sessions, by the rules of package sessions.
 
-// maxExpiry is the longest that a session outlasts its connection, in seconds: 90 days, less than a deletion is remembered.
+// maxExpiry is the largest Session Expiry Interval, in seconds. Its 90 days are less than the time for which the table remembers a
+// deletion.
 const maxExpiry = 90 * 24 * 60 * 60
 
-// session is a connection's part in that.
+// session is the state with which one connection loads, merges and saves its client's session.
 type session struct {
 	client *client
 
-	persistent bool          // CONNECT gave it an expiry
-	resumable  bool          // its feed has a position
-	siteSince  uint64        // of its record
-	expiry     atomic.Uint32 // seconds
-	savedAt    atomic.Int64  // how long after the start of the connection its record was written, or found up to date
-	unsaved    atomic.Bool   // more than the position has changed since
+	persistent bool          // CONNECT asked for a session that outlives the connection.
+	resumable  bool          // The client's feed tracks a position.
+	siteSince  uint64        // for a bridge: when its site became the owner of the session
+	expiry     atomic.Uint32 // the Session Expiry Interval, in seconds
+	savedAt    atomic.Int64  // when the record was last written or found current, as a duration since client.began
+	unsaved    atomic.Bool   // Something other than the position has changed since the last save.
 	unmerged   atomic.Bool   // another peer has changed one of the client's records
 
-	lock     chan struct{} // is held for a change of the filters, to write the record, and for what follows
+	lock     chan struct{} // held to change the filters and to write the record; guards the fields below
 	closed   bool
-	position string // in its record
+	position string // the feed position in the last saved record
 	floor    uint64
 	removed  []sessions.Removal
-	absorbed []storedSession // to be deleted once this connection's record is written
-	room     int             // bytes of filters that the record is known to take
-	saveDue  bool            // a timer is about to write it
+	absorbed []storedSession // the records to delete once this connection's record is written
+	room     int             // how many more bytes of filters are known to fit in the record
+	saveDue  bool            // A goroutine will save the session after gatherFor.
 }
 
 func (s *session) init(c *client) {
@@ -57,17 +59,18 @@ func (s *session) topic() string {
 	return sessions.Topics + s.client.hash + "/" + string(s.client.connection.Peer)
 }
 
-// now is the connection's clock, in microseconds. Only ages move it.
+// now returns the time on the connection's clock, in microseconds. That clock starts at the connection's number, and advances with
+// elapsed time. Changes of the wall clock do not affect it.
 func (c *client) now() uint64 {
 	return c.connection.Since + uint64(c.server.core.Now().Sub(c.opened).Microseconds())
 }
 
-// sentAt is when a message was published, by that clock.
+// sentAt returns when m was published, on the connection's clock.
 func (c *client) sentAt(m *node.Message) sessions.Second {
 	return sessions.Second((int64(c.connection.Since) - ageOf(m, c.opened).Microseconds()) / 1e6)
 }
 
-// ageOf is that of a message at a time of the node's clock.
+// ageOf returns the age of m at the given time of the node's clock.
 func ageOf(m *node.Message, at time.Time) time.Duration { return m.TTL - m.TimeLeft(at) }
 
 func (s *session) stored() (list []storedSession) {
@@ -80,7 +83,7 @@ func (s *session) stored() (list []storedSession) {
 	return list
 }
 
-// decode returns a record by the connection's clock, or nil.
+// decode decodes a session record, and converts its times to the connection's clock. It returns nil if the record is unreadable.
 func (s *session) decode(k storedSession) *sessions.Record {
 	c := s.client
 	r, err := sessions.Decode(k.text)
@@ -92,7 +95,7 @@ func (s *session) decode(k storedSession) *sessions.Record {
 	return r
 }
 
-// open resumes the client's session or begins one, and reports whether it has resumed.
+// open resumes the client's session, or starts a new one. present is the Session Present flag for CONNACK.
 func (s *session) open(l *packet.Login) (present bool, err error) {
 	c := s.client
 	var records []*sessions.Record
@@ -114,7 +117,7 @@ func (s *session) open(l *packet.Login) (present bool, err error) {
 	return r != nil, nil
 }
 
-// openFeed begins the feed, where a record says if there is one.
+// openFeed opens the client's feed. If r is not nil, it restores the subscriptions and the position from that session record.
 func (c *client) openFeed(r *sessions.Record) (err error) {
 	s := c.server
 	o := &c.outbound
@@ -147,7 +150,7 @@ func (c *client) openFeed(r *sessions.Record) (err error) {
 	return c.takeDue(r)
 }
 
-// openFeed begins a feed. With a damaged position it begins now, after a gap.
+// openFeed opens a feed of the node. If the position is invalid, the feed starts at the end of the log and reports a gap.
 func (s *Server) openFeed(options node.FeedOptions) (*node.Feed, error) {
 	if feed, err := s.node.Feed(options); err == nil {
 		return feed, nil
@@ -157,7 +160,8 @@ func (s *Server) openFeed(options node.FeedOptions) (*node.Feed, error) {
 	return s.node.Feed(options)
 }
 
-// takeFilters makes a record's filters the client's, and returns the difference.
+// takeFilters replaces the client's subscriptions with the ones in a session record. It returns the filters that were added and
+// removed.
 func (c *client) takeFilters(r *sessions.Record) (added, removed []wire.Filter) {
 	c.session.floor = r.Floor
 	c.session.removed = r.Removed
@@ -193,7 +197,8 @@ func (c *client) takeFilters(r *sessions.Record) (added, removed []wire.Filter) 
 	return added, removed
 }
 
-// takeDue has the client get what a record says it is due beside its feed.
+// takeDue arranges the deliveries that a session record requires in addition to the main feed: backlogs, and retained messages that
+// must be sent again.
 func (c *client) takeDue(r *sessions.Record) error {
 	if r.Gap {
 		c.server.counts.missed.Add(1)
@@ -205,13 +210,13 @@ func (c *client) takeDue(r *sessions.Record) error {
 	return c.resendRetained()
 }
 
-// merge takes the records that have come since CONNECT. The caller has the session's lock.
+// merge merges the client's session records that have arrived from other peers since CONNECT. The caller must hold s.lock.
 func (s *session) merge() error {
 	c := s.client
 	var others []*sessions.Record
 	stored := s.stored()
 	isOwn := func(k storedSession) bool { return k.topic == s.topic() }
-	if !slices.ContainsFunc(stored, isOwn) { // it was deleted under a client that is still here
+	if !slices.ContainsFunc(stored, isOwn) { // The record was deleted although the client is still connected.
 		s.unsaved.Store(true)
 	}
 	var absorbed []storedSession

@@ -12,10 +12,12 @@ import (
 	"hearsay/peer/internal/format/access"
 )
 
-// A shared subscription is a filter of its session like any other, under its whole text, and matches nothing in the client's feed.
-// While the client is connected, it is a member of the consumer group that has this text as its name: see member.go.
+// A shared subscription is stored in the session like any other, under its whole filter $share/NAME/FILTER. It matches nothing in the
+// client's own feed. Instead, the connected client is a member of the consumer group that has the whole filter as its name. See
+// member.go.
 
-// maxLateSubacks bounds a client's SUBACKs that wait for their groups. At the limit the server stops reading from it.
+// maxLateSubacks limits a client's SUBACKs that wait for consumer groups to be joined. At the limit, the server stops reading from the
+// client.
 const maxLateSubacks = 64
 
 // shares holds a client's memberships in consumer groups, one for each shared subscription.
@@ -39,7 +41,7 @@ func (sh *shares) init(c *client) {
 
 func (s *subscription) isShared() bool { return strings.HasPrefix(s.String(), sessions.SharePrefix) }
 
-// topicsOf returns the filter within a subscription's text: all of that, unless it is shared.
+// topicsOf parses the topic filter of a subscription. For a shared subscription, that is the part after $share/NAME/.
 func topicsOf(text string) (wire.Filter, *refusal) {
 	inner := text
 	if first, rest, _ := strings.Cut(text, "/"); first+"/" == sessions.SharePrefix {
@@ -56,7 +58,8 @@ func topicsOf(text string) (wire.Filter, *refusal) {
 	return filter, nil
 }
 
-// check says why the client cannot be a member for a subscription. A message that it may not read would be lost to all members.
+// check returns a refusal if s is a shared subscription and the ACL does not let the client read all of its topics. A message that the
+// group assigned to this client, but that the client may not read, would be lost to all members.
 func (sh *shares) check(s *subscription) *refusal {
 	rules := sh.client.rules.Load()
 	if rules == nil || !s.isShared() {
@@ -68,14 +71,15 @@ func (sh *shares) check(s *subscription) *refusal {
 	return refuse(causeForbidden, packet.NotAuthorized, "the client gets nothing of %.64q: one line of the ACL must let it read all topics of that filter, and none may deny any", s.String())
 }
 
-// update follows CONNACK, and each change of the filters or the ACL.
+// update calls updateLocked with outbound.mu held. It is called after CONNACK, and after the filters or the ACL have changed.
 func (sh *shares) update() {
 	sh.client.outbound.mu.Lock()
 	defer sh.client.outbound.mu.Unlock()
 	sh.updateLocked()
 }
 
-// updateLocked has the client be a member for each shared subscription that it may read, and for no other. The caller has the lock.
+// updateLocked starts a member for each shared subscription that the ACL allows, and stops all other members. The caller must hold
+// outbound.mu.
 func (sh *shares) updateLocked() {
 	c := sh.client
 	o := &c.outbound
@@ -102,7 +106,7 @@ func (sh *shares) updateLocked() {
 	}
 }
 
-// member returns that of a group, or nil. The caller has the lock.
+// member returns the client's member in a group, or nil. The caller must hold outbound.mu.
 func (sh *shares) member(group string) *member {
 	if i := slices.IndexFunc(sh.members, func(m *member) bool { return m.group == group }); i >= 0 {
 		return sh.members[i]
@@ -110,7 +114,8 @@ func (sh *shares) member(group string) *member {
 	return nil
 }
 
-// reserveSuback checks the shared subscriptions of a SUBSCRIBE, if it has any, and waits until its SUBACK may be a late one.
+// reserveSuback validates the shared subscriptions in a SUBSCRIBE. If there are any, it reserves a slot in lateSubacks, and blocks
+// until one is free.
 func (sh *shares) reserveSuback(p *packet.Packet) error {
 	if !slices.ContainsFunc(p.Filters, isSharedFilter) {
 		return nil
@@ -124,8 +129,8 @@ func (sh *shares) reserveSuback(p *packet.Packet) error {
 	return acquire(sh.client.ctx, sh.lateSubacks)
 }
 
-// answerOnceJoined sends SUBACK once the groups of its shared subscriptions get all that is published. That takes about a second, in
-// which the client's other packets are handled.
+// answerOnceJoined sends SUBACK once the groups of the shared subscriptions receive every new message. That takes about a second. It
+// waits on a new goroutine, so the client's other packets are handled in the meantime.
 func (sh *shares) answerOnceJoined(p, suback *packet.Packet) {
 	c := sh.client
 	members := sh.membersFor(p, suback)
@@ -144,7 +149,8 @@ func (sh *shares) answerOnceJoined(p, suback *packet.Packet) {
 	})
 }
 
-// membersFor begins the members that a SUBSCRIBE was granted, and returns them by the index of their filter.
+// membersFor starts the members for the shared subscriptions that were granted in a SUBSCRIBE. It returns them by the index of their
+// filter in the packet.
 func (sh *shares) membersFor(p, suback *packet.Packet) map[int]*member {
 	o := &sh.client.outbound
 	o.mu.Lock()
@@ -162,7 +168,8 @@ func (sh *shares) membersFor(p, suback *packet.Packet) map[int]*member {
 
 func isSharedFilter(f packet.Filter) bool { return strings.HasPrefix(f.Text, sessions.SharePrefix) }
 
-// awaitJoined has a client's message wait for its own shared subscriptions of that topic, since it need not wait for SUBACK.
+// awaitJoined waits until the client's shared subscriptions that match topic have joined their groups. A client may publish without
+// waiting for SUBACK, and its own subscription must not miss that message.
 func (sh *shares) awaitJoined(topic string) {
 	for _, m := range sh.allMembers() {
 		if m.topics.Match(topic) {
@@ -181,8 +188,9 @@ func (sh *shares) allMembers() []*member {
 	return slices.Clone(sh.members)
 }
 
-// reportAlive follows the acknowledgement of the client's oldest message. The jobs of its members may only wait behind that one, so it is
-// a sign for all. PINGREQ is none: a library sends it while the handler hangs.
+// reportAlive tells all of the client's groups that the client is working. It is called when the client acknowledges its oldest
+// message. That counts for every member, because their jobs may just be queued behind that message. PINGREQ does not count, because an
+// MQTT library sends it even while the handler hangs.
 func (sh *shares) reportAlive() {
 	if sh.client.sharedCount.Load() == 0 || time.Since(sh.reportedAliveAt) < tick {
 		return
@@ -195,7 +203,8 @@ func (sh *shares) reportAlive() {
 	}
 }
 
-// refuseMember ends a shared subscription whose group cannot be joined. Without a SUBACK to say so, it ends the connection.
+// refuseMember removes a shared subscription whose group cannot be joined. If no SUBACK is pending to report the failure, it ends the
+// connection instead.
 func (sh *shares) refuseMember(ctx context.Context, m *member, r *refusal) {
 	c := sh.client
 	if acquire(ctx, c.session.lock) != nil {

@@ -17,34 +17,36 @@ import (
 	"hearsay/peer/node"
 )
 
-// This file shows the wills that are due to the readers of this peer, native ones too. All of it runs on the node's loop.
+// This file shows due wills to the readers of this peer, including native readers, which do not use MQTT. To show a will means to
+// deliver it locally without publishing it, so that it can be retracted. The views run on the node's loop.
 
-// view amends the messages of one reader.
+// view adds shown wills and their retractions to the messages of one reader.
 type view struct {
 	server *Server
 	viewer *wills.Viewer
-	client *client // nil for a native reader
+	client *client // nil for a reader that does not use MQTT
 
-	present presentValues // of a client
+	present presentValues // used only for an MQTT client
 
-	since     time.Time // it gets no will that was due before,
-	getsState bool      // except for retained ones
+	since     time.Time // The reader receives no will that was due before this time.
+	getsState bool      // The reader receives retained wills even if they were due before since.
 }
 
-// nativeViews is the server as a gateway.Overlay.
+// nativeViews implements gateway.Overlay, which gives views to the readers that do not use MQTT.
 type nativeViews struct{ *Server }
 
 func (o nativeViews) Reader(options *readers.Options) readers.Amender {
-	if !options.Until.IsZero() && options.Until.Before(time.Now()) { // what is shown is the present
+	// A reader of the past gets no view, because shown wills describe the present.
+	if !options.Until.IsZero() && options.Until.Before(time.Now()) {
 		return nil
 	}
 	v := &view{server: o.Server, since: o.core.Now(), getsState: options.Current || options.From != nil}
 	var shown []wills.Shown
 	switch {
 	case options.From != nil:
-		fields, _ := position.Parse(options.From.String()) // it has just been made
+		fields, _ := position.Parse(options.From.String()) // A position that was just formatted always parses.
 		v.since = options.From.Made
-		if fields.Complete.Before(v.since) { // it stopped before the end, where wills are shown
+		if fields.Complete.Before(v.since) { // The reader stopped before the end of the log, and wills are shown only at the end.
 			v.since = fields.Complete
 		}
 		shown = o.records.board.RetractedSince(v.since)
@@ -63,7 +65,7 @@ func (o nativeViews) Values(filters []wire.Filter, list []node.Message) []node.M
 	}))
 }
 
-// cover puts retained wills in the place of their topics' values.
+// cover replaces values in list with the retained wills that this peer shows on their topics.
 func (s *Server) cover(list []node.Message, covering []*wills.Entry) []node.Message {
 	if len(covering) == 0 {
 		return list
@@ -105,13 +107,13 @@ func (v *view) amend(cursor *journal.Reader, queue []node.Message, first int) []
 	return queue
 }
 
-// withhold keeps a message from its client. It stays in the feed, to be confirmed in its turn.
+// withhold prevents a message from being sent to the client. The message stays in the feed, so that it is confirmed in order.
 func withhold(m *node.Message) {
 	m.Topic = ""
 	m.Headers = nil
 }
 
-// observe tells the viewer of a message, and reports whether that would only mislead.
+// observe reports a message to the viewer. It returns true if the message is outdated, and would mislead the reader.
 func (v *view) observe(m *node.Message) (stale bool) {
 	s := v.server
 	mark, marked := wills.MarkIn(m.Headers)
@@ -142,7 +144,7 @@ func (s *Server) isOutdatedWill(m *node.Message) bool {
 	return mark.Outdated(m.Origin.ID(), s.roster)
 }
 
-// isValue reports whether a kept message is still its topic's last word.
+// isValue reports whether the retained message m is still the current value of its topic.
 func (s *Server) isValue(m *node.Message) bool {
 	v := s.table.Get(m.Topic)
 	return v != nil && v.Origin == m.Origin && v.Seq == m.Seq
@@ -153,7 +155,7 @@ func (v *view) appendNotice(queue []node.Message, n wills.Notice) []node.Message
 	switch {
 	case n.Again != nil:
 		var e wills.Entry
-		e.Stamp.Origin, e.Stamp.Seq, _ = wire.ParseMessageID(n.Again.ID) // it was a message's
+		e.Stamp.Origin, e.Stamp.Seq, _ = wire.ParseMessageID(n.Again.ID) // The ID came from a message, so it is valid.
 		return append(queue, shown(&e, &wills.Message{Topic: n.Topic, Text: n.Again.Text}, shownAsWill, cmp.Or(n.At, s.core.Now())))
 	case n.Entry == nil && n.At.IsZero():
 		return append(queue, s.presentValue(n.Topic, shownAsValue))
@@ -173,13 +175,14 @@ func (v *view) appendNotice(queue []node.Message, n wills.Notice) []node.Message
 	return append(queue, m)
 }
 
-// presentValue is what a reader of a topic should end on. Without a value, that is a deletion.
+// presentValue returns the current retained message of a topic, which may be a shown will. If the topic has none, it returns a
+// deletion.
 func (s *Server) presentValue(topic, as string) node.Message {
 	if e := s.records.board.Cover(topic); e != nil {
 		return shownWill(e)
 	}
 	m := node.Message{Name: s.node.Name(), Topic: topic, Kept: true, Current: true, Published: s.core.Now()}
-	filter, _ := wire.ParseFilter(topic) // a bad one matches nothing
+	filter, _ := wire.ParseFilter(topic) // An invalid filter matches nothing.
 	if list := s.core.Log.ValuesOfMany([]wire.Filter{filter}); len(list) > 0 {
 		m = list[0]
 	}
@@ -191,12 +194,13 @@ func (s *Server) presentValue(topic, as string) node.Message {
 const (
 	shownAsWill       = "will"
 	shownAsRetraction = "retraction"
-	shownAsValue      = "value" // that a session may have had before
+	shownAsValue      = "value" // a current value that the session may have received before
 )
 
 func shownWill(e *wills.Entry) node.Message { return shown(e, &e.Will, shownAsWill, e.DueAt) }
 
-// shown has the ID of its record, moves no position, and has no version: any real value may follow it.
+// shown builds a message that this peer shows to its own readers. The message has the ID of the will's record, and does not advance a
+// reader's position. It has no version, so any real value can replace it.
 func shown(e *wills.Entry, m *wills.Message, as string, at time.Time) node.Message {
 	headers := append(slices.Clip(m.Headers), node.Header{Key: headerShown, Value: as})
 	if m.Transient && !m.Keep {
@@ -208,7 +212,7 @@ func shown(e *wills.Entry, m *wills.Message, as string, at time.Time) node.Messa
 	}
 }
 
-// openView has the client's feed show wills. The record may be nil.
+// openView attaches a view to the client's feed, so that the client is shown wills. r is the resumed session record, or nil.
 func (c *client) openView(r *sessions.Record) {
 	s := c.server
 	c.view = &view{server: s, client: c, viewer: s.records.board.Viewer(nil)}
@@ -221,11 +225,12 @@ func (c *client) openView(r *sessions.Record) {
 }
 
 func shownIn(text []byte) (list []wills.Shown) {
-	_ = json.Unmarshal(text, &list) // most records have none
+	_ = json.Unmarshal(text, &list) // Most records have an empty text, which gives an empty list.
 	return list
 }
 
-// recallShown takes what the records that were merged into one have shown.
+// recallShown tells the client's view which values the client has, and which wills other peers have shown it, according to the merged
+// session record r.
 func (c *client) recallShown(r *sessions.Record) {
 	c.view.present.resume(r.Values)
 	for _, text := range r.ShownElsewhere {
@@ -234,8 +239,8 @@ func (c *client) recallShown(r *sessions.Record) {
 	c.server.core.FillAll()
 }
 
-// doubtfulValues lists the topics of retained wills whose value a session that resumes may lack: those that are in no log, or after
-// the death of its peer all.
+// doubtfulValues lists the topics of retained wills whose current value a resumed session may lack. Normally these are the values of
+// QoS 0, which are in no log. If the session's previous peer died, all is true and every such topic is listed.
 func (c *client) doubtfulValues(all bool) (list []wills.Shown) {
 	s := c.server
 	add := func(topic string) {

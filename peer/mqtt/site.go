@@ -12,17 +12,18 @@ import (
 )
 
 const (
-	// siteTopics begins the hidden values whose last levels are the names of this site.
+	// siteTopics is the topic prefix of the hidden values that name this site. The last level of each topic is one name.
 	siteTopics = ownLevel + "/site/"
-	// siteNameLen characters of 5 bits each tell thousands of sites apart. Each message carries them.
+	// siteNameLen is the length of a site name. At 5 bits per character, it is enough for thousands of sites. Names are short because
+	// every bridged message carries them.
 	siteNameLen = 8
 )
 
-// siteNames follows the names of this site in the table of values.
+// siteNames caches the names of this site from the table of values.
 type siteNames struct {
 	sorted   atomic.Pointer[[]string] // nil until a bridge has needed them
-	naming   sync.Mutex               // keeps bridges that connect at once from making a name each
-	revision uint64                   // of the table, up to which it has looked; the loop's
+	naming   sync.Mutex               // prevents bridges that connect concurrently from each creating a name
+	revision uint64                   // the table revision up to which the names are current; only the node's loop accesses it
 }
 
 func (n *siteNames) all() []string {
@@ -32,7 +33,7 @@ func (n *siteNames) all() []string {
 	return nil
 }
 
-// readSiteNames takes what has changed in the table.
+// readSiteNames updates the cached names from the changes in the table.
 func (s *gate) readSiteNames() {
 	s.onLoop(func(time.Time) {
 		names := slices.Clone(s.site.all())
@@ -52,7 +53,7 @@ func (s *gate) readSiteNames() {
 	})
 }
 
-// followSiteNames learns those of another part of the mesh after a merge. It is called each tick.
+// followSiteNames refreshes the names if they are in use. A site gains names when two parts of a mesh merge. It is called each tick.
 func (s *gate) followSiteNames() {
 	if s.site.sorted.Load() != nil {
 		s.readSiteNames()
@@ -63,9 +64,9 @@ func isSiteName(name string) bool {
 	return len(name) == siteNameLen && !strings.ContainsAny(name, " ,")
 }
 
-// siteName returns the name under which messages leave this site. The first bridge makes one.
+// siteName returns the name that this site adds to outgoing messages. If the site has no name yet, siteName creates one.
 func (s *gate) siteName(ctx context.Context) (string, error) {
-	_, _ = s.node.Values(ctx, ownLevel) // it waits for the table. One that is incomplete costs only a second name
+	_, _ = s.node.Values(ctx, ownLevel) // Wait for the table to load. If it is incomplete, the only harm is that the site gets a second name.
 	s.site.naming.Lock()
 	defer s.site.naming.Unlock()
 	s.readSiteNames()

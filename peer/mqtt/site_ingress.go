@@ -19,14 +19,15 @@ import (
 	"hearsay/peer/node"
 )
 
-// errKnown is for a value that does not replace the one that is here.
+// errKnown means that a bridged value is not newer than the value that this site already has.
 var errKnown = errors.New("the value is known")
 
-// siteIngress has the messages of one connection enter this site: at a bridge, or at the server that is its far end.
+// siteIngress publishes at this site the messages that arrive over one bridge connection, and acknowledges them. Both a Bridge and the
+// server at its far end have one.
 type siteIngress struct {
 	gate   *gate
-	bridge string // whose idempotency keys they get
-	client string // for their spans
+	bridge string // identifies the bridge in the messages' idempotency keys
+	client string // the client ID for the messages' spans
 	out    *output
 	counts *crossings
 
@@ -34,25 +35,25 @@ type siteIngress struct {
 	refused func(topic string, r *refusal)
 	missed  func(bridging.Loss)
 
-	// Only a bridge sets these fields. A server needs none of them, because the bridge that it refuses makes the dead letter.
-	setAside     func(context.Context, *packet.Packet, *arrival, *acknowledgement) error // takes the place of refused
+	// Only a Bridge sets these fields. A server needs neither, because the bridge whose message it refuses writes the dead letter.
+	setAside     func(context.Context, *packet.Packet, *arrival, *acknowledgement) error // if set, called instead of refused
 	acknowledged func()
 
-	unsynced   chan *acknowledgement // at its limit, the connection is not read
-	unreported bridging.Loss         // that the next message will show
-	cloned     atomic.Bool           // A clone of this site has taken events, which untold does not say yet.
+	unsynced   chan *acknowledgement // PUBACKs that wait for copies; while it is full, the connection is not read
+	unreported bridging.Loss         // the loss that the next event will report in a header
+	cloned     atomic.Bool           // A clone of this site has received events, and unreported does not include that loss yet.
 	order      valueOrder
 }
 
-// arrival is what a PUBLISH has beside the message.
+// arrival is the bridge metadata of an incoming PUBLISH.
 type arrival struct {
-	trail   *crossing.Trail // nil if the message begins at a foreign broker
+	trail   *crossing.Trail // nil if the message originates at a foreign broker
 	parent  wire.Context
 	current bool
 	loss    bridging.Loss
 }
 
-// unpack takes a bridge's own properties out of a PUBLISH.
+// unpack removes the bridge's own user properties from a PUBLISH, and returns their contents.
 func unpack(p *packet.Packet) (a arrival) {
 	rest := p.Properties[:0]
 	for _, property := range p.Properties {
@@ -63,7 +64,7 @@ func unpack(p *packet.Packet) (a arrival) {
 				continue
 			}
 		case traceProperty:
-			a.parent, _ = wire.ParseContext(property.Text) // a bad one begins a new trace
+			a.parent, _ = wire.ParseContext(property.Text) // An invalid context starts a new trace.
 			continue
 		case currentProperty:
 			a.current = true
@@ -73,7 +74,7 @@ func unpack(p *packet.Packet) (a arrival) {
 			continue
 		case escapedProperty:
 			key, value, _ := strings.Cut(property.Text, "=")
-			property.Key, _ = url.QueryUnescape(key) // a bad one is empty
+			property.Key, _ = url.QueryUnescape(key) // An invalid escape gives an empty string.
 			property.Text, _ = url.QueryUnescape(value)
 		}
 		rest = append(rest, property)
@@ -82,7 +83,8 @@ func unpack(p *packet.Packet) (a arrival) {
 	return a
 }
 
-// take handles a PUBLISH under its topic here, unless that is denied. After an error no later message may be taken.
+// take publishes an incoming PUBLISH, whose topic is already mapped to this site, and queues its PUBACK. If denied is not nil, the
+// message is refused instead. After an error, the caller must not pass any later message.
 func (in *siteIngress) take(ctx context.Context, p *packet.Packet, denied *refusal) error {
 	if p.QoS == 2 {
 		return refuse(causeUnsupported, packet.ProtocolError, "a bridge has no QoS 2")
@@ -129,7 +131,7 @@ func (in *siteIngress) take(ctx context.Context, p *packet.Packet, denied *refus
 	}
 }
 
-// lastingRefusal is the refusal for an error that the message would meet again, or nil.
+// lastingRefusal returns a refusal if retrying the message would cause the same error. Otherwise it returns nil.
 func lastingRefusal(err error) *refusal {
 	if errors.Is(err, node.ErrBadPost) || errors.Is(err, node.ErrTooLong) {
 		return refuse(causeTooLarge, packet.Unacceptable, "%v", err)
@@ -142,7 +144,7 @@ func lastingRefusal(err error) *refusal {
 
 func (in *siteIngress) publish(ctx context.Context, p *packet.Packet, a *arrival) (receipt sent, err error) {
 	w := write{Post: in.postOf(p), client: in.client, parent: a.parent}
-	w.Async = true // its acknowledgement waits for the copies
+	w.Async = true // The goroutine that sends PUBACK waits for the copies.
 	if !w.parent.Valid() {
 		w.parent = parentIn(w.Headers)
 	}
@@ -156,7 +158,8 @@ func (in *siteIngress) publish(ctx context.Context, p *packet.Packet, a *arrival
 	if in.cloned.Swap(false) {
 		in.unreported.Gap = true
 	}
-	tells := in.unreported != (bridging.Loss{}) && !w.Keep && !w.Transient // a value would show it for ever
+	// Only an event reports a loss. A retained message would repeat the report forever.
+	tells := in.unreported != (bridging.Loss{}) && !w.Keep && !w.Transient
 	if tells {
 		addHeader(&w.Post, missedProperty, in.unreported.String())
 	}
@@ -167,7 +170,7 @@ func (in *siteIngress) publish(ctx context.Context, p *packet.Packet, a *arrival
 			return errKnown
 		case old == nil || a.trail == nil || a.trail.Replaces(old.Headers):
 			return nil
-		case old.Own && !a.current: // it may still lack copies
+		case old.Own && !a.current: // The stored value may still lack copies, so the PUBACK must wait for them.
 			known = node.Receipt{Origin: old.Origin, Seq: old.Seq, Transient: old.Transient, Repeated: true}
 		}
 		return errKnown
@@ -175,7 +178,7 @@ func (in *siteIngress) publish(ctx context.Context, p *packet.Packet, a *arrival
 	if w.Keep {
 		r = in.inOrder(r, w.Topic, a)
 	}
-	if a.current && w.Keep { // without room, it must not become an event at each connection
+	if a.current && w.Keep { // If the table is full, publish would send a compared value as an event, and would do so again on each connection.
 		receipt, err = in.gate.retain(ctx, w, r)
 	} else {
 		receipt, err = in.gate.publish(ctx, w, r)
@@ -198,7 +201,8 @@ func (in *siteIngress) publish(ctx context.Context, p *packet.Packet, a *arrival
 	return receipt, err
 }
 
-// start begins to acknowledge. The connection ends if messages get too few copies, so that they come again.
+// start starts the goroutine that sends PUBACKs. If messages get too few copies, it ends the connection, so that they are
+// retransmitted.
 func (in *siteIngress) start(ctx context.Context, wg *sync.WaitGroup, end func(error)) {
 	in.unsynced = make(chan *acknowledgement, bridging.MaxWindow)
 	wg.Go(func() {
@@ -214,7 +218,7 @@ func (in *siteIngress) start(ctx context.Context, wg *sync.WaitGroup, end func(e
 	})
 }
 
-// acknowledge answers a message and all that wait behind it, after one wait for their copies.
+// acknowledge sends the PUBACKs for first and for all messages queued behind it. It waits once for the copies of all of them.
 func (in *siteIngress) acknowledge(ctx context.Context, first *acknowledgement) error {
 	batch := []*acknowledgement{first}
 	for range len(in.unsynced) {
@@ -228,7 +232,8 @@ func (in *siteIngress) acknowledge(ctx context.Context, first *acknowledgement) 
 		}
 	}
 	err := in.gate.node.Await(ctx, all...)
-	if errors.Is(err, outbox.ErrEvicted) { // a known value would fail for ever, and the files of values have it
+	// Waiting for a known value that the log has evicted would fail forever. The files of the value table still have that value.
+	if errors.Is(err, outbox.ErrEvicted) {
 		err = in.gate.node.Await(ctx, fresh...)
 	}
 	if err != nil {
@@ -249,7 +254,7 @@ func (in *siteIngress) acknowledge(ctx context.Context, first *acknowledgement) 
 	return nil
 }
 
-// recentWarning is a trouble that the status warns of for a while.
+// recentWarning is a problem that the status reports for shownFor after it last occurred.
 type recentWarning struct {
 	mu     sync.Mutex
 	text   string
@@ -257,7 +262,7 @@ type recentWarning struct {
 	at     time.Time
 }
 
-// shownFor is that while: as long as the alerts last.
+// shownFor is how long the status shows a recentWarning. The alerts last equally long.
 const shownFor = 10 * time.Minute
 
 func (r *recentWarning) set(text, remedy string) {

@@ -10,20 +10,21 @@ import (
 	"hearsay/peer/node"
 )
 
-// listedClients bounds those in the status. The others are only counted.
+// listedClients limits the clients that the status lists. Further clients are only counted.
 const listedClients = 100
 
-// counts are the server's since its start. Those of messages are kept by each client, and added here when it leaves.
+// counts holds the server's counters since it started. Each client counts its own messages, and those counts are added here when the
+// client leaves.
 type counts struct {
 	accepted, missed, wills atomic.Uint64
 	in, out                 traffic
 
-	received, delivered uint64 // under Server.mu
+	received, delivered uint64 // guarded by Server.mu
 }
 
 type traffic struct{ packets, bytes atomic.Uint64 }
 
-// addStatus runs on the node's loop.
+// addStatus adds the server's counters, clients and warnings to the node's status. It runs on the node's loop.
 func (s *Server) addStatus(status *node.Status) {
 	if s.ctx.Err() != nil {
 		return
@@ -73,7 +74,7 @@ func (s *Server) countMessages(m *node.MQTTStatus) (online []*client) {
 	return online
 }
 
-// takeCounts moves a client's counts to the server, whose lock is held.
+// takeCounts moves a client's message counts to the server. The caller must hold s.mu.
 func (s *Server) takeCounts(c *client) {
 	s.counts.received += c.received.Swap(0)
 	s.counts.delivered += c.delivered.Swap(0)

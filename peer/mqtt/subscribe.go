@@ -14,21 +14,22 @@ import (
 )
 
 const (
-	// maxFilters bounds those of one client. A further one is refused.
+	// maxFilters limits the subscriptions of one client. A further subscription is refused.
 	maxFilters = packet.MaxFilters
-	// maxBarriers bounds a client's. Beyond it the oldest is dropped, and its filters may match older messages.
+	// maxBarriers limits the barriers of one client. Beyond the limit the oldest barrier is dropped, and its subscriptions may then
+	// match older messages.
 	maxBarriers = 64
-	// maxRetainedWaiting bounds the retained messages that wait for a client: all that a node can have. A client that asks for more
-	// without reading is disconnected.
+	// maxRetainedWaiting limits the retained messages that are queued for a client. It is enough for all values that a node can hold.
+	// A client that subscribes to more without reading is disconnected.
 	maxRetainedWaiting = 2 * journal.MaxValues
 )
 
-// retained is the values that matched some filters when the client subscribed to them.
+// retained is a batch of retained messages that are queued for a client, with the subscriptions that they are for.
 type retained struct {
 	filters *filters
 	values  []node.Message
 	each    bool // each filter gets its own copy (section 3.8.4)
-	live    bool // they are changes, and go without the retain flag
+	live    bool // The messages are updates, and are sent without the RETAIN flag.
 }
 
 func (c *client) onSubscribe(p *packet.Packet) error {
@@ -39,7 +40,7 @@ func (c *client) onSubscribe(p *packet.Packet) error {
 		return err
 	}
 	defer func() { <-c.session.lock }()
-	// Until the filters are known and SUBACK is on its way, no message may be taken for them.
+	// Pause delivery, so that no message is matched or sent until the new filters are stored and SUBACK is buffered.
 	c.outbound.pause(true)
 	defer c.outbound.pause(false)
 
@@ -98,7 +99,7 @@ func subscriptionOf(f packet.Filter, id uint32) (*subscription, *refusal) {
 	return &subscription{filter: filter, options: options, id: id}, nil
 }
 
-// checkRoom says why the client cannot have those of the filters that are new.
+// checkRoom returns a refusal if adding the new filters among asked would exceed a limit.
 func (c *client) checkRoom(asked []packet.Filter) *refusal {
 	have := &c.outbound.filters
 	added := slices.DeleteFunc(slices.Clone(asked), func(f packet.Filter) bool { return have.Get(f.Text) != nil })
@@ -117,7 +118,7 @@ func (c *client) checkRoom(asked []packet.Filter) *refusal {
 	return nil
 }
 
-// subscribe adds or changes subscriptions, and has their retained messages wait.
+// subscribe adds or updates subscriptions, and queues their retained messages.
 func (c *client) subscribe(wanted []*subscription) error {
 	c.server.awaitValues(c.ctx)
 	now := sessions.SecondOf(c.now())
@@ -145,7 +146,8 @@ func (c *client) subscribe(wanted []*subscription) error {
 	return o.addRetained(r)
 }
 
-// addToFeed is node.Feed.Add with the wills that this peer shows, and with its figures.
+// addToFeed adds subscriptions to the client's feed, like node.Feed.Add, and returns their retained messages. These include the wills
+// that this peer shows, and its $SYS values. If the feed is behind, ends has the current ends of the log, for a barrier.
 func (c *client) addToFeed(list []*subscription) (kept []node.Message, ends map[wire.Origin]uint64) {
 	s := c.server
 	var set filters
@@ -190,7 +192,7 @@ func (o *outbound) addBarrier(ends map[wire.Origin]uint64) *barrier {
 	return b
 }
 
-// dropBarriers drops so many of the oldest.
+// dropBarriers drops the oldest count barriers.
 func (o *outbound) dropBarriers(count int) {
 	for _, b := range o.barriers[:max(count, 0)] {
 		b.ends = nil
@@ -217,11 +219,11 @@ func (o *outbound) addRetained(r *retained) error {
 	return nil
 }
 
-// resendRetained has the retained messages of all filters wait again, for a client that may have missed some. The caller has the
-// session's lock.
+// resendRetained queues the retained messages of all subscriptions again, for a client that may have missed some. The caller must hold
+// the session's lock.
 func (c *client) resendRetained() error {
 	o := &c.outbound
-	o.pause(true) // or a later value could come first
+	o.pause(true) // Without the pause, a later value could be sent before these.
 	defer o.pause(false)
 	r := &retained{filters: new(filters)}
 	for _, s := range o.filters.All() {
@@ -244,7 +246,7 @@ func (c *client) onUnsubscribe(p *packet.Packet) error {
 	return nil
 }
 
-// unsubscribe removes subscriptions. The caller has the session's lock.
+// unsubscribe removes subscriptions, and returns the reason codes for UNSUBACK. The caller must hold the session's lock.
 func (c *client) unsubscribe(list []packet.Filter) []packet.Reason {
 	reasons := make([]packet.Reason, len(list))
 	var removed []wire.Filter

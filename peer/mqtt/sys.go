@@ -11,11 +11,12 @@ import (
 
 const (
 	sysTopics = "$SYS/broker/"
-	// sysEvery is how often subscribers get the figures that have changed. It is Mosquitto's default.
+	// sysEvery is how often subscribers receive the $SYS values that have changed. It is Mosquitto's default.
 	sysEvery = 10 * time.Second
 )
 
-// sysValues are this peer's figures under Mosquitto's names. They are no values of the mesh. It runs on the loop.
+// sysValues returns this peer's statistics under Mosquitto's $SYS topics. They are local, and are not stored in the mesh. It must run
+// on the node's loop.
 func (s *Server) sysValues(now time.Time) (list []node.Message) {
 	var status node.MQTTStatus
 	online := s.countMessages(&status)
@@ -51,13 +52,13 @@ func (s *Server) sysValues(now time.Time) (list []node.Message) {
 
 func isSys(s *subscription) bool { return strings.HasPrefix(s.String(), "$SYS/") }
 
-// sysSent is what one client has of the figures.
+// sysSent records which $SYS values one client has been sent.
 type sysSent struct {
 	texts map[string]string // by topic
-	fresh bool              // it got some since the last report began, which may be newer than that report's
+	fresh bool              // The client was sent values after the current report began, and they may be newer than the report's.
 }
 
-// note records the figures with which these retained messages begin.
+// note records the $SYS values in a batch of retained messages. They are always at the start of the batch.
 func (s *sysSent) note(r *retained) {
 	for i := 0; i < len(r.values) && strings.HasPrefix(r.values[i].Topic, sysTopics); i++ {
 		m := &r.values[i]
@@ -72,7 +73,7 @@ func (s *sysSent) note(r *retained) {
 	}
 }
 
-// reportSys sends each subscriber the figures that differ from those that it has.
+// reportSys sends each subscriber the $SYS values that have changed since it last received them.
 func (s *Server) reportSys() {
 	clients := s.allClients()
 	for _, c := range clients {
@@ -87,7 +88,8 @@ func (s *Server) reportSys() {
 	}
 }
 
-// addFigures leaves a client to the next report if it subscribes during this one, or is behind.
+// addFigures queues the $SYS values that have changed. It skips a client that is behind, or that subscribes during this report. The
+// next report covers that client.
 func (o *outbound) addFigures(figures []node.Message) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

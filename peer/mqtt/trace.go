@@ -8,12 +8,15 @@ import (
 	"hearsay/peer/node"
 )
 
-// tracedProperties returns the properties of a message with the span that published it as their traceparent. It reports false if the
-// list is right as it is. The elements of the list do not change, so it can still be sent to a client that takes no longer packet.
+// tracedProperties returns the properties of a message, with traceparent set to the span that published the message. changed is false
+// if list needs no change. The elements of list are not modified, so the caller can still send list if the longer packet is too large
+// for the client.
 //
-// The publisher's own traceparent remains if the bus records no span between the publisher and the subscriber. So programs trace each
-// other through peers that have no collector. One that names another trace remains too. An answer that is not sampled gets none: the
-// node makes up its parent if the request has no context, and otherwise the asker knows that context.
+// The publisher's own traceparent is kept if the bus records no span between the publisher and the subscriber. So programs can trace
+// each other through peers that have no collector. A traceparent that names another trace is kept too.
+//
+// A response that is not sampled gets no traceparent. If its request had no trace context, the node has invented the parent. Otherwise
+// the requester already knows the context.
 func tracedProperties(list packet.Properties, m *node.Message) (_ packet.Properties, changed bool) {
 	if !m.Context.Valid() || !m.Context.Sampled && isAnswer(m) {
 		return list, false

@@ -15,19 +15,21 @@ import (
 )
 
 const (
-	// saveEvery is how often a session's progress is written at most. After a crash its client gets the messages since then again.
+	// saveEvery is the minimum interval between two saves of a session's progress. After a peer crashes, the client receives the
+	// messages since the last save again.
 	saveEvery = 10 * time.Second
-	// saveRate is how many bytes of such records a server writes in a tick. Beyond it the sessions take turns.
+	// saveRate limits the bytes of progress records that a server writes per tick. Beyond the limit, the sessions take turns.
 	saveRate = 1 << 10
-	// passShare of the log's reach is how often a session without progress is written, if it has passed over other topics. A
-	// position that stood still would leave the log, and look like a loss once its peer has died.
+	// passShare sets how often an idle session is saved, if its feed has skipped messages of other topics. The interval is the time
+	// span that the log covers, divided by passShare. Otherwise the saved position would fall out of the log, and the client would be
+	// told of a loss after its peer dies.
 	passShare = 10
 )
 
-// saver keeps the records of connected clients up to date.
+// saver keeps the session and will records of connected clients up to date.
 type saver struct {
 	server *Server
-	debt   int // bytes beyond the rate
+	debt   int // the bytes written that saveRate has not paid off yet
 }
 
 func (v *saver) save() {
@@ -71,20 +73,22 @@ func (v *saver) passEvery() (period time.Duration) {
 	return period
 }
 
-// hasProgress does not ask whether the position has moved: records move it too, so sessions would wake each other for ever.
+// hasProgress reports whether the client has received messages since the last save. It does not compare positions. Session records
+// also advance the position, so each save would cause other sessions to be saved, forever.
 func (c *client) hasProgress() bool {
 	c.outbound.mu.Lock()
 	defer c.outbound.mu.Unlock()
 	return c.outbound.progress
 }
 
-// hasPassed reports whether the position is beyond that of the record. The caller has the session's lock.
+// hasPassed reports whether the feed's position has moved since the last save. The caller must hold s.lock.
 func (s *session) hasPassed() bool {
 	position, _ := s.client.feed.Position()
 	return !journal.SamePlace(position, s.position)
 }
 
-// refresh merges the session, and writes what has changed. It returns how many bytes that took.
+// refresh merges new records into the session, and saves the session if it has changed. If progress is true, a new position counts as
+// a change. It returns the number of bytes written.
 func (s *session) refresh(progress bool) int {
 	c := s.client
 	if !tryAcquire(s.lock) {
@@ -108,13 +112,14 @@ func (s *session) refresh(progress bool) int {
 	return 0
 }
 
-// sweeper deletes the values that nobody else will. It wants two sweeps to agree, since a peer may only be cut off.
+// sweeper deletes the session records and payload parts that dead peers have left behind. It deletes a value only after two sweeps
+// have found it abandoned, because its peer may only be partitioned.
 type sweeper struct {
 	server   *Server
 	suspects map[values.Stamp]time.Time // when a sweep first found the value abandoned
 }
 
-// abandoned is a value that is deleted if it stays so for its grace.
+// abandoned is a value that the sweeper deletes if it remains abandoned for the grace period.
 type abandoned struct {
 	topic string
 	stamp values.Stamp
@@ -124,7 +129,7 @@ type abandoned struct {
 func (w *sweeper) sweep() {
 	s := w.server
 	if _, err := s.node.Values(s.ctx, ownLevel); err != nil {
-		return // the node reports that it lacks values
+		return // The table is incomplete, which the node itself reports.
 	}
 	suspects := map[values.Stamp]time.Time{}
 	for _, a := range append(s.abandonedParts(), s.abandonedSessions()...) {
@@ -140,7 +145,7 @@ func (w *sweeper) sweep() {
 	w.suspects = suspects
 }
 
-// abandonedParts are those without a head.
+// abandonedParts returns the stored payload parts that belong to no head message.
 func (s *Server) abandonedParts() (list []abandoned) {
 	s.onLoop(func(time.Time) {
 		for _, v := range s.table.Since(0) {
@@ -156,7 +161,7 @@ func (s *Server) abandonedParts() (list []abandoned) {
 	return list
 }
 
-// abandonedSessions are those whose peer died before it could begin the expiry.
+// abandonedSessions returns the session records whose peer died before it could start their expiry.
 func (s *Server) abandonedSessions() (list []abandoned) {
 	const longest = maxExpiry * time.Second
 	for _, k := range slices.Concat(s.allSessions()...) {
@@ -168,7 +173,8 @@ func (s *Server) abandonedSessions() (list []abandoned) {
 			continue
 		}
 		a := abandoned{topic: k.topic, stamp: k.stamp}
-		if s.core.Log.Instant(s.core.Now())-k.written < longest { // otherwise restarts of all peers could keep it for ever
+		// A record older than maxExpiry gets no grace period. Otherwise repeated restarts of all peers could keep it forever.
+		if s.core.Log.Instant(s.core.Now())-k.written < longest {
 			a.grace = time.Duration(r.Expiry) * time.Second
 		}
 		list = append(list, a)

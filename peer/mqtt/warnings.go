@@ -12,11 +12,11 @@ import (
 const (
 	// warnEvery is how often a server looks for new warnings, such as a certificate that has just expired.
 	warnEvery = time.Minute
-	// warnBefore is how long before its end a certificate is warned of.
+	// warnBefore is how long before a certificate expires the server starts to warn.
 	warnBefore = 7 * 24 * time.Hour
 )
 
-// Warnings says what is probably wrong with files that Start accepts. There are none for files that Check refuses.
+// Warnings returns the probable mistakes in files that Start accepts. It returns nil if a file cannot be loaded, which Check reports.
 func (c *Config) Warnings() []node.Warning {
 	f, err := openFiles(c)
 	if err != nil {
@@ -55,7 +55,7 @@ func (f *files) accessWarnings() (list []node.Warning) {
 	return append(list, f.userWarnings()...)
 }
 
-// doubtWarnings names the first doubtful line of a file, and counts the others.
+// doubtWarnings returns a warning that names the first suspicious line of a file, and says how many such lines there are.
 func doubtWarnings(file string, doubts []access.Doubt) []node.Warning {
 	if len(doubts) == 0 {
 		return nil
@@ -91,7 +91,7 @@ func (f *files) userWarnings() []node.Warning {
 	return []node.Warning{w}
 }
 
-// logWarnings logs those that are new since the last call.
+// logWarnings logs the warnings about files that are new since the last call.
 func (s *Server) logWarnings() {
 	f := s.files
 	f.warning.Lock()

@@ -13,13 +13,13 @@ import (
 	"github.com/coder/websocket"
 )
 
-// maxRequest bounds the head of the request that opens a WebSocket. A larger one gets 431.
+// maxRequest limits the size of the headers of a WebSocket upgrade request. A larger request gets HTTP status 431.
 const maxRequest = 16 << 10
 
-// rawKey finds a request's connection in its context.
+// rawKey is the context key for the raw connection of an HTTP request.
 type rawKey struct{}
 
-// serveWebSockets serves a listener until the server stops. Any path will do, since clients differ in their default.
+// serveWebSockets serves a listener until the server stops. It accepts any path, because clients have different default paths.
 func (s *Server) serveWebSockets(l net.Listener, a address) {
 	web := &http.Server{
 		Handler:     http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.upgrade(w, r, a) }),
@@ -35,11 +35,11 @@ func (s *Server) serveWebSockets(l net.Listener, a address) {
 			}
 		},
 	}
-	_ = web.Serve(l) // it ends when Close closes the listener
+	_ = web.Serve(l) // Serve returns when Server.Close closes the listener.
 	_ = web.Close()
 }
 
-// handshakeErrors takes what the HTTP server logs, which is failed handshakes of TLS.
+// handshakeErrors receives the HTTP server's error log, which reports failed TLS handshakes.
 type handshakeErrors struct{ server *Server }
 
 func (h handshakeErrors) Write(line []byte) (int, error) {
@@ -48,7 +48,8 @@ func (h handshakeErrors) Write(line []byte) (int, error) {
 }
 
 func (s *Server) upgrade(w http.ResponseWriter, r *http.Request, a address) {
-	// Paho sends an Origin as a page does. No browser leaves out the User-Agent, and a foreign page has no password.
+	// The Paho library sends an Origin header, as a web page does. So a client that fails the check may still log in with a password
+	// if it sends no User-Agent. That is safe: every browser sends a User-Agent, and a foreign page has no password.
 	foreign := s.checkPage(r, a)
 	mayLogIn := r.UserAgent() == "" && s.cfg.Passwords != "" && callsItself(r)
 	if foreign != nil && !mayLogIn {
@@ -60,7 +61,7 @@ func (s *Server) upgrade(w http.ResponseWriter, r *http.Request, a address) {
 		http.Error(w, errStopping.text, http.StatusServiceUnavailable)
 		return
 	}
-	// The library's check of the origin knows neither the allowed hosts nor DNS rebinding.
+	// Skip the library's origin check, which knows nothing of AllowHosts or DNS rebinding. checkPage has done the check.
 	ws, err := websocket.Accept(w, r, &websocket.AcceptOptions{Subprotocols: []string{"mqtt", "mqttv3.1"}, InsecureSkipVerify: true})
 	if err != nil {
 		s.refused(refuse(causeMalformed, 0, "this address is for MQTT over WebSocket: %.200v", err), "addr", r.RemoteAddr)
@@ -68,13 +69,14 @@ func (s *Server) upgrade(w http.ResponseWriter, r *http.Request, a address) {
 		return
 	}
 	raw := r.Context().Value(rawKey{}).(net.Conn)
-	go func() { // so that the buffers of the HTTP server are freed
+	go func() { // Let the handler return, so that the HTTP server frees its buffers.
 		defer s.wg.Done()
 		s.serve(socket{websocket.NetConn(context.Background(), ws, websocket.MessageBinary), raw, a.transport, foreign != nil})
 	}()
 }
 
-// checkPage rejects the pages of other websites, and names that an attacker may have pointed at this machine, as the HTTP API does.
+// checkPage rejects requests from the pages of other websites. It also rejects host names that an attacker may have pointed at this
+// machine (DNS rebinding). The HTTP API does the same.
 func (s *Server) checkPage(r *http.Request, a address) *refusal {
 	const remedy = "if that name is yours, add it to the peer's --allow-host"
 	origin := r.Header.Get("Origin")
@@ -95,7 +97,7 @@ func (s *Server) checkPage(r *http.Request, a address) *refusal {
 	return nil
 }
 
-// callsItself reports whether a request has no Origin but the host that it calls.
+// callsItself reports whether a request has no Origin header, or an Origin with the same host name as its Host header.
 func callsItself(r *http.Request) bool {
 	origin := r.Header.Get("Origin")
 	page, err := url.Parse(origin)

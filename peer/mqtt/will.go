@@ -21,28 +21,29 @@ import (
 )
 
 const (
-	// maxWill bounds a will with its topic and properties, since every peer keeps it. A client with a larger one is refused. A
-	// larger birth is not recorded.
+	// maxWill limits the size of a will with its topic and properties, because every peer stores the will. A client with a larger will
+	// is refused. A larger birth message is published, but is not stored in the will's record.
 	maxWill = 4000
-	// maxDelayedWills bounds those that wait for their delay, since each holds a token. A further one is published at once.
+	// maxDelayedWills limits the wills that wait for their Will Delay, because each one holds a presence token. A further will is
+	// published immediately.
 	maxDelayedWills = 400
 )
 
-// will is a connection's.
+// will manages the Will Message of one connection, and the record that tells other peers about it.
 type will struct {
 	client *client
 
-	superseded context.Context // ends when the will is cancelled, or with another cause when that is due at once
+	superseded context.Context // ends with context.Canceled if the will is cancelled, or with another cause if it is due now
 	supersede  context.CancelCauseFunc
 
-	record  *wills.Record             // nil if there is none
-	unsaved atomic.Bool               // the table lacks the record as it is now
-	dueAt   atomic.Pointer[time.Time] // nil until its delay begins
+	record  *wills.Record             // nil if the client has no will
+	unsaved atomic.Bool               // The record in the table is out of date.
+	dueAt   atomic.Pointer[time.Time] // nil until the Will Delay starts
 
-	lock  chan struct{} // is held while the client or its will publishes, and for what follows
-	slot  string        // the topic of the record; empty while it has none
+	lock  chan struct{} // held while the client's message or will is published; guards the fields below
+	slot  string        // the topic of the will's record; empty until open assigns one
 	ended bool
-	last  [outbox.Lanes]node.Receipt // of the client's messages
+	last  [outbox.Lanes]node.Receipt // the client's last message in each lane
 }
 
 func (w *will) init(c *client) {
@@ -51,7 +52,8 @@ func (w *will) init(c *client) {
 	w.lock = make(chan struct{}, 1)
 }
 
-// accept checks the will of CONNECT, which may be nil. One that the client may not publish is dropped, as in Mosquitto.
+// accept validates the will from CONNECT, and keeps it. p is nil if there is no will. A will that the client may not publish is
+// dropped, as in Mosquitto.
 func (w *will) accept(p *packet.Packet) error {
 	if p == nil {
 		return nil
@@ -90,7 +92,7 @@ func recorded(p *node.Post) wills.Message {
 	return wills.Message{Topic: p.Topic, Headers: p.Headers, Text: bytes.Clone(p.Text), Keep: p.Keep, Transient: p.Transient, TTL: p.TTL}
 }
 
-// open gives the will a slot, and writes its record.
+// open assigns a topic for the will's record, and writes the record.
 func (w *will) open() {
 	c := w.client
 	s := c.server
@@ -111,7 +113,7 @@ func (w *will) open() {
 	w.save(urgently)
 }
 
-// save writes the record. The caller has the will's lock, or is CONNECT.
+// save writes the will's record. The caller must hold w.lock, except while it handles CONNECT.
 func (w *will) save(headers []node.Header) {
 	s := w.client.server
 	if err := w.write(s.ctx, *w.record, headers); err != nil && s.ctx.Err() == nil {
@@ -123,7 +125,7 @@ func (w *will) save(headers []node.Header) {
 func (w *will) write(ctx context.Context, r wills.Record, headers []node.Header) error {
 	s := w.client.server
 	r.Age = s.core.Now().Sub(w.client.opened)
-	text, _ := json.Marshal(r) // it has only strings and numbers
+	text, _ := json.Marshal(r) // Numbers and strings always marshal.
 	post := s.recordOf(w.slot, text)
 	post.Headers = headers
 	_, err := s.post(ctx, post)
@@ -146,7 +148,9 @@ func (w *will) refresh() {
 	}
 }
 
-// noteBirth records and marks a message on the will's topic, unless the table keeps it anyway. The caller has the will's lock.
+// noteBirth handles a birth message, which is a message of the client on its will's topic. It stores the message in the will's record,
+// and marks it with a header. That is unnecessary if both the message and the will are retained, because the table then has the
+// message. The caller must hold w.lock.
 func (w *will) noteBirth(post *node.Post) {
 	before := w.record.Birth
 	if post.Keep && w.record.Will.Keep || len(post.Text) > maxWill || post.Check() != nil {
@@ -159,7 +163,7 @@ func (w *will) noteBirth(post *node.Post) {
 	addHeader(post, wills.MarkHeader, wills.Mark{Kind: wills.Birth, Source: w.record.Source()}.String())
 }
 
-// delay ends with the session at the latest (section 3.1.3.2.2).
+// delay returns the Will Delay Interval, limited to the Session Expiry Interval (section 3.1.3.2.2).
 func (w *will) delay() time.Duration {
 	if w.record == nil {
 		return 0
@@ -167,7 +171,8 @@ func (w *will) delay() time.Duration {
 	return min(w.record.Delay, time.Duration(w.client.session.expiry.Load())*time.Second)
 }
 
-// awaitDelay gives the client time to return. Its token stays meanwhile, so that no other peer shows the will.
+// awaitDelay waits for the Will Delay, which gives the client time to reconnect. The client's presence token is held during the wait,
+// so that no other peer shows the will.
 func (w *will) awaitDelay() {
 	s := w.client.server
 	if w.delay() == 0 || !w.client.accepted.Load() || s.ctx.Err() != nil || !s.countDelayed(1) {
@@ -196,7 +201,8 @@ func (s *Server) countDelayed(change int) (ok bool) {
 	return ok
 }
 
-// publish publishes the client's will once, if it is due, and deletes its record. One that is not due at a stop keeps that.
+// publish publishes the will unless it was cancelled, and deletes its record. Later calls do nothing. If the server stops before the
+// Will Delay is over, publish keeps the record instead; see handOver.
 func (w *will) publish() {
 	c := w.client
 	if !c.accepted.Load() || w.record == nil {
@@ -216,14 +222,14 @@ func (w *will) publish() {
 			w.ended = true
 			return
 		}
-		s.onLoop(func(time.Time) {}) // so that the client's messages go out in an earlier turn
+		s.onLoop(func(time.Time) {}) // Wait for one turn of the loop, so that the client's messages are sent before the will.
 		s.sendWill(ctx, w.record, c.writer.Began, c.id, w.last)
 	}
 	w.close(ctx)
 }
 
-// handOver leaves the rest of a will's delay to the other peers and to the next run, as a crash does (section 3.1.2.5). It reports
-// false unless the server stops, some delay is left, and the record says so. The caller has the will's lock.
+// handOver leaves a delayed will to the other peers and to this peer's next run, as a crash would (section 3.1.2.5). It returns true
+// only if the server is stopping, some delay remains, and the record has been updated with that delay. The caller must hold w.lock.
 func (w *will) handOver(ctx context.Context) bool {
 	r := *w.record
 	r.Delay = w.delay()
@@ -234,23 +240,23 @@ func (w *will) handOver(ctx context.Context) bool {
 	return waits && w.write(ctx, r, nil) == nil
 }
 
-// close frees the slot. The caller has the will's lock.
+// close deletes the will's record, and frees its topic for another will. The caller must hold w.lock.
 func (w *will) close(ctx context.Context) {
 	s := w.client.server
 	w.ended = true
-	_, _ = s.post(ctx, s.recordOf(w.slot, nil)) // after an error, the slot's next will replaces it
+	_, _ = s.post(ctx, s.recordOf(w.slot, nil)) // After an error, the next will that uses this slot replaces the record.
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.willSlots, w.slot)
 	s.freeSlots = append(s.freeSlots, w.slot)
 }
 
-// sendWill publishes a will behind the last messages of its client. It reports false if that is worth another try.
+// sendWill publishes a will, ordered after the last messages of its client. It returns false if it failed and a retry may succeed.
 func (s *Server) sendWill(ctx context.Context, r *wills.Record, began time.Duration, client string, last [outbox.Lanes]node.Receipt) (done bool) {
 	m := &r.Will
 	w := write{client: client, parent: parentIn(m.Headers)}
 	w.Post = node.Post{Topic: m.Topic, Headers: m.Headers, Text: m.Text, Keep: m.Keep, Transient: m.Transient, TTL: m.TTL}
-	invalid := s.core.Sender.Prepare((*outbox.Post)(&w.Post)) // it decides the lane
+	invalid := s.core.Sender.Prepare((*outbox.Post)(&w.Post)) // Prepare decides which lane the will uses.
 	addHeader(&w.Post, wills.MarkHeader, r.WillMark().String())
 	if before := last[laneOf(!w.Transient)]; before.Seq > 0 {
 		addHeader(&w.Post, headerAfter, before.ID())
@@ -277,7 +283,8 @@ func laneOf(transient bool) outbox.Lane {
 	return outbox.Events
 }
 
-// tendWills does what the board asks for about the connections of other peers, and of this one's earlier runs.
+// tendWills publishes or deletes the wills that the board selects. These wills belong to connections of other peers, or of this peer's
+// earlier runs.
 func (s *Server) tendWills() {
 	var actions []wills.Action
 	s.onLoop(func(now time.Time) {
@@ -294,7 +301,8 @@ func (s *Server) tendWills() {
 	})
 	for i := range actions {
 		a := &actions[i]
-		client, _ := url.PathUnescape(strings.TrimPrefix(a.Name, sessions.Tokens)) // a hash stays unnamed
+		// If the token has a hash instead of the ID, the client stays unnamed.
+		client, _ := url.PathUnescape(strings.TrimPrefix(a.Name, sessions.Tokens))
 		switch {
 		case a.Publish && !s.sendWill(s.ctx, &a.Record, a.Began, client, [outbox.Lanes]node.Receipt{}):
 		case strings.HasPrefix(a.Key, wills.Topics):

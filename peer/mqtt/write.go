@@ -15,17 +15,17 @@ import (
 	"hearsay/peer/node"
 )
 
-// errChanged is for a write that was meant for a value which the topic no longer has.
+// errChanged means that a write was dropped because the value that it was meant to replace has changed.
 var errChanged = errors.New("the value has changed")
 
-// gate is the way into a node and out of it. A server has one, and so has a bridge.
+// gate publishes messages to a node, and reads the node's state. A Server and a Bridge each have one.
 type gate struct {
 	node       *node.Node
 	core       *gateway.Core
-	table      *values.Table // of the node's loop
-	tracer     tracer        // nil if there is none
-	publishers publishers    // likewise
-	maxPacket  int           // the largest packet that it takes
+	table      *values.Table // Only the node's loop may access the table.
+	tracer     tracer        // nil without telemetry
+	publishers publishers    // nil without telemetry
+	maxPacket  int           // the largest packet that this peer accepts
 	site       siteNames
 	partsLock  chan struct{} // holds a value while a payload is sent in parts
 
@@ -44,13 +44,13 @@ func openGate(n *node.Node, telemetry node.Telemetry) *gate {
 	return s
 }
 
-// write is a message on its way into the node.
+// write is a message to publish to the node, with its options.
 type write struct {
 	node.Post
 	parent wire.Context
-	client string       // its publisher's ID, for the span
-	alone  bool         // no other waits behind it, so it is not worth waking the node's loop
-	date   outbox.Dater // of a value
+	client string       // the publisher's client ID, for the span
+	alone  bool         // No other message waits behind this one, so try to publish it without waking the node's loop.
+	date   outbox.Dater // assigns the version of a retained message
 }
 
 // post publishes a message, and does not wait for copies.
@@ -65,12 +65,13 @@ func (s *gate) post(ctx context.Context, w write) (node.Receipt, error) {
 	return node.Receipt{Origin: r.Origin, Seq: r.Seq, Transient: r.Lane == outbox.Transient, Repeated: r.Repeated}, err
 }
 
-// onLoop runs a function in a turn of the node's loop, with all that was accepted in the log. After the node's end it does nothing.
+// onLoop runs do on the node's loop, after all accepted messages have entered the log. If the node has stopped, it does nothing.
 func (s *gate) onLoop(do func(now time.Time)) {
 	_ = s.core.Call(context.Background(), s.turn(do))
 }
 
-// onLoopInline is onLoop on the caller's goroutine if the loop is idle, so that a later PUBLISH does not overtake it.
+// onLoopInline is like onLoop, but runs do on the caller's goroutine if the loop is idle. That keeps a later PUBLISH from overtaking
+// it.
 func (s *gate) onLoopInline(do func(now time.Time)) {
 	if !s.core.Try(s.turn(do)) {
 		s.onLoop(do)
@@ -84,13 +85,13 @@ func (s *gate) turn(do func(now time.Time)) func(time.Time) {
 	}
 }
 
-// nextVersion beats the topic's value. It runs on the loop.
+// nextVersion returns a version that is higher than that of the topic's value. It must run on the node's loop.
 func (s *gate) nextVersion(now time.Time, topic string) uint64 {
-	version, _ := s.core.Log.NextVersion(now, &wire.Head{Topic: topic}, 0) // an empty text always has room
+	version, _ := s.core.Log.NextVersion(now, &wire.Head{Topic: topic}, 0) // An empty payload always fits, so there is no error.
 	return version
 }
 
-// following is a Dater for a write that replaces one value, and loses to any later one.
+// following returns a Dater for a write that replaces the value old, but loses to any later value.
 func (s *gate) following(old values.Stamp) outbox.Dater {
 	return func(_ time.Time, head *wire.Head) (uint64, error) {
 		v := s.table.Get(head.Topic)
@@ -105,16 +106,17 @@ func (s *gate) following(old values.Stamp) outbox.Dater {
 
 var urgently = []node.Header{{Key: values.UrgentHeader, Value: "1"}}
 
-// recordOf is the write of one of the server's own records. They are transient values, so they never enter the log.
+// recordOf returns the write for one of the server's own records. Records are transient values, so they never enter the log.
 func (s *gate) recordOf(topic string, text []byte) write {
 	post := node.Post{Topic: topic, Text: text, Headers: urgently, Keep: true, Transient: true}
 	return write{Post: post, date: func(now time.Time, head *wire.Head) (uint64, error) {
-		// One more, to beat another peer's deletion of the previous version.
+		// Add one, so that the record wins over another peer's deletion of the previous version.
 		return s.nextVersion(now, topic) + 1, s.table.CheckReserve(head, len(text))
 	}}
 }
 
-// deleteValue deletes a record or a part, unless it has changed. After an error it stays for the next try.
+// deleteValue deletes a record or a payload part, unless it has changed since the caller saw it. After an error, the value remains for
+// a later attempt.
 func (s *gate) deleteValue(ctx context.Context, topic string, seen values.Stamp) {
 	w := s.recordOf(topic, nil)
 	w.date = s.following(seen)
