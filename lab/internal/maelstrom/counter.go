@@ -88,7 +88,9 @@ func (c *Cluster) judgeCounter() {
 	if most := c.counter.most(); most > c.counter.sum {
 		want += fmt.Sprintf(", or up to %d with those that were not acknowledged", most)
 	}
-	for _, n := range c.nodes {
+	// The verdict quotes the earliest wrong read, so that one must give the example.
+	byRead := slices.SortedStableFunc(slices.Values(c.nodes), func(a, b *node) int { return a.reading.read.Ended.Compare(b.reading.read.Ended) })
+	for _, n := range byRead {
 		if n.Alive && n.reading.readID > c.finalAfter && !c.counter.allows(n.reading.value) {
 			why := fmt.Sprintf("reads %d in the end, but %s: %s", n.reading.value, want, c.whyMiscounted(n))
 			_ = c.wrongAt(n, anomalyWrongSum, why, n.reading.read, c.contextOfSum(n)...) // no person waits

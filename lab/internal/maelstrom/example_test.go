@@ -88,7 +88,7 @@ func TestALossSaysWhetherTheValueArrivedAfterTheFinalRead(t *testing.T) {
 	if inTime, late := r.Loss(1, 2).Late, r.Loss(1, 3).Late; inTime != 0 || late != 3*time.Second {
 		t.Errorf("n1 got it %v late, and n2 %v", inTime, late)
 	}
-	wantExample(t, []fleet.NodeExample{r.Loss(1, 3).Example}, anomalyLostValue, "c1@n0 broadcast 7000001, >c1@n2 final read lacks 7000001")
+	wantExample(t, []fleet.NodeExample{r.Loss(1, 3).Example}, anomalyLost, "c1@n0 broadcast 7000001, >c1@n2 final read lacks 7000001")
 }
 
 func TestANodeThatStopsAnsweringFailsAtItsFirstUnansweredRequest(t *testing.T) {

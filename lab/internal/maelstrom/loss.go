@@ -7,12 +7,6 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// The anomalies of broadcast.
-const (
-	anomalyLostValue     = "lost-value"
-	anomalyInventedValue = "invented-value"
-)
-
 // Loss is what the clients have seen of a broadcast value that a node lacks.
 type Loss struct {
 	// Example has the broadcast and the node's last read. The caller adds the text.
@@ -25,7 +19,7 @@ type Loss struct {
 func (c *Cluster) Loss(nth, number int) Loss {
 	v := c.values[nth-1]
 	n := c.nodes[number-1]
-	loss := Loss{Example: fleet.NodeExample{Anomaly: anomalyLostValue, Operations: []fleet.NodeOperation{v.broadcast}}}
+	loss := Loss{Example: fleet.NodeExample{Anomaly: anomalyLost, Operations: []fleet.NodeOperation{v.broadcast}}}
 	// Maelstrom counts a value as lost only if the very last read of any node lacks it.
 	_, loss.Example.BeyondMaelstrom = v.sightings.latency()
 	if read := n.lastRead; !read.Began.IsZero() {

@@ -198,6 +198,6 @@ func (c *Cluster) invent(n *node, text, why string) {
 	c.complain(n, p)
 	read := n.lastRead
 	read.Text = "read lists " + text
-	c.keepExample(fleet.NodeExample{Anomaly: anomalyInventedValue, Text: p.text, BeyondMaelstrom: true, Operations: []fleet.NodeOperation{read}})
+	c.keepExample(fleet.NodeExample{Anomaly: anomalyInvented, Text: p.text, BeyondMaelstrom: true, Operations: []fleet.NodeOperation{read}})
 	c.emit(n, fleet.Event{Kind: fleet.Strange, Reason: p.text})
 }

@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 )
 
 // failedRun runs a scenario that a class of nodes fails, and then the command that the run prints.
@@ -134,4 +135,14 @@ func TestAFailureIsDrawnOnATimelineForEachClient(t *testing.T) {
 	p.count(`.operation.culprit[aria-current="true"]`, 1)
 	p.hasNoWordsForPeers()
 	p.quiet()
+}
+
+func TestPicturesOfAnExample(t *testing.T) {
+	if *pictures == "" {
+		t.Skip("-pictures names no folder")
+	}
+	p := failedRun(t, staleStore, "StoresInSeqKV").open(desk)
+	p.showsText("detail", "to the client")
+	time.Sleep(3 * time.Second) // The dots settle.
+	p.keep("example")
 }

@@ -67,10 +67,11 @@ export class Example extends EventTarget {
     const outcome = outcomes[op.outcome];
     const classes = (op.culprit ? ".culprit" : "") + (outcome ? "." + op.outcome : "");
     const title = `From ${clock(op.began, 4)} to ${clock(op.ended, 4)}. Click to see its messages.`;
+    const steps = ((op.culprit ? "✗ " : "") + plain(op.text)).split(/(?<=,) /); // A long transaction wraps between its steps.
     const button = el(
       "button.operation" + classes,
       { type: "button", title, onclick: () => this.#pick(op) },
-      el("b", {}, op.culprit && "✗ ", plain(op.text)),
+      el("b", {}, steps.map((step) => [el("span", {}, step), " "])),
       el("small", {}, `at ${clock(op.began, 3)}, `, outcome ?? `took ${span(op.ended - op.began)}`),
     );
     button.style.gridArea = `${lane + 1} / ${from + 2} / auto / ${to + 2}`;
