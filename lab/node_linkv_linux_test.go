@@ -15,7 +15,7 @@ func TestNodeStoreIsJudgedForLinearizability(t *testing.T) {
 	nightly.Only(t)
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "store.yaml")
-	noError(t, os.WriteFile(file, []byte("{name: Store, peers: 2, workload: lin-kv, steps: [clients: {rate: 200/s, for: 5s}]}"), 0o600))
+	noError(t, os.WriteFile(file, []byte("{name: Store, peers: 2, workload: lin-kv, steps: [clients: {rate: 200/s, for: 5s}], expect: [wrong: 0]}"), 0o600))
 	d, err := report.Load(wantFailure(t, file, pythonNode(t, "StoresInSeqKV"), "wrong", "shows the anomaly"))
 	noError(t, err)
 	if !strings.Contains(d.Summary(), "The smallest example of ") || d.Verdict.Nodes.FirstFailure == nil {

@@ -119,6 +119,8 @@ peers: 2
 workload: lin-kv
 steps:
   - clients: {rate: 200/s, for: 5s}
+expect:
+  - wrong: 0
 `
 
 func TestAFailureIsDrawnOnATimelineForEachClient(t *testing.T) {
