@@ -6,13 +6,16 @@ import (
 	"hearsay/internal/core/log/journal"
 )
 
-// A member that calls Attempt before each message saves a record for each. One with many messages in flight, as an MQTT client has,
-// counts afterward instead, and only the deliveries that have ended in a crash. Both use the same count in the shard's record.
+// A member that calls Attempt before each message saves one record per message. A member with many messages in flight, such
+// as an MQTT client, instead counts only the deliveries that ended in a crash. Both methods use the same counter in the
+// shard's record.
 
-// CountCrashes has the member count a crash at its oldest unconfirmed message if it is put out for its silence. It also enables Crashes.
+// CountCrashes enables Crashes. If the member is later evicted for a timeout, that counts as a crash on its oldest
+// unacknowledged message.
 func (m *Member) CountCrashes() { m.countsCrashes = true }
 
-// Crash counts a crash at the oldest count unconfirmed messages, since any of them may be its cause. It then ends the member.
+// Crash records a crash on each of the count oldest unacknowledged messages, since any of them may be the cause. It then
+// removes the member from the group.
 func (m *Member) Crash(count int) {
 	m.blame(count)
 	m.Leave()
@@ -30,7 +33,8 @@ func (m *Member) blame(count int) {
 	}
 }
 
-// blame counts an attempt at the oldest count messages that the holder has taken. A transient one does not come again.
+// blame counts one attempt for each of the count oldest messages delivered to the holder. It skips transient messages, which
+// are never redelivered.
 func (s *shard) blame(count int) {
 	var ids []string
 	for i := 0; count > 0 && len(ids) < maxAttempts; i++ {
@@ -43,12 +47,13 @@ func (s *shard) blame(count int) {
 			ids = append(ids, p.message.ID())
 		}
 	}
-	for _, id := range slices.Backward(ids) { // A full list drops what was counted first.
+	for _, id := range slices.Backward(ids) { // When the list of attempts is full, it drops the entry that was counted first.
 		s.attemptAt(id)
 	}
 }
 
-// Crashes returns the counts of those among the member's taken messages that have one, by their index in the list.
+// Crashes returns the crash counts of the delivered messages in list, keyed by index in list. It omits messages without a
+// count.
 func (m *Member) Crashes(list []journal.Message) (counts map[int]int) {
 	for i := 0; m.countsCrashes && i < len(list); i++ {
 		s := m.group.shards[ShardOf(&list[i], m.token.Shards)]

@@ -1,28 +1,33 @@
-// Package group has the rules of consumer groups: readers that share one position, which the mesh keeps. It is pure: the node and the
-// simulator each give a [Peer] its log, its view of presence and the time.
+// Package group implements consumer groups: readers that share one position, which the mesh stores. The package is pure. The
+// node and the simulator each supply a [Peer] with the log, the view of presence and the time.
 //
-// A group is made of parts that exist. Its members are tokens of presence (token.go), its positions are kept values (record.go), and
-// each shard is a reader that confirms (shard.go). There is no consensus, so a group is no lock: in a partition each side works.
+// A group is built from existing features. Each member is a presence token (token.go). Positions are stored as records in
+// retained values (record.go), and a peer's copy of a group's records is the board. Each shard, like a Kafka partition, is
+// read by a reader that acknowledges messages (shard.go). The member that reads a shard is its holder. There is no consensus,
+// so a group is not a lock: during a network partition, both sides process messages.
 //
 // # Rules
 //
-//  1. A group has one shard, or [SharedShards]. An event belongs to a shard by its ID, and a kept value by its topic.
-//  2. Each peer deals the shards among the members that it sees. A member claims what it is dealt, and begins once no other holds it.
-//     It yields the rest: it awaits its confirmations, saves, and then releases.
-//  3. The first member writes the group's start, a position. A holder saves its progress from that start, in a record of its peer's own.
-//  4. Records of one start are joined: each publisher's higher number counts. A record is valid only for its own filters. A filter
-//     that a member adds begins at the group's position, which that member saves before it is admitted (filters.go).
-//  5. A member that is cut off may write a second start. The earlier one counts, by the clocks of the mesh and by no wall clock, since
-//     all that follows the later one follows it too. It is temporary only if both were. The work from the later start is
-//     repeated (start.go).
-//  6. A member that has work and gives no sign for its patience is put out.
-//  7. A paused member is assigned no shards. It pauses while a member with more filters is present, when messages wait behind its
-//     slow job and another member is idle, and for its Options.StandBy. It resumes if no other member is active (pause.go).
-//  8. A shard that yields hands the transient messages that wait in it to the next holder (handover.go).
+//  1. A group has one shard, or [SharedShards]. An event's ID determines its shard. A retained value's topic determines its shard.
+//  2. Each peer assigns the shards to the members that it sees. A member claims its assigned shards, and starts to read each
+//     once no other member holds it. It yields any other shard: it waits for acknowledgements, saves, and releases the shard.
+//  3. The first member writes the start record, or start, which has the group's initial position. A holder saves its progress
+//     from that start in a progress record. Each peer writes its own progress records.
+//  4. Progress records with the same start are merged: for each publisher, the higher sequence number wins. A record is valid
+//     only for its own filters. A filter that a member adds begins at the group's current position. The member saves that
+//     position before it is admitted (filters.go).
+//  5. A partitioned member may write a second start. The earlier start wins, because it includes all messages that the later
+//     one does. The mesh's clocks decide which is earlier, and wall clocks do not. The result is temporary only if both starts
+//     were temporary. Messages that were processed from the later start are redelivered (start.go).
+//  6. A member that has work and sends no acknowledgement or heartbeat within Options.Patience is evicted.
+//  7. A paused member is assigned no shards. A member pauses in three cases: while a member with more filters is present, when
+//     messages wait behind its slow job and another member is idle, and during its Options.StandBy. It resumes if no other
+//     member is active (pause.go).
+//  8. When a shard is yielded, its undelivered transient messages are handed over to the next holder (handover.go).
 //
 // # Invariant
 //
-// Only a start says which events a group expects, and it is saved as an event is. A record of progress only spares repeats. So a
-// record that is late, stale or lost skips nothing. The first record of an added filter is the start of that filter. If a filter is
-// added on both sides of a partition, it begins at the later position.
+// Only a start defines which events a group must receive, and a start is stored as durably as an event. A progress record only
+// prevents redelivery. So a progress record that is late, stale or lost never makes the group skip a message. The first record
+// of an added filter acts as the start for that filter. If both sides of a partition add a filter, it begins at the later position.
 package group

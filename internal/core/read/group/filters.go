@@ -11,11 +11,11 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// A record of progress is valid only for its own filters. So a group has a position for each set of filters that its members have
-// had, and a member with fewer filters moves no position past a message that it does not read.
+// A progress record is valid only for its own filters. So a group has one position for each set of filters that its members
+// have used. A member with fewer filters never advances a position past a message that it does not read.
 
-// includes reports whether a list has all filters of another. Filters are compared as text. An empty list, which reads all
-// messages, counts as one more filter.
+// includes reports whether list contains every filter in other. Filters are compared as text. An empty list reads all
+// messages, and counts as a distinct filter.
 func includes(list, other []string) bool {
 	if len(other) == 0 {
 		return len(list) == 0
@@ -23,7 +23,7 @@ func includes(list, other []string) bool {
 	return !slices.ContainsFunc(other, func(filter string) bool { return !slices.Contains(list, filter) })
 }
 
-// known returns those of the filters that the group has read before in a shard, from any start.
+// known returns the subset of filters that the group has used before in the shard, under any start record.
 func (b board) known(start *record, shard int, filters []string) []string {
 	return slices.DeleteFunc(slices.Clone(filters), func(filter string) bool {
 		has := func(e *entry) bool { return e.Shard == shard && slices.Contains(e.Filters, filter) }
@@ -31,12 +31,12 @@ func (b board) known(start *record, shard int, filters []string) []string {
 	})
 }
 
-// checkFilters refuses a joining member whose filters do not fit the group. It reports false while the board lacks the records
-// that tell the filters of the active members.
+// checkFilters rejects a joining member whose filters are incompatible with the group. It reports false until this peer has
+// received a record that lists the active members' filters.
 func (g *group) checkFilters(m *Member) (decided bool, err error) {
 	wanted := m.options.Topics
 	if len(g.active) == 0 {
-		// A member that keeps no filter is more likely mistyped than meant.
+		// A member that shares no filter with the group probably has a typing error.
 		before := g.board.newest().Filters
 		if len(g.admitted) == 0 && !slices.Equal(before, wanted) && len(without(before, wanted)) == len(before) {
 			return true, fmt.Errorf("%w: %q reads %s, and this member %s: keep one of the group's filters, choose another name, or remove the group and what waits for it",
@@ -58,13 +58,14 @@ func (g *group) checkFilters(m *Member) (decided bool, err error) {
 	return true, nil
 }
 
-// without returns the filters of a list that another lacks.
+// without returns the filters in list that are not in other.
 func without(list, other []string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(filter string) bool { return slices.Contains(other, filter) })
 }
 
-// saveAddedFilters has the filters that a joining member adds begin at the group's present position. It reports true once the board
-// has that position for each shard. The records are events, as a start is, since they say what the group expects.
+// saveAddedFilters makes a joining member's new filters begin at the group's current position. It reports true once the
+// board has that position for every shard. Like a start record, these records are stored durably, because they define which
+// messages the group must receive.
 func (g *group) saveAddedFilters(now time.Time, m *Member) (saved bool, err error) {
 	start, wanted := &g.starts.all[0].record, m.options.Topics
 	saved = true
@@ -93,17 +94,19 @@ func (g *group) saveAddedFilters(now time.Time, m *Member) (saved bool, err erro
 	return saved, nil
 }
 
-// recordTopic returns the topic of this peer's record in a shard. Records of different filters never replace each other.
+// recordTopic returns the topic of this peer's progress record for a shard. Records with different filters get different
+// topics, so they never replace each other.
 func (g *group) recordTopic(start *record, shard int, filters []string) string {
 	topic := progressTopic(g.key, shard, string(g.peer.cfg.Self.ID()))
-	taken := func(e *entry) bool { return e.value.Topic == topic && !slices.Equal(e.Filters, filters) } // by release 0.6.0
+	// Release 0.6.0 uses the plain topic for any set of filters.
+	taken := func(e *entry) bool { return e.value.Topic == topic && !slices.Equal(e.Filters, filters) }
 	if slices.Equal(filters, start.Filters) && !slices.ContainsFunc(g.board, taken) {
 		return topic
 	}
 	return topic + "/" + digest(filters)
 }
 
-// reportDroppedFilters warns if a member that is about to work reads less than the group did.
+// reportDroppedFilters warns if a member that is about to become active lacks filters that the group used before.
 func (m *Member) reportDroppedFilters() {
 	g := m.group
 	if len(g.active) > 0 || len(g.board) == 0 {
@@ -121,7 +124,7 @@ type partial struct {
 	position *journal.Position
 }
 
-// partials holds one for each set of filters, by its digest.
+// partials maps the digest of a set of filters to the progress made with that set.
 type partials map[string]*partial
 
 func (p partials) add(e *entry) {
@@ -139,7 +142,7 @@ func (p partials) add(e *entry) {
 	p[key] = added
 }
 
-// covers reports whether one of those members has handled a message.
+// covers reports whether a member with other filters has already handled m.
 func (p partials) covers(m *journal.Message) bool {
 	for _, other := range p {
 		if other.position.Covers(m) && slices.ContainsFunc(other.filters, func(f wire.Filter) bool { return f.Match(m.Topic) }) {
@@ -149,8 +152,9 @@ func (p partials) covers(m *journal.Message) bool {
 	return false
 }
 
-// replaces reports whether the shard's own record makes another one needless. One with a filter that the holder lacks stays for the
-// retention time, and then that filter counts as dropped. One with fewer filters stays until the holder has caught up.
+// replaces reports whether the shard's own record makes the record e obsolete. If e has a filter that the holder lacks, e
+// stays for the retention time, and the filter then counts as dropped. If e has fewer filters, e stays until the holder has
+// caught up.
 func (s *shard) replaces(now time.Time, e *entry) bool {
 	own := s.holder.options.Topics
 	switch {

@@ -5,23 +5,24 @@ import (
 	"time"
 )
 
-// GivenUpPrefix begins the text of an error after which a member has continued without the message.
+// GivenUpPrefix is the prefix of an error text which says that a member discarded a message and continued.
 const GivenUpPrefix = "given up: "
 
-// GivenUp is the last error with GivenUpPrefix. Any other error ends with the next confirmation. This one stays in the shard's
-// record, and passes to later holders, since the message is still unhandled. The zero value is none.
+// GivenUp is the last error that starts with GivenUpPrefix. The next acknowledgement clears any other error. This error
+// stays in the shard's record and passes to later holders, because the message was never handled. The zero value means no
+// error.
 type GivenUp struct {
 	Text string
 	At   time.Time
 }
 
-// storedGivenUp is a GivenUp in a record. It has an age and no date, so no wall clock matters.
+// storedGivenUp is the stored form of GivenUp. It has an age instead of a timestamp, so it does not depend on wall clocks.
 type storedGivenUp struct {
 	Text  string `json:"text"`
-	AgeMS int64  `json:"age_ms"` // when the record was written
+	AgeMS int64  `json:"age_ms"` // the error's age when the record was written
 }
 
-// note takes a member's error, if that is about a message that was given up.
+// note records a member's error if the error is about a discarded message.
 func (g *GivenUp) note(now time.Time, text string) {
 	if strings.HasPrefix(text, GivenUpPrefix) {
 		*g = GivenUp{Text: text, At: now}
@@ -42,7 +43,8 @@ func (g *GivenUp) store(now time.Time) storedGivenUp {
 	return storedGivenUp{Text: g.Text, AgeMS: now.Sub(g.At).Milliseconds()}
 }
 
-// lastGivenUp returns the latest of a shard's records, which may be from both sides of a partition. Written dates a record.
+// lastGivenUp returns the latest GivenUp in a shard's records, which may come from both sides of a partition. The function
+// written returns the time at which a record was written.
 func (b board) lastGivenUp(shard int, written func(*entry) time.Time) (last GivenUp) {
 	for _, e := range b {
 		if e.Shard == shard && e.GivenUp.Text != "" {
@@ -53,7 +55,7 @@ func (b board) lastGivenUp(shard int, written func(*entry) time.Time) (last Give
 	return last
 }
 
-// adoptGivenUp takes what other holders have given up in this shard.
+// adoptGivenUp updates s.givenUp from the records that other holders wrote for this shard.
 func (s *shard) adoptGivenUp(now time.Time) {
 	written := func(e *entry) time.Time { return now.Add(-age(&e.value, now)) }
 	s.givenUp.keepLater(s.group.board.lastGivenUp(s.index, written))

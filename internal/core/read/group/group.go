@@ -7,25 +7,26 @@ import (
 	"time"
 )
 
-// group is what one peer knows of a group in which it has members.
+// group is one peer's state for a consumer group that has members at this peer.
 type group struct {
 	peer      *Peer
 	name, key string
-	members   []*Member // at this peer
+	members   []*Member // the members at this peer
 
-	roster   roster // all members in reach, this peer's too
-	admitted roster // those that are active or paused
-	active   roster // those that are dealt shards
+	roster   roster // all reachable members, including those at this peer
+	admitted roster // the members that are active or paused
+	active   roster // the members that can be assigned shards
 
-	revision uint64 // of the table, when the board was last read
+	revision uint64 // the value table's revision when the board was last updated
 	board    board
 	starts   starts
 
-	shards [SharedShards]*shard // those that a member at this peer has claimed
+	shards [SharedShards]*shard // the shards that members at this peer have claimed
 	dealt  [SharedShards]*Member
 }
 
-// readBoard takes the records that have changed in the table. A reader of the log would wait at each hole among the events.
+// readBoard copies the group's changed records from the value table. It does not read the log, because a log reader would
+// block at every missing event.
 func (g *group) readBoard() {
 	log := g.peer.cfg.Log
 	for _, v := range log.ValueTable().Since(g.revision) {
@@ -42,7 +43,7 @@ func (g *group) readBoard() {
 	g.revision = log.ValueTable().Revision()
 }
 
-// see takes the present members, and deals the shards.
+// see updates the list of members and reassigns the shards.
 func (g *group) see(r roster) {
 	g.roster = r
 	g.admitted = r.admitted()
@@ -51,7 +52,8 @@ func (g *group) see(r roster) {
 		if !m.token.Active || len(g.active) == 0 {
 			continue
 		}
-		if first := &g.active[0]; !m.token.agrees(first) && !m.token.ranksAgainst(first) { // they have joined on two sides of a partition
+		// The two members joined on different sides of a partition.
+		if first := &g.active[0]; !m.token.agrees(first) && !m.token.ranksAgainst(first) {
 			m.end(mismatch(m, first))
 		}
 	}
@@ -86,7 +88,7 @@ func sharingDiffers(m *Member) error {
 	return fmt.Errorf("%w: %q %s: join it that way, choose another name, or stop its members and remove it", ErrMismatch, m.options.Name, how)
 }
 
-// member returns the one with an ID, or nil if it is not at this peer.
+// member returns the member with the given ID, or nil if that member is not at this peer.
 func (g *group) member(id string) *Member {
 	if i := slices.IndexFunc(g.members, func(m *Member) bool { return m.token.ID == id }); i >= 0 {
 		return g.members[i]
@@ -98,7 +100,8 @@ func (g *group) tend(now time.Time) {
 	g.readBoard()
 	g.tendStarts(now)
 	for _, m := range g.members {
-		if m.token.admitted() && len(g.starts.all) == 1 && g.starts.current.Shards != m.token.Shards { // its own start has lost
+		// The start record that this member used has lost to one with another number of shards.
+		if m.token.admitted() && len(g.starts.all) == 1 && g.starts.current.Shards != m.token.Shards {
 			m.end(sharingDiffers(m))
 		}
 	}
@@ -115,7 +118,7 @@ func (g *group) tend(now time.Time) {
 	}
 }
 
-// tendShard claims a shard, works in it, or yields it.
+// tendShard claims, opens, saves or yields shard i, depending on its assignment.
 func (g *group) tendShard(now time.Time, i int) {
 	dealt := g.dealt[i]
 	if dealt != nil && !dealt.token.Active {
@@ -139,7 +142,7 @@ func (g *group) tendShard(now time.Time, i int) {
 	}
 }
 
-// stop is for a peer that stops, and so waits for nothing.
+// stop saves the open shards and ends all members without waiting, because the peer is shutting down.
 func (g *group) stop(now time.Time, why error) {
 	for _, m := range g.members {
 		if m.attempting && m.options.WithdrawOnStop {
@@ -149,7 +152,7 @@ func (g *group) stop(now time.Time, why error) {
 	for _, s := range g.shards {
 		if s != nil && s.cursor != nil {
 			s.yielding = true
-			_ = s.save(now, true) // it was reported
+			_ = s.save(now, true) // save has already reported the error
 		}
 	}
 	for _, m := range g.members {
@@ -160,8 +163,8 @@ func (g *group) stop(now time.Time, why error) {
 	}
 }
 
-// close follows the last member at this peer. A temporary group ends when the last of all leaves, but not when it falls silent: it
-// may only be cut off.
+// close runs after the last member at this peer is gone. A temporary group is deleted when its last member in the mesh
+// leaves. It is not deleted when that member only becomes unreachable, because the cause may be a partition.
 func (g *group) close(now time.Time, last *Member) {
 	if len(g.admitted) == 0 && g.starts.temporary() {
 		g.reportAbandoned(now, last)

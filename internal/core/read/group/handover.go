@@ -9,32 +9,36 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// No position covers transient messages, but each peer keeps them for half a minute. So the record of a shard that yields says where
-// its holder has stopped among them, and the next holder continues there. A transient message that was taken is never handed over,
-// even without a confirmation: it is delivered at most once.
+// Positions do not cover transient messages, but each peer keeps those messages for 30 seconds. So when a holder yields a
+// shard, its record says which transient messages it has received, and the next holder continues from there. Transient
+// messages are delivered at most once: a delivered message is never handed over, even if it is unacknowledged.
 
 const (
-	// handoverSlack is by how much two peers may disagree on the age of a transient message.
+	// handoverSlack is the largest expected difference between two peers' estimates of a transient message's age.
 	handoverSlack = time.Second
 	// handoverReach is how far back the next holder reads at most. It is well within the retention of transient messages, so their
 	// normal expiry is not reported as a loss.
 	handoverReach = 20 * time.Second
-	// maxHandoverPublishers bounds the publishers in a handover, and so the size of a record. With more, the shard hands nothing over
-	// until their messages are too old for that. The limit's name is group-handover.
+	// maxHandoverPublishers limits the number of publishers in a handover, and so the size of a record. Above the limit, the
+	// shard hands nothing over until the extra publishers' messages are too old for a handover. The limit's name is
+	// group-handover.
 	maxHandoverPublishers = 256
 )
 
-// handover is the part of a record that says which transient messages wait for the next holder. The zero value says that none do.
+// handover is the part of a record that says which transient messages the next holder must deliver. The zero value means
+// none.
 type handover struct {
-	AgeMS int64                  `json:"age_ms"`          // Those up to this age wait, as of the time of the record.
-	Taken map[wire.Origin]uint64 `json:"taken,omitempty"` // But the messages of these publishers wait only after these numbers.
+	// Messages up to this age, measured when the record was written, are undelivered.
+	AgeMS int64 `json:"age_ms"`
+	// For each publisher in Taken, messages up to this sequence number were already delivered.
+	Taken map[wire.Origin]uint64 `json:"taken,omitempty"`
 }
 
-// transients is how far a shard has come among its transient messages.
+// transients tracks a shard's progress through its transient messages.
 type transients struct {
-	since        time.Time                 // Nothing that was published earlier waits.
-	taken        map[wire.Origin]takenMark // The last message that was taken of each recent publisher.
-	crowdedUntil time.Time                 // Until then, taken may lack a publisher for want of room.
+	since        time.Time                 // No message published before this time is still undelivered.
+	taken        map[wire.Origin]takenMark // The last delivered message of each recent publisher.
+	crowdedUntil time.Time                 // Until this time, taken may be incomplete because it was full.
 }
 
 type takenMark struct {
@@ -58,7 +62,8 @@ func (s *shard) inheritTransients(now time.Time) time.Duration {
 	return ago
 }
 
-// handover returns what the shard's record says of transient messages. Without another member, they are not kept for anyone.
+// handover returns the Handover field for the shard's record. It is empty unless the shard is yielding and the group has
+// another member.
 func (s *shard) handover(now time.Time) handover {
 	t := &s.transients
 	hasSuccessor := slices.ContainsFunc(s.group.roster, func(other token) bool { return other.ID != s.holder.token.ID })
@@ -80,14 +85,14 @@ func (s *shard) handover(now time.Time) handover {
 	return h
 }
 
-// covers reports whether m is a transient message that an earlier holder has taken.
+// covers reports whether m is a transient message that was delivered to an earlier holder.
 func (t *transients) covers(m *journal.Message) bool {
 	return m.Transient && !m.Current && m.Seq <= t.taken[m.Origin].seq
 }
 
-// noteTaken notes a transient message that the holder has taken.
+// noteTaken records that a transient message was delivered to the holder.
 func (t *transients) noteTaken(now time.Time, m *journal.Message) {
-	if m.Current { // It comes from the table of values, in no order.
+	if m.Current { // A current value comes from the value table, not in sequence order.
 		return
 	}
 	t.reach(now.Add(-age(m, now)))
@@ -102,14 +107,14 @@ func (t *transients) noteTaken(now time.Time, m *journal.Message) {
 	t.taken[m.Origin] = takenMark{seq: m.Seq, at: now}
 }
 
-// reach notes that the holder has taken all that had arrived by a time.
+// reach records that the holder has received every message that had arrived by the given time.
 func (t *transients) reach(at time.Time) {
 	if since := at.Add(-handoverSlack); since.After(t.since) {
 		t.since = since
 	}
 }
 
-// forgetOld drops the publishers whose taken messages are too old for the next holder to read.
+// forgetOld drops the publishers whose delivered messages are too old for the next holder to read.
 func (t *transients) forgetOld(now time.Time) {
 	t.reach(now.Add(-handoverReach))
 	maps.DeleteFunc(t.taken, func(_ wire.Origin, mark takenMark) bool { return mark.at.Before(t.since.Add(-handoverSlack)) })

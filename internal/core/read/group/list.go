@@ -9,37 +9,38 @@ import (
 	"hearsay/internal/core/member/presence"
 )
 
-// Summary is a group as any peer can see it.
+// Summary describes a consumer group. Any peer can compute it.
 type Summary struct {
 	Name      string
-	Filters   []string // those of its last record
-	Peer      string   // the name of the peer that wrote that
-	Temporary bool     // it ends with its last member
+	Filters   []string // the filters in the group's newest record
+	Peer      string   // the name of the peer that wrote the newest record
+	Temporary bool     // the group is deleted when its last member leaves
 	Members   []Present
 	Shards    []Progress
-	Topics    []string // of its records, the starts last. To delete them in this order removes the group
+	// The topics of the group's records, with the start records last. Deleting them in this order removes the group.
+	Topics []string
 }
 
-// Present is a member that is in reach.
+// Present describes a reachable member of a group.
 type Present struct {
 	ID     string
 	Peer   string // the name of its peer
 	Label  string
-	Shards []int  // those that it holds; none if it stands by
-	Job    string // the ID of the message that it has worked on for slowAfter or longer
+	Shards []int  // the shards that the member holds; empty for a standby
+	Job    string // the ID of the message that the member has been processing for at least slowAfter
 }
 
-// Progress is how far a group is in one shard. ShardOf says which of the messages behind the position wait in it.
+// Progress is a group's position in one shard. Use ShardOf to find which messages after the position belong to the shard.
 type Progress struct {
 	Position string
-	Loss               // before the position, and not yet shown to a member
-	Error    string    // its holder's last
-	Held     bool      // that holder has not released it
+	Loss               // messages lost before the position and not yet reported to a member
+	Error    string    // the last error of the shard's holder
+	Held     bool      // the holder has not released the shard
 	Saved    time.Time // when the last record was written
-	GivenUp  GivenUp   // of any holder
+	GivenUp  GivenUp   // the last error about a discarded message, from any holder
 }
 
-// List returns the groups that the values and tokens under Prefix tell of, sorted by name.
+// List returns the groups found in the retained values and presence tokens under Prefix, sorted by name.
 func List(values []journal.Message, tokens []presence.Token) []Summary {
 	boards := map[string]board{}
 	for i := range values {
@@ -92,7 +93,7 @@ func summarize(b board, members roster) Summary {
 	return sum
 }
 
-// savedAt is when one of the board's records was written.
+// savedAt returns the time at which r was written. The board must contain r.
 func (b board) savedAt(r *record) time.Time {
 	return b[slices.IndexFunc(b, func(e *entry) bool { return &e.record == r })].value.Published
 }

@@ -2,7 +2,7 @@ package group
 
 import "hearsay/internal/core/log/journal"
 
-// Loss is what a message has yet to tell a member.
+// Loss describes lost messages. It is reported to a member with the next delivered event.
 type Loss struct {
 	Missed uint64 `json:"missed,omitempty"`
 	Gap    bool   `json:"gap,omitempty"`
@@ -13,7 +13,7 @@ func (l *Loss) add(more Loss) {
 	l.Gap = l.Gap || more.Gap
 }
 
-// show has an event tell the loss, and returns what it has told.
+// show moves the loss into m's Missed and Gap fields, and returns what it moved. It does nothing if m is transient.
 func (l *Loss) show(m *journal.Message) (shown Loss) {
 	if m.Transient {
 		return Loss{}

@@ -11,7 +11,7 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Member is one reader of a group. The shell calls its methods in a turn, before Peer.Tend.
+// Member is one consumer in a group. The shell calls its methods during a turn of the event loop, before Peer.Tend.
 type Member struct {
 	group   *group
 	options Options
@@ -19,51 +19,51 @@ type Member struct {
 	changed func()
 
 	joinedAt    time.Time
-	position    string // as of then; it becomes the start of a new group
-	informed    bool   // its peer has had the tokens and values of the mesh since the last turn
+	position    string // the log position at joinedAt; a new group starts there
+	informed    bool   // the peer had all of the mesh's tokens and values in the previous turn
 	wroteStart  bool
-	savedShards uint16 // a bit for each shard in which it has saved where its added filters begin
+	savedShards uint16 // one bit for each shard in which the member has saved the start of its added filters
 
-	token     token  // as it should be
-	announced token  // as it is
-	serial    uint64 // of that in presence
+	token     token  // the member's current state
+	announced token  // the state that was last published to presence
+	serial    uint64 // the serial number of the announced token in presence
 
-	unconfirmed []*shard  // the shard of each message that it has taken, the oldest first
-	nextShard   int       // where Take goes on, so that the shards take turns
-	busy        bool      // it has unconfirmed messages, or one waits
-	signAt      time.Time // its last sign, or when it became busy
+	unconfirmed []*shard  // the shard of each unacknowledged message, oldest first
+	nextShard   int       // the shard that Take reads next, in round-robin order
+	busy        bool      // the member has unacknowledged messages, or a message is ready for it
+	signAt      time.Time // the time of the last heartbeat or acknowledgement, or when the member became busy
 	lastError   string
-	attempting  bool // its last attempt has neither succeeded nor failed
+	attempting  bool // the last attempt has neither succeeded nor failed yet
 	givenUp     GivenUp
 	pausing     pausing
 
 	countsCrashes bool // see CountCrashes
 
-	lost   readers.Losses // in this turn
+	lost   readers.Losses // the losses detected in this turn
 	cause  journal.GapCause
-	untold Loss // its next message shows this
+	untold Loss // the loss to report with the next delivered message
 
 	state State
-	err   error // why it ends
-	gone  bool  // it has released all
+	err   error // why the member is ending; nil until then
+	gone  bool  // the member has released its shards and its token
 }
 
-// State is what a member's program may know without a turn.
+// State is a snapshot of a member, which its program can use outside the event loop.
 type State struct {
-	Admitted bool           // the group has a start, so the member or another gets all that is published from now on
-	Working  bool           // it reads a shard
-	Ready    bool           // Take has a message
-	Lost     readers.Losses // in all
-	Err      error          // why it has ended; it has then saved and released its shards
+	Admitted bool           // the group has a start record, so some member will get every message published from now on
+	Working  bool           // the member is reading at least one shard
+	Ready    bool           // Take would return a message
+	Lost     readers.Losses // the total losses since the member joined
+	Err      error          // why the member ended; set after it has saved and released its shards
 }
 
-// State is that of the last Tend.
+// State returns the member's state as of the last call of Peer.Tend.
 func (m *Member) State() State { return m.state }
 
-// Unconfirmed is how many messages it has taken, and not confirmed.
+// Unconfirmed returns the number of messages that the member has received but not acknowledged.
 func (m *Member) Unconfirmed() int { return len(m.unconfirmed) }
 
-// Take appends the next messages to a list, as far as the window has room.
+// Take appends the member's next messages to list, until the window of unacknowledged messages is full.
 func (m *Member) Take(now time.Time, list []journal.Message) []journal.Message {
 	m.state.Ready = false
 	shards := m.group.shards[:m.token.Shards]
@@ -85,12 +85,13 @@ func (m *Member) Take(now time.Time, list []journal.Message) []journal.Message {
 	return list
 }
 
-// reads reports whether the member may take from a shard. Among several starts it waits, since that of the shard may lose.
+// reads reports whether the member may receive messages from s. While the group has several start records the member waits,
+// because the start record that s uses may be discarded.
 func (m *Member) reads(s *shard) bool {
 	return s != nil && s.holder == m && s.cursor != nil && !s.yielding && m.err == nil && len(m.group.starts.all) <= 1
 }
 
-// Confirm says that the oldest of its unconfirmed messages are handled, so many. That is a sign, and ends the last error.
+// Confirm acknowledges the count oldest unacknowledged messages. It also acts as a heartbeat and clears the last error.
 func (m *Member) Confirm(now time.Time, count int) {
 	count = min(count, len(m.unconfirmed))
 	if count <= 0 {
@@ -107,10 +108,11 @@ func (m *Member) Confirm(now time.Time, count int) {
 	m.Alive(now)
 }
 
-// Alive is a sign that the member still works.
+// Alive records a heartbeat from the member.
 func (m *Member) Alive(now time.Time) { m.signAt = now }
 
-// Attempt counts an attempt at the oldest unconfirmed message, and returns how many all members have begun. It is 0 without one.
+// Attempt counts one attempt at the oldest unacknowledged message. It returns that message's total attempts across all
+// members, or 0 if no message is unacknowledged.
 func (m *Member) Attempt(now time.Time) int {
 	m.Alive(now)
 	if len(m.unconfirmed) == 0 {
@@ -120,7 +122,7 @@ func (m *Member) Attempt(now time.Time) int {
 	return m.unconfirmed[0].attempt()
 }
 
-// Withdraw takes the last Attempt back.
+// Withdraw undoes the last Attempt.
 func (m *Member) Withdraw() {
 	m.attempting = false
 	if len(m.unconfirmed) > 0 {
@@ -128,14 +130,15 @@ func (m *Member) Withdraw() {
 	}
 }
 
-// NoteError has the records of its shards say why it makes no progress. An empty text ends that.
+// NoteError sets the error that the member's shard records show as the reason for making no progress. An empty text clears
+// it.
 func (m *Member) NoteError(text string) {
 	m.attempting = m.attempting && text == ""
 	m.lastError = cut(text, maxError)
 	m.givenUp.note(m.group.peer.cfg.Log.Now(), m.lastError)
 }
 
-// Leave ends the member. Its unconfirmed messages go to others.
+// Leave ends the member. Its unacknowledged messages are redelivered to other members.
 func (m *Member) Leave() { m.end(ErrLeft) }
 
 func (m *Member) end(why error) {
@@ -147,13 +150,14 @@ func (m *Member) end(why error) {
 	}
 }
 
-// lose notes a loss that concerns no one shard.
+// lose records a loss that does not belong to a particular shard.
 func (m *Member) lose(lost readers.Losses, cause journal.GapCause) {
 	m.untold.Gap = true
 	m.noteLoss(lost, cause)
 }
 
-// noteLoss notes what a shard has lost. All shards read one log, so the same loss comes from each.
+// noteLoss records a loss that a shard detected. All shards read the same log and report the same loss, so it keeps the
+// maximum instead of the sum.
 func (m *Member) noteLoss(lost readers.Losses, cause journal.GapCause) {
 	m.lost.Missed = max(m.lost.Missed, lost.Missed)
 	m.lost.Gaps = max(m.lost.Gaps, lost.Gaps)
@@ -183,7 +187,7 @@ func (m *Member) tend(now time.Time) {
 	}
 }
 
-// look finds out whether the member has work, and puts it out if it hangs.
+// look updates whether the member has work, and evicts the member if it has timed out.
 func (m *Member) look(now time.Time) {
 	waiting := false
 	m.state.Working = false
@@ -223,7 +227,8 @@ func (m *Member) reportLoss() {
 	m.lost = readers.Losses{}
 }
 
-// announce brings the member's token up to date. One that has ended keeps it until it has released its shards.
+// announce publishes the member's token if it changed. A member that has ended keeps its token until it has released its
+// shards.
 func (m *Member) announce() {
 	m.gone = m.err != nil && m.token.Holds == 0 && !m.announced.admitted()
 	if m.token == m.announced && !m.gone {
@@ -236,6 +241,6 @@ func (m *Member) announce() {
 		m.state.Err = m.err
 		return
 	}
-	m.serial, _ = peer.cfg.Presence.Hold(m.group.key, m.token.data()) // the release has made room
+	m.serial, _ = peer.cfg.Presence.Hold(m.group.key, m.token.data()) // Release has just freed a slot
 	m.announced = m.token
 }

@@ -11,14 +11,14 @@ import (
 )
 
 const (
-	// SharedShards is how many shards a group has that shares its work, and so how many members can work. It divides evenly among
-	// 2, 3, 4 and 6. Further members stand by.
+	// SharedShards is the number of shards in a group with Options.Share, and so the most members that can work at a time.
+	// Further members stand by. The number divides evenly among 2, 3, 4 and 6 members.
 	SharedShards = 12
-	// DefaultWindow is how many messages a member has unconfirmed at most, and MaxWindow the most that it may choose. The peer keeps
-	// them in memory.
+	// DefaultWindow is the default limit on a member's unacknowledged messages. MaxWindow is the highest limit allowed. The
+	// peer keeps unacknowledged messages in memory.
 	DefaultWindow = 1024
 	MaxWindow     = 65535
-	// DefaultPatience is how long a member with work may give no sign.
+	// DefaultPatience is the default heartbeat timeout for a member that has work.
 	DefaultPatience = 30 * time.Second
 	// MaxName is the longest name of a group, in bytes. It has room for an MQTT share name beside a filter.
 	MaxName = 512
@@ -29,17 +29,17 @@ const (
 
 // The errors that end a member.
 var (
-	// ErrMismatch is for a member that wants something else of a group than its other members or its records say.
+	// ErrMismatch means that a member's options conflict with the group's other members or with its records.
 	ErrMismatch = errors.New("the consumer group is defined otherwise")
-	// ErrSilent is for a member that had work, and gave no sign for its patience.
+	// ErrSilent means that a member was evicted because it had work and sent no heartbeat within Options.Patience.
 	ErrSilent = errors.New("this member was put out of its consumer group")
-	// ErrNotAdmitted is for a member whose peer cannot learn the state of the group, or cannot note its start.
+	// ErrNotAdmitted means that the member's peer cannot get the group's state or cannot save the group's start record.
 	ErrNotAdmitted = errors.New("the consumer group cannot be joined")
-	// ErrLeft is for a member that has left.
+	// ErrLeft means that the member has left the group.
 	ErrLeft = errors.New("this member has left its consumer group")
 )
 
-// Options are node.GroupOptions, which explains the fields. One converts to the other.
+// Options mirrors node.GroupOptions, which documents the fields. The two types must remain convertible.
 type Options struct {
 	Name      string
 	Topics    []string
@@ -55,7 +55,7 @@ type Options struct {
 	WithdrawOnStop bool
 }
 
-// CheckName says why a group cannot have a name.
+// CheckName returns an error if name is not a valid group name.
 func CheckName(name string) error {
 	printable := !slices.ContainsFunc([]rune(name), func(r rune) bool { return r < ' ' || r == '\x7f' || r == '\uFFFD' })
 	if name == "" || len(name) > MaxName || !printable {
@@ -64,7 +64,7 @@ func CheckName(name string) error {
 	return nil
 }
 
-// complete checks the options, fills in the defaults and sorts the topics. It returns those as filters.
+// complete validates the options, fills in the defaults and sorts the topics. It returns the topics as parsed filters.
 func (o *Options) complete() ([]wire.Filter, error) {
 	switch {
 	case o.Window < 0 || o.Window > MaxWindow:
@@ -94,7 +94,7 @@ func (o *Options) shards() int {
 	return 1
 }
 
-// cut returns so many bytes of a text at most, in whole characters.
+// cut truncates text to the given number of bytes, without splitting a character.
 func cut(text string, most int) string {
 	end := 0
 	for i := range text + " " {

@@ -8,27 +8,27 @@ import (
 )
 
 const (
-	// slowAfter is how long a member has work without a break before it counts as busy, and how long a job takes before its
-	// token names it. So quick jobs change no token.
+	// slowAfter is how long a member must have work continuously to count as busy. It is also how long a job must run before
+	// the member's token names it. So quick jobs cause no token updates.
 	slowAfter = time.Second
 	// blockedAfter is how long a message waits before its member pauses. It exceeds slowAfter, so that members which get work
 	// at the same moment see each other as busy, and do not all pause.
 	blockedAfter = slowAfter + 2*claimFor
-	// minPause is the shortest pause. It lets the member that is to take over show in the roster.
+	// minPause is the shortest pause. It gives the member that takes over time to appear in the roster.
 	minPause = 2 * claimFor
 	// minBlockedPause is the shortest pause of a blocked member while all others are idle. It lets them take its shards and get busy.
 	minBlockedPause = 3 * slowAfter
 )
 
-// pausing is what a member knows to decide on a pause. A paused member stays in its group, and is assigned no shards.
+// pausing is the state that decides whether a member pauses. A paused member stays in its group, but is assigned no shards.
 type pausing struct {
 	busySince time.Time // when it last went from having no work to having work
-	jobSince  time.Time // when its oldest unacknowledged message became that; zero without one
+	jobSince  time.Time // when the member's current job became its oldest unacknowledged message; zero without a job
 	pausedAt  time.Time
 	blocked   bool // it has paused because messages waited behind its job
 }
 
-// noteLoad has the token say whether the member is busy, and which slow job it works on.
+// noteLoad updates the token's Busy and Job fields.
 func (m *Member) noteLoad(now time.Time) {
 	peer, p := m.group.peer, &m.pausing
 	m.token.Busy = m.busy && m.options.Share && peer.passed(now, p.busySince.Add(slowAfter))
@@ -83,7 +83,7 @@ func (m *Member) isBlocked(now time.Time) bool {
 	})
 }
 
-// mayWork reports whether a member that is not active may become so.
+// mayWork reports whether an inactive member may become active.
 func (m *Member) mayWork(now time.Time) bool {
 	g, p := m.group, &m.pausing
 	switch {
@@ -100,7 +100,8 @@ func (m *Member) mayWork(now time.Time) bool {
 	case !m.anyOtherActive((*token).idle):
 		return true
 	}
-	// While some are busy and some idle, another worker is not needed, and it would get back the shards that have the backlog.
+	// While some members are busy and others are idle, this member is not needed. If it resumed, it would get the shards
+	// with the backlog again.
 	return !m.anyOtherActive(func(t *token) bool { return t.Busy }) && g.peer.passed(now, p.pausedAt.Add(minBlockedPause))
 }
 
@@ -113,7 +114,7 @@ func (m *Member) anyOtherActive(matches func(*token) bool) bool {
 	return false
 }
 
-// Others is how many other members in reach could take over this member's work.
+// Others returns the number of other reachable members that could take over this member's work.
 func (m *Member) Others() (count int) {
 	for _, t := range m.group.admitted {
 		wider := t.Width > m.token.Width && t.ranksAgainst(&m.token)

@@ -15,54 +15,55 @@ import (
 )
 
 const (
-	// pollEvery is how often a Peer looks again at what has no deadline of its own: a view that is not complete, a full lane.
+	// pollEvery is how often a Peer rechecks conditions that have no deadline, such as an incomplete view of presence or a
+	// full outbox.
 	pollEvery = 20 * time.Millisecond
-	// urgentHeader has each disk save a transient value within a second. It is values.UrgentHeader.
+	// urgentHeader makes every peer write a transient value to disk within a second. It equals values.UrgentHeader.
 	urgentHeader = "save-soon"
 )
 
-// Config is what a Peer needs of its shell.
+// Config holds what the shell must supply to a Peer.
 type Config struct {
-	Self     wire.Origin // one run of the peer
-	Name     string      // the peer's
+	Self     wire.Origin // identifies this run of the peer
+	Name     string      // the peer's name
 	Log      *journal.Log
-	Presence *presence.State // the shell must want its view while Peer.Active
+	Presence *presence.State // the shell must keep the view of presence current while Peer.Active is true
 	Retain   time.Duration
 
-	// HasValues reports whether the table has the values of all peers in reach.
+	// HasValues reports whether the value table has the values of all reachable peers.
 	HasValues func() bool
-	// Set queues a kept value. After outbox.ErrBusy it is called again.
+	// Set queues a retained value for publishing. If it returns outbox.ErrBusy, the Peer retries later.
 	Set func(now time.Time, post *outbox.Post) error
-	// Report tells the operator of a loss or a fault.
+	// Report notifies the operator of a loss or an error.
 	Report func(Report)
 }
 
-// Report is something that the operator should know of a group. It has either a loss or an error.
+// Report is a warning about a group for the operator. It has either a loss or an error.
 type Report struct {
 	Group string
 	readers.Losses
-	Cause journal.GapCause // of the last gap
+	Cause journal.GapCause // the cause of the last gap
 	Err   error
 }
 
-// Peer is the members of all groups at one peer.
+// Peer manages the members of all consumer groups at one peer.
 type Peer struct {
 	cfg     Config
 	groups  []*group
-	cursors readers.Set[*shard] // those that are open
-	joined  int                 // how many members have joined; numbers them
+	cursors readers.Set[*shard] // the cursors of the open shards
+	joined  int                 // the number of members that have joined; used for member IDs
 	limits  map[string]uint64
 
 	staleRosters bool      // a token of a group has changed
 	wrote        bool      // this turn has set a value, or changed a token
-	more         bool      // a cursor has had a full queue, so the log may have more for it
+	more         bool      // a cursor's queue was full, so the log may have more messages for it
 	due          time.Time // see Deadline
 }
 
 // NewPeer returns a peer without members. It costs nothing until one joins.
 func NewPeer(cfg Config) *Peer { return &Peer{cfg: cfg, limits: map[string]uint64{}} }
 
-// Join adds a member, which later turns admit or refuse. Tend calls changed whenever something is new for the member's program.
+// Join adds a member. A later call of Tend admits or rejects it. Tend calls changed whenever the member's State changes.
 func (p *Peer) Join(now time.Time, options Options, changed func()) (*Member, error) {
 	filters, err := options.complete()
 	if err != nil {
@@ -103,15 +104,16 @@ func (p *Peer) groupOf(name string) *group {
 // Active reports whether the peer has a member.
 func (p *Peer) Active() bool { return len(p.groups) > 0 }
 
-// See takes the changes of presence. Tend follows in the same turn.
+// See notifies the Peer of changes in presence. The shell must call Tend later in the same turn.
 func (p *Peer) See(changes []presence.Change) {
 	if p.Active() && slices.ContainsFunc(changes, func(c presence.Change) bool { return strings.HasPrefix(c.Name, Prefix) }) {
 		p.staleRosters = true
 	}
 }
 
-// Tend runs in each turn, once the log and presence have what has come. It reports whether it has set a value or changed a token.
-// The shell then publishes the values first, lets presence advance, and takes another turn.
+// Tend advances all groups. The shell calls it in every turn, after the log and presence have processed the input. Tend
+// reports whether it set a value or changed a token. If so, the shell publishes the values first, then advances presence,
+// and then runs another turn.
 func (p *Peer) Tend(now time.Time) (wrote bool) {
 	p.due = time.Time{}
 	if !p.Active() {
@@ -152,7 +154,7 @@ func (p *Peer) Stop(now time.Time, why error) {
 	p.groups = nil
 }
 
-// Deadline is when Tend is due without further input. The zero time means never.
+// Deadline returns when Tend must next be called if no input arrives. The zero time means never.
 func (p *Peer) Deadline() time.Time {
 	if !p.Active() {
 		return time.Time{}
@@ -160,7 +162,7 @@ func (p *Peer) Deadline() time.Time {
 	return p.due
 }
 
-// Limits counts how often each named limit was reached. The map is the peer's own.
+// Limits returns how often each named limit was reached. The map is not a copy.
 func (p *Peer) Limits() map[string]uint64 { return p.limits }
 
 func (p *Peer) wakeAt(t time.Time) {
@@ -169,7 +171,7 @@ func (p *Peer) wakeAt(t time.Time) {
 	}
 }
 
-// passed reports whether a time has come. If not, Tend is due then.
+// passed reports whether time t has been reached. If not, it schedules a call of Tend for t.
 func (p *Peer) passed(now, t time.Time) bool {
 	if now.Before(t) {
 		p.wakeAt(t)
@@ -183,7 +185,7 @@ func (p *Peer) touchTokens() {
 	p.wrote = true
 }
 
-// set queues a hidden value. Any failure but a full lane is reported.
+// set queues a hidden retained value. It reports failures to the operator, except outbox.ErrBusy and outbox.ErrReplaced.
 func (p *Peer) set(now time.Time, group string, post outbox.Post) error {
 	post.Keep = true
 	post.Hidden = true
@@ -200,8 +202,8 @@ func (p *Peer) set(now time.Time, group string, post outbox.Post) error {
 	return err
 }
 
-// remove deletes a record, unless its writer has set another meanwhile.
+// remove deletes a record, unless the record's writer has replaced it in the meantime.
 func (p *Peer) remove(now time.Time, e *entry) {
 	post := outbox.Post{Topic: e.value.Topic, Replaces: e.value.ID(), Transient: e.value.Transient || e.Shard != startShard}
-	_ = p.set(now, e.Group, post) // a record that stays is removed by a later call
+	_ = p.set(now, e.Group, post) // After a failure, a later call removes the record.
 }

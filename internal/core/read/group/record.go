@@ -14,18 +14,18 @@ import (
 	"hearsay/internal/core/planted"
 )
 
-// Prefix begins the topics of all records, and the names of all members' tokens.
+// Prefix is the prefix of all record topics and of all members' token names.
 //
-//	PREFIX HASH                   the token of a member
-//	PREFIX HASH/start/START       a start
-//	PREFIX HASH/SHARD/PEER        how far a peer has come in a shard
-//	PREFIX HASH/SHARD/PEER/DIGEST the same, with other filters than the start has
+//	PREFIX HASH                     a member's token
+//	PREFIX HASH/start/START         a start record
+//	PREFIX HASH/SHARD/PEER          a peer's progress in a shard
+//	PREFIX HASH/SHARD/PEER/DIGEST   a peer's progress with filters that differ from the start record's
 const Prefix = "$hearsay/group/"
 
-// startShard stands for the shard in a record that is a start.
+// startShard is the value of record.Shard in a start record.
 const startShard = -1
 
-// Key is the name of the tokens of a group's members. The topics of its records lie beneath it.
+// Key returns the token name that a group's members use. It is also the topic prefix of the group's records.
 func Key(name string) string {
 	sum := sha256.Sum256([]byte(name))
 	return Prefix + hex.EncodeToString(sum[:12])
@@ -37,23 +37,24 @@ func progressTopic(key string, shard int, peer string) string {
 	return key + "/" + strconv.Itoa(shard) + "/" + peer
 }
 
-// record is a start, or the progress in one shard. Its JSON is stored, so fields may only be added.
+// record is either a start record, which has the group's initial position, or a progress record for one shard. It is stored
+// as JSON, so fields may only be added.
 type record struct {
 	Group    string   `json:"group"`
 	Shards   int      `json:"shards"`
-	Shard    int      `json:"shard"` // or startShard
-	Start    string   `json:"start"` // the ID of the member that wrote the start
+	Shard    int      `json:"shard"` // the shard's index, or startShard
+	Start    string   `json:"start"` // the ID of the member that wrote the start record
 	Filters  []string `json:"filters,omitempty"`
 	Peer     string   `json:"peer"` // the name of the peer that wrote it
 	Position string   `json:"position"`
 
-	// Of a start.
-	Temporary bool `json:"temporary,omitempty"` // it ends with the group's last member
+	// Only start records use this field.
+	Temporary bool `json:"temporary,omitempty"` // the group is deleted when its last member leaves
 
-	// Of progress.
-	Loss               // before the position, and no confirmed message has shown it
-	Attempts []attempt `json:"attempts,omitempty"` // at messages that are not confirmed
-	Error    string    `json:"error,omitempty"`    // the holder's last
+	// Only progress records use these fields.
+	Loss               // losses before the position that no acknowledged message has reported
+	Attempts []attempt `json:"attempts,omitempty"` // attempt counts of unacknowledged messages
+	Error    string    `json:"error,omitempty"`    // the holder's last error
 	Held     bool      `json:"held,omitempty"`     // the holder was not about to release the shard
 
 	GivenUp storedGivenUp `json:"given_up,omitzero"` // Release 0.6.0 drops it.
@@ -61,7 +62,7 @@ type record struct {
 	Handover handover `json:"handover,omitzero"` // Release 0.6.0 neither writes nor reads it.
 }
 
-// attempt counts how often members have begun with one message.
+// attempt counts how often members have started to process one message.
 type attempt struct {
 	ID    string `json:"id"`
 	Count int    `json:"count"`
@@ -72,27 +73,28 @@ func (r *record) text() []byte {
 	return text
 }
 
-// position returns a new copy. A board has only records whose positions can be read.
+// position parses the record's position into a new value. Parsing cannot fail, because a board contains only valid records.
 func (r *record) position() *journal.Position {
 	p, _ := journal.ParsePosition(r.Position)
 	return &p
 }
 
-// follows reports whether the record is progress from a start.
+// follows reports whether the record is based on the start record with the given ID.
 func (r *record) follows(start string) bool {
 	return r.Start == start || planted.On(planted.JoinOtherStarts)
 }
 
-// entry is a record as the table of kept values has it.
+// entry is a parsed record together with the retained value that stores it.
 type entry struct {
 	record
 	value journal.Message
 }
 
-// board is the records of one group, sorted by topic.
+// board holds the records of one group, sorted by topic.
 type board []*entry
 
-// take notes a value or a deletion. It returns the new entry, or nil if the topic has no record now.
+// take applies a new value or a deletion to the board. It returns the new entry, or nil if the topic no longer has a valid
+// record.
 func (b *board) take(value *journal.Message) *entry {
 	i, found := slices.BinarySearchFunc(*b, value.Topic, func(e *entry, topic string) int { return strings.Compare(e.value.Topic, topic) })
 	if found {
@@ -117,7 +119,7 @@ func (b board) where(wanted func(*entry) bool) board {
 
 func (b board) starts() board { return b.where(func(e *entry) bool { return e.Shard == startShard }) }
 
-// has reports whether a topic's value is this text.
+// has reports whether the record at topic has exactly this text.
 func (b board) has(topic string, text []byte) bool {
 	return slices.ContainsFunc(b, func(e *entry) bool { return e.value.Topic == topic && slices.Equal(e.value.Text, text) })
 }
@@ -127,13 +129,14 @@ func (b board) newest() *entry {
 	if len(b) == 0 {
 		return nil
 	}
-	then := b[0].value.Published // any time will do; the ages hold also if the machine's clock was set between two records
+	// Any reference time works. Ages stay comparable even if the wall clock was changed between two records.
+	then := b[0].value.Published
 	return slices.MinFunc(b, func(x, y *entry) int { return cmp.Compare(age(&x.value, then), age(&y.value, then)) })
 }
 
-// resume returns the record from which a member with these filters continues in a shard, and that record's position, joined with
-// those of its kind. A record counts if it has each of these filters that the group has read before. The others are new, and
-// begin at that position.
+// resume returns the record and the position from which a member with these filters continues in a shard. A progress record
+// qualifies if it has each of these filters that the group has used before. resume returns the newest such record, and the
+// merged position of all such records. New filters also begin at that position.
 func (b board) resume(start *record, shard int, filters []string) (*record, *journal.Position) {
 	known := b.known(start, shard, filters)
 	if planted.On(planted.IgnoreFilters) {

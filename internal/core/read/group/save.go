@@ -12,38 +12,39 @@ import (
 )
 
 const (
-	// saveEvery is how often a shard that makes progress is saved, and so how much a machine's crash repeats. The record is a
-	// transient value, which the disks take once a minute.
+	// saveEvery is how often a shard is saved while it makes progress. It bounds the work that is repeated after one host
+	// crashes. The record is a transient value, which peers write to disk once a minute.
 	saveEvery = time.Second
-	// A busy shard is also saved after saveAfter confirmations, but not more often than each saveGap.
+	// A busy shard is also saved after saveAfter acknowledgements, but at most once per saveGap.
 	saveAfter = 512
 	saveGap   = 50 * time.Millisecond
-	// A position also moves over messages of other topics. If its record stood still, their expiry would be reported as a loss. So a
-	// shard without progress is saved each lookEvery if it has moved, and each refreshEvery anyway. A short retention shortens both.
+	// A position also advances over messages of other topics. If the record were never updated, the expiry of those messages
+	// would be reported as a loss. So an idle shard is saved every lookEvery if its position has moved, and every
+	// refreshEvery in any case. A short retention time shortens both intervals.
 	lookEvery    = time.Minute
 	refreshEvery = time.Hour
 	retainShare  = 10
-	// removeAfter is the age at which another peer's record is removed. By then the disks have one that covers it.
+	// removeAfter is the age at which another peer's record is removed. By then, a record that supersedes it is on disk.
 	removeAfter = 2 * time.Minute
 	// releaseWithin is how long a shard that yields waits for its record to be published.
 	releaseWithin = 2 * time.Second
 )
 
-// saving is what a shard knows of its record.
+// saving tracks the state of a shard's progress record.
 type saving struct {
-	text     []byte // the last that was set
-	position string // in that, or in the record from which it went on
-	error    string // likewise
+	text     []byte // the text of the last saved record
+	position string // the position in the last saved record, or in the record from which the shard resumed
+	error    string // the error in the same record as position
 
-	progressed bool // since then
-	confirmed  int  // messages, since then
-	atOnce     bool // it cannot wait for saveEvery
+	progressed bool // the shard has made progress since the last save
+	confirmed  int  // the number of messages acknowledged since the last save
+	atOnce     bool // the next save must not wait for saveEvery
 
 	savedAt   time.Time
-	lookedAt  time.Time // when it was last saved, or found not to have moved
-	urgentAt  time.Time // when the disks were last asked to take it at once
-	drainedAt time.Time // when a shard that yields had its last confirmation; zero until then
-	final     bool      // text is from after that
+	lookedAt  time.Time // when the shard was last saved, or its position was found unchanged
+	urgentAt  time.Time // when a save last asked for an immediate disk write
+	drainedAt time.Time // when the yielding shard stopped waiting for acknowledgements; zero until then
+	final     bool      // text was saved at or after drainedAt
 }
 
 func (s *shard) saveIfDue(now time.Time) {
@@ -79,7 +80,7 @@ func (s *shard) positionText(now time.Time) string {
 	return s.cursor.Position(now)
 }
 
-// save sets the shard's record. If it is urgent, the disks take it within a second.
+// save publishes the shard's record. If urgent is true, peers write the record to disk within a second.
 func (s *shard) save(now time.Time, urgent bool) error {
 	g, v := s.group, &s.saving
 	s.givenUp.keepLater(s.holder.givenUp)
@@ -113,8 +114,8 @@ func (s *shard) save(now time.Time, urgent bool) error {
 	return err
 }
 
-// removeCovered removes the old records of other peers in this shard, right after its own was saved. That covers them, or they are
-// of another start.
+// removeCovered removes other peers' old records for this shard. It runs right after the shard's own record was saved. The
+// old records are either superseded by that record or based on another start record.
 func (s *shard) removeCovered(now time.Time) {
 	g := s.group
 	if len(g.starts.all) != 1 || g.roster.heldByOther(s.index, s.holder.token.ID) {
@@ -128,8 +129,8 @@ func (s *shard) removeCovered(now time.Time) {
 	}
 }
 
-// yield awaits the holder's confirmations and saves. It reports true once the table has that record, which then reaches the next
-// holder before the release does.
+// yield waits for the holder's acknowledgements and saves the position. It reports true once the value table has the saved
+// record, or after releaseWithin. Waiting makes the record reach the next holder before the release of the shard does.
 func (s *shard) yield(now time.Time) (released bool) {
 	peer, v := s.group.peer, &s.saving
 	s.yielding = true

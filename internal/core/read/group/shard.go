@@ -12,20 +12,26 @@ import (
 )
 
 const (
-	// claimFor is how long a claim stands before its member begins. Two members that join at once see each other in that time.
+	// claimFor is how long a member waits between claiming a shard and reading it. Two members that join concurrently see
+	// each other within that time.
 	claimFor = 250 * time.Millisecond
 
-	// An event that comes later than saveEvery may be in a record from the other side of a partition. The cursor's queue then rests
-	// for restFor, in which that record comes. It is a transient value, which may wait a second behind others that are gone.
+	// restFor is how long a shard delays delivery after a late event, which is one that arrives more than saveEvery after it
+	// was published. The other side of a partition may already have handled that event, and the delay lets its progress
+	// record arrive. The record is a transient value, which can wait a second behind earlier transient messages that no
+	// longer exist.
 	restFor = 2 * time.Second
 
-	// maxPending is how many messages a shard reads from its oldest unconfirmed one on. Then it waits for that confirmation.
+	// maxPending limits how far a shard reads past its oldest unacknowledged message. At the limit, it waits for that
+	// acknowledgement.
 	maxPending = MaxWindow + readers.ReadAhead
-	// maxAttempts is for how many messages a record counts attempts. Peers order publishers differently, so it needs more than one.
+	// maxAttempts is the number of messages for which a record stores attempt counts. One is not enough, because peers
+	// interleave publishers in different orders.
 	maxAttempts = 8
 )
 
-// ShardOf returns the shard of a message, in a group with so many. The changes of one value keep their order.
+// ShardOf returns m's shard in a group with the given number of shards. All updates of one retained value go to the same
+// shard, so they stay in order.
 func ShardOf(m *journal.Message, shards int) int {
 	if shards == 1 {
 		return 0
@@ -45,7 +51,7 @@ func ShardOf(m *journal.Message, shards int) int {
 	return int((x ^ x>>31) % uint64(shards))
 }
 
-// shard is one that a member at this peer has claimed.
+// shard is the state of a shard that a member at this peer has claimed.
 type shard struct {
 	group     *group
 	index     int
@@ -53,36 +59,38 @@ type shard struct {
 	claimedAt time.Time
 	yielding  bool
 
-	start    string            // the ID of the start from which it reads
+	start    string            // the ID of the start record on which the position is based
 	topic    string            // the topic of its record
 	partials partials          // what members with other filters have handled
-	cursor   *readers.Reader   // nil until it is open
-	position *journal.Position // the cursor's
-	pending  []pending         // begins with a message that the holder has taken, or is empty
-	untold   Loss              // of messages that it has passed over
+	cursor   *readers.Reader   // nil until the shard is opened
+	position *journal.Position // the cursor's position
+	pending  []pending         // empty, or begins with a message that was delivered to the holder
+	untold   Loss              // losses attached to skipped messages and not yet reported
 	attempts []attempt
-	givenUp  GivenUp // as in its last record
+	givenUp  GivenUp // the value in the shard's last record
 
 	atEnd     bool                   // the last fill has reached the end of the log
 	backlog   map[wire.Origin]uint64 // the last event of each publisher that the peer had when the shard was opened
-	lateAt    time.Time              // when the last late event came
-	restUntil time.Time              // zero unless the cursor's queue may have a late event
+	lateAt    time.Time              // when the last late event arrived; see restFor
+	restUntil time.Time              // delivery is delayed until then; zero unless the cursor's queue may have a late event
 
-	waitingSince time.Time // since when a message is ready while the holder has none from this shard; otherwise zero
+	// waitingSince is when a message became ready while the holder had no unacknowledged message from this shard. It is zero
+	// if no message is waiting in that way.
+	waitingSince time.Time
 
 	transients transients
 	saving     saving
 }
 
-// pending is a message behind which the position has yet to move.
+// pending is a message that the shard has read, but that the position does not cover yet.
 type pending struct {
 	message journal.Message
-	taken   bool // by the holder; otherwise it was passed over
-	shown   Loss // what it has told of messages that were passed over
+	taken   bool // true if the message was delivered to the holder, false if it was skipped
+	shown   Loss // the loss from skipped messages that was reported with this message
 }
 
-// claimHasStood reports whether rivals have had the time to show. A peer that has just got its links back has yet to hear of them,
-// and of their records.
+// claimHasStood reports whether competing claims have had enough time to arrive. A peer that has just reconnected waits
+// longer, because it has not yet received the other members' tokens and records.
 func (s *shard) claimHasStood(now time.Time) bool {
 	peer := s.group.peer
 	if peer.cfg.Presence.Complete(now) {
@@ -92,7 +100,7 @@ func (s *shard) claimHasStood(now time.Time) bool {
 	return now.Sub(s.claimedAt) >= restFor
 }
 
-// open begins to read behind all that the records cover.
+// open starts reading the shard after the position saved in the group's records.
 func (s *shard) open(now time.Time) {
 	g := s.group
 	start := g.starts.current
@@ -112,8 +120,8 @@ func (s *shard) open(now time.Time) {
 		s.attempts = s.withOwnAttempts(base.Attempts)
 	}
 	s.saving = saving{position: base.Position, savedAt: now, lookedAt: now, error: base.Error}
-	s.saving.progressed = true // so that a record names the new holder
-	// Without Own, the position would pass this peer's messages for ever.
+	s.saving.progressed = true // forces a save, so that a record names the new holder
+	// Without Own, the position would permanently skip the messages that this peer publishes.
 	options := readers.Options{From: position, Filters: s.holder.filters, Confirms: true, Own: true, TransientAge: s.inheritTransients(now)}
 	s.cursor = readers.Open(g.peer.cfg.Log, now, g.peer.cfg.Self, options)
 	g.peer.cursors.Add(s.cursor, s)
@@ -126,8 +134,8 @@ func (s *shard) open(now time.Time) {
 	s.saveIfDue(now)
 }
 
-// withOwnAttempts adds those of this peer's earlier record to a list, since the next save replaces that record. After a
-// partition the shard may go on from the record of the other side.
+// withOwnAttempts merges the attempt counts from this peer's earlier record into others, because the next save replaces that
+// record. The merge matters after a partition, when the shard may resume from the other side's record.
 func (s *shard) withOwnAttempts(others []attempt) []attempt {
 	all := slices.Clone(others)
 	for _, e := range s.group.board {
@@ -145,7 +153,7 @@ func (s *shard) withOwnAttempts(others []attempt) []attempt {
 	return all[max(0, len(all)-maxAttempts):]
 }
 
-// join moves the position behind what another holder has handled.
+// join merges another holder's progress record into the shard's position.
 func (s *shard) join(e *entry) {
 	switch {
 	case s.cursor == nil || !e.follows(s.start) || e.value.Topic == s.topic:
@@ -165,8 +173,9 @@ func (s *shard) fill() {
 	s.atEnd = s.cursor.AtEnd()
 }
 
-// noteLate is the cursor's readers.Amender, and changes nothing. A shard that is behind anyway does not rest: it cannot repeat much
-// before the record comes.
+// noteLate is the cursor's readers.Amender. It leaves the queue unchanged, and delays delivery if the queue has a late event
+// (see restFor). A shard that already has a backlog is not delayed, because it cannot repeat much work before the record
+// arrives.
 func (s *shard) noteLate(_ *journal.Reader, queue []journal.Message, first int) []journal.Message {
 	now := s.group.peer.cfg.Log.Now()
 	late := func(m journal.Message) bool {
@@ -175,7 +184,8 @@ func (s *shard) noteLate(_ *journal.Reader, queue []journal.Message, first int) 
 	if !slices.ContainsFunc(queue[first:], late) {
 		return queue
 	}
-	inBacklog := !s.atEnd && now.Sub(s.lateAt) < restFor // a cursor that waits for something is not at the end either
+	// atEnd alone is not enough, because it is also false while the cursor is blocked.
+	inBacklog := !s.atEnd && now.Sub(s.lateAt) < restFor
 	s.lateAt = now
 	if !inBacklog && s.restUntil.IsZero() && !planted.On(planted.NeverRest) {
 		s.restUntil = now.Add(restFor)
@@ -183,7 +193,7 @@ func (s *shard) noteLate(_ *journal.Reader, queue []journal.Message, first int) 
 	return queue
 }
 
-// ready passes over what is not for the holder, and reports whether a message for it comes next.
+// ready skips the messages that the holder must not get, and reports whether a message is available for the holder.
 func (s *shard) ready(now time.Time) bool {
 	peer := s.group.peer
 	for len(s.pending) < maxPending {
@@ -228,7 +238,8 @@ func (s *shard) noteWaiting(now time.Time, ready bool) {
 	}
 }
 
-// lossOf is what a message tells this shard. One of several cannot know how many of the missed messages were its own.
+// lossOf returns the loss that m reports, as it applies to this shard. With several shards it reports only a gap, because a
+// shard cannot know how many of the missed messages belonged to it.
 func (s *shard) lossOf(m *journal.Message) Loss {
 	if s.holder.token.Shards > 1 {
 		return Loss{Gap: m.Gap || m.Missed > 0}
@@ -255,7 +266,7 @@ func (s *shard) take() journal.Message {
 	return m
 }
 
-// confirm moves the position behind the oldest message that the holder has taken, and those that were passed over behind it.
+// confirm advances the position past the oldest delivered message, and past the skipped messages that directly follow it.
 func (s *shard) confirm() {
 	first := &s.pending[0].message
 	s.saving.progressed = s.saving.progressed || !first.Transient
@@ -272,7 +283,8 @@ func (s *shard) confirm() {
 	s.pending = s.pending[done:]
 }
 
-// attempt counts one at the oldest message that the holder has taken. The count is saved at once, since the message may end its member.
+// attempt counts one attempt at the oldest delivered message. The count is saved immediately, because the message may crash
+// the member.
 func (s *shard) attempt() int { return s.attemptAt(s.pending[0].message.ID()) }
 
 func (s *shard) attemptAt(id string) int {
@@ -281,7 +293,7 @@ func (s *shard) attemptAt(id string) int {
 		a.Count += s.attempts[i].Count
 		s.attempts = slices.Delete(s.attempts, i, i+1)
 	}
-	for _, e := range s.group.board { // the other side of a partition has counted too
+	for _, e := range s.group.board { // The other side of a partition may have counted attempts too.
 		for _, counted := range e.Attempts {
 			if counted.ID == a.ID && e.value.Topic != s.topic && !planted.On(planted.ForgetAttempts) {
 				a.Count = max(a.Count, counted.Count+1)

@@ -13,30 +13,31 @@ import (
 )
 
 const (
-	// admitWithin is how long a member waits for the tokens and values of the mesh: longer than a dead peer takes to fall silent.
+	// admitWithin is how long a joining member waits for the mesh's tokens and values. It is longer than detecting a dead
+	// peer takes.
 	admitWithin = 20 * time.Second
-	// settleFor is how long the starts must stay as they are before the first member chooses among them. After a heal, the clocks and
-	// the tokens of the other side come by other ways than its values.
+	// settleFor is how long the start records must stay unchanged before the first member chooses one. After a partition
+	// heals, the other side's clocks and tokens arrive separately from its values.
 	settleFor = time.Second
 )
 
-// starts is what a peer knows of where a group begins.
+// starts tracks a group's start records. There is normally one, but a partition can produce several.
 type starts struct {
 	all       board
-	current   *record   // the last that was the only one; nil until there has been one
-	stale     bool      // the board has changed
-	changedAt time.Time // when all last changed, or the peer last acted on it
-	placing   []placing // of all, while this peer chooses among them
+	current   *record   // the last start record that was the only one; nil until there has been one
+	stale     bool      // the board has changed since all was computed
+	changedAt time.Time // when the field all last changed, or when the peer last acted on it
+	placing   []placing // one entry for each start record, while this peer chooses among them
 }
 
-// placing finds where a start lies in this peer's time.
+// placing converts the creation time of a start record to this peer's clock.
 type placing struct {
 	start  *entry
 	cursor journal.Reader
-	made   time.Time // in the end by this peer's clock; zero if no clock leads back to it
+	made   time.Time // the result by this peer's clock; zero if the time cannot be converted
 }
 
-// temporary reports whether the group has starts, and only temporary ones.
+// temporary reports whether the group has at least one start record, and all are temporary.
 func (s *starts) temporary() bool {
 	return len(s.all) > 0 && !slices.ContainsFunc(s.all, func(e *entry) bool { return !e.Temporary })
 }
@@ -55,7 +56,7 @@ func (s *starts) read(now time.Time, b board) {
 	}
 }
 
-// tendStarts has the peer of the first active member see to it that there is one start.
+// tendStarts ensures that the group has exactly one start record. Only the peer of the first active member makes changes.
 func (g *group) tendStarts(now time.Time) {
 	s := &g.starts
 	if s.stale {
@@ -72,14 +73,15 @@ func (g *group) tendStarts(now time.Time) {
 	case len(s.all) > 1 && !g.chooseStart(now):
 		g.peer.wakeAt(now.Add(pollEvery))
 		return
-	case len(s.all) == 0 && s.current != nil: // it was removed on the other side of a partition
-		_ = g.setStart(now, s.current) // it was reported, and is tried again
+	case len(s.all) == 0 && s.current != nil: // The other side of a partition removed the start record.
+		_ = g.setStart(now, s.current) // a failure is already reported, and is retried later
 	}
 	s.changedAt = now
 	g.peer.wakeAt(now.Add(settleFor))
 }
 
-// chooseStart removes all starts but the earliest. It reports false while it cannot tell.
+// chooseStart removes all start records except the earliest. It reports false while it cannot yet determine which is
+// earliest.
 func (g *group) chooseStart(now time.Time) (chosen bool) {
 	if !g.starts.place(now, g.peer.cfg.Log) {
 		return false
@@ -90,11 +92,12 @@ func (g *group) chooseStart(now time.Time) (chosen bool) {
 	if planted.On(planted.LaterStartWins) {
 		slices.Reverse(list)
 	}
-	if list[0].start.Temporary && !g.starts.temporary() { // the others go once the board shows it as lasting
-		_ = g.setLasting(now, list[0].start) // it was reported, and is tried again
+	// The other start records are removed once the board shows this one as permanent.
+	if list[0].start.Temporary && !g.starts.temporary() {
+		_ = g.setLasting(now, list[0].start) // a failure is already reported, and is retried later
 		return true
 	}
-	if list[0].made.IsZero() { // the others may be earlier
+	if list[0].made.IsZero() { // Its time is unknown, so another start record may be earlier.
 		lost := readers.Losses{Gaps: 1}
 		g.member(g.active[0].ID).lose(lost, journal.GapUnknown)
 	}
@@ -104,7 +107,8 @@ func (g *group) chooseStart(now time.Time) (chosen bool) {
 	return true
 }
 
-// place dates all starts by this peer's clock. It reports false while one waits for what the neighbors know.
+// place converts the times of all start records to this peer's clock. It reports false while a conversion still needs
+// information from the neighbors.
 func (s *starts) place(now time.Time, log *journal.Log) (done bool) {
 	for _, e := range s.all[len(s.placing):] {
 		s.placing = append(s.placing, placing{start: e, cursor: log.Resume(now, e.position(), true)})
@@ -126,20 +130,21 @@ func (s *starts) place(now time.Time, log *journal.Log) (done bool) {
 	return true
 }
 
-// setStart writes a start as an event, so that it outlasts a power cut as the events behind it do.
+// setStart publishes a start record. Unless it is temporary, it is stored like an event, so it survives a power cut as the
+// later events do.
 func (g *group) setStart(now time.Time, start *record) error {
 	transient := start.Temporary || planted.On(planted.UnsavedStart)
 	return g.peer.set(now, g.name, outbox.Post{Topic: startTopic(g.key, start.Start), Text: start.text(), Transient: transient})
 }
 
-// setLasting has a temporary start outlast the group's members.
+// setLasting makes a temporary start record permanent, so that the group remains after its members leave.
 func (g *group) setLasting(now time.Time, start *entry) error {
 	lasting := start.record
 	lasting.Temporary = false
 	return g.setStart(now, &lasting)
 }
 
-// admit makes a member that has joined an active or a paused one, once the group has a start. The error refuses it.
+// admit makes a joining member active or paused, once the group has a start record. An error rejects the member.
 func (g *group) admit(now time.Time, m *Member) error {
 	cfg := &g.peer.cfg
 	g.peer.wakeAt(now.Add(pollEvery))
@@ -151,7 +156,7 @@ func (g *group) admit(now time.Time, m *Member) error {
 		m.informed = false
 		return nil
 	}
-	if !m.informed { // the roster may be older than the complete view
+	if !m.informed { // The roster may predate the complete view, so wait one turn for a new roster.
 		m.informed = true
 		g.peer.staleRosters = true
 		g.peer.wakeAt(now)
@@ -177,7 +182,7 @@ func (g *group) admit(now time.Time, m *Member) error {
 	if saved, err := g.saveAddedFilters(now, m); !saved {
 		return err
 	}
-	// A member that stands by has just left its work to another, whose token may still say that it is paused.
+	// A member with StandBy has just left its work to another member, whose token may still say that it is paused.
 	if m.mayWork(now) && (m.options.StandBy == 0 || len(g.admitted) == 0) {
 		m.activate()
 	} else {
@@ -186,7 +191,7 @@ func (g *group) admit(now time.Time, m *Member) error {
 	return nil
 }
 
-// found has the first of the members that join together write the start.
+// found creates the group by writing its start record. If several members join together, only the first one writes it.
 func (g *group) found(now time.Time, m *Member) error {
 	if len(g.admitted) > 0 || len(g.roster) == 0 || g.roster[0].ID != m.token.ID || !g.peer.passed(now, m.joinedAt.Add(claimFor)) {
 		return nil
@@ -197,14 +202,15 @@ func (g *group) found(now time.Time, m *Member) error {
 			Group: g.name, Shards: m.token.Shards, Shard: startShard, Start: m.token.ID, Filters: o.Topics, Peer: g.peer.cfg.Name,
 			Position: m.position, Temporary: o.Temporary,
 		})
-		if err == nil && len(g.board) > 0 { // the group has worked before, and its start is lost
+		if err == nil && len(g.board) > 0 { // The group has earlier progress records, so its start record was lost.
 			m.lose(readers.Losses{Gaps: 1}, journal.GapDamaged)
 		}
 		return err
 	})
 }
 
-// writeOnce has a member that joins write a start. The board shows it in a later turn.
+// writeOnce calls write to save a start record, unless this member has already saved one. The board shows the record in a
+// later turn.
 func (m *Member) writeOnce(write func() error) error {
 	if m.wroteStart {
 		return nil

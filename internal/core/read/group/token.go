@@ -10,20 +10,20 @@ import (
 	"hearsay/internal/core/member/presence"
 )
 
-// token is what a member announces. Its JSON goes to other releases, so fields may only be added.
+// token is the state that a member announces through presence. Other releases read its JSON, so fields may only be added.
 type token struct {
 	ID      string `json:"id"`
 	Label   string `json:"label,omitempty"`
 	Shards  int    `json:"shards"`
-	Filters string `json:"filters"`          // their digest
-	Active  bool   `json:"active,omitempty"` // it was admitted, and does not leave: it is dealt shards
-	Holds   uint16 `json:"holds,omitempty"`  // a bit for each shard that it has claimed, and not released
+	Filters string `json:"filters"`          // the digest of the member's filters
+	Active  bool   `json:"active,omitempty"` // the member is admitted, is not paused or leaving, and can be assigned shards
+	Holds   uint16 `json:"holds,omitempty"`  // one bit for each shard that the member has claimed and not released
 
 	// Release 0.6.0 has none of these fields.
-	Width  int    `json:"width,omitempty"`  // how many filters it has, and 1 if it reads all messages
-	Paused bool   `json:"paused,omitempty"` // it was admitted, and is not active for now
-	Busy   bool   `json:"busy,omitempty"`   // it shares, and has had work for slowAfter without a break
-	Job    string `json:"job,omitempty"`    // the ID of its oldest unacknowledged message, once that has taken slowAfter
+	Width  int    `json:"width,omitempty"`  // the number of filters, or 1 if the member reads all messages
+	Paused bool   `json:"paused,omitempty"` // the member is admitted but temporarily inactive
+	Busy   bool   `json:"busy,omitempty"`   // the member uses Share and has had work continuously for slowAfter
+	Job    string `json:"job,omitempty"`    // the ID of the oldest unacknowledged message, once it has taken slowAfter
 
 	peer string // the name of its peer
 }
@@ -35,17 +35,19 @@ func (t *token) data() []byte {
 
 func (t *token) holds(shard int) bool { return t.Holds&(1<<shard) != 0 }
 
-// agrees reports whether two members want the same of their group.
+// agrees reports whether two members have the same filters and number of shards.
 func (t *token) agrees(other *token) bool {
 	return t.Shards == other.Shards && t.Filters == other.Filters
 }
 
-// idle reports whether a member has time for more work. One of release 0.6.0 does not say.
+// idle reports whether a member has time for more work. A member of release 0.6.0 does not announce its load, so it is never
+// idle.
 func (t *token) idle() bool { return t.Width > 0 && !t.Busy }
 
 func (t *token) admitted() bool { return t.Active || t.Paused }
 
-// ranksAgainst reports whether two members can be in one group although their filters differ. The one with fewer then pauses.
+// ranksAgainst reports whether two members can be in one group although their filters differ. The member with fewer filters
+// then pauses.
 func (t *token) ranksAgainst(other *token) bool {
 	return t.Shards == other.Shards && t.Width > 0 && other.Width > 0 && t.Width != other.Width
 }
@@ -55,10 +57,10 @@ func digest(filters []string) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// roster is the tokens of one group, sorted by ID.
+// roster holds the tokens of one group's members, sorted by ID.
 type roster []token
 
-// rosters returns those of all groups, by key.
+// rosters returns the roster of every group, indexed by the group's Key.
 func rosters(tokens []presence.Token) map[string]roster {
 	byKey := map[string]roster{}
 	for _, held := range tokens {
@@ -86,8 +88,9 @@ func (r roster) hasWider(than *token) bool {
 	return slices.ContainsFunc(r, func(t token) bool { return t.Width > than.Width && t.admitted() && t.ranksAgainst(than) })
 }
 
-// deal returns the member that is to hold a shard, among active ones. A sole shard stays with its holder, so that a standby which
-// joins interrupts nothing. Of two holders, the first keeps it.
+// deal returns the member to which a shard is assigned. The roster must contain only active members. In a group with one
+// shard, the current holder keeps the shard, so a joining standby interrupts nothing. If two members hold it, the first
+// keeps it.
 func (r roster) deal(shard int) *token {
 	if len(r) == 0 {
 		return nil
@@ -98,7 +101,7 @@ func (r roster) deal(shard int) *token {
 	return &r[max(0, slices.IndexFunc(r, func(t token) bool { return t.holds(shard) }))]
 }
 
-// heldByOther reports whether another member than this one holds a shard.
+// heldByOther reports whether any member except the one with the given ID holds the shard.
 func (r roster) heldByOther(shard int, id string) bool {
 	return slices.ContainsFunc(r, func(t token) bool { return t.ID != id && t.holds(shard) })
 }
