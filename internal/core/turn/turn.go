@@ -1,27 +1,28 @@
-// Package turn has the order in which a peer works after each input: a frame, a call, a deadline, or news from its disk. The node
-// and the simulator both end their turns with [End], so the fault search judges the order that users run.
+// Package turn defines the order of a peer's steps after each input: a frame, a call, a deadline, or a result from the disk.
+// One such iteration of the event loop is a turn. The node and the simulator both end their turns with [End], so the fault
+// search tests the same order that runs in production.
 package turn
 
-// Shell is what drives a peer's core. None of its steps blocks.
+// Shell is the I/O layer that drives a peer's core. None of its methods blocks.
 type Shell interface {
-	// Publish gives the core what senders have queued, and answers those whose wait is over.
+	// Publish passes queued messages to the core, and replies to the senders whose wait is over.
 	Publish()
-	// Perform does what the core asks for. The links get what is new.
+	// Perform executes the core's effects and passes new messages to the links.
 	Perform()
-	// Save gives the disk's writer what is new in the log.
+	// Save passes new log entries to the disk writer.
 	Save()
-	// Deliver gives the local readers what is new in the log.
+	// Deliver passes new log entries to the local readers.
 	Deliver()
-	// Tend runs what is built on messages: values and presence. It reports whether that has published in this turn.
+	// Tend runs the services that are built on messages: values and presence. It reports whether they published anything.
 	Tend() (published bool)
-	// EndFlushes answers the senders that wait until the links have their messages.
+	// EndFlushes replies to the senders that are waiting for their messages to reach the links.
 	EndFlushes()
-	// Fetch has the pages read that the other steps have asked for.
+	// Fetch starts the disk reads for the log pages that the other steps requested.
 	Fetch()
 }
 
-// End ends a turn. The links come first, since a neighbor's latency should include neither our disk nor our readers. The disk comes
-// before the readers, so that its write is under way while they work.
+// End finishes a turn. The links are served first, so that a neighbor's latency includes neither our disk nor our readers.
+// The disk is served before the readers, so that its write runs while the readers work.
 func End(s Shell) {
 	for again := true; again; {
 		s.Publish()
@@ -32,7 +33,8 @@ func End(s Shell) {
 	s.Fetch()
 }
 
-// Output passes on what the core has, and takes no more from senders. It is all of a peer's last turn.
+// Output passes the core's output to the links, the disk and the readers, without accepting new messages from senders. A
+// peer's last turn consists only of Output.
 func Output(s Shell) {
 	s.Perform()
 	s.Save()
