@@ -13,73 +13,79 @@ import (
 	"hearsay/peer/node/internal/shell"
 )
 
-// GroupOptions say which consumer group a member joins, and how it works. All members of a group need the same Share.
-// While members run, a new one may add or remove Topics, but not both. The members with the most Topics then work.
+// GroupOptions configures a member of a consumer group. All members of a group must use the same Share. While members are
+// running, a new member may add Topics or remove Topics, but not both. Only the members with the most Topics then get
+// messages.
 type GroupOptions struct {
-	// Name is the group's, in the whole mesh.
+	// Name identifies the group in the whole mesh.
 	Name string
 	// Topics are filters, as in ListenOptions. A member also gets what its own node publishes.
 	Topics []string
-	// Share has up to 12 members share the work. Then only the changes of one kept value keep their order. Without it, one member
-	// gets all messages in order, and the others stand by.
+	// Share distributes the messages among up to 12 members. Order is then preserved only among the updates of one kept
+	// value. Without Share, one member gets all messages in order, and the others stand by.
 	Share bool
-	// History has a new group begin with all that the mesh still keeps, and not now. A group that exists goes on where it was.
+	// History makes a new group start with the oldest message that the mesh still retains, instead of with the next new
+	// message. An existing group always resumes from its saved position.
 	History bool
-	// Window is how many messages the member has unconfirmed at most. Zero is 1,024. For slow jobs give 1, so that it soon hands
-	// work over to a member that joins.
+	// Window limits the member's unacknowledged messages. Zero selects 1,024. Use 1 for slow jobs, so that the member can
+	// quickly hand work over to a joining member.
 	Window int
-	// Patience is how long the member may have work and call none of Confirm, Alive and Attempt. Then it ends with ErrMemberSilent.
-	// Zero is 30 seconds.
+	// Patience is the heartbeat timeout. A member that has work and does not call Confirm, Alive or Attempt for this long
+	// ends with ErrMemberSilent. Zero selects 30 seconds.
 	Patience time.Duration
-	// SaveEvery is how often the disks take the position of a busy member, and so how much work a blackout repeats. Zero is a minute.
+	// SaveEvery is how often a busy member's position is written to disk. It bounds the work that is repeated after all
+	// peers lose power. Zero selects one minute.
 	SaveEvery time.Duration
-	// Temporary has the group end when its last member is closed, unless one without Temporary has joined it.
+	// Temporary deletes the group when its last member is closed, unless a member without Temporary has joined the group.
 	Temporary bool
-	// Label tells the member from others at its peer, in [Node.Readers].
+	// Label distinguishes the member from other members at the same peer in [Node.Readers].
 	Label string
-	// StandBy has the member take no work for this long after it joins, unless no other member can work. A worker whose job has
-	// failed can close and join again with it, so that another machine gets that job.
+	// StandBy is how long the member takes no work after it joins, unless no other member can work. After a job fails, a
+	// worker can close and rejoin with StandBy, so that another host gets the job.
 	StandBy time.Duration
-	// WithdrawOnStop has a node that is closed withdraw the member's attempt, unless Confirm or NoteError has ended it. It is for
-	// work that runs in another process, and so cannot be why the node stops. Members that join by the HTTP API always have it.
+	// WithdrawOnStop withdraws the member's current attempt when the node is closed, unless Confirm or NoteError has ended
+	// the attempt. Use it for work that runs in another process, and so cannot have caused the node to stop. It is always
+	// set for members that join through the HTTP API.
 	WithdrawOnStop bool
 }
 
-// The errors of a consumer group. Use errors.Is: each comes with the cause and the remedy.
+// These are the errors of a consumer group. Test for them with errors.Is, because they are wrapped with the cause and the
+// remedy.
 var (
-	// ErrGroupMismatch is for a member whose Topics or Share do not fit its group.
+	// ErrGroupMismatch means that a member's Topics or Share conflict with its group.
 	ErrGroupMismatch = group.ErrMismatch
-	// ErrGroupUnavailable is for a node that cannot learn the state of a group, or has no room for it.
+	// ErrGroupUnavailable means that the node cannot get the group's state, or has no room to store it.
 	ErrGroupUnavailable = group.ErrNotAdmitted
-	// ErrMemberSilent ends a member that has exceeded GroupOptions.Patience. Join again to go on.
+	// ErrMemberSilent means that the member was evicted because it exceeded GroupOptions.Patience. Join again to continue.
 	ErrMemberSilent = group.ErrSilent
 )
 
-// Worker is a member of a consumer group. Each event of the group's topics goes to at least one member. A group is no lock: after a
-// crash some messages come again, and in a partition each side works. So a handler must be safe to repeat.
+// Worker is a member of a consumer group. Each event on the group's topics is delivered to at least one member. A group is
+// not a lock: some messages are redelivered after a crash, and both sides of a partition process messages. So handlers must
+// be idempotent.
 //
-// One goroutine at a time may call Next. Any may call the other methods.
+// Only one goroutine at a time may call Next. The other methods are safe for concurrent use.
 type Worker struct {
 	shell   *shell.Shell
-	member  *group.Member // the loop's
-	batch   []Message     // of Next
-	crashes map[int]int   // of that batch, for the MQTT server
+	member  *group.Member // only the event loop accesses the member
+	batch   []Message     // the messages that Next last returned
+	crashes map[int]int   // the crash counts of batch by index, for the MQTT server
 
 	options GroupOptions
-	tracer  deliveryTracer // nil without one
+	tracer  deliveryTracer // nil if deliveries are not traced
 
 	mu          sync.Mutex
 	state       group.State
 	changed     chan struct{} // closed when state changes
 	workChanged chan struct{} // closed when state.Working changes
-	unconfirmed int           // of the messages that Next has returned
-	confirmed   int           // the loop has yet to take these
+	unconfirmed int           // the number of messages that Next has returned and that are unacknowledged
+	confirmed   int           // the number of acknowledgements that the event loop has not processed yet
 	losses      chan struct{}
 }
 
-// Join adds a member to a consumer group, and begins the group if it is new. The mesh keeps the group's position. When Join returns,
-// the group gets all that is published from then on. That takes about a second. The context bounds only that wait: close the
-// member when done with it.
+// Join adds a member to a consumer group, and creates the group if it is new. The mesh stores the group's position. The
+// group receives every message that is published after Join returns. Join takes about a second. The context limits only that
+// wait, so close the member when you are done with it.
 func (n *Node) Join(ctx context.Context, options GroupOptions) (*Worker, error) {
 	if n.cfg.SendOnly {
 		return nil, sending.ErrNoValues
@@ -93,7 +99,7 @@ func (n *Node) Join(ctx context.Context, options GroupOptions) (*Worker, error) 
 	refusal := ErrClosed
 	err := n.shell.Call(ctx, func(now time.Time) {
 		if !n.shell.Leaving() {
-			n.sender.Publish() // so that a new group begins behind what was sent before
+			n.sender.Publish() // A new group must start after the messages that were already sent.
 			w.member, refusal = n.services.groups.Join(n.shell.Now(), group.Options(options), w.noteState)
 		}
 	})
@@ -110,7 +116,7 @@ func (n *Node) Join(ctx context.Context, options GroupOptions) (*Worker, error) 
 	return w, nil
 }
 
-// noteState runs on the loop.
+// noteState copies the member's state and wakes the goroutines that wait for it. It runs on the event loop.
 func (w *Worker) noteState() {
 	state := w.member.State()
 	w.mu.Lock()
@@ -130,7 +136,7 @@ func (w *Worker) noteState() {
 	w.changed = make(chan struct{})
 }
 
-// await waits for a state. The error is the context's, or why the member has ended.
+// await blocks until reached accepts the member's state. It returns an error if the context or the member ends first.
 func (w *Worker) await(ctx context.Context, reached func(*group.State) bool) error {
 	for {
 		w.mu.Lock()
@@ -152,11 +158,11 @@ func (w *Worker) await(ctx context.Context, reached func(*group.State) bool) err
 	}
 }
 
-// Next returns the member's next messages, at least one, as far as its window has room. It waits while the member stands by. The slice
-// is good until Next is called again. The error is the context's, ErrClosed, ErrMemberSilent, or ErrGroupMismatch after a partition
-// has healed.
+// Next returns the member's next messages: at least one, and at most as many as fit in its window. It blocks while the
+// member stands by. The slice is valid until the next call of Next. The error is the context's error, ErrClosed or
+// ErrMemberSilent. After a partition heals, it can also be ErrGroupMismatch.
 //
-// Message.Missed and Message.Gap say where messages were gone before the group came to them. With Share, only Gap is set.
+// Message.Missed and Message.Gap mark where messages were lost before the group could read them. With Share, only Gap is set.
 func (w *Worker) Next(ctx context.Context) ([]Message, error) {
 	clear(w.batch)
 	for w.batch = w.batch[:0]; len(w.batch) == 0; {
@@ -179,11 +185,11 @@ func (w *Worker) Next(ctx context.Context) ([]Message, error) {
 	return w.batch, nil
 }
 
-// deliveryTracer is what package telemetry has for deliveries.
+// deliveryTracer records a span for each delivery. Package telemetry implements it.
 type deliveryTracer interface{ Delivered(*attempt.Delivery) }
 
-// trace records how long each message of a batch has waited for the member, since its publication. The span ends before the work begins,
-// so it shows an attempt that a crash has ended too.
+// trace records a span for each sampled message in the batch, from its publication to its delivery. The span ends before
+// processing begins, so it is recorded even if the worker then crashes.
 func (w *Worker) trace() {
 	for i := 0; w.tracer != nil && i < len(w.batch); i++ {
 		if m := &w.batch[i]; m.Context.Sampled {
@@ -197,8 +203,8 @@ func (w *Worker) trace() {
 	}
 }
 
-// Confirm says that the oldest unconfirmed messages of Next are handled, so many of them. Confirm all, the transient ones too. The
-// error says that there are fewer.
+// Confirm acknowledges the count oldest unacknowledged messages that Next returned. Acknowledge every message, including
+// transient ones. Confirm returns an error if fewer than count messages are unacknowledged.
 func (w *Worker) Confirm(count int) error {
 	w.mu.Lock()
 	if count < 0 || count > w.unconfirmed {
@@ -215,7 +221,7 @@ func (w *Worker) Confirm(count int) error {
 	return nil
 }
 
-// takeConfirmed runs on the loop.
+// takeConfirmed passes the pending acknowledgements to the member. It runs on the event loop.
 func (w *Worker) takeConfirmed(now time.Time) {
 	w.mu.Lock()
 	count := w.confirmed
@@ -224,7 +230,7 @@ func (w *Worker) takeConfirmed(now time.Time) {
 	w.member.Confirm(now, count)
 }
 
-// call runs f on the loop, after all confirmations so far.
+// call runs f on the event loop, after processing all pending acknowledgements.
 func (w *Worker) call(ctx context.Context, f func(now time.Time)) error {
 	return w.shell.Call(ctx, func(now time.Time) {
 		w.takeConfirmed(now)
@@ -232,51 +238,55 @@ func (w *Worker) call(ctx context.Context, f func(now time.Time)) error {
 	})
 }
 
-// Alive says that the member still works on a message. Call it within GroupOptions.Patience during a long job.
+// Alive sends a heartbeat for the member. During a long job, call it at least once per GroupOptions.Patience.
 func (w *Worker) Alive() { w.shell.Tell(w.member.Alive) }
 
-// Attempt counts an attempt at the oldest unconfirmed message, and returns how many attempts all members have begun, this one too.
-// Call it before each, and a message that ends its workers can be set aside. It returns 0 if no message is unconfirmed.
+// Attempt counts one attempt at the oldest unacknowledged message. It returns that message's total attempts across all
+// members, including this attempt, or 0 if no message is unacknowledged. Call it before each attempt to detect a message
+// that keeps crashing workers, so that you can dead-letter the message.
 func (w *Worker) Attempt(ctx context.Context) (count int, err error) {
 	err = w.call(ctx, func(now time.Time) { count = w.member.Attempt(now) })
 	return count, err
 }
 
-// Withdraw takes the last Attempt back. It is for one that has ended through no fault of the message, as when the program stops.
+// Withdraw undoes the last Attempt. Call it if the attempt ended for a reason unrelated to the message, such as a shutdown.
 func (w *Worker) Withdraw() {
 	_ = w.call(context.Background(), func(time.Time) { w.member.Withdraw() }) // a node that has stopped has saved the count
 }
 
-// NoteError has [Node.Readers] show why the member makes no progress, until it confirms a message or notes an empty text.
+// NoteError sets the error that [Node.Readers] shows for the member. An acknowledgement or an empty text clears the error.
 func (w *Worker) NoteError(text string) {
 	_ = w.call(context.Background(), func(time.Time) { w.member.NoteError(text) }) // a node that has stopped lists nothing
 }
 
-// Others returns how many other members in reach could take over this one's work. See GroupOptions.StandBy.
+// Others returns the number of other reachable members that could take over this member's work. See GroupOptions.StandBy.
 func (w *Worker) Others() (count int) {
 	_ = w.call(context.Background(), func(time.Time) { count = w.member.Others() }) // a node that has stopped reaches none
 	return count
 }
 
-// Working reports whether the member has a share of the work, or stands by. The channel is closed when that changes.
+// Working returns true if the member is reading a shard, and false if it stands by. The channel is closed when the result
+// changes.
 func (w *Worker) Working() (working bool, changed <-chan struct{}) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.state.Working, w.workChanged
 }
 
-// Lost returns what [Subscription.Missed] and [Subscription.Gaps] do, for the time in which this member has worked.
+// Lost returns the same counts as [Subscription.Missed] and [Subscription.Gaps], for the time during which this member has
+// worked.
 func (w *Worker) Lost() (missed, gaps uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.state.Lost.Missed, w.state.Lost.Gaps
 }
 
-// Losses receives a value after Lost has risen, even if no message follows. The channel is never closed.
+// Losses returns a channel that receives a value after a count of Lost increases, even if no message follows. The channel is
+// never closed.
 func (w *Worker) Losses() <-chan struct{} { return w.losses }
 
-// Close saves the position behind the confirmed messages, and leaves the group. The unconfirmed ones go to other members. It may be
-// called again.
+// Close saves the position after the acknowledged messages, and leaves the group. Unacknowledged messages are redelivered to
+// other members. It is safe to call Close more than once.
 func (w *Worker) Close() {
 	if w.call(context.Background(), func(time.Time) { w.member.Leave() }) == nil {
 		_ = w.await(context.Background(), func(*group.State) bool { return false }) // it ends within two seconds

@@ -32,7 +32,7 @@ func (v *services) tendGroups() (wrote bool) {
 	return wrote
 }
 
-// reportGroup counts and logs what has befallen a group, as for any reader.
+// reportGroup counts and logs a group's losses and errors, in the same way as for other readers.
 func (v *services) reportGroup(report group.Report) {
 	r := v.reading
 	r.missedEvents += report.Missed

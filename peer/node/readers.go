@@ -15,53 +15,58 @@ import (
 
 // Reader is a named reader, a persistent MQTT session or a consumer group, anywhere in the mesh.
 type Reader struct {
-	Name      string   `json:"name"` // of a session, the client ID
+	Name      string   `json:"name"` // the reader's name, or the client ID of an MQTT session
 	MQTT      bool     `json:"mqtt,omitempty"`
 	Filters   []string `json:"filters,omitempty"`
-	Peer      string   `json:"peer"` // at which it has last read
+	Peer      string   `json:"peer"` // the peer at which the reader last read
 	Connected bool     `json:"connected"`
-	// OutOfReach says that it has not stopped, as far as is known, and that its peer is not in the mesh.
+	// OutOfReach is true if the reader is not known to have stopped, but its peer is no longer in the mesh.
 	OutOfReach bool `json:"out_of_reach,omitempty"`
-	// SharesName says that another connected reader has its name. Each of them is listed.
+	// SharesName is true if another connected reader has the same name. Each of these readers is listed.
 	SharesName bool `json:"shares_name,omitempty"`
 
-	// Waiting is how many messages it has yet to handle. With More, counting has ended early, and there may be more.
+	// Waiting is the number of messages in the reader's backlog. If More is true, counting stopped early and the backlog may
+	// be larger.
 	Waiting uint64 `json:"waiting"`
 	More    bool   `json:"more,omitempty"`
-	// LagMS is the age of the oldest of them. AtRisk says that this is over three quarters of the time for which the log holds one.
+	// LagMS is the age of the oldest message in the backlog. AtRisk is true if that age exceeds three quarters of the time
+	// for which the log holds a message.
 	LagMS  int64 `json:"lag_ms"`
 	AtRisk bool  `json:"at_risk,omitempty"`
-	// Missed is how many messages of any topic have left the log behind a reader that has stopped.
+	// Missed is the number of messages, on any topic, that were dropped from the log before a stopped reader could read
+	// them.
 	Missed uint64 `json:"missed,omitempty"`
 
-	// LastError is what it has last told [Subscription.NoteError], LastErrorMS ago. Failing says that it has handled no message since.
+	// LastError is the last text passed to [Subscription.NoteError], and LastErrorMS is its age. Failing is true if the
+	// reader has handled no message since that error.
 	LastError   string `json:"last_error,omitempty"`
 	LastErrorMS int64  `json:"last_error_ms,omitempty"`
 	Failing     bool   `json:"failing,omitempty"`
-	// GaveUp says that it has gone on without the message of that error, as `listen --max-attempts` does.
+	// GaveUp is true if the reader discarded the message that caused LastError and continued, as `listen --max-attempts`
+	// does.
 	GaveUp bool `json:"gave_up,omitempty"`
 
-	// Group says that it is a consumer group, and Bridge that its members are bridges. It is connected while it has a member, and the
-	// other fields cover all its shards. Its LastError is that of [Worker.NoteError], and ends with the next confirmation,
-	// unless it is about a message that was given up.
+	// Group is true for a consumer group. Bridge is true if the group's members are bridges. A group is connected while it
+	// has a member, and the other fields cover all its shards. A group's LastError comes from [Worker.NoteError]. The next
+	// acknowledgement clears that error, unless it is about a discarded message.
 	Group  bool `json:"group,omitempty"`
 	Bridge bool `json:"bridge,omitempty"`
-	// Shards is into how many parts its work is divided: 1, or more with GroupOptions.Share.
+	// Shards is the number of shards in a group: 1, or more with GroupOptions.Share.
 	Shards  int           `json:"shards,omitempty"`
 	Members []GroupMember `json:"members,omitempty"`
 }
 
-// GroupMember is a member of a consumer group that is in reach.
+// GroupMember is a reachable member of a consumer group.
 type GroupMember struct {
 	Peer  string `json:"peer"`
 	Label string `json:"label,omitempty"` // GroupOptions.Label
-	// Shards are those in which it works, counted from 0. Without any it stands by.
+	// Shards lists the shards that the member holds, numbered from 0. It is empty for a standby.
 	Shards []int `json:"shards,omitempty"`
-	// Job is the ID of its oldest unacknowledged message, once it has worked on that for a second.
+	// Job is the ID of the member's oldest unacknowledged message, once the member has worked on that message for a second.
 	Job string `json:"job,omitempty"`
 }
 
-// Kind is reader, mqtt, group or bridge.
+// Kind returns "reader", "mqtt", "group" or "bridge".
 func (r *Reader) Kind() string {
 	switch {
 	case r.MQTT:
@@ -81,26 +86,27 @@ var (
 )
 
 const (
-	// gaugeFor bounds one measurement of all readers. The next goes on with what is left.
+	// gaugeFor limits the duration of one measurement of all readers. The next measurement continues where this one stopped.
 	gaugeFor = 3 * time.Second
-	// gaugePause is how long a gauge waits for its page.
+	// gaugePause is the pause between a gauge's steps, during which a log page can be read from disk.
 	gaugePause = time.Millisecond
 )
 
 // lags is the part of a node that measures how far the mesh's named readers are behind. The loop owns its state.
 type lags struct {
 	shell      *shell.Shell
-	reading    *reading  // has the readers' records, which are kept values
-	services   *services // knows who is connected
+	reading    *reading  // supplies the readers' records, which are retained values
+	services   *services // supplies the presence tokens of connected readers
 	shortLived bool      // Config.ShortLived
 
 	gauges  []*lag.Gauge // one for each reader or shard, as of the last measurement
 	dueAt   time.Time    // the earliest time of the next measurement for the status
-	running bool         // such a measurement is running
+	running bool         // a measurement for the status is in progress
 }
 
-// Readers lists the named readers, persistent MQTT sessions and consumer groups of the mesh, and how far each is behind in this
-// node's log. A reader's progress is a few seconds old. If one has vanished, Readers first looks for its peer, for DefaultMembersFor.
+// Readers lists the mesh's named readers, persistent MQTT sessions and consumer groups, with the lag of each in this node's
+// log. A reader's reported progress can be a few seconds old. If a reader has disappeared, Readers first searches for its
+// peer for up to DefaultMembersFor.
 func (n *Node) Readers(ctx context.Context) ([]Reader, error) {
 	records, err := n.lags.records(ctx)
 	if err != nil {
@@ -117,7 +123,7 @@ func (n *Node) Readers(ctx context.Context) ([]Reader, error) {
 	return list, n.checkReach(ctx, list)
 }
 
-// checkReach takes OutOfReach back from the readers whose peers answer: those were restarted, and their readers were not.
+// checkReach clears OutOfReach for the readers whose peers respond. Such a peer was restarted, but its reader was not.
 func (n *Node) checkReach(ctx context.Context, list []Reader) error {
 	if !slices.ContainsFunc(list, func(r Reader) bool { return r.OutOfReach }) {
 		return nil
@@ -133,8 +139,9 @@ func (n *Node) checkReach(ctx context.Context, list []Reader) error {
 	return err
 }
 
-// RemoveReader takes a named reader that is not connected off the list. If none has that name, it ends the persistent MQTT session
-// of that client ID, or else the consumer group. Their positions are then gone, and so messages no longer wait for them.
+// RemoveReader removes a named reader that is not connected from the list of readers. If no reader has that name, it removes
+// the persistent MQTT session with that client ID, or else the consumer group with that name. The session's or group's
+// position is deleted, so it no longer has a backlog.
 func (n *Node) RemoveReader(ctx context.Context, name string) error {
 	records, err := n.lags.records(ctx)
 	if err != nil {
@@ -155,7 +162,7 @@ func (n *Node) RemoveReader(ctx context.Context, name string) error {
 	return nil
 }
 
-// records returns what the mesh knows of its readers. Without any, it asks for no tokens.
+// records returns the records of all readers in the mesh. If there are none, it does not request presence tokens.
 func (l *lags) records(ctx context.Context) ([]lag.Record, error) {
 	snapshot, err := l.reading.snapshot(ctx, lag.Filters())
 	if err != nil || len(snapshot.Values) == 0 {
@@ -165,7 +172,7 @@ func (l *lags) records(ctx context.Context) ([]lag.Record, error) {
 	return append(lag.Connect(lag.Records(snapshot.Values), tokens), lag.Groups(snapshot.Values, tokens)...), err
 }
 
-// measure brings the gauges up to date, one step in a turn.
+// measure updates the gauges. It runs one step of one gauge in each call on the event loop.
 func (l *lags) measure(ctx context.Context, records []lag.Record) error {
 	var gauges []*lag.Gauge
 	err := l.shell.Call(ctx, func(now time.Time) {
@@ -185,7 +192,7 @@ func (l *lags) measure(ctx context.Context, records []lag.Record) error {
 	return l.shell.Call(ctx, func(time.Time) { l.gauges = gauges })
 }
 
-// list is the last measurement. It runs on the loop.
+// list returns the readers as of the last measurement. It runs on the event loop.
 func (l *lags) list(now time.Time) []Reader {
 	reach := l.shell.Mesh.Log().Reach(now).Expected
 	list := make([]Reader, 0, len(l.gauges))
@@ -198,7 +205,7 @@ func (l *lags) list(now time.Time) []Reader {
 	return list
 }
 
-// readerOf is a reader without what its gauges say.
+// readerOf converts a record to a Reader, without the fields that come from gauges.
 func readerOf(record *lag.Record) Reader {
 	r := Reader{Name: record.Name, MQTT: record.MQTT, Filters: record.Filters, Peer: record.Peer, Connected: record.Connected, SharesName: record.Shared}
 	if record.Group == nil {
@@ -218,13 +225,14 @@ func readerOf(record *lag.Record) Reader {
 	return r
 }
 
-// add adds the reader's gauge, or that of one of its shards. The log holds a message for the time of reach.
+// add merges the gauge of the reader, or of one of its shards, into r. The argument reach is how long the log holds a
+// message.
 func (r *Reader) add(g *lag.Gauge, reach time.Duration) {
 	r.Waiting += g.Count
 	r.More = r.More || !g.Exact
 	if !g.Connected {
 		r.OutOfReach = r.OutOfReach || g.Open
-		r.Missed = max(r.Missed, g.Missed) // each shard counts those of all
+		r.Missed = max(r.Missed, g.Missed) // every shard counts the missed messages of all shards
 	}
 	if g.Count > 0 {
 		r.LagMS = max(r.LagMS, g.Lag.Milliseconds())

@@ -29,20 +29,21 @@ type ReaderLag struct {
 }
 
 const (
-	// Status has the readers measured at most every gaugeEvery, and for one part in gaugeShare of the time.
+	// Status measures the readers at most once per gaugeEvery, and spends at most 1/gaugeShare of the time measuring.
 	gaugeEvery = 5 * time.Second
 	gaugeShare = 20
-	// gaugePatience is how long Status waits for that. After it, the status has the previous measurement. A scrape has twice as long.
+	// gaugePatience is how long Status waits for a measurement before it uses the previous one. A metrics scrape allows
+	// twice as long.
 	gaugePatience = 500 * time.Millisecond
 	// maxReaderLags bounds Status.ReaderLags, since each is a time series at every peer. ReadersStatus.Unnamed counts the rest.
 	maxReaderLags = 100
 )
 
-// refresh has the readers measured for a status, if that is due.
+// refresh measures the readers for a status, if a measurement is due.
 func (l *lags) refresh(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, gaugePatience)
 	defer cancel()
-	done, _ := loop.Ask(ctx, l.shell.Loop, l.measureIfDue) // the status says why the loop does not answer
+	done, _ := loop.Ask(ctx, l.shell.Loop, l.measureIfDue) // If the event loop does not respond, the status reports the reason.
 	if done != nil {
 		select {
 		case <-done:
@@ -51,7 +52,8 @@ func (l *lags) refresh(ctx context.Context) {
 	}
 }
 
-// measureIfDue begins the next measurement for the status. It returns what is closed at its end, or nil if there is nothing to wait for.
+// measureIfDue starts the next measurement for the status, if one is due. It returns a channel that is closed when the
+// measurement ends, or nil if the caller should not wait.
 func (l *lags) measureIfDue(now time.Time) <-chan struct{} {
 	nothing := len(l.gauges) == 0 && l.shell.Mesh.Log().ValueTable().Len() == 0
 	if l.running || now.Before(l.dueAt) || l.shortLived || nothing {
@@ -61,7 +63,8 @@ func (l *lags) measureIfDue(now time.Time) <-chan struct{} {
 	done := make(chan struct{})
 	l.shell.Go(func() {
 		defer close(done)
-		records, err := l.records(l.shell.Context()) // the state of the values, or of the links, says why it fails
+		// If this fails, the state of the values or links in the status shows the reason.
+		records, err := l.records(l.shell.Context())
 		began := time.Now()
 		if err == nil {
 			_ = l.measure(l.shell.Context(), records) // it fails only when the node stops
@@ -72,7 +75,8 @@ func (l *lags) measureIfDue(now time.Time) <-chan struct{} {
 			l.dueAt = end.Add(max(gaugeEvery, gaugeShare*took))
 		})
 	})
-	if l.shell.Mesh.ValueState() == journal.ValuesLoading { // the records come with them, and a probe for readiness must not wait
+	// The records are among the values that are still loading, and a readiness probe must not wait for them.
+	if l.shell.Mesh.ValueState() == journal.ValuesLoading {
 		return nil
 	}
 	return done
@@ -85,7 +89,8 @@ func (l *lags) addReaders(status *Status, now time.Time) {
 	}
 }
 
-// sumUpReaders changes the order of the list. Of readers that share a name, the lags have the slowest.
+// sumUpReaders returns the summary and the lag of each reader. It reorders list. If readers share a name, only the slowest
+// gets a lag.
 func sumUpReaders(list []Reader) (*ReadersStatus, []ReaderLag) {
 	slices.SortFunc(list, func(a, b Reader) int { return cmp.Or(cmp.Compare(b.LagMS, a.LagMS), strings.Compare(a.Name, b.Name)) })
 	sum := &ReadersStatus{Count: len(list), LagMS: list[0].LagMS}
