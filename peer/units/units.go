@@ -1,5 +1,5 @@
-// Package units reads sizes, durations and switches as people write them. The flags of the peer and of the lab, and scenario
-// files, all go through it, so that a value means the same everywhere.
+// Package units parses sizes, durations and booleans as people write them. The peer's flags, the lab's flags and scenario
+// files all use it, so a value means the same everywhere.
 package units
 
 import (
@@ -15,7 +15,7 @@ import (
 // maxSize is the largest size: 1 PiB. A float64 holds every whole number up to it.
 const maxSize = 1 << 50
 
-// sizeUnits are in lower case, and without their B.
+// sizeUnits maps each unit, in lower case and without the final B, to its number of bytes.
 var sizeUnits = map[string]float64{
 	"":  1,
 	"k": 1e3, "m": 1e6, "g": 1e9, "t": 1e12,
@@ -32,7 +32,7 @@ func ParseSize(text string) (int64, error) {
 	count, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
 	size := count * factor
 	inRange := size >= 0 && size <= maxSize
-	lacksUnit := unit == "" && strings.Contains(number, ".") // 1.5, or 1.000 for a thousand
+	lacksUnit := unit == "" && strings.Contains(number, ".") // rejects 1.5, and 1.000 written for a thousand
 	if !known || err != nil || !inRange || lacksUnit {
 		return 0, fmt.Errorf("%q is no size: write it as 100B, 64KiB or 16MiB", text)
 	}
@@ -41,7 +41,7 @@ func ParseSize(text string) (int64, error) {
 
 const day = 24 * time.Hour
 
-// timeUnits have no month and no year, whose lengths vary.
+// timeUnits omits months and years, because their lengths vary.
 var timeUnits = map[string]time.Duration{
 	"ns": time.Nanosecond, "us": time.Microsecond, "µs": time.Microsecond, "μs": time.Microsecond,
 	"ms": time.Millisecond, "msec": time.Millisecond, "millisecond": time.Millisecond, "milliseconds": time.Millisecond,
@@ -52,10 +52,11 @@ var timeUnits = map[string]time.Duration{
 	"w": 7 * day, "week": 7 * day, "weeks": 7 * day,
 }
 
-// timeTerm is the first number of a duration, and its unit.
+// timeTerm matches the first number of a duration and its unit.
 var timeTerm = regexp.MustCompile(`^([0-9.]+)\s*(\pL+)\s*`)
 
-// ParseDuration reads all that time.ParseDuration does, and also days, weeks, units in words and spaces: 1d, 10min, 1h 30m.
+// ParseDuration accepts everything that time.ParseDuration accepts. It also accepts days, weeks, spelled-out units and
+// spaces: 1d, 10min, 1h 30m.
 func ParseDuration(text string) (time.Duration, error) {
 	text = strings.TrimSpace(text)
 	total, err := time.ParseDuration(text)
@@ -75,10 +76,11 @@ func ParseDuration(text string) (time.Duration, error) {
 	}
 }
 
-// firstTerm returns the duration with which text begins, and its length in bytes. That is 0 if there is none.
+// firstTerm parses the first number and unit in text. It returns the duration and the number of bytes read, or zeros if text
+// is invalid.
 func firstTerm(text string) (time.Duration, int) {
 	match := timeTerm.FindStringSubmatch(text)
-	if match == nil || match[2] == "M" { // a month to systemd, and a minute to others
+	if match == nil || match[2] == "M" { // M is ambiguous: systemd reads a month, and other programs a minute
 		return 0, 0
 	}
 	unit, known := timeUnits[strings.ToLower(match[2])]
