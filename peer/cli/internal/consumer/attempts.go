@@ -16,11 +16,12 @@ import (
 )
 
 const (
-	// attemptsSuffix makes the name of the file of attempts from that of the resume file.
+	// attemptsSuffix is appended to the resume file's name to get the name of the attempts file.
 	attemptsSuffix = ".attempts"
-	// attemptsHeading is that file's first line.
+	// attemptsHeading is the first line of the attempts file.
 	attemptsHeading = "# attempts of peer listen\n"
-	// attemptsBytes is its size. It is overwritten in place, and a disk writes one sector as a whole.
+	// attemptsBytes is the size of the attempts file. The file is overwritten in place, and a disk writes one sector
+	// atomically.
 	attemptsBytes = 512
 )
 
@@ -32,21 +33,21 @@ func hasAttemptsHeading(data []byte) bool { return bytes.HasPrefix(data, []byte(
 // tally is how often the command was run for a message.
 type tally struct {
 	id      string
-	count   int  // attempts that have begun
-	running bool // the last one has not ended; in a later run, the reader died in it
-	group   int  // the process group of that one; 0 if it is known to be gone
+	count   int  // the number of attempts that have started
+	running bool // the last attempt has not ended; if loaded from the file, the reader died during it
+	group   int  // the last attempt's process group; 0 if it is known to have ended
 }
 
-// attempts counts across restarts. It holds the messages that are not done with, the latest first. That is usually one, but
-// after a restart another message may come first. Those for which the file has no room count from 1 again.
+// attempts keeps attempt counts across restarts. It lists the unfinished messages, most recent first. There is usually one,
+// but a different message may arrive first after a restart. A message that does not fit in the file counts from 1 again.
 //
-// Each line of the file is a tally: ID, count, running, group. Line ends fill the rest.
+// Each line of the file is a tally: ID, count, running, group. The rest of the file is padded with newlines.
 type attempts struct {
 	list []tally
 	file *os.File // nil without a resume file
 }
 
-// openAttempts goes on with the counts of an earlier run. Resume is the path of the resume file, or empty.
+// openAttempts loads the counts of an earlier run. The argument resume is the path of the resume file, or empty.
 func openAttempts(resume string, log *slog.Logger) (*attempts, error) {
 	a := &attempts{}
 	if resume == "" {
@@ -60,7 +61,7 @@ func openAttempts(resume string, log *slog.Logger) (*attempts, error) {
 	if hasAttemptsHeading(data) && !a.load(string(data[len(attemptsHeading):])) {
 		log.Warn("the file of attempts is damaged, so a message may count from 1 again", "file", path)
 	}
-	// A file of another user's run can be replaced, as the resume file is.
+	// If another user owns the file, replace it. The resume file is treated the same way.
 	a.file, err = os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o644)
 	if errors.Is(err, fs.ErrPermission) && os.Remove(path) == nil {
 		a.file, err = os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o644)
@@ -72,11 +73,11 @@ func openAttempts(resume string, log *slog.Logger) (*attempts, error) {
 		a.close()
 		return nil, bookmark.SaveError(err)
 	}
-	_ = disk.SyncFolder(filepath.Dir(path)) // otherwise a power cut may take the first counts
+	_ = disk.SyncFolder(filepath.Dir(path)) // otherwise a power cut could lose the new file
 	return a, nil
 }
 
-// load reports whether all lines are whole.
+// load parses the tallies, and reports whether all lines were valid.
 func (a *attempts) load(lines string) (whole bool) {
 	whole = true
 	for line := range strings.Lines(strings.TrimRight(lines, "\n")) {
@@ -91,7 +92,7 @@ func (a *attempts) load(lines string) (whole bool) {
 	return whole
 }
 
-// of returns the tally of a message, which for most has no attempt.
+// of returns the tally of a message. Its count is 0 if the message has had no attempt.
 func (a *attempts) of(id string) tally {
 	if i := slices.IndexFunc(a.list, func(t tally) bool { return t.id == id }); i >= 0 {
 		return a.list[i]
@@ -99,7 +100,7 @@ func (a *attempts) of(id string) tally {
 	return tally{id: id}
 }
 
-// set stores a tally. That is safe against a kill, and after sync against a power cut.
+// set stores a tally. The tally survives a kill of the process. After sync, it also survives a power cut.
 func (a *attempts) set(t tally) error {
 	a.list = slices.DeleteFunc(a.list, func(old tally) bool { return old.id == t.id })
 	if t.count > 0 {
@@ -111,7 +112,7 @@ func (a *attempts) set(t tally) error {
 	return nil
 }
 
-// forget drops the tally of a message that is done with.
+// forget drops the tally of a finished message.
 func (a *attempts) forget(id string) error {
 	if a.of(id).count == 0 {
 		return nil

@@ -15,11 +15,12 @@ import (
 )
 
 const (
-	// FinishFor is how long a command may go on after Ctrl+C, so that a short one is neither cut nor repeated.
+	// FinishFor is how long a command may continue after Ctrl+C, so that a short command is neither interrupted nor
+	// repeated.
 	FinishFor = time.Second
 	// stopFor is how long a command may take to end after SIGTERM, before it is killed.
 	stopFor = 5 * time.Second
-	// slowAfter is how long a command runs before the log says so. Each further warning comes after twice the time.
+	// slowAfter is how long a command runs before a warning is logged. The time doubles for each further warning.
 	slowAfter = time.Minute
 )
 
@@ -29,20 +30,20 @@ var (
 	errEvicted = errors.New("it was stopped, since the reader's membership has ended")
 )
 
-// A Command runs for each message. Nothing of a message gets into its command line.
+// A Command is a shell command that runs for each message. No message data is ever put on its command line.
 type Command struct {
-	Line           string          // for the shell
-	Stdout, Stderr io.Writer       // of the process
-	Interrupted    context.Context // stops a process that is running; the context of Run lets it finish
+	Line           string          // the command line for the shell
+	Stdout, Stderr io.Writer       // receive the output of the process
+	Interrupted    context.Context // stops a running process; the context of Run lets it finish instead
 
-	Timeout     time.Duration // ends an attempt, as a failure; 0 is never
-	MaxAttempts int           // gives a message up after so many; 0 is never
-	DeadLetter  string        // the topic for messages that are given up; empty for none
-	Reply       bool          // the output for a request is its answer
+	Timeout     time.Duration // an attempt that runs longer fails; 0 means no timeout
+	MaxAttempts int           // a message is discarded after this many attempts; 0 means no limit
+	DeadLetter  string        // the topic for discarded messages; empty for none
+	Reply       bool          // the command's output is sent as the reply to a request
 	Tracer      Tracer        // gets a span for each attempt; may be nil
 }
 
-// start returns the process of an attempt, which waits for its release.
+// start prepares the process for an attempt. The command does not run until process.release is called.
 func (c *Command) start(sh *shell, m *api.Message, attempt int, traceparent string, stdout, stderr io.Writer) (*process, error) {
 	input, closeInput, err := openPayload(m.Payload())
 	if err != nil {
@@ -65,12 +66,12 @@ func (c *Command) start(sh *shell, m *api.Message, attempt int, traceparent stri
 type stoppable interface {
 	// wait returns when the shell has ended.
 	wait() error
-	// stop ends the command and all that it has started. The channel is closed when wait has returned.
+	// stop ends the command and all its descendants. The caller closes exited when wait has returned.
 	stop(exited <-chan struct{})
 }
 
-// supervise waits for the end of a command, and stops it when its time is up. One that was stopped has failed whatever its
-// exit code is, since it may not have finished. It also stops the command when evicted is closed, which may be nil.
+// supervise waits for a command to end, and stops it on timeout. A stopped command counts as failed regardless of its exit
+// code, because it may not have finished. supervise also stops the command when evicted is closed. That channel may be nil.
 func (c *Command) supervise(p stoppable, evicted <-chan struct{}, log *slog.Logger) error {
 	var result error
 	exited := make(chan struct{})
@@ -110,14 +111,15 @@ func (c *Command) supervise(p stoppable, evicted <-chan struct{}, log *slog.Logg
 	}
 }
 
-// settle returns the outcome of a command that has ended by itself.
+// settle returns the outcome of a command that ended without being stopped by the reader.
 func (c *Command) settle(p stoppable, exited <-chan struct{}, result error) error {
-	if result == nil || errors.Is(result, exec.ErrWaitDelay) { // it may have left a process that holds its output
+	// ErrWaitDelay only means that a background process still has the command's output open.
+	if result == nil || errors.Is(result, exec.ErrWaitDelay) {
 		return nil
 	}
-	// A service manager signals all processes of a service, and the command may be faster than the reader.
+	// A service manager signals all processes of a service, and the command may exit before the reader sees its own signal.
 	if endedByStopSignal(result) {
-		_ = sleep(c.Interrupted, FinishFor) // the next line asks
+		_ = sleep(c.Interrupted, FinishFor) // the check below covers the error
 	}
 	if c.Interrupted.Err() != nil {
 		p.stop(exited)

@@ -20,11 +20,11 @@ const (
 
 	// childrenFor is how long the children of a stopped command may take to end, before they are killed.
 	childrenFor = 2 * time.Second
-	// childrenEvery is how often they are looked for meanwhile.
+	// childrenEvery is how often the reader checks whether child processes have ended.
 	childrenEvery = 20 * time.Millisecond
 )
 
-// shellCommand runs in a process group of its own, so that a signal reaches all that it has started.
+// shellCommand returns a command that runs in its own process group, so that a signal reaches all its children.
 func shellCommand(line string) *exec.Cmd {
 	cmd := exec.Command(shellPath, "-c", gateScript, shellPath, line)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -40,9 +40,9 @@ func (s *shell) close()      { s.guard.stop() }
 // process is one attempt.
 type process struct {
 	cmd   *exec.Cmd
-	gate  *os.File // a line lets the command begin
+	gate  *os.File // writing a line to this pipe lets the command start
 	guard *guard
-	done  func() // for after the end
+	done  func() // cleans up after the process has ended
 }
 
 func (s *shell) start(cmd *exec.Cmd, done func()) (*process, error) {
@@ -64,7 +64,7 @@ func (s *shell) start(cmd *exec.Cmd, done func()) (*process, error) {
 	return &process{cmd: cmd, gate: gate, guard: &s.guard, done: done}, nil
 }
 
-// group names the processes of the attempt for a later run.
+// group returns the attempt's process group ID, which a later run uses to find leftover processes.
 func (p *process) group() int { return p.cmd.Process.Pid }
 
 // release lets the command begin.
@@ -80,7 +80,7 @@ func (p *process) abandon() {
 
 func (p *process) wait() error { return waitChild(p.cmd) }
 
-// close is for after the end. What the command has left running is its own affair from then on.
+// close frees resources after the command has ended. Processes that the command left running are no longer supervised.
 func (p *process) close() {
 	p.guard.forget()
 	_ = p.gate.Close()
@@ -103,10 +103,12 @@ func (p *process) stop(exited <-chan struct{}) {
 	<-exited
 }
 
-// maxFreezes bounds the search for groups, among processes that may not be stopped and keep making new ones.
+// maxFreezes limits the rounds in freeze. Without it, unstoppable processes that keep creating groups would cause an endless
+// loop.
 const maxFreezes = 16
 
-// freeze stops all of a family. A process that ran on could move to a new group between the search and the next signal.
+// freeze suspends all processes of the family. A running process could move to a new group between the search and the next
+// signal.
 func (f *family) freeze() {
 	for range maxFreezes {
 		f.signal(syscall.SIGSTOP)
@@ -118,21 +120,21 @@ func (f *family) freeze() {
 	}
 }
 
-// kill reports whether the family has ended in time.
+// kill kills the family, and reports whether all its processes ended within limit.
 func (f *family) kill(limit time.Duration) bool {
 	f.freeze()
 	f.signal(syscall.SIGKILL)
 	return f.await(limit)
 }
 
-// signal begins with the descendants: a stopped group whose parent ends would get SIGHUP.
+// signal signals all groups, descendants first, because a suspended group gets SIGHUP when its parent ends.
 func (f *family) signal(signal syscall.Signal) {
 	for _, group := range slices.Backward(f.groups) {
 		_ = syscall.Kill(-group, signal) // it may have ended just now
 	}
 }
 
-// await reports whether the family has ended in time.
+// await reports whether all processes of the family ended within limit.
 func (f *family) await(limit time.Duration) bool {
 	for end := time.Now().Add(limit); f.search(); time.Sleep(childrenEvery) {
 		if time.Now().After(end) {
@@ -147,11 +149,12 @@ func anyExists(groups []int) bool {
 	return slices.ContainsFunc(groups, func(group int) bool { return !errors.Is(syscall.Kill(-group, 0), syscall.ESRCH) })
 }
 
-// endOrphan returns when the command that a dead reader was running has ended. Its guard has usually seen to that.
+// endOrphan ends the command that a dead reader was running, and waits for it. That reader's guard has usually killed it
+// already.
 func endOrphan(ctx context.Context, id string, group int, log *slog.Logger) error {
 	f := newFamily(group)
 	if !runsFor(group, id) {
-		// Nothing shows that the number has not gone to another program, so it gets no signal. The guard may need a moment.
+		// The process group ID may now belong to another program, so send no signal. Just give the guard time to act.
 		f.await(childrenFor)
 		return nil
 	}
@@ -166,7 +169,7 @@ func endOrphan(ctx context.Context, id string, group int, log *slog.Logger) erro
 	return ctx.Err()
 }
 
-// endedByStopSignal reports whether a signal that also ends the reader has ended the shell, or the program that it ran.
+// endedByStopSignal reports whether the shell or its program was ended by a signal that also stops the reader.
 func endedByStopSignal(result error) bool {
 	exit, ok := errors.AsType[*exec.ExitError](result)
 	if !ok {
@@ -187,7 +190,7 @@ func filledPipe(payload []byte) *os.File {
 	}
 	written := -1
 	if raw, err := in.SyscallConn(); err == nil {
-		_ = raw.Control(func(fd uintptr) { // the count tells
+		_ = raw.Control(func(fd uintptr) { // a failure shows in written
 			if syscall.SetNonblock(int(fd), true) == nil {
 				written, _ = syscall.Write(int(fd), payload)
 			}

@@ -13,14 +13,15 @@ import (
 	"hearsay/internal/job"
 )
 
-// shellCommand hands the line to cmd.exe as it is, since that has its own rules for quotes.
+// shellCommand passes the line to cmd.exe unchanged, because cmd.exe has its own quoting rules.
 func shellCommand(line string) *exec.Cmd {
 	cmd := exec.Command("cmd.exe")
 	cmd.SysProcAttr = &syscall.SysProcAttr{CmdLine: `cmd.exe /d /v:on /s /c "` + line + `"`}
 	return cmd
 }
 
-// shell starts commands that cannot outlive the reader. Each is in a job, which Windows ends with the reader's handle.
+// shell starts commands that cannot outlive the reader. Each command is in a job object, which Windows terminates when the
+// reader's handle is closed.
 type shell struct{}
 
 func (*shell) open() error { return nil }
@@ -30,8 +31,8 @@ func (*shell) close()      {}
 type process struct {
 	cmd  *exec.Cmd
 	job  *job.Job
-	err  error  // why it has not begun
-	done func() // for after the end
+	err  error  // why the command could not be started
+	done func() // cleans up after the process has ended
 }
 
 func (*shell) start(cmd *exec.Cmd, done func()) (*process, error) {
@@ -45,7 +46,7 @@ func (*shell) start(cmd *exec.Cmd, done func()) (*process, error) {
 	return &process{cmd: cmd, job: j, done: done}, nil
 }
 
-// group is of no use to a later run, since the job ends with the reader.
+// group returns 0. A later run needs no process group, because the job ends with the reader.
 func (*process) group() int { return 0 }
 
 // release begins the command.
@@ -57,7 +58,7 @@ func (p *process) release() {
 	_ = p.job.Add(p.cmd.Process) // it fails only if the command has ended already
 }
 
-// abandon has nothing to do: the process begins with its release.
+// abandon does nothing, because the process is only started by release.
 func (*process) abandon() {}
 
 func (p *process) wait() error {
@@ -67,7 +68,7 @@ func (p *process) wait() error {
 	return waitChild(p.cmd)
 }
 
-// close is for after the end. What the command has left running is its own affair from then on.
+// close frees resources after the command has ended. Processes that the command left running are no longer supervised.
 func (p *process) close() {
 	p.job.Abandon()
 	p.done()
@@ -89,5 +90,5 @@ func endedByStopSignal(result error) bool {
 	return ok && uint32(exit.ExitCode()) == uint32(windows.STATUS_CONTROL_C_EXIT)
 }
 
-// filledPipe is never possible: a write that finds no room would block.
+// filledPipe always returns nil on Windows, because a write to a full pipe would block.
 func filledPipe([]byte) *os.File { return nil }

@@ -15,23 +15,24 @@ import (
 
 const (
 	mayLack = "the read may lack messages"
-	// lostWarning stands in for the peer's words, since a later feed does not know of an earlier one's loss.
+	// lostWarning is the consumer's own text for a loss. It cannot use the peer's warning, because a later feed does not
+	// know about a loss in an earlier feed.
 	lostWarning = "messages were gone before they could be read, or no peer can rule that out; the peer's log says why; see --retain, --retain-bytes and --data"
 )
 
 var errCannotTell = errors.New("--require-complete needs a peer of release 0.6.0 or later, since an earlier one cannot say whether a read is whole: upgrade it")
 
-// completeness is what all feeds of a run have said of messages that it may lack.
+// completeness tracks whether any feed of this run has reported that messages may be missing.
 type completeness struct {
 	required   bool // see Config.RequireComplete
 	allowAlone bool
 	bounded    bool // the read has an end
 	log        *slog.Logger
 
-	warning string // of the first cause, with its remedy; empty while the read is whole
+	warning string // describes the first cause and its remedy; empty while the read is complete
 }
 
-// note takes a notice with End or Incomplete.
+// note processes a notice that has End or Incomplete set.
 func (c *completeness) note(line *api.Line) {
 	cause := lack.Cause(line.Incomplete)
 	if cause == "" || c.warning != "" || cause == lack.NoNeighbor && c.allowAlone {
@@ -46,13 +47,13 @@ func (c *completeness) note(line *api.Line) {
 	}
 }
 
-// noteLoss takes a loss, which has a warning of its own.
+// noteLoss marks the read as incomplete after a loss. The caller logs the loss.
 func (c *completeness) noteLoss() { c.warning = cmp.Or(c.warning, lostWarning) }
 
-// hopeless reports whether a read without an end must fail now. One with an end first gives all that there is.
+// hopeless reports whether an unbounded read must fail now. A bounded read first delivers all available messages.
 func (c *completeness) hopeless() bool { return !c.bounded && c.failure() != nil }
 
-// failure is the error of a read that ends now.
+// failure returns the error for a read that ends now, or nil if the read is acceptable.
 func (c *completeness) failure() error {
 	if !c.required || c.warning == "" {
 		return nil
@@ -60,7 +61,8 @@ func (c *completeness) failure() error {
 	return fmt.Errorf("%s: %s", mayLack, c.warning)
 }
 
-// logState says that the peer is alone, is behind, or has caught up. A read with an end says only what holds at that end.
+// logState logs that the peer has no neighbor, is catching up, or has caught up. A bounded read reports only the state at
+// its end.
 func (c *completeness) logState(state node.LogState) {
 	switch {
 	case c.bounded || c.allowAlone:
@@ -73,7 +75,7 @@ func (c *completeness) logState(state node.LogState) {
 	}
 }
 
-// requireAccount fails at a peer that would end a short read like a whole one.
+// requireAccount returns an error if the peer's release is too old to report an incomplete read.
 func requireAccount(ctx context.Context, conn *connection) error {
 	var data json.RawMessage
 	err := conn.call(ctx, func(peer *api.Client) (err error) {

@@ -11,8 +11,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// The pause before each try to reach a peer again doubles from the first to the longest. A try costs next to nothing, and a
-// peer that has restarted should not wait long for its reader.
+// The reconnect delay doubles from reconnectFirst to reconnectLongest. Both are short, because an attempt is cheap and a
+// restarted peer should not wait long for its reader.
 const (
 	reconnectFirst   = 50 * time.Millisecond
 	reconnectLongest = time.Second
@@ -20,9 +20,9 @@ const (
 
 // A Locator finds the peer to read from.
 type Locator interface {
-	// Find looks for the peer for the first time. An [AbsentError] says that it may yet start.
+	// Find looks for the peer for the first time. An [AbsentError] means that the peer may still start.
 	Find() (Endpoint, error)
-	// Relocate looks for it again after it was out of reach. An error says that there is no place to try now.
+	// Relocate looks for the peer again after it was unreachable. An error means that there is no address to try now.
 	Relocate() (Endpoint, error)
 }
 
@@ -41,18 +41,18 @@ func (e *AbsentError) Unwrap() error { return e.Err }
 // connection opens one feed after another, across restarts of the peer.
 type connection struct {
 	locator Locator
-	wait    bool               // for a peer that has never answered, too
-	group   *node.GroupOptions // each feed joins it; may be nil
+	wait    bool               // also wait for a peer that has never responded
+	group   *node.GroupOptions // the consumer group that each feed joins; may be nil
 	log     *slog.Logger
 
 	// prepare completes the options of the first feed. It is nil once it has succeeded.
 	prepare func(context.Context, *api.Client, *node.ListenOptions) error
 
-	peer   Endpoint // where the peer was last; zero until it is found
+	peer   Endpoint // the peer's last known endpoint; zero until it is found
 	opened bool     // the peer has answered before
-	down   bool     // the peer is out of reach, and the log says so
+	down   bool     // the peer is unreachable, and that has been logged
 
-	standBy time.Duration // how long the next member is to leave the work to others
+	standBy time.Duration // the StandBy option for the next join
 }
 
 // find looks for the peer for the first time.
@@ -69,7 +69,8 @@ func (c *connection) find(ctx context.Context) (err error) {
 	}
 }
 
-// open begins a feed. It waits for a peer that has answered before or says that it is busy, and with --wait for any.
+// open starts a feed. It retries if the peer has responded before or reports that it is busy. With --wait it also waits for
+// a peer that has never responded.
 func (c *connection) open(ctx context.Context, options node.ListenOptions) (*api.Feed, error) {
 	if c.peer.Client == nil {
 		if err := c.find(ctx); err != nil {
@@ -106,7 +107,8 @@ func (c *connection) open(ctx context.Context, options node.ListenOptions) (*api
 	}
 }
 
-// subscribe does without the name at a peer before release 0.5.0, as after a rollback. The name is only for the list of readers.
+// subscribe opens a feed or joins the consumer group. If the peer is older than release 0.5.0, for example after a rollback,
+// it subscribes without the reader's name. The name is needed only for the list of readers.
 func (c *connection) subscribe(ctx context.Context, options *node.ListenOptions) (*api.Feed, error) {
 	if c.prepare != nil {
 		if err := c.prepare(ctx, c.peer.Client, options); err != nil {
@@ -117,7 +119,7 @@ func (c *connection) subscribe(ctx context.Context, options *node.ListenOptions)
 	if c.group != nil {
 		member := *c.group
 		member.StandBy = c.standBy
-		c.standBy = 0 // a peer that comes back after a failure may be of a release without it
+		c.standBy = 0 // after a failure, the peer may come back as a release without StandBy
 		return join(ctx, c.peer.Client, &member)
 	}
 	feed, err := c.peer.Client.Subscribe(ctx, *options)
@@ -161,13 +163,14 @@ func (c *connection) isTemporary(err error) bool {
 	if refusal, ok := errors.AsType[*api.Refusal](err); ok {
 		return refusal.Status >= http.StatusInternalServerError
 	}
-	if _, ok := errors.AsType[noAnswer](err); ok && (c.wait || c.down) { // a peer hangs up once when its restore ends
+	// A peer closes its connections once when it has finished restoring its data.
+	if _, ok := errors.AsType[noAnswer](err); ok && (c.wait || c.down) {
 		return true
 	}
 	return c.opened && !errors.Is(err, api.ErrNoTopics)
 }
 
-// lost says once that the peer is out of reach.
+// lost logs that the peer is unreachable, once per outage.
 func (c *connection) lost(ctx context.Context, err error) {
 	switch {
 	case c.down || ctx.Err() != nil:

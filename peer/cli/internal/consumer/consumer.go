@@ -17,68 +17,68 @@ import (
 	"hearsay/peer/node"
 )
 
-// errCounted ends a consumer that has had its --count, has come to its --until, or can no longer meet --require-complete.
+// errCounted ends a consumer that has reached --count or --until, or that can no longer meet --require-complete.
 var errCounted = errors.New("all messages were read")
 
 // Config says what to read, and what to do with it.
 type Config struct {
 	Locator Locator
-	Wait    bool // for a peer that has never answered, too
+	Wait    bool // also wait for a peer that has never responded
 
-	Topics  []string // filters; none is all messages
+	Topics  []string // topic filters; empty selects all messages
 	History bool     // begin with all retained messages, unless the store has a position
 	Current bool     // begin with the kept values, unless an earlier run has handled them
-	Count   int      // end after so many messages; 0 is never
+	Count   int      // end after this many messages; 0 means no limit
 	Latest  bool     // skip a kept value that is already replaced
 
 	NoTransient bool     // leave transient messages out
 	Skip        []string // the IDs of messages that count as handled
 
-	Span moment.Span // its beginning counts unless the store has a position
-	Name string      // under which the mesh lists the reader
+	Span moment.Span // the time range; its start is ignored if the store has a position
+	Name string      // the reader's name in the mesh's list of readers
 
 	Group *node.GroupOptions // makes the reader a member of a consumer group; may be nil
 
 	RequireComplete bool // a read that may lack messages is an error
-	AllowAlone      bool // a peer without a neighbor is no cause for that, nor for a warning
+	AllowAlone      bool // a peer without a neighbor causes neither an error nor a warning
 
-	Store   bookmark.Store                            // prints, and keeps the position
+	Store   bookmark.Store                            // prints the lines and stores the position
 	Format  func(lines *bytes.Buffer, m *api.Message) // appends the line of a message
 	Command *Command                                  // runs for each message in place of Format; may be nil
 	Log     *slog.Logger
 }
 
-// A Consumer takes lines from one feed after another, and moves its position behind each line that it has handled.
+// A Consumer reads lines from successive feeds, and advances its position past each line that it has handled.
 type Consumer struct {
 	cfg      Config
 	conn     *connection
-	options  node.ListenOptions // of the next feed, with the position behind all that was handled
+	options  node.ListenOptions // the options for the next feed; Position follows the last handled message
 	left     int                // messages until the end; negative without a count
 	lines    bytes.Buffer       // formatted, and not yet printed
 	saved    string             // the position in the store
 	values   *valuesSeen
 	audit    audit
 	whole    completeness
-	reporter progress  // of the present feed
-	failure  string    // of the last attempt that has failed
-	member   *member   // that, in a consumer group; else nil
-	expiry   *expiry   // of the message at hand
+	reporter progress  // reports the progress in the current feed
+	failure  string    // the error text of the last failed attempt
+	member   *member   // the same object as reporter in a consumer group; otherwise nil
+	expiry   *expiry   // the expiry of the current message
 	handler  *handler  // nil without a command
 	cutoff   time.Time // older messages are skipped
-	backlog  backlog   // what a member has skipped by that cutoff
+	backlog  backlog   // counts the messages that a group member skipped because of cutoff
 	unsaved  bool      // an event was handled since the position was saved
 
-	// What skipped messages have told of losses. The next message that is handled shows it.
+	// These fields accumulate the losses reported on skipped messages. The next handled message reports them.
 	missed          uint64
 	gap             bool
 	transientMissed uint64
 
-	transientLost   uint64 // since the start
-	transientWarnAt uint64 // at how many of those the log is told again
+	transientLost   uint64 // the number of transient messages lost in this run
+	transientWarnAt uint64 // the value of transientLost at which the next warning is logged
 }
 
-// New returns a consumer that begins where the last run ended. After a damaged position that is where a first run would,
-// with a gap.
+// New returns a consumer that resumes where the last run ended. If the saved position is damaged, the consumer starts as a
+// first run would, and reports a gap.
 func New(cfg Config) (*Consumer, error) {
 	c := &Consumer{
 		cfg:     cfg,
@@ -104,7 +104,7 @@ func New(cfg Config) (*Consumer, error) {
 		cfg.Log.Warn("there is no position, but a list of values from an earlier run: all current values come again, and the deletions of those "+
 			"in the list; to begin without those, remove the list together with the resume file", "list", c.values.path, "values", held)
 	}
-	c.values.synced = cfg.Command != nil // as its position is
+	c.values.synced = cfg.Command != nil // with a command, the position is synced too
 	c.audit = audit{values: c.values, filters: cfg.Topics, resume: cfg.Store.Path(), log: cfg.Log}
 	if c.cutoff, err = openCutoff(cfg.Span.Since.Time, cfg.Store.Path(), position != ""); err != nil {
 		return nil, err
@@ -117,13 +117,13 @@ func New(cfg Config) (*Consumer, error) {
 	return c, err
 }
 
-// Answered reports whether a peer has ever answered. It is for after Run.
+// Answered reports whether a peer has ever responded. Call it after Run.
 func (c *Consumer) Answered() bool { return c.conn.opened }
 
-// Left is how many messages of the count have not come, or negative without a count. It is for after Run.
+// Left returns how many of Config.Count messages have not arrived. It is negative without a count. Call it after Run.
 func (c *Consumer) Left() int { return c.left }
 
-// Position is behind all messages that were handled, and those in lines.
+// Position returns the position after all handled messages, including those that are formatted but not yet printed.
 func (c *Consumer) Position() string { return c.options.Position }
 
 // Run reads until ctx ends. It returns nil after the last message of the count. It closes the store.
@@ -168,7 +168,7 @@ func (c *Consumer) Run(ctx context.Context) error {
 	}
 }
 
-// report begins to tell the peer how far the consumer is in a feed.
+// report starts reporting the consumer's progress in a feed to the peer.
 func (c *Consumer) report(feed *api.Feed) {
 	if c.cfg.Group == nil {
 		c.reporter = startReporter(feed, c.standIn())
@@ -182,7 +182,7 @@ func (c *Consumer) report(feed *api.Feed) {
 	}
 }
 
-// ready reports whether next has a line at hand.
+// ready reports whether next can return a line without blocking.
 func (c *Consumer) ready(feed *api.Feed) bool {
 	if c.member != nil {
 		return c.member.ready()
@@ -197,14 +197,15 @@ func (c *Consumer) next(ctx context.Context, feed *api.Feed) (api.Line, error) {
 	return feed.Next()
 }
 
-// open begins the next feed. A reader of current values asks for them each time, since a value that has come to the peer from
-// another one's table is behind no position.
+// open starts the next feed. A reader of current values requests them for every feed, because positions do not cover values
+// that the peer copied from another peer's table.
 func (c *Consumer) open(ctx context.Context) (*api.Feed, error) {
 	c.options.Current = c.values.current
 	c.options.CatchUp = c.values.current && !c.values.pending
 	c.options.Deletions = c.values.current && len(c.values.topics) > 0
 	feed, err := c.conn.open(ctx, c.options)
-	if errors.Is(err, errors.ErrUnsupported) && !c.options.Since.IsZero() { // a peer before release 0.5.0: the cutoff does it
+	// A peer before release 0.5.0 does not support Since, so read the history and let c.cutoff filter it.
+	if errors.Is(err, errors.ErrUnsupported) && !c.options.Since.IsZero() {
 		c.options.Since = time.Time{}
 		c.options.History = true
 		feed, err = c.conn.open(ctx, c.options)
@@ -224,7 +225,7 @@ func (c *Consumer) open(ctx context.Context) (*api.Feed, error) {
 	return feed, err
 }
 
-// live ends the current values.
+// live handles the "live" notice, which marks the end of the current values.
 func (c *Consumer) live(notice *api.Line) error {
 	if err := c.commit(); err != nil {
 		return err
@@ -235,7 +236,7 @@ func (c *Consumer) live(notice *api.Line) error {
 	return c.values.complete()
 }
 
-// follow reads a feed. It returns nil if another one must follow.
+// follow reads a feed. It returns nil if the caller must open a new feed.
 func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 	c.moveTo(feed.Start)
 	for ctx.Err() == nil {
@@ -277,7 +278,7 @@ func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 			if c.whole.hopeless() {
 				return errCounted
 			}
-			if c.values.current && (!c.options.Current || c.options.CatchUp) { // changes may be among what is lost
+			if c.values.current && (!c.options.Current || c.options.CatchUp) { // the lost messages may include updates of values
 				if err := c.commit(); err != nil {
 					return err
 				}
@@ -317,7 +318,7 @@ func (c *Consumer) warnOfTransientLoss(m *api.Message) {
 	}
 }
 
-// warnOfParts is for a message that only stands for its payload.
+// warnOfParts warns if m is only a placeholder for a large MQTT payload.
 func (c *Consumer) warnOfParts(m *api.Message) {
 	if parts.ManifestIn(m.AllHeaders()).Count > 0 {
 		c.cfg.Log.Warn("the message has a line that names the size in place of its large MQTT payload; read that with an MQTT client, or with `get --raw` if it is retained",
@@ -325,7 +326,7 @@ func (c *Consumer) warnOfParts(m *api.Message) {
 	}
 }
 
-// giveLosses has a message show the losses of its kind that skipped ones have told of.
+// giveLosses adds the losses reported on skipped messages to m. Events and transient messages have separate counts.
 func (c *Consumer) giveLosses(m *api.Message) {
 	if m.Transient {
 		m.TransientMissed += c.transientMissed
@@ -338,7 +339,7 @@ func (c *Consumer) giveLosses(m *api.Message) {
 	c.gap = false
 }
 
-// keepLosses keeps what a message that was not handled has told of losses.
+// keepLosses saves the losses reported on an unhandled message, so that a later message can report them.
 func (c *Consumer) keepLosses(m *api.Message) {
 	c.transientMissed += m.TransientMissed
 	c.missed += m.Missed
@@ -354,7 +355,7 @@ func (c *Consumer) take(ctx context.Context, m *api.Message) error {
 	if err != nil {
 		return err
 	}
-	// That of a transient message differs only by events that the feed has passed over.
+	// A transient message's position differs from the current one only if the feed has skipped events.
 	if !m.Transient || !journal.SamePlace(m.Position, c.Position()) {
 		c.moveTo(m.Position)
 	}
@@ -384,7 +385,7 @@ func (c *Consumer) take(ctx context.Context, m *api.Message) error {
 	return cmp.Or(c.handler.attempts.forget(m.ID), c.handler.afterGivingUp(m))
 }
 
-// fail tells the peer why an attempt has failed.
+// fail reports to the peer why an attempt failed.
 func (c *Consumer) fail(failure string) {
 	c.failure = failure
 	c.reporter.fail(failure)
@@ -396,7 +397,7 @@ func (c *Consumer) handle(ctx context.Context, m *api.Message) (outcome, error) 
 		c.values.learn(m)
 		return skipped, nil
 	}
-	if m.Transient && c.cfg.NoTransient { // a member gets those too
+	if m.Transient && c.cfg.NoTransient { // the peer sends transient messages to a group member anyway
 		return skipped, nil
 	}
 	if c.isSkippedByID(m) {
@@ -421,7 +422,7 @@ func (c *Consumer) handle(ctx context.Context, m *api.Message) (outcome, error) 
 		c.warnOfParts(m)
 		return c.handler.handle(ctx, m)
 	}
-	if c.cfg.Latest && !m.Current { // a snapshot has just been taken, and printing takes no time
+	if c.cfg.Latest && !m.Current { // A snapshot value needs no check, because the snapshot is fresh and printing is fast.
 		if replaced, err := isReplaced(ctx, c.conn, m); replaced || err != nil {
 			return skipped, err
 		}
@@ -435,9 +436,9 @@ func (c *Consumer) handle(ctx context.Context, m *api.Message) (outcome, error) 
 	return handled, nil
 }
 
-// commit prints the lines, and saves the position behind them.
+// commit prints the buffered lines and saves the position after them.
 func (c *Consumer) commit() (err error) {
-	if !c.unsaved && c.lines.Len() > 0 { // they are all of transient messages
+	if !c.unsaved && c.lines.Len() > 0 { // all buffered lines belong to transient messages
 		if err := c.cfg.Store.Show(c.lines.Bytes()); err != nil {
 			return err
 		}

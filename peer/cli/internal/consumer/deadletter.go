@@ -15,13 +15,14 @@ import (
 	"hearsay/peer/node"
 )
 
-// giveUp publishes the dead letter, and says what the user can do. The position moves only after that, so no letter is lost.
+// giveUp discards a message: it publishes the dead letter, if any, and logs what the user can do. The position advances only
+// afterward, so no dead letter is lost.
 func (h *handler) giveUp(ctx context.Context, m *api.Message, cause error, log *slog.Logger) error {
 	count := h.attempts.of(m.ID).count
 	log = log.With("attempts", count, "err", cause)
-	// Two readers would otherwise pass one message back and forth for ever.
+	// A dead letter gets no further dead letter. Otherwise two readers could pass one message back and forth forever.
 	isLetter := deadletter.Is(m.AllHeaders())
-	if h.isRequest(m) { // a replay would run it when its asker has long given up
+	if h.isRequest(m) { // Replaying a request would run it long after the requester has timed out.
 		log.Error("the request is given up, and gets no answer and no dead letter; mend the command, and ask again")
 		return nil
 	}
@@ -63,8 +64,8 @@ func (h *handler) remedy(m *api.Message, published, isLetter bool) string {
 	return "mend the command, and send the message again: `peer listen --history --json` prints it while it is retained; --dead-letter collects such messages"
 }
 
-// publish gives an event a key, so a retry or a restart makes no second letter. Readers with other commands make their own.
-// It returns errExpired if the message has expired first.
+// publish publishes a dead letter. An event gets an idempotency key, so a retry or a restart creates no duplicate. Readers
+// with different commands use different keys. publish returns errExpired if the message expires first.
 func (h *handler) publish(ctx context.Context, letter node.Post, m *api.Message) error {
 	if !letter.Transient {
 		sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", m.ID, letter.Topic, h.command.Line))
@@ -72,7 +73,7 @@ func (h *handler) publish(ctx context.Context, letter node.Post, m *api.Message)
 	}
 	var expired bool
 	err := h.conn.call(ctx, func(peer *api.Client) error {
-		if expired = h.expiry.passed(m); expired { // the peer may have been away for long
+		if expired = h.expiry.passed(m); expired { // the peer may have been unreachable for a long time
 			return nil
 		}
 		letter.TTL = timeLeft(m)
@@ -97,5 +98,5 @@ func deadLetter(topic string, m *api.Message, cause error, attempts int) (letter
 	return failure.Letter(topic)
 }
 
-// timeLeft is a message's time to live, as [expiry.passed] has last set it. Zero is none.
+// timeLeft returns a message's remaining time to live, as last updated by [expiry.passed]. Zero means no expiry.
 func timeLeft(m *api.Message) time.Duration { return time.Duration(m.TTLMS) * time.Millisecond }

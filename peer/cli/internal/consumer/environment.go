@@ -14,12 +14,12 @@ import (
 const (
 	// headerPrefix begins the name of each variable that holds a header.
 	headerPrefix = "HEARSAY_HEADER_"
-	// idVariable holds the message's ID. It also tells the processes of a command from others.
+	// idVariable holds the message's ID. The reader also uses it to recognize a command's processes.
 	idVariable = "HEARSAY_ID"
 )
 
-// environment returns the variables of a command. Each is set for every message, so that none is inherited from an outer
-// `peer listen`.
+// environment returns the environment variables for a command. Every variable is set for every message, so that none is
+// inherited from an outer `hearsay listen`.
 func environment(inherited []string, m *api.Message, attempt int) []string {
 	env := slices.DeleteFunc(inherited, func(v string) bool { return strings.HasPrefix(v, headerPrefix) })
 	set := func(name, value string) { env = append(env, name+"="+value) } // the last one of a name counts
@@ -65,7 +65,8 @@ func environment(inherited []string, m *api.Message, attempt int) []string {
 	return env
 }
 
-// inTrace sets the parent of a command's spans, and the sender's state. An inherited TRACESTATE belongs to another trace.
+// inTrace adds the parent span and the publisher's trace state to env. It removes an inherited TRACESTATE, which belongs to
+// another trace.
 func inTrace(env []string, traceparent string, state tracing.State) []string {
 	if state.Baggage != "" {
 		env = append(env, "BAGGAGE="+state.Baggage)

@@ -12,13 +12,13 @@ import (
 // errExpired says that a command was not started, since its message had expired.
 var errExpired = errors.New("the time to live has ended")
 
-// expiry watches the time to live of the message at hand. The zero value is for a message without one.
+// expiry tracks the time to live of the current message. The zero value means that the message does not expire.
 type expiry struct {
 	at      time.Time // zero is never
 	skipped uint64    // messages that have expired here
 }
 
-// passed reports whether the message has expired, and else brings its time to live up to date.
+// passed reports whether the message has expired. It also updates m.TTLMS to the remaining time.
 func (e *expiry) passed(m *api.Message) bool {
 	if e.at.IsZero() {
 		return false
@@ -36,7 +36,7 @@ func (e *expiry) limit(pause time.Duration) time.Duration {
 	return min(pause, time.Until(e.at))
 }
 
-// count notes a message that has expired. The log tells of the first, the second, the fourth and so on.
+// count counts an expired message. It logs a warning when the count reaches a power of two.
 func (e *expiry) count(m *api.Message, log *slog.Logger) {
 	e.skipped++
 	if e.skipped&(e.skipped-1) == 0 {

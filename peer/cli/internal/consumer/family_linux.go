@@ -16,13 +16,13 @@ type procEntry struct {
 	parent, group int
 }
 
-// procID names a process for good. A PID alone may go to another one.
+// procID identifies a process permanently. A PID alone can be reused.
 type procID struct {
 	pid     int
 	started string
 }
 
-// The fields of /proc/PID/stat, counted from the one behind the name (proc_pid_stat(5)).
+// These are the indexes of fields in /proc/PID/stat, counted from the field after the process name (proc_pid_stat(5)).
 const (
 	statState   = 0
 	statParent  = 1
@@ -30,7 +30,8 @@ const (
 	statStarted = 19
 )
 
-// liveProcesses lists all but zombies. It is empty if /proc is missing, or has the numbers of another PID namespace.
+// liveProcesses lists all processes except zombies. The list is empty if /proc is missing or belongs to another PID
+// namespace.
 func liveProcesses() (list []procEntry) {
 	if self, _ := os.Readlink("/proc/self"); self != strconv.Itoa(os.Getpid()) {
 		return nil
@@ -57,12 +58,12 @@ func liveProcesses() (list []procEntry) {
 // family is the process groups of a command: its own, and those to which its descendants have moved.
 type family struct {
 	groups  []int
-	members map[procID]bool // seen in them; one may move after its parent has ended
+	members map[procID]bool // processes seen in the groups; one may change its group after its parent has ended
 }
 
 func newFamily(group int) *family { return &family{groups: []int{group}, members: map[procID]bool{}} }
 
-// search adds the groups that are new. It reports whether a process of the family can still do something.
+// search adds newly found process groups to the family. It reports whether any process of the family is still alive.
 func (f *family) search() (alive bool) {
 	list := liveProcesses()
 	if len(list) == 0 {

@@ -9,9 +9,9 @@ import (
 	"syscall"
 )
 
-// guardScript reads the process group of each command, and an empty line after its end. When its input ends, it kills the
-// command that is running. It does so at once, since the next reader may be starting already. Where /proc is its own, it also
-// follows the children: programs such as timeout leave their group.
+// guardScript reads a process group ID when a command starts, and an empty line when the command ends. At end of input it
+// kills the running command immediately, because the next reader may already be starting. If /proc belongs to its PID
+// namespace, it also kills the command's descendants, because programs such as timeout leave their process group.
 const guardScript = `trap '' HUP INT QUIT TERM
 end() { kill -STOP "$1"; for child in $(cat /proc/"$1"/task/*/children); do end "$child"; done; kill -9 "$1"; }
 while read -r line; do group=$line; done
@@ -20,11 +20,12 @@ kill -STOP "-$group"
 read -r self _ </proc/self/stat && [ "$self" = $$ ] && end "$group"
 kill -9 "-$group"`
 
-// guard is a process that kills the command when the reader dies, however that happens: the kernel then closes the pipe between
-// them. It is a shell, so it takes little memory, and a signal for all processes of the reader's name spares it.
+// guard is a watchdog process that kills the command when the reader dies for any reason. It notices the death because the
+// kernel closes the pipe between them. The guard is a shell, so it uses little memory and survives a kill by the reader's
+// process name.
 type guard struct {
-	input *os.File      // nil while it does not run
-	ended chan struct{} // closed when it has
+	input *os.File      // nil while the guard is not running
+	ended chan struct{} // closed when the guard has exited
 }
 
 func (g *guard) start() error {
@@ -53,7 +54,7 @@ func (g *guard) start() error {
 	return nil
 }
 
-// watch names the command that is about to begin. It replaces a guard that was killed.
+// watch sends the process group of the next command to the guard. It restarts the guard if the guard was killed.
 func (g *guard) watch(group int) error {
 	if _, err := fmt.Fprintln(g.input, group); err == nil {
 		return nil
@@ -66,7 +67,7 @@ func (g *guard) watch(group int) error {
 	return err
 }
 
-// forget says that the command has ended.
+// forget notifies the guard that the command has ended.
 func (g *guard) forget() {
 	_, _ = fmt.Fprintln(g.input) // a guard that is gone kills nothing
 }

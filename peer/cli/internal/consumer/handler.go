@@ -14,19 +14,20 @@ import (
 	"hearsay/peer/api"
 )
 
-// The pause after a command has failed doubles from the first to the longest: quick after a hiccup, and two lines of log
-// a minute while something is broken.
+// The retry delay after a failed command doubles from retryFirst to retryLongest. So a brief fault is retried quickly, and a
+// lasting fault logs only two lines a minute.
 const (
 	retryFirst   = 250 * time.Millisecond
 	retryLongest = 30 * time.Second
 )
 
-// latestEvery is how often a pause looks for a newer value, so that a correction does not wait for its end.
+// latestEvery is how often the handler checks for a newer value during a retry delay, so that a corrected value does not
+// have to wait.
 const latestEvery = time.Second
 
 var errReaderDied = errors.New("the reader died while the command ran")
 
-// outcome is what has become of a message.
+// outcome is the result of processing a message.
 type outcome int
 
 const (
@@ -42,15 +43,15 @@ type handler struct {
 	conn     *connection
 	latest   bool // a value that is replaced is skipped
 	log      *slog.Logger
-	failed   func(string) // is told why an attempt has failed
+	failed   func(string) // called with the reason when an attempt fails
 	attempts *attempts
 	member   *member // counts the attempts of all members of a consumer group; nil outside one
 	shell    shell
-	expiry   expiry // of the message at hand
-	hinted   bool   // the log has said that requests get no answer
+	expiry   expiry // the expiry of the current message
+	hinted   bool   // the warning about unanswered requests has been logged
 
 	handovers handovers
-	evicted   tally // the attempt that the end of the last membership has stopped
+	evicted   tally // the attempt that was stopped when the reader last lost its group membership
 
 	errorLine string // the last line of the last attempt's standard error
 }
@@ -77,10 +78,11 @@ func (h *handler) close() {
 	h.attempts.close()
 }
 
-// handle runs the command for a message until it succeeds, the message is given up, replaced or expired, or ctx ends.
+// handle runs the command for a message until it succeeds or ctx ends, or until the message is discarded, replaced or
+// expired.
 //
-// Whatever the count is, a run tries once: the command may have been repaired. The exception is a message whose last attempt
-// has taken the reader down, and would do so again.
+// Each run of the reader makes at least one attempt regardless of the count, because the command may have been fixed. The
+// exception is a message whose last allowed attempt crashed the reader, since it would do so again.
 func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
 	log := h.command.withTraceID(h.log.With("id", m.ID, "topic", m.Topic), m)
 	h.hintAtReply(m, log)
@@ -138,7 +140,8 @@ func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
 	}
 }
 
-// hasOthers reports whether another member could get a message that has just failed. None gets a transient one.
+// hasOthers reports whether another group member could get a message that has just failed. Transient messages are never
+// redelivered.
 func (h *handler) hasOthers(m *api.Message) bool {
 	return h.member != nil && h.member.others > 0 && !m.Transient
 }
@@ -151,7 +154,8 @@ func (h *handler) handsOver(m *api.Message, count int, notStarted bool) bool {
 	return notStarted || h.handovers.isRepeat(m.ID, count) || !h.isLast(count) && h.handovers.isDue(count, h.command.MaxAttempts)
 }
 
-// handOver returns errHandOver after the pause of a retry, so that a fault of all machines uses attempts no faster than at one.
+// handOver waits for the retry delay and then returns errHandOver. Because of the delay, a fault on all hosts uses up
+// attempts no faster than retries on one host would.
 func (h *handler) handOver(ctx context.Context, m *api.Message, failure error, pause time.Duration, log *slog.Logger) error {
 	count := h.attempts.of(m.ID).count
 	log = log.With("attempt", count, "err", failure)
@@ -167,7 +171,8 @@ func (h *handler) handOver(ctx context.Context, m *api.Message, failure error, p
 	return errHandOver
 }
 
-// afterGivingUp returns errHandOver if no other member has had an attempt at the message, so that one gets the next.
+// afterGivingUp returns errHandOver if no other member has attempted the discarded message, so that another member gets the
+// next message.
 func (h *handler) afterGivingUp(m *api.Message) error {
 	if !h.hasOthers(m) || h.command.MaxAttempts != 1 {
 		return nil
@@ -177,7 +182,8 @@ func (h *handler) afterGivingUp(m *api.Message) error {
 	return errHandOver
 }
 
-// failureOf adds the message and the command's last line to an error, for the list of readers.
+// failureOf formats an error for the list of readers. It adds the message's topic and ID, and the command's last line of
+// stderr.
 func failureOf(m *api.Message, failure error, errorLine string) string {
 	text := fmt.Sprintf("%v, for %s", failure, strings.TrimSpace(m.Topic+" "+m.ID))
 	if errorLine != "" {
@@ -190,10 +196,10 @@ func (h *handler) isLast(attempt int) bool {
 	return h.command.MaxAttempts > 0 && attempt >= h.command.MaxAttempts
 }
 
-// A startError is a fault of the machine, and not of the message.
+// A startError means that the command could not be started. It is a fault of the host, not of the message.
 type startError struct{ error }
 
-// attempt runs the command once. The failure is the command's, and err ends the reader, unless it is errExpired.
+// attempt runs the command once. The result failure is the command's own error. Any err except errExpired ends the reader.
 func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger) (failure, err error) {
 	h.errorLine = ""
 	if ctx.Err() != nil {
@@ -206,7 +212,8 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger)
 	if err != nil {
 		return nil, err
 	}
-	if h.member != nil && h.isLast(t.count-1) { // a member that had come to the limit and lived would have given the message up
+	// A member that made the last allowed attempt and survived would have discarded the message. So that member died.
+	if h.member != nil && h.isLast(t.count-1) {
 		return errReaderDied, h.attempts.set(tally{id: t.id, count: h.command.MaxAttempts})
 	}
 	stderr, err := tapStderr(h.command.Stderr)
@@ -222,7 +229,7 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger)
 		return h.notStarted(ctx, m, err, log), nil
 	}
 	defer p.close()
-	// The count is on the disk before the command begins, since that may reboot the machine.
+	// Sync the count before the command starts, because the command may reboot the host.
 	t.running = true
 	t.group = p.group()
 	if err := errors.Join(h.attempts.set(t), h.attempts.sync()); err != nil {
@@ -250,7 +257,8 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger)
 		h.withdraw(m)
 	}
 	err = h.attempts.set(ended)
-	if err == nil && (stopped || h.isLast(t.count)) { // or a power cut would make it look as if it had killed the reader
+	// Without a sync, a power cut would make it look as if the command had crashed the reader.
+	if err == nil && (stopped || h.isLast(t.count)) {
 		err = h.attempts.sync()
 	}
 	if evicted {
@@ -272,7 +280,7 @@ func (h *handler) eviction(m *api.Message) <-chan struct{} {
 	return h.member.ended.Done()
 }
 
-// notStarted takes back an attempt whose command could not be started, and returns its failure.
+// notStarted withdraws an attempt whose command could not be started, and returns its failure.
 func (h *handler) notStarted(ctx context.Context, m *api.Message, cause error, log *slog.Logger) error {
 	h.withdraw(m)
 	h.tellFailure(ctx, m, fmt.Errorf("the command cannot be started: %w", cause), "", log)

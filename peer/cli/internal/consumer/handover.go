@@ -7,23 +7,23 @@ import (
 )
 
 const (
-	// A member that hands a message over stands by, so that another member gets it. That time doubles from the first to the longest,
-	// until a command succeeds here. The first covers a rebalance and a quick job. The longest is how late a repaired machine
-	// takes its share again.
+	// After a member hands a message over, it stands by so that another member gets the message. The standby time doubles
+	// from standByFirst to standByLongest until a command succeeds at this member. standByFirst allows for a rebalance and a
+	// quick job. standByLongest bounds how long a repaired host waits before it gets work again.
 	standByFirst   = 2 * time.Second
 	standByLongest = time.Minute
-	// maxHandedOver is how many of those messages a member remembers: two for each shard.
+	// maxHandedOver is how many handed-over messages a member remembers: two for each shard.
 	maxHandedOver = 24
 )
 
 // errHandOver ends the feed of a member that leaves a failed message to the others. It then joins again.
 var errHandOver = errors.New("this member hands its work over")
 
-// handovers decides when a member of a consumer group leaves a failed message to another, since the fault may be its machine's.
-// The zero value is a member that has had no failure.
+// handovers decides when a group member leaves a failed message to another member, in case its own host is at fault. The
+// zero value describes a member that has had no failure.
 type handovers struct {
 	standBy time.Duration // the length of the last stand-by; zero after a success
-	recent  []tally       // the messages that were handed over, and their attempts until then, the latest first
+	recent  []tally       // the handed-over messages with their attempt counts at that time, most recent first
 }
 
 // isRepeat reports whether a message has come back without an attempt by another member, as when that one was busy. Such an
@@ -47,7 +47,7 @@ func (h *handovers) add(id string, attempts int) {
 
 func (h *handovers) noteSuccess() { h.standBy = 0 }
 
-// retryPause is the pause after a failed attempt with this number, at whichever member.
+// retryPause returns the delay after the failed attempt with this number. Attempts are numbered across all members.
 func retryPause(attempt int) time.Duration {
 	pause := retryFirst
 	for ; attempt > 1 && pause < retryLongest; attempt-- {

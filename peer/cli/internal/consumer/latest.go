@@ -8,10 +8,11 @@ import (
 	"hearsay/peer/node"
 )
 
-// deletionWithin is how long a peer may take to show the deletion of a value that it lacks. After that the value is handled.
+// deletionWithin is how long the reader searches the log for the deletion of a value that the peer no longer has. If it
+// finds none in that time, it handles the value.
 const deletionWithin = 2 * time.Second
 
-// isReplaced reports whether m sets or deletes a value, and the peer has a later word on its topic.
+// isReplaced reports whether m sets or deletes a value for which the peer has a newer update.
 func isReplaced(ctx context.Context, conn *connection, m *api.Message) (replaced bool, err error) {
 	if !m.Kept {
 		return false, nil
@@ -22,7 +23,7 @@ func isReplaced(ctx context.Context, conn *connection, m *api.Message) (replaced
 		case err != nil:
 			return err
 		case len(values) > 0 && values[0].Version != "" && m.Version != "":
-			replaced = values[0].Version > m.Version // after a move, the peer may lag
+			replaced = values[0].Version > m.Version // after a switch to another peer, that peer may lag
 		case len(values) > 0:
 			replaced = values[0].ID != m.ID
 		case m.Text != "":
@@ -33,8 +34,8 @@ func isReplaced(ctx context.Context, conn *connection, m *api.Message) (replaced
 	return replaced, err
 }
 
-// deletionFollows looks ahead in the log. That a peer lacks a value proves no deletion: its table may be full, or it may have
-// restarted. To skip the message then would lose it.
+// deletionFollows reports whether the log has a deletion of the value after m. A missing value does not prove a deletion:
+// the peer's table may be full, or the peer may have restarted. Skipping the message in those cases would lose it.
 func deletionFollows(ctx context.Context, peer *api.Client, m *api.Message) bool {
 	ctx, cancel := context.WithTimeout(ctx, deletionWithin)
 	defer cancel()

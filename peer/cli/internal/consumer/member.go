@@ -14,32 +14,34 @@ import (
 )
 
 const (
-	// signEvery is how often a member tells its peer that a command still runs: several times within the peer's patience.
+	// signEvery is the interval between heartbeats while a command runs. Several fit within the peer's heartbeat timeout.
 	signEvery = 5 * time.Second
-	// tellFor bounds one request of a member. It is below that patience.
+	// tellFor is the timeout for one request by a member. It is shorter than the peer's heartbeat timeout.
 	tellFor = 10 * time.Second
-	// maxLinesAhead is how many lines a member with a command reads beyond the message at hand. When that many wait, it learns of
-	// the end of its membership only by its next heartbeat.
+	// maxLinesAhead is how many lines a member with a command reads beyond the current message. When that buffer is full,
+	// only the next heartbeat can detect that the membership has ended.
 	maxLinesAhead = 256
 )
 
-// errNoMember ends the feed of a member that its peer no longer knows, or that cannot reach it.
+// errNoMember ends the feed when the peer no longer knows the member, or the member cannot reach the peer.
 var errNoMember = errors.New("this reader is no longer a member of its consumer group")
 
-// join begins the feed of a member. That outlasts ctx, since the member leaves with its feed, and must first confirm what it has done.
+// join opens a member's feed. The feed outlives ctx, because closing the feed leaves the group, and the member must first
+// acknowledge what it has handled.
 func join(ctx context.Context, client *api.Client, options *node.GroupOptions) (*api.Feed, error) {
 	lasting, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, cancel)()
 	return client.Join(lasting, *options)
 }
 
-// member is the progress of a feed in a consumer group. It tells the peer at once, since the next messages wait for that.
+// member reports the progress of a feed in a consumer group. It sends acknowledgements immediately, because the peer waits
+// for them before it sends more messages.
 type member struct {
 	feed      *api.Feed
 	log       *slog.Logger
 	taken     uint64 // messages that were handled or skipped
 	confirmed uint64
-	err       error // of a request; the feed then ends
+	err       error // the error of a failed request, which ends the feed
 	others    int   // how many other members could take over, as of the last failure
 
 	ended context.Context // is canceled when the membership has ended, with errNoMember in its cause
@@ -59,7 +61,7 @@ func newMember(feed *api.Feed, log *slog.Logger) *member {
 	return m
 }
 
-// readAhead reads the feed while a command runs, since the end of the feed is the end of the membership.
+// readAhead keeps reading the feed while a command runs. The end of the feed means that the membership has ended.
 func (m *member) readAhead() {
 	m.ahead = make(chan feedLine, maxLinesAhead)
 	go func() {
@@ -79,7 +81,7 @@ func (m *member) readAhead() {
 	}()
 }
 
-// tell makes a request, also while the reader stops.
+// tell sends a request to the peer, even while the reader is stopping.
 func (m *member) tell(request func(context.Context) error) error {
 	if m.err == nil {
 		ctx, cancel := context.WithTimeout(context.Background(), tellFor)
@@ -122,7 +124,7 @@ func (m *member) close() {
 	m.end(errNoMember)
 }
 
-// ready reports whether next has a line at hand.
+// ready reports whether next can return a line without blocking.
 func (m *member) ready() bool {
 	if m.ahead != nil {
 		return len(m.ahead) > 0
@@ -130,7 +132,7 @@ func (m *member) ready() bool {
 	return m.feed.Ready()
 }
 
-// next waits for a line. All is confirmed by then, so the member may leave when ctx ends.
+// next waits for a line. All messages are acknowledged at this point, so the member may leave when ctx ends.
 func (m *member) next(ctx context.Context) (api.Line, error) {
 	if !m.ready() {
 		defer context.AfterFunc(ctx, m.feed.Close)()
@@ -142,7 +144,7 @@ func (m *member) next(ctx context.Context) (api.Line, error) {
 	return line.Line, line.err
 }
 
-// attempt counts one at the message at hand, and returns how many all members have begun.
+// attempt counts one attempt at the current message, and returns the total across all members.
 func (m *member) attempt() (count int, err error) {
 	err = m.tell(func(ctx context.Context) (err error) {
 		count, err = m.feed.Attempt(ctx, m.taken)
@@ -152,11 +154,12 @@ func (m *member) attempt() (count int, err error) {
 	return count, err
 }
 
-// withdraw takes that back, since the message is not to blame. If that fails, the message has one attempt fewer.
+// withdraw undoes the last attempt, because the message did not cause the failure. If the request fails, the attempt stays
+// counted.
 func (m *member) withdraw() { _ = m.tell(m.feed.Withdraw) }
 
-// keepAlive gives signs until the function that it returns is called. It is for the time of a command and its retries. A reader
-// whose output is not read gives none, and so loses its share.
+// keepAlive sends heartbeats until stop is called. It runs during a command and its retries. A reader that is blocked on its
+// output sends no heartbeats, and so loses its shards.
 func (m *member) keepAlive() (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})

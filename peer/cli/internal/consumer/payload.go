@@ -6,8 +6,8 @@ import (
 	"os"
 )
 
-// openPayload returns a command's standard input with all of the payload in it. A reader that fed a running command could be
-// killed halfway, and the command would take a part for the whole.
+// openPayload returns a standard input for the command that already contains the whole payload. If the reader wrote to a
+// running command instead, it could be killed halfway, and the command would process a truncated payload.
 func openPayload(payload []byte) (input *os.File, done func(), err error) {
 	if pipe := filledPipe(payload); pipe != nil {
 		return pipe, func() { _ = pipe.Close() }, nil
@@ -15,7 +15,7 @@ func openPayload(payload []byte) (input *os.File, done func(), err error) {
 	return payloadFile(payload)
 }
 
-// payloadFile is for a payload that no pipe has room for.
+// payloadFile stores a payload that is too large for a pipe in a temporary file.
 func payloadFile(payload []byte) (input *os.File, done func(), err error) {
 	file, err := os.CreateTemp("", "hearsay-payload-")
 	if err != nil {

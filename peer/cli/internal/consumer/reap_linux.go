@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// children are the processes whose exit status this package waits for. ReapOrphans must not take that.
+// children lists the processes for which this package waits. ReapOrphans must not consume their exit status.
 var children = struct {
 	sync.Mutex
 	awaited map[int]bool
@@ -38,8 +38,8 @@ func waitChild(cmd *exec.Cmd) error {
 	return err
 }
 
-// ReapOrphans does the duty of a container's first process until ctx ends: it collects the processes whose parents have ended.
-// They would stay as zombies, until no process can be started. In any other process it returns at once.
+// ReapOrphans reaps orphaned processes until ctx ends, as a container's first process must. Otherwise they would remain as
+// zombies until no new process could start. If this process is not PID 1, ReapOrphans returns immediately.
 func ReapOrphans(ctx context.Context) {
 	if os.Getpid() != 1 {
 		return
@@ -61,7 +61,8 @@ func ReapOrphans(ctx context.Context) {
 	}
 }
 
-// reapEnded collects orphans. It reports false if an awaited child is in the way, which will soon be gone.
+// reapEnded reaps the orphans that have exited. It reports false if it must be retried, because the next exited child is one
+// that waitChild will collect.
 func reapEnded() bool {
 	children.Lock()
 	defer children.Unlock()

@@ -17,13 +17,13 @@ const maxAnswerBytes = 63 << 10
 
 var errLongAnswer = fmt.Errorf("the command has run, and printed more than the %d bytes of an answer", maxAnswerBytes)
 
-// isRequest reports whether an asker waits for the answer to m. To a reader that answers nothing, an event is an event, whatever
-// its headers are.
+// isRequest reports whether a requester is waiting for a reply to m. Without --reply, an event never counts as a request,
+// regardless of its headers.
 func (h *handler) isRequest(m *api.Message) bool {
 	return (m.Transient || h.command.Reply) && node.ReplyTopic(m.AllHeaders()) != ""
 }
 
-// hintAtReply says once that a request gets no answer from this reader.
+// hintAtReply warns once that this reader does not reply to requests.
 func (h *handler) hintAtReply(m *api.Message, log *slog.Logger) {
 	if h.command.Reply || h.hinted || !h.isRequest(m) {
 		return
@@ -32,7 +32,7 @@ func (h *handler) hintAtReply(m *api.Message, log *slog.Logger) {
 	log.Warn("the command runs for a request, and the asker gets no answer from this reader; add --reply to answer with its output, or --no-transient to leave requests out")
 }
 
-// output collects what a command writes as its answer. It takes more than fits, so that the command never waits.
+// output collects a command's output for the reply. It accepts and drops excess bytes, so that the command never blocks.
 type output struct{ text []byte }
 
 func (o *output) Write(p []byte) (int, error) {
@@ -41,7 +41,8 @@ func (o *output) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// stdoutFor returns the standard output of an attempt, and the same as an answer if the message is a request to be answered.
+// stdoutFor returns the standard output for an attempt. If m is a request that needs a reply, the second result collects
+// that output. Otherwise it is nil.
 func (c *Command) stdoutFor(m *api.Message) (io.Writer, *output) {
 	if !c.Reply || node.ReplyTopic(m.AllHeaders()) == "" {
 		return c.Stdout, nil
@@ -50,22 +51,23 @@ func (c *Command) stdoutFor(m *api.Message) (io.Writer, *output) {
 	return answer, answer
 }
 
-// reply sends the answer of a command that has succeeded. It tries once: the asker does not wait for long, and the command must
-// not run again.
+// reply sends the output of a successful command as the reply. It tries only once: the requester does not wait long, and the
+// command must not run again.
 func (h *handler) reply(ctx context.Context, request *api.Message, answer *output, traceparent string, log *slog.Logger) {
 	if len(answer.text) > maxAnswerBytes {
 		log.Error("the command has run, and its output is too long for an answer; print less", "limit_bytes", maxAnswerBytes)
 		h.tellFailure(ctx, request, errLongAnswer, traceparent, log)
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopFor) // a reader that stops still answers for what it has run
+	// A stopping reader still replies for a command that it has run.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopFor)
 	defer cancel()
 	if _, err := h.conn.peer.Client.Reply(ctx, request, node.Post{Text: answer.text}, traceparent); err != nil {
 		log.Error("the command has run, and its answer cannot be sent; the asker gets none", "err", err)
 	}
 }
 
-// tellFailure tells the asker why an attempt has given no answer. Nothing that the command has printed is sent.
+// tellFailure notifies the requester of why an attempt produced no reply. It never sends the command's output.
 func (h *handler) tellFailure(ctx context.Context, request *api.Message, failure error, traceparent string, log *slog.Logger) {
 	topic := unanswered.NoticeTopic(node.ReplyTopic(request.AllHeaders()))
 	if !h.command.Reply || topic == "" {

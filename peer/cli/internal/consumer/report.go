@@ -9,47 +9,48 @@ import (
 )
 
 const (
-	// reportEvery is how often the peer is told what was handled, at most.
+	// reportEvery is the minimum interval between progress reports to the peer.
 	reportEvery = 250 * time.Millisecond
 	// reportFor bounds one report, so that a peer that hangs does not keep the reader from ending.
 	reportFor = time.Second
 )
 
-// progress tells the peer how far the consumer is in one feed.
+// progress reports the consumer's progress in one feed to the peer.
 type progress interface {
 	// took counts a message that was handled or skipped.
 	took()
-	// committed says that all that was taken is printed, and lies before a position. After an error the feed must end.
+	// committed reports that all messages counted by took are printed, and gives the position after them. After an error,
+	// the caller must end the feed.
 	committed(position string) error
-	// fail says why the message behind all that was committed has failed.
+	// fail reports why the first uncommitted message failed.
 	fail(failure string)
 	close()
 }
 
-// reporter tells the peer how much of one feed was handled, beside the consumer's work. The peer cannot see that: sockets hold
-// thousands of messages.
+// reporter reports to the peer, in the background, how much of one feed was handled. The peer cannot work that out itself,
+// because socket buffers hold thousands of messages.
 type reporter struct {
-	taken  uint64 // messages that were handled or skipped; of the consumer alone
+	taken  uint64 // messages that were handled or skipped; only the consumer's goroutine uses it
 	latest atomic.Pointer[report]
-	failed atomic.Pointer[report] // the last failure, until it is told
+	failed atomic.Pointer[report] // the last failure, until it is sent
 	due    chan struct{}
 	stop   context.CancelFunc
 	done   chan struct{}
 
-	// Of run alone.
-	feed    *api.Feed // the consumer's, or its stand-in
-	before  uint64    // messages that were taken before that began
+	// Only the run goroutine accesses these fields.
+	feed    *api.Feed // the consumer's feed, or its stand-in (see standin.go)
+	before  uint64    // the number of messages taken before feed was opened
 	told    report
-	failure *report // the last one that was to be told
+	failure *report // the last failure that was due to be sent
 }
 
 type report struct {
 	messages uint64
 	position string
-	failure  string // of the next message
+	failure  string // why the next message failed
 }
 
-// startReporter takes what opens a stand-in for the feed, or nil for a reader without a name.
+// startReporter starts a reporter for feed. The function standIn opens a replacement feed. It is nil for an unnamed reader.
 func startReporter(feed *api.Feed, standIn openStandIn) *reporter {
 	ctx, stop := context.WithCancel(context.Background())
 	r := &reporter{feed: feed, due: make(chan struct{}, 1), stop: stop, done: make(chan struct{})}
@@ -65,7 +66,7 @@ func (r *reporter) committed(position string) error {
 	if before.messages != r.taken || before.position != position {
 		r.latest.Store(&report{messages: r.taken, position: position})
 	}
-	if before.messages != r.taken { // a position alone waits for the last report
+	if before.messages != r.taken { // a change of only the position is sent with the final report
 		r.wake()
 	}
 	return nil
@@ -111,10 +112,10 @@ func (r *reporter) tellNews() {
 	latest := r.latest.Load()
 	if failed := r.failed.Swap(nil); failed != nil {
 		r.failure = failed
-		_ = r.tell(failed) // an older peer takes none
+		_ = r.tell(failed) // an older peer does not accept failures
 	}
 	if *latest != r.told && latest.messages >= r.told.messages && r.tell(latest) != nil {
-		r.wake() // the feed says if the peer is gone
+		r.wake() // retry; the feed detects a peer that is gone
 	}
 }
 

@@ -16,40 +16,41 @@ import (
 )
 
 const (
-	// valuesSuffix makes the name of the file of values from that of the resume file.
+	// valuesSuffix is appended to the resume file's name to get the name of the values file.
 	valuesSuffix = ".values"
-	// valuesHeading is that file's first line.
+	// valuesHeading is the first line of the values file.
 	valuesHeading = "# values that peer listen has read\n"
 	// completeWord begins the line that names the filters whose current values were all read.
 	completeWord = "complete"
-	// maxStaleLines is how many lines the file may have beyond two for each value. Then it is written anew.
+	// maxStaleLines is how many lines the file may have beyond two for each value. Above that, the file is compacted.
 	maxStaleLines = 1000
-	// maxDeletions is how many deletions are remembered, as by a peer. Beyond it the oldest eighth is forgotten, and a peer that
-	// lags could show those topics' old values again.
+	// maxDeletions is how many deletions the reader remembers. A peer has the same limit. Above it, the oldest eighth is
+	// forgotten, and a lagging peer could deliver the old values of those topics again.
 	maxDeletions = 100_000
-	// versionMark divides an ID from its version. Release 0.3.0 takes both for an ID that it has not had.
+	// versionMark separates an ID from its version. Release 0.3.0 reads the whole word as an unknown ID.
 	versionMark = "@"
-	// begunID stands for a value whose command has begun, and may have left something to delete.
+	// begunID is a placeholder ID for a value whose command has started. The command may have had effects, so a deletion of
+	// the value must still be delivered.
 	begunID = "?"
 )
 
-// valuesSeen is which kept values `peer listen` has dealt with. A position does not tell: it stands still while the
-// current values come, it moves past topics that no filter matches, and it does not order the values of two publishers. So each
-// feed has all of them again, and those are passed over that are no newer than what was seen.
+// valuesSeen records which kept values `hearsay listen` has handled. A position cannot record that: it does not move while
+// current values arrive, it moves past topics that no filter matches, and it does not order the values of two publishers. So
+// every feed sends all values again, and the reader skips those that are not newer than the recorded ones.
 //
-// With --resume and --current, a file beside the resume file lists them. Each line is ID@VERSION and a topic, and the last one of
-// a topic counts. A deletion has no ID. What a peer without versions has sent has no @VERSION, as in the files of release 0.3.0.
+// With --resume and --current, a file beside the resume file lists the values. Each line has ID@VERSION and a topic, and the
+// last line for a topic wins. A deletion has no ID. Lines from release 0.3.0, or from a peer without versions, have no @VERSION.
 type valuesSeen struct {
 	topics    map[string]seenValue
-	deletions int    // how many of topics are deleted
-	filters   string // of this run, as the file names them
+	deletions int    // the number of deleted entries in topics
+	filters   string // this run's filters, in the file's format
 	current   bool   // the reader has --current
 	pending   bool   // the current values are not complete, so the next feed must begin with them
-	synced    bool   // what events add to the file is synced
-	hasEvent  bool   // unsaved has a line of an event
-	path      string // of the file; empty if none is kept
-	unsaved   []byte // lines for the file
-	lines     int    // added to the file since it was written anew
+	synced    bool   // the file is synced after a line for an event is added
+	hasEvent  bool   // unsaved contains a line for an event
+	path      string // the path of the values file; empty if there is none
+	unsaved   []byte // lines that are not yet written to the file
+	lines     int    // the number of lines added since the file was last rewritten
 }
 
 // seenValue is the last value or deletion that was seen of a topic.
@@ -64,7 +65,7 @@ var ValuesFile = bookmark.Sidecar{Suffix: valuesSuffix, IsOurs: hasValuesHeading
 
 func hasValuesHeading(data []byte) bool { return bytes.HasPrefix(data, []byte(valuesHeading)) }
 
-// openValuesSeen goes on with the values of an earlier run. Resume is the path of the resume file, or empty.
+// openValuesSeen loads the values that an earlier run handled. The argument resume is the path of the resume file, or empty.
 func openValuesSeen(current bool, filters []string, resume string, resumed bool) (*valuesSeen, error) {
 	v := &valuesSeen{
 		topics:  map[string]seenValue{},
@@ -87,7 +88,7 @@ func openValuesSeen(current bool, filters []string, resume string, resumed bool)
 	if !resumed {
 		v.startOver()
 	}
-	// A run without --current moves the position too, so the file must not go on saying that other filters are complete.
+	// A run without --current also advances the position. So the file must no longer mark other filters as complete.
 	if current || hasValuesHeading(data) {
 		if err := v.rewrite(); err != nil {
 			return nil, err
@@ -105,7 +106,7 @@ func (v *valuesSeen) load(lines string) {
 		whole, ok := strings.CutSuffix(line, "\n")
 		id, rest, _ := strings.Cut(whole, " ")
 		switch {
-		case !ok: // torn
+		case !ok: // a partly written line
 		case id == completeWord:
 			v.pending = rest != v.filters
 		default:
@@ -115,8 +116,8 @@ func (v *valuesSeen) load(lines string) {
 	}
 }
 
-// startOver is for a reader that has lost its position. Every current value is news again. The topics that it has held stay,
-// since its copy may still have them, and their deletions must be passed on.
+// startOver resets a reader that has lost its position, so that every current value is delivered again. Topics that had a
+// value stay listed, because the user's copy may still have them and must receive their deletions.
 func (v *valuesSeen) startOver() {
 	for topic, had := range v.topics {
 		if had.deleted {
@@ -129,7 +130,7 @@ func (v *valuesSeen) startOver() {
 	v.pending = true
 }
 
-// rewrite writes the file anew. It replaces the old one as a whole, since a part would forget topics whose deletion must yet come.
+// rewrite replaces the file atomically. A partial file would omit topics whose deletions must still be delivered.
 func (v *valuesSeen) rewrite() error {
 	if v.path == "" {
 		return nil
@@ -150,7 +151,8 @@ func (v *valuesSeen) rewrite() error {
 	return nil
 }
 
-// requestSnapshot has the next feed begin with the current values, also in a later run. All that was added must have been printed.
+// requestSnapshot makes the next feed begin with the current values, even in a later run. The caller must first print all
+// messages that it passed to add.
 func (v *valuesSeen) requestSnapshot() error {
 	v.pending = true
 	return v.rewrite()
@@ -166,7 +168,7 @@ func (v *valuesSeen) complete() error {
 	return v.save()
 }
 
-// has reports whether m is no news: the reader has had it, or a newer word on its topic.
+// has reports whether the reader has already handled m, or a newer update of the same topic.
 func (v *valuesSeen) has(m *api.Message) bool {
 	had := v.topics[m.Topic]
 	switch {
@@ -180,14 +182,15 @@ func (v *valuesSeen) has(m *api.Message) bool {
 	return had.id == m.ID && m.Text != "" // a value that expires becomes a deletion with the same ID
 }
 
-// hasNewer reports whether the reader has had a later word on the topic of m, which is kept, and one that differs.
+// hasNewer reports whether the reader has handled a newer update than the kept message m. It reports false if both are
+// deletions.
 func (v *valuesSeen) hasNewer(m *api.Message) bool {
 	had := v.topics[m.Topic]
 	bothDeleted := had.deleted && m.Text == ""
 	return m.Version != "" && m.Version < had.version && !bothDeleted
 }
 
-// holds reports whether the reader's last word on a topic is a value.
+// holds reports whether the last update that the reader saw for a topic is a value, not a deletion.
 func (v *valuesSeen) holds(topic string) bool { return v.topics[topic].id != "" }
 
 // add notes a message that was handled.
@@ -202,7 +205,8 @@ func (v *valuesSeen) add(m *api.Message) {
 	}
 }
 
-// learn notes the version of a message that was passed over, where that adds to what is known of its topic.
+// learn records the version of a skipped message, if it is a higher version of the value or deletion that is already
+// recorded.
 func (v *valuesSeen) learn(m *api.Message) {
 	had := v.topics[m.Topic]
 	same := had.id == m.ID || had.deleted && m.Text == ""
@@ -211,7 +215,8 @@ func (v *valuesSeen) learn(m *api.Message) {
 	}
 }
 
-// begin notes that a command is about to run for m. If the reader dies in it, the topic's deletion must still be passed on.
+// begin records that a command is about to run for m. If the reader dies during the command, a later deletion of the topic
+// must still be delivered.
 func (v *valuesSeen) begin(m *api.Message) error {
 	if !m.Kept || m.Text == "" || v.holds(m.Topic) {
 		return nil
@@ -243,7 +248,7 @@ func (v *valuesSeen) set(topic string, had seenValue) {
 	}
 }
 
-// forgetDeletions drops the oldest eighth.
+// forgetDeletions drops the oldest eighth of the recorded deletions.
 func (v *valuesSeen) forgetDeletions() {
 	var versions []string
 	for _, had := range v.topics {
@@ -261,7 +266,7 @@ func (v *valuesSeen) forgetDeletions() {
 	}
 }
 
-// word is what the file has before the topic.
+// word returns the first field of the value's line in the file.
 func (s seenValue) word() string {
 	if s.version == "" {
 		return s.id

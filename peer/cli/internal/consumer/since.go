@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// sinceSuffix makes the name of the file with the first run's cutoff from that of the resume file.
+	// sinceSuffix is appended to the resume file's name to get the name of the file that stores the first run's cutoff.
 	sinceSuffix = ".since"
-	// sinceHeading is that file's first line. The time follows.
+	// sinceHeading is the first line of the cutoff file. The second line has the time.
 	sinceHeading = "# peer listen reads messages since\n"
 )
 
@@ -25,8 +25,8 @@ func hasSinceHeading(data []byte) bool { return bytes.HasPrefix(data, []byte(sin
 
 // openCutoff returns the time before which messages are skipped, or the zero time.
 //
-// A run that resumes has the cutoff of the first one. With its own it would lose what came while the reader was away. With
-// none it would get old messages that the first run had not reached, since the log is not in the order of time.
+// A resumed run uses the first run's cutoff. A new cutoff would lose the messages published while the reader was down. No
+// cutoff would deliver old messages that the first run had not reached, because the log is not sorted by time.
 func openCutoff(since time.Time, resume string, resumed bool) (cutoff time.Time, err error) {
 	if !resumed {
 		cutoff = since
@@ -55,8 +55,9 @@ func openCutoff(since time.Time, resume string, resumed bool) (cutoff time.Time,
 	return cutoff, nil
 }
 
-// isBefore reports whether a message of the log is older than the cutoff. A current value has no age. The time of a late
-// message is a guess, which must not make a waiting reader skip it; the peer leaves out those that were there when the read began.
+// isBefore reports whether a message is older than the cutoff. It reports false for a current value, which has no age. It
+// also reports false for a late message, whose time is only an estimate and must not make a waiting reader skip it. The peer
+// itself omits the old late messages that it had when the read began.
 func isBefore(m *api.Message, cutoff time.Time) bool {
 	if cutoff.IsZero() || m.Current || m.Late {
 		return false

@@ -15,13 +15,14 @@ func (c *Consumer) isSkippedByID(m *api.Message) bool {
 	return true
 }
 
-// backlog counts the messages that --since takes from a consumer group.
+// backlog counts the consumer group's messages that are skipped because of --since.
 type backlog struct {
 	skipped int
 	logged  int // the count in the last line of the log
 }
 
-// noteBacklog counts a message that a member has skipped for its age. The log gets the first, and then each tenfold count.
+// noteBacklog counts a message that a member skipped as too old. It logs the first one, and then each time the count grows
+// tenfold.
 func (c *Consumer) noteBacklog() {
 	if c.member == nil {
 		return

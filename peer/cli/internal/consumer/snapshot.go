@@ -17,9 +17,9 @@ var errRebuild = errors.New("the copy of the values must be rebuilt")
 // ownPrefix begins the topics that peers use among themselves. A feed without filters lacks them.
 const ownPrefix = "$hearsay/"
 
-// snapshot compares what one feed has shown, up to its "live" notice, with what the reader has had.
+// snapshot compares the values that one feed sends before its "live" notice with the values that the reader has handled.
 type snapshot struct {
-	// stale says of each topic that has come whether the peer's last word on it is older than the reader's.
+	// stale has an entry for each received topic. The entry is true if the peer's latest update is older than the reader's.
 	stale map[string]bool
 }
 
@@ -59,7 +59,7 @@ func (a *audit) observe(m *api.Message) {
 	}
 }
 
-// end judges a feed whose current values are complete.
+// end checks the snapshot after the feed has sent all current values.
 func (a *audit) end(live *api.Line) error {
 	shown := a.snapshot
 	a.snapshot = nil
@@ -78,7 +78,8 @@ func (a *audit) end(live *api.Line) error {
 	if live.Forgotten == "" {
 		return nil
 	}
-	// Absence alone proves nothing: the peer may lag. Only a forgotten deletion would never come.
+	// A missing value may only mean that the peer lags. It is an error only if the peer may have forgotten the deletion,
+	// which would then never arrive.
 	var missing []string
 	selects := selector(a.filters)
 	for topic, had := range a.values.topics {

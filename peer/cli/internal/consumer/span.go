@@ -10,8 +10,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// settleSpan counts the ages of --since and --until by the clock of the peer, which dates the messages, and logs the span. It does so
-// once, before the first feed.
+// settleSpan resolves relative --since and --until times with the peer's clock, because that clock dates the messages. It
+// logs the resulting time range. It runs once, before the first feed.
 func (c *Consumer) settleSpan(ctx context.Context, peer *api.Client, options *node.ListenOptions) error {
 	span := c.cfg.Span
 	resumed := c.options.Position != ""

@@ -10,9 +10,10 @@ import (
 	"hearsay/peer/node"
 )
 
-// A consumer that is stuck in a message does not notice that its feed has ended, as when its peer restarts or has waited too long. The
-// mesh would list it as stopped. It must not drop the feed, whose messages may have left the log. So until it opens the next one, a
-// second feed stands in under its name, whose messages are thrown away.
+// A consumer that is stuck on a message does not notice when its feed ends, for example after a peer restart or a timeout.
+// The mesh would then list the reader as stopped. The consumer must not drop the old feed, because its buffered messages may
+// no longer be in the log. So a second feed, the stand-in, keeps the reader's name connected until the consumer opens its
+// next feed. The stand-in's messages are discarded.
 
 // probeEvery is how often a named reader asks whether its peer still knows its feed.
 const probeEvery = 5 * time.Second
@@ -20,7 +21,7 @@ const probeEvery = 5 * time.Second
 // openStandIn begins a feed at a position.
 type openStandIn func(ctx context.Context, position string) (*api.Feed, error)
 
-// standIn is nil for a reader without a name.
+// standIn returns the function that opens a stand-in feed, or nil for an unnamed reader.
 func (c *Consumer) standIn() openStandIn {
 	if c.cfg.Name == "" {
 		return nil
@@ -31,7 +32,8 @@ func (c *Consumer) standIn() openStandIn {
 	}
 }
 
-// replaceIfGone reports whether a new stand-in has taken the place of the reporter's feed. It ends with ctx.
+// replaceIfGone opens a stand-in if the peer no longer knows the reporter's feed, and reports whether it did. The stand-in
+// ends with ctx.
 func (r *reporter) replaceIfGone(ctx context.Context, open openStandIn) bool {
 	probe, cancel := context.WithTimeout(ctx, reportFor)
 	defer cancel()
@@ -41,7 +43,7 @@ func (r *reporter) replaceIfGone(ctx context.Context, open openStandIn) bool {
 	}
 	latest := r.latest.Load()
 	if latest.position == "" {
-		return false // it would begin now, and show no lag
+		return false // a stand-in would start at the end of the log and show no lag
 	}
 	feed, err := open(ctx, latest.position)
 	if err != nil {

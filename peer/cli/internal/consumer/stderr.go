@@ -12,7 +12,7 @@ import (
 // maxErrorLine is how many bytes of a command's last line the list of readers shows. The reader's standard error has all of it.
 const maxErrorLine = 200
 
-// stderrTap passes the standard error of one attempt on, and remembers its last line.
+// stderrTap forwards the standard error of one attempt, and remembers its last line.
 type stderrTap struct {
 	input  *os.File      // the command writes to this end of the pipe
 	pipe   *os.File      // the tap reads this end

@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// maxPipeBytes is the most that a pipe holds by Linux's default limit. So all that is read beyond it was written after the command ended.
+// maxPipeBytes is Linux's default limit on a pipe's capacity. Any bytes read beyond it were written after the command ended.
 const maxPipeBytes = 1 << 20
 
-// release passes on what the command has left in the pipe. It does not wait for the processes that it has left in the background.
+// release forwards the output that remains in the pipe. It does not wait for the command's background processes.
 func (t *stderrTap) release() {
 	_ = t.pipe.SetReadDeadline(time.Now()) // a pipe takes a deadline
 	<-t.copied

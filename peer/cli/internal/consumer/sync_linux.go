@@ -5,5 +5,5 @@ import (
 	"syscall"
 )
 
-// syncData leaves the file's times for later, which spares the file system's journal a commit.
+// syncData syncs the file's data but not its timestamps, which saves a commit of the file system's journal.
 func syncData(file *os.File) error { return syscall.Fdatasync(int(file.Fd())) }

@@ -26,7 +26,7 @@ type attemptSpan struct {
 	tracer Tracer // nil unless it is recorded
 }
 
-// beginSpan begins the span of an attempt. A peer of an earlier release names no parent, and then there is none.
+// beginSpan starts the span of an attempt. If the peer is too old to send a parent span, no span is recorded.
 func (c *Command) beginSpan(m *api.Message, number int) *attemptSpan {
 	parent, err := wire.ParseContext(m.Traceparent)
 	s := &attemptSpan{Attempt: attempt.Attempt{Context: parent}}
@@ -51,8 +51,8 @@ func (c *Command) withTraceID(log *slog.Logger, m *api.Message) *slog.Logger {
 	return log.With("trace_id", parent.Trace.String())
 }
 
-// traceparent is the parent for what the command does: this span if it is recorded, and else the message's. So the trace
-// has no hole. It is empty if there is neither.
+// traceparent returns the parent for the command's own spans. That is this span if it is recorded, and otherwise the
+// message's span, so the trace has no missing parent. The result is empty if neither exists.
 func (s *attemptSpan) traceparent() string {
 	if !s.Context.Valid() {
 		return ""
@@ -60,7 +60,7 @@ func (s *attemptSpan) traceparent() string {
 	return s.Context.String()
 }
 
-// end records the span. With isLast, a failure gives the message up.
+// end records the span. If isLast is true, a failure means that the message is discarded.
 func (s *attemptSpan) end(failure error, stopped, isLast bool) {
 	if s.tracer == nil {
 		return

@@ -7,13 +7,14 @@ import (
 	"strings"
 )
 
-// Dialect says whose rules a file follows.
+// Dialect selects the syntax of a file.
 type Dialect int
 
 const (
-	// Shell allows `export` before a name, and a comment behind a value.
+	// Shell allows `export` before a name, and a comment after a value.
 	Shell Dialect = iota
-	// Systemd is that of EnvironmentFile=, which knows neither, and joins a line that ends with a backslash to the next.
+	// Systemd is the syntax of EnvironmentFile=. It allows neither `export` nor a comment after a value. A line that ends
+	// with a backslash continues on the next line.
 	Systemd
 )
 
@@ -24,8 +25,8 @@ var (
 	lineEnd   = regexp.MustCompile(`\r\n|\r|\n`)
 )
 
-// Parse returns the variables, of which the last line counts, and a sentence for each line that does not do what it seems to.
-// The sentences quote no value, since that may be a secret.
+// Parse returns the variables, and a warning for each line that does not do what it appears to do. If a variable is set
+// twice, the last line wins. Warnings never quote a value, because it may be a secret.
 func Parse(text string, dialect Dialect) (variables map[string]string, mistakes []string) {
 	variables = map[string]string{}
 	lines := lineEnd.Split(text, -1)
@@ -72,8 +73,8 @@ func (d Dialect) assignment(line string) (name, value, mistake string) {
 	return name, quoted + strings.TrimSpace(rest), mistake
 }
 
-// cutQuoted takes the quoted text with which a value begins, if any. Within double quotes a backslash escapes a quote, a dollar
-// sign or itself. Other backslashes stay, as in a path on Windows.
+// cutQuoted splits off the quoted text at the start of a value, if any. Within double quotes, a backslash escapes a quote, a
+// dollar sign or a backslash. Other backslashes are kept, as Windows paths need.
 func cutQuoted(value string) (quoted, rest string, closed bool) {
 	s := strings.TrimSpace(value)
 	if s == "" || s[0] != '"' && s[0] != '\'' {

@@ -1,5 +1,5 @@
-// Package systemd tells the service manager how the peer is, for a unit with Type=notify: see sd_notify(3).
-// Without NOTIFY_SOCKET in the environment its functions do nothing.
+// Package systemd reports the peer's state to the service manager, for a unit with Type=notify. See sd_notify(3). If
+// NOTIFY_SOCKET is not set, its functions do nothing.
 package systemd
 
 import (
@@ -22,7 +22,7 @@ func Ready(status string) error { return notify("READY=1", statusLine(status)) }
 // Stopping says that the peer is leaving.
 func Stopping() error { return notify("STOPPING=1", statusLine("leaving")) }
 
-// Progress says that a long start is getting on, and that the next notification may take so long.
+// Progress reports that a long startup is making progress, and extends the startup timeout by next.
 func Progress(status string, next time.Duration) error {
 	return notify(statusLine(status), fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", next.Microseconds()))
 }
