@@ -10,7 +10,7 @@ import (
 	"hearsay/peer/node"
 )
 
-// copiesFlag is --copies, as node.Post.Copies has it: zero if the flag is not given.
+// copiesFlag is the value of --copies in the form of node.Post.Copies. It is zero if the flag is not given.
 type copiesFlag int
 
 func (c *copiesFlag) UnmarshalText(text []byte) error {
@@ -19,13 +19,14 @@ func (c *copiesFlag) UnmarshalText(text []byte) error {
 	return err
 }
 
-// awaitedAtOnce bounds the messages of `send --once --copies` that are not acknowledged yet. Neighbors must still keep them.
+// awaitedAtOnce and awaitedBytesAtOnce limit the unacknowledged messages of `send --once --copies`. The limits are low
+// enough that the neighbors still retain those messages.
 const (
 	awaitedAtOnce      = 1024
 	awaitedBytesAtOnce = node.MinRetainBytes / 4
 )
 
-// unacknowledged is those messages.
+// unacknowledged tracks the sent messages that are waiting for an acknowledgement.
 type unacknowledged struct {
 	node     *node.Node
 	within   time.Duration

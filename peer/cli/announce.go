@@ -12,10 +12,10 @@ import (
 	"hearsay/peer/node"
 )
 
-// announceRetry is how often a peer that is away is tried again. A try costs next to nothing.
+// announceRetry is the interval between attempts to reach an unreachable peer. It is short because an attempt is cheap.
 const announceRetry = 250 * time.Millisecond
 
-// announceCmd holds a name while it runs.
+// announceCmd announces a name in the mesh's presence for as long as the command runs.
 type announceCmd struct {
 	target
 	Wait bool     `env:"-" help:"If no peer answers yet, wait for one, as at a machine's start."`
@@ -37,7 +37,8 @@ func (c *announceCmd) Run(s *streams) (err error) {
 	defer stop()
 	peers := &locator{asked: c.target}
 	find := peers.Find
-	held, told := false, false // the name has been held; the user knows that it is not now
+	// held: the name was announced at least once; told: the user was warned that it is not announced now
+	held, told := false, false
 	for {
 		ended, err := announceAt(ctx, find, c.Name, data)
 		if err == nil {
@@ -78,7 +79,7 @@ type silentPeer interface {
 	NoAnswer()
 }
 
-// triesAgain reports whether an error may pass: the peer restarts, or with --wait has yet to start.
+// triesAgain reports whether an error may be temporary: the peer is restarting, or it has not started yet and --wait is set.
 func triesAgain(err error, answered, wait bool) bool {
 	if refusal, ok := errors.AsType[*api.Refusal](err); ok {
 		return (answered || wait) && refusal.Status >= http.StatusInternalServerError

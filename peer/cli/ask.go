@@ -18,7 +18,8 @@ import (
 
 // askCmd publishes a request, and prints its answers.
 //
-// The flags that shape the request have no variables: a command that `peer listen --exec` runs would inherit them.
+// The flags that define the request have no environment variables, because a command run by `listen --exec` would inherit
+// them.
 type askCmd struct {
 	target
 	Topic   exactTexts    `short:"t" env:"-" help:"The request's topic, such as till/3/drawer." placeholder:"TOPIC"`
@@ -44,7 +45,7 @@ func (c *askCmd) Run(s *streams) error {
 	if refusal, ok := errors.AsType[*api.Refusal](err); err == nil || ok && refusal.Status == http.StatusGatewayTimeout && !saysWhyAlone(err) {
 		warnIfAlone(client, s, "only its own responders can answer")
 	}
-	// Standard output has the answers alone, also for a script that inherits PEER_JAEGER.
+	// Print the trace URL to stderr. Standard output must have only the replies, even if a script inherits PEER_JAEGER.
 	if c.Jaeger != "" && trace != "" {
 		_, _ = fmt.Fprintln(s.err, traceURL(c.Jaeger, trace))
 	}
@@ -77,7 +78,7 @@ func unansweredTrace(err error) string {
 	return found[1]
 }
 
-// checkTimeout refuses a --timeout for answers that every peer would.
+// checkTimeout rejects a --timeout that every peer would reject.
 func checkTimeout(timeout time.Duration) error {
 	if timeout < time.Millisecond || timeout > node.MaxAskFor {
 		return fmt.Errorf("--timeout is %v; it must be from 1ms to %v", timeout, node.MaxAskFor)
@@ -112,7 +113,7 @@ func (c *askCmd) request(s *streams) (post node.Post, err error) {
 	return post, post.CheckRequest()
 }
 
-// format returns what is printed of an answer. Most commands end their output with a newline, which the line's own replaces.
+// format returns the text to print for a reply. Most commands end their output with a newline, which is not printed twice.
 func (c *askCmd) format(answer *api.Message) []byte {
 	switch {
 	case c.Raw:

@@ -13,7 +13,7 @@ import (
 	"hearsay/peer/node"
 )
 
-// bridgeFlags join a peer's mesh to another site.
+// bridgeFlags configure a bridge from this mesh to another site.
 type bridgeFlags struct {
 	Bridge             []string `help:"Addresses of another site's MQTT port, or of any broker for MQTT 5, such as tls://hq1:8883 or wss://hq1/mqtt; none switches it off. Further peers with these flags stand by." placeholder:"ADDR"`
 	BridgeOut          []string `help:"Topics that go there; sales/#=shops/7/ adds a prefix." placeholder:"FILTER[=PREFIX]"`
@@ -40,7 +40,7 @@ func bridgeError(err error) error {
 	return err
 }
 
-// bridgeConfig is nil if no flag asks for a bridge. With the address none, the other flags do not count.
+// bridgeConfig returns nil if no flag asks for a bridge. With --bridge none, the other bridge flags are ignored.
 func (f *bridgeFlags) bridgeConfig() *mqtt.BridgeConfig {
 	texts := f.BridgeUser + f.BridgePasswordFile + f.BridgeID + f.BridgeCA + f.BridgeCert + f.BridgeKey + f.BridgeALPN
 	if len(f.Bridge)+len(f.BridgeOut)+len(f.BridgeIn)+len(texts) == 0 || slices.Equal(f.Bridge, []string{"none"}) {
@@ -52,7 +52,7 @@ func (f *bridgeFlags) bridgeConfig() *mqtt.BridgeConfig {
 	}
 }
 
-// checkBridge finds what is wrong with the flags and their files, before the peer starts.
+// checkBridge validates the bridge flags and their files before the peer starts.
 func (f *bridgeFlags) checkBridge() error {
 	if cfg := f.bridgeConfig(); cfg != nil {
 		return bridgeError(cfg.Check())
@@ -60,7 +60,7 @@ func (f *bridgeFlags) checkBridge() error {
 	return nil
 }
 
-// startBridge runs it until stop is called, which must be before the node is closed.
+// startBridge starts the bridge. The caller must call stop before it closes the node.
 func (f *bridgeFlags) startBridge(n *node.Node, tel node.Telemetry, log *slog.Logger) (stop func(), err error) {
 	cfg := f.bridgeConfig()
 	if cfg == nil {
@@ -75,7 +75,8 @@ func (f *bridgeFlags) startBridge(n *node.Node, tel node.Telemetry, log *slog.Lo
 	return bridge.Close, nil
 }
 
-// surveyBridge checks the flags and their files, and asks a running peer. It dials no far end, which would take the bridge's place there.
+// surveyBridge checks the bridge flags and their files, and queries a running peer. It does not dial the remote broker,
+// because that would take over the running bridge's session.
 func (c *doctorCmd) surveyBridge(ctx context.Context, running bool) (seen doctor.Bridge) {
 	err := c.checkBridge()
 	unreadable, isPath := errors.AsType[*fs.PathError](err)

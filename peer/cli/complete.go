@@ -65,7 +65,7 @@ func candidates(command *kong.Node, typed []string, partial string) []string {
 	return words
 }
 
-// subcommand returns the one that word names, or command itself if word is an argument.
+// subcommand returns the subcommand named word, or command itself if word is an argument.
 func subcommand(command *kong.Node, word string) *kong.Node {
 	for _, c := range command.Children {
 		if c.Name == word || slices.Contains(c.Aliases, word) {
@@ -75,7 +75,7 @@ func subcommand(command *kong.Node, word string) *kong.Node {
 	return command
 }
 
-// visibleFlags are those of the command, of its parents and of its default subcommand.
+// visibleFlags returns the visible flags of the command, its parents and its default subcommand.
 func visibleFlags(command *kong.Node) []*kong.Flag {
 	if command.DefaultCmd != nil {
 		command = command.DefaultCmd

@@ -24,7 +24,7 @@ type dataDumpCmd struct {
 type dumpedMessage struct {
 	api.Message
 	Key    string `json:"key,omitempty"`     // the sender's --id
-	CopyOf string `json:"copy_of,omitempty"` // the message whose value it repeats
+	CopyOf string `json:"copy_of,omitempty"` // for a copy of a value, the ID of the original message
 }
 
 func (c *dataDumpCmd) Run(s *streams) error {
@@ -62,7 +62,8 @@ func (c *dataDumpCmd) Run(s *streams) error {
 	return content.damage()
 }
 
-// unpackRecord returns a record as readers get it, its key, and for a copy of a value the ID of the original.
+// unpackRecord converts a stored record to the message that readers get. It also returns the message's key and, for a copy
+// of a value, the ID of the original.
 func unpackRecord(r *segment.Record) (m node.Message, key, copyOf string) {
 	m = node.Message{Origin: r.Origin, Seq: r.Seq, Name: r.Name, Published: r.Published, Late: r.Late, Context: r.Context, Text: r.Body}
 	size := wire.NewSealer(r.Origin).HeadLen(r.Body, r.Seq)

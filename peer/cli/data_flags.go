@@ -28,7 +28,8 @@ func (c *runCmd) AfterApply(k *kong.Context) error {
 	return nil
 }
 
-// startPrinting prints what other peers publish, and keeps the position where the flags say.
+// startPrinting prints the messages that other peers publish. It stores the position in the resume file or data folder, if
+// there is one.
 func (c *runCmd) startPrinting(n *node.Node, out io.Writer, file *bookmark.File, log *slog.Logger, stop func()) (wait func() error) {
 	store := bookmark.None(out)
 	damaged := "the resume file is damaged: what was said since the last run may not be printed"
@@ -54,7 +55,7 @@ func (c *runCmd) startPrinting(n *node.Node, out io.Writer, file *bookmark.File,
 	}
 }
 
-// subscribeAt begins where the last run ended. An error says that the position is damaged.
+// subscribeAt subscribes at the position where the last run ended. An error means that the position is damaged.
 func subscribeAt(n *node.Node, store bookmark.Store) (*node.Subscription, error) {
 	position, err := store.Start()
 	switch {
@@ -66,5 +67,5 @@ func subscribeAt(n *node.Node, store bookmark.Store) (*node.Subscription, error)
 	return n.Resume(position)
 }
 
-// errSendData answers `peer send --data`.
+// errSendData is the error for `hearsay send --data`.
 var errSendData = errors.New("--data is for a peer that keeps running: start one with it, and send through that without --once")

@@ -10,14 +10,15 @@ import (
 )
 
 const (
-	// nameMark in --data stands for the peer's name. The replicas of a Compose service have the same settings and the same
-	// named volumes, and differ in nothing but their names.
+	// nameMark is the placeholder for the peer's name in --data. It exists because the replicas of a Compose service share
+	// their settings and named volumes, and differ only in their names.
 	nameMark = "{name}"
-	// nameTries is how often a replica asks for its name. A busy engine may miss replicaTimeout.
+	// nameTries is how many times a replica looks up its name. A busy Docker engine may not respond within replicaTimeout.
 	nameTries = 10
 )
 
-// nameData puts the peer's name into --data, and fixes that name for this run. host returns the default name.
+// nameData substitutes the peer's name into --data, and pins that name for this run. The function host returns the default
+// name.
 func (c *runCmd) nameData(ctx context.Context, host func(context.Context) string) error {
 	if !strings.Contains(c.Data, nameMark) {
 		return nil
@@ -26,7 +27,8 @@ func (c *runCmd) nameData(ctx context.Context, host func(context.Context) string
 		return err
 	}
 	for try := 0; c.Name == "" && try < nameTries; try++ {
-		// A container's id changes when it is made again. The peer would then leave its messages behind, without a word.
+		// Reject a container ID, because it changes when the container is recreated. The peer would then silently abandon
+		// its stored messages.
 		if name := host(ctx); name != "" && !containerID.MatchString(name) {
 			c.Name = wire.SanitizeName(name)
 		}

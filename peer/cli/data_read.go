@@ -12,13 +12,13 @@ import (
 	"hearsay/peer/internal/shell/disk"
 )
 
-// dataCmd looks into a data folder, without starting a peer.
+// dataCmd inspects a data folder without starting a peer.
 type dataCmd struct {
 	Check dataCheckCmd `cmd:"" help:"Count the intact and the damaged in a data folder. Exits with 1 if there is damage."`
 	Dump  dataDumpCmd  `cmd:"" help:"Print the messages and values in a data folder, the oldest first."`
 }
 
-// dataFolder is the argument of both.
+// dataFolder is the folder argument of `data check` and `data dump`.
 type dataFolder struct {
 	Dir string `arg:"" optional:"" env:"PEER_DATA" placeholder:"DIR" help:"The folder that a peer has as --data."`
 }
@@ -29,7 +29,7 @@ type folderContent struct {
 	values valueContent
 }
 
-// read finds out what the folder has. With indexes it believes those.
+// read surveys the folder's content. If indexes is given, read trusts the index files in it.
 func (f *dataFolder) read(indexes segment.Disk) (*folderContent, error) {
 	if f.Dir == "" {
 		return nil, usageError{errors.New("name the data folder, or set PEER_DATA")}
@@ -52,12 +52,13 @@ func (f *dataFolder) read(indexes segment.Disk) (*folderContent, error) {
 	return &c, nil
 }
 
-// end follows the last read. A running peer may have deleted the oldest segments meanwhile.
+// end must be called after the last read. It drops the segments that a running peer has deleted in the meantime.
 func (c *folderContent) end() {
 	c.Segments = slices.DeleteFunc(c.Segments, func(s segment.Segment) bool { return errors.Is(s.Err, fs.ErrNotExist) })
 }
 
-// damage says what is wrong with the folder; nil if nothing is. A torn tail is what a power cut leaves, and no damage.
+// damage returns an error if the folder is damaged. A partly written last record is normal after a power cut, and is not
+// damage.
 func (c *folderContent) damage() error {
 	damaged, missing := c.Damage()
 	if damaged == 0 && missing == 0 {

@@ -18,10 +18,10 @@ import (
 )
 
 const (
-	// longRestore is how long a restore may take before requests are answered without the node. Until then they wait for it.
+	// longRestore is how long requests wait for the node to restore its data. After that, startingHandler answers them.
 	longRestore = 250 * time.Millisecond
-	// progressEvery is how often systemd is told that the restore is getting on, and progressWithin how long it should then wait.
-	// The last step has no progress to tell, and takes seconds for each million messages.
+	// progressEvery is how often the restore's progress is reported to systemd. progressWithin is how long systemd should
+	// then wait for the next report. The last step reports no progress, and takes seconds per million messages.
 	progressEvery  = time.Second
 	progressWithin = 5 * time.Minute
 	// startingClients bounds the connections to a peer that is restoring.
@@ -31,7 +31,8 @@ const (
 // listeners are where a peer answers requests. Each may be nil.
 type listeners struct{ api, socket, probes net.Listener }
 
-// start starts the node. If it has much to restore, probes are answered meanwhile. It returns nil and no error if ctx ends first.
+// start starts the node. During a long restore it answers health probes. It returns a nil node and a nil error if ctx ends
+// first.
 func (c *runCmd) start(ctx context.Context, cfg node.Config, at listeners) (*node.Node, error) {
 	if cfg.Data == "" {
 		return node.Start(cfg)
@@ -42,7 +43,8 @@ func (c *runCmd) start(ctx context.Context, cfg node.Config, at listeners) (*nod
 		percent.Store(int32(now))
 		if !c.Lab && time.Since(told) >= progressEvery {
 			told = time.Now()
-			_ = systemd.Progress(restoreText(now), progressWithin) // if systemd cannot be told, the log says so when the peer is ready
+			// If systemd is unreachable, a warning is logged once the peer is ready.
+			_ = systemd.Progress(restoreText(now), progressWithin)
 		}
 	}
 	var n *node.Node
@@ -56,7 +58,7 @@ func (c *runCmd) start(ctx context.Context, cfg node.Config, at listeners) (*nod
 	for {
 		select {
 		case <-started:
-			go debug.FreeOSMemory() // for a moment the restore has needed the log's size twice
+			go debug.FreeOSMemory() // the restore briefly needed twice the log's size in memory
 			return n, err
 		case <-long:
 			defer serveStarting(&cfg, at, startingHandler(&percent))()
@@ -73,7 +75,8 @@ func (c *runCmd) start(ctx context.Context, cfg node.Config, at listeners) (*nod
 
 func restoreText(percent int) string { return fmt.Sprintf("restoring saved messages: %d%%", percent) }
 
-// startingHandler says that the peer lives, and is not ready. It tells nothing else, so it needs none of the API's guards.
+// startingHandler reports that the peer is alive but not ready. It reveals nothing else, so it needs none of the API's
+// access checks.
 func startingHandler(percent *atomic.Int32) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		text := restoreText(int(percent.Load()))
@@ -123,7 +126,7 @@ type deadlineListener interface {
 	SetDeadline(time.Time) error
 }
 
-// borrowed is a listener that Close only takes out of use.
+// borrowed wraps a listener so that Close interrupts Accept but leaves the socket open.
 type borrowed struct{ deadlineListener }
 
 func (l borrowed) Close() error { return l.SetDeadline(time.Unix(1, 0)) }

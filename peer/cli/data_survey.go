@@ -10,7 +10,7 @@ import (
 	"hearsay/peer/internal/shell/disk"
 )
 
-// surveyData looks at the data folder, once nameData has named it.
+// surveyData inspects the data folder. Call it after nameData.
 func (c *runCmd) surveyData() (folder doctor.Folder) {
 	if c.Data == "" {
 		return folder
@@ -22,7 +22,7 @@ func (c *runCmd) surveyData() (folder doctor.Folder) {
 	return folder
 }
 
-// warnOfData logs why the data folder may not keep its promise. It comes before the folder is made.
+// warnOfData logs the reasons why the data folder may lose messages. Call it before the folder is created.
 func (c *runCmd) warnOfData(log *slog.Logger) {
 	if c.Lab { // a lab makes new folders for each run, wherever temporary files go
 		return
@@ -33,7 +33,7 @@ func (c *runCmd) warnOfData(log *slog.Logger) {
 	}
 }
 
-// explainStart names the cause, if a peer has not started because of another user's files.
+// explainStart adds the cause to err if the peer failed to start because another user owns files in the data folder.
 func (c *runCmd) explainStart(err error) error {
 	if !errors.Is(err, fs.ErrPermission) {
 		return err

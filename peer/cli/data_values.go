@@ -19,7 +19,7 @@ import (
 	"hearsay/peer/internal/shell/disk"
 )
 
-// valueContent is what the files of values in a data folder hold.
+// valueContent is the content of the value files in a data folder.
 type valueContent struct {
 	segment.Contents
 	winners map[string]filedValue // by topic
@@ -32,7 +32,7 @@ type filedValue struct {
 	deleted bool
 }
 
-// valueReport is the part of a folderReport that tells of the files of values.
+// valueReport is the part of a folderReport that describes the value files.
 type valueReport struct {
 	Count        int             `json:"count"`
 	Deletions    int             `json:"deletions"`
@@ -40,7 +40,7 @@ type valueReport struct {
 	MissingAtEnd int             `json:"missing_at_end"`
 }
 
-// read reads the files of values. It comes after the log, which loses a value only when these have it.
+// read reads the value files. Call it after reading the log, because the log drops a value only once these files have it.
 func (c *valueContent) read(dir string) (err error) {
 	c.winners = map[string]filedValue{}
 	c.Contents, err = segment.ReadFolder(disk.Read(dir).Sub(valuefile.Folder), c.offer)
@@ -58,7 +58,8 @@ func (c *valueContent) offer(_ string, r *segment.Record) {
 	}
 	size := wire.NewSealer(r.Origin).HeadLen(r.Body, r.Seq)
 	head, ok := wire.ParseHead(r.Body[:size])
-	if !ok || head.Version == 0 || strings.HasPrefix(head.Topic, values.RosterTopics) { // an import must not bring machines back
+	// Skip the roster's values, because importing them would bring back removed machines.
+	if !ok || head.Version == 0 || strings.HasPrefix(head.Topic, values.RosterTopics) {
 		return
 	}
 	v := filedValue{Record: *r, stamp: values.StampOf(&head, r.Origin, r.Seq), deleted: size == len(r.Body)}
@@ -70,7 +71,7 @@ func (c *valueContent) offer(_ string, r *segment.Record) {
 	c.winners[head.Topic] = v
 }
 
-// messages yields those of the log between two times, and among them the values whose messages the log no longer has.
+// messages yields the log's messages between two times, merged with the values whose messages are no longer in the log.
 func (c *folderContent) messages(since, until int64) iter.Seq[*segment.Record] {
 	stocks := c.Stocks()
 	var unlogged []*segment.Record
@@ -114,7 +115,7 @@ func (c *valueContent) report() valueReport {
 	return r
 }
 
-// writeSummary writes nothing for a folder without such files.
+// writeSummary prints the totals of the value files. It prints nothing if the folder has none.
 func (r *valueReport) writeSummary(out *bytes.Buffer) {
 	if r.MissingAtEnd > 0 {
 		fmt.Fprintf(out, "files of values missing at the end: %d\n", r.MissingAtEnd)
@@ -124,7 +125,7 @@ func (r *valueReport) writeSummary(out *bytes.Buffer) {
 	}
 }
 
-// damage says what is wrong with the files; nil if nothing is.
+// damage returns an error if the value files are damaged.
 func (c *valueContent) damage() error {
 	damaged, missing := c.Damage()
 	if damaged == 0 && missing == 0 {

@@ -13,9 +13,10 @@ import (
 )
 
 const (
-	// deletionsAtOnce keeps a request below api.MaxBatchBytes, also with the longest topics and each byte escaped.
+	// deletionsAtOnce is the number of deletions in one request. It keeps the request below api.MaxBatchBytes, even if all
+	// topics have the maximum length and every byte is escaped.
 	deletionsAtOnce = 512
-	// topicsShown is how many topics the question names.
+	// topicsShown is how many topics the confirmation prompt lists.
 	topicsShown = 5
 )
 
@@ -35,7 +36,8 @@ type deletion struct {
 	Keep  bool   `json:"keep"`
 }
 
-// Run deletes the topics that have a value when it looks, so a topic that is new since the question stays.
+// Run deletes the topics that had a value when it listed them. A topic that was created after the confirmation prompt is not
+// deleted.
 func (c *deleteCmd) Run(s *streams) error {
 	if err := checkFilters(c.Filter); err != nil {
 		return err

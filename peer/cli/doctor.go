@@ -22,21 +22,21 @@ import (
 	"hearsay/peer/telemetry"
 )
 
-// collectorFor is how long the collector may take. The doctor listens to the group for as long.
+// collectorFor is the timeout for checking the trace collector. The doctor listens to the multicast group for about as long.
 const collectorFor = 3 * time.Second
 
-// statusFor is how long a peer on this machine may take to tell its status.
+// statusFor is the timeout for a local peer's status.
 const statusFor = 2 * time.Second
 
-// doctorCmd checks this machine and the way to the mesh. It takes all flags of a peer, so that a peer's command line can be
-// checked as it is.
+// doctorCmd checks this machine and its connectivity to the mesh. It accepts all flags of a peer, so that a peer's command
+// line can be checked unchanged.
 type doctorCmd struct {
 	runCmd
 
 	settings *settings
 }
 
-// doctorFlags are those that matter to the doctor. Its help hides the others.
+// doctorFlags lists the flags that affect the doctor. The doctor's help hides all other flags.
 var doctorFlags = []string{"name", "listen", "advertise", "group", "interface", "join", "key-file", "require-key", "http", "metrics", "socket", "data", "resume", "json",
 	"mqtt", "mqtt-passwords", "mqtt-acl", "mqtt-anonymous", "mqtt-cert", "mqtt-key",
 	"bridge", "bridge-out", "bridge-in", "bridge-user", "bridge-password-file", "bridge-id", "bridge-ca", "bridge-cert", "bridge-key", "bridge-alpn"}
@@ -98,13 +98,14 @@ func (c *doctorCmd) Run(s *streams, k *kong.Context) error {
 		return err
 	}
 	if !report.OK {
-		// It is said in the report, so that the JSON stays alone where both streams go to one place.
+		// The report already has the error. Printing it again would corrupt the JSON if stdout and stderr go to the same
+		// place.
 		return errReported
 	}
 	return nil
 }
 
-// errReported ends a command with exitFailed, and no further word.
+// errReported makes a command exit with exitFailed and print no error.
 var errReported = errors.New("see the report")
 
 func (c *doctorCmd) print(s *streams, report *doctor.Report) error {
@@ -123,7 +124,7 @@ func (c *doctorCmd) print(s *streams, report *doctor.Report) error {
 	return out.Encode(report)
 }
 
-// probeConfig reads the flags. A key file that cannot be used is a finding, and no error.
+// probeConfig builds the probe's configuration from the flags. An unusable key file becomes a finding, not an error.
 func (c *doctorCmd) probeConfig(ctx context.Context) (cfg probe.Config, err error) {
 	flags := c.runCmd
 	_, cfg.KeyErr = openKeys(c.KeyFile)
@@ -149,7 +150,8 @@ func (c *doctorCmd) probeConfig(ctx context.Context) (cfg probe.Config, err erro
 	return cfg, nodeError(cfg.Check())
 }
 
-// findRunning asks the peer that `peer status` would find where it takes links. The doctor also has other ways to find it.
+// findRunning returns the link address of the peer that `hearsay status` would find. The doctor also has other ways to find
+// that peer.
 func (c *doctorCmd) findRunning(ctx context.Context) (addr netip.AddrPort, silent bool) {
 	client, err := target{Socket: c.Socket, KeyFile: c.KeyFile}.client()
 	if err != nil {

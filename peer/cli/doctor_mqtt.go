@@ -61,7 +61,7 @@ type mqttStatus struct {
 	Warnings []node.Warning
 }
 
-// runningStatus is that of the peer that `peer status` would find, or zero.
+// runningStatus returns the status of the peer that `hearsay status` would find, or the zero value if that fails.
 func (c *doctorCmd) runningStatus(ctx context.Context) (status mqttStatus) {
 	client, err := target{Socket: c.Socket, KeyFile: c.KeyFile}.client()
 	if err != nil {

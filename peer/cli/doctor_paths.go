@@ -12,7 +12,7 @@ import (
 	"hearsay/peer/cli/internal/bookmark"
 )
 
-// checkPaths looks at the files that a peer would write. It makes, changes and locks nothing.
+// checkPaths checks the paths that a peer would write to. It does not create, change or lock any file.
 func (c *doctorCmd) checkPaths(ctx context.Context) (paths []doctor.Path, err error) {
 	note := func(flag, path string, check func(string) error) {
 		if path == "" {
@@ -50,10 +50,10 @@ func checkSocketPath(path string) error {
 	return checkFolder(filepath.Dir(path))
 }
 
-// checkDataPath looks at the folder, or at the one in which a peer would make it.
+// checkDataPath checks the data folder or, if that does not exist, the folder in which a peer would create it.
 func checkDataPath(path string) error { return checkFolder(nearest(path)) }
 
-// nearest returns the path, or else the first folder above it that exists.
+// nearest returns path if it exists, and otherwise its closest existing parent folder.
 func nearest(path string) string {
 	for {
 		_, err := os.Lstat(path)
@@ -74,7 +74,7 @@ func checkResumePath(path string) error {
 	return checkFolder(filepath.Dir(path))
 }
 
-// checkFolder reports why this user cannot make a file in a folder.
+// checkFolder returns an error if this user cannot create a file in the folder.
 func checkFolder(path string) error {
 	info, err := os.Stat(path)
 	switch {

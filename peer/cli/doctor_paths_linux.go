@@ -6,7 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// mayWriteIn asks the kernel, which also knows of read-only mounts. It says yes to root even in /proc.
+// mayWriteIn checks write access with access(2), which also detects read-only mounts. That call succeeds for root even in
+// /proc, so kernel file systems are rejected first.
 func mayWriteIn(folder string) error {
 	var mount unix.Statfs_t
 	if err := unix.Statfs(folder, &mount); err == nil {
@@ -18,7 +19,7 @@ func mayWriteIn(folder string) error {
 	return unix.Access(folder, unix.W_OK|unix.X_OK)
 }
 
-// isFull reports whether the disk of a path has no block left for this user. Root may use those that are reserved.
+// isFull reports whether the file system of path has no free block for this user. Root may use the reserved blocks.
 func isFull(path string) bool {
 	var mount unix.Statfs_t
 	if err := unix.Statfs(path, &mount); err != nil || mount.Blocks == 0 { // such a file system has no size

@@ -6,5 +6,5 @@ import "golang.org/x/sys/unix"
 
 func mayWriteIn(folder string) error { return unix.Access(folder, unix.W_OK|unix.X_OK) }
 
-// isFull does not look: free room is checked on Linux only.
+// isFull always returns false, because free space is checked only on Linux.
 func isFull(string) bool { return false }

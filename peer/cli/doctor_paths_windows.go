@@ -1,7 +1,7 @@
 package cli
 
-// mayWriteIn knows of no obstacle: on Windows, only an attempt would tell.
+// mayWriteIn always returns nil, because on Windows only an actual write would reveal a problem.
 func mayWriteIn(string) error { return nil }
 
-// isFull does not look: free room is checked on Linux only.
+// isFull always returns false, because free space is checked only on Linux.
 func isFull(string) bool { return false }

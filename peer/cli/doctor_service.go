@@ -14,7 +14,7 @@ const serviceUser = "hearsay"
 // serviceData is the data folder that the unit of the service names. It is a variable for tests.
 var serviceData = "/var/lib/hearsay"
 
-// adoptService completes the settings of the service by what its unit sets.
+// adoptService adds the settings from the service's systemd unit to those from its settings file.
 func (c *doctorCmd) adoptService() {
 	s := c.settings
 	if !s.Service {
@@ -30,13 +30,14 @@ func (c *doctorCmd) adoptService() {
 	if c.Socket == "" && exists(filepath.Dir(serviceSocket)) {
 		c.Socket = serviceSocket
 	}
-	if c.Socket == "" { // the unit's path is the one that they are for
+	if c.Socket == "" { // The mode and the group apply only to the unit's socket path.
 		c.SocketMode = ""
 		c.SocketGroup = ""
 	}
 }
 
-// closedToUser reports whether an error says only that this user is not the service's, and notes that for the report.
+// closedToUser reports whether err is a permission error caused by running the doctor as another user than the service's. If
+// so, it records the path for the report.
 func (c *doctorCmd) closedToUser(path string, err error) bool {
 	if !c.settings.Service || !errors.Is(err, fs.ErrPermission) {
 		return false

@@ -8,7 +8,7 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// emptyMeans is what an empty value does, for the flags that release d6d7fa9 took with one.
+// emptyMeans describes the effect of an empty value, for each flag that accepted one in release d6d7fa9.
 var emptyMeans = map[string]string{
 	"name":      "the default name is used",
 	"listen":    "links are taken on all addresses",
@@ -22,11 +22,13 @@ var emptyMeans = map[string]string{
 	"jaeger":    "no address of the trace is printed",
 }
 
-// emptyTakers are the commands of that release, and the doctor, which takes a peer's command line as it is.
+// emptyTakers lists the commands that accept empty flags: those of release d6d7fa9, and doctor, which accepts a peer's
+// command line.
 var emptyTakers = []string{"run", "send", "status", "health", "doctor"}
 
-// checkEmptyFlags looks for flags with an empty value, as an unset shell variable gives it. Such a flag would switch off what
-// its user has asked for. It is refused, or gets a warning where scripts may rely on it. Variables are not its concern.
+// checkEmptyFlags finds flags with an empty value, which usually comes from an unset shell variable. Such a flag would
+// disable what the user asked for. It is an error, or only a warning where existing scripts may rely on it. Environment
+// variables are not checked.
 func checkEmptyFlags(k *kong.Context, s *streams) error {
 	for _, step := range k.Path {
 		flag := step.Flag
@@ -42,7 +44,7 @@ func checkEmptyFlags(k *kong.Context, s *streams) error {
 	return nil
 }
 
-// isEmpty reports whether a flag is an empty text or list. Flags of other types refuse an empty value by themselves.
+// isEmpty reports whether a flag's value is an empty string or list. Flags of other types already reject an empty value.
 func isEmpty(flag *kong.Flag) bool {
 	if list, ok := flag.Target.Interface().([]string); ok {
 		return len(list) == 0
@@ -50,7 +52,7 @@ func isEmpty(flag *kong.Flag) bool {
 	return flag.Target.Interface() == "" || flag.Name == "allow-host" && flag.Target.Len() == 0
 }
 
-// ignoreEmptyAddresses has an empty PEER_HTTP or PEER_METRICS count as unset. As an address it would mean all of the machine's.
+// ignoreEmptyAddresses treats an empty PEER_HTTP or PEER_METRICS as unset. An empty address would listen on all interfaces.
 func ignoreEmptyAddresses() kong.Option {
 	return kong.PostBuild(func(k *kong.Kong) error {
 		for _, command := range k.Model.Children {

@@ -9,7 +9,8 @@ import (
 	"hearsay/peer/api"
 )
 
-// FindSocket returns the socket of a peer on this machine, as the commands find it. Via is its name or that path, or empty.
+// FindSocket returns the socket path of a peer on this machine, found in the same way as by the commands. The argument via
+// is the peer's name, the socket's path, or empty.
 func FindSocket(via string) (string, error) {
 	if path, ok := socketPath(via); ok {
 		return path, nil

@@ -8,7 +8,7 @@ import (
 	"hearsay/peer/internal/format/parts"
 )
 
-// wholePayload is that of a value, also if an MQTT client has published it in parts.
+// wholePayload returns a value's payload. It reassembles a large MQTT payload that was stored in parts.
 func wholePayload(client *api.Client, value *api.Message) ([]byte, error) {
 	f := parts.ManifestIn(value.AllHeaders())
 	if f.Count == 0 {
@@ -29,7 +29,8 @@ func wholePayload(client *api.Client, value *api.Message) ([]byte, error) {
 	return payload, nil
 }
 
-// warnOfMissingParts is for an export, from which an import would restore only the heads of large MQTT payloads.
+// warnOfMissingParts warns if an export lacks the parts of large MQTT payloads. An import would restore only their
+// placeholders.
 func warnOfMissingParts(values []api.Message, s *streams) {
 	exported := map[string]bool{}
 	for i := range values {

@@ -14,8 +14,8 @@ import (
 // pathPlaceholders mark the flags that name a file or a folder.
 var pathPlaceholders = []string{"FILE", "DIR", "PATH"}
 
-// expandHome puts the home folder in place of the tilde of ~/path. A shell leaves that alone in --data=~/path, and so do
-// unit files and files of variables. The peer would then make a folder that is named "~".
+// expandHome replaces the tilde in ~/path with the home folder. A shell does not expand it in --data=~/path, and neither do
+// unit files or environment files. The peer would otherwise create a folder named "~".
 func expandHome(k *kong.Context) error {
 	var values []*kong.Value
 	for _, flag := range k.Flags() {

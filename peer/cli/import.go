@@ -13,14 +13,14 @@ import (
 	"hearsay/peer/node"
 )
 
-// importer publishes JSON lines, and counts them. The peer parses them if it can, so that this is done only once.
+// importer publishes JSON lines and counts them. If the peer supports imports, only the peer parses the lines.
 type importer struct {
 	send   sender
 	probed bool // it is known whether the peer takes imports
 	done   importline.Progress
 }
 
-// add publishes whole lines. After an error, the one behind done.Lines is to blame.
+// add publishes complete lines. After an error, the failed line is number done.Lines+1.
 func (im *importer) add(lines []byte) error {
 	if len(lines) == 0 {
 		return nil
@@ -49,7 +49,8 @@ func (im *importer) add(lines []byte) error {
 			_, lines, _ = bytes.Cut(lines, newline)
 			im.done.Lines++
 		}
-		// The peer's patience with backpressure is for a request. A mesh that takes some lines is only slow.
+		// The peer's backpressure timeout applies to a whole request. If some lines were accepted, the mesh is only slow, so
+		// continue.
 		if hasStatus(err, http.StatusServiceUnavailable) && result.Count > 0 && result.Line > 1 {
 			continue
 		}
@@ -60,7 +61,8 @@ func (im *importer) add(lines []byte) error {
 	}
 }
 
-// probe asks with an empty import: a peer without the route may hang up on a long body before its 404 is read.
+// probe sends an empty import to find out whether the peer supports imports. With a long body, an older peer may close the
+// connection before its 404 is read.
 func (im *importer) probe() error {
 	if im.probed || im.send.imports == nil {
 		return nil
@@ -79,7 +81,8 @@ func hasStatus(err error, status int) bool {
 	return ok && refusal.Status == status
 }
 
-// sendEach is for a sender that takes one message at a time. Its receipts tell only the kind.
+// sendEach publishes the posts one at a time, for a sender without imports. Its receipts contain only the kind of each
+// message.
 func (im *importer) sendEach(_ context.Context, posts []node.Post) (receipts []node.Receipt, err error) {
 	for _, post := range posts {
 		if post.Key != "" {
@@ -94,7 +97,7 @@ func (im *importer) sendEach(_ context.Context, posts []node.Post) (receipts []n
 	return receipts, nil
 }
 
-// summary says what was done. Repeated describes the lines that were skipped, in words that fit the caller's sentence.
+// summary describes what was imported. The argument repeated is the wording for the lines that were skipped as duplicates.
 func (im *importer) summary(repeated string) string {
 	done := im.done
 	var counts []string

@@ -22,7 +22,7 @@ import (
 
 // listenCmd reads messages from a running peer.
 //
-// Its flags have no variables: PEER_RESUME and the like are often set for the peer itself.
+// Its flags have no environment variables, because PEER_RESUME and similar variables are often set for the peer itself.
 type listenCmd struct {
 	target
 	Topic   exactTexts `env:"-" help:"Read only messages whose topic matches: + is one level, # all the rest. May be repeated. Default: all messages." placeholder:"FILTER"`
@@ -69,7 +69,7 @@ const drainBeginsAfter = 200 * time.Millisecond
 // errTimedOut ends a reader at its --timeout.
 var errTimedOut = errors.New("--timeout has passed")
 
-// A tooFewError says that the peer has answered, and --count was not reached in time.
+// A tooFewError means that the peer responded, but --count was not reached before the timeout.
 type tooFewError struct{ error }
 
 func (c *listenCmd) Run(k *kong.Context, s *streams) error {
@@ -87,7 +87,8 @@ func (c *listenCmd) Run(k *kong.Context, s *streams) error {
 		interrupted, cancel = context.WithTimeoutCause(interrupted, *c.Timeout, errTimedOut)
 		defer cancel()
 	}
-	// A broken pipe is an error like others. The signal is caught and not ignored, or commands would inherit that.
+	// Treat a broken pipe as an ordinary error. Catch SIGPIPE instead of ignoring it, because commands would inherit an
+	// ignored signal.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	// When the output is closed, a command that is running may finish.
 	ctx, end := context.WithCancel(interrupted)
@@ -140,7 +141,7 @@ func (c *listenCmd) Run(k *kong.Context, s *streams) error {
 	return err
 }
 
-// outcome is the command's error for that of a reader that has ended.
+// outcome converts the error with which the reader ended to the command's error.
 func (c *listenCmd) outcome(ctx context.Context, r *consumer.Consumer, err error) error {
 	stopped := ctx.Err() != nil && errors.Is(err, ctx.Err())
 	timedOut := stopped && errors.Is(context.Cause(ctx), errTimedOut)
@@ -157,7 +158,7 @@ func (c *listenCmd) outcome(ctx context.Context, r *consumer.Consumer, err error
 	return err
 }
 
-// stoppedEarly is the command's error after a signal, or when its output was closed.
+// stoppedEarly returns the command's error after a signal, or after its output was closed.
 func (c *listenCmd) stoppedEarly() error {
 	if c.RequireComplete && c.Until != nil {
 		return errors.New("the read was stopped before --until, so it lacks messages; run it again")
@@ -165,7 +166,8 @@ func (c *listenCmd) stoppedEarly() error {
 	return nil
 }
 
-// waitForLast waits for the reader after a signal. One that prints to a full pipe would never end.
+// waitForLast waits for the reader to end after a signal. Without --exec the wait is limited, because a reader that prints
+// to a full pipe would never end.
 func (c *listenCmd) waitForLast(done <-chan error) error {
 	if c.Exec != nil {
 		return <-done
@@ -178,7 +180,7 @@ func (c *listenCmd) waitForLast(done <-chan error) error {
 	}
 }
 
-// listenSignals are those that end the command. SIGHUP is one, unless it runs under nohup.
+// listenSignals returns the signals that end the command. They include SIGHUP, unless the command runs under nohup.
 func listenSignals() []os.Signal {
 	if signal.Ignored(syscall.SIGHUP) {
 		return []os.Signal{os.Interrupt, syscall.SIGTERM}
@@ -211,7 +213,7 @@ func (c *listenCmd) drain(ctx context.Context, signals <-chan os.Signal, log *sl
 	}
 }
 
-// newConsumer finds where to begin. A running command is stopped when drained ends.
+// newConsumer builds the consumer and loads its start position. A running command is stopped when drained ends.
 func (c *listenCmd) newConsumer(drained context.Context, s *streams, log *slog.Logger, tracer consumer.Tracer) (*consumer.Consumer, error) {
 	cfg := consumer.Config{
 		Locator: &locator{asked: c.target},

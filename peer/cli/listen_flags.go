@@ -15,7 +15,7 @@ import (
 	"hearsay/peer/cli/internal/consumer"
 )
 
-// filters are those of --topic and of the arguments.
+// filters returns the filters from --topic and from the arguments.
 func (c *listenCmd) filters() []string { return slices.Concat(c.Topic, c.Filter) }
 
 func (c *listenCmd) checkFlags() error {
@@ -89,7 +89,8 @@ func (c *listenCmd) checkExec() error {
 	return nil
 }
 
-// hint warns of what is valid, and probably not meant. The reader would wait for ever without a word.
+// hint warns about options that are valid but probably unintended. Without a warning, the reader might wait forever in
+// silence.
 func (c *listenCmd) hint(s *streams, filtersFollowExec bool) {
 	if c.Name != "" && c.Resume == "" {
 		s.sayf("hint: a name only lists this reader; add --resume FILE, so that the next run gets what has come meanwhile")
@@ -128,7 +129,7 @@ func (c *listenCmd) hint(s *streams, filtersFollowExec bool) {
 	}
 }
 
-// argumentsFollow reports whether the command line has a flag, and its arguments stand after that.
+// argumentsFollow reports whether the command line has a positional argument after the given flag.
 func argumentsFollow(k *kong.Context, flag string) bool {
 	at := slices.IndexFunc(k.Path, func(step *kong.Path) bool { return step.Flag != nil && step.Flag.Name == flag })
 	return at >= 0 && slices.ContainsFunc(k.Path[at:], func(step *kong.Path) bool { return step.Positional != nil })

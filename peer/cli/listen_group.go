@@ -35,7 +35,8 @@ func (c *listenCmd) checkGroup() error {
 	return nil
 }
 
-// warnOfPipe warns a member that prints to a pipe. It cannot know whether the program behind that has handled a line.
+// warnOfPipe warns if a group member prints to a pipe. The member cannot know whether the program that reads the pipe has
+// handled a line.
 func (c *listenCmd) warnOfPipe(out io.Writer, log *slog.Logger) {
 	file, ok := out.(*os.File)
 	if !ok || c.ConsumerGroup == nil || c.Exec != nil {
@@ -47,7 +48,7 @@ func (c *listenCmd) warnOfPipe(out io.Writer, log *slog.Logger) {
 	}
 }
 
-// group returns the options of a member, or nil for a reader that is none.
+// group returns the consumer group options, or nil without --consumer-group.
 func (c *listenCmd) group() *node.GroupOptions {
 	if c.ConsumerGroup == nil {
 		return nil
@@ -56,7 +57,7 @@ func (c *listenCmd) group() *node.GroupOptions {
 		Name: *c.ConsumerGroup, Topics: c.filters(), Share: c.Share, History: c.History || c.Since != nil, Window: orZero(c.Unconfirmed),
 		Label: fmt.Sprint("pid ", os.Getpid()),
 	}
-	if c.Unconfirmed == nil && c.Exec != nil { // the messages that a member has taken wait for it, while others may be idle
+	if c.Unconfirmed == nil && c.Exec != nil { // Prefetched messages would wait for this member while other members may be idle.
 		options.Window = 1
 	}
 	return options

@@ -10,9 +10,9 @@ import (
 
 // locator finds the peer from which `peer listen` reads, across its restarts.
 type locator struct {
-	asked target            // as the user named it
-	name  string            // of the peer, if a search has found it
-	last  consumer.Endpoint // where it was last
+	asked target            // the target that the user specified
+	name  string            // the peer's name, if a search found the peer
+	last  consumer.Endpoint // the peer's last known endpoint
 }
 
 func (l *locator) Find() (consumer.Endpoint, error) {
@@ -20,15 +20,15 @@ func (l *locator) Find() (consumer.Endpoint, error) {
 	if err == nil {
 		return l.connect(at)
 	}
-	// A peer with the name may yet start beside the others.
+	// Other peers may be running, but one with the requested name may still start.
 	if errors.Is(err, api.ErrNoPeer) || errors.Is(err, errNoAPI) || l.asked.Via != "" {
 		err = &consumer.AbsentError{Err: err}
 	}
 	return consumer.Endpoint{}, err
 }
 
-// Relocate looks for a peer that a search had found, since it may be back at another port or socket. It never turns to the
-// system service meanwhile, which may be of another mesh.
+// Relocate searches again for a peer that a search found earlier, because the peer may restart at another port or socket. It
+// never falls back to the system service, which may belong to another mesh.
 func (l *locator) Relocate() (consumer.Endpoint, error) {
 	if l.name == "" {
 		return l.last, nil

@@ -47,10 +47,12 @@ var errNoBatches = errors.New("the peer is not known to take batches")
 
 // A sender publishes messages, through a running peer or through a node of its own.
 type sender struct {
-	one     func(node.Post) (api.Published, error)
-	batch   func(node.Post) (api.Batch, error)                                  // each line of the text; nil if it has only one
-	imports func(lines []byte, options api.ImportOptions) (api.Imported, error) // JSON lines; nil if it cannot parse them
-	leave   func() error                                                        // after the last message
+	one func(node.Post) (api.Published, error)
+	// publishes each line of the text; nil if batches are unsupported
+	batch func(node.Post) (api.Batch, error)
+	// imports publishes JSON lines. It is nil if the sender cannot parse them.
+	imports func(lines []byte, options api.ImportOptions) (api.Imported, error)
+	leave   func() error // called after the last message
 }
 
 func (c *sendCmd) Run(s *streams) error {
@@ -65,7 +67,7 @@ func (c *sendCmd) Run(s *streams) error {
 	if err != nil {
 		return err
 	}
-	// The result says that the message was sent, so it waits for the confirmation.
+	// Buffer the result. It says that the message was sent, so it must be printed only after the confirmation.
 	var result bytes.Buffer
 	switch {
 	case c.Import:
@@ -175,7 +177,7 @@ func checkPost(post node.Post) error {
 	return post.Check()
 }
 
-// readsInput reports whether standard input is the one message.
+// readsInput reports whether all of standard input is sent as one message.
 func (c *sendCmd) readsInput() bool {
 	return len(c.Text) == 1 && c.Text[0] == "-" || c.Raw && len(c.Text) == 0
 }
@@ -229,7 +231,8 @@ func (c *sendCmd) open(s *streams) (sender, error) {
 	return senderThrough(client, c.JSON).warningIfAlone(client, s), nil
 }
 
-// senderThrough sends through a running peer. With ids, a batch names its messages.
+// senderThrough returns a sender that publishes through a running peer. If ids is true, a batch's result lists its message
+// IDs.
 func senderThrough(client *api.Client, ids bool) sender {
 	ctx := callersTrace()
 	parent := os.Getenv("TRACEPARENT")

@@ -13,16 +13,17 @@ import (
 	"hearsay/peer/node"
 )
 
-// aloneAnswerWithin bounds what the question for a peer's neighbors adds to a send.
+// aloneAnswerWithin limits the delay that checking the peer's neighbors adds to a send.
 const aloneAnswerWithin = 5 * time.Second
 
-// warningIfAlone returns a sender that warns, after its first success, if the peer has no neighbor. A batch never comes first.
+// warningIfAlone returns a sender that warns after its first success if the peer has no neighbor. It does not wrap batch,
+// because the first send is never a batch.
 func (through sender) warningIfAlone(client *api.Client, s *streams) sender {
 	check := sync.OnceFunc(func() { warnIfAlone(client, s, "no other peer gets this until one links to it") })
 	warning := through
 	warning.one = func(post node.Post) (api.Published, error) {
 		sent, err := through.one(post)
-		if err == nil && client.TakesBatches() { // the answer is that of a peer since 0.3, whose status is known
+		if err == nil && client.TakesBatches() { // Only peers of release 0.3 or later have a known status format.
 			check()
 		}
 		return sent, err
@@ -44,14 +45,15 @@ func warnIfAlone(client *api.Client, s *streams, effect string) {
 	}
 }
 
-// company is the part of a status that says whether the peer is alone, and why.
+// company is the part of a peer's status that says whether the peer has no neighbor, and why.
 type company struct {
 	Name     string         `json:"name"`
 	AloneMS  int64          `json:"alone_since_ms"`
 	Warnings []node.Warning `json:"warnings"`
 }
 
-// companyOf returns the zero value if the peer does not say. The work is done, so a failure here is none of the command's.
+// companyOf fetches the peer's status, or returns the zero value if that fails. The command's work is already done, so a
+// failure here is not an error.
 func companyOf(client *api.Client) (status company) {
 	ctx, cancel := context.WithTimeout(context.Background(), aloneAnswerWithin)
 	defer cancel()
@@ -62,7 +64,7 @@ func companyOf(client *api.Client) (status company) {
 	return status
 }
 
-// advice is why the peer is alone and the remedy, or else how to find out.
+// advice returns why the peer has no neighbor and how to fix that. If the cause is unknown, it says how to find out.
 func (c company) advice(s *streams) string {
 	var causes []string
 	for _, w := range c.Warnings {

@@ -42,7 +42,8 @@ func (c *sendCmd) sendImport(s *streams, send sender, result *bytes.Buffer) erro
 	return nil
 }
 
-// importAll sends lines as soon as they come. Those that come while a request is under way go together in the next one.
+// importAll sends lines as soon as they arrive. Lines that arrive while a request is in flight are batched into the next
+// request.
 func importAll(input io.Reader, im *importer) error {
 	chunks := make(chan chunk, chunksAhead)
 	done := make(chan struct{})
@@ -67,7 +68,7 @@ func importAll(input io.Reader, im *importer) error {
 			return importline.TooLong(waiting)
 		}
 	}
-	return im.add(waiting) // a last line without its end
+	return im.add(waiting) // the last line has no newline
 }
 
 // readImport reads until the input ends or done is closed. A chunk may end within a line.

@@ -15,21 +15,21 @@ import (
 	"hearsay/peer/node"
 )
 
-// chunksAhead is how many chunks, of 64 KiB at most, are read while a batch is under way. Beyond that the input waits.
+// chunksAhead is how many chunks, of at most 64 KiB each, are read while a batch is in flight. At the limit, reading blocks.
 const chunksAhead = 64
 
 var newline = []byte("\n")
 
-// chunk is lines of standard input that came together, or one fault.
+// chunk holds either lines of standard input that arrived together, or one error.
 type chunk struct {
 	text    []byte // with their line ends
 	count   int
 	tooLong int   // the size of a line that cannot be sent
-	err     error // of standard input
+	err     error // the error from reading standard input
 }
 
-// sendLines sends each line, as soon as it comes. Lines that come while a request is under way go together in the next one.
-// One that is too long it names and leaves out, as a peer does with its own standard input.
+// sendLines sends each line as soon as it arrives. Lines that arrive while a request is in flight are batched into the next
+// request. A line that is too long is reported and skipped, as a peer does with its own standard input.
 func (c *sendCmd) sendLines(s *streams, send sender, post node.Post, result *bytes.Buffer) error {
 	limit := roomFor(post)
 	chunks := make(chan chunk, chunksAhead)
@@ -71,7 +71,7 @@ func (c *sendCmd) sendLines(s *streams, send sender, post node.Post, result *byt
 	return nil
 }
 
-// roomFor returns the longest text that fits beside a post's topic and headers.
+// roomFor returns the maximum text length that fits in a message with the post's topic and headers.
 func roomFor(post node.Post) int {
 	longest := make([]byte, wire.MaxBody)
 	return sort.Search(wire.MaxBody, func(size int) bool {
@@ -103,9 +103,9 @@ func readChunks(input io.Reader, limit int, chunks chan<- chunk, done <-chan str
 	}
 }
 
-// readChunk returns the whole lines that are at hand, or else waits for one line.
+// readChunk returns the complete lines that are already buffered, or else waits for one line.
 func readChunk(in *bufio.Reader, limit int) (next chunk, more bool) {
-	// No line of these is too long. They are sent as they are, since the peer drops line ends as readLine does.
+	// None of these lines can exceed the limit. They are sent unchanged, because the peer strips line ends as readLine does.
 	lines, _ := in.Peek(min(in.Buffered(), limit))
 	count := bytes.Count(lines, newline)
 	if count > api.MaxBatchLines {
@@ -124,7 +124,7 @@ func readChunk(in *bufio.Reader, limit int) (next chunk, more bool) {
 	case size > limit:
 		next.tooLong = size
 	case end == nil || size > 0:
-		next = chunk{text: append(line, "\r\n"...), count: 1} // a text that ends with CR keeps that
+		next = chunk{text: append(line, "\r\n"...), count: 1} // CRLF preserves a CR at the end of the text
 	}
 	return next, end == nil
 }
@@ -137,7 +137,7 @@ type lineSender struct {
 
 	waiting   chunk
 	sent      int
-	transient int // how many of those sent
+	transient int // how many of the sent lines were transient
 	leftOut   int
 	endsEmpty bool // the last line that it has taken is empty
 }
@@ -175,7 +175,8 @@ func (l *lineSender) flush() error {
 		if unwritten := l.printIDs(batch); unwritten != nil {
 			return fmt.Errorf("after %d lines were sent: %w", l.sent, unwritten)
 		}
-		// The peer's patience with backpressure is for a request. A mesh that takes some lines is only slow.
+		// The peer's backpressure timeout applies to a whole request. If some lines were accepted, the mesh is only slow, so
+		// continue.
 		refusal, refused := errors.AsType[*api.Refusal](err)
 		slow := refused && refusal.Status == http.StatusServiceUnavailable && batch.Count > 0
 		if err == nil && batch.Count == 0 {

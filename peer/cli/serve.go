@@ -21,9 +21,10 @@ import (
 )
 
 const (
-	// socketFreeFor is how long a peer waits for its socket. A killed peer has it until the kernel has ended the process.
+	// socketFreeFor is how long a peer waits for its socket path to become free. A killed peer holds it until the kernel has
+	// ended the process.
 	socketFreeFor = 2 * time.Second
-	// socketFreeEvery is how often it tries meanwhile.
+	// socketFreeEvery is the interval between attempts to open the socket.
 	socketFreeEvery = 20 * time.Millisecond
 )
 
@@ -44,8 +45,8 @@ type apiSocket struct {
 	squatted error // another user has taken the path that was asked for
 }
 
-// openSocket opens the socket. Only one that was asked for by its path must succeed, unless another user has taken
-// that path: no user may keep the peer from starting.
+// openSocket opens the API socket. A failure is an error only if the path was given explicitly. Even then it is not an error
+// if another user has taken the path, because no user may prevent the peer from starting.
 func (f socketFlags) openSocket(byDefault bool) (apiSocket, error) {
 	if f.Socket == "none" || f.Socket == "" && !byDefault {
 		return apiSocket{}, nil
@@ -157,7 +158,7 @@ func (c *runCmd) serveAPI(n *node.Node, tcp net.Listener, unix apiSocket, metric
 	}
 }
 
-// waitForEnd returns when ctx ends. Meanwhile it tells systemd when /readyz would answer 200, and then that the peer stops.
+// waitForEnd blocks until ctx ends. It notifies systemd when /readyz would return 200, and again when the peer stops.
 func (c *runCmd) waitForEnd(ctx context.Context, n *node.Node, log *slog.Logger) {
 	if c.Lab || !systemd.Listens() { // a lab's peers inherit its environment
 		<-ctx.Done()

@@ -21,8 +21,8 @@ var (
 // serviceAnswersWithin is how long the service may take to accept a connection from its own machine.
 const serviceAnswersWithin = time.Second
 
-// find resolves a peer's name, or no name. A user's own peers come first, then the system service: by its socket, or by
-// its address if this user may not use that.
+// find locates a local peer, by name if one is given. It prefers the user's own peers to the system service. It reaches the
+// service by its socket, or by its address if this user may not use the socket.
 func (t target) find() (target, error) {
 	own, err := api.FindLocal(t.Via)
 	if err == nil {
@@ -54,7 +54,8 @@ func (t target) find() (target, error) {
 	return t, err
 }
 
-// serviceAddress takes the service's address and key file from its settings. Err says that the user runs no peer.
+// serviceAddress reads the service's address and key file from its settings file. The argument err is the error from the
+// failed search for the user's own peers.
 func (t target) serviceAddress(err error) (target, error) {
 	settings, mistakes, readErr := readSettings(serviceSettings)
 	if errors.Is(readErr, fs.ErrNotExist) {

@@ -21,19 +21,20 @@ import (
 // maxSettings bounds a settings file, so that a wrong path such as /dev/zero is an error.
 const maxSettings = 1 << 20
 
-// ownPeerFlags describe a peer of the user's own. With one of them the doctor does not take the service's settings.
+// ownPeerFlags lists the flags which indicate that the user means their own peer. If one is set, the doctor ignores the
+// service's settings.
 var ownPeerFlags = []string{"name", "listen", "group", "interface", "http", "socket", "data", "resume"}
 
-// settings is the file of variables that a command has read. They are put into the environment, where OpenTelemetry and
-// handlers find them too.
+// settings describes the environment file that a command has read. Its variables are added to the environment, so
+// OpenTelemetry and --exec commands see them too.
 type settings struct {
 	doctor.Settings
-	names    []string // of all variables in the file
-	added    []string // those that the environment did not have
-	mistakes []string // a sentence for each line of the service's file that does not do what it seems to
+	names    []string // the names of all variables in the file
+	added    []string // the variables that were not already in the environment
+	mistakes []string // a warning for each misleading line in the service's file
 }
 
-// BeforeReset reads the settings file, before the flags take their variables.
+// BeforeReset reads the settings file before the flags read their environment variables.
 func (c *commands) BeforeReset(k *kong.Context) error {
 	s := &c.settings
 	c.Doctor.settings = s
@@ -51,7 +52,7 @@ func (c *commands) BeforeReset(k *kong.Context) error {
 	case command == "doctor":
 		s.loadForDoctor(k)
 	case command == "run" && os.Getenv("RUNTIME_DIRECTORY") == filepath.Dir(serviceSocket):
-		// This is the service. systemd has read the file, and says little about what it skips.
+		// This process is the service. systemd has already read the file, but reports little about the lines that it skips.
 		variables, mistakes, _ := readSettings(serviceSettings) // a unit need not have the file
 		s.File = serviceSettings
 		s.names = slices.Sorted(maps.Keys(variables))
@@ -75,7 +76,7 @@ func settingsPath(k *kong.Context) (path string, named bool) {
 	return path, named
 }
 
-// load adds the variables of a file to the environment. What is set there stays.
+// load adds the variables in a file to the environment. It does not override variables that are already set.
 func (s *settings) load(path string) error {
 	variables, mistakes, err := readSettings(path)
 	if err != nil {
@@ -89,7 +90,7 @@ func (s *settings) load(path string) error {
 	s.mistakes = mistakes
 	s.names = slices.Sorted(maps.Keys(variables))
 	for _, name := range s.names {
-		// As an address, an empty value would mean all of the machine's.
+		// Skip an empty address, which would listen on all interfaces.
 		if variables[name] != "" || name != "PEER_HTTP" && name != "PEER_METRICS" {
 			s.add(name, variables[name])
 		}
@@ -120,14 +121,14 @@ func (s *settings) add(name, value string) {
 	}
 }
 
-// unload leaves the environment as it was.
+// unload removes the variables that load added to the environment.
 func (s *settings) unload() {
 	for _, name := range s.added {
 		_ = os.Unsetenv(name) // it was set under that name
 	}
 }
 
-// readSettings reads a file of variables. It reads that of the service as systemd does.
+// readSettings reads an environment file. It parses the service's file by systemd's rules.
 func readSettings(path string) (variables map[string]string, mistakes []string, err error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -168,7 +169,7 @@ func isServiceSettings(path string) bool {
 	return err == nil && serviceErr == nil && os.SameFile(named, service)
 }
 
-// warn says what looks like a mistake in the settings. The doctor has it in its report.
+// warn prints warnings about likely mistakes in the settings. It skips the doctor, whose report includes them.
 func (s *settings) warn(k *kong.Context, out *streams) {
 	if k.Command() == "doctor" {
 		return

@@ -14,13 +14,14 @@ import (
 	"hearsay/peer/internal/shell/disk"
 )
 
-// programPrefix is what people put before a variable who know the program as hearsay.
+// programPrefix is the variable prefix that users may guess from the program's name. The correct prefix is variablePrefix.
 const programPrefix = "HEARSAY_"
 
-// handlerVariables are set for the command of `listen --exec`, which gets many more with programPrefix.
+// handlerVariables shows whether this process was started by `listen --exec`, which sets these and many other variables with
+// programPrefix.
 var handlerVariables = []string{programPrefix + "ID", programPrefix + "GAP", programPrefix + "MISSED"}
 
-// kindSuffix is an ending that says what kind of value a variable has. Ours have none, except for the key file.
+// kindSuffix matches a suffix that names the kind of a variable's value. Among our variables, few have such a suffix.
 var kindSuffix = regexp.MustCompile(`_?(DIR|DIRECTORY|FOLDER|PATH|FILE|ADDR|ADDRESS)$`)
 
 // synonyms are other programs' words for our flags.
@@ -51,7 +52,8 @@ func (s *settings) unusedVariables(app *kong.Application) []string {
 			continue
 		}
 		switch meant, found := meantVariable(word, known); {
-		case found && os.Getenv(meant) != value: // else a script has passed it on
+		// If the values are equal, a script has already copied the value to the right variable.
+		case found && os.Getenv(meant) != value:
 			sentences = append(sentences, fmt.Sprintf("the variable %q is unknown, and is ignored; did you mean %s?", name, meant))
 		case !found && inFile: // in our own file it cannot be another program's
 			sentences = append(sentences, fmt.Sprintf("the variable %q in %s is unknown, and is ignored", name, s.File))
@@ -61,8 +63,8 @@ func (s *settings) unusedVariables(app *kong.Application) []string {
 	return sentences
 }
 
-// withPrefix returns the known variable that a name would be with our prefix. It allows no slip, since a settings file may have
-// variables for handlers too: DATE is not meant as PEER_DATA.
+// withPrefix returns the known variable that name would be if it had our prefix. It allows no typos, because a settings file
+// may also have variables for --exec commands: DATE is not meant as PEER_DATA.
 func withPrefix(name string, known []string) (meant string, found bool) {
 	for _, word := range []string{name, kindSuffix.ReplaceAllString(name, "")} {
 		if meant := envOf(cmp.Or(synonyms[word], word)); slices.Contains(known, meant) && meant != envOf("lab") {
@@ -72,13 +74,13 @@ func withPrefix(name string, known []string) (meant string, found bool) {
 	return "", false
 }
 
-// meantVariable returns the known variable that a name without its prefix stands for.
+// meantVariable returns the known variable that the user probably meant. The argument word is the name without its prefix.
 func meantVariable(word string, known []string) (meant string, found bool) {
 	for _, w := range []string{word, kindSuffix.ReplaceAllString(word, "")} {
 		if flag, found := synonyms[w]; found {
 			return envOf(flag), true
 		}
-		// The lab sets variables with its name for the processes that it starts.
+		// Never suggest PEER_LAB: the lab sets similarly named variables for the processes that it starts.
 		if meant, found := closest(variablePrefix+w, known, variablePrefix); found && meant != envOf("lab") {
 			return meant, true
 		}
@@ -86,7 +88,7 @@ func meantVariable(word string, known []string) (meant string, found bool) {
 	return "", false
 }
 
-// doubts returns a sentence for each setting that is used, and probably not as it was meant.
+// doubts returns a warning for each setting that is in effect but probably unintended.
 func (s *settings) doubts(k *kong.Context) []string {
 	sentences := slices.Concat(s.mistakes, s.unexpanded(k))
 	for _, flag := range k.Flags() {
@@ -96,7 +98,7 @@ func (s *settings) doubts(k *kong.Context) []string {
 		}
 		what := fmt.Sprintf("the path %q", value.String())
 		if flag.Name == "key-file" {
-			what = "a path" // by mistake it may be the key itself
+			what = "a path" // do not print the value, which may be the key itself by mistake
 		}
 		if doubt := pathDoubt(flag.Name, value.String()); doubt != "" {
 			sentences = append(sentences, fmt.Sprintf("warning: --%s is %s, %s", flag.Name, what, doubt))
@@ -111,8 +113,8 @@ var (
 	switchWords  = []string{"none", "off", "no", "false", "0", "null", "on", "yes", "true", "1"}
 )
 
-// pathDoubt says what in a path comes from a file of variables that was read by other rules than its writer thought. Docker's
-// --env-file keeps quotes and comments, systemd keeps comments, and a shell keeps carriage returns.
+// pathDoubt returns a warning if path looks like the result of an environment file that was parsed by unexpected rules.
+// Docker's --env-file keeps quotes and comments, systemd keeps comments, and a shell keeps carriage returns.
 func pathDoubt(flag, path string) string {
 	switch {
 	case path == "":
@@ -133,6 +135,6 @@ func pathDoubt(flag, path string) string {
 	return ""
 }
 
-// noData reports whether --data means no folder. An earlier release took none for a folder's name, and its messages must not
-// be left behind.
+// noData reports whether --data disables the data folder. An earlier release treated "none" as a folder name, so an existing
+// data folder with that name is still used.
 func noData(path string) bool { return path == "none" && !disk.IsDataFolder(path) }

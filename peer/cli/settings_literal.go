@@ -11,14 +11,14 @@ import (
 )
 
 var (
-	// expansion is what a shell, cmd.exe or a systemd unit would replace.
+	// expansion matches text that a shell, cmd.exe or a systemd unit would expand.
 	expansion = regexp.MustCompile("\\$[{(A-Za-z_]|`.+`|%[A-Z_]{3,}%|%[Hh]\\b")
 	// dollarTopic is the start of a topic such as $SYS/load.
 	dollarTopic = regexp.MustCompile(`\$(SYS|share|hearsay)/`)
 )
 
-// unexpanded returns a sentence for each of the command's variables whose value was written for a shell, and has met none. The
-// sentences quote no value, since that may be a secret.
+// unexpanded returns a warning for each of the command's variables whose value has shell syntax that no shell expanded.
+// Warnings never quote a value, because it may be a secret.
 func (s *settings) unexpanded(k *kong.Context) (sentences []string) {
 	names := slices.DeleteFunc(slices.Clone(s.names), func(name string) bool {
 		return !strings.HasPrefix(name, "OTEL_") && !slices.Contains(otherVariables, name)

@@ -18,7 +18,7 @@ type target struct {
 	Socket  string  `help:"Path of the peer's Unix socket, which needs no key." placeholder:"PATH"`
 	KeyFile *string `help:"The peer's key file, if it has one and is called by its address." placeholder:"FILE"`
 
-	found string // the name of the user's own peer, if a search has led here
+	found string // the name of the user's own peer, if a search found it
 }
 
 var errNoAPI = errors.New("PEER_HTTP is none, and no socket was found: the peer has no API to talk to; name one with --via")
@@ -42,7 +42,7 @@ func (t target) resolve() (target, error) {
 	}
 	t.Socket = ""
 	if t.Via == "" {
-		// In a container PEER_HTTP is set for the peer itself, and so for whoever is run beside it.
+		// In a container, PEER_HTTP is set for the peer, so commands that run in the same container see it too.
 		t.Via = os.Getenv("PEER_HTTP")
 	}
 	noTCP := t.Via == "none"
@@ -54,7 +54,7 @@ func (t target) resolve() (target, error) {
 		return t, nil
 	}
 	found, err := t.find()
-	if err != nil && bare { // a peer that has this as its name comes first
+	if err != nil && bare { // No peer has this name, so treat it as an address.
 		t.Via = addr
 		return t, nil
 	}
@@ -70,17 +70,17 @@ func (t target) resolve() (target, error) {
 	return found, nil
 }
 
-// usualPort is that of the API of the package's service and of the image.
+// usualPort is the API port of the packaged service and of the container image.
 const usualPort = "7070"
 
-// withUsualPort completes an IP address that has no port, or localhost.
+// withUsualPort adds usualPort to "localhost" or to an IP address without a port.
 func withUsualPort(via string) (addr string, ok bool) {
 	host := strings.TrimSuffix(strings.TrimPrefix(via, "["), "]")
 	_, err := netip.ParseAddr(host)
 	return net.JoinHostPort(host, usualPort), err == nil || host == "localhost"
 }
 
-// socketPath tells a path from a name and an address.
+// socketPath returns the socket path in via. It reports false if via is a name or an address.
 func socketPath(via string) (path string, ok bool) {
 	if path, ok := strings.CutPrefix(via, "unix://"); ok {
 		return path, true
@@ -91,7 +91,8 @@ func socketPath(via string) (path string, ok bool) {
 	return via, filepath.IsAbs(via) || strings.HasPrefix(via, "./") || strings.HasPrefix(via, "../")
 }
 
-// at is the target for a peer of the user's. A key file says which mesh is meant, and only TLS can check that.
+// at returns the target for one of the user's own peers. With a key file it prefers the address to the socket, because only
+// TLS can verify that the peer belongs to the key's mesh.
 func (t target) at(peer api.Local) target {
 	if peer.Socket == "" || t.KeyFile != nil && peer.Addr != "" {
 		return target{Via: peer.Addr, KeyFile: t.KeyFile, found: peer.Name}

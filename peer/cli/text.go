@@ -21,7 +21,7 @@ var (
 	errUTF16   = errors.New("it begins as UTF-16, and is cut short or damaged; save it as UTF-8")
 )
 
-// readMessage reads all of in as one message. Unless it is raw, it is decoded and loses its last line end.
+// readMessage reads all of in as one message. Unless raw is true, it decodes the text and removes the final line end.
 func readMessage(in io.Reader, raw bool) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(in, maxInput+1))
 	if err != nil {
@@ -64,7 +64,8 @@ func decodeText(in io.Reader) io.Reader {
 	return r
 }
 
-// skipMark drops mark if r begins with it. It waits for no more bytes than it takes to tell, so a short line is not held back.
+// skipMark discards mark if r begins with it. It reads no more bytes than it needs to decide, so a short line is not
+// delayed.
 func skipMark(r *bufio.Reader, mark string) bool {
 	for size := 1; size <= len(mark); size++ {
 		head, _ := r.Peek(size) // after an error it is too short
@@ -76,12 +77,13 @@ func skipMark(r *bufio.Reader, mark string) bool {
 	return true
 }
 
-// failedReader repeats an error. A terminal tells of its end only once.
+// failedReader returns the same error on every read. It is needed because a terminal reports EOF only once.
 type failedReader struct{ err error }
 
 func (f failedReader) Read([]byte) (int, error) { return 0, f.err }
 
-// utf16Reader turns UTF-16 into UTF-8. Damage is an error, where common decoders put U+FFFD without a word.
+// utf16Reader converts UTF-16 to UTF-8. It returns an error for invalid input, whereas common decoders silently insert
+// U+FFFD.
 type utf16Reader struct {
 	in      io.Reader
 	order   binary.ByteOrder

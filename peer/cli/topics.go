@@ -11,8 +11,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// exactTexts are the values of a flag that may be repeated. The parser's own lists are split at commas, and have U+FFFD
-// for bytes that are not UTF-8. Either would turn a topic into another one without a word.
+// exactTexts holds the values of a repeatable flag, unchanged. Kong's own lists split values at commas and replace invalid
+// UTF-8 with U+FFFD. Either would silently change a topic.
 type exactTexts []string
 
 // Decode adds one value.
@@ -25,7 +25,7 @@ func (t *exactTexts) Decode(ctx *kong.DecodeContext) error {
 	return nil
 }
 
-// checkFilters refuses what every peer would, before one is looked for.
+// checkFilters rejects filters that every peer would reject, before the command looks for a peer.
 func checkFilters(filters []string) error {
 	if len(filters) > node.MaxFilters {
 		return usageError{fmt.Errorf("%d filters, the limit is %d: use wildcards", len(filters), node.MaxFilters)}
@@ -53,7 +53,7 @@ func hasForeignWildcard(text string) bool {
 	return strings.Contains(text, "*") || strings.HasSuffix(text, ">")
 }
 
-// hintAtTopic warns of a topic to send to that is valid, and probably not meant.
+// hintAtTopic warns about a publish topic that is valid but probably unintended.
 func hintAtTopic(topic string, s *streams) {
 	hintAtSpaces(topic, s)
 	if hasForeignWildcard(topic) {
@@ -68,8 +68,8 @@ func hintAtSpaces(text string, s *streams) {
 	}
 }
 
-// appendLine appends a message as people read it: NAME: TEXT, or NAME [TOPIC KEY=VALUE]: TEXT. A name has no space, so no
-// plain message looks like one with a topic.
+// appendLine appends a message in human-readable form: NAME: TEXT, or NAME [TOPIC KEY=VALUE]: TEXT. A name contains no
+// space, so the two forms cannot be confused.
 func appendLine(dst []byte, m *node.Message) []byte {
 	dst = appendEscaped(dst, []byte(m.Name))
 	if m.Topic != "" {

@@ -7,14 +7,15 @@ import (
 	"hearsay/peer/internal/format/tracing"
 )
 
-// callersTrace has the W3C context of TRACEPARENT, TRACESTATE and BAGGAGE. What is not valid is ignored, as the API ignores it.
+// callersTrace returns a context with the W3C trace context from TRACEPARENT, TRACESTATE and BAGGAGE. Like the API, it
+// ignores invalid values.
 func callersTrace() context.Context {
 	state := tracing.State{Tracestate: os.Getenv("TRACESTATE"), Baggage: os.Getenv("BAGGAGE")}
 	return tracing.ContinueText(context.Background(), os.Getenv("TRACEPARENT"), state)
 }
 
-// sayNotSampled says why a message has no trace, unless the reason is empty. A mesh without a collector is usual, so that is
-// only said to a user who has asked for the address of the trace.
+// sayNotSampled prints why a message has no trace, unless reason is empty. Many meshes have no collector, so that reason is
+// printed only if the user asked for the trace's URL.
 func sayNotSampled(s *streams, reason string, wantsTrace bool) {
 	const text = "the message is sent and not sampled, so no collector gets its trace: "
 	switch {

@@ -13,10 +13,10 @@ import (
 
 const variablePrefix = "PEER_"
 
-// otherVariables are those that no flag has.
+// otherVariables lists the known environment variables that belong to no flag.
 var otherVariables = []string{"PEER_TRACE_LIMIT"}
 
-// mistakenFor has names that are far from the right one, and that people write all the same.
+// mistakenFor maps common wrong names to the right ones, where they differ too much to be detected as typos.
 var mistakenFor = map[string]string{"PEER_KEY": "PEER_KEY_FILE", "PEER_KEYS": "PEER_KEY_FILE", "PEER_KEY_PATH": "PEER_KEY_FILE"}
 
 // mistypedVariables returns a sentence for each unknown variable that is close to a known one. Other unknown ones are common:
@@ -54,7 +54,8 @@ func variablesOf(command *kong.Node) (names []string) {
 	return names
 }
 
-// commandHint ends the error of a command line whose first word is no command. Kong takes that for an argument of run.
+// commandHint returns advice to append to the error when the first word is not a command. Kong treats that word as an
+// argument of run.
 func commandHint(app *kong.Application, args []string, err error) string {
 	if len(args) > 0 && otherWords[strings.ToLower(args[0])] != "" {
 		return unknownCommand(app.Name, args[0], nil)
@@ -77,14 +78,14 @@ func commandHint(app *kong.Application, args []string, err error) string {
 	return unknownCommand(app.Name, args[0], commands)
 }
 
-// closest returns the known name that a word is a slip for. The prefix, underscores and hyphens do not count.
+// closest returns the known name of which word is probably a misspelling. It ignores the prefix, underscores and hyphens.
 func closest(word string, known []string, prefix string) (meant string, found bool) {
 	bare := func(name string) string {
 		return strings.NewReplacer("_", "", "-", "").Replace(strings.TrimPrefix(name, prefix))
 	}
 	least := 0
 	for _, name := range known {
-		// One slip is allowed for four letters: PEER_IP is no slip for PEER_ID.
+		// Allow one typo per four letters, so that PEER_IP does not match PEER_ID.
 		allowed := min(2, len(bare(name))/4)
 		if n := spelling.Slips(bare(word), bare(name)); strings.HasPrefix(name, prefix) && n <= allowed && (!found || n < least) {
 			meant, found, least = name, true, n

@@ -16,7 +16,7 @@ import (
 	"hearsay/peer/units"
 )
 
-// Units has a command line read durations and switches by package units. The peer and the lab share it.
+// Units returns a Kong option that parses durations and booleans with package units. The peer and the lab both use it.
 func Units() kong.Option {
 	return kong.OptionFunc(func(k *kong.Kong) error {
 		err := kong.TypeMapper(reflect.TypeFor[time.Duration](), kong.MapperFunc(decodeDuration)).Apply(k)
@@ -74,7 +74,7 @@ func (b *byteSize) UnmarshalText(text []byte) error {
 // logLevel is the name of a level, in lower case.
 type logLevel string
 
-// UnmarshalText takes any case, and warning for warn. The flag's enum checks the rest.
+// UnmarshalText ignores case, and accepts "warning" for "warn". The flag's enum rejects unknown levels.
 func (l *logLevel) UnmarshalText(text []byte) error {
 	*l = logLevel(strings.ToLower(strings.TrimSpace(string(text))))
 	if *l == "warning" {
@@ -83,10 +83,11 @@ func (l *logLevel) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// textMark stands before a word of a message that the parser would take for a flag. No argument of a process can hold it.
+// textMark is prefixed to a word of a message that the parser would mistake for a flag. A real process argument cannot
+// contain it.
 const textMark = "\x00"
 
-// negativeNumber matches the beginning of -18.5, -.5 and -3°C. No flag begins so.
+// negativeNumber matches the start of -18.5, -.5 and -3°C. No flag starts that way.
 var negativeNumber = regexp.MustCompile(`^-[.,]?[0-9]`)
 
 // markNumbers puts textMark before the negative numbers in the text of `peer send`. Flags may still follow the text.
@@ -104,7 +105,7 @@ func markNumbers(app *kong.Application, args []string) []string {
 	return marked
 }
 
-// joinWords is the text of the words that markNumbers has seen.
+// joinWords joins the words with spaces, and removes the marks that markNumbers added.
 func joinWords(words []string) []byte {
 	plain := make([]string, len(words))
 	for i, word := range words {
@@ -113,7 +114,7 @@ func joinWords(words []string) []byte {
 	return []byte(strings.Join(plain, " "))
 }
 
-// checkName refuses a name that the wire cannot carry, and offers one that it can. Empty is the default name.
+// checkName rejects a name that the wire protocol cannot carry, and suggests a valid one. An empty name selects the default.
 func checkName(name string) error {
 	err := wire.CheckName(name)
 	if name == "" || err == nil {
@@ -122,7 +123,7 @@ func checkName(name string) error {
 	return flagError("name", fmt.Errorf("%q: %w; %q would do", name, err, asciiName(name)))
 }
 
-// latinLetters spells those that are no ASCII letter with an accent.
+// latinLetters transliterates the Latin letters that do not decompose into an ASCII letter and an accent.
 var latinLetters = strings.NewReplacer("ß", "ss", "æ", "ae", "Æ", "Ae", "œ", "oe", "Œ", "Oe", "ø", "o", "Ø", "O", "ł", "l", "Ł", "L", "ı", "i")
 
 // asciiName is a valid name that resembles the given one.

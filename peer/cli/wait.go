@@ -16,7 +16,7 @@ import (
 const (
 	// waitRetryEvery is how often a wait tries to reach a peer that does not answer.
 	waitRetryEvery = 100 * time.Millisecond
-	// waitQuietFor is how long a wait prints no progress. Most are over by then.
+	// waitQuietFor is how long a wait runs before it prints progress. Most waits end sooner.
 	waitQuietFor = 500 * time.Millisecond
 )
 
@@ -26,7 +26,7 @@ type waitCmd struct {
 	HandedOver handedOverCmd `cmd:"" help:"Wait until a neighbor holds all messages and values that a peer has now. Use it before the machine is retired."`
 }
 
-// waitFlags are those of both waits.
+// waitFlags are the flags that both wait commands share.
 type waitFlags struct {
 	target
 	Timeout *time.Duration `env:"-" help:"Exit 1 after this time, and say what is in the way. Default: no limit." placeholder:"DURATION"`
@@ -52,13 +52,13 @@ func (c *handedOverCmd) Run(s *streams) error {
 	return w.run(&c.waitFlags)
 }
 
-// waiter is one wait, across starts of its peer.
+// waiter holds the state of one wait, which continues across restarts of the peer.
 type waiter struct {
 	*streams
-	goal       string // as in "not caught up"
+	goal       string // the condition's name in messages, such as "caught up"
 	wait       func(*api.Client, context.Context, node.WaitOptions) error
 	allowAlone bool
-	ifAlone    string // ends the remedy for a peer without a neighbor
+	ifAlone    string // appended to the remedy if the peer has no neighbor
 
 	began   time.Time
 	pending string // why the wait goes on, with the remedy
@@ -96,7 +96,7 @@ func (w *waiter) run(flags *waitFlags) error {
 	return fmt.Errorf("not %s within --timeout %v: %s", w.goal, *flags.Timeout, why)
 }
 
-// try finds the peer, and waits for as long as that answers.
+// try finds the peer, and waits until the condition is met or the peer stops responding.
 func (w *waiter) try(ctx context.Context, peers *locator) error {
 	peer, err := peers.findSame()
 	if err != nil {
@@ -137,7 +137,7 @@ type noAnswer interface {
 	NoAnswer()
 }
 
-// mayYetAnswer reports whether an error is that of a peer which is starting or restarting.
+// mayYetAnswer reports whether err may come from a peer that is starting or restarting.
 func mayYetAnswer(err error) bool {
 	if refusal, ok := errors.AsType[*api.Refusal](err); ok {
 		return refusal.Status >= http.StatusInternalServerError

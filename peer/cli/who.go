@@ -20,7 +20,7 @@ type whoCmd struct {
 	Filter string `arg:"" optional:"" help:"A name, or a filter with + for one level and # for all the rest. Default: all names."`
 
 	view presenceView
-	away bool // the user knows that the peer is out of reach
+	away bool // the user has been warned that the peer is unreachable
 }
 
 func (c *whoCmd) Run(s *streams) error {
@@ -41,7 +41,7 @@ func (c *whoCmd) Run(s *streams) error {
 	return c.untilDone(ctx, s)
 }
 
-// An outputError is one of standard output, which no other try at the peer mends.
+// An outputError is a failed write to standard output. Retrying the request to the peer cannot fix it.
 type outputError struct{ error }
 
 // untilDone lists or watches, and with --wait tries again while the peer is away.

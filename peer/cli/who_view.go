@@ -9,14 +9,15 @@ import (
 	"hearsay/peer/node"
 )
 
-// presenceView makes one watch out of several streams, each of which begins with all present tokens.
+// presenceView merges successive presence streams into one continuous watch. Each stream begins with a list of all present
+// tokens.
 type presenceView struct {
-	shown   map[string]api.Token // by ID: present, as far as the output says
-	opening []api.Token          // of the stream at hand, until it is live
-	live    bool                 // a stream has got beyond its opening
+	shown   map[string]api.Token // the tokens that the output shows as present, by ID
+	opening []api.Token          // the current stream's initial tokens, collected until its "live" event
+	live    bool                 // at least one stream has sent its "live" event
 }
 
-// begin is for the start of a stream.
+// begin must be called at the start of each stream.
 func (v *presenceView) begin() {
 	v.opening = nil
 	if v.shown == nil {
@@ -40,8 +41,8 @@ func (v *presenceView) take(event api.PresenceEvent) []api.PresenceEvent {
 	return []api.PresenceEvent{event}
 }
 
-// catchUp returns the events that lead from what is shown to the opening. A token that has gone is silent, since nobody has seen
-// it released.
+// catchUp returns the events that turn v.shown into v.opening. A missing token is reported as silent, because no release of
+// it was seen.
 func (v *presenceView) catchUp() (events []api.PresenceEvent) {
 	kind := api.EventPresent
 	if v.live {

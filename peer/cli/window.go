@@ -10,7 +10,7 @@ import (
 	"hearsay/peer/internal/format/moment"
 )
 
-// window is what --since and --until say.
+// window is the time range given by --since and --until.
 type window struct{ moment.Span }
 
 func parseWindow(since, until *string) (w window, err error) {
@@ -27,7 +27,7 @@ func parseWindow(since, until *string) (w window, err error) {
 	return w, nil
 }
 
-// nanos are the two times for the files.
+// nanos returns the range as Unix nanoseconds, the form that the data files use.
 func (w window) nanos() (since, until int64) {
 	since, until = math.MinInt64, math.MaxInt64
 	if w.Since.After(time.Unix(0, 0)) {

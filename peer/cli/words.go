@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// otherWords are the commands of similar tools, with what to type here. They are no aliases, since their arguments differ.
+// otherWords maps the commands of similar tools to the equivalent hearsay command. They are not aliases, because their
+// arguments differ.
 var otherWords = map[string]string{
 	"pub": sendForm, "publish": sendForm,
 	"sub": listenForm, "subscribe": listenForm,
@@ -30,7 +31,8 @@ func wordsAsFlags(args []string) []string {
 	switch {
 	case len(args) == 0:
 	case args[0] == "help":
-		// Only words are kept: after -- the flag would be a text to send, and another flag might take it as its value.
+		// Keep only the words before the first flag. After --, the added --help would be a text to send, and another flag
+		// might take it as its value.
 		end := slices.IndexFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "-") })
 		if end < 0 {
 			end = len(args)
@@ -42,7 +44,7 @@ func wordsAsFlags(args []string) []string {
 	return args
 }
 
-// unknownCommand ends the error for a first word that is no command.
+// unknownCommand returns advice to append to the error when the first word is not a command.
 func unknownCommand(program, word string, commands []string) string {
 	if form, known := otherWords[strings.ToLower(word)]; known {
 		return fmt.Sprintf("; there is no such command: use `%s %s`", program, form)
