@@ -53,7 +53,7 @@ func (l *locator) connect(at target) (consumer.Endpoint, error) {
 	return l.last, nil
 }
 
-// findSame is Find until that has succeeded, and then Relocate.
+// findSame calls Find until it has succeeded once, and Relocate after that.
 func (l *locator) findSame() (consumer.Endpoint, error) {
 	if l.last.Client == nil {
 		return l.Find()

@@ -8,8 +8,8 @@ import (
 	"hearsay/peer/telemetry"
 )
 
-// startReaderTraces has the spans of --exec sent to the collector, if the environment names one. The reader goes by its
-// machine's name, so all its runs are one service in Jaeger.
+// startReaderTraces exports the spans of --exec, if the environment names a collector. The service name comes from the host
+// name, so Jaeger shows all runs of the reader as one service.
 func startReaderTraces(ctx context.Context, log *slog.Logger) *telemetry.Telemetry {
 	telemetry.Quiet(log)
 	return telemetry.StartTraces(telemetry.Resource{ID: node.NewID(), Name: hostName(ctx) + "-listen", Version: Version()}, log)

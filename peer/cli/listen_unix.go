@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// closedEvery is how often the output is looked at.
+// closedEvery is how often whenClosed checks the output.
 const closedEvery = 200 * time.Millisecond
 
 // whenClosed calls closed if the reader of a pipe, a socket or a terminal goes away before ctx ends.

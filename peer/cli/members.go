@@ -63,7 +63,7 @@ func (c *membersCmd) Run(s *streams) error {
 	return err
 }
 
-// lockedOut returns the first member's warning of a machine that runs with another key, if there is one.
+// lockedOut returns the first warning, from any member, about a machine that uses another key.
 func lockedOut(members []node.Member) []node.Warning {
 	for _, m := range members {
 		if i := slices.IndexFunc(m.Warnings, func(w node.Warning) bool { return w.Cause == string(doctor.LockedOut) }); i >= 0 {
@@ -84,7 +84,7 @@ func (c *membersCmd) forget(client *api.Client, s *streams) error {
 	return nil
 }
 
-// leftBehind tells of the readers that have last read at a machine, if there are any.
+// leftBehind returns a note about the disconnected readers that last read at the machine, or "" if there are none.
 func leftBehind(readers []node.Reader, machine string) string {
 	var names []string
 	for _, r := range readers {

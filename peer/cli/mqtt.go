@@ -32,7 +32,7 @@ func mqttError(err error) error {
 	return err
 }
 
-// mqttConfig is nil if no flag asks for MQTT. With the address none, the other flags do not count.
+// mqttConfig returns nil if no flag asks for MQTT. With --mqtt none, the other MQTT flags are ignored.
 func (c *runCmd) mqttConfig() *mqtt.Config {
 	unset := len(c.MQTT) == 0 && c.MQTTPasswords+c.MQTTACL+c.MQTTCert+c.MQTTKey == "" && !c.MQTTAnonymous
 	if unset || slices.Equal(c.MQTT, []string{"none"}) {
@@ -45,7 +45,7 @@ func (c *runCmd) mqttConfig() *mqtt.Config {
 	}
 }
 
-// checkMQTT finds what is wrong with the flags and their files, before the peer starts.
+// checkMQTT validates the MQTT flags and their files before the peer starts.
 func (c *runCmd) checkMQTT() error {
 	if cfg := c.mqttConfig(); cfg != nil {
 		return mqttError(cfg.Check(c.KeyFile != nil))
@@ -53,7 +53,7 @@ func (c *runCmd) checkMQTT() error {
 	return nil
 }
 
-// serveMQTT serves clients until stop is called, which must be before the node is closed.
+// serveMQTT starts the MQTT server. The caller must call stop before it closes the node.
 func (c *runCmd) serveMQTT(n *node.Node, tel node.Telemetry, log *slog.Logger) (stop func(), err error) {
 	cfg := c.mqttConfig()
 	if cfg == nil {

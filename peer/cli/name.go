@@ -9,8 +9,7 @@ import (
 // usualName is the program's name in a checkout and in the image, and the one that messages are written with.
 const usualName = "peer"
 
-// CalledAs returns the name by which a program was called, given the first of its os.Args. If that names nothing, it
-// returns usual.
+// CalledAs returns the name by which a program was invoked, given os.Args[0]. If arg0 has no file name, it returns usual.
 func CalledAs(arg0, usual string) string {
 	name := filepath.Base(arg0)
 	if ext := filepath.Ext(name); strings.EqualFold(ext, ".exe") {
@@ -22,8 +21,8 @@ func CalledAs(arg0, usual string) string {
 	return name
 }
 
-// withName gives the commands that a message suggests, such as `peer keygen`, the name by which the program was called.
-// The packages that write these messages are libraries, and do not know it.
+// withName replaces the program name in suggested commands, such as `peer keygen`, with the name by which the program was
+// invoked. The libraries that write these messages do not know that name.
 func withName(message, name string) string {
 	return strings.ReplaceAll(message, "`"+usualName+" ", "`"+name+" ")
 }

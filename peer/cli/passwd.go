@@ -14,7 +14,7 @@ import (
 	"hearsay/peer/internal/format/access"
 )
 
-// maxPassword bounds what is read as one. MQTT could not carry a longer one beside the rest of CONNECT.
+// maxPassword limits the length of a password. A longer one would not fit in an MQTT CONNECT packet with the other fields.
 const maxPassword = 32 << 10
 
 // passwdCmd changes a password file of the MQTT server.
@@ -43,7 +43,7 @@ func (c *passwdCmd) Run(s *streams) error {
 	if c.Delete && !found {
 		return fmt.Errorf("%s has no user %q", c.File, c.User)
 	}
-	// The user's own line may be the broken one, and this mends it.
+	// If the file has a line for this user, that line may be the invalid one, and this command replaces it.
 	if _, err := access.ParsePasswords(string(old)); err != nil && !found {
 		return fmt.Errorf("%s is left as it is: %w", c.File, err)
 	}

@@ -14,7 +14,7 @@ import (
 	"hearsay/peer/node"
 )
 
-// readersCmd lists who is behind.
+// readersCmd lists the mesh's readers and their lag.
 type readersCmd struct {
 	target
 	JSON   bool    `name:"json" help:"Print each reader as a line of JSON."`
@@ -50,7 +50,7 @@ func (c *readersCmd) Run(s *streams) error {
 	return writeLines(s.out, lines.Bytes())
 }
 
-// sharedNames takes a list that is sorted by name.
+// sharedNames returns the names that several connected readers use. The list must be sorted by name.
 func sharedNames(list []node.Reader) (names []string) {
 	for _, r := range list {
 		if r.SharesName {
@@ -60,7 +60,7 @@ func sharedNames(list []node.Reader) (names []string) {
 	return slices.Compact(names)
 }
 
-// readersTable has a column of jobs, and one of errors, only if there is one.
+// readersTable formats the readers as a table. It omits the JOB and LAST ERROR columns if they are empty.
 func readersTable(list []node.Reader) []byte {
 	head := []string{"NAME", "KIND", "PEER", "STATE", "WAITING", "LAG", "FILTERS", "JOB", "LAST ERROR"}
 	rows := [][]string{head}
@@ -90,7 +90,7 @@ func readersTable(list []node.Reader) []byte {
 	return alignColumns(rows)
 }
 
-// memberRow has a member's shards in the place of filters.
+// memberRow returns a group member's table row, which shows its shards in the FILTERS column.
 func memberRow(m *node.GroupMember, group *node.Reader) []string {
 	state, share := "working", "-"
 	switch {
@@ -149,7 +149,7 @@ func readerError(r *node.Reader) string {
 	return uptimeText(time.Duration(r.LastErrorMS)*time.Millisecond) + " ago: " + r.LastError
 }
 
-// remove says what is given up with the reader.
+// remove removes a reader, and reports any messages that are lost as a result.
 func (c *readersCmd) remove(client *api.Client, s *streams) error {
 	list, _ := client.Readers(context.Background()) // the removal says what is wrong
 	if err := client.RemoveReader(context.Background(), *c.Remove); err != nil {
@@ -165,7 +165,7 @@ func (c *readersCmd) remove(client *api.Client, s *streams) error {
 	return nil
 }
 
-// removalText is empty if a removal has no more effect than it seems to.
+// removalText warns about the side effects of removing a reader. It returns "" if there are none.
 func removalText(r *node.Reader) string {
 	loss := fmt.Sprintf("nothing gets the %d messages that waited for it", r.Waiting)
 	if r.Waiting == 1 {

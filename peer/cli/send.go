@@ -19,7 +19,8 @@ import (
 
 // sendCmd publishes a text at a running peer.
 //
-// The flags that shape the message have no variables: a command that `peer listen --exec` runs would inherit them.
+// The flags that define the message have no environment variables, because a command run by `listen --exec` would inherit
+// them.
 type sendCmd struct {
 	target
 	Topic  exactTexts `short:"t" env:"-" help:"The message's topic, such as prices/eu." placeholder:"TOPIC"`
@@ -42,7 +43,8 @@ type sendCmd struct {
 	joining `group:"With --once:"`
 }
 
-// errNoBatches has a line sent by itself. So the first one always is, and its answer tells whether the peer takes batches.
+// errNoBatches makes the caller send a line individually. The first line is always sent that way, and the response shows
+// whether the peer supports batches.
 var errNoBatches = errors.New("the peer is not known to take batches")
 
 // A sender publishes messages, through a running peer or through a node of its own.
