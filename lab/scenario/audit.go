@@ -11,21 +11,21 @@ import (
 )
 
 const (
-	// auditFor is how long the figures and the counters of real peers may take to agree. A peer counts a delivery before its
-	// event reaches the lab: a millisecond earlier, or seconds on an overloaded machine. A true disagreement lasts.
+	// auditFor is how long the lab waits for its own counts to match the counters of real peers. A peer counts a delivery
+	// before the event reaches the lab: a millisecond earlier, or seconds on an overloaded host. A real mismatch persists.
 	auditFor = 30 * time.Second
-	// auditEvery is how soon the peers are asked again.
+	// auditEvery is the interval between requests for the peers' counters.
 	auditEvery = 200 * time.Millisecond
 )
 
-// Counters are the sums of what the peers that ran at the end counted themselves.
+// Counters holds the sums of the peers' own counters, over the peers that were running at the end.
 type Counters struct {
 	Peers     int    `json:"peers"`
 	Published uint64 `json:"published"`
 	Delivered uint64 `json:"delivered"`
-	Lost      uint64 `json:"lost"`    // known to exist, and never received: what expired unheard of is not among them
+	Lost      uint64 `json:"lost"`    // known to exist but never received; excludes messages that expired unnoticed
 	Dropped   uint64 `json:"dropped"` // received too late to be delivered
-	Agree     bool   `json:"agree"`   // with the figures, peer by peer
+	Agree     bool   `json:"agree"`   // each peer's counters match the lab's figures
 }
 
 // audit is the comparison of a run's figures with the peers' own counters.
@@ -33,10 +33,11 @@ type audit struct {
 	statuses      []*node.Status
 	counters      *Counters // nil if nothing was compared
 	disagreements []string
-	lacking       int // messages that the compared peers lack, in all
+	lacking       int // the total number of messages that the compared peers lack
 }
 
-// checkTotal sees that the figures leave out nothing that the peers lack. They may count more: paused peers are not asked.
+// checkTotal checks that the lab's figures include every message that the peers lack. The figures may be higher, because
+// paused peers are not queried.
 func (a *audit) checkTotal(d quantity.Deliveries) {
 	if a.counters == nil || d.Undelivered() >= a.lacking {
 		return
@@ -45,8 +46,8 @@ func (a *audit) checkTotal(d quantity.Deliveries) {
 	a.disagreements = append(a.disagreements, fmt.Sprintf("the peers lack %d messages, and the figures count %d", a.lacking, d.Undelivered()))
 }
 
-// audit compares the lab's count for each running peer with that peer's counters, until they agree or have had their time.
-// It calls read with the model that it compared, so that the figures of the verdict are the ones that were checked.
+// audit compares the lab's counts for each running peer with that peer's counters, until they match or auditFor passes. It
+// calls read with the model that it compared, so that the verdict uses the figures that were checked.
 func (r *run) audit(ctx context.Context, read func(*watch.Model)) audit {
 	deadline := r.fleet.Now().Add(auditFor)
 	for {
@@ -81,10 +82,12 @@ func (r *run) audit(ctx context.Context, read func(*watch.Model)) audit {
 	}
 }
 
-// compare returns the sums of the peers' counters, and where they contradict the lab. Unknown is how many messages were
-// handed to peers that never told of them: a peer that is killed may have published one.
+// compare returns the sums of the peers' counters, and their mismatches with the lab's counts. The argument unknown is the
+// number of messages given to peers that never reported them. A killed peer may have published such a message.
 //
-// What a peer published and delivered must be equal on both sides, which also proves how many messages it lacks. It cannot
+// The published and delivered counts must match, which also proves how many messages a peer lacks. The peer's count of lost
+// messages cannot be higher than that. It may be lower, because a peer cannot know of every message, but it must include the
+// messages that the peer skipped.
 // have lost more than that. It may count fewer, since it cannot know of every message, but it must count those that it skipped.
 func compare(balances []watch.Balance, statuses map[int]*node.Status, unknown int) (*Counters, []string) {
 	sum := &Counters{}
@@ -109,7 +112,7 @@ func compare(balances []watch.Balance, statuses map[int]*node.Status, unknown in
 		if own.Lost > uint64(b.Lacking+b.Excused+unknown) {
 			disagree("lost or expired", own.Lost, b.Lacking)
 		}
-		// Other drops are of copies that come again.
+		// The other drop reasons count duplicates.
 		dropped := own.Dropped["expired"] + own.Dropped["late"]
 		// A message from the moment of the peer's start can count as history.
 		if own.Lost+dropped+own.History < uint64(b.Skipped) {

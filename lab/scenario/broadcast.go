@@ -40,7 +40,7 @@ func (s *broadcastStep) do(ctx context.Context, r *run) error {
 	})
 }
 
-// canBroadcast returns why a fleet cannot do the scenario's broadcast steps, as FILE:LINE: what.
+// canBroadcast returns an error, as FILE:LINE: cause, if the fleet cannot run the scenario's broadcast steps.
 func (s *Scenario) canBroadcast(f fleet.Fleet) error {
 	_, can := f.(fleet.Broadcaster)
 	i := slices.IndexFunc(s.Steps, func(st Step) bool { return st.Kind == broadcastKind })
@@ -50,7 +50,7 @@ func (s *Scenario) canBroadcast(f fleet.Fleet) error {
 	return fmt.Errorf("%s:%d: %w", s.File, s.Steps[i].Line, fleet.ErrOneBroadcast)
 }
 
-// copiesClaim is about how many copies of a message a peer receives, on average, while peers broadcast in one way.
+// copiesClaim limits the average number of copies of a message that a peer receives in one broadcast mode.
 type copiesClaim struct {
 	with        fleet.Broadcast
 	least, most float64
@@ -100,7 +100,8 @@ func (c *copiesClaim) judge(res *Result) (string, bool) {
 	return fmt.Sprintf("%.2f", copies), c.least <= copies && copies <= c.most
 }
 
-// broadcastBetween is how peers broadcast between two times of the run. It is empty if a step switched them in between.
+// broadcastBetween returns the broadcast mode between two times of the run. It is empty if a step changed the mode in
+// between.
 func (res *Result) broadcastBetween(from, to time.Duration) fleet.Broadcast {
 	b := cmp.Or(fleet.Broadcast(res.Scenario.Options[fleet.BroadcastFlag]), fleet.Plumtree)
 	for _, m := range res.Marks {

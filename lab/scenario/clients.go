@@ -12,7 +12,7 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// This file has what a scenario for nodes takes from a test of Maelstrom: a workload, its clients, and their figures.
+// This file has the parts of a scenario that follow a Maelstrom test: the workload, its clients, and their metrics.
 
 const (
 	workloadKey      = "workload"
@@ -27,10 +27,10 @@ const (
 // recoverFor is how long Maelstrom leaves the nodes alone before its final reads.
 const recoverFor = 10 * time.Second
 
-// maxRecovery bounds that time on a machine that stalls.
+// maxRecovery limits the recovery time, which stalls of the host extend beyond recoverFor.
 const maxRecovery = time.Minute
 
-// clientClaims are the expectations that need the step clients. They are all that other workloads than broadcast have.
+// clientClaims lists the expectations that need a "clients" step. Workloads other than broadcast support only these.
 var clientClaims = []string{wrongKind, availabilityKind, perOperationKind, stableKind}
 
 func (s *Scenario) workload() maelstrom.Workload {
@@ -44,7 +44,7 @@ func (s *Scenario) hasClients() bool {
 	return slices.ContainsFunc(s.Steps, func(st Step) bool { return st.Kind == clientsKind })
 }
 
-// checkWorkload complains of the steps and expectations that do not fit the workload, or the lack of clients.
+// checkWorkload reports the steps and expectations that do not fit the workload, or that need a missing "clients" step.
 func (s *Scenario) checkWorkload(r *reader) {
 	broadcast := s.workload() == maelstrom.Broadcast
 	if !broadcast && s.Topology != "" {
@@ -71,9 +71,9 @@ func (s *Scenario) checkWorkload(r *reader) {
 	}
 }
 
-// clientsStep starts the clients. They go on beside the steps that follow.
+// clientsStep starts the clients. They keep running during the following steps.
 type clientsStep struct {
-	rate    quantity.Rate // of all of them together
+	rate    quantity.Rate // the combined rate of all clients
 	lasts   time.Duration
 	perNode int // Zero selects the workload's default.
 }
@@ -85,7 +85,8 @@ func readClients(r *reader, n *yaml.Node, kind string) action {
 	case n.Kind != yaml.MappingNode:
 	case !had["rate"] || !had["for"]:
 		r.fail(n.Line, "clients does not say how often or for how long", "write clients: {rate: 10/s, for: 20s}")
-	case float64(s.rate)*s.lasts.Seconds() > maelstrom.MaxOperations/2: // chance decides how many there are
+	// The actual number of operations is random, so leave a margin.
+	case float64(s.rate)*s.lasts.Seconds() > maelstrom.MaxOperations/2:
 		r.fail(n.Line, fmt.Sprintf("%v for %v are too many operations", s.rate, s.lasts), "a run has up to %d", maelstrom.MaxOperations/2)
 	}
 	return s
@@ -110,8 +111,8 @@ func (s *clientsStep) do(_ context.Context, r *run) error {
 	return nil
 }
 
-// settleClients waits for the last operation, and then lets the nodes recover. It does not end early, since Maelstrom counts
-// the messages of that time too. Errors come only from an interruption, which the verdict says.
+// settleClients waits for the last operation, and then gives the nodes time to recover. It never shortens that time, because
+// Maelstrom also counts the messages sent during it. The only possible error is an interruption, which the verdict reports.
 func (r *run) settleClients(ctx context.Context) {
 	if r.nodes.AwaitClients(ctx) != nil || r.nodesBroken() || len(r.fails) > 0 || !r.sc.workload().Reads() {
 		return
@@ -123,7 +124,7 @@ func (r *run) settleClients(ctx context.Context) {
 	_, _ = r.until(ctx, maxRecovery, func() bool { return awake() >= end })
 }
 
-// availabilityClaim is about the share of operations that get a valid answer.
+// availabilityClaim sets the minimum share of operations that get a valid response.
 type availabilityClaim struct{ least quantity.Share }
 
 func readAvailability(r *reader, n *yaml.Node, kind string) claim {
@@ -150,7 +151,7 @@ func (c *availabilityClaim) judge(res *Result) (string, bool) {
 
 const noOperation = "never measured: there was no operation"
 
-// perOperationClaim is about Maelstrom's msgs-per-op of the servers.
+// perOperationClaim limits the messages between servers per operation, which Maelstrom calls msgs-per-op.
 type perOperationClaim struct{ most float64 }
 
 func readPerOperation(r *reader, n *yaml.Node, kind string) claim {

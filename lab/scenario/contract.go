@@ -10,44 +10,44 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// ReaderAccount is how a scenario's reader has fared. The contract is that each message that was sent after it began reaches it
-// once, in order and unchanged, or that it is told.
+// ReaderAccount is the result for a scenario's reader. The reader's contract covers each message sent after the reader
+// started. The reader must either receive the message once, in order and unchanged, or be notified of its loss.
 type ReaderAccount struct {
 	Expected int    `json:"expected"`        // messages that were sent after it began
-	Read     int    `json:"read"`            // of these
-	Missed   uint64 `json:"missed"`          // as it was told
-	Gaps     uint64 `json:"gaps"`            // likewise
-	Silent   int    `json:"silent"`          // messages that it lacks, and was not told of
-	First    string `json:"first,omitempty"` // a sentence about one of those
-	Wrong    string `json:"wrong,omitempty"` // a sentence about the first that came twice, out of order or changed
+	Read     int    `json:"read"`            // expected messages that the reader received
+	Missed   uint64 `json:"missed"`          // the number of missed messages reported to the reader
+	Gaps     uint64 `json:"gaps"`            // the number of gaps reported to the reader
+	Silent   int    `json:"silent"`          // messages that the reader lacks without a notification
+	First    string `json:"first,omitempty"` // describes one of the silently lost messages
+	Wrong    string `json:"wrong,omitempty"` // describes the first duplicated, reordered or changed message
 }
 
-// record keeps what was sent, and which peers had it. It believes no counter of any peer.
+// record tracks which messages were sent, and which peers had them. It does not rely on the peers' own counters.
 type record struct {
-	mu       sync.Mutex // of its contracts too
+	mu       sync.Mutex // also guards the contracts that use this record
 	seed     maphash.Seed
 	messages map[string]*tracked // by ID
 	sent     []*tracked          // in the order in which the lab heard of them
 	runs     []*peerRun
 	current  map[int]*peerRun // by the peer's number
 	network  fleet.Network
-	saves    bool            // peers have data folders, and acknowledge by an event, after the sync
-	early    map[string]bool // IDs that were acknowledged before their peers told of them
-	events   int             // so far
-	changed  string          // a sentence about the first message that came with another text
+	saves    bool            // peers have data folders, and report each acknowledgement in an event after the sync
+	early    map[string]bool // IDs that were acknowledged before a peer reported the message
+	events   int             // the number of events observed so far
+	changed  string          // describes the first message that arrived with a different text
 }
 
-// contract keeps what one reader got.
+// contract tracks what one reader has received.
 type contract struct {
 	*record
-	last         map[string]uint64   // by origin: the number of the last message that the reader got
-	got          map[*tracked]int    // by which of its subscriptions
-	values       map[string]*tracked // by topic: the last that it got
-	subscription int                 // its present one, from 1
-	peer         int                 // at which it has read last
+	last         map[string]uint64   // the sequence number of the last message received from each origin
+	got          map[*tracked]int    // the subscription through which each message was received
+	values       map[string]*tracked // the last value received for each topic
+	subscription int                 // the number of the current subscription, from 1
+	peer         int                 // the peer at which the reader last read
 
-	began  time.Time // zero until the reader has
-	gapAt  time.Time // when it was last told of a gap
+	began  time.Time // when the reader started; zero until then
+	gapAt  time.Time // when the reader was last notified of a gap
 	missed uint64
 	gaps   uint64
 	wrong  string
@@ -60,18 +60,18 @@ type peerRun struct {
 	ended time.Time // zero while it runs
 }
 
-// tracked is one message. The reader may get it before the lab hears that it was sent.
+// tracked is one message. The reader may receive it before the lab learns that it was sent.
 type tracked struct {
 	origin       string
-	name         string // its publisher's
+	name         string // the publisher's name
 	seq          uint64
-	text         uint64 // its hash
+	text         uint64 // the hash of the text
 	sentAt       time.Time
-	holders      map[*peerRun]int // since which event
-	by           *peerRun         // its publisher
+	holders      map[*peerRun]int // for each peer run that has the message, the number of the event that reported it
+	by           *peerRun         // the publisher
 	topic        string
 	kept         bool
-	acknowledged bool // to its sender
+	acknowledged bool // the message was acknowledged to its sender
 	optional     bool // it is transient or has a time to live, so a reader need not get it
 }
 
@@ -134,7 +134,7 @@ func (c *record) acknowledge(id string) {
 	}
 }
 
-// track returns the entry of a message. All who tell of it must agree on its text.
+// track returns the entry for a message, creating it if needed. Every report of the message must have the same text.
 func (c *record) track(told *fleet.Message) *tracked {
 	text := maphash.String(c.seed, told.Text)
 	m := c.messages[told.ID]
@@ -151,7 +151,8 @@ func (c *record) track(told *fleet.Message) *tracked {
 	return m
 }
 
-// read takes what the reader has got, and how much more it was told is missing. The first call is its beginning.
+// read records the messages that the reader received, and the newly reported missed messages and gaps. The first call marks
+// the reader's start.
 func (c *contract) read(now time.Time, peer, subscription int, messages []fleet.Message, missed, gaps uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -183,7 +184,8 @@ func (c *contract) read(now time.Time, peer, subscription int, messages []fleet.
 	}
 }
 
-// account judges all that has happened. A gap tells of all that was sent before it, and a count of so many messages.
+// account checks the contract against everything recorded. A gap notice excuses all messages sent before it. A missed count
+// of N excuses N messages.
 func (c *contract) account() ReaderAccount {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -207,7 +209,7 @@ func (c *contract) account() ReaderAccount {
 	return a
 }
 
-// expects reports whether the reader should get m, or has.
+// expects reports whether m was sent after the reader started, and the reader either must receive it or has received it.
 func (c *contract) expects(m *tracked) bool {
 	if c.began.IsZero() || m.sentAt.Before(c.began) {
 		return false
@@ -215,9 +217,9 @@ func (c *contract) expects(m *tracked) bool {
 	return c.got[m] > 0 || !m.optional && !c.superseded(m)
 }
 
-// noticeable reports whether the mesh can know that the reader lacks m. It cannot if m ended with all that had it, and left no
-// trace, while another peer ran and saw nothing. With data folders it is no sign of a loss that all peers have ended, so a
-// message that was never acknowledged can end with them unnoticed.
+// noticeable reports whether the mesh can know that the reader lacks m. It cannot if all peers that had m ended without
+// leaving a trace of it, while another peer kept running and saw nothing. With data folders, even the end of all peers does
+// not indicate a loss, so an unacknowledged message can disappear unnoticed.
 func (c *contract) noticeable(m *tracked) bool {
 	if c.last[m.origin] > m.seq {
 		return true

@@ -1,7 +1,7 @@
 package scenario
 
-// cutOff reports whether running peers have m, and the network is cut between the reader's peer and all of them. The reader
-// can neither get it nor be told of it before the cut ends.
+// cutOff reports whether some running peers have m, but a partition separates the reader's peer from all of them. Until the
+// partition heals, the reader can neither receive m nor be notified of it.
 func (c *contract) cutOff(m *tracked) bool {
 	some := false
 	for run := range m.holders {
@@ -16,8 +16,8 @@ func (c *contract) cutOff(m *tracked) bool {
 	return some
 }
 
-// awaited says which acknowledged message the reader lacks and can get now, or nothing. One whose publisher is down may be
-// only on that disk.
+// awaited describes an acknowledged message that the reader lacks and can get now, or returns "". It ignores a message whose
+// publisher is down, because that message may exist only on the publisher's disk.
 func (c *contract) awaited() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -10,7 +10,7 @@ import (
 	"hearsay/lab/watch"
 )
 
-// countClaim is about how many deliveries went wrong in one way.
+// countClaim limits the number of deliveries that failed in one particular way.
 type countClaim struct {
 	kind  string
 	least int
@@ -78,7 +78,7 @@ func (c *countClaim) judge(res *Result) (string, bool) {
 	if c.kind == "lost" {
 		got += butExpired(f.Expired)
 	}
-	// Figures that lack events cannot prove anything, nor can those of nothing.
+	// The claim cannot pass if the lab missed events, or if no delivery was expected.
 	eventsOnly := c.kind == "lost" || c.kind == "expired"
 	owed := slices.ContainsFunc(res.Messages, func(m watch.Fate) bool {
 		return m.Owed > 0 && (!m.Transient || !eventsOnly) || c.kind == "expired" && m.Expired > 0
@@ -99,7 +99,7 @@ func (c *countClaim) judge(res *Result) (string, bool) {
 	return got, n >= c.least && !tooMany
 }
 
-// butExpired follows an outcome that leaves out what expired.
+// butExpired returns a suffix for an outcome that excludes n expired deliveries.
 func butExpired(n int) string {
 	if n == 0 {
 		return ""
@@ -111,7 +111,7 @@ func butUntold(res *Result) string {
 	return fmt.Sprintf(", but peers could not report %d events", res.Untold)
 }
 
-// reliabilityClaim is about the share of deliveries that were made, of those to all living peers.
+// reliabilityClaim limits the share of expected deliveries to running peers that were made.
 type reliabilityClaim struct{ least, most quantity.Share }
 
 func readReliability(r *reader, n *yaml.Node, kind string) claim {

@@ -11,39 +11,39 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// groupName is that of a scenario's consumer group.
+// groupName is the name of a scenario's consumer group.
 const groupName = "lab"
 
-// WorkAccount is what a scenario's consumer group has done. Each event that was sent after it began is a job.
+// WorkAccount is the result for a scenario's consumer group. Each event sent after the group started is a job.
 type WorkAccount struct {
 	Jobs     int    `json:"jobs"`
-	Handled  int    `json:"handled"`         // of these, at least once
-	Repeated int    `json:"repeated"`        // how often one was handled again
-	Missed   uint64 `json:"missed"`          // as the workers were told
-	Gaps     uint64 `json:"gaps"`            // likewise
-	Skipped  int    `json:"skipped"`         // jobs that no worker has handled, and none was told of
-	First    string `json:"first,omitempty"` // a sentence about one of those
+	Handled  int    `json:"handled"`         // jobs that were handled at least once
+	Repeated int    `json:"repeated"`        // the number of times that a job was handled again
+	Missed   uint64 `json:"missed"`          // the number of missed messages reported to the workers
+	Gaps     uint64 `json:"gaps"`            // the number of gaps reported to the workers
+	Skipped  int    `json:"skipped"`         // jobs that were neither handled nor reported as lost
+	First    string `json:"first,omitempty"` // describes one of the skipped jobs
 }
 
 // crew is a scenario's workers. A nil crew does nothing.
 type crew struct {
 	fleet   fleet.Fleet
 	unwatch func()
-	// contract is as if all workers were one reader. Its got counts how often each message was handled.
+	// contract treats all workers as one reader. Its field got counts how often each message was handled.
 	contract *contract
 
-	mu      sync.Mutex // of the workers; held while the fleet is asked, so that requests come in order
+	mu      sync.Mutex // guards workers; held during requests to the fleet, to keep them in order
 	workers []*worker
 }
 
-// worker is a program at one peer. It handles each job at once, and joins again when its member has ended, or its peer.
+// worker is a group member at one peer. It handles each job immediately, and rejoins after its membership or its peer ends.
 type worker struct {
 	peer   int
-	run    int // of that peer, at which its member is; 0 if it has none
+	run    int // the run of the peer in which the worker joined; 0 if it is not a member
 	cursor fleet.Cursor
-	missed uint64 // by its present member
-	gaps   uint64 // likewise
-	err    error  // why it could not work the last time
+	missed uint64 // the missed messages reported during the current membership
+	gaps   uint64 // the gaps reported during the current membership
+	err    error  // the error of the last request
 }
 
 // newCrew returns nil if no step of the scenario starts workers.
@@ -73,7 +73,7 @@ func (c *crew) hire(peer int, share bool) *worker {
 	return w
 }
 
-// admit gives one worker a turn, and returns why it is no member yet.
+// admit lets one worker poll once, and returns the reason if it is not yet a member.
 func (c *crew) admit(ctx context.Context, w *worker) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -81,7 +81,7 @@ func (c *crew) admit(ctx context.Context, w *worker) error {
 	return w.err
 }
 
-// poll has each worker handle what has come.
+// poll lets each worker handle its new jobs.
 func (c *crew) poll(ctx context.Context) {
 	if c == nil {
 		return
@@ -93,7 +93,7 @@ func (c *crew) poll(ctx context.Context) {
 	}
 }
 
-// maxRounds is how often a worker asks in one turn. The next request confirms what the last one has brought.
+// maxRounds limits a worker's requests in one poll. Each request acknowledges the jobs from the previous one.
 const maxRounds = 8
 
 func (c *crew) work(ctx context.Context, w *worker) {
@@ -144,7 +144,8 @@ func (c *crew) fetch(ctx context.Context, w *worker) (*fleet.Batch, error) {
 	return jobs, nil
 }
 
-// late says which job has yet to be handled or reported, or nothing. A group in which no worker can work now is not waited for.
+// late describes a job that is neither handled nor reported as lost, or returns "". It also returns "" if no worker can work
+// now.
 func (c *crew) late() string {
 	if c == nil {
 		return ""
@@ -168,7 +169,8 @@ func (c *crew) account() *WorkAccount {
 	return c.contract.workAccount()
 }
 
-// handle takes what a worker has got, and how much more it was told is missing. The first call is the group's beginning.
+// handle records the jobs that a worker received, and the newly reported missed messages and gaps. The first call marks the
+// group's start.
 func (c *contract) handle(now time.Time, peer int, messages []fleet.Message, missed, gaps uint64) {
 	c.read(now, peer, 0, nil, missed, gaps)
 	c.mu.Lock()
@@ -182,7 +184,8 @@ func (c *contract) handle(now time.Time, peer int, messages []fleet.Message, mis
 	}
 }
 
-// workAccount judges the jobs as account does a reader's messages. Values and messages that may expire are no jobs.
+// workAccount checks the jobs in the same way as account checks a reader's messages. Values and messages that may expire are
+// not jobs.
 func (c *contract) workAccount() *WorkAccount {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -11,8 +11,8 @@ import (
 
 // harm is how much of the mesh the faults affect at one moment.
 type harm struct {
-	apart  int // peers that have ended, are paused, or are not on the largest side of a cut
-	down   int // those of them that have ended or are paused
+	apart  int // peers that have ended, are paused, or are outside the largest side of a partition
+	down   int // peers that have ended or are paused
 	slowed int // peers with delay, and those with loss
 }
 
@@ -30,16 +30,16 @@ func harmTo(peers []fleet.Peer, network fleet.Network) (h harm) {
 	return h
 }
 
-// during is the moment of a run that shows its faults best.
+// during holds the snapshot of a run that best shows its faults.
 type during struct {
-	network fleet.Network // as the steps have made it
+	network fleet.Network // the network faults that the steps have applied
 	broken  bool          // a step has broken something; peers that a scale stops are no fault
 
 	state *watch.State // nil if no fault was seen
 	harm  harm
 }
 
-// lookDuring keeps the mesh as it is now, if that is a better picture of the faults than the one before.
+// lookDuring takes a snapshot of the mesh if it shows the faults better than the previous snapshot.
 func (r *run) lookDuring(f *watch.Figures) {
 	peers := r.fleet.Peers()
 	r.mu.Lock()
@@ -57,7 +57,8 @@ func (r *run) lookDuring(f *watch.Figures) {
 	r.during.harm = now
 }
 
-// made notes a fault that a step has just made. The next may undo it at once, as in a restart.
+// made records a fault that a step has just applied. It samples immediately, because the next fault may undo this one, as in
+// a restart.
 func (r *run) made(f fleet.Fault) {
 	r.mu.Lock()
 	r.during.network = r.during.network.With(f)

@@ -6,11 +6,11 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// effect finds out from the fleet's events when a step took effect. An engine needs time before that, as to start containers,
-// and after it, as to prove a cut. Neither is time that the mesh took.
+// effect uses the fleet's events to determine when a step took effect. An engine needs time before that moment, for example
+// to start containers, and after it, for example to verify a partition. Neither counts toward the mesh's recovery time.
 type effect struct {
-	kind string    // of the step
-	at   time.Time // zero if no event has told
+	kind string    // the kind of the step
+	at   time.Time // when the step took effect; zero if no event has shown that
 }
 
 func (x *effect) observe(e fleet.Event) {
@@ -32,7 +32,7 @@ func (x *effect) observe(e fleet.Event) {
 	}
 }
 
-// date sets the time from which a mark counts, in a run that began then.
+// date sets the time from which m's durations are measured. The argument began is the start of the run.
 func (x *effect) date(m *Mark, began time.Time) {
 	if x.at.IsZero() {
 		return

@@ -2,7 +2,7 @@ package scenario
 
 import "slices"
 
-// excuseUnderWay counts as pending what was still on its way when the run was interrupted.
+// excuseUnderWay counts the deliveries that were still in flight when the run was interrupted as pending, not missing.
 func (res *Result) excuseUnderWay() {
 	for i := range res.Messages {
 		f := &res.Messages[i]
@@ -16,13 +16,13 @@ func (res *Result) excuseUnderWay() {
 	}
 }
 
-// refuted reports whether a part of a run is enough to fail an expectation: a count is beyond its limit already.
+// refuted reports whether an incomplete run already fails an expectation, because a count exceeds its limit.
 func (res *Result) refuted(e Expectation) bool {
 	c, counts := e.claim.(*countClaim)
 	return counts && res.Untold == 0 && c.tooMany(res)
 }
 
-// Failed reports whether something did not come out as expected. An interruption alone is not such a thing.
+// Failed reports whether an expectation failed. An interruption alone is not a failure.
 func (v *Verdict) Failed() bool {
 	if !v.Interrupted {
 		return !v.OK

@@ -11,8 +11,8 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// measureLatency sets the latencies from the deliveries that the run folder lists. The live figures take each message once,
-// and a peer that starts again may get it after that.
+// measureLatency computes the latencies from the deliveries listed in the run folder. The live figures are not enough: they
+// measure each message once, and a restarted peer may receive the message later.
 func (res *Result) measureLatency(q *quantity.Quality) {
 	var toAll []time.Duration
 	slowest := time.Duration(-1)
@@ -35,7 +35,7 @@ func (res *Result) measureLatency(q *quantity.Quality) {
 	}
 }
 
-// latencyClaim is about how long messages take. A limit of zero was not given.
+// latencyClaim limits the delivery latency. A zero field means no limit.
 type latencyClaim struct{ p50, p95, most time.Duration }
 
 func readLatency(r *reader, n *yaml.Node, kind string) claim {

@@ -12,11 +12,11 @@ import (
 
 // losses is what a run of nodes knows about the broadcast values that they lack.
 type losses struct {
-	late    int                 // How many of them arrived after the final read.
-	example []fleet.NodeExample // That of the first, if there is any.
+	late    int                 // How many of the values arrived after the final read.
+	example []fleet.NodeExample // The example for the first missing value, if any.
 }
 
-// lackingAtNodes is Result.lacking with the value and the reason.
+// lackingAtNodes is like Result.lacking, but also records the missing value and the reason.
 func (r *run) lackingAtNodes(res *Result, f *watch.Fate) {
 	unlisted := f.Missing
 	defer func() { res.unlisted += unlisted }()
@@ -42,7 +42,7 @@ func (r *run) lackingAtNodes(res *Result, f *watch.Fate) {
 	}
 }
 
-// lacksValue notes that a node lacks a value. Why is the reason that the messages and reads suggest.
+// lacksValue records that a node lacks a value. The argument why is the likely reason, inferred from the messages and reads.
 func (res *Result) lacksValue(what, why string, loss maelstrom.Loss) {
 	if loss.Late > 0 {
 		why = "it arrived " + quantity.Time(loss.Late) + " after the final read began, so it was late, not dropped; the machine or the node's retries were too slow"

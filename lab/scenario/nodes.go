@@ -27,7 +27,8 @@ const (
 )
 
 var (
-	// nodeClaims are the expectations that only nodes have, and sharedClaims those that peers have too.
+	// nodeClaims lists the expectations that apply only to nodes. sharedClaims lists those that apply to both nodes and
+	// peers.
 	nodeClaims   = []string{inventedKind, refusedKind, messagesKind, wrongKind, availabilityKind, perOperationKind, stableKind}
 	sharedClaims = []string{"lost", "unexpected", "reliability", "delivered", "latency", "traced"}
 )
@@ -64,7 +65,7 @@ func (r *reader) leastPeers() int {
 	return 2
 }
 
-// forPeers says why only nodes can run the scenario, as FILE:LINE: what; remedy.
+// forPeers returns an error, as FILE:LINE: cause; remedy, if only a user's nodes can run the scenario.
 func (s *Scenario) forPeers() error {
 	const remedy = "is for nodes of your own; name their command, as in --node 'python3 node.py'"
 	if s.Topology != "" || s.Workload != "" {
@@ -78,7 +79,7 @@ func (s *Scenario) forPeers() error {
 	return nil
 }
 
-// forNodes says why nodes cannot run the scenario.
+// forNodes returns an error if a user's nodes cannot run the scenario.
 func (s *Scenario) forNodes(workload maelstrom.Workload) error {
 	if workload != s.workload() {
 		return fleet.Cannot("%s:1: the scenario is for the workload %s, and the nodes were started for %s", s.File, s.workload(), workload)
@@ -92,7 +93,7 @@ func (s *Scenario) forNodes(workload maelstrom.Workload) error {
 	return nil
 }
 
-// readNodes waits for the last broadcasts, and has the model know what each node lists then.
+// readNodes waits for the last broadcasts, and then reads each node's values into the model.
 func (r *run) readNodes(ctx context.Context) {
 	if r.nodes == nil {
 		return
@@ -124,12 +125,12 @@ func (r *run) peerName(number int) string {
 	return fmt.Sprintf("peer-%d", number)
 }
 
-// peerWords is peerName within a sentence.
+// peerWords returns the form of peerName that is used within a sentence.
 func (r *run) peerWords(number int) string {
 	return strings.Replace(r.peerName(number), "-", " ", 1)
 }
 
-// messageName is what a sentence calls a message. Nodes know it only by its value.
+// messageName returns a message's name for use in a sentence. In a run of nodes, the name is the message's value.
 func (res *Result) messageName(number int) string {
 	if res.Verdict.Nodes != nil {
 		return strconv.Itoa(maelstrom.Value(number))
@@ -137,7 +138,8 @@ func (res *Result) messageName(number int) string {
 	return fmt.Sprintf("message %d", number)
 }
 
-// judgeNodes adds what the nodes did against the protocol. That fails a run, whatever its file expects.
+// judgeNodes adds the nodes' protocol violations to the verdict. A violation fails the run regardless of the scenario's
+// expectations.
 func (v *Verdict) judgeNodes(report fleet.NodeReport) {
 	v.Nodes = &report
 	for _, p := range maelstrom.Grouped(report.Problems) {
@@ -155,7 +157,7 @@ func sameCause(text string, p fleet.NodeProblem, report fleet.NodeReport) bool {
 	})
 }
 
-// earliest returns the first in time of some problems, or nil.
+// earliest returns the earliest of the problems that among selects, or nil.
 func earliest(problems []fleet.NodeProblem, among func(fleet.NodeProblem) bool) (first *fleet.NodeProblem) {
 	for i, p := range problems {
 		if among(p) && (first == nil || p.At.Before(first.At)) {
@@ -169,7 +171,7 @@ func isWrong(p fleet.NodeProblem) bool { return p.Kind == maelstrom.KindWrong }
 
 func isUndecided(p fleet.NodeProblem) bool { return p.Kind == maelstrom.KindUndecided }
 
-// firstFailure is the earliest moment that belongs to a violation or to a failed expectation, or nil.
+// firstFailure returns the earliest event behind a violation or a failed expectation, or nil.
 func (res *Result) firstFailure(failed []Expectation) *fleet.NodeFailure {
 	nodes := res.Verdict.Nodes
 	has := func(kinds ...string) bool {
@@ -196,7 +198,7 @@ func (res *Result) firstFailure(failed []Expectation) *fleet.NodeFailure {
 	return new(slices.MinFunc(all, func(a, b fleet.NodeFailure) int { return a.At.Compare(b.At) }))
 }
 
-// firstOf is the first sentence about a count, or empty.
+// firstOf describes the first occurrence of a kind of failure, or returns "".
 func (res *Result) firstOf(kind string) string {
 	switch kind {
 	case inventedKind:
@@ -209,7 +211,8 @@ func (res *Result) firstOf(kind string) string {
 	return res.first[kind]
 }
 
-// withImplied adds that no value is invented, or in another workload that no answer is wrong, unless the file has a limit for that.
+// withImplied returns the scenario's expectations plus an implicit one, unless the file sets its own limit for it. For
+// broadcast, no value may be invented. For other workloads, no response may be wrong.
 func (s *Scenario) withImplied() []Expectation {
 	kind := wrongKind
 	if s.workload() == maelstrom.Broadcast {
@@ -221,7 +224,7 @@ func (s *Scenario) withImplied() []Expectation {
 	return append(slices.Clip(s.Expect), Expectation{Kind: kind, claim: &countClaim{kind: kind}})
 }
 
-// messagesClaim is about how many messages the nodes send each other for each broadcast.
+// messagesClaim limits the number of messages between nodes per broadcast.
 type messagesClaim struct{ most float64 }
 
 func readMessages(r *reader, n *yaml.Node, kind string) claim {
@@ -238,7 +241,8 @@ func (c *messagesClaim) judge(res *Result) (string, bool) {
 	if nodes.Broadcasts == 0 {
 		return "never measured: nothing was broadcast", false
 	}
-	each := math.Ceil(100*float64(nodes.Messages)/float64(nodes.Broadcasts)) / 100 // rounded down, a failure could read as the limit
+	// Round up, or a failing value could be printed as equal to the limit.
+	each := math.Ceil(100*float64(nodes.Messages)/float64(nodes.Broadcasts)) / 100
 	got := fmt.Sprintf("%g (%d for %s)", each, nodes.Messages, quantity.Count(nodes.Broadcasts, "broadcast"))
 	return got, nodes.PerBroadcast <= c.most
 }

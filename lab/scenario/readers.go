@@ -10,15 +10,16 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// readers are a scenario's readers: one that moves, or one at each peer. Nil readers read nothing.
+// readers holds a scenario's readers: either one that moves between peers, or one at each peer. A nil *readers reads
+// nothing.
 type readers struct {
 	fleet   fleet.Fleet
 	record  *record
 	unwatch func()
-	judged  bool // the scenario expects that they get what was acknowledged
+	judged  bool // the scenario expects the readers to receive every acknowledged message
 
 	mu   sync.Mutex
-	list []*subscriber // it only grows; with one at each peer, by the peers' numbers
+	list []*subscriber // only grows; with a reader at each peer, it is ordered by peer number
 }
 
 // newReaders returns nil if no step of the scenario reads.
@@ -46,7 +47,7 @@ func (r *readers) all() []*subscriber {
 	return slices.Clip(r.list)
 }
 
-// grow makes readers until there are so many.
+// grow adds readers until there are count of them.
 func (r *readers) grow(count int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -55,7 +56,7 @@ func (r *readers) grow(count int) {
 	}
 }
 
-// move has the reader read at a peer, or each at its own, or none of them.
+// move moves the reader to a peer. With everyPeer, each peer gets its own reader. With 0, all readers stop.
 func (r *readers) move(ctx context.Context, peer int) error {
 	if peer == everyPeer {
 		r.grow(len(r.fleet.Peers()))
@@ -90,7 +91,7 @@ func (r *readers) poll(ctx context.Context) {
 	}
 }
 
-// late says what a reader has yet to read or be told, or nothing.
+// late describes a message that a reader has neither received nor been notified of, or returns "".
 func (r *readers) late() string {
 	for _, s := range r.all() {
 		why := s.late()
@@ -104,7 +105,7 @@ func (r *readers) late() string {
 	return ""
 }
 
-// about says which of several readers a sentence is about.
+// about prefixes a sentence with the reader's peer, if there are several readers.
 func (r *readers) about(s *subscriber, sentence string) string {
 	list := r.all()
 	if len(list) == 1 || sentence == "" {
@@ -113,7 +114,7 @@ func (r *readers) about(s *subscriber, sentence string) string {
 	return fmt.Sprintf("at peer-%d, %s", slices.Index(list, s)+1, sentence)
 }
 
-// account is how the readers have fared, added up.
+// account returns the sum of all readers' results.
 func (r *readers) account() *ReaderAccount {
 	if r == nil {
 		return nil
@@ -132,7 +133,7 @@ func (r *readers) account() *ReaderAccount {
 	return sum
 }
 
-// unread is what the readers lack of the acknowledged messages, added up.
+// unread returns the total of acknowledged messages that the readers lack.
 func (r *readers) unread() *UnreadAccount {
 	if r == nil {
 		return nil

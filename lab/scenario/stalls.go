@@ -9,8 +9,8 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// slowMachine reports whether the machine can explain all that nodes have failed in. They do not pass for that: a wasteful node
-// overloads the machine too.
+// slowMachine reports whether a slow host can explain all of the nodes' failures. The run still fails, because a wasteful
+// node also overloads the host.
 func (res *Result) slowMachine(failed []Expectation) bool {
 	nodes := res.Verdict.Nodes
 	if !maelstrom.LargeStall(nodes) {
@@ -29,8 +29,8 @@ func (res *Result) slowMachine(failed []Expectation) bool {
 	return len(failed) > 0
 }
 
-// lenient is a claim that allows for the stalls. At best they all fell into the time that is measured, and all messages come
-// from timers, which ran on. No stall excuses a value that never arrives.
+// lenient relaxes a claim to allow for the host's stalls. It assumes the best case for the nodes: all stalls fell into the
+// measured time, and all messages came from timers that kept running. A stall never excuses a value that does not arrive.
 func lenient(c claim, nodes *fleet.NodeReport) claim {
 	stalled := quantity.Duration(nodes.StalledMS)
 	awake := 1 - nodes.StalledMS/nodes.ElapsedMS

@@ -11,7 +11,7 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// blackoutStep ends peers at one instant, and starts them again after a while.
+// blackoutStep simulates a power cut: it kills peers simultaneously, and restarts them after a delay.
 type blackoutStep struct {
 	peers peers
 	dark  time.Duration

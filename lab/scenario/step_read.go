@@ -18,7 +18,7 @@ const readKind = "read"
 // readStep moves the scenario's reader to a peer.
 type readStep struct{ peer int } // 0 is none
 
-// everyPeer stands for a reader at each peer.
+// everyPeer is the value of readStep.peer that puts a reader at each peer.
 const everyPeer = -1
 
 func readRead(r *reader, n *yaml.Node, kind string) action {
@@ -71,7 +71,7 @@ func (s *Scenario) readLine() int {
 	return 0
 }
 
-// canRead returns why a fleet cannot do the scenario's read steps, as FILE:LINE: what.
+// canRead returns an error, as FILE:LINE: cause, if the fleet cannot run the scenario's read steps.
 func (s *Scenario) canRead(f fleet.Fleet) error {
 	_, can := f.(fleet.Readable)
 	if line := s.readLine(); line > 0 && (!can || fleet.Foreign(f)) {
@@ -80,7 +80,7 @@ func (s *Scenario) canRead(f fleet.Fleet) error {
 	return nil
 }
 
-// readerClaim is about the reader: how many messages it lacks without having been told (silent), or how many gaps it is told of.
+// readerClaim limits either the messages that the reader lacks without a notification (silent), or the gaps reported to it.
 type readerClaim struct {
 	kind string
 	most int

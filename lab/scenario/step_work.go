@@ -22,7 +22,7 @@ const (
 	repeatedKind = "repeated"
 )
 
-// admitWithin is longer than a peer tries to admit a member.
+// admitWithin is the timeout for a worker to join. It exceeds the peer's own admission timeout.
 const admitWithin = 25 * time.Second
 
 // workStep starts a worker at each of some peers. All are members of one group.
@@ -59,7 +59,7 @@ func (s *workStep) check(c *checker) {
 	c.work = s
 }
 
-// do waits for each worker in turn, so that the first one of a group without share is the one that works.
+// do starts the workers one at a time, so that the first worker is the active one in a group without share.
 func (s *workStep) do(ctx context.Context, r *run) error {
 	r.say("%s", s)
 	for _, peer := range s.at {
@@ -87,7 +87,7 @@ func (s *Scenario) workLine() int {
 	return 0
 }
 
-// canWork returns why a fleet cannot have the scenario's workers, as FILE:LINE: what.
+// canWork returns an error, as FILE:LINE: cause, if the fleet cannot run the scenario's workers.
 func (s *Scenario) canWork(f fleet.Fleet) error {
 	_, can := f.(fleet.Readable)
 	if line := s.workLine(); line > 0 && (!can || fleet.Foreign(f)) {
@@ -96,7 +96,7 @@ func (s *Scenario) canWork(f fleet.Fleet) error {
 	return nil
 }
 
-// workClaim is about how many jobs the workers have skipped without a report, or how often they have repeated one.
+// workClaim limits either the jobs that the workers skipped silently, or the number of redeliveries.
 type workClaim struct {
 	kind string
 	most int
@@ -115,7 +115,7 @@ func (c *workClaim) want() string {
 	return fmt.Sprintf("at most %d", c.most)
 }
 
-// patience is how long a group may take to go on without a dead machine.
+// patience returns how long a group may take to recover from a dead host.
 func (c *workClaim) patience() time.Duration { return 20 * time.Second }
 
 func (c *workClaim) check(k *checker) {

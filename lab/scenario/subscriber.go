@@ -8,22 +8,22 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// subscriber is a scenario's reader: a program that reads at one peer, keeps its position, and resumes when that peer has
-// started again or a step names another.
+// subscriber is a scenario's reader. It reads at one peer and keeps its position. It resumes when that peer restarts, or
+// when a step moves it to another peer.
 type subscriber struct {
 	fleet    fleet.Fleet
 	contract *contract
 
-	mu     sync.Mutex // of what follows; held while the fleet is asked, so that batches come in order
-	peer   int        // at which it reads; 0 is none
-	run    int        // of that peer, at which its subscription is; 0 if it has none
+	mu     sync.Mutex // guards the fields below; held during requests to the fleet, to keep batches in order
+	peer   int        // the peer at which it reads; 0 for none
+	run    int        // the run of the peer in which it subscribed; 0 without a subscription
 	cursor fleet.Cursor
-	missed uint64 // by its present subscription
-	gaps   uint64 // likewise
-	err    error  // why it could not read the last time
+	missed uint64 // the missed messages reported by the current subscription
+	gaps   uint64 // the gaps reported by the current subscription
+	err    error  // the error of the last read
 }
 
-// move has it read at another peer, or at none. It can begin only at a peer that runs.
+// move moves the reader to another peer, or stops it if peer is 0. The reader can start only at a running peer.
 func (s *subscriber) move(ctx context.Context, peer int) error {
 	s.poll(ctx)
 	s.mu.Lock()
@@ -37,7 +37,7 @@ func (s *subscriber) move(ctx context.Context, peer int) error {
 	return nil
 }
 
-// poll reads what has come.
+// poll reads the new messages.
 func (s *subscriber) poll(ctx context.Context) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -82,7 +82,8 @@ func (s *subscriber) fetch(ctx context.Context) (*fleet.Batch, error) {
 	return b, err
 }
 
-// late says what the reader has yet to read or be told, or nothing. One that cannot read now is not waited for.
+// late describes a message that the reader has neither received nor been notified of, or returns "". It also returns "" if
+// the reader cannot read now.
 func (s *subscriber) late() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -92,7 +93,7 @@ func (s *subscriber) late() string {
 	return s.contract.account().First
 }
 
-// account is how the reader has fared.
+// account returns the reader's result.
 func (s *subscriber) account() *ReaderAccount {
 	s.mu.Lock()
 	defer s.mu.Unlock()

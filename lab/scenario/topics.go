@@ -42,12 +42,12 @@ func (r *reader) pairs(n *yaml.Node, what, example string, read func(key string,
 	}
 }
 
-// post is the message that a send makes of a text.
+// post returns the message that this step publishes for a text.
 func (s *sendStep) post(text string) fleet.Post {
 	return fleet.Post{Topic: s.topic, Headers: s.headers, Keep: s.keep, Text: []byte(text), Transient: s.transient, TTL: s.ttl}
 }
 
-// checkPost complains of what no peer would accept.
+// checkPost reports an error for a message that every peer would reject.
 func (s *sendStep) checkPost(r *reader, line int) {
 	if s.topic == "" && (s.keep || len(s.headers) > 0) {
 		r.fail(line, "headers and keep need a topic", "add topic: prices/eu")
@@ -67,7 +67,7 @@ func (s *sendStep) checkPost(r *reader, line int) {
 	}
 }
 
-// destination says where a send's messages go, behind their text. It is empty for plain ones.
+// destination describes the topic of the step's messages, as a suffix for their text. It is empty without a topic.
 func (s *sendStep) destination() string {
 	switch {
 	case s.topic == "":
@@ -78,7 +78,8 @@ func (s *sendStep) destination() string {
 	return fmt.Sprintf(" on %q", s.topic)
 }
 
-// canPost returns why a fleet cannot do the scenario's sends with a topic, or judge its values, as FILE:LINE: what.
+// canPost returns an error, as FILE:LINE: cause, if the fleet cannot run the scenario's sends with a topic or check its
+// values.
 func (s *Scenario) canPost(f fleet.Fleet) error {
 	_, posts := f.(fleet.Poster)
 	_, keeps := f.(fleet.Keeper)

@@ -13,14 +13,14 @@ import (
 // transientMissedKind is the kind of a transientClaim.
 const transientMissedKind = "transient-missed"
 
-// TransientAccount is how a run's transient messages fared. They are in no other count of messages or deliveries.
+// TransientAccount is the result for a run's transient messages. All other counts of messages and deliveries exclude them.
 type TransientAccount struct {
 	Published int `json:"published"`
 	Delivered int `json:"delivered"`
-	Missed    int `json:"missed"` // by peers that ran from then to the end, for any reason but a time to live
+	Missed    int `json:"missed"` // deliveries missed by peers that ran from the send to the end, except through a time to live
 }
 
-// countKinds adds up the transient messages, and the deliveries that a time to live has made void.
+// countKinds counts the transient messages, and the deliveries that were not due because a time to live ended.
 func (v *Verdict) countKinds(all []watch.Fate) {
 	var sum TransientAccount
 	for i := range all {
@@ -37,7 +37,8 @@ func (v *Verdict) countKinds(all []watch.Fate) {
 	}
 }
 
-// Kinds says in sentences what became of transient messages and of those with a time to live. It is empty if there is nothing to say.
+// Kinds returns sentences that summarize the transient messages and the messages with a time to live. It is empty if there
+// is nothing to report.
 func (v *Verdict) Kinds() (sentences []string) {
 	if t := v.Transient; t != nil {
 		sentences = append(sentences, fmt.Sprintf("%s: %s made, %s missed. The counts of events leave them out.",
@@ -49,7 +50,7 @@ func (v *Verdict) Kinds() (sentences []string) {
 	return sentences
 }
 
-// kind follows the destination of a send, unless that sends events which live for ever.
+// kind returns a suffix for the step's description if its messages are transient or have a time to live.
 func (s *sendStep) kind() (text string) {
 	if s.transient {
 		text = ", transient"
@@ -60,7 +61,7 @@ func (s *sendStep) kind() (text string) {
 	return text
 }
 
-// transientClaim is about how many deliveries of transient messages were not made.
+// transientClaim limits the missed deliveries of transient messages.
 type transientClaim struct{ limits *countClaim }
 
 func readTransientMissed(r *reader, n *yaml.Node, kind string) claim {
@@ -82,7 +83,8 @@ func (c *transientClaim) judge(res *Result) (string, bool) {
 	return fmt.Sprintf("%d (of %d)", t.Missed, t.Delivered+t.Missed), t.Missed >= c.limits.least && !tooMany
 }
 
-// streamOf names the messages among which one has its order. A peer numbers its transient messages and its events apart.
+// streamOf returns the name of the ordered stream to which a message belongs. A peer numbers its transient messages and its
+// events separately.
 func streamOf(told *fleet.Message) string {
 	if told.Transient {
 		return told.Origin + " transient"
@@ -90,8 +92,8 @@ func streamOf(told *fleet.Message) string {
 	return told.Origin
 }
 
-// endsValue reports whether a reader is told that a value's time to live has ended. That deletion has the value's ID.
-// The caller holds mu.
+// endsValue reports whether a message is the deletion that a reader gets when a value expires. That deletion has the value's
+// ID. The caller holds mu.
 func (c *record) endsValue(told *fleet.Message) bool {
 	m := c.messages[told.ID]
 	return m != nil && m.optional && m.kept && told.Text == ""

@@ -10,12 +10,13 @@ import (
 // unreadKind is the kind of an unreadClaim.
 const unreadKind = "unread"
 
-// UnreadAccount is what readers lack of the messages that were acknowledged after they began. To be told of them is no excuse.
-// With data folders the acknowledgement comes after the sync. Without them, it is that a peer has accepted the message.
+// UnreadAccount counts the messages that were acknowledged after the readers started, and that the readers lack. A loss
+// notification is no excuse here. With data folders, a message is acknowledged after the sync. Without them, it is
+// acknowledged when a peer accepts it.
 type UnreadAccount struct {
-	Acknowledged int    `json:"acknowledged"` // once for each reader
+	Acknowledged int    `json:"acknowledged"` // counted once for each reader
 	Unread       int    `json:"unread"`
-	First        string `json:"first,omitempty"` // a sentence about one of those
+	First        string `json:"first,omitempty"` // describes one of the unread messages
 }
 
 func (c *contract) unread() UnreadAccount {
@@ -42,14 +43,15 @@ func (m *tracked) unread() string {
 	return fmt.Sprintf("the reader lacks %v, which was acknowledged", m)
 }
 
-// unreadClaim is about how many acknowledged messages the readers do not get.
+// unreadClaim limits the number of acknowledged messages that the readers do not receive.
 type unreadClaim struct{ limits *countClaim }
 
 func readUnread(r *reader, n *yaml.Node, kind string) claim {
 	return &unreadClaim{readCount(r, n, kind).(*countClaim)}
 }
 
-// limitsUnread reports whether the scenario expects that readers get all that was acknowledged. Then it waits for that.
+// limitsUnread reports whether the scenario expects the readers to receive every acknowledged message. If so, the run waits
+// for that.
 func (s *Scenario) limitsUnread() bool {
 	return slices.ContainsFunc(s.Expect, func(e Expectation) bool {
 		c, is := e.claim.(*unreadClaim)

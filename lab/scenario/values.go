@@ -23,19 +23,19 @@ const (
 
 // ValuesAccount is what the tables of the running peers held at the end.
 type ValuesAccount struct {
-	Peers    int     `json:"peers"`              // that were asked
-	Count    int     `json:"count"`              // values of the first of them
-	List     []Value `json:"list,omitempty"`     // the first of those, by topic
-	Disagree string  `json:"disagree,omitempty"` // a sentence about the first difference, or about a peer that did not answer
+	Peers    int     `json:"peers"`              // the number of peers that were queried
+	Count    int     `json:"count"`              // the number of values at the first peer
+	List     []Value `json:"list,omitempty"`     // the first peer's values, sorted by topic and truncated
+	Disagree string  `json:"disagree,omitempty"` // describes the first difference, or a peer that did not respond
 
-	table table // of the first peer
+	table table // the first peer's table
 }
 
 // Value is a kept value.
 type Value struct {
 	Topic string `json:"topic"`
 	Text  string `json:"text"`
-	ID    string `json:"id"` // of the message that set it
+	ID    string `json:"id"` // the ID of the message that set the value
 	Name  string `json:"name"`
 }
 
@@ -77,7 +77,7 @@ func (r *run) askValues(ctx context.Context) *ValuesAccount {
 	return a
 }
 
-// disagreement is askValues for a caller that waits until the peers agree.
+// disagreement returns only the Disagree field of askValues, for a caller that waits until the peers agree.
 func (r *run) disagreement(ctx context.Context) string {
 	if a := r.askValues(ctx); a != nil {
 		return a.Disagree
@@ -101,7 +101,7 @@ func tableOf(list []fleet.Message) table {
 	return t
 }
 
-// difference names the first topic in which two peers differ, or nothing.
+// difference describes the first topic in which two peers' tables differ, or returns "".
 func difference(name string, t table, otherName string, other table) string {
 	topics := slices.AppendSeq(slices.Collect(maps.Keys(t)), maps.Keys(other))
 	slices.Sort(topics)
@@ -122,9 +122,9 @@ func (t table) describe(topic string) string {
 	return fmt.Sprintf("%s (number %d of %s)", quantity.Quote(m.Text, 40), m.Seq, m.Name)
 }
 
-// valuesClaim is that all peers have the same values, and maybe which.
+// valuesClaim expects all peers to have the same values. It may also list the expected values.
 type valuesClaim struct {
-	wanted []Value // an empty Text is no value
+	wanted []Value // an empty Text means that the topic must have no value
 }
 
 func readValues(r *reader, n *yaml.Node, kind string) claim {
