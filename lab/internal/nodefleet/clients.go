@@ -12,22 +12,25 @@ import (
 	"hearsay/lab/internal/maelstrom"
 )
 
-// Workload is what the nodes are asked.
+// Workload returns the Maelstrom workload that the nodes run.
 func (f *Fleet) Workload() maelstrom.Workload { return cmp.Or(f.cfg.Workload, maelstrom.Broadcast) }
 
-// Publish broadcasts the next value, for which text is only a label. In another workload it is Ask without the sentence.
+// Publish broadcasts the next value. The text is only a label for that value. In other workloads, Publish is like Ask but
+// does not describe the response.
 func (f *Fleet) Publish(ctx context.Context, peer int, text []byte) (fleet.Published, error) {
 	published, _, err := f.request(ctx, peer, string(text))
 	return published, err
 }
 
-// Ask makes an echo of the text, a generate, or an add. It returns a sentence about the answer.
+// Ask sends the workload's request to a node: an echo of the text, a generate, or an add. It returns a description of the
+// response.
 func (f *Fleet) Ask(ctx context.Context, peer int, text string) (string, error) {
 	_, sentence, err := f.request(ctx, peer, text)
 	return sentence, err
 }
 
-// request waits for the node's answer, unless the network is held or slowed down: the node may need the network to answer.
+// request sends a request and waits for the node's response. It does not wait while the network is paused or slowed down,
+// because the node may need the network to respond.
 func (f *Fleet) request(ctx context.Context, peer int, text string) (published fleet.Published, sentence string, err error) {
 	type answer struct {
 		sentence string
@@ -52,7 +55,7 @@ func (f *Fleet) request(ctx context.Context, peer int, text string) (published f
 	}
 }
 
-// StopPolling ends the lab's own reads, but for those of ReadAll.
+// StopPolling stops the lab's periodic reads. ReadAll still reads.
 func (f *Fleet) StopPolling() { f.locked(f.cluster.StopPolling) }
 
 // SetConsistency chooses the model by which transactions are judged.
@@ -60,18 +63,19 @@ func (f *Fleet) SetConsistency(m maelstrom.Consistency) {
 	f.locked(func() { f.cluster.SetConsistency(m) })
 }
 
-// StartClients makes operations for so long, with a mean time between them. Each node gets perNode clients, or the
-// workload's default if that is zero.
+// StartClients generates operations for the duration lasts, with a mean interval of gap. Each node gets perNode clients, or
+// the workload's default if perNode is zero.
 func (f *Fleet) StartClients(gap, lasts time.Duration, perNode int) {
 	f.locked(func() { f.cluster.StartClients(gap, lasts, perNode) })
 }
 
-// AwaitClients waits until all operations are made, and answered or given up. It does not wait for a fleet that is Broken.
+// AwaitClients waits until all operations have been sent, and have completed or timed out. It returns early if the fleet is
+// Broken.
 func (f *Fleet) AwaitClients(ctx context.Context) error {
 	return f.until(ctx, func() bool { return !f.cluster.Busy() || f.cluster.Broken() })
 }
 
-// ReadAll is AwaitClients, and then reads each running node. Watchers know the result when it returns.
+// ReadAll calls AwaitClients and then reads each running node. Watchers have received the results when it returns.
 func (f *Fleet) ReadAll(ctx context.Context) error {
 	defer f.flush()
 	if err := f.AwaitClients(ctx); err != nil {
@@ -81,7 +85,8 @@ func (f *Fleet) ReadAll(ctx context.Context) error {
 	return f.AwaitClients(ctx)
 }
 
-// Conclude judges what shows only at the end of a run. Call it once, after ReadAll. If ctx ends, keys of lin-kv stay undecided.
+// Conclude runs the checks that need the whole run. Call it once, after ReadAll. If ctx ends first, lin-kv keys remain
+// undecided.
 func (f *Fleet) Conclude(ctx context.Context) {
 	defer f.flush()
 	var histories [][]linear.Op

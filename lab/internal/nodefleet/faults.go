@@ -12,8 +12,9 @@ import (
 )
 
 const (
-	// startIdle is how long nodes may sit idle without answering init and topology. Time in which one of them works does not
-	// count, up to startWithin: it may be compiling, or the machine may be overloaded. The lab looks after each startRound.
+	// startIdle is how long nodes may be idle without answering init and topology. Time in which a node is busy does not
+	// count, because the node may be compiling or the host may be overloaded. startWithin limits the total time. The lab
+	// checks every startRound.
 	startIdle   = 10 * time.Second
 	startWithin = 2 * time.Minute
 	startRound  = time.Second
@@ -48,7 +49,7 @@ func (f *Fleet) Do(ctx context.Context, fault fleet.Fault) error {
 	return err
 }
 
-// apply has the cluster make a fault, and returns the processes that it hits.
+// apply applies a fault to the cluster, and returns the affected processes.
 func (f *Fleet) apply(fault fleet.Fault) (hit []*process, err error) {
 	f.lock()
 	defer f.unlock()

@@ -1,5 +1,5 @@
-// Package nodefleet is a fleet of a user's own program, which speaks Maelstrom's protocol. It is the shell around package
-// maelstrom: it has the processes, their pipes and the clock.
+// Package nodefleet runs a fleet of a user's own program, which speaks Maelstrom's protocol. It is the I/O shell around
+// package maelstrom: it owns the processes, their pipes and the clock.
 package nodefleet
 
 import (
@@ -18,11 +18,11 @@ import (
 )
 
 const (
-	// tick is how often reads are sent, and watchers get what has happened.
+	// tick is the interval at which reads are sent and events are passed to the watchers.
 	tick = 10 * time.Millisecond
-	// stallFrom is how long a tick may take before the rest counts as a stall of the lab.
+	// stallFrom is the longest normal time between two ticks. Any time beyond it counts as a stall of the lab.
 	stallFrom = 3 * tick
-	// maxUntold is how many spans may wait for the watchers. Beyond it the nodes' output waits for them.
+	// maxUntold limits the spans queued for the watchers. At the limit, the lab stops reading the nodes' output.
 	maxUntold = 50_000
 )
 
@@ -34,13 +34,13 @@ type Config struct {
 	Workload maelstrom.Workload // broadcast by default
 	Topology maelstrom.Topology // a grid by default
 	Seed     uint64
-	Live     bool // a person runs the lab, and not a scenario
+	Live     bool // the lab is interactive, not driven by a scenario
 	Spans    func(...*tracepb.ResourceSpans)
 }
 
 // Fleet is a fleet.Fleet.
 type Fleet struct {
-	fleet.Hub // events are queued under mu, and told without it
+	fleet.Hub // events are queued while mu is held, and delivered after it is released
 	cfg       Config
 	frames    framelog.Log
 	life      context.Context
@@ -49,16 +49,16 @@ type Fleet struct {
 	doing     sync.Mutex // one fault at a time; taken before mu
 	flushing  sync.Mutex // keeps spans in order; taken before mu
 
-	mu        sync.Mutex // of all that follows
+	mu        sync.Mutex // guards the fields below
 	cluster   *maelstrom.Cluster
-	processes map[int]*process // the newest of each node
+	processes map[int]*process // the latest process of each node
 	stderr    map[int]*tail
 	due       *time.Timer // fires at the cluster's deadline
-	told      uint64      // spans
+	told      uint64      // the number of spans passed to the watchers
 	polled    time.Time   // when the cluster was last polled
 }
 
-// New returns a fleet without nodes. The first start says how many there are.
+// New returns a fleet without nodes. The first start sets the number of nodes.
 func New(c Config) (*Fleet, error) {
 	if err := supported(); err != nil {
 		return nil, err
@@ -74,12 +74,12 @@ func New(c Config) (*Fleet, error) {
 	return f, nil
 }
 
-// shell is the fleet as the cluster sees it, with mu held.
+// shell is the view of the Fleet that the cluster calls. Its methods run with mu held.
 type shell Fleet
 
 func (s *shell) Write(node int, line []byte) bool { return s.processes[node].input.put(line) }
 
-// lock takes mu, and brings the cluster up to the present.
+// lock locks mu and advances the cluster to the current time.
 func (f *Fleet) lock() {
 	f.mu.Lock()
 	f.cluster.Advance(time.Now())
@@ -160,7 +160,7 @@ func (f *Fleet) until(ctx context.Context, condition func() bool) error {
 
 func (f *Fleet) Engine() string { return maelstrom.Engine }
 
-// Foreign is for fleet.Foreign.
+// Foreign reports true, because the nodes are not hearsay peers. See fleet.Foreign.
 func (f *Fleet) Foreign() bool { return true }
 
 func (f *Fleet) Peers() []fleet.Peer {
@@ -182,7 +182,7 @@ func (f *Fleet) Report() fleet.NodeReport {
 	return r
 }
 
-// Stalls is for how long the machine has held the lab up so far.
+// Stalls returns the total time for which the host has stalled the lab.
 func (f *Fleet) Stalls() time.Duration {
 	f.lock()
 	defer f.unlock()
@@ -196,7 +196,7 @@ func (f *Fleet) Broken() bool {
 	return f.cluster.Broken()
 }
 
-// Close returns when all processes have ended, with all that they have started.
+// Close ends all nodes and their descendants, and waits for them.
 func (f *Fleet) Close() error {
 	f.end()
 	f.doing.Lock()

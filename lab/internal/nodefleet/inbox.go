@@ -7,7 +7,7 @@ import (
 	"hearsay/lab/internal/maelstrom"
 )
 
-// inbox is what waits for a node's standard input, so that a node that does not read holds up no other.
+// inbox buffers the lines for a node's standard input, so that a node that does not read cannot block the others.
 type inbox struct {
 	mu      sync.Mutex
 	changed *sync.Cond

@@ -21,18 +21,20 @@ import (
 	"hearsay/lab/fleet/role"
 )
 
-// Each node has a keeper: this program again, as the node's parent. The keeper holds a pipe from the lab, the lifeline. When
-// that closes, even because the lab was killed, it kills the node and all that the node has started. No message passes it.
+// Each node has a keeper: a second instance of this program that runs as the node's parent process. The keeper holds a pipe
+// from the lab, the lifeline. When that pipe closes, even because the lab was killed, the keeper kills the node and all its
+// descendants. The node's messages do not pass through the keeper.
 
 const keeperRole = "keeper of a node"
 
-// The keeper's further files. It writes to its report the node's process group, and later the exit status.
+// These are the keeper's extra file descriptors. The keeper writes the node's process group to reportFD, and later its exit
+// status.
 const (
 	lifelineFD = 3
 	reportFD   = 4
 )
 
-// Main plays the keeper and exits, if the process was started for that. Call it first in main, or in TestMain.
+// Main runs the keeper and exits, if this process was started as a keeper. Call it first in main or TestMain.
 func Main() { role.Main(keeperRole, keep) }
 
 func supported() error {
@@ -124,7 +126,7 @@ func spawn(command string) (k *kept, err error) {
 	}, nil
 }
 
-// wait returns the node's exit status, once it has ended with all that it has started.
+// wait waits until the node and all its descendants have ended, and returns the node's exit status.
 func (k *kept) wait() string {
 	defer closeAll(k.report)
 	lines := bufio.NewScanner(k.report)
@@ -140,13 +142,13 @@ func (k *kept) wait() string {
 	return cmp.Or(strings.TrimSpace(lines.Text()), k.keeper.ProcessState.String())
 }
 
-// working reports whether the keeper is still starting, or the node has something to compute.
+// working reports whether the keeper is still starting, or the node is busy.
 func (k *kept) working() bool {
 	group := int(k.group.Load())
 	return group == 0 || runnable(group)
 }
 
-// release has the keeper kill the node.
+// release closes the lifeline, which makes the keeper kill the node.
 func (k *kept) release() { closeAll(k.lifeline) }
 
 var signals = map[fleet.FaultKind]syscall.Signal{fleet.Stop: syscall.SIGTERM, fleet.Pause: syscall.SIGSTOP, fleet.Resume: syscall.SIGCONT}

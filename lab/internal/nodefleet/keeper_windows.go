@@ -15,7 +15,7 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// On Windows a job object does the keeper's work: it holds the node and all that the node starts, and ends with the lab.
+// On Windows, a job object replaces the keeper process. It contains the node and all its descendants, and ends with the lab.
 
 const (
 	// workingShare is the share of one core from which a node counts as working. An idle one with timers uses less.
@@ -34,11 +34,11 @@ type kept struct {
 	pipes
 	shell *os.Process
 
-	mu       sync.Mutex // of all that follows
+	mu       sync.Mutex // guards the fields below
 	job      *job.Job   // nil once the node has ended
 	paused   job.Suspension
 	lookedAt time.Time     // the last call of working
-	used     time.Duration // processor time until then
+	used     time.Duration // the CPU time used up to lookedAt
 }
 
 func spawn(command string) (k *kept, err error) {
@@ -73,7 +73,8 @@ func spawn(command string) (k *kept, err error) {
 	return k, nil
 }
 
-// withBackslashes rewrites a command that begins with a program such as ./mynode, in which cmd.exe would see the option /mynode.
+// withBackslashes converts the slashes in a command's program path, because cmd.exe reads the /mynode in ./mynode as an
+// option.
 func withBackslashes(command string) string {
 	program, _, _ := strings.Cut(command, " ")
 	if _, err := exec.LookPath(program); err != nil {
@@ -82,7 +83,7 @@ func withBackslashes(command string) string {
 	return filepath.FromSlash(program) + command[len(program):]
 }
 
-// wait returns the node's exit status, once it has ended with all that it has started.
+// wait waits until the node and all its descendants have ended, and returns the node's exit status.
 func (k *kept) wait() string {
 	state, err := k.shell.Wait()
 	k.mu.Lock()
@@ -93,7 +94,7 @@ func (k *kept) wait() string {
 			break
 		}
 	}
-	k.paused.Resume() // for its handles
+	k.paused.Resume() // only to release its handles
 	k.job.Close()
 	k.job = nil
 	if err != nil {

@@ -11,13 +11,13 @@ import (
 )
 
 const (
-	// leastSpeed is the simulator's.
+	// leastSpeed is the minimum speed, the same as in the simulator.
 	leastSpeed = 1e-5
 	// stepWithin is how long a step waits for a node to send something.
 	stepWithin = time.Second
 )
 
-// Now is the network's time. It falls behind the wall clock while the network is held.
+// Now returns the network's time. It falls behind the wall clock while the network is paused.
 func (f *Fleet) Now() time.Time {
 	f.lock()
 	defer f.unlock()
@@ -32,14 +32,14 @@ func (f *Fleet) Sleep(ctx context.Context, d time.Duration) error {
 // Frames are the newest messages between nodes.
 func (f *Fleet) Frames() *framelog.Log { return &f.frames }
 
-// Pace is how the network's time passes.
+// Pace returns the speed of the network's time, and whether it is paused.
 func (f *Fleet) Pace() fleet.Pace {
 	f.lock()
 	defer f.unlock()
 	return f.cluster.Pace()
 }
 
-// SetPace holds the network, slows it down, or lets it run. The processes run on, and so do their timers.
+// SetPace pauses the network, slows it down, or lets it run. The processes and their timers are not affected.
 func (f *Fleet) SetPace(p fleet.Pace) error {
 	if p.Speed < leastSpeed || p.Speed > 1 {
 		return fmt.Errorf("the speed is %v: choose one from %.5f to 1", p.Speed, leastSpeed)
@@ -48,7 +48,8 @@ func (f *Fleet) SetPace(p fleet.Pace) error {
 	return nil
 }
 
-// Step holds the network, and delivers messages up to the first that the filter selects. It reports false if none comes.
+// Step pauses the network, and delivers messages up to the first that matches the filter. It reports false if no such
+// message arrives.
 func (f *Fleet) Step(filter framelog.Filter) (arrived bool, err error) {
 	defer f.flush()
 	f.lock()

@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// Stderr is the end of a node's standard error, over all its runs.
+// Stderr holds the last lines of a node's standard error, across all its runs.
 type Stderr struct {
 	Lines   []string `json:"lines"`
-	Omitted int      `json:"omitted"` // lines before these
-	Reads   int      `json:"reads"`   // lines that are left out, since they only quote a client's read or its answer
+	Omitted int      `json:"omitted"` // the number of earlier lines that were dropped
+	Reads   int      `json:"reads"`   // the number of lines hidden because they only log a client's read or its response
 }
 
-// Pane makes a Stderr of a node's lines. The zero value is ready.
+// Pane collects a node's lines into a Stderr. The zero value is ready to use.
 type Pane struct{ shown Stderr }
 
 // Add takes the next line.
@@ -37,7 +37,7 @@ func (p *Pane) Stderr() Stderr {
 }
 
 var (
-	// The type of a long answer may be beyond the cut, behind its list.
+	// A long response may be truncated before its type field, so namesRead also matches the "messages" field.
 	namesRead   = regexp.MustCompile(`\bread(_ok)?\b|["':]messages\b`)
 	quotedRead  = regexp.MustCompile(`["']read(_ok)?["']`)
 	namesClient = regexp.MustCompile(`\bc\d+\b`)
@@ -45,8 +45,9 @@ var (
 	namesFault  = regexp.MustCompile(`(?i)err|exception|panic|fail`)
 )
 
-// quotesRead reports whether a line shows a client's read or its answer, as a message or as a body. Maelstrom's libraries
-// log each message, in their language's notation, and the lab reads each node up to ten times a second.
+// quotesRead reports whether a line logs a client's read or its response, as a whole message or as a body. Such lines are
+// noise: Maelstrom's libraries log every message, each in its own notation, and the lab reads each node up to ten times a
+// second.
 func quotesRead(line string) bool {
 	if !strings.Contains(line, "read") && !strings.Contains(line, "messages") {
 		return false // cheaply, as for most lines

@@ -20,7 +20,8 @@ func adoptOrphans(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 }
 
-// killOrphans kills the keeper's children until it has none that it may kill. Each one leaves its own children to the keeper.
+// killOrphans kills the keeper's children until none remain that it may kill. The keeper inherits the children of each
+// killed process.
 func killOrphans() {
 	for {
 		reaped, err := syscall.Wait4(-1, nil, syscall.WNOHANG, nil)

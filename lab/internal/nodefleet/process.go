@@ -14,9 +14,11 @@ import (
 )
 
 const (
-	// stormPause is how long the lab waits after a line of a storm. The node's pipe fills, and that slows the node down.
+	// stormPause is the delay after each line from a node that is flooding the network. The node's pipe then fills, which
+	// slows the node down.
 	stormPause = time.Millisecond
-	// drainWithin is how long the pipes of an ended node are read. Only a process that has escaped keeps them open.
+	// drainWithin is how long the lab keeps reading the pipes of an ended node. Only a descendant that escaped the kill
+	// keeps them open.
 	drainWithin = time.Second
 )
 
@@ -91,7 +93,7 @@ func (f *Fleet) ended(p *process, status string) {
 	close(p.gone)
 }
 
-// isCurrent reports whether the cluster should hear of a process. The caller holds mu.
+// isCurrent reports whether p is its node's latest process and the fleet is still running. The caller holds mu.
 func (f *Fleet) isCurrent(p *process) bool { return f.processes[p.number] == p && f.life.Err() == nil }
 
 func (f *Fleet) readOutput(p *process, from io.Reader) {
@@ -124,7 +126,7 @@ func (f *Fleet) receive(p *process, line *maelstrom.Line) {
 	}
 }
 
-// readLine returns a line with its line break, or a part of it that is longer than limit, or what came before an error.
+// readLine returns one line, including its newline. It returns a partial line once the length exceeds limit, or on an error.
 func readLine(r *bufio.Reader, limit int) (line []byte, err error) {
 	for len(line) <= limit {
 		part, err := r.ReadSlice('\n')

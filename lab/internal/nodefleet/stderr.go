@@ -20,7 +20,7 @@ const (
 	maxLogLine = 1000
 	// logBatch is how many lines are read in a tick. A node that logs faster has to wait.
 	logBatch = 200
-	// lastLines are shown when a node ends: enough for a traceback.
+	// lastLines is how many lines are shown when a node ends. It is enough for a stack trace.
 	lastLines = 30
 )
 
@@ -71,7 +71,7 @@ func shorten(text string, most int) string {
 type tail struct {
 	mu   sync.Mutex
 	pane Pane
-	last []string // of the present run
+	last []string // the last lines of the current run
 }
 
 func (t *tail) add(line string) {
