@@ -1,7 +1,8 @@
 // Package armed counts how often the rules of the fault search were armed.
 //
-// A rule is armed in a schedule if a fault of its kind would have broken it there. Most rules have exemptions, and one that is
-// nearly always exempt passes without proving anything.
+// A schedule is one generated sequence of faults. A rule is armed in a schedule if a bug of the kind that it checks would
+// have violated it there. Most rules have exemptions, and a rule that is nearly always exempt passes without proving
+// anything.
 package armed
 
 import (
@@ -10,7 +11,8 @@ import (
 	"slices"
 )
 
-// Count is how many schedules had a rule's subject, such as a reader that resumes, and in how many of those it was armed.
+// Count has the number of schedules that contained a rule's subject, such as a reader that resumes. It also has the number
+// of those schedules in which the rule was armed.
 type Count struct {
 	Subject int `json:"subject"`
 	Armed   int `json:"armed"`
@@ -22,8 +24,8 @@ func (c Count) Percent() int { return 100 * c.Armed / max(c.Subject, 1) }
 // Tally has the Count of each rule. The zero value is empty.
 type Tally map[string]Count
 
-// Note says that a schedule has a rule's subject, and returns armed. The tally is that of one schedule, in which it is enough
-// that the rule is armed once.
+// Note records that a schedule contains a rule's subject, and returns armed. The tally must belong to one schedule. The rule
+// counts as armed if any call passes true.
 func (t *Tally) Note(rule string, armed bool) bool {
 	c := Count{Subject: 1, Armed: (*t)[rule].Armed}
 	if armed {
@@ -48,11 +50,11 @@ func (t *Tally) set(rule string, c Count) {
 	(*t)[rule] = c
 }
 
-// Rules lists the rules that have had their subject, sorted.
+// Rules returns the sorted names of the rules whose subject has occurred.
 func (t Tally) Rules() []string { return slices.Sorted(maps.Keys(t)) }
 
-// floors are the least percentages for a search of 2,000 schedules of 6 to 12 peers. Each is five to fifteen points below what
-// seeds 1 to 2,000 reach, so that other seeds pass too.
+// floors holds each rule's minimum armed percentage, for a search of 2,000 schedules with 6 to 12 peers. Each floor is five
+// to fifteen points below the result for seeds 1 to 2,000, so that other seeds pass too.
 var floors = map[string]int{
 	// Peers.
 	"direct": 55, "endless": 90, "forgotten": 90, "lost": 90, "loud": 90, "newcomer": 90, "rmr": 90, "thin": 15,
@@ -68,7 +70,7 @@ var floors = map[string]int{
 	"behind": 80, "short": 20, "stranded": 50, "unended": 90, "waste": 5,
 }
 
-// BelowFloor has a sentence for each rule that was armed too seldom, or never had its subject.
+// BelowFloor returns a message for each rule that was armed too rarely, or whose subject never occurred.
 func (t Tally) BelowFloor() (list []string) {
 	for _, rule := range slices.Sorted(maps.Keys(floors)) {
 		if c := t[rule]; c.Percent() < floors[rule] {

@@ -1,9 +1,9 @@
-// Package jaeger makes addresses of Jaeger's page.
+// Package jaeger builds URLs for Jaeger's web UI.
 package jaeger
 
 import "strings"
 
-// TraceURL returns where the Jaeger at page shows a trace. It is empty without a page or a trace.
+// TraceURL returns the URL of a trace in the Jaeger UI at page. It returns "" if page or trace is empty.
 func TraceURL(page, trace string) string {
 	if page == "" || trace == "" {
 		return ""

@@ -8,7 +8,7 @@ import (
 	"hearsay/lab/internal/framelog"
 )
 
-// Example is a fleet.NodeExample with the page's times.
+// Example is a fleet.NodeExample with times in Unix milliseconds, as the web page needs them.
 type Example struct {
 	fleet.NodeExample
 	Operations []Operation `json:"operations"`
@@ -21,7 +21,7 @@ type Operation struct {
 	Ended float64 `json:"ended"`
 }
 
-// examplesOf converts a verdict's examples. The one that the text of the first failure quotes comes first.
+// examplesOf converts a verdict's examples. It puts the example that the failure text quotes first.
 func examplesOf(all []fleet.NodeExample, failure string) []Example {
 	examples := []Example{}
 	for _, e := range all {

@@ -28,7 +28,7 @@ const maxRead = 512 << 20
 type Recording struct {
 	lesson.Lesson
 	Failure Failure `json:"failure"`
-	// Examples are the verdict's. That of the first failure comes first.
+	// Examples holds the verdict's examples, starting with the example for the first failure.
 	Examples []Example `json:"examples"`
 	// Omitted counts the messages that were not kept. They were sent before KeptFrom, or after KeptUntil.
 	Omitted   int     `json:"omitted"`
@@ -36,14 +36,15 @@ type Recording struct {
 	KeptUntil float64 `json:"kept_until"`
 }
 
-// Failure is the first of a run.
+// Failure describes the first failure of a run.
 type Failure struct {
 	At   float64 `json:"at"`
-	Node int     `json:"node"` // 0 if it is no single one's
+	Node int     `json:"node"` // 0 if the failure belongs to no single node
 	Text string  `json:"text"`
 }
 
-// FirstFailure is when a run of nodes has first failed, and how. One that has failed as a whole, as by too many messages, did so at its end.
+// FirstFailure returns the time and the description of the first failure in a run of nodes. A failure of the whole run, such
+// as too many messages, is dated at the run's end.
 func FirstFailure(res *scenario.Result) (at time.Time, text string) {
 	if first := res.Verdict.Nodes.FirstFailure; first != nil {
 		return first.At, first.Text
@@ -57,7 +58,7 @@ func FirstFailure(res *scenario.Result) (at time.Time, text string) {
 	return res.Began.Add(res.Lasted), text
 }
 
-// Open reads the rest of a run's folder, of which the caller has loaded the result. Close what it returns.
+// Open loads a run folder for replay. The caller has already loaded res from that folder, and must close the returned Run.
 func Open(ctx context.Context, dir string, res *scenario.Result) (*Run, error) {
 	if res.Verdict.Nodes == nil {
 		return nil, fmt.Errorf("%s holds a run of peers, and only one with --node keeps its messages: read %s", dir, filepath.Join(dir, "report.html"))
@@ -97,7 +98,7 @@ func damaged(dir, name string, err error) error {
 	return fmt.Errorf("%s cannot be read (%w): run the scenario again", filepath.Join(dir, name), err)
 }
 
-// read has a function read a file of the folder.
+// read opens a file in the run folder and passes it to from.
 func (r *Run) read(name string, from func(io.Reader) error) error {
 	file, err := os.Open(filepath.Join(r.dir, name))
 	if err != nil {
@@ -150,7 +151,7 @@ func (r *Run) readFrames() error {
 	return nil
 }
 
-// StderrAt is the end of a node's standard error as it was at a moment, in Unix milliseconds.
+// StderrAt returns the last lines of a node's standard error as of the time at, in Unix milliseconds.
 func (r *Run) StderrAt(number int, at float64) (nodefleet.Stderr, error) {
 	var pane nodefleet.Pane
 	until := (at - framelog.Millis(r.began) + logLag) / 1000
@@ -170,5 +171,5 @@ func (r *Run) StderrAt(number int, at float64) (nodefleet.Stderr, error) {
 	return pane.Stderr(), err
 }
 
-// logLag is by how many milliseconds a line of a log may be later than the moment that shows it: its time is rounded.
+// logLag is the tolerance, in milliseconds, for the rounded timestamps in a node's log.
 const logLag = 1

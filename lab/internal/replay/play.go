@@ -22,19 +22,20 @@ const (
 	fileEvents = "events.jsonl"
 	fileSpans  = "spans.json"
 
-	// exactAround is for how many events and spans before the failure, and after it, the state is recorded at every instant.
-	// Further away, coarseEvery lies between two states.
+	// exactAround is the number of events and spans on each side of the failure for which every state is recorded. Outside
+	// that range, one state is recorded per coarseEvery.
 	exactAround = 4000
 	coarseEvery = 100 * time.Millisecond
-	// playsOn is how far beyond the failure a recording goes. A watch would forget the failure later.
+	// playsOn is how long a recording continues after the failure. With more, the watch would drop the failure from its
+	// history.
 	playsOn = watch.HistoryFor / 2
-	// maxValues is more than a run has.
+	// maxValues exceeds the number of values in any run.
 	maxValues = 1 << 16
 )
 
 var errRecording = fleet.Cannot("this is a recording of a run: start a lab with --node to change something")
 
-// Run is a fleet whose life is over. Its time is that of the recording's end.
+// Run is a read-only fleet that replays a finished run. Its clock stands at the end of the recording.
 type Run struct {
 	fleet.Hub
 	Recording Recording
@@ -53,7 +54,7 @@ type happening struct {
 	span  *tracepb.ResourceSpans
 }
 
-// play gives all that happened to a new watch, which keeps the past for the page as that of a live lab does.
+// play feeds the recorded events and spans to a new watch. The watch keeps a history for the page, as it does in a live lab.
 func (r *Run) play(ctx context.Context, failedAt, ended time.Time) error {
 	all, err := r.happenings()
 	if err != nil {
@@ -77,7 +78,7 @@ func (r *Run) play(ctx context.Context, failedAt, ended time.Time) error {
 			w.Close()
 			return context.Cause(ctx)
 		}
-		next := h.at.UnixMicro() > r.now.UnixMicro() // the page tells microseconds apart
+		next := h.at.UnixMicro() > r.now.UnixMicro() // the page has a resolution of one microsecond
 		near := i > failure-exactAround && i < failure+exactAround
 		if next && (near || h.at.Sub(recorded) >= coarseEvery) {
 			w.Refresh(ctx)
@@ -96,7 +97,7 @@ func (r *Run) play(ctx context.Context, failedAt, ended time.Time) error {
 	return nil
 }
 
-// indexAt is that of the first happening at a moment, or after it.
+// indexAt returns the index of the first happening at or after the given time.
 func indexAt(all []happening, at time.Time) int {
 	i, _ := slices.BinarySearchFunc(all, at, func(h happening, at time.Time) int { return h.at.Compare(at) })
 	return i
@@ -145,7 +146,8 @@ func (r *Run) happenings() ([]happening, error) {
 	return all, nil
 }
 
-// ofEvents dates a delivery back to its message, as its event does. It stays behind a read that has lacked the value.
+// ofEvents converts events to happenings. A delivery is backdated to the message that caused it, as in its event, but never
+// to before a read that lacked the value.
 func ofEvents(events []fleet.Event) (all []happening) {
 	type holding struct {
 		node  int
@@ -179,7 +181,7 @@ func ofSpans(spans []*tracepb.ResourceSpans) (all []happening) {
 	return all
 }
 
-// Report is that of the verdict.
+// Report returns the report stored in the verdict.
 func (r *Run) Report() fleet.NodeReport {
 	report := r.report
 	report.Problems = slices.Clone(report.Problems)
@@ -190,7 +192,7 @@ func (r *Run) Engine() string      { return maelstrom.Engine }
 func (r *Run) Now() time.Time      { return r.now }
 func (r *Run) Peers() []fleet.Peer { return slices.Clone(r.peers) }
 
-// Virtual is for fleet.Virtual, and Foreign for fleet.Foreign.
+// Virtual reports true, because a recording does not follow the wall clock. See fleet.Virtual.
 func (r *Run) Virtual() bool { return true }
 func (r *Run) Foreign() bool { return true }
 

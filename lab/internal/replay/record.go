@@ -1,9 +1,9 @@
-// Package replay keeps the messages of a failed run of nodes, and makes a recording for the page from its folder.
+// Package replay saves the messages of a failed run of nodes, and replays the run folder on the lab's web page.
 //
-//	record.go   the messages, while the run goes on and when it has failed
-//	open.go     reading the folder
-//	example.go  the verdict's examples, for the page's timeline
-//	play.go     the run's events and spans, given to a watch again
+//	record.go   records messages during the run, and saves them after a failure
+//	open.go     reads the run folder
+//	example.go  converts the verdict's examples for the page's timeline
+//	play.go     feeds the run's events and spans to a new watch
 package replay
 
 import (
@@ -23,11 +23,14 @@ import (
 
 const (
 	fileFrames = "frames.jsonl"
-	// fileSpool has the messages that the log has no room for, until the run ends. Only then is its first failure known.
+	// fileSpool stores the messages that overflow the in-memory log. They are needed until the run ends, because only then
+	// is the first failure known.
 	fileSpool = "frames.spool"
-	// maxSpool bounds that file, in bytes. Later messages are kept only if they are among the run's last. header.Omitted counts them.
+	// maxSpool limits the size of fileSpool in bytes. Later messages are kept only if they are among the run's last.
+	// header.Omitted counts the dropped messages.
 	maxSpool = 1 << 30
-	// spillsWaiting is how many quarters of the log may wait for the disk. Then the nodes wait too.
+	// spillsWaiting is how many batches, each a quarter of the log, may be queued for the disk. At the limit, the nodes
+	// block.
 	spillsWaiting = 4
 )
 
@@ -37,7 +40,7 @@ type header struct {
 	Omitted int `json:"omitted"` // messages of the run that are too far from its first failure
 }
 
-// line is each further one.
+// line is the format of each line of fileFrames after the header.
 type line struct {
 	Src  string `json:"src"`
 	Dest string `json:"dest"`
@@ -52,7 +55,7 @@ type Recorder struct {
 	spooled chan error             // gets one result, when spills is closed and empty
 }
 
-// Record begins to keep the messages of a log in a run folder. Call Close in the end.
+// Record starts recording a log's messages in a run folder. The caller must call Close.
 func Record(log *framelog.Log, dir string) *Recorder {
 	spills := make(chan []framelog.Packet, spillsWaiting)
 	r := &Recorder{dir: dir, log: log, spills: spills, spooled: make(chan error, 1)}
@@ -91,7 +94,7 @@ func (r *Recorder) end() (newest []framelog.Packet, err error) {
 	return newest, <-r.spooled
 }
 
-// Keep writes the messages around a moment into the folder. Call it once, before the folder is saved.
+// Keep writes the messages around the given time to the run folder. Call it once, before the folder is saved.
 func (r *Recorder) Keep(around time.Time) error {
 	defer r.Close()
 	newest, err := r.end()
