@@ -9,7 +9,7 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// dataFlag is for peers that the lab starts.
+// dataFlag is the --data flag of the commands that start peers.
 type dataFlag struct {
 	Data bool `help:"Give each peer a data folder: a send is acknowledged after the sync, and a peer starts again from its folder."`
 }

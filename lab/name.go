@@ -17,8 +17,8 @@ var programName = usualName
 // suggestion matches what may be a suggested command, such as "lab start", with the word before it if that is an article.
 var suggestion = regexp.MustCompile("(^|[ (`]|\\b(?:[Tt]he|[Aa]|[Nn]o) )" + usualName + ` (--help|[a-z]+)\b`)
 
-// withName gives the commands that text suggests the program's name. The packages that write these texts are libraries,
-// and do not know it. Whatever quotes one of the user's arguments stays as it is.
+// withName replaces "lab" with the program's actual name in the commands that text suggests. The libraries that write these
+// texts do not know that name. Text that quotes one of the user's arguments is not changed.
 func withName(text, name string, app *kong.Application, args []string) string {
 	return suggestion.ReplaceAllStringFunc(text, func(match string) string {
 		parts := suggestion.FindStringSubmatch(match)

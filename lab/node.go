@@ -13,7 +13,7 @@ import (
 	"hearsay/lab/internal/nodefleet"
 )
 
-// nodeFlags put a user's own program in the place of the peers.
+// nodeFlags make the lab run a user's own program instead of hearsay peers.
 type nodeFlags struct {
 	Node     *string `help:"Run this shell command in place of each peer: a node for Maelstrom, such as 'python3 node.py'. See docs/your-node.md." placeholder:"COMMAND"`
 	Topology string  `help:"With --node: the neighbors that nodes are offered: grid, line, total, tree, tree2, tree3 or tree4. Default: the scenario's, or grid." placeholder:"NAME"`
@@ -41,7 +41,7 @@ func (n *nodeFlags) withNode(c engine.Config) engine.Config {
 	return c
 }
 
-// nodeArgs are the flags as they are typed into a shell.
+// nodeArgs returns the flags as shell arguments.
 func (n *nodeFlags) nodeArgs() (args []string) {
 	if n.Node != nil {
 		args = append(args, "--node", shellQuote(*n.Node))
@@ -52,7 +52,8 @@ func (n *nodeFlags) nodeArgs() (args []string) {
 	return args
 }
 
-// printStderr prints the standard error of the node whose problem has ended the start. Such a lab has no page for that.
+// printStderr prints the standard error of the node that made the startup fail. The lab's page is not available in that
+// case.
 func printStderr(f fleet.Fleet, failure error, con *console) {
 	nodes, ok := f.(*nodefleet.Fleet)
 	if !ok {
@@ -67,7 +68,7 @@ func printStderr(f fleet.Fleet, failure error, con *console) {
 	}
 }
 
-// withTraceback is a problem's sentence, and below it the node's standard error.
+// withTraceback returns a problem's description, followed by the node's standard error.
 func withTraceback(p fleet.NodeProblem) string {
 	return strings.Join(append([]string{p.Text}, maelstrom.Traceback(p)...), "\n")
 }

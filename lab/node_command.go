@@ -13,7 +13,7 @@ import (
 
 // Hints for the usual mistakes in the command of --node.
 
-// interpreters run source files, by their extensions.
+// interpreters maps a source file's extension to the command that runs it.
 var interpreters = map[string]string{".py": pythonCommand(), ".js": "node", ".mjs": "node", ".rb": "ruby", ".go": "go run"}
 
 func pythonCommand() string {
@@ -23,7 +23,7 @@ func pythonCommand() string {
 	return "python3"
 }
 
-// shellQuote makes one argument of a text. On Windows only double quotes work in both cmd.exe and PowerShell.
+// shellQuote quotes text as one shell argument. On Windows, only double quotes work in both cmd.exe and PowerShell.
 func shellQuote(text string) string {
 	if runtime.GOOS == "windows" {
 		return `"` + strings.ReplaceAll(text, `"`, `""`) + `"`
@@ -50,14 +50,15 @@ func lacksExtension(program string) bool {
 	return path == "" && filepath.Ext(program) == ""
 }
 
-// isScript reports whether the shell finds a program, and that names its own interpreter.
+// isScript reports whether the shell can find the program, and the program starts with #!.
 func isScript(program string) bool {
 	path, _ := exec.LookPath(program) // empty if there is none
 	source, err := os.ReadFile(path)
 	return err == nil && bytes.HasPrefix(source, []byte("#!"))
 }
 
-// unquotedNode explains an error of the parser that is about a word after the command of --node. Otherwise it returns nil.
+// unquotedNode returns a clearer error if the parser failed because the --node command was not quoted. Otherwise it returns
+// nil.
 func unquotedNode(err error, args []string) error {
 	i := slices.IndexFunc(args, func(arg string) bool { return arg == "--node" || strings.HasPrefix(arg, "--node=") })
 	if i < 0 {
@@ -72,7 +73,7 @@ func unquotedNode(err error, args []string) error {
 	}
 	blamed := func(word string) bool {
 		return strings.HasPrefix(err.Error(), "unexpected argument "+word) || strings.HasPrefix(err.Error(), "unknown flag "+word) ||
-			strings.HasSuffix(err.Error(), `, not "`+word+`"`) // the run of go run is a command of ours too
+			strings.HasSuffix(err.Error(), `, not "`+word+`"`) // the "run" in "go run" is also a lab command
 	}
 	if len(words) < 2 || !slices.ContainsFunc(words[1:], blamed) {
 		return nil

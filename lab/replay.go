@@ -60,7 +60,7 @@ func (c *replayCmd) Run(ctx context.Context, s streams) error {
 	return err
 }
 
-// recording is the messages of a run. That of a run of peers is empty.
+// recording records the messages of a run of nodes. For a run of peers it does nothing.
 type recording struct{ recorder *replay.Recorder }
 
 func record(f fleet.Fleet, dir string) recording {
@@ -71,7 +71,7 @@ func record(f fleet.Fleet, dir string) recording {
 	return recording{replay.Record(nodes.Frames(), dir)}
 }
 
-// end keeps the messages if the run has failed. Res is nil if it could not be carried out.
+// end saves the messages if the run failed. The argument res is nil if the run could not be carried out.
 func (r recording) end(res *scenario.Result) error {
 	if r.recorder == nil {
 		return nil
@@ -84,7 +84,7 @@ func (r recording) end(res *scenario.Result) error {
 	return r.recorder.Keep(at)
 }
 
-// plainPath matches the paths that no shell changes.
+// plainPath matches the paths that need no shell quoting.
 var plainPath = regexp.MustCompile(`^[\w./:][\w./:+-]*$`)
 
 // replayCommand is the command that opens a run folder on the page.

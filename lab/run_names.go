@@ -15,7 +15,7 @@ import (
 	"hearsay/lab/scenarios"
 )
 
-// maxSlips is by how many letters a word may differ from the name that is suggested for it.
+// maxSlips is the most typos that a word may have for a name to be suggested.
 const maxSlips = 2
 
 // loadScenario reads a file or, if there is none of that name, a scenario that ships with the lab.
@@ -38,11 +38,11 @@ func loadScenario(name string, forNodes bool) (*scenario.Scenario, error) {
 	if err != nil {
 		return nil, err
 	}
-	sc.File = name // the command that repeats the run has it
+	sc.File = name // the command that repeats the run uses this name
 	return sc, nil
 }
 
-// otherNames suggests scenarios for a name that none has, or lists them.
+// otherNames suggests similar scenario names for an unknown name, or else lists all names.
 func otherNames(name string, forNodes bool) string {
 	known := exerciseNames()
 	list := "the exercises and challenges for --node are " + strings.Join(known, ", ")
@@ -64,7 +64,8 @@ func exerciseNames() (names []string) {
 	return names
 }
 
-// similarNames are those with a part that begins with the word, or else those with the fewest slips.
+// similarNames returns the names that have a part starting with word, or else the names that differ from word by the fewest
+// typos.
 func similarNames(word string, known []string) (meant []string) {
 	least := maxSlips
 	for _, name := range known {

@@ -8,23 +8,24 @@ import (
 	"time"
 )
 
-// Go lets a heap grow to twice what is in use. That would double the memory of a large simulation, whose peers stay while little
-// garbage is made. So such a run has a budget, and collects garbage the more often the nearer it comes to that.
+// By default, Go lets the heap grow to twice the live data. That would double the memory of a large simulation, whose peers
+// are long-lived and create little garbage. So a large run has a memory budget, and collects garbage more often as it nears
+// the budget.
 const (
-	// pacedFrom is from how many peers on a run has a budget.
+	// pacedFrom is the minimum number of peers for which a run has a memory budget.
 	pacedFrom = 5000
 	// pacedPeerBytes is the budget for a peer without its messages. Measured with 100,000 peers.
 	pacedPeerBytes = 50 << 10
-	// leastGrowth and mostGrowth bound by how many percent the heap grows between two collections. With less, a run that outgrows
-	// its budget would do little but collect.
+	// leastGrowth and mostGrowth limit the heap's growth between two collections, in percent. Below leastGrowth, a run that
+	// exceeds its budget would spend nearly all its time collecting.
 	leastGrowth = 12
 	mostGrowth  = 400
-	// paceEvery is how often the heap is looked at. A run takes longer to use up the least growth.
+	// paceEvery is how often the heap size is checked. A run takes longer than this to grow by leastGrowth.
 	paceEvery = 100 * time.Millisecond
 )
 
-// paceHeap keeps the heap near a budget until stop is called. It leaves a small run alone, and one whose user has told Go's
-// collector what to do.
+// paceHeap keeps the heap near a budget until stop is called. It does nothing for a small run, or if GOGC or GOMEMLIMIT is
+// set.
 func paceHeap(peers int, each int64) (stop func()) {
 	if peers < pacedFrom || os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT") != "" {
 		return func() {}
@@ -38,7 +39,8 @@ func paceHeap(peers int, each int64) (stop func()) {
 	}
 }
 
-// keepWithin has each collection come when the budget is used up, until done is closed.
+// keepWithin adjusts the GC percentage so that each collection starts when the heap reaches the budget. It returns when done
+// is closed.
 func keepWithin(budget int64, done <-chan struct{}) {
 	growth := mostGrowth
 	before := debug.SetGCPercent(growth)
@@ -60,7 +62,7 @@ func keepWithin(budget int64, done <-chan struct{}) {
 	}
 }
 
-// growthWithin is by how many percent so many live bytes may grow.
+// growthWithin returns the percentage by which the live heap may grow within the budget.
 func growthWithin(budget, live int64) int {
 	return int(min(max((budget-live)*100/max(live, 1), leastGrowth), mostGrowth))
 }

@@ -11,12 +11,12 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// BroadcastChoice is how the peers spread messages: a request, its answer, and an event of the stream.
+// BroadcastChoice holds the peers' broadcast mode. It is used as a request, as a response, and as an event in the stream.
 type BroadcastChoice struct {
 	Broadcast fleet.Broadcast `json:"broadcast"`
 }
 
-// broadcast is how the peers spread messages now. It is empty where they have no choice.
+// broadcast returns the peers' current broadcast mode. It is empty if the fleet cannot switch modes.
 func (p *page) broadcast() fleet.Broadcast {
 	b, ok := p.cfg.Fleet.(fleet.Broadcaster)
 	if !ok {

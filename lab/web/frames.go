@@ -41,13 +41,13 @@ func (p *page) simulator() (simulator, error) {
 	return s, nil
 }
 
-// paceChange is a request. What it leaves out stays as it is.
+// paceChange is a request to pause or change the speed. Omitted fields stay unchanged.
 type paceChange struct {
 	Paused *bool    `json:"paused"`
 	Speed  *float64 `json:"speed"`
 }
 
-// moment is where the simulator is after a change of pace, or a step.
+// moment is the simulator's pace and time after a pace change or a step.
 type moment struct {
 	fleet.Pace
 	At      float64 `json:"at"`
@@ -147,7 +147,7 @@ func readCount(q url.Values, name, byDefault string) (int, error) {
 	return n, nil
 }
 
-// framesOf returns the frames that a request is about, and how far their time has come.
+// framesOf returns the frame log that a request refers to, and that log's current time.
 func (p *page) framesOf(r *http.Request) (log *framelog.Log, now float64, err error) {
 	if inLesson(r) {
 		l, err := p.lesson(r)

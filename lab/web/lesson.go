@@ -17,7 +17,7 @@ func inLesson(r *http.Request) bool {
 	return r.URL.Query().Has("scenario") || r.URL.Query().Has("run")
 }
 
-// index serves the page. That of a recorded run has an address of its own.
+// index serves the main page. For a recorded run it redirects to the recording's own URL.
 func (p *page) index(w http.ResponseWriter, r *http.Request) {
 	if _, recorded := p.cfg.Fleet.(*replay.Run); recorded && !inLesson(r) {
 		http.Redirect(w, r, "/?run", http.StatusFound)
@@ -34,7 +34,7 @@ func (p *page) recording(*http.Request) (*replay.Recording, error) {
 	return &run.Recording, nil
 }
 
-// lesson is the one that a request names.
+// lesson returns the lesson or recorded run that a request names.
 func (p *page) lesson(r *http.Request) (*lesson.Lesson, error) {
 	q := r.URL.Query()
 	if q.Has("run") {
@@ -58,7 +58,7 @@ func (p *page) lesson(r *http.Request) (*lesson.Lesson, error) {
 	return l, nil
 }
 
-// watchOf is the watch that a request is about.
+// watchOf returns the watch that a request refers to: a lesson's watch, or the live one.
 func (p *page) watchOf(r *http.Request) (*watch.Watch, error) {
 	if !inLesson(r) {
 		return p.cfg.Watch, nil

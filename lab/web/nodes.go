@@ -27,7 +27,8 @@ func (p *page) nodeFleet(r *http.Request) (reporter, error) {
 	return f, nil
 }
 
-// nodes leaves out the problems of earlier runs: a user may have mended the program, and restarted the nodes.
+// nodes returns the nodes' report without the problems of earlier runs, because the user may have fixed the program and
+// restarted the nodes.
 func (p *page) nodes(r *http.Request) (*fleet.NodeReport, error) {
 	f, err := p.nodeFleet(r)
 	if err != nil {
@@ -59,7 +60,7 @@ func (p *page) stderr(r *http.Request) (*nodefleet.Stderr, error) {
 	return &stderr, nil
 }
 
-// stderrOf is that of a live node now, or that of a recorded one at the request's moment.
+// stderrOf returns a live node's current standard error, or a recorded node's standard error at the time in the request.
 func stderrOf(f reporter, number int, r *http.Request) (nodefleet.Stderr, error) {
 	run, recorded := f.(*replay.Run)
 	if !recorded {

@@ -8,7 +8,8 @@ import (
 	watched "hearsay/lab/internal/site"
 )
 
-// SiteRoutes adds the page of a real site to a mux, in place of Routes. It shares that page's styles and its picture of the links.
+// SiteRoutes registers the page that shows a real mesh. Use it instead of Routes. The page shares its styles and its link
+// diagram with the lab's page.
 //
 //	GET /api/site/mesh      the machines, their links, and what is wrong with them
 //	GET /api/site/readers   the readers, and what is wrong with them
