@@ -15,16 +15,16 @@ import (
 	"hearsay/lab/scenario"
 )
 
-// What differs in a comparison of a user's own nodes, whose commands and failures are long texts.
+// This file formats comparisons of runs of a user's own nodes, whose commands and failure texts are long.
 
-// Columns of the terminal, beyond which text is wrapped.
+// Text is wrapped at these widths, in terminal columns.
 const (
 	textWidth = 120
 	cellWidth = 34
 	saysWidth = 56
 )
 
-// rareFigures are shown only if a run has any.
+// rareFigures lists the figures that are shown only if they are nonzero in one of the runs.
 var rareFigures = []string{"refused", "invented", "pending", "never_read", "unanswered", "dropped", "unrecognized"}
 
 // implied are the expectations that a verdict lists only if they fail.
@@ -37,8 +37,8 @@ func (d *Data) endedEarly() bool {
 	return d.Verdict.Nodes != nil && slices.ContainsFunc(d.Verdict.Nodes.Problems, func(p fleet.NodeProblem) bool { return p.Fails })
 }
 
-// outcomesBeside are a run's expectations as cells of the table. Those of nodes lack their reasons, which nodeWarnings has, and
-// include the implied ones that only the other run has failed.
+// outcomesBeside returns a run's expectations as table cells. For nodes it omits the reasons, which nodeWarnings prints. It
+// also adds the implied expectations that only the other run failed.
 func (d *Data) outcomesBeside(other *Data) []scenario.Outcome {
 	list := slices.Clone(d.Verdict.Expectations)
 	if d.Verdict.Nodes == nil {
@@ -59,7 +59,7 @@ func (d *Data) outcomesBeside(other *Data) []scenario.Outcome {
 	return list
 }
 
-// nodeWarnings say whether the nodes had the same task, and why each run failed.
+// nodeWarnings returns a warning if the runs used different scenarios, and the reasons why each run failed.
 func (c Comparison) nodeWarnings() (list []string) {
 	if c.A.Source != c.B.Source {
 		list = append(list, "Warning: A and B ran different scenarios. To compare two nodes, run both with the same one.")
@@ -74,7 +74,7 @@ func (c Comparison) nodeWarnings() (list []string) {
 	return list
 }
 
-// nodeFigures leaves out the figures that say nothing, and rounds the others.
+// nodeFigures drops the figures that are empty in both runs, and rounds the others.
 func (c Comparison) nodeFigures(all []line) (list []line) {
 	for _, l := range all {
 		l.A = c.A.figureCell(l.A)
@@ -113,7 +113,7 @@ func (c Comparison) nodeText(w io.Writer) error {
 		for _, l := range g.Lines {
 			text.WriteString(l.wrapped())
 		}
-		text.WriteString("\n") // it ends the columns
+		text.WriteString("\n") // a blank line ends the table's alignment
 	}
 	for _, sentence := range append(c.warnings(), c.summary()) {
 		text.WriteString(ansi.Wrap(sentence, textWidth, "") + "\n")
@@ -125,7 +125,7 @@ func (c Comparison) nodeText(w io.Writer) error {
 	return t.Flush()
 }
 
-// wrapped is a line as rows of cells between tabs.
+// wrapped returns the line as one or more rows of tab-separated cells.
 func (l line) wrapped() string {
 	cells := []string{
 		ansi.Wrap(l.Name, cellWidth, ""), ansi.Wrap(l.A, cellWidth, "/"), ansi.Wrap(l.B, cellWidth, "/"), l.Change, ansi.Wrap(l.Says, saysWidth, ""),

@@ -11,15 +11,15 @@ import (
 	"hearsay/lab/sim"
 )
 
-// Cost is what the broadcast took over a whole run. The verdict's rmr and ldh cover only the time in which nothing was broken.
-// Negative is not measured.
+// Cost is the cost of the broadcast over a whole run. In contrast, the verdict's rmr and ldh cover only the time without
+// faults. A negative value means not measured.
 type Cost struct {
 	Copies   float64 `json:"copies" says:"received for each delivery, in the whole run"`
 	HopsMean float64 `json:"hops_mean" says:"links to the farthest peer, on average, in the whole run"`
 	HopsMax  int     `json:"hops_max" says:"links to the farthest peer, at most, in the whole run"`
 }
 
-// cost is made of what the folders of all releases have.
+// cost computes the Cost, using only data that the run folders of all releases contain.
 func (d *Data) cost() Cost {
 	c := Cost{Copies: -1, HopsMean: -1, HopsMax: -1}
 	if n := len(d.Samples); n > 0 && d.Samples[n-1].Delivered > 0 {
@@ -37,7 +37,7 @@ func (d *Data) cost() Cost {
 	return c
 }
 
-// hops are those to the farthest peer, of each message that a peer got. Peers of another system do not tell them.
+// hops returns the hop count to the farthest peer for each delivered message. Peers of another system do not report hops.
 func (d *Data) hops() (list []int) {
 	for _, m := range d.Messages {
 		if m.Hops > 0 {
@@ -47,7 +47,7 @@ func (d *Data) hops() (list []int) {
 	return list
 }
 
-// hopShares is which share of the messages took how many hops.
+// hopShares returns the distribution of hop counts over the messages.
 func (d *Data) hopShares() []plots.Line {
 	hops := d.hops()
 	if len(hops) == 0 {
@@ -64,8 +64,8 @@ func (d *Data) hopShares() []plots.Line {
 	return []plots.Line{l}
 }
 
-// common are the verdict's figures. Up to release 0.3, its latencies left out deliveries to peers that had started again. They
-// are then taken from the run's messages.
+// common returns the verdict's figures. Up to release 0.3, the verdict's latencies omitted deliveries to restarted peers. In
+// that case, common recomputes them from the run's messages.
 func (d *Data) common() sim.Common {
 	f := d.Verdict.Figures
 	var toAll []float64
@@ -89,7 +89,7 @@ func (d *Data) common() sim.Common {
 	return f
 }
 
-// figures are all of a run's: the verdict's, and its cost before those of the time without faults.
+// figures returns all figures of a run: the verdict's figures, with the Cost figures inserted before rmr.
 func (d *Data) figures() []quantity.Figure {
 	all := quantity.Figures(d.common())
 	rmr := slices.IndexFunc(all, func(f quantity.Figure) bool { return f.Name == "rmr" })
@@ -103,13 +103,14 @@ func (d *Data) figures() []quantity.Figure {
 	return slices.DeleteFunc(all, func(f quantity.Figure) bool { return d.foreign && slices.Contains(unknownOfForeign, f.Name) })
 }
 
-// saysOfRun are the words for figures that a live lab has of its newest fault, and a run of its worst step.
+// saysOfRun overrides the descriptions of some figures. A live lab measures them for its latest fault, but a run for its
+// worst step.
 var saysOfRun = map[string]string{
 	"healed_ms": "the longest from a step to a whole mesh, even if further steps came between",
 	"flowed_ms": "the longest from a step until a message sent after it was at all peers",
 }
 
-// decimals writes a number with at most so many.
+// decimals formats v with at most the given number of decimal places.
 func decimals(v float64, most int) string {
 	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'f', most, 64), 64) // it reads what it has written
 	return strconv.FormatFloat(rounded, 'f', -1, 64)

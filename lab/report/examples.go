@@ -11,7 +11,7 @@ import (
 	"hearsay/lab/scenario"
 )
 
-// example is a fleet.NodeExample in words.
+// example is a fleet.NodeExample formatted as text.
 type example struct {
 	Heading string
 	Text    string // It is empty if a line of the verdict already has it.
@@ -57,7 +57,7 @@ func describeExample(v *scenario.Verdict, e fleet.NodeExample) example {
 	return words
 }
 
-// lines is the example for a terminal. An arrow marks the culprit.
+// lines formats the example for a terminal. An arrow marks the operation at fault.
 func (e example) lines() []string {
 	const format = "%-1s %-6s %-4s %10s %10s  %-7s  %s"
 	lines := []string{

@@ -119,7 +119,7 @@ func (d *Data) recovery() headline {
 	return h
 }
 
-// leftOut names the step that makes healed_ms longer than the slowest recovery, or is empty.
+// leftOut returns a sentence about the step that makes healed_ms longer than the slowest recovery, or "" if there is none.
 func leftOut(steps []step, slowest time.Duration) (sentence string) {
 	for _, s := range steps {
 		if s.Kind != begin && !s.Harmless() && s.Meshed > slowest {
@@ -152,7 +152,7 @@ func (d *Data) distance() headline {
 	return headline{Name: name, Value: decimals(c.HopsMean, 1), Text: fmt.Sprintf("Links from the publisher to the farthest peer, on average; at most\u00a0%d.", c.HopsMax)}
 }
 
-// summary says in a sentence what B gains or loses against A, and what it pays.
+// summary returns one sentence on how run B compares with run A, and at what cost.
 func (c Comparison) summary() string {
 	if c.A.endedEarly() || c.B.endedEarly() {
 		return "The figures are not comparable, as " + c.fewer() + "."

@@ -79,7 +79,8 @@ func (l legacyLife) current(began time.Time) watch.Life {
 	return life
 }
 
-// readLegacyFile passes a file to read. One that is missing is missing from the page, as in today's folders.
+// readLegacyFile opens a file and passes it to read. A missing file is not an error: the page omits its data, as it does for
+// current run folders.
 func readLegacyFile(dir, name string, read func(io.Reader) error) error {
 	f, err := os.Open(filepath.Join(dir, name))
 	if errors.Is(err, fs.ErrNotExist) {

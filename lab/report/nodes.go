@@ -16,9 +16,10 @@ import (
 	"hearsay/lab/scenario"
 )
 
-// What a report has of a user's own nodes, which speak Maelstrom's protocol.
+// This file has the parts of a report for a user's own nodes, which speak Maelstrom's protocol.
 
-// nodeWords names nodes and values as their run did. Release 0.5.0 wrote no names, counted from n1, and had no value 0.
+// nodeWords names nodes and values in the same way as their run did. Release 0.5.0 stored no names, numbered nodes from n1,
+// and had no value 0.
 type nodeWords struct{ report *fleet.NodeReport }
 
 func (w nodeWords) Name(number int) string {
@@ -43,7 +44,7 @@ func (f *Folder) nodeName(number int) string {
 	return maelstrom.Name(number)
 }
 
-// writePeerTable is writeTable for a table with a column peer. For nodes, a last column has the name of each.
+// writePeerTable is like writeTable, for a table with a "peer" column. For nodes, it appends a column with each node's name.
 func (d *Data) writePeerTable(file, head string, rows func(emit func(...any))) error {
 	if d.Verdict.Nodes == nil {
 		return writeTable(d.Dir, file, head, rows)
@@ -112,7 +113,7 @@ func (d *Data) nodeHeadlines() []headline {
 	}
 }
 
-// outcomes says how the operations of clients came out.
+// outcomes summarizes the results of the clients' operations.
 func outcomes(nodes *fleet.NodeReport) string {
 	text := quantity.Number(nodes.Succeeded) + " answered"
 	if nodes.Unanswered > 0 {
@@ -181,7 +182,7 @@ func stallWarning(v *scenario.Verdict) string {
 	return text + "Close other programs, and run it again. If this warning stays, the nodes' own messages may be the load."
 }
 
-// nodeSummary has the figures that each verdict on nodes tells, whatever its file expects, and its notes.
+// nodeSummary returns the figures that every verdict on nodes prints regardless of its expectations, followed by the notes.
 func nodeSummary(v *scenario.Verdict) []string {
 	nodes := v.Nodes
 	switch {
@@ -215,7 +216,7 @@ func clientSummary(nodes *fleet.NodeReport) []string {
 	return list
 }
 
-// nodeNotes are the problems that no line of the verdict has.
+// nodeNotes returns the problems that no line of the verdict mentions.
 func nodeNotes(v *scenario.Verdict) (list []string) {
 	if v.Nodes == nil {
 		return nil
@@ -239,7 +240,7 @@ func nodeNotes(v *scenario.Verdict) (list []string) {
 	return list
 }
 
-// nodeLines say which nodes two runs had.
+// nodeLines returns the comparison lines that describe the nodes of two runs.
 func nodeLines(a, b *fleet.NodeReport) []line {
 	if a == nil && b == nil {
 		return nil
@@ -253,7 +254,7 @@ func nodeLines(a, b *fleet.NodeReport) []line {
 	}
 }
 
-// tracebacks are the standard error of the nodes whose end the verdict quotes.
+// tracebacks returns the standard error of the nodes whose exit the verdict mentions.
 func tracebacks(v *scenario.Verdict) (lines []string) {
 	if v.Nodes == nil {
 		return nil

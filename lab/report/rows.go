@@ -19,7 +19,7 @@ type row struct {
 	err     error // about the first cell that could not be read
 }
 
-// readRows calls each for every line after the heading, and stops at the first cell that each could not read.
+// readRows calls the function each for every row after the header. It stops at the first cell that cannot be parsed.
 func readRows(from io.Reader, each func(*row)) error {
 	table := csv.NewReader(from)
 	columns, err := table.Read()

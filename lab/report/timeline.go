@@ -19,11 +19,11 @@ const begin = "begin"
 // step is a row of the timeline.
 type step struct {
 	scenario.Mark
-	until     time.Duration // when the fault was over
-	whole     string        // what can be whole after it: the mesh, or each side of a cut
-	harmless  bool          // the mesh was whole right after it
-	frayed    bool          // it was, and links broke before the next step, as under heavy loss
-	recovered bool          // it was not, and that was mended before the next step
+	until     time.Duration // when the fault ended
+	whole     string        // what can be fully connected after the step: the mesh, or each side of a partition
+	harmless  bool          // the mesh was fully connected right after the step
+	frayed    bool          // the step was harmless at first, but links broke before the next step, as under heavy loss
+	recovered bool          // the step broke the mesh, and the mesh recovered before the next step
 
 	Label   string
 	Bars    []bar
@@ -41,10 +41,10 @@ func (d *Data) bar(class string, from, to time.Duration) bar {
 	return bar{class, decimals(percent(from), 2), decimals(percent(to)-percent(from), 2)}
 }
 
-// steps are the marks, each with how the mesh took it.
+// steps returns a timeline row for each mark, with the mesh's reaction to it.
 func (d *Data) steps() (list []step) {
 	var cut bool
-	var parted bool // the links across the cut were given up
+	var parted bool // the links across the partition were closed
 	links := d.knowsLinks()
 	for i, m := range d.Marks {
 		switch fleet.FaultKind(m.Kind) {
@@ -93,7 +93,8 @@ func (d *Data) steps() (list []step) {
 	return list
 }
 
-// after says when the mesh was whole. Zero is no measurement: the peers were quicker than the lab.
+// after describes when the mesh was fully connected again. Zero is not a measurement: it means that the peers were faster
+// than the lab.
 func after(d time.Duration) string {
 	if d == 0 {
 		return "as soon as the step was done"
@@ -101,7 +102,7 @@ func after(d time.Duration) string {
 	return "after " + took(d)
 }
 
-// frayed reports whether the mesh was seen not to be whole between a mark and the next.
+// frayed reports whether any sample between a mark and the next shows the mesh as not fully connected.
 func (d *Data) frayed(mark int) bool {
 	until := d.Lasted + 1
 	if mark+1 < len(d.Marks) {
@@ -110,7 +111,7 @@ func (d *Data) frayed(mark int) bool {
 	return slices.ContainsFunc(d.Samples, func(s scenario.Sample) bool { return s.At > d.Marks[mark].End && s.At < until && !s.Meshed })
 }
 
-// label is a step in few words. The lists of a large mesh are counted or cut.
+// label returns a short description of a step. Long lists of peers are replaced by counts or truncated.
 func label(m scenario.Mark) string {
 	const most = 40
 	if len(m.Text) > most && m.Kind == string(fleet.Partition) {
@@ -120,7 +121,8 @@ func label(m scenario.Mark) string {
 	return quantity.Cut(m.Text, most)
 }
 
-// downUntil is when the peers that a kill or a stop ended all ran again, or the end of the run. Of other steps it is zero.
+// downUntil returns when all peers that a kill or stop step ended were running again, or else the end of the run. It returns
+// zero for other steps.
 func (d *Data) downUntil(m scenario.Mark) (until time.Duration) {
 	if m.Kind != string(fleet.Kill) && m.Kind != string(fleet.Stop) {
 		return 0
@@ -138,10 +140,10 @@ func (d *Data) downUntil(m scenario.Mark) (until time.Duration) {
 	return until
 }
 
-// undoes says which step ends what others began.
+// undoes maps a kind of fault step to the kind of step that ends the fault.
 var undoes = map[string]string{"partition": "heal", "isolate": "heal", "delay": "heal", "loss": "heal", "pause": "resume"}
 
-// until is when the fault of a mark was over: at its own end, or at that of the step which undid it.
+// until returns when a mark's fault ended: at the end of its own step, or of the step that undid it.
 func (d *Data) until(mark int) time.Duration {
 	m := d.Marks[mark]
 	end := undoes[m.Kind]
@@ -156,7 +158,7 @@ func (d *Data) until(mark int) time.Duration {
 	return d.Lasted
 }
 
-// traffic is the timeline's row of messages, by when they were sent. A piece has the colour of its worst message.
+// traffic returns the timeline's row of messages, bucketed by send time. Each bucket has the colour of its worst message.
 func (d *Data) traffic() (bars []bar) {
 	const pieces = 120
 	classes := []string{"", "prompt", "late", "missed"}

@@ -10,7 +10,7 @@ import (
 
 const fileStatuses = "statuses.json"
 
-// lostByPeers sums up the peers' own counters of lost messages. A file that is missing or damaged tells of none.
+// lostByPeers returns the sum of the peers' own counters of lost messages. It returns 0 if the file is missing or damaged.
 func lostByPeers(statuses []byte) (lost int) {
 	var list []node.Status
 	if json.Unmarshal(statuses, &list) != nil {
@@ -22,7 +22,8 @@ func lostByPeers(statuses []byte) (lost int) {
 	return lost
 }
 
-// deliveries are those of the run. Where its verdict does not count what expired, the peers' own counters stand in.
+// deliveries returns the run's delivery counts. If the verdict does not count expired deliveries, it uses the peers' own
+// counters.
 func (d *Data) deliveries() quantity.Deliveries {
 	all := d.Verdict.Figures.Deliveries()
 	all.Pending = max(0, all.Pending)
@@ -32,7 +33,7 @@ func (d *Data) deliveries() quantity.Deliveries {
 	return all
 }
 
-// uncounted warns of a verdict that leaves out deliveries which the peers missed, or is empty.
+// uncounted returns a warning if the verdict omits deliveries that the peers missed, and otherwise "".
 func (d *Data) uncounted() string {
 	all := d.deliveries()
 	if d.Verdict.Figures.Expired >= 0 || all.Expired == 0 {
@@ -42,7 +43,7 @@ func (d *Data) uncounted() string {
 		quantity.Count(all.Expired, "delivery"), quantity.Percent(all.Reliability()))
 }
 
-// Warnings are the sentences that stand beneath the verdict if not every delivery was made.
+// Warnings returns the sentences that are shown below the verdict if some deliveries were not made.
 func (d *Data) Warnings() (list []string) {
 	if warning := stallWarning(&d.Verdict); warning != "" {
 		list = append(list, warning)
