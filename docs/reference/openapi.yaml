@@ -234,6 +234,8 @@ paths:
                         group: {type: boolean, description: "It is a consumer group"}
                         bridge: {type: boolean, description: "That of a bridge"}
                         shards: {type: integer, description: "Into how many parts the group's work is divided"}
+                        unread_filters: {type: array, items: {type: string}, description: "Former filters of the group that no member has now"}
+                        unread_waiting: {type: integer, description: "How many messages wait for a member with those filters"}
                         members:
                           type: array
                           items:
@@ -244,6 +246,8 @@ paths:
                               label: {type: string}
                               shards: {type: array, items: {type: integer}, description: "Those in which it works. Without any it stands by"}
                               job: {type: string, description: "The ID of the message that it has worked on for a second or longer"}
+                              last_error: {type: string, description: "Of a member that stands by: why a member at its peer has left its work to others"}
+                              last_error_ms: {type: integer, description: "Its age"}
         "400": {$ref: "#/components/responses/badRequest"}
         "403": {$ref: "#/components/responses/forbidden"}
         "503": {$ref: "#/components/responses/unavailable"}

@@ -333,7 +333,7 @@ func answer(w http.ResponseWriter, code int, v any) {
 }
 
 // neverHidden are the causes that health names also if they are not the first warning.
-var neverHidden = []string{"disk-failing", "disk-damaged", "retention-short", string(doctor.LockedOut), string(doctor.Overruled)}
+var neverHidden = []string{"disk-failing", "disk-damaged", "retention-short", "filter-unread", string(doctor.LockedOut), string(doctor.Overruled)}
 
 func (s *Server) health(w http.ResponseWriter, r *http.Request) {
 	// Asking the loop is what makes this a health check: a stuck loop does not answer.

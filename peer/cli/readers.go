@@ -60,48 +60,46 @@ func sharedNames(list []node.Reader) (names []string) {
 	return slices.Compact(names)
 }
 
-// readersTable formats the readers as a table. It omits the JOB and LAST ERROR columns if they are empty.
+// readersTable formats the readers as a table. It omits the columns after FILTERS if they are empty.
 func readersTable(list []node.Reader) []byte {
-	head := []string{"NAME", "KIND", "PEER", "STATE", "WAITING", "LAG", "FILTERS", "JOB", "LAST ERROR"}
+	head := []string{"NAME", "KIND", "PEER", "STATE", "WAITING", "LAG", "FILTERS", "SHARDS", "JOB", "LAST ERROR"}
 	rows := [][]string{head}
-	var anyJob, anyError bool
 	for _, r := range list {
 		waiting := strconv.FormatUint(r.Waiting, 10)
 		if r.More {
 			waiting += "+"
 		}
-		row := []string{r.Name, r.Kind(), cmp.Or(r.Peer, "-"), readerState(&r), waiting, readerLag(&r), readerFilters(&r), "-", readerError(&r)}
+		filters := readerFilters(&r) + unreadFilters(&r)
+		row := []string{r.Name, r.Kind(), cmp.Or(r.Peer, "-"), readerState(&r), waiting, readerLag(&r), filters, "-", "-", errorText(r.LastError, r.LastErrorMS)}
 		rows = append(rows, row)
-		anyError = anyError || r.LastError != ""
 		for _, m := range r.Members {
 			rows = append(rows, memberRow(&m, &r))
-			anyJob = anyJob || m.Job != ""
 		}
 	}
-	job := slices.Index(head, "JOB")
-	for i := range rows {
-		if !anyError {
-			rows[i] = rows[i][:job+1]
+	lastFixed := slices.Index(head, "FILTERS")
+	for column := len(head) - 1; column > lastFixed; column-- {
+		if slices.ContainsFunc(rows[1:], func(row []string) bool { return row[column] != "-" }) {
+			continue
 		}
-		if !anyJob {
-			rows[i] = slices.Delete(rows[i], job, job+1)
+		for i := range rows {
+			rows[i] = slices.Delete(rows[i], column, column+1)
 		}
 	}
 	return alignColumns(rows)
 }
 
-// memberRow returns a group member's table row, which shows its shards in the FILTERS column.
+// memberRow returns a group member's table row.
 func memberRow(m *node.GroupMember, group *node.Reader) []string {
-	state, share := "working", "-"
+	state, shards := "working", "-"
 	switch {
 	case len(m.Shards) == 0:
 		state = "standby"
 	case group.Bridge && group.Failing:
 		state = "down"
 	case group.Shards > 1:
-		share = "shards " + strings.Trim(fmt.Sprint(m.Shards), "[]")
+		shards = strings.Trim(fmt.Sprint(m.Shards), "[]")
 	}
-	return []string{"  " + cmp.Or(m.Label, m.Peer), "member", m.Peer, state, "-", "-", share, cmp.Or(m.Job, "-"), "-"}
+	return []string{"  " + cmp.Or(m.Label, m.Peer), "member", m.Peer, state, "-", "-", "-", shards, cmp.Or(m.Job, "-"), errorText(m.LastError, m.LastErrorMS)}
 }
 
 func readerState(r *node.Reader) string {
@@ -142,11 +140,19 @@ func readerFilters(r *node.Reader) string {
 	return "(all)"
 }
 
-func readerError(r *node.Reader) string {
-	if r.LastError == "" {
+// unreadFilters is empty unless a group has filters without a member.
+func unreadFilters(r *node.Reader) string {
+	if len(r.UnreadFilters) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; no member reads %s (%d waiting)", readerFilters(&node.Reader{Filters: r.UnreadFilters}), r.UnreadWaiting)
+}
+
+func errorText(text string, ageMS int64) string {
+	if text == "" {
 		return "-"
 	}
-	return uptimeText(time.Duration(r.LastErrorMS)*time.Millisecond) + " ago: " + r.LastError
+	return uptimeText(time.Duration(ageMS)*time.Millisecond) + " ago: " + text
 }
 
 // remove removes a reader, and reports any messages that are lost as a result.

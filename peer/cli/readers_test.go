@@ -17,13 +17,13 @@ func TestTheMembersOfAGroupFollowItsRow(t *testing.T) {
 		{Name: "print", Group: true, Shards: 12, Peer: "till", Connected: true, Members: []node.GroupMember{{Peer: "till", Label: "laser", Shards: []int{0, 6}}}},
 		{Name: "siren", Peer: "gate", OutOfReach: true},
 	}))
-	const want = `NAME                    KIND    PEER  STATE         WAITING  LAG  FILTERS     LAST ERROR
-bridge/site@cloud:1883  bridge  hall  failing       7        9s   up/#        2s ago: refused\n\x1b[2J
-  hall                  member  hall  down          -        -    -           -
-  till                  member  till  standby       -        -    -           -
-print                   group   till  connected     0        0s   (all)       -
-  laser                 member  till  working       -        -    shards 0 6  -
-siren                   reader  gate  out of reach  0        0s   (all)       -
+	const want = `NAME                    KIND    PEER  STATE         WAITING  LAG  FILTERS  SHARDS  LAST ERROR
+bridge/site@cloud:1883  bridge  hall  failing       7        9s   up/#     -       2s ago: refused\n\x1b[2J
+  hall                  member  hall  down          -        -    -        -       -
+  till                  member  till  standby       -        -    -        -       -
+print                   group   till  connected     0        0s   (all)    -       -
+  laser                 member  till  working       -        -    -        0 6     -
+siren                   reader  gate  out of reach  0        0s   (all)    -       -
 `
 	if got != want {
 		t.Errorf("got\n%s", got)
@@ -51,5 +51,19 @@ func TestAForgottenMachineLeavesItsReaders(t *testing.T) {
 	}
 	if got := leftBehind(list, "hall"); got != "" {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestTheTableShowsAFilterWithoutAMemberAndTheErrorOfAStandby(t *testing.T) {
+	got := string(readersTable([]node.Reader{{
+		Name: "g", Group: true, Shards: 1, Peer: "a", Connected: true, Filters: []string{"o/#"}, UnreadFilters: []string{"r/#"}, UnreadWaiting: 2,
+		Members: []node.GroupMember{{Peer: "b", LastError: "no database", LastErrorMS: 3000}},
+	}}))
+	const want = `NAME  KIND    PEER  STATE      WAITING  LAG  FILTERS                               LAST ERROR
+g     group   a     connected  0        0s   o/#; no member reads r/# (2 waiting)  -
+  b   member  b     standby    -        -    -                                     3s ago: no database
+`
+	if got != want {
+		t.Errorf("got\n%s", got)
 	}
 }

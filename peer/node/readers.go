@@ -54,6 +54,10 @@ type Reader struct {
 	// Shards is the number of shards in a group: 1, or more with GroupOptions.Share.
 	Shards  int           `json:"shards,omitempty"`
 	Members []GroupMember `json:"members,omitempty"`
+	// UnreadFilters are those that the group has had within the retention time, and that no member has now. UnreadWaiting is how
+	// many messages wait for a member with them. Waiting and LagMS leave those out. More also applies to this count.
+	UnreadFilters []string `json:"unread_filters,omitempty"`
+	UnreadWaiting uint64   `json:"unread_waiting,omitempty"`
 }
 
 // GroupMember is a reachable member of a consumer group.
@@ -64,6 +68,9 @@ type GroupMember struct {
 	Shards []int `json:"shards,omitempty"`
 	// Job is the ID of the member's oldest unacknowledged message, once the member has worked on that message for a second.
 	Job string `json:"job,omitempty"`
+	// LastError is why a member at its peer has left its work to others, LastErrorMS ago. Only a member that stands by has it.
+	LastError   string `json:"last_error,omitempty"`
+	LastErrorMS int64  `json:"last_error_ms,omitempty"`
 }
 
 // Kind returns "reader", "mqtt", "group" or "bridge".
@@ -197,6 +204,10 @@ func (l *lags) list(now time.Time) []Reader {
 	reach := l.shell.Mesh.Log().Reach(now).Expected
 	list := make([]Reader, 0, len(l.gauges))
 	for _, g := range l.gauges {
+		if g.Unread {
+			list[len(list)-1].addUnread(g)
+			continue
+		}
 		if g.Shard == 0 {
 			list = append(list, readerOf(&g.Record))
 		}
@@ -216,7 +227,11 @@ func readerOf(record *lag.Record) Reader {
 	r.Filters = slices.DeleteFunc(slices.Clone(r.Filters), func(filter string) bool { return filter == lag.NoTopic })
 	r.Shards = len(record.Group.Shards)
 	for _, m := range record.Group.Members {
-		r.Members = append(r.Members, GroupMember{Peer: m.Peer, Label: m.Label, Shards: m.Shards, Job: m.Job})
+		member := GroupMember{Peer: m.Peer, Label: m.Label, Shards: m.Shards, Job: m.Job, LastError: m.Error}
+		if m.Error != "" {
+			member.LastErrorMS = max(time.Since(m.FailedAt).Milliseconds(), 0)
+		}
+		r.Members = append(r.Members, member)
 	}
 	slices.SortStableFunc(r.Members, func(a, b GroupMember) int { return strings.Compare(a.Peer, b.Peer) })
 	if i := slices.IndexFunc(r.Members, func(m GroupMember) bool { return slices.Contains(m.Shards, 0) }); i >= 0 {
@@ -249,4 +264,11 @@ func (r *Reader) add(g *lag.Gauge, reach time.Duration) {
 		r.Failing = g.Failure.Lasts
 		r.GaveUp = strings.HasPrefix(g.Failure.Text, lag.GivenUp)
 	}
+}
+
+// addUnread adds the gauge of one shard for the filters that no member has.
+func (r *Reader) addUnread(g *lag.Gauge) {
+	r.UnreadFilters = g.Filters
+	r.UnreadWaiting += g.Count
+	r.More = r.More || !g.Exact
 }

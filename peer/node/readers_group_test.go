@@ -2,6 +2,7 @@ package node
 
 import (
 	"errors"
+	"slices"
 	"testing"
 	"time"
 )
@@ -150,4 +151,60 @@ func TestAGroupKeepsThatItGaveAMessageUp(t *testing.T) {
 			want("given up: no", false, 10*time.Minute)
 		})
 	}
+}
+
+func TestAFilterWithoutAMemberIsListedAndWarnedOf(t *testing.T) {
+	for _, share := range []bool{false, true} {
+		withReaderLAN(t, 3, time.Hour, func(l *readerLAN) {
+			there := l.nodes[2]
+			want := func(unread []string, waiting uint64) {
+				l.t.Helper()
+				time.Sleep(3 * time.Second)
+				list, err := there.Readers(l.t.Context())
+				must(l.t, err)
+				if r := list[0]; len(list) != 1 || r.Waiting != 0 || !slices.Equal(r.UnreadFilters, unread) || r.UnreadWaiting != waiting {
+					l.t.Errorf("the list is %+v, want %d messages on %q", list, waiting, unread)
+				}
+				warnings := freshStatus(there).Warnings
+				if slices.ContainsFunc(warnings, func(w Warning) bool { return w.Cause == "filter-unread" }) != (unread != nil) {
+					l.t.Errorf("with %q unread the warnings are %+v", unread, warnings)
+				}
+			}
+			narrow := GroupOptions{Name: "g", Topics: []string{"o/#", "r/both"}, Share: share}
+			wide := GroupOptions{Name: "g", Topics: []string{"o/#", "r/both", "r/#"}, Share: share}
+			old := l.enter(l.nodes[0], narrow)
+			rolledBack := l.enter(l.nodes[1], wide)
+			want(nil, 0)
+			rolledBack.Close()
+			for _, topic := range []string{"r/x", "o/x", "r/both", "r/x"} {
+				l.post(there, Post{Topic: topic, Text: []byte("x")})
+			}
+			l.take(old, 2)
+			must(l.t, old.Confirm(2))
+			time.Sleep(5 * time.Minute)
+			want([]string{"r/#"}, 2)
+			fixed := l.enter(l.nodes[1], wide)
+			l.take(fixed, 2)
+			must(l.t, fixed.Confirm(2))
+			want(nil, 0)
+		})
+	}
+}
+
+func TestAMemberThatStandsByAfterAFailureIsListedWithIt(t *testing.T) {
+	withReaderLAN(t, 3, time.Hour, func(l *readerLAN) {
+		options := GroupOptions{Name: "g", Topics: []string{"orders"}}
+		broken := l.enter(l.nodes[0], options)
+		l.enter(l.nodes[1], options)
+		broken.NoteError("no database")
+		broken.Close()
+		options.StandBy = time.Minute
+		l.enter(l.nodes[0], options)
+		time.Sleep(3 * time.Second)
+		list, err := l.nodes[2].Readers(l.t.Context())
+		must(l.t, err)
+		if m := list[0].Members; len(m) != 2 || m[0].LastError != "no database" || m[0].LastErrorMS < 3000 || m[1].LastError != "" {
+			l.t.Errorf("the members are %+v", m)
+		}
+	})
 }

@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -85,8 +86,27 @@ func (l *lags) measureIfDue(now time.Time) <-chan struct{} {
 // addReaders adds the last measurement to a status.
 func (l *lags) addReaders(status *Status, now time.Time) {
 	if len(l.gauges) > 0 {
-		status.Readers, status.ReaderLags = sumUpReaders(l.list(now))
+		list := l.list(now)
+		status.Warnings = append(status.Warnings, unreadWarnings(list)...)
+		status.Readers, status.ReaderLags = sumUpReaders(list)
 	}
+}
+
+// unreadWarnings names the first group with a filter that no member has, and counts the others.
+func unreadWarnings(list []Reader) []Warning {
+	groups := slices.DeleteFunc(slices.Clone(list), func(r Reader) bool { return len(r.UnreadFilters) == 0 })
+	if len(groups) == 0 {
+		return nil
+	}
+	first := &groups[0]
+	text := fmt.Sprintf("no member of the consumer group %q reads %.80q any more (waiting messages: %d)", first.Name, first.UnreadFilters, first.UnreadWaiting)
+	if len(groups) > 1 {
+		text += fmt.Sprintf(", and it is the first of %d such groups", len(groups))
+	}
+	return []Warning{{
+		Cause: "filter-unread", Text: text,
+		Remedy: "start a member with all the filters; if they were removed on purpose, this warning ends after the retention time",
+	}}
 }
 
 // sumUpReaders returns the summary and the lag of each reader. It reorders list. If readers share a name, only the slowest

@@ -118,6 +118,27 @@ func (m *Member) reportDroppedFilters() {
 	}
 }
 
+// presentFilters returns those of the active members. If no record tells them, it returns those of the last record.
+func (b board) presentFilters(members roster) []string {
+	for _, t := range members.active() {
+		if i := slices.IndexFunc(b, func(e *entry) bool { return digest(e.Filters) == t.Filters }); i >= 0 {
+			return b[i].Filters
+		}
+	}
+	return b.newest().Filters
+}
+
+// unread returns the filters that have a record of progress and are not among the present ones, sorted.
+func (b board) unread(start *record, present []string) (filters []string) {
+	for _, e := range b {
+		if e.Shard != startShard && e.follows(start.Start) {
+			filters = append(filters, without(e.Filters, present)...)
+		}
+	}
+	slices.Sort(filters)
+	return slices.Compact(filters)
+}
+
 // partial is the progress of a member that lacked some of a holder's filters.
 type partial struct {
 	filters  []wire.Filter

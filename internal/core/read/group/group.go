@@ -81,11 +81,11 @@ func mismatch(m *Member, other *token) error {
 }
 
 func sharingDiffers(m *Member) error {
-	how := "shares its work among its members"
+	how := "shares its work among its members: join it with --share (Share in Go, share in HTTP)"
 	if m.options.Share {
-		how = "has one member work at a time"
+		how = "has one member work at a time: join it without --share (Share in Go, share in HTTP)"
 	}
-	return fmt.Errorf("%w: %q %s: join it that way, choose another name, or stop its members and remove it", ErrMismatch, m.options.Name, how)
+	return fmt.Errorf("%w: %q %s, choose another name, or stop its members and remove it", ErrMismatch, m.options.Name, how)
 }
 
 // member returns the member with the given ID, or nil if that member is not at this peer.

@@ -215,8 +215,11 @@ func (s *shard) ready(now time.Time) bool {
 		}
 		m := &s.cursor.Rest()[0]
 		expired := m.TTL > 0 && m.TimeLeft(now) <= 0
-		if ShardOf(m, s.holder.token.Shards) == s.index && !s.position.Covers(m) && !expired && !s.partials.covers(m) && !s.transients.covers(m) {
-			return true
+		if ShardOf(m, s.holder.token.Shards) == s.index && !s.position.Covers(m) && !expired && !s.transients.covers(m) {
+			if !s.partials.covers(m) {
+				return true
+			}
+			s.saving.progressed = true // It counts as waiting until the record has passed it.
 		}
 		s.cursor.Give(1)
 		s.untold.add(s.lossOf(m))

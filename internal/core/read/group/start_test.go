@@ -54,7 +54,7 @@ func TestMembersThatJoinTogetherWriteOneStart(t *testing.T) {
 }
 
 func TestOfMembersThatDisagreeAfterAPartitionOneIsTold(t *testing.T) {
-	for because, other := range map[string]Options{"reads other topics": {Topics: []string{"jobs"}}, "one member work at a time": {Share: true}} {
+	for because, other := range map[string]Options{"reads other topics": {Topics: []string{"jobs"}}, "one member work at a time: join it without --share": {Share: true}} {
 		s, a, _ := newSite(t)
 		first, second := s.apart(Options{}, other)
 		a.send("1")

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"hearsay/internal/core/member/presence"
+	"hearsay/internal/core/wire"
 )
 
 // token is the state that a member announces through presence. Other releases read its JSON, so fields may only be added.
@@ -25,7 +26,8 @@ type token struct {
 	Busy   bool   `json:"busy,omitempty"`   // the member uses Share and has had work continuously for slowAfter
 	Job    string `json:"job,omitempty"`    // the ID of the oldest unacknowledged message, once it has taken slowAfter
 
-	peer string // the name of its peer
+	peer string      // the name of its peer
+	run  wire.Origin // the run of that peer
 }
 
 func (t *token) data() []byte {
@@ -64,7 +66,7 @@ type roster []token
 func rosters(tokens []presence.Token) map[string]roster {
 	byKey := map[string]roster{}
 	for _, held := range tokens {
-		t := token{peer: held.PeerName}
+		t := token{peer: held.PeerName, run: held.Origin}
 		if strings.HasPrefix(held.Name, Prefix) && json.Unmarshal(held.Data, &t) == nil {
 			byKey[held.Name] = append(byKey[held.Name], t)
 		}

@@ -60,11 +60,13 @@ func Renew(gauges []*Gauge, records []Record, reach, now time.Time) []*Gauge {
 // gaugeKey holds the fields that a count depends on, apart from the filters.
 type gaugeKey struct {
 	name, position string
-	mqtt           bool
+	mqtt, unread   bool
 	shard, shards  int
 }
 
-func (r *Record) key() gaugeKey { return gaugeKey{r.Name, r.Position, r.MQTT, r.Shard, r.shards()} }
+func (r *Record) key() gaugeKey {
+	return gaugeKey{r.Name, r.Position, r.MQTT, r.Unread, r.Shard, r.shards()}
+}
 
 // holds reports whether all messages that the gauge has counted are still available.
 func (g *Gauge) holds(reach, now time.Time) bool {
@@ -91,7 +93,7 @@ func (g *Gauge) Step(log *journal.Log) (done bool) {
 			continue
 		}
 		g.seen++
-		if group.ShardOf(&m, g.shards()) != g.Shard {
+		if group.ShardOf(&m, g.shards()) != g.Shard || g.isReadByMembers(m.Topic) {
 			continue
 		}
 		g.Count++

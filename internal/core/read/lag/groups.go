@@ -1,9 +1,13 @@
 package lag
 
 import (
+	"slices"
+	"strings"
+
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/member/presence"
 	"hearsay/internal/core/read/group"
+	"hearsay/internal/core/wire"
 )
 
 // BridgePrefix is the name prefix of a bridge's consumer group.
@@ -13,7 +17,8 @@ const BridgePrefix = "bridge/"
 // gives a receive-only bridge a group, which decides which member dials.
 const NoTopic = "$hearsay/none"
 
-// Groups returns a record for each shard of each consumer group, in the order of the shards.
+// Groups returns a record for each shard of each consumer group, in the order of the shards. A group's Unread records
+// follow its others.
 func Groups(values []journal.Message, tokens []presence.Token) (list []Record) {
 	for _, g := range group.List(values, tokens) {
 		for i, shard := range g.Shards {
@@ -23,8 +28,29 @@ func Groups(values []journal.Message, tokens []presence.Token) (list []Record) {
 			}
 			list = append(list, r)
 		}
+		list = append(list, unreadRecords(&g)...)
 	}
 	return list
+}
+
+// unreadRecords returns a record for each shard if the group has filters that no member reads. A bridge gets none, because its
+// filters change only with its settings.
+func unreadRecords(g *group.Summary) (list []Record) {
+	if len(g.Unread) == 0 || strings.HasPrefix(g.Name, BridgePrefix) {
+		return nil
+	}
+	for i, shard := range g.Shards {
+		list = append(list, Record{Name: g.Name, Group: g, Shard: i, Unread: true, Filters: g.Unread, Position: shard.UnreadAt})
+	}
+	return list
+}
+
+// isReadByMembers reports whether r is an Unread record, and the group's present filters match topic as well.
+func (r *Record) isReadByMembers(topic string) bool {
+	return r.Unread && slices.ContainsFunc(r.Group.Filters, func(text string) bool {
+		filter, err := wire.ParseFilter(text)
+		return err == nil && filter.Match(topic)
+	})
 }
 
 // failureOf returns the error of the member that holds the shard. That error ends when the member makes progress. If there is

@@ -39,6 +39,8 @@ type Record struct {
 
 	Group *group.Summary `json:"-"` // nil unless the record describes one shard of a consumer group
 	Shard int            `json:"-"`
+	// Unread is true if the record describes the shard's backlog on the filters that no member has. It follows the group's other records.
+	Unread bool `json:"-"`
 
 	Filters  []string `json:"filters,omitempty"`
 	Peer     string   `json:"peer"` // the peer at which the reader last read
