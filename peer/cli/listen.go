@@ -69,6 +69,9 @@ const drainBeginsAfter = 200 * time.Millisecond
 // errTimedOut ends a reader at its --timeout.
 var errTimedOut = errors.New("--timeout has passed")
 
+// errOutputClosed ends a reader whose standard output has no reader.
+var errOutputClosed = errors.New("standard output is closed")
+
 // A tooFewError means that the peer responded, but --count was not reached before the timeout.
 type tooFewError struct{ error }
 
@@ -91,9 +94,9 @@ func (c *listenCmd) Run(k *kong.Context, s *streams) error {
 	// ignored signal.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	// When the output is closed, a command that is running may finish.
-	ctx, end := context.WithCancel(interrupted)
-	defer end()
-	go whenClosed(ctx, s.out, end)
+	ctx, end := context.WithCancelCause(interrupted)
+	defer end(nil)
+	go whenClosed(ctx, s.out, func() { end(errOutputClosed) })
 	reaping, endReaping := context.WithCancel(context.Background())
 	defer endReaping()
 	go consumer.ReapOrphans(reaping)
@@ -127,7 +130,13 @@ func (c *listenCmd) Run(k *kong.Context, s *streams) error {
 		return withoutResumeVariable(err)
 	}
 	done := make(chan error, 1)
-	go func() { done <- c.outcome(ctx, r, r.Run(ctx)) }()
+	go func() {
+		err := r.Run(ctx)
+		if err != nil && (isBrokenPipe(err) || errors.Is(context.Cause(ctx), errOutputClosed)) {
+			c.warnOfClosedPipe(log)
+		}
+		done <- c.outcome(ctx, r, err)
+	}()
 	select {
 	case err = <-done:
 	case <-interrupted.Done():
@@ -240,6 +249,7 @@ func (c *listenCmd) newConsumer(drained context.Context, s *streams, log *slog.L
 	if c.Exec != nil {
 		cfg.Command = &consumer.Command{Line: *c.Exec, Stdout: s.out, Stderr: s.err, Interrupted: drained, Tracer: tracer}
 		cfg.Command.Reply = c.Reply
+		cfg.Command.Drains = c.Drain != nil
 		cfg.Command.Timeout = orZero(c.ExecTimeout)
 		cfg.Command.MaxAttempts = orZero(c.MaxAttempts)
 		if len(c.DeadLetter) > 0 {

@@ -48,6 +48,14 @@ func (c *listenCmd) warnOfPipe(out io.Writer, log *slog.Logger) {
 	}
 }
 
+// warnOfClosedPipe says why a member that prints has ended, and what that may have lost.
+func (c *listenCmd) warnOfClosedPipe(log *slog.Logger) {
+	if c.ConsumerGroup != nil && c.Exec == nil {
+		log.Warn("the pipe of standard output has closed, so this member stops; the messages in the pipe were acknowledged, " +
+			"and no member gets them again; run the program with --exec")
+	}
+}
+
 // group returns the consumer group options, or nil without --consumer-group.
 func (c *listenCmd) group() *node.GroupOptions {
 	if c.ConsumerGroup == nil {

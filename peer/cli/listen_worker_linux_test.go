@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"hearsay/peer/api"
+	"hearsay/peer/internal/format/moment"
 )
 
 // gate is a file for which a command waits.
@@ -50,14 +51,18 @@ func TestASecondSignalOrTheLimitEndsADrain(t *testing.T) {
 	t.Parallel()
 	sh := newShell(t)
 	sh.startPeer("ann")
-	sh.sendJobs("long\n")
+	id := sh.sendJob("long")
 	flags := []string{"--history", "--max-attempts", "1", "--exec", `echo "attempt $HEARSAY_ATTEMPT"; exec sleep 600`, "--drain"}
 	first := sh.member(append(flags, "1h")...).waitFor("attempt 1")
 	must(t, first.cmd.Process.Signal(syscall.SIGTERM))
 	first.waitFor("draining").end(syscall.SIGTERM)
+	first.waitFor("so its message is not acknowledged\" id=" + id)
 	second := sh.member(append(flags, "1500ms")...).waitFor("attempt 1")
 	second.end(syscall.SIGTERM)
-	second.waitFor("--drain has passed")
+	second.waitFor("--drain has passed").waitFor("so its message is not acknowledged\" id=" + id)
+	third := sh.member(flags[:len(flags)-1]...).waitFor("attempt 1")
+	third.end(syscall.SIGTERM)
+	third.waitFor("--drain gives a running command time to finish\" id=" + id)
 }
 
 func TestABrokenMemberHandsItsJobsToAnotherInOrder(t *testing.T) {
@@ -72,6 +77,9 @@ func TestABrokenMemberHandsItsJobsToAnotherInOrder(t *testing.T) {
 			sh.sendJobs("a\nb\nc\n")
 			healthy.wantOutput(want)
 			broken.waitFor("stands by")
+			if log := broken.errs.String(); maxAttempts != "1" && !strings.Contains(log, " hand_over_in=") {
+				t.Errorf("the log does not say when the message is handed over: %s", log)
+			}
 		})
 	}
 }
@@ -162,5 +170,42 @@ func TestOnlyAMemberThatPrintsToAPipeIsWarned(t *testing.T) {
 		if strings.Contains(other.errs.String(), warning) {
 			t.Errorf("%q is warned", other.cmd.Args[1:])
 		}
+	}
+}
+
+func TestAMemberSaysThatItsPipeHasClosed(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.startPeer("ann")
+	out, in, err := os.Pipe()
+	must(t, err)
+	member := sh.prepare("listen", "jobs", "--consumer-group", "billing")
+	member.cmd.Stdout = in
+	member.start().waitFor("msg=listening")
+	must(t, in.Close())
+	must(t, out.Close())
+	member.wantOutput("")
+	member.waitFor("has closed, so this member stops; the messages in the pipe were acknowledged")
+}
+
+func TestASkipThatIsPendingNamesTheMessageThatFails(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.startPeer("ann")
+	skipped, bad := sh.sendJob("skipped"), sh.sendJob("bad")
+	mistyped := bad + "0"
+	member := sh.member("--history", "--skip", skipped, "--skip", mistyped, "--exec", "false").waitFor("--skip is pending")
+	member.waitFor(fmt.Sprintf(`give its ID" id=%s topic=jobs skip=%s`, bad, mistyped)).end(syscall.SIGTERM)
+	member.waitFor(`so it was not skipped" skip=` + mistyped)
+}
+
+func TestASinceInTheFutureAsksForADateOnlyIfItHasNone(t *testing.T) {
+	for _, since := range []string{time.Now().AddDate(1, 0, 0).Format("2006-01-02 15:04"), "in 1h"} {
+		if _, err := parseWindow(&since, nil); err == nil || !strings.Contains(err.Error(), "give a time before now") {
+			t.Errorf("%q gets %v", since, err)
+		}
+	}
+	if !moment.IsTimeOfDay("14:30") {
+		t.Error("a time without a date gets no hint to add one")
 	}
 }

@@ -20,7 +20,11 @@ func parseWindow(since, until *string) (w window, err error) {
 	case err != nil:
 		return w, usageError{fmt.Errorf("--%w", err)}
 	case w.Since.After(clock.Now):
-		return w, usageError{fmt.Errorf("--since is in the future (%s); add the date, or \"yesterday\"", moment.Format(w.Since.Time))}
+		remedy := `add the date, or "yesterday"`
+		if !moment.IsTimeOfDay(*since) {
+			remedy = "give a time before now, which is " + moment.Format(clock.Now)
+		}
+		return w, usageError{fmt.Errorf("--since is in the future (%s); %s", moment.Format(w.Since.Time), remedy)}
 	case !w.Until.IsZero() && w.Until.Before(w.Since.Time):
 		return w, usageError{errors.New("--until is before --since; a duration counts back from now, as in --since 2h --until 1h")}
 	}

@@ -35,6 +35,7 @@ type Command struct {
 	Line           string          // the command line for the shell
 	Stdout, Stderr io.Writer       // receive the output of the process
 	Interrupted    context.Context // stops a running process; the context of Run lets it finish instead
+	Drains         bool            // --drain delays Interrupted
 
 	Timeout     time.Duration // an attempt that runs longer fails; 0 means no timeout
 	MaxAttempts int           // a message is discarded after this many attempts; 0 means no limit

@@ -26,7 +26,7 @@ func newHandler(t *testing.T, resume string, command Command) (*handler, *bytes.
 	if command.Interrupted == nil {
 		command.Interrupted = t.Context()
 	}
-	h := &handler{command: &command, log: slog.New(slog.DiscardHandler), failed: func(string) {}}
+	h := &handler{command: &command, log: slog.New(slog.DiscardHandler), failed: func(*api.Message, string) {}}
 	var err error
 	h.attempts, err = openAttempts(resume, h.log)
 	must(t, err)
@@ -156,7 +156,7 @@ func TestAFailureHasTheLastLineOfStandardError(t *testing.T) {
 		t.Setenv("HOLD", hold)
 		h, _ := newHandler(t, "", Command{Line: line, MaxAttempts: 1})
 		var got string
-		h.failed = func(failure string) { got = failure }
+		h.failed = func(_ *api.Message, failure string) { got = failure }
 		_, err := h.handle(t.Context(), &api.Message{ID: "m"})
 		if err != nil || got != "exit status 3, for m"+want {
 			t.Errorf("%s fails with %q (%v)", line, got, err)

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"time"
 
 	"hearsay/internal/core/log/journal"
@@ -66,6 +67,7 @@ type Consumer struct {
 	handler  *handler  // nil without a command
 	cutoff   time.Time // older messages are skipped
 	backlog  backlog   // counts the messages that a group member skipped because of cutoff
+	skips    skips     // which messages of --skip have yet to come
 	unsaved  bool      // an event was handled since the position was saved
 
 	// These fields accumulate the losses reported on skipped messages. The next handled message reports them.
@@ -87,6 +89,7 @@ func New(cfg Config) (*Consumer, error) {
 		left:    cmp.Or(cfg.Count, -1),
 	}
 	c.conn.prepare = c.settleSpan
+	c.skips.pending = slices.Clone(cfg.Skip)
 	c.options.ToEnd = cfg.Span.ToEnd
 	c.options.Name = cfg.Name
 	c.expiry = new(expiry)
@@ -130,6 +133,8 @@ func (c *Consumer) Position() string { return c.options.Position }
 func (c *Consumer) Run(ctx context.Context) error {
 	defer c.cfg.Store.Close()
 	defer c.logBacklog()
+	c.logPendingSkips("--skip is pending until its message comes to this reader")
+	defer c.logPendingSkips("the message that --skip names has not come to this reader, so it was not skipped")
 	if c.handler != nil {
 		defer c.handler.close()
 		if err := c.handler.open(ctx); err != nil {
@@ -386,7 +391,8 @@ func (c *Consumer) take(ctx context.Context, m *api.Message) error {
 }
 
 // fail reports to the peer why an attempt failed.
-func (c *Consumer) fail(failure string) {
+func (c *Consumer) fail(m *api.Message, failure string) {
+	c.hintAtSkip(m)
 	c.failure = failure
 	c.reporter.fail(failure)
 }

@@ -43,7 +43,7 @@ type handler struct {
 	conn     *connection
 	latest   bool // a value that is replaced is skipped
 	log      *slog.Logger
-	failed   func(string) // called with the reason when an attempt fails
+	failed   func(*api.Message, string) // called with the reason when an attempt fails
 	attempts *attempts
 	member   *member // counts the attempts of all members of a consumer group; nil outside one
 	shell    shell
@@ -98,7 +98,7 @@ func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
 		return skipped, err
 	}
 	if last := h.attempts.of(m.ID); last.running {
-		h.failed(failureOf(m, errReaderDied, ""))
+		h.failed(m, failureOf(m, errReaderDied, ""))
 		if h.isLast(last.count) {
 			return givenUp, h.giveUp(ctx, m, errReaderDied, log)
 		}
@@ -117,7 +117,7 @@ func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
 			h.handovers.noteSuccess()
 			return handled, nil
 		}
-		h.failed(failureOf(m, failure, h.errorLine))
+		h.failed(m, failureOf(m, failure, h.errorLine))
 		count := h.attempts.of(m.ID).count
 		_, notStarted := errors.AsType[*startError](failure)
 		if h.handsOver(m, count, notStarted) {
@@ -164,7 +164,7 @@ func (h *handler) handOver(ctx context.Context, m *api.Message, failure error, p
 		count--
 	}
 	h.handovers.add(m.ID, count)
-	log.Warn("the command failed; another member gets the message, and this one stands by", "retry_in", pause, "stand_by", h.handovers.standBy)
+	log.Warn("the command failed; another member gets the message, and this one stands by", "hand_over_in", pause, "stand_by", h.handovers.standBy)
 	if replaced, err := h.pause(ctx, m, h.expiry.limit(pause)); replaced || err != nil {
 		return err
 	}
@@ -265,11 +265,22 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger)
 		h.evicted = tally{id: t.id, count: t.count}
 		log.Warn("the command was stopped, since this reader is no longer a member and another may get the message; it runs again")
 		err = cmp.Or(err, ctx.Err(), context.Cause(h.member.ended))
+	} else if stopped && h.command.Interrupted.Err() != nil {
+		h.logInterruption(log)
 	}
 	if err == nil && stopped {
 		err = ctx.Err()
 	}
 	return failure, err
+}
+
+// logInterruption reports a command that was stopped with its reader.
+func (h *handler) logInterruption(log *slog.Logger) {
+	text := "the command was stopped with the reader, so its message is not acknowledged"
+	if !h.command.Drains {
+		text += "; --drain gives a running command time to finish"
+	}
+	log.Warn(text)
 }
 
 // eviction returns a channel that is closed when another member may get the message, or nil if none can.

@@ -70,6 +70,12 @@ func (c Clock) ParseSpan(since, until *string) (s Span, err error) {
 	return s, nil
 }
 
+// IsTimeOfDay reports whether text is a time of day without a date, such as 14:30.
+func IsTimeOfDay(text string) bool {
+	d, err := parseDated(normal(text))
+	return err == nil && d.hasClock && !d.hasDay()
+}
+
 // parseUntil parses the end of a span. begin holds the parsed parts of since, or is nil.
 func (c Clock) parseUntil(text string, since Time, begin *dated) (Time, error) {
 	if length, plus := durationBetween("+", normal(text), ""); plus && !since.IsZero() && !since.Equal(c.Now) {
