@@ -10,7 +10,7 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// The judges of echo and unique-ids, which need nothing but the answers.
+// This file has the checkers for echo and unique-ids, which need only the responses.
 
 const (
 	anomalyWrongEcho   = "wrong-echo"
@@ -28,10 +28,10 @@ func (c *Cluster) judgeEcho(n *node, r *request, l *Line) (string, error) {
 	return n.Name + " echoed " + got, nil
 }
 
-// idHash stands for an ID, which may be any JSON value of any length.
+// idHash is the hash of an ID. The ID itself may be any JSON value of any length.
 type idHash [16]byte
 
-// idOrigin is the answer that first had an ID.
+// idOrigin describes the first response that contained an ID.
 type idOrigin struct {
 	at        time.Duration // since the first operation
 	took      time.Duration

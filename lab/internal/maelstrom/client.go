@@ -11,18 +11,21 @@ import (
 )
 
 const (
-	// answerWithin is how long a node may take for a request, as in Maelstrom. It counts the network's time, since the node may
-	// need other nodes for its answer.
+	// answerWithin is the request timeout, as in Maelstrom. It is measured in the network's time, because a node may need
+	// other nodes to respond.
 	answerWithin = 5 * time.Second
-	// readEvery is how often a node that gets messages is read. A read lists all values, so it takes readPerValue for each.
+	// readEvery is the interval between reads of a node that is receiving messages. A read lists all values, so the interval
+	// also allows readPerValue for each value.
 	readEvery    = 100 * time.Millisecond
 	readPerValue = 200 * time.Microsecond
-	// maxIdle is how often the time between reads doubles at a node that gets nothing. Many nodes log each request.
+	// maxIdle is how many times the read interval doubles for a node that receives nothing. The backoff matters because many
+	// nodes log every request.
 	maxIdle = 6
-	// swampedLines is how many lines a node writes while a request is overdue, for a storm to be a likely cause. On a slow machine
-	// a storm never reaches stormRate.
+	// swampedLines is how many lines a node must write while a request is unanswered for a message storm to be the likely
+	// cause. This test is needed because a storm on a slow host never reaches stormRate.
 	swampedLines = 200
-	// readTries is how many reads may fail after ReadAll, one in each retryEvery. Then the node cannot be judged.
+	// readTries is how many reads may fail after ReadAll before the node counts as impossible to check. The reads are
+	// retryEvery apart.
 	readTries  = 3
 	retryEvery = time.Second
 )
@@ -30,23 +33,23 @@ const (
 // ErrStarting says that a node has not answered init and topology yet.
 var ErrStarting = errors.New("the node is still starting")
 
-// client is the lab's conversation with one node.
+// client holds the state of the lab's requests to one node.
 type client struct {
 	pending []*request
-	ready   bool      // it has answered init and topology
-	givenUp bool      // it has not in time, and its input is closed
-	failure error     // why it has ended by itself
-	resumed time.Time // a pause does not count against it
-	clue    string    // what a service has answered since the node's last line, if that can explain a crash or a silence
+	ready   bool      // the node has answered init and topology
+	givenUp bool      // the node did not start in time, and its input was closed
+	failure error     // why the node ended without an injected fault
+	resumed time.Time // when the node was last resumed; paused time does not count toward timeouts
+	clue    string    // a service's response since the node's last line, if it can explain a crash or a timeout
 
 	silence  silence
 	lastRead fleet.NodeOperation // The last read of a broadcast node that was answered. It has no text.
 
-	readAt      time.Time // when it was last asked to read, by the wall clock
-	idle        int       // reads since it last got a message or a value
-	wantRead    int       // a read with a higher ID than this is wanted at once; 0 if none is
-	failedReads int       // since a read is wanted
-	shownAt     time.Time // when its last echo or ID became an event
+	readAt      time.Time // when the last read was sent, by the wall clock
+	idle        int       // the number of reads since the node last got a message or a value
+	wantRead    int       // a read with a higher ID than this is needed immediately; 0 if none is needed
+	failedReads int       // the number of failed reads since wantRead was set
+	shownAt     time.Time // when the node's last echo or ID was emitted as an event
 }
 
 type request struct {
@@ -55,14 +58,14 @@ type request struct {
 	client    string     // The session's name when the request was sent.
 	op        *operation // It is nil unless the workload has a history.
 	call      call       // It is zero unless the workload has a history.
-	id        int        // it grows with each request of any client
-	operation bool       // it is not init, topology or one of the lab's own reads
+	id        int        // increases with each request, across all clients
+	operation bool       // false for init, topology and the lab's own reads
 	at        time.Time
-	since     time.Time                      // the same, by Cluster.awake
-	lines     int                            // that the node had written by then
-	value     *value                         // of a broadcast
-	keys      []string                       // that the node has read in seq-kv for this read, as excerpts
-	stray     *problem                       // of a line that would be its answer, but for in_reply_to
+	since     time.Time                      // when the request was sent, by Cluster.awake
+	lines     int                            // how many lines the node had written when the request was sent
+	value     *value                         // the value of a broadcast request
+	keys      []string                       // excerpts of the seq-kv keys that the node has read for this request
+	stray     *problem                       // describes a line that would have been the response, except for its in_reply_to
 	done      func(answer string, err error) // nil if no caller waits
 }
 
@@ -75,7 +78,7 @@ func (r *request) end(answer string, err error) {
 // running reports whether a node can take requests.
 func (n *node) running() bool { return n.Alive && !n.Paused && n.ready }
 
-// awaited is the type of the oldest request that the node has not answered, or empty.
+// awaited returns the type of the node's oldest unanswered request, or "".
 func (cl *client) awaited() string {
 	if len(cl.pending) == 0 {
 		return ""
@@ -146,7 +149,8 @@ func (c *Cluster) sendTopology(n *node) {
 	c.ask(c.firstSession(n), labBody{Type: typeTopology, Topology: topology})
 }
 
-// Started returns nil once a node has answered init and, for broadcast, topology. Otherwise it returns ErrStarting, or why it never will.
+// Started returns nil once a node has answered init and, for broadcast, topology. Until then it returns ErrStarting, or the
+// reason why the node will never start.
 func (c *Cluster) Started(number int) error {
 	switch n := c.nodes[number-1]; {
 	case n.ready:
@@ -158,12 +162,13 @@ func (c *Cluster) Started(number int) error {
 	}
 }
 
-// GiveUp says that a node has had its time to start. The shell then closes its input: what it writes as it exits shows
-// whether it had an answer in its buffer.
+// GiveUp records that a node's startup has timed out. The shell then closes the node's input. What the node writes as it
+// exits shows whether it had an unflushed response.
 func (c *Cluster) GiveUp(number int) { c.nodes[number-1].givenUp = true }
 
-// Request sends a node the workload's request that is no read. Text is a broadcast's label, an echo, or an add's delta. Done is
-// called once. Its answer is a sentence; a broadcast has none, and only a broadcast is Published.
+// Request sends a node the workload's main request, which is never a read. The text is a broadcast's label, the text to
+// echo, or an add's delta. The callback done is called once, with a description of the response. For a broadcast that
+// description is empty. Only a broadcast returns a Published value.
 func (c *Cluster) Request(number int, text string, done func(answer string, err error)) (fleet.Published, error) {
 	if number < 1 || number > len(c.nodes) {
 		return fleet.Published{}, fmt.Errorf("there is no peer %d", number)
@@ -186,7 +191,8 @@ func (c *Cluster) Request(number int, text string, done func(answer string, err 
 	return fleet.Published{}, nil
 }
 
-// take removes the request that a line answers, and returns it with the node that was asked. Another node may answer for that.
+// take removes the pending request that a line answers. It returns the request and the node that it was sent to, which may
+// differ from the node that answered.
 func (c *Cluster) take(l *Line) (*node, *request) {
 	id, _ := integer(l.body["in_reply_to"]) // no request has the ID 0
 	for _, n := range c.nodes {
@@ -200,7 +206,7 @@ func (c *Cluster) take(l *Line) (*node, *request) {
 	return nil, nil
 }
 
-// answered takes a line for a client, and reports whether a request was waiting for it.
+// answered processes a line addressed to a client, and reports whether it answered a pending request.
 func (c *Cluster) answered(from *node, l *Line) bool {
 	n, r := c.take(l)
 	if r == nil {
@@ -218,7 +224,7 @@ func (c *Cluster) answered(from *node, l *Line) bool {
 	case n.givenUp:
 		c.abandon(n, notFlushed(r.Type))
 	case l.kind == "error":
-		code, _ := integer(l.body["code"]) // 0 promises nothing
+		code, _ := integer(l.body["code"]) // the default code 0 is an indefinite error
 		if r.value != nil {
 			r.value.void = definite(code)
 			c.report.Refused++
@@ -252,7 +258,7 @@ func (c *Cluster) succeed(n *node, r *request, l *Line) {
 	r.end(c.judge(n, r, l))
 }
 
-// strayReply takes a line for a client that no request waits for. A late or a second answer does no harm.
+// strayReply processes a line for a client that matches no pending request. A late or duplicate response is harmless.
 func (c *Cluster) strayReply(n *node, l *Line) {
 	c.tap.Lost(c.tapLine(n, Client, l), "no request waits for it")
 	id, _ := integer(l.body["in_reply_to"])
@@ -266,7 +272,7 @@ func (c *Cluster) strayReply(n *node, l *Line) {
 	}
 }
 
-// fail takes a request without a valid answer. As in Maelstrom, its result is unknown, and the run goes on.
+// fail handles a request that got no valid response. As in Maelstrom, its result is unknown and the run continues.
 func (c *Cluster) fail(n *node, r *request, p problem) {
 	if !n.ready {
 		p.note = false
@@ -312,7 +318,7 @@ func (c *Cluster) refuse(n *node, r *request, why error) {
 	r.end("", why)
 }
 
-// Poll sends the reads that are due, and gives up requests that are overdue. Call it several times in readEvery.
+// Poll sends the reads that are due, and times out overdue requests. Call it several times per readEvery.
 func (c *Cluster) Poll() {
 	for _, n := range c.nodes {
 		if !n.running() {
@@ -359,7 +365,7 @@ func (c *Cluster) expire(n *node) {
 	}
 }
 
-// ReadAll asks for a new read of each node. Busy says when that is over.
+// ReadAll requests a new read of each node. Busy returns false once the reads have finished.
 func (c *Cluster) ReadAll() {
 	if !c.spec.finalReads {
 		return
@@ -375,7 +381,8 @@ func (c *Cluster) ReadAll() {
 	}
 }
 
-// Busy reports whether the clients are at work, or a running node has yet to answer an operation or the read of ReadAll.
+// Busy reports whether the clients are still generating operations, or a running node has not yet answered an operation or a
+// read from ReadAll.
 func (c *Cluster) Busy() bool {
 	return c.loading() || c.finishing || slices.ContainsFunc(c.nodes, func(n *node) bool { return n.running() && (n.wantRead > 0 || n.operating()) })
 }

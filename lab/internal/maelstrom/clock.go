@@ -6,17 +6,18 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// clock is the network's time. It follows the wall clock, by which the nodes run, unless it is held or slowed down.
+// clock is the network's time. The nodes run by the wall clock, and this clock follows it unless the network is paused or
+// slowed down.
 type clock struct {
 	wall    time.Time
 	now     time.Time
 	pace    fleet.Pace
-	stalled time.Duration // of the network's time, in which the lab itself could not run
-	// concluded is set once the judges have begun. The time that they take is no stall.
+	stalled time.Duration // the total network time during which the lab itself could not run
+	// concluded is set once the final checks have begun. The time that they take does not count as a stall.
 	concluded bool
 }
 
-// Advance takes the time of the wall clock, delivers the messages that are due, and makes the operations that are.
+// Advance sets the current wall time. It then delivers the messages and starts the operations that are due.
 func (c *Cluster) Advance(wall time.Time) {
 	passed := wall.Sub(c.clock.wall)
 	c.clock.wall = wall
@@ -30,7 +31,7 @@ func (c *Cluster) Advance(wall time.Time) {
 	c.operate()
 }
 
-// Deadline is when, by the wall clock, Advance has something to do. The zero time means never.
+// Deadline returns the wall time at which Advance must next be called. The zero time means never.
 func (c *Cluster) Deadline() time.Time {
 	var due time.Time
 	if len(c.network.flying) > 0 {
@@ -49,34 +50,35 @@ func (c *Cluster) Deadline() time.Time {
 // Now is the network's time.
 func (c *Cluster) Now() time.Time { return c.clock.now }
 
-// Stalled says that the lab could not run for so long, on an overloaded machine or after Ctrl+Z. No node is blamed for that time.
+// Stalled records that the lab could not run for the duration d, for example on an overloaded host or after Ctrl+Z. That
+// time does not count toward the nodes' timeouts.
 func (c *Cluster) Stalled(d time.Duration) {
 	if !c.clock.pace.Slowed() && !c.clock.concluded {
 		c.clock.stalled += d
 	}
 }
 
-// Stalls is for how long the lab could not run so far.
+// Stalls returns the total time for which the lab could not run.
 func (c *Cluster) Stalls() time.Duration { return c.clock.stalled }
 
-// A stall is large if it has held the lab up for this many milliseconds, and for this share of the run.
+// Stalls are large if they total at least largeStallMS milliseconds and at least largeStallShare of the run.
 const (
 	largeStallMS    = 500
 	largeStallShare = 0.1
 )
 
-// LargeStall reports whether the machine has held the lab up for long enough to change a run's result.
+// LargeStall reports whether the host stalled the lab for long enough to change a run's result.
 func LargeStall(r *fleet.NodeReport) bool {
 	return r.StalledMS >= max(largeStallMS, largeStallShare*r.ElapsedMS)
 }
 
-// awake is the time by which requests become overdue.
+// awake returns the network's time minus all stalls. Request timeouts use this clock.
 func (c *Cluster) awake() time.Time { return c.clock.now.Add(-c.clock.stalled) }
 
-// Pace is how the network's time passes.
+// Pace returns the speed of the network's time, and whether it is paused.
 func (c *Cluster) Pace() fleet.Pace { return c.clock.pace }
 
-// SetPace holds the network, slows it down, or lets it run.
+// SetPace pauses the network, slows it down, or lets it run.
 func (c *Cluster) SetPace(p fleet.Pace) { c.clock.pace = p }
 
 func later(a, b time.Time) time.Time {

@@ -1,21 +1,23 @@
-// Package maelstrom is the network, the clients and the services of nodes that speak the protocol of Jepsen's Maelstrom: one JSON
-// object to a line. It is a state machine without processes, clocks or locks. Package nodefleet is its shell.
+// Package maelstrom simulates the network, the clients and the services for nodes that speak the protocol of Jepsen's
+// Maelstrom: one JSON object per line. It is a state machine without processes, clocks or locks. Package nodefleet is its
+// I/O shell. A judge is a checker in Jepsen's terms: it decides whether the nodes' responses were correct.
 //
-//	protocol.go, names.go, topology.go   what the lines are, what nodes are called, and which neighbors they are offered
-//	cluster.go                           the nodes, and the faults that hit them
-//	network.go, clock.go                 messages between nodes, and the time by which they travel
-//	service.go, store.go                 seq-kv, lin-kv and lww-kv
-//	client.go, load.go, workload.go      the lab's requests, when clients make them, and what they ask
-//	specs.go, session.go, history.go     the list of workloads, the clients of a node, and operations that form a history
-//	values.go, recognize.go, spans.go    broadcast: which node has which value, and by which message
-//	stable.go, answers.go, counter.go    broadcast's stable latencies, and the judges of the other workloads
-//	kafka*.go, txn*.go, cycle.go         the clients and judges of logs and of transactions
+//	protocol.go, names.go, topology.go   the line format, node names, and the neighbors offered to each node
+//	cluster.go                           the nodes and their faults
+//	network.go, clock.go                 messages between nodes, and the network's clock
+//	service.go, store.go                 the services seq-kv, lin-kv and lww-kv
+//	client.go, load.go, workload.go      the lab's requests, their timing and their content
+//	specs.go, session.go, history.go     the list of workloads, a node's clients, and histories of operations
+//	values.go, recognize.go, spans.go    broadcast: which node has which value, and which message delivered it
+//	stable.go                            broadcast: stable latencies
+//	answers.go, counter.go               the judges of echo, unique-ids and g-counter
+//	kafka*.go, txn*.go, cycle.go         the clients and judges of kafka and txn-rw-register
 //	gset.go, pncounter.go                the clients and judges of g-set and pn-counter
-//	keys.go, final.go, findings.go       what those share: the choice of keys, the final reads, and the count of anomalies
-//	problems.go, crash.go                the sentences for nodes that misbehave
 //	linkv.go, linkv_judge.go             the clients and the judge of lin-kv
-//	loss.go, silence.go                  the examples of a lost broadcast, and of a node that stops answering
-//	example.go                           the smallest example of an anomaly, which each judge hands over
+//	keys.go, final.go, findings.go       code that workloads share: key selection, final reads and anomaly counts
+//	problems.go, crash.go                the messages about misbehaving nodes
+//	loss.go, silence.go                  examples for a lost broadcast, and for a node that stops responding
+//	example.go                           the smallest example of each anomaly, as reported by the judges
 package maelstrom
 
 import (
@@ -35,18 +37,18 @@ import (
 // Engine is the name of a fleet of such nodes.
 const Engine = "node"
 
-// MaxNodes is how many nodes there can be. Each is two processes, and has buffers of its own.
+// MaxNodes is the maximum number of nodes. Each node needs two processes and its own buffers.
 const MaxNodes = 100
 
-// Events that only such a fleet has.
+// These event kinds occur only in a fleet of Maelstrom nodes.
 const (
-	Lacks   fleet.Kind = "lacks"   // a read of Peer lacks Message, which it had acknowledged or listed
+	Lacks   fleet.Kind = "lacks"   // a read at Peer lacks Message, which Peer had acknowledged or listed before
 	Refused fleet.Kind = "refused" // Peer answered the broadcast of Message with an error, or not in time
 	Problem fleet.Kind = "problem" // Reason is the text of a fleet.NodeProblem
 
-	Service  fleet.Kind = "service"  // a node has first used the service with the number Peer, whose name is Reason
-	Answered fleet.Kind = "answered" // Peer has answered with Reason: an echo, an ID, or a counter that differs from its last one
-	Added    fleet.Kind = "added"    // Peer has acknowledged an add; Count is the sum of all those
+	Service  fleet.Kind = "service"  // a service was used for the first time; Peer is its number and Reason is its name
+	Answered fleet.Kind = "answered" // Peer responded with Reason: an echo, an ID, or a changed counter value
+	Added    fleet.Kind = "added"    // Peer acknowledged an add; Count is the sum of all acknowledged adds
 )
 
 // Shell carries out what a Cluster decides. No method may block, or call the Cluster.
@@ -56,43 +58,43 @@ type Shell interface {
 	Queue(events ...fleet.Event)
 }
 
-// Tap sees each message. Its ends are the numbers that Name takes.
+// Tap observes every message. The arguments from and to are numbers as used by Name.
 type Tap interface {
 	Message(from, to int, kind, body string, now, due time.Time) (number uint64)
 	Arrived(number uint64, to int, now time.Time)
 	Lost(number uint64, why string)
 }
 
-// Cluster is all nodes. Call Advance before any other method, so that it knows the time.
+// Cluster holds the state of all nodes. Call Advance before any other method, to set the current time.
 type Cluster struct {
 	shell    Shell
 	tap      Tap
 	workload Workload
 	spec     spec
-	live     bool // the workload is not a scenario's
+	live     bool // a user chose the workload interactively, without a scenario
 	topology Topology
 	rng      *rand.Rand
 
 	clock     clock
-	nodes     []*node // the newest run of each
+	nodes     []*node // the latest run of each node
 	network   network
 	services  []*service
-	envelopes int // that the lab has written
+	envelopes int // the number of messages that the lab has written
 	report    fleet.NodeReport
 
-	// Of the clients.
+	// These fields hold the clients' state.
 	polling          bool // the lab sends reads of its own
 	load             load
 	sessions         []*session // The clients that take turns in the load.
 	clientNames      int        // How many names the clients have used.
 	finishing        bool       // The driver is making its final operations.
 	atFirstOperation clock
-	lastID           int            // of their requests
+	lastID           int            // the ID of the latest request
 	lastMsgID        map[string]int // by client
 	finalAfter       int            // reads with a higher ID began after ReadAll
 	tallies          []*tally
 
-	// Of the workloads.
+	// These fields hold the workload's state.
 	driver      driver // It is nil unless the workload has a history.
 	consistency Consistency
 	values      []*value
@@ -109,9 +111,9 @@ type node struct {
 	fleet.Peer
 	client
 	port
-	holdings []holding           // by value; it may be shorter than Cluster.values
-	links    map[int]string      // the IDs of the neighbors that it can reach, by their numbers
-	spans    *tracepb.ScopeSpans // its part of Cluster.spans, or nil
+	holdings []holding           // indexed like Cluster.values, but may be shorter
+	links    map[int]string      // the IDs of the reachable neighbors, by node number
+	spans    *tracepb.ScopeSpans // this node's entry in Cluster.spans, or nil
 	reading  reading
 	glimpses map[string]glimpse // by key and service
 }
@@ -181,7 +183,7 @@ func (c *Cluster) Report() fleet.NodeReport {
 	return r
 }
 
-// Check says why a fault cannot be made now.
+// Check returns an error if a fault cannot be applied now.
 func (c *Cluster) Check(f fleet.Fault) error {
 	if err := f.Check(c.Peers()); err != nil || f.Kind != fleet.Start {
 		return err
@@ -195,7 +197,7 @@ func (c *Cluster) Check(f fleet.Fault) error {
 	return nil
 }
 
-// Do makes a fault that has passed Check. The shell does its part to the processes.
+// Do applies a fault that has passed Check. The shell applies the fault's effect on the processes.
 func (c *Cluster) Do(f fleet.Fault) {
 	did := fleet.Did(c.Now(), f)
 	did.Reason = FaultText(f)
@@ -239,7 +241,8 @@ func (c *Cluster) start(number int) {
 	c.sendInit(n)
 }
 
-// Ended takes the end of a process that no fault has ended. Status is its exit status, and stderr its last lines there.
+// Ended handles a process that exited without an injected fault. The arguments are its exit status and the last lines of its
+// standard error.
 func (c *Cluster) Ended(number int, status string, stderr []string) {
 	n := c.nodes[number-1]
 	if !n.Alive {
@@ -259,7 +262,8 @@ func (c *Cluster) Ended(number int, status string, stderr []string) {
 	c.abandon(n, p)
 }
 
-// mayBeUnhandled reports whether a node's oldest request is the first that a node for another workload would not know.
+// mayBeUnhandled reports whether the node may lack a handler for its oldest pending request, because it was written for
+// another workload.
 func (c *Cluster) mayBeUnhandled(n *node) bool {
 	request := n.awaited()
 	if c.workload == Broadcast {
@@ -268,7 +272,7 @@ func (c *Cluster) mayBeUnhandled(n *node) bool {
 	return request != "" && request != typeInit && !c.tally(request).succeeded && n.lines == n.pending[0].lines
 }
 
-// abandon ends a node for a problem. The shell kills the process of each node that is not alive.
+// abandon ends a node because of a problem. The shell kills the process of every node that is not alive.
 func (c *Cluster) abandon(n *node, p problem) {
 	c.complain(n, p)
 	n.failure = p.of(n)
@@ -297,7 +301,7 @@ func (c *Cluster) emit(n *node, e fleet.Event) {
 	c.shell.Queue(e)
 }
 
-// relink reports the edges of the topology as links, as long as messages can pass there.
+// relink reports each edge of the topology as a link while messages can pass over it.
 func (c *Cluster) relink() {
 	for _, n := range c.nodes {
 		for _, number := range c.topology.neighbors(n.Number, len(c.nodes)) {

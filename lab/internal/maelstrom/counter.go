@@ -9,31 +9,32 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// The judge of g-counter. As in Maelstrom, only the final reads are judged. Each must be the sum of all acknowledged adds, and
-// of any choice among the others. Even an add with a definite error may count.
+// This file has the judge of g-counter. As in Maelstrom, only the final reads are checked. Each must equal the sum of all
+// acknowledged adds plus any subset of the other adds. Even an add with a definite error may count.
 
-// maxDelta bounds what a person adds at once, since counter.unsure has a bit for each sum.
+// maxDelta limits a delta that a user enters, because counter.unsure needs one bit for each possible sum.
 const maxDelta = 1000
 
 type counter struct {
-	sum    int     // of the acknowledged adds
-	unsure big.Int // has the bit k if some of the other adds sum to k, for k above 0
-	// overwrite tells of the first write to a service that replaced a value which its node had not seen. It may be empty.
+	sum    int     // the sum of the acknowledged adds
+	unsure big.Int // for k > 0, bit k is set if some subset of the unacknowledged adds sums to k
+	// overwrite describes the first write to a service that replaced a value which the writing node had not seen. It may be
+	// empty.
 	overwrite string
 	restarted bool // a node has started again since the first add
 	// lastAdd is the add that was acknowledged last. It has no text.
 	lastAdd fleet.NodeOperation
 }
 
-// reading is the counter at one run of a node.
+// reading is the counter's value as last read from one run of a node.
 type reading struct {
 	value  int
-	readID int // of the read that gave it; 0 if none has
+	readID int // the ID of the read that returned value; 0 before the first read
 	read   fleet.NodeOperation
-	own    int // the sum of the adds that it has acknowledged
+	own    int // the sum of the adds that this node has acknowledged
 }
 
-// deltaOf reads a person's text. An empty one adds 1.
+// deltaOf parses a delta that a user entered. An empty text means 1.
 func deltaOf(text string) (int, error) {
 	if text == "" {
 		return 1, nil
@@ -58,7 +59,7 @@ func (c *Cluster) added(n *node, delta int) string {
 	return text
 }
 
-// mayAdd takes an add that was not acknowledged.
+// mayAdd records an unacknowledged add, which may or may not have taken effect.
 func (k *counter) mayAdd(delta int) {
 	k.unsure.SetBit(&k.unsure, 0, 1)
 	k.unsure.Or(&k.unsure, new(big.Int).Lsh(&k.unsure, uint(delta)))
@@ -93,7 +94,7 @@ func (c *Cluster) judgeCounter() {
 	for _, n := range byRead {
 		if n.Alive && n.reading.readID > c.finalAfter && !c.counter.allows(n.reading.value) {
 			why := fmt.Sprintf("reads %d in the end, but %s: %s", n.reading.value, want, c.whyMiscounted(n))
-			_ = c.wrongAt(n, anomalyWrongSum, why, n.reading.read, c.contextOfSum(n)...) // no person waits
+			_ = c.wrongAt(n, anomalyWrongSum, why, n.reading.read, c.contextOfSum(n)...) // no caller waits for the error
 		}
 	}
 }
@@ -112,7 +113,7 @@ func (c *Cluster) contextOfSum(n *node) (rows []fleet.NodeOperation) {
 	return rows
 }
 
-// whyMiscounted is the likely cause of a wrong final read, and its remedy.
+// whyMiscounted returns the likely cause of a wrong final read, and its remedy.
 func (c *Cluster) whyMiscounted(n *node) string {
 	value := n.reading.value
 	differs := func(other *node) bool { return other.Alive && other.reading.value > value }
@@ -142,7 +143,7 @@ func (c *Cluster) whyMiscounted(n *node) string {
 		return "it has started again with no memory, and has not regained all adds"
 	case agreeByGossip:
 		return "all nodes agree on too little; if they share one total and keep the highest, concurrent adds at two nodes hide each other, so " + totalsByNode
-	case n.cutOff && len(n.glimpses) == 0: // no cut keeps a node from what it reads at a service
+	case n.cutOff && len(n.glimpses) == 0: // A partition does not affect what a node reads from a service.
 		return "a cut has dropped messages to it, and they do not come later; send them again"
 	case slices.ContainsFunc(c.nodes, differs):
 		return "other nodes read more, so not all adds have reached it"

@@ -11,7 +11,8 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// cannotRun is how a shell ends that cannot run its command. The last is of Windows, whose placeholder for python3 ends so too.
+// cannotRun lists the exit statuses of a shell that cannot run its command. The last one is from Windows, whose python3
+// placeholder also exits with it.
 var cannotRun = []string{"exit status 126", "exit status 127", "exit status 9009"}
 
 func crashed(request, status string, stderr []string) problem {
@@ -35,7 +36,8 @@ func crashed(request, status string, stderr []string) problem {
 	return problem{kind: "crash", text: text, stderr: stderr}
 }
 
-// namesError matches the line of a traceback that has the error. Python puts it last; Go, Node.js, Ruby and Java do not.
+// namesError matches the line of a stack trace that states the error. Python puts that line last, but Go, Node.js, Ruby and
+// Java do not.
 var namesError = regexp.MustCompile(`^(panic|fatal error): |^(\S.*)?(Error|Exception)\b`)
 
 // groupMargin is what Python puts before the traceback of a task in an asyncio.TaskGroup.
@@ -53,8 +55,8 @@ func errorLine(stderr []string) (last string) {
 	return last
 }
 
-// Traceback is the standard error of a problem for a terminal, each line behind the node's name. It is empty if the
-// problem's text has all of it.
+// Traceback formats a problem's standard error for a terminal, with the node's name before each line. It returns nothing if
+// the problem's text already contains all of it.
 func Traceback(p fleet.NodeProblem) (lines []string) {
 	if len(p.Stderr) == 1 && strings.Contains(p.Text, p.Stderr[0]) {
 		return nil

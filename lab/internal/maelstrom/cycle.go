@@ -26,8 +26,8 @@ func (g graph) shortestCycle() (best []int) {
 	return best
 }
 
-// behindCycles marks the vertices that a cycle leads to, including those on it. It removes vertices without a predecessor until none
-// is left, so a graph without cycles takes linear time.
+// behindCycles marks the vertices that are on a cycle or reachable from one. It repeatedly removes vertices without a
+// predecessor, so an acyclic graph takes linear time.
 func (g graph) behindCycles() []bool {
 	predecessors := make([]int, len(g))
 	for _, successors := range g {
@@ -63,7 +63,8 @@ type cycleSearch struct {
 	steps     int
 }
 
-// through searches breadth first for the shortest cycle through start. Unless below is 0, the cycle must have fewer vertices.
+// through finds the shortest cycle through start by breadth-first search. If below is not 0, the cycle must have fewer than
+// below vertices.
 func (s *cycleSearch) through(start, below int) []int {
 	level := []int{start}
 	for length := 1; len(level) > 0 && length != below; length++ {

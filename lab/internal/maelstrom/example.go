@@ -11,15 +11,15 @@ import (
 // maxExample bounds the operations of one example, so that a terminal and the page can show it. Its text says how many are left out.
 const maxExample = 40
 
-// anomaly counts a wrong answer, which fails the expectation wrong, and keeps its example. Only the first example of each anomaly
-// is kept, so a judge reports its smallest one first. The example needs at least one operation.
+// anomaly counts a wrong response, which fails the expectation "wrong", and keeps its example. Only the first example of
+// each anomaly is kept, so a judge must report its smallest example first. The example needs at least one operation.
 func (c *Cluster) anomaly(e fleet.NodeExample) {
 	e = c.keepExample(e)
 	culprit := Culprit(e)
 	_ = c.wrong(c.nodes[culprit.Node-1], momentOf(culprit), "shows the anomaly "+e.Anomaly+": "+e.Text) // No person waits for the error.
 }
 
-// keepExample completes an example, and adds it to the report unless that has one of the same anomaly.
+// keepExample completes an example, and adds it to the report unless the report already has one for the same anomaly.
 func (c *Cluster) keepExample(e fleet.NodeExample) fleet.NodeExample {
 	e = CompleteExample(e)
 	if !slices.ContainsFunc(c.report.Examples, func(known fleet.NodeExample) bool { return known.Anomaly == e.Anomaly }) {
@@ -64,7 +64,7 @@ func Culprit(e fleet.NodeExample) fleet.NodeOperation {
 	return fleet.NodeOperation{}
 }
 
-// momentOf is where a replay opens for an operation: at its answer, or at its request if the result is unknown.
+// momentOf returns the time at which a replay opens for an operation: its response, or its request if the result is unknown.
 func momentOf(op fleet.NodeOperation) time.Time {
 	if op.Outcome == fleet.OutcomeUnknown {
 		return op.Began

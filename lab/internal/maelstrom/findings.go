@@ -48,19 +48,19 @@ func exampleOf(text string, culprit fleet.NodeOperation, others ...fleet.NodeOpe
 	return fleet.NodeExample{Text: text, Operations: append(slices.Clone(others), culprit)}
 }
 
-// beyondMaelstrom marks an example of a rule that Maelstrom lacks.
+// beyondMaelstrom marks an example as violating a rule that Maelstrom itself does not check.
 func beyondMaelstrom(e fleet.NodeExample) fleet.NodeExample {
 	e.BeyondMaelstrom = true
 	return e
 }
 
-// row is an operation as an example shows it.
+// row converts an operation to a row of an example.
 func (op *operation) row(text string) fleet.NodeOperation {
 	outcomes := [...]fleet.NodeOutcome{outcomeUnknown: fleet.OutcomeUnknown, outcomeOK: fleet.OutcomeOK, outcomeFailed: fleet.OutcomeFailed}
 	return fleet.NodeOperation{Client: op.client, Node: op.node, Text: text, Began: op.invoked, Ended: op.completed, Outcome: outcomes[op.outcome]}
 }
 
-// answeredRow is row for an operation whose request has just got a valid answer, and which may not have ended yet.
+// answeredRow is like row, for an operation that has just received a valid response but may not have ended yet.
 func (c *Cluster) answeredRow(op *operation, text string) fleet.NodeOperation {
 	row := op.row(text)
 	row.Ended = c.Now()

@@ -92,7 +92,7 @@ func listEntries(text json.RawMessage) iter.Seq[[]byte] {
 	}
 }
 
-// takeRead records which elements a read lists, and judges the other values at once.
+// takeRead records which elements a read lists, and immediately reports any value that is not an element.
 func (g *gSet) takeRead(op *operation, list iter.Seq[[]byte]) *setRead {
 	r := &setRead{operation: op, listed: make([]bool, len(g.elements))}
 	var strange []byte
@@ -152,8 +152,8 @@ func (e element) listingRow(i int) fleet.NodeOperation {
 	return e.listedBy.row("read → a list with " + strconv.Itoa(i))
 }
 
-// judgeAbsence takes an element that a final read lacks. It is lost if a node has acknowledged or listed it, unless a cut still
-// separates the two nodes.
+// judgeAbsence checks an element that a final read lacks. The element is lost if some node has acknowledged or listed it,
+// unless a partition still separates the two nodes.
 func (g *gSet) judgeAbsence(n *node, r *setRead, i int) {
 	e := g.elements[i]
 	proof, verb := e.add, "acknowledged"

@@ -78,7 +78,7 @@ func (c *Cluster) beginUncounted(s *session) *operation {
 	return &operation{client: s.name, node: s.node, invoked: c.Now(), session: s}
 }
 
-// call sends a request of an operation. The operation ends with the first call that fails or is not followed by another.
+// call sends one request of an operation. The operation ends when a call fails, or when no further call follows.
 func (c *Cluster) call(op *operation, q call) {
 	op.calls++
 	r := c.submit(op.session, q.body)
@@ -87,7 +87,7 @@ func (c *Cluster) call(op *operation, q call) {
 	r.call = q
 }
 
-// flaw says why an answer is malformed, or is nil.
+// flaw returns the problem with a malformed response, or nil.
 func (q call) flaw(l *Line) *problem {
 	request := q.body.Type
 	if l.kind != request+"_ok" {
@@ -102,7 +102,7 @@ func (q call) flaw(l *Line) *problem {
 	return nil
 }
 
-// callAnswered takes the answer to a call.
+// callAnswered processes the response to a call.
 func (c *Cluster) callAnswered(n *node, r *request, l *Line) {
 	if l.kind == "error" {
 		c.callRejected(n, r, l)
@@ -125,7 +125,7 @@ func (c *Cluster) callAnswered(n *node, r *request, l *Line) {
 }
 
 func (c *Cluster) callRejected(n *node, r *request, l *Line) {
-	code, _ := integer(l.body["code"]) // The code 0 promises nothing.
+	code, _ := integer(l.body["code"]) // The default code 0 is an indefinite error.
 	r.op.code = code
 	if definite(code) {
 		r.op.outcome = outcomeFailed
@@ -152,7 +152,7 @@ func (c *Cluster) complete(op *operation) {
 	}
 }
 
-// showCall reports a valid answer to the watchers, and to a person who waits for it.
+// showCall reports a valid response to the watchers, and to a user who is waiting for it.
 func (c *Cluster) showCall(n *node, r *request, l *Line) {
 	answer := l.kind
 	switch {

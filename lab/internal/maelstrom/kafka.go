@@ -20,7 +20,8 @@ const (
 
 // The behavior of Maelstrom's clients.
 const (
-	// One operation in assignEvery gives its client other keys, and one of those in catchUpEvery includes all keys with unpolled sends.
+	// One in assignEvery operations assigns new keys to its client. One in catchUpEvery of those assignments includes all
+	// keys with unpolled messages.
 	assignEvery  = 64
 	catchUpEvery = 3
 	// clientLifetime is how long a client lives on average before a fresh one replaces it.
@@ -34,8 +35,8 @@ const (
 	// maxPollKeys bounds the keys of one poll, so that its answer fits into a line. A challenge has about 600 keys. In a longer run
 	// the final polls get finalPollsFor for each maxPollKeys keys.
 	maxPollKeys = 1000
-	// rereadKeys is how many keys a final poll asks for once all messages have been polled. Maelstrom asks for all keys at once. On
-	// a busy machine that times out at a correct node that reads each message from a service.
+	// rereadKeys is how many keys a final poll requests once every message has been polled. Maelstrom requests all keys in
+	// one poll. On a busy host, such a poll times out at a correct node that reads each message from a service.
 	rereadKeys = 50
 )
 
@@ -255,8 +256,8 @@ func (k *kafka) pollToEnd(s *session) (busy bool) {
 	return true
 }
 
-// assignBehind assigns keys that the client has not read to their end, and reports whether there are any. Keys with a message that
-// no client has polled come first and alone, since such a message fails the run.
+// assignBehind assigns the keys that the client has not read to the end, and reports whether there are any. If some keys
+// have a message that no client has polled, it assigns only those, because such a message fails the run.
 func (c *consumer) assignBehind(all []*kafkaLog) bool {
 	var urgent, others []*kafkaLog
 	for _, log := range all {

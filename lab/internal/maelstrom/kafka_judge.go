@@ -9,7 +9,8 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// The anomalies of a log, by Jepsen's names. A poll's anomaly has internalPrefix if one answer shows it.
+// These are the anomalies of a log, with Jepsen's names. A poll's anomaly gets internalPrefix if it occurs within a single
+// response.
 const (
 	anomalyInconsistentOffsets = "inconsistent-offsets"
 	anomalyDuplicate           = "duplicate"
@@ -158,7 +159,7 @@ func (k *kafka) unseen(log *kafkaLog, s *sighting) fleet.NodeExample {
 	return exampleOf(text, s.describe())
 }
 
-// judgeJump checks that a client went forward, and passed over no known offset.
+// judgeJump checks that a client's offset moved forward and skipped no known offset.
 func (k *kafka) judgeJump(log *kafkaLog, j jump) {
 	prefix := ""
 	where := "in its next poll"

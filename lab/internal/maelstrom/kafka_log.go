@@ -16,8 +16,8 @@ import (
 // once, with the first operation that showed it.
 
 const (
-	// maxSightings bounds the distinct pairs of offset and message that the lab keeps of one key. Further ones are ignored. A key has
-	// writesPerKey messages, so by then one of them has two offsets, and the run fails.
+	// maxSightings limits the distinct (offset, message) pairs that the lab stores for one key. Further pairs are ignored. A
+	// key has only writesPerKey messages, so at the limit some message has two offsets and the run fails anyway.
 	maxSightings = 2 * writesPerKey
 	// maxOffset is the highest whole number that every JSON library holds exactly.
 	maxOffset = 1 << 53
@@ -29,7 +29,7 @@ type record struct {
 	msg    int
 }
 
-// sent is a send. Its offset is valid only if its outcome is outcomeOK.
+// sent is a send operation. Its offset is valid only if its outcome is outcomeOK.
 type sent struct {
 	*operation
 	record
@@ -74,7 +74,7 @@ type sighting struct {
 	poll *polled // The first poll that returned it.
 }
 
-// describe prefers the send, since two sends are a simpler example than polls.
+// describe returns the operation to show in an example. It prefers the send, because sends make simpler examples than polls.
 func (s *sighting) describe() fleet.NodeOperation {
 	if s.send != nil {
 		return s.send.describe()
@@ -82,7 +82,8 @@ func (s *sighting) describe() fleet.NodeOperation {
 	return s.poll.describe()
 }
 
-// jump is two offsets that a client got one after the other, although the second is not the first plus 1. That is legal across a gap.
+// jump is a pair of offsets that a client received in a row, but that are not consecutive. A jump is legal if the log has a
+// gap there.
 type jump struct {
 	from, to      int64
 	before, after *polled // They are the same if one answer had both offsets.
@@ -125,7 +126,8 @@ func (l *kafkaLog) takeSend(send *sent) {
 	}
 }
 
-// takeRecord takes the next record of a poll. Before is the poll that had the client's previous record of this key, or nil.
+// takeRecord processes the next record of a poll. The argument before is the poll that returned the client's previous record
+// for this key, or nil.
 func (l *kafkaLog) takeRecord(r record, poll, before *polled) {
 	s := l.sighting(r)
 	if s == nil {
@@ -158,8 +160,8 @@ func (l *kafkaLog) takeJump(j jump) {
 
 func (j jump) isInternal() bool { return j.before == j.after }
 
-// takePoll takes what a poll returned for one key, and moves the client on. It returns the key's log and the highest offset, or nil
-// if there is nothing to commit.
+// takePoll processes what a poll returned for one key, and advances the client's position. It returns the key's log and the
+// highest offset. The log is nil if there is nothing to commit.
 func (k *kafka) takePoll(op *operation, client *consumer, key string, pairs []pair) (*kafkaLog, int64) {
 	log := k.logNamed(key)
 	at := client.positions[log]
@@ -189,8 +191,8 @@ func (k *kafka) takePoll(op *operation, client *consumer, key string, pairs []pa
 
 // commits is what the clients have committed for one key. A fresh client starts at 0, so commits can go back.
 type commits struct {
-	lowest, highest int64     // Of all requests.
-	firstAt         time.Time // When the first was acknowledged. It is zero if none was.
+	lowest, highest int64     // The range of offsets in all commit requests.
+	firstAt         time.Time // When the first commit was acknowledged, or zero.
 	firstNode       int
 }
 

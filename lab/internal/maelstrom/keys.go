@@ -7,7 +7,8 @@ import (
 
 // The keys of kafka and txn-rw-register. The numbers are Maelstrom's.
 const (
-	// liveKeys is how many keys are in use at a time. Each is twice as likely as the one before, so operations often meet.
+	// liveKeys is how many keys are in use at a time. Each is twice as likely as the previous one, so operations often
+	// conflict.
 	liveKeys = 10
 	// writesPerKey is how many writes a key gets before a new key replaces it.
 	writesPerKey = 16

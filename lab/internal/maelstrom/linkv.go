@@ -13,10 +13,10 @@ import (
 const LinKV Workload = "lin-kv"
 
 const (
-	// linKVTimeout is Maelstrom's for this workload.
+	// linKVTimeout is the request timeout that Maelstrom uses for this workload.
 	linKVTimeout = time.Second
-	// A new key replaces one that has had this many operations, or this many writes and cas with an unknown result. The cost of
-	// the check grows quickly with both.
+	// A key is replaced after maxPerKey operations, or after maxUnknownPerKey writes and cas operations with an unknown
+	// result. The cost of the linearizability check grows quickly with both.
 	maxPerKey        = 250
 	maxUnknownPerKey = 16
 )
@@ -119,12 +119,12 @@ func (op *registerOp) takeValue(field json.RawMessage) (remedy string) {
 // foundNoKey reports whether a read was answered with error 20.
 func (op *registerOp) foundNoKey() bool { return op.kind == linear.Read && op.code == codeNoSuchKey }
 
-// counts reports whether the operation has shown or may have changed the register.
+// counts reports whether the operation observed the register, or may have changed it.
 func (op *registerOp) counts() bool {
 	return op.outcome == outcomeOK || op.foundNoKey() || op.outcome == outcomeUnknown && op.kind != linear.Read
 }
 
-// observed is the value that a read or a cas found, for a sentence.
+// observed formats the value that a read or a cas found.
 func (op *registerOp) observed() string {
 	switch {
 	case op.foundNoKey():
@@ -137,7 +137,7 @@ func (op *registerOp) observed() string {
 	return strconv.Itoa(op.from)
 }
 
-// text is the operation for an example, whose own text names the key.
+// text formats the operation for an example. It omits the key, which the example's own text names.
 func (op *registerOp) text() string {
 	switch op.kind {
 	case linear.Read:

@@ -21,7 +21,7 @@ const (
 	anomalyNotLinearizable = "not-linearizable"
 )
 
-// KindUndecided is the problem of a history whose check did not finish. It fails the expectation wrong.
+// KindUndecided is the kind of problem for a history whose check did not finish. It fails the expectation "wrong".
 const KindUndecided = "undecided"
 
 // judge only notes the nodes that have stopped answering. As in Maelstrom, a node may refuse to serve.
@@ -54,7 +54,8 @@ func (c *Cluster) Histories() (histories [][]linear.Op) {
 	return histories
 }
 
-// TakeResults takes the result of each of Histories. Each key that is not linearizable counts as one wrong answer.
+// TakeResults records the check results for the histories from Histories. Each key that is not linearizable counts as one
+// wrong response.
 func (c *Cluster) TakeResults(results []linear.Result) {
 	k, ok := c.driver.(*linKVStore)
 	if !ok {
@@ -86,7 +87,7 @@ func (c *Cluster) TakeResults(results []linear.Result) {
 	}
 }
 
-// exampleCost ranks examples. A short one is best, but one that Maelstrom would fail too is better than any other.
+// exampleCost ranks examples, and lower is better. Examples that Maelstrom would also reject come first, then shorter ones.
 func exampleCost(e fleet.NodeExample) int {
 	if e.BeyondMaelstrom {
 		return maxPerKey + len(e.Operations)
@@ -94,7 +95,8 @@ func exampleCost(e fleet.NodeExample) int {
 	return len(e.Operations)
 }
 
-// example shows the core of a wrong history, and the writes that its values came from.
+// example builds an example from the core of a non-linearizable history (see linear.Result), plus the writes that its values
+// came from.
 func (k *linKVStore) example(r *register, result linear.Result) fleet.NodeExample {
 	var core []*registerOp
 	for _, i := range result.Core {

@@ -9,15 +9,16 @@ import (
 	"time"
 )
 
-// The clients of a scenario. As in Maelstrom, each client has at most one operation under way, the free clients take turns, and
-// the time between two operations is even between 0 and twice its mean.
+// This file generates a scenario's load. As in Maelstrom, each client has at most one operation in flight, and the free
+// clients take turns. The time between two operations is uniformly distributed between 0 and twice its mean.
 
 const (
-	// MaxOperations bounds what clients are asked to do in one run, since a judge remembers each ID.
+	// MaxOperations limits the operations in one run, because a judge remembers every ID.
 	MaxOperations = 1_000_000
-	// catchUp is by how much operations may be late and still be made up for. It covers the lab's timers, not a slow node.
+	// catchUp is how far the load may fall behind its schedule and still catch up. It allows for late timers in the lab, not
+	// for a slow node.
 	catchUp = 50 * time.Millisecond
-	// deltas is how many there are, from 0.
+	// deltas is the number of different deltas for an add, starting at 0.
 	deltas = 5
 )
 
@@ -28,11 +29,12 @@ type load struct {
 	turn      int // The index of the client whose turn is next.
 }
 
-// StopPolling ends the lab's own reads. They would cost a node messages, and would move it on in seq-kv.
+// StopPolling stops the lab's periodic reads. They would add to a node's message count, and would advance its position in
+// seq-kv.
 func (c *Cluster) StopPolling() { c.polling = false }
 
-// StartClients makes operations for so long, with a mean time between them. Busy says when that is over.
-// Each node gets perNode clients. Zero selects the workload's default.
+// StartClients generates operations for the duration lasts, with a mean interval of gap. Busy returns false once they have
+// finished. Each node gets perNode clients. Zero selects the workload's default.
 func (c *Cluster) StartClients(gap, lasts time.Duration, perNode int) {
 	c.addSessions(cmp.Or(perNode, c.spec.clients))
 	c.report.Planned = int(lasts / gap)
@@ -61,7 +63,7 @@ func (cl *client) operating() bool {
 	return slices.ContainsFunc(cl.pending, func(r *request) bool { return r.operation })
 }
 
-// operate makes the operations that are due.
+// operate starts the operations that are due.
 func (c *Cluster) operate() {
 	for !c.load.next.After(c.Now()) {
 		s := c.freeSession()
@@ -72,7 +74,7 @@ func (c *Cluster) operate() {
 		c.load.next = later(c.load.next, c.Now().Add(-catchUp)).Add(gap)
 		c.load.turn = s.index + 1
 		if err := c.operateAt(s); err != nil {
-			c.load.end = c.Now() // a limit, which is among the problems
+			c.load.end = c.Now() // a limit was reached, and is reported as a problem
 		}
 	}
 }

@@ -11,7 +11,8 @@ import (
 type Loss struct {
 	// Example has the broadcast and the node's last read. The caller adds the text.
 	Example fleet.NodeExample
-	// Late is how long after the beginning of that read a message brought the value. It is zero if none has since.
+	// Late is the time from the start of the last read until a message delivered the value. It is zero if no message has
+	// done so.
 	Late time.Duration
 }
 
@@ -34,7 +35,7 @@ func (c *Cluster) Loss(nth, number int) Loss {
 	return loss
 }
 
-// noteBroadcast records how the request of a broadcast stands now.
+// noteBroadcast records the current outcome of a broadcast request.
 func (c *Cluster) noteBroadcast(r *request, outcome fleet.NodeOutcome) {
 	r.value.broadcast = c.requestRow(r, outcome, fmt.Sprintf("broadcast %d", r.value.number()))
 }

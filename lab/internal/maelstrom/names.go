@@ -11,7 +11,7 @@ import (
 // The lab numbers nodes from 1, as it does peers. Maelstrom names them from n0.
 
 const (
-	// Client is the number of each client, for a Tap.
+	// Client is the number that represents any client in calls to a Tap.
 	Client = -1
 	// firstService is the number of the first of serviceNames.
 	firstService = MaxNodes + 1
@@ -25,7 +25,7 @@ const (
 
 var serviceNames = []string{seqKV, linKV, lwwKV}
 
-// clientName is the src of the lab's requests, where one client serves all nodes.
+// clientName is the src of the lab's requests in workloads where one client name serves all nodes.
 const clientName = "c1"
 
 // Name is what the protocol calls a node, a service or the client.
@@ -39,7 +39,7 @@ func Name(number int) string {
 	return "n" + strconv.Itoa(number-1)
 }
 
-// Number is that of the node with a name such as n0, or 0 if no node can have the name.
+// Number returns the number of the node with a name such as n0, or 0 if the name is not a valid node name.
 func Number(name string) int {
 	index, err := strconv.Atoi(strings.TrimPrefix(name, "n"))
 	if err != nil || index < 0 || index >= MaxNodes || Name(index+1) != name {

@@ -12,32 +12,36 @@ import (
 )
 
 const (
-	// MaxBacklog bounds, in bytes, what one node has under way, and what waits for one node. Further messages are dropped.
+	// MaxBacklog limits the bytes that one node has in flight, and the bytes queued for one node. Further messages are
+	// dropped.
 	MaxBacklog = 2 * MaxLine
-	// messageCost and valueCost are the bytes that a message and each value in it take beside its line.
+	// messageCost and valueCost are the memory overhead, in bytes, of a message and of each value in it.
 	messageCost = 200
 	valueCost   = 40
 	// maxShown is how many bytes of a body the Tap gets.
 	maxShown = 4096
-	// maxTypes is how many types are told apart, and maxTypeLength how long one is. Further ones count as otherTypes.
+	// maxTypes is how many message types are counted separately. Further types count as otherTypes. maxTypeLength limits a
+	// type's name.
 	maxTypes      = 32
 	maxTypeLength = 40
 	otherTypes    = "(other)"
-	// slowHop is what a hop takes while time is held or slowed down. Without it no message would ever be seen under way.
+	// slowHop is the latency of a hop while the network is paused or slowed down. Without it, no message would ever be
+	// visible in flight.
 	slowHop = time.Millisecond
 )
 
-// A node may write stormRate lines a second, and stormBurst more at once. Each operation adds stormCredit for each node, which
-// is twice what acknowledged flooding to all nodes needs. Further lines are a storm.
+// These constants define a node's rate limit: stormRate lines per second, with a burst of stormBurst. Each operation adds
+// stormCredit lines per node, twice what flooding to all nodes with acknowledgements needs. Lines above the limit are a
+// message storm.
 const (
 	stormRate   = 1000
 	stormBurst  = 5000
 	stormCredit = 4
-	stormBytes  = 16 << 10 // so many count as a further line
+	stormBytes  = 16 << 10 // a long line counts as one more line per stormBytes
 )
 
-// So many messages of all nodes, in so short a time and without any delivery, get a note. Many nodes on few cores can storm
-// though none reaches stormRate.
+// The lab adds a note if all nodes together send maxFruitless messages within fruitlessWithin and deliver no value. Many
+// nodes on few cores can cause a storm although no single node reaches stormRate.
 const (
 	maxFruitless    = 20_000
 	fruitlessWithin = 20 * time.Second
@@ -49,25 +53,25 @@ type network struct {
 
 	faults    fleet.Network
 	flying    flights
-	lastSlow  time.Time // when the last message is due that took a slowHop, without its delay
+	lastSlow  time.Time // the due time of the last message that got a slowHop, excluding its injected delay
 	stormedAt time.Time // when a storm was last seen, by the wall clock
 }
 
-// port is a node's place in the network.
+// port is a node's state in the network.
 type port struct {
-	open        bool      // it gets messages: it has answered topology, or has sent a message itself
-	parked      []*flight // arrived while it was paused or not open
+	open        bool      // the node receives messages, because it has answered topology or sent a message
+	parked      []*flight // messages that arrived while the node was paused or not open
 	parkedBytes int
 	flyingBytes int
-	debt        float64   // lines beyond its rate
-	debtAt      time.Time // by the wall clock
-	lines       int       // that it has written, without its answers to the client
-	cutOff      bool      // a cut has dropped a message to it
+	debt        float64   // how many lines the node is ahead of its rate limit
+	debtAt      time.Time // when debt was last updated, by the wall clock
+	lines       int       // the number of lines that the node has written, excluding responses to clients
+	cutOff      bool      // a partition has dropped a message to the node
 }
 
 // flight is a message between nodes, or between a node and a service.
 type flight struct {
-	number    uint64 // the Tap's
+	number    uint64 // the number that the Tap assigned
 	from      *node  // the sender, or the node that a service answers
 	src, to   int
 	request   object // the body, if it is for a service
@@ -82,7 +86,8 @@ func (m *flight) ofService() bool { return max(m.src, m.to) >= firstService }
 
 func (m *flight) size() int { return len(m.line) + messageCost + valueCost*len(m.carries) }
 
-// Receive takes a line that a node wrote. It reports false in a storm: the shell should then read that node slowly.
+// Receive processes a line that a node wrote. It reports false during a message storm, and the shell should then read that
+// node slowly.
 func (c *Cluster) Receive(number int, l *Line) bool {
 	n := c.nodes[number-1]
 	n.clue = ""
@@ -100,7 +105,7 @@ func (c *Cluster) Receive(number int, l *Line) bool {
 	return true
 }
 
-// route takes a line that is no answer to a waiting request.
+// route processes a line that does not answer a pending request.
 func (c *Cluster) route(n *node, l *Line) {
 	switch {
 	case l.flaw != nil:
@@ -119,7 +124,7 @@ func (c *Cluster) route(n *node, l *Line) {
 // admit reports whether a line is within the node's rate limit.
 func (c *Cluster) admit(n *node, l *Line) bool {
 	n.lines++
-	// Retries into a cut, however fast, reach no node and so feed no storm.
+	// Retries across a partition reach no node, so they cannot cause a storm at any rate.
 	if to := c.named(l.dest); to != nil && l.flaw == nil && c.network.faults.Apart(n.Number, to.Number) {
 		return true
 	}
@@ -133,9 +138,10 @@ func (c *Cluster) admit(n *node, l *Line) bool {
 	return false
 }
 
-// excess takes a line beyond the node's rate limit.
+// excess processes a line that exceeds the node's rate limit.
 func (c *Cluster) excess(n *node, l *Line) {
-	// Maelstrom has no such limit, so with its clients only the answers decide. Otherwise a node would fail only on a fast machine.
+	// Maelstrom has no rate limit, so with Maelstrom's clients only the responses decide the result. Otherwise a node would
+	// fail only on a fast host.
 	if !c.polling {
 		c.complain(n, readSlowly(l.raw))
 		c.route(n, l)
@@ -166,18 +172,18 @@ func (c *Cluster) bounce(n *node, l *Line) {
 	}
 }
 
-// tapLine shows the Tap a line that does not fly.
+// tapLine reports a line to the Tap that does not travel through the simulated network.
 func (c *Cluster) tapLine(from *node, to int, l *Line) uint64 {
 	return c.tap.Message(from.Number, to, typeName(l.kind), shown(l.rawBody), c.Now(), c.Now())
 }
 
-// typeName is a body's type, fit to be shown.
+// typeName returns a message type in a form that is safe to display.
 func typeName(kind string) string {
 	kind = cmp.Or(strings.Clone(quantity.Cut(kind, maxTypeLength)), "(no type)")
 	return strings.ReplaceAll(kind, ",", ";") // filters are lists with commas
 }
 
-// count counts a message, and returns the type under which it did.
+// count counts a message, and returns the type under which it was counted.
 func (c *Cluster) count(kind string, bytes int) string {
 	kind = typeName(kind)
 	if c.report.Types[kind] == 0 && len(c.report.Types) >= maxTypes {
@@ -200,7 +206,7 @@ func (c *Cluster) send(from *node, to int, l *Line) {
 		c.countFruitless(from, l)
 	}
 	c.launch(m, l.rawBody)
-	// It may wait for the reply before it answers init or topology.
+	// The sender may wait for a reply before it answers init or topology, so let it receive messages now.
 	if !from.open {
 		from.open = true
 		c.release(from)
@@ -208,7 +214,7 @@ func (c *Cluster) send(from *node, to int, l *Line) {
 	c.Advance(c.clock.wall)
 }
 
-// launch puts a message under way.
+// launch sends a message into the network.
 func (c *Cluster) launch(m *flight, body []byte) {
 	from := m.from
 	m.sent = c.Now()
@@ -243,22 +249,22 @@ func shown(body []byte) string {
 	return fmt.Sprintf("%s… (%d bytes in all)", body[:maxShown], len(body))
 }
 
-// due is when a message arrives that a node sends now.
+// due returns the arrival time of a message that a node sends now.
 func (c *Cluster) due(from *node) time.Time {
 	at := c.Now()
 	if c.Pace().Slowed() {
-		// Each gets a moment of its own, so that a step delivers one.
+		// Give each message a distinct arrival time, so that one step delivers one message.
 		at = later(at.Add(slowHop), c.network.lastSlow.Add(time.Microsecond))
 		c.network.lastSlow = at
 	}
-	// Only a delay lets a message overtake one that was held.
+	// Only an injected delay may let this message overtake one that was sent while the network was paused.
 	at = later(at, c.network.lastSlow)
 	delay := c.network.faults.Delay[from.Number]
 	jitter := time.Duration(c.rng.Int64N(int64(2*delay.By)+1)) - delay.By
 	return at.Add(max(0, delay.Mean+jitter))
 }
 
-// Step moves the network's time to the next message, and delivers that. It reports false if none is under way.
+// Step advances the network's time to the next message, and delivers it. It reports false if no message is in flight.
 func (c *Cluster) Step() bool {
 	if len(c.network.flying) == 0 {
 		return false

@@ -81,7 +81,8 @@ func (p *pnCounter) sums() *counter {
 		case add.outcome == outcomeOK:
 			sums.sum += add.number
 		case add.number < 0:
-			// A counter only knows optional increments, so count the decrement and make it optional to undo it.
+			// The counter type supports only optional increments. So apply the decrement, and add an optional increment that
+			// undoes it.
 			sums.sum += add.number
 			sums.mayAdd(-add.number)
 		default:

@@ -13,17 +13,17 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// problem is a sentence without its subject, which is a node.
+// problem describes a node's misbehavior. Its text is a sentence without a subject, and the node's name is put in front.
 type problem struct {
 	kind string
 	text string
-	note bool      // the run goes on, and may pass
+	note bool      // the problem is only a note: the run continues and may pass
 	at   time.Time // when it began; the zero time is now
 
 	stderr []string // the last lines of a node that has ended
 }
 
-// Kinds of problems that other code asks for.
+// These are the kinds of problems that other code tests for.
 const (
 	KindInvented  = "invented"
 	KindWrong     = "wrong"
@@ -37,14 +37,14 @@ const (
 )
 
 const (
-	// maxExcerpt is how many bytes of a node's own text a sentence has.
+	// maxExcerpt is how many bytes of a node's own output a message quotes.
 	maxExcerpt    = 120
 	againstStorms = "pass on only new values, do not answer replies, and wait between retries"
 )
 
 func (p problem) of(n *node) error { return errors.New(n.Name + " " + p.text) }
 
-// complain counts a problem. It reports the first of each kind in each run of a node.
+// complain counts a problem. It reports only the first problem of each kind in each run of a node.
 func (c *Cluster) complain(n *node, p problem) {
 	i := slices.IndexFunc(c.report.Problems, func(known fleet.NodeProblem) bool { return known.Node == n.Number && known.Kind == p.kind })
 	if i < 0 {
@@ -67,7 +67,7 @@ func (c *Cluster) Broken() bool {
 	return slices.ContainsFunc(c.report.Problems, func(p fleet.NodeProblem) bool { return p.Fails })
 }
 
-// Timed reports whether a problem depends on the machine too. Retries pile up on a slow one.
+// Timed reports whether a problem also depends on the host's speed. Retries accumulate on a slow host.
 func Timed(p fleet.NodeProblem) bool { return p.Kind == kindStorm }
 
 // Missed reports whether a problem is a request without a valid answer.
@@ -75,7 +75,8 @@ func Missed(p fleet.NodeProblem) bool {
 	return slices.Contains([]string{kindSilent, kindMalformed, kindWrongType, kindNoList, kindNoRequest}, p.Kind) || strings.HasSuffix(p.Kind, "-error")
 }
 
-// Grouped returns the first problem of each kind, whose text then counts the other nodes. All nodes run one program.
+// Grouped returns the first problem of each kind, with the number of other affected nodes added to its text. One is enough,
+// because all nodes run the same program.
 func Grouped(problems []fleet.NodeProblem) []fleet.NodeProblem {
 	firsts := []fleet.NodeProblem{}
 	nodes := map[string]int{}
@@ -137,7 +138,8 @@ func silentAtStart(request string, stderr []string) problem {
 	return problem{kind: "no-" + request + "-ok", text: text, stderr: stderr}
 }
 
-// silent takes how many other lines the node has written since the request, and its clue.
+// silent returns the problem for a request that timed out. The argument lines is how many other lines the node has written
+// since the request. For clue, see client.clue.
 func silent(request string, timeout time.Duration, lines int, clue string) problem {
 	text := fmt.Sprintf("left a request of the type %s without an answer for %v, so its result is unknown: ", request, timeout)
 	switch {
@@ -196,7 +198,7 @@ func unknownRequest(service, kind string) problem {
 	return problem{kind: "service-request", note: true, text: fmt.Sprintf("sent %s a message of the type %s: a service takes read, write and cas, and wants no reply", service, quote(kind))}
 }
 
-// withoutMsgID and afterError are clues.
+// withoutMsgID and afterError return texts for client.clue.
 func withoutMsgID(service, request string) string {
 	return fmt.Sprintf("its %s to %s had no msg_id, so the answer had no in_reply_to: give each request a new msg_id", request, service)
 }
@@ -255,7 +257,8 @@ func tooManyValues() problem {
 	return problem{kind: "values", text: "gets no further broadcast, since a lab has at most " + quantity.Number(maxValues) + " values: send fewer, or start the lab again"}
 }
 
-// invented is a note, since a scenario has an expectation for it.
+// invented returns the problem for an invented value. It is only a note, because a scenario checks it with its own
+// expectation.
 func invented(value, why string) problem {
 	return problem{kind: KindInvented, note: true, text: "lists " + value + " in a read, " + why}
 }

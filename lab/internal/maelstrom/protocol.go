@@ -10,7 +10,8 @@ import (
 	"strconv"
 )
 
-// MaxLine bounds a node's line, in bytes. It holds all values four times over. A longer one ends the node.
+// MaxLine is the maximum length of a node's line in bytes, four times what a list of all values needs. A longer line ends
+// the node.
 const MaxLine = 2 << 20
 
 // The types of the lab's requests.
@@ -75,14 +76,14 @@ func mustMarshal[T any](value T) []byte {
 	return text
 }
 
-// envelop makes the line of a message, with the next id.
+// envelop wraps a body in a message line with the next message ID.
 func (c *Cluster) envelop(src, dest string, body []byte) []byte {
 	line := fmt.Appendf(nil, `{"id":%d,"src":%s,"dest":%s,"body":%s}`+"\n", c.envelopes, mustMarshal(src), mustMarshal(dest), body)
 	c.envelopes++
 	return line
 }
 
-// canonical is the same text for equal JSON values. One that is missing is null.
+// canonical returns a canonical encoding, which is identical for equal JSON values. A missing value becomes null.
 func canonical(text json.RawMessage) string {
 	var value any
 	d := json.NewDecoder(bytes.NewReader(text))
@@ -91,10 +92,11 @@ func canonical(text json.RawMessage) string {
 	return string(mustMarshal(value))
 }
 
-// object is a JSON object. A struct would also accept "Dest" for "dest", which other nodes do not.
+// object is a JSON object. It is a map because a struct would also accept "Dest" for "dest", which other nodes do not
+// accept.
 type object map[string]json.RawMessage
 
-// text is empty if the field is missing, or no string.
+// text returns a string field, or "" if the field is missing or not a string.
 func (o object) text(key string) (text string) {
 	_ = json.Unmarshal(o[key], &text)
 	return text
@@ -110,7 +112,7 @@ func (o object) extra(allowed ...string) (key string, found bool) {
 	return "", false
 }
 
-// wholeOrMissing reports whether a field is as an optional number must be.
+// wholeOrMissing reports whether an optional field is absent or a whole number.
 func (o object) wholeOrMissing(key string) bool {
 	text, there := o[key]
 	number, err := strconv.ParseFloat(string(text), 64)
@@ -120,19 +122,19 @@ func (o object) wholeOrMissing(key string) bool {
 // Line is one line of a node's standard output.
 type Line struct {
 	raw     []byte
-	flaw    *problem // why it is no message
+	flaw    *problem // why the line is not a valid message
 	src     string
 	dest    string
 	kind    string // the body's type
 	rawBody []byte
 	body    object
 
-	found found // in a body for a node
+	found found // the possible broadcast values in a body addressed to a node
 
-	// Of a body for a client.
-	listed  bool     // it has a list of messages
-	values  []int    // the indexes of what may be the lab's values in that list
-	strange []string // what else is in it
+	// These fields are set only for a body addressed to a client.
+	listed  bool     // the body has a "messages" list
+	values  []int    // the value indexes of the list's entries that may be the lab's values
+	strange []string // the list's other entries
 }
 
 // Parse reads a line, with its line break if it has one, and keeps raw. It needs no Cluster, so lines can be parsed in parallel.
@@ -180,8 +182,8 @@ func (l *Line) open(envelope object) {
 	}
 }
 
-// malformed says why an answer does not fit Maelstrom's schema, or is nil. Field is the one that it must have, or empty. Of
-// init_ok, Maelstrom checks only the type.
+// malformed returns the problem if a response does not match Maelstrom's schema, or nil. The argument field names the
+// required field, if any. For init_ok, Maelstrom checks only the type.
 func (l *Line) malformed(request, field string) *problem {
 	_, whole := integer(l.body[field])
 	switch {
@@ -197,7 +199,7 @@ func (l *Line) malformed(request, field string) *problem {
 	return l.wrongFields(request, field)
 }
 
-// wrongFields says which field an answer lacks or must not have, or is nil.
+// wrongFields returns a problem if a response lacks a required field or has an unexpected one, and otherwise nil.
 func (l *Line) wrongFields(request, field string) *problem {
 	allowed := []string{"type", "in_reply_to", "msg_id"}
 	if field != "" {

@@ -6,15 +6,16 @@ import (
 	"unicode"
 )
 
-// The lab does not know the nodes' own messages. It knows its values by their size, and the value 0 by its place.
+// The lab does not know the format of the nodes' own messages. It recognizes its broadcast values by their magnitude, and
+// the value 0 by the field in which it appears.
 
-// maxCarriers is how many fields are known to carry values. The value 0 is not recognized in further ones.
+// maxCarriers limits the fields that are remembered as carrying values. The value 0 is not recognized in further fields.
 const maxCarriers = 256
 
-// found is what may be the lab's values in a body.
+// found lists the numbers in a body that may be broadcast values.
 type found struct {
-	indexes  []int    // of the large values, each once
-	carriers []string // the fields that have those
+	indexes  []int    // the indexes of the nonzero values, without duplicates
+	carriers []string // the fields that contain those values
 	zeroes   []string // the fields that have a 0
 }
 
@@ -68,7 +69,8 @@ func keyBefore(body []byte, i int) []byte {
 // carrier is a field of one type of message.
 type carrier struct{ kind, field string }
 
-// valuesIn returns the indexes of the values in a message. A 0 is the value only in a field that has carried a large one.
+// valuesIn returns the indexes of the values in a message. A 0 counts as a value only in a field that has carried a nonzero
+// value.
 func (c *Cluster) valuesIn(kind string, f found) []int {
 	for _, field := range f.carriers {
 		if len(c.carriers) < maxCarriers {

@@ -11,10 +11,11 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// The services are stores in the network. A node's delay holds for both ways. No cut and no loss touches them, as in Maelstrom.
+// The services are key-value stores in the network. A node's injected delay applies to both its requests and their
+// responses. As in Maelstrom, partitions and message loss do not affect services.
 
-// maxGlimpses is for how many keys the lab remembers what a node has seen. Further keys are never named as a cause,
-// and have no firstLook.
+// maxGlimpses limits the keys for which the lab remembers what a node has seen. Further keys are never named as the cause of
+// a failure, and firstLook does not apply to them.
 const maxGlimpses = 2 * MaxNodes
 
 // staleMark precedes the type of a stale answer in the frames.
@@ -25,7 +26,7 @@ type service struct {
 	store *store
 }
 
-// glimpse is what a node has last seen of a key.
+// glimpse is the value of a key that a node last saw.
 type glimpse struct {
 	value string // an excerpt
 	stale bool
@@ -40,7 +41,7 @@ func newServices(seed uint64) (list []*service) {
 	return list
 }
 
-// numberOf is that of the node or the service with a name, or 0.
+// numberOf returns the number of the node or service with the given name, or 0.
 func (c *Cluster) numberOf(name string) int {
 	if n := c.named(name); n != nil {
 		return n.Number
@@ -51,7 +52,7 @@ func (c *Cluster) numberOf(name string) int {
 	return 0
 }
 
-// announce tells watchers of a service before its first message.
+// announce counts a request to a service, and notifies the watchers before the first one.
 func (c *Cluster) announce(number int) {
 	s := c.services[number-firstService]
 	if s.Requests == 0 {
@@ -77,7 +78,7 @@ func (c *Cluster) serve(m *flight) {
 	}
 	body := answer.encode()
 	line := c.envelop(s.Name, m.from.Name, body)
-	// A node that waits for each answer makes no storm, however fast it is.
+	// Refund the line: a node that waits for each response causes no storm, however fast it is.
 	m.from.debt--
 	kind := c.count(answer.Type, len(line))
 	if stale {
@@ -112,8 +113,9 @@ func (c *Cluster) answerOf(s *service, n *node, body object) (_ labBody, stale b
 	return r.answer, stale
 }
 
-// firstLook reports whether a client's read waits for the node, which has not read this key since. Maelstrom answers such a
-// read by chance, so a node that trusts it passes about every other run.
+// firstLook reports whether this is the node's first read of key since a client's pending read arrived. The lab then returns
+// the oldest allowed state. Maelstrom chooses a state at random, so a node that trusts the result passes there about every
+// other run.
 func (cl *client) firstLook(key string) bool {
 	i := slices.IndexFunc(cl.pending, func(r *request) bool { return r.operation && r.Type == typeRead })
 	if i < 0 {
@@ -128,7 +130,7 @@ func (cl *client) firstLook(key string) bool {
 	return true
 }
 
-// glimpse keeps what can explain a wrong counter.
+// glimpse records what a node saw of a key, to explain a wrong counter later.
 func (c *Cluster) glimpse(n *node, key, kind string, r result, stale bool) {
 	before, known := n.glimpses[key]
 	met := excerpt([]byte(r.met))

@@ -13,17 +13,17 @@ const anomalyNoAnswer = "no-answer"
 // deadlock is a likely cause of a node that stops answering.
 const deadlock = "a deadlock, as when a handler holds a lock while it waits for a reply"
 
-// silence tracks since when a node has left requests unanswered. The zero value is ready.
+// silence tracks how long a node has left requests unanswered. The zero value is ready to use.
 type silence struct {
 	// answered is the last request that the node has answered. The text of each request here is its type.
 	answered fleet.NodeOperation
 	// first is the first request that has timed out, or nil. It stays until the node answers a later one of the same type.
 	first *fleet.NodeOperation
-	// before is the last request that the node had answered when first timed out.
+	// before is the value of answered at the time when the request in first timed out.
 	before fleet.NodeOperation
 }
 
-// requestRow is a request that ends now, as an example shows it.
+// requestRow returns an example's row for a request that ends now.
 func (c *Cluster) requestRow(r *request, outcome fleet.NodeOutcome, text string) fleet.NodeOperation {
 	return fleet.NodeOperation{Client: r.client, Node: r.session.node, Text: text, Began: r.at, Ended: c.Now(), Outcome: outcome}
 }
@@ -60,7 +60,7 @@ func (c *Cluster) cannotJudge(n *node, last problem) {
 	c.complain(n, p)
 }
 
-// withoutQuorum is silent for a workload whose nodes may wait for a majority.
+// withoutQuorum replaces the function silent in workloads whose nodes may wait for a majority.
 func withoutQuorum(request string, timeout time.Duration) problem {
 	return problem{kind: kindSilent, note: true, text: fmt.Sprintf("left a request of the type %s without an answer for %v, so its result is unknown: "+
 		"that is normal during a cut or an election; at other times, look for a missing reply or %s", request, timeout, deadlock)}

@@ -16,7 +16,7 @@ const (
 	outcomeDuplicate = "duplicate"
 )
 
-// Spans returns those that were made since the last call.
+// Spans returns the spans created since the last call.
 func (c *Cluster) Spans() []*tracepb.ResourceSpans {
 	spans := c.spans
 	c.spans = nil
@@ -33,7 +33,8 @@ func (c *Cluster) publishSpan(n *node, v *value) uint64 {
 	return c.addSpan(n, v, c.Now(), &tracepb.Span{Name: "publish mesh", Kind: tracepb.Span_SPAN_KIND_PRODUCER})
 }
 
-// hopSpan begins when the sender got the value, as a bar of the page's waterfall does. That of a duplicate begins when it was sent.
+// hopSpan adds the span for one hop of a value. It starts when the sender got the value, like a bar in the page's waterfall.
+// A duplicate's span starts when the duplicate was sent.
 func (c *Cluster) hopSpan(to *node, m *flight, x cargo, outcome string) uint64 {
 	start := x.since
 	if outcome == outcomeDuplicate {
@@ -48,7 +49,7 @@ func (c *Cluster) hopSpan(to *node, m *flight, x cargo, outcome string) uint64 {
 	))
 }
 
-// readSpan is a delivery that only a read has shown.
+// readSpan adds the span for a delivery that the lab saw only in a read, not in a message.
 func (c *Cluster) readSpan(n *node, v *value) uint64 {
 	return c.addSpan(n, v, c.Now(), processSpan(v.root, textAttr("hearsay.outcome", outcomeDelivered), textAttr("hearsay.reason", typeRead)))
 }

@@ -37,7 +37,7 @@ func specs() []spec {
 	}
 }
 
-// spec has an empty name if the lab has no such workload.
+// spec returns the workload's spec. The spec's name is empty if the workload is unknown.
 func (w Workload) spec() spec {
 	all := specs()
 	i := slices.IndexFunc(all, func(s spec) bool { return s.name == w })

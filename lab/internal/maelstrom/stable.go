@@ -9,15 +9,15 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// Stable latency is the measure of Jepsen's checker set-full. It runs from when a client first knows of a value, by its
-// acknowledgement or by a read, to the beginning of the last read that lacks it. Reads only sample the nodes, so it is shorter
-// than the time until the value is everywhere.
+// Stable latency is the metric of Jepsen's set-full checker. It starts when a client first learns of a value, from an
+// acknowledgement or a read. It ends at the start of the last read that lacks the value. Reads only sample the nodes, so it
+// is shorter than the time until all nodes have the value.
 
-// sightings are what the reads of all nodes have said of one value.
+// sightings summarizes what the reads at all nodes have shown about one value.
 type sightings struct {
 	known     time.Time
-	presentID int // of the newest read that has listed it
-	absentID  int // of the newest read that has lacked it
+	presentID int // the ID of the newest read that listed the value
+	absentID  int // the ID of the newest read that lacked the value
 	absentAt  time.Time
 	absentIn  int // that read's node
 }
@@ -41,7 +41,8 @@ func (s *sightings) absent(n *node, r *request) {
 	}
 }
 
-// latency is in whole milliseconds. A value that the newest read lacks is not stable, and has none.
+// latency returns the stable latency, truncated to milliseconds. A value that the newest read lacks is not stable and has no
+// latency.
 func (s *sightings) latency() (_ time.Duration, stable bool) {
 	return max(0, s.absentAt.Sub(s.known)).Truncate(time.Millisecond), s.presentID > s.absentID
 }
@@ -77,7 +78,8 @@ func (c *Cluster) stableLatencies() *fleet.StableLatencies {
 	return l
 }
 
-// StableShare says, in brackets, of how many values a report's stable latencies are. It is empty if they are of all.
+// StableShare returns a note in parentheses on how many values the stable latencies cover. It is empty if they cover all
+// values.
 func StableShare(r *fleet.NodeReport) string {
 	if r.Stable == nil || r.Stable.Values == 0 || r.Stable.Values >= r.Broadcasts {
 		return ""

@@ -4,12 +4,14 @@ import (
 	"math/rand/v2"
 )
 
-// The key-value stores, which know nothing of the network. Keys and values are canonical JSON, and the empty text is no value.
+// This file has the key-value stores, which know nothing of the network. Keys and values are canonical JSON. An empty string
+// means no value.
 
 const (
-	// staleStates is how many of its states seq-kv may answer from, with the newest. The number is Maelstrom's.
+	// staleStates is how many recent states seq-kv may answer from, including the newest. Maelstrom uses the same number.
 	staleStates = 32
-	// maxStoreBytes bounds the keys and values of a store, with entryCost for each key. Writes that would add to more are refused.
+	// maxStoreBytes limits the size of a store's keys and values, plus entryCost per key. Writes that would exceed it are
+	// refused.
 	maxStoreBytes = 64 << 20
 	entryCost     = 100
 )
@@ -23,13 +25,13 @@ const (
 type storeRequest struct {
 	kind   string
 	key    string
-	from   string // of a cas
-	to     string // of a cas, or the value of a write
+	from   string // the expected value of a cas
+	to     string // the new value of a cas or a write
 	create bool   // a cas may create the key
-	oldest bool   // seq-kv answers this read from the oldest state that it may
+	oldest bool   // seq-kv answers this read from the oldest allowed state
 }
 
-// on returns what the request makes of the key's value, and the answer.
+// on applies the request to a key's value, and returns the new value and the response.
 func (q storeRequest) on(value string) (string, labBody) {
 	switch {
 	case q.kind == typeWrite:
@@ -43,7 +45,7 @@ func (q storeRequest) on(value string) (string, labBody) {
 	return q.to, labBody{Type: q.kind + "_ok"}
 }
 
-// result is a store's answer, and the values of the key: the one that the request met, and the one that it left.
+// result is a store's response, with the key's value before the request (met) and after it (left).
 type result struct {
 	answer    labBody
 	met, left string
@@ -56,13 +58,13 @@ type store struct {
 	newest map[string]string
 	bytes  int
 
-	// Of seq-kv. Its states are numbered from 0.
+	// Only seq-kv uses these fields. Its states are numbered from 0.
 	state     int
 	undo      []entry     // for each of the last states, the entry as it was before
-	positions map[int]int // by node, the state from which Maelstrom would have answered it last
-	answered  map[int]int // by node, the state from which it was last answered, which is no newer
+	positions map[int]int // for each node, the state from which Maelstrom would have last answered it
+	answered  map[int]int // for each node, the state from which it was last answered; never newer than positions
 
-	// Of lww-kv.
+	// Only lww-kv uses this field.
 	replicas [2]map[string]string
 }
 
@@ -94,7 +96,7 @@ func (s *store) serve(node int, q storeRequest) result {
 	return s.apply(q, s.newest[q.key])
 }
 
-// apply carries a request out on a value of its key. What it changes becomes the newest value.
+// apply executes a request against the given value of its key. A changed value becomes the newest value.
 func (s *store) apply(q storeRequest, value string) result {
 	next, answer := q.on(value)
 	if next != value {
@@ -104,8 +106,9 @@ func (s *store) apply(q storeRequest, value string) result {
 	return result{answer: answer, met: value, left: next}
 }
 
-// sequential tries a request on any state from the node's last one on. If it would change that, it is carried out on the newest
-// instead. So a read may be stale however long ago the write was, and so may a cas that fails or changes nothing.
+// sequential implements seq-kv. It tries the request on a random state that is no older than the node's last state. If the
+// request would change that state, it runs on the newest state instead. So a read may be stale no matter how old the write
+// is, and so may a cas that fails or changes nothing.
 func (s *store) sequential(node int, q storeRequest) result {
 	first := s.state - len(s.undo)
 	oldest := max(s.positions[node], first)
@@ -139,8 +142,8 @@ func (s *store) valueIn(state int, key string) string {
 	return s.newest[key]
 }
 
-// eventual gives a request to one of two replicas. Maelstrom's documents say that they merge, but its code drops the merged
-// state, so they never do. Nor does a cas create a key there.
+// eventual implements lww-kv by sending a request to one of two replicas. Maelstrom's documentation says that the replicas
+// merge, but its code drops the merged state, so they never do. Also as in Maelstrom, a cas never creates a key.
 func (s *store) eventual(q storeRequest) result {
 	replica := s.replicas[s.rng.IntN(len(s.replicas))]
 	q.create = false

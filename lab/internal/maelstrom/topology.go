@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Topology says which neighbors each node is offered. A node may send to any other all the same.
+// Topology determines which neighbors each node is offered. A node may still send to any other node.
 type Topology string
 
 // Grid is the default, as in Maelstrom.
@@ -24,7 +24,7 @@ func (t *Topology) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// neighbors are those of a node among so many.
+// neighbors returns a node's neighbors in a cluster of count nodes.
 func (t Topology) neighbors(node, count int) (list []int) {
 	for other := 1; other <= count; other++ {
 		if other != node && t.adjacent(min(node, other)-1, max(node, other)-1, count) {
@@ -34,7 +34,7 @@ func (t Topology) neighbors(node, count int) (list []int) {
 	return list
 }
 
-// adjacent takes places that count from 0.
+// adjacent reports whether two nodes are neighbors. The arguments low and high are zero-based indexes.
 func (t Topology) adjacent(low, high, count int) bool {
 	switch t {
 	case "total":

@@ -20,10 +20,11 @@ const typeTxn = "txn"
 const (
 	// maxSteps is the length of Maelstrom's longest transaction.
 	maxSteps = 4
-	// One write in loneWriteEvery goes to a key that nothing else writes. Each node gets some of the writes of almost any other key,
-	// so it has a value there even if nothing is replicated. Maelstrom makes no such writes.
+	// One in loneWriteEvery writes goes to a key that is written only once, to test replication. For almost any other key,
+	// each node gets some of the writes, and so has a value even without replication. Maelstrom makes no such writes.
 	loneWriteEvery = 32
-	// finalTxnsFor bounds how long the lab reads the keys at the end. The keys that are left then are not judged, and get a note.
+	// finalTxnsFor limits the duration of the final reads. Keys that are still unread then are not checked, and the verdict
+	// notes that.
 	finalTxnsFor = 30 * time.Second
 )
 
@@ -48,7 +49,7 @@ func (m *Consistency) UnmarshalText(text []byte) error {
 // SetConsistency chooses the model for TxnRWRegister. The default is ReadCommitted.
 func (c *Cluster) SetConsistency(m Consistency) { c.consistency = m }
 
-// The value of a read that is not one of the written values, which count from 1.
+// These are the special results of a read. Written values start at 1.
 const (
 	nullValue    = 0
 	strangeValue = -1 // The answer had something that is neither null nor a positive whole number.

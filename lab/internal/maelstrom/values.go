@@ -11,18 +11,18 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// Only a read proves that a node has a value. Messages say from where it came, and when.
+// Only a read proves that a node has a value. Messages show where the value came from, and when.
 
 const (
-	// firstValue is above a node's counters and below its timestamps, and any number type holds it exactly. The values
-	// count up from it, so that a node can compress them.
+	// firstValue is the first broadcast value. It is larger than a node's counters and smaller than its timestamps, and
+	// every number type holds it exactly. The values are consecutive, so that a node can compress them.
 	firstValue = 7_000_001
-	// zeroIndex is that of the one value that is 0, which Maelstrom has too, and many languages take for none. It is not the
-	// first: by then the lab has seen in which fields the nodes send values.
+	// zeroIndex is the index of the one value that is 0. Maelstrom also broadcasts 0, and many languages treat it as "no
+	// value". It is not the first value, so that the lab has already learned in which fields the nodes send values.
 	zeroIndex = 9
 	// maxValues bounds the broadcasts of one lab, since each read lists them all. Further ones are refused.
 	maxValues = 50_000
-	// maxInvented is how many invented values are told apart. The count stops there.
+	// maxInvented is how many distinct invented values are tracked. The count stops at that limit.
 	maxInvented = 1000
 	// maxCopies is how many duplicates of a value at one node get a span. The report counts all.
 	maxCopies = 8
@@ -46,7 +46,7 @@ type value struct {
 
 func (v *value) number() int { return Value(v.index + 1) }
 
-// Value is that of the nth broadcast, from 1.
+// Value returns the value of the nth broadcast. The first broadcast has nth = 1.
 func Value(nth int) int {
 	if nth-1 == zeroIndex {
 		return 0
@@ -54,14 +54,14 @@ func Value(nth int) int {
 	return firstValue + nth - 1
 }
 
-// holding is how one run of a node stands to one value.
+// holding is the state of one value at one run of a node.
 type holding struct {
-	span          uint64    // that brought the value; 0 if none has
-	since         time.Time // its arrival, or the last read after that which lacked it
+	span          uint64    // the span that delivered the value; 0 if it has not arrived
+	since         time.Time // when the value arrived, or the time of the last later read that lacked it
 	expectedAfter int       // reads with a higher ID should list the value; 0 if none should
 	hops          int32     // 0 at the node that got the broadcast, and if no message was recognized
 	copies        uint8
-	listed        bool // by the last read
+	listed        bool // the node's last read listed the value
 }
 
 func (n *node) holding(index int) *holding {
@@ -100,7 +100,8 @@ func (c *Cluster) newValue(n *node, label string) *value {
 	return v
 }
 
-// load returns the values in a message of this node. A number that the node cannot know as a value is something else.
+// load returns the values that a message from this node carries. It ignores a number that looks like a value which the node
+// has not received.
 func (n *node) load(indexes []int) (list []cargo) {
 	for _, index := range indexes {
 		if index < len(n.holdings) && n.holdings[index].span != 0 {
@@ -111,7 +112,7 @@ func (n *node) load(indexes []int) (list []cargo) {
 	return list
 }
 
-// unload takes the values of a message that has arrived. The first message with a value is its hop.
+// unload records the values in a message that has arrived. The first message with a value counts as that value's delivery.
 func (c *Cluster) unload(to *node, m *flight) {
 	for _, x := range m.carries {
 		h := to.holding(int(x.index))
@@ -127,7 +128,7 @@ func (c *Cluster) unload(to *node, m *flight) {
 	}
 }
 
-// compare reports how a read differs from the node's last one.
+// compare checks a read, and reports how it differs from the node's previous read.
 func (c *Cluster) compare(n *node, r *request, l *Line) {
 	n.lastRead = c.requestRow(r, fleet.OutcomeOK, "")
 	for _, text := range l.strange {
@@ -164,7 +165,7 @@ func (c *Cluster) gained(n *node, v *value, r *request) {
 		h.span = c.readSpan(n, v)
 		h.since = c.Now()
 		c.report.Unrecognized++
-		if v.index != zeroIndex { // that the lab has missed a 0 is no news about the node
+		if v.index != zeroIndex { // The lab can easily miss a 0, so that says nothing about the node.
 			c.complain(n, unrecognized(v.number()))
 		}
 	}
@@ -181,7 +182,7 @@ func (c *Cluster) lacks(n *node, v *value, r *request) {
 	h.listed = false
 	h.since = later(h.since, r.at)
 	if h.span != 0 && !v.void {
-		n.idle = 0 // it may store the value by a timer, and the reads must time that
+		n.idle = 0 // the node may store the value on a timer, and frequent reads must measure when
 	}
 	if h.expectedAfter > 0 && r.id > h.expectedAfter {
 		h.expectedAfter = 0

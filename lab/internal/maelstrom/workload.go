@@ -20,7 +20,8 @@ const (
 	GCounter  Workload = "g-counter"
 )
 
-// answerEvery is how often an echo or an ID of one node becomes an event, unless a person has asked for it.
+// answerEvery is the minimum interval between events for one node's echoes or IDs. Responses to a user's request are always
+// emitted.
 const answerEvery = 100 * time.Millisecond
 
 // UnmarshalText accepts the workloads that the lab has.
@@ -32,10 +33,10 @@ func (w *Workload) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Reads reports whether the nodes keep something, which a final read shows.
+// Reads reports whether the workload ends with final reads of the nodes' state.
 func (w Workload) Reads() bool { return w.spec().finalReads }
 
-// field is the one field that the answer to a request has beside the usual ones, or empty.
+// field returns the name of the additional field that the response to a request must have, or "".
 func (w Workload) field(request string) string {
 	switch {
 	case request == typeEcho:
@@ -50,10 +51,10 @@ func (w Workload) field(request string) string {
 	return ""
 }
 
-// SetLive says that a person has chosen the workload, and not a scenario.
+// SetLive records that a user chose the workload interactively, without a scenario.
 func (c *Cluster) SetLive() { c.live = true }
 
-// chooseWorkload is the remedy for a node of another workload.
+// chooseWorkload returns advice for a node that was written for another workload.
 func (c *Cluster) chooseWorkload() string {
 	if c.live {
 		return "name its workload with --workload: the lab has " + workloadNames()
@@ -61,13 +62,13 @@ func (c *Cluster) chooseWorkload() string {
 	return "run a challenge for its workload: the lab has " + workloadNames()
 }
 
-// ifUnhandled is the remedy for a type of request that a node may not know.
+// ifUnhandled returns advice for a node that may have no handler for a request type.
 func (c *Cluster) ifUnhandled(request string) string {
 	return "if the node has no handler for " + request + ", add one, or " + c.chooseWorkload()
 }
 
-// invoke sends the workload's request that is no read. Text is a broadcast's label, an echo, or an add's delta.
-// A workload with a history ignores the text, and makes its next operation.
+// invoke sends the workload's main request, which is never a read. The text is a broadcast's label, the text to echo, or an
+// add's delta. A workload with a history ignores the text, and starts its next operation.
 func (c *Cluster) invoke(s *session, text string) (*request, error) {
 	n := c.nodeOf(s)
 	if c.driver != nil {
@@ -103,7 +104,7 @@ func (c *Cluster) invoke(s *session, text string) (*request, error) {
 	return r, nil
 }
 
-// judge takes a valid answer. It returns what the node has done, as a sentence for a person who waits, or why that is wrong.
+// judge checks a well-formed response. It returns a description for a waiting user, or an error if the response is wrong.
 func (c *Cluster) judge(n *node, r *request, l *Line) (string, error) {
 	switch {
 	case r.Type == typeEcho:
@@ -126,7 +127,7 @@ func (c *Cluster) judge(n *node, r *request, l *Line) (string, error) {
 	return "", nil
 }
 
-// wrong counts an answer that is well-formed and false.
+// wrong counts a response that is well-formed but incorrect.
 func (c *Cluster) wrong(n *node, at time.Time, text string) error {
 	c.report.Wrong++
 	p := problem{kind: KindWrong, note: true, at: at, text: text} // a note, since a scenario has an expectation for it
@@ -134,7 +135,7 @@ func (c *Cluster) wrong(n *node, at time.Time, text string) error {
 	return p.of(n)
 }
 
-// wrongAt is wrong for an answer whose example has the same text.
+// wrongAt is like wrong, and also keeps an example with the same text.
 func (c *Cluster) wrongAt(n *node, anomaly, text string, culprit fleet.NodeOperation, others ...fleet.NodeOperation) error {
 	err := c.wrong(n, culprit.Ended, text)
 	e := exampleOf(err.Error(), culprit, others...)
@@ -151,11 +152,11 @@ func (c *Cluster) show(n *node, r *request, answer string) {
 	}
 }
 
-// Conclude judges what shows only at the end of a run. Call it once, after the reads of ReadAll.
+// Conclude runs the checks that need the whole run. Call it once, after the reads from ReadAll.
 func (c *Cluster) Conclude() {
 	c.clock.concluded = true
 	for _, t := range c.tallies {
-		// Maelstrom forgives any failed request, but not that all of one type fail.
+		// Maelstrom tolerates failed requests, unless all requests of one type fail.
 		if !t.succeeded && t.node != nil {
 			p := noSuccess(t.request, t.failure)
 			if t.unhandled {
@@ -172,13 +173,13 @@ func (c *Cluster) Conclude() {
 	}
 }
 
-// tally is how the requests of one type have come out.
+// tally summarizes the outcomes of the requests of one type.
 type tally struct {
 	request   string
-	succeeded bool    // one has
-	node      *node   // at which the first has failed, or nil
-	failure   problem // and why
-	unhandled bool    // the node wrote nothing at all for it
+	succeeded bool    // at least one request has succeeded
+	node      *node   // the node at which the first request failed, or nil
+	failure   problem // the cause of the first failure
+	unhandled bool    // the node wrote nothing after the first failed request
 }
 
 // noteFailure keeps the first failure, and reports whether this is it.
