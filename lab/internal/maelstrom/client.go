@@ -15,7 +15,7 @@ const (
 	// other nodes to respond.
 	answerWithin = 5 * time.Second
 	// readEvery is the interval between reads of a node that is receiving messages. A read lists all values, so the interval
-	// also allows readPerValue for each value.
+	// is at least readPerValue for each value.
 	readEvery    = 100 * time.Millisecond
 	readPerValue = 200 * time.Microsecond
 	// maxIdle is how many times the read interval doubles for a node that receives nothing. The backoff matters because many
