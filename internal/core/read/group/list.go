@@ -122,10 +122,11 @@ func (b board) lastFailureAt(peer wire.ID) *entry {
 }
 
 // isLeftOver reports whether a member has joined again at another run of its peer. The tokens of a run that was killed stay until
-// they expire. Runs have no order, so the one that has saved last counts.
+// they expire. A restart can change the peer's ID, so the peer's name and the label identify the member. Runs have no order, so
+// the one that has saved last counts.
 func (b board) isLeftOver(t *token, members roster) bool {
 	return slices.ContainsFunc(members, func(other token) bool {
-		if other.run == t.run || other.run.ID() != t.run.ID() || other.Label != t.Label {
+		if other.run == t.run || other.peer != t.peer || other.Label != t.Label || t.Label == "" {
 			return false
 		}
 		if e := b.where(func(e *entry) bool { return e.value.Origin == t.run || e.value.Origin == other.run }).newest(); e != nil {

@@ -11,10 +11,10 @@ import (
 func TestAMemberIsListedOnceAfterItsPeerHasRestarted(t *testing.T) {
 	_, a, _ := newSite(t)
 	w := a.join(Options{Label: "pid 7"})
-	for _, run := range []string{".0", ".ffffffffffffffff"} {
+	for _, run := range []wire.Origin{a.self.ID + "0", "00000000000000000000000000000000.1", "ffffffffffffffffffffffffffffffff.1"} {
 		for label, want := range map[string]int{"pid 7": 1, "pid 8": 2} {
 			killed := token{ID: "killed", Label: label, Shards: 1, Holds: 1}
-			left := presence.Token{Name: Key("g"), Data: killed.data(), Origin: wire.Origin(string(a.self.ID.ID()) + run)}
+			left := presence.Token{Name: Key("g"), Data: killed.data(), Origin: run, PeerName: a.self.Name}
 			members := List(a.values(), append(a.presence.Tokens(), left))[0].Members
 			if len(members) != want || !slices.ContainsFunc(members, func(m Present) bool { return m.ID == w.token.ID }) {
 				t.Errorf("beside a token of %q from the run %s the members are %+v", label, run, members)
