@@ -59,25 +59,25 @@ func (n *Node) SyncMessages(ctx context.Context, receipts ...Receipt) error {
 
 // DiskStatus is the status of the data folder.
 type DiskStatus struct {
-	Failing    bool  `json:"failing"`     // Nothing is being saved. A warning has the error
+	Failing    bool  `json:"failing"`     // True while the peer cannot save anything. A warning in the status has the error
 	Bytes      int64 `json:"bytes"`       // Size of the log's files, the segments
-	Segments   int   `json:"segments"`    // Their number
-	ValueBytes int64 `json:"value_bytes"` // The size of the files of kept values
+	Segments   int   `json:"segments"`    // Number of segments
+	ValueBytes int64 `json:"value_bytes"` // Size of the files that store kept values
 
 	WrittenBytes uint64 `json:"written_bytes"` // Bytes written
 	Syncs        uint64 `json:"syncs"`         // Syncs that succeeded
-	SyncUS       int64  `json:"sync_us"`       // How long those syncs took together, with the writes just before them
+	SyncUS       int64  `json:"sync_us"`       // Total time of the successful syncs, including the writes just before them
 	Errors       uint64 `json:"errors"`        // Writes, syncs and deletions that failed
-	Unsynced     uint64 `json:"unsynced"`      // Records that the writer has taken and not yet synced
-	BacklogBytes int64  `json:"backlog_bytes"` // New messages that wait in the log for the writer
-	Skipped      uint64 `json:"skipped"`       // Messages that left the log before the writer took them. This peer has not saved them
+	Unsynced     uint64 `json:"unsynced"`      // Records that the disk writer has taken from the log but not yet synced
+	BacklogBytes int64  `json:"backlog_bytes"` // Size of the new messages that wait in memory for the disk writer
+	Skipped      uint64 `json:"skipped"`       // Messages that were evicted from memory before this peer could save them
 
-	Pages    uint64 `json:"pages"`    // Reads of the files, for readers and neighbors that are behind
-	Rechecks uint64 `json:"rechecks"` // Segments that were read again, since they or their indexes were damaged
+	Pages    uint64 `json:"pages"`    // Reads from the segments, for readers and neighbors that are behind
+	Rechecks uint64 `json:"rechecks"` // Segments that were read again because they or their indexes were damaged
 
-	Restored        uint64 `json:"restored"`         // Messages that the start restored
-	DamagedBytes    int64  `json:"damaged_bytes"`    // Damaged records that this run has found
-	MissingSegments int    `json:"missing_segments"` // Segments that this run has found missing
+	Restored        uint64 `json:"restored"`         // Messages that the peer restored when it started
+	DamagedBytes    int64  `json:"damaged_bytes"`    // Size of the damaged records found since the peer started
+	MissingSegments int    `json:"missing_segments"` // Segments found missing since the peer started
 }
 
 // addDisk adds the data folder's counters and warnings to status. It does nothing if f is nil.

@@ -14,19 +14,19 @@ import (
 
 // ReadersStatus sums up [Node.Readers]. A call of Status has it measured anew, unless it is only seconds old.
 type ReadersStatus struct {
-	Count    int    `json:"count"`               // How many there are
-	AtRisk   int    `json:"at_risk"`             // How many are about to miss messages
-	WithLoss int    `json:"with_loss,omitempty"` // How many are not connected, and have missed messages
-	LagMS    int64  `json:"lag_ms"`              // Age of the oldest message that waits for one
-	Slowest  string `json:"slowest,omitempty"`   // That reader's name
-	Unnamed  int    `json:"unnamed,omitempty"`   // How many have no room in reader_lags
+	Count    int    `json:"count"`               // Number of readers
+	AtRisk   int    `json:"at_risk"`             // Readers that are about to miss messages
+	WithLoss int    `json:"with_loss,omitempty"` // Disconnected readers that have missed messages
+	LagMS    int64  `json:"lag_ms"`              // Age of the oldest message that any reader has not handled
+	Slowest  string `json:"slowest,omitempty"`   // The name of the reader with the largest lag
+	Unnamed  int    `json:"unnamed,omitempty"`   // Readers that are omitted from reader_lags because that list is full
 }
 
 // ReaderLag is how far one of [Node.Readers] is behind.
 type ReaderLag struct {
-	Name  string `json:"name"`   // Its name, or client ID
-	Kind  string `json:"kind"`   // As in hearsay readers
-	LagMS int64  `json:"lag_ms"` // Age of the oldest message that waits for it
+	Name  string `json:"name"`   // The reader's name, or its MQTT client ID
+	Kind  string `json:"kind"`   // The kind of reader, as hearsay readers shows it
+	LagMS int64  `json:"lag_ms"` // Age of the oldest message that the reader has not handled
 }
 
 const (

@@ -4,15 +4,15 @@ import "time"
 
 // MQTTStatus is the status of a node's MQTT server. The counters are totals since the server started.
 type MQTTStatus struct {
-	Listeners   []string          `json:"listeners"`         // Its addresses, such as tcp://127.0.0.1:1883
+	Listeners   []string          `json:"listeners"`         // The addresses that the MQTT server listens on, such as tcp://127.0.0.1:1883
 	Connections int               `json:"connections"`       // Connected clients
 	Accepted    uint64            `json:"accepted"`          // Connections that were accepted
 	Received    uint64            `json:"received"`          // Messages that clients published here
 	Delivered   uint64            `json:"delivered"`         // Messages sent to clients
-	Missed      uint64            `json:"missed"`            // Messages that were gone before a client got them. An unknown number counts as one
+	Missed      uint64            `json:"missed"`            // Messages that were lost before a client got them. A gap of unknown size counts as one
 	Wills       uint64            `json:"wills"`             // Wills that this peer has published
-	Duplicates  uint64            `json:"duplicates"`        // Messages that the bridges of other sites sent again, and that were dropped
-	Looped      uint64            `json:"looped"`            // Messages that were kept from a site that they had left
+	Duplicates  uint64            `json:"duplicates"`        // Messages from other sites' bridges that were dropped as duplicates
+	Looped      uint64            `json:"looped"`            // Messages that were stopped from returning to a site that they had already passed
 	Refused     map[string]uint64 `json:"refused,omitempty"` // Refusals and disconnections, by reason
 	Clients     []MQTTClient      `json:"clients"`           // The MQTT server's first 100 connected clients, by ID
 }
@@ -20,15 +20,15 @@ type MQTTStatus struct {
 // MQTTClient is a connected MQTT client.
 type MQTTClient struct {
 	ID         string `json:"id"`             // The client ID
-	User       string `json:"user,omitempty"` // Its user
-	Addr       string `json:"addr"`           // Its address
+	User       string `json:"user,omitempty"` // The client's user name
+	Addr       string `json:"addr"`           // The client's address
 	Transport  string `json:"transport"`      // tcp, tls, ws or wss
 	Protocol   string `json:"protocol"`       // 3.1, 3.1.1 or 5
-	Persistent bool   `json:"persistent"`     // Its session outlasts the connection
+	Persistent bool   `json:"persistent"`     // True if the client's session outlasts its connection
 	SinceMS    int64  `json:"since_ms"`       // The connection's age
-	Filters    int    `json:"filters"`        // Number of its filters
-	Received   uint64 `json:"received"`       // Messages from it
-	Delivered  uint64 `json:"delivered"`      // Messages to it
+	Filters    int    `json:"filters"`        // Number of the client's topic filters
+	Received   uint64 `json:"received"`       // Messages received from the client
+	Delivered  uint64 `json:"delivered"`      // Messages sent to the client
 }
 
 // ExtendStatus registers a function that can add to the result of every later [Node.Status] call. It is for servers that are

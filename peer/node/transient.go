@@ -16,14 +16,14 @@ const ownTopics = outbox.OwnTopics
 
 // TransientStatus counts transient messages since the node started. MessageStatus does not include them.
 type TransientStatus struct {
-	Published     uint64 `json:"published"`      // Messages of this peer
-	Delivered     uint64 `json:"delivered"`      // Messages of others
-	Duplicates    uint64 `json:"duplicates"`     // Copies received beyond the first
-	Relayed       uint64 `json:"relayed"`        // Copies sent
-	Lost          uint64 `json:"lost"`           // Messages that were known to exist, and were gone before they came
+	Published     uint64 `json:"published"`      // Transient messages that this peer published
+	Delivered     uint64 `json:"delivered"`      // Transient messages received from other peers
+	Duplicates    uint64 `json:"duplicates"`     // Duplicates that this peer received
+	Relayed       uint64 `json:"relayed"`        // Copies that this peer sent to neighbors
+	Lost          uint64 `json:"lost"`           // Messages that this peer knew of, but that were gone before it could fetch them
 	Missed        uint64 `json:"missed"`         // Messages that readers on this machine did not get
-	Retained      uint64 `json:"retained"`       // Messages of the last half minute, kept for neighbors that were cut off
-	RetainedBytes int64  `json:"retained_bytes"` // Their size
+	Retained      uint64 `json:"retained"`       // Messages of the last 30 seconds, stored for neighbors that were disconnected
+	RetainedBytes int64  `json:"retained_bytes"` // Size of those stored messages
 }
 
 func transientStatus(t *plumtree.Stats) TransientStatus {
