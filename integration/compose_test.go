@@ -44,7 +44,7 @@ func TestCompose(t *testing.T) {
 	labLog := func() string { return do("logs", "lab") }
 	awaitLogLine(t, labLog, "6 peers in one mesh. Page: http://127.0.0.1:7700/   Jaeger: http://127.0.0.1:16686")
 	page.onlyWatches(t)
-	if out, err := c.run(t.Context(), "docker", append(slices.Clone(compose), "exec", "--no-TTY", "peer", "/peer", "status", "--to", "lab:7700")...); err == nil || !strings.Contains(err.Error(), "serves the machine") {
+	if out, err := c.run(t.Context(), "docker", append(slices.Clone(compose), "exec", "--no-TTY", "peer", "/peer", "status", "--to", "lab:7700")...); err == nil || !strings.Contains(err.Error(), "accepts requests only from the machine") {
 		t.Errorf("the lab serves another container: %q, %v", out, err)
 	}
 	j := jaeger{"http://" + strings.TrimSpace(do("port", "jaeger", "16686"))}

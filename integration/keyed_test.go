@@ -43,7 +43,7 @@ func TestComposeKeyed(t *testing.T) {
 	}{
 		{[]string{"status", "--to", "peer:7070"}, "it has a key"},
 		{[]string{"send", "--once", "--within", "3s", "let me in"}, "no other peer was found"},
-		{[]string{"status", "--to", "lab:7700"}, "not others of its network"},
+		{[]string{"status", "--to", "lab:7700"}, "only from the machine that it runs on"},
 	} {
 		args := append([]string{"run", "--rm", "--network", project + "_default", peer.image(t)}, stranger.args...)
 		if out, err := c.run(t.Context(), "docker", args...); err == nil || !strings.Contains(err.Error(), stranger.says) {

@@ -25,8 +25,8 @@ import (
 
 // remote is what commands have in common that tell a running lab what to do.
 type remote struct {
-	Lab  string `help:"Name or port of the lab, where there are several." placeholder:"NAME" env:"HEARSAY_LAB"`
-	JSON bool   `help:"One JSON object on standard output."`
+	Lab  string `help:"Name or port of the lab, if several are running." placeholder:"NAME" env:"HEARSAY_LAB"`
+	JSON bool   `help:"Print one JSON object on standard output."`
 }
 
 func (r *remote) dial() *control.Client { return control.Dial(r.Lab) }
@@ -165,13 +165,13 @@ type sendCmd struct {
 	From      string   `help:"The peer that sends it. Default: peer-1, or the next that can." placeholder:"PEER"`
 	Topic     string   `help:"The message's topic, such as prices/eu." placeholder:"TOPIC"`
 	Header    []string `sep:"none" help:"A header; repeat the flag for several. It needs --topic." placeholder:"KEY=VALUE"`
-	Keep      bool     `help:"Make the text the topic's current value. An empty text deletes that."`
+	Keep      bool     `help:"Make the text the topic's current value. An empty text deletes the value."`
 	Transient bool     `help:"Send a transient message: it touches no disk and evicts no event."`
 	TTL       *string  `name:"ttl" help:"Time to live, such as 30s: no reader gets the message later. It needs --topic." placeholder:"DURATION"`
 	Text      []string `arg:"" help:"The text; - reads it from standard input."`
 }
 
-var errNotUTF8 = errors.New("the text is not UTF-8, which is what a lab shows and what its commands speak")
+var errNotUTF8 = errors.New("the text is not UTF-8: the lab can only send and show UTF-8 text")
 
 func (c *sendCmd) Run(ctx context.Context, s streams) error {
 	text := strings.Join(c.Text, " ")
@@ -238,14 +238,14 @@ func (c *sendCmd) headers() (api.HeaderList, error) {
 
 type explainCmd struct {
 	remote
-	Message []string `arg:"" optional:"" help:"The message: its id or the beginning of one, its trace id, its text, or last (the default)."`
+	Message []string `arg:"" optional:"" help:"The message: its id or an id prefix, its trace id, its text, or last (the default)."`
 }
 
 // Help is what --help says beside the flags.
 func (c *explainCmd) Help() string {
-	return "Times are the peers' own, since the message was published. Eager is a message that was pushed at once; " +
-		"grafted is one that had to be asked for after it was announced; catch-up is one that a new link brought. " +
-		"The exit code is 1 if a peer lacks it that should have it."
+	return "Times are measured by the peers, from when the message was published. Eager means that the message was pushed immediately; " +
+		"grafted, that the peer requested it after an announcement; catch-up, that it was backfilled over a new link. " +
+		"The exit code is 1 if a peer that should have the message does not."
 }
 
 func (c *explainCmd) Run(ctx context.Context, s streams) error {

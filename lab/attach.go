@@ -13,8 +13,8 @@ import (
 )
 
 type dockerFlags struct {
-	Project string `help:"With --engine docker: the compose project whose peers they are. Default: the only one that runs." placeholder:"NAME"`
-	Own     bool   `help:"With --engine docker: start containers, in place of attaching to compose's."`
+	Project string `help:"With --engine docker: the compose project to attach to. Default: the only one that is running." placeholder:"NAME"`
+	Own     bool   `help:"With --engine docker: start new containers instead of attaching to a compose project."`
 	Image   string `help:"With --own: the containers' image. Default: ${default}." default:"${image}" placeholder:"IMAGE"`
 }
 
@@ -29,7 +29,7 @@ func (c *dockerFlags) attach(ctx context.Context, l *lab) error {
 
 // composeFlags are those of a lab that is itself a service of a compose project.
 type composeFlags struct {
-	PeersAt string  `help:"With --engine compose: where the peers' APIs are, names or addresses, by commas. Default: ${default}." default:"peer:7070" placeholder:"NAME:PORT" env:"LAB_PEERS_AT"`
+	PeersAt string  `help:"With --engine compose: the names or addresses of the peers' APIs, separated by commas. Default: ${default}." default:"peer:7070" placeholder:"NAME:PORT" env:"LAB_PEERS_AT"`
 	KeyFile *string `help:"With --engine compose: the peers' key file, if they have one." placeholder:"FILE" env:"LAB_KEY_FILE"`
 }
 
@@ -42,7 +42,7 @@ const peersAt = "peer:7070"
 // attach takes hold of the peers of this container's project. Without a Docker engine it only watches them.
 func (c *composeFlags) attach(ctx context.Context, l *lab) error {
 	if c.PeersAt == peersAt && !inContainer() {
-		return fleet.Cannot("--engine compose is for a lab that is a service of a compose project, beside its peers, and this is no container: use --engine docker for the peers of a project that runs on this machine, or say with --peers-at where they are")
+		return fleet.Cannot("--engine compose is for a lab that is a service of a compose project, beside its peers, and this is no container: use --engine docker for the peers of a project that runs on this machine, or give their addresses with --peers-at")
 	}
 	f, err := docker.Inside(ctx, docker.Config{})
 	if err == nil {

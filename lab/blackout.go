@@ -11,7 +11,7 @@ import (
 
 // dataFlag is the --data flag of the commands that start peers.
 type dataFlag struct {
-	Data bool `help:"Give each peer a data folder: a send is acknowledged after the sync, and a peer starts again from its folder."`
+	Data bool `help:"Give each peer a data folder: a send is acknowledged after the sync, and a peer restarts from its folder."`
 }
 
 type blackoutCmd struct {

@@ -25,7 +25,7 @@ func topicsAndBlackout(t *testing.T, engine string) {
 	wantBad(t, control.ExitUsage, "has a wildcard", "send", "--topic", "a/#", "x")
 	wantBad(t, control.ExitUsage, "need a topic", "send", "--keep", "x")
 	wantBad(t, control.ExitUsage, "KEY=VALUE", "send", "--topic", "a", "--header", "b", "x")
-	wantBad(t, control.ExitUsage, "no length of time", "blackout", "--for", "0s")
+	wantBad(t, control.ExitUsage, "not a duration", "blackout", "--for", "0s")
 	wantBad(t, control.ExitUsage, "there is no peer", "blackout", "7")
 
 	want(t, "kill 3")

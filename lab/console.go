@@ -55,7 +55,7 @@ func (c *console) hello(l *lab, attached bool) {
 		c.said(err.Error())
 	}
 	if l.KeyFile != "" {
-		c.said("only those who have the key can talk to the peers: --key-file " + l.KeyFile)
+		c.said("clients need the key to connect to the peers: --key-file " + l.KeyFile)
 	}
 	if n := len(peers); n > 0 {
 		text := peers[0].Name
@@ -132,7 +132,7 @@ func (c *console) lines(ctx context.Context) <-chan string {
 			}
 		}
 		if in.Err() != nil && ctx.Err() == nil {
-			c.said(fmt.Sprintf("standard input is not read any more: %v (a message has at most %d bytes)", in.Err(), wire.MaxBody))
+			c.said(fmt.Sprintf("stopped reading standard input: %v (a message has at most %d bytes)", in.Err(), wire.MaxBody))
 		}
 	}()
 	return lines

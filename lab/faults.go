@@ -16,17 +16,17 @@ import (
 
 // faultCmds are the commands that break and mend. Each says what it did and how the mesh took it.
 type faultCmds struct {
-	Kill      peersCmd     `cmd:"" help:"End peers without a word (SIGKILL)."`
-	Stop      peersCmd     `cmd:"" help:"Ask peers to end (SIGTERM): they say goodbye."`
-	Start     peersCmd     `cmd:"" help:"Start peers again that have ended."`
+	Kill      peersCmd     `cmd:"" help:"Kill peers, as in a crash (SIGKILL)."`
+	Stop      peersCmd     `cmd:"" help:"Stop peers gracefully (SIGTERM): they notify their neighbors."`
+	Start     peersCmd     `cmd:"" help:"Start peers that were stopped or killed."`
 	Restart   peersCmd     `cmd:"" help:"Stop peers and start them again."`
-	Blackout  blackoutCmd  `cmd:"" help:"Cut the power: end peers at one instant, and start them again from their data folders."`
+	Blackout  blackoutCmd  `cmd:"" help:"Simulate a power failure: kill peers simultaneously, and restart them from their data folders."`
 	Pause     peersCmd     `cmd:"" help:"Freeze peers (SIGSTOP), as if they hang."`
 	Resume    peersCmd     `cmd:"" help:"Let paused peers continue."`
-	Partition partitionCmd `cmd:"" help:"Cut TCP and multicast between groups: 1,2,3/4,5,6."`
-	Isolate   peersCmd     `cmd:"" help:"Cut peers off from all others."`
+	Partition partitionCmd `cmd:"" help:"Block TCP and multicast between groups of peers: 1,2,3/4,5,6."`
+	Isolate   peersCmd     `cmd:"" help:"Partition peers from all others."`
 	Delay     delayCmd     `cmd:"" help:"Delay what these peers send: 50ms±10ms 1,2."`
-	Loss      lossCmd      `cmd:"" help:"Lose a share of what these peers send: 5% 1,2."`
+	Loss      lossCmd      `cmd:"" help:"Drop a percentage of the packets that these peers send: 5% 1,2."`
 	Heal      healCmd      `cmd:"" help:"Remove all network faults, and end a churn."`
 	Churn     churnCmd     `cmd:"" help:"Kill random peers, and start them again: 1/s."`
 	Scale     scaleCmd     `cmd:"" help:"Set the number of running peers."`
@@ -44,7 +44,7 @@ func (c *peersCmd) Run(ctx context.Context, s streams, k *kong.Context) error {
 
 type partitionCmd struct {
 	remote
-	Groups []string `arg:"" help:"Groups by slash: 1,2,3/4,5,6. One alone is cut off from all others: half." placeholder:"GROUPS"`
+	Groups []string `arg:"" help:"Groups separated by slashes: 1,2,3/4,5,6. A single group, such as half, is partitioned from all other peers." placeholder:"GROUPS"`
 }
 
 func (c *partitionCmd) Run(ctx context.Context, s streams) error {
@@ -55,12 +55,12 @@ func (c *partitionCmd) Run(ctx context.Context, s streams) error {
 
 // senderArgs are the peers whose packets come late or not at all.
 type senderArgs struct {
-	Peers []string `arg:"" optional:"" help:"Of which peers: 3 or peer-3, 1,2, root, any, random 2, half or all, which is the default." placeholder:"PEERS"`
+	Peers []string `arg:"" optional:"" help:"Which peers: 3 or peer-3, 1,2, root, any, random 2, half or all, which is the default." placeholder:"PEERS"`
 }
 
 type delayCmd struct {
 	remote
-	By quantity.Spread `arg:"" help:"How late: 50ms, or 50ms±10ms (50ms+-10ms)."`
+	By quantity.Spread `arg:"" help:"The delay: 50ms, or 50ms±10ms (50ms+-10ms)."`
 	senderArgs
 }
 
@@ -87,7 +87,7 @@ func (c *healCmd) Run(ctx context.Context, s streams) error {
 type churnCmd struct {
 	remote
 	Rate quantity.Rate `arg:"" help:"How often a peer is killed: 1/s, 30/m."`
-	For  time.Duration `default:"60s" help:"How long it goes on; Ctrl+C ends it earlier."`
+	For  time.Duration `default:"60s" help:"How long the churn lasts; Ctrl+C ends it earlier."`
 }
 
 // Run shows how far it is, for a person who waits.
@@ -119,7 +119,7 @@ func (c *churnCmd) Run(ctx context.Context, s streams) error {
 
 type scaleCmd struct {
 	remote
-	Count int `arg:"" help:"How many peers are to run."`
+	Count int `arg:"" help:"How many peers should run."`
 }
 
 func (c *scaleCmd) Run(ctx context.Context, s streams) error {

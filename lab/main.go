@@ -41,7 +41,7 @@ import (
 // cli is the command line. Each command is in a file of its own.
 type cli struct {
 	Up     upCmd     `cmd:"" default:"withargs" help:"Start a lab: peers that find each other, and a page that shows them. This is the default."`
-	Status statusCmd `cmd:"" help:"Show how the lab and its peers are."`
+	Status statusCmd `cmd:"" help:"Show the status of the lab and its peers."`
 	Send   sendCmd   `cmd:"" help:"Send a message from a peer, and show which peers received it."`
 	faultCmds
 	Explain explainCmd `cmd:"" help:"Show how a message travelled, hop by hop, and which peers have not received it, and why."`
@@ -49,14 +49,14 @@ type cli struct {
 	Top     topCmd     `cmd:"" help:"Watch peers, links and figures in the terminal."`
 	Down    downCmd    `cmd:"" help:"End the lab."`
 
-	Watch watchCmd `cmd:"" help:"Serve a page that shows a real mesh, and what is wrong with it, through this machine's peer. It only reads."`
+	Watch watchCmd `cmd:"" help:"Serve a page that shows a real mesh, and what is wrong with it, through this machine's peer. The page is read-only."`
 
 	Run     runCmd     `cmd:"" help:"Run scenarios, check what they expect, and keep the evidence."`
 	Report  reportCmd  `cmd:"" help:"Build the report page of a run again."`
 	Replay  replayCmd  `cmd:"" help:"Open a failed run of your own nodes on the page, at its first failure."`
 	Compare compareCmd `cmd:"" help:"Compare two runs."`
 
-	Sim simCmd `cmd:"" help:"Run peers by the thousand in virtual time."`
+	Sim simCmd `cmd:"" help:"Simulate up to thousands of peers in virtual time."`
 
 	Version kong.VersionFlag `help:"Print the release, the commit and the protocol version, and quit."`
 }
@@ -171,7 +171,7 @@ func plain(err error, args []string) error {
 		if i < 0 { // the digit follows a letter, as in -h5
 			return fmt.Errorf("there is no flag %s: lab --help lists them", m[1])
 		}
-		return fmt.Errorf("%s is below zero, and nothing here can be (a text that begins with a dash stands after --)", args[i])
+		return fmt.Errorf("%s is negative, which no option allows (put -- before a text that begins with a dash)", args[i])
 	}
 	if what, ok := strings.CutPrefix(err.Error(), `expected "<`); ok {
 		return fmt.Errorf("something is missing: <%s (lab %s --help says more)", strings.TrimRight(what, `" .`), args[0])
@@ -186,7 +186,7 @@ func plain(err error, args []string) error {
 		return fmt.Errorf("%q is one argument too many (lab %s --help says more)", what, args[0])
 	}
 	if m := noNumber.FindStringSubmatch(err.Error()); m != nil {
-		return fmt.Errorf("%s: %s is no whole number", m[1], m[2])
+		return fmt.Errorf("%s: %s is not a whole number", m[1], m[2])
 	}
 	switch m := noValue.FindStringSubmatch(err.Error()); {
 	case m == nil:

@@ -13,7 +13,7 @@ import (
 
 type reportCmd struct {
 	Folder string `arg:"" help:"A folder that lab run made."`
-	JSON   bool   `help:"The verdict as one JSON object on standard output."`
+	JSON   bool   `help:"Print the verdict as one JSON object on standard output."`
 }
 
 // Run makes the page, and tells how the run came out. That it did not come out as expected is no failure of this.
@@ -33,8 +33,8 @@ func (c *reportCmd) Run(s streams) error {
 type compareCmd struct {
 	A    string `arg:"" help:"A folder that lab run made."`
 	B    string `arg:"" help:"Another one."`
-	JSON bool   `help:"One JSON object on standard output."`
-	Out  string `help:"Write a page with the pictures of both, too." placeholder:"FILE.html"`
+	JSON bool   `help:"Print one JSON object on standard output."`
+	Out  string `help:"Also write a page with the plots of both runs." placeholder:"FILE.html"`
 }
 
 // Run tells what differs. It fails if something came true in A and does not in B.

@@ -23,14 +23,14 @@ import (
 type runCmd struct {
 	Files  []string       `arg:"" name:"file" help:"Scenarios: YAML files such as lab/scenarios/partition.yaml, or names of those that ship, such as partition."`
 	Engine string         `enum:"local,docker,sim" default:"local" help:"What the peers are: processes on this machine, containers, or simulated: ${enum}."`
-	Seed   uint64         `default:"1" help:"What is left to chance, such as which peers half stands for, comes from this number. With sim, all of the run does."`
-	Seeds  *quantity.Span `help:"Run with each of these seeds, with sim: 1..100. Folders are kept of those that fail." placeholder:"A..B"`
-	Out    string         `help:"The folder for the evidence. One that holds an earlier run is made anew. Default: one among the system's temporary ones." placeholder:"DIR"`
+	Seed   uint64         `default:"1" help:"Seed for random choices, such as which peers half selects. With sim, it determines the whole run."`
+	Seeds  *quantity.Span `help:"Run with each of these seeds, with sim: 1..100. Only the folders of failed runs are kept." placeholder:"A..B"`
+	Out    string         `help:"The folder for the results. An earlier run in it is replaced. Default: a temporary folder." placeholder:"DIR"`
 	nodeFlags
 	openFlag
 	dataFlag
-	Image string `help:"With --engine docker: the containers' image. It may be of another system: see docs/other-systems.md. Default: ${default}." default:"${image}" placeholder:"IMAGE"`
-	JSON  bool   `help:"The verdict as one JSON object on standard output; one for each run, if there are several."`
+	Image string `help:"With --engine docker: the containers' image. It may contain another system: see docs/other-systems.md. Default: ${default}." default:"${image}" placeholder:"IMAGE"`
+	JSON  bool   `help:"Print each run's verdict as one JSON object on standard output."`
 }
 
 type job struct {
@@ -112,7 +112,7 @@ func (c *runCmd) load(s streams) (all []*scenario.Scenario, err error) {
 	files := map[string]string{}
 	for _, sc := range all {
 		if other, there := files[folderName(sc)]; there && c.Out != "" {
-			return nil, misused(fmt.Errorf("--out: the folder of %s would be that of %s too: run them one by one", other, sc.File))
+			return nil, misused(fmt.Errorf("--out: %s and %s would use the same folder: run them one by one", other, sc.File))
 		}
 		files[folderName(sc)] = sc.File
 	}

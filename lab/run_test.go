@@ -136,7 +136,7 @@ func TestRunUsage(t *testing.T) {
 		{"run " + good + " --engine sim --seeds 1..9999999", "at most 1000000 of them"},
 		{"run " + good + " --engine sim --seeds 3..1", "6..12"},
 		{"run " + good + " --engine sim --seed -1", "--seed"},
-		{"run " + good + " --engine sim --out " + full, "something else"},
+		{"run " + good + " --engine sim --out " + full, "something other than a run"},
 		{"run " + full + "/none.yaml", "none.yaml"},
 		{"report " + full, "holds no run"},
 		{"compare " + full + " " + full, "holds no run"},

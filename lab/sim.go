@@ -23,12 +23,12 @@ import (
 )
 
 type simCmd struct {
-	Run   simRunCmd   `cmd:"" default:"withargs" help:"One run, with a readable account (the default)."`
-	Check simCheckCmd `cmd:"" help:"Look for broken promises in random sequences of faults."`
+	Run   simRunCmd   `cmd:"" default:"withargs" help:"Simulate one run, and print a readable summary (the default)."`
+	Check simCheckCmd `cmd:"" help:"Search random fault schedules for violated guarantees."`
 	Curve simCurveCmd `cmd:"" help:"Measure how many peers get the first message after 10 to 95 % have died."`
 }
 
-var errInterrupted = errors.New("interrupted: this is what was found until then")
+var errInterrupted = errors.New("interrupted: these are the results so far")
 
 // simNetwork are the flags of what peers live in.
 type simNetwork struct {
@@ -38,8 +38,8 @@ type simNetwork struct {
 	Latency   quantity.Range `default:"50us..250us" help:"How long a packet takes."`
 	Loss      quantity.Share `default:"0%" help:"Share of packets that are lost."`
 	Multicast bool           `default:"true" negatable:"" help:"Multicast works."`
-	Domains   int            `default:"1" help:"Multicast domains that the peers are dealt into; they need --join to meet."`
-	Join      bool           `help:"Peers look up a name that stands for some of them."`
+	Domains   int            `default:"1" help:"Multicast domains that the peers are divided among; peers in different domains need --join to find each other."`
+	Join      bool           `help:"Peers look up a name that resolves to some of them."`
 	Retain    time.Duration  `default:"10m" help:"How long peers keep messages for peers that missed them."`
 	RetainMax quantity.Bytes `name:"retain-bytes" default:"1MiB" help:"Size of each peer's log."`
 }
@@ -64,7 +64,7 @@ func (f *simNetwork) check() error {
 	case f.RetainMax < 64<<10 || f.RetainMax > 1<<30:
 		return fmt.Errorf("--retain-bytes %v: 64KiB to 1GiB", f.RetainMax)
 	case f.Latency.Max == 0:
-		return fmt.Errorf("--latency 0: nothing arrives before it was sent: say 1us for hardly any")
+		return fmt.Errorf("--latency 0: the latency must be positive: use 1us for almost none")
 	}
 	return nil
 }
@@ -73,18 +73,18 @@ type simPlan struct {
 	Peers     int            `default:"1000" help:"How many peers."`
 	Within    time.Duration  `default:"10s" help:"The peers start one by one within this time."`
 	Messages  int            `default:"100" help:"Messages that one peer publishes while nothing is broken."`
-	Rate      quantity.Rate  `default:"20/s" help:"How many of them in a second."`
+	Rate      quantity.Rate  `default:"20/s" help:"The rate of these messages."`
 	Size      quantity.Bytes `default:"100B" help:"Size of a message."`
 	Values    int            `help:"Kept values that one peer sets after its messages, and a survivor again after the fault." placeholder:"N"`
 	Transient int            `help:"Transient messages that one peer publishes after its messages, and a survivor again after the fault." placeholder:"N"`
-	Kill      quantity.Share `help:"Kill this share of the peers at one instant, such as 80%." placeholder:"SHARE"`
-	Silent    bool           `help:"The killed peers go with their machines, so their neighbors are not told."`
-	At        *time.Duration `help:"When something breaks; by default when all messages are through." placeholder:"DURATION"`
+	Kill      quantity.Share `help:"Kill this share of the peers simultaneously, such as 80%." placeholder:"SHARE"`
+	Silent    bool           `help:"The killed peers' machines fail too, so their neighbors get no TCP reset."`
+	At        *time.Duration `help:"When the fault happens; by default after all messages are delivered." placeholder:"DURATION"`
 	Partition string         `help:"Cut the network in half: ${enum}." enum:"none,half" default:"none"`
 	For       time.Duration  `help:"How long the partition, or the churn, lasts." placeholder:"DURATION"`
 	Churn     quantity.Rate  `help:"Kill peers at this rate, such as 1/s, and start them again." placeholder:"RATE"`
-	Siphoners int            `name:"unreachable" aliases:"siphoners" help:"More peers, which cannot be dialled."`
-	Rest      time.Duration  `help:"In the end let the mesh rest, and count its announcements for so long." placeholder:"DURATION"`
+	Siphoners int            `name:"unreachable" aliases:"siphoners" help:"Additional peers that cannot be dialled."`
+	Rest      time.Duration  `help:"At the end, leave the mesh idle for this long, and count its announcements." placeholder:"DURATION"`
 	Broadcast string         `enum:"plumtree,flood" default:"plumtree" help:"How messages spread: ${enum}."`
 	simNetwork
 }
@@ -99,7 +99,7 @@ func (f *simPlan) plan() (sim.Plan, error) {
 	p.Flood = f.Broadcast == "flood"
 	if f.At != nil {
 		if p.At = *f.At; p.At <= 0 {
-			return p, fmt.Errorf("--at %v: later than that; without it something breaks when all messages are through", p.At)
+			return p, fmt.Errorf("--at %v: choose a later time; without --at, the fault happens after all messages are delivered", p.At)
 		}
 	}
 	if err := cmp.Or(f.check(), p.Check()); err != nil {
@@ -133,7 +133,7 @@ type simRunCmd struct {
 	simPlan
 	Plots string `help:"Draw pictures of the run into this folder." placeholder:"DIR" type:"path"`
 	Trace string `help:"Write the run as spans (OTLP JSON) into this file, for Jaeger." placeholder:"FILE" type:"path"`
-	JSON  bool   `help:"One JSON object on standard output."`
+	JSON  bool   `help:"Print one JSON object on standard output."`
 }
 
 func (c *simRunCmd) Run(ctx context.Context, s streams) error {

@@ -24,13 +24,13 @@ type simCheckCmd struct {
 	From     uint64        `default:"1" help:"The first seed."`
 	Peers    quantity.Span `default:"6..12" help:"How many peers a schedule has."`
 	Parallel int           `default:"${cpus}" help:"How many run at a time. Default: the number of processors." placeholder:"N"`
-	Replay   string        `help:"In place of a search, run the schedule in this file (- is standard input), and tell what happens." placeholder:"FILE"`
+	Replay   string        `help:"Instead of searching, run the schedule in this file (- is standard input), and print what happens." placeholder:"FILE"`
 	Trace    string        `help:"With --replay or one seed: write the run as spans (OTLP JSON), for Jaeger." placeholder:"FILE" type:"path"`
-	All      bool          `help:"With --replay or one seed: tell everything, not only what led to the violation."`
+	All      bool          `help:"With --replay or one seed: print every event, not only what led to the violation."`
 	Planted  string        `help:"Plant a bug, and see it found (needs a build with -tags planted)." placeholder:"NAME"`
-	Digest   bool          `help:"Print one hash of all that was sent, read, told and saved. A change that only moves code keeps it."`
+	Digest   bool          `help:"Print one hash of everything sent, read, reported and saved. A refactoring does not change it."`
 	Floor    bool          `help:"Fail if a rule was armed less often than it is in 2,000 schedules of 6..12 peers, less a margin."`
-	JSON     bool          `help:"One JSON object on standard output."`
+	JSON     bool          `help:"Print one JSON object on standard output."`
 }
 
 // maxCheckPeers is what one schedule may have: a thousand runs with more take too long.
@@ -68,7 +68,7 @@ func (c *simCheckCmd) check() error {
 	case c.Floor && (c.Replay != "" || c.Trace != "" || c.All):
 		return errors.New("--floor is for a search, and not for one run")
 	case c.Seeds > 1 && c.Replay == "" && (c.Trace != "" || c.All):
-		return errors.New("--trace and --all are for one run: say --replay FILE, or --seeds 1 --from SEED")
+		return errors.New("--trace and --all are for one run: use --replay FILE, or --seeds 1 --from SEED")
 	}
 	if err := writable("", c.Trace); err != nil {
 		return err
@@ -82,7 +82,7 @@ func (c *simCheckCmd) check() error {
 		names := quantity.Join(planted.All(), ", ", func(b planted.Info) string { return b.Name })
 		return fmt.Errorf("--planted %s: there are %s", c.Planted, names)
 	case !planted.Possible:
-		return errors.New("--planted: this build has no bugs on purpose: go run -tags planted ./lab sim check …")
+		return errors.New("--planted: this build has no planted bugs: go run -tags planted ./lab sim check …")
 	}
 	planted.Plant(bug)
 	return nil
@@ -195,7 +195,7 @@ func summary(w io.Writer, r *simCheckResult) {
 	}
 	printDigest(w, r)
 	if r.Enough {
-		fmt.Fprintf(w, "more is not looked for after %s\n", quantity.Count(len(r.Violations), "violation"))
+		fmt.Fprintf(w, "the search stops after %s\n", quantity.Count(len(r.Violations), "violation"))
 	}
 	if len(r.Violations) == 0 {
 		fmt.Fprintln(w, "no promise was broken")

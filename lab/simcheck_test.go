@@ -34,7 +34,7 @@ func TestSimCheckUsage(t *testing.T) {
 	}{
 		{[]string{"--seeds", "x"}, "--seeds"},
 		{[]string{"--seeds", "0"}, "--seeds 0: at least 1"},
-		{[]string{"--peers", "12..6"}, "write them as 6..12 or 50"},
+		{[]string{"--peers", "12..6"}, "write it as 6..12 or 50"},
 		{[]string{"--peers", "2"}, "--peers 2: a schedule has 3 to 5000"},
 		{[]string{"--parallel=-1"}, "--parallel -1"},
 		{[]string{"--replay", bad}, "line 3: 1s: explode: nothing of that name can happen"},
@@ -149,7 +149,7 @@ func TestSimCheckSummary(t *testing.T) {
 	r := simCheckResult{Result: check.Result{Seeds: 1, Faults: 1, Messages: 2, Events: 3, Enough: true}, Violations: []simViolation{{Seed: 1, Rule: "whole"}}}
 	var b strings.Builder
 	summary(&b, &r)
-	for _, want := range []string{"1 schedule, 1 fault, 2 messages, 0.0 ms of virtual time, 3 events", "more is not looked for after 1 violation\n"} {
+	for _, want := range []string{"1 schedule, 1 fault, 2 messages, 0.0 ms of virtual time, 3 events", "the search stops after 1 violation\n"} {
 		if !strings.Contains(b.String(), want) {
 			t.Errorf("it does not say %q:\n%s", want, &b)
 		}

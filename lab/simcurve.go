@@ -13,11 +13,11 @@ import (
 // simCurveCmd draws the figure of HyParView's paper: how many survivors the first message after a failure reaches.
 type simCurveCmd struct {
 	Peers    int    `default:"1000" help:"How many peers."`
-	Seeds    int    `default:"3" help:"Runs of each point, with the seeds from --seed on; what is shown is their mean."`
+	Seeds    int    `default:"3" help:"Runs for each point, with seeds starting at --seed; their mean is shown."`
 	Parallel int    `default:"${cpus}" help:"How many run at a time. Default: the number of processors." placeholder:"N"`
-	Silent   bool   `help:"The killed peers go with their machines, so their neighbors are not told."`
+	Silent   bool   `help:"The killed peers' machines fail too, so their neighbors get no TCP reset."`
 	Plots    string `help:"Draw pictures into this folder." placeholder:"DIR" type:"path"`
-	JSON     bool   `help:"One JSON object on standard output."`
+	JSON     bool   `help:"Print one JSON object on standard output."`
 	simNetwork
 }
 

@@ -20,7 +20,7 @@ func sendKinds(t *testing.T, engine string) {
 	want(t, "explain 21.5", "(transient)", "received by 2 of 2")
 	wantBad(t, control.ExitUsage, "needs a topic", "send", "--ttl", "1s", "x")
 	wantBad(t, control.ExitUsage, "its limits are 1ms and 366d", "send", "--topic", "t", "--ttl", "0s", "x")
-	wantBad(t, control.ExitUsage, "the peers' own", "send", "--topic", "$hearsay/t", "--transient", "x")
+	wantBad(t, control.ExitUsage, "internal to the peers", "send", "--topic", "$hearsay/t", "--transient", "x")
 	var status control.Status
 	if err := json.Unmarshal([]byte(want(t, "status --json")), &status); err != nil {
 		t.Fatal(err)

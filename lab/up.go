@@ -25,12 +25,12 @@ import (
 type upCmd struct {
 	Peers  int        `default:"6" help:"How many peers to start."`
 	Engine string     `enum:"local,docker,sim,compose" default:"local" help:"What the peers are: processes on this machine, containers, simulated, or those beside this one in a compose project: ${enum}."`
-	Name   string     `help:"What the lab is called where there are several. Default: its port." placeholder:"NAME"`
+	Name   string     `help:"The lab's name, to select it if several are running. Default: its port." placeholder:"NAME"`
 	Port   int        `help:"Where the page is served on 127.0.0.1. Default: ${port}, or the next that is free." placeholder:"PORT" env:"LAB_PORT"`
-	Listen netip.Addr `help:"In a container that publishes the port: 0.0.0.0. Only the machine itself is served then. Default: ${default}." default:"127.0.0.1" placeholder:"ADDR" env:"LAB_LISTEN"`
+	Listen netip.Addr `help:"In a container that publishes the port: 0.0.0.0. The lab then still accepts requests only from this machine. Default: ${default}." default:"127.0.0.1" placeholder:"ADDR" env:"LAB_LISTEN"`
 	OTLP   string     `name:"otlp" help:"Where traces are received, over gRPC and HTTP. Default: a free port of 127.0.0.1." placeholder:"ADDR:PORT" env:"LAB_OTLP"`
 	nodeFlags
-	Workload string `help:"With --node: what the nodes are asked: echo, unique-ids, broadcast, g-counter, pn-counter, g-set, kafka, txn-rw-register or lin-kv. Default: broadcast." placeholder:"NAME"`
+	Workload string `help:"With --node: the workload to run against the nodes: echo, unique-ids, broadcast, g-counter, pn-counter, g-set, kafka, txn-rw-register or lin-kv. Default: broadcast." placeholder:"NAME"`
 	openFlag
 	dataFlag
 	Set map[string]string `short:"s" mapsep:"," help:"Flags of the peers: --set links=4,serve=8." placeholder:"FLAG=VALUE"`
@@ -39,12 +39,12 @@ type upCmd struct {
 	Jaeger   string `help:"Address of a Jaeger that gets the same traces, to which the page and the commands link: http://127.0.0.1:16686." placeholder:"URL" env:"LAB_JAEGER"`
 	FaultsTo string `help:"A collector that gets the traces of faults, and not the peers' spans, over gRPC: http://otel-collector:4317." placeholder:"URL" env:"LAB_FAULTS_TO"`
 	Lessons  string `help:"A folder of scenarios that the page offers as lessons, beside those that ship." placeholder:"DIR" type:"existingdir"`
-	JSON     bool   `help:"One JSON object on standard output once the peers run, and nothing more."`
+	JSON     bool   `help:"Print only one JSON object, once the peers are running."`
 }
 
 // openFlag is for peers that the lab starts as processes or containers.
 type openFlag struct {
-	Open bool `help:"Start the peers without a key: all on their network can read and send messages."`
+	Open bool `help:"Start the peers without a key: anyone on their network can read and send messages."`
 }
 
 type lab struct {
@@ -142,7 +142,7 @@ func (c *upCmd) check() error {
 	case c.Workload != "" && c.Node == nil:
 		return errors.New("--workload is for --node: name the command that starts one node, such as 'python3 node.py'")
 	case c.Peers < 1:
-		return fmt.Errorf("--peers %d: a lab has one at least", c.Peers)
+		return fmt.Errorf("--peers %d: a lab needs at least one peer", c.Peers)
 	case c.Port < 0 || c.Port > math.MaxUint16:
 		return fmt.Errorf("--port %d: ports are 1 to %d", c.Port, math.MaxUint16)
 	case !c.Listen.IsLoopback() && !(c.Listen.IsUnspecified() && inContainer()):
@@ -158,7 +158,7 @@ func (c *upCmd) check() error {
 	case c.attaches() && c.Data:
 		return errors.New("--data: the peers run already, with the volumes that compose gave them; with --engine docker --own the lab starts its own")
 	case c.Jaeger != "" && (err != nil || jaeger.Host == "" || jaeger.Scheme != "http" && jaeger.Scheme != "https"):
-		return fmt.Errorf("--jaeger %s is no address: write it as http://127.0.0.1:16686", c.Jaeger)
+		return fmt.Errorf("--jaeger %s is not an address: write it as http://127.0.0.1:16686", c.Jaeger)
 	}
 	if c.Name == "" {
 		return nil
@@ -185,7 +185,7 @@ func (c *upCmd) makeEngine(ctx context.Context, l *lab, o watch.Options) (err er
 		return err
 	}
 	if l.Engine = *e; fleet.Foreign(l.Fleet) && c.Node == nil {
-		return fleet.Cannot("the peers of %q are of another system, which lab run takes, and the page does not", c.Image)
+		return fleet.Cannot("the peers of %q belong to another system: lab run supports them, but the page does not", c.Image)
 	}
 	return nil
 }

@@ -174,9 +174,9 @@ func TestTheFirstMinute(t *testing.T) {
 	want(t, "delay 20ms+-5ms 1", "What peer-1 sends arrives 20ms±5ms late.")
 	want(t, "delay 1ms", "What peer-1, peer-2, peer-3, peer-4, peer-5 send arrives 1ms late.")
 	want(t, "loss 1% 1 2", "1% of what peer-1, peer-2 send is lost.")
-	wantBad(t, 2, "-5ms is below zero", "delay", "-5ms", "1")
-	wantBad(t, 2, "-1% is below zero", "loss", "-1%", "1")
-	wantBad(t, 2, "-1/s is below zero", "churn", "-1/s")
+	wantBad(t, 2, "-5ms is negative", "delay", "-5ms", "1")
+	wantBad(t, 2, "-1% is negative", "loss", "-1%", "1")
+	wantBad(t, 2, "-1/s is negative", "churn", "-1/s")
 	wantBad(t, 3, "at most 512 peers", "scale", "600")
 	wantBad(t, 2, "not UTF-8", "send", "\xff")
 	want(t, "send bell\arings", `"bell\x07rings" from peer-1`)
@@ -191,8 +191,8 @@ func TestTheFirstMinute(t *testing.T) {
 	want(t, "graph --svg", "<svg")
 
 	wantBad(t, 2, "there are peer-1, peer-2", "kill", "peer-9")
-	wantBad(t, 2, "no delay", "delay", "soon", "1")
-	wantBad(t, 2, "no share", "loss", "5", "1")
+	wantBad(t, 2, "not a delay", "delay", "soon", "1")
+	wantBad(t, 2, "not a percentage", "loss", "5", "1")
 	wantBad(t, 2, "several peers", "send", "--from", "all", "x")
 	wantBad(t, 2, "no lab \"other\"", "status", "--lab", "other")
 
@@ -266,7 +266,7 @@ func TestCommandsWithoutALab(t *testing.T) {
 	}
 	wantBad(t, 2, `there is no command "frobnicate": lab --help lists them`, "frobnicate")
 	wantBad(t, 2, `"3" is one argument too many (lab heal --help says more)`, "heal", "3")
-	wantBad(t, 2, `"3.5" is no whole number`, "scale", "3.5")
+	wantBad(t, 2, `"3.5" is not a whole number`, "scale", "3.5")
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -277,7 +277,7 @@ func TestCommandsWithoutALab(t *testing.T) {
 	wantBad(t, 2, "--peers 0", "up", "--peers", "0")
 	wantBad(t, 2, "--port 99999: ports are", "up", "--port", "99999")
 	wantBad(t, 2, "--links", "up", "--peers", "1", "--set", "links=0")
-	wantBad(t, 2, "(and so for 2 more)", "up", "--peers", "3", "--set", "links=0")
+	wantBad(t, 2, "(and the same for 2 more)", "up", "--peers", "3", "--set", "links=0")
 	wantBad(t, 2, "--name of the peers", "up", "--set", "name=x")
 	wantBad(t, 2, "--engine", "up", "--engine", "kubernetes")
 	wantBad(t, 2, "for --engine docker", "up", "--peers", "1", "--own")

@@ -15,7 +15,7 @@ import (
 
 // watchCmd serves the page for a real mesh.
 type watchCmd struct {
-	Via  string `help:"Through which peer of this machine: its name, or the path of its socket. Default: PEER_SOCKET, the only one that runs here, or the system service." placeholder:"NAME|PATH"`
+	Via  string `help:"The local peer to watch through: its name, or the path of its socket. Default: PEER_SOCKET, the only one that runs here, or the system service." placeholder:"NAME|PATH"`
 	Port int    `help:"Where the page is served on 127.0.0.1. Default: ${port}, or the next that is free." placeholder:"PORT" env:"LAB_PORT"`
 }
 

@@ -75,7 +75,7 @@ func TestWatchServesASiteAndOnlyReads(t *testing.T) {
 		{"GET", "api/site/values?order=size", "", 400, "the order is"},
 		{"GET", "api/site/values", "elsewhere.example", 403, "call it as localhost"},
 		{"GET", "api/status", "", 404, ""},
-		{"POST", "api/send", "", 405, "only reads"},
+		{"POST", "api/send", "", 405, "read-only"},
 	} {
 		request, err := http.NewRequestWithContext(t.Context(), c.method, page+c.path, nil)
 		check(err)

@@ -34,10 +34,10 @@ func TestResume(t *testing.T) {
 	fault("pause", "3", "paused.", 3) // who may be the root
 	refused("pause", "3", "peer-3 is paused already")
 	refused("resume", "1", "peer-1 is not paused")
-	refused("stop", "3", "peer-3 is paused and cannot stop by itself")
-	refused("restart", "all", "peer-3 is paused and cannot stop by itself")
+	refused("stop", "3", "peer-3 is paused and cannot stop gracefully")
+	refused("restart", "all", "peer-3 is paused and cannot stop gracefully")
 	_, err := l.Client.Fault(ctx, control.FaultRequest{Order: fleet.Order{Fault: "scale", Count: 2}})
-	wantError(t, err, 2, "peer-3 is paused and cannot stop by itself")
+	wantError(t, err, 2, "peer-3 is paused and cannot stop gracefully")
 	_, err = l.Client.Send(ctx, control.SendRequest{Text: "x", From: "3"})
 	wantError(t, err, 2, "peer-3 is paused and cannot answer")
 	fault("resume", "all", "peer-3 resumed", 3)
@@ -67,7 +67,7 @@ func TestNobodyLeft(t *testing.T) {
 		wantError(t, err, 2, "peer-1 has ended (start it again with: lab start 1)")
 	}
 	_, err := l.Client.Send(ctx, control.SendRequest{Text: "x"})
-	wantError(t, err, 2, "no peer is alive that could send it (lab start dead)")
+	wantError(t, err, 2, "no peer is running to send the message (lab start dead)")
 	o, err := l.Client.Fault(ctx, control.FaultRequest{Order: fleet.Order{Fault: "start", Peers: "dead"}, Wait: true})
 	want(t, o, err, "peer-1, peer-2 started.")
 }

@@ -19,7 +19,7 @@ const maxFor = 24 * time.Hour
 func readLength(text string) (time.Duration, error) {
 	d, err := units.ParseDuration(text)
 	if err != nil || d <= 0 || d > maxFor {
-		return 0, Misused(errors.New(quantity.Quote(text, 40) + " is no length of time: write it as 60s or 5m (up to a day)"))
+		return 0, Misused(errors.New(quantity.Quote(text, 40) + " is not a duration: write it as 60s or 5m (up to a day)"))
 	}
 	return d, nil
 }

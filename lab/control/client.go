@@ -68,7 +68,7 @@ func (c *Client) Fault(ctx context.Context, q FaultRequest) (*Outcome, error) {
 // Down has the lab end, and returns when nothing is left of it.
 func (c *Client) Down(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, c.endWithin,
-		fmt.Errorf("the lab at %s was told to end and has not within %v: its process is %d", c.URL(), c.endWithin, c.note.PID))
+		fmt.Errorf("the lab at %s was asked to stop and is still running after %v: its process is %d", c.URL(), c.endWithin, c.note.PID))
 	defer cancel()
 	resp, err := c.do(ctx, http.MethodPost, "/api/down", struct{}{})
 	if err != nil {

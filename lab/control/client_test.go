@@ -49,7 +49,7 @@ func TestStuckLab(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	if err := c.Down(t.Context()); err == nil || !strings.Contains(err.Error(), "told to end and has not within 100ms: its process is 4711") {
+	if err := c.Down(t.Context()); err == nil || !strings.Contains(err.Error(), "asked to stop and is still running after 100ms: its process is 4711") {
 		t.Errorf("down: %v", err)
 	}
 }

@@ -87,7 +87,7 @@ func New(cfg Config) (*Server, error) {
 		cfg.Listen = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 	}
 	if !cfg.Listen.IsLoopback() && !cfg.Listen.IsUnspecified() {
-		return nil, fmt.Errorf("a lab is served on loopback, or in a container on 0.0.0.0, and not on %v", cfg.Listen)
+		return nil, fmt.Errorf("a lab listens on loopback, or on 0.0.0.0 in a container, and not on %v", cfg.Listen)
 	}
 	l, err := listen(cfg.Listen, cfg.Port)
 	if err != nil {

@@ -199,7 +199,7 @@ func TestBadRequests(t *testing.T) {
 		{control.FaultRequest{Order: fleet.Order{Fault: "partition", Groups: "1, 2"}}, 2, "every peer"},
 		{control.FaultRequest{Order: fleet.Order{Fault: "partition", Groups: "1/1, 2"}}, 2, "two groups"},
 		{control.FaultRequest{Order: fleet.Order{Fault: "partition", Groups: "1/3"}}, 2, "no peer"},
-		{control.FaultRequest{Order: fleet.Order{Fault: "delay", Peers: "1"}}, 2, "by how much"},
+		{control.FaultRequest{Order: fleet.Order{Fault: "delay", Peers: "1"}}, 2, "needs a duration"},
 		{control.FaultRequest{Order: fleet.Order{Fault: "loss", Peers: "1"}}, 2, "how much"},
 		{control.FaultRequest{Order: fleet.Order{Fault: "loss", Peers: "7", Share: &share}}, 2, "no peer"},
 		{control.FaultRequest{Order: fleet.Order{Fault: "churn"}}, 2, "how often"},

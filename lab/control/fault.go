@@ -235,7 +235,7 @@ func (s *Server) churn(ctx context.Context, a *action) *Outcome {
 	interrupted := c.ctx.Err() != nil
 	s.churns(c, nil)
 	if c.killed == 0 {
-		a.said = "No peer could be killed: a churn leaves two"
+		a.said = "No peer could be killed: churn keeps at least two running"
 		o := a.outcome()
 		o.OK = err == nil || interrupted
 		return o

@@ -20,7 +20,7 @@ func TestAPortThatIsForwardedInsideTheContainer(t *testing.T) {
 	}{
 		{name: "a browser on the machine", remote: "10.89.0.5:40000", host: "127.0.0.1:7700"},
 		{name: "on a socket for both families", remote: "[::ffff:10.89.0.5]:40000", host: "localhost:7700"},
-		{name: "another container", remote: "10.89.0.6:40000", host: "127.0.0.1:7700", refusal: "not others of its network"},
+		{name: "another container", remote: "10.89.0.6:40000", host: "127.0.0.1:7700", refusal: "only from the machine that it runs on"},
 		{name: "another website", remote: "10.89.0.5:40000", host: "evil.example", refusal: "call it as localhost"},
 		{name: "a socket that is not this user's", remote: "10.89.0.5:40000", host: "localhost", private: true, refusal: "another user's"},
 	} {

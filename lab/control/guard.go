@@ -25,7 +25,7 @@ const maxBody = 6*wire.MaxBody + 4<<10
 func (s *Server) guard(next http.Handler) http.Handler {
 	cross := http.NewCrossOriginProtection()
 	cross.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		Refuse(w, forbidden("this comes from a page of another origin"))
+		Refuse(w, forbidden("cross-origin requests are not allowed"))
 	}))
 	return cross.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if err := s.allows(r); err != nil {
@@ -46,7 +46,7 @@ func (s *Server) guard(next http.Handler) http.Handler {
 // rebinding). Any other program lacks the token, which only our page and this user can read.
 func (s *Server) allows(r *http.Request) error {
 	if !s.serves(r.RemoteAddr) && !fromOwnAddress(r) {
-		return forbidden("the lab serves the machine that it runs on, and not others of its network")
+		return forbidden("the lab accepts requests only from the machine that it runs on")
 	}
 	if !loopbackHost(r.Host) {
 		return forbidden("the lab is served on loopback: call it as localhost or 127.0.0.1")
@@ -81,7 +81,7 @@ func (s *Server) allows(r *http.Request) error {
 // not root's.
 func (s *Server) allowsLooking(r *http.Request) error {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
-		return &Error{"this page only reads", ExitCannot, http.StatusMethodNotAllowed}
+		return &Error{"this page is read-only", ExitCannot, http.StatusMethodNotAllowed}
 	}
 	if !s.cfg.Private || !OfAnother(r) {
 		return nil

@@ -70,7 +70,7 @@ func taking[Q, A any](f func(context.Context, Q) (A, error)) func(*http.Request)
 			err = fmt.Errorf("%s has the wrong type, %s", cmp.Or(field, "it"), wrong.Value)
 		}
 		if err != nil {
-			return nil, Misused(fmt.Errorf("the body is not the JSON that is wanted: %w", err))
+			return nil, Misused(fmt.Errorf("the request body is not the expected JSON: %w", err))
 		}
 		return f(r.Context(), q)
 	}

@@ -66,7 +66,7 @@ func (s *Server) Send(ctx context.Context, q SendRequest) (*Sent, error) {
 	post.Transient = q.Transient
 	post.TTL = time.Duration(q.TTLMS) * time.Millisecond
 	if post.Transient && strings.HasPrefix(post.Topic, "$hearsay/") {
-		return nil, Misused(errors.New("transient messages under $hearsay/ are the peers' own, and a lab does not show them: choose another topic"))
+		return nil, Misused(errors.New("transient messages under $hearsay/ are internal to the peers, and a lab does not show them: choose another topic"))
 	}
 	if err := post.Check(); err != nil {
 		return nil, Misused(err)
@@ -114,7 +114,7 @@ func (s *Server) speaker(what string) (int, error) {
 		}
 		return p.Number, err
 	}
-	none := "no peer is alive that could send it (lab start dead)"
+	none := "no peer is running to send the message (lab start dead)"
 	for _, p := range s.cfg.Fleet.Peers() {
 		if p.Answers() == nil {
 			return p.Number, nil

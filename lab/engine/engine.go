@@ -147,7 +147,7 @@ func (e *Engine) containers(ctx context.Context, c Config, cfg fleet.Config) err
 		}
 	}
 	if c.Traced {
-		return fleet.Cannot("traces of containers cannot be received here: %v. Leave traced away, or run the lab where the Docker engine runs", err)
+		return fleet.Cannot("traces of containers cannot be received here: %v. Remove traced, or run the lab where the Docker engine runs", err)
 	}
 	c.Watch.NoPort = true
 	e.Watch, err = watch.New(c.Watch)
@@ -162,7 +162,7 @@ func (e *Engine) keyed(c Config) (flags map[string]string, err error) {
 		return c.Flags, nil
 	}
 	if e.KeyFile, err = makeKeyFile(); err != nil {
-		return nil, fmt.Errorf("make a key for the peers (--open does without): %w", err)
+		return nil, fmt.Errorf("make a key for the peers (--open needs no key): %w", err)
 	}
 	e.ownKey = true
 	flags = map[string]string{}

@@ -17,7 +17,7 @@ const BroadcastFlag = "broadcast"
 func (b *Broadcast) UnmarshalText(text []byte) error {
 	read := Broadcast(text)
 	if read != Plumtree && read != Flood {
-		return fmt.Errorf("%.40q is no way to broadcast: write it as %s or %s", text, Plumtree, Flood)
+		return fmt.Errorf("%.40q is not a broadcast mode: write it as %s or %s", text, Plumtree, Flood)
 	}
 	*b = read
 	return nil

@@ -165,14 +165,14 @@ func (k FaultKind) fits(p Peer) error {
 	case k == Pause && p.Paused:
 		return fmt.Errorf("%s is paused already", p.Name)
 	case k == Stop && p.Paused:
-		return fmt.Errorf("%s is paused and cannot stop by itself: resume it first, or kill it", p.Name)
+		return fmt.Errorf("%s is paused and cannot stop gracefully: resume it first, or kill it", p.Name)
 	}
 	return nil
 }
 
 func (f Fault) checkGroups(all []Peer) error {
 	if len(f.Groups) < 2 {
-		return fmt.Errorf("a partition has two groups or more: 1,2,3/4,5,6")
+		return fmt.Errorf("a partition needs two groups or more: 1,2,3/4,5,6")
 	}
 	seen := map[int]bool{}
 	for _, g := range f.Groups {

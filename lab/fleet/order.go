@@ -47,7 +47,7 @@ func (o Order) Faults(peers []Peer, rng *rand.Rand) (list []Fault, err error) {
 	case string(Kill), string(Stop), string(Start), string(Pause), string(Resume), string(Isolate), string(Delay), string(Loss):
 		switch {
 		case f.Kind == Delay && o.By == nil:
-			return nil, errors.New("delay: say by how much: 50ms or 50ms±10ms")
+			return nil, errors.New("delay needs a duration, such as 50ms or 50ms±10ms")
 		case f.Kind == Loss && o.Share == nil:
 			return nil, errors.New("loss: say how much: 5%")
 		case f.Kind == Delay:
@@ -115,7 +115,7 @@ func (o Order) groups(peers []Peer, rng *rand.Rand) (groups [][]int, err error) 
 		}
 	}
 	if len(rest) == 0 {
-		return nil, fmt.Errorf("%q is every peer: say two groups, such as 1,2,3/4,5,6", o.Groups)
+		return nil, fmt.Errorf("%q is every peer: name two groups, such as 1,2,3/4,5,6", o.Groups)
 	}
 	return [][]int{rest, groups[0]}, nil
 }

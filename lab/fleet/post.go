@@ -29,7 +29,7 @@ type Asker interface {
 }
 
 // ErrNoTopics is the ErrCannot error for peers that support only plain messages.
-var ErrNoTopics = Cannot("these peers know no topics, headers or kept values, and no transient messages: send a plain message")
+var ErrNoTopics = Cannot("these peers do not support topics, headers, kept values or transient messages: send a plain message")
 
 // Send publishes a message at a peer of any fleet.
 func Send(ctx context.Context, f Fleet, peer int, p Post) (Published, error) {

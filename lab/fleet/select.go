@@ -69,7 +69,7 @@ func Select(verb string, peers []Peer, what string, rng *rand.Rand) ([]int, erro
 		case "random":
 			n, bad := strconv.Atoi(strings.TrimSpace(rest))
 			if bad != nil || n < 1 {
-				return nil, fmt.Errorf("%q: say how many: random 2", word)
+				return nil, fmt.Errorf("%q: give a number, as in random 2", word)
 			}
 			err = some(n)
 		default:

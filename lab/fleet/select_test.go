@@ -82,7 +82,7 @@ func TestOrders(t *testing.T) {
 		{"rrrr", Order{Fault: "resume", Peers: "all"}, `no peer matches "all" right now`},
 		{"rrrr", Order{Fault: "delay", By: &by, Peers: "1,2"}, "delay 50ms 1,2"},
 		{"rrrr", Order{Fault: "delay", By: &by}, "delay 50ms 1,2,3,4"},
-		{"rrrr", Order{Fault: "delay", Peers: "1,2"}, "say by how much"},
+		{"rrrr", Order{Fault: "delay", Peers: "1,2"}, "needs a duration"},
 		{"rrrr", Order{Fault: "loss", Share: &share, Peers: "all"}, "loss 5% 1,2,3,4"},
 		{"dd", Order{Fault: "restart", Peers: "all"}, "lab start dead"},
 		{"dd", Order{Fault: "kill", Peers: "any"}, "lab start dead"},

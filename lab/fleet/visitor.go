@@ -41,7 +41,7 @@ func (p Peer) notOurs() error {
 	if !p.Alive {
 		return fmt.Errorf("%s has left, and the lab did not start it", p.Name)
 	}
-	return fmt.Errorf("the lab did not start %s, and can only cut it off (partition, isolate): a Go test can do more with labtest's Member", p.Name)
+	return fmt.Errorf("the lab did not start %s, and can only cut its network (partition, isolate): a Go test can do more with labtest's Member", p.Name)
 }
 
 // Names reports whether a partition or an isolation explicitly lists the peer.

@@ -26,7 +26,7 @@ func (s *Share) UnmarshalText(b []byte) error {
 	n, ok := strings.CutSuffix(t, "%")
 	v, err := strconv.ParseFloat(strings.TrimSpace(n), 64)
 	if !ok || err != nil || math.IsNaN(v) || v < 0 || v > 100 {
-		return fmt.Errorf("%q is no share: write it as 5%% (0%% to 100%%)", t)
+		return fmt.Errorf("%q is not a percentage: write it as 5%% (0%% to 100%%)", t)
 	}
 	*s = Share(v / 100)
 	return nil
@@ -48,7 +48,7 @@ func (r *Rate) UnmarshalText(b []byte) error {
 	v, err := strconv.ParseFloat(strings.TrimSpace(n), 64)
 	unit := map[string]float64{"s": 1, "m": 1. / 60, "h": 1. / 3600}[strings.TrimSpace(per)]
 	if !ok || err != nil || unit == 0 || math.IsNaN(v) || v <= 0 || v*unit > MaxRate {
-		return fmt.Errorf("%q is no rate: write it as 20/s, 30/m or 5/h (up to %.0f/s)", t, MaxRate)
+		return fmt.Errorf("%q is not a rate: write it as 20/s, 30/m or 5/h (up to %.0f/s)", t, MaxRate)
 	}
 	*r = Rate(v * unit)
 	return nil
@@ -71,7 +71,7 @@ func (r *Range) UnmarshalText(b []byte) error {
 		most = least
 	}
 	if err != nil || least < 0 || most < least || most > time.Minute {
-		return fmt.Errorf("%q is no range of times: write it as 1ms..20ms or 5ms (up to a minute)", t)
+		return fmt.Errorf("%q is not a range of durations: write it as 1ms..20ms or 5ms (up to a minute)", t)
 	}
 	*r = Range{least, most}
 	return nil
@@ -105,7 +105,7 @@ func (s *Span) UnmarshalText(b []byte) error {
 	s.First, errs[0] = strconv.ParseUint(strings.TrimSpace(first), 10, 64)
 	s.Last, errs[1] = strconv.ParseUint(strings.TrimSpace(last), 10, 64)
 	if errors.Join(errs[:]...) != nil || s.Last < s.First {
-		return fmt.Errorf("%q are no numbers: write them as 6..12 or 50", b)
+		return fmt.Errorf("%q is not a number or a range: write it as 6..12 or 50", b)
 	}
 	return nil
 }
@@ -124,7 +124,7 @@ func (s *Spread) UnmarshalText(b []byte) error {
 	t := strings.TrimSpace(string(b))
 	m, v, _, err := twoTimes(strings.Replace(t, "+-", "±", 1), "±")
 	if err != nil || m < 0 || v < 0 || v > m || m > time.Minute {
-		return fmt.Errorf("%q is no delay: write it as 50ms±10ms or 50ms (up to a minute)", t)
+		return fmt.Errorf("%q is not a delay: write it as 50ms±10ms or 50ms (up to a minute)", t)
 	}
 	*s = Spread{m, v}
 	return nil

@@ -100,7 +100,7 @@ func clean(dir string) error {
 	}
 	for _, name := range []string{fileScenario, fileEvents} {
 		if _, err := os.Stat(filepath.Join(dir, name)); err != nil {
-			return fmt.Errorf("%s holds something else than a run; name a folder that is empty or not there", dir)
+			return fmt.Errorf("%s holds something other than a run; name an empty or new folder", dir)
 		}
 	}
 	for _, name := range strings.Fields(`report.html verdict.json junit.xml scenario.yaml events.jsonl messages.csv deliveries.csv links.csv samples.csv

@@ -108,7 +108,7 @@ expect: [lost: 0]
 	wantInOrder(t, text.String(), "  copies ", "%", "  hops_mean ", "  latency_ms_p50", "B against A: median latency", "copies for each delivery", "hops")
 
 	// Nothing broke, so nothing healed.
-	if c.A.Verdict.Figures.HealedMS >= 0 || c.A.recovery().Text != "No step broke a link." || strings.Contains(readFile(t, c.A.Dir, fileReport), "until it was mended") {
+	if c.A.Verdict.Figures.HealedMS >= 0 || c.A.recovery().Text != "No step broke a link." || strings.Contains(readFile(t, c.A.Dir, fileReport), "did recovery take") {
 		t.Errorf("it tells of a recovery: %+v", c.A.recovery())
 	}
 	wantInOrder(t, c.A.Topology["during"], "delay 20ms: all peers", "loss 2%: all peers")

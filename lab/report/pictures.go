@@ -27,7 +27,7 @@ func pictures(runs ...*Data) []plots.Chart {
 	all := []plots.Chart{
 		{Name: "coverage", Title: "How many peers had each message, of all that live?", X: over, Y: share("peers")},
 		{Name: "latency", Title: "How long did messages take?", X: log("from publishing to the last peer"), Y: share("messages")},
-		{Name: "healing", Title: "How long until it was mended?", X: log("after the fault, or the loss of a link"), Y: share("faults, or losses")},
+		{Name: "healing", Title: "How long did recovery take?", X: log("after the fault, or the loss of a link"), Y: share("faults, or losses")},
 		{Name: "copies", Title: "How many copies came for each that was needed?", X: over, Y: plots.Axis{Label: "copies received for each delivery"}},
 		{Name: "mesh", Title: "What did the mesh look like?", X: over, Y: plots.Axis{Label: "count"}},
 	}

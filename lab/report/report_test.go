@@ -452,7 +452,7 @@ func TestCreate(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(other, "thesis.txt"), []byte("mine"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Create(other, sc); err == nil || !strings.Contains(err.Error(), "holds something else") {
+	if _, err := Create(other, sc); err == nil || !strings.Contains(err.Error(), "holds something other than a run") {
 		t.Errorf("a folder with something else in it: %v", err)
 	}
 	if _, err := Create(filepath.Join(other, "thesis.txt"), sc); err == nil {

@@ -36,7 +36,7 @@ func TestAForeignReportLeavesOutWhatTheLabCannotKnow(t *testing.T) {
 			})
 			page := readFile(t, d.Dir, fileReport)
 			wantInOrder(t, page, image, "peers of another system", "Delivered", "Slowest delivery")
-			for _, unknown := range []string{"whole", "No peer has counted", "Hops", "had links", ">links<", "rmr", "healed_ms", ">trace<"} {
+			for _, unknown := range []string{"whole", "No peer has counted", "Hops", "Links between peers", ">links<", "rmr", "healed_ms", ">trace<"} {
 				if strings.Contains(page, unknown) {
 					t.Errorf("the page has %q", unknown)
 				}

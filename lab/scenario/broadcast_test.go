@@ -66,7 +66,7 @@ func TestSwitchingDuringFaultsLosesNothing(t *testing.T) {
 
 func TestBadBroadcastsAreExplained(t *testing.T) {
 	for _, c := range []struct{ steps, expect, want string }{
-		{"send, broadcast: gossip", "lost: 0", `"gossip" is no way to broadcast; write it as plumtree or flood`},
+		{"send, broadcast: gossip", "lost: 0", `"gossip" is not a broadcast mode; write it as plumtree or flood`},
 		{"send", "copies: {with: flood}", "copies has no limit"},
 		{"send", "copies: {at-least: 3, at-most: 2}", "at-least is above at-most"},
 	} {

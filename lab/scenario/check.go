@@ -64,7 +64,7 @@ func (c *checker) after(kind string) {
 // spoken checks that something is sent at all: a promise about nothing is always kept.
 func (c *checker) spoken() {
 	if !c.sent && !c.clients {
-		c.fail("nothing is sent in this scenario, so that this is always so", "add a send, or leave the expectation away")
+		c.fail("nothing is sent in this scenario, so this expectation always holds", "add a send, or remove the expectation")
 	}
 }
 

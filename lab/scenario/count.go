@@ -33,7 +33,7 @@ func readCount(r *reader, n *yaml.Node, kind string) claim {
 	case len(n.Content) == 0:
 		r.fail(n.Line, kind+" has no limit", "write %s: 0, or %[1]s: {at-least: 1}", kind)
 	case c.most != noLimit && c.least > c.most:
-		r.fail(n.Line, fmt.Sprintf("%s cannot be at least %d and at most %d", kind, c.least, c.most), "swap them, or leave one of them away")
+		r.fail(n.Line, fmt.Sprintf("%s cannot be at least %d and at most %d", kind, c.least, c.most), "swap them, or remove one of them")
 	}
 	return c
 }
@@ -125,7 +125,7 @@ func readReliability(r *reader, n *yaml.Node, kind string) claim {
 	case len(n.Content) == 0:
 		r.fail(n.Line, kind+" has no limit", "write %s: {at-least: 99%%}", kind)
 	case c.least > c.most:
-		r.fail(n.Line, fmt.Sprintf("%s cannot be at least %v and at most %v", kind, c.least, c.most), "swap them, or leave one of them away")
+		r.fail(n.Line, fmt.Sprintf("%s cannot be at least %v and at most %v", kind, c.least, c.most), "swap them, or remove one of them")
 	}
 	return c
 }

@@ -49,7 +49,7 @@ func root(peers string) string {
 func (s *Scenario) foreign() error {
 	check := func(line int, kind string, what any) error {
 		if unknown := ofMesh(what); unknown != "" {
-			return fleet.Cannot("%s:%d: %s needs to know %s, which peers of another system do not tell; expect lost, duplicated, out-of-order, unexpected or delivered, and wait with sleep or wait: delivered", s.File, line, kind, unknown)
+			return fleet.Cannot("%s:%d: %s needs to know %s, which peers of another system do not report; expect lost, duplicated, out-of-order, unexpected or delivered, and wait with sleep or wait: delivered", s.File, line, kind, unknown)
 		}
 		return nil
 	}

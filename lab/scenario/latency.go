@@ -47,7 +47,7 @@ func readLatency(r *reader, n *yaml.Node, kind string) claim {
 	}
 	had := r.mapping(n, kind, fields{"p50": &c.p50, "p95": &c.p95, "at-most": &c.most, "max": &c.most})
 	if had["at-most"] && had["max"] {
-		r.fail(n.Line, kind+" has both at-most and max, which mean the same", "leave one of them away")
+		r.fail(n.Line, kind+" has both at-most and max, which mean the same", "remove one of them")
 	}
 	return c
 }

@@ -78,7 +78,7 @@ func (r *reader) mapping(n *yaml.Node, what string, f fields) (had map[string]bo
 		case !known:
 			r.fail(key.Line, fmt.Sprintf("%s has no %q", what, key.Value), "it has: %s", names)
 		case had[key.Value]:
-			r.fail(key.Line, fmt.Sprintf("%s has %q twice", what, key.Value), "leave one of them away")
+			r.fail(key.Line, fmt.Sprintf("%s has %q twice", what, key.Value), "remove one of them")
 		case !r.alias(value):
 			r.value(value, key.Value, to)
 		}
@@ -116,7 +116,7 @@ func (r *reader) list(n *yaml.Node, what string, read func(*yaml.Node)) {
 		r.fail(n.Line, what+" is no list", "begin each of its lines with a hyphen")
 		return
 	case len(n.Content) == 0:
-		r.fail(n.Line, what+" is an empty list", "a scenario does something, and expects something of it")
+		r.fail(n.Line, what+" is an empty list", "a scenario needs steps and expectations")
 		return
 	case len(n.Content) > maxSteps:
 		r.fail(n.Line, fmt.Sprintf("%s has %d entries", what, len(n.Content)), "it can have %d", maxSteps)

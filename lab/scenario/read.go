@@ -130,7 +130,7 @@ func (s *Scenario) readOptions(r *reader, n *yaml.Node) {
 	}
 	links, serve := cmp.Or(s.links, node.DefaultLinks), cmp.Or(s.serve, max(node.DefaultServe, s.links))
 	if serve < links {
-		r.fail(n.Line, fmt.Sprintf("serve %d is below links %d", serve, links), "newcomers would find no free connection: set serve to %d or more", links)
+		r.fail(n.Line, fmt.Sprintf("serve %d is below links %d", serve, links), "joining peers would find no free connection: set serve to %d or more", links)
 	}
 }
 
@@ -148,7 +148,7 @@ func entry[T any](r *reader, n *yaml.Node, what string, readers map[string]func(
 	read := readers[name.Value]
 	switch {
 	case name.Kind != yaml.ScalarNode || null(name):
-		r.fail(n.Line, "this is no "+what, "write one such as `- NAME: VALUE`; there are %s", names)
+		r.fail(n.Line, "this is not a valid "+what, "write one such as `- NAME: VALUE`; there are %s", names)
 	case read == nil:
 		r.fail(n.Line, fmt.Sprintf("there is no %s %q", what, name.Value), "there are %s", names)
 	case !r.alias(value):

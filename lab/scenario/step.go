@@ -55,7 +55,7 @@ func readWait(r *reader, n *yaml.Node, kind string) action {
 	} else if !w.meshed && !w.delivered {
 		what := "wait has no condition"
 		if n.Value != "" {
-			what = fmt.Sprintf("wait is %q, which is no condition", n.Value)
+			what = fmt.Sprintf("wait is %q, which is not a condition", n.Value)
 		}
 		r.fail(n.Line, what, "write wait: meshed, or wait: {delivered: true, timeout: 10s}")
 	}

@@ -49,7 +49,7 @@ func (s *captionStep) readFrames(r *reader, n *yaml.Node) {
 	}
 	for _, name := range names {
 		if name.Kind != yaml.ScalarNode || !slices.Contains(framelog.Kinds, name.Value) {
-			r.fail(name.Line, fmt.Sprintf("%q is no kind of frames", name.Value), "there are %s", strings.Join(framelog.Kinds, ", "))
+			r.fail(name.Line, fmt.Sprintf("%q is not a kind of frame", name.Value), "there are %s", strings.Join(framelog.Kinds, ", "))
 		}
 		s.frames = append(s.frames, name.Value)
 	}

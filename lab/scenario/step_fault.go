@@ -61,7 +61,7 @@ func readPartition(r *reader, n *yaml.Node, kind string) action {
 		}
 	}
 	if len(groups) < 2 || len(groups) < len(n.Content) {
-		r.fail(n.Line, "a partition has two groups or more", "write them as [[1, 2, 3], [4, 5, 6]], or write half")
+		r.fail(n.Line, "a partition needs two groups or more", "write them as [[1, 2, 3], [4, 5, 6]], or write half")
 	}
 	return faultOf(fleet.Order{Fault: kind, Groups: strings.Join(groups, "/")})
 }
@@ -258,7 +258,7 @@ func (s *churnStep) do(ctx context.Context, r *run) error {
 		made := 0
 		err := churn.Run(ctx, r.fleet, r.rng, r.pass, func(fleet.Fault) { made++ })
 		if err == nil && made == 0 {
-			err = errors.New("nobody was killed, which proves nothing: say a higher rate, a longer time, or more peers, of which two always live")
+			err = errors.New("no peer was killed, which proves nothing: use a higher rate, a longer time, or more peers (two always keep running)")
 		}
 		return err
 	})

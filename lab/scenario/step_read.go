@@ -105,7 +105,7 @@ func (c *readerClaim) check(k *checker) {
 	case !k.read:
 		k.fail("no step reads, so there is no reader to judge", "put read: 1 before the send")
 	case !k.reading:
-		k.fail("the reader does not read in the end, so nothing can tell it what it missed", "put read: 1 after read: none")
+		k.fail("the reader does not read in the end, so it cannot be notified of what it missed", "put read: 1 after read: none")
 	}
 }
 

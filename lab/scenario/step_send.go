@@ -57,7 +57,7 @@ func readSend(r *reader, n *yaml.Node, kind string) action {
 	}
 	switch {
 	case had["size"] && hasText:
-		r.fail(n.Line, "send has both a size and a text", "leave one of them away")
+		r.fail(n.Line, "send has both a size and a text", "remove one of them")
 	case s.text == "" && (s.size < leastSize || s.size > wire.MaxBody):
 		r.fail(n.Line, fmt.Sprintf("size is %v", s.size), "a message has from %dB, so that its number fits in, to %v", leastSize, quantity.Bytes(wire.MaxBody))
 	case len(s.text) > wire.MaxBody-leastSize || !utf8.ValidString(s.text):
@@ -132,7 +132,7 @@ func (stopSendStep) do(ctx context.Context, r *run) error { return r.hush(ctx) }
 
 func (stopSendStep) check(c *checker) {
 	if !c.sending {
-		c.fail("nothing is being sent here", "put a send before it, or leave it away")
+		c.fail("nothing is being sent here", "put a send before it, or remove it")
 	}
 	c.sending = false
 }

@@ -86,14 +86,14 @@ func (s *Scenario) canPost(f fleet.Fleet) error {
 	for _, st := range s.Steps {
 		send, is := st.action.(*sendStep)
 		if is && send.transient && (!posts || fleet.Foreign(f)) {
-			return fleet.Cannot("%s:%d: these peers know no transient messages; leave transient away", s.File, st.Line)
+			return fleet.Cannot("%s:%d: these peers do not support transient messages; remove transient", s.File, st.Line)
 		}
 		if is && send.topic != "" && (!posts || fleet.Foreign(f)) {
-			return fleet.Cannot("%s:%d: these peers know no topics; leave topic, headers and keep away", s.File, st.Line)
+			return fleet.Cannot("%s:%d: these peers do not support topics; remove topic, headers and keep", s.File, st.Line)
 		}
 	}
 	if line := s.valuesLine(); line > 0 && (!keeps || fleet.Foreign(f)) {
-		return fleet.Cannot("%s:%d: these peers cannot be asked for kept values; leave the expectation away", s.File, line)
+		return fleet.Cannot("%s:%d: these peers cannot be asked for kept values; remove the expectation", s.File, line)
 	}
 	return nil
 }

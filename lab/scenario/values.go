@@ -159,7 +159,7 @@ func (c *valuesClaim) want() string {
 
 func (c *valuesClaim) check(k *checker) {
 	if len(k.kept) == 0 {
-		k.fail("no send keeps a value, so that the peers always agree", "add keep: true and a topic to a send, or leave the expectation away")
+		k.fail("no send keeps a value, so that the peers always agree", "add keep: true and a topic to a send, or remove the expectation")
 		return
 	}
 	for _, v := range c.wanted {
@@ -175,7 +175,7 @@ func (c *valuesClaim) judge(res *Result) (string, bool) {
 	case a != nil && a.Disagree != "":
 		return a.Disagree, false
 	case a == nil || a.Peers == 0:
-		return "no peer runs that could be asked", false
+		return "no peer is running to query", false
 	case a.Count == 0 && len(c.wanted) == 0:
 		return "no peer has any value, which proves nothing; if that is right, expect values: {TOPIC: null}", false
 	}

@@ -172,7 +172,7 @@ func TestOtherSystemsRefuseTopicsWithTheLine(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := sc.Can(alien{}); !errors.Is(err, fleet.ErrCannot) || !strings.Contains(err.Error(), "a.yaml:3: these peers know no topics") {
+	if err := sc.Can(alien{}); !errors.Is(err, fleet.ErrCannot) || !strings.Contains(err.Error(), "a.yaml:3: these peers do not support topics") {
 		t.Errorf("got %v", err)
 	}
 }

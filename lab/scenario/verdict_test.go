@@ -545,7 +545,7 @@ expect:
 func TestAChurnOfNobody(t *testing.T) {
 	for _, churn := range []string{"{rate: 1/m, for: 5s}", "{rate: 1/s, for: 5s}"} {
 		res := tell(t, newLiar(t, 1), "name: A churn\npeers: 2\nsteps:\n  - wait: meshed\n  - churn: "+churn+"\nexpect:\n  - meshed: {within: 5s}\n")
-		if e := res.Verdict.Expectations[0]; e.Name != "steps" || !strings.Contains(e.Got, "nobody was killed") {
+		if e := res.Verdict.Expectations[0]; e.Name != "steps" || !strings.Contains(e.Got, "no peer was killed") {
 			t.Errorf("%s: %+v", churn, e)
 		}
 	}

@@ -196,7 +196,7 @@ func (ml *messageLog) find(what string, byLabel bool) (*message, error) {
 		}
 		if len(what) >= 4 && strings.HasPrefix(msg.id, what) {
 			if found != nil {
-				return nil, fmt.Errorf("%s begins the ids of several messages: give more of it", quantity.Quote(what, 60))
+				return nil, fmt.Errorf("%s is a prefix of several message ids: give a longer one", quantity.Quote(what, 60))
 			}
 			found = msg
 		}

@@ -154,7 +154,7 @@ func (m *Model) ended(p *place, e *fleet.Event) string {
 func healedText(e *fleet.Event) string {
 	switch e.Reason {
 	case healSaturated:
-		return "has all the links there are to be had, " + quantity.Time(e.Took) + " after a loss"
+		return "has all available links, " + quantity.Time(e.Took) + " after a loss"
 	case healAlone:
 		return "is alone: no peer is left to dial"
 	default:

@@ -81,13 +81,13 @@ func (a Aftermath) noticed() string {
 	case a.Noticed < 0 && a.Waited == 0:
 		return ""
 	case a.Noticed < 0 && a.cuts():
-		return fmt.Sprintf("not all of the %s across were given up within %v", links, a.Waited)
+		return fmt.Sprintf("not all of the %s across were closed within %v", links, a.Waited)
 	case a.Noticed < 0:
 		return fmt.Sprintf("not all of %s noticed within %v", neighbors, a.Waited)
 	case a.cuts() && a.Links == 1:
-		return "the link across was given up at both ends within " + quantity.Millis(a.Noticed)
+		return "the link across was closed at both ends within " + quantity.Millis(a.Noticed)
 	case a.cuts():
-		return fmt.Sprintf("the %s across were given up at both ends within %s", links, quantity.Millis(a.Noticed))
+		return fmt.Sprintf("the %s across were closed at both ends within %s", links, quantity.Millis(a.Noticed))
 	}
 	return neighbors + " noticed in " + quantity.Millis(a.Noticed)
 }

@@ -27,7 +27,7 @@ func TestAftermathIsDescribedTruly(t *testing.T) {
 		},
 		"an isolated peer gets no link back": {
 			Aftermath{Kind: fleet.Isolate, Peers: 1, Cut: true, Recovery: done, Alone: 1},
-			"the 3 links across were given up at both ends within 5.0 ms; 1 peer had no link left; each side was whole after 8.0 ms", true,
+			"the 3 links across were closed at both ends within 5.0 ms; 1 peer had no link left; each side was whole after 8.0 ms", true,
 		},
 		"a paused peer does not get the probe": {
 			Aftermath{Kind: fleet.Start, Peers: 1, Paused: true, Recovery: done, Waited: waited, Probed: true},

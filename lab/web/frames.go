@@ -142,7 +142,7 @@ func (p *page) frames(r *http.Request) (*framelog.Window, error) {
 func readCount(q url.Values, name, byDefault string) (int, error) {
 	n, err := strconv.Atoi(cmp.Or(q.Get(name), byDefault))
 	if err != nil || n < 1 || n > maxRows {
-		return 0, control.Misused(fmt.Errorf("%s: say how many, from 1 to %d", name, maxRows))
+		return 0, control.Misused(fmt.Errorf("%s: give a number from 1 to %d", name, maxRows))
 	}
 	return n, nil
 }
@@ -167,7 +167,7 @@ func (p *page) framesOf(r *http.Request) (log *framelog.Log, now float64, err er
 func readMoment(text string) (float64, error) {
 	at, err := strconv.ParseFloat(text, 64)
 	if err != nil || math.IsNaN(at) || math.Abs(at) > 1e15 {
-		return 0, control.Misused(errors.New("at: say since when, in milliseconds since 1970"))
+		return 0, control.Misused(errors.New("at: give a time in milliseconds since 1970"))
 	}
 	return math.Round(at*1000) / 1000, nil
 }

@@ -36,7 +36,7 @@ func (p *page) stream(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	reader := &reader{since: time.Now(), end: cancel}
 	if !p.readers.enter(reader) {
-		control.Refuse(w, &control.Error{Text: fmt.Sprintf("too many pages look on: %d already", maxStreams), Exit: control.ExitUsage, Status: http.StatusServiceUnavailable})
+		control.Refuse(w, &control.Error{Text: fmt.Sprintf("too many pages are open: %d already", maxStreams), Exit: control.ExitUsage, Status: http.StatusServiceUnavailable})
 		return
 	}
 	defer p.readers.leave(reader)

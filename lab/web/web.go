@@ -147,7 +147,7 @@ func (p *page) replay(r *http.Request) (any, error) {
 	}
 	seconds, err := strconv.ParseFloat(cmp.Or(q.Get("for"), "60"), 64)
 	if err != nil || !(seconds > 0 && seconds <= watch.HistoryFor.Seconds()) {
-		return nil, control.Misused(fmt.Errorf("for: say how many seconds, up to %v", watch.HistoryFor.Seconds()))
+		return nil, control.Misused(fmt.Errorf("for: give a number of seconds, up to %v", watch.HistoryFor.Seconds()))
 	}
 	w, err := p.watchOf(r)
 	if err != nil {

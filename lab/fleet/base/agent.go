@@ -197,7 +197,7 @@ func fewer(errs []error) (kept []error) {
 	}
 	for i, err := range kept {
 		if n := count[cause(err)]; n > 1 {
-			kept[i] = fmt.Errorf("%w (and so for %d more)", err, n-1)
+			kept[i] = fmt.Errorf("%w (and the same for %d more)", err, n-1)
 		}
 	}
 	return kept

@@ -16,7 +16,7 @@ func (b *Fleet[R]) Ask(ctx context.Context, peer int, request fleet.Post, within
 		return nil, err
 	}
 	if within == 0 {
-		return nil, fmt.Errorf("a request needs some time for its answer, and not %v", within)
+		return nil, fmt.Errorf("a request's timeout must be positive, not %v", within)
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, within+publishWithin, fmt.Errorf("peer %d does not answer", peer))
 	defer cancel()

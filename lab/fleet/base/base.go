@@ -314,7 +314,7 @@ func CheckFlags(flags map[string]string) error {
 	}
 	for _, name := range []string{"name", "listen", "http", "lab"} {
 		if _, set := flags[name]; set {
-			return fmt.Errorf("--%s of the peers is the lab's own to set", name)
+			return fmt.Errorf("--%s of the peers is set by the lab: leave it out", name)
 		}
 	}
 	return nil

@@ -120,7 +120,7 @@ func (b *Fleet[R]) proveGroup(ctx context.Context, all []*member) error {
 		}
 		for _, other := range all {
 			if b.Network.Apart(m.Number, other.Number) && slices.Contains(heard, other.Addr) {
-				return fmt.Errorf("%s still hears %s by multicast", m.Name, other.Name)
+				return fmt.Errorf("%s still receives multicast from %s", m.Name, other.Name)
 			}
 		}
 		return nil
@@ -166,14 +166,14 @@ func (b *Fleet[R]) hears(ctx context.Context, m *member, token string, should []
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s does not say which peers it hears: %w", m.Name, err)
+		return nil, fmt.Errorf("%s does not report which peers it receives multicast from: %w", m.Name, err)
 	}
 	for _, other := range should {
 		if slices.Contains(reply.Heard, other.Addr) {
 			continue
 		}
 		if p, _ := fleet.Find(b.Peers(), other.Number); p.Alive {
-			return nil, fmt.Errorf("%s does not hear %s by multicast, though nothing cuts them apart", m.Name, other.Name)
+			return nil, fmt.Errorf("%s receives no multicast from %s, although no partition separates them", m.Name, other.Name)
 		}
 	}
 	return reply.Heard, nil

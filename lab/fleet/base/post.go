@@ -20,7 +20,7 @@ func (b *Fleet[R]) Post(ctx context.Context, peer int, p fleet.Post) (fleet.Publ
 		return fleet.Published{}, explainOld(err)
 	}
 	if reply.Published == nil {
-		return fleet.Published{}, errors.New("the peer does not say what it published")
+		return fleet.Published{}, errors.New("the peer did not report what it published")
 	}
 	if reply.Published.Saved {
 		b.Emit(fleet.Event{At: time.Now(), Kind: fleet.Saved, Peer: peer, Message: &fleet.Message{ID: reply.Published.ID, Seq: reply.Published.Seq}})
@@ -59,7 +59,7 @@ func (b *Fleet[R]) valuesAfter(ctx context.Context, peer int, topic string) (*ho
 // explainOld replaces the "unknown request" error of an older peer with an error that names the remedy.
 func explainOld(err error) error {
 	if strings.HasPrefix(err.Error(), "unknown request") {
-		return fleet.Cannot("the peers are older than this lab, and know no topics or requests: build their image again (docker compose build)")
+		return fleet.Cannot("the peers are older than this lab, and do not support topics or requests: build their image again (docker compose build)")
 	}
 	return err
 }

@@ -17,7 +17,7 @@ func (b *Fleet[R]) Read(ctx context.Context, peer int, c fleet.Cursor) (*fleet.B
 		return nil, err
 	}
 	if reply.Batch == nil {
-		return nil, errors.New("the peer does not say what it has read")
+		return nil, errors.New("the peer did not report what it has read")
 	}
 	return reply.Batch, nil
 }

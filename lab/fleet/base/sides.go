@@ -51,7 +51,7 @@ func (b *Fleet[R]) survey(ctx context.Context, within time.Duration) {
 func (b *Fleet[R]) Recut(ctx context.Context) error {
 	beside, err := b.sides(ctx, b.Network, surveyWithin)
 	if err != nil {
-		return fmt.Errorf("the cut does not hold: %w", err)
+		return fmt.Errorf("the partition is not effective: %w", err)
 	}
 	if !maps.Equal(beside, b.Network.Beside) {
 		n := b.Network

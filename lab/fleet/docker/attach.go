@@ -109,7 +109,7 @@ func (f *Fleet) meet(ctx context.Context, found []replica) error {
 // join begins a run of a container that runs. One that is paused cannot be asked anything.
 func (f *Fleet) join(ctx context.Context, p *place, paused bool) error {
 	if paused {
-		return fmt.Errorf("%s is paused: let it go on first (docker compose unpause)", p.Info.Name)
+		return fmt.Errorf("%s is paused: resume it first (docker compose unpause)", p.Info.Name)
 	}
 	ctx, cancel := context.WithTimeout(ctx, startWithin)
 	defer cancel()

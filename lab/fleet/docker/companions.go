@@ -156,7 +156,7 @@ func (f *Fleet) labelledPeer(c *bystander) (int, error) {
 func (f *Fleet) bystanders(ctx context.Context) (found []bystander, err error) {
 	list, err := f.docker.ContainerList(ctx, client.ContainerListOptions{})
 	if err != nil {
-		return nil, fmt.Errorf("ask the engine for the containers beside the peers: %w", err)
+		return nil, fmt.Errorf("list the containers beside the peers: %w", err)
 	}
 	present := f.Present()
 	isPeer := func(c container.Summary) bool {

@@ -172,7 +172,7 @@ func (f *Fleet) Gateway(ctx context.Context) (netip.Addr, error) {
 			return c.Gateway, nil
 		}
 	}
-	return netip.Addr{}, fmt.Errorf("the engine tells no gateway of the network %s", f.network)
+	return netip.Addr{}, fmt.Errorf("the engine reports no gateway for the network %s", f.network)
 }
 
 // Beside says where and with which labels to make other containers beside ours, which are removed with the fleet.

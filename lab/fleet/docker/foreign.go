@@ -120,7 +120,7 @@ func (i *interpreter) obey(requests io.Reader, stdin io.Closer) {
 		case hook.DoPost, hook.DoValues:
 			reply.Error = fleet.ErrNoTopics.Error()
 		case hook.DoStatus:
-			reply.Error = i.name + " is of another system, and tells nothing of itself"
+			reply.Error = i.name + " belongs to another system, and reports no status"
 		}
 		i.tell(hook.Line{Reply: reply})
 	}
@@ -165,9 +165,9 @@ func (t *texts) add(m api.Message) (api.Message, error) {
 	case strings.ContainsAny(m.Text, "\r\n"):
 		return m, errors.New("a peer of another system reads lines, and this text has several")
 	case again:
-		return m, fmt.Errorf("%s has published this before: a peer of another system tells no ids, so each of its texts must be new", m.Name)
+		return m, fmt.Errorf("%s has published this before: a peer of another system reports no ids, so each of its texts must be new", m.Name)
 	case len(t.said) == maxTexts:
-		return m, fmt.Errorf("%d messages are remembered, and no more can be", maxTexts)
+		return m, fmt.Errorf("the lab has reached its limit of %d tracked messages", maxTexts)
 	case t.said == nil:
 		t.said = map[string]api.Message{}
 	}

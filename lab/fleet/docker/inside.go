@@ -50,10 +50,10 @@ func ownProject(ctx context.Context) (string, error) {
 	}
 	in, err := docker.ContainerInspect(ctx, name, client.ContainerInspectOptions{})
 	if err != nil {
-		return "", fmt.Errorf("this container is not one of the engine's: %w", err)
+		return "", fmt.Errorf("the Docker engine does not know this container: %w", err)
 	}
 	if in.Container.Config == nil || in.Container.Config.Labels[labelProject] == "" {
-		return "", fmt.Errorf("this container, %s, is of no compose project", name)
+		return "", fmt.Errorf("this container, %s, is not part of a compose project", name)
 	}
 	return in.Container.Config.Labels[labelProject], nil
 }

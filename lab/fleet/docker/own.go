@@ -79,7 +79,7 @@ func (f *Fleet) makeNetwork(ctx context.Context) error {
 
 // beginOwn starts a container, and returns when its peer listens. Each run has its own container.
 func (f *Fleet) beginOwn(ctx context.Context, p *place) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, startWithin, fmt.Errorf("it has not said hello within %v", startWithin))
+	ctx, cancel := context.WithTimeoutCause(ctx, startWithin, fmt.Errorf("it has not reported that it is ready within %v", startWithin))
 	defer cancel()
 	r := &run{fleet: f, place: p, number: p.Info.Run + 1}
 	fail := func(err error) error { return fmt.Errorf("start %s: %w", p.Info.Name, err) }
@@ -151,7 +151,7 @@ func (f *Fleet) letGo(ctx context.Context, p *place) error {
 // beginReplica starts a container of the compose project, which keeps it.
 func (f *Fleet) beginReplica(ctx context.Context, p *place) (err error) {
 	if p.Unreachable {
-		return fleet.Cannot("a container of compose's cannot be made unreachable; one that the lab starts can")
+		return fleet.Cannot("only containers that the lab starts can be made unreachable, not those of a compose project")
 	}
 	if p.Key == "" {
 		if p.Key, err = f.clone(ctx, p.Info.Number); err != nil {
@@ -176,7 +176,7 @@ func (f *Fleet) clone(ctx context.Context, number int) (id string, err error) {
 	like := f.List[0].Key
 	f.Mu.Unlock()
 	if like == "" {
-		return "", errors.New("the project has no replica yet that it could be like")
+		return "", errors.New("the project has no replica yet to use as a template")
 	}
 	in, err := f.docker.ContainerInspect(ctx, like, client.ContainerInspectOptions{})
 	if err != nil {

@@ -74,7 +74,7 @@ func (r *run) Freeze(ctx context.Context) error {
 			return nil
 		}
 		if r.fleet.Sleep(ctx, pollEvery) != nil {
-			return fmt.Errorf("%s was paused, and the engine does not say that it is", r.place.Info.Name)
+			return fmt.Errorf("%s was paused, but the engine does not report it as paused", r.place.Info.Name)
 		}
 	}
 }

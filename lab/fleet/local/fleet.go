@@ -126,7 +126,7 @@ func (f *Fleet) Begin(ctx context.Context, all []*place) error {
 
 // letGo lets a peer begin that has said hello.
 func (f *Fleet) letGo(ctx context.Context, p *place) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, startWithin, fmt.Errorf("it has not begun within %v", startWithin))
+	ctx, cancel := context.WithTimeoutCause(ctx, startWithin, fmt.Errorf("it has not started within %v", startWithin))
 	defer cancel()
 	_, err := p.Run.agent.Do(ctx, hook.Request{Do: hook.DoGo, Rules: f.rules(p.Info.Number), Siphoner: p.Unreachable})
 	if err != nil {

@@ -335,7 +335,7 @@ func TestProofFindsACutThatIsNone(t *testing.T) {
 	m.until(10*time.Second, "a mesh", m.meshed)
 	m.Init(disobedient{m.Fleet}, MaxPeers, false)
 	err := m.Do(t.Context(), fleet.Split([]int{1, 2}, []int{3}))
-	wantError(t, err, "peer-3 still hears peer-1 by multicast")
+	wantError(t, err, "peer-3 still receives multicast from peer-1")
 	wantError(t, err, "still reaches peer-3 by TCP")
 	if m.Network.Cut() {
 		t.Error("a cut that failed is still in force")

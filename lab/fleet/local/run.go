@@ -33,7 +33,7 @@ type run struct {
 }
 
 func (f *Fleet) launch(ctx context.Context, p *place) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, startWithin, fmt.Errorf("it has not said hello within %v", startWithin))
+	ctx, cancel := context.WithTimeoutCause(ctx, startWithin, fmt.Errorf("it has not reported that it is ready within %v", startWithin))
 	defer cancel()
 	r := &run{fleet: f, place: p, number: p.Info.Run + 1, ended: make(chan struct{})}
 	log, err := r.spawn()

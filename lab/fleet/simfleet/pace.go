@@ -19,7 +19,7 @@ const (
 
 var (
 	errClosed  = errors.New("the simulator has ended")
-	errVirtual = fleet.Cannot("this simulator does not run by the clock, so it has no pace")
+	errVirtual = fleet.Cannot("this simulator does not run in real time, so its speed cannot be set")
 )
 
 // Pace returns the speed of a Live fleet's clock relative to the wall clock.

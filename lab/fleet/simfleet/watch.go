@@ -42,7 +42,7 @@ func (x *watcher) Observe(_ *sim.World, h *sim.Host, o *sim.Observation) {
 		f.traced = o.Broadcast.Context
 	case o.Broadcast != nil && o.Broadcast.Kind == plumtree.Lost:
 		e := o.Broadcast
-		f.log(p, "messages %d to %d of %s can no longer be had: %s", e.From, e.Seq, e.Origin, e.Reason)
+		f.log(p, "messages %d to %d of %s are no longer available: %s", e.From, e.Seq, e.Origin, e.Reason)
 	case o.Announced != nil:
 		p.sent++
 	}

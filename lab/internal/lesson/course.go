@@ -22,9 +22,9 @@ var course = []unit{
 	{"every-link", "Passing a message over every link reaches all peers, and wastes most copies."},
 	{"tree", "A tree over the same links brings each peer one copy."},
 	{"graft", "The spare links bring a message around a fault, before it is noticed."},
-	{"catch-up", "Both sides of a cut go on, and later get what they missed."},
-	{"split-brain", "Both sides of a cut set one value, and the later write wins."},
-	{"standby", "A consumer group goes on without its worker's machine, and on both sides of a cut."},
+	{"catch-up", "Both sides of a partition keep working, and later get what they missed."},
+	{"split-brain", "Both sides of a partition set the same value, and the later write wins."},
+	{"standby", "A consumer group keeps working without its worker's machine, and on both sides of a partition."},
 }
 
 // place returns a scenario's position in the course. A user's file that overrides a lesson of the course has no position,

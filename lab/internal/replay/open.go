@@ -140,7 +140,7 @@ func (r *Run) readFrames() error {
 	packets := make([]framelog.Packet, len(lines))
 	for i, l := range lines {
 		if len(l.Frames) != 1 {
-			return fmt.Errorf("line %d is no message", i+2)
+			return fmt.Errorf("line %d is not a message", i+2)
 		}
 		packets[i] = l.Packet
 		rec.KeptFrom = packets[0].Sent

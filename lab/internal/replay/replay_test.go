@@ -146,7 +146,7 @@ func TestAFolderThatCannotBeShownSaysWhy(t *testing.T) {
 		"holds a run of peers":               "../../report/testdata/run-5c728ae",
 		"has not failed":                     passed,
 		"it has 0 of its 2 messages":         withFrames(`{"kept":2}`),
-		"line 2 is no message":               withFrames(`{"kept":1}` + "\n{}"),
+		"line 2 is not a message":            withFrames(`{"kept":1}` + "\n{}"),
 	} {
 		if _, err := load(t, dir); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("want %q, got %v", want, err)

@@ -54,7 +54,7 @@ func (l *look) warningsOf(m *node.Member) []node.Warning {
 	case m.ID == l.self.ID:
 		return l.self.Warnings
 	case isOld(m) && m.Disk != nil && m.Disk.Failing:
-		return []node.Warning{{Cause: "disk-failing", Text: "messages cannot be saved", Remedy: "`hearsay health` there has the error; make room, or mend the disk"}}
+		return []node.Warning{{Cause: "disk-failing", Text: "messages cannot be saved", Remedy: "`hearsay health` on that machine shows the error; free some space, or repair the disk"}}
 	}
 	return m.Warnings
 }
@@ -82,7 +82,7 @@ func warned(l *look) (all []Finding) {
 	for _, cause := range slices.Sorted(maps.Keys(byCause)) {
 		list := byCause[cause]
 		if len(list) > findingsPerCause {
-			rest := said{Warning: node.Warning{Cause: cause, Text: "further warnings of the cause " + cause, Remedy: "`hearsay health` there has them"}}
+			rest := said{Warning: node.Warning{Cause: cause, Text: "further warnings of the cause " + cause, Remedy: "`hearsay health` on that machine lists them"}}
 			for _, s := range list[findingsPerCause:] {
 				rest.peers = append(rest.peers, s.peers...)
 			}
@@ -135,11 +135,11 @@ func behind(now, before *look) []Finding {
 		text = names(peers) + " have not caught up, so their readers may be stale."
 	}
 	if most > 1 { // A loading peer reports 1 until it knows the real number.
-		text += fmt.Sprintf(" Up to %s have yet to come.", quantity.Count(int(most), "message"))
+		text += fmt.Sprintf(" Up to %s have not arrived yet.", quantity.Count(int(most), "message"))
 	}
 	return []Finding{{
 		Cause: "behind", Text: text,
-		Remedy: "After a start or a cut, wait. This command there says what is in the way:", Command: "hearsay wait caught-up --timeout 10s",
+		Remedy: "After a start or a partition, wait. To see what delays it, run this on that machine:", Command: "hearsay wait caught-up --timeout 10s",
 	}}
 }
 
@@ -159,7 +159,7 @@ func mixed(l *look) []Finding {
 	}
 	return []Finding{{
 		Cause: "mixed-releases", Text: "The releases are mixed: " + strings.Join(releases[:min(len(releases), namedAtMost)], "; ") + ".", Minor: true,
-		Remedy: "Upgrade the older peers, one at a time. Those before v0.6.0 tell this page less, and are not missed if they crash.",
+		Remedy: "Upgrade the older peers, one at a time. Peers before v0.6.0 report less to this page, and are not listed as missing if they crash.",
 	}}
 }
 
@@ -169,7 +169,7 @@ func unlisted(l *look) []Finding {
 		return nil
 	}
 	return []Finding{{
-		Cause: "old-peer", Text: "The peer on this machine is of a release before v0.6.0, so this page lacks missing machines, links and other peers' warnings.",
+		Cause: "old-peer", Text: "The peer on this machine runs a release before v0.6.0, so this page lacks missing machines, links and other peers' warnings.",
 		Remedy: "Upgrade it, or watch from another machine.",
 	}}
 }

@@ -63,7 +63,7 @@ func TestFindingsOfMachines(t *testing.T) {
 		}},
 		{"missing together", func(l *look) {
 			l.Missing = []node.MissingMember{gone("x", time.Hour), gone("y", time.Hour-5*time.Second), gone("z", 2*time.Hour)}
-		}, []string{"split: The mesh may be split: x and y went together, and have been missing since 02:30 UTC (1 h ago).", "--forget z"}},
+		}, []string{"split: The mesh may be split: x and y disappeared together, and have been missing since 02:30 UTC (1 h ago).", "--forget z"}},
 		{"cut off", func(l *look) {
 			l.self.AloneMS = 90_000
 			l.Missing = []node.MissingMember{gone("x", time.Minute)}
@@ -129,12 +129,12 @@ func TestFindingsOfReaders(t *testing.T) {
 		{node.Reader{Connected: true, Waiting: 500, LagMS: 2000}, nil},
 		{node.Reader{}, nil},
 		{node.Reader{Connected: true, Waiting: 500, LagMS: 760_000}, []string{"The reader billing at office is behind. Its backlog is 500 messages, and the oldest is 12 min old."}},
-		{node.Reader{MQTT: true, Waiting: 10_000, More: true, LagMS: 9000, AtRisk: true}, []string{"MQTT session billing at office is not connected. Its backlog is over 10,000 messages, and the oldest is 9 s old. That one will soon"}},
+		{node.Reader{MQTT: true, Waiting: 10_000, More: true, LagMS: 9000, AtRisk: true}, []string{"MQTT session billing at office is not connected. Its backlog is over 10,000 messages, and the oldest is 9 s old. That message will soon"}},
 		{node.Reader{Connected: true, LastError: "exit status 1"}, nil},
 		{node.Reader{Connected: true, Failing: true, LastError: "no database", LastErrorMS: 2000}, []string{"reader-failing: The reader billing at office is failing. Its last error, 2 s ago: no database"}},
 		{node.Reader{Failing: true, LastError: "no database", Waiting: 1, LagMS: 60_000}, []string{"has stopped. Its backlog is 1 message, and the oldest is 1 min old. Its last error, 0 s ago: no database"}},
 		{node.Reader{OutOfReach: true, Waiting: 2, LagMS: 60_000}, []string{"reader-out-of-reach: The reader billing at office is out of reach"}},
-		{node.Reader{Connected: true, GaveUp: true, LastError: "given up: no", LastErrorMS: 2000}, []string{"reader-gave-up: The reader billing at office has given a message up. Its last error, 2 s ago: given up: no"}},
+		{node.Reader{Connected: true, GaveUp: true, LastError: "given up: no", LastErrorMS: 2000}, []string{"reader-gave-up: The reader billing at office has discarded a message. Its last error, 2 s ago: given up: no"}},
 		{node.Reader{Connected: true, GaveUp: true, LastErrorMS: gaveUpFor.Milliseconds()}, nil},
 		{node.Reader{Connected: true, GaveUp: true, LastErrorMS: gaveUpFor.Milliseconds(), Failing: true}, []string{"reader-gave-up"}},
 		{node.Reader{Connected: true, SharesName: true}, []string{"reader-shares-name"}},

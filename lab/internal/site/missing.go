@@ -21,7 +21,7 @@ func cutOff(l *look) []Finding {
 	}
 	return []Finding{{
 		Cause: "alone", Text: fmt.Sprintf("This machine, %s, has had no link since %s. If the others still run, its values are stale.", l.self.Name, moment(l.at, l.self.AloneMS)),
-		Remedy: "Check its cable, or watch from another machine. This command tests the way to the mesh:", Command: "sudo hearsay doctor",
+		Remedy: "Check its cable, or watch from another machine. This command tests the connection to the mesh:", Command: "sudo hearsay doctor",
 	}}
 }
 
@@ -42,7 +42,7 @@ func missing(l *look) (all []Finding) {
 		oldest := list[len(list)-1].Name
 		all = append(all, Finding{
 			Cause: "missing", Text: fmt.Sprintf("Also missing, and for longer: %s.", names(namesOf(list))),
-			Remedy: "The list of machines says since when. If " + oldest + " is gone for good:", Command: forget(oldest),
+			Remedy: "The list of machines says since when. If " + oldest + " is permanently gone:", Command: forget(oldest),
 		})
 	}
 	return all
@@ -57,14 +57,14 @@ func wentTogether(l *look, group []node.MissingMember) Finding {
 	if len(group) == 1 {
 		return Finding{
 			Cause: "missing", Text: fmt.Sprintf("%s has been missing %s. It was at %s.", first.Name, since, first.Addr),
-			Remedy:  "Check its power, its cable, and `systemctl status hearsay` there. If it is gone for good:",
+			Remedy:  "Check its power, its cable, and `systemctl status hearsay` there. If it is permanently gone:",
 			Command: forget(first.Name),
 		}
 	}
 	return Finding{
 		Cause:  "split",
-		Text:   fmt.Sprintf("The mesh may be split: %s went together, and have been missing %s.", names(namesOf(group)), since),
-		Remedy: "Check the switch, the firewall or the power that they share. If they still run, do not restart them: the parts merge by themselves, and exchange what they still retain.",
+		Text:   fmt.Sprintf("The mesh may be split: %s disappeared together, and have been missing %s.", names(namesOf(group)), since),
+		Remedy: "Check the switch, the firewall or the power that they share. If they still run, do not restart them: the parts merge automatically, and exchange what they still retain.",
 	}
 }
 

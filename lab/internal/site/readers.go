@@ -144,11 +144,11 @@ func trouble(r *node.Reader, cause string, peer presence) Finding {
 	remove := "hearsay readers " + paste.Option("--remove", r.Name)
 	switch {
 	case cause == bridgeStopped:
-		return Finding{Text: who + " is down: no peer in reach runs it.", Remedy: "Start that peer, or give another its --bridge flags. If it is no longer needed:", Command: remove}
+		return Finding{Text: who + " is down: no reachable peer runs it.", Remedy: "Start that peer, or give another its --bridge flags. If it is no longer needed:", Command: remove}
 	case cause == readerFailing:
-		return Finding{Text: who + " is failing.", Remedy: "Mend what its error names. Its log has more."}
+		return Finding{Text: who + " is failing.", Remedy: "Fix the cause of its error. Its log has details."}
 	case cause == readerGaveUp:
-		return Finding{Text: who + " has given a message up.", Remedy: "Mend what its error names. Its log has each such message, and says how to send it again."}
+		return Finding{Text: who + " has discarded a message.", Remedy: "Fix the cause of its error. Its log lists each such message, and says how to send it again."}
 	case cause == readerSharesName:
 		return Finding{Text: who + " shares its name with another, and each gets every message.", Remedy: "Give each its own name, or make them a consumer group.", Minor: true}
 	case cause == readerOutOfReach:
@@ -164,7 +164,7 @@ func trouble(r *node.Reader, cause string, peer presence) Finding {
 		f.Minor = r.MQTT && !r.AtRisk && r.Missed == 0
 		return f
 	case r.MQTT: // many devices sleep most of the time
-		return Finding{Text: who + " is not connected.", Remedy: "Check its device. If that is gone for good:", Command: remove, Minor: !r.AtRisk && r.Missed == 0}
+		return Finding{Text: who + " is not connected.", Remedy: "Check its device. If that is permanently gone:", Command: remove, Minor: !r.AtRisk && r.Missed == 0}
 	}
 	return Finding{Text: who + " has stopped.", Remedy: "Start it. If it is no longer needed:", Command: remove}
 }
@@ -173,11 +173,11 @@ func trouble(r *node.Reader, cause string, peer presence) Finding {
 // sentence. A missing machine is expected to return until an operator forgets it.
 func withoutPeer(subject string, peer presence, remove string) Finding {
 	if peer == peerMissing {
-		return Finding{Text: subject + " has crashed, hangs or is cut off.", Remedy: "Bring that machine back. A reader that still runs then catches up by itself."}
+		return Finding{Text: subject + " has crashed, hangs or is partitioned.", Remedy: "Bring that machine back. A reader that still runs then catches up automatically."}
 	}
 	return Finding{
 		Text:   subject + " is not in the mesh, and may have been stopped.",
-		Remedy: "Start that peer. If its machine is gone for good, and no other takes this reader over:", Command: remove,
+		Remedy: "Start that peer. If its machine is permanently gone, and no other takes this reader over:", Command: remove,
 	}
 }
 
@@ -193,7 +193,7 @@ func readerFinding(r *node.Reader, cause string, peer presence) Finding {
 	if r.Missed > 0 {
 		f.Text += fmt.Sprintf(" The log has dropped %s that it had not read.", quantity.Count(int(r.Missed), "message"))
 	} else if r.AtRisk {
-		f.Text += " That one will soon leave the log."
+		f.Text += " That message will soon be evicted from the log."
 	}
 	if r.Failing || r.GaveUp {
 		f.Text += " Its last error, " + lastErrorOf(r)

@@ -30,7 +30,7 @@ const (
 )
 
 // ErrBadQuery is wrapped in the error for an invalid Query. That error also gives the cause.
-var ErrBadQuery = errors.New("the values cannot be selected so")
+var ErrBadQuery = errors.New("invalid selection of values")
 
 // Query selects values.
 type Query struct {

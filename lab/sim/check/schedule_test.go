@@ -79,7 +79,7 @@ func TestParseComplaints(t *testing.T) {
 		{head + "1s partition 1,2\n", "one part"},
 		{head + "1s cut 1\n", "1>2 for one direction"},
 		{head + "1s delay 1>2\n", "50ms±10ms"},
-		{head + "1s delay 1>2 soon\n", "no delay"},
+		{head + "1s delay 1>2 soon\n", "not a delay"},
 		{head + "1s slow 1>2 0B\n", "is not from 1B"},
 		{head + "1s skew 1 NaN\n", "is not from 0.5 to 2"},
 		{head + "1s skew 1 100\n", "is not from 0.5 to 2"},

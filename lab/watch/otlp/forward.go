@@ -53,7 +53,7 @@ func NewForwardTo(endpoint string, trouble func(string)) (*Forward, error) {
 // newForward names the setting in its errors.
 func newForward(setting, endpoint string, trouble func(string), options ...otlptracegrpc.Option) (*Forward, error) {
 	if u, err := url.Parse(endpoint); err != nil || u.Host == "" {
-		return nil, fmt.Errorf("%s=%s is no address: write it as http://host:4317", setting, endpoint)
+		return nil, fmt.Errorf("%s=%s is not an address: write it as http://host:4317", setting, endpoint)
 	}
 	f := &Forward{
 		client: otlptracegrpc.NewClient(options...), setting: setting, trouble: trouble,
@@ -100,7 +100,7 @@ func (f *Forward) send(spans []*tracepb.ResourceSpans) {
 	}
 	if f.dropped.Add(1); f.trouble != nil {
 		f.once.Do(func() {
-			f.trouble("traces are not passed on: is " + f.setting + " right, and does the collector run? " + err.Error())
+			f.trouble("traces are not forwarded: is " + f.setting + " right, and does the collector run? " + err.Error())
 		})
 	}
 }

@@ -156,7 +156,7 @@ func readBody(q *http.Request) (data []byte, err error) {
 			return nil, err
 		}
 	default:
-		return nil, fmt.Errorf("the content encoding %q is not known here", how)
+		return nil, fmt.Errorf("the content encoding %q is not supported", how)
 	}
 	data, err = io.ReadAll(io.LimitReader(body, maxRequest+1))
 	if err == nil && len(data) > maxRequest {

@@ -17,7 +17,7 @@ import (
 
 func ParseTraceID(s string) (id TraceID, err error) {
 	if n, err := hex.Decode(id[:], []byte(s[:min(len(s), 2*len(id))])); err != nil || n != len(id) || len(s) != 2*len(id) || id == (TraceID{}) {
-		return id, fmt.Errorf("%q is no trace id: it has 32 hex digits, not all zero", s)
+		return id, fmt.Errorf("%q is not a trace id, which has 32 hex digits, not all zero", s)
 	}
 	return id, nil
 }

@@ -84,7 +84,7 @@ func (p *page) stepThrough() {
 	p.t.Helper()
 	p.drawn(6)
 	p.click("#pause")
-	p.showsText("nodes-held", "own timers run on")
+	p.showsText("nodes-held", "own timers keep running")
 	p.click("#tab-frames")
 	p.click("#say button")
 	for step, want := range []struct {
@@ -104,7 +104,7 @@ func (p *page) stepThrough() {
 		const onTop = document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2) === dot;
 		return onTop && dot.dispatchEvent(new Event("click", { bubbles: true }));
 	})`)
-	p.showsText("detail", "under way")
+	p.showsText("detail", "in flight")
 	eval[bool](p, `document.querySelector(".packet.arrived").dispatchEvent(new Event("click"))`)
 	p.showsText("detail", "n0 to n1")
 	p.showsText("detail", `"type": "gossip", "values": [7000001]`)

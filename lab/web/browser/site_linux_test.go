@@ -94,7 +94,7 @@ func TestWatchASite(t *testing.T) {
 	p.filter("hall/+/temperature", "newest")
 	p.reads("#values", `(?s)3 of 4 match.*hall/3/.*hall/1/`)
 	p.filter("#/a", "topic")
-	p.reads("#values .note.bad", "cannot be selected")
+	p.reads("#values .note.bad", "invalid selection")
 	p.filter("", "topic")
 
 	siteMissesMachines(s, p)
@@ -129,7 +129,7 @@ func siteMissesMachines(s *plant, p *page) {
 	p.reads("#verdict", "Nothing is wrong")
 
 	s.on(s.lan, "ip link set till-1 master br1; ip link set till-2 master br1")
-	p.finds("split", `till-1 and till-2 went together, and have been missing since \d\d:\d\d`)
+	p.finds("split", `till-1 and till-2 disappeared together, and have been missing since \d\d:\d\d`)
 	p.snap("split")
 	if *pictures != "" {
 		p.do(chromedp.EmulateViewport(whole.width, 640))
@@ -156,7 +156,7 @@ func siteHasABridge(s *plant, p *page) {
 	p.reads("#readers tr", `bridge\tgate\tconnected`)
 	s.peers["gate"].end(syscall.SIGTERM)
 	far.end(syscall.SIGTERM)
-	p.finds("bridge-stopped", "at gate is down: no peer in reach runs it")
+	p.finds("bridge-stopped", "at gate is down: no reachable peer runs it")
 	s.do("hall", p.command("bridge-stopped"))
 	p.reads("#verdict", "Nothing is wrong")
 }

@@ -224,7 +224,7 @@ export class Detail {
   heal(h) {
     this.#what = { kind: "heal", id: h.n };
     this.#asked++;
-    this.#fill(el("h2", {}, short(this.store.name(h.peer), 40) + " heals"), el("p", {}, `lost a link; ${plain(h.outcome)} after ${span(h.took_ms)}`), el("p.none", {}, "Its span has not come."));
+    this.#fill(el("h2", {}, short(this.store.name(h.peer), 40) + " heals"), el("p", {}, `lost a link; ${plain(h.outcome)} after ${span(h.took_ms)}`), el("p.none", {}, "Its span has not arrived."));
   }
 
   fault(f) {
@@ -234,7 +234,7 @@ export class Detail {
     this.#fill(
       el("h2", {}, (isLeaving(f) ? "" : "Fault: ") + short(nameOfFault(f), 60)),
       el("p", {}, clock(f.at, 3) + (f.peers.length ? `, on ${list(f.peers)}` : "")),
-      this.lab.ofNodes ? null : el("p", {}, saidOfFault(f) || "nothing has come of it yet"),
+      this.lab.ofNodes ? null : el("p", {}, saidOfFault(f) || "it has had no effect yet"),
       heals.length ? el("h3", {}, count(heals.length, "peer") + " lost a link") : null,
       el(
         "ul.others",

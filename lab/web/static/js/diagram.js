@@ -75,7 +75,7 @@ function note(view, chosen) {
   const flying = view.packets.filter((p) => !p.arrivals?.length && p.due > view.at).length;
   return [
     chosen.size ? `Only the frames of ${ranges([...chosen])}.` : "",
-    view.in_flight > flying && `${view.in_flight - flying} more are under way.`,
+    view.in_flight > flying && `${view.in_flight - flying} more are in flight.`,
     view.since > view.at && `Frames before ${clock(view.since)} are no longer kept.`,
   ].filter(Boolean).join(" ");
 }
@@ -170,7 +170,7 @@ class Sheet {
       svg("title", {}, labels[0] + (waited ? `, ${span(p.end - this.rows[i - 1].at)} after the row before` : "")),
       svg("rect", { x: 0, y: y - this.pitch / 2, width: this.width, height: this.pitch }),
       waited ? svg("path", { class: "gap", d: `M0 ${y - this.pitch * 0.62}H${this.width}` }) : null,
-      svg("text", { x: 4, y, class: "time" }, state === "flying" ? "under way" : clock(p.end, 6)),
+      svg("text", { x: 4, y, class: "time" }, state === "flying" ? "in flight" : clock(p.end, 6)),
       arrows,
       svg("text", { x: this.right + 4, y, class: "label" }, this.#fit(labels)),
     );
@@ -195,7 +195,7 @@ const listsOf = ({ names }) => names.map((_, left) => names.slice(0, names.lengt
 /** aboutPacket is what the details say of a packet. */
 export function aboutPacket(p, name) {
   const arrived = p.to && p.end === p.sent ? "arrived at once" : p.to ? `arrived after ${span(p.end - p.sent)}` : `received by ${count(p.arrivals.length, "peer")}`;
-  const how = { arrived, flying: "under way", stuck: "has not arrived: a fault holds it up, or the connection has ended" }[p.state];
+  const how = { arrived, flying: "in flight", stuck: "has not arrived: a fault holds it up, or the connection has ended" }[p.state];
   return [
     el("h2", {}, `${short(name(p.from), 30)} to ${p.to ? short(name(p.to), 30) : "all, by multicast"}`),
     el("p", {}, `sent at ${clock(p.sent, 6)}; ${p.lost ? "dropped: " + plain(p.lost) : how}`),

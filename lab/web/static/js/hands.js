@@ -6,14 +6,14 @@ import { nameOfFault, saidOfFault } from "./strip.js";
 
 // The buttons of the selected peers: name, key, the fault, what else it says, whether it ends a peer, and which peers it is for.
 const buttons = [
-  { what: "kill", key: "k", title: "end at once, as in a crash (k)", ends: true, can: (p) => p.alive },
-  { what: "stop", key: "s", title: "end with a goodbye (s)", ends: true, can: (p) => p.alive && !p.paused },
+  { what: "kill", key: "k", title: "kill immediately, as in a crash (k)", ends: true, can: (p) => p.alive },
+  { what: "stop", key: "s", title: "stop gracefully (s)", ends: true, can: (p) => p.alive && !p.paused },
   { what: "pause", key: "p", title: "as a process that hangs (p)", can: (p) => p.alive && !p.paused },
   { what: "resume", key: "p", title: "go on (p)", needs: "pause", can: (p) => p.paused },
-  { what: "isolate", key: "i", title: "cut off from all other peers (i)", can: (p) => p.alive },
+  { what: "isolate", key: "i", title: "partition from all other peers (i)", can: (p) => p.alive },
   { what: "restart", key: "r", title: "stop, and start again (r)", needs: "start", ends: true, can: (p) => p.alive && !p.paused },
   { what: "start", key: "r", title: "start again (r)", can: (p) => !p.alive },
-  { what: "delay", title: "what they send comes 50 ms late", more: { by: "50ms±10ms" }, can: (p) => p.alive },
+  { what: "delay", title: "delay what they send by 50 ms", more: { by: "50ms±10ms" }, can: (p) => p.alive },
   { what: "loss", title: "5 % of what they send is lost", more: { share: "5%" }, can: (p) => p.alive },
 ];
 
@@ -79,7 +79,7 @@ export class Hands extends EventTarget {
     $("say-keep").parentElement.hidden = !$("say-topic").value;
     for (const [id, fault, title] of [
       ["cut-do", "partition", "cut the network between the groups, or around the selected peers (c)"],
-      ["heal", "partition", "undo cuts, delays and losses (h)"],
+      ["heal", "partition", "remove partitions, delays and packet loss (h)"],
       ["more", "scale", "start one more (+)"],
       ["blackout", "kill", "cut the power of the selected peers, or of all, for two seconds (x)"],
     ]) able($(id), this.#why || this.lab.why(fault), title);

@@ -273,6 +273,6 @@ const nothing = {
   messages: "No message yet. Type one below the picture, and press send.",
   answers: "No answer yet. Press send, below the picture.",
   events: "Nothing has happened yet.",
-  discoveries: "No peer has found another yet, or its trace has not come.",
+  discoveries: "No peer has found another yet, or its trace has not arrived.",
   heals: "Nothing had to heal yet. Click a peer, and press kill.",
 };

@@ -175,7 +175,7 @@ lab.addEventListener("another", () => {
   dots.select([]);
   detail.hint();
   scene.show(now);
-  hands.tell("The lab was started anew.");
+  hands.tell("The lab was restarted.");
 });
 
 function connection() {

@@ -69,7 +69,7 @@ export class Pace extends EventTarget {
     if (replay.live && by > 0) {
       return this.#change(async () => {
         const moment = await lab.step(filter);
-        const none = lab.ofNodes ? "No message of the types and nodes that are shown is under way." : "No frame of the kinds that are shown has arrived in ten seconds.";
+        const none = lab.ofNodes ? "No message of the types and nodes that are shown is in flight." : "No frame of the kinds that are shown has arrived in ten seconds.";
         return { ...moment, text: moment.arrived ? "" : none };
       });
     }

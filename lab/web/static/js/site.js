@@ -44,7 +44,7 @@ const readers = new Section("readers", {
   columns: [["name", (r) => r.name], ["kind", (r) => r.kind, "secondary"], ["at", (r) => r.peer, "wraps secondary at"], ["state", (r) => r.state], ["waiting", (r) => r.waiting, "figure"], ["lag", (r) => r.lag, "figure"], ["filters", (r) => r.filters, "code secondary"], ["last error", (r) => r.last_error, "long secondary"]],
   rows: (list) => list.rows,
   classOf: (r) => (r.troubled ? "bad" : ""),
-  note: ({ rows, total }) => (!rows ? "None has a name: listen --name lists one here." : rows.length < total ? `${rows.length} of ${number(total)}, the troubled ones first` : String(total)),
+  note: ({ rows, total }) => (!rows ? "None has a name: listen --name lists one here." : rows.length < total ? `${rows.length} of ${number(total)}, those with problems first` : String(total)),
 });
 
 new Section("topics", {

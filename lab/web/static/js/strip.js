@@ -22,7 +22,7 @@ export class Strip {
     }
     this.cells.copies.parentElement.title = "copies that a peer received of each of the newest messages, the lab's probes included: 1 is the least";
     this.cells.lost.parentElement.title = "deliveries that were due, and were not made";
-    this.cells.expired.parentElement.title = "deliveries that were never made, because a cut or a pause lasted longer than the peers keep messages";
+    this.cells.expired.parentElement.title = "deliveries that were never made, because a partition or a pause lasted longer than the peers keep messages";
     this.cells.gone.parentElement.title = "messages that no peer has any more, since all that had them have ended";
     this.cells.gone.parentElement.className = "bad";
     for (const k of ["gone", "sum", "reads"]) this.cells[k].parentElement.hidden = true;

@@ -35,6 +35,6 @@ export class Toolbar {
     const { step, hops, unknown } = this.route;
     const peers = [...this.route.peers().values()].filter((p) => p.state !== "source" && ("reached" in p ? p.reached > 0 : true));
     const reached = `reached ${peers.filter((p) => p.state === "has" || p.reached).length} of ${peers.length}`;
-    return step > hops ? `${reached}; the way to ${count(unknown, "peer")} is unknown` : `hop ${step} of ${hops}: ${reached}`;
+    return step > hops ? `${reached}; the path to ${count(unknown, "peer")} is unknown` : `hop ${step} of ${hops}: ${reached}`;
   }
 }
