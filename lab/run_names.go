@@ -11,12 +11,16 @@ import (
 
 	"hearsay/internal/spelling"
 	"hearsay/lab/internal/lesson"
+	"hearsay/lab/internal/wrap"
 	"hearsay/lab/scenario"
 	"hearsay/lab/scenarios"
 )
 
 // maxSlips is the most typos that a word may have for a name to be suggested.
 const maxSlips = 2
+
+// listWidth keeps a list of names within a terminal of 80 columns.
+const listWidth = 76
 
 // loadScenario reads a file or, if there is none of that name, a scenario that ships with the lab.
 func loadScenario(name string, forNodes bool) (*scenario.Scenario, error) {
@@ -45,13 +49,22 @@ func loadScenario(name string, forNodes bool) (*scenario.Scenario, error) {
 // otherNames suggests similar scenario names for an unknown name, or else lists all names.
 func otherNames(name string, forNodes bool) string {
 	known := exerciseNames()
-	list := "the exercises and challenges for --node are " + strings.Join(known, ", ")
+	list := nameList("Exercises and challenges for --node:", known)
 	if !forNodes {
 		known = append(known, lesson.ShippedNames()...)
-		list = "name a file, or a scenario that ships with the lab: " + strings.Join(lesson.ShippedNames(), ", ") + "; " + list
+		list = nameList("Scenarios for peers:", lesson.ShippedNames()) + list
 	}
 	if meant := similarNames(strings.ToLower(name), known); len(meant) > 0 {
 		return "did you mean " + strings.Join(meant, " or ") + "?"
+	}
+	return "name a file, or a scenario that ships with the lab" + list
+}
+
+// nameList returns a line break, a heading, and the names in indented lines.
+func nameList(heading string, names []string) string {
+	list := "\n" + heading
+	for line := range strings.Lines(wrap.Lines(strings.Join(names, ", "), listWidth)) {
+		list += "\n  " + strings.TrimSpace(line)
 	}
 	return list
 }

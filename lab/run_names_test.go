@@ -22,3 +22,15 @@ func TestAnUnknownScenarioGetsASuggestionOrTheNamesThatFit(t *testing.T) {
 		t.Errorf("with --node: %s", got)
 	}
 }
+
+func TestTheListOfScenariosHasShortLines(t *testing.T) {
+	got := otherNames("nosuch", false)
+	for line := range strings.Lines(got) {
+		if len(line) > 80 {
+			t.Errorf("this line is too long: %s", line)
+		}
+	}
+	if !strings.Contains(got, "blackout") || !strings.Contains(got, "challenge-6c") {
+		t.Error(got)
+	}
+}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"hearsay/lab/internal/maelstrom"
 )
 
 // checker goes through a scenario in the order in which it would happen, and finds what is impossible.
@@ -28,9 +30,16 @@ func (c *checker) fail(what, remedy string, args ...any) { c.r.fail(c.line, what
 
 // exist checks that those peers can exist that are named by their numbers.
 func (c *checker) exist(peers string) {
-	for _, n := range numbers(peers) {
-		if n > c.peers {
+	for word := range strings.SplitSeq(peers, ",") {
+		word = strings.TrimSpace(word)
+		switch n := numberOf(word); {
+		case n <= c.peers:
+		case !c.r.nodes:
 			c.fail(fmt.Sprintf("there is no peer %d", n), "there are 1 to %d here; raise peers, or scale before this step", c.peers)
+		case c.peers == 1:
+			c.fail("there is no node "+word, "the only node is n0; name that, or raise peers")
+		default:
+			c.fail("there is no node "+word, "the %d nodes are n0 to %s; name one of them, or raise peers", c.peers, maelstrom.Name(c.peers))
 		}
 	}
 }
@@ -51,7 +60,9 @@ func (s *Scenario) check(r *reader) {
 		c.line = e.Line
 		e.check(c)
 	}
-	s.checkWorkload(r)
+	if !r.unknownWorkload {
+		s.checkWorkload(r)
+	}
 }
 
 // after checks that a step is there which an expectation counts from.

@@ -31,7 +31,7 @@ const recoverFor = 10 * time.Second
 const maxRecovery = time.Minute
 
 // clientClaims lists the expectations that need a "clients" step. Workloads other than broadcast support only these.
-var clientClaims = []string{wrongKind, availabilityKind, perOperationKind, stableKind}
+var clientClaims = []string{wrongKind, availabilityKind, perOperationKind, stableKind, progressKind}
 
 func (s *Scenario) workload() maelstrom.Workload {
 	if s.Workload == "" {
@@ -61,6 +61,8 @@ func (s *Scenario) checkWorkload(r *reader) {
 	for _, e := range s.Expect {
 		ofClients := slices.Contains(clientClaims, e.Kind)
 		switch {
+		case e.Kind == progressKind && s.workload() != maelstrom.LinKV:
+			r.fail(e.Line, "progress is only for the workload lin-kv", "expect availability")
 		case broadcast && e.Kind == wrongKind:
 			r.fail(e.Line, "wrong is not for the workload broadcast", "expect lost and invented")
 		case !broadcast && (!ofClients || e.Kind == stableKind):
@@ -107,6 +109,7 @@ func (s *clientsStep) check(c *checker) {
 func (s *clientsStep) do(_ context.Context, r *run) error {
 	r.say("%s", s)
 	r.nodes.SetConsistency(r.sc.consistency)
+	r.nodes.RequireProgress(r.sc.progressWithin())
 	r.nodes.StartClients(s.rate.Gap(), s.lasts, s.perNode)
 	return nil
 }

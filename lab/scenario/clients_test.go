@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/lab/fleet"
+	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/scenarios"
 )
 
@@ -24,7 +25,10 @@ func TestStepsAndExpectationsMustFitTheWorkload(t *testing.T) {
 		{"workload: echo", clients + ", " + clients, "wrong: 0", "started before"},
 		{"workload: echo", "clients: {rate: 5/s}", "wrong: 0", "for how long"},
 		{"workload: echo", "clients: {rate: 1000/s, for: 1h}", "wrong: 0", "too many operations"},
-		{"workload: echo", clients + ", kill: n2", "wrong: 0", "there is no peer 3"},
+		{"workload: echo", clients + ", kill: n2", "wrong: 0", "there is no node n2; the 2 nodes are n0 to n1; name one of them, or raise peers"},
+		{"workload: echo", clients, "availability: 100%", "write availability: {at-least: 100%}"},
+		{"workload: kafka", clients, "progress: {within: 5s}", "progress is only for the workload lin-kv"},
+		{"workload: lin-kv", "sleep: 1s", "progress: {within: 5s}", "add the step clients"},
 		{"topology: grid", clients, "wrong: 0", "wrong is not for the workload broadcast"},
 		{"topology: grid", "send", "msgs-per-op: {at-most: 1}", "add the step clients"},
 		{"data: false", clients, "lost: 0", "name their workload"},
@@ -72,8 +76,8 @@ func TestRaftCutsOffEachOfItsNodes(t *testing.T) {
 			cuts[step.String()] = true
 		}
 	}
-	if sc.Workload != "lin-kv" || len(cuts) != sc.Peers {
-		t.Errorf("it has the workload %s, %d nodes, and the cuts %v", sc.Workload, sc.Peers, cuts)
+	if sc.Workload != "lin-kv" || len(cuts) != sc.Peers || sc.progressWithin() == 0 {
+		t.Errorf("it has the workload %s, %d nodes, the cuts %v, and %v for progress", sc.Workload, sc.Peers, cuts, sc.progressWithin())
 	}
 }
 
@@ -101,5 +105,25 @@ func TestChallengesHaveTheLimitsOfFlyIO(t *testing.T) {
 				t.Errorf("%s: %v beyond the limits, passes is %v", name, beyond, passes)
 			}
 		}
+	}
+}
+
+func TestAnUnknownWorkloadIsTheOnlyComplaint(t *testing.T) {
+	_, err := Parse("a", []byte("{name: A, peers: 2, workload: pn_counter, steps: [clients: {rate: 5/s, for: 1s}], expect: [wrong: 0]}"))
+	if err == nil || !strings.Contains(err.Error(), "pn_counter") || strings.Contains(err.Error(), "\n") {
+		t.Error(err)
+	}
+}
+
+func TestAStoreWithoutProgressFailsThatExpectation(t *testing.T) {
+	nodes := &fleet.NodeReport{Operations: 100}
+	res := &Result{Verdict: Verdict{Nodes: nodes}}
+	claim := &progressClaim{within: time.Second}
+	if got, ok := claim.judge(res); !ok {
+		t.Error(got)
+	}
+	nodes.Problems = []fleet.NodeProblem{{Kind: maelstrom.KindNoProgress, Text: "n0 is stuck"}}
+	if got, ok := claim.judge(res); ok || got != "n0 is stuck" || res.firstFailure(nil) == nil {
+		t.Error(got, ok)
 	}
 }

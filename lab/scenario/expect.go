@@ -18,11 +18,16 @@ var claimReaders = map[string]func(r *reader, n *yaml.Node, kind string) claim{
 	skippedKind:         readWorkClaim, repeatedKind: readWorkClaim,
 	inventedKind: readCount, refusedKind: readCount, messagesKind: readMessages,
 	wrongKind: readCount, availabilityKind: readAvailability, perOperationKind: readPerOperation, stableKind: readStable,
+	progressKind: readProgress,
 }
 
 // needs complains of an expectation that lacks what it must say.
 func (r *reader) needs(n *yaml.Node, kind, name, example string, f fields) {
-	if !r.mapping(n, kind, f)[name] && n.Kind == yaml.MappingNode {
+	if n.Kind != yaml.MappingNode {
+		r.fail(n.Line, kind+" is not written as NAME: VALUE", "write %s: %s", kind, example)
+		return
+	}
+	if !r.mapping(n, kind, f)[name] {
 		r.fail(n.Line, fmt.Sprintf("%s has no %q", kind, name), "write %s: %s", kind, example)
 	}
 }

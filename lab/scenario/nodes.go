@@ -29,7 +29,7 @@ const (
 var (
 	// nodeClaims lists the expectations that apply only to nodes. sharedClaims lists those that apply to both nodes and
 	// peers.
-	nodeClaims   = []string{inventedKind, refusedKind, messagesKind, wrongKind, availabilityKind, perOperationKind, stableKind}
+	nodeClaims   = []string{inventedKind, refusedKind, messagesKind, wrongKind, availabilityKind, perOperationKind, stableKind, progressKind}
 	sharedClaims = []string{"lost", "unexpected", "reliability", "delivered", "latency", "traced"}
 )
 
@@ -40,6 +40,7 @@ type nodeFleet interface {
 	Workload() maelstrom.Workload
 	StopPolling()
 	SetConsistency(maelstrom.Consistency)
+	RequireProgress(within time.Duration)
 	StartClients(gap, lasts time.Duration, perNode int)
 	AwaitClients(context.Context) error
 	ReadAll(context.Context) error
@@ -180,7 +181,7 @@ func (res *Result) firstFailure(failed []Expectation) *fleet.NodeFailure {
 	var all []fleet.NodeFailure
 	for _, p := range nodes.Problems {
 		invented := p.Kind == maelstrom.KindInvented && has(inventedKind, "unexpected")
-		if p.Fails || invented || (isWrong(p) || isUndecided(p) && nodes.Wrong == 0) && has(wrongKind) || maelstrom.Missed(p) && has(availabilityKind, refusedKind) {
+		if p.Fails || invented || isNoProgress(p) || (isWrong(p) || isUndecided(p) && nodes.Wrong == 0) && has(wrongKind) || maelstrom.Missed(p) && has(availabilityKind, refusedKind) {
 			all = append(all, fleet.NodeFailure{At: p.At, Node: p.Node, Name: p.Name, Text: p.Text})
 		}
 	}

@@ -22,6 +22,8 @@ type reader struct {
 	errs []complaint
 
 	nodes bool // the file is for a user's own nodes
+	// unknownWorkload is set if the file's workload could not be read. Nothing can then be said about what fits it.
+	unknownWorkload bool
 }
 
 // maxComplaints is how many are shown; the first one of a misread file causes most of the others.

@@ -108,6 +108,7 @@ func (s *Scenario) read(r *reader, root *yaml.Node) (known bool) {
 			})
 		},
 	})
+	r.unknownWorkload = had[workloadKey] && s.Workload == ""
 	for _, name := range []string{"name", "peers", "steps", "expect"} {
 		if !had[name] && root.Kind == yaml.MappingNode {
 			r.fail(root.Line, "the scenario has no "+name, "it has: name, peers, steps, expect, and options if you like")

@@ -104,6 +104,7 @@ type Cluster struct {
 	spans       []*tracepb.ResourceSpans
 	ids         map[idHash]idOrigin
 	counter     counter
+	progress    progress
 }
 
 // node is one run of a node.
@@ -203,6 +204,7 @@ func (c *Cluster) Do(f fleet.Fault) {
 	did.Reason = FaultText(f)
 	c.shell.Queue(did)
 	c.network.faults = c.network.faults.With(f)
+	c.restartProgress()
 	if len(c.nodes) == 0 {
 		c.nodes = make([]*node, len(f.Peers))
 		c.addSessions(1)

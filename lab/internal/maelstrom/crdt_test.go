@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"hearsay/lab/fleet"
@@ -124,6 +125,27 @@ func TestAWrongSumHasItsCause(t *testing.T) {
 		totals[2] = totals[1]
 		q.acknowledge()
 	})).wantAnomaly(wanted{"wrong-sum", 1, false, "one of its decrements"})
+}
+
+func TestACounterThatMergesByMaximumIsToldOfNegativeDeltas(t *testing.T) {
+	for _, cut := range []bool{false, true} {
+		var own, highest [3]int
+		s := newStage(t, PNCounter)
+		s.report.Messages = 1
+		for _, n := range s.nodes {
+			n.cutOff = cut
+		}
+		s.play(counterNodes(func(q *asked, totals *[3]int) {
+			own[q.node] += q.Body.Delta
+			highest[q.node] = max(highest[q.node], own[q.node])
+			totals[1] = own[1] + highest[2]
+			totals[2] = own[2] + highest[1]
+			q.acknowledge()
+		}))
+		if e := s.wantAnomaly(wanted{"wrong-sum", 2, false, "the nodes disagree: a negative delta"}); strings.Contains(e.Text, "cut") {
+			t.Error(e.Text)
+		}
+	}
 }
 
 // correctNodes returns a program that passes a workload.

@@ -28,8 +28,15 @@ func (f *findings) add(anomaly string, describe func() fleet.NodeExample) {
 
 // reportFindings puts the anomalies into the verdict. Each case counts as one wrong answer.
 func (c *Cluster) reportFindings(all findings) {
+	total := 0
 	for _, f := range all {
-		if f.cases > 1 {
+		total += f.cases
+	}
+	for _, f := range all {
+		switch {
+		case len(all) > 1:
+			f.example.Text += " (this anomaly has " + quantity.Number(f.cases) + " of the " + quantity.Count(total, "case") + ")"
+		case f.cases > 1:
 			f.example.Text += " (one of " + quantity.Count(f.cases, "case") + ")"
 		}
 		for i, op := range f.example.Operations {

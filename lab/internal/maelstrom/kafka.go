@@ -49,9 +49,14 @@ type kafka struct {
 	replaceAt time.Time // When the next client is replaced.
 	findings  findings
 
-	finalUntil    time.Time // When the final polls end, by Cluster.awake. It is zero until they begin.
-	finalPolls    int       // How many final polls there have been.
-	finalAnswered int       // How many final polls got a valid answer.
+	finalUntil time.Time // When the final polls end, by Cluster.awake. It is zero until they begin.
+	finalPolls []*finalPoll
+}
+
+// finalPoll is a poll after the quiet time. It can be answered although its operation fails, since that includes a commit.
+type finalPoll struct {
+	*operation
+	answered bool
 }
 
 // consumer is the state of one client.
@@ -251,8 +256,9 @@ func (k *kafka) pollToEnd(s *session) (busy bool) {
 		return false
 	}
 	client.pollAt = k.c.Now().Add(finalPollEvery)
-	k.finalPolls++
-	k.poll(k.c.begin(s), func() { k.finalAnswered++ })
+	poll := &finalPoll{operation: k.c.begin(s)}
+	k.finalPolls = append(k.finalPolls, poll)
+	k.poll(poll.operation, func() { poll.answered = true })
 	return true
 }
 

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"hearsay/lab/fleet"
-	"hearsay/lab/quantity"
 )
 
 // These are the anomalies of a log, with Jepsen's names. A poll's anomaly gets internalPrefix if it occurs within a single
@@ -30,14 +29,16 @@ func (k *kafka) judge() {
 			ordered = append(ordered, log)
 		}
 	}
+	var unseen []*sent
 	for _, log := range ordered {
 		slices.SortFunc(log.sightings, func(a, b *sighting) int { return cmp.Compare(a.offset, b.offset) })
 		k.judgeSends(log)
-		k.judgeUnpolled(log)
+		unseen = append(unseen, k.judgeUnpolled(log)...)
 		for _, j := range log.jumps {
 			k.judgeJump(log, j)
 		}
 	}
+	k.judgeUnseen(unseen)
 	k.c.reportFindings(k.findings)
 }
 
@@ -126,8 +127,9 @@ func (k *kafka) judgeSends(log *kafkaLog) {
 	}
 }
 
-// judgeUnpolled checks that some poll has returned each acknowledged message. The sightings are sorted by offset.
-func (k *kafka) judgeUnpolled(log *kafkaLog) {
+// judgeUnpolled checks that some poll has returned each acknowledged message. The sightings are sorted by offset. It returns the
+// messages that no poll has reached.
+func (k *kafka) judgeUnpolled(log *kafkaLog) (unseen []*sent) {
 	for i, s := range log.sightings {
 		if s.poll != nil {
 			continue
@@ -135,7 +137,7 @@ func (k *kafka) judgeUnpolled(log *kafkaLog) {
 		rest := log.sightings[i+1:]
 		j := slices.IndexFunc(rest, func(later *sighting) bool { return later.poll != nil })
 		if j < 0 {
-			k.findings.add(anomalyUnseen, func() fleet.NodeExample { return k.unseen(log, s) })
+			unseen = append(unseen, s.send)
 			continue
 		}
 		k.findings.add(anomalyLostWrite, func() fleet.NodeExample {
@@ -144,19 +146,7 @@ func (k *kafka) judgeUnpolled(log *kafkaLog) {
 			return exampleOf(text, rest[j].poll.describe(), s.describe())
 		})
 	}
-}
-
-func (k *kafka) unseen(log *kafkaLog, s *sighting) fleet.NodeExample {
-	why := "store each message before you answer, and let polls reach the end of the log"
-	switch failed := k.finalPolls - k.finalAnswered; {
-	case k.finalPolls == 0:
-		why = "no node was running for the final polls"
-	case failed > 0:
-		why = fmt.Sprintf("%d of the %s got no valid answer in %v; if the node is only slow, return fewer messages at a time",
-			failed, quantity.Count(k.finalPolls, "final poll"), k.c.spec.timeout)
-	}
-	text := fmt.Sprintf("no poll has returned the acknowledged offset %d of key %q by the end; %s", s.offset, log.key, why)
-	return exampleOf(text, s.describe())
+	return unseen
 }
 
 // judgeJump checks that a client's offset moved forward and skipped no known offset.
@@ -187,9 +177,13 @@ func (k *kafka) judgeJump(log *kafkaLog, j jump) {
 		return
 	}
 	k.findings.add(prefix+anomalyPollSkip, func() fleet.NodeExample {
-		others = append(others, log.sightings[i].describe())
-		return describe(fmt.Sprintf(", which skips %d; an offset may be taken before its message is stored, so end a poll at the first one that is missing",
-			log.sightings[i].offset))
+		skipped := log.sightings[i].describe()
+		others = append(others, skipped)
+		why := "an offset may be taken before its message is stored, so end a poll at the first one that is missing"
+		if polledAt := j.after.row.Node; k.c.report.Messages == 0 && skipped.Node != polledAt {
+			why = k.c.whyNotShared(k.c.nodes[polledAt-1], "entry of the log")
+		}
+		return describe(fmt.Sprintf(", which skips %d; %s", log.sightings[i].offset, why))
 	})
 }
 

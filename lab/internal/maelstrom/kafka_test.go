@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"hearsay/lab/quantity"
 )
 
 // logEntry is an offset and a message.
@@ -202,11 +204,64 @@ func TestEachAnomalyOfALogHasItsNameAndItsSmallestExample(t *testing.T) {
 	}
 }
 
-func TestUnseenMessagesNameFinalPollsWithoutAnAnswer(t *testing.T) {
+// withUnpolledMessages returns a stage whose clients have polled none of their messages, and its broker.
+func withUnpolledMessages(t *testing.T) (*stage, *broker) {
 	b := newBroker()
 	b.poll = func(*asked, string, []logEntry) []logEntry { return nil }
-	s := newStage(t, Kafka).load(100, oneByOne(b.handle)).conclude(func([]*asked) {})
-	s.wantAnomaly(wanted{"unseen", 1, false, "8 of the 8 final polls got no valid answer"})
+	return newStage(t, Kafka).load(100, oneByOne(b.handle)), b
+}
+
+func answerFlat(q *asked) { q.answer("msgs", []byte(`{"9":[1,2]}`)) }
+
+func TestFinalPollsThatAllFailAreTheCauseAndNoMessageIsUnseen(t *testing.T) {
+	for cause, p := range map[string]program{
+		"left a request of the type poll without an answer for 5s, so its result is unknown: it may be in a deadlock": func([]*asked) {},
+		"answered poll with the malformed": oneByOne(answerFlat),
+	} {
+		s, _ := withUnpolledMessages(t)
+		s.conclude(p).wantViolation("cannot be judged, since all its final polls have failed; it " + cause)
+		if r := s.Report(); r.Wrong > 0 {
+			t.Errorf("%+v", r.Examples)
+		}
+	}
+}
+
+func TestUnseenMessagesNameTheFinalPollsThatFailed(t *testing.T) {
+	for why, fail := range map[string]func(*asked){
+		"if the node is only slow":         func(*asked) {},
+		"answered poll with the malformed": answerFlat,
+	} {
+		s, b := withUnpolledMessages(t)
+		answered := map[int]bool{}
+		s.conclude(oneByOne(func(q *asked) {
+			if answered[q.node] {
+				fail(q)
+				return
+			}
+			answered[q.node] = true
+			b.handle(q)
+		})).wantAnomaly(wanted{"unseen", 1, false, why})
+	}
+}
+
+func TestLogsThatNeverReplicateAreToldSo(t *testing.T) {
+	own := map[int]*broker{1: newBroker(), 2: newBroker()}
+	for node, b := range own {
+		b.send = func(q *asked) bool {
+			offset := int64(2*len(b.logs[q.Body.Key]) + node)
+			b.logs[q.Body.Key] = append(b.logs[q.Body.Key], logEntry{offset, int64(q.Body.Msg)})
+			return q.answerOffset(offset)
+		}
+	}
+	r := newStage(t, Kafka).play(oneByOne(func(q *asked) { own[q.node].handle(q) })).Report()
+	if len(r.Examples) != 2 {
+		t.Fatalf("want both kinds of skip, got %+v", r.Examples)
+	}
+	for _, e := range r.Examples {
+		if !strings.Contains(e.Text, "no node has sent any message") || !strings.HasSuffix(e.Text, " of the "+quantity.Count(r.Wrong, "case")+")") {
+			t.Errorf("%s: %s", e.Anomaly, e.Text)
+		}
+	}
 }
 
 func TestANodeThatIsTooSlowToPollAllKeysAtOncePasses(t *testing.T) {

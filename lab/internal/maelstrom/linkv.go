@@ -68,8 +68,15 @@ func (k *linKVStore) operate(s *session) {
 		op.to = rng.IntN(linear.Values)
 	}
 	r.ops = append(r.ops, op)
-	k.c.call(op.operation, op.request(r.key))
+	request := op.request(r.key)
+	if op.changes() {
+		request.then = func() { k.c.noteProgress(op.operation) }
+	}
+	k.c.call(op.operation, request)
 }
+
+// changes reports whether the operation is a write or a cas.
+func (op *registerOp) changes() bool { return op.kind != linear.Read }
 
 // registerOf returns the key for the next operation of a group of clients.
 func (k *linKVStore) registerOf(group int) *register {

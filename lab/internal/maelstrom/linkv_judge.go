@@ -24,8 +24,9 @@ const (
 // KindUndecided is the kind of problem for a history whose check did not finish. It fails the expectation "wrong".
 const KindUndecided = "undecided"
 
-// judge only notes the nodes that have stopped answering. As in Maelstrom, a node may refuse to serve.
+// judge checks for progress, and notes the nodes that have stopped answering. As in Maelstrom, a node may refuse to serve.
 func (k *linKVStore) judge() {
+	k.judgeProgress()
 	for _, n := range k.c.nodes {
 		if n.running() && n.silence.first != nil && k.c.Now().Sub(n.silence.answered.Ended) > 2*answerWithin {
 			k.c.complain(n, stoppedAnswering(k.c.Now().Sub(n.silence.first.Began)))
@@ -142,10 +143,14 @@ func (r *register) sourceOf(observer *registerOp) (source *registerOp) {
 // explain names the anomaly that a core shows, and says why no order explains it. The core is in the order of its requests.
 func (r *register) explain(core []*registerOp, culprit *registerOp) (anomaly, text string) {
 	found := fmt.Sprintf("%s read %s for key %d", culprit.client, culprit.observed(), r.key)
-	if culprit.kind == linear.CAS {
-		found = fmt.Sprintf("a cas of %s found %d in key %d", culprit.client, culprit.from, r.key)
+	remedy := "answer only after a majority of the nodes has agreed on the order, for reads too"
+	if len(core) == 1 {
+		remedy = "keep each value as it came, and answer with a definite error only if the request can never take effect"
 	}
-	const remedy = "answer only after a majority of the nodes has agreed on the order, for reads too"
+	if culprit.kind == linear.CAS {
+		found = fmt.Sprintf("a cas of %s succeeded as if it had found %d in key %d", culprit.client, culprit.from, r.key)
+		remedy = "compare the field from with the key's value, and answer with error 22 if they differ; if the node does that, " + remedy
+	}
 	first := core[0] // In a pair, it is the operation beside the culprit.
 	if first == culprit {
 		first = core[len(core)-1]
@@ -153,8 +158,7 @@ func (r *register) explain(core []*registerOp, culprit *registerOp) (anomaly, te
 	isPair := len(core) == 2 && first.outcome != outcomeUnknown
 	switch {
 	case len(core) == 1:
-		return anomalyUnwrittenValue, found + ", but no write or cas can have stored that; keep each value as it came, " +
-			"and answer with a definite error only if the request can never take effect"
+		return anomalyUnwrittenValue, found + ", but no write or cas can have stored that; " + remedy
 	case isPair && first.kind == linear.CAS && culprit.kind == linear.CAS && first.from == culprit.from && first.to != first.from:
 		return anomalyLostUpdate, fmt.Sprintf("the cas of %s and of %s both replaced %d in key %d, and nothing can have stored %[3]d again between them; %[5]s",
 			core[0].client, core[1].client, first.from, r.key, remedy)

@@ -208,6 +208,14 @@ func TestAnExampleHasTheCoreAndTheWriteThatItsCulpritSaw(t *testing.T) {
 			anomalyLostUpdate, "the cas of c1 and of c2 both replaced 1 in key 0", "write 1, >cas 1 to 2, cas 1 to 3",
 		},
 		{
+			[]string{"c1 write 0 1 0 1", "c1 cas 3 2 2 3"},
+			anomalyUnwrittenValue, "compare the field from with the key's value, and answer with error 22", ">cas 3 to 2",
+		},
+		{
+			[]string{"c1 write 0 3 0 1", "c1 write 0 1 2 3", "c1 cas 3 2 4 5"},
+			anomalyStaleRead, "answer with error 22", "write 3, write 1, >cas 3 to 2",
+		},
+		{
 			[]string{"c1 write 0 1 0 9", "c2 write 0 2 0 9", "c3 read 1 0 1 2", "c3 read 2 0 3 4", "c3 read 1 0 5 6"},
 			anomalyNotLinearizable, "c3 read 1 for key 0, and no order", "write 1, write 2, read → 1, read → 2, >read → 1",
 		},

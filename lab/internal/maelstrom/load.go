@@ -43,7 +43,7 @@ func (c *Cluster) StartClients(gap, lasts time.Duration, perNode int) {
 	c.load.end = c.Now().Add(lasts)
 }
 
-func (c *Cluster) loading() bool { return c.Now().Before(c.load.end) }
+func (c *Cluster) loading() bool { return c.Now().Before(c.load.end) || c.awaitsProgress() }
 
 // freeSession is the next client that can start an operation, or nil.
 func (c *Cluster) freeSession() *session {
@@ -75,6 +75,7 @@ func (c *Cluster) operate() {
 		c.load.turn = s.index + 1
 		if err := c.operateAt(s); err != nil {
 			c.load.end = c.Now() // a limit was reached, and is reported as a problem
+			c.progress = progress{}
 		}
 	}
 }

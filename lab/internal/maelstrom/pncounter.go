@@ -12,6 +12,10 @@ const PNCounter Workload = "pn-counter"
 
 const anomalyWrongSum = "wrong-sum"
 
+// negativeDeltas is the advice against the mistake that sets this counter apart from GCounter.
+const negativeDeltas = "a negative delta lowers a total, so merging totals by their maximum loses it; " +
+	"keep for each node one total of its increments and one of its decrements"
+
 // The deltas are Maelstrom's.
 const (
 	lowestDelta  = -5
@@ -134,9 +138,11 @@ func (p *pnCounter) whyWrong(n *node, nodesDiffer bool) string {
 		return p.c.counter.overwrite + "; use cas, and try again if that fails"
 	case stale != "":
 		return "its last answer for " + stale + " was stale; write a new value before you read"
-	case nodesDiffer:
+	case !nodesDiffer:
+		return "adds were lost or counted twice; " + negativeDeltas
+	case p.c.report.Messages == 0 || n.Run > 1:
 		return "the nodes disagree: " + p.c.whyNotShared(n, "add")
 	}
-	return "adds were lost or counted twice; a total that can fall cannot be merged by its maximum, so keep for each node " +
-		"one total of its increments and one of its decrements"
+	// The reads cannot tell a wrong merge from a message that never arrived, so the advice covers both.
+	return "the nodes disagree: " + negativeDeltas + "; send those totals to all nodes again and again, so that a lost message does no harm"
 }

@@ -155,8 +155,9 @@ func silent(request string, timeout time.Duration, lines int, clue string) probl
 	return problem{kind: kindSilent, note: true, text: text}
 }
 
-func unreadable(last problem) problem {
-	return problem{kind: "unreadable", at: last.at, text: fmt.Sprintf("cannot be judged, since %d final reads have failed; it %s", readTries, last.text)}
+// unreadable takes how many final reads or polls have failed, as in "3 final reads".
+func unreadable(reads string, last problem) problem {
+	return problem{kind: "unreadable", at: last.at, text: fmt.Sprintf("cannot be judged, since %s have failed; it %s", reads, last.text)}
 }
 
 func noSuccess(request string, first problem) problem {

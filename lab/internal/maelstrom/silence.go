@@ -45,9 +45,14 @@ func (c *Cluster) noteTimeout(n *node, r *request) {
 	}
 }
 
-// cannotJudge fails a node whose final reads have failed. If it had stopped answering, the failure begins at its first unanswered request.
+// cannotJudge fails a node whose final reads have failed readTries times.
 func (c *Cluster) cannotJudge(n *node, last problem) {
-	p := unreadable(last)
+	c.failUnreadable(n, quantity.Count(readTries, "final read"), last)
+}
+
+// failUnreadable fails a node whose final reads have failed. If it had stopped answering, the failure begins at its first unanswered request.
+func (c *Cluster) failUnreadable(n *node, reads string, last problem) {
+	p := unreadable(reads, last)
 	if s := &n.silence; last.kind == kindSilent && s.first != nil {
 		p.at = s.first.Began
 		first := *s.first

@@ -98,6 +98,11 @@ func (f *Fleet) Conclude(ctx context.Context) {
 	f.locked(func() { f.cluster.TakeResults(results) })
 }
 
+// RequireProgress says how soon after the last fault a store must work again. Zero requires nothing.
+func (f *Fleet) RequireProgress(within time.Duration) {
+	f.locked(func() { f.cluster.RequireProgress(within) })
+}
+
 // Loss describes how a node lacks the value of the nth broadcast, which counts from 1.
 func (f *Fleet) Loss(nth, node int) (loss maelstrom.Loss) {
 	f.locked(func() { loss = f.cluster.Loss(nth, node) })

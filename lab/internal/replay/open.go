@@ -88,7 +88,7 @@ func Open(ctx context.Context, dir string, res *scenario.Result) (*Run, error) {
 	rec.Seed = res.Verdict.Seed
 	rec.Began = framelog.Millis(res.Began)
 	rec.Ended = framelog.Millis(r.Now())
-	caption := fmt.Sprintf("First failure, at %.3f s: %s", failedAt.Sub(res.Began).Seconds(), text)
+	caption := fmt.Sprintf("Failure at %.3f s: %s", failedAt.Sub(res.Began).Seconds(), text)
 	rec.Steps = []lesson.Step{{At: rec.Began, Text: caption}}
 	rec.State = rec.Watch.State()
 	return r, nil

@@ -1,0 +1,62 @@
+package maelstrom
+
+import (
+	"fmt"
+	"slices"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
+)
+
+// A message that no poll has returned by the end may be missing from the log, or the final polls may have failed.
+
+const onlySlow = "if the node is only slow, return fewer messages at a time"
+
+// judgeUnseen reports such messages. If a node has answered none of its final polls, that is reported in their place.
+func (k *kafka) judgeUnseen(unseen []*sent) {
+	if len(unseen) == 0 || k.failUnpollable() {
+		return
+	}
+	for _, s := range unseen {
+		k.findings.add(anomalyUnseen, func() fleet.NodeExample {
+			text := fmt.Sprintf("no poll has returned the acknowledged offset %d of key %q by the end; %s", s.offset, s.key, k.whyUnseen())
+			return exampleOf(text, s.describe())
+		})
+	}
+}
+
+// failUnpollable fails each node whose final polls have all failed, and reports whether there is one.
+func (k *kafka) failUnpollable() (found bool) {
+	for _, n := range k.c.nodes {
+		polls := slices.DeleteFunc(slices.Clone(k.finalPolls), func(p *finalPoll) bool { return p.node != n.Number })
+		if len(polls) == 0 || slices.ContainsFunc(polls, func(p *finalPoll) bool { return !p.failed() }) {
+			continue
+		}
+		cause := *polls[0].failure
+		// A node that has left another type of request unanswered first is not just slow at polls.
+		if first := n.silence.first; cause.kind == kindSilent && first != nil && first.Text == typePoll {
+			cause.text += "; " + onlySlow
+		}
+		k.c.failUnreadable(n, "all its final polls", cause)
+		found = true
+	}
+	return found
+}
+
+func (p *finalPoll) failed() bool { return !p.answered && p.failure != nil }
+
+func (k *kafka) whyUnseen() string {
+	failed := slices.DeleteFunc(slices.Clone(k.finalPolls), func(p *finalPoll) bool { return !p.failed() })
+	switch {
+	case len(k.finalPolls) == 0:
+		return "no node was running for the final polls"
+	case len(failed) == 0:
+		return "store each message before you answer, and let polls reach the end of the log"
+	}
+	count := fmt.Sprintf("%d of the %s got no valid answer", len(failed), quantity.Count(len(k.finalPolls), "final poll"))
+	last := failed[len(failed)-1]
+	if last.failure.kind == kindSilent {
+		return fmt.Sprintf("%s in %v; look for %s; %s", count, k.c.spec.timeout, deadlock, onlySlow)
+	}
+	return count + ": " + Name(last.node) + " " + last.failure.text
+}
