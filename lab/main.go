@@ -53,7 +53,7 @@ type cli struct {
 
 	Run     runCmd     `cmd:"" help:"Run scenarios, check what they expect, and keep the evidence."`
 	Report  reportCmd  `cmd:"" help:"Build the report page of a run again."`
-	Replay  replayCmd  `cmd:"" help:"Open a failed run of your own nodes on the page, at its first failure."`
+	Replay  replayCmd  `cmd:"" help:"Open a failed run of your own nodes on the page, at its failure."`
 	Compare compareCmd `cmd:"" help:"Compare two runs."`
 
 	Sim simCmd `cmd:"" help:"Simulate up to thousands of peers in virtual time."`

@@ -140,6 +140,7 @@ func (c *Cluster) callRejected(n *node, r *request, l *Line) {
 	}
 	p.at = r.at
 	c.tally(r.Type).noteFailure(n, p)
+	c.tally(r.Type).normalError = true
 	c.complete(r.op)
 	c.showCall(n, r, l)
 }

@@ -25,6 +25,9 @@ type progress struct {
 	made       bool
 }
 
+// missed reports whether the rule is broken. Call it once the clients are done.
+func (p progress) missed() bool { return p.within > 0 && !p.made }
+
 // RequireProgress says that some node of lin-kv must acknowledge a write or a cas within so long after the last fault. The clients
 // go on until one has, or until that time is over. Zero requires nothing. Call it when the clients start.
 func (c *Cluster) RequireProgress(within time.Duration) {
@@ -49,7 +52,7 @@ func (c *Cluster) noteProgress(op *operation) {
 
 func (k *linKVStore) judgeProgress() {
 	rule := k.c.progress
-	if rule.within == 0 || rule.made {
+	if !rule.missed() {
 		return
 	}
 	attempts := k.changesSince(rule.faultAt)

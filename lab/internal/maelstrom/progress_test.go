@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/lab/fleet"
+	"hearsay/lab/internal/linear"
 )
 
 // runUntilProgress runs clients for 3 s, with a fault after 2 s. From that fault on the store is out of order for a time, in which
@@ -75,4 +76,15 @@ func TestAStoreThatNeverWorksAgainMakesNoProgress(t *testing.T) {
 			t.Errorf("%s: %+v", name, e)
 		}
 	}
+}
+
+func TestAStoreThatDiesBeforeItsFirstCASSucceedsIsReportedAsDead(t *testing.T) {
+	r := runningFor(t, LinKV)
+	r.RequireProgress(time.Second)
+	op := r.begin(r.firstSession(r.nodes[0]))
+	r.call(op, (&registerOp{kind: linear.CAS}).request(0))
+	r.serveKV(1, r.input[1][len(r.input[1])-1], correctKV())
+	r.pass(2 * time.Second)
+	r.Conclude()
+	r.wantProblems(KindNoProgress)
 }

@@ -156,6 +156,9 @@ func (c *Cluster) show(n *node, r *request, answer string) {
 func (c *Cluster) Conclude() {
 	c.clock.concluded = true
 	for _, t := range c.tallies {
+		if t.normalError && c.progress.missed() {
+			continue // The store has stopped before such a request could succeed, and that is the cause to report.
+		}
 		// Maelstrom tolerates failed requests, unless all requests of one type fail.
 		if !t.succeeded && t.node != nil {
 			p := noSuccess(t.request, t.failure)
@@ -180,6 +183,8 @@ type tally struct {
 	node      *node   // the node at which the first request failed, or nil
 	failure   problem // the cause of the first failure
 	unhandled bool    // the node wrote nothing after the first failed request
+	// normalError is set if a request got an error that is a valid answer, such as a cas whose precondition does not hold.
+	normalError bool
 }
 
 // noteFailure keeps the first failure, and reports whether this is it.

@@ -81,6 +81,9 @@ func TestMessagesAroundAnEarlyFailureOutliveTheLog(t *testing.T) {
 	}
 	must(t, recorder.Keep(at(50)))
 	rec := open(t, dir).Recording
+	if caption := rec.Steps[0].Text; caption != "Failure at 0.050 s: n1 lacks 7000001" {
+		t.Errorf("the caption is %q", caption)
+	}
 	w := rec.Frames.Window(rec.Failure.At, 1, 1, framelog.Filter{})
 	if p := w.Packets[0]; p.Sent != rec.Failure.At || p.Lost != "a cut" || p.Frames[0].Text != body || w.Before != p.Sent-1 || w.After != p.Sent+1 {
 		t.Errorf("at the failure: sent at %v, lost for %q, between %v and %v", p.Sent, p.Lost, w.Before, w.After)
