@@ -35,7 +35,7 @@ func TestTooManyPages(t *testing.T) {
 		}
 	}
 	p := l.open(desk)
-	p.until("told why", `document.getElementById("live").textContent.includes("too many pages look on")`)
+	p.until("told why", `document.getElementById("live").textContent.includes("too many pages are open")`)
 	cancel()
 	p.until("in", `document.getElementById("live").textContent === "● live"`)
 	p.quiet("503")
