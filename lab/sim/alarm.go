@@ -33,19 +33,21 @@ type stay struct {
 func (r *Reader) stay() *stay { return &r.stays[len(r.stays)-1] }
 
 // rested reports whether the mesh has been whole for so long that every peer has heard all news.
-func (w *World) rested(at time.Duration) bool { return w.reckonedAt > 0 && at-w.reckonedAt > unrest }
+func (j *worldJudge) rested(at time.Duration) bool {
+	return j.reckonedAt > 0 && at-j.reckonedAt > unrest
+}
 
 // noteLeave notes which peers must know the position that the reader takes along: its own, and those that were linked to that,
 // directly or not, for long enough to hear of the reader.
 func (r *Reader) noteLeave() {
 	w := r.w
 	r.acquainted = []wire.ID{r.at.id}
-	justMended := w.calm.stalled(w.Now()) > 0 && w.Now()-w.lastFault < settled
-	lossy := w.cfg.Loss > 0 && !w.rested(w.Now())
-	if w.Now()-r.stay().began < settled || w.calm.active || justMended || lossy {
+	justMended := w.judge.calm.stalled(w.Now()) > 0 && w.Now()-w.judge.lastFault < settled
+	lossy := w.cfg.Loss > 0 && !w.judge.rested(w.Now())
+	if w.Now()-r.stay().began < settled || w.judge.calm.active || justMended || lossy {
 		return
 	}
-	for _, h := range r.at.component(settled)[1:] {
+	for _, h := range r.at.judge.component(settled)[1:] {
 		r.acquainted = append(r.acquainted, h.id)
 	}
 }
@@ -55,7 +57,7 @@ func (r *Reader) noteLeave() {
 func (r *Reader) noteResume(h *Host) {
 	w := r.w
 	last := *r.stay()
-	s := stay{began: w.Now(), fromDisk: h.remembers(r.acquainted), rewound: r.rewound, gapAt: -1}
+	s := stay{began: w.Now(), fromDisk: h.judge.disk.remembers(r.acquainted), rewound: r.rewound, gapAt: -1}
 	// A reader that leaves before its peer has placed its position takes the doubt along.
 	s.unclear = last.unclear && r.left-last.began < unrest
 	switch {
@@ -70,7 +72,7 @@ func (r *Reader) noteResume(h *Host) {
 }
 
 func (r *Reader) witness(h *Host) bool {
-	return h.begun() < r.left-clockSlack && !h.firewalled && slices.Contains(r.acquainted, h.id)
+	return h.judge.begun() < r.left-clockSlack && !h.firewalled && slices.Contains(r.acquainted, h.id)
 }
 
 // amongWitnesses reports whether h must find a neighbor at once, and any that it finds is a witness.
@@ -87,13 +89,13 @@ func (r *Reader) amongWitnesses(h *Host) bool {
 		witnesses++
 	}
 	lan := w.cfg.Loss == 0 && w.cfg.Bandwidth == 0 && w.cfg.Latency.Max <= lanLatency && !w.cfg.NoMulticast && w.cfg.Domains == 1
-	return witnesses > 0 && lan && !h.firewalled && w.calm.stalled(w.Now()) == 0
+	return witnesses > 0 && lan && !h.firewalled && w.judge.calm.stalled(w.Now()) == 0
 }
 
 // isAheadOf reports whether the reader has read a message that h lacks. A peer that has started since cannot tell a power cut
 // from a restore of its disk from a backup then.
 func (r *Reader) isAheadOf(h *Host) bool {
-	keeps := h.keeps()
+	keeps := h.judge.keeps()
 	for k, s := range r.w.Ledger.Speakers {
 		last := r.hadOf(k)
 		if k < len(r.heard) {
@@ -108,8 +110,9 @@ func (r *Reader) isAheadOf(h *Host) bool {
 }
 
 // noteFault notes something that was done to the network or to a long-running peer.
-func (w *World) noteFault() {
-	w.lastFault = w.Now()
+func (j *worldJudge) noteFault() {
+	w := j.w
+	j.lastFault = w.Now()
 	for _, r := range w.readers {
 		if r.at != nil && w.Now() < r.stay().unclearUntil {
 			r.stay().unclear = true
@@ -128,7 +131,7 @@ func (r *Reader) noteGap() {
 
 // mayBeSuspected reports whether the reader's latest gap is for the date of a message, which an outage has made uncertain.
 func (r *Reader) mayBeSuspected(s *stay) bool {
-	power := &r.w.power
+	power := &r.w.judge.disks.power
 	if r.sub.reader.Cause() != journal.GapClock || len(power.comebacks) == 0 {
 		return false
 	}
@@ -158,11 +161,11 @@ func (r *Reader) isClear(s *stay, at time.Duration) bool {
 	switch {
 	case gapWithoutWitness.grants(s.unclear) || !r.inMesh():
 		return false
-	case gapAtLimit.grants(w.cfg.Limits > 0 || r.full || w.tableFull()): // a limit that drops evidence leaves a gap
+	case gapAtLimit.grants(w.cfg.Limits > 0 || r.full || w.judge.tableFull()): // a limit that drops evidence leaves a gap
 		return false
-	case gapAfterWrongClock.grants(w.drifted(at) > startSlack || w.misdating()): // the position may seem to lie in the future
+	case gapAfterWrongClock.grants(w.judge.ages.drifted(at) > startSlack || w.judge.disks.misdating()): // the position may seem to lie in the future
 		return false
-	case gapAfterOutage.grants(w.power.suspectAt > 0 && w.power.suspectAt <= at && !w.rested(s.began)): // a peer may declare an outage
+	case gapAfterOutage.grants(w.judge.disks.power.suspectAt > 0 && w.judge.disks.power.suspectAt <= at && !w.judge.rested(s.began)): // a peer may declare an outage
 		return false
 	}
 	return r.lacksNothing(s, at)
@@ -175,7 +178,7 @@ func (r *Reader) lacksNothing(s *stay, at time.Duration) bool {
 	if r.readAll(s, at) {
 		return true
 	}
-	if !s.fromDisk || w.Now() > w.cfg.Retain/2 || w.apart() > patienceLeast || w.spoiled() {
+	if !s.fromDisk || w.Now() > w.cfg.Retain/2 || w.judge.disks.apart() > patienceLeast || w.judge.disks.spoiled() {
 		return false
 	}
 	return r.missed == 0 && len(r.due()) == 0
@@ -184,13 +187,13 @@ func (r *Reader) lacksNothing(s *stay, at time.Duration) bool {
 // readAll reports whether the reader has every message that it may expect, of those that were published until some time. One
 // from before its start that its peer keeps is not gone.
 func (r *Reader) readAll(in *stay, until time.Duration) bool {
-	keeps := r.at.keeps()
+	keeps := r.at.judge.keeps()
 	for k, s := range r.w.Ledger.Speakers {
 		for i := range s.Messages {
 			x := sentMessage{k, uint64(i + 1)}
 			m := &s.Messages[i]
 			expected := in.rewound || r.mayExpectFromStart(x)
-			if m.At > until || r.has(k, x.seq) || !expected || r.w.leftNoTrace(x) || r.toldBefore(in, m) {
+			if m.At > until || r.has(k, x.seq) || !expected || r.w.judge.leftNoTrace(x) || r.toldBefore(in, m) {
 				continue
 			}
 			if _, kept := slices.BinarySearch(keeps[s.Origin], x.seq); r.after(m) || !kept {
@@ -210,18 +213,18 @@ func (r *Reader) toldBefore(in *stay, m *Message) bool {
 	for _, h := range w.hosts {
 		longest = max(longest, h.retain())
 	}
-	return r.after(m) && w.rested(in.began) && in.began-m.At > 2*longest
+	return r.after(m) && w.judge.rested(in.began) && in.began-m.At > 2*longest
 }
 
 // leftNoTrace reports whether a message ended with its publisher, before a frame or a disk had named it or a later one.
-func (w *World) leftNoTrace(x sentMessage) bool {
-	s := w.Ledger.Speakers[x.speaker]
+func (j *worldJudge) leftNoTrace(x sentMessage) bool {
+	s := j.w.Ledger.Speakers[x.speaker]
 	m := &s.Messages[x.seq-1]
-	if s.End < 0 || x.seq <= s.named || w.Overflown() {
+	if s.End < 0 || x.seq <= s.named || j.w.Overflown() {
 		return false
 	}
 	if s.Host.disk != nil {
-		return !m.Acknowledged && !w.spoiled() && !w.mayHaveExpired(m)
+		return !m.Acknowledged && !j.disks.spoiled() && !j.ages.mayHaveExpired(m)
 	}
-	return s.End-m.At < w.window()
+	return s.End-m.At < j.window()
 }

@@ -54,10 +54,10 @@ func (h *Host) Batch(count int, every time.Duration, copies int, over func() boo
 	if !h.running() || h.stopping {
 		return
 	}
-	b := &batch{host: h, number: len(h.batches), over: over, copies: copies}
+	b := &batch{host: h, number: len(h.publisher.batches), over: over, copies: copies}
 	b.rng = rand.New(rand.NewPCG(h.w.cfg.Seed+uint64(h.w.now), 0x6261746368<<24|uint64(h.Number)<<8+uint64(b.number)))
 	b.bulk = b.rng.IntN(3) == 0
-	h.batches = append(h.batches, b)
+	h.publisher.batches = append(h.publisher.batches, b)
 	a := &attempt{batch: b, every: every}
 	most := b.rng.IntN(count)
 	for i := range count {
@@ -87,7 +87,7 @@ func (b *batch) draw(most bool) *order {
 	if b.bulk || b.rng.IntN(2) == 0 {
 		o.post.Key = string(text)
 		b.keyed = append(b.keyed, o)
-		h.orders = append(h.orders, o)
+		h.publisher.orders = append(h.publisher.orders, o)
 	}
 	return o
 }
@@ -112,20 +112,20 @@ func (a *attempt) send() {
 	for len(a.unsent) > 0 && pause == 0 {
 		pause = a.offerNext()
 	}
-	h.publishQueued()
+	h.publisher.publishQueued()
 	h.perform()
 	switch {
 	case len(a.unsent) > 0:
 		h.after(pause, a.send)
 	case h.running():
-		h.awaitAll(a.receipts, a.judge)
+		h.publisher.awaitAll(a.receipts, a.judge)
 	}
 }
 
 // offerNext offers the first unsent message, and returns the pause before the next offer.
 func (a *attempt) offerNext() time.Duration {
 	o := a.unsent[0]
-	r, err := a.host.offer(o, false)
+	r, err := a.host.publisher.offer(o, false)
 	switch {
 	case a.delays == maxDelays:
 	case errors.Is(err, outbox.ErrBusy):
@@ -152,9 +152,9 @@ func (a *attempt) judge(err error) {
 	h := a.host
 	for i, o := range a.accepted {
 		// A line that an earlier import has published needs no copies once it has left its publisher's log.
-		mayBeGone := a.receipts[i].Repeated && h.disk != nil && !h.mustStillHave(o.at)
+		mayBeGone := a.receipts[i].Repeated && h.disk != nil && !h.judge.disk.mustStillHave(o.at)
 		if o.post.Copies != outbox.Unsynced && !mayBeGone {
-			h.judgeCopies(o)
+			h.judge.waits.judgeCopies(o)
 		}
 	}
 }

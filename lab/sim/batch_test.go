@@ -51,7 +51,7 @@ func TestABatchGetsItsCopiesInTheNextRun(t *testing.T) {
 			t.Fatalf("seed %d: %v", seed, v)
 		}
 		earlier := 0
-		for _, o := range hosts[0].orders {
+		for _, o := range hosts[0].publisher.orders {
 			if o.run == 1 {
 				earlier++
 			}

@@ -22,13 +22,14 @@ type brake struct {
 }
 
 // setBrake applies or releases the brake. Each sync lets the links read once more.
-func (h *Host) setBrake() {
+func (st *hostStorage) setBrake() {
+	h := st.host
 	if !h.outgrowsMemory() {
 		return
 	}
-	b := &h.saving.brake
-	status := h.saving.saver.Status()
-	behind := h.out.box.Unsaved() > h.memory()/brakeShare && h.saving.acks.Err() == nil
+	b := &st.saving.brake
+	status := st.saving.saver.Status()
+	behind := h.publisher.out.box.Unsaved() > h.memory()/brakeShare && st.saving.acks.Err() == nil
 	if behind == b.applied && (!behind || status.Syncs == b.syncs) {
 		return
 	}
@@ -39,12 +40,12 @@ func (h *Host) setBrake() {
 }
 
 // brakes reports whether a pipe must wait with its next read. If so, it is looked at again when the wait ends.
-func (h *Host) brakes(p *pipe) bool {
-	if !p.busy || h.saving == nil {
+func (st *hostStorage) brakes(p *pipe) bool {
+	if !p.busy || st.saving == nil {
 		return false
 	}
-	w := h.w
-	b := &h.saving.brake
+	w := st.host.w
+	b := &st.saving.brake
 	if !b.applied || w.now >= b.until {
 		return false
 	}

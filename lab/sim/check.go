@@ -15,30 +15,31 @@ import (
 // boundsEvery is how many events of one peer pass between two looks at all of its tables.
 const boundsEvery = 64
 
-func (w *World) checkHost(h *Host) {
-	h.turns++
-	if h.linksChanged {
-		h.linksChanged = false
-		w.checkLinks(h)
+func (j *linkJudge) checkHost(h *Host) {
+	h.judge.turns++
+	if h.judge.linksChanged {
+		h.judge.linksChanged = false
+		j.checkLinks(h)
 	}
-	if h.turns%boundsEvery == 0 {
-		w.checkBounds(h)
+	if h.judge.turns%boundsEvery == 0 {
+		j.checkBounds(h)
 	}
 }
 
-func (w *World) checkLinks(h *Host) {
+func (j *linkJudge) checkLinks(h *Host) {
+	w := j.w
 	links, serve := w.slots(h)
 	out, in := h.Degree()
 	if out > links || in > serve {
-		w.violateAt(h, nil, 0, "slots", fmt.Sprintf("%s has %d of %d outgoing links and %d of %d incoming ones", h.Name, out, links, in, serve))
+		w.judge.violateAt(h, nil, 0, "slots", fmt.Sprintf("%s has %d of %d outgoing links and %d of %d incoming ones", h.Name, out, links, in, serve))
 	}
 	for i, l := range h.links {
 		if l.id == h.id {
-			w.violateAt(h, nil, 0, "pair", fmt.Sprintf("%s has a link to itself", h.Name))
+			w.judge.violateAt(h, nil, 0, "pair", fmt.Sprintf("%s has a link to itself", h.Name))
 		}
 		for _, m := range h.links[i+1:] {
 			if l.id == m.id {
-				w.violateAt(h, nil, 0, "pair", fmt.Sprintf("%s has two links to %s", h.Name, w.nameOf(l.id)))
+				w.judge.violateAt(h, nil, 0, "pair", fmt.Sprintf("%s has two links to %s", h.Name, w.nameOf(l.id)))
 			}
 		}
 	}
@@ -48,14 +49,14 @@ func (w *World) checkLinks(h *Host) {
 func (w *World) Check() {
 	for _, h := range w.hosts {
 		if h.alive {
-			w.checkBounds(h)
+			w.judge.links.checkBounds(h)
 		}
 	}
 }
 
-func (w *World) checkBounds(h *Host) {
+func (j *linkJudge) checkBounds(h *Host) {
 	if err := h.mesh.Check(); err != nil {
-		w.violateAt(h, nil, 0, "bounds", h.Name+": "+err.Error())
+		j.w.judge.violateAt(h, nil, 0, "bounds", h.Name+": "+err.Error())
 	}
 }
 
@@ -65,7 +66,8 @@ func (w *World) slots(h *Host) (links, serve int) {
 }
 
 // topology is the living peers, each at its number minus one, and their links.
-func (w *World) topology() topology.Mesh {
+func (j *linkJudge) topology() topology.Mesh {
+	w := j.w
 	m := topology.Mesh{Peers: make([]topology.Peer, len(w.hosts))}
 	for i, h := range w.hosts {
 		opens, _ := w.slots(h)
@@ -75,7 +77,7 @@ func (w *World) topology() topology.Mesh {
 		h := w.hosts[peer]
 		for _, l := range h.links {
 			far := w.byID[l.id]
-			list = append(list, topology.Link{To: far.Number - 1, Agreed: far.id == l.id && h.agrees(l, far)})
+			list = append(list, topology.Link{To: far.Number - 1, Agreed: far.id == l.id && h.judge.agrees(l, far)})
 		}
 		return list
 	}
@@ -83,14 +85,14 @@ func (w *World) topology() topology.Mesh {
 }
 
 // agrees reports whether the far side of a link has the same connection for it.
-func (h *Host) agrees(l linked, far *Host) bool {
-	p := h.pipe(l.conn)
-	return p != nil && slices.ContainsFunc(far.links, func(m linked) bool { return m.id == h.id && m.conn == p.toConn && m.out != l.out })
+func (j *hostJudge) agrees(l linked, far *Host) bool {
+	p := j.host.pipe(l.conn)
+	return p != nil && slices.ContainsFunc(far.links, func(m linked) bool { return m.id == j.host.id && m.conn == p.toConn && m.out != l.out })
 }
 
 // parts is how many the mesh has, and how many peers are in the largest.
-func (w *World) parts() (n, largest int) {
-	parts := w.topology().Parts()
+func (j *linkJudge) parts() (n, largest int) {
+	parts := j.topology().Parts()
 	for _, p := range parts {
 		largest = max(largest, len(p))
 	}
@@ -104,7 +106,7 @@ func (h *Host) LinkedTo(far *Host) bool {
 
 // Unmeshed is a violation if the mesh is not whole, or nil.
 func (w *World) Unmeshed() *Violation {
-	if why, _ := w.topology().Flaw(); why != "" {
+	if why, _ := w.judge.links.topology().Flaw(); why != "" {
 		return &Violation{Rule: "whole", What: why}
 	}
 	return nil
@@ -115,14 +117,16 @@ func (w *World) Undelivered() *Violation { return lost(w.Missing(1)) }
 
 // UndeliveredUpTo is Undelivered for what was published up to a time. Where copies of values never end, some are always under way.
 func (w *World) UndeliveredUpTo(until time.Duration) *Violation {
-	return lost(w.missing(1, until, true))
+	return lost(w.judge.missing(1, until, true))
 }
 
 // Overdue is UndeliveredUpTo without the messages that wait behind one whose only copy damage has destroyed.
-func (w *World) Overdue(until time.Duration) *Violation { return lost(w.missing(1, until, false)) }
+func (w *World) Overdue(until time.Duration) *Violation {
+	return lost(w.judge.missing(1, until, false))
+}
 
 // LastLinked is when a link last came up.
-func (w *World) LastLinked() time.Duration { return w.power.linkedAt }
+func (w *World) LastLinked() time.Duration { return w.judge.disks.power.linkedAt }
 
 func lost(n int, list []Missing) *Violation {
 	if n == 0 {

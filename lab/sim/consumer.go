@@ -61,7 +61,7 @@ func (c *consumer) reconnect() bool {
 	c.sub.Close()
 	sub, err := h.resume(position, c.options)
 	if err != nil {
-		h.w.violateAt(h, nil, 0, "position", fmt.Sprintf("a consumer at %s cannot resume: %v", h.Name, err))
+		h.w.judge.violateAt(h, nil, 0, "position", fmt.Sprintf("a consumer at %s cannot resume: %v", h.Name, err))
 		return false
 	}
 	c.sub = sub
@@ -73,12 +73,12 @@ func (c *consumer) judge(got []journal.Message) {
 	armed := len(c.unconfirmed) > 0 && h.w.Armed.Note("redelivery", c.sub.reader.AtEnd())
 	for _, m := range got {
 		if m.Seq <= c.confirmed[m.Origin] {
-			h.w.violateAt(h, nil, 0, "twice", fmt.Sprintf("a consumer at %s gets number %d of %s, which it has confirmed", h.Name, m.Seq, m.Name))
+			h.w.judge.violateAt(h, nil, 0, "twice", fmt.Sprintf("a consumer at %s gets number %d of %s, which it has confirmed", h.Name, m.Seq, m.Name))
 		}
 		c.unconfirmed = slices.DeleteFunc(c.unconfirmed, func(id outbox.ID) bool { return id.Origin == m.Origin && id.Seq == m.Seq })
 	}
 	if armed && len(c.unconfirmed) > 0 {
 		id := c.unconfirmed[0]
-		h.w.violateAt(h, nil, 0, "redelivery", fmt.Sprintf("a consumer at %s has not confirmed number %d of %s, and does not get it again", h.Name, id.Seq, h.w.nameOf(id.Origin.ID())))
+		h.w.judge.violateAt(h, nil, 0, "redelivery", fmt.Sprintf("a consumer at %s has not confirmed number %d of %s, and does not get it again", h.Name, id.Seq, h.w.nameOf(id.Origin.ID())))
 	}
 }

@@ -12,7 +12,7 @@ import (
 func (w *World) Deliveries() quantity.Deliveries {
 	d := quantity.Deliveries{Made: w.Ledger.Delivered, Expired: w.GivenUp()}
 	d.Lost, _ = w.Missing(0)
-	w.lacking(func(h *Host, m *Message) {
+	w.judge.lacking(func(h *Host, m *Message) {
 		switch {
 		case !h.firewalled: // counted above
 		case w.Now()-m.At > w.cfg.Retain:
@@ -26,22 +26,22 @@ func (w *World) Deliveries() quantity.Deliveries {
 
 // lacking calls do for each living peer and each message that it lacks, of those that were published after it started and
 // did not die with their publisher.
-func (w *World) lacking(do func(*Host, *Message)) {
-	for k, s := range w.Ledger.Speakers {
-		for _, h := range w.hosts {
+func (j *worldJudge) lacking(do func(*Host, *Message)) {
+	for k, s := range j.w.Ledger.Speakers {
+		for _, h := range j.w.hosts {
 			if !h.alive || h == s.Host && h.run == s.Run {
 				continue
 			}
 			var r hearing
-			if k < len(h.heard) {
-				r = h.heard[k]
+			if k < len(h.judge.heard) {
+				r = h.judge.heard[k]
 			}
 			rest := gap{r.last + 1, uint64(len(s.Messages))}
 			for _, g := range append(slices.Clip(r.gaps), rest) {
 				for seq := g.first; seq <= g.last; seq++ {
 					m := &s.Messages[seq-1]
 					died := s.End >= 0 && m.Heard == 0
-					if !died && w.afterStart(h, m.At) {
+					if !died && j.ages.afterStart(h, m.At) {
 						do(h, m)
 					}
 				}
@@ -53,7 +53,7 @@ func (w *World) lacking(do func(*Host, *Message)) {
 // latencies fills in how long messages took, those that a fault held up too, as a scenario counts them.
 func (f *Figures) latencies(w *World) {
 	incomplete := map[*Message]bool{}
-	w.lacking(func(h *Host, m *Message) {
+	w.judge.lacking(func(h *Host, m *Message) {
 		if !h.firewalled {
 			incomplete[m] = true
 		}

@@ -47,7 +47,7 @@ func (h *Host) Kill() {
 		return
 	}
 	w := h.w
-	h.noteEnd()
+	h.judge.disk.noteEnd()
 	w.note(h, "kill")
 	h.finish()
 	for _, e := range h.ends {
@@ -68,7 +68,7 @@ func (h *Host) Crash() {
 	if !h.alive {
 		return
 	}
-	h.noteEnd()
+	h.judge.disk.noteEnd()
 	h.w.note(h, "crash")
 	h.finish()
 	h.gone = true
@@ -90,13 +90,13 @@ func (h *Host) Stop() {
 	if h.attendance != nil {
 		h.Release(len(h.attendance.held))
 	}
-	h.noteEnd()
+	h.judge.disk.noteEnd()
 	h.w.note(h, "stop")
 	h.stopping = true
 	if h.sender != nil {
-		h.sender.stayed = !h.sender.SendOnly && h.w.Now()-h.begun() >= longRunning
+		h.sender.stayed = !h.sender.SendOnly && h.w.Now()-h.judge.begun() >= longRunning
 	}
-	h.out.box.Close()
+	h.publisher.out.box.Close()
 	h.mesh.Leaving(h.local())
 	run := h.run
 	h.w.After(mesh.LeaveFor, func() {
@@ -111,8 +111,8 @@ func (h *Host) leave() {
 	h.stopping = false
 	h.mesh.Leave(h.local())
 	h.perform()
-	h.saveAll()
-	h.judgeClose()
+	h.storage.saveAll()
+	h.judge.judgeClose()
 	h.finish()
 	for _, e := range h.ends {
 		e.out.push(h.w, nil, wire.ReasonEOF)
@@ -121,25 +121,25 @@ func (h *Host) leave() {
 }
 
 func (h *Host) finish() {
-	h.noteUnpublished()
+	h.judge.noteUnpublished()
 	h.Unsubscribe()
 	h.endWorkers()
 	if h.paused {
-		h.w.calm.paused--
+		h.w.judge.calm.paused--
 	}
 	h.alive, h.paused, h.stopping, h.down = false, false, false, true
 	h.w.ignores[h.Number-1] = 0
-	life := h.w.Ledger.runs[h.origin]
-	life.End, life.Linked = h.w.Now(), h.linkedUntil
+	life := h.w.Ledger.runs[h.judge.origin]
+	life.End, life.Linked = h.w.Now(), h.judge.linkedUntil
 	if len(h.links) > 0 {
 		life.Linked = life.End
 	}
 	h.links = nil
-	if (len(h.w.readers) > 0 || h.w.crew != nil) && h.sender == nil {
-		life.heard = new(h.heard)
+	if (len(h.w.readers) > 0 || h.w.judge.crew != nil) && h.sender == nil {
+		life.heard = new(h.judge.heard)
 	}
-	h.w.notePower(h)
-	h.w.judgeCustody(h)
+	h.w.judge.disks.notePower(h)
+	h.w.judge.judgeCustody(h)
 }
 
 // Pause stops the process as SIGSTOP does. Its kernel still acknowledges, accepts and keeps what comes.
@@ -147,7 +147,7 @@ func (h *Host) Pause() {
 	if h.running() {
 		h.paused = true
 		h.w.ignores[h.Number-1] = 0
-		h.w.calm.paused++
+		h.w.judge.calm.paused++
 		h.w.note(h, "pause")
 	}
 }
@@ -160,7 +160,7 @@ func (h *Host) Resume() {
 	w := h.w
 	h.paused = false
 	h.w.ignores[h.Number-1] = 0
-	w.calm.paused--
+	w.judge.calm.paused--
 	w.note(h, "resume")
 	wet, calls, grams, answers, lookups := h.wet, h.backlog, h.inbox, h.answers, h.lookups
 	h.wet, h.backlog, h.inbox, h.answers, h.lookups = nil, nil, nil, nil, 0
@@ -207,7 +207,7 @@ func (h *Host) Skew(speed float64) {
 	gained := h.local().Sub(epoch) - time.Duration(h.w.now)
 	h.skew, h.skewAt, h.speed = gained, h.w.now, speed
 	h.w.ignores[h.Number-1] = 0
-	h.w.drift = max(h.w.drift, math.Abs(speed-1))
+	h.w.judge.ages.drift = max(h.w.judge.ages.drift, math.Abs(speed-1))
 	if h.running() {
 		h.wakeAt = 0
 		h.arm()
@@ -276,9 +276,9 @@ func (w *World) hasten(a, b *Host) {
 
 // changed lets pass what may pass now. What must not any more is held when it is next looked at.
 func (w *World) changed() {
-	w.power.split = w.power.split || w.groups || w.ruled
-	w.disturb()
-	w.noteFault()
+	w.judge.disks.power.split = w.judge.disks.power.split || w.groups || w.ruled
+	w.judge.disturb()
+	w.judge.noteFault()
 	w.held = slices.DeleteFunc(w.held, func(p *pipe) bool {
 		if !p.dead && w.stopped(p.from, p.to) {
 			return false
@@ -311,8 +311,9 @@ func (c *calm) stalled(now time.Duration) time.Duration {
 type stretch struct{ from, to time.Duration }
 
 // disturb notes that a fault began, changed or ended.
-func (w *World) disturb() {
-	c, now := &w.calm, w.Now()
+func (j *worldJudge) disturb() {
+	w := j.w
+	c, now := &j.calm, w.Now()
 	if n := len(c.wrong); n == 0 || !c.active && c.wrong[n-1].to+unrest < now {
 		c.wrong = append(c.wrong, stretch{now, now})
 	} else {
@@ -329,11 +330,11 @@ func (w *World) disturb() {
 
 // calmAround reports whether no fault was in effect around the time of a publication. Where packets are lost, that is never
 // certain.
-func (w *World) calmAround(at time.Duration) bool {
-	if w.cfg.Loss > 0 || w.cfg.Bandwidth > 0 {
+func (j *worldJudge) calmAround(at time.Duration) bool {
+	if j.w.cfg.Loss > 0 || j.w.cfg.Bandwidth > 0 {
 		return false
 	}
-	c := &w.calm
+	c := &j.calm
 	for i := len(c.wrong) - 1; i >= 0; i-- {
 		s := c.wrong[i]
 		if s.from > at+settled {

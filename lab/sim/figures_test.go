@@ -23,7 +23,9 @@ func TestSteadyFigures(t *testing.T) {
 		t.Errorf("the last hop is %v in the mean and %v at most, want 2.5 and 5", f.LDHMean, f.LDHMax)
 	}
 	// To the last peer, sorted: 1, 3 and 9 ms; by nearest rank. What nobody heard took no time.
-	f.latencies(&World{Ledger: Ledger{Speakers: []*Speaker{{Messages: list}}}})
+	w := New(Config{})
+	w.Ledger.Speakers = []*Speaker{{Messages: list}}
+	f.latencies(w)
 	if f.LatencyP50 != 3 || f.LatencyP95 != 9 || f.LatencyMax != 9 {
 		t.Errorf("latencies are %v, %v and %v ms, want 3, 9 and 9", f.LatencyP50, f.LatencyP95, f.LatencyMax)
 	}

@@ -58,7 +58,7 @@ const leastBytes = 256 << 10
 // needsRoomForGroup reports whether the host has a smaller log than any real peer, in a run with workers. Those two must not shrink
 // with it, or the records and the tokens of twelve shards would not fit.
 func (h *Host) needsRoomForGroup() bool {
-	return h.w.crew != nil && h.memory()/mesh.TransientShare < leastBytes
+	return h.w.judge.crew != nil && h.memory()/mesh.TransientShare < leastBytes
 }
 
 // join is followed by a turn.
@@ -72,21 +72,21 @@ func (h *Host) join(options group.Options, changed func()) (*group.Member, error
 	if h.workplace == nil {
 		h.workplace = &workplace{Peer: group.NewPeer(group.Config{
 			Self: h.mesh.TransientSelf(), Name: h.Name, Log: h.mesh.Log(), Presence: h.attendance.State, Retain: h.retain(),
-			HasValues: h.readable, Set: h.setRecord, Report: h.reportGroup,
+			HasValues: h.judge.values.readable, Set: h.setRecord, Report: h.reportGroup,
 		})}
 	}
 	h.attendance.hasHeld = true
-	h.publishIfQueued() // so that a new group begins behind what was sent before
+	h.publisher.publishIfQueued() // so that a new group begins behind what was sent before
 	return h.workplace.Join(h.local(), options, changed)
 }
 
 func (h *Host) setRecord(_ time.Time, post *outbox.Post) error {
-	_, err := h.submit(*post, false)
+	_, err := h.publisher.submit(*post, false)
 	if errors.Is(err, ErrValuesUnknown) {
 		return outbox.ErrBusy
 	}
-	if err == nil && h.w.crew != nil {
-		h.w.crew.noteRecord(h, post)
+	if err == nil && h.w.judge.crew != nil {
+		h.w.judge.crew.noteRecord(h, post)
 	}
 	return err
 }
@@ -95,8 +95,8 @@ func (h *Host) reportGroup(report group.Report) {
 	if len(h.w.watch) > 0 {
 		h.w.observe(h, &Observation{Worked: fmt.Sprintf("reports of its group: %d missed, %d gaps, error %v", report.Missed, report.Gaps, report.Err)})
 	}
-	if h.w.crew != nil {
-		h.w.crew.noteReport(&report)
+	if h.w.judge.crew != nil {
+		h.w.judge.crew.noteReport(&report)
 	}
 }
 

@@ -18,7 +18,7 @@ const unblockedWithin = 5 * time.Second
 // later message.
 func (c *crew) isSaved(s *groupStart) bool {
 	w, h := c.w, s.writer.Host
-	if h.disk == nil || !h.longRunning() || h.firewalled || diskFails.grants(h.disk.damaged || h.erased || h.disk.failed) {
+	if h.disk == nil || !h.longRunning() || h.firewalled || diskFails.grants(h.disk.damaged || h.judge.disk.erased || h.disk.failed) {
 		return false
 	}
 	later := func(m Message) bool { return m.Acknowledged && m.accepted() > s.written }
@@ -31,7 +31,7 @@ func (c *crew) isSaved(s *groupStart) bool {
 
 // isFullFor reports whether the group's positions may be full, and then give a job again, as they would to any reader.
 func (c *crew) isFullFor(x sentMessage) bool {
-	return fullPositionRepeats.grants(c.w.mayFillPosition(c.reportedAt >= 0) && c.w.mayLookNew(c.w.message(x), c.reportedAt))
+	return fullPositionRepeats.grants(c.w.judge.mayFillPosition(c.reportedAt >= 0) && c.w.judge.mayLookNew(c.w.judge.message(x), c.reportedAt))
 }
 
 // addition is when a group began to read its second topic.
@@ -62,11 +62,11 @@ func (c *crew) noteAddedAgain(h *Host) {
 
 // isRead reports whether the group read a job's topic when the job was published.
 func (c *crew) isRead(x sentMessage) bool {
-	m := c.w.message(x)
+	m := c.w.judge.message(x)
 	if m.topic == c.topic {
 		return true
 	}
-	return c.addition != nil && m.accepted() > c.addition.at+startIsBlurred.margin(c.w.drifted(c.w.Now()-c.addition.at))
+	return c.addition != nil && m.accepted() > c.addition.at+startIsBlurred.margin(c.w.judge.ages.drifted(c.w.Now()-c.addition.at))
 }
 
 // judgeBlocked is called at the end of a slow job. If all other workers were quick and in reach, only jobs of the shards in which the
@@ -88,9 +88,9 @@ func (c *crew) judgeBlocked(k *Worker, began time.Duration) {
 			x := sentMessage{speaker, uint64(i + 1)}
 			shard := group.ShardOf(&journal.Message{Origin: s.Origin, Seq: x.seq}, group.SharedShards)
 			inShard := func(m journal.Message) bool { return group.ShardOf(&m, group.SharedShards) == shard }
-			came, received := k.host.arrivals[x]
-			waited := received && came > began && c.w.Now()-came > unblockedWithin && c.w.message(x).At > began
-			if waited && c.w.message(x).topic == c.topic && len(c.work[x]) == 0 && !slices.ContainsFunc(k.jobs, inShard) {
+			came, received := k.host.judge.arrivals[x]
+			waited := received && came > began && c.w.Now()-came > unblockedWithin && c.w.judge.message(x).At > began
+			if waited && c.w.judge.message(x).topic == c.topic && len(c.work[x]) == 0 && !slices.ContainsFunc(k.jobs, inShard) {
 				c.violate(k, x, "blocked", "has had a slow job of another shard since %v, and %s still waits beside idle workers", began, c.name(x))
 				return
 			}

@@ -14,7 +14,8 @@ import (
 const guestKnownAfter = 3 * time.Second
 
 // checkRefusal demands that guests make room: no peer is full for one that serves while a guest has one of its slots.
-func (w *World) checkRefusal(h *Host, e *overlay.Event) {
+func (j *linkJudge) checkRefusal(h *Host, e *overlay.Event) {
+	w := j.w
 	if e.Kind != overlay.Accepted || e.Outcome != "referred" || e.Reason != wire.ReasonFull {
 		return
 	}
@@ -29,7 +30,7 @@ func (w *World) checkRefusal(h *Host, e *overlay.Event) {
 		guest := w.byID[l.id]
 		if guest != nil && guest.options.Firewalled && !l.out && w.Now()-l.since > guestKnownAfter {
 			what := fmt.Sprintf("%s has no slot for %s, and gives one to %s, which cannot be dialled", h.Name, refused.Name, guest.Name)
-			w.violateAt(h, nil, 0, "siphoner", what)
+			w.judge.violateAt(h, nil, 0, "siphoner", what)
 			return
 		}
 	}

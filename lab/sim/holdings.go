@@ -12,21 +12,21 @@ import (
 
 // NoteArrivals has the World note when each peer receives each message. Replay, Await, HandOver and Traffic need that. It must be
 // called before any peer starts.
-func (w *World) NoteArrivals() { w.notesArrivals = true }
+func (w *World) NoteArrivals() { w.judge.notesArrivals = true }
 
 // noteArrival is called for a message that has come in a frame of some size.
 func (p *pipe) noteArrival(x sentMessage, size int) {
 	h := p.to
-	if !h.w.notesArrivals {
+	if !h.w.judge.notesArrivals {
 		return
 	}
-	_, again := h.arrivals[x]
-	p.countTraffic(size, again || h.w.Ledger.Speakers[x.speaker].Life == h.w.Ledger.runs[h.origin])
-	h.arrivals[x] = h.w.Now()
+	_, again := h.judge.arrivals[x]
+	p.countTraffic(size, again || h.w.Ledger.Speakers[x.speaker].Life == h.w.Ledger.runs[h.judge.origin])
+	h.judge.arrivals[x] = h.w.Now()
 }
 
-func (w *World) message(x sentMessage) *Message {
-	return &w.Ledger.Speakers[x.speaker].Messages[x.seq-1]
+func (j *worldJudge) message(x sentMessage) *Message {
+	return &j.w.Ledger.Speakers[x.speaker].Messages[x.seq-1]
 }
 
 // holdings is a set of messages.
@@ -43,14 +43,14 @@ func (s holdings) inOrder() []sentMessage {
 }
 
 // holds lists what the peer keeps, in memory or on its disk.
-func (h *Host) holds() holdings { return h.w.holdingsOf(h.keeps()) }
+func (j *hostJudge) holds() holdings { return j.host.w.judge.holdingsOf(j.keeps()) }
 
-func (w *World) holdingsOf(byOrigin map[wire.Origin][]uint64) holdings {
+func (j *worldJudge) holdingsOf(byOrigin map[wire.Origin][]uint64) holdings {
 	all := holdings{}
 	for origin, list := range byOrigin {
-		k, known := w.Ledger.byName[origin]
+		k, known := j.w.Ledger.byName[origin]
 		for _, seq := range list {
-			if known && seq <= uint64(len(w.Ledger.Speakers[k].Messages)) {
+			if known && seq <= uint64(len(j.w.Ledger.Speakers[k].Messages)) {
 				all[sentMessage{k, seq}] = true
 			}
 		}
@@ -59,17 +59,17 @@ func (w *World) holdingsOf(byOrigin map[wire.Origin][]uint64) holdings {
 }
 
 // heldSince lists what the peer keeps now, and has kept since before a time.
-func (h *Host) heldSince(at time.Duration) holdings {
-	all := h.holds()
+func (j *hostJudge) heldSince(at time.Duration) holdings {
+	all := j.holds()
 	maps.DeleteFunc(all, func(x sentMessage, _ bool) bool {
-		return max(h.begun(), h.w.message(x).At, h.arrivals[x]) >= at
+		return max(j.begun(), j.host.w.judge.message(x).At, j.arrivals[x]) >= at
 	})
 	return all
 }
 
 // neighbor is the far side of a link, if that run still lives, stays, and is no guest. Otherwise it is nil.
-func (h *Host) neighbor(l linked) *Host {
-	far := h.w.byID[l.id]
+func (j *hostJudge) neighbor(l linked) *Host {
+	far := j.host.w.byID[l.id]
 	if far.id != l.id || !far.longRunning() || far.stopping || far.firewalled {
 		return nil
 	}

@@ -34,9 +34,8 @@ type Host struct {
 	skew       time.Duration // what its clock had gained by skewAt
 	skewAt     int64         // when speed began
 
-	Name   string
-	id     wire.ID
-	origin int // in the ledger, of this run
+	Name string
+	id   wire.ID
 
 	options Options
 	started int64 // of this run
@@ -51,49 +50,26 @@ type Host struct {
 	lookups int         // of the join list, while paused
 	links   []linked    // as the core's Up and Down have it
 	met     []wire.ID   // former neighbors, each once
-	heard   []hearing   // by speaker in the ledger
-	reader  journal.Reader
-	turns   int // events that happened to it
 
-	linksChanged bool          // since they were checked
-	linkedUntil  time.Duration // when a link last went; negative if none has
-
-	out      *outgoing // of this run
-	answered []func()  // callers that have yet to learn it
-	orders   []*order  // with a key, of all runs
-	batches  []*batch  // of all runs
-
-	valueReaders []*valueReader
-	chatReader   *chatReader
-	laneReader   *journal.Reader // of transient messages, for those that watch; nil until there are any
-	attendance   *attendance     // nil without presence
-	roster       roster          // nil unless the World keeps rosters
-	workplace    *workplace      // nil until a worker joins at this run
+	laneReader *journal.Reader // of transient messages, for those that watch; nil until there are any
+	attendance *attendance     // nil without presence
+	roster     roster          // nil unless the World keeps rosters
+	workplace  *workplace      // nil until a worker joins at this run
 
 	site       *Host    // whose place in the network it has: itself, unless it is a sender's machine
 	beside     []*Host  // the machines of senders that have this one as their site
 	sender     *sending // nil for a long-running peer
 	subs       readers.Set[*Subscription]
-	subscribed bool          // a reader has begun at this run
 	clockError time.Duration // of its wall clock
 	startError time.Duration // what that was when this run started; it is a part of skew
 
 	uplink, downlink line
-	longestTransit   time.Duration                 // of anything that it has read from a connection
-	arrivals         map[sentMessage]time.Duration // when this run last received each; nil unless the World notes that
-	toldBy           map[wire.Conn]bool            // the connections on which this run has received marks; likewise
 
-	disk        *disk   // nil if it has none
-	saving      *saving // of this run
-	restored    journal.Restored
-	stored      holdings      // what any of its runs has found in its folder
-	ended       uint32        // the last run whose end was noted
-	vouched     []wire.ID     // its runs that have surely saved their clocks
-	firstError  time.Duration // of its wall clock, at its first start
-	lastError   time.Duration // and at its last
-	misdated    bool          // that has jumped so far that saved messages may seem expired, or new
-	clockWasSet bool          // since its last start, while it ran
-	erased      bool          // a file was deleted from its disk
+	disk *disk // nil if it has none
+
+	storage   hostStorage
+	publisher hostPublisher
+	judge     hostJudge
 }
 
 // Options are what one peer differs in from the others.
@@ -183,11 +159,14 @@ func (w *World) Add(o Options) *Host {
 	h := &Host{Number: len(w.hosts) + 1, w: w, options: o, speed: 1, firewalled: o.Firewalled}
 	h.Name = fmt.Sprintf("peer-%d", h.Number)
 	h.site = h
+	h.storage.host = h
+	h.publisher.host = h
+	h.judge = newHostJudge(h)
 	if o.Data {
 		h.addDisk()
 	}
-	if h.keepsLess() {
-		w.lesser = append(w.lesser, h)
+	if h.judge.keepsLess() {
+		w.judge.lesser = append(w.judge.lesser, h)
 	}
 	w.hosts, w.ignores = append(w.hosts, h), append(w.ignores, 0)
 	return h
@@ -220,11 +199,11 @@ func (h *Host) Start() {
 	h.run++
 	h.alive, h.paused, h.gone, h.down = true, false, false, false
 	h.wakeAt = 0
-	h.ends, h.dials, h.slow, h.links, h.met, h.heard = nil, nil, nil, nil, nil, nil
+	h.ends, h.dials, h.slow, h.links, h.met, h.judge.heard = nil, nil, nil, nil, nil, nil
 	h.wet, h.backlog, h.inbox, h.answers, h.lookups = nil, nil, nil, nil, 0
-	h.started, h.linkedUntil = w.now, -1
-	h.subscribed = false
-	w.guesses.noteStart(h)
+	h.started, h.judge.linkedUntil = w.now, -1
+	h.judge.subscribed = false
+	w.judge.guesses.noteStart(h)
 	h.skew += h.clockError - h.startError
 	h.startError = h.clockError
 	rng := rand.New(rand.NewPCG(w.cfg.Seed+uint64(h.run)<<32, uint64(h.Number)))
@@ -242,16 +221,16 @@ func (h *Host) Start() {
 	if h.outgrowsMemory() {
 		c.DiskBytes = int64(h.retainBytes())
 	}
-	if w.notesArrivals {
-		h.arrivals = map[sentMessage]time.Duration{}
-		h.toldBy = map[wire.Conn]bool{}
+	if w.judge.notesArrivals {
+		h.judge.arrivals = map[sentMessage]time.Duration{}
+		h.judge.toldBy = map[wire.Conn]bool{}
 	}
 	c.Links, c.Serve = w.slots(h)
 	if w.cfg.Sampled {
 		c.Sample = func(wire.Context, wire.TraceID) bool { return true }
 	}
-	earlier := h.origin
-	h.origin = w.Ledger.begin(h)
+	earlier := h.judge.origin
+	h.judge.origin = w.Ledger.begin(h)
 	h.reuseEpoch(&c, earlier)
 	h.mesh = mesh.New(c, h.local(), rng)
 	if h.needsRoomForGroup() {
@@ -260,43 +239,44 @@ func (h *Host) Start() {
 	if w.cfg.Limits > 0 {
 		h.mesh.ShrinkLimits(w.cfg.Limits)
 	}
-	h.reader = h.mesh.Log().Tail(false)
-	h.reader.Raw()
-	h.valueReaders = nil
-	h.chatReader = nil
+	h.judge.reader = h.mesh.Log().Tail(false)
+	h.judge.reader.Raw()
+	h.judge.values.valueReaders = nil
+	h.judge.transient.chatReader = nil
 	h.laneReader = nil
 	h.startPresence()
-	if w.crew != nil {
-		w.crew.reach.watch()
+	if w.judge.crew != nil {
+		w.judge.crew.reach.watch()
 	}
 	keys := outbox.NewKeys(w.Ledger.seed)
 	if h.disk != nil {
-		h.restore(&keys)
+		h.storage.restore(&keys)
 	}
-	h.openOutbox(keys)
+	h.publisher.openOutbox(keys)
 	h.startRoster()
-	w.notePower(h)
+	w.judge.disks.notePower(h)
 	w.note(h, "start")
 	h.perform()
-	h.retryOrders()
+	h.publisher.retryOrders()
 }
 
 // free lets go of the state of a peer that has ended.
 func (h *Host) free() {
 	h.mesh = nil
-	h.out = nil
+	h.publisher.out = nil
 	h.roster = nil
-	h.reader = journal.Reader{}
+	h.judge.reader = journal.Reader{}
 	h.laneReader = nil
 }
 
 // readMessages hands the ledger what the peer has delivered.
-func (h *Host) readMessages() {
+func (j *hostJudge) readMessages() {
+	h := j.host
 	w := h.w
-	read := h.mesh.Log().Read(&h.reader, w.read[:0], math.MaxInt)
+	read := h.mesh.Log().Read(&j.reader, w.read[:0], math.MaxInt)
 	w.read = nil // a watcher may have a peer publish
 	for i := range read {
-		w.deliver(h, &read[i])
+		w.judge.deliver(h, &read[i])
 	}
 	w.read = read
 }
@@ -341,12 +321,12 @@ func (h *Host) performOverlay(o *overlay.Effect) {
 		h.end(o.Conn, wire.ReasonEOF)
 	case overlay.Up:
 		h.links = append(h.links, linked{o.Conn, o.Link.ID, o.Link.Out, h.w.Now()})
-		h.linksChanged = true
-		h.w.noteLink()
+		h.judge.linksChanged = true
+		h.w.judge.disks.noteLink()
 	case overlay.Down:
 		h.links = slices.DeleteFunc(h.links, func(l linked) bool { return l.conn == o.Conn })
-		h.linksChanged = true
-		h.linkedUntil = h.w.Now()
+		h.judge.linksChanged = true
+		h.judge.linkedUntil = h.w.Now()
 		if o.Link.Out && h.local().Sub(o.Link.Since) >= time.Second && !h.Met(o.Link.ID) {
 			h.met = append(h.met, o.Link.ID)
 		}
@@ -429,13 +409,13 @@ func (h *Host) receive(p *pipe, b []byte) {
 	before, now := h.mesh.Received(), h.local()
 	used, err := h.mesh.Receive(now, p.toConn, b, now)
 	if err != nil {
-		w.violate("frame", fmt.Sprintf("%s got from %s what it cannot read: %v", h.Name, p.from.Name, err))
+		w.judge.violate("frame", fmt.Sprintf("%s got from %s what it cannot read: %v", h.Name, p.from.Name, err))
 		return
 	}
-	if len(w.readers) > 0 || w.notesArrivals {
-		w.overhear(p, b[:used])
+	if len(w.readers) > 0 || w.judge.notesArrivals {
+		w.judge.overhear(p, b[:used])
 	}
-	h.noteServer(p.from)
+	h.judge.values.noteServer(p.from)
 	got := h.mesh.Received()
 	w.Counts.Events += got.Frames - before.Frames
 	w.Counts.Frames += got.Frames - before.Frames

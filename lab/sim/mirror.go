@@ -29,11 +29,12 @@ type mirror struct {
 const stayMost = 4 * time.Second
 
 // wander has the mirror go to any peer whose values may be read, and again a little later.
-func (w *World) wander() {
-	m := &w.values.mirror
+func (j *worldJudge) wander() {
+	w := j.w
+	m := &j.values.mirror
 	m.wanders = slices.ContainsFunc(w.hosts, (*Host).Alive) // days may pass in a blackout
 	if m.wanders {
-		w.After(time.Duration(m.rng.Int64N(int64(stayMost))), w.wander)
+		w.After(time.Duration(m.rng.Int64N(int64(stayMost))), j.wander)
 	}
 	if m.at != nil {
 		m.position.Apply(m.cursor.Checkpoint())
@@ -41,7 +42,7 @@ func (w *World) wander() {
 		m.saved = m.position.String()
 		m.at = nil
 	}
-	open := slices.DeleteFunc(slices.Clone(w.hosts), func(h *Host) bool { return !h.holdsValues() || !h.running() || !h.readable() })
+	open := slices.DeleteFunc(slices.Clone(w.hosts), func(h *Host) bool { return !h.judge.values.holdsValues() || !h.running() || !h.judge.values.readable() })
 	if len(open) > 0 {
 		m.arrive(open[m.rng.IntN(len(open))])
 	}
@@ -69,7 +70,7 @@ func (m *mirror) arrive(h *Host) {
 func (m *mirror) read(h *Host) {
 	if !m.wanders {
 		m.wanders = true
-		h.w.After(0, h.w.wander)
+		h.w.After(0, h.w.judge.wander)
 	}
 	if m.at == h && m.run != h.run {
 		m.at = nil
@@ -79,13 +80,13 @@ func (m *mirror) read(h *Host) {
 	}
 	for _, message := range h.mesh.Log().Read(&m.cursor, nil, math.MaxInt) {
 		m.position.Advance(&message)
-		x := h.w.values.writeOf(&message)
+		x := h.w.judge.values.writeOf(&message)
 		if x == nil {
 			continue
 		}
 		rises := message.Version() > m.versions[x.topic]
 		if rises != x.beats(m.writes[x.topic]) {
-			h.w.violateAt(h, nil, 0, "rollback", fmt.Sprintf("the versions of %v and %v are in the wrong order", x, m.writes[x.topic]))
+			h.w.judge.violateAt(h, nil, 0, "rollback", fmt.Sprintf("the versions of %v and %v are in the wrong order", x, m.writes[x.topic]))
 		}
 		if rises {
 			m.versions[x.topic] = message.Version()

@@ -19,11 +19,11 @@ func lostWithThePublisher(t *testing.T, seed uint64, copies, at int) int {
 		if i%3 == 0 {
 			post.Key = string(post.Text)
 		}
-		receipt, err := hosts[0].send(post)
+		receipt, err := hosts[0].publisher.send(post)
 		if err != nil {
 			t.Fatal(err)
 		}
-		hosts[0].await(receipt, func(err error) {
+		hosts[0].publisher.await(receipt, func(err error) {
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -27,42 +27,43 @@ type comeback struct {
 }
 
 // noteComeback is called when a peer has read a folder that is not new, and has found these messages in it.
-func (h *Host) noteComeback(found holdings) {
+func (j *hostDiskJudge) noteComeback(found holdings) {
+	h := j.host
 	w := h.w
-	c := comeback{host: h, at: w.Now(), linkedAt: -1, misjudged: h.startError != h.lastError || h.clockWasSet}
-	for _, run := range w.Ledger.runs[:h.origin] {
+	c := comeback{host: h, at: w.Now(), linkedAt: -1, misjudged: h.startError != j.lastError || j.clockWasSet}
+	for _, run := range w.Ledger.runs[:h.judge.origin] {
 		if run.Host == h {
 			c.stoppedAt = run.End
 			c.linkedAt = max(c.linkedAt, run.Linked)
 		}
 	}
 	for x := range found {
-		at := w.message(x).accepted()
+		at := w.judge.message(x).accepted()
 		c.wroteAt = max(c.wroteAt, at)
 		if at < c.stoppedAt-doubtSlack {
 			c.syncedAt = max(c.syncedAt, at)
 		}
 	}
-	h.clockWasSet = false
-	w.power.comebacks = append(w.power.comebacks, c)
+	j.clockWasSet = false
+	w.judge.disks.power.comebacks = append(w.judge.disks.power.comebacks, c)
 }
 
 // youngest is the latest time at which peers may take a message to be published. Each folder that returns may have been off for no
 // time at all, as far as they can tell.
-func (w *World) youngest(m *Message) time.Duration {
-	list := w.power.comebacks
+func (j *ageJudge) youngest(m *Message) time.Duration {
+	list := j.w.judge.disks.power.comebacks
 	after := make([]time.Duration, len(list)) // the answer once each comeback has happened
 	latest := m.At
 	for i, c := range list {
 		atStop := m.At
-		for j := range i {
-			if list[j].at <= c.stoppedAt {
-				atStop = after[j]
+		for k := range i {
+			if list[k].at <= c.stoppedAt {
+				atStop = after[k]
 			}
 		}
 		switch {
 		case m.accepted() > c.stoppedAt+doubtSlack:
-		case w.cfg.Limits > 0: // a full table merges doubts
+		case j.w.cfg.Limits > 0: // a full table merges doubts
 			latest = c.at
 		default:
 			age := max(c.wroteAt-atStop, 0)
@@ -80,49 +81,51 @@ func (w *World) youngest(m *Message) time.Duration {
 
 // isMisjudged reports whether a wrong guess of an outage may have misled some peer about a message. That is never so for the guesses
 // of a publisher that has been alone ever since, so those excuse nothing.
-func (w *World) isMisjudged(x sentMessage) bool {
-	m := w.message(x)
+func (j *ageJudge) isMisjudged(x sentMessage) bool {
+	w := j.w
+	m := w.judge.message(x)
 	publisher := w.Ledger.Speakers[x.speaker].Host
-	return slices.ContainsFunc(w.power.comebacks, func(c comeback) bool {
+	return slices.ContainsFunc(w.judge.disks.power.comebacks, func(c comeback) bool {
 		wasAlone := c.host == publisher && c.linkedAt < m.accepted()
 		return c.misjudged && c.at >= m.At && !wasAlone
 	})
 }
 
 // mayExpireEarly reports whether a wrong guess of an outage may have made a message expire.
-func (w *World) mayExpireEarly(x sentMessage) bool {
-	return clockExpiresEarly.grants(w.isMisjudged(x) && w.mayHaveExpired(w.message(x)))
+func (j *ageJudge) mayExpireEarly(x sentMessage) bool {
+	return clockExpiresEarly.grants(j.isMisjudged(x) && j.mayHaveExpired(j.w.judge.message(x)))
 }
 
 // mayTakeAgain reports whether an outage can make a message look new to a peer that has dropped the last numbers of publishers.
-func (h *Host) mayTakeAgain(m *Message) bool {
-	return forgottenRepeats.grants(h.w.youngest(m) > m.At && h.mesh.Log().Limits()["forgotten"] > 0)
+func (j *hostDiskJudge) mayTakeAgain(m *Message) bool {
+	return forgottenRepeats.grants(j.host.w.judge.ages.youngest(m) > m.At && j.host.mesh.Log().Limits()["forgotten"] > 0)
 }
 
 // hasGapForClock reports whether a reader was told of a gap, which may stand for a message that a wrong clock has misdated.
 func (r *Reader) hasGapForClock(x sentMessage) bool {
-	return clockGivesGap.grants(r.gapAt >= r.w.message(x).At && r.w.isMisjudged(x))
+	return clockGivesGap.grants(r.gapAt >= r.w.judge.message(x).At && r.w.judge.ages.isMisjudged(x))
 }
 
 // judgeFolder demands that a sound folder has all that its host has acknowledged, and that the peer keeps what it alone has. A message
 // that a neighbor may have got is not demanded once a wrong clock may have made it expire.
-func (h *Host) judgeFolder(found holdings) {
+func (j *hostDiskJudge) judgeFolder(found holdings) {
+	h := j.host
 	w := h.w
-	if !w.Armed.Note("unsaved", !diskFails.grants(h.disk.damaged) && !retentionEnds.grants(h.cramped())) {
+	if !w.Armed.Note("unsaved", !diskFails.grants(h.disk.damaged) && !retentionEnds.grants(j.cramped())) {
 		return
 	}
-	keeps := h.holds()
+	keeps := h.judge.holds()
 	for k, s := range w.Ledger.Speakers {
 		for i := 0; s.Host == h && i < len(s.Messages); i++ {
 			m := &s.Messages[i]
 			x := sentMessage{k, uint64(i + 1)}
 			switch {
-			case notYetSynced.grants(!m.Acknowledged), retentionEnds.grants(w.Now()-m.At >= h.window()), w.mayExpireEarly(x):
+			case notYetSynced.grants(!m.Acknowledged), retentionEnds.grants(w.Now()-m.At >= h.judge.window()), w.judge.ages.mayExpireEarly(x):
 			case !found[x]:
-				w.violateAt(h, s, x.seq, "unsaved", fmt.Sprintf("%s acknowledged number %d, which is not in its folder", h.Name, x.seq))
+				w.judge.violateAt(h, s, x.seq, "unsaved", fmt.Sprintf("%s acknowledged number %d, which is not in its folder", h.Name, x.seq))
 				return
 			case !keeps[x]:
-				w.violateAt(h, s, x.seq, "unsaved", fmt.Sprintf("%s acknowledged number %d, and does not keep it", h.Name, x.seq))
+				w.judge.violateAt(h, s, x.seq, "unsaved", fmt.Sprintf("%s acknowledged number %d, and does not keep it", h.Name, x.seq))
 				return
 			}
 		}

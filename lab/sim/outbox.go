@@ -15,6 +15,15 @@ import (
 
 // A host sends through the peers' own outbox, as package node does. The judges learn of a message when that publishes it.
 
+// hostPublisher is the part of a host that passes programs' messages to the peer's outbox, and answers those programs.
+type hostPublisher struct {
+	host     *Host
+	out      *outgoing // The outbox of the current run.
+	answered []func()  // The callbacks of callers whose answer is ready but not yet given.
+	orders   []*order  // The messages with a key, from all runs.
+	batches  []*batch  // The batches from all runs.
+}
+
 // outgoing is the outbox of one run of a peer, and its core as the outbox sees it.
 type outgoing struct {
 	*mesh.Mesh
@@ -39,19 +48,20 @@ type answer struct {
 }
 
 func (a *answer) Answer(err error) {
-	a.host.answered = append(a.host.answered, func() { a.done(err) })
+	a.host.publisher.answered = append(a.host.publisher.answered, func() { a.done(err) })
 }
 
-func (h *Host) callBack() {
-	for len(h.answered) > 0 {
-		first := h.answered[0]
-		h.answered = h.answered[1:]
+func (pub *hostPublisher) callBack() {
+	for len(pub.answered) > 0 {
+		first := pub.answered[0]
+		pub.answered = pub.answered[1:]
 		first()
 	}
 }
 
 // openOutbox follows the restore.
-func (h *Host) openOutbox(keys outbox.Keys) {
+func (pub *hostPublisher) openOutbox(keys outbox.Keys) {
+	h := pub.host
 	limit := h.memory()
 	cfg := outbox.Config{Name: h.Name, Keys: keys, Retain: h.retain(), LogBytes: [outbox.Lanes]int{limit, limit / mesh.TransientShare}}
 	if h.needsRoomForGroup() {
@@ -59,21 +69,22 @@ func (h *Host) openOutbox(keys outbox.Keys) {
 	}
 	cfg.Visitor = h.sendOnly()
 	if h.disk != nil {
-		cfg.Disk = h.saving
+		cfg.Disk = h.storage.saving
 	}
-	h.out = &outgoing{Mesh: h.mesh, host: h}
-	h.out.box = outbox.New(cfg, h.out, h.local())
+	pub.out = &outgoing{Mesh: h.mesh, host: h}
+	pub.out.box = outbox.New(cfg, pub.out, h.local())
 }
 
 // send has the peer accept a message, and gives it a turn.
-func (h *Host) send(p outbox.Post) (outbox.Receipt, error) { return h.submit(p, true) }
+func (pub *hostPublisher) send(p outbox.Post) (outbox.Receipt, error) { return pub.submit(p, true) }
 
 // submit has the peer accept a message. Without turn, the caller gives it one after further messages.
-func (h *Host) submit(p outbox.Post, turn bool) (outbox.Receipt, error) {
+func (pub *hostPublisher) submit(p outbox.Post, turn bool) (outbox.Receipt, error) {
+	h := pub.host
 	if !h.running() || h.stopping {
 		return outbox.Receipt{}, fmt.Errorf("%s does not run", h.Name)
 	}
-	box := h.out.box
+	box := pub.out.box
 	if err := box.Prepare(&p); err != nil {
 		return outbox.Receipt{}, err
 	}
@@ -84,15 +95,15 @@ func (h *Host) submit(p outbox.Post, turn bool) (outbox.Receipt, error) {
 	before := box.Waiting(p.Lane())
 	r, err := box.Accept(h.local(), &p, wire.Context{})
 	if errors.Is(err, outbox.ErrValue) {
-		h.publishQueued()
+		pub.publishQueued()
 		before = box.Waiting(p.Lane())
 		r, err = box.AcceptValue(h.local(), &p, wire.Context{})
 	}
 	if box.Waiting(p.Lane()) > before { // it is no retry
-		h.out.expect(p)
+		pub.out.expect(p)
 	}
 	if turn {
-		h.publishQueued()
+		pub.publishQueued()
 		h.perform()
 	}
 	return r, err
@@ -104,20 +115,21 @@ func (o *outgoing) expect(p outbox.Post) {
 }
 
 // tendOutbox is publishQueued with the copies of values that are due.
-func (h *Host) tendOutbox() (published bool) {
-	if h.mesh.CopiesDue() {
-		h.out.box.AcceptCopies()
+func (pub *hostPublisher) tendOutbox() (published bool) {
+	if pub.host.mesh.CopiesDue() {
+		pub.out.box.AcceptCopies()
 	}
-	return h.publishIfQueued()
+	return pub.publishIfQueued()
 }
 
-func (h *Host) publishIfQueued() (published bool) {
-	return len(h.out.queued[outbox.Events])+len(h.out.queued[outbox.Transient]) > 0 && h.publishQueued()
+func (pub *hostPublisher) publishIfQueued() (published bool) {
+	return len(pub.out.queued[outbox.Events])+len(pub.out.queued[outbox.Transient]) > 0 && pub.publishQueued()
 }
 
 // publishQueued gives the outbox its turn, and reports whether it has published.
-func (h *Host) publishQueued() bool {
-	o := h.out
+func (pub *hostPublisher) publishQueued() bool {
+	h := pub.host
+	o := pub.out
 	if o.publishing { // a watcher has had the peer send
 		return false
 	}
@@ -181,21 +193,22 @@ func (o *outgoing) note(lane outbox.Lane, seq uint64, body []byte, refusal error
 	origin := o.Self()
 	if lane == outbox.Transient {
 		origin = o.TransientSelf()
-		h.noteChat(chat{m.at, m.TTL, string(m.Text), m.Keep}, len(body))
+		h.judge.transient.noteChat(chat{m.at, m.TTL, string(m.Text), m.Keep}, len(body))
 	} else {
-		h.notePublished(m.Key)
+		h.publisher.notePublished(m.Key)
 		h.w.Ledger.publish(h.w, h, seq, m)
 	}
 	if m.Keep && !isRecordOfMachine(m.Topic) {
 		head, _ := wire.ParseHead(body[:wire.NewSealer(origin).HeadLen(body, seq)])
-		h.w.noteWrite(h, &head, origin, seq, m.Text, m.at)
+		h.w.judge.noteWrite(h, &head, origin, seq, m.Text, m.at)
 	}
 	return nil
 }
 
 // noteUnpublished is called when a run ends. Its disk may have messages that were written ahead, which the next run passes on.
-func (h *Host) noteUnpublished() {
-	queued := h.out.queued[outbox.Events]
+func (j *hostJudge) noteUnpublished() {
+	h := j.host
+	queued := h.publisher.out.queued[outbox.Events]
 	if h.disk == nil || len(queued) == 0 {
 		return
 	}
@@ -210,7 +223,7 @@ func (h *Host) noteUnpublished() {
 
 // deadline is when the core, the outbox or a consumer group needs a turn. The zero time means never.
 func (h *Host) deadline() time.Time {
-	due := earlier(h.mesh.Deadline(), h.out.box.Deadline())
+	due := earlier(h.mesh.Deadline(), h.publisher.out.box.Deadline())
 	if h.workplace != nil {
 		due = earlier(due, h.workplace.Deadline())
 	}
@@ -225,12 +238,13 @@ func earlier(a, b time.Time) time.Time {
 }
 
 // await calls done once a message is acknowledged, or with the reason why it is not. If the peer ends before, it never does.
-func (h *Host) await(r outbox.Receipt, done func(error)) {
-	h.awaitAll([]outbox.Receipt{r}, done)
+func (pub *hostPublisher) await(r outbox.Receipt, done func(error)) {
+	pub.awaitAll([]outbox.Receipt{r}, done)
 }
 
 // awaitAll is await for several messages, with one answer for all.
-func (h *Host) awaitAll(receipts []outbox.Receipt, judge func(error)) {
+func (pub *hostPublisher) awaitAll(receipts []outbox.Receipt, judge func(error)) {
+	h := pub.host
 	done := func(err error) {
 		if err == nil {
 			h.tell("acknowledges %s", quantity.Count(len(receipts), "message"))
@@ -239,7 +253,7 @@ func (h *Host) awaitAll(receipts []outbox.Receipt, judge func(error)) {
 		}
 		judge(err)
 	}
-	out := h.out
+	out := pub.out
 	request, err := out.box.Request(slices.Values(receipts))
 	if request == nil {
 		done(err)
@@ -253,7 +267,7 @@ func (h *Host) awaitAll(receipts []outbox.Receipt, judge func(error)) {
 		ask()
 		return
 	}
-	h.saving.acks.Wait(request.Spans, &answer{h, func(err error) {
+	h.storage.saving.acks.Wait(request.Spans, &answer{h, func(err error) {
 		if err == nil {
 			done(nil)
 		} else {

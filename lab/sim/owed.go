@@ -39,42 +39,42 @@ func (m Missing) String() string {
 // Missing lists what is owed to peers that run now and was not delivered to them, up to most of them; the
 // first result is how many there are. Siphoners are owed nothing.
 func (w *World) Missing(most int) (count int, list []Missing) {
-	return w.missing(most, w.Now(), true)
+	return w.judge.missing(most, w.Now(), true)
 }
 
 // missing is Missing for the messages that were accepted up to a time. It lists the deliveries that wait behind a destroyed message
 // only if it is asked to.
-func (w *World) missing(most int, until time.Duration, behindRuined bool) (count int, list []Missing) {
+func (j *worldJudge) missing(most int, until time.Duration, behindRuined bool) (count int, list []Missing) {
 	holds := cachedHolds()
-	for k, s := range w.Ledger.Speakers {
-		last := w.owedLast(k)
+	for k, s := range j.w.Ledger.Speakers {
+		last := j.owedLast(k)
 		for last > 0 && s.Messages[last-1].accepted() > until {
 			last--
 		}
-		w.listeners(k, func(h *Host, r hearing) {
+		j.listeners(k, func(h *Host, r hearing) {
 			last := last
-			if h.awaitsOlder(k, r.last+1) {
+			if h.judge.awaitsOlder(k, r.last+1) {
 				last = min(last, r.last)
 			}
 			for seq := r.last + 1; !behindRuined && seq <= last; seq++ {
-				if w.ruined(k, seq) && h.mayAwait(&s.Messages[seq-1]) {
+				if j.disks.ruined(k, seq) && h.judge.mayAwait(&s.Messages[seq-1]) {
 					last = seq - 1
 				}
 			}
 			if r.last >= last && len(r.gaps) == 0 {
 				return
 			}
-			for seq := w.owedFirst(h, s); seq <= last; seq++ {
+			for seq := j.owedFirst(h, s); seq <= last; seq++ {
 				if r.has(seq) || slices.Contains(r.forgone, seq) {
 					continue
 				}
-				if x := (sentMessage{k, seq}); (neighborsKeepLess.grants(w.beyondSome(w.message(x))) || w.mayLeaveUnsaved()) && !h.canFetch(x, holds) {
+				if x := (sentMessage{k, seq}); (neighborsKeepLess.grants(j.beyondSome(j.message(x))) || j.disks.mayLeaveUnsaved()) && !h.judge.canFetch(x, holds) {
 					if r.last < seq {
 						break // the later ones wait behind it
 					}
 					continue
 				}
-				if holderStaysAway.grants(h.late(s, seq) && !w.somebodyHas(k, seq)) || w.ruined(k, seq) {
+				if holderStaysAway.grants(h.judge.late(s, seq) && !j.somebodyHas(k, seq)) || j.disks.ruined(k, seq) {
 					continue
 				}
 				if count++; len(list) < most {
@@ -87,37 +87,41 @@ func (w *World) missing(most int, until time.Duration, behindRuined bool) (count
 }
 
 // mayAwait reports whether a peer may hold later messages back for this one: it wants history, or may date it after its start.
-func (h *Host) mayAwait(m *Message) bool {
-	return h.options.History || lateMessageLooksNew.grants(h.w.misdating() || h.begun()-h.w.youngest(m) <= h.w.mistaken())
+func (j *hostJudge) mayAwait(m *Message) bool {
+	h := j.host
+	return h.options.History || lateMessageLooksNew.grants(h.w.judge.disks.misdating() || j.begun()-h.w.judge.ages.youngest(m) <= h.w.judge.ages.mistaken())
 }
 
 // awaitsOlder reports whether a peer with history may wait for a message that no running peer has, and that has expired
 // only at those that retain less.
-func (h *Host) awaitsOlder(speaker int, seq uint64) bool {
+func (j *hostJudge) awaitsOlder(speaker int, seq uint64) bool {
+	h := j.host
 	w := h.w
 	s := w.Ledger.Speakers[speaker]
 	if !h.options.History || h.retain() <= w.cfg.Retain || s.End < 0 || seq > uint64(len(s.Messages)) {
 		return false
 	}
 	age := w.Now() - s.Messages[seq-1].At
-	return holderStaysAway.grants(w.window() < age && age <= h.retain() && !w.somebodyHas(speaker, seq))
+	return holderStaysAway.grants(w.judge.window() < age && age <= h.retain() && !w.judge.somebodyHas(speaker, seq))
 }
 
 // late reports whether a message was said before the host's peer started: its history, which it gets from those who have it.
-func (h *Host) late(s *Speaker, seq uint64) bool { return s.Messages[seq-1].accepted() <= h.begun() }
+func (j *hostJudge) late(s *Speaker, seq uint64) bool {
+	return s.Messages[seq-1].accepted() <= j.begun()
+}
 
 // GivenUp counts the deliveries that were due and not made, and are owed no more: the messages are too old, or made room for
 // others.
 func (w *World) GivenUp() (count int) {
 	for k, s := range w.Ledger.Speakers {
-		w.listeners(k, func(h *Host, r hearing) {
-			owed := w.owedFirst(h, s)
+		w.judge.listeners(k, func(h *Host, r hearing) {
+			owed := w.judge.owedFirst(h, s)
 			if r.last+1 >= owed && len(r.gaps) == 0 {
 				return
 			}
 			for seq := uint64(1); seq < owed; seq++ {
 				m := &s.Messages[seq-1]
-				due := h.options.History || w.afterStart(h, m.accepted())
+				due := h.options.History || w.judge.ages.afterStart(h, m.accepted())
 				died := s.End >= 0 && m.Heard == 0 // with its publisher
 				if due && !died && !r.has(seq) {
 					count++
@@ -132,7 +136,7 @@ func (w *World) GivenUp() (count int) {
 func (w *World) AllHeard() bool {
 	for k, s := range w.Ledger.Speakers {
 		for i := range s.Messages {
-			if !w.somebodyHas(k, uint64(i+1)) {
+			if !w.judge.somebodyHas(k, uint64(i+1)) {
 				return false
 			}
 		}
@@ -141,15 +145,15 @@ func (w *World) AllHeard() bool {
 }
 
 // listeners are the running peers to which the messages of speaker k can be owed, with what they have heard of it.
-func (w *World) listeners(k int, do func(*Host, hearing)) {
-	s := w.Ledger.Speakers[k]
-	for _, h := range w.hosts {
+func (j *worldJudge) listeners(k int, do func(*Host, hearing)) {
+	s := j.w.Ledger.Speakers[k]
+	for _, h := range j.w.hosts {
 		if !h.longRunning() || guestHasNoSlot.grants(h.firewalled) || h == s.Host && h.run == s.Run {
 			continue
 		}
 		var r hearing
-		if k < len(h.heard) {
-			r = h.heard[k]
+		if k < len(h.judge.heard) {
+			r = h.judge.heard[k]
 		}
 		do(h, r)
 	}
@@ -157,11 +161,11 @@ func (w *World) listeners(k int, do func(*Host, hearing)) {
 
 // owedFirst is the first message of a speaker that is owed to a host now. Earlier ones are from before its start, too old, or
 // made room for others.
-func (w *World) owedFirst(h *Host, s *Speaker) uint64 {
+func (j *worldJudge) owedFirst(h *Host, s *Speaker) uint64 {
 	return uint64(sort.Search(len(s.Messages), func(i int) bool {
 		m := &s.Messages[i]
-		age := w.Now() - m.At + w.overaged()
-		return (h.options.History || w.afterStart(h, m.accepted())) && !retentionEnds.grants(age > h.window() || !h.roomFor(m))
+		age := j.w.Now() - m.At + j.ages.overaged()
+		return (h.options.History || j.ages.afterStart(h, m.accepted())) && !retentionEnds.grants(age > h.judge.window() || !h.judge.roomFor(m))
 	})) + 1
 }
 
@@ -169,8 +173,8 @@ func (w *World) owedFirst(h *Host, s *Speaker) uint64 {
 // is its newest. If it has died, a message that nobody has died with it, unless the speaker had a second in
 // peace to get it out; and what it said later waits for that one until the window closes (see docs/delivery.md,
 // "When messages can be lost").
-func (w *World) owedLast(k int) uint64 {
-	s := w.Ledger.Speakers[k]
+func (j *worldJudge) owedLast(k int) uint64 {
+	s := j.w.Ledger.Speakers[k]
 	if guestHasNoSlot.grants(s.Host.options.Firewalled && s.Host.disk != nil) { // it copies values for its disk, also without a link
 		return 0
 	}
@@ -179,10 +183,10 @@ func (w *World) owedLast(k int) uint64 {
 	}
 	for i := range s.Messages {
 		m, seq := &s.Messages[i], uint64(i+1)
-		if min(s.End, s.Linked)-m.At >= settled && w.calmAround(m.At) && w.power.disks == 0 {
+		if min(s.End, s.Linked)-m.At >= settled && j.calmAround(m.At) && j.disks.power.disks == 0 {
 			continue
 		}
-		if diesWithPublisher.grants(w.Now()-m.At <= w.window() && !w.somebodyHas(k, seq)) {
+		if diesWithPublisher.grants(j.w.Now()-m.At <= j.window() && !j.somebodyHas(k, seq)) {
 			return seq - 1
 		}
 	}
@@ -190,22 +194,22 @@ func (w *World) owedLast(k int) uint64 {
 }
 
 // somebodyHas reports whether a living peer has delivered a message, or keeps it as history.
-func (w *World) somebodyHas(k int, seq uint64) bool {
-	return w.anyLiving(func(h *Host) bool { return k < len(h.heard) && h.heard[k].has(seq) }) ||
-		w.anyLiving(func(h *Host) bool { return slices.Contains(h.kept(w.Ledger.Speakers[k]), seq) })
+func (j *worldJudge) somebodyHas(k int, seq uint64) bool {
+	return j.anyLiving(func(h *Host) bool { return k < len(h.judge.heard) && h.judge.heard[k].has(seq) }) ||
+		j.anyLiving(func(h *Host) bool { return slices.Contains(h.judge.kept(j.w.Ledger.Speakers[k]), seq) })
 }
 
-func (w *World) anyLiving(so func(*Host) bool) bool {
-	return slices.ContainsFunc(w.hosts, func(h *Host) bool { return h.longRunning() && !h.firewalled && so(h) })
+func (j *worldJudge) anyLiving(so func(*Host) bool) bool {
+	return slices.ContainsFunc(j.w.hosts, func(h *Host) bool { return h.longRunning() && !h.firewalled && so(h) })
 }
 
 // kept lists the messages of a speaker that are in the host's log, by their numbers.
-func (h *Host) kept(s *Speaker) (list []uint64) {
-	g := h.mesh.Log()
+func (j *hostJudge) kept(s *Speaker) (list []uint64) {
+	g := j.host.mesh.Log()
 	for p := (journal.Place{}); ; p.Index++ {
 		_, e := g.Next(&p)
 		if e == nil {
-			list = append(list, h.keptInFilesOf(s.Origin)...)
+			list = append(list, j.disk.keptInFilesOf(s.Origin)...)
 			slices.Sort(list)
 			return slices.Compact(list)
 		}
@@ -216,9 +220,9 @@ func (h *Host) kept(s *Speaker) (list []uint64) {
 }
 
 // keeps lists all messages in the host's log, by their origins and numbers.
-func (h *Host) keeps() map[wire.Origin][]uint64 {
-	g := h.mesh.Log()
-	all := h.keptInFiles()
+func (j *hostJudge) keeps() map[wire.Origin][]uint64 {
+	g := j.host.mesh.Log()
+	all := j.disk.keptInFiles()
 	for p := (journal.Place{}); ; p.Index++ {
 		_, e := g.Next(&p)
 		if e == nil {
@@ -239,33 +243,33 @@ func (w *World) Unkept() *Violation {
 	keeps := map[*Host]map[wire.Origin][]uint64{}
 	for _, h := range w.hosts {
 		if h.longRunning() {
-			keeps[h] = h.keeps()
+			keeps[h] = h.judge.keeps()
 		}
 	}
 	holds := cachedHolds()
 	for k, s := range w.Ledger.Speakers {
 		all := map[uint64]bool{}
-		w.listeners(k, func(h *Host, _ hearing) {
+		w.judge.listeners(k, func(h *Host, _ hearing) {
 			for _, seq := range keeps[h][s.Origin] {
 				all[seq] = true
 			}
 		})
 		var v *Violation
-		w.listeners(k, func(h *Host, _ hearing) {
-			if w.Ledger.bytes > h.room() {
+		w.judge.listeners(k, func(h *Host, _ hearing) {
+			if w.Ledger.bytes > h.judge.room() {
 				return
 			}
-			first := uint64(sort.Search(len(s.Messages), func(i int) bool { return w.Now()-s.Messages[i].At <= h.window() })) + 1
+			first := uint64(sort.Search(len(s.Messages), func(i int) bool { return w.Now()-s.Messages[i].At <= h.judge.window() })) + 1
 			kept := keeps[h][s.Origin]
 			for seq := first; v == nil && seq <= uint64(len(s.Messages)); seq++ {
 				x := sentMessage{k, seq}
-				if _, ok := slices.BinarySearch(kept, seq); !all[seq] || ok || damageNotYetFound.grants(h.unnoticed(k, seq)) {
+				if _, ok := slices.BinarySearch(kept, seq); !all[seq] || ok || damageNotYetFound.grants(h.judge.disk.unnoticed(k, seq)) {
 					continue
 				}
-				if w.mayExpireEarly(x) {
+				if w.judge.ages.mayExpireEarly(x) {
 					continue
 				}
-				if !neighborsKeepLess.grants(w.beyondSome(w.message(x))) || h.canFetch(x, holds) {
+				if !neighborsKeepLess.grants(w.judge.beyondSome(w.judge.message(x))) || h.judge.canFetch(x, holds) {
 					v = &Violation{Rule: "unkept", Host: h, From: s, Seq: seq, What: fmt.Sprintf("%s does not keep number %d of %s", h.Name, seq, s.name)}
 				}
 			}
@@ -278,31 +282,32 @@ func (w *World) Unkept() *Violation {
 }
 
 // window is how long a message is owed: the retention window, less the error in peers' idea of its age.
-func (w *World) window() time.Duration { return w.owedFor(w.cfg.Retain) }
+func (j *worldJudge) window() time.Duration { return j.owedFor(j.w.cfg.Retain) }
 
 // afterStart reports whether h can tell that a message was published after it started. Clocks drift apart while the message
 // ages, and before that since the last CLOCK frame. If all clocks have the same speed, there is no allowance.
-func (w *World) afterStart(h *Host, published time.Duration) bool {
-	return published > h.begun()+w.blurred(published)+w.overaged()
+func (j *ageJudge) afterStart(h *Host, published time.Duration) bool {
+	return published > h.judge.begun()+j.blurred(published)+j.overaged()
 }
 
 // blurred is by how much clocks of different speeds can make a message seem older than it is. They drift apart while it ages, and
 // before that since the last CLOCK of each link. A link that has just stalled has had no good one for as long.
-func (w *World) blurred(published time.Duration) time.Duration {
+func (j *ageJudge) blurred(published time.Duration) time.Duration {
 	const clockEvery = 100 * time.Millisecond // as in package plumtree
-	if w.drift == 0 {
+	if j.drift == 0 {
 		return startIsBlurred.margin(0)
 	}
 	var stalled time.Duration
-	for _, h := range w.hosts {
-		stalled = max(stalled, min(h.longestTransit, overlay.SilentFor))
+	for _, h := range j.w.hosts {
+		stalled = max(stalled, min(h.judge.longestTransit, overlay.SilentFor))
 	}
-	return startIsBlurred.margin(w.drifted(w.Now() - published + clockEvery + stalled))
+	return startIsBlurred.margin(j.drifted(j.w.Now() - published + clockEvery + stalled))
 }
 
 // overaged is by how much a message with a time to live may seem older than it is: by a round trip at each hop.
-func (w *World) overaged() time.Duration {
-	if !w.copiesExpire {
+func (j *ageJudge) overaged() time.Duration {
+	w := j.w
+	if !j.copiesExpire {
 		return 0
 	}
 	if w.cfg.Loss > 0 { // a round trip may include retransmissions
@@ -312,30 +317,30 @@ func (w *World) overaged() time.Duration {
 }
 
 // drifted is by how much clocks of different speeds may differ about a duration.
-func (w *World) drifted(d time.Duration) time.Duration {
-	return time.Duration(3 * w.drift * float64(d))
+func (j *ageJudge) drifted(d time.Duration) time.Duration {
+	return time.Duration(3 * j.drift * float64(d))
 }
 
 // roomFor reports whether a message cannot have had to make room for others. Logs evict in the order in which
 // messages arrived, which may be late, so all that was said counts: since the beginning, or since everything
 // was through.
-func (h *Host) roomFor(m *Message) bool {
-	w := h.w
+func (j *hostJudge) roomFor(m *Message) bool {
+	w := j.host.w
 	l := &w.Ledger
-	if w.tableFull() {
+	if w.judge.tableFull() {
 		return false
 	}
 	if m.before >= l.through {
-		return l.bytes-l.through <= h.room()
+		return l.bytes-l.through <= j.room()
 	}
-	return l.bytes <= h.room()
+	return l.bytes <= j.room()
 }
 
 // Overflown reports whether more was said than peers keep, or by more publishers than they remember.
-func (w *World) Overflown() bool { return w.Ledger.bytes > w.cfg.RetainBytes || w.tableFull() }
+func (w *World) Overflown() bool { return w.Ledger.bytes > w.cfg.RetainBytes || w.judge.tableFull() }
 
 // tableFull reports whether peers may have forgotten publishers to make room. Each has an entry for itself, too.
-func (w *World) tableFull() bool { return len(w.Ledger.Speakers) >= tableOrigins }
+func (j *worldJudge) tableFull() bool { return len(j.w.Ledger.Speakers) >= tableOrigins }
 
 // Through says that all messages so far have arrived. Later ones are owed even if all together are more than peers keep.
 func (l *Ledger) Through() { l.through = l.bytes }
@@ -343,14 +348,15 @@ func (l *Ledger) Through() { l.through = l.bytes }
 // unsettled is how many bytes were said since all was through.
 func (l *Ledger) unsettled() quantity.Bytes { return l.bytes - l.through }
 
-func (h *Host) begun() time.Duration { return time.Duration(h.started) }
+func (j *hostJudge) begun() time.Duration { return time.Duration(j.host.started) }
 
 // mistaken is by how much peers may underestimate a message's age: they do not count its time in queues and on the wire.
-func (w *World) mistaken() time.Duration {
+func (j *ageJudge) mistaken() time.Duration {
+	w := j.w
 	if w.cfg.Loss > 0 || w.cfg.Bandwidth > 0 {
 		return math.MaxInt64
 	}
-	return time.Second + 20*w.cfg.Latency.Max + w.calm.stalled(w.Now()) + w.drifted(w.Now())
+	return time.Second + 20*w.cfg.Latency.Max + w.judge.calm.stalled(w.Now()) + j.drifted(w.Now())
 }
 
 // Uncounted returns a peer that has missed messages and does not say so, and how many more than it says, or nil.
@@ -367,22 +373,22 @@ func (w *World) Uncounted() (h *Host, missed int) {
 		}
 		missed := 0
 		for k, s := range w.Ledger.Speakers {
-			if k >= len(h.heard) || s.Host == h && s.Run == h.run {
+			if k >= len(h.judge.heard) || s.Host == h && s.Run == h.run {
 				continue
 			}
-			for _, g := range h.heard[k].gaps {
+			for _, g := range h.judge.heard[k].gaps {
 				if retentionEnds.grants(g.first == 1 && w.Overflown()) {
 					continue
 				}
 				for seq := g.first; seq <= g.last; seq++ {
-					if w.afterStart(h, s.Messages[seq-1].accepted()) {
+					if w.judge.ages.afterStart(h, s.Messages[seq-1].accepted()) {
 						missed++
 					}
 				}
 			}
 		}
 		t := h.Status().Tree
-		counted := int(t.Lost + h.reader.Missed)
+		counted := int(t.Lost + h.judge.reader.Missed)
 		for _, n := range t.Dropped {
 			counted += int(n)
 		}

@@ -25,7 +25,7 @@ func peers(t *testing.T, cfg Config, n int) *World {
 func (h *Host) pretend() {
 	l := &h.w.Ledger
 	seq := uint64(1)
-	if k := l.runs[h.origin].speaker; k >= 0 {
+	if k := l.runs[h.judge.origin].speaker; k >= 0 {
 		seq += uint64(len(l.Speakers[k].Messages))
 	}
 	l.publish(h.w, h, seq, &accepted{outbox.Post{Text: []byte("lost")}, h.w.Now()})
@@ -141,7 +141,7 @@ func TestOwedJustAfterTheStart(t *testing.T) {
 		h := w.Add(Options{})
 		h.Start()
 		w.Run(test.after)
-		if owed := w.afterStart(h, w.Now()); owed != test.owed {
+		if owed := w.judge.ages.afterStart(h, w.Now()); owed != test.owed {
 			t.Errorf("clock speed %v, %v after the start: owed is %v", test.speed, test.after, owed)
 		}
 	}

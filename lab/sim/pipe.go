@@ -207,9 +207,9 @@ func (p *pipe) arrive(w *World) {
 			break
 		}
 		w.Counts.Bytes += uint64(len(s.frame))
-		h.longestTransit = max(h.longestTransit, time.Duration(w.now-s.sent))
+		h.judge.longestTransit = max(h.judge.longestTransit, time.Duration(w.now-s.sent))
 		h.receive(p, s.frame)
-		if w.failure != nil {
+		if w.judge.failure != nil {
 			return
 		}
 	}
@@ -236,7 +236,7 @@ func (p *pipe) arrive(w *World) {
 // readable is how many bytes the peer may read now. If none, the pipe waits for its line or for the brake.
 func (p *pipe) readable(w *World) int {
 	switch l := p.line(); {
-	case p.to.brakes(p):
+	case p.to.storage.brakes(p):
 		return 0
 	case l != nil && p.carried > 0:
 		return p.carried

@@ -16,7 +16,7 @@ func (h *Host) Post(head wire.Head, keep bool, text []byte) (seq uint64, err err
 	if _, err := head.Check(); err != nil {
 		return 0, err
 	}
-	r, err := h.send(postOf(&head, keep, text))
+	r, err := h.publisher.send(postOf(&head, keep, text))
 	return r.Seq, err
 }
 

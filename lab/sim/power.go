@@ -18,6 +18,13 @@ import (
 // A host with Options.Data does what package node does with a data folder: it restores its log when it starts, and drives the
 // peers' own outbox and saver. A write and the sync behind it each take time, so the power can fail between them.
 
+// hostStorage is the part of a host that restores messages and values from the disk, saves them, and reads them back.
+type hostStorage struct {
+	host     *Host
+	saving   *saving          // The state of the current run.
+	restored journal.Restored // What the latest start has found on the disk.
+}
+
 // saving is the state of one run of a peer that has a disk.
 type saving struct {
 	saver    *journal.Saver
@@ -59,7 +66,7 @@ func (h *Host) HasDisk() bool { return h.disk != nil }
 func (h *Host) addDisk() {
 	h.disk = &disk{rng: rand.New(rand.NewPCG(h.w.cfg.Seed, 0x6469736b<<32|uint64(h.Number)))}
 	h.disk.ordered = h.w.cfg.Seed%3 > 0 // the machines of one World have the same file system
-	h.w.power.disks++
+	h.w.judge.disks.power.disks++
 }
 
 // reuseEpoch is the planted bug: the run goes on as the origin of the one before, whose account it takes over.
@@ -68,7 +75,7 @@ func (h *Host) reuseEpoch(c *mesh.Config, earlier int) {
 		return
 	}
 	l := &h.w.Ledger
-	last, life := l.runs[earlier], l.runs[h.origin]
+	last, life := l.runs[earlier], l.runs[h.judge.origin]
 	h.id = last.Origin.ID()
 	c.ID = h.id
 	c.Epoch = 1
@@ -80,7 +87,8 @@ func (h *Host) reuseEpoch(c *mesh.Config, earlier int) {
 }
 
 // restore fills the log of a peer that starts.
-func (h *Host) restore(keys *outbox.Keys) {
+func (st *hostStorage) restore(keys *outbox.Keys) {
+	h := st.host
 	var saved journal.Saved
 	take := func(r *journal.Record) {
 		saved.Add(r)
@@ -88,7 +96,7 @@ func (h *Host) restore(keys *outbox.Keys) {
 			keys.Restore(r)
 		}
 	}
-	saver, err := h.openSaver(&saved, take)
+	saver, err := st.openSaver(&saved, take)
 	if err != nil {
 		panic(fmt.Sprintf("%s cannot open its folder: %v", h.Name, err))
 	}
@@ -96,31 +104,31 @@ func (h *Host) restore(keys *outbox.Keys) {
 		files.SyncEvery(saver, h.w.cfg.SyncEvery)
 	}
 	contents := saver.Found()
-	if _, missing := contents.Damage(); missing > 0 && !h.erased {
+	if _, missing := contents.Damage(); missing > 0 && !h.judge.disk.erased {
 		panic(fmt.Sprintf("%s misses %d segments, and none was erased", h.Name, missing))
 	}
 	saved.Damaged = contents.NewDamage
-	values := h.restoreValues(saver, &saved)
-	h.restored = h.mesh.Restore(h.local(), &saved)
-	h.saving = &saving{saver: saver, values: values, acks: outbox.NewAcks(h.memory()), pager: files.NewPager(h.disk, h.disk.indexes)}
+	values := st.restoreValues(saver, &saved)
+	st.restored = h.mesh.Restore(h.local(), &saved)
+	st.saving = &saving{saver: saver, values: values, acks: outbox.NewAcks(h.memory()), pager: files.NewPager(h.disk, h.disk.indexes)}
 	if h.options.History {
-		h.reader = h.mesh.Log().History(false)
+		h.judge.reader = h.mesh.Log().History(false)
 	} else {
-		h.reader = h.mesh.Log().Tail(false)
+		h.judge.reader = h.mesh.Log().Tail(false)
 	}
-	h.reader.Raw()
-	own := h.onDisk()
-	h.noteStored(own)
-	h.noteReturn(own)
+	h.judge.reader.Raw()
+	own := h.judge.disk.onDisk()
+	h.judge.disk.noteStored(own)
+	h.judge.disk.noteReturn(own)
 	if h.run > 1 {
-		h.noteComeback(own)
+		h.judge.disk.noteComeback(own)
 	}
 	maps.DeleteFunc(own, func(m sentMessage, _ bool) bool { return h.w.Ledger.Speakers[m.speaker].Host != h })
-	h.judgeRestore(own)
+	h.judge.disk.judgeRestore(own)
 }
 
 // Restored tells what the present run of the peer found on its disk.
-func (h *Host) Restored() journal.Restored { return h.restored }
+func (h *Host) Restored() journal.Restored { return h.storage.restored }
 
 // Sync calls done once the peer's messages since the last call are synced, and at least its last one, or saving them fails. If the
 // peer ends before, it never does.
@@ -129,86 +137,90 @@ func (h *Host) Sync(done func(error)) {
 	case h.disk == nil:
 		done(ErrNoDisk)
 	case h.alive:
-		s := h.saving
-		last := h.out.box.Accepted()
+		s := h.storage.saving
+		last := h.publisher.out.box.Accepted()
 		s.acks.Wait([]outbox.Span{{First: min(s.asked+1, last), Last: last}}, &answer{h, done})
 		s.asked = last
-		h.callBack()
+		h.publisher.callBack()
 		if s.awaited() {
-			h.save()
+			h.storage.save()
 		}
 	}
 }
 
 // save hands the saver what is new in the log, and sees to its next step.
-func (h *Host) save() {
-	s := h.saving
+func (st *hostStorage) save() {
+	h := st.host
+	s := st.saving
 	if s == nil || !h.running() {
 		return
 	}
-	h.saveValues()
+	st.saveValues()
 	if audit := &h.mesh.Log().Saving().Audit; audit.Due() {
 		audit.Note(audit.Wanted, files.Audit(s.saver, 0))
 	}
-	fed := h.feed()
-	h.setBrake()
+	fed := st.feed()
+	st.setBrake()
 	switch deadline := s.saver.Deadline(); {
 	case fed || s.awaited():
-		h.stepAt(h.w.now + 1 + h.disk.rng.Int64N(int64(writeLatency)))
+		st.stepAt(h.w.now + 1 + h.disk.rng.Int64N(int64(writeLatency)))
 	case !deadline.IsZero():
-		h.stepAt(max(h.global(deadline), h.w.now+1))
+		st.stepAt(max(h.global(deadline), h.w.now+1))
 	}
 }
 
 // feed gives the saver as many records as it has room for, and reports whether it got any.
-func (h *Host) feed() (fed bool) {
-	s := h.saving
-	for h.out.box.Save(); s.acks.Pending() && !s.saver.Full(); h.out.box.Save() {
+func (st *hostStorage) feed() (fed bool) {
+	h := st.host
+	s := st.saving
+	for h.publisher.out.box.Save(); s.acks.Pending() && !s.saver.Full(); h.publisher.out.box.Save() {
 		records, _ := s.acks.Take()
 		s.saver.Add(records)
 		fed = true
 	}
-	h.reportSynced()
+	h.judge.disk.reportSynced()
 	return fed
 }
 
 // stepSaver writes, and answers callers. Without sync, the saver syncs only if that is due anyway.
-func (h *Host) stepSaver(sync bool) {
-	s := h.saving
-	s.acks.Settle(s.saver, h.boundedStep(sync))
-	h.reportSynced()
-	h.callBack()
+func (st *hostStorage) stepSaver(sync bool) {
+	s := st.saving
+	s.acks.Settle(s.saver, st.boundedStep(sync))
+	st.host.judge.disk.reportSynced()
+	st.host.publisher.callBack()
 }
 
 // reportSynced tells the ledger of each published message for which a caller would be acknowledged.
-func (h *Host) reportSynced() {
-	s := h.saving
+func (j *hostDiskJudge) reportSynced() {
+	h := j.host
+	s := h.storage.saving
 	for s.reported < min(s.acks.Synced(), h.mesh.Published()) {
 		s.reported++
 		if s.acks.Acknowledged(s.reported) {
 			later := h.mesh.Published() - s.reported
-			h.acknowledge(h.mesh.Next() - 1 - later)
+			j.acknowledge(h.mesh.Next() - 1 - later)
 		}
 	}
 }
 
 // stepAt has the saver step at a time, unless it does so earlier or is in a sync.
-func (h *Host) stepAt(at int64) {
-	s := h.saving
+func (st *hostStorage) stepAt(at int64) {
+	s := st.saving
 	if s.stepAt != 0 && (s.stepAt <= at || s.syncing) {
 		return
 	}
 	s.stepAt = at
-	h.after(time.Duration(at-h.w.now), func() {
+	st.host.after(time.Duration(at-st.host.w.now), func() {
 		if s.stepAt == at {
-			h.step()
+			st.step()
 		}
 	})
 }
 
 // step writes, and syncs a little later if a caller waits.
-func (h *Host) step() {
-	s := h.saving
+func (st *hostStorage) step() {
+	h := st.host
+	s := st.saving
 	syncing := s.syncing
 	s.stepAt = 0
 	s.syncing = false
@@ -216,38 +228,38 @@ func (h *Host) step() {
 		return // its next turn sees to it, or the end of the stall
 	}
 	s.saver.FollowClock(h.local(), h.local().Add(h.clockError-h.startError))
-	h.stepSaver(syncing)
+	st.stepSaver(syncing)
 	if s.awaited() && !syncing && s.stepAt == 0 {
-		h.stepAt(h.w.now + 1 + h.disk.rng.Int64N(int64(syncLatency)))
+		st.stepAt(h.w.now + 1 + h.disk.rng.Int64N(int64(syncLatency)))
 		s.syncing = true
 	}
-	if news := s.acks.TakeNews(); h.running() && h.takeCatalog() || news {
+	if news := s.acks.TakeNews(); h.running() && st.takeCatalog() || news {
 		h.perform()
 	}
-	h.save()
+	st.save()
 }
 
 // acknowledge notes a message that the outbox calls saved.
-func (h *Host) acknowledge(seq uint64) {
-	l := &h.w.Ledger
-	if k := l.runs[h.origin].speaker; k >= 0 && seq <= uint64(len(l.Speakers[k].Messages)) {
+func (j *hostDiskJudge) acknowledge(seq uint64) {
+	l := &j.host.w.Ledger
+	if k := l.runs[j.host.judge.origin].speaker; k >= 0 && seq <= uint64(len(l.Speakers[k].Messages)) {
 		l.Speakers[k].Messages[seq-1].Acknowledged = true
 		l.Acknowledged++
 	}
 }
 
 // saveAll syncs what a peer has that stops in good order. It does not outwait a disk that stalls.
-func (h *Host) saveAll() {
-	if h.disk != nil && h.disk.stalled {
+func (st *hostStorage) saveAll() {
+	if st.host.disk != nil && st.host.disk.stalled {
 		return
 	}
-	for more := h.saving != nil; more; {
-		more = h.feed()
-		h.stepSaver(true)
+	for more := st.saving != nil; more; {
+		more = st.feed()
+		st.stepSaver(true)
 	}
-	if h.saving != nil {
-		h.saving.saver.Stop()
-		h.saveAllValues()
+	if st.saving != nil {
+		st.saving.saver.Stop()
+		st.saveAllValues()
 	}
 }
 
@@ -259,7 +271,7 @@ func (w *World) Blackout(hosts ...*Host) {
 	}
 	for _, h := range hosts { // while all still have their links
 		h.Unsubscribe()
-		h.noteEnd()
+		h.judge.disk.noteEnd()
 	}
 	for _, h := range hosts {
 		for _, x := range h.beside {
@@ -272,15 +284,15 @@ func (w *World) Blackout(hosts ...*Host) {
 // FlipBits changes so many random bits on the host's disk, if it has one.
 func (h *Host) FlipBits(count int) {
 	for i := 0; h.disk != nil && i < count; i++ {
-		h.damage(h.disk.flip)
+		h.judge.disk.damage(h.disk.flip)
 	}
 }
 
 // EraseSegment deletes a random file from the host's disk, if it has one.
 func (h *Host) EraseSegment() {
 	if h.disk != nil {
-		h.damage(h.disk.erase)
-		h.erased = true
+		h.judge.disk.damage(h.disk.erase)
+		h.judge.disk.erased = true
 	}
 }
 
@@ -289,7 +301,7 @@ func (h *Host) FillDisk(room quantity.Bytes) {
 	if h.disk != nil {
 		h.disk.limited = true
 		h.disk.room = int(min(room, 1<<30))
-		h.noteOutage()
+		h.judge.disk.noteOutage()
 	}
 }
 
@@ -297,6 +309,6 @@ func (h *Host) FillDisk(room quantity.Bytes) {
 func (h *Host) FreeDisk() {
 	if h.disk != nil {
 		h.disk.limited = false
-		h.noteOutage()
+		h.judge.disk.noteOutage()
 	}
 }

@@ -12,7 +12,8 @@ import (
 // A host with a disk has a second folder for its values, which fails and fills with the first.
 
 // restoreValues reads the files of values. A peer of an earlier release has none.
-func (h *Host) restoreValues(log *journal.Saver, saved *journal.Saved) *mesh.ValueFiles {
+func (st *hostStorage) restoreValues(log *journal.Saver, saved *journal.Saved) *mesh.ValueFiles {
+	h := st.host
 	if h.options.Older {
 		return nil
 	}
@@ -27,8 +28,9 @@ func (h *Host) restoreValues(log *journal.Saver, saved *journal.Saved) *mesh.Val
 }
 
 // saveValues hands the files what is due, and sees to their next step.
-func (h *Host) saveValues() {
-	s := h.saving
+func (st *hostStorage) saveValues() {
+	h := st.host
+	s := st.saving
 	if s.values == nil || s.valuesFed && s.valuesAt != 0 || h.disk.stalled {
 		return
 	}
@@ -54,30 +56,31 @@ func (h *Host) saveValues() {
 		if h.paused || h.disk.stalled {
 			return // its next turn sees to it, or the end of the stall
 		}
-		h.stepValues()
+		st.stepValues()
 		s.valuesFed = false
-		h.save()
+		st.save()
 	})
 }
 
 // stepValues writes and syncs. A failure is tried again at the deadline.
-func (h *Host) stepValues() (ok bool) {
+func (st *hostStorage) stepValues() (ok bool) {
+	h := st.host
 	h.disk.values.limited = h.disk.limited
 	h.disk.values.room = 0
-	return h.saving.values.Step(h.local(), h.local().Add(h.clockError-h.startError)) == nil
+	return st.saving.values.Step(h.local(), h.local().Add(h.clockError-h.startError)) == nil
 }
 
 // saveAllValues saves the values of a peer that stops in good order.
-func (h *Host) saveAllValues() {
-	for more := h.saving.values != nil; more; {
-		more = h.stepValues() && h.saving.values.Feed(h.mesh, h.local(), true)
+func (st *hostStorage) saveAllValues() {
+	for more := st.saving.values != nil; more; {
+		more = st.stepValues() && st.saving.values.Feed(st.host.mesh, st.host.local(), true)
 	}
 }
 
 // ValueWork counts what values have cost so far: rounds, and copies in the log.
 func (w *World) ValueWork() (work uint64) {
 	for _, h := range w.hosts {
-		if !h.holdsValues() {
+		if !h.judge.values.holdsValues() {
 			continue
 		}
 		stats := h.mesh.ValueStats()

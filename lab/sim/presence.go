@@ -48,15 +48,15 @@ type attendance struct {
 }
 
 // JudgePresence gives presence to every upgraded peer that starts from now on. At those with an odd number a program watches it.
-func (w *World) JudgePresence() { w.tokens = map[tokenID]*heldToken{} }
+func (w *World) JudgePresence() { w.judge.tokens = map[tokenID]*heldToken{} }
 
 func (h *Host) startPresence() {
 	h.attendance = nil
-	if h.w.tokens == nil && h.w.crew == nil || h.options.Older || h.sender != nil {
+	if h.w.judge.tokens == nil && h.w.judge.crew == nil || h.options.Older || h.sender != nil {
 		return
 	}
 	h.attend()
-	if h.Number%2 == 1 && h.w.tokens != nil {
+	if h.Number%2 == 1 && h.w.judge.tokens != nil {
 		h.beginWatch()
 	}
 }
@@ -97,7 +97,7 @@ func (h *Host) Announce(name string, data []byte) error {
 		return err
 	}
 	t := &heldToken{id: tokenID{h.mesh.TransientSelf(), serial}, name: name, data: data, host: h, run: h.run}
-	h.w.tokens[t.id] = t
+	h.w.judge.tokens[t.id] = t
 	h.w.Counts.Events++
 	a.held = append(a.held, t)
 	a.hasHeld = true
@@ -134,19 +134,19 @@ func (h *Host) tendPresence() (published bool) {
 	a.Want(h.local(), a.watched || h.workplace != nil && h.workplace.Active())
 	a.Advance(h.local(), func(m presence.Message) bool {
 		post := outbox.Post{Topic: presence.Topic, TTL: m.TTL, Text: m.Text, Transient: true}
-		if _, err := h.out.box.AcceptOwn(h.local(), post, wire.Context{}, false); err != nil {
+		if _, err := h.publisher.out.box.AcceptOwn(h.local(), post, wire.Context{}, false); err != nil {
 			return false
 		}
-		h.out.expect(post)
-		published = h.publishQueued() || published
+		h.publisher.out.expect(post)
+		published = h.publisher.publishQueued() || published
 		if !a.hasHeld && !a.watched {
-			h.w.violateAt(h, nil, 0, "idle", fmt.Sprintf("%s holds no name and has no reader, and has published %.20q", h.Name, m.Text))
+			h.w.judge.violateAt(h, nil, 0, "idle", fmt.Sprintf("%s holds no name and has no reader, and has published %.20q", h.Name, m.Text))
 		}
 		return true
 	})
 	changes := a.Changes()
 	for i := 0; a.watched && i < len(changes); i++ {
-		h.judgeChange(&changes[i])
+		h.judge.judgeChange(&changes[i])
 	}
 	if h.workplace != nil {
 		h.workplace.See(changes)
@@ -189,9 +189,10 @@ func (h *Host) armPresence() {
 }
 
 // judgeChange wants arrivals and departures in turn, of tokens as they were announced, and no release that has not happened.
-func (h *Host) judgeChange(c *mesh.TokenChange) {
+func (j *hostJudge) judgeChange(c *mesh.TokenChange) {
+	h := j.host
 	id := tokenID{c.Origin, c.Serial}
-	t := h.w.tokens[id]
+	t := h.w.judge.tokens[id]
 	listed := h.attendance.listed
 	arrives := c.Kind == "arrived"
 	var wrong string
@@ -204,7 +205,7 @@ func (h *Host) judgeChange(c *mesh.TokenChange) {
 		wrong = "its program never released it"
 	}
 	if wrong != "" {
-		h.w.violateAt(h, nil, 0, "presence", fmt.Sprintf("%s shows %q of %s as %s, and %s", h.Name, c.Name, c.PeerName, c.Kind, wrong))
+		h.w.judge.violateAt(h, nil, 0, "presence", fmt.Sprintf("%s shows %q of %s as %s, and %s", h.Name, c.Name, c.PeerName, c.Kind, wrong))
 	}
 	listed[id] = true
 	if !arrives {
@@ -219,16 +220,17 @@ func (w *World) Mislisted() *Violation {
 		if !h.attends() || !h.attendance.watched || h.firewalled {
 			continue
 		}
-		if wrong := h.mislisted(); wrong != "" {
+		if wrong := h.judge.mislisted(); wrong != "" {
 			return &Violation{Rule: "presence", Host: h, What: h.Name + " " + wrong}
 		}
 	}
 	return nil
 }
 
-func (h *Host) mislisted() string {
+func (j *hostJudge) mislisted() string {
+	h := j.host
 	listed := h.attendance.listed
-	for _, holder := range h.w.upgradedReach(h) {
+	for _, holder := range h.w.judge.transient.upgradedReach(h) {
 		if !holder.attends() {
 			continue
 		}
@@ -238,10 +240,10 @@ func (h *Host) mislisted() string {
 			}
 		}
 	}
-	reach := h.attendingReach()
+	reach := j.attendingReach()
 	tokens := h.attendance.Tokens()
 	for _, shown := range tokens {
-		t := h.w.tokens[tokenID{shown.Origin, shown.Serial}]
+		t := h.w.judge.tokens[tokenID{shown.Origin, shown.Serial}]
 		if t == nil || t.released || t.run != t.host.run || !slices.Contains(reach, t.host) || !listed[t.id] {
 			return fmt.Sprintf("still lists %q of %s", shown.Name, shown.PeerName)
 		}
@@ -253,11 +255,11 @@ func (h *Host) mislisted() string {
 }
 
 // attendingReach lists a host, and the peers with presence that it has a path to through such peers.
-func (h *Host) attendingReach() []*Host {
-	reach := []*Host{h}
+func (j *hostJudge) attendingReach() []*Host {
+	reach := []*Host{j.host}
 	for i := 0; i < len(reach); i++ {
 		for _, l := range reach[i].links {
-			if far := h.w.byID[l.id]; far.id == l.id && far.attends() && !slices.Contains(reach, far) {
+			if far := j.host.w.byID[l.id]; far.id == l.id && far.attends() && !slices.Contains(reach, far) {
 				reach = append(reach, far)
 			}
 		}

@@ -61,7 +61,7 @@ func (r *reach) look() {
 	places := make([]place, len(r.w.hosts))
 	for _, h := range r.w.hosts {
 		if h.longRunning() && !h.stopping && places[h.Number-1].run == 0 {
-			h.fillPart(places, h.Number)
+			h.judge.fillPart(places, h.Number)
 		}
 	}
 	if len(r.periods) == 0 || !slices.Equal(places, r.periods[len(r.periods)-1].places) {
@@ -69,18 +69,20 @@ func (r *reach) look() {
 	}
 }
 
-func (h *Host) fillPart(places []place, part int) {
+func (j *hostJudge) fillPart(places []place, part int) {
+	h := j.host
 	places[h.Number-1] = place{h.run, h.paused, part}
 	for _, l := range h.links {
-		if far := h.neighbor(l); far != nil && places[far.Number-1].run == 0 && h.isSound(l, far) {
-			far.fillPart(places, part)
+		if far := j.neighbor(l); far != nil && places[far.Number-1].run == 0 && j.isSound(l, far) {
+			far.judge.fillPart(places, part)
 		}
 	}
 }
 
-func (h *Host) isSound(l linked, far *Host) bool {
+func (j *hostJudge) isSound(l linked, far *Host) bool {
+	h := j.host
 	w := h.w
-	if h.paused || far.paused || h.firewalled || w.cfg.Loss > 0 || w.narrowed || w.stopped(h, far) || !h.agrees(l, far) {
+	if h.paused || far.paused || h.firewalled || w.cfg.Loss > 0 || w.narrowed || w.stopped(h, far) || !j.agrees(l, far) {
 		return false
 	}
 	p := h.pipe(l.conn)
@@ -173,7 +175,7 @@ func (r *reach) informed(a *Worker, at time.Duration, b *Worker, came time.Durat
 		reached := map[int]time.Duration{} // by part: since when one in it knows
 		for h, k := range knows {
 			here := p.of(h)
-			if here.run != k.run && h.keepsValuesFor(k.run, k.since, p.from) {
+			if here.run != k.run && h.judge.disk.keepsValuesFor(k.run, k.since, p.from) {
 				k = knower{here.run, p.from}
 				if here.run != 0 {
 					knows[h] = k
@@ -201,8 +203,9 @@ func (r *reach) informed(a *Worker, at time.Duration, b *Worker, came time.Durat
 }
 
 // keepsValuesFor reports whether the host's disk must have a transient value that one of its runs has had since a time.
-func (h *Host) keepsValuesFor(run uint32, since, until time.Duration) bool {
+func (j *hostDiskJudge) keepsValuesFor(run uint32, since, until time.Duration) bool {
+	h := j.host
 	i := slices.IndexFunc(h.w.Ledger.runs, func(l *Life) bool { return l.Host == h && l.Run == run })
 	end := h.w.Ledger.runs[i].End
-	return h.disk != nil && end-since > storedWithin && until >= end && h.mustStillHave(since)
+	return h.disk != nil && end-since > storedWithin && until >= end && j.mustStillHave(since)
 }

@@ -91,7 +91,7 @@ func (x *Recording) mend(r *Run) {
 	var sample func()
 	sample = func() {
 		s := MendSample{After: w.Now() - ended, Living: w.living()}
-		s.Parts, s.Largest = w.parts()
+		s.Parts, s.Largest = w.judge.links.parts()
 		x.Mend = append(x.Mend, s)
 		if next := max(mendFirst, time.Duration(float64(s.After)*(mendGrowth-1))); r.Times.Healed < 0 && s.After < mendMost {
 			w.After(next, sample)

@@ -55,7 +55,7 @@ func (h *Host) Replay(spec Replay) {
 	if !r.fromStart {
 		options.Since = wall.Add(-spec.Ago)
 	}
-	w.replays = append(w.replays, r)
+	w.judge.replays = append(w.judge.replays, r)
 	w.Armed.Note("short", false)
 	r.sub = h.subscribe(options)
 	r.sub.notify = r.poll
@@ -87,9 +87,9 @@ func (r *replay) poll() {
 		case m.Kept: // values have rules of their own
 			continue
 		case !known || m.Seq > uint64(len(w.Ledger.Speakers[k].Messages)):
-			w.violateAt(r.host, nil, 0, "unexpected", fmt.Sprintf("%v gets %s, which no peer published", r, m.ID()))
+			w.judge.violateAt(r.host, nil, 0, "unexpected", fmt.Sprintf("%v gets %s, which no peer published", r, m.ID()))
 			return
-		case !r.matches(w.message(x)):
+		case !r.matches(w.judge.message(x)):
 			r.violate(x, "unexpected", "gets %s, which no filter matches")
 		case m.Seq <= r.last[k]:
 			r.violate(x, "order", "gets %s twice, or after a later one")
@@ -118,11 +118,11 @@ func (r *replay) judgeWhole() {
 	h := r.host
 	w := h.w
 	if len(h.links) == 0 {
-		w.violateAt(h, nil, 0, "short", fmt.Sprintf("%v ends without a warning, although the peer is alone", r))
+		w.judge.violateAt(h, nil, 0, "short", fmt.Sprintf("%v ends without a warning, although the peer is alone", r))
 		return
 	}
 	for _, x := range r.expected().inOrder() {
-		if m := w.message(x); m.event && r.matches(m) && r.covers(m) && w.Armed.Note("short", true) && !r.read[x] {
+		if m := w.judge.message(x); m.event && r.matches(m) && r.covers(m) && w.Armed.Note("short", true) && !r.read[x] {
 			r.violate(x, "short", "ends without a warning, and without %s")
 			return
 		}
@@ -135,19 +135,19 @@ func (r *replay) expected() holdings {
 	h := r.host
 	w := h.w
 	due := max(r.began, r.until)
-	all := h.heldSince(due)
-	for _, other := range h.siteMates() {
-		maps.Copy(all, other.storedSince(due))
+	all := h.judge.heldSince(due)
+	for _, other := range h.judge.siteMates() {
+		maps.Copy(all, other.judge.disk.storedSince(due))
 	}
 	if r.fromStart { // it asks only for what this peer should keep
-		maps.DeleteFunc(all, func(x sentMessage, _ bool) bool { return !h.shouldKeep(w.message(x)) })
+		maps.DeleteFunc(all, func(x sentMessage, _ bool) bool { return !h.judge.shouldKeep(w.judge.message(x)) })
 		return all
 	}
 	for k, s := range w.Ledger.Speakers {
 		for i := range s.Messages {
 			x := sentMessage{k, uint64(i + 1)}
-			delivered := k < len(h.heard) && h.heard[k].has(x.seq) && h.arrivals[x] < due
-			expired := r.began-s.Messages[i].At > h.retain()+w.drifted(h.retain()) && s.Messages[i].Heard > 0
+			delivered := k < len(h.judge.heard) && h.judge.heard[k].has(x.seq) && h.judge.arrivals[x] < due
+			expired := r.began-s.Messages[i].At > h.retain()+w.judge.ages.drifted(h.retain()) && s.Messages[i].Heard > 0
 			if delivered || expired {
 				all[x] = true
 			}
@@ -159,10 +159,10 @@ func (r *replay) expected() holdings {
 // covers reports whether a message was clearly published in the time of the read. Its age is passed on from clock to clock.
 func (r *replay) covers(m *Message) bool {
 	w := r.host.w
-	slack := time.Millisecond + w.drifted(w.Now()-m.At+time.Second)
-	earliest, latest := w.guesses.datesOf(m)
-	begun := r.fromStart || earliest-slack-w.overaged() > r.since
-	return begun && latest+slack+w.underaged() < r.until
+	slack := time.Millisecond + w.judge.ages.drifted(w.Now()-m.At+time.Second)
+	earliest, latest := w.judge.guesses.datesOf(m)
+	begun := r.fromStart || earliest-slack-w.judge.ages.overaged() > r.since
+	return begun && latest+slack+w.judge.ages.underaged() < r.until
 }
 
 func (r *replay) String() string {
@@ -172,12 +172,12 @@ func (r *replay) String() string {
 // violate takes a sentence with a %s for the message.
 func (r *replay) violate(x sentMessage, rule, what string) {
 	w := r.host.w
-	w.violateAt(r.host, w.Ledger.Speakers[x.speaker], x.seq, rule, r.String()+" "+fmt.Sprintf(what, w.nameOfMessage(x)))
+	w.judge.violateAt(r.host, w.Ledger.Speakers[x.speaker], x.seq, rule, r.String()+" "+fmt.Sprintf(what, w.judge.nameOfMessage(x)))
 }
 
 // Unended is a violation if a read by time goes on after its end, or nil.
 func (w *World) Unended() *Violation {
-	for _, r := range w.replays {
+	for _, r := range w.judge.replays {
 		if h := r.host; !r.ended && h.alive && h.run == r.run && slices.Contains(h.subs.All(), r.sub) {
 			return &Violation{Rule: "unended", Host: h, What: fmt.Sprintf("%v has not ended", r)}
 		}
@@ -187,15 +187,15 @@ func (w *World) Unended() *Violation {
 
 // underaged is by how much a message may seem younger than it is. Peers do not count its time on the wire, or in the queue of
 // a connection, and it passes each peer once at most.
-func (w *World) underaged() (sum time.Duration) {
-	for _, h := range w.hosts {
-		sum += h.longestTransit
+func (j *ageJudge) underaged() (sum time.Duration) {
+	for _, h := range j.w.hosts {
+		sum += h.judge.longestTransit
 	}
 	return sum
 }
 
-func (w *World) nameOfMessage(x sentMessage) string {
-	return fmt.Sprintf("number %d of %s", x.seq, w.Ledger.Speakers[x.speaker].name)
+func (j *worldJudge) nameOfMessage(x sentMessage) string {
+	return fmt.Sprintf("number %d of %s", x.seq, j.w.Ledger.Speakers[x.speaker].name)
 }
 
 // tell notes for the account what a program at the host is told.

@@ -252,7 +252,7 @@ func (r *Run) through(most time.Duration) bool {
 			}
 			return unless(w.Now()-since >= stillFor || w.GivenUp() <= r.gone)
 		})
-		if r.Stopped || w.failure != nil {
+		if r.Stopped || w.judge.failure != nil {
 			return false
 		}
 		r.gone = w.GivenUp()

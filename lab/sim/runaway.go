@@ -22,18 +22,19 @@ func (d *disk) countAppend() {
 }
 
 // boundedStep is a step of the saver. One that does not end breaks the rule "hang".
-func (h *Host) boundedStep(sync bool) error {
-	return h.bounded(func() error { return h.saving.saver.Step(h.local(), sync) })
+func (st *hostStorage) boundedStep(sync bool) error {
+	return st.bounded(func() error { return st.saving.saver.Step(st.host.local(), sync) })
 }
 
-func (h *Host) bounded(step func() error) (err error) {
+func (st *hostStorage) bounded(step func() error) (err error) {
+	h := st.host
 	h.disk.stepping = true
 	defer func() {
 		ranAway := h.disk.appends > maxAppends
 		h.disk.stepping = false
 		h.disk.appends = 0
 		if ranAway && recover() != nil {
-			h.w.violate("hang", fmt.Sprintf("one step of the saver of %s has made over %d writes", h.Name, maxAppends))
+			h.w.judge.violate("hang", fmt.Sprintf("one step of the saver of %s has made over %d writes", h.Name, maxAppends))
 			err = errRunaway
 		}
 	}()

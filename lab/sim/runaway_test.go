@@ -6,7 +6,7 @@ func TestASaverThatWritesWithoutEndIsAHang(t *testing.T) {
 	w := New(Config{Seed: 1})
 	h := w.Add(Options{Data: true})
 	h.Start()
-	err := h.bounded(func() error {
+	err := h.storage.bounded(func() error {
 		for {
 			if err := h.disk.Append("segment", nil); err != nil {
 				return err

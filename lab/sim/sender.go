@@ -39,7 +39,7 @@ func (h *Host) RunSender(s Sender) {
 	w := h.w
 	x := h.spare()
 	x.sender = &sending{Sender: s, waiting: true}
-	x.sender.inReach = w.inReach(x)
+	x.sender.inReach = w.judge.inReach(x)
 	x.clockError = h.clockError
 	x.Name = fmt.Sprintf("job-%d", w.senders+1)
 	if s.SendOnly {
@@ -106,7 +106,7 @@ func (h *Host) publishAndClose() {
 		return
 	}
 	h.after(s.Wait, h.Stop)
-	h.out.box.Flush(h.local(), &answer{h, func(error) { h.after(0, h.Stop) }})
+	h.publisher.out.box.Flush(h.local(), &answer{h, func(error) { h.after(0, h.Stop) }})
 	h.perform()
 }
 
@@ -121,7 +121,8 @@ func (h *Host) sendOnly() bool { return h.sender != nil && h.sender.SendOnly }
 func (h *Host) longRunning() bool { return h.alive && h.sender == nil }
 
 // inReach reports whether a peer that starts at x now must find a long-running one at once.
-func (w *World) inReach(x *Host) bool {
+func (j *worldJudge) inReach(x *Host) bool {
+	w := j.w
 	if !w.Undisturbed() || w.cfg.Latency.Max > lanLatency {
 		return false
 	}
@@ -142,14 +143,15 @@ func (w *World) inReach(x *Host) bool {
 // Undisturbed reports whether no packet is lost or held back, and the last fault is so long ago that it has been mended.
 // Senders that come and go are no faults.
 func (w *World) Undisturbed() bool {
-	return w.cfg.Loss == 0 && w.cfg.Bandwidth == 0 && !w.calm.active && w.Now()-w.lastFault > unrest
+	return w.cfg.Loss == 0 && w.cfg.Bandwidth == 0 && !w.judge.calm.active && w.Now()-w.judge.lastFault > unrest
 }
 
 // judgeClose notes what a program is told when it has closed its peer. A sender with a peer in reach must be told "sent".
-func (h *Host) judgeClose() {
+func (j *hostJudge) judgeClose() {
+	h := j.host
 	w := h.w
-	life := w.Ledger.runs[h.origin]
-	life.closedWell = h.out.box.Unsent() == 0
+	life := w.Ledger.runs[j.origin]
+	life.closedWell = h.publisher.out.box.Unsent() == 0
 	if h.sender == nil {
 		return
 	}
@@ -158,19 +160,20 @@ func (h *Host) judgeClose() {
 	if len(w.watch) > 0 {
 		w.observe(h, &Observation{Told: toldSender[sent]})
 	}
-	if w.Armed.Note("unsent", h.sender.inReach && w.lastFault < h.begun() && !sendersFindEachOther.grants(h.sharesRing())) && !sent {
-		w.violateAt(h, nil, 0, "unsent", h.Name+" gets an error, though a peer runs in its reach and nothing is wrong")
+	if w.Armed.Note("unsent", h.sender.inReach && w.judge.lastFault < j.begun() && !sendersFindEachOther.grants(j.sharesRing())) && !sent {
+		w.judge.violateAt(h, nil, 0, "unsent", h.Name+" gets an error, though a peer runs in its reach and nothing is wrong")
 	}
 }
 
 // sharesRing reports whether a sender takes links where peers serve only one, and another such has run meanwhile. The two may be each
 // other's only neighbors.
-func (h *Host) sharesRing() bool {
+func (j *hostJudge) sharesRing() bool {
+	h := j.host
 	if h.sendOnly() || h.w.cfg.Serve != 1 {
 		return false
 	}
 	return slices.ContainsFunc(h.w.Ledger.runs, func(run *Life) bool {
-		return run.short && !run.sendOnly && run.Host != h && (run.End < 0 || run.End >= h.begun())
+		return run.short && !run.sendOnly && run.Host != h && (run.End < 0 || run.End >= j.begun())
 	})
 }
 
@@ -178,27 +181,28 @@ var toldSender = map[bool]string{true: `closes, and is told "sent"`, false: "clo
 
 // judgeCustody is called when a run has ended. A sender's message is in the custody of senders until a long-running peer has
 // it. If the last one that holds it closes without an error, the message has vanished and nobody knows.
-func (w *World) judgeCustody(h *Host) {
+func (j *worldJudge) judgeCustody(h *Host) {
+	w := j.w
 	l := &w.Ledger
-	life := l.runs[h.origin]
+	life := l.runs[h.judge.origin]
 	l.inCustody = slices.DeleteFunc(l.inCustody, func(s *Speaker) bool {
-		if s.Messages[0].lodged || retentionEnds.grants(w.Now()-s.Messages[0].At > w.window() || w.Overflown()) {
+		if s.Messages[0].lodged || retentionEnds.grants(w.Now()-s.Messages[0].At > j.window() || w.Overflown()) {
 			return true
 		}
-		holds := func(x *Host) bool { return len(x.kept(s)) > 0 }
+		holds := func(x *Host) bool { return len(x.judge.kept(s)) > 0 }
 		switch {
 		case s.Life != life && !holds(h):
 			return false
 		case h.sender == nil || !life.closedWell:
 			return true // it is long-running, was killed, or its program knows
-		case lastPeerStops.grants(h.sender.stayed && !w.inReach(h)):
+		case lastPeerStops.grants(h.sender.stayed && !j.inReach(h)):
 			return true // it counts as long-running, and is the last peer to stop
 		case slices.ContainsFunc(w.hosts, func(x *Host) bool { return x.alive && !x.sendOnly() && holds(x) }):
 			return false
 		case s.End < 0:
 			return false // a send-only sender, which is yet to be told
 		}
-		w.violateAt(h, s, 1, "vanished", fmt.Sprintf(`%s was told "sent", and %s, the last that had its message, closes without an error`, s.name, h.Name))
+		j.violateAt(h, s, 1, "vanished", fmt.Sprintf(`%s was told "sent", and %s, the last that had its message, closes without an error`, s.name, h.Name))
 		return true
 	})
 }

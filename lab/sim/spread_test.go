@@ -42,7 +42,7 @@ func TestValuesAndTransientMessagesReachAllPeers(t *testing.T) {
 		}
 		// The tables themselves say the same: the survivor's values have replaced the first ones.
 		for _, h := range r.World.hosts {
-			if !h.holdsValues() {
+			if !h.judge.values.holdsValues() {
 				continue
 			}
 			values := h.Values()

@@ -8,7 +8,7 @@ import "time"
 func (h *Host) StallDisk() {
 	if h.disk != nil {
 		h.disk.stalled = true
-		h.noteOutage()
+		h.judge.disk.noteOutage()
 	}
 }
 
@@ -19,9 +19,9 @@ func (h *Host) UnstallDisk() {
 	}
 	h.disk.stalled = false
 	h.disk.unstalledAt = h.w.Now()
-	h.noteOutage()
+	h.judge.disk.noteOutage()
 	if h.alive {
-		h.stepAt(h.w.now + 1)
+		h.storage.stepAt(h.w.now + 1)
 	}
 }
 
@@ -32,7 +32,8 @@ type outage struct {
 	before  time.Duration // how long all had lasted by then
 }
 
-func (h *Host) noteOutage() {
+func (j *hostDiskJudge) noteOutage() {
+	h := j.host
 	o := &h.disk.outage
 	o.before = o.lasted(h.w.Now())
 	o.changed = h.w.Now()

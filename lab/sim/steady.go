@@ -29,7 +29,7 @@ func (s *steady) speak(r *Run, h *Host, n, warm int) bool {
 		return false
 	}
 	copies := w.Counts.Copies
-	s.life, s.first = h.origin, int(h.mesh.Next())-1
+	s.life, s.first = h.judge.origin, int(h.mesh.Next())-1
 	if !r.talk(h, warm, n) {
 		return false
 	}

@@ -21,7 +21,7 @@ func TestManyStopAtOnce(t *testing.T) {
 			h.Start()
 			hosts = append(hosts, h)
 		}
-		if w.Until(time.Minute, 100*time.Millisecond, func() bool { n, _ := w.parts(); return n == 1 }) < 0 {
+		if w.Until(time.Minute, 100*time.Millisecond, func() bool { n, _ := w.judge.links.parts(); return n == 1 }) < 0 {
 			t.Fatalf("seed %d: not one mesh after a minute", seed)
 		}
 		for i := range 100 {
@@ -49,7 +49,7 @@ func TestManyStopAtOnce(t *testing.T) {
 					want--
 				}
 				for _, h := range hosts[:3] {
-					if h != s.Host && h.heard[w.Ledger.byName[s.Origin]].has(uint64(i+1)) {
+					if h != s.Host && h.judge.heard[w.Ledger.byName[s.Origin]].has(uint64(i+1)) {
 						want--
 					}
 				}

@@ -69,10 +69,10 @@ func (s *Subscription) Take() []journal.Message {
 		r.Give(len(r.Rest()))
 		r.Release()
 		if s.host.running() {
-			s.host.fetch()
+			s.host.storage.fetch()
 		}
 		// A caller that is not notified of later pages gets them now.
-		if !more && (s.notify != nil || !s.host.hurryFetch()) {
+		if !more && (s.notify != nil || !s.host.storage.hurryFetch()) {
 			return s.taken
 		}
 	}

@@ -8,38 +8,39 @@ import (
 // The judge's record of the messages that surviving disks have had. No allowance lets such a message be lost without a report.
 
 // noteStored notes messages that are in the host's folder.
-func (h *Host) noteStored(found holdings) {
-	if h.stored == nil {
-		h.stored = holdings{}
+func (j *hostDiskJudge) noteStored(found holdings) {
+	if j.stored == nil {
+		j.stored = holdings{}
 	}
-	maps.Copy(h.stored, found)
+	maps.Copy(j.stored, found)
 }
 
 // noteSurvivors notes what the peers with disks keep in the healed mesh. An intact record counts even on a damaged disk.
-func (w *World) noteSurvivors() {
-	for _, h := range w.hosts {
+func (j *diskJudge) noteSurvivors() {
+	for _, h := range j.w.hosts {
 		if h.disk == nil || !h.longRunning() || h.firewalled {
 			continue
 		}
-		for x := range h.holds() {
-			w.message(x).survived = true
+		for x := range h.judge.holds() {
+			j.w.judge.message(x).survived = true
 		}
 	}
 }
 
 // isWitnessed reports whether a disk that is in the mesh now has a message, or has had it and has lost nothing unseen.
-func (w *World) isWitnessed(x sentMessage) bool {
-	return w.message(x).survived || w.anyLiving(func(h *Host) bool {
-		return h.disk != nil && !diskFails.grants(h.disk.damaged || h.erased) && h.hasStored(x)
+func (j *diskJudge) isWitnessed(x sentMessage) bool {
+	return j.w.judge.message(x).survived || j.w.judge.anyLiving(func(h *Host) bool {
+		return h.disk != nil && !diskFails.grants(h.disk.damaged || h.judge.disk.erased) && h.judge.disk.hasStored(x)
 	})
 }
 
 // hasStored reports whether the host has acknowledged a message, found it in its folder, or delivered it and had the time to save it.
-func (h *Host) hasStored(x sentMessage) bool {
+func (j *hostDiskJudge) hasStored(x sentMessage) bool {
+	h := j.host
 	w := h.w
-	m := w.message(x)
+	m := w.judge.message(x)
 	acknowledged := m.Acknowledged && w.Ledger.Speakers[x.speaker].Host == h
-	if acknowledged || h.stored[x] || x.isAmong(h.heard) {
+	if acknowledged || j.stored[x] || x.isAmong(h.judge.heard) {
 		return true
 	}
 	if h.disk.failed || h.disk.outage.lasted(w.Now()) > 0 {

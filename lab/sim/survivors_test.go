@@ -14,11 +14,11 @@ func TestAMessageMayNotVanishWhileADiskThatHadItSurvives(t *testing.T) {
 	first := sentMessage{speaker: 0, seq: 1}
 
 	w.Blackout()
-	if !w.mayVanish(first) {
+	if !w.judge.mayVanish(first) {
 		t.Error("a report is demanded, although no disk is in the mesh")
 	}
 	neighbor.Start()
-	if w.mayVanish(first) {
+	if w.judge.mayVanish(first) {
 		t.Error("the message may vanish, although the neighbor has returned with it")
 	}
 }

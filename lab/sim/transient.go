@@ -38,7 +38,7 @@ type chatReader struct {
 }
 
 // JudgeTransient has every peer that starts from now on watched by a reader of transient messages.
-func (w *World) JudgeTransient() { w.judgesTransient = true }
+func (w *World) JudgeTransient() { w.judge.transient.judgesTransient = true }
 
 // PostTransient is Post for a transient message. Without a topic it is a plain one.
 func (h *Host) PostTransient(head wire.Head, keep bool, text []byte) (seq uint64, err error) {
@@ -50,42 +50,44 @@ func (h *Host) PostTransient(head wire.Head, keep bool, text []byte) (seq uint64
 		post = postOf(&head, keep, text)
 	}
 	post.Transient = true
-	r, err := h.send(post)
+	r, err := h.publisher.send(post)
 	return r.Seq, err
 }
 
 // noteChat records a transient message of so many bytes that the peer has just published.
-func (h *Host) noteChat(message chat, size int) {
+func (j *hostTransientJudge) noteChat(message chat, size int) {
+	h := j.host
 	w := h.w
-	c := w.chatterOf(h.mesh.TransientSelf())
+	c := w.judge.transient.chatterOf(h.mesh.TransientSelf())
 	if c == nil {
 		c = &chatter{host: h, run: h.run, origin: h.mesh.TransientSelf()}
-		w.chatters = append(w.chatters, c)
+		w.judge.transient.chatters = append(w.judge.transient.chatters, c)
 	}
 	c.messages = append(c.messages, message)
-	w.chatBytes += size + keptBeside
+	w.judge.transient.chatBytes += size + keptBeside
 }
 
-func (w *World) chatterOf(origin wire.Origin) *chatter {
-	if i := slices.IndexFunc(w.chatters, func(c *chatter) bool { return c.origin == origin }); i >= 0 {
-		return w.chatters[i]
+func (j *transientJudge) chatterOf(origin wire.Origin) *chatter {
+	if i := slices.IndexFunc(j.chatters, func(c *chatter) bool { return c.origin == origin }); i >= 0 {
+		return j.chatters[i]
 	}
 	return nil
 }
 
 // readTransient has the host's reader read. It must get messages as they were published, in order, once, and before they expire.
-func (h *Host) readTransient() {
-	if !h.w.judgesTransient || h.sender != nil {
+func (j *hostTransientJudge) readTransient() {
+	h := j.host
+	if !h.w.judge.transient.judgesTransient || h.sender != nil {
 		return
 	}
 	log := h.mesh.Log()
-	if h.chatReader == nil {
-		h.chatReader = &chatReader{cursor: log.Tail(false), heard: map[*chatter][]uint64{}}
-		h.chatReader.cursor.Transient()
+	if j.chatReader == nil {
+		j.chatReader = &chatReader{cursor: log.Tail(false), heard: map[*chatter][]uint64{}}
+		j.chatReader.cursor.Transient()
 	}
-	for _, m := range log.Read(&h.chatReader.cursor, nil, math.MaxInt) {
+	for _, m := range log.Read(&j.chatReader.cursor, nil, math.MaxInt) {
 		if m.Transient {
-			h.judgeChat(&m)
+			j.judgeChat(&m)
 		}
 	}
 }
@@ -110,29 +112,30 @@ func (h *Host) showTransient() {
 	}
 }
 
-func (h *Host) judgeChat(m *journal.Message) {
+func (j *hostTransientJudge) judgeChat(m *journal.Message) {
+	h := j.host
 	w := h.w
-	c := w.chatterOf(m.Origin)
+	c := w.judge.transient.chatterOf(m.Origin)
 	if c == nil || m.Seq > uint64(len(c.messages)) || c.messages[m.Seq-1].text != string(m.Text) || m.Missed > 0 || m.Gap {
-		w.violateAt(h, nil, 0, "unexpected", fmt.Sprintf("%s delivered the transient %s, which no peer published so", h.Name, m.ID()))
+		w.judge.violateAt(h, nil, 0, "unexpected", fmt.Sprintf("%s delivered the transient %s, which no peer published so", h.Name, m.ID()))
 		return
 	}
-	heard := h.chatReader.heard[c]
+	heard := j.chatReader.heard[c]
 	if len(heard) > 0 && m.Seq <= heard[len(heard)-1] {
-		w.violateAt(h, nil, 0, "order", fmt.Sprintf("%s delivered transient number %d of %s after number %d", h.Name, m.Seq, c.host.Name, heard[len(heard)-1]))
+		w.judge.violateAt(h, nil, 0, "order", fmt.Sprintf("%s delivered transient number %d of %s after number %d", h.Name, m.Seq, c.host.Name, heard[len(heard)-1]))
 	}
-	h.chatReader.heard[c] = append(heard, m.Seq)
+	j.chatReader.heard[c] = append(heard, m.Seq)
 	sent := c.messages[m.Seq-1]
-	if age := w.Now() - sent.at; sent.ttl > 0 && age > sent.ttl+w.ageSlack(age, m.Hops) {
-		w.violateAt(h, nil, 0, "expired", fmt.Sprintf("%s delivered transient number %d of %s after %v, and it had %v to live", h.Name, m.Seq, c.host.Name, age, sent.ttl))
+	if age := w.Now() - sent.at; sent.ttl > 0 && age > sent.ttl+w.judge.ages.ageSlack(age, m.Hops) {
+		w.judge.violateAt(h, nil, 0, "expired", fmt.Sprintf("%s delivered transient number %d of %s after %v, and it had %v to live", h.Name, m.Seq, c.host.Name, age, sent.ttl))
 	}
 }
 
 // ageSlack is how wrong a peer may be about an age: by the speed of clocks, and at each hop by the latency and a little more.
-func (w *World) ageSlack(age time.Duration, hops int) time.Duration {
+func (j *ageJudge) ageSlack(age time.Duration, hops int) time.Duration {
 	const clockTold = 10 * time.Second // how long clocks may drift apart unnoticed
-	latency := time.Duration(float64(w.cfg.Latency.Max) * (1 + float64(w.cfg.Jitter)))
-	drift := time.Duration(2 * w.drift * float64(age+clockTold))
+	latency := time.Duration(float64(j.w.cfg.Latency.Max) * (1 + float64(j.w.cfg.Jitter)))
+	drift := time.Duration(2 * j.drift * float64(age+clockTold))
 	return time.Duration(hops) * (latency + 10*time.Millisecond + drift)
 }
 
@@ -140,19 +143,19 @@ func (w *World) ageSlack(age time.Duration, hops int) time.Duration {
 // still runs, has published nothing that is about to expire, and reaches the peer through upgraded ones.
 func (w *World) Unchatted(within time.Duration) func() *Violation {
 	due := map[*chatter]int{}
-	for _, c := range w.chatters {
+	for _, c := range w.judge.transient.chatters {
 		young := w.Now()+within-c.messages[0].at < mesh.TransientRetain*7/8
-		if young && w.chatBytes < int(w.cfg.RetainBytes)/mesh.TransientShare/2 {
+		if young && w.judge.transient.chatBytes < int(w.cfg.RetainBytes)/mesh.TransientShare/2 {
 			due[c] = len(c.messages)
 		}
 	}
 	return func() *Violation {
-		for _, c := range w.chatters {
-			if due[c] == 0 || c.host.run != c.run || !c.host.holdsValues() {
+		for _, c := range w.judge.transient.chatters {
+			if due[c] == 0 || c.host.run != c.run || !c.host.judge.values.holdsValues() {
 				continue
 			}
-			for _, h := range w.upgradedReach(c.host)[1:] {
-				if v := h.lacksChat(c, due[c]); v != nil {
+			for _, h := range w.judge.transient.upgradedReach(c.host)[1:] {
+				if v := h.judge.transient.lacksChat(c, due[c]); v != nil {
 					return v
 				}
 			}
@@ -161,10 +164,11 @@ func (w *World) Unchatted(within time.Duration) func() *Violation {
 	}
 }
 
-func (h *Host) lacksChat(c *chatter, count int) *Violation {
+func (j *hostTransientJudge) lacksChat(c *chatter, count int) *Violation {
+	h := j.host
 	for i, m := range c.messages[:count] {
-		expected := m.ttl == 0 && !m.kept && m.at-h.begun()-time.Second > h.w.mistaken()
-		if _, has := slices.BinarySearch(h.chatReader.heard[c], uint64(i+1)); expected && !has {
+		expected := m.ttl == 0 && !m.kept && m.at-h.judge.begun()-time.Second > h.w.judge.ages.mistaken()
+		if _, has := slices.BinarySearch(j.chatReader.heard[c], uint64(i+1)); expected && !has {
 			return &Violation{Rule: "lost", Host: h, What: fmt.Sprintf("%s lacks transient number %d of %s", h.Name, i+1, c.host.Name)}
 		}
 	}
@@ -172,11 +176,11 @@ func (h *Host) lacksChat(c *chatter, count int) *Violation {
 }
 
 // upgradedReach lists a host, and the long-running peers that it has a path to without a peer of an earlier release.
-func (w *World) upgradedReach(from *Host) []*Host {
+func (j *transientJudge) upgradedReach(from *Host) []*Host {
 	reach := []*Host{from}
 	for i := 0; i < len(reach); i++ {
 		for _, l := range reach[i].links {
-			if far := w.byID[l.id]; far.id == l.id && far.holdsValues() && !far.options.Older && !slices.Contains(reach, far) {
+			if far := j.w.byID[l.id]; far.id == l.id && far.judge.values.holdsValues() && !far.options.Older && !slices.Contains(reach, far) {
 				reach = append(reach, far)
 			}
 		}

@@ -91,38 +91,38 @@ type valueReader struct {
 // for the current values once the peer knows them.
 // A third reader moves from peer to peer.
 func (w *World) JudgeValues() {
-	w.values = &valueJudge{byID: map[string]*write{}, misdated: map[string]bool{}, newest: map[string]*write{}}
-	w.values.mirror = mirror{rng: rand.New(rand.NewPCG(w.cfg.Seed, 0x6d6972726f72)), versions: map[string]string{}, writes: map[string]*write{}}
+	w.judge.values = &valueJudge{byID: map[string]*write{}, misdated: map[string]bool{}, newest: map[string]*write{}}
+	w.judge.values.mirror = mirror{rng: rand.New(rand.NewPCG(w.cfg.Seed, 0x6d6972726f72)), versions: map[string]string{}, writes: map[string]*write{}}
 }
 
 // noteWrite records a write, which must replace the value that its peer has.
-func (w *World) noteWrite(h *Host, head *wire.Head, origin wire.Origin, seq uint64, text []byte, accepted time.Duration) {
-	j := w.values
-	if j == nil {
+func (j *worldJudge) noteWrite(h *Host, head *wire.Head, origin wire.Origin, seq uint64, text []byte, accepted time.Duration) {
+	values := j.values
+	if values == nil {
 		return
 	}
-	w.copiesExpire = w.copiesExpire || head.TTL > 0
+	j.ages.copiesExpire = j.ages.copiesExpire || head.TTL > 0
 	x := &write{topic: head.Topic, version: head.Version, origin: origin, seq: seq, text: string(text), by: h.Name, at: accepted, ttl: head.TTL}
 	x.transient = origin != h.mesh.Self()
 	if x.ttl > 0 {
 		end := *x
 		end.text = ""
-		j.byID[wire.MessageID(x.origin, seq)+expiredMark] = &end
+		values.byID[wire.MessageID(x.origin, seq)+expiredMark] = &end
 	}
-	j.byID[wire.MessageID(x.origin, seq)] = x
-	if !slices.Contains(j.topics, x.topic) {
-		j.topics = append(j.topics, x.topic)
+	values.byID[wire.MessageID(x.origin, seq)] = x
+	if !slices.Contains(values.topics, x.topic) {
+		values.topics = append(values.topics, x.topic)
 	}
 	// The later write wins while clocks are right, whatever they showed before.
-	j.misdated[x.topic] = j.misdated[x.topic] || h.clockError != 0 || w.drift > 0 || w.power.jumped
-	w.Armed.Note("overruled", !j.misdated[x.topic])
-	if earlier := j.newest[x.topic]; x.beats(earlier) {
-		j.newest[x.topic] = x
-	} else if !j.misdated[x.topic] && x.at-earlier.at > versionSlack {
-		w.violateAt(h, nil, 0, "overruled", fmt.Sprintf("%v loses to %v, which was set %v earlier", x, earlier, x.at-earlier.at))
+	values.misdated[x.topic] = values.misdated[x.topic] || h.clockError != 0 || j.ages.drift > 0 || j.disks.power.jumped
+	j.w.Armed.Note("overruled", !values.misdated[x.topic])
+	if earlier := values.newest[x.topic]; x.beats(earlier) {
+		values.newest[x.topic] = x
+	} else if !values.misdated[x.topic] && x.at-earlier.at > versionSlack {
+		j.violateAt(h, nil, 0, "overruled", fmt.Sprintf("%v loses to %v, which was set %v earlier", x, earlier, x.at-earlier.at))
 	}
-	if got := j.table(h)[x.topic]; got != x.live() && accepted == w.Now() { // in the queue it may expire, or lose to a later one
-		w.violateAt(h, nil, 0, "ignored", fmt.Sprintf("%s has published %v, and has %v of %s", h.Name, x, got, x.topic))
+	if got := values.table(h)[x.topic]; got != x.live() && accepted == j.w.Now() { // in the queue it may expire, or lose to a later one
+		j.violateAt(h, nil, 0, "ignored", fmt.Sprintf("%s has published %v, and has %v of %s", h.Name, x, got, x.topic))
 	}
 }
 
@@ -136,30 +136,31 @@ func (j *valueJudge) table(h *Host) map[string]*write {
 }
 
 // readValues has the host's readers of values read. They must get values as they were written, and none after a newer one.
-func (h *Host) readValues() {
-	if h.w.values == nil || h.sender != nil {
+func (j *hostValueJudge) readValues() {
+	h := j.host
+	if h.w.judge.values == nil || h.sender != nil {
 		return
 	}
-	h.w.values.mirror.read(h)
+	h.w.judge.values.mirror.read(h)
 	log := h.mesh.Log()
-	if len(h.valueReaders) == 0 || len(h.valueReaders) == 1 && h.readable() {
-		r := &valueReader{cursor: log.Tail(true), current: len(h.valueReaders) == 1, last: map[string]*write{}}
+	if len(j.valueReaders) == 0 || len(j.valueReaders) == 1 && j.readable() {
+		r := &valueReader{cursor: log.Tail(true), current: len(j.valueReaders) == 1, last: map[string]*write{}}
 		all, _ := wire.ParseFilter("#") // it is one
 		log.Select(&r.cursor, []wire.Filter{all}, r.current)
 		r.cursor.Transient()
-		h.valueReaders = append(h.valueReaders, r)
+		j.valueReaders = append(j.valueReaders, r)
 	}
-	for _, r := range h.valueReaders {
+	for _, r := range j.valueReaders {
 		for _, m := range log.Read(&r.cursor, nil, math.MaxInt) {
-			x := h.w.values.writeOf(&m)
+			x := h.w.judge.values.writeOf(&m)
 			switch {
 			case !m.Kept:
 			case x == nil || x.topic != m.Topic || x.text != string(m.Text) || x.by != m.Name:
-				h.w.violateAt(h, nil, 0, "unexpected", fmt.Sprintf("a reader at %s gets a value of %s that no peer wrote so", h.Name, m.Topic))
+				h.w.judge.violateAt(h, nil, 0, "unexpected", fmt.Sprintf("a reader at %s gets a value of %s that no peer wrote so", h.Name, m.Topic))
 			case !x.beats(r.last[x.topic]):
-				h.w.violateAt(h, nil, 0, "rollback", fmt.Sprintf("a reader at %s gets %v after %v", h.Name, x, r.last[x.topic]))
+				h.w.judge.violateAt(h, nil, 0, "rollback", fmt.Sprintf("a reader at %s gets %v after %v", h.Name, x, r.last[x.topic]))
 			default:
-				h.judgeSeries(r, x, &m)
+				j.judgeSeries(r, x, &m)
 				r.last[x.topic] = x
 			}
 		}
@@ -168,36 +169,38 @@ func (h *Host) readValues() {
 
 // judgeSeries is called when a reader gets a value. One from the table must not overtake its own message, if the neighbor that
 // sent it had both, and is still there to send the message.
-func (h *Host) judgeSeries(r *valueReader, x *write, m *journal.Message) {
-	if !m.Current || r.current || x.transient || h.w.cfg.Retain < defaultRetain || h.w.Overflown() || h.w.power.disks > 0 {
+func (j *hostValueJudge) judgeSeries(r *valueReader, x *write, m *journal.Message) {
+	h := j.host
+	if !m.Current || r.current || x.transient || h.w.cfg.Retain < defaultRetain || h.w.Overflown() || h.w.judge.disks.power.disks > 0 {
 		return
 	}
 	k, known := h.w.Ledger.byName[x.origin]
-	if !known || !r.server.hasMessage(k, x.seq) {
+	if !known || r.server == nil || !r.server.judge.values.hasMessage(k, x.seq) {
 		return
 	}
-	if !slices.ContainsFunc(h.links, func(l linked) bool { return h.neighbor(l) == r.server }) {
+	if !slices.ContainsFunc(h.links, func(l linked) bool { return h.judge.neighbor(l) == r.server }) {
 		return
 	}
 	run := h.run
 	shownAt := h.w.Now()
 	h.after(time.Second, func() {
-		undisturbed := h.run == run && h.w.lastFault < shownAt && x.at > h.begun()+time.Second
-		if undisturbed && k < len(h.heard) && h.heard[k].has(x.seq) && h.w.Ledger.Speakers[k].End < 0 {
-			h.w.violateAt(h, nil, 0, "overtaken", fmt.Sprintf("a reader at %s got %v from the table, just before its message came", h.Name, x))
+		undisturbed := h.run == run && h.w.judge.lastFault < shownAt && x.at > h.judge.begun()+time.Second
+		if undisturbed && k < len(h.judge.heard) && h.judge.heard[k].has(x.seq) && h.w.Ledger.Speakers[k].End < 0 {
+			h.w.judge.violateAt(h, nil, 0, "overtaken", fmt.Sprintf("a reader at %s got %v from the table, just before its message came", h.Name, x))
 		}
 	})
 }
 
-// hasMessage reports whether the peer has published or delivered a message of speaker k. It may be nil.
-func (h *Host) hasMessage(k int, seq uint64) bool {
-	return h != nil && (h.w.Ledger.Speakers[k].Host == h || k < len(h.heard) && h.heard[k].has(seq))
+// hasMessage reports whether the peer has published or delivered a message of speaker k.
+func (j *hostValueJudge) hasMessage(k int, seq uint64) bool {
+	h := j.host
+	return h.w.Ledger.Speakers[k].Host == h || k < len(h.judge.heard) && h.judge.heard[k].has(seq)
 }
 
 // noteServer is called when frames of a neighbor have been taken.
-func (h *Host) noteServer(from *Host) {
-	for _, r := range h.valueReaders {
-		if served := h.mesh.ValueStats().Received; served > r.served {
+func (j *hostValueJudge) noteServer(from *Host) {
+	for _, r := range j.valueReaders {
+		if served := j.host.mesh.ValueStats().Received; served > r.served {
 			r.served = served
 			r.server = from
 		}
@@ -205,8 +208,8 @@ func (h *Host) noteServer(from *Host) {
 }
 
 // readable reports whether the peer would answer a request for its values.
-func (h *Host) readable() bool {
-	state := h.mesh.ValueState()
+func (j *hostValueJudge) readable() bool {
+	state := j.host.mesh.ValueState()
 	return state == journal.ValuesComplete || state == journal.ValuesAlone
 }
 
@@ -216,11 +219,11 @@ func (h *Host) HasAllValues() bool { return h.mesh.ValueState() == journal.Value
 // Partial is a violation if a peer has other values than another of the mesh. A siphoner may be a part of its own, without a slot
 // anywhere, so a peer that has found that one may have its value of any topic.
 func (w *World) Partial(h, other *Host) *Violation {
-	has := w.values.table(h)
-	unexplained := slices.Clone(w.values.topics)
+	has := w.judge.values.table(h)
+	unexplained := slices.Clone(w.judge.values.topics)
 	for _, x := range w.hosts {
 		if x == other || x.alive && x.firewalled {
-			source := w.values.table(x)
+			source := w.judge.values.table(x)
 			unexplained = slices.DeleteFunc(unexplained, func(topic string) bool { return has[topic] == source[topic] })
 		}
 	}
@@ -244,18 +247,20 @@ func (j *valueJudge) shown(h *Host) map[string]*write {
 }
 
 // holdsValues reports whether a host's values count: it stays, and others can reach it.
-func (h *Host) holdsValues() bool { return h.longRunning() && !h.stopping && !h.firewalled }
+func (j *hostValueJudge) holdsValues() bool {
+	return j.host.longRunning() && !j.host.stopping && !j.host.firewalled
+}
 
 // Disagreement returns a function that is a violation as long as peers or their readers differ in a value, or agree on one
 // that is older than what one of them has by now, or has acknowledged.
 func (w *World) Disagreement() func() *Violation {
 	newest := map[string]*write{}
 	for _, h := range w.hosts {
-		if !h.holdsValues() {
+		if !h.judge.values.holdsValues() {
 			continue
 		}
-		known := slices.Collect(maps.Values(w.values.table(h)))
-		for _, r := range h.valueReaders {
+		known := slices.Collect(maps.Values(w.judge.values.table(h)))
+		for _, r := range h.judge.values.valueReaders {
 			known = slices.AppendSeq(known, maps.Values(r.last))
 		}
 		for _, x := range known {
@@ -264,8 +269,8 @@ func (w *World) Disagreement() func() *Violation {
 			}
 		}
 	}
-	for _, x := range w.values.byID {
-		if !x.transient && w.onDisk(x.origin, x.seq) && x.beats(newest[x.topic]) {
+	for _, x := range w.judge.values.byID {
+		if !x.transient && w.judge.disks.onDisk(x.origin, x.seq) && x.beats(newest[x.topic]) {
 			newest[x.topic] = x
 		}
 	}
@@ -273,15 +278,15 @@ func (w *World) Disagreement() func() *Violation {
 		var agreed map[string]*write
 		var first *Host
 		for _, h := range w.hosts {
-			if !h.holdsValues() {
+			if !h.judge.values.holdsValues() {
 				continue
 			}
-			table := w.values.table(h)
+			table := w.judge.values.table(h)
 			if first == nil {
 				first = h
 				agreed = table
 			}
-			for _, topic := range w.values.topics {
+			for _, topic := range w.judge.values.topics {
 				if x := table[topic]; x != nil && x.ttl > 0 {
 					return &Violation{Rule: "expired", Host: h, What: fmt.Sprintf("%s still has %v, which had %v to live", h.Name, x, x.ttl)}
 				}
@@ -293,7 +298,7 @@ func (w *World) Disagreement() func() *Violation {
 		if first == nil {
 			return nil
 		}
-		return cmp.Or(w.values.reverted(agreed, newest), w.readersBehind(agreed), w.values.mirror.behind(w.values.topics, w.values.shown(first)))
+		return cmp.Or(w.judge.values.reverted(agreed, newest), w.judge.readersBehind(agreed), w.judge.values.mirror.behind(w.judge.values.topics, w.judge.values.shown(first)))
 	}
 }
 
@@ -320,12 +325,12 @@ func (j *valueJudge) deletedAfter(x *write) bool {
 
 // readersBehind is a violation if a reader has not ended on the value that all peers have. One that did not ask for the current
 // values need not have heard of a topic.
-func (w *World) readersBehind(agreed map[string]*write) *Violation {
-	for _, h := range w.hosts {
-		for _, r := range h.valueReaders {
-			for _, topic := range w.values.topics {
+func (j *worldJudge) readersBehind(agreed map[string]*write) *Violation {
+	for _, h := range j.w.hosts {
+		for _, r := range h.judge.values.valueReaders {
+			for _, topic := range j.values.topics {
 				last := r.last[topic]
-				if h.holdsValues() && (r.current || last != nil) && last.live() != agreed[topic] && !h.waitsForTheDead() {
+				if h.judge.values.holdsValues() && (r.current || last != nil) && last.live() != agreed[topic] && !h.judge.values.waitsForTheDead() {
 					return &Violation{Rule: "outdated", Host: h, What: fmt.Sprintf("of %s, a reader at %s has %v, and the peers have %v", topic, h.Name, last, agreed[topic])}
 				}
 			}
@@ -336,11 +341,12 @@ func (w *World) readersBehind(agreed map[string]*write) *Violation {
 
 // waitsForTheDead reports whether the peer keeps messages behind one that died with its publisher. Its readers get those, and the
 // values of the table, when that wait ends.
-func (h *Host) waitsForTheDead() bool {
+func (j *hostValueJudge) waitsForTheDead() bool {
+	h := j.host
 	for k, s := range h.w.Ledger.Speakers {
-		if kept := h.kept(s); s.End >= 0 && k < len(h.heard) && len(kept) > 0 {
-			for seq := h.heard[k].last + 1; seq < kept[len(kept)-1]; seq++ {
-				if !h.w.somebodyHas(k, seq) {
+		if kept := h.judge.kept(s); s.End >= 0 && k < len(h.judge.heard) && len(kept) > 0 {
+			for seq := h.judge.heard[k].last + 1; seq < kept[len(kept)-1]; seq++ {
+				if !h.w.judge.somebodyHas(k, seq) {
 					return true
 				}
 			}

@@ -34,7 +34,7 @@ func (h *Host) Await() {
 	}
 	w := h.w
 	x := &wait{host: h, run: h.run, began: w.Now()}
-	w.waits = append(w.waits, x)
+	w.judge.waits = append(w.judge.waits, x)
 	w.Armed.Note("behind", false)
 	since := h.local()
 	judgedAt := -time.Second
@@ -43,12 +43,12 @@ func (h *Host) Await() {
 			judgedAt = -time.Second
 		} else if w.Now()-judgedAt >= time.Second {
 			judgedAt = w.Now()
-			h.judgeComplete()
+			h.judge.waits.judgeComplete()
 		}
 		x.done = h.mesh.CaughtUp(h.local(), since)
 		if x.done {
 			h.tell("says that it has caught up")
-			h.judgeCaughtUp(x.began)
+			h.judge.waits.judgeCaughtUp(x.began)
 		}
 		return x.done
 	})
@@ -66,46 +66,49 @@ func (h *Host) poll(done func() bool) {
 }
 
 // judgeCaughtUp demands what the neighbors had when the wait began, synced if the peer has a disk.
-func (h *Host) judgeCaughtUp(began time.Duration) {
+func (j *hostWaitJudge) judgeCaughtUp(began time.Duration) {
+	h := j.host
 	if len(h.links) == 0 {
-		h.w.violateAt(h, nil, 0, "behind", h.Name+" says that it has caught up, and has no neighbor")
+		h.w.judge.violateAt(h, nil, 0, "behind", h.Name+" says that it has caught up, and has no neighbor")
 		return
 	}
-	has := h.secured()
+	has := j.secured()
 	for _, l := range h.links {
-		h.compare(has, l, began, "says that it has caught up")
+		j.compare(has, l, began, "says that it has caught up")
 	}
 }
 
 // judgeComplete demands what each neighbor had before its link came up. Where the network has been sound, it also demands what
 // the neighbor had a moment ago.
-func (h *Host) judgeComplete() {
+func (j *hostWaitJudge) judgeComplete() {
+	h := j.host
 	w := h.w
-	has := h.holds()
+	has := h.judge.holds()
 	for _, l := range h.links {
-		if !h.toldBy[l.conn] {
+		if !h.judge.toldBy[l.conn] {
 			continue
 		}
 		// The far side may have told its marks a dial's time before the link came up here.
 		asOf := l.since - dialFor
-		if recent := w.Now() - completeAfter; w.calmAround(recent) && w.calmAround(w.Now()) {
+		if recent := w.Now() - completeAfter; w.judge.calmAround(recent) && w.judge.calmAround(w.Now()) {
 			asOf = max(asOf, recent)
 		}
-		h.compare(has, l, asOf, `says "complete"`)
+		j.compare(has, l, asOf, `says "complete"`)
 	}
 }
 
 // compare demands that the peer has all that a neighbor had at a time, as far as it should keep that.
-func (h *Host) compare(has holdings, l linked, asOf time.Duration, claim string) {
+func (j *hostWaitJudge) compare(has holdings, l linked, asOf time.Duration, claim string) {
+	h := j.host
 	w := h.w
-	far := h.neighbor(l)
+	far := h.judge.neighbor(l)
 	if far == nil {
 		return
 	}
-	for _, x := range far.heldSince(asOf).inOrder() {
-		if h.shouldKeep(w.message(x)) && !w.mayExpireEarly(x) && w.Armed.Note("behind", true) && !has[x] && !h.unchecked(x) {
-			what := fmt.Sprintf("%s %s, and lacks %s, which %s had at %v", h.Name, claim, w.nameOfMessage(x), far.Name, asOf)
-			w.violateAt(h, w.Ledger.Speakers[x.speaker], x.seq, "behind", what)
+	for _, x := range far.judge.heldSince(asOf).inOrder() {
+		if h.judge.shouldKeep(w.judge.message(x)) && !w.judge.ages.mayExpireEarly(x) && w.Armed.Note("behind", true) && !has[x] && !j.unchecked(x) {
+			what := fmt.Sprintf("%s %s, and lacks %s, which %s had at %v", h.Name, claim, w.judge.nameOfMessage(x), far.Name, asOf)
+			w.judge.violateAt(h, w.Ledger.Speakers[x.speaker], x.seq, "behind", what)
 			return
 		}
 	}
@@ -113,18 +116,19 @@ func (h *Host) compare(has holdings, l linked, asOf time.Duration, claim string)
 
 // unchecked reports whether the peer takes a message for kept that damage has hit: in this run, or in a segment of which the
 // start has read only the index. It checks its files in the background.
-func (h *Host) unchecked(x sentMessage) bool {
-	if h.disk == nil || !h.disk.damaged || h.onDisk()[x] {
+func (j *hostWaitJudge) unchecked(x sentMessage) bool {
+	h := j.host
+	if h.disk == nil || !h.disk.damaged || h.judge.disk.onDisk()[x] {
 		return false
 	}
-	return damageNotYetFound.grants(h.unnoticed(x.speaker, x.seq) || h.onlyIndexed(x))
+	return damageNotYetFound.grants(h.judge.disk.unnoticed(x.speaker, x.seq) || j.onlyIndexed(x))
 }
 
 // onlyIndexed reports whether a segment that the start has not read is said to have a message.
-func (h *Host) onlyIndexed(x sentMessage) bool {
-	origin := h.w.Ledger.Speakers[x.speaker].Origin
+func (j *hostWaitJudge) onlyIndexed(x sentMessage) bool {
+	origin := j.host.w.Ledger.Speakers[x.speaker].Origin
 	covers := func(r files.Run) bool { return r.First <= x.seq && x.seq <= r.Last }
-	for _, extent := range files.CatalogOf(h.saving.saver).Extents {
+	for _, extent := range files.CatalogOf(j.host.storage.saving.saver).Extents {
 		for _, part := range extent.Parts {
 			if extent.Unread && part.Origin == origin && slices.ContainsFunc(part.Runs, covers) {
 				return true
@@ -135,21 +139,22 @@ func (h *Host) onlyIndexed(x sentMessage) bool {
 }
 
 // secured lists what the peer keeps. If it has a disk, only what would survive a power cut counts.
-func (h *Host) secured() holdings {
+func (j *hostWaitJudge) secured() holdings {
+	h := j.host
 	if h.disk == nil {
-		return h.holds()
+		return h.judge.holds()
 	}
-	return h.w.holdingsOf(h.disk.synced().messages())
+	return h.w.judge.holdingsOf(h.disk.synced().messages())
 }
 
 // Unanswered is a violation if a call of Await still waits at a peer that has a neighbor, or nil.
 func (w *World) Unanswered() *Violation {
-	for _, x := range w.waits {
+	for _, x := range w.judge.waits {
 		h := x.host
 		if x.done || !h.alive || h.run != x.run {
 			continue
 		}
-		if slices.ContainsFunc(h.links, func(l linked) bool { return h.neighbor(l) != nil }) {
+		if slices.ContainsFunc(h.links, func(l linked) bool { return h.judge.neighbor(l) != nil }) {
 			return &Violation{Rule: "unended", Host: h, What: fmt.Sprintf("%s does not say that it has caught up, which it was asked at %v", h.Name, x.began)}
 		}
 	}
@@ -169,7 +174,7 @@ func (h *Host) HandOver(most time.Duration) {
 		answer := h.mesh.HandOver(h.local(), since)
 		over := w.Now()-began >= most
 		if answer.Done {
-			h.judgeHandover(answer, began)
+			h.judge.waits.judgeHandover(answer, began)
 		} else if over {
 			h.tell("has not handed over within %v", most)
 		}
@@ -178,11 +183,12 @@ func (h *Host) HandOver(most time.Duration) {
 }
 
 // judgeHandover demands that the holder has what the peer had when the wait began, synced if the peer has a disk.
-func (h *Host) judgeHandover(answer lack.Handover, began time.Duration) {
+func (j *hostWaitJudge) judgeHandover(answer lack.Handover, began time.Duration) {
+	h := j.host
 	w := h.w
 	i := slices.IndexFunc(h.links, func(l linked) bool { return l.conn == answer.Holder })
 	if i < 0 {
-		w.violateAt(h, nil, 0, "stranded", h.Name+" has handed over to a connection that is no link")
+		w.judge.violateAt(h, nil, 0, "stranded", h.Name+" has handed over to a connection that is no link")
 		return
 	}
 	holder := w.byID[h.links[i].id]
@@ -191,45 +197,46 @@ func (h *Host) judgeHandover(answer lack.Handover, began time.Duration) {
 	switch {
 	case h.disk != nil && holder.disk == nil:
 	case h.disk != nil:
-		has = holder.secured()
+		has = holder.judge.waits.secured()
 	case holder.id != h.links[i].id || !holder.alive: // it has ended since its answer
 		return
 	default:
-		has = holder.holds()
+		has = holder.judge.holds()
 	}
 	var lacking []sentMessage
-	handed := h.heldSince(began).inOrder()
+	handed := h.judge.heldSince(began).inOrder()
 	for _, x := range handed {
-		expiring := retentionEnds.grants(w.Now()-w.message(x).At > w.owedFor(h.retain()))
-		damaged := holder.disk != nil && holder.disk.damaged && (!holder.alive || holder.unchecked(x))
+		expiring := retentionEnds.grants(w.Now()-w.judge.message(x).At > w.judge.owedFor(h.retain()))
+		damaged := holder.disk != nil && holder.disk.damaged && (!holder.alive || holder.judge.waits.unchecked(x))
 		if !expiring && !damaged && w.Armed.Note("stranded", true) && !has[x] {
 			lacking = append(lacking, x)
 		}
 	}
-	if w.sizeOf(lacking) > holder.mayHaveEvicted(h, has, began) {
+	if w.judge.sizeOf(lacking) > holder.judge.waits.mayHaveEvicted(h, has, began) {
 		x := lacking[0]
-		what := fmt.Sprintf("%s has handed over to %s, which lacks %d of its %d messages, such as %s", h.Name, holder.Name, len(lacking), len(handed), w.nameOfMessage(x))
-		w.violateAt(holder, w.Ledger.Speakers[x.speaker], x.seq, "stranded", what)
+		what := fmt.Sprintf("%s has handed over to %s, which lacks %d of its %d messages, such as %s", h.Name, holder.Name, len(lacking), len(handed), w.judge.nameOfMessage(x))
+		w.judge.violateAt(holder, w.Ledger.Speakers[x.speaker], x.seq, "stranded", what)
 	}
 }
 
 // mayHaveEvicted is how much a holder with a full log may have evicted of what another peer has. It makes room for what else has come
 // during the wait, and two full logs of one size differ by a chunk. What a folder has beyond its own limit is about to go anyway.
-func (h *Host) mayHaveEvicted(other *Host, has holdings, began time.Duration) (size quantity.Bytes) {
+func (j *hostWaitJudge) mayHaveEvicted(other *Host, has holdings, began time.Duration) (size quantity.Bytes) {
+	h := j.host
 	w := h.w
 	if !holderEvicts.grants(w.Ledger.bytes > h.retainBytes()) {
 		return 0
 	}
-	handed := other.heldSince(began)
+	handed := other.judge.heldSince(began)
 	if w.Ledger.bytes > other.retainBytes() {
 		size = h.retainBytes() / 8
 	}
 	if other.disk != nil {
-		weight := w.sizeOf(handed.inOrder()) + quantity.Bytes(len(handed)*keptBeside)
+		weight := w.judge.sizeOf(handed.inOrder()) + quantity.Bytes(len(handed)*keptBeside)
 		size += max(weight-other.retainBytes(), 0)
 	}
 	for x := range has {
-		if m := w.message(x); !handed[x] && max(m.At, h.arrivals[x]) >= began {
+		if m := w.judge.message(x); !handed[x] && max(m.At, h.judge.arrivals[x]) >= began {
 			size += quantity.Bytes(m.size + keptBeside)
 		}
 	}
@@ -237,9 +244,9 @@ func (h *Host) mayHaveEvicted(other *Host, has holdings, began time.Duration) (s
 }
 
 // sizeOf is the size of some messages' texts, and one more for each, since a text may be empty.
-func (w *World) sizeOf(list []sentMessage) (size quantity.Bytes) {
+func (j *worldJudge) sizeOf(list []sentMessage) (size quantity.Bytes) {
 	for _, x := range list {
-		size += quantity.Bytes(w.message(x).size + 1)
+		size += quantity.Bytes(j.message(x).size + 1)
 	}
 	return size
 }

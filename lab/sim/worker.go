@@ -44,8 +44,8 @@ func (h *Host) Hire(options group.Options, takes time.Duration) (*Worker, error)
 	if err != nil {
 		return nil, err
 	}
-	h.w.crew.noteHired(k)
-	k.name = fmt.Sprint("worker-", h.w.crew.hired)
+	h.w.judge.crew.noteHired(k)
+	k.name = fmt.Sprint("worker-", h.w.judge.crew.hired)
 	k.member = member
 	h.workplace.workers = append(h.workplace.workers, k)
 	k.tell("joins")
@@ -88,17 +88,17 @@ func (k *Worker) look() {
 	if state.Admitted && !k.admitted {
 		k.admitted = true
 		k.tell("is admitted")
-		h.w.crew.noteAdmitted(k)
+		h.w.judge.crew.noteAdmitted(k)
 	}
 	if state.Err != nil {
 		k.tell("ends: %v", state.Err)
-		h.w.crew.judgeEnd(k, state.Err)
+		h.w.judge.crew.judgeEnd(k, state.Err)
 		k.end()
 		return
 	}
 	if state.Ready && !k.busy && !k.quitting {
 		k.jobs = k.member.Take(h.local(), k.jobs)
-		h.w.crew.noteTaken(k)
+		h.w.judge.crew.noteTaken(k)
 		k.begin()
 		h.perform()
 	}
@@ -111,7 +111,7 @@ func (k *Worker) begin() {
 		return
 	}
 	if k.options.Window == 1 {
-		k.host.w.crew.judgeAttempt(k, k.member.Attempt(k.host.local()))
+		k.host.w.judge.crew.judgeAttempt(k, k.member.Attempt(k.host.local()))
 	}
 	slow := k.nextTakes
 	k.nextTakes = 0
@@ -120,7 +120,7 @@ func (k *Worker) begin() {
 		k.after(failsAfter, k.finish)
 	case slow > 0:
 		k.tell("begins a job of %v", slow)
-		k.host.w.crew.troubledAt = k.host.w.Now()
+		k.host.w.judge.crew.troubledAt = k.host.w.Now()
 		k.plod(k.host.w.Now(), slow)
 	default:
 		k.after(k.takes, k.finish)
@@ -129,7 +129,7 @@ func (k *Worker) begin() {
 
 func (k *Worker) finish() {
 	if k.hung {
-		k.host.w.crew.demandEnd(k)
+		k.host.w.judge.crew.demandEnd(k)
 		return
 	}
 	if k.member.Unconfirmed() == 0 { // it was put out, and has yet to learn that
@@ -139,7 +139,7 @@ func (k *Worker) finish() {
 		k.fail()
 		return
 	}
-	k.host.w.crew.noteConfirmed(k)
+	k.host.w.judge.crew.noteConfirmed(k)
 	k.member.Confirm(k.host.local(), 1)
 	k.jobs = k.jobs[1:]
 	if k.quitting {
@@ -178,7 +178,7 @@ func (k *Worker) State() group.State { return k.member.State() }
 
 func (k *Worker) end() {
 	k.ended = true
-	k.host.w.crew.troubledAt = k.host.w.Now()
+	k.host.w.judge.crew.troubledAt = k.host.w.Now()
 	place := k.host.workplace
 	place.workers = slices.DeleteFunc(place.workers, func(other *Worker) bool { return other == k })
 }

@@ -29,7 +29,7 @@ func (k *Worker) Break() {
 // plod continues a slow job that began at a time.
 func (k *Worker) plod(began, left time.Duration) {
 	if k.hung || left <= 0 {
-		k.host.w.crew.judgeBlocked(k, began)
+		k.host.w.judge.crew.judgeBlocked(k, began)
 		k.finish()
 		return
 	}
@@ -41,7 +41,7 @@ func (k *Worker) plod(began, left time.Duration) {
 // it tries again.
 func (k *Worker) fail() {
 	h := k.host
-	h.w.crew.troubledAt = h.w.Now()
+	h.w.judge.crew.troubledAt = h.w.Now()
 	k.member.NoteError("the job has failed")
 	k.member.Alive(h.local())
 	switch {

@@ -22,7 +22,6 @@ import (
 	"hearsay/internal/core/member/overlay"
 	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/plumtree"
-	"hearsay/internal/core/send/outbox"
 	"hearsay/internal/core/wire"
 	"hearsay/lab/internal/armed"
 	"hearsay/lab/quantity"
@@ -52,48 +51,27 @@ type World struct {
 	rules  map[pair]Spoiling
 	held   []*pipe // those with something that cannot pass now
 	slow   []*pipe // those with something that was written while they were slow
-	calm   calm
-	drift  float64 // by how much the speed of any clock ever differed from 1
 
-	narrowed  bool    // a host is behind a narrow line
-	processor line    // that all peers share; see ShareProcessor
-	lesser    []*Host // those with a lower limit than the Config's
+	narrowed  bool // a host is behind a narrow line
+	processor line // that all peers share; see ShareProcessor
 
-	notesArrivals bool
-	keepsRosters  bool
-	guesses       guesses
-	replays       []*replay
-	waits         []*wait
+	keepsRosters bool
 
-	lastFault  time.Duration // when something was last done to the network or to a long-running peer
-	reckonedAt time.Duration // when the mesh was whole after the last fault; 0 until then
-	senders    int           // that were started
-	readers    []*Reader
-	power      power
-	values     *valueJudge // nil unless values are judged
+	senders int // that were started
+	readers []*Reader
 
 	spread *spread // nil unless a run follows values or transient messages
-
-	tokens map[tokenID]*heldToken // nil unless presence is judged
-
-	crew *crew // nil unless a consumer group is judged
-
-	judgesTransient bool
-	copiesExpire    bool // a value has a time to live, and so may events
-	chatters        []*chatter
-	chatBytes       int // of all transient messages, with what it takes to keep them
 
 	Ledger Ledger
 	Counts Counts
 	Armed  armed.Tally // the rules that have exemptions, and whether they applied
 
-	watch   []Watcher
-	tap     Tap // nil unless frames are watched
-	failure *Violation
-	still   int // events at this very instant
-	digest  digest
+	watch  []Watcher
+	tap    Tap // nil unless frames are watched
+	still  int // events at this very instant
+	digest digest
 
-	hits map[outbox.ID][]hit
+	judge worldJudge
 }
 
 type Counts struct {
@@ -125,16 +103,17 @@ type Watcher interface {
 
 func New(cfg Config) *World {
 	cfg.setDefaults()
-	return &World{
+	w := &World{
 		cfg:    cfg,
 		rng:    rand.New(rand.NewPCG(cfg.Seed, 0x6865617273617921)),
 		byID:   map[wire.ID]*Host{},
 		rules:  map[pair]Spoiling{},
-		calm:   calm{since: -1},
 		digest: emptyDigest,
 		// The seed compares texts within one run only: it decides nothing.
 		Ledger: Ledger{byName: map[wire.Origin]int{}, seed: maphash.MakeSeed()},
 	}
+	w.judge = newWorldJudge(w)
+	return w
 }
 
 func (w *World) Now() time.Duration { return time.Duration(w.now) }
@@ -146,7 +125,7 @@ func (w *World) Time() time.Time { return epoch.Add(time.Duration(w.now)) }
 func (w *World) Rand() *rand.Rand { return w.rng }
 
 // Failed is the first promise that was broken, or nil.
-func (w *World) Failed() *Violation { return w.failure }
+func (w *World) Failed() *Violation { return w.judge.failure }
 
 // Watch has o told of all that happens from now on.
 func (w *World) Watch(o Watcher) { w.watch = append(w.watch, o) }
@@ -159,23 +138,23 @@ func (w *World) After(d time.Duration, f func()) {
 func (w *World) Run(d time.Duration) bool { return w.RunTo(time.Duration(w.now) + d) }
 
 func (w *World) RunTo(at time.Duration) bool {
-	for w.failure == nil {
+	for w.judge.failure == nil {
 		if next, ok := w.queue.next(); !ok || next > int64(at) {
 			break
 		}
 		w.step()
 	}
-	if w.failure == nil {
+	if w.judge.failure == nil {
 		w.now = max(w.now, int64(at))
 	}
-	return w.failure == nil
+	return w.judge.failure == nil
 }
 
 // Pass is RunTo, unless stop ends it, which is asked now and then and may be nil.
 func (w *World) Pass(at time.Duration, stop func() bool) bool {
 	for {
 		next := min(w.Now()+look, at)
-		if w.power.disks > 0 && !slices.ContainsFunc(w.hosts, (*Host).Alive) { // days may pass in a blackout
+		if w.judge.disks.power.disks > 0 && !slices.ContainsFunc(w.hosts, (*Host).Alive) { // days may pass in a blackout
 			event, ok := w.queue.next()
 			if !ok {
 				event = int64(at)
@@ -230,7 +209,7 @@ func (w *World) step() {
 	if w.still++; e.at != w.now {
 		w.now, w.still = e.at, 0
 	} else if w.still == stillMost {
-		w.violate("hang", fmt.Sprintf("%d events at one instant: a peer wants to be woken for ever", stillMost))
+		w.judge.violate("hang", fmt.Sprintf("%d events at one instant: a peer wants to be woken for ever", stillMost))
 	}
 	if e.host != nil && e.run != e.host.run {
 		w.queue.release(e)
@@ -262,17 +241,17 @@ func (w *World) step() {
 
 // Violate notes that a promise was broken, now. The first counts.
 func (w *World) Violate(v Violation) {
-	if w.failure == nil {
+	if w.judge.failure == nil {
 		v.At = w.Now()
-		w.failure = &v
+		w.judge.failure = &v
 	}
 }
 
-func (w *World) violate(rule, what string) { w.Violate(Violation{Rule: rule, What: what}) }
+func (j *worldJudge) violate(rule, what string) { j.w.Violate(Violation{Rule: rule, What: what}) }
 
 // violateAt notes that a promise was broken at a host, about a message.
-func (w *World) violateAt(h *Host, s *Speaker, seq uint64, rule, what string) {
-	w.Violate(Violation{Rule: rule, What: what, Host: h, From: s, Seq: seq})
+func (j *worldJudge) violateAt(h *Host, s *Speaker, seq uint64, rule, what string) {
+	j.w.Violate(Violation{Rule: rule, What: what, Host: h, From: s, Seq: seq})
 }
 
 func (w *World) between(least, most time.Duration) time.Duration {
@@ -309,9 +288,9 @@ func (w *World) observe(h *Host, o *Observation) {
 }
 
 func (w *World) note(h *Host, fault string) {
-	w.disturb()
+	w.judge.disturb()
 	if h == nil || h.sender == nil {
-		w.noteFault()
+		w.judge.noteFault()
 	}
 	if len(w.watch) > 0 {
 		w.observe(h, &Observation{Fault: fault})
