@@ -9,36 +9,40 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// The judge of gaps: a reader that lacks nothing is told of none, where the mesh can plainly tell that.
+// This file checks for false gap reports. A reader that has missed nothing must not get a gap if the peers have enough
+// information to know that.
 
-// clockSlack is how much longer than a reader's absence a peer must have run to be plainly a witness of it.
+// clockSlack is how long before a reader's departure a peer must have started to count as a witness. A witness is a
+// peer that ran during the reader's whole absence.
 const clockSlack = 3 * time.Second
 
-// stay is the time that a reader spends at one peer. A doubt lasts for one stay, so each resume is judged by itself.
+// stay is the period that a reader spends at one peer. An excuse for a gap applies to one stay only, so the judge
+// checks each resume separately.
 type stay struct {
 	began time.Duration
-	// unclear says that the mesh may not be able to tell what the reader missed before it came.
+	// unclear is true if the peers may be unable to determine what the reader missed before this stay.
 	unclear bool
-	// unclearUntil is until when a fault makes it so.
+	// unclearUntil is a deadline. A fault before the deadline sets unclear.
 	unclearUntil time.Duration
-	// fromDisk says that the peer's disk knew the reader's position.
+	// fromDisk is true if the peer's disk must know the position from which the reader resumed.
 	fromDisk bool
-	// rewound says that a gap at an earlier peer lets the reader expect all that is kept. A gap here must not excuse itself so.
+	// rewound is true if a gap at an earlier peer entitles the reader to all retained messages. A gap during this stay
+	// does not set the field, because the gap would then excuse itself.
 	rewound bool
-	// gapAt is when the reader was first told of a new gap here; negative if never.
+	// gapAt is when the reader first got a new gap during this stay. It is negative if there was no gap.
 	gapAt time.Duration
 }
 
-// stay is the present one, or the last if the reader is away.
+// stay returns the reader's current stay, or its last stay if the reader is disconnected.
 func (r *Reader) stay() *stay { return &r.stays[len(r.stays)-1] }
 
-// rested reports whether the mesh has been whole for so long that every peer has heard all news.
+// rested reports whether, at the given time, the mesh has been healed long enough for every peer to be up to date.
 func (j *worldJudge) rested(at time.Duration) bool {
 	return j.reckonedAt > 0 && at-j.reckonedAt > unrest
 }
 
-// noteLeave notes which peers must know the position that the reader takes along: its own, and those that were linked to that,
-// directly or not, for long enough to hear of the reader.
+// noteLeave records which peers must know the position of a reader that disconnects. These are the reader's own peer,
+// and the peers that were connected to that peer, directly or indirectly, long enough to learn of the reader.
 func (r *Reader) noteLeave() {
 	w := r.w
 	r.acquainted = []wire.ID{r.at.id}
@@ -52,13 +56,13 @@ func (r *Reader) noteLeave() {
 	}
 }
 
-// noteResume decides whether the mesh can plainly tell what the reader missed: its peer ran all the time, or has just started
-// on a sound LAN among peers that all did.
+// noteResume begins a stay at h, and decides whether the peers can determine what the reader missed. They can if h ran
+// during the reader's whole absence. They also can if h has just started on a healthy LAN where all other peers did.
 func (r *Reader) noteResume(h *Host) {
 	w := r.w
 	last := *r.stay()
 	s := stay{began: w.Now(), fromDisk: h.judge.disk.remembers(r.acquainted), rewound: r.rewound, gapAt: -1}
-	// A reader that leaves before its peer has placed its position takes the doubt along.
+	// If a reader leaves before its peer has resolved its position, the next stay is unclear too.
 	s.unclear = last.unclear && r.left-last.began < unrest
 	switch {
 	case h.id == r.acquainted[0] || r.witness(h):
@@ -75,7 +79,8 @@ func (r *Reader) witness(h *Host) bool {
 	return h.judge.begun() < r.left-clockSlack && !h.firewalled && slices.Contains(r.acquainted, h.id)
 }
 
-// amongWitnesses reports whether h must find a neighbor at once, and any that it finds is a witness.
+// amongWitnesses reports whether h must find a neighbor immediately, and every possible neighbor ran during the
+// reader's whole absence.
 func (r *Reader) amongWitnesses(h *Host) bool {
 	w := r.w
 	witnesses := 0
@@ -92,8 +97,8 @@ func (r *Reader) amongWitnesses(h *Host) bool {
 	return witnesses > 0 && lan && !h.firewalled && w.judge.calm.stalled(w.Now()) == 0
 }
 
-// isAheadOf reports whether the reader has read a message that h lacks. A peer that has started since cannot tell a power cut
-// from a restore of its disk from a backup then.
+// isAheadOf reports whether the reader has read a message that h lacks. In that case, a restarted peer cannot know
+// whether it had a power cut or its disk was restored from a backup.
 func (r *Reader) isAheadOf(h *Host) bool {
 	keeps := h.judge.keeps()
 	for k, s := range r.w.Ledger.Speakers {
@@ -109,7 +114,7 @@ func (r *Reader) isAheadOf(h *Host) bool {
 	return false
 }
 
-// noteFault notes something that was done to the network or to a long-running peer.
+// noteFault records a fault that has hit the network or a long-running peer.
 func (j *worldJudge) noteFault() {
 	w := j.w
 	j.lastFault = w.Now()
@@ -120,7 +125,7 @@ func (j *worldJudge) noteFault() {
 	}
 }
 
-// noteGap is called when the reader is told of a new gap.
+// noteGap records that the reader has got a new gap.
 func (r *Reader) noteGap() {
 	s := r.stay()
 	if s.gapAt < 0 && !r.mayBeSuspected(s) {
@@ -129,7 +134,8 @@ func (r *Reader) noteGap() {
 	r.rewound = r.rewound || len(r.stays) > 1
 }
 
-// mayBeSuspected reports whether the reader's latest gap is for the date of a message, which an outage has made uncertain.
+// mayBeSuspected reports whether the reader's latest gap is excused because an outage has made a message's publication
+// time uncertain.
 func (r *Reader) mayBeSuspected(s *stay) bool {
 	power := &r.w.judge.disks.power
 	if r.sub.reader.Cause() != journal.GapClock || len(power.comebacks) == 0 {
@@ -138,7 +144,8 @@ func (r *Reader) mayBeSuspected(s *stay) bool {
 	return gapAfterSplit.grants(power.split) || gapRepeats.grants(s.rewound)
 }
 
-// FalseAlarm is a violation if a reader that lacks nothing was told of a gap, though the mesh could plainly tell; or nil.
+// FalseAlarm returns a violation if a reader got a gap although it missed nothing and the peers could know that.
+// Otherwise it returns nil.
 func (w *World) FalseAlarm() *Violation {
 	for _, r := range w.readers {
 		for i := range r.stays {
@@ -155,24 +162,24 @@ func (w *World) FalseAlarm() *Violation {
 	return nil
 }
 
-// isClear reports whether nothing excuses a gap at some time in a stay.
+// isClear reports whether a gap at the given time during stay s would have no excuse.
 func (r *Reader) isClear(s *stay, at time.Duration) bool {
 	w := r.w
 	switch {
 	case gapWithoutWitness.grants(s.unclear) || !r.inMesh():
 		return false
-	case gapAtLimit.grants(w.cfg.Limits > 0 || r.full || w.judge.tableFull()): // a limit that drops evidence leaves a gap
+	case gapAtLimit.grants(w.cfg.Limits > 0 || r.full || w.judge.tableFull()): // A limit that discards evidence causes a gap.
 		return false
-	case gapAfterWrongClock.grants(w.judge.ages.drifted(at) > startSlack || w.judge.disks.misdating()): // the position may seem to lie in the future
+	case gapAfterWrongClock.grants(w.judge.ages.drifted(at) > startSlack || w.judge.disks.misdating()): // The position may seem to be in the future.
 		return false
-	case gapAfterOutage.grants(w.judge.disks.power.suspectAt > 0 && w.judge.disks.power.suspectAt <= at && !w.judge.rested(s.began)): // a peer may declare an outage
+	case gapAfterOutage.grants(w.judge.disks.power.suspectAt > 0 && w.judge.disks.power.suspectAt <= at && !w.judge.rested(s.began)): // A peer may declare an outage.
 		return false
 	}
 	return r.lacksNothing(s, at)
 }
 
-// lacksNothing reports whether the reader has, by now, all that a gap at some time could have meant. Where all peers have disks
-// and nothing expires, that excludes the messages which a power cut took without a trace.
+// lacksNothing reports whether the reader now has every message to which a gap at the given time could refer. If all
+// peers have disks and nothing expires, messages that a power cut destroyed without a trace do not count.
 func (r *Reader) lacksNothing(s *stay, at time.Duration) bool {
 	w := r.w
 	if r.readAll(s, at) {
@@ -184,8 +191,8 @@ func (r *Reader) lacksNothing(s *stay, at time.Duration) bool {
 	return r.missed == 0 && len(r.due()) == 0
 }
 
-// readAll reports whether the reader has every message that it may expect, of those that were published until some time. One
-// from before its start that its peer keeps is not gone.
+// readAll reports whether the reader has every expected message that was published up to the given time. A message from
+// before the reader's start does not count as lost while the reader's peer retains it.
 func (r *Reader) readAll(in *stay, until time.Duration) bool {
 	keeps := r.at.judge.keeps()
 	for k, s := range r.w.Ledger.Speakers {
@@ -204,9 +211,11 @@ func (r *Reader) readAll(in *stay, until time.Duration) bool {
 	return true
 }
 
-// toldBefore reports whether the reader must have been told of a lost message at its last peer, if ever: the mesh was at rest,
-// and the message had long expired. A position keeps what its reader was told. Peers may differ on whether the reader expects a
-// message from before its start, so that one may be news at the next peer.
+// toldBefore reports whether any report of the loss of m must have come at the reader's previous peer. That is the case
+// if the mesh was stable and m had expired long before this stay. A position remembers the losses that were reported.
+//
+// The result is false for a message from before the reader's start. Peers may disagree on whether the reader expects
+// such a message, so the next peer may be the first to report it.
 func (r *Reader) toldBefore(in *stay, m *Message) bool {
 	w := r.w
 	var longest time.Duration
@@ -216,7 +225,8 @@ func (r *Reader) toldBefore(in *stay, m *Message) bool {
 	return r.after(m) && w.judge.rested(in.began) && in.began-m.At > 2*longest
 }
 
-// leftNoTrace reports whether a message ended with its publisher, before a frame or a disk had named it or a later one.
+// leftNoTrace reports whether a message was lost with its publisher, before any frame or disk had mentioned that
+// message or a later one.
 func (j *worldJudge) leftNoTrace(x sentMessage) bool {
 	s := j.w.Ledger.Speakers[x.speaker]
 	m := &s.Messages[x.seq-1]

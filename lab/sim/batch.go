@@ -10,46 +10,52 @@ import (
 	"hearsay/internal/core/send/outbox"
 )
 
-// A sender that waits for the copies of several messages at once, as SendAll and imports do in package node.
+// This file simulates a sender that waits for the copies of several messages together, as SendAll and imports do in
+// package node.
 
 const (
-	// batchTextBytes is the size of a message. It has room for what makes its text unique.
+	// batchTextBytes is the size of each message. It leaves room for the numbers that make the text unique.
 	batchTextBytes = 48
-	// batchTopics is how many topics the values of all batches share, so that they replace each other.
+	// batchTopics is the number of topics for the values of all batches. It is small, so that values replace each
+	// other.
 	batchTopics = 3
-	// maxDelays is how often a message is put off: enough for several syncs, or for a table to load. Then it is left out.
+	// maxDelays is how many times a message is postponed before the sender skips it. That is long enough for several
+	// syncs, or for the table of values to load.
 	maxDelays = 50
-	// tableRetry is how soon a value is offered again to a peer that waits for those of the mesh.
+	// tableRetry is the delay before a value is offered again to a peer that is still loading the values of the mesh.
 	tableRetry = 100 * time.Millisecond
 )
 
-// batch is a sender that outlives the peer.
+// batch is the state of one sender of a batch. The sender survives restarts of its peer.
 type batch struct {
 	host   *Host
-	number int // among the host's batches
+	number int // The index among the host's batches.
 	rng    *rand.Rand
 	over   func() bool
-	copies int      // the most that a message asks for
-	bulk   bool     // it is an import, so each message has an id
-	drawn  int      // messages so far
-	keyed  []*order // those with an id
+	copies int      // The highest number of copies that a message requests.
+	bulk   bool     // The batch is an import, so every message has an id.
+	drawn  int      // The number of messages generated so far.
+	keyed  []*order // The messages that have an id.
 }
 
-// attempt is the messages of a batch that one run of the peer gets, and answers at once.
+// attempt is the part of a batch that is sent to one run of the peer. The peer gives one answer for all these messages.
 type attempt struct {
 	*batch
 	unsent   []*order
 	every    time.Duration
-	delays   int // of the first unsent message
+	delays   int // How many times the first unsent message was postponed.
 	accepted []*order
-	receipts []outbox.Receipt // one for each accepted message
+	receipts []outbox.Receipt // One receipt for each accepted message.
 }
 
-// Batch sends so many messages, and then waits for all at once. They are a random mix of events and values, with and without ids.
-// One asks for so many copies, and the others for at most as many. With a pause of 0 the peer gets no turn between them.
+// Batch sends count messages and then waits for all of them together. The messages are a random mix of events and
+// values, with and without ids. One message requests the given number of copies, and the others request at most that
+// number. If every is 0, the peer gets no turn between the messages.
 //
-// After each start of a peer with a disk, those with ids are sent again among new ones. So one wait covers several runs of the peer.
-// Nothing is sent once over is true. The judge of values must be off, since it knows none that only a disk had.
+// After each restart of a peer with a disk, the messages with ids are sent again, mixed with new ones. One wait
+// therefore covers several runs of the peer. Sending stops once over returns true.
+//
+// Do not combine Batch with JudgeValues: that judge does not know values that only a disk had.
 func (h *Host) Batch(count int, every time.Duration, copies int, over func() bool) {
 	if !h.running() || h.stopping {
 		return
@@ -66,7 +72,7 @@ func (h *Host) Batch(count int, every time.Duration, copies int, over func() boo
 	a.send()
 }
 
-// draw makes a new message. With most, it asks for all the copies of the batch.
+// draw generates a new message. If most is true, the message requests the batch's highest number of copies.
 func (b *batch) draw(most bool) *order {
 	h := b.host
 	b.drawn++
@@ -78,7 +84,7 @@ func (b *batch) draw(most bool) *order {
 	if o.post.Copies == 0 {
 		o.post.Copies = outbox.Unsynced
 	}
-	// Beside an older peer, values are published again for ever, so the mesh would never come to rest.
+	// If the mesh has a peer of an older release, values are republished for ever, so the mesh would never be idle.
 	anyOlder := slices.ContainsFunc(h.w.hosts, func(x *Host) bool { return x.options.Older })
 	if b.rng.IntN(4) == 0 && !anyOlder {
 		o.post.Topic = fmt.Sprint("stock/", b.rng.IntN(batchTopics))
@@ -92,7 +98,7 @@ func (b *batch) draw(most bool) *order {
 	return o
 }
 
-// retry sends the messages with ids again, with up to two new ones at any place.
+// retry sends the messages with ids again, and inserts up to two new messages at random places.
 func (b *batch) retry() {
 	a := &attempt{batch: b, unsent: slices.Clone(b.keyed)}
 	for range b.rng.IntN(3) {
@@ -102,7 +108,8 @@ func (b *batch) retry() {
 	a.send()
 }
 
-// send has the peer accept what is due, and waits for the copies after the last message. What the peer refuses is left out.
+// send offers the messages that are due to the peer, and skips those that the peer refuses. After the last message, it
+// waits for the copies.
 func (a *attempt) send() {
 	h := a.host
 	if !h.running() || h.stopping || a.over() {
@@ -144,14 +151,14 @@ func (a *attempt) offerNext() time.Duration {
 	return a.every
 }
 
-// judge demands that an acknowledgement gives each message the copies that it has asked for.
+// judge checks that, after an acknowledgement, each message has the number of copies that it requested.
 func (a *attempt) judge(err error) {
 	if err != nil {
 		return
 	}
 	h := a.host
 	for i, o := range a.accepted {
-		// A line that an earlier import has published needs no copies once it has left its publisher's log.
+		// A message that an earlier import has published needs no copies once it has left its publisher's log.
 		mayBeGone := a.receipts[i].Repeated && h.disk != nil && !h.judge.disk.mustStillHave(o.at)
 		if o.post.Copies != outbox.Unsynced && !mayBeGone {
 			h.judge.waits.judgeCopies(o)

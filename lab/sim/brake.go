@@ -2,23 +2,23 @@ package sim
 
 import "time"
 
-// The brake of package node: links wait with large reads while the disk is far behind. It is simulated where the disk keeps more
-// than memory.
+// This file simulates the backpressure of package node, called the brake: links postpone large reads while the disk is
+// far behind. The brake is simulated only for peers whose disk retains more than their memory.
 
-// These are package node's.
+// These constants have the same values as in package node.
 const (
-	brakeShare = 16          // of memory may be unsaved before links wait
-	stuckAfter = time.Second // links wait no longer for a disk that takes nothing
-	readSize   = 64 << 10    // the most that one read takes
-	largeRead  = 2 << 10     // after a read of this size, the next one heeds the brake
+	brakeShare = 16          // Links wait when more than 1/brakeShare of the memory is unsaved.
+	stuckAfter = time.Second // Links wait at most this long for a disk that makes no progress.
+	readSize   = 64 << 10    // The maximum size of one read.
+	largeRead  = 2 << 10     // After a read of this size, the brake applies to the next read.
 )
 
-// brake is the state of one run. The zero value is released.
+// brake is the backpressure state of one run of a peer. The zero value is a released brake.
 type brake struct {
 	applied bool
-	syncs   uint64  // of the disk, when it was applied
-	until   int64   // when links stop waiting
-	waiting []*pipe // each has something to read
+	syncs   uint64  // The disk's number of syncs when the brake was applied.
+	until   int64   // The time at which links stop waiting.
+	waiting []*pipe // The pipes that have data to read and wait for the release.
 }
 
 // setBrake applies or releases the brake. Each sync lets the links read once more.
@@ -39,7 +39,7 @@ func (st *hostStorage) setBrake() {
 	b.release(h.w)
 }
 
-// brakes reports whether a pipe must wait with its next read. If so, it is looked at again when the wait ends.
+// brakes reports whether p must postpone its next read. If so, p is scheduled again when the wait ends.
 func (st *hostStorage) brakes(p *pipe) bool {
 	if !p.busy || st.saving == nil {
 		return false

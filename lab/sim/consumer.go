@@ -11,22 +11,23 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// consumer reads orders through a feed, as an MQTT session does, and is its own judge.
+// consumer reads the messages of Host.Order through a feed, as an MQTT session does. It checks its own deliveries.
 type consumer struct {
 	host        *Host
 	options     readers.Options
 	sub         *Subscription
-	confirmed   map[wire.Origin]uint64 // the last of each publisher
-	unconfirmed []outbox.ID            // which it has got before it last reconnected
+	confirmed   map[wire.Origin]uint64 // The last acknowledged sequence number of each publisher.
+	unconfirmed []outbox.ID            // The messages received but not acknowledged before the last reconnect.
 }
 
-// Consume runs a program that reads what Order sends. So many times it confirms half of what it has got, and reconnects from its
-// position. The other half must come again, and nothing else. It ends with the peer, and when it is told of a loss.
+// Consume runs a program that reads the messages which Order sends. The program repeats one step the given number of
+// times: it acknowledges half of the received messages, and reconnects from its position. The other half must then be
+// redelivered, and no acknowledged message may be. The program ends when the peer ends or reports a loss.
 func (h *Host) Consume(times int, every time.Duration) {
 	if !h.running() || h.stopping {
 		return
 	}
-	filter, _ := wire.ParseFilter(orderTopic) // it is one
+	filter, _ := wire.ParseFilter(orderTopic) // The topic is a valid filter.
 	c := &consumer{host: h, options: readers.Options{Feed: true, Filters: []wire.Filter{filter}}, confirmed: map[wire.Origin]uint64{}}
 	c.sub = h.subscribe(c.options)
 	var next func()
@@ -40,7 +41,7 @@ func (h *Host) Consume(times int, every time.Duration) {
 	h.after(every, next)
 }
 
-// reconnect reports whether the consumer goes on.
+// reconnect acknowledges half of the received messages and subscribes again. It reports whether the consumer continues.
 func (c *consumer) reconnect() bool {
 	h := c.host
 	c.sub.fill()

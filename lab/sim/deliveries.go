@@ -7,14 +7,14 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// Deliveries counts the deliveries to all living peers by the simulator's own ledger. It is for a network that is not cut:
-// what a cut still holds up counts as lost.
+// Deliveries counts the deliveries to all living peers according to the simulator's ledger. Call it when the network is
+// not partitioned, because a message that a partition still delays counts as lost.
 func (w *World) Deliveries() quantity.Deliveries {
 	d := quantity.Deliveries{Made: w.Ledger.Delivered, Expired: w.GivenUp()}
 	d.Lost, _ = w.Missing(0)
 	w.judge.lacking(func(h *Host, m *Message) {
 		switch {
-		case !h.firewalled: // counted above
+		case !h.firewalled: // Missing and GivenUp have counted this delivery.
 		case w.Now()-m.At > w.cfg.Retain:
 			d.Expired++
 		default:
@@ -24,8 +24,8 @@ func (w *World) Deliveries() quantity.Deliveries {
 	return d
 }
 
-// lacking calls do for each living peer and each message that it lacks, of those that were published after it started and
-// did not die with their publisher.
+// lacking calls do for each living peer and each message that the peer lacks. It skips messages from before the peer's
+// start, and messages that were lost with their publisher.
 func (j *worldJudge) lacking(do func(*Host, *Message)) {
 	for k, s := range j.w.Ledger.Speakers {
 		for _, h := range j.w.hosts {
@@ -50,7 +50,7 @@ func (j *worldJudge) lacking(do func(*Host, *Message)) {
 	}
 }
 
-// latencies fills in how long messages took, those that a fault held up too, as a scenario counts them.
+// latencies fills in the delivery latencies. Like a scenario, it includes messages that a fault has delayed.
 func (f *Figures) latencies(w *World) {
 	incomplete := map[*Message]bool{}
 	w.judge.lacking(func(h *Host, m *Message) {

@@ -2,7 +2,7 @@ package sim
 
 import "encoding/binary"
 
-// digest is FNV-1a over words: a hash of every byte would cost more than the peers do.
+// digest is an FNV-1a hash over 64-bit words. Hashing byte by byte would cost more than running the peers.
 type digest uint64
 
 const (
@@ -34,8 +34,9 @@ func (d *digest) addText(text string) {
 // Digest is a hash of everything that was sent, and when. Runs with the same digest were the same.
 func (w *World) Digest() uint64 { return uint64(w.digest) }
 
-// FullDigest extends Digest to what does not show on the network: what readers read and were told, the positions that
-// they saved, and the bytes that were written to disks. A change that only moves code leaves it as it is.
+// FullDigest extends Digest with what is not visible on the network: the messages and loss reports that readers got,
+// the positions that readers saved, and the bytes written to disks. A change that only moves code does not change
+// FullDigest.
 func (w *World) FullDigest() uint64 {
 	d := w.digest
 	for _, r := range w.readers {

@@ -17,41 +17,40 @@ import (
 // disk is a host's data folder. A power cut keeps what was synced, and a random part of the rest.
 type disk struct {
 	rng     *rand.Rand
-	files   []*file // in the order in which they were created
-	removed []*file // since the folder was last synced; a power cut may bring them back
-	created string  // the file that was created last
-	ordered bool    // its file system never keeps later bytes without the earlier ones
-	stalled bool    // it takes nothing, and reports no error
-	limited bool    // only room is left
-	room    int     // in bytes
-	written digest  // of all bytes that were appended
-	values  *disk   // the folder of values within it; nil until a peer has opened that
-	indexes *disk   // likewise
+	files   []*file // The files, in order of creation.
+	removed []*file // The files deleted since the folder's last sync. A power cut may restore them.
+	created string  // The name of the newest file.
+	ordered bool    // The file system never keeps later bytes without the earlier ones.
+	stalled bool    // The disk accepts no writes, and reports no error.
+	limited bool    // The free space is limited to room.
+	room    int     // The free space in bytes.
+	written digest  // The hash of all appended bytes.
+	values  *disk   // The subfolder for values. It is nil until a peer opens it.
+	indexes *disk   // The subfolder for indexes. It is nil until a peer opens it.
 
-	listed map[wire.Origin][]uint64 // what messages returns; nil after a change
+	listed map[wire.Origin][]uint64 // The cached result of messages. A change resets it to nil.
 
-	stepping bool // the saver is in a step
-	appends  int  // in that step
+	stepping bool // The saver is performing a step.
+	appends  int  // The number of appends in the current step.
 
 	outage      outage
-	unstalledAt time.Duration // 0 if it never was
+	unstalledAt time.Duration // When the last stall ended, or 0 if none has.
 
-	damaged   bool // synced bytes were changed or deleted
-	scrambled bool // a power cut has kept later bytes and lost earlier ones, which looks like damage
-	failed    bool // a write has failed
+	damaged   bool // Synced bytes were changed or deleted.
+	scrambled bool // A power cut has kept later bytes and lost earlier ones, which looks like damage.
+	failed    bool // A write has failed.
 }
 
-// file is one file of a disk.
 type file struct {
 	name   string
 	bytes  []byte
-	synced int      // so many of them
-	named  bool     // its name is synced
-	former []string // its names since the folder was last synced; a power cut may bring one back
+	synced int      // The number of bytes that are synced.
+	named  bool     // The file's directory entry is synced.
+	former []string // The file's earlier names since the folder's last sync. A power cut may restore one.
 	marker bool
 }
 
-// sector is what a disk writes as a whole.
+// sector is the number of bytes that a disk writes atomically.
 const sector = 512
 
 var errDiskFull = errors.New("no space left on device")
@@ -92,7 +91,7 @@ func (d *disk) Create(name string) error {
 	return nil
 }
 
-// Append writes as much as there is room for. What goes to a file that was deleted is lost without an error.
+// Append writes as much of p as fits on the disk. Data for a deleted file is lost without an error.
 func (d *disk) Append(name string, p []byte) (err error) {
 	d.listed = nil
 	d.countAppend()
@@ -115,7 +114,7 @@ func (d *disk) Sync(name string) error {
 		if f.named && name == d.created {
 			return nil
 		}
-	} else if name == d.created { // a real folder notices that too
+	} else if name == d.created { // A real folder also detects that its newest file was deleted.
 		d.failed = true
 		return fs.ErrNotExist
 	}
@@ -155,18 +154,19 @@ func (d *disk) hasSynced(text []byte) bool {
 	return slices.ContainsFunc(d.files, func(f *file) bool { return f.named && bytes.Contains(f.bytes[:f.synced], text) })
 }
 
-// messages lists the intact records by their origins and numbers, whatever the indexes say. The result is read only.
+// messages lists the sequence numbers of the intact records for each origin. It ignores the indexes. The caller must
+// not modify the result.
 func (d *disk) messages() map[wire.Origin][]uint64 {
 	if d.listed == nil {
 		d.listed = map[wire.Origin][]uint64{}
-		_, _ = files.ReadFolder(d, func(_ string, r *journal.Record) { // the saver has opened it
+		_, _ = files.ReadFolder(d, func(_ string, r *journal.Record) { // The saver has already opened this folder.
 			d.listed[r.Origin] = append(d.listed[r.Origin], r.Seq)
 		})
 	}
 	return d.listed
 }
 
-// synced is a disk with only what would survive any power cut.
+// synced returns a view of the disk that has only the data which would survive any power cut.
 func (d *disk) synced() *disk {
 	sure := &disk{}
 	for _, f := range d.files {
@@ -177,7 +177,7 @@ func (d *disk) synced() *disk {
 	return sure
 }
 
-// cutPower decides what is left.
+// cutPower simulates a power cut. It randomly decides which unsynced changes survive.
 func (d *disk) cutPower() {
 	d.listed = nil
 	if d.values != nil {
@@ -204,7 +204,8 @@ func (d *disk) cutPower() {
 	}
 }
 
-// tear keeps a part of what was not synced: all, nothing, the beginning, that with zeros for the rest, or some sectors.
+// tear randomly decides which unsynced bytes of f survive: all, none, a prefix, a prefix followed by zeros, or some
+// sectors.
 func (d *disk) tear(f *file) {
 	unsynced := len(f.bytes) - f.synced
 	if unsynced == 0 {
@@ -219,7 +220,7 @@ func (d *disk) tear(f *file) {
 		f.bytes = f.bytes[:kept]
 	case way == 5:
 		clear(f.bytes[max(kept/sector*sector, f.synced):])
-		d.scrambled = d.scrambled || kept/sector*sector > f.synced // it may end within the last record
+		d.scrambled = d.scrambled || kept/sector*sector > f.synced // The surviving prefix may end inside the last record.
 	default:
 		for at := f.synced; at < len(f.bytes); at = (at/sector + 1) * sector {
 			if d.rng.IntN(2) == 0 {
@@ -230,7 +231,7 @@ func (d *disk) tear(f *file) {
 	}
 }
 
-// flip changes one bit of all that are stored.
+// flip inverts one random bit in the folder, and one in each subfolder.
 func (d *disk) flip() {
 	d.listed = nil
 	if d.indexes != nil {

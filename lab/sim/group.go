@@ -11,23 +11,24 @@ import (
 	"hearsay/internal/core/send/outbox"
 )
 
-// A host drives the peers' own rules for consumer groups, as package node does. worker.go has the programs of the fault search.
+// A host runs the real consumer group logic, as package node does. The member programs for the fault search are in
+// worker.go.
 
-// workplace is the members of consumer groups at one run of a peer.
+// workplace holds the consumer group members at one run of a peer.
 type workplace struct {
 	*group.Peer
-	workers []*Worker // that have not ended, the oldest first
-	start   string    // the topic of the last start that was the only one in the peer's table; for the judge
+	workers []*Worker // The workers that have not ended, oldest first.
+	start   string    // For the judge: the topic of the last start record that was the only one in the peer's table.
 }
 
-// Member is a member of a consumer group whose program asks for work now and then. It ends with the run of its peer.
+// Member is a consumer group member whose program polls for work. The member ends when its peer's run ends.
 type Member struct {
 	host   *Host
 	member *group.Member
-	jobs   []journal.Message // taken and not confirmed
+	jobs   []journal.Message // The messages that the member has taken and not acknowledged.
 }
 
-// Join has a program join a consumer group at a running peer.
+// Join makes a program join a consumer group at a running peer.
 func (h *Host) Join(options group.Options) (*Member, error) {
 	member, err := h.join(options, func() {})
 	if err != nil {
@@ -37,7 +38,8 @@ func (h *Host) Join(options group.Options) (*Member, error) {
 	return &Member{host: h, member: member}, nil
 }
 
-// Work confirms the oldest of the member's messages, so many. It returns all that are unconfirmed then, with new ones.
+// Work acknowledges the member's oldest confirm messages. It returns the remaining unacknowledged messages, followed by
+// new ones.
 func (m *Member) Work(confirm int) ([]journal.Message, group.State) {
 	h := m.host
 	m.member.Confirm(h.local(), confirm)
@@ -46,22 +48,24 @@ func (m *Member) Work(confirm int) ([]journal.Message, group.State) {
 	return m.jobs, m.member.State()
 }
 
-// Leave ends the member. Its unconfirmed messages go to others.
+// Leave ends the member. Other members get its unacknowledged messages.
 func (m *Member) Leave() {
 	m.member.Leave()
 	m.host.perform()
 }
 
-// leastBytes is the size of a real peer's table of values, and of its log of transient messages, at the lowest --retain-bytes.
+// leastBytes is the size of a real peer's table of values at the lowest --retain-bytes. The peer's log of transient
+// messages has the same size.
 const leastBytes = 256 << 10
 
-// needsRoomForGroup reports whether the host has a smaller log than any real peer, in a run with workers. Those two must not shrink
-// with it, or the records and the tokens of twelve shards would not fit.
+// needsRoomForGroup reports whether the simulation has workers and the host's log is smaller than any real peer's. The
+// table of values and the log of transient messages must then keep the size leastBytes. Otherwise the records and
+// tokens of twelve shards would not fit.
 func (h *Host) needsRoomForGroup() bool {
 	return h.w.judge.crew != nil && h.memory()/mesh.TransientShare < leastBytes
 }
 
-// join is followed by a turn.
+// join adds a member to a consumer group. The caller must give the peer a turn afterward.
 func (h *Host) join(options group.Options, changed func()) (*group.Member, error) {
 	if !h.running() || h.stopping || h.options.Older {
 		return nil, fmt.Errorf("%s does not run, or has no consumer groups", h.Name)
@@ -76,7 +80,7 @@ func (h *Host) join(options group.Options, changed func()) (*group.Member, error
 		})}
 	}
 	h.attendance.hasHeld = true
-	h.publisher.publishIfQueued() // so that a new group begins behind what was sent before
+	h.publisher.publishIfQueued() // A new group must start after the messages that were already sent.
 	return h.workplace.Join(h.local(), options, changed)
 }
 
@@ -105,7 +109,7 @@ func (h *Host) tendGroups() (wrote bool) {
 	return h.workplace != nil && h.attends() && !h.down && h.workplace.Tend(h.local())
 }
 
-// stopGroups is for a peer that stops in good order.
+// stopGroups ends the consumer group members of a peer that shuts down gracefully.
 func (h *Host) stopGroups() {
 	if h.workplace != nil {
 		h.workplace.Stop(h.local(), group.ErrLeft)
@@ -117,7 +121,7 @@ func (h *Host) stopGroups() {
 	}
 }
 
-// endWorkers ends the programs at a peer together with its run.
+// endWorkers ends the worker programs when their peer's run ends.
 func (h *Host) endWorkers() {
 	for h.workplace != nil && len(h.workplace.workers) > 0 {
 		h.workplace.workers[0].end()

@@ -2,14 +2,14 @@ package sim
 
 import "time"
 
-// guesses bounds how wrong the dates of saved messages can be. A peer that restarts dates them by its wall clock, and a read by time
-// selects by those dates.
+// guesses bounds the error in the timestamps of saved messages. A restarted peer estimates those timestamps from its
+// wall clock, and a read by time selects messages by them.
 type guesses struct {
-	most time.Duration // the sum of all steps of the wall clocks of hosts with disks
-	last time.Duration // when a peer last started with a folder after such a step
+	most time.Duration // The sum of all jumps of the wall clocks of hosts with disks.
+	last time.Duration // When a peer last restarted with a data folder after such a jump.
 }
 
-// noteStep is called when a host's wall clock is set.
+// noteStep records a jump of a host's wall clock.
 func (g *guesses) noteStep(h *Host, step time.Duration) {
 	if h.disk != nil && h.run > 0 {
 		g.most += step.Abs()
@@ -22,7 +22,8 @@ func (g *guesses) noteStart(h *Host) {
 	}
 }
 
-// datesOf is the range of times at which a message may seem to have been published. No peer dates a saved message after its own start.
+// datesOf returns the range of times at which m may seem to have been published. No peer dates a saved message later
+// than the peer's own start.
 func (g *guesses) datesOf(m *Message) (earliest, latest time.Duration) {
 	if m.At >= g.last {
 		return m.accepted(), m.At

@@ -9,11 +9,12 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// guestKnownAfter is when a peer knows that a neighbor cannot be dialled: a dial-back takes a second, on a clock that may run
-// at half speed.
+// guestKnownAfter is how soon a peer must know that a neighbor cannot be dialled. A dial-back takes one second, and the
+// peer's clock may run at half speed.
 const guestKnownAfter = 3 * time.Second
 
-// checkRefusal demands that guests make room: no peer is full for one that serves while a guest has one of its slots.
+// checkRefusal checks that guests give up their slots. A peer must not refuse a dialable peer as "full" while a guest,
+// which cannot be dialled, has one of its slots.
 func (j *linkJudge) checkRefusal(h *Host, e *overlay.Event) {
 	w := j.w
 	if e.Kind != overlay.Accepted || e.Outcome != "referred" || e.Reason != wire.ReasonFull {
@@ -23,7 +24,7 @@ func (j *linkJudge) checkRefusal(h *Host, e *overlay.Event) {
 	if refused == nil || refused.options.Firewalled || refused.sendOnly() {
 		return
 	}
-	if refused.stopping && h.stopping { // it may dial as a sender, which takes no slot, and a peer that stops serves none
+	if refused.stopping && h.stopping { // The refused peer may dial as a sender, which takes no slot. A stopping peer serves no senders.
 		return
 	}
 	for _, l := range h.links {
@@ -36,7 +37,8 @@ func (j *linkJudge) checkRefusal(h *Host, e *overlay.Event) {
 	}
 }
 
-// ShutOut is a violation if a peer that cannot be dialled has no link while a peer that it knows has a free slot, or nil.
+// ShutOut returns a violation if a peer that cannot be dialled has no link, although it knows a peer with a free slot.
+// Otherwise it returns nil.
 func (w *World) ShutOut() *Violation {
 	for _, guest := range w.hosts {
 		if !guest.alive || !guest.firewalled || len(guest.links) > 0 || guest.sendOnly() {

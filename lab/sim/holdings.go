@@ -8,13 +8,14 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// The judges of "I have everything" compare a peer with what others had at an earlier time. They note each arrival themselves.
+// Some checks verify a peer's claim to have all messages. They compare the peer with what other peers had at an earlier
+// time. For that, the judge records the arrival of each message.
 
-// NoteArrivals has the World note when each peer receives each message. Replay, Await, HandOver and Traffic need that. It must be
-// called before any peer starts.
+// NoteArrivals makes the World record when each peer receives each message. Replay, Await, HandOver and Traffic need
+// that record. NoteArrivals must be called before any peer starts.
 func (w *World) NoteArrivals() { w.judge.notesArrivals = true }
 
-// noteArrival is called for a message that has come in a frame of some size.
+// noteArrival records that message x has arrived in a frame of the given size.
 func (p *pipe) noteArrival(x sentMessage, size int) {
 	h := p.to
 	if !h.w.judge.notesArrivals {
@@ -32,7 +33,7 @@ func (j *worldJudge) message(x sentMessage) *Message {
 // holdings is a set of messages.
 type holdings map[sentMessage]bool
 
-// inOrder lists them by speaker and number.
+// inOrder lists the messages, sorted by publisher and sequence number.
 func (s holdings) inOrder() []sentMessage {
 	return slices.SortedFunc(maps.Keys(s), func(a, b sentMessage) int {
 		if a.speaker != b.speaker {
@@ -58,7 +59,7 @@ func (j *worldJudge) holdingsOf(byOrigin map[wire.Origin][]uint64) holdings {
 	return all
 }
 
-// heldSince lists what the peer keeps now, and has kept since before a time.
+// heldSince lists the messages that the peer retains now and already had before the given time.
 func (j *hostJudge) heldSince(at time.Duration) holdings {
 	all := j.holds()
 	maps.DeleteFunc(all, func(x sentMessage, _ bool) bool {
@@ -67,7 +68,8 @@ func (j *hostJudge) heldSince(at time.Duration) holdings {
 	return all
 }
 
-// neighbor is the far side of a link, if that run still lives, stays, and is no guest. Otherwise it is nil.
+// neighbor returns the host at the remote end of a link. It returns nil if that peer's run has ended, or if that peer
+// is stopping, a sender or a guest.
 func (j *hostJudge) neighbor(l linked) *Host {
 	far := j.host.w.byID[l.id]
 	if far.id != l.id || !far.longRunning() || far.stopping || far.firewalled {

@@ -8,7 +8,8 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// What each peer keeps. The World's Config has the limits of most peers, and a host's Options may differ in both directions.
+// This file computes each peer's retention limits. The World's Config has the default limits. A host's Options may
+// raise or lower them.
 
 // retain is how long the peer keeps a message.
 func (h *Host) retain() time.Duration { return cmp.Or(h.options.Retain, h.w.cfg.Retain) }
@@ -18,7 +19,7 @@ func (h *Host) retainBytes() quantity.Bytes {
 	return cmp.Or(h.options.RetainBytes, h.w.cfg.RetainBytes)
 }
 
-// memory is how many bytes of its log the peer holds in memory. A peer of an earlier release holds all.
+// memory returns how many bytes of its log the peer holds in memory. A peer of an earlier release holds the whole log.
 func (h *Host) memory() int {
 	if h.disk == nil || h.options.Older || h.w.cfg.Memory == 0 {
 		return int(h.retainBytes())
@@ -29,42 +30,47 @@ func (h *Host) memory() int {
 // outgrowsMemory reports whether the peer's disk keeps more than its memory.
 func (h *Host) outgrowsMemory() bool { return h.memory() < int(h.retainBytes()) }
 
-// owedFor is a retention, less the error in peers' idea of a message's age.
+// owedFor returns how long a message must be available under the given retention time. It subtracts the possible error
+// in the peers' estimate of the message's age.
 func (j *worldJudge) owedFor(retain time.Duration) time.Duration {
 	return retain*9/10 - j.ages.drifted(retain)
 }
 
-// window is how long a message is owed to the peer. A longer retention than the World's adds nothing, since other peers must
-// pass the message on.
+// window returns how long after its publication a message must be available to the peer. A retention time above the
+// World's does not extend the window, because other peers must relay the message.
 func (j *hostJudge) window() time.Duration {
 	return j.host.w.judge.owedFor(min(j.host.retain(), j.host.w.cfg.Retain))
 }
 
-// room is how many bytes of messages are owed to the peer, likewise.
+// room returns how many bytes of messages must be available to the peer. A size limit above the World's does not
+// increase the result.
 func (j *hostJudge) room() quantity.Bytes { return min(j.host.retainBytes(), j.host.w.cfg.RetainBytes) }
 
-// shouldKeep reports whether a message is within the peer's own limits, even if all that was ever published is in its log.
+// shouldKeep reports whether the peer's own limits require it to retain m, even if its log holds every message ever
+// published.
 func (j *hostJudge) shouldKeep(m *Message) bool {
 	h := j.host
 	w := h.w
 	return w.Now()-m.At <= w.judge.owedFor(h.retain()) && w.Ledger.bytes <= h.retainBytes() && !w.judge.tableFull()
 }
 
-// keepsLess reports whether the peer has a lower limit than most.
+// keepsLess reports whether the peer's retention time or size limit is below the World's.
 func (j *hostJudge) keepsLess() bool {
 	h := j.host
 	return h.retain() < h.w.cfg.Retain || h.retainBytes() < h.w.cfg.RetainBytes
 }
 
-// drops reports whether such a limit may have cost the peer a message.
+// drops reports whether the peer may have evicted m because its limits are below the World's.
 func (j *hostJudge) drops(m *Message) bool { return j.keepsLess() && !j.shouldKeep(m) }
 
-// beyondSome reports whether a peer that keeps less than most may have dropped a message. It then comes only by way of others.
+// beyondSome reports whether some peer with lower limits may have evicted m. The message can then travel only through
+// other peers.
 func (j *worldJudge) beyondSome(m *Message) bool {
 	return slices.ContainsFunc(j.lesser, func(h *Host) bool { return h.judge.drops(m) })
 }
 
-// canFetch reports whether a peer keeps a message that h reaches through peers which should keep it too.
+// canFetch reports whether this host has a path to a peer that retains x. Every peer on the path must have limits that
+// let it retain x too.
 func (j *hostJudge) canFetch(x sentMessage, holds func(*Host) holdings) bool {
 	m := j.host.w.judge.message(x)
 	reached := []*Host{j.host}
@@ -81,7 +87,8 @@ func (j *hostJudge) canFetch(x sentMessage, holds func(*Host) holdings) bool {
 	return false
 }
 
-// cachedHolds returns hostJudge.holds for one instant, which reads each disk only once.
+// cachedHolds returns a caching version of hostJudge.holds, which reads each disk only once. The cache is valid for one
+// instant.
 func cachedHolds() func(*Host) holdings {
 	known := map[*Host]holdings{}
 	return func(h *Host) holdings {

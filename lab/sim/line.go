@@ -11,19 +11,20 @@ import (
 // lineQuantum is how many bytes a pipe may send in its turn on a line: three Ethernet frames.
 const lineQuantum = 3 * 1448
 
-// lostReads says how often a peer on a shared processor loses that within a read, and not between two: once in so many reads.
+// lostReads sets how often a peer loses a shared processor during a read: in one of every lostReads reads. Otherwise
+// the peer loses the processor between two reads.
 const lostReads = 8
 
-// line is one direction of a host's narrow access line. All its connections share it in turns, as TCP flows roughly do. What
-// waits stays with the writer, in its socket buffer and its queue.
+// line is one direction of a host's low-bandwidth access line. The host's connections share the line round-robin,
+// roughly as TCP flows do. Waiting data stays with the writer, in its socket buffer and its queue.
 type line struct {
-	rate    quantity.Bytes // per second; zero if the line is not narrow
-	quantum int            // how many bytes a pipe sends in its turn
+	rate    quantity.Bytes // Bytes per second, or zero for no limit.
+	quantum int            // The number of bytes that a pipe sends in one turn.
 	traffic Traffic
-	turns   []*pipe // the first is sending
+	turns   []*pipe // The waiting pipes. The first one is sending.
 }
 
-// Narrow puts the host behind a line that carries so many bytes a second in each direction. Zero ends that.
+// Narrow limits the host's bandwidth to rate bytes per second in each direction. Zero removes the limit.
 func (h *Host) Narrow(rate quantity.Bytes) {
 	w := h.w
 	if h.downlink.rate == rate {
@@ -35,13 +36,15 @@ func (h *Host) Narrow(rate quantity.Bytes) {
 	w.changed()
 }
 
-// ShareProcessor has all peers take turns on one processor, which handles so many bytes a second in reads of the usual size. Only
-// reading takes time. What waits for the processor has arrived, and is in the reader's socket. Zero ends that.
+// ShareProcessor makes all peers take turns on one processor. The processor handles rate bytes per second, in reads of
+// the usual size. Only reading takes time. Data that waits for the processor has already arrived in the reader's
+// socket. A rate of zero ends the sharing.
 func (w *World) ShareProcessor(rate quantity.Bytes) {
 	w.processor.rate, w.processor.quantum = rate, readSize
 }
 
-// line is the bottleneck of the pipe, or nil. Of two narrow lines only the narrower counts, and beside one the processor does not.
+// line returns the bottleneck of the pipe, or nil. If both hosts have a bandwidth limit, only the lower limit applies.
+// The shared processor applies only if neither host has one.
 func (p *pipe) line() *line {
 	up, down := &p.from.site.uplink, &p.to.site.downlink
 	switch {
@@ -56,7 +59,7 @@ func (p *pipe) line() *line {
 	return down
 }
 
-// join has a pipe wait for its turn.
+// join adds p to the pipes that wait for a turn.
 func (l *line) join(w *World, p *pipe) {
 	if p.inLine {
 		return
@@ -69,7 +72,7 @@ func (l *line) join(w *World, p *pipe) {
 	}
 }
 
-// transmit carries a quantum of the first pipe, and goes on with the next.
+// transmit sends one quantum from the first waiting pipe, and then continues with the next pipe.
 func (l *line) transmit(w *World) {
 	p := l.turns[0]
 	size := p.due(w, l.quantum)
@@ -89,7 +92,7 @@ func (l *line) transmit(w *World) {
 	})
 }
 
-// due is how many bytes of the pipe have reached the line, up to most.
+// due returns how many bytes of the pipe have reached the line, capped at most.
 func (p *pipe) due(w *World, most int) (size int) {
 	for i := p.head; i < len(p.segments) && p.segments[i].at <= w.now && size < most; i++ {
 		size += len(p.segments[i].frame)
@@ -97,7 +100,8 @@ func (p *pipe) due(w *World, most int) (size int) {
 	return min(size, most)
 }
 
-// measure gives the reader of a pipe the samples that real reads of so many bytes would give it (package gauge).
+// measure gives the receiving peer the bandwidth samples (package gauge) that real reads of the given number of bytes
+// would produce.
 func (p *pipe) measure(w *World, bytes int, beganInFrame bool) {
 	h := p.to
 	if l := p.line(); l != nil {
@@ -111,7 +115,8 @@ func (p *pipe) measure(w *World, bytes int, beganInFrame bool) {
 		h.mesh.Measure(h.local(), p.toConn, bytes, waited)
 		return
 	}
-	// Any other pipe hands over whole writes. A socket would cut them into reads of readSize, and the last would end with a frame.
+	// A pipe without a bottleneck delivers whole writes. A real socket would split them into reads of readSize, and the
+	// last read would end at a frame boundary.
 	var waited time.Duration
 	if bytes <= readSize {
 		return

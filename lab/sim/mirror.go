@@ -10,29 +10,29 @@ import (
 	"hearsay/internal/core/log/journal"
 )
 
-// mirror is a program that keeps a copy of all values, and moves from peer to peer. Like `peer listen --current --resume`, it
-// resumes from its position, asks for values and deletions, and takes only rising versions.
+// mirror is a program that keeps a copy of all values, and moves from peer to peer. It behaves like `peer listen
+// --current --resume`: it resumes from its position, asks for values and deletions, and accepts only higher versions.
 type mirror struct {
 	rng      *rand.Rand
-	wanders  bool  // its next move is planned
-	at       *Host // nil while it is away
+	wanders  bool  // The next move is scheduled.
+	at       *Host // It is nil while the mirror is disconnected.
 	run      uint32
 	cursor   journal.Reader
 	position journal.Position
 	saved    string
 
-	versions map[string]string // by topic
-	writes   map[string]*write // likewise
+	versions map[string]string // The highest version seen for each topic.
+	writes   map[string]*write // The write with that version for each topic.
 }
 
 // stayMost is the longest that the mirror stays at a peer.
 const stayMost = 4 * time.Second
 
-// wander has the mirror go to any peer whose values may be read, and again a little later.
+// wander moves the mirror to a random peer whose values are readable, and schedules the next move.
 func (j *worldJudge) wander() {
 	w := j.w
 	m := &j.values.mirror
-	m.wanders = slices.ContainsFunc(w.hosts, (*Host).Alive) // days may pass in a blackout
+	m.wanders = slices.ContainsFunc(w.hosts, (*Host).Alive) // A blackout may last days, so no move is scheduled during one.
 	if m.wanders {
 		w.After(time.Duration(m.rng.Int64N(int64(stayMost))), j.wander)
 	}
@@ -66,7 +66,8 @@ func (m *mirror) arrive(h *Host) {
 	h.perform()
 }
 
-// read takes what has come at a host, if the mirror is there. Its versions must order the values as the judge does.
+// read consumes the values that have arrived at h, if the mirror is connected to h. It checks that the versions order
+// the values as the judge does.
 func (m *mirror) read(h *Host) {
 	if !m.wanders {
 		m.wanders = true
@@ -95,7 +96,8 @@ func (m *mirror) read(h *Host) {
 	}
 }
 
-// behind is a violation if the mirror has an older value than all peers. It may have a newer one, which died with its peer.
+// behind returns a violation if the mirror has an older value than the one on which all peers agree. A newer value is
+// allowed, because that value may have been lost with its peer.
 func (m *mirror) behind(topics []string, agreed map[string]*write) *Violation {
 	for _, topic := range topics {
 		have, want := m.writes[topic], agreed[topic]

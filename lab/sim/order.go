@@ -8,23 +8,25 @@ import (
 	"hearsay/internal/core/send/outbox"
 )
 
-// The judge of senders that use ids, and wait for copies.
+// This file simulates and judges senders that use message ids and wait for copies.
 
-// orderTopic is what consumers read.
+// orderTopic is the topic that Host.Consume reads.
 const orderTopic = "orders"
 
-// order is a message with a key. Its sender outlives the peer, and sends it again after each start.
+// order is a message with a key (a sender's id). Its sender survives restarts of the peer, and sends the message again
+// after each one.
 type order struct {
 	post      outbox.Post
-	id        outbox.ID // of the last receipt
-	run       uint32    // in which that was new
+	id        outbox.ID // The message ID in the last receipt.
+	run       uint32    // The run that assigned id.
 	at        time.Duration
-	published bool // under that ID, so other peers may have it
-	batched   bool // it is retried with its batch
+	published bool // The message was published under id, so other peers may have it.
+	batched   bool // The message is retried as part of its batch.
 }
 
-// Order sends a short text that no other message has. If keyed, the text is its id too, and it is retried at once and after
-// each start of the peer. Each try waits for so many copies. What the peer refuses was never accepted.
+// Order sends a short text, which must be unique. If keyed is true, the text is also the message's id, and the message
+// is retried immediately and after each restart of the peer. Each attempt waits for the given number of copies. A
+// message that the peer refuses counts as never accepted.
 func (h *Host) Order(text []byte, keyed bool, copies int) {
 	o := &order{post: outbox.Post{Topic: orderTopic, Text: text, Copies: copies}}
 	if keyed {
@@ -36,7 +38,7 @@ func (h *Host) Order(text []byte, keyed bool, copies int) {
 }
 
 func (pub *hostPublisher) retryOrders() {
-	if pub.host.disk == nil { // its ids have ended with the run
+	if pub.host.disk == nil { // Without a disk, the peer forgets its ids when a run ends.
 		pub.orders = nil
 		pub.batches = nil
 	}
@@ -72,7 +74,7 @@ func (pub *hostPublisher) place(o *order) {
 	})
 }
 
-// offer is submit for an order. A retry must not make a second message.
+// offer submits an order, and checks that a retry does not publish a duplicate.
 func (pub *hostPublisher) offer(o *order, turn bool) (outbox.Receipt, error) {
 	h := pub.host
 	w := h.w
@@ -97,10 +99,11 @@ func (pub *hostPublisher) offer(o *order, turn bool) (outbox.Receipt, error) {
 	return r, nil
 }
 
-// copiesLimit is less than a sender waits for copies that make progress.
+// copiesLimit is slightly less than a sender's timeout for copies that are making progress.
 const copiesLimit = 55 * time.Second
 
-// judgeWait demands that a narrow line alone fails no wait for copies that enough neighbors can give.
+// judgeWait checks that low bandwidth alone does not fail a wait for copies, if the peer has enough neighbors to store
+// them.
 func (j *hostWaitJudge) judgeWait(o *order, began time.Duration, err error) {
 	h := j.host
 	w := h.w
@@ -120,8 +123,8 @@ func (j *hostWaitJudge) judgeWait(o *order, began time.Duration, err error) {
 	}
 }
 
-// judgeCopies looks into the disks at an acknowledgement, as if the power failed now. Where the publisher has none, it counts
-// the peers that have had the message, or may have had it in an earlier run.
+// judgeCopies checks an acknowledgement by counting the copies that would survive a power cut now. If the publisher has
+// no disk, it also counts the peers without a disk that have had the message, or may have had it in an earlier run.
 func (j *hostWaitJudge) judgeCopies(o *order) {
 	h := j.host
 	w := h.w
@@ -142,7 +145,7 @@ func (j *hostWaitJudge) judgeCopies(o *order) {
 	}
 }
 
-// hasHad reports whether the last run of the peer has delivered a message, or keeps it.
+// hasHad reports whether the peer's latest run has delivered or retains the message.
 func (j *hostJudge) hasHad(id outbox.ID) bool {
 	h := j.host
 	k, published := h.w.Ledger.byName[id.Origin]
@@ -152,7 +155,7 @@ func (j *hostJudge) hasHad(id outbox.ID) bool {
 	return k < len(j.heard) && j.heard[k].has(id.Seq) || h.mesh != nil && slices.Contains(j.kept(h.w.Ledger.Speakers[k]), id.Seq)
 }
 
-// mustStillHave reports whether the host's disk must still have what it has synced at a time.
+// mustStillHave reports whether the host's disk must still have a message that it synced at the given time.
 func (j *hostDiskJudge) mustStillHave(at time.Duration) bool {
 	h := j.host
 	return !h.disk.damaged && !h.disk.failed && !j.misdated && !j.cramped() && h.w.Now()-at < h.judge.window()

@@ -6,27 +6,30 @@ import (
 	"time"
 )
 
-// What the judge knows of the times for which data folders were off. No peer can measure such a time. So a message that has been
-// through an outage may be taken for younger than it is, and after a wrong clock a reader may get a gap in place of a message.
+// This file tracks outages: the periods for which peers with data folders were down. No peer can measure the length of
+// an outage. A message that was stored during an outage may therefore seem newer than it is. After a restart with a
+// wrong clock, a reader may get a gap instead of a message.
 
-// doubtSlack is how long after a folder's last record a message may be published and still be taken for one of that folder's time.
+// doubtSlack is how long after a folder's last record a message may be published and still be treated as older than
+// that folder's outage.
 const doubtSlack = 2 * time.Second
 
-// confirmedWithin is how long a neighbor takes at most to confirm a message, so that no later start holds it.
+// confirmedWithin is the longest time that a neighbor takes to acknowledge a message. After the acknowledgement, no
+// restart treats the message as held back (not yet passed on).
 const confirmedWithin = 5 * time.Second
 
-// comeback is one start of a peer from a folder that an earlier run has left.
+// comeback describes one restart of a peer from the data folder of an earlier run.
 type comeback struct {
 	host      *Host
 	at        time.Duration
-	stoppedAt time.Duration // when the earlier run ended
-	wroteAt   time.Duration // the folder's last record is no older than this
-	syncedAt  time.Duration // likewise, without the writes of the last moments, which a power cut may have torn
-	linkedAt  time.Duration // until when the host had had a neighbor; negative if it never had one
-	misjudged bool          // the host's wall clock has been set since its last start, so its guess of the outage is wrong
+	stoppedAt time.Duration // When the earlier run ended.
+	wroteAt   time.Duration // A lower bound on the time of the folder's last record.
+	syncedAt  time.Duration // The same bound without the last writes, which a power cut may have torn.
+	linkedAt  time.Duration // When the host last had a neighbor. It is negative if the host never had one.
+	misjudged bool          // The wall clock was set since the previous start, so the peer misjudges the outage's length.
 }
 
-// noteComeback is called when a peer has read a folder that is not new, and has found these messages in it.
+// noteComeback records a restart from an existing data folder, in which the peer has found the given messages.
 func (j *hostDiskJudge) noteComeback(found holdings) {
 	h := j.host
 	w := h.w
@@ -48,11 +51,11 @@ func (j *hostDiskJudge) noteComeback(found holdings) {
 	w.judge.disks.power.comebacks = append(w.judge.disks.power.comebacks, c)
 }
 
-// youngest is the latest time at which peers may take a message to be published. Each folder that returns may have been off for no
-// time at all, as far as they can tell.
+// youngest returns the latest publication time that peers may assume for m. As far as peers can know, each outage may
+// have had a length of zero.
 func (j *ageJudge) youngest(m *Message) time.Duration {
 	list := j.w.judge.disks.power.comebacks
-	after := make([]time.Duration, len(list)) // the answer once each comeback has happened
+	after := make([]time.Duration, len(list)) // after[i] is the result after comeback i.
 	latest := m.At
 	for i, c := range list {
 		atStop := m.At
@@ -63,13 +66,13 @@ func (j *ageJudge) youngest(m *Message) time.Duration {
 		}
 		switch {
 		case m.accepted() > c.stoppedAt+doubtSlack:
-		case j.w.cfg.Limits > 0: // a full table merges doubts
+		case j.w.cfg.Limits > 0: // A full table merges the uncertain periods.
 			latest = c.at
 		default:
 			age := max(c.wroteAt-atStop, 0)
-			// A confirmation is saved with the next write, and a power cut may take it from the last one.
+			// An acknowledgement is saved with the next write, and a power cut may destroy the last write.
 			mayBeHeld := c.syncedAt-atStop < confirmedWithin
-			if outage := c.at - c.wroteAt; outage < age+doubtSlack && mayBeHeld { // it may be held, and in doubt too
+			if outage := c.at - c.wroteAt; outage < age+doubtSlack && mayBeHeld { // The message may be both held back and of uncertain age.
 				age = max(age-outage, 0)
 			}
 			latest = max(latest, c.at-age)
@@ -79,8 +82,8 @@ func (j *ageJudge) youngest(m *Message) time.Duration {
 	return latest
 }
 
-// isMisjudged reports whether a wrong guess of an outage may have misled some peer about a message. That is never so for the guesses
-// of a publisher that has been alone ever since, so those excuse nothing.
+// isMisjudged reports whether a wrong estimate of an outage's length may have misled some peer about the age of x.
+// Estimates by a publisher that has had no neighbor since it accepted x cannot mislead, so they excuse nothing.
 func (j *ageJudge) isMisjudged(x sentMessage) bool {
 	w := j.w
 	m := w.judge.message(x)
@@ -91,23 +94,25 @@ func (j *ageJudge) isMisjudged(x sentMessage) bool {
 	})
 }
 
-// mayExpireEarly reports whether a wrong guess of an outage may have made a message expire.
+// mayExpireEarly reports whether a wrong estimate of an outage's length may have made x expire.
 func (j *ageJudge) mayExpireEarly(x sentMessage) bool {
 	return clockExpiresEarly.grants(j.isMisjudged(x) && j.mayHaveExpired(j.w.judge.message(x)))
 }
 
-// mayTakeAgain reports whether an outage can make a message look new to a peer that has dropped the last numbers of publishers.
+// mayTakeAgain reports whether an outage can make m look new to this peer, because the peer has evicted the last
+// sequence numbers of some publishers.
 func (j *hostDiskJudge) mayTakeAgain(m *Message) bool {
 	return forgottenRepeats.grants(j.host.w.judge.ages.youngest(m) > m.At && j.host.mesh.Log().Limits()["forgotten"] > 0)
 }
 
-// hasGapForClock reports whether a reader was told of a gap, which may stand for a message that a wrong clock has misdated.
+// hasGapForClock reports whether the reader got a gap that may refer to x, and a wrong clock may have misdated x.
 func (r *Reader) hasGapForClock(x sentMessage) bool {
 	return clockGivesGap.grants(r.gapAt >= r.w.judge.message(x).At && r.w.judge.ages.isMisjudged(x))
 }
 
-// judgeFolder demands that a sound folder has all that its host has acknowledged, and that the peer keeps what it alone has. A message
-// that a neighbor may have got is not demanded once a wrong clock may have made it expire.
+// judgeFolder checks that an undamaged data folder has every message that its host has acknowledged, and that the
+// restarted peer retains these messages. If a neighbor may have received a message, the message is exempt once a wrong
+// clock may have made it expire.
 func (j *hostDiskJudge) judgeFolder(found holdings) {
 	h := j.host
 	w := h.w

@@ -13,7 +13,8 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// A host sends through the peers' own outbox, as package node does. The judges learn of a message when that publishes it.
+// A host sends through the real outbox, as package node does. The judges learn of a message when the outbox publishes
+// it.
 
 // hostPublisher is the part of a host that passes programs' messages to the peer's outbox, and answers those programs.
 type hostPublisher struct {
@@ -24,24 +25,25 @@ type hostPublisher struct {
 	batches  []*batch  // The batches from all runs.
 }
 
-// outgoing is the outbox of one run of a peer, and its core as the outbox sees it.
+// outgoing holds the outbox of one run of a peer. It also wraps the peer's core, to observe what the outbox publishes.
 type outgoing struct {
 	*mesh.Mesh
 	host       *Host
 	box        *outbox.Outbox
-	queued     [outbox.Lanes][]accepted // and not yet published, in order
-	published  bool                     // something, in this call of publishQueued
-	publishing bool                     // that call is under way
-	retrying   bool                     // a turn is planned for what is left
+	queued     [outbox.Lanes][]accepted // The accepted messages that are not yet published, in order.
+	published  bool                     // The current call of publishQueued has published something.
+	publishing bool                     // A call of publishQueued is in progress.
+	retrying   bool                     // A turn is scheduled for the remaining messages.
 }
 
-// accepted is what a caller has given to the outbox.
+// accepted is a message that the outbox has accepted, with the time of acceptance.
 type accepted struct {
 	outbox.Post
 	at time.Duration
 }
 
-// answer is a caller of the outbox. It learns the outcome after the turn, since it may use the peer.
+// answer receives the outbox's result for one caller. The callback runs after the peer's turn, because the callback may
+// use the peer.
 type answer struct {
 	host *Host
 	done func(error)
@@ -59,7 +61,7 @@ func (pub *hostPublisher) callBack() {
 	}
 }
 
-// openOutbox follows the restore.
+// openOutbox creates the outbox for a new run. It must be called after the restore from disk.
 func (pub *hostPublisher) openOutbox(keys outbox.Keys) {
 	h := pub.host
 	limit := h.memory()
@@ -75,10 +77,10 @@ func (pub *hostPublisher) openOutbox(keys outbox.Keys) {
 	pub.out.box = outbox.New(cfg, pub.out, h.local())
 }
 
-// send has the peer accept a message, and gives it a turn.
+// send submits a message to the peer, and gives the peer a turn.
 func (pub *hostPublisher) send(p outbox.Post) (outbox.Receipt, error) { return pub.submit(p, true) }
 
-// submit has the peer accept a message. Without turn, the caller gives it one after further messages.
+// submit passes a message to the peer's outbox. If turn is false, the caller must give the peer a turn later.
 func (pub *hostPublisher) submit(p outbox.Post, turn bool) (outbox.Receipt, error) {
 	h := pub.host
 	if !h.running() || h.stopping {
@@ -99,7 +101,7 @@ func (pub *hostPublisher) submit(p outbox.Post, turn bool) (outbox.Receipt, erro
 		before = box.Waiting(p.Lane())
 		r, err = box.AcceptValue(h.local(), &p, wire.Context{})
 	}
-	if box.Waiting(p.Lane()) > before { // it is no retry
+	if box.Waiting(p.Lane()) > before { // The message is not a retry.
 		pub.out.expect(p)
 	}
 	if turn {
@@ -114,7 +116,7 @@ func (o *outgoing) expect(p outbox.Post) {
 	o.queued[p.Lane()] = append(o.queued[p.Lane()], accepted{p, o.host.w.Now()})
 }
 
-// tendOutbox is publishQueued with the copies of values that are due.
+// tendOutbox queues the copies of values that are due, and then publishes all queued messages.
 func (pub *hostPublisher) tendOutbox() (published bool) {
 	if pub.host.mesh.CopiesDue() {
 		pub.out.box.AcceptCopies()
@@ -126,11 +128,11 @@ func (pub *hostPublisher) publishIfQueued() (published bool) {
 	return len(pub.out.queued[outbox.Events])+len(pub.out.queued[outbox.Transient]) > 0 && pub.publishQueued()
 }
 
-// publishQueued gives the outbox its turn, and reports whether it has published.
+// publishQueued lets the outbox publish its queued messages, and reports whether it has published any.
 func (pub *hostPublisher) publishQueued() bool {
 	h := pub.host
 	o := pub.out
-	if o.publishing { // a watcher has had the peer send
+	if o.publishing { // A watcher has sent a message from within this call.
 		return false
 	}
 	o.publishing = true
@@ -181,7 +183,8 @@ func (o *outgoing) PublishTransientUntraced(now time.Time, body []byte) error {
 	return o.note(outbox.Transient, o.NextTransient(), body, o.Mesh.PublishTransientUntraced(now, body))
 }
 
-// note tells the judges that number seq is the oldest accepted message of a lane, unless the core has refused it.
+// note reports to the judges that the lane's oldest accepted message was published with sequence number seq. If the
+// core has refused the message, note only returns the refusal.
 func (o *outgoing) note(lane outbox.Lane, seq uint64, body []byte, refusal error) error {
 	if refusal != nil {
 		return refusal
@@ -205,7 +208,8 @@ func (o *outgoing) note(lane outbox.Lane, seq uint64, body []byte, refusal error
 	return nil
 }
 
-// noteUnpublished is called when a run ends. Its disk may have messages that were written ahead, which the next run passes on.
+// noteUnpublished adds the queued messages to the ledger when a run ends. The disk may have saved them ahead of their
+// publication, and the next run then passes them on.
 func (j *hostJudge) noteUnpublished() {
 	h := j.host
 	queued := h.publisher.out.queued[outbox.Events]
@@ -213,7 +217,7 @@ func (j *hostJudge) noteUnpublished() {
 		return
 	}
 	hasKey := slices.ContainsFunc(queued, func(m accepted) bool { return m.Key != "" })
-	if !hasKey && !slices.Contains(h.disk.messages()[h.mesh.Self()], h.mesh.Next()) { // the one with the key may be published already
+	if !hasKey && !slices.Contains(h.disk.messages()[h.mesh.Self()], h.mesh.Next()) { // The message with the key may already be published.
 		return
 	}
 	for i, m := range queued {
@@ -237,7 +241,8 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
-// await calls done once a message is acknowledged, or with the reason why it is not. If the peer ends before, it never does.
+// await calls done with nil once a message is acknowledged, or with the error that prevents the acknowledgement. If the
+// peer ends first, done is never called.
 func (pub *hostPublisher) await(r outbox.Receipt, done func(error)) {
 	pub.awaitAll([]outbox.Receipt{r}, done)
 }

@@ -5,10 +5,11 @@ import (
 	"slices"
 )
 
-// When a peer may give up on a message that it should keep, and that another peer still has.
+// This file decides when a peer may skip a message that it should retain and that another peer still has.
 
-// mayGiveUp reports whether the peer may tell its readers now that a message is gone, because of other peers' limits or of
-// a disk. Beside neighbors that keep less it must wait for one that has the message. While its disk takes nothing, it must wait for that.
+// mayGiveUp reports whether the peer may now report x to its readers as lost, because of other peers' limits or because
+// of a disk. If its neighbors retain less, the peer must first wait for a neighbor that has x. If its disk accepts no
+// writes, the peer must first wait for the disk.
 func (j *hostJudge) mayGiveUp(x sentMessage, holds func(*Host) holdings) bool {
 	w := j.host.w
 	m := w.judge.message(x)
@@ -21,7 +22,7 @@ func (j *hostJudge) mayGiveUp(x sentMessage, holds func(*Host) holdings) bool {
 	if neighborsKeepLess.grants(!w.judge.anyLiving(func(other *Host) bool { return !other.judge.drops(m) && holds(other)[x] })) {
 		return true
 	}
-	// A neighbor that should keep the message, and lacks it, may have waited in the peer's place.
+	// A neighbor that should retain the message but lacks it may have done the waiting for this peer.
 	waitedSince := max(m.At, j.begun())
 	offered := false
 	for _, l := range j.host.links {
@@ -37,13 +38,14 @@ func (j *hostJudge) mayGiveUp(x sentMessage, holds func(*Host) holdings) bool {
 	return neighborsKeepLess.grants(w.Now()-waitedSince > patienceLeast && !offered)
 }
 
-// outwaitedDisk reports whether the peer's disk has taken nothing for as long as readers wait for it.
+// outwaitedDisk reports whether the peer's disk has accepted no writes for as long as readers wait for a disk.
 func (j *hostDiskJudge) outwaitedDisk() bool {
 	h := j.host
 	return diskStaysFull.grants(h.disk != nil && h.outgrowsMemory() && h.disk.outage.lasted(h.w.Now()) > patienceLeast)
 }
 
-// mayLeaveUnsaved reports whether a peer may have lost messages from its memory while its disk took nothing.
+// mayLeaveUnsaved reports whether some peer may have evicted unsaved messages from memory while its disk accepted no
+// writes.
 func (j *diskJudge) mayLeaveUnsaved() bool {
 	w := j.w
 	return w.cfg.Memory > 0 && slices.ContainsFunc(w.hosts, func(h *Host) bool {
@@ -51,7 +53,8 @@ func (j *diskJudge) mayLeaveUnsaved() bool {
 	})
 }
 
-// judgePassed is called when a reader goes on without some messages of a speaker. Its peer must not have given up too soon.
+// judgePassed is called when a reader skips a range of one publisher's messages. It checks that the reader's peer has
+// waited long enough for them.
 func (r *Reader) judgePassed(speaker int, passed gap) {
 	w := r.w
 	if len(w.judge.lesser) == 0 || r.full || r.at.firewalled || diskFails.grants(w.judge.disks.spoiled()) || w.cfg.Limits > 0 {

@@ -8,7 +8,8 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// ErrValuesUnknown is returned for a value that is set at a peer which still waits for the values of the mesh. Try again soon.
+// ErrValuesUnknown is returned when a value is set at a peer that is still loading the values of the mesh. The caller
+// should retry soon.
 var ErrValuesUnknown = errors.New("the peer does not know the values of the mesh yet")
 
 // Post is Publish for a message with a topic. With keep, it sets the topic's value.
@@ -24,7 +25,7 @@ func postOf(head *wire.Head, keep bool, text []byte) outbox.Post {
 	return outbox.Post{Topic: head.Topic, Headers: head.Headers, TTL: head.TTL, Hidden: head.Hidden, Keep: keep, Text: text}
 }
 
-// Values are the peer's kept values, in no stated order.
+// Values returns the peer's kept values, in no particular order.
 func (h *Host) Values() []journal.Message { return h.mesh.Log().Values(nil) }
 
 // KnowsValues reports whether the peer has stopped waiting for the values of the mesh.

@@ -15,8 +15,8 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// A host with Options.Data does what package node does with a data folder: it restores its log when it starts, and drives the
-// peers' own outbox and saver. A write and the sync behind it each take time, so the power can fail between them.
+// A host with Options.Data uses its data folder as package node does: it restores its log at the start, and drives the
+// real outbox and saver. A write and the following sync each take time, so the power can fail between them.
 
 // hostStorage is the part of a host that restores messages and values from the disk, saves them, and reads them back.
 type hostStorage struct {
@@ -30,28 +30,31 @@ type saving struct {
 	saver    *journal.Saver
 	pager    *files.Pager
 	reading  []*journal.Fetch
-	catalog  *files.Catalog // as the core knows it
+	catalog  *files.Catalog // The catalog that the core last received.
 	acks     outbox.Acks
 	brake    brake
-	reported uint64 // the count of the last message that the ledger has been told of
-	asked    uint64 // the count of the last message at the last call of Sync
-	stepAt   int64  // of the earliest step in the queue; 0 is none
-	syncing  bool   // that step syncs for the callers that wait
+	reported uint64 // The count of the last message that was reported to the ledger.
+	asked    uint64 // The count of accepted messages at the last call of Sync.
+	stepAt   int64  // The time of the earliest scheduled step, or 0 if there is none.
+	syncing  bool   // The scheduled step is a sync for waiting callers.
 
-	values    *mesh.ValueFiles // nil at a peer of an earlier release
-	valuesFed bool             // they have a batch for their next step
-	valuesAt  int64            // of that step; 0 is none
+	values    *mesh.ValueFiles // It is nil at a peer of an earlier release.
+	valuesFed bool             // The value files have a batch for their next step.
+	valuesAt  int64            // The time of the value files' next step, or 0 if there is none.
 }
 
-// Borrow and Return are those of outbox.Disk. Each turn ends with save, which sees to the step.
+// Borrow and Return implement outbox.Disk. Return need not schedule a step, because every turn ends with a call of
+// save.
 func (s *saving) Borrow() *outbox.Acks { return &s.acks }
 func (s *saving) Return()              {}
 
-// awaited reports whether the next step must sync. A disk that fails waits for its deadline.
+// awaited reports whether the next step must sync because a caller waits. A failing disk is retried only at its
+// deadline.
 func (s *saving) awaited() bool { return s.acks.Awaited() && s.acks.Err() == nil }
 
 const (
-	// writeLatency and syncLatency are the longest that a disk takes: an SSD that has other work too.
+	// writeLatency and syncLatency are the longest times for a write and a sync. They model an SSD that also has other
+	// work.
 	writeLatency = 500 * time.Microsecond
 	syncLatency  = 8 * time.Millisecond
 )
@@ -62,14 +65,15 @@ var ErrNoDisk = errors.New("the peer has no data folder")
 // HasDisk reports whether the host saves messages.
 func (h *Host) HasDisk() bool { return h.disk != nil }
 
-// addDisk gives a new host an empty disk, which has a source of chance of its own.
+// addDisk gives a new host an empty disk, which has its own random number generator.
 func (h *Host) addDisk() {
 	h.disk = &disk{rng: rand.New(rand.NewPCG(h.w.cfg.Seed, 0x6469736b<<32|uint64(h.Number)))}
-	h.disk.ordered = h.w.cfg.Seed%3 > 0 // the machines of one World have the same file system
+	h.disk.ordered = h.w.cfg.Seed%3 > 0 // All hosts of one World have the same file system.
 	h.w.judge.disks.power.disks++
 }
 
-// reuseEpoch is the planted bug: the run goes on as the origin of the one before, whose account it takes over.
+// reuseEpoch implements the planted bug ReuseEpoch. The new run reuses the origin of the previous run, and takes over
+// that run's entry in the ledger.
 func (h *Host) reuseEpoch(c *mesh.Config, earlier int) {
 	if !planted.On(planted.ReuseEpoch) || h.disk == nil || h.run == 1 {
 		return
@@ -86,7 +90,7 @@ func (h *Host) reuseEpoch(c *mesh.Config, earlier int) {
 	}
 }
 
-// restore fills the log of a peer that starts.
+// restore loads the log of a starting peer from its disk.
 func (st *hostStorage) restore(keys *outbox.Keys) {
 	h := st.host
 	var saved journal.Saved
@@ -127,11 +131,11 @@ func (st *hostStorage) restore(keys *outbox.Keys) {
 	h.judge.disk.judgeRestore(own)
 }
 
-// Restored tells what the present run of the peer found on its disk.
+// Restored returns what the peer's current run has found on its disk.
 func (h *Host) Restored() journal.Restored { return h.storage.restored }
 
-// Sync calls done once the peer's messages since the last call are synced, and at least its last one, or saving them fails. If the
-// peer ends before, it never does.
+// Sync calls done once the peer has synced its messages since the previous call of Sync, or has failed to save them.
+// The wait always includes the peer's last message. If the peer ends first, done is never called.
 func (h *Host) Sync(done func(error)) {
 	switch {
 	case h.disk == nil:
@@ -148,7 +152,7 @@ func (h *Host) Sync(done func(error)) {
 	}
 }
 
-// save hands the saver what is new in the log, and sees to its next step.
+// save passes the log's new records to the saver, and schedules the saver's next step.
 func (st *hostStorage) save() {
 	h := st.host
 	s := st.saving
@@ -182,7 +186,8 @@ func (st *hostStorage) feed() (fed bool) {
 	return fed
 }
 
-// stepSaver writes, and answers callers. Without sync, the saver syncs only if that is due anyway.
+// stepSaver makes the saver write, and answers waiting callers. If sync is false, the saver syncs only if a sync is due
+// anyway.
 func (st *hostStorage) stepSaver(sync bool) {
 	s := st.saving
 	s.acks.Settle(s.saver, st.boundedStep(sync))
@@ -190,7 +195,7 @@ func (st *hostStorage) stepSaver(sync bool) {
 	st.host.publisher.callBack()
 }
 
-// reportSynced tells the ledger of each published message for which a caller would be acknowledged.
+// reportSynced marks in the ledger each published message that the peer would now acknowledge as synced.
 func (j *hostDiskJudge) reportSynced() {
 	h := j.host
 	s := h.storage.saving
@@ -203,7 +208,7 @@ func (j *hostDiskJudge) reportSynced() {
 	}
 }
 
-// stepAt has the saver step at a time, unless it does so earlier or is in a sync.
+// stepAt schedules a step of the saver, unless an earlier step is scheduled or a sync is in progress.
 func (st *hostStorage) stepAt(at int64) {
 	s := st.saving
 	if s.stepAt != 0 && (s.stepAt <= at || s.syncing) {
@@ -225,7 +230,7 @@ func (st *hostStorage) step() {
 	s.stepAt = 0
 	s.syncing = false
 	if h.paused || h.disk.stalled {
-		return // its next turn sees to it, or the end of the stall
+		return // The peer's next turn, or the end of the stall, schedules the step again.
 	}
 	s.saver.FollowClock(h.local(), h.local().Add(h.clockError-h.startError))
 	st.stepSaver(syncing)
@@ -239,7 +244,7 @@ func (st *hostStorage) step() {
 	st.save()
 }
 
-// acknowledge notes a message that the outbox calls saved.
+// acknowledge records that the outbox considers a message saved.
 func (j *hostDiskJudge) acknowledge(seq uint64) {
 	l := &j.host.w.Ledger
 	if k := l.runs[j.host.judge.origin].speaker; k >= 0 && seq <= uint64(len(l.Speakers[k].Messages)) {
@@ -248,7 +253,7 @@ func (j *hostDiskJudge) acknowledge(seq uint64) {
 	}
 }
 
-// saveAll syncs what a peer has that stops in good order. It does not outwait a disk that stalls.
+// saveAll syncs all data of a peer that shuts down gracefully. It does not wait for a stalled disk.
 func (st *hostStorage) saveAll() {
 	if st.host.disk != nil && st.host.disk.stalled {
 		return
@@ -263,13 +268,13 @@ func (st *hostStorage) saveAll() {
 	}
 }
 
-// Blackout cuts the power of the given hosts at one instant; without any, of all. Nobody is told, and disks keep only a part of
-// what was not synced. Start brings a peer back, from its folder if it has one.
+// Blackout cuts the power of the given hosts at one instant, or of all hosts if none is given. No peer is notified, and
+// disks keep only a part of the unsynced data. Start restarts a peer, from its data folder if it has one.
 func (w *World) Blackout(hosts ...*Host) {
 	if len(hosts) == 0 {
 		hosts = w.hosts
 	}
-	for _, h := range hosts { // while all still have their links
+	for _, h := range hosts { // Record each peer's end while all peers still have their links.
 		h.Unsubscribe()
 		h.judge.disk.noteEnd()
 	}
@@ -281,7 +286,7 @@ func (w *World) Blackout(hosts ...*Host) {
 	}
 }
 
-// FlipBits changes so many random bits on the host's disk, if it has one.
+// FlipBits inverts count random bits on the host's disk, if it has one.
 func (h *Host) FlipBits(count int) {
 	for i := 0; h.disk != nil && i < count; i++ {
 		h.judge.disk.damage(h.disk.flip)
@@ -296,7 +301,7 @@ func (h *Host) EraseSegment() {
 	}
 }
 
-// FillDisk leaves so much room on the host's disk, if it has one.
+// FillDisk limits the free space on the host's disk to room, if the host has a disk.
 func (h *Host) FillDisk(room quantity.Bytes) {
 	if h.disk != nil {
 		h.disk.limited = true
@@ -305,7 +310,7 @@ func (h *Host) FillDisk(room quantity.Bytes) {
 	}
 }
 
-// FreeDisk ends FillDisk.
+// FreeDisk removes the limit that FillDisk has set.
 func (h *Host) FreeDisk() {
 	if h.disk != nil {
 		h.disk.limited = false

@@ -9,9 +9,9 @@ import (
 	"hearsay/internal/core/mesh"
 )
 
-// A host with a disk has a second folder for its values, which fails and fills with the first.
+// A host with a disk has a second folder for its values. Disk faults and a full disk affect both folders.
 
-// restoreValues reads the files of values. A peer of an earlier release has none.
+// restoreValues reads the value files. A peer of an earlier release has no such files.
 func (st *hostStorage) restoreValues(log *journal.Saver, saved *journal.Saved) *mesh.ValueFiles {
 	h := st.host
 	if h.options.Older {
@@ -27,7 +27,7 @@ func (st *hostStorage) restoreValues(log *journal.Saver, saved *journal.Saved) *
 	return files
 }
 
-// saveValues hands the files what is due, and sees to their next step.
+// saveValues passes the values that are due to the value files, and schedules the next step of those files.
 func (st *hostStorage) saveValues() {
 	h := st.host
 	s := st.saving
@@ -54,7 +54,7 @@ func (st *hostStorage) saveValues() {
 		}
 		s.valuesAt = 0
 		if h.paused || h.disk.stalled {
-			return // its next turn sees to it, or the end of the stall
+			return // The peer's next turn, or the end of the stall, schedules the step again.
 		}
 		st.stepValues()
 		s.valuesFed = false
@@ -62,7 +62,7 @@ func (st *hostStorage) saveValues() {
 	})
 }
 
-// stepValues writes and syncs. A failure is tried again at the deadline.
+// stepValues writes and syncs the value files. After a failure, the step is retried at the files' deadline.
 func (st *hostStorage) stepValues() (ok bool) {
 	h := st.host
 	h.disk.values.limited = h.disk.limited
@@ -70,14 +70,14 @@ func (st *hostStorage) stepValues() (ok bool) {
 	return st.saving.values.Step(h.local(), h.local().Add(h.clockError-h.startError)) == nil
 }
 
-// saveAllValues saves the values of a peer that stops in good order.
+// saveAllValues saves the values of a peer that shuts down gracefully.
 func (st *hostStorage) saveAllValues() {
 	for more := st.saving.values != nil; more; {
 		more = st.stepValues() && st.saving.values.Feed(st.host.mesh, st.host.local(), true)
 	}
 }
 
-// ValueWork counts what values have cost so far: rounds, and copies in the log.
+// ValueWork counts the work that values have caused so far: anti-entropy rounds, and copies of values in the log.
 func (w *World) ValueWork() (work uint64) {
 	for _, h := range w.hosts {
 		if !h.judge.values.holdsValues() {

@@ -14,18 +14,19 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// The judge of presence.
+// This file simulates and judges presence: programs announce names, and other programs watch those names.
 
-// PresenceWithin is how soon after the last fault each peer must list exactly the holders that it can reach.
+// PresenceWithin is how soon after the last fault each peer must list exactly the tokens of the peers that it can
+// reach.
 const PresenceWithin = 15 * time.Second
 
-// tokenID names a token.
+// tokenID identifies a token, which is one announcement of a name.
 type tokenID struct {
 	origin wire.Origin
 	serial uint64
 }
 
-// heldToken is the truth about a token.
+// heldToken is the judge's record of a token's real state.
 type heldToken struct {
 	id       tokenID
 	name     string
@@ -35,19 +36,20 @@ type heldToken struct {
 	released bool
 }
 
-// attendance is the presence of one run of a peer, and a program that may watch it.
+// attendance holds the presence state of one run of a peer, and the state of the program that may watch presence there.
 type attendance struct {
 	*presence.State
-	reader  *journal.Reader // nil until the lane opens
+	reader  *journal.Reader // It is nil until the lane for transient messages opens.
 	linked  bool
-	held    []*heldToken // oldest first
+	held    []*heldToken // The tokens that this peer holds, oldest first.
 	hasHeld bool
 	watched bool
-	listed  map[tokenID]bool // as the changes have it
-	wakeAt  int64            // of its earliest timer; 0 is none
+	listed  map[tokenID]bool // The tokens that are present according to the reported changes.
+	wakeAt  int64            // The time of the earliest presence timer, or 0 if there is none.
 }
 
-// JudgePresence gives presence to every upgraded peer that starts from now on. At those with an odd number a program watches it.
+// JudgePresence enables presence at every upgraded peer that starts from now on. At peers with an odd number, a program
+// watches presence.
 func (w *World) JudgePresence() { w.judge.tokens = map[tokenID]*heldToken{} }
 
 func (h *Host) startPresence() {
@@ -74,7 +76,7 @@ func (h *Host) beginWatch() {
 	}
 }
 
-// WatchPresence has a program watch at every running peer that has none yet.
+// WatchPresence starts a program that watches presence at every running peer that has no such program yet.
 func (w *World) WatchPresence() {
 	for _, h := range w.hosts {
 		if h.attends() && !h.attendance.watched {
@@ -86,7 +88,7 @@ func (w *World) WatchPresence() {
 
 func (h *Host) attends() bool { return h.attendance != nil && h.running() && !h.stopping }
 
-// Announce has a program hold a name, until Release or the end of the peer.
+// Announce makes a program hold a name until Release is called or the peer ends.
 func (h *Host) Announce(name string, data []byte) error {
 	if !h.attends() {
 		return fmt.Errorf("%s does not run, or has no presence", h.Name)
@@ -105,7 +107,7 @@ func (h *Host) Announce(name string, data []byte) error {
 	return nil
 }
 
-// Release releases so many of the peer's tokens, the oldest first.
+// Release releases the peer's oldest count tokens.
 func (h *Host) Release(count int) {
 	if !h.attends() {
 		return
@@ -162,7 +164,7 @@ func (h *Host) readPresence() {
 	}
 	if a.reader == nil {
 		a.reader = new(lane.Delivered(false))
-		filter, _ := wire.ParseFilter(presence.Topic) // it is one
+		filter, _ := wire.ParseFilter(presence.Topic) // The topic is a valid filter.
 		lane.Select(a.reader, []wire.Filter{filter}, false)
 	}
 	for _, m := range lane.Read(a.reader, nil, math.MaxInt) {
@@ -188,7 +190,8 @@ func (h *Host) armPresence() {
 	})
 }
 
-// judgeChange wants arrivals and departures in turn, of tokens as they were announced, and no release that has not happened.
+// judgeChange checks one presence change. The token must match its announcement, arrivals and departures must
+// alternate, and a reported release must have happened.
 func (j *hostJudge) judgeChange(c *mesh.TokenChange) {
 	h := j.host
 	id := tokenID{c.Origin, c.Serial}
@@ -213,8 +216,9 @@ func (j *hostJudge) judgeChange(c *mesh.TokenChange) {
 	}
 }
 
-// Mislisted is a violation as long as a watching peer lacks a token of a peer that it reaches through upgraded ones, or lists
-// one that is released, or whose peer is dead or out of reach. Siphoners may be listed, and need not be.
+// Mislisted returns a violation while a watching peer has a wrong list of tokens. The list must have the tokens of all
+// peers that are reachable through upgraded peers. It must not have a released token, or a token of a dead or
+// unreachable peer. The tokens of peers that cannot be dialled are optional.
 func (w *World) Mislisted() *Violation {
 	for _, h := range w.hosts {
 		if !h.attends() || !h.attendance.watched || h.firewalled {
@@ -254,7 +258,7 @@ func (j *hostJudge) mislisted() string {
 	return ""
 }
 
-// attendingReach lists a host, and the peers with presence that it has a path to through such peers.
+// attendingReach lists this host, and the peers with presence that it can reach through peers with presence.
 func (j *hostJudge) attendingReach() []*Host {
 	reach := []*Host{j.host}
 	for i := 0; i < len(reach); i++ {

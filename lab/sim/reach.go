@@ -5,44 +5,48 @@ import (
 	"time"
 )
 
-// reach is the history of which peers could talk with each other. The judge of groups asks it what a peer could know.
+// The type reach records which peers could communicate at which times. The judge of consumer groups uses this history
+// to decide what a peer could know.
 
 const (
-	// reachEvery is how often the links are looked at.
+	// reachEvery is the interval at which the links are sampled.
 	reachEvery = 100 * time.Millisecond
-	// crossWithin is how long news takes through a part at rest, and mendWithin through one that has just changed.
+	// crossWithin is how long a message takes to cross a stable connected component. mendWithin is the same limit for a
+	// component that has just changed.
 	crossWithin = 400 * time.Millisecond
 	mendWithin  = 2 * time.Second
-	// seenWithin is how long two members take to see each other, once they can talk: a beat, and the list that it makes a peer ask for.
+	// seenWithin is how long two members take to discover each other once they are connected. It covers one heartbeat,
+	// and the request for the list of tokens that the heartbeat triggers.
 	seenWithin = 6 * time.Second
-	// forgottenWithin is how long the token of a member outlives its peer. Until then a newer member deals the shards otherwise.
+	// forgottenWithin is how long a member's token outlives the member's peer. During that time, a newer member
+	// computes a different assignment of the shards.
 	forgottenWithin = 10 * time.Second
 	// storedWithin is how long a disk takes to save a transient value.
 	storedWithin = 62 * time.Second
-	// soundDelay is the longest that a sound link keeps what was written.
+	// soundDelay is the longest delivery delay of a healthy link.
 	soundDelay = 100 * time.Millisecond
 )
 
 type reach struct {
 	w       *World
 	periods []period
-	looking bool // a look is planned
+	looking bool // The next sample is scheduled.
 }
 
-// period is a time in which no link has changed the parts.
+// period is a span of time in which the connected components did not change.
 type period struct {
 	from   time.Duration
-	places []place // by the number of the host, less one
+	places []place // Indexed by the host's number minus one.
 }
 
-// place is where a host is in a period.
+// place is the state of one host during a period.
 type place struct {
-	run    uint32 // 0 while it does not run
+	run    uint32 // It is 0 while the peer is not running.
 	paused bool
-	part   int // the lowest number among those that it reaches by sound links
+	part   int // The connected component: the lowest host number that is reachable over healthy links.
 }
 
-// watch looks at the links from now on, for as long as any peer runs.
+// watch samples the links from now on, for as long as any peer runs.
 func (r *reach) watch() {
 	if r.looking {
 		return
@@ -97,7 +101,7 @@ func (p *period) of(h *Host) place {
 	return p.places[h.Number-1]
 }
 
-// since returns the periods from a time until now.
+// since returns the periods from the given time until now.
 func (r *reach) since(at time.Duration) []period {
 	r.look()
 	first := slices.IndexFunc(r.periods, func(p period) bool { return p.from > at })
@@ -107,16 +111,16 @@ func (r *reach) since(at time.Duration) []period {
 	return r.periods[max(first-1, 0):]
 }
 
-// ranSince reports whether a worker's peer has not been paused since a time.
+// ranSince reports whether a worker's peer has run without a pause since the given time.
 func (r *reach) ranSince(k *Worker, at time.Duration) bool { return !r.paused(k.host, at) }
 
-// paused reports whether a host has been paused since a time.
+// paused reports whether h was paused at any point since the given time.
 func (r *reach) paused(h *Host, at time.Duration) bool {
 	return slices.ContainsFunc(r.since(at), func(p period) bool { return p.of(h).paused })
 }
 
-// together reports whether nothing has come between two workers since the first took a job, nor before. Its peer may have stopped in
-// good order meanwhile.
+// together reports whether the peers of two workers have been connected without interruption since some seconds before
+// worker a took a job. A graceful stop of a's peer does not count as an interruption.
 func (r *reach) together(a, b *Worker, taken time.Duration) bool {
 	if a.host == b.host && a.run == b.run {
 		return true
@@ -137,12 +141,13 @@ func (r *reach) together(a, b *Worker, taken time.Duration) bool {
 	return true
 }
 
-// lostARun reports whether a long-running peer has ended since a time.
+// lostARun reports whether a long-running peer has ended since the given time.
 func (r *reach) lostARun(since time.Duration) bool {
 	return slices.ContainsFunc(r.w.Ledger.runs, func(l *Life) bool { return l.End > max(since, 0) && !l.short })
 }
 
-// restedAround reports whether only one peer's stop has changed the parts, around its time.
+// restedAround reports whether one peer's stop at the given time was the only change of the components around that
+// time.
 func (r *reach) restedAround(at time.Duration) bool {
 	changes := 0
 	for _, p := range r.periods {
@@ -153,8 +158,9 @@ func (r *reach) restedAround(at time.Duration) bool {
 	return changes == 1
 }
 
-// informed reports whether what the peer of one worker had to say at a time could have reached that of another by now. If a job
-// came by the same way, at the time came, its record is at most a moment behind it, and the worker must wait for that.
+// informed reports whether the state that worker a's peer had at the given time could have reached worker b's peer by
+// now. The argument came is when the job arrived at b's peer, or negative. If the job took the same path, its record
+// follows within a moment, and b must wait for that record.
 func (r *reach) informed(a *Worker, at time.Duration, b *Worker, came time.Duration) bool {
 	type knower struct {
 		run   uint32
@@ -172,7 +178,7 @@ func (r *reach) informed(a *Worker, at time.Duration, b *Worker, came time.Durat
 		if i+1 < len(periods) {
 			end = periods[i+1].from - reachEvery
 		}
-		reached := map[int]time.Duration{} // by part: since when one in it knows
+		reached := map[int]time.Duration{} // For each component: since when one of its peers knows the state.
 		for h, k := range knows {
 			here := p.of(h)
 			if here.run != k.run && h.judge.disk.keepsValuesFor(k.run, k.since, p.from) {
@@ -202,7 +208,8 @@ func (r *reach) informed(a *Worker, at time.Duration, b *Worker, came time.Durat
 	return knows[b.host].run == b.run
 }
 
-// keepsValuesFor reports whether the host's disk must have a transient value that one of its runs has had since a time.
+// keepsValuesFor reports whether the host's disk must have a transient value that the given run has had since the given
+// time.
 func (j *hostDiskJudge) keepsValuesFor(run uint32, since, until time.Duration) bool {
 	h := j.host
 	i := slices.IndexFunc(h.w.Ledger.runs, func(l *Life) bool { return l.Host == h && l.Run == run })

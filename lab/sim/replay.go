@@ -10,16 +10,17 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// The judge of reads by time: each ends, and has all messages of its time or says that it may not.
+// This file judges reads by time. Each such read must end, and must either return all messages in its time range or
+// warn that it may be incomplete.
 
-// Replay is a read between two times.
+// Replay describes a read of the messages between two times.
 type Replay struct {
-	Ago     time.Duration // it begins so long before now; 0 is with all that is kept
-	Until   time.Duration // it ends so long after now, or before now if this is negative
-	Filters []string      // none is all messages
+	Ago     time.Duration // The range starts this long before now. 0 selects all retained messages.
+	Until   time.Duration // The range ends this long after now. A negative value is in the past.
+	Filters []string      // An empty list selects all messages.
 }
 
-// replay is one Replay at one run of a peer.
+// replay is the state of one Replay at one run of a peer.
 type replay struct {
 	host    *Host
 	run     uint32
@@ -27,8 +28,8 @@ type replay struct {
 	filters []wire.Filter
 
 	began        time.Duration
-	since, until time.Duration // by the World's clock; since is negative for all that is kept
-	fromStart    bool          // it has no since
+	since, until time.Duration // The time range, by the World's clock. fromStart overrides since.
+	fromStart    bool          // The range has no lower bound.
 	last         map[int]uint64
 	read         holdings
 	ended        bool
@@ -66,7 +67,7 @@ func (h *Host) Replay(spec Replay) {
 	h.perform()
 }
 
-// wake is the node's timer for the end.
+// wake simulates the node's timer for the end of the time range.
 func (r *replay) wake() {
 	if h := r.host; h.running() {
 		h.mesh.Log().Advance(h.local())
@@ -74,7 +75,7 @@ func (r *replay) wake() {
 	}
 }
 
-// poll takes what has come, and judges the end.
+// poll consumes the messages that have arrived, and checks the result once the read has ended.
 func (r *replay) poll() {
 	if r.ended {
 		return
@@ -84,7 +85,7 @@ func (r *replay) poll() {
 		k, known := w.Ledger.byName[m.Origin]
 		x := sentMessage{k, m.Seq}
 		switch {
-		case m.Kept: // values have rules of their own
+		case m.Kept: // Values have their own rules.
 			continue
 		case !known || m.Seq > uint64(len(w.Ledger.Speakers[k].Messages)):
 			w.judge.violateAt(r.host, nil, 0, "unexpected", fmt.Sprintf("%v gets %s, which no peer published", r, m.ID()))
@@ -101,7 +102,7 @@ func (r *replay) poll() {
 		return
 	}
 	r.ended = true
-	r.host.after(0, r.sub.Close) // the turn is still going through the subscriptions
+	r.host.after(0, r.sub.Close) // Close later, because the turn is still iterating over the subscriptions.
 	cause := r.sub.reader.Incomplete()
 	r.host.tell("ends a read by time with %d messages, incomplete: %q", len(r.read), cause)
 	if cause == "" {
@@ -113,7 +114,7 @@ func (r *replay) matches(m *Message) bool {
 	return len(r.filters) == 0 || slices.ContainsFunc(r.filters, func(f wire.Filter) bool { return m.topic != "" && f.Match(m.topic) })
 }
 
-// judgeWhole is called for a read that has ended without a warning.
+// judgeWhole checks that a read which has ended without a warning is complete.
 func (r *replay) judgeWhole() {
 	h := r.host
 	w := h.w
@@ -129,8 +130,8 @@ func (r *replay) judgeWhole() {
 	}
 }
 
-// expected lists what the peer or any host of its site had when the end was due. A read from a time also expects what the peer has
-// delivered, and what has expired there.
+// expected lists the messages that the peer, or any host of its site, had when the read was due to end. A read with a
+// lower bound also expects the messages that the peer has delivered, and those that have expired at the peer.
 func (r *replay) expected() holdings {
 	h := r.host
 	w := h.w
@@ -139,7 +140,7 @@ func (r *replay) expected() holdings {
 	for _, other := range h.judge.siteMates() {
 		maps.Copy(all, other.judge.disk.storedSince(due))
 	}
-	if r.fromStart { // it asks only for what this peer should keep
+	if r.fromStart { // Such a read asks only for the messages that this peer should retain.
 		maps.DeleteFunc(all, func(x sentMessage, _ bool) bool { return !h.judge.shouldKeep(w.judge.message(x)) })
 		return all
 	}
@@ -156,7 +157,8 @@ func (r *replay) expected() holdings {
 	return all
 }
 
-// covers reports whether a message was clearly published in the time of the read. Its age is passed on from clock to clock.
+// covers reports whether m was clearly published within the read's time range. It allows for the error that a message's
+// age gains from peer to peer.
 func (r *replay) covers(m *Message) bool {
 	w := r.host.w
 	slack := time.Millisecond + w.judge.ages.drifted(w.Now()-m.At+time.Second)
@@ -169,13 +171,13 @@ func (r *replay) String() string {
 	return fmt.Sprintf("the read by time that began at %s at %v", r.host.Name, r.began)
 }
 
-// violate takes a sentence with a %s for the message.
+// violate reports a violation. The format what has one %s for the name of message x.
 func (r *replay) violate(x sentMessage, rule, what string) {
 	w := r.host.w
 	w.judge.violateAt(r.host, w.Ledger.Speakers[x.speaker], x.seq, rule, r.String()+" "+fmt.Sprintf(what, w.judge.nameOfMessage(x)))
 }
 
-// Unended is a violation if a read by time goes on after its end, or nil.
+// Unended returns a violation if some read by time has not ended. Otherwise it returns nil.
 func (w *World) Unended() *Violation {
 	for _, r := range w.judge.replays {
 		if h := r.host; !r.ended && h.alive && h.run == r.run && slices.Contains(h.subs.All(), r.sub) {
@@ -185,8 +187,8 @@ func (w *World) Unended() *Violation {
 	return nil
 }
 
-// underaged is by how much a message may seem younger than it is. Peers do not count its time on the wire, or in the queue of
-// a connection, and it passes each peer once at most.
+// underaged returns how much newer than its real age a message may seem. Peers do not count a message's time on the
+// network or in a connection's queue. A message passes each peer at most once.
 func (j *ageJudge) underaged() (sum time.Duration) {
 	for _, h := range j.w.hosts {
 		sum += h.judge.longestTransit
@@ -198,7 +200,7 @@ func (j *worldJudge) nameOfMessage(x sentMessage) string {
 	return fmt.Sprintf("number %d of %s", x.seq, j.w.Ledger.Speakers[x.speaker].name)
 }
 
-// tell notes for the account what a program at the host is told.
+// tell reports to the watchers what a program at the host was told.
 func (h *Host) tell(format string, args ...any) {
 	if len(h.w.watch) > 0 {
 		h.w.observe(h, &Observation{Told: fmt.Sprintf(format, args...)})

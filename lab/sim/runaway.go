@@ -5,9 +5,10 @@ import (
 	"fmt"
 )
 
-// A step of the saver takes no virtual time, so one that never ends would hang the simulator itself. Its disk stops it.
+// A step of the saver takes no virtual time, so an endless step would hang the simulator itself. The simulated disk
+// aborts such a step.
 
-// maxAppends is more than one step writes, even if it copies every segment of a folder.
+// maxAppends is more than the number of writes in any valid step, even one that copies every segment of a folder.
 const maxAppends = 10_000
 
 var errRunaway = errors.New("the saver writes without end")
@@ -21,7 +22,7 @@ func (d *disk) countAppend() {
 	}
 }
 
-// boundedStep is a step of the saver. One that does not end breaks the rule "hang".
+// boundedStep performs one step of the saver. A step that does not end violates the rule "hang".
 func (st *hostStorage) boundedStep(sync bool) error {
 	return st.bounded(func() error { return st.saving.saver.Step(st.host.local(), sync) })
 }

@@ -10,31 +10,34 @@ import (
 
 // Sender is a short-lived program that starts a peer, publishes one message and closes the peer again.
 type Sender struct {
-	// SendOnly makes it `peer send --once`. Otherwise it is a Go program with an ordinary node.
+	// SendOnly makes the sender behave like `peer send --once`. Otherwise the sender is a Go program with an ordinary
+	// node.
 	SendOnly bool
-	// Wait is how long it waits for a link before it gives up. One that is SendOnly then waits as long again, until a
-	// long-running peer has its message. With 0 it publishes and closes at once.
+	// Wait is the timeout for getting a link. After publishing, a SendOnly sender waits up to Wait again for a
+	// long-running peer to have its message. If Wait is 0, the sender publishes and closes immediately.
 	Wait time.Duration
 	Text []byte
 }
 
-// sending is how far a Sender has come.
+// sending is the state of a running Sender.
 type sending struct {
 	Sender
-	waiting bool // for a link
-	stayed  bool // it is ordinary, and ran for longRunning before it began to close
-	inReach bool // of a long-running peer, when it started
+	waiting bool // The sender waits for a link.
+	stayed  bool // The sender has an ordinary node, which ran for longRunning before it began to close.
+	inReach bool // A long-running peer was reachable when the sender started.
 }
 
 const (
-	// longRunning is package plumtree's: after so long an ordinary node counts as a peer that stays.
+	// longRunning is the time after which an ordinary node counts as a long-running peer. It has the same value as in
+	// package plumtree.
 	longRunning = time.Second
-	// lanLatency is the longest latency at which a sender must get through in the two seconds that closing takes.
+	// lanLatency is the highest latency at which a sender must deliver its message within the two seconds that closing
+	// takes.
 	lanLatency = 5 * time.Millisecond
 )
 
-// RunSender starts a sender on a machine of its own beside h: it has h's multicast domain, join list and wall clock, and every
-// network fault of h is its fault too. The peer of h need not run.
+// RunSender starts a sender on a separate machine next to h. That machine has the multicast domain, join list and wall
+// clock of h, and suffers every network fault of h. The peer of h need not be running.
 func (h *Host) RunSender(s Sender) {
 	w := h.w
 	x := h.spare()
@@ -59,7 +62,7 @@ func (h *Host) RunSender(s Sender) {
 	})
 }
 
-// spare is a machine beside h on which no sender runs.
+// spare returns a machine next to h on which no sender runs. It adds one if necessary.
 func (h *Host) spare() *Host {
 	w := h.w
 	if i := slices.IndexFunc(h.beside, func(x *Host) bool { return !x.alive }); i >= 0 {
@@ -67,7 +70,7 @@ func (h *Host) spare() *Host {
 	}
 	for {
 		x := w.Add(Options{Join: h.options.Join})
-		if w.sameDomain(x, h) { // the others stay empty
+		if w.sameDomain(x, h) { // The hosts that were added in other domains stay unused.
 			x.site = h
 			h.beside = append(h.beside, x)
 			return x
@@ -77,7 +80,7 @@ func (h *Host) spare() *Host {
 
 func (w *World) sameDomain(a, b *Host) bool { return (a.Number-b.Number)%w.cfg.Domains == 0 }
 
-// after calls f when d has passed, if this run of the peer lives that long.
+// after calls f after the delay d, unless the peer's current run has ended by then.
 func (h *Host) after(d time.Duration, f func()) {
 	run := h.run
 	h.w.After(d, func() {
@@ -87,7 +90,7 @@ func (h *Host) after(d time.Duration, f func()) {
 	})
 }
 
-// goOn ends a sender's wait once it has a link.
+// goOn makes a waiting sender publish once it has a link.
 func (h *Host) goOn() {
 	if s := h.sender; s != nil && !h.stopping && s.waiting && len(h.links) > 0 {
 		s.waiting = false
@@ -117,10 +120,10 @@ func (w *World) Sending() bool {
 
 func (h *Host) sendOnly() bool { return h.sender != nil && h.sender.SendOnly }
 
-// longRunning reports whether the host has a peer that runs and is no sender.
+// longRunning reports whether the host's peer is alive and is not a sender.
 func (h *Host) longRunning() bool { return h.alive && h.sender == nil }
 
-// inReach reports whether a peer that starts at x now must find a long-running one at once.
+// inReach reports whether a peer that starts at x now must immediately find a long-running peer.
 func (j *worldJudge) inReach(x *Host) bool {
 	w := j.w
 	if !w.Undisturbed() || w.cfg.Latency.Max > lanLatency {
@@ -132,7 +135,7 @@ func (j *worldJudge) inReach(x *Host) bool {
 			continue
 		}
 		if h.firewalled {
-			return false // a sender may dial it in vain, for as long as closing takes
+			return false // A sender may spend its whole closing time dialling this peer in vain.
 		}
 		named := w.cfg.Join || slices.Contains(x.options.Join, h.Number)
 		found = found || named || !w.cfg.NoMulticast && w.sameDomain(h, x)
@@ -140,13 +143,14 @@ func (j *worldJudge) inReach(x *Host) bool {
 	return found
 }
 
-// Undisturbed reports whether no packet is lost or held back, and the last fault is so long ago that it has been mended.
-// Senders that come and go are no faults.
+// Undisturbed reports whether the network neither loses nor delays packets, and the mesh has had time to recover from
+// the last fault. The starts and stops of senders do not count as faults.
 func (w *World) Undisturbed() bool {
 	return w.cfg.Loss == 0 && w.cfg.Bandwidth == 0 && !w.judge.calm.active && w.Now()-w.judge.lastFault > unrest
 }
 
-// judgeClose notes what a program is told when it has closed its peer. A sender with a peer in reach must be told "sent".
+// judgeClose records the result that a program gets when it closes its peer. It checks that a sender with a reachable
+// peer is told "sent".
 func (j *hostJudge) judgeClose() {
 	h := j.host
 	w := h.w
@@ -155,7 +159,7 @@ func (j *hostJudge) judgeClose() {
 	if h.sender == nil {
 		return
 	}
-	life.closedWell = life.closedWell && life.speaker >= 0 // one that found no peer has failed, too
+	life.closedWell = life.closedWell && life.speaker >= 0 // A sender that found no peer has failed too.
 	sent := life.closedWell
 	if len(w.watch) > 0 {
 		w.observe(h, &Observation{Told: toldSender[sent]})
@@ -165,8 +169,8 @@ func (j *hostJudge) judgeClose() {
 	}
 }
 
-// sharesRing reports whether a sender takes links where peers serve only one, and another such has run meanwhile. The two may be each
-// other's only neighbors.
+// sharesRing reports whether this sender accepts links, peers serve only one link, and another such sender has run at
+// the same time. The two senders may then be each other's only neighbor.
 func (j *hostJudge) sharesRing() bool {
 	h := j.host
 	if h.sendOnly() || h.w.cfg.Serve != 1 {
@@ -179,8 +183,9 @@ func (j *hostJudge) sharesRing() bool {
 
 var toldSender = map[bool]string{true: `closes, and is told "sent"`, false: "closes, and gets an error"}
 
-// judgeCustody is called when a run has ended. A sender's message is in the custody of senders until a long-running peer has
-// it. If the last one that holds it closes without an error, the message has vanished and nobody knows.
+// judgeCustody is called when a run has ended. Senders are responsible for a sender's message until a long-running peer
+// has it. If the last sender that holds the message closes without an error, the message is silently lost, which is a
+// violation.
 func (j *worldJudge) judgeCustody(h *Host) {
 	w := j.w
 	l := &w.Ledger
@@ -194,13 +199,13 @@ func (j *worldJudge) judgeCustody(h *Host) {
 		case s.Life != life && !holds(h):
 			return false
 		case h.sender == nil || !life.closedWell:
-			return true // it is long-running, was killed, or its program knows
+			return true // The peer is long-running, or it was killed, or its program got an error.
 		case lastPeerStops.grants(h.sender.stayed && !j.inReach(h)):
-			return true // it counts as long-running, and is the last peer to stop
+			return true // The sender counts as long-running, and is the last peer to stop.
 		case slices.ContainsFunc(w.hosts, func(x *Host) bool { return x.alive && !x.sendOnly() && holds(x) }):
 			return false
 		case s.End < 0:
-			return false // a send-only sender, which is yet to be told
+			return false // The publisher is a send-only sender that has not got its result yet.
 		}
 		j.violateAt(h, s, 1, "vanished", fmt.Sprintf(`%s was told "sent", and %s, the last that had its message, closes without an error`, s.name, h.Name))
 		return true

@@ -10,45 +10,46 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// This file has a run's kept values and transient messages. One peer publishes them while nothing is broken, and a survivor does
-// so again from the instant at which the fault ends. Its values replace the first ones.
+// This file publishes and measures a Run's kept values and transient messages. One peer publishes them before the
+// fault. A surviving peer publishes them again as soon as the fault ends, and its values replace the first ones.
 
-// valueTopic and a number are the topic of each value.
+// valueTopic is the topic prefix of the values. A number follows it.
 const valueTopic = "sim/value/"
 
-// Spread is how far and how fast the values or transient messages of one publisher came. It is zero if there were none.
+// Spread measures the reliability and latency of one publisher's values or transient messages. It is zero if none were
+// published.
 type Spread struct {
 	Published int     `json:"published" says:"by one peer"`
 	Reliable  float64 `json:"reliability" as:"share" says:"of these reached the other living peers that can be dialled"`
-	MSAll     float64 `json:"ms_to_all" says:"ms from publishing to the last peer, for the slowest"` // -1 unless all peers have all
+	MSAll     float64 `json:"ms_to_all" says:"ms from publishing to the last peer, for the slowest"` // It is -1 unless all peers have all messages.
 }
 
-// series is the values, or the transient messages, of one publisher.
+// series tracks either the values or the transient messages of one publisher.
 type series struct {
 	wanted  int
-	sent    []time.Duration // when each was published
-	got     []int32         // how many each host has, by its number minus one
+	sent    []time.Duration // The publication time of each message.
+	got     []int32         // How many messages each host has, indexed by the host's number minus one.
 	slowest time.Duration
 }
 
-// arrived notes that a host has the i-th of the series.
+// arrived records that h has received message i of the series.
 func (s *series) arrived(h *Host, i int) {
 	s.got[h.Number-1]++
 	s.slowest = max(s.slowest, h.w.Now()-s.sent[i])
 }
 
-// spread is one publisher's values and transient messages, and who has them.
+// spread tracks one publisher's values and transient messages, and the peers that have received them.
 type spread struct {
 	from      *Host
-	due       []*Host // the other living peers that can be dialled
+	due       []*Host // The other living peers that can be dialled.
 	values    series
-	topics    []string // of the values that are published
-	versions  []uint64 // likewise
+	topics    []string // The topics of the published values.
+	versions  []uint64 // The lowest version that each published value can have.
 	transient series
-	refusal   error // the last one that the publisher got; or nil
+	refusal   error // The last error that the publisher got, or nil.
 }
 
-// beginSpread has a peer publish the plan's values and transient messages from now on, at the plan's rate.
+// beginSpread makes a peer publish the plan's values and transient messages from now on, at the plan's rate.
 func (r *Run) beginSpread(from *Host) {
 	w, p := r.World, &r.Plan
 	if from == nil || p.Values+p.Transient == 0 {
@@ -71,7 +72,7 @@ func (r *Run) beginSpread(from *Host) {
 
 func (s *spread) isDue(h *Host) bool { return h != s.from && h.judge.values.holdsValues() }
 
-// pace publishes the next of a series, and sees to it that the others follow.
+// pace publishes the next message of a series, and schedules the following one.
 func (s *spread) pace(p *Plan, of *series, publish func(text []byte) error) {
 	w := s.from.w
 	if len(of.sent) == of.wanted || w.spread != s {
@@ -89,7 +90,7 @@ func (s *spread) pace(p *Plan, of *series, publish func(text []byte) error) {
 
 func (s *spread) setValue(text []byte) error {
 	topic := valueTopic + strconv.Itoa(len(s.topics)+1)
-	version := uint64(1) // the least that the new value has
+	version := uint64(1) // The lowest version that the new value can have.
 	if v := s.from.mesh.Log().ValueTable().Get(topic); v != nil {
 		version += v.Version
 	}
@@ -106,7 +107,8 @@ func (s *spread) sendTransient(text []byte) error {
 	return err
 }
 
-// lookAt notes which values a peer has after its turn. It looks at the table, since a value may also come in a round.
+// lookAt records which values a peer has after its turn. It reads the table of values, because a value may also arrive
+// by anti-entropy.
 func (s *spread) lookAt(h *Host) {
 	if !s.isDue(h) {
 		return
@@ -120,7 +122,7 @@ func (s *spread) lookAt(h *Host) {
 	}
 }
 
-// heard notes the delivery of a transient message. Those of the publisher's run that came before this series do not count.
+// heard records the delivery of a transient message. It ignores messages that the publisher sent before this series.
 func (s *spread) heard(h *Host, origin wire.Origin, seq uint64) {
 	before := s.from.mesh.NextTransient() - 1 - uint64(len(s.transient.sent))
 	if s.isDue(h) && origin == s.from.TransientOrigin() && seq > before {
@@ -128,7 +130,7 @@ func (s *spread) heard(h *Host, origin wire.Origin, seq uint64) {
 	}
 }
 
-// unpublished is a violation until all is published.
+// unpublished returns a violation until all messages are published.
 func (s *spread) unpublished() *Violation {
 	if len(s.values.sent) == s.values.wanted && len(s.transient.sent) == s.transient.wanted {
 		return nil
@@ -136,8 +138,8 @@ func (s *spread) unpublished() *Violation {
 	return &Violation{Rule: "busy", Host: s.from, What: fmt.Sprintf("%s cannot publish: %v", s.from.Name, s.refusal)}
 }
 
-// incomplete is a violation as long as a peer lacks a value. One that only lacks a transient message breaks no promise: they may
-// have been more than peers keep.
+// incomplete returns a violation while a peer lacks a value. A missing transient message breaks no rule, because the
+// messages may have exceeded what peers retain.
 func (s *spread) incomplete() *Violation {
 	if h := s.lacking(&s.values); h != nil {
 		topic := s.topics[s.values.got[h.Number-1]]
@@ -146,7 +148,7 @@ func (s *spread) incomplete() *Violation {
 	return unless(s.lacking(&s.transient) == nil)
 }
 
-// lacking is a peer that lacks some of a series, or nil.
+// lacking returns a peer that lacks a message of the series, or nil.
 func (s *spread) lacking(of *series) *Host {
 	for _, h := range s.due {
 		if int(of.got[h.Number-1]) < len(of.sent) {
@@ -171,8 +173,8 @@ func (s *spread) figures(of *series) Spread {
 	return x
 }
 
-// endSpread waits until all peers have what is being published, and fills in the figures. It returns when the wait was
-// over, or -1 if there was none or the run must end.
+// endSpread waits until all peers have the values and transient messages, and fills in the figures. It returns the time
+// at which the wait ended, or -1 if there was nothing to wait for or the run must end.
 func (r *Run) endSpread(values, transient *Spread) (at time.Duration, ok bool) {
 	w, s := r.World, r.World.spread
 	if s == nil {
@@ -190,14 +192,15 @@ func (r *Run) endSpread(values, transient *Spread) (at time.Duration, ok bool) {
 	return w.Now(), true
 }
 
-// spreadBefore has the peer that spoke publish values and transient messages, and waits for the fault.
+// spreadBefore makes the run's publisher send values and transient messages, and then waits until the time of the
+// fault.
 func (r *Run) spreadBefore() (ok bool) {
 	r.beginSpread(r.speaker)
 	r.Times.Spread, ok = r.endSpread(&r.Figures.Values, &r.Figures.Transient)
 	return ok && r.World.Pass(r.Plan.At, r.stopped)
 }
 
-// spreadAfter waits for those that a survivor has published since the fault.
+// spreadAfter waits for the values and transient messages that a surviving peer has published since the fault.
 func (r *Run) spreadAfter() (ok bool) {
 	r.Times.SpreadAgain, ok = r.endSpread(&r.Figures.ValuesAfter, &r.Figures.TransientAfter)
 	return ok

@@ -2,9 +2,9 @@ package sim
 
 import "time"
 
-// A disk that stalls takes no write and reports no error, as a frozen file system does. Reads go on.
+// A stalled disk accepts no writes and reports no error, like a frozen file system. Reads still work.
 
-// StallDisk has the host's disk stall, if it has one.
+// StallDisk stalls the host's disk, if it has one.
 func (h *Host) StallDisk() {
 	if h.disk != nil {
 		h.disk.stalled = true
@@ -12,7 +12,7 @@ func (h *Host) StallDisk() {
 	}
 }
 
-// UnstallDisk ends StallDisk.
+// UnstallDisk ends the stall that StallDisk has caused.
 func (h *Host) UnstallDisk() {
 	if h.disk == nil || !h.disk.stalled {
 		return
@@ -28,8 +28,8 @@ func (h *Host) UnstallDisk() {
 // outage is the judge's record of when a disk was stalled or full.
 type outage struct {
 	active  bool
-	changed time.Duration // when the last one began or ended
-	before  time.Duration // how long all had lasted by then
+	changed time.Duration // When the latest outage began or ended.
+	before  time.Duration // The total length of all outages up to that time.
 }
 
 func (j *hostDiskJudge) noteOutage() {
@@ -40,7 +40,7 @@ func (j *hostDiskJudge) noteOutage() {
 	o.active = h.disk.stalled || h.disk.limited
 }
 
-// lasted is for how long in all the disk has taken nothing.
+// lasted returns the total time for which the disk has been stalled or full.
 func (o *outage) lasted(now time.Duration) time.Duration {
 	if o.active {
 		return o.before + now - o.changed
@@ -48,7 +48,7 @@ func (o *outage) lasted(now time.Duration) time.Duration {
 	return o.before
 }
 
-// stalledSince reports whether the disk may have stalled at some time from then on.
+// stalledSince reports whether the disk may have been stalled at any point since the given time.
 func (d *disk) stalledSince(at time.Duration) bool {
 	return d.stalled || d.unstalledAt > 0 && d.unstalledAt > at
 }

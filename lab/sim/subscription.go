@@ -5,17 +5,18 @@ import (
 	"hearsay/internal/core/read/readers"
 )
 
-// Subscription is a reader at a peer, with the same rules as a subscription of package node. It gets the peer's own messages
-// too, and no transient ones.
+// Subscription is a reader at a peer, with the same rules as a subscription of package node. It also gets the peer's
+// own messages. It gets no transient messages.
 type Subscription struct {
 	host   *Host
-	log    *journal.Log // of its run
+	log    *journal.Log // The log of the run in which the subscription started.
 	reader *readers.Reader
 	taken  []journal.Message
-	notify func() // called after each fill; it may be nil
+	notify func() // If it is not nil, it is called after each fill.
 }
 
-// Subscribe begins a subscription at a running peer: behind a position, or from now on if that is empty.
+// Subscribe starts a subscription at a running peer. The subscription resumes after the given position. If the position
+// is empty, the subscription gets new messages only.
 func (h *Host) Subscribe(position string) (*Subscription, error) {
 	if position == "" {
 		return h.subscribe(readers.Options{}), nil
@@ -23,7 +24,7 @@ func (h *Host) Subscribe(position string) (*Subscription, error) {
 	return h.resume(position, readers.Options{})
 }
 
-// SubscribeHistory begins a subscription at a running peer with all that is kept.
+// SubscribeHistory starts a subscription at a running peer, beginning with all retained messages.
 func (h *Host) SubscribeHistory() *Subscription { return h.subscribe(readers.Options{History: true}) }
 
 func (h *Host) resume(position string, options readers.Options) (*Subscription, error) {
@@ -45,7 +46,7 @@ func (h *Host) subscribe(options readers.Options) *Subscription {
 	return s
 }
 
-// fillSubscriptions spares none, since the judges want to know at once.
+// fillSubscriptions fills every subscription in every turn, because the judges must see each delivery immediately.
 func (h *Host) fillSubscriptions() {
 	if len(h.subs.All()) > 0 {
 		h.subs.StopSparing()
@@ -60,7 +61,7 @@ func (s *Subscription) fill() {
 	}
 }
 
-// Take returns the messages that have come since the last call. They are good until the next call.
+// Take returns the messages that have arrived since the last call. They are valid until the next call.
 func (s *Subscription) Take() []journal.Message {
 	s.taken = s.taken[:0]
 	for r := s.reader; ; r.Fill(s.log) {
@@ -71,23 +72,23 @@ func (s *Subscription) Take() []journal.Message {
 		if s.host.running() {
 			s.host.storage.fetch()
 		}
-		// A caller that is not notified of later pages gets them now.
+		// A caller without notify would not learn of later disk reads, so complete those reads now.
 		if !more && (s.notify != nil || !s.host.storage.hurryFetch()) {
 			return s.taken
 		}
 	}
 }
 
-// Position is the text with which another subscription goes on behind what was taken.
+// Position returns the position from which another subscription can resume after the messages taken so far.
 func (s *Subscription) Position() string {
 	s.reader.Settle()
 	return s.reader.Position(s.host.local())
 }
 
-// Missed is how many messages were gone before they could be read.
+// Missed returns how many messages were lost before the subscription could read them.
 func (s *Subscription) Missed() uint64 { return s.reader.Losses().Missed }
 
-// Gaps is how often messages may have been gone, and their number was unknown.
+// Gaps returns how many times an unknown number of messages may have been lost.
 func (s *Subscription) Gaps() uint64 { return s.reader.Losses().Gaps }
 
 // Close ends the subscription.

@@ -5,9 +5,10 @@ import (
 	"slices"
 )
 
-// The judge's record of the messages that surviving disks have had. No allowance lets such a message be lost without a report.
+// This file records which messages the surviving disks have had. No allowance permits the unreported loss of such a
+// message.
 
-// noteStored notes messages that are in the host's folder.
+// noteStored records messages that are in the host's data folder.
 func (j *hostDiskJudge) noteStored(found holdings) {
 	if j.stored == nil {
 		j.stored = holdings{}
@@ -15,7 +16,8 @@ func (j *hostDiskJudge) noteStored(found holdings) {
 	maps.Copy(j.stored, found)
 }
 
-// noteSurvivors notes what the peers with disks keep in the healed mesh. An intact record counts even on a damaged disk.
+// noteSurvivors records the messages that peers with disks retain in the healed mesh. An intact record counts even on a
+// damaged disk.
 func (j *diskJudge) noteSurvivors() {
 	for _, h := range j.w.hosts {
 		if h.disk == nil || !h.longRunning() || h.firewalled {
@@ -27,14 +29,15 @@ func (j *diskJudge) noteSurvivors() {
 	}
 }
 
-// isWitnessed reports whether a disk that is in the mesh now has a message, or has had it and has lost nothing unseen.
+// isWitnessed reports whether a disk that is now in the mesh has x, or has had x and cannot have lost data unnoticed.
 func (j *diskJudge) isWitnessed(x sentMessage) bool {
 	return j.w.judge.message(x).survived || j.w.judge.anyLiving(func(h *Host) bool {
 		return h.disk != nil && !diskFails.grants(h.disk.damaged || h.judge.disk.erased) && h.judge.disk.hasStored(x)
 	})
 }
 
-// hasStored reports whether the host has acknowledged a message, found it in its folder, or delivered it and had the time to save it.
+// hasStored reports whether the host has acknowledged x, found x in its data folder, or delivered x and had time to
+// save it.
 func (j *hostDiskJudge) hasStored(x sentMessage) bool {
 	h := j.host
 	w := h.w
@@ -52,7 +55,7 @@ func (j *hostDiskJudge) hasStored(x sentMessage) bool {
 	})
 }
 
-// isAmong reports whether a run has delivered the message.
+// isAmong reports whether x is among the deliveries of one run.
 func (x sentMessage) isAmong(heard []hearing) bool {
 	return x.speaker < len(heard) && heard[x.speaker].has(x.seq)
 }

@@ -6,25 +6,26 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Tap is told of everything that crosses the network. It must not call the World, and so cannot change a run.
+// Tap observes everything that crosses the network. It must not call the World, so it cannot change a simulation.
 type Tap interface {
-	// Sent takes one write, or one datagram, and returns a number above 0 for it. To is 0 for a multicast. Due is when it
-	// arrives if no fault holds it up. The data is good until Sent returns.
+	// Sent is called for each write and each datagram, and returns a positive ticket that identifies it. For a
+	// multicast, to is 0. The time due is when the data arrives unless a fault delays it. The data is valid only until
+	// Sent returns.
 	Sent(from, to int, data []byte, now, due time.Time) (ticket uint64)
-	// Arrived says that a peer has read what was sent. A multicast arrives at several.
+	// Arrived is called when a peer has read the data of a ticket. For a multicast, it is called for each receiver.
 	Arrived(ticket uint64, to int, now time.Time)
 }
 
-// SetTap has t told of what is sent from now on.
+// SetTap makes t observe everything that is sent from now on.
 func (w *World) SetTap(t Tap) { w.tap = t }
 
-// NextEvent is when something happens next. False says that nothing will.
+// NextEvent returns the time of the next event. It returns false if no event is scheduled.
 func (w *World) NextEvent() (time.Duration, bool) {
 	at, ok := w.queue.next()
 	return time.Duration(at), ok
 }
 
-// tapWrite tells of a segment. The end of a stream is told as its reason: eof or reset.
+// tapWrite reports a TCP segment to the tap. The end of a stream is reported as the text "eof" or "reset".
 func (w *World) tapWrite(p *pipe, frames []byte, end wire.Reason, due int64) uint64 {
 	if w.tap == nil {
 		return 0
@@ -48,7 +49,7 @@ func (w *World) tapArrival(ticket uint64, to *Host) {
 	}
 }
 
-// tapIgnored tells of a datagram that reaches a host whose peer is not even woken for it.
+// tapIgnored reports to the tap a datagram that reaches a host but does not wake its peer.
 func (w *World) tapIgnored(g *datagram, index int) {
 	if g.ticket == 0 {
 		return

@@ -14,33 +14,33 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// The judge of transient messages. They are not in the ledger, so all its rules hold as if they did not exist.
+// This file judges transient messages. They are not in the ledger, so the ledger's rules ignore them.
 
-// chatter is the transient messages of one run of a peer.
+// chatter records the transient messages that one run of a peer has published.
 type chatter struct {
 	host     *Host
 	run      uint32
 	origin   wire.Origin
-	messages []chat // by number, from 1
+	messages []chat // Indexed by sequence number minus one.
 }
 
 type chat struct {
 	at   time.Duration
 	ttl  time.Duration
 	text string
-	kept bool // a reader may pass over it for a later value
+	kept bool // The message sets a value, so a reader may skip it in favor of a later value.
 }
 
 // chatReader is a program that reads transient messages at one run of a peer.
 type chatReader struct {
 	cursor journal.Reader
-	heard  map[*chatter][]uint64 // in order
+	heard  map[*chatter][]uint64 // The sequence numbers received from each publisher, in order.
 }
 
-// JudgeTransient has every peer that starts from now on watched by a reader of transient messages.
+// JudgeTransient adds a checking reader of transient messages to every peer that starts from now on.
 func (w *World) JudgeTransient() { w.judge.transient.judgesTransient = true }
 
-// PostTransient is Post for a transient message. Without a topic it is a plain one.
+// PostTransient is like Post, but sends a transient message. If the topic is empty, the message has only a text.
 func (h *Host) PostTransient(head wire.Head, keep bool, text []byte) (seq uint64, err error) {
 	if h.options.Older {
 		return 0, errors.New("a peer of an earlier release has no transient messages")
@@ -54,7 +54,7 @@ func (h *Host) PostTransient(head wire.Head, keep bool, text []byte) (seq uint64
 	return r.Seq, err
 }
 
-// noteChat records a transient message of so many bytes that the peer has just published.
+// noteChat records a transient message of size bytes that the peer has just published.
 func (j *hostTransientJudge) noteChat(message chat, size int) {
 	h := j.host
 	w := h.w
@@ -74,7 +74,8 @@ func (j *transientJudge) chatterOf(origin wire.Origin) *chatter {
 	return nil
 }
 
-// readTransient has the host's reader read. It must get messages as they were published, in order, once, and before they expire.
+// readTransient reads the host's new transient messages. Each must arrive unchanged, in order, only once, and before it
+// expires.
 func (j *hostTransientJudge) readTransient() {
 	h := j.host
 	if !h.w.judge.transient.judgesTransient || h.sender != nil {
@@ -95,7 +96,8 @@ func (j *hostTransientJudge) readTransient() {
 // TransientOrigin is the origin of the transient messages that the peer publishes in its present run.
 func (h *Host) TransientOrigin() wire.Origin { return h.mesh.TransientSelf() }
 
-// showTransient tells those that watch of the transient messages that the peer has got, but not of the peers' own.
+// showTransient reports to the watchers the transient messages that the peer has received. It skips the internal topics
+// under $hearsay/.
 func (h *Host) showTransient() {
 	lane := h.mesh.Log().Lane()
 	if lane == nil || len(h.w.watch) == 0 {
@@ -131,16 +133,18 @@ func (j *hostTransientJudge) judgeChat(m *journal.Message) {
 	}
 }
 
-// ageSlack is how wrong a peer may be about an age: by the speed of clocks, and at each hop by the latency and a little more.
+// ageSlack returns the largest error in a peer's estimate of a message's age. Each hop adds clock drift, the latency
+// and a small margin.
 func (j *ageJudge) ageSlack(age time.Duration, hops int) time.Duration {
-	const clockTold = 10 * time.Second // how long clocks may drift apart unnoticed
+	const clockTold = 10 * time.Second // How long clocks may drift apart unnoticed.
 	latency := time.Duration(float64(j.w.cfg.Latency.Max) * (1 + float64(j.w.cfg.Jitter)))
 	drift := time.Duration(2 * j.drift * float64(age+clockTold))
 	return time.Duration(hops) * (latency + 10*time.Millisecond + drift)
 }
 
-// Unchatted returns a function that is a violation as long as a peer lacks a transient message that it must get: the publisher
-// still runs, has published nothing that is about to expire, and reaches the peer through upgraded ones.
+// Unchatted returns a check for lost transient messages. The check returns a violation while a peer lacks a message
+// that it must get. A peer must get a message if the publisher still runs, none of the publisher's messages is about to
+// expire, and the publisher reaches the peer through upgraded peers.
 func (w *World) Unchatted(within time.Duration) func() *Violation {
 	due := map[*chatter]int{}
 	for _, c := range w.judge.transient.chatters {
@@ -175,7 +179,7 @@ func (j *hostTransientJudge) lacksChat(c *chatter, count int) *Violation {
 	return nil
 }
 
-// upgradedReach lists a host, and the long-running peers that it has a path to without a peer of an earlier release.
+// upgradedReach lists from, and the long-running peers that it can reach without passing a peer of an earlier release.
 func (j *transientJudge) upgradedReach(from *Host) []*Host {
 	reach := []*Host{from}
 	for i := 0; i < len(reach); i++ {

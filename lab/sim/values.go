@@ -13,7 +13,7 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// The judge of kept values. It has its own record of every write, and orders them itself.
+// This file judges kept values. The judge has its own record of every write, and orders the writes itself.
 
 // write is a message that set or deleted a value.
 type write struct {
@@ -39,13 +39,13 @@ func (x *write) String() string {
 	return fmt.Sprintf("the value in number %d of %s", x.seq, x.by)
 }
 
-// beats reports whether x wins against another write of its topic, or against none.
+// beats reports whether x wins against another write to the same topic. Every write wins against nil.
 func (x *write) beats(other *write) bool {
 	return other == nil || cmp.Or(cmp.Compare(x.version, other.version), cmp.Compare(x.origin, other.origin), cmp.Compare(x.seq, other.seq),
-		cmp.Compare(len(other.text), len(x.text))) > 0 // the end of a time to live beats its value
+		cmp.Compare(len(other.text), len(x.text))) > 0 // The deletion at a value's expiry wins against that value.
 }
 
-// live is x, or nil if x is a deletion.
+// live returns x, or nil if x is a deletion.
 func (x *write) live() *write {
 	if x == nil || x.text == "" {
 		return nil
@@ -58,12 +58,12 @@ type valueJudge struct {
 	byID   map[string]*write
 	topics []string
 
-	misdated map[string]bool   // topics that a peer with a wrong clock has written
-	newest   map[string]*write // by topic
+	misdated map[string]bool   // The topics that a peer with a wrong clock has written.
+	newest   map[string]*write // The winning write of each topic.
 	mirror   mirror
 }
 
-// writeOf is the write that a message stands for, or nil.
+// writeOf returns the write that m carries, or nil.
 func (j *valueJudge) writeOf(m *journal.Message) *write {
 	if end := j.byID[m.ID()+expiredMark]; end != nil && len(m.Text) == 0 {
 		return end
@@ -71,31 +71,32 @@ func (j *valueJudge) writeOf(m *journal.Message) *write {
 	return j.byID[m.ID()]
 }
 
-// expiredMark follows an ID in valueJudge.byID for the deletion that a value becomes.
+// expiredMark is a suffix for keys of valueJudge.byID. It marks the deletion that replaces an expired value.
 const expiredMark = " expired"
 
-// versionSlack is more than versions can be ahead of the clock, when values follow each other within a millisecond.
+// versionSlack is an upper bound on how far versions run ahead of the clock when several values are set within a
+// millisecond.
 const versionSlack = 100 * time.Millisecond
 
 // valueReader is a program that follows values at one run of a peer.
 type valueReader struct {
-	server *Host  // the neighbor that last sent its peer values in a round
-	served uint64 // how many have come so
+	server *Host  // The neighbor that last sent values to the peer by anti-entropy.
+	served uint64 // How many values have arrived by anti-entropy.
 
 	cursor  journal.Reader
 	current bool
-	last    map[string]*write // by topic
+	last    map[string]*write // The last write read for each topic.
 }
 
-// JudgeValues has every peer that starts from now on watched by two readers of values: one from its start, and one that asks
-// for the current values once the peer knows them.
-// A third reader moves from peer to peer.
+// JudgeValues adds two checking readers of values to every peer that starts from now on. The first reads from the
+// peer's start. The second asks for the current values once the peer knows them. A third reader moves from peer to
+// peer.
 func (w *World) JudgeValues() {
 	w.judge.values = &valueJudge{byID: map[string]*write{}, misdated: map[string]bool{}, newest: map[string]*write{}}
 	w.judge.values.mirror = mirror{rng: rand.New(rand.NewPCG(w.cfg.Seed, 0x6d6972726f72)), versions: map[string]string{}, writes: map[string]*write{}}
 }
 
-// noteWrite records a write, which must replace the value that its peer has.
+// noteWrite records a write, and checks that the write replaces the value at the writing peer.
 func (j *worldJudge) noteWrite(h *Host, head *wire.Head, origin wire.Origin, seq uint64, text []byte, accepted time.Duration) {
 	values := j.values
 	if values == nil {
@@ -113,7 +114,7 @@ func (j *worldJudge) noteWrite(h *Host, head *wire.Head, origin wire.Origin, seq
 	if !slices.Contains(values.topics, x.topic) {
 		values.topics = append(values.topics, x.topic)
 	}
-	// The later write wins while clocks are right, whatever they showed before.
+	// While clocks are correct, the later write must win, even if the clocks were wrong earlier.
 	values.misdated[x.topic] = values.misdated[x.topic] || h.clockError != 0 || j.ages.drift > 0 || j.disks.power.jumped
 	j.w.Armed.Note("overruled", !values.misdated[x.topic])
 	if earlier := values.newest[x.topic]; x.beats(earlier) {
@@ -121,12 +122,12 @@ func (j *worldJudge) noteWrite(h *Host, head *wire.Head, origin wire.Origin, seq
 	} else if !values.misdated[x.topic] && x.at-earlier.at > versionSlack {
 		j.violateAt(h, nil, 0, "overruled", fmt.Sprintf("%v loses to %v, which was set %v earlier", x, earlier, x.at-earlier.at))
 	}
-	if got := values.table(h)[x.topic]; got != x.live() && accepted == j.w.Now() { // in the queue it may expire, or lose to a later one
+	if got := values.table(h)[x.topic]; got != x.live() && accepted == j.w.Now() { // A queued write may expire, or lose to a later write.
 		j.violateAt(h, nil, 0, "ignored", fmt.Sprintf("%s has published %v, and has %v of %s", h.Name, x, got, x.topic))
 	}
 }
 
-// table is the writes that a peer has as values, by topic.
+// table returns, for each topic, the write that is the current value at h.
 func (j *valueJudge) table(h *Host) map[string]*write {
 	table := map[string]*write{}
 	for _, m := range h.Values() {
@@ -135,7 +136,8 @@ func (j *valueJudge) table(h *Host) map[string]*write {
 	return table
 }
 
-// readValues has the host's readers of values read. They must get values as they were written, and none after a newer one.
+// readValues runs the host's readers of values. Each value must arrive unchanged, and never after a newer value of its
+// topic.
 func (j *hostValueJudge) readValues() {
 	h := j.host
 	if h.w.judge.values == nil || h.sender != nil {
@@ -145,7 +147,7 @@ func (j *hostValueJudge) readValues() {
 	log := h.mesh.Log()
 	if len(j.valueReaders) == 0 || len(j.valueReaders) == 1 && j.readable() {
 		r := &valueReader{cursor: log.Tail(true), current: len(j.valueReaders) == 1, last: map[string]*write{}}
-		all, _ := wire.ParseFilter("#") // it is one
+		all, _ := wire.ParseFilter("#") // The filter is valid.
 		log.Select(&r.cursor, []wire.Filter{all}, r.current)
 		r.cursor.Transient()
 		j.valueReaders = append(j.valueReaders, r)
@@ -167,8 +169,9 @@ func (j *hostValueJudge) readValues() {
 	}
 }
 
-// judgeSeries is called when a reader gets a value. One from the table must not overtake its own message, if the neighbor that
-// sent it had both, and is still there to send the message.
+// judgeSeries is called when a reader gets a value. It checks that a value from the table does not overtake the message
+// which set that value. The rule applies if the neighbor that sent the value also had the message, and is still
+// connected.
 func (j *hostValueJudge) judgeSeries(r *valueReader, x *write, m *journal.Message) {
 	h := j.host
 	if !m.Current || r.current || x.transient || h.w.cfg.Retain < defaultRetain || h.w.Overflown() || h.w.judge.disks.power.disks > 0 {
@@ -191,13 +194,14 @@ func (j *hostValueJudge) judgeSeries(r *valueReader, x *write, m *journal.Messag
 	})
 }
 
-// hasMessage reports whether the peer has published or delivered a message of speaker k.
+// hasMessage reports whether the peer has published or delivered message seq of publisher k.
 func (j *hostValueJudge) hasMessage(k int, seq uint64) bool {
 	h := j.host
 	return h.w.Ledger.Speakers[k].Host == h || k < len(h.judge.heard) && h.judge.heard[k].has(seq)
 }
 
-// noteServer is called when frames of a neighbor have been taken.
+// noteServer records which neighbor has sent values by anti-entropy. It is called after the peer has received frames
+// from that neighbor.
 func (j *hostValueJudge) noteServer(from *Host) {
 	for _, r := range j.valueReaders {
 		if served := j.host.mesh.ValueStats().Received; served > r.served {
@@ -213,11 +217,12 @@ func (j *hostValueJudge) readable() bool {
 	return state == journal.ValuesComplete || state == journal.ValuesAlone
 }
 
-// HasAllValues reports whether the peer takes its table for complete, and has a neighbor.
+// HasAllValues reports whether the peer has a neighbor and considers its table of values complete.
 func (h *Host) HasAllValues() bool { return h.mesh.ValueState() == journal.ValuesComplete }
 
-// Partial is a violation if a peer has other values than another of the mesh. A siphoner may be a part of its own, without a slot
-// anywhere, so a peer that has found that one may have its value of any topic.
+// Partial returns a violation if h has different values than other. A peer that cannot be dialled may have no slot
+// anywhere, and so be a partition by itself. Because h may have met such a peer, h may have that peer's value for any
+// topic.
 func (w *World) Partial(h, other *Host) *Violation {
 	has := w.judge.values.table(h)
 	unexplained := slices.Clone(w.judge.values.topics)
@@ -233,7 +238,7 @@ func (w *World) Partial(h, other *Host) *Violation {
 	return &Violation{Rule: "partial", Host: h, What: fmt.Sprintf("%s takes its %d values for complete, and %s has %d", h.Name, len(h.Values()), other.Name, len(other.Values()))}
 }
 
-// shown is what a reader of all values and deletions gets at a peer.
+// shown returns the writes that a reader of all values and deletions gets at h.
 func (j *valueJudge) shown(h *Host) map[string]*write {
 	log := h.mesh.Log()
 	cursor := log.Tail(true)
@@ -246,13 +251,15 @@ func (j *valueJudge) shown(h *Host) map[string]*write {
 	return shown
 }
 
-// holdsValues reports whether a host's values count: it stays, and others can reach it.
+// holdsValues reports whether the judge counts this host's values. The peer must be long-running, not stopping, and
+// dialable.
 func (j *hostValueJudge) holdsValues() bool {
 	return j.host.longRunning() && !j.host.stopping && !j.host.firewalled
 }
 
-// Disagreement returns a function that is a violation as long as peers or their readers differ in a value, or agree on one
-// that is older than what one of them has by now, or has acknowledged.
+// Disagreement returns a check for convergence. The check returns a violation while peers or their readers differ in a
+// value. It also returns one if they agree on a value that is older than one which some peer had, or had acknowledged,
+// at the call of Disagreement.
 func (w *World) Disagreement() func() *Violation {
 	newest := map[string]*write{}
 	for _, h := range w.hosts {
@@ -302,7 +309,7 @@ func (w *World) Disagreement() func() *Violation {
 	}
 }
 
-// reverted is a violation if a value that all agree on is older than the newest that was known.
+// reverted returns a violation if all peers agree on a value that is older than the newest known one.
 func (j *valueJudge) reverted(agreed, newest map[string]*write) *Violation {
 	for _, topic := range j.topics {
 		got, want := agreed[topic], newest[topic]
@@ -323,8 +330,8 @@ func (j *valueJudge) deletedAfter(x *write) bool {
 	return false
 }
 
-// readersBehind is a violation if a reader has not ended on the value that all peers have. One that did not ask for the current
-// values need not have heard of a topic.
+// readersBehind returns a violation if a reader's last value of a topic is not the value that all peers have. A reader
+// that did not ask for the current values may have no value for a topic.
 func (j *worldJudge) readersBehind(agreed map[string]*write) *Violation {
 	for _, h := range j.w.hosts {
 		for _, r := range h.judge.values.valueReaders {
@@ -339,8 +346,8 @@ func (j *worldJudge) readersBehind(agreed map[string]*write) *Violation {
 	return nil
 }
 
-// waitsForTheDead reports whether the peer keeps messages behind one that died with its publisher. Its readers get those, and the
-// values of the table, when that wait ends.
+// waitsForTheDead reports whether the peer holds messages back while it waits for an earlier one that was lost with its
+// publisher. The peer's readers get those messages, and the values from the table, when that wait ends.
 func (j *hostValueJudge) waitsForTheDead() bool {
 	h := j.host
 	for k, s := range h.w.Ledger.Speakers {

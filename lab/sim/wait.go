@@ -10,12 +10,14 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// The judges of the two waits: until a peer has caught up, and until a neighbor has taken over all that it has.
+// This file simulates and judges two waits. Await waits until a peer has caught up. HandOver waits until a neighbor has
+// all of the peer's messages.
 
 const (
-	// pollEvery is how often a wait asks the core.
+	// pollEvery is the interval at which a wait polls the core.
 	pollEvery = 100 * time.Millisecond
-	// completeAfter is how old news must be for a peer that says "complete" to have it: two seconds, and one for the way.
+	// completeAfter is the age from which a peer that reports "complete" must have a message: two seconds, and one more
+	// for delivery.
 	completeAfter = 3 * time.Second
 )
 
@@ -27,7 +29,8 @@ type wait struct {
 	done  bool
 }
 
-// Await waits until the peer says that it has caught up. Meanwhile it looks at the peer's state.
+// Await waits until the peer reports that it has caught up. During the wait, it checks the peer whenever its state is
+// "complete".
 func (h *Host) Await() {
 	if !h.running() || h.stopping {
 		return
@@ -54,7 +57,7 @@ func (h *Host) Await() {
 	})
 }
 
-// poll gives the peer a turn with a question, again and again until that is done or the peer stops.
+// poll repeatedly calls done and gives the peer a turn, until done returns true or the peer stops.
 func (h *Host) poll(done func() bool) {
 	if !h.alive || h.stopping {
 		return
@@ -65,7 +68,8 @@ func (h *Host) poll(done func() bool) {
 	h.perform()
 }
 
-// judgeCaughtUp demands what the neighbors had when the wait began, synced if the peer has a disk.
+// judgeCaughtUp checks that the peer has all messages that its neighbors had when the wait began. If the peer has a
+// disk, the messages must be synced.
 func (j *hostWaitJudge) judgeCaughtUp(began time.Duration) {
 	h := j.host
 	if len(h.links) == 0 {
@@ -78,8 +82,8 @@ func (j *hostWaitJudge) judgeCaughtUp(began time.Duration) {
 	}
 }
 
-// judgeComplete demands what each neighbor had before its link came up. Where the network has been sound, it also demands what
-// the neighbor had a moment ago.
+// judgeComplete checks that the peer has all messages that each neighbor had before their link came up. If the network
+// has been healthy, the peer must also have what the neighbor had completeAfter ago.
 func (j *hostWaitJudge) judgeComplete() {
 	h := j.host
 	w := h.w
@@ -88,7 +92,7 @@ func (j *hostWaitJudge) judgeComplete() {
 		if !h.judge.toldBy[l.conn] {
 			continue
 		}
-		// The far side may have told its marks a dial's time before the link came up here.
+		// The neighbor may have sent its high-water marks up to one dial timeout before the link came up here.
 		asOf := l.since - dialFor
 		if recent := w.Now() - completeAfter; w.judge.calmAround(recent) && w.judge.calmAround(w.Now()) {
 			asOf = max(asOf, recent)
@@ -97,7 +101,7 @@ func (j *hostWaitJudge) judgeComplete() {
 	}
 }
 
-// compare demands that the peer has all that a neighbor had at a time, as far as it should keep that.
+// compare checks that has includes every message that the neighbor on l had at asOf, and that the peer should retain.
 func (j *hostWaitJudge) compare(has holdings, l linked, asOf time.Duration, claim string) {
 	h := j.host
 	w := h.w
@@ -114,8 +118,9 @@ func (j *hostWaitJudge) compare(has holdings, l linked, asOf time.Duration, clai
 	}
 }
 
-// unchecked reports whether the peer takes a message for kept that damage has hit: in this run, or in a segment of which the
-// start has read only the index. It checks its files in the background.
+// unchecked reports whether the peer still believes that it has x, although x is damaged. Either the damage happened
+// during this run, or the peer has read only the segment's index at its start. The peer verifies its files in the
+// background.
 func (j *hostWaitJudge) unchecked(x sentMessage) bool {
 	h := j.host
 	if h.disk == nil || !h.disk.damaged || h.judge.disk.onDisk()[x] {
@@ -124,7 +129,7 @@ func (j *hostWaitJudge) unchecked(x sentMessage) bool {
 	return damageNotYetFound.grants(h.judge.disk.unnoticed(x.speaker, x.seq) || j.onlyIndexed(x))
 }
 
-// onlyIndexed reports whether a segment that the start has not read is said to have a message.
+// onlyIndexed reports whether an index lists x in a segment that the peer did not read at its start.
 func (j *hostWaitJudge) onlyIndexed(x sentMessage) bool {
 	origin := j.host.w.Ledger.Speakers[x.speaker].Origin
 	covers := func(r files.Run) bool { return r.First <= x.seq && x.seq <= r.Last }
@@ -138,7 +143,8 @@ func (j *hostWaitJudge) onlyIndexed(x sentMessage) bool {
 	return false
 }
 
-// secured lists what the peer keeps. If it has a disk, only what would survive a power cut counts.
+// secured lists the messages that the peer retains. If the peer has a disk, only messages that would survive a power
+// cut count.
 func (j *hostWaitJudge) secured() holdings {
 	h := j.host
 	if h.disk == nil {
@@ -147,7 +153,8 @@ func (j *hostWaitJudge) secured() holdings {
 	return h.w.judge.holdingsOf(h.disk.synced().messages())
 }
 
-// Unanswered is a violation if a call of Await still waits at a peer that has a neighbor, or nil.
+// Unanswered returns a violation if a call of Await still waits at a peer that has a neighbor. Otherwise it returns
+// nil.
 func (w *World) Unanswered() *Violation {
 	for _, x := range w.judge.waits {
 		h := x.host
@@ -161,7 +168,7 @@ func (w *World) Unanswered() *Violation {
 	return nil
 }
 
-// HandOver waits until the peer says that a neighbor holds all that it has, or for some time at most.
+// HandOver waits until the peer reports that a neighbor holds all its messages, or until the timeout most has passed.
 func (h *Host) HandOver(most time.Duration) {
 	if !h.running() || h.stopping {
 		return
@@ -182,7 +189,8 @@ func (h *Host) HandOver(most time.Duration) {
 	})
 }
 
-// judgeHandover demands that the holder has what the peer had when the wait began, synced if the peer has a disk.
+// judgeHandover checks that the holder has all messages that this peer had when the wait began. If this peer has a
+// disk, the holder must have synced them.
 func (j *hostWaitJudge) judgeHandover(answer lack.Handover, began time.Duration) {
 	h := j.host
 	w := h.w
@@ -198,7 +206,7 @@ func (j *hostWaitJudge) judgeHandover(answer lack.Handover, began time.Duration)
 	case h.disk != nil && holder.disk == nil:
 	case h.disk != nil:
 		has = holder.judge.waits.secured()
-	case holder.id != h.links[i].id || !holder.alive: // it has ended since its answer
+	case holder.id != h.links[i].id || !holder.alive: // The holder has ended since it answered.
 		return
 	default:
 		has = holder.judge.holds()
@@ -219,8 +227,9 @@ func (j *hostWaitJudge) judgeHandover(answer lack.Handover, began time.Duration)
 	}
 }
 
-// mayHaveEvicted is how much a holder with a full log may have evicted of what another peer has. It makes room for what else has come
-// during the wait, and two full logs of one size differ by a chunk. What a folder has beyond its own limit is about to go anyway.
+// mayHaveEvicted returns how many bytes of other's messages this holder may have evicted from its full log. There are
+// three causes. Two full logs of the same size differ by a chunk. Messages beyond the size limit of other's folder are
+// about to be deleted anyway. The holder makes room for messages that arrived during the wait.
 func (j *hostWaitJudge) mayHaveEvicted(other *Host, has holdings, began time.Duration) (size quantity.Bytes) {
 	h := j.host
 	w := h.w
@@ -243,7 +252,7 @@ func (j *hostWaitJudge) mayHaveEvicted(other *Host, has holdings, began time.Dur
 	return size
 }
 
-// sizeOf is the size of some messages' texts, and one more for each, since a text may be empty.
+// sizeOf returns the total size of the messages' texts. It adds one byte for each message, because a text may be empty.
 func (j *worldJudge) sizeOf(list []sentMessage) (size quantity.Bytes) {
 	for _, x := range list {
 		size += quantity.Bytes(j.message(x).size + 1)

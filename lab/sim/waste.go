@@ -2,14 +2,17 @@ package sim
 
 import "hearsay/lab/quantity"
 
-// Traffic is what has crossed one direction of a host's narrow line in messages. The judge counts the frames itself.
+// Traffic counts the bytes of messages that have crossed one direction of a host's bandwidth-limited line. The judge
+// counts the frames itself.
 type Traffic struct {
 	Bytes quantity.Bytes
-	// Wasted is the part that the same run of its receiver had got before: duplicates, and what that had dropped behind a gap.
+	// Wasted is the part of Bytes that the same run of the receiver had already received: duplicates, and messages that
+	// the receiver had discarded after a gap.
 	Wasted quantity.Bytes
 }
 
-// Traffic is that of the host's downlink, and UplinkTraffic that of its uplink. Both are zero unless the World notes arrivals.
+// Traffic returns the traffic on the host's downlink, and UplinkTraffic the traffic on its uplink. Both are zero unless
+// World.NoteArrivals was called.
 func (h *Host) Traffic() Traffic       { return h.downlink.traffic }
 func (h *Host) UplinkTraffic() Traffic { return h.uplink.traffic }
 

@@ -9,35 +9,37 @@ import (
 	"hearsay/internal/core/read/group"
 )
 
-// pausedPoll is how often a worker whose machine is paused looks whether it may go on.
+// pausedPoll is the interval at which a worker on a paused machine checks whether it may continue.
 const pausedPoll = 50 * time.Millisecond
 
-// Worker is a program that is a member of a consumer group. It handles one message at a time, and confirms each. With a window of
-// one it counts its attempts, as `listen --exec` does. group_judge.go judges it.
+// Worker is a program that is a member of a consumer group. It processes one message (a job) at a time, and
+// acknowledges each. If its window is one, it counts its attempts, as `listen --exec` does. group_judge.go checks its
+// work.
 type Worker struct {
 	name    string
 	host    *Host
 	run     uint32
 	member  *group.Member
 	options group.Options
-	takes   time.Duration // for each job
+	takes   time.Duration // The duration of each job.
 
-	nextTakes time.Duration // if positive, how long its next job takes instead
+	nextTakes time.Duration // If it is positive, it replaces takes for the next job.
 
 	joined    time.Duration
-	stoppedAt time.Duration // when its peer began to stop in good order; 0 if it has not
+	stoppedAt time.Duration // When the worker's peer began a graceful stop, or 0.
 
-	jobs     []journal.Message // taken and not confirmed
-	busy     bool              // with the first of them
+	jobs     []journal.Message // The jobs that are taken and not acknowledged.
+	busy     bool              // The worker is processing the first of jobs.
 	admitted bool
-	quitting bool // it leaves after the present job
+	quitting bool // The worker leaves after the current job.
 	hung     bool
-	broken   bool // each of its attempts fails
+	broken   bool // Every attempt of the worker fails.
 	ended    bool
 }
 
-// Hire has a program join the group of World.JudgeGroup at a running peer. Each job takes it so long. Its topics are the judge's,
-// and perhaps a second one, which is the same for all workers.
+// Hire starts a worker at a running peer. The worker joins the group of World.JudgeGroup, and needs the time takes for
+// each job. The options must name the judge's topic. They may add a second topic, which must be the same for all
+// workers.
 func (h *Host) Hire(options group.Options, takes time.Duration) (*Worker, error) {
 	k := &Worker{host: h, run: h.run, options: options, takes: takes, joined: h.w.Now()}
 	member, err := h.join(options, func() { k.after(0, k.look) })
@@ -53,7 +55,7 @@ func (h *Host) Hire(options group.Options, takes time.Duration) (*Worker, error)
 	return k, nil
 }
 
-// Workers lists those at the peer that neither leave nor hang, the oldest first.
+// Workers lists the peer's workers that are neither leaving nor hanging, oldest first.
 func (h *Host) Workers() []*Worker {
 	if h.workplace == nil {
 		return nil
@@ -61,14 +63,15 @@ func (h *Host) Workers() []*Worker {
 	return slices.DeleteFunc(slices.Clone(h.workplace.workers), func(k *Worker) bool { return k.quitting || k.hung })
 }
 
-// KillWorkers kills all at the peer, also those that hang.
+// KillWorkers kills all workers at the peer, including those that hang.
 func (h *Host) KillWorkers() {
 	for h.workplace != nil && len(h.workplace.workers) > 0 {
 		h.workplace.workers[0].Kill()
 	}
 }
 
-// after calls f later, unless the worker has ended. Its program is paused with its peer.
+// after calls f after the delay d, unless the worker has ended. While the worker's peer is paused, the call is
+// postponed.
 func (k *Worker) after(d time.Duration, f func()) {
 	k.host.w.After(d, func() {
 		switch {
@@ -81,7 +84,7 @@ func (k *Worker) after(d time.Duration, f func()) {
 	})
 }
 
-// look acts on the member's state.
+// look reacts to the member's state: it records an admission, ends the worker after an error, or takes new jobs.
 func (k *Worker) look() {
 	h := k.host
 	state := k.member.State()
@@ -104,7 +107,7 @@ func (k *Worker) look() {
 	}
 }
 
-// begin begins the next job, if there is one. A worker that hangs never ends it.
+// begin starts the next job, if there is one. A hanging worker never finishes that job.
 func (k *Worker) begin() {
 	k.busy = len(k.jobs) > 0
 	if !k.busy {
@@ -132,7 +135,7 @@ func (k *Worker) finish() {
 		k.host.w.judge.crew.demandEnd(k)
 		return
 	}
-	if k.member.Unconfirmed() == 0 { // it was put out, and has yet to learn that
+	if k.member.Unconfirmed() == 0 { // The group has evicted the worker, which has not learned that yet.
 		return
 	}
 	if k.broken {
@@ -151,7 +154,7 @@ func (k *Worker) finish() {
 	k.after(0, k.look)
 }
 
-// Quit has the worker finish its present job, and leave the group.
+// Quit makes the worker finish its current job and then leave the group.
 func (k *Worker) Quit() {
 	k.quitting = true
 	if !k.busy {
@@ -159,7 +162,7 @@ func (k *Worker) Quit() {
 	}
 }
 
-// Kill ends the program, and not its peer, which notices that at once.
+// Kill ends the worker's program. The peer keeps running, and notices the end immediately.
 func (k *Worker) Kill() {
 	if k.ended {
 		return
@@ -170,10 +173,10 @@ func (k *Worker) Kill() {
 	k.host.perform()
 }
 
-// Hang has the worker never finish its present or next job.
+// Hang makes the worker never finish its current job, or its next job if it is idle.
 func (k *Worker) Hang() { k.hung = true }
 
-// State is that of its member.
+// State returns the state of the worker's group membership.
 func (k *Worker) State() group.State { return k.member.State() }
 
 func (k *Worker) end() {

@@ -8,24 +8,26 @@ import (
 	"hearsay/lab/sim"
 )
 
-// Schedules in which machines publish while they are cut off from the office, and restart with another wall clock.
+// This file generates schedules with wrong clocks. Some machines (the tills of a shop) publish while they are
+// partitioned from the others (the office), and then restart with a different wall clock.
 
 const (
-	// clocksOneIn is how rare these schedules are. From seed clocksFrom until workersFrom all are of this kind.
+	// One in clocksOneIn schedules is of this kind. All seeds from clocksFrom up to workersFrom give such a schedule.
 	clocksOneIn = 14
 	clocksFrom  = 250_000_000_000
 )
 
-// site is the two sides of such a schedule, and what has been drawn for them so far.
+// site holds the two sides of a schedule with wrong clocks, and the choices made for that schedule so far.
 type site struct {
 	*maker
 	tills, office []int
-	readers       []int // the peer of each reader, by its number less one
-	worker        int   // the peer of the group's worker; 0 if there is no group
+	readers       []int // The peer of each reader, indexed by the reader's number minus one.
+	worker        int   // The peer of the group's worker, or 0 if there is no group.
 	now           time.Duration
 }
 
-// wrongDates replaces the schedule by one of this kind, and reports whether it has. It has a source of chance of its own.
+// wrongDates sometimes replaces the schedule with one that has wrong clocks, and reports whether it did. It uses its
+// own random number generator.
 func (m *maker) wrongDates() bool {
 	m.rng = rand.New(rand.NewPCG(m.Seed, 0x6461746573))
 	drawn := m.rng.IntN(clocksOneIn) == 0 && m.Seed < workersFrom || clocksFrom <= m.Seed && m.Seed < workersFrom
@@ -55,7 +57,7 @@ func (m *maker) wrongDates() bool {
 	return true
 }
 
-// build draws the sides, and the disks. All tills have one.
+// build randomly divides the peers into tills and office, and chooses which peers have disks. Every till has a disk.
 func (s *site) build() {
 	all := s.some(s.Peers)
 	s.tills = s.some(min(one(s.maker, 1, 1, 2, 2, 3), s.Peers-2))
@@ -77,7 +79,8 @@ func (s *site) step(step Step) {
 	s.add(step)
 }
 
-// begin starts all peers and programs. The tills are cut off from the first instant, or once they have met the office.
+// begin starts all peers and programs. The tills are partitioned either from the start, or after they have connected to
+// the office.
 func (s *site) begin(clockError time.Duration) {
 	cut := Step{Verb: Partition, Groups: [][]int{s.office, s.tills}}
 	met := s.chance(50)
@@ -103,7 +106,7 @@ func (s *site) begin(clockError time.Duration) {
 	}
 }
 
-// beginReader has a reader begin, mostly at the office.
+// beginReader starts a reader, usually at the office.
 func (s *site) beginReader() {
 	peer := one(s.maker, s.office...)
 	if s.chance(20) {
@@ -128,7 +131,7 @@ func (s *site) publish(peer []int) {
 	s.step(step)
 }
 
-// sell has the tills publish, while readers come, go and move.
+// sell makes the tills publish, while readers start, disconnect and move.
 func (s *site) sell() {
 	for _, till := range s.tills {
 		s.publish([]int{till})
@@ -156,7 +159,8 @@ func (s *site) stirReaders() {
 	}
 }
 
-// restartTills has the tills return with a wall clock that is wrong by so much. Sometimes that clock is set while they run.
+// restartTills restarts the tills with the given error in their wall clocks. Sometimes the clocks are set while the
+// tills still run.
 func (s *site) restartTills(clockError time.Duration) {
 	set := Step{Verb: SetTime, Peers: s.tills, Offset: clockError}
 	if s.chance(15) {
@@ -169,8 +173,8 @@ func (s *site) restartTills(clockError time.Duration) {
 	s.start(s.tills)
 }
 
-// restartOffice cuts the power of the office, often overnight and with that of the tills. Machines without a clock battery return
-// with the time at which they stopped.
+// restartOffice cuts the power of the office. Often the outage lasts overnight and includes the tills. A machine
+// without a clock battery restarts with the time at which it stopped.
 func (s *site) restartOffice() {
 	s.step(Step{Verb: Blackout, Peers: s.office})
 	off := s.time(time.Second, 50*time.Second)
@@ -189,7 +193,7 @@ func (s *site) restartOffice() {
 	s.start(dark)
 }
 
-// start starts some peers in any order, and most of the programs that ran there.
+// start starts the given peers in random order, and restarts most of the programs that ran at them.
 func (s *site) start(peers []int) {
 	within := one(s.maker, 0, 50*time.Millisecond, 3*time.Second)
 	for _, p := range peers {

@@ -10,20 +10,23 @@ import (
 	"hearsay/lab/sim"
 )
 
-// Programs that ask a peer whether it has everything: reads by time, and the two waits. Package sim has the judges.
+// This file runs the programs that ask a peer whether it has all messages: reads by time, and the waits for a catch-up
+// and for a handover. The checks are in package sim.
 
 const (
 	// maxFilters is how many filters a read by time may have.
 	maxFilters = 4
-	// maxReplayAhead is how far in the future it may end.
+	// maxReplayAhead is how far in the future a read by time may end.
 	maxReplayAhead = 10 * time.Second
-	// handoverFor is how long a wait for a handover goes on. It need not succeed, since no neighbor may have room or a disk.
+	// handoverFor is the timeout of a wait for a handover. The wait need not succeed, because all neighbors may lack
+	// room or a disk.
 	handoverFor = 40 * time.Second
-	// answerWithin is how long an answer may take in a healed mesh: the 30 s for which a message is expected, and a few more.
+	// answerWithin is how long an answer may take in a healed mesh. It covers the 30 s for which a peer waits for a
+	// missing message, and a margin.
 	answerWithin = 40 * time.Second
 )
 
-// asks reports whether the schedule has such a program.
+// asks reports whether the schedule has a read by time, or a wait for a catch-up or a handover.
 func (s *Schedule) asks() bool { return s.has(Replay, Await, Handover) }
 
 func (s *Schedule) has(verbs ...Verb) bool {
@@ -32,23 +35,24 @@ func (s *Schedule) has(verbs ...Verb) bool {
 
 func eventTopic(number int) string { return fmt.Sprintf("events/%d", number) }
 
-// post publishes message i of a step on its topic, and sees to the next.
+// post publishes message i of a step on the step's topic, and schedules the next message.
 func (p *play) post(h *sim.Host, i int, s *Step) {
 	if i == s.Count || p.over {
 		return
 	}
-	_, _ = h.Post(wire.Head{Topic: eventTopic(s.Topic)}, false, text(h, s.At, i, int(s.Bytes))) // what a peer refuses was never accepted
+	_, _ = h.Post(wire.Head{Topic: eventTopic(s.Topic)}, false, text(h, s.At, i, int(s.Bytes))) // A refused message counts as never accepted.
 	p.w.After(s.Every, func() { p.post(h, i+1, s) })
 }
 
-// replay begins a read by time. Its filters name topics 1, 2 and 3. The fourth has a wildcard, and matches topic 1 once more.
+// replay starts a read by time. The first three filters name topics 1, 2 and 3. The fourth filter has a wildcard, and
+// also matches topic 1.
 func (p *play) replay(h *sim.Host, s *Step) {
 	p.programs++
 	filters := [maxFilters]string{eventTopic(1), eventTopic(2), eventTopic(3), "+/1"}
 	h.Replay(sim.Replay{Ago: s.For, Until: s.Offset, Filters: filters[:s.Count]})
 }
 
-// answered demands that every read by time ends, and that every peer says that it has caught up.
+// answered checks that every read by time ends, and that every peer reports that it has caught up.
 func (p *play) answered() bool {
 	if !p.s.asks() {
 		return true
@@ -59,7 +63,7 @@ func (p *play) answered() bool {
 		}
 	}
 	most := answerWithin + p.ring() + p.lossy()
-	if p.w.Overflown() || !p.w.AllHeard() { // a peer waits behind a message that no peer has
+	if p.w.Overflown() || !p.w.AllHeard() { // A peer may be waiting for a message that no peer has.
 		most += p.longestWait()
 	}
 	p.w.Armed.Note("unended", true)

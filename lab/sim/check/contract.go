@@ -9,22 +9,23 @@ import (
 	"hearsay/lab/sim"
 )
 
-// The programs beside the peers, and what act two demands for them. Package sim has the judge.
+// This file runs the senders and readers of a schedule, and checks their results in act two (the liveness phase). The
+// judge is in package sim.
 
 const (
-	// sendersWithin is longer than a sender waits for a link and then takes to close.
+	// sendersWithin is longer than a sender's wait for a link plus its time to close.
 	sendersWithin = 3 * time.Minute
-	// calmWithin is longer than it takes until the last fault counts as mended.
+	// calmWithin is longer than the time after which the mesh counts as recovered from the last fault.
 	calmWithin = 10 * time.Second
-	// waitMost is the longest that a peer waits for a message that no peer has, however long messages are kept.
+	// waitMost is the longest time that a peer waits for a message that no peer has, whatever the retention time.
 	waitMost = 10 * time.Minute
-	// restedAfter is longer than the judge allows for news to reach every peer of a whole mesh.
+	// restedAfter is longer than the time that the judge allows for an update to reach every peer of a healed mesh.
 	restedAfter = 7 * time.Second
-	// toldEvery is how often readers are looked at meanwhile.
+	// toldEvery is the interval at which the readers are checked during a wait.
 	toldEvery = time.Second
 )
 
-// runSenders starts sender i of a step beside a peer, and sees to the next.
+// runSenders starts sender i of a step next to h, and schedules the next sender.
 func (p *play) runSenders(h *sim.Host, i int, s *Step) {
 	for ; i < s.Count && !p.over; i++ {
 		p.runSender(h, i, s)
@@ -40,7 +41,7 @@ func (p *play) runSender(h *sim.Host, i int, s *Step) {
 	h.RunSender(sim.Sender{SendOnly: s.Verb == Once, Wait: s.For, Text: sim.Text(0, "%s beside %s %v %d", s.Verb, h.Name, s.At, i)})
 }
 
-// addReaders makes the readers that steps name. Its first step says whether one asks for history.
+// addReaders creates the readers that the steps name. A reader's first step decides whether it asks for history.
 func (p *play) addReaders() {
 	for _, s := range p.s.Steps {
 		for len(p.readers) < s.Reader {
@@ -63,7 +64,7 @@ func (p *play) sendersGone() bool {
 	})
 }
 
-// readersBack has the readers resume that are away.
+// readersBack resumes all disconnected readers.
 func (p *play) readersBack() bool {
 	p.resumeReaders()
 	p.readersBackAt = p.w.Now()
@@ -83,14 +84,15 @@ func (p *play) resumeReaders() {
 	}
 }
 
-// Act two starts overlapEach senders of each of overlapSteps steps together: twelve at most.
+// Act two (the liveness phase) repeats up to overlapSteps sender steps concurrently, each with up to overlapEach
+// senders.
 const (
 	overlapEach  = 6
 	overlapSteps = 2
 )
 
-// sendersHeard starts some senders of the schedule again, all together, now that nothing is wrong. It demands that all are told
-// "sent", and that their messages are everywhere.
+// sendersHeard starts some of the schedule's senders again, concurrently, after all faults have ended. It checks that
+// every sender is told "sent", and that the messages reach all peers.
 func (p *play) sendersHeard() bool {
 	steps := slices.DeleteFunc(slices.Clone(p.s.Steps), func(s Step) bool { return s.Verb != Job && s.Verb != Once })
 	if len(steps) == 0 || p.w.Until(calmWithin, lookEvery, p.w.Undisturbed) < 0 {
@@ -108,7 +110,7 @@ func (p *play) sendersHeard() bool {
 	return p.sendersGone() && p.whole() && p.heard()
 }
 
-// told demands that every reader has what it expects or has been told.
+// told checks that every reader has each message that it expects, or was notified of the loss.
 func (p *play) told() bool {
 	if len(p.readers) == 0 {
 		return true
@@ -128,11 +130,11 @@ func (p *play) longestWait() time.Duration {
 		most = max(most, k.For)
 	}
 	most = min(most, waitMost)
-	return most + most/8 // peers look for what has expired eight times in a window
+	return most + most/8 // Peers check for expired messages eight times per retention time.
 }
 
-// moved has every reader resume once more, in the mesh at rest. Whatever the faults have left in the peers and the positions,
-// that must cost no message and raise no false alarm.
+// moved makes every reader resume once more, in the idle mesh. That must lose no message and cause no false gap,
+// whatever state the faults have left in peers and positions.
 func (p *play) moved() bool {
 	if len(p.readers) == 0 {
 		return true
@@ -154,7 +156,7 @@ func (p *play) moved() bool {
 	return p.w.Run(spreadFor) && p.told() && p.calm()
 }
 
-// calm demands that no reader was alarmed for nothing.
+// calm checks that no reader has got a false gap.
 func (p *play) calm() bool {
 	if v := p.w.FalseAlarm(); v != nil {
 		p.w.Violate(*v)

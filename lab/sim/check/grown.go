@@ -9,13 +9,15 @@ import (
 )
 
 const (
-	// grownLinks is how many links must join the two sides of a partition that has ended, and grownWithin how soon.
+	// grownLinks is how many links must connect the two sides of a healed partition. grownWithin is the time limit for
+	// that.
 	grownLinks  = 3
 	grownWithin = 30 * time.Second
 )
 
-// grown demands that the sides of each partition have grown together. It applies where slots allow that without an eviction:
-// every peer opens at least so many links and serves more, and each side has at least so many peers that can be dialled.
+// grown checks that the sides of each healed partition are connected by enough links. The rule applies only if the
+// slots allow those links without an eviction. Every peer must open at least grownLinks links, and serve more links
+// than it opens. Each side must have at least grownLinks peers that can be dialled.
 func (p *play) grown() bool {
 	if slices.ContainsFunc(p.s.Steps, func(s Step) bool { return s.Verb == Partition }) {
 		p.w.Armed.Note("thin", false)
@@ -40,7 +42,7 @@ func (p *play) grown() bool {
 	})
 }
 
-// thin is the violation, if too few links join the peers of a group with the others.
+// thin returns a violation if too few links connect the peers in group with the other peers.
 func (p *play) thin(group []int) *sim.Violation {
 	var inside, outside []*sim.Host
 	for _, h := range p.hosts {

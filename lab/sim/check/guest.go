@@ -1,4 +1,4 @@
 package check
 
-// guestsIn demands that no peer stays outside only because it cannot be dialled.
+// guestsIn checks that no peer stays without a link only because it cannot be dialled.
 func (p *play) guestsIn() bool { return p.within(wholeWithin+p.lossy(), p.w.ShutOut) }

@@ -8,22 +8,24 @@ import (
 	"hearsay/lab/sim"
 )
 
-// Orders in schedules: senders that retry with ids, and readers that confirm. Package sim has the judges.
+// This file adds orders to schedules: senders that retry with message ids, and consumers that acknowledge messages. The
+// checks are in package sim.
 
 const (
-	// maxOrders bounds the orders of one step, far below the ids that a peer remembers.
+	// maxOrders limits the orders of one step. It is far below the number of ids that a peer remembers.
 	maxOrders  = 100
 	orderBytes = 48
 )
 
-// orders adds orders up to the moment at which a peer ends, and consumers for them. It has a source of chance of its own.
+// orders adds senders that send orders until just before their peer ends, and consumers for those orders. It uses its
+// own random number generator.
 func (m *maker) orders() {
 	m.rng = rand.New(rand.NewPCG(m.Seed, 0x6f72646572))
 	percent := 5
 	if len(m.Data) > 0 {
 		percent = 60
 	}
-	if !m.chance(percent) || m.keepsValues() { // the judge of values knows none that only a disk had
+	if !m.chance(percent) || m.keepsValues() { // The judge of values does not know values that only a disk had.
 		return
 	}
 	for _, fault := range m.Steps {
@@ -34,20 +36,21 @@ func (m *maker) orders() {
 		every := one(m, time.Millisecond, 3*time.Millisecond, 40*time.Millisecond)
 		at := max(0, fault.At-time.Duration(count)*every-one(m, 0, 0, 300*time.Millisecond))
 		m.add(Step{At: at, Verb: Order, Peers: []int{one(m, fault.Peers...)}, Count: count, Every: every, Copies: one(m, 1, 2, 2, 3)})
-		if m.Limits == 0 { // a full position may repeat messages
+		if m.Limits == 0 { // With small limits, a full position may repeat messages.
 			m.add(Step{At: at, Verb: Consume, Peers: m.some(1), Count: 8, Every: 2 * every})
 		}
 	}
 }
 
-// order sends message i of a step, and sees to the next. Of four, two have an id, and one is no order, which consumers pass over.
+// order sends message i of a step, and schedules the next message. Of every four messages, two are orders with an id,
+// and one is an order without an id. The fourth is a plain message, which consumers skip.
 func (p *play) order(h *sim.Host, i int, s *Step) {
 	if i == s.Count || p.over {
 		return
 	}
 	p.orders++
 	if text := sim.Text(orderBytes, "order %d;", p.orders); i%4 == 3 {
-		_, _ = h.Publish(text) // what a peer refuses was never accepted
+		_, _ = h.Publish(text) // A refused message counts as never accepted.
 	} else {
 		h.Order(text, i%2 == 0, s.Copies)
 	}

@@ -10,17 +10,18 @@ import (
 	"hearsay/lab/sim"
 )
 
-// Schedules with disks: power cuts, damage, and clocks that jump while the power is off.
+// This file generates schedules with disks. They have power cuts, disk damage, and clocks that jump while the power is
+// off.
 
 const (
-	// diskPercent of the schedules have disks.
+	// diskPercent is the percentage of schedules that have disks.
 	diskPercent = 20
 	day         = 24 * time.Hour
 	year        = 365 * day
 )
 
-// disks gives all or some peers a disk, and adds power cuts. It has a source of chance of its own, so the schedules without
-// disks do not depend on it.
+// disks gives a disk to all or some peers, and adds power cuts. It uses its own random number generator, so it does not
+// change the schedules without disks.
 func (m *maker) disks() {
 	m.rng = rand.New(rand.NewPCG(m.Seed, 0x6469736b73))
 	crowd := slices.ContainsFunc(m.Steps, func(s Step) bool { return s.Verb == Once && s.Count > 100 })
@@ -31,13 +32,14 @@ func (m *maker) disks() {
 	if m.chance(35) {
 		m.Data = m.some(m.number(1, m.Peers-1))
 	}
-	if len(m.Data) < m.Peers && m.chance(50) { // as with the defaults, the others keep much less
+	if len(m.Data) < m.Peers && m.chance(50) { // As with the defaults, peers without a disk retain much less.
 		m.DataRetain = 7 * day
 		m.Retain = one(m, m.Retain, 10*time.Second)
 	} else if m.chance(85) {
 		m.Retain = one(m, 7*day, 7*day, 90*day, time.Hour)
 	}
-	// A clock of another speed is far off after days, and clocks that jump are drawn below.
+	// Remove the existing clock faults. A drifting clock would be far off after days, and powerCut adds its own clock
+	// jumps.
 	m.Steps = slices.DeleteFunc(m.Steps, func(s Step) bool { return s.Verb == Skew || s.Verb == SetTime && s.At > 0 })
 	if m.chance(50) {
 		m.calmDown()
@@ -48,7 +50,7 @@ func (m *maker) disks() {
 	}
 }
 
-// calmDown leaves out all other faults, so that no gap has an excuse.
+// calmDown removes all other faults, so that the judge has no excuse for a gap.
 func (m *maker) calmDown() {
 	m.Loss = 0
 	m.Bandwidth = 0
@@ -57,7 +59,7 @@ func (m *maker) calmDown() {
 	})
 }
 
-// moreReaders has one or two readers begin besides the schedule's own, and returns the peer of each by its number.
+// moreReaders adds one or two readers to the schedule. It returns a map from each new reader's number to its peer.
 func (m *maker) moreReaders() map[int][]int {
 	last := 0
 	for _, s := range m.Steps {
@@ -71,7 +73,8 @@ func (m *maker) moreReaders() map[int][]int {
 	return readers
 }
 
-// powerCut extends act one: peers lose power while messages are under way, and return in any order.
+// powerCut extends act one (the fault phase) with a power cut. Peers lose power while messages are in flight, and
+// restart in random order.
 func (m *maker) powerCut(readers map[int][]int) {
 	dark := m.some(m.Peers)
 	if m.chance(25) {
@@ -107,7 +110,8 @@ func (m *maker) powerCut(readers map[int][]int) {
 	m.add(Step{At: m.time(back, m.End), Verb: Send, Peers: m.speaker(), Count: m.number(1, 5), Every: 100 * time.Millisecond, Bytes: m.size()})
 }
 
-// lastMessages has peers publish until the power fails. Sometimes one is cut off, so that only its own disk has them.
+// lastMessages makes peers publish until the power fails. Sometimes a publisher is partitioned, so that only its own
+// disk has its messages.
 func (m *maker) lastMessages(begin, cut time.Duration) {
 	for range m.number(1, 3) {
 		speaker := m.speaker()
@@ -126,7 +130,8 @@ func (m *maker) lastMessages(begin, cut time.Duration) {
 	}
 }
 
-// downtime is how long all stay off. It is long only if no peer runs meanwhile, since that costs nothing.
+// downtime chooses how long the power stays off. The time is long only if all peers are off, because such time costs
+// nothing to simulate.
 func (m *maker) downtime(all bool) time.Duration {
 	if all && m.chance(50) {
 		return one(m, 20*time.Minute, 8*time.Hour, 3*day, 3*day, 25*day)
@@ -134,7 +139,8 @@ func (m *maker) downtime(all bool) time.Duration {
 	return m.soon(10*time.Millisecond, 5*time.Second)
 }
 
-// spoilDisks sometimes fills disks before a power cut, or damages them or sets their clocks while the power is off.
+// spoilDisks sometimes fills disks before a power cut. Sometimes it damages disks, or sets wall clocks, while the power
+// is off.
 func (m *maker) spoilDisks(begin, cut time.Duration) {
 	if m.chance(10) {
 		peers := m.few()
@@ -167,7 +173,7 @@ func (p *play) blackout(peers []int) {
 	p.w.Blackout(hosts...)
 }
 
-// spoilDisk carries out a step that concerns a disk.
+// spoilDisk performs a step that starts or ends a disk fault.
 func (p *play) spoilDisk(s *Step, h *sim.Host) {
 	if !h.HasDisk() {
 		p.note(fmt.Sprintf("that does nothing at %s, which the line data does not name", h.Name))

@@ -11,22 +11,23 @@ import (
 	"hearsay/lab/sim"
 )
 
-// Presence in schedules. Package sim has the judge.
+// This file adds presence to schedules. The checks are in package sim.
 
 const (
-	// holdOneIn is how rare schedules with presence are.
+	// One in holdOneIn schedules has presence.
 	holdOneIn = 8
-	// maxHeld and maxHeldBytes bound the names of one step, and the data of each.
+	// maxHeld limits the number of names in one step. maxHeldBytes limits the data of each name.
 	maxHeld      = 100
 	maxHeldBytes = 4096
-	// listedWithin is the least time that presence has once the mesh is whole: for a beat, and for the list that it makes a peer ask for.
+	// listedWithin is the minimum time that presence gets to converge in the healed mesh. It covers one heartbeat, and
+	// the request for the list of tokens that the heartbeat triggers.
 	listedWithin = 6 * time.Second
 )
 
-// holders has programs announce and release names. It has a source of chance of its own.
+// holders adds programs that announce and release names. It uses its own random number generator.
 func (m *maker) holders() {
 	m.rng = rand.New(rand.NewPCG(m.Seed, 0x686f6c64))
-	if m.rng.IntN(holdOneIn) > 0 || m.End > time.Hour { // beats for days would take long to simulate
+	if m.rng.IntN(holdOneIn) > 0 || m.End > time.Hour { // Days of heartbeats would take too long to simulate.
 		return
 	}
 	if len(m.Older) == 0 && !m.keepsValues() && m.chance(40) {
@@ -34,7 +35,7 @@ func (m *maker) holders() {
 	}
 	for range m.number(2, 5) {
 		step := Step{At: m.time(0, m.End), Verb: Hold, Peers: m.few(), Count: m.number(1, 3), Bytes: quantity.Bytes(m.number(0, 100))}
-		if m.chance(10) && m.carriesLongLists() { // a list of several messages
+		if m.chance(10) && m.carriesLongLists() { // This list of names needs several messages.
 			step.Peers = step.Peers[:1]
 			step.Count = 12
 			step.Bytes = maxHeldBytes
@@ -46,7 +47,8 @@ func (m *maker) holders() {
 	}
 }
 
-// carriesLongLists reports whether the logs are as large as the program demands. A smaller one cannot hold one part of a long list.
+// carriesLongLists reports whether the logs have at least the minimum size of a real peer's log. A smaller log cannot
+// hold one part of a long list of names.
 func (s *Schedule) carriesLongLists() bool {
 	const leastLog = 1 << 20
 	return s.RetainBytes == 0 || s.RetainBytes >= leastLog
@@ -58,12 +60,12 @@ func (s *Schedule) holds() bool {
 
 func (p *play) hold(h *sim.Host, s *Step) {
 	for i := range s.Count {
-		_ = h.Announce(fmt.Sprint("name/", i), text(h, s.At, i, int(s.Bytes))) // an older peer refuses, as does one that is down
+		_ = h.Announce(fmt.Sprint("name/", i), text(h, s.At, i, int(s.Bytes))) // A peer that is down or of an older release refuses.
 	}
 }
 
-// listed demands exact lists within sim.PresenceWithin of the last fault, unless the mesh itself took most of that time. Then all
-// names are released, and must go.
+// listed checks that all presence lists are exact within sim.PresenceWithin of the last fault. The limit is extended if
+// the mesh needed most of that time to heal. It then releases all names, and checks that they disappear from the lists.
 func (p *play) listed() bool {
 	if !p.s.holds() {
 		return true

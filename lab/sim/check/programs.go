@@ -6,15 +6,16 @@ import (
 	"time"
 )
 
-// programs adds senders, readers, and the faults that concern them most. They have a source of chance of their own, so the
-// rest of a seed's schedule does not depend on them.
+// programs adds senders, readers, and the faults that affect them most. It uses its own random number generator, so it
+// does not change the rest of a seed's schedule.
 func (m *maker) programs() {
 	m.rng = rand.New(rand.NewPCG(m.Seed, 0x70726f6772616d73))
 	if m.chance(20) {
 		m.senders()
 	}
 	if m.holes && m.Retain == 0 {
-		// A reader behind a hole waits until the message expires, or for ten minutes. That takes long to simulate.
+		// A reader waits for a missing message until the message expires, or for ten minutes. That takes long to
+		// simulate.
 		m.Retain = one(m, 0, 30*time.Second, 30*time.Second, time.Minute, time.Hour)
 	}
 	if m.chance(60) {
@@ -37,7 +38,8 @@ func (m *maker) programs() {
 	}
 }
 
-// limits makes the limits on the evidence of loss small in some schedules with readers. It has a source of chance of its own.
+// limits shrinks the limits on the records of losses, in some schedules with readers. It uses its own random number
+// generator.
 func (m *maker) limits() {
 	m.rng = rand.New(rand.NewPCG(m.Seed, 0x6c696d697473))
 	if m.chance(20) && slices.ContainsFunc(m.Steps, func(s Step) bool { return s.Reader > 0 }) {
@@ -45,7 +47,8 @@ func (m *maker) limits() {
 	}
 }
 
-// senders has short-lived senders overlap: a few, or many at one instant. Sometimes they come before any peer has started.
+// senders adds short-lived senders that overlap in time: a few, or many at one instant. Sometimes they start before any
+// peer.
 func (m *maker) senders() {
 	at := m.time(0, m.End)
 	if m.chance(25) {
@@ -66,7 +69,8 @@ func (m *maker) senders() {
 	}
 }
 
-// reader has a reader begin, and resume: at its peer whenever that starts again, or at other peers.
+// reader adds a reader that starts and later resumes. The reader resumes either at its own peer after each restart of
+// that peer, or at random peers.
 func (m *maker) reader(number int) {
 	at := m.time(0, m.End/2)
 	peer := m.speaker()
@@ -89,14 +93,14 @@ func (m *maker) reader(number int) {
 		if m.chance(60) {
 			peer = m.speaker()
 		}
-		if m.chance(30) && !m.orphans { // as `peer --resume` does
+		if m.chance(30) && !m.orphans { // `peer --resume` also starts a new peer.
 			m.add(Step{At: at, Verb: Restart, Peers: peer})
 		}
 		m.add(Step{At: at, Verb: Read, Peers: peer, Reader: number})
 	}
 }
 
-// blackout ends all peers while a reader is away, and starts them again.
+// blackout ends all peers while a reader is disconnected, and starts them again.
 func (m *maker) blackout(reader int) {
 	all := m.some(m.Peers)
 	at := m.time(m.End/3, m.End)
@@ -107,14 +111,15 @@ func (m *maker) blackout(reader int) {
 	m.add(Step{At: m.late(at, time.Millisecond, 3*time.Second), Verb: Read, Peers: m.speaker(), Reader: reader})
 }
 
-// slowDeath has a publisher that was cut off announce its messages over slow links, and die before they are through.
+// slowDeath partitions a publisher and then heals the partition. The publisher announces its messages over slow links,
+// and crashes before the messages have arrived.
 func (m *maker) slowDeath(reader int) {
 	publisher := m.mortal(m.speaker())
 	if len(publisher) == 0 {
 		return
 	}
 	if m.Retain == 0 {
-		m.Retain = time.Minute // the reader is told when they expire
+		m.Retain = time.Minute // The reader is notified when the messages expire.
 	}
 	at := m.End
 	back := at + 4*time.Second
@@ -127,19 +132,19 @@ func (m *maker) slowDeath(reader int) {
 	m.add(Step{At: m.End, Verb: Crash, Peers: publisher})
 }
 
-// wrongClocks sets some wall clocks wrong, from the beginning or later.
+// wrongClocks gives some peers a wrong wall clock, from the beginning or from a later time.
 func (m *maker) wrongClocks() {
 	for range m.number(1, 2) {
 		by := one(m, 5*time.Second, time.Minute, 3*time.Hour, 3*time.Hour) * one[time.Duration](m, -1, 1)
 		step := Step{At: one(m, 0, m.time(0, m.End)), Verb: SetTime, Peers: m.few(), Offset: by}
-		m.Steps = slices.Insert(m.Steps, 0, step) // before a start at the same instant
+		m.Steps = slices.Insert(m.Steps, 0, step) // The step must precede a start at the same instant.
 	}
 }
 
-// crowdOneIn is how rare a crowd is among the schedules with readers: it takes as long as a hundred others.
+// One in crowdOneIn schedules with readers has a crowd. Such a schedule takes as long as a hundred others.
 const crowdOneIn = 500
 
-// crowd has more senders publish than a position names, and a reader resume among them.
+// crowd adds more senders than a position can list, and a reader that disconnects while they publish and later resumes.
 func (m *maker) crowd(reader int) {
 	const every = 10 * time.Millisecond
 	count := m.number(520, 600)

@@ -8,16 +8,19 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// Schedules in which something is scarce: memory, a disk's time, a peer's log or a line.
+// This file generates schedules in which a resource is scarce: memory, disk time, log space or bandwidth.
 
 const (
-	// scarcePercent of the schedules that can be such are. Each takes as long as two or three others.
+	// scarcePercent is the percentage of eligible schedules that get a scarce resource. Each takes as long as two or
+	// three other schedules.
 	scarcePercent = 5
-	// scarceFrom is the seed from which on all of them are, for a search of only these.
+	// From seed scarceFrom on, every eligible schedule gets a scarce resource. A search can use that to run only such
+	// schedules.
 	scarceFrom = 1_000_000_000_000
 )
 
-// scarcity has a source of chance of its own, so the other schedules do not depend on it.
+// scarcity makes a resource scarce in some schedules. It uses its own random number generator, so it does not change
+// the other schedules.
 func (m *maker) scarcity() {
 	m.rng = rand.New(rand.NewPCG(m.Seed, 0x736361726365))
 	drawn := m.chance(scarcePercent) || m.Seed >= scarceFrom
@@ -30,7 +33,8 @@ func (m *maker) scarcity() {
 	m.questions(at)
 }
 
-// questions has programs ask peers whether they have everything: around the flood, and soon after a peer has started.
+// questions adds programs that ask peers whether they have all messages. The programs run around the time of the flood,
+// or soon after a peer has started.
 func (m *maker) questions(at time.Duration) {
 	for topic := 1; topic <= 3; topic++ {
 		m.add(Step{At: m.time(0, at), Verb: Post, Peers: m.speaker(), Topic: topic, Count: m.number(1, 6), Every: m.soon(time.Millisecond, time.Second), Bytes: 40})
@@ -52,7 +56,7 @@ func (m *maker) questions(at time.Duration) {
 	}
 }
 
-// flood has a peer publish so many KiB within about a second.
+// flood makes a peer publish kib KiB within about a second.
 func (m *maker) flood(at time.Duration, kib int) {
 	size := one(m, 1, 2, 4)
 	count := kib / size
@@ -60,7 +64,7 @@ func (m *maker) flood(at time.Duration, kib int) {
 	m.add(Step{At: at, Verb: Send, Peers: m.speaker(), Count: count, Every: every, Bytes: quantity.Bytes(size << 10)})
 }
 
-// smallMemory has more published than memory holds, often while disks stall or are full.
+// smallMemory publishes more than fits in the peers' memory, often while disks are stalled or full.
 func (m *maker) smallMemory(at time.Duration) {
 	if len(m.Data) == 0 {
 		m.Data = m.some(one(m, m.Peers, m.number(1, m.Peers)))
@@ -70,7 +74,7 @@ func (m *maker) smallMemory(at time.Duration) {
 	m.Memory = quantity.Bytes(kib << 10)
 	m.Steps = slices.DeleteFunc(m.Steps, func(s Step) bool { return s.Verb == Send && s.Bytes > m.Memory/8 })
 	m.flood(at, kib*m.number(1, 3))
-	if m.chance(15) { // longer than readers wait for a disk
+	if m.chance(15) { // Allow an outage that is longer than readers wait for a disk.
 		m.End = max(m.End, at+45*time.Second)
 	}
 	for range m.number(0, 2) {
@@ -88,7 +92,7 @@ func (m *maker) smallMemory(at time.Duration) {
 	}
 }
 
-// smallLogs has some peers keep fewer bytes than are published, or keep them for a short time.
+// smallLogs gives some peers a log that is smaller than what is published, or a short retention time.
 func (m *maker) smallLogs(at time.Duration) {
 	k := Keeps{Peers: m.some(m.number(1, m.Peers/2)), Bytes: 64 << 10, For: m.retain()}
 	if m.chance(30) {
@@ -101,8 +105,8 @@ func (m *maker) smallLogs(at time.Duration) {
 	m.absence(m.speaker(), at, 70)
 }
 
-// absence has a peer miss the flood, in so many schedules of a hundred. A reader resumes there, and at first it may be cut off from
-// some peers.
+// absence makes a peer miss the flood, with a probability of percent. A reader resumes at that peer when it restarts.
+// The peer may at first be partitioned from the peers with larger logs.
 func (m *maker) absence(peer []int, at time.Duration, percent int) {
 	if !m.chance(percent) || len(m.mortal(slices.Clone(peer))) == 0 {
 		return
@@ -126,16 +130,16 @@ func (m *maker) absence(peer []int, at time.Duration, percent int) {
 	m.add(Step{At: back, Verb: Read, Peers: peer, Reader: reader})
 }
 
-// narrowLine has more published than the line of one peer carries in several seconds.
+// narrowLine limits one peer's bandwidth, and publishes more than that peer can receive in several seconds.
 func (m *maker) narrowLine(at time.Duration) {
-	if m.chance(70) && !m.has(Blackout) { // peers would run through the days of a blackout
+	if m.chance(70) && !m.has(Blackout) { // If the Blackout step were removed, peers would have to run through all the days of the blackout.
 		m.Loss = 0
 		m.Steps = slices.DeleteFunc(m.Steps, func(s Step) bool { return !slices.Contains(harmless, s.Verb) })
 	}
 	peers := m.speaker()
 	kib := one(m, 32, 64, 128)
 	narrowed := one(m, 0, at)
-	if m.chance(30) && len(m.mortal(slices.Clone(peers))) > 0 { // it catches up over the line
+	if m.chance(30) && len(m.mortal(slices.Clone(peers))) > 0 { // The peer restarts, and catches up over the narrow line.
 		narrowed = at + 2*time.Second
 		m.End = max(m.End, narrowed)
 		m.add(Step{At: at, Verb: Stop, Peers: peers})

@@ -12,16 +12,18 @@ import (
 	"hearsay/lab/sim"
 )
 
-// Transient messages in schedules. Package sim has the judge.
+// This file adds transient messages to schedules. The checks are in package sim.
 
 const (
-	// chatOneIn is how rare schedules with transient messages are.
+	// One in chatOneIn schedules has transient messages.
 	chatOneIn = 6
-	// maxChatTTL is shorter than act two waits for values to agree, which then have expired.
+	// maxChatTTL is the longest time to live. It is shorter than the liveness phase's wait for values to agree, so such
+	// values expire during that wait.
 	maxChatTTL = 10 * time.Second
 )
 
-// chatter has peers publish transient messages, some with a time to live, and some as values. It has a source of chance of its own.
+// chatter makes peers publish transient messages. Some have a time to live, and some set values. It uses its own random
+// number generator.
 func (m *maker) chatter() {
 	m.rng = rand.New(rand.NewPCG(m.Seed, 0x63686174))
 	if m.rng.IntN(chatOneIn) > 0 {
@@ -31,7 +33,8 @@ func (m *maker) chatter() {
 	if !values && m.chance(30) {
 		m.Older = m.some(m.number(1, m.Peers/2))
 	}
-	// An older peer gets a transient value with the next copy, which takes half a window.
+	// A peer of an older release gets a transient value only when the value is next republished, which takes half the
+	// retention time.
 	values = values && (len(m.Older) == 0 || m.Retain > 0 && max(m.Retain, m.DataRetain) <= outliveUpTo)
 	for range m.number(1, 4) {
 		step := Step{
@@ -50,14 +53,15 @@ func (s *Schedule) chats() bool {
 	return slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Verb == Chat })
 }
 
-// chat publishes transient message i of a step, and sees to the next. With a topic it sets that value.
+// chat publishes transient message i of a step, and schedules the next message. If the step has a topic, the message
+// sets that topic's value.
 func (p *play) chat(h *sim.Host, i int, s *Step) {
 	head := wire.Head{TTL: s.For.Truncate(time.Millisecond)}
 	if s.Topic > 0 || head.TTL > 0 {
 		head.Topic = fmt.Sprint("topic/", s.Topic)
 	}
 	for ; i < s.Count && !p.over; i++ {
-		_, err := h.PostTransient(head, s.Topic > 0, text(h, s.At, i, int(s.Bytes))) // what a peer refuses was never accepted
+		_, err := h.PostTransient(head, s.Topic > 0, text(h, s.At, i, int(s.Bytes))) // A refused message counts as never accepted.
 		if errors.Is(err, sim.ErrValuesUnknown) {
 			p.w.After(keepRetry, func() { p.chat(h, i, s) })
 			return
@@ -69,13 +73,13 @@ func (p *play) chat(h *sim.Host, i int, s *Step) {
 	}
 }
 
-// chatted demands that transient messages have survived the faults, if those were short.
+// chatted checks that transient messages have reached all peers, if the faults were short.
 func (p *play) chatted() bool {
 	if !p.s.chats() {
 		return true
 	}
 	if h := p.honest(); h != nil {
-		_, _ = h.PostTransient(wire.Head{}, false, text(h, p.w.Now(), 0, 0)) // an older peer refuses
+		_, _ = h.PostTransient(wire.Head{}, false, text(h, p.w.Now(), 0, 0)) // A peer of an older release refuses.
 	}
 	most := owedWithin + p.ring() + p.lossy()
 	return p.within(most, p.w.Unchatted(most))

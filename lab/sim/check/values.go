@@ -13,24 +13,26 @@ import (
 	"hearsay/lab/sim"
 )
 
-// Kept values in schedules: how they are drawn, set, and judged in act two. Package sim has the judge.
+// This file adds kept values to schedules, sets those values, and checks them in act two (the liveness phase). The
+// judge is in package sim.
 
 const (
-	// valuesOneIn is how rare schedules with values are, and maxTopics how many topics a schedule may name.
+	// One in valuesOneIn schedules has values. maxTopics is how many topics a schedule may name.
 	valuesOneIn = 6
 	maxTopics   = 1000
-	// agreeWithin is how long peers may take to agree once the mesh is whole: they may have to compare digests first.
+	// agreeWithin is how long peers may take to agree in the healed mesh. They may have to compare digests first.
 	agreeWithin = 20 * time.Second
-	// outliveUpTo is the longest retention that a run waits out, to see that values outlive it.
+	// outliveUpTo is the longest retention time for which a simulation waits, to check that values outlive the
+	// retention.
 	outliveUpTo = 20 * time.Second
-	// stillEvery is longer than a peer takes to tell its neighbors of a change.
+	// stillEvery is longer than a peer takes to notify its neighbors of a change.
 	stillEvery = 11 * time.Second
-	// keepRetry is how soon a value is set again at a peer that still waits for those of the mesh.
+	// keepRetry is the delay before a value is set again at a peer that is still loading the values of the mesh.
 	keepRetry = 100 * time.Millisecond
 )
 
-// values has peers set and delete the values of a few topics, and so compete. Half of these schedules have a retention that is
-// shorter than their faults.
+// values makes peers compete to set and delete the values of a few topics. In half of these schedules, the retention
+// time is shorter than the faults.
 func (m *maker) values() {
 	m.rng = rand.New(rand.NewPCG(m.Seed, 0x76616c756573))
 	if m.rng.IntN(valuesOneIn) > 0 {
@@ -49,7 +51,7 @@ func (m *maker) values() {
 			step.Bytes = 0
 		}
 		m.add(step)
-		if m.chance(30) { // a rival, at the same instant
+		if m.chance(30) { // Add a competing write at the same instant.
 			step.Peers = m.speaker()
 			step.Bytes = 10
 			m.add(step)
@@ -70,14 +72,14 @@ func (s *Schedule) keepsValues() bool {
 	return slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Verb == Keep || step.Verb == Chat && step.Topic > 0 })
 }
 
-// keep sets value i of a step, and sees to the next. A size of 0 deletes.
+// keep sets value i of a step, and schedules the next value. A size of 0 deletes the value.
 func (p *play) keep(h *sim.Host, i int, s *Step) {
 	for ; i < s.Count && !p.over; i++ {
 		var value []byte
 		if s.Bytes > 0 {
 			value = text(h, s.At, i, int(s.Bytes))
 		}
-		_, err := h.Post(wire.Head{Topic: fmt.Sprint("topic/", s.Topic)}, true, value) // what a peer refuses was never accepted
+		_, err := h.Post(wire.Head{Topic: fmt.Sprint("topic/", s.Topic)}, true, value) // A refused message counts as never accepted.
 		if errors.Is(err, sim.ErrValuesUnknown) {
 			p.w.After(keepRetry, func() { p.keep(h, i, s) })
 			return
@@ -90,7 +92,8 @@ func (p *play) keep(h *sim.Host, i int, s *Step) {
 	}
 }
 
-// valueDemands are the part of act two that concerns values. In a schedule without values they demand nothing.
+// valueDemands holds the checks of values in act two (the liveness phase). In a schedule without values, the checks
+// always pass.
 type valueDemands struct {
 	*play
 	disagreement func() *sim.Violation
@@ -98,7 +101,7 @@ type valueDemands struct {
 
 func (p *play) valueDemands() *valueDemands { return &valueDemands{play: p} }
 
-// note notes the newest values that peers have.
+// note records the newest values that peers have now.
 func (d *valueDemands) note() bool {
 	if d.s.keepsValues() {
 		d.disagreement = d.w.Disagreement()
@@ -109,26 +112,26 @@ func (d *valueDemands) note() bool {
 	return true
 }
 
-// agreed demands that all peers and their readers end on those, or on later ones.
+// agreed checks that all peers and their readers converge on the values that note has recorded, or on later ones.
 func (d *valueDemands) agreed() bool {
 	most := agreeWithin + d.ring() + d.lossy()
-	if d.w.Overflown() || len(d.s.Data) > 0 { // readers wait at the holes that disks have left
+	if d.w.Overflown() || len(d.s.Data) > 0 { // Readers wait for the messages that disks have lost.
 		most += goneWithin
 	}
 	return d.disagreement == nil || d.within(most, d.disagreement)
 }
 
-// lasting demands that they outlive the retention, reach a newcomer, and then cost nothing.
+// lasting checks that values outlive the retention time, reach a new peer, and then cause no more traffic.
 func (d *valueDemands) lasting() bool {
 	return d.disagreement == nil || d.outlived() && d.agreed() && d.loaded() && d.agreed() && d.still()
 }
 
-// outlived lets the retention pass.
+// outlived lets the retention time pass, unless it is the default or longer than outliveUpTo.
 func (p *play) outlived() bool {
 	return p.s.Retain == 0 || p.s.Retain > outliveUpTo || p.w.Pass(p.w.Now()+p.s.Retain*3/2, p.o.Stop)
 }
 
-// loaded has a newcomer start. When it first takes its table for complete, it must have all values.
+// loaded starts a new peer. It checks that the peer has all values when the peer first considers its table complete.
 func (p *play) loaded() bool {
 	source := p.honest()
 	if !p.w.Armed.Note("partial", p.findable() && source != nil && source.HasAllValues()) {
@@ -144,7 +147,7 @@ func (p *play) loaded() bool {
 	return p.w.Failed() == nil && p.whole()
 }
 
-// still demands that values cost nothing once all peers have them: no round, and no copy.
+// still checks that values cause no work once all peers have them: no anti-entropy round, and no republished copy.
 func (p *play) still() bool {
 	p.w.Armed.Note("restless", true)
 	work := uint64(math.MaxUint64)

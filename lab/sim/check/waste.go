@@ -7,14 +7,15 @@ import (
 	"hearsay/lab/sim"
 )
 
-// wasteAllowance is what a narrow line may waste beyond a tenth of its messages: two of the largest, while the tree forms.
+// wasteAllowance is how many bytes a narrow line may waste in addition to a tenth of its traffic. It covers two
+// messages of the largest size while the broadcast tree forms.
 const wasteAllowance = 128 << 10
 
-// harmless are the steps that give no cause for a duplicate.
+// harmless lists the steps that cannot justify a duplicate.
 var harmless = []Verb{Start, Narrow, Widen, Send, Post, Order, Batch, Consume, Read, Recall, Unread, Replay, Await, Handover, SetTime}
 
-// thrifty demands that a narrow line has carried hardly any message twice. It applies where nothing else goes wrong, since a link
-// that ends takes its queue along, and a late packet looks like a lost one.
+// thrifty checks that a narrow line has carried very few duplicates. The rule applies only if there is no other fault,
+// because a closed link loses its queue, and a late packet looks like a lost one.
 func (p *play) thrifty() bool {
 	if !p.s.has(Narrow) {
 		return true
@@ -32,10 +33,11 @@ func (p *play) thrifty() bool {
 	return true
 }
 
-// onlyNarrow reports whether nothing else goes wrong from the first narrow line on. A peer may catch up after an earlier fault.
+// onlyNarrow reports whether narrow lines are the only fault from the first Narrow step on. A peer may still be
+// catching up after an earlier fault.
 func (s *Schedule) onlyNarrow() bool {
 	narrowed := s.Steps[slices.IndexFunc(s.Steps, func(step Step) bool { return step.Verb == Narrow })].At
-	lasting := 0 // cuts
+	lasting := 0 // The number of cuts that have not ended.
 	for _, step := range s.Steps {
 		switch {
 		case slices.Contains(harmless, step.Verb):

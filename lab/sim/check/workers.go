@@ -11,22 +11,25 @@ import (
 	"hearsay/lab/sim"
 )
 
-// Consumer groups in schedules. Package sim has the judge.
+// This file adds consumer groups to schedules. The checks are in package sim.
 
 const (
-	// workersOneIn is how rare workers are among the schedules that can have them. From seed workersFrom until scarceFrom all have.
+	// One in workersOneIn eligible schedules has workers. From seed workersFrom up to scarceFrom, every eligible
+	// schedule has workers.
 	workersOneIn = 16
 	workersFrom  = 500_000_000_000
 
-	// jobTopic is the number of the topic whose events are the jobs. The workers of the step deploy read addedTopic too.
+	// jobTopic is the number of the topic whose events are the jobs. Workers that a deploy step starts also read
+	// addedTopic.
 	jobTopic   = 1
 	addedTopic = 2
-	// patience is that of each worker, and maxJobTime well below it.
+	// patience is each worker's timeout. maxJobTime, the longest normal job, is well below it.
 	patience   = 5 * time.Second
 	maxJobTime = 2 * time.Second
-	// maxSlowJob is the longest job of the step prolong, during which the worker gives signs.
+	// maxSlowJob is the longest job of a prolong step. The worker sends heartbeats during such a job.
 	maxSlowJob = 20 * time.Second
-	// takeoverWithin is how long a group may take to go on: for the tokens of a dead peer to end, and for the jobs that wait.
+	// takeoverWithin is how long a group may take to recover. It covers the expiry of a dead peer's tokens, and the
+	// processing of the waiting jobs.
 	takeoverWithin = 60 * time.Second
 )
 
@@ -37,7 +40,8 @@ func (s *Schedule) allowsWorkers() bool {
 	return len(s.Older) == 0 && !s.keepsValues() && !s.has(Hold, Batch)
 }
 
-// workers has a group work through the schedule's faults, and then through some of its own. It has a source of chance of its own.
+// workers adds a consumer group that works during the schedule's faults, and then during some faults that target
+// workers. It uses its own random number generator.
 func (m *maker) workers() {
 	m.rng = rand.New(rand.NewPCG(m.Seed, 0x776f726b657273))
 	drawn := m.rng.IntN(workersOneIn) == 0 || workersFrom <= m.Seed && m.Seed < scarceFrom
@@ -45,7 +49,7 @@ func (m *maker) workers() {
 		return
 	}
 	m.share = m.chance(50)
-	if m.chance(50) { // repeats are judged only where news can travel
+	if m.chance(50) { // The judge checks redeliveries only if no packets are lost.
 		m.Loss = 0
 	}
 	if len(m.Data) == 0 && m.chance(25) {
@@ -57,7 +61,7 @@ func (m *maker) workers() {
 		m.join(m.time(0, min(m.End, 10*time.Second)), p)
 	}
 	for _, s := range m.Steps {
-		if s.Verb == Blackout && m.chance(70) { // it comes between jobs, and a worker returns
+		if s.Verb == Blackout && m.chance(70) { // The blackout interrupts a series of jobs, and a worker returns afterward.
 			m.jobs(max(0, s.At-3*time.Second), s.At)
 		}
 		if (s.Verb == Start || s.Verb == Restart) && s.At > m.settled && slices.Contains(crew, s.Peers[0]) && m.chance(70) {
@@ -70,7 +74,8 @@ func (m *maker) workers() {
 	}
 }
 
-// crewOf draws so many peers for workers. They can be dialled, and may die.
+// crewOf chooses up to count random peers for workers. Each of these peers can be dialled, and the schedule may kill
+// it.
 func (m *maker) crewOf(count int) []int {
 	peers := slices.DeleteFunc(m.mortal(m.some(m.Peers)), func(p int) bool { return slices.Contains(m.Siphoners, p) })
 	m.rng.Shuffle(len(peers), func(i, j int) { peers[i], peers[j] = peers[j], peers[i] })
@@ -84,7 +89,7 @@ func (m *maker) joinBy(verb Verb, at time.Duration, peer int) {
 	m.add(Step{At: at, Verb: verb, Peers: []int{peer}, Count: one(m, 1, 1, 4, group.DefaultWindow), Every: takes})
 }
 
-// jobs has one or two peers publish some throughout a time.
+// jobs makes one or two peers publish jobs, evenly spread between from and to.
 func (m *maker) jobs(from, to time.Duration) {
 	for range m.number(1, 2) {
 		count := m.number(8, 24)
@@ -98,11 +103,11 @@ func (m *maker) jobs(from, to time.Duration) {
 	}
 }
 
-// shift extends act one by one thing that befalls the workers, while jobs come. The crew's first peer has a worker, and most
-// likely the one that works.
+// shift extends act one (the fault phase) with one fault that affects the workers, while jobs arrive. The first peer of
+// crew has a worker, which is most likely the active one.
 func (m *maker) shift(crew []int) {
 	begin := m.End
-	m.End = maxEnd // so that add takes all
+	m.End = maxEnd // add would otherwise drop the steps after the old end.
 	first := crew[:1]
 	m.add(Step{At: begin, Verb: Start, Peers: slices.Sorted(slices.Values(crew))})
 	m.join(begin, crew[0])
@@ -114,14 +119,14 @@ func (m *maker) shift(crew []int) {
 	if m.chance(20) {
 		m.add(Step{At: m.time(at, end), Verb: one(m, hang, abort), Peers: first})
 	}
-	if m.chance(20) { // One of the other troubles comes on top.
+	if m.chance(20) { // Add a second kind of fault.
 		end = max(end, one(m, m.slowJob, m.breakMachine, m.changeFilters)(m.time(at-time.Second, end), crew))
 	}
 	m.End = end + m.time(time.Second, 4*time.Second)
 	m.jobs(at-2*time.Second, m.End)
 }
 
-// comeAndGo has workers join, leave, abort and hang, while their peers run.
+// comeAndGo makes workers join, leave, abort and hang, while their peers keep running.
 func (m *maker) comeAndGo(at time.Duration, crew []int) (end time.Duration) {
 	for range m.number(3, 6) {
 		peer := one(m, crew...)
@@ -135,7 +140,8 @@ func (m *maker) comeAndGo(at time.Duration, crew []int) (end time.Duration) {
 	return at
 }
 
-// loseMachine ends or pauses a worker's peer. Where all peers have disks, the power may fail instead, after a minute of work.
+// loseMachine ends or pauses a worker's peer. If all peers have disks, it sometimes cuts the power instead, after a
+// minute of work.
 func (m *maker) loseMachine(at time.Duration, crew []int) (end time.Duration) {
 	m.join(at-2*time.Second, crew[len(crew)-1])
 	if len(m.Data) == m.Peers && m.chance(50) {
@@ -154,7 +160,7 @@ func (m *maker) loseMachine(at time.Duration, crew []int) (end time.Duration) {
 	return end
 }
 
-// splitCrew cuts the network between two workers, mostly for so long that each side works.
+// splitCrew partitions the network between two workers, usually long enough for both sides to process jobs.
 func (m *maker) splitCrew(at time.Duration, crew []int) (end time.Duration) {
 	last := crew[len(crew)-1]
 	m.join(at-2*time.Second, last)
@@ -163,7 +169,8 @@ func (m *maker) splitCrew(at time.Duration, crew []int) (end time.Duration) {
 	return end
 }
 
-// cutOffNewcomer has jobs wait for a group without members, while a new member starts at a peer that knows nothing of it.
+// cutOffNewcomer lets jobs wait for a group without members. Meanwhile a new member starts at a partitioned peer that
+// does not know the group.
 func (m *maker) cutOffNewcomer(at time.Duration, crew []int) (end time.Duration) {
 	last := crew[len(crew)-1]
 	if m.chance(70) {
@@ -180,7 +187,7 @@ func (m *maker) cutOffNewcomer(at time.Duration, crew []int) (end time.Duration)
 	return end
 }
 
-// poison has one slow worker after another end in the middle of a job, or with its peer.
+// poison starts several slow workers in turn. Each worker aborts in the middle of a job, or ends with its peer.
 func (m *maker) poison(at time.Duration, crew []int) (end time.Duration) {
 	m.dismiss(at-time.Second, crew)
 	for range m.number(2, 4) {
@@ -192,7 +199,7 @@ func (m *maker) poison(at time.Duration, crew []int) (end time.Duration) {
 	return at
 }
 
-// slowJob has one job take longer than a worker's patience, beside a quick worker.
+// slowJob makes one job slow, often longer than a worker's timeout, while a fast worker also runs.
 func (m *maker) slowJob(at time.Duration, crew []int) (end time.Duration) {
 	m.add(Step{At: at - 2*time.Second, Verb: work, Peers: crew[len(crew)-1:], Count: 1, Every: time.Millisecond})
 	takes := m.time(2*time.Second, 14*time.Second)
@@ -200,7 +207,8 @@ func (m *maker) slowJob(at time.Duration, crew []int) (end time.Duration) {
 	return at + takes
 }
 
-// breakMachine has all attempts of one worker fail for the rest of the run, mostly beside a healthy one.
+// breakMachine makes all attempts of one worker fail for the rest of the simulation. Usually a healthy worker also
+// runs.
 func (m *maker) breakMachine(at time.Duration, crew []int) (end time.Duration) {
 	if m.chance(70) {
 		m.join(at-2*time.Second, crew[len(crew)-1])
@@ -209,7 +217,7 @@ func (m *maker) breakMachine(at time.Duration, crew []int) (end time.Duration) {
 	return at + m.time(2*time.Second, 8*time.Second)
 }
 
-// changeFilters has workers with a second topic join and leave, among those without it.
+// changeFilters makes workers with a second topic join and leave, among workers without that topic.
 func (m *maker) changeFilters(at time.Duration, crew []int) (end time.Duration) {
 	m.joinBy(deploy, at, one(m, crew...))
 	for range m.number(2, 5) {
@@ -228,14 +236,14 @@ func (m *maker) changeFilters(at time.Duration, crew []int) (end time.Duration) 
 	return at + time.Second
 }
 
-// dismiss has the workers quit that a schedule is likely to have.
+// dismiss makes up to four workers quit at each peer of crew, which is usually all of them.
 func (m *maker) dismiss(at time.Duration, crew []int) {
 	for range 4 {
 		m.add(Step{At: at, Verb: quit, Peers: slices.Sorted(slices.Values(crew))})
 	}
 }
 
-// cutOff has a peer and some others be a part of their own for a time.
+// cutOff puts peer and others in a separate partition between the two times.
 func (m *maker) cutOff(from, to time.Duration, peer int, others []int) {
 	part := slices.Compact(slices.Sorted(slices.Values(append(others, peer))))
 	rest := slices.DeleteFunc(m.some(m.Peers), func(p int) bool { return slices.Contains(part, p) })
@@ -245,7 +253,7 @@ func (m *maker) cutOff(from, to time.Duration, peer int, others []int) {
 	}
 }
 
-// manage carries out a step that concerns a worker.
+// manage performs a step that starts or affects a worker.
 func (p *play) manage(h *sim.Host, s *Step) {
 	if s.Verb == work || s.Verb == deploy {
 		p.hire(h, s.Count, s.Every, s.Verb == deploy)
@@ -259,7 +267,8 @@ func (p *play) manage(h *sim.Host, s *Step) {
 	map[Verb]func(){quit: k.Quit, abort: k.Kill, hang: k.Hang, fail: k.Break, prolong: func() { k.Prolong(s.For) }}[s.Verb]()
 }
 
-// hire returns nil if the peer does not run. One that asks for history begins a new group with that.
+// hire starts a worker at h. It returns nil if the peer is not running. If the peer asks for history, a new group
+// starts with the history.
 func (p *play) hire(h *sim.Host, window int, takes time.Duration, bothTopics bool) *sim.Worker {
 	p.programs++
 	topics := []string{eventTopic(jobTopic)}
@@ -273,8 +282,8 @@ func (p *play) hire(h *sim.Host, window int, takes time.Duration, bothTopics boo
 	return k
 }
 
-// worked has one more worker join the healed mesh, and demands that all jobs are done or reported, a last few too. Then all workers
-// leave, so that the mesh can come to rest.
+// worked adds one more worker and a few last jobs to the healed mesh. It checks that every job is done or reported as
+// lost. Then all workers leave, so that the mesh can become idle.
 func (p *play) worked() bool {
 	if !p.s.hasWorkers() {
 		return true
@@ -288,7 +297,7 @@ func (p *play) worked() bool {
 		if k.State().Admitted {
 			return nil
 		}
-		if k.State().Err != nil { // the judge has excused that
+		if k.State().Err != nil { // The judge has excused this error, so try again.
 			k = p.hire(h, 1, time.Millisecond, p.s.has(deploy))
 		}
 		return &sim.Violation{Rule: "dismissed", Host: h, What: "a worker is not admitted at " + h.Name}
@@ -297,7 +306,7 @@ func (p *play) worked() bool {
 		return false
 	}
 	for i := range lastJobs {
-		_, _ = h.Post(wire.Head{Topic: eventTopic(jobTopic)}, false, fmt.Append(nil, "last job ", i)) // what a peer refuses was never accepted
+		_, _ = h.Post(wire.Head{Topic: eventTopic(jobTopic)}, false, fmt.Append(nil, "last job ", i)) // A refused message counts as never accepted.
 	}
 	if !p.w.Demand(p.longestWait()+takeoverWithin, toldEvery, p.o.Stop, k.Undone()) {
 		return false
@@ -309,8 +318,8 @@ func (p *play) worked() bool {
 }
 
 const (
-	// agreedAfter is how long the peers of a whole mesh take to have the same starts.
+	// agreedAfter is how long the peers of a healed mesh take to agree on the group's start records.
 	agreedAfter = 3 * time.Second
-	// lastJobs is how many jobs act two adds.
+	// lastJobs is how many jobs act two (the liveness phase) adds.
 	lastJobs = 4
 )
