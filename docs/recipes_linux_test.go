@@ -108,7 +108,7 @@ func testReplay(t *testing.T, s site) {
 	reader := s.listen(strings.Replace(recipe(t, "Get past a message that always fails")[0], "--max-attempts 5", "--max-attempts 1", 1))
 	s.run("hearsay send --topic orders/1 --id o1 --header size=L shirt; hearsay send --topic orders/2 hopeless; hearsay send --topic orders/3 --keep value")
 	for range 3 {
-		reader.until("is given up")
+		reader.until("is discarded")
 	}
 	s.run("touch repaired")
 	replay := recipe(t, "Replay dead letters")[0]
@@ -116,7 +116,7 @@ func testReplay(t *testing.T, s site) {
 		t.Errorf("the first replay: %s", out)
 	}
 	reader.until(`printed orders/1 {"retry-of":"o1","size":"L"} shirt`)
-	reader.until("is given up")
+	reader.until("is discarded")
 	if out := s.run(replay); !strings.Contains(out, "1 sent") {
 		t.Errorf("the second replay: %s", out)
 	}

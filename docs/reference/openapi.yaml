@@ -486,7 +486,7 @@ components:
     copies:
       name: copies
       in: query
-      description: "When the answer comes: 0 when the peer has the message, 1 when its disk has it, 2 or 3 when so many peers have it"
+      description: "When the message is acknowledged: 0 when the peer has the message, 1 when its disk has it, 2 or 3 when that many peers have it"
       schema: {type: integer, minimum: 0, maximum: 3}
     ttl:
       name: ttl

@@ -29,7 +29,7 @@ func TestDoctorJudgesThePortOfAPeerThatHasMoved(t *testing.T) {
 	moved.waitLog("port is 49153.*cause=port-moved")
 	for _, group := range []string{"239.255.77.77:49152", "none"} {
 		here.doctor("--join", "10.9.0.2", "--group", group).problems().omits("49154").
-			says("ports", "49153 is that of moved").says("dial-back", "on TCP port 49153 of 10.9.0.1")
+			says("ports", "49153 is used by moved").says("dial-back", "on TCP port 49153 of 10.9.0.1")
 	}
 }
 
@@ -38,7 +38,7 @@ func TestDoctorFindsALonePeer(t *testing.T) {
 	here := newLAN(t).host("here", "10.9.0.1/24")
 	flags := []string{"--group", "none", "--listen", ":49152"}
 	lone := here.peer("lone", flags...)
-	here.doctor(flags...).problems().says("ports", "49152 is that of lone")
+	here.doctor(flags...).problems().says("ports", "49152 is used by lone")
 	here.doctor("--group", "none", "--key-file", newKeyFile(here)).omits("49153").says("port-taken", "cannot tell")
 	lone.pause()
 	here.doctor(flags...).problems().omits("stop the program").says("port-taken", "may be paused")
@@ -103,7 +103,7 @@ func TestDoctorChecksPathsAndVariables(t *testing.T) {
 	if files := here.sh("ls -A /run/mine"); files != "file\n" {
 		t.Errorf("the doctor leaves %q", files)
 	}
-	if out, code := here.run("peer", "doctor", "--join", "http://10.9.0.2"); code != 2 || !strings.Contains(out, "a URL is no address") {
+	if out, code := here.run("peer", "doctor", "--join", "http://10.9.0.2"); code != 2 || !strings.Contains(out, "a URL is not a peer's address") {
 		t.Errorf("with a URL it exits with %d: %s", code, out)
 	}
 }

@@ -106,7 +106,7 @@ func TestDoctorFindsAllWellAndDisturbsNothing(t *testing.T) {
 
 			c.doctor(flags...).problems().says("peers", "2 peers can be dialled").says("dial-back", "a, b can dial").
 				says("multicast", "both directions").says("large-frames", "a, b").says("clocks", "a, b")
-			a.doctor(flags...).problems().says("ports", "that of a").says("dial-back", "b can dial this machine on TCP port 49152")
+			a.doctor(flags...).problems().says("ports", "is used by a").says("dial-back", "b can dial this machine on TCP port 49152")
 			if after := traces(); !slices.Equal(before, after) {
 				t.Errorf("the peers before the doctor:\n%s\nand after it:\n%s", before, after)
 			}
@@ -280,8 +280,8 @@ func TestDoctorNamesTheCollector(t *testing.T) {
 	_, far, here := twoHosts(t)
 	collector := far.host.standIn("collector without logs")
 	here.doctor("OTEL_EXPORTER_OTLP_ENDPOINT=http://10.9.0.2:4318").problems("collector-down").
-		says("collector", "takes traces, metrics").says("collector-down", "does not take logs")
+		says("collector", "takes traces, metrics").says("collector-down", "does not accept logs")
 	collector.waitLog("/v1/traces")
-	here.doctor("OTEL_EXPORTER_OTLP_ENDPOINT=http://10.9.0.2:4317").problems("collector-down").says("collector-down", "does not take traces, metrics, logs")
+	here.doctor("OTEL_EXPORTER_OTLP_ENDPOINT=http://10.9.0.2:4317").problems("collector-down").says("collector-down", "does not accept traces, metrics, logs")
 	here.doctor("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT=collector", "--group", "none").problems("collector-settings")
 }

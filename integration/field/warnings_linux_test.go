@@ -63,7 +63,7 @@ func TestAPeerSaysWhyItsJoinListFails(t *testing.T) {
 	unresolved := joining("unresolved", "peers.shop.test")
 
 	refused.wantWarning("dial-refused", "--join leads to 10.9.0.2:50000, but TCP to that address is refused")
-	unanswered.wantWarning("no-answer", "TCP connects, but no answer comes")
+	unanswered.wantWarning("no-answer", "TCP connects, but no answer arrives")
 	misled.wantWarning("not-a-peer", "is not a peer")
 	unrouted.wantWarning("dial-timeout", "network is unreachable")
 	unresolved.wantWarning("name-unresolved", "peers.shop.test")
@@ -123,7 +123,7 @@ func TestLinksThatComeAndGoAreAWarning(t *testing.T) {
 
 	pa.publish(strings.Repeat("x", 3000))
 	pa.publish("short")
-	pc.wantWarning("flapping", "links come and go")
+	pc.wantWarning("flapping", "links are flapping")
 	wantFlapping(1)
 	if health := c.sh("curl -sf 127.0.0.1:9464/healthz"); !strings.Contains(health, `"status":"ok"`) || !strings.Contains(health, "MTU") {
 		t.Errorf("/healthz is %s, want ok with a warning that names the MTU", health)

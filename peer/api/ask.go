@@ -36,7 +36,7 @@ func (s *Server) stay(w http.ResponseWriter) (leave func(), ok bool) {
 		_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // The request may outlast the server's read timeout.
 		return func() { <-s.streams }, true
 	default:
-		fail(w, http.StatusServiceUnavailable, fmt.Sprintf("%d clients read, ask or announce already, which is the limit; try again later", maxStreams))
+		fail(w, http.StatusServiceUnavailable, fmt.Sprintf("%d clients are already reading, asking or announcing, which is the limit; try again later", maxStreams))
 		return nil, false
 	}
 }
@@ -78,9 +78,9 @@ func (s *Server) ask(w http.ResponseWriter, r *http.Request) {
 	}
 	m, err := answers.Next()
 	if errors.Is(err, context.DeadlineExceeded) {
-		why := "; check that a responder listens, or allow more time; a slow one may have begun all the same"
+		why := "; check that a responder listens, or allow more time; a slow one may still have started"
 		if known, ok := errors.AsType[*unanswered.Error](err); ok {
-			why = ": " + known.Why + "; the request may have had an effect all the same"
+			why = ": " + known.Why + "; the request may still have had an effect"
 		}
 		fail(w, http.StatusGatewayTimeout, fmt.Sprintf("no answer on %q within %v%s (trace %s)", post.Topic, timeout, why, answers.Request.TraceID()))
 		return

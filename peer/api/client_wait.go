@@ -30,7 +30,7 @@ func (c *Client) wait(ctx context.Context, path string, query url.Values, report
 	query.Set("progress", "true")
 	l, err := c.open(ctx, http.MethodGet, path, query, nil, "")
 	if errors.Is(err, ErrNoRequests) {
-		return fmt.Errorf("the peer at %s is of a release before 0.6.0, and cannot say when it is done: upgrade it (%w)", c.where(), errors.ErrUnsupported)
+		return fmt.Errorf("the peer at %s is of a release before 0.6.0, and cannot report when it is done: upgrade it (%w)", c.where(), errors.ErrUnsupported)
 	}
 	if err != nil {
 		return err

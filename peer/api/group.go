@@ -37,7 +37,7 @@ func parseMember(query url.Values, want *streamRequest) (*node.GroupOptions, err
 		return nil, nil
 	}
 	if i := slices.IndexFunc(notForMembers, query.Has); i >= 0 {
-		return nil, fmt.Errorf("a consumer group gets all messages behind the position that the mesh keeps for it: leave %s out", notForMembers[i])
+		return nil, fmt.Errorf("a consumer group gets all messages after the position that the mesh keeps for it: leave %s out", notForMembers[i])
 	}
 	options := &node.GroupOptions{Name: query.Get("consumer_group"), Topics: want.Topics, History: want.History, Label: query.Get("label")}
 	options.WithdrawOnStop = true
@@ -59,7 +59,7 @@ func parseMember(query url.Values, want *streamRequest) (*node.GroupOptions, err
 // serveMember serves GET /subscribe with consumer_group. The member leaves the group when its client disconnects.
 func (s *Server) serveMember(w http.ResponseWriter, r *http.Request, want *streamRequest, options *node.GroupOptions) {
 	if want.events || r.Method == http.MethodHead {
-		fail(w, http.StatusBadRequest, "a member of a consumer group reads JSON lines by GET, and confirms them by POST /handled: leave text/event-stream out")
+		fail(w, http.StatusBadRequest, "a member of a consumer group reads JSON lines by GET, and acknowledges them with POST /handled: leave text/event-stream out")
 		return
 	}
 	release, ok := s.takeStream(w, false)
@@ -238,7 +238,7 @@ func (m *memberStream) handled(w http.ResponseWriter, r *http.Request, c *confir
 	if c.Messages > m.confirmed { // Requests may arrive out of order.
 		more := c.Messages - m.confirmed
 		if err := m.worker.Confirm(int(min(more, 1<<30))); err != nil {
-			fail(w, http.StatusBadRequest, "messages counts those of the whole stream, and is too high: "+err.Error())
+			fail(w, http.StatusBadRequest, "messages counts the messages of the whole stream, and is too high: "+err.Error())
 			return
 		}
 		m.confirmed = c.Messages
@@ -255,7 +255,7 @@ func (m *memberStream) handled(w http.ResponseWriter, r *http.Request, c *confir
 	case attemptBegin:
 		counted.Attempt, _ = m.worker.Attempt(r.Context()) // The count is 0 if the peer is shutting down.
 		if counted.Attempt == 0 {
-			fail(w, http.StatusGone, "this member has no unconfirmed message to attempt; if its stream has ended, join again")
+			fail(w, http.StatusGone, "this member has no unacknowledged message to attempt; if its stream has ended, join again")
 			return
 		}
 	}

@@ -15,7 +15,7 @@ func (h Hosts) Check() error {
 	for _, entry := range h {
 		u, err := url.Parse("//" + entry)
 		if err != nil || u.Host != entry || u.Hostname() == "" || strings.Contains(entry, "*") {
-			return fmt.Errorf("%q is no host name: write it as bus.example or bus.example:8080, without a scheme or a wildcard", entry)
+			return fmt.Errorf("%q is not a host name: write it as bus.example or bus.example:8080, without a scheme or a wildcard", entry)
 		}
 	}
 	return nil

@@ -14,7 +14,7 @@ const (
 	probeEvery = 10 * time.Second
 )
 
-var errStillLoading = fmt.Errorf("the peer has not sent its values within %v; check its links (`peer status`)", loadFor)
+var errStillLoading = fmt.Errorf("the peer has not sent its values within %v; check its links (`hearsay status`)", loadFor)
 
 // watchLoad probes the peer's health until stop is called, and cancels a request for values if the peer stops answering. A
 // timeout alone cannot distinguish a slow load from a frozen peer.

@@ -41,7 +41,7 @@ const (
 )
 
 // aloneWarning comes with the tokens of a peer that has no neighbor.
-const aloneWarning = "the peer has no neighbor, so it knows nothing new of other peers' names"
+const aloneWarning = "the peer has no neighbor, so its list of other peers' names may be out of date"
 
 func toToken(t *node.Token) Token {
 	out := Token{ID: wire.MessageID(t.Origin, t.Serial), Name: t.Name, Peer: string(t.Peer()), PeerName: t.PeerName, Text: string(t.Data)}

@@ -213,7 +213,7 @@ func readBody(w http.ResponseWriter, r *http.Request, buffer *bytes.Buffer, what
 	case tooLong:
 		fail(w, http.StatusRequestEntityTooLarge, fmt.Sprintf("the %s is longer than %d bytes", what, limit))
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		fail(w, http.StatusRequestTimeout, fmt.Sprintf("the body did not come within %v", requestFor))
+		fail(w, http.StatusRequestTimeout, fmt.Sprintf("the body did not arrive within %v", requestFor))
 	case err != nil:
 		fail(w, http.StatusBadRequest, "the body cannot be read: "+err.Error())
 	default:

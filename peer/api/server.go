@@ -369,7 +369,7 @@ func (s *Server) ready(w http.ResponseWriter, r *http.Request) {
 	case err != nil:
 		fail(w, http.StatusServiceUnavailable, err.Error())
 	case !st.Ready:
-		fail(w, http.StatusServiceUnavailable, "no link yet, and not alone for long enough to be the first")
+		fail(w, http.StatusServiceUnavailable, "no link yet, and the peer has not been alone long enough to assume that it is the first")
 	case st.AloneMS > 0:
 		answer(w, http.StatusOK, map[string]any{"status": "alone", "links": 0, "alone_since_ms": st.AloneMS})
 	default:

@@ -107,7 +107,7 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, want streamReque
 	}
 	if err != nil {
 		if _, damaged := journal.ParsePosition(want.Position); want.Position != "" && damaged != nil && !errors.Is(err, node.ErrBadTopic) {
-			err = fmt.Errorf("%w; without a position the stream begins with what is said from now on", err)
+			err = fmt.Errorf("%w; without a position the stream begins with the messages published from now on", err)
 		}
 		fail(w, http.StatusBadRequest, err.Error())
 		return
@@ -255,7 +255,7 @@ func (s *Server) takeStream(w http.ResponseWriter, eventSource bool) (release fu
 	case s.streams <- struct{}{}:
 		return func() { <-s.streams }, true
 	default:
-		refuseStream(w, eventSource, fmt.Sprintf("%d clients read the messages already", maxStreams))
+		refuseStream(w, eventSource, fmt.Sprintf("%d clients are already reading messages", maxStreams))
 		return nil, false
 	}
 }

@@ -93,7 +93,7 @@ func TestDamagedPosition(t *testing.T) {
 	position := header.Get("Last-Event-ID")
 	for _, bad := range []string{"x", position[:len(position)-1], strings.ToLower(position)} {
 		code, body := do(t, "GET", "http://"+s.Addr()+"/messages", "", "Last-Event-ID", bad)
-		if code != 400 || !strings.Contains(body, "no position, or a damaged one") {
+		if code != 400 || !strings.Contains(body, "position is invalid or damaged") {
 			t.Errorf("%q was answered %d %q", bad, code, body)
 		}
 	}

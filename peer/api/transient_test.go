@@ -60,7 +60,7 @@ func TestABadKindOrTimeToLiveIsRefusedWithItsLimit(t *testing.T) {
 		{"/import", `{"topic":"a","text":"x","ttl_ms":0}`, limits},
 		{"/import", `{"topic":"a","text":"x","ttl_ms":18446744073710552}`, limits},
 		{"/import", `{"topic":"a","text":"x","ttl_ms":"1s"}`, "whole number"},
-		{"/publish?topic=a&ttl=5", "x", "no duration"},
+		{"/publish?topic=a&ttl=5", "x", "not a duration"},
 		{"/publish?ttl=5s", "x", "needs a topic"},
 		{"/publish?topic=a&keep&ttl=5s", "", "a deletion has no time to live"},
 		{"/messages?transient=true", "x", "POST /publish"},

@@ -18,7 +18,7 @@ const announceRetry = 250 * time.Millisecond
 // announceCmd announces a name in the mesh's presence for as long as the command runs.
 type announceCmd struct {
 	target
-	Wait bool     `env:"-" help:"If no peer answers yet, wait for one, as at a machine's start."`
+	Wait bool     `env:"-" help:"If no peer answers yet, wait for one, for example at boot."`
 	Name string   `arg:"" help:"The name, written like a topic, such as till/3."`
 	Text []string `arg:"" optional:"" help:"Data that goes with it, at most 4 KiB; - reads it from standard input."`
 }

@@ -24,7 +24,7 @@ type askCmd struct {
 	target
 	Topic   exactTexts    `short:"t" env:"-" help:"The request's topic, such as till/3/drawer." placeholder:"TOPIC"`
 	Header  exactTexts    `env:"-" help:"A header of the request. May be repeated." placeholder:"KEY=VALUE"`
-	All     bool          `env:"-" help:"Print every answer that comes within --timeout, and not only the first."`
+	All     bool          `env:"-" help:"Print every answer that arrives within --timeout, and not only the first."`
 	Timeout time.Duration `env:"-" default:"2s" help:"How long to wait, at most 30s. No responder starts later. Default: ${default}." placeholder:"DURATION"`
 	JSON    bool          `name:"json" help:"Print each answer as a line of JSON."`
 	Raw     bool          `env:"-" help:"Print only the answer, byte for byte. With -, also send standard input unchanged. Not with --all."`

@@ -15,9 +15,9 @@ import (
 
 // bridgeFlags configure a bridge from this mesh to another site.
 type bridgeFlags struct {
-	Bridge             []string `help:"Addresses of another site's MQTT port, or of any broker for MQTT 5, such as tls://hq1:8883 or wss://hq1/mqtt; none switches it off. Further peers with these flags stand by." placeholder:"ADDR"`
-	BridgeOut          []string `help:"Topics that go there; sales/#=shops/7/ adds a prefix." placeholder:"FILTER[=PREFIX]"`
-	BridgeIn           []string `help:"Topics that come from there." placeholder:"FILTER[=PREFIX]"`
+	Bridge             []string `help:"Addresses of another site's MQTT port, or of any broker for MQTT 5, such as tls://hq1:8883 or wss://hq1/mqtt; none switches it off. Other peers with these flags are on standby." placeholder:"ADDR"`
+	BridgeOut          []string `help:"Topics to send to the far end; sales/#=shops/7/ adds a prefix." placeholder:"FILTER[=PREFIX]"`
+	BridgeIn           []string `help:"Topics to receive from the far end." placeholder:"FILTER[=PREFIX]"`
 	BridgeUser         string   `help:"User at the far end." placeholder:"NAME"`
 	BridgePasswordFile string   `help:"File with its password." placeholder:"FILE"`
 	BridgeID           string   `name:"bridge-id" help:"Client ID at the far end; each site needs its own. Default: the user." placeholder:"ID"`

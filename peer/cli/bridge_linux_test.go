@@ -30,7 +30,7 @@ func TestAPeerDoesNotStartWithABridgeThatCannotWork(t *testing.T) {
 		"(PEER_BRIDGE_ID): without a user":            "--bridge 127.0.0.1:1 --bridge-out a",
 		"(PEER_BRIDGE_IN): a/b comes in":              "--bridge 127.0.0.1:1 --bridge-id a --bridge-out a/# --bridge-in a/b",
 		"must be the password":                        "--bridge 127.0.0.1:1 --bridge-id a --bridge-in a --bridge-password-file " + empty,
-		"a password, and no user":                     "--bridge 127.0.0.1:1 --bridge-id a --bridge-in a --bridge-password-file " + password,
+		"a password but no user":                      "--bridge 127.0.0.1:1 --bridge-id a --bridge-in a --bridge-password-file " + password,
 		"has no certificate":                          "--bridge tls://127.0.0.1:1 --bridge-id a --bridge-in a --bridge-ca " + empty,
 		"name both files":                             "--bridge tls://127.0.0.1:1 --bridge-id a --bridge-in a --bridge-key " + empty,
 	} {

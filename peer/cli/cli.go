@@ -43,14 +43,14 @@ type commands struct {
 	Get    getCmd    `cmd:"" help:"Print the kept values of a running peer. Exit 1 if none matches."`
 	Delete deleteCmd `cmd:"" help:"Delete kept values on all peers, and print how many."`
 
-	Ask      askCmd      `cmd:"" help:"Publish a request, and print the answer. Exit 1 if none comes."`
+	Ask      askCmd      `cmd:"" help:"Publish a request, and print the answer. Exit 1 if none arrives."`
 	Members  membersCmd  `cmd:"" help:"List the peers that a running peer can reach, and the machines that are missing."`
 	Readers  readersCmd  `cmd:"" help:"List the named readers, MQTT sessions and consumer groups, with their lag."`
 	Announce announceCmd `cmd:"" help:"Hold a name for as long as this command runs."`
-	Who      whoCmd      `cmd:"" help:"List the names that are announced, or watch them come and go."`
+	Who      whoCmd      `cmd:"" help:"List the names that are announced, or watch for changes."`
 
 	Status statusCmd `cmd:"" help:"Print the status of a running peer as JSON."`
-	Health healthCmd `cmd:"" help:"Exit 0 if a running peer answers that it is well."`
+	Health healthCmd `cmd:"" help:"Exit 0 if a running peer reports that it is healthy."`
 	Wait   waitCmd   `cmd:"" help:"Wait until a running peer has caught up, or has handed its data over."`
 	Doctor doctorCmd `cmd:"" help:"Check this machine and the way to the mesh, with the flags of a peer. Exit 1 if something is wrong."`
 	Data   dataCmd   `cmd:"" help:"Look into a data folder, without starting a peer."`

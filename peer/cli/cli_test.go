@@ -237,7 +237,7 @@ func TestQuietWithOpenAPI(t *testing.T) {
 		t.Errorf("it prints %q (%v)", printed, err)
 	}
 	for p, times := range map[*process]int{a: 0, b: 1} {
-		if n := strings.Count(p.stderr.String(), "the API is open: whoever reaches it"); n != times {
+		if n := strings.Count(p.stderr.String(), "the API is open: anyone who can reach it"); n != times {
 			t.Errorf("%d lines say that the API at %s is open, want %d", n, p.api, times)
 		}
 	}

@@ -32,7 +32,7 @@ func (c *runCmd) AfterApply(k *kong.Context) error {
 // there is one.
 func (c *runCmd) startPrinting(n *node.Node, out io.Writer, file *bookmark.File, log *slog.Logger, stop func()) (wait func() error) {
 	store := bookmark.None(out)
-	damaged := "the resume file is damaged: what was said since the last run may not be printed"
+	damaged := "the resume file is damaged: what was published since the last run may not be printed"
 	switch {
 	case file != nil:
 		file.Log = log

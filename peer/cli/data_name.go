@@ -34,10 +34,10 @@ func (c *runCmd) nameData(ctx context.Context, host func(context.Context) string
 		}
 	}
 	if c.Name == "" {
-		return flagError("data", errors.New(nameMark+" needs a name that lasts, and none was found for this machine or container; set --name, or leave "+nameMark+" out"))
+		return flagError("data", errors.New(nameMark+" needs a stable name, and none was found for this machine or container; set --name, or leave "+nameMark+" out"))
 	}
 	if strings.ContainsAny(c.Name, `/\`) || c.Name == "." || c.Name == ".." {
-		return flagError("data", fmt.Errorf("the name %q cannot be that of a folder; choose another, or leave %s out", c.Name, nameMark))
+		return flagError("data", fmt.Errorf("the name %q cannot be used as a folder name; choose another, or leave %s out", c.Name, nameMark))
 	}
 	c.dataPattern = c.Data
 	c.Data = strings.ReplaceAll(c.Data, nameMark, c.Name)

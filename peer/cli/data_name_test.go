@@ -18,8 +18,8 @@ func TestDataFolderTakesANameThatLasts(t *testing.T) {
 		{what: "a replica", data: "/data/{name}", hosts: []string{"peer-3"}, want: "/data/peer-3"},
 		{what: "slow DNS", data: "/data/{name}", hosts: []string{id, id, "peer-3"}, want: "/data/peer-3"},
 		{what: "only an id", data: "/data/{name}", hosts: []string{id}, refusal: "set --name"},
-		{what: "a name with a slash", data: "/data/{name}", name: "a/b", refusal: "cannot be that of a folder"},
-		{what: "the parent folder", data: "/data/{name}", name: "..", refusal: "cannot be that of a folder"},
+		{what: "a name with a slash", data: "/data/{name}", name: "a/b", refusal: "cannot be used as a folder name"},
+		{what: "the parent folder", data: "/data/{name}", name: "..", refusal: "cannot be used as a folder name"},
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			run := runCmd{Data: c.data, Name: c.name}

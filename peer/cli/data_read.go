@@ -14,7 +14,7 @@ import (
 
 // dataCmd inspects a data folder without starting a peer.
 type dataCmd struct {
-	Check dataCheckCmd `cmd:"" help:"Count the intact and the damaged in a data folder. Exits with 1 if there is damage."`
+	Check dataCheckCmd `cmd:"" help:"Count the intact and the damaged records in a data folder. Exits with 1 if there is damage."`
 	Dump  dataDumpCmd  `cmd:"" help:"Print the messages and values in a data folder, the oldest first."`
 }
 

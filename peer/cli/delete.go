@@ -25,7 +25,7 @@ type deleteCmd struct {
 	target
 	Yes    bool       `env:"-" help:"Do not ask, although a filter has a wildcard."`
 	JSON   bool       `name:"json" help:"Print the result as JSON."`
-	Copies copiesFlag `env:"-" help:"When the answer comes, as for send." placeholder:"N"`
+	Copies copiesFlag `env:"-" help:"When the deletion is acknowledged, as for send." placeholder:"N"`
 	Filter []string   `arg:"" help:"Topics, or filters with + for one level and # for all the rest."`
 }
 

@@ -86,7 +86,7 @@ func checkFolder(path string) error {
 		return fmt.Errorf("%s is not a folder", path)
 	}
 	if err := mayWriteIn(path); err != nil {
-		return fmt.Errorf("nothing can be made in %s: %w", path, err)
+		return fmt.Errorf("nothing can be created in %s: %w", path, err)
 	}
 	return nil
 }

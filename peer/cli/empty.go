@@ -11,7 +11,7 @@ import (
 // emptyMeans describes the effect of an empty value, for each flag that accepted one in release d6d7fa9.
 var emptyMeans = map[string]string{
 	"name":      "the default name is used",
-	"listen":    "links are taken on all addresses",
+	"listen":    "links are accepted on all addresses",
 	"interface": "all interfaces are used",
 	"join":      "only multicast finds peers",
 	"http":      "the API is served on all addresses, at a random port",

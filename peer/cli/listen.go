@@ -27,11 +27,11 @@ type listenCmd struct {
 	target
 	Topic   exactTexts `env:"-" help:"Read only messages whose topic matches: + is one level, # all the rest. May be repeated. Default: all messages." placeholder:"FILTER"`
 	JSON    bool       `env:"-" name:"json" help:"Print messages as JSON lines."`
-	Resume  string     `env:"-" help:"File that keeps the position (offset), so that the next run goes on there." placeholder:"FILE"`
+	Resume  string     `env:"-" help:"File that keeps the position (offset), so that the next run continues from there." placeholder:"FILE"`
 	History bool       `env:"-" help:"Begin with all retained messages, unless --resume has a position."`
 	Current bool       `env:"-" help:"Begin with the kept values, except those that an earlier run with this --resume has read."`
-	Wait    bool       `env:"-" help:"If no peer answers yet, wait for one, as at a machine's start."`
-	Count   *int       `env:"-" help:"End after so many messages." placeholder:"N"`
+	Wait    bool       `env:"-" help:"If no peer answers yet, wait for one, for example at boot."`
+	Count   *int       `env:"-" help:"End after N messages." placeholder:"N"`
 	Latest  bool       `env:"-" help:"Skip a kept value that is already replaced or deleted."`
 
 	NoTransient bool     `env:"-" help:"Leave transient messages out."`
@@ -39,23 +39,23 @@ type listenCmd struct {
 
 	Name string `env:"-" help:"List this reader, and its lag, in the readers command of every peer. It does not replace --resume." placeholder:"NAME"`
 
-	ConsumerGroup *string `env:"-" help:"Work as a member of this consumer group, whose position the mesh keeps. One member works, and the others stand by." placeholder:"NAME"`
+	ConsumerGroup *string `env:"-" help:"Work as a member of this consumer group, whose position the mesh keeps. One member works, and the others are on standby." placeholder:"NAME"`
 	Share         bool    `env:"-" help:"Share the work among the members of the consumer group, in no order."`
-	Unconfirmed   *int    `env:"-" name:"window" help:"How many messages a member has unconfirmed at most. Default: 1 with --exec, and else 1024." placeholder:"N"`
+	Unconfirmed   *int    `env:"-" name:"window" help:"Maximum number of unacknowledged messages for each member. Default: 1 with --exec, otherwise 1024." placeholder:"N"`
 
 	Since   *string        `env:"-" help:"Begin with the retained messages since this time, such as 1h, 14:30 or '2026-03-01 14:30', unless --resume has a position. A consumer group skips what is older." placeholder:"TIME"`
 	Until   *string        `env:"-" help:"End after the messages until this time; now is the present end of the log." placeholder:"TIME"`
 	Timeout *time.Duration `env:"-" help:"End after this time. Exit 1 if no peer has answered, or --count or --until is not reached." placeholder:"DURATION"`
 
-	RequireComplete bool `env:"-" help:"Exit 1 if a read with --since or --until may lack messages. Without it that is a warning."`
-	AllowAlone      bool `env:"-" help:"Do not warn or fail if the peer knows of no other, as at a site with one peer."`
+	RequireComplete bool `env:"-" help:"Exit 1 if a read with --since or --until may be missing messages. Without this flag, that is only a warning."`
+	AllowAlone      bool `env:"-" help:"Do not warn or fail if the peer knows no other peer, as at a site with one peer."`
 
-	Exec        *string        `env:"-" help:"Run this shell command for each message, again and again until it succeeds. It has the payload on standard input, and the rest in HEARSAY_ variables." placeholder:"COMMAND"`
+	Exec        *string        `env:"-" help:"Run this shell command for each message, and retry it until it succeeds. It gets the payload on standard input, and the rest in HEARSAY_ variables." placeholder:"COMMAND"`
 	ExecTimeout *time.Duration `env:"-" help:"Stop a command that runs longer. That is a failed attempt." placeholder:"DURATION"`
 	Drain       *time.Duration `env:"-" help:"After SIGTERM or Ctrl+C, take no new message, and let a running command finish for up to this time. A second signal stops it. Default: 1s." placeholder:"DURATION"`
-	MaxAttempts *int           `env:"-" help:"Give a message up after so many failed attempts, and go on. With --resume or --consumer-group they count across restarts. Default: never." placeholder:"N"`
+	MaxAttempts *int           `env:"-" help:"Discard a message after N failed attempts, and continue. With --resume or --consumer-group attempts are counted across restarts. Default: never." placeholder:"N"`
 	Reply       bool           `env:"-" help:"Answer each request with the standard output of the command."`
-	DeadLetter  exactTexts     `env:"-" help:"Publish each message that is given up to this topic. Needs --max-attempts." placeholder:"TOPIC"`
+	DeadLetter  exactTexts     `env:"-" help:"Publish each discarded message to this topic. Needs --max-attempts." placeholder:"TOPIC"`
 
 	Filter []string `arg:"" optional:"" help:"The same as --topic."`
 
@@ -170,7 +170,7 @@ func (c *listenCmd) outcome(ctx context.Context, r *consumer.Consumer, err error
 // stoppedEarly returns the command's error after a signal, or after its output was closed.
 func (c *listenCmd) stoppedEarly() error {
 	if c.RequireComplete && c.Until != nil {
-		return errors.New("the read was stopped before --until, so it lacks messages; run it again")
+		return errors.New("the read was stopped before --until, so it is incomplete; run it again")
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ func TestListenSaysWhenItsAnswerMayBeShort(t *testing.T) {
 		t.Helper()
 		j := office.start(append([]string{"listen"}, flags...)...)
 		got := j.wait()
-		warns := strings.Contains(j.errs.String(), "may lack messages")
+		warns := strings.Contains(j.errs.String(), "may be missing messages")
 		if got != code || j.out.String() != printed || warns != (said != "") || !strings.Contains(j.errs.String(), said) {
 			t.Errorf("%q: exit %d, %q, %q; want %d, %q, %q", flags, got, j.out.String(), j.errs.String(), code, printed, said)
 		}

@@ -138,22 +138,22 @@ func TestListenHintsAtFiltersAndRefusesIdleFlags(t *testing.T) {
 	t.Parallel()
 	sh := newShell(t)
 	for text, args := range map[string][]string{
-		"repeat the flag":         {"--topic", "a,b"},
-		`"a,b" is one filter`:     {"a,b"},
-		`write "prices/#"`:        {"--topic", "prices/"},
-		"put all of that in":      {"--exec", "echo", "hello"},
-		"add --exec-timeout":      {"--exec", "true", "--reply"},
-		"add --max-attempts":      {"--exec", "true", "--reply"},
-		"takes no value":          {"--current", "true"},
-		"skips its own":           {"a/b", "--exec", "true", "--max-attempts", "1", "--dead-letter", "a/b"},
-		"it must stand alone":     {"a+"},
-		"add --exec":              {"--max-attempts", "3"},
-		"without --max-attempts":  {"--exec", "true", "--dead-letter", "dead"},
-		"has a wildcard":          {"--exec", "true", "--max-attempts", "1", "--dead-letter", "dead/#"},
-		"--max-attempts must be":  {"--exec", "true", "--max-attempts", "0"},
-		"--exec-timeout must be":  {"--exec", "true", "--exec-timeout", "0s"},
-		"--timeout must be above": {"--timeout", "0s"},
-		"a duration above 0":      {"--since", "0s"},
+		"repeat the flag":          {"--topic", "a,b"},
+		`"a,b" is one filter`:      {"a,b"},
+		`write "prices/#"`:         {"--topic", "prices/"},
+		"put all of that in":       {"--exec", "echo", "hello"},
+		"add --exec-timeout":       {"--exec", "true", "--reply"},
+		"add --max-attempts":       {"--exec", "true", "--reply"},
+		"takes no value":           {"--current", "true"},
+		"skips its own":            {"a/b", "--exec", "true", "--max-attempts", "1", "--dead-letter", "a/b"},
+		"it must be a whole level": {"a+"},
+		"add --exec":               {"--max-attempts", "3"},
+		"too many attempts":        {"--exec", "true", "--dead-letter", "dead"},
+		"has a wildcard":           {"--exec", "true", "--max-attempts", "1", "--dead-letter", "dead/#"},
+		"--max-attempts must be":   {"--exec", "true", "--max-attempts", "0"},
+		"--exec-timeout must be":   {"--exec", "true", "--exec-timeout", "0s"},
+		"--timeout must be above":  {"--timeout", "0s"},
+		"a duration above 0":       {"--since", "0s"},
 	} {
 		sh.refuses(exitBadUsage, text, append([]string{"listen"}, args...)...) // after a hint, for lack of a peer
 	}

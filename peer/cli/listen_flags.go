@@ -73,7 +73,7 @@ func (c *listenCmd) checkExec() error {
 	case c.Reply && c.NoTransient:
 		return errors.New("requests are transient messages, so with --no-transient --reply would answer none: leave one of them out")
 	case c.Exec != nil && *c.Exec == "":
-		return errors.New("--exec is empty, and would take every message for done; give a command")
+		return errors.New("--exec is empty, and every message would count as handled; give a command")
 	case c.Exec != nil && c.JSON:
 		return errors.New("--json is for printing, and --exec prints no messages: leave one of them out")
 	case len(c.DeadLetter) == 0:
@@ -81,7 +81,7 @@ func (c *listenCmd) checkExec() error {
 	case len(c.DeadLetter) > 1:
 		return errors.New("a dead letter has one topic: give --dead-letter once")
 	case c.MaxAttempts == nil:
-		return errors.New("--dead-letter is for messages that are given up, and without --max-attempts none is: add that")
+		return errors.New("--dead-letter is for messages that are discarded after too many attempts: add --max-attempts")
 	}
 	if err := wire.CheckTopic(c.DeadLetter[0]); err != nil {
 		return fmt.Errorf("--dead-letter: %w", err)
@@ -93,7 +93,7 @@ func (c *listenCmd) checkExec() error {
 // silence.
 func (c *listenCmd) hint(s *streams, filtersFollowExec bool) {
 	if c.Name != "" && c.Resume == "" {
-		s.sayf("hint: a name only lists this reader; add --resume FILE, so that the next run gets what has come meanwhile")
+		s.sayf("hint: a name only lists this reader; add --resume FILE, so that the next run gets the messages published in between")
 	}
 	if c.ConsumerGroup != nil && c.Exec != nil && c.ExecTimeout == nil && !c.Reply {
 		s.sayf("hint: a command that hangs would keep its messages from the other members; add --exec-timeout, such as --exec-timeout 1m")
@@ -105,12 +105,12 @@ func (c *listenCmd) hint(s *streams, filtersFollowExec bool) {
 		s.sayf("hint: a command that hangs would block all requests; add --exec-timeout, such as --exec-timeout 10s")
 	}
 	if c.Reply && c.MaxAttempts == nil {
-		s.sayf("hint: a failing message that is no request would be retried for ever, and block all requests; add --max-attempts, such as --max-attempts 1")
+		s.sayf("hint: a failing message that is not a request would be retried for ever, and block all requests; add --max-attempts, such as --max-attempts 1")
 	}
 	for _, filter := range c.filters() {
 		hintAtWildcards(filter, s)
 		if strings.Contains(filter, ",") {
-			s.sayf("hint: a comma divides no filters, so %q is one filter; for several, repeat the flag: --topic a --topic b", filter)
+			s.sayf("hint: a comma does not separate filters, so %q is one filter; for several, repeat the flag: --topic a --topic b", filter)
 		}
 		if strings.HasSuffix(filter, "/") {
 			s.sayf("hint: %q matches only topics that end with that slash; for all beneath it, write %q", filter, filter+"#")

@@ -97,7 +97,7 @@ func TestFlagsThatAGroupCannotHaveAreRefused(t *testing.T) {
 	t.Parallel()
 	sh := newShell(t)
 	sh.refuses(exitBadUsage, "add --consumer-group", "listen", "--share")
-	sh.refuses(exitBadUsage, "no name for a consumer group", "listen", "--consumer-group", "")
+	sh.refuses(exitBadUsage, "not a valid name for a consumer group", "listen", "--consumer-group", "")
 	for _, flags := range [][]string{{"--resume", "file"}, {"--name", "n"}, {"--current"}, {"--until", "now"}, {"--drain", "1m"}, {"--skip", "7"}, {"--window", "0"}} {
 		sh.refuses(exitBadUsage, flags[0], append([]string{"listen", "--consumer-group", "billing"}, flags...)...)
 	}

@@ -44,13 +44,13 @@ func (c *membersCmd) Run(s *streams) error {
 		err = api.NewEncoder(s.out).Encode(list)
 	} else {
 		err = writeLines(s.out, membersTable(list.Members))
-		s.sayf("%d answered within %v; peers that are paused, cut off or of a release before 0.4.0 do not answer", len(list.Members), c.Timeout)
+		s.sayf("%d answered within %v; peers that are paused, partitioned or of a release before 0.4.0 do not answer", len(list.Members), c.Timeout)
 	}
 	for _, m := range list.Missing {
 		s.sayf("missing: %s", appendEscaped(nil, []byte(missingText(m, time.Now()))))
 	}
 	if len(list.Missing) > 0 {
-		s.sayf("check the power, the service and the network of what is missing; `%s members --forget %s` is for a machine that is gone for good",
+		s.sayf("check the power, the service and the network of each missing machine; `%s members --forget %s` is for a machine that is permanently gone",
 			s.program, paste.Word(list.Missing[0].Name, "NAME"))
 	}
 	for _, m := range list.Stopped {
@@ -95,7 +95,7 @@ func leftBehind(readers []node.Reader, machine string) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("its readers stay listed (%d, such as %q); `peer readers --remove %s` is for one that no other machine takes over",
+	return fmt.Sprintf("its readers stay listed (%d, such as %q); `hearsay readers --remove %s` is for one that no other machine takes over",
 		len(names), names[0], paste.Word(names[0], "NAME"))
 }
 

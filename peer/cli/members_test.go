@@ -8,7 +8,7 @@ import (
 )
 
 func TestMembersWarnsOnceOfAMachineWithAnotherKey(t *testing.T) {
-	other := node.Warning{Cause: "flapping", Text: "links come and go"}
+	other := node.Warning{Cause: "flapping", Text: "links are flapping"}
 	locked := node.Warning{Cause: "locked-out", Text: "the machine c has left this mesh"}
 	members := []node.Member{{Warnings: []node.Warning{other}}, {Warnings: []node.Warning{other, locked}}, {Warnings: []node.Warning{locked}}}
 	if got := lockedOut(members); !slices.Equal(got, []node.Warning{locked}) {

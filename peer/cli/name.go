@@ -6,8 +6,11 @@ import (
 	"strings"
 )
 
-// usualName is the program's name in a checkout and in the image, and the one that messages are written with.
+// usualName is the program's name in a checkout and in the image. Older releases write their messages with it.
 const usualName = "peer"
+
+// installedName is the program's name in a release. Messages are written with it.
+const installedName = "hearsay"
 
 // CalledAs returns the name by which a program was invoked, given os.Args[0]. If arg0 has no file name, it returns usual.
 func CalledAs(arg0, usual string) string {
@@ -21,10 +24,11 @@ func CalledAs(arg0, usual string) string {
 	return name
 }
 
-// withName replaces the program name in suggested commands, such as `peer keygen`, with the name by which the program was
-// invoked. The libraries that write these messages do not know that name.
+// withName replaces the program name in suggested commands, such as `hearsay keygen`, with the name by which the program was
+// invoked. The libraries that write these messages do not know that name. Older peers send `peer keygen`.
 func withName(message, name string) string {
-	return strings.ReplaceAll(message, "`"+usualName+" ", "`"+name+" ")
+	command := "`" + name + " "
+	return strings.NewReplacer("`"+installedName+" ", command, "`"+usualName+" ", command).Replace(message)
 }
 
 // logWithName applies withName to the message and the remedy of each log record. Other attributes may hold users' text, and stay as they are.

@@ -70,7 +70,7 @@ func TestSendAgain(t *testing.T) {
 		}
 	}
 	var out, errs bytes.Buffer
-	if code := Main([]string{"send", "--to", p.api, "--id", "order-7", "another text"}, nil, &out, &errs); code != exitFailed || !strings.Contains(errs.String(), "take a new id") {
+	if code := Main([]string{"send", "--to", p.api, "--id", "order-7", "another text"}, nil, &out, &errs); code != exitFailed || !strings.Contains(errs.String(), "use a new id") {
 		t.Errorf("another text with the same id: exit %d, %q, %q", code, out.String(), errs.String())
 	}
 	if n := p.status().Messages.Published; n != 1 {

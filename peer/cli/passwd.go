@@ -19,7 +19,7 @@ const maxPassword = 32 << 10
 
 // passwdCmd changes a password file of the MQTT server.
 type passwdCmd struct {
-	File   string `arg:"" help:"The file. It is made if need be, with mode 600." placeholder:"FILE"`
+	File   string `arg:"" help:"The file. If it does not exist, it is created with mode 600." placeholder:"FILE"`
 	User   string `arg:"" help:"The user. The password is asked for, or is the first line of standard input."`
 	Delete bool   `env:"-" help:"Remove the user."`
 }

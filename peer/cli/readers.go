@@ -18,7 +18,7 @@ import (
 type readersCmd struct {
 	target
 	JSON   bool    `name:"json" help:"Print each reader as a line of JSON."`
-	Remove *string `env:"-" help:"Take this stopped reader off the list. Or else delete this MQTT session or consumer group." placeholder:"NAME"`
+	Remove *string `env:"-" help:"Remove this stopped reader from the list, or delete this MQTT session or consumer group." placeholder:"NAME"`
 }
 
 func (c *readersCmd) Run(s *streams) error {
@@ -178,7 +178,7 @@ func removalText(r *node.Reader) string {
 		loss = "nothing gets the message that waited for it"
 	}
 	loses := r.Waiting > 0 && (r.Group || r.MQTT)
-	returns := fmt.Sprintf("%q is removed, but its peer %q is out of reach: if it still runs there, it comes back with that peer", r.Name, r.Peer)
+	returns := fmt.Sprintf("%q is removed, but its peer %q is out of reach: if it still runs there, it reappears with that peer", r.Name, r.Peer)
 	switch {
 	case r.OutOfReach && loses:
 		return returns + "; otherwise " + loss

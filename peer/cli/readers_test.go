@@ -32,10 +32,10 @@ siren                   reader  gate  out of reach  0        0s   (all)    -    
 
 func TestARemovalSaysWhatItEnds(t *testing.T) {
 	for want, r := range map[string]node.Reader{
-		`"x" is removed, and so nothing gets the message that waited for it`:                     {MQTT: true, Waiting: 1},
-		"it comes back with that peer; otherwise nothing gets the 2 messages that waited for it": {Group: true, OutOfReach: true, Waiting: 2},
-		"it comes back with that peer": {OutOfReach: true, Waiting: 2},
-		"":                             {Waiting: 2},
+		`"x" is removed, and so nothing gets the message that waited for it`:                    {MQTT: true, Waiting: 1},
+		"it reappears with that peer; otherwise nothing gets the 2 messages that waited for it": {Group: true, OutOfReach: true, Waiting: 2},
+		"it reappears with that peer": {OutOfReach: true, Waiting: 2},
+		"":                            {Waiting: 2},
 	} {
 		r.Name = "x"
 		if got := removalText(&r); !strings.HasSuffix(got, want) || (got == "") != (want == "") {

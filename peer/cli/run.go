@@ -34,8 +34,8 @@ type runCmd struct {
 	Advertise   string        `help:"Where others can dial this peer behind NAT or a published port: IP:PORT, IP or :PORT, with a port from 49152 up." placeholder:"ADDR"`
 	Group       string        `default:"239.255.77.77:49152" help:"Multicast group for discovery, such as [ff12::4d4d]:49152 where there is only IPv6; none switches it off. Default: ${default}." placeholder:"ADDR"`
 	Interface   []string      `help:"Network interfaces for multicast (lo for this machine only). Default: all." placeholder:"NAME"`
-	Join        []string      `help:"Addresses or DNS names of peers to begin with; looked up again for as long as this peer lives." placeholder:"HOST"`
-	KeyFile     *string       `help:"File with the keys of the mesh. Only peers that have one of them too get in, and links are encrypted. Without it the mesh is open." placeholder:"FILE"`
+	Join        []string      `help:"Addresses or DNS names of seed peers. Names are resolved again for as long as this peer runs." placeholder:"HOST"`
+	KeyFile     *string       `help:"File with the keys of the mesh. Only peers that have one of these keys can join, and links are encrypted. Without it the mesh is open." placeholder:"FILE"`
 	RequireKey  bool          `help:"Refuse to start without a key."`
 	Links       int           `default:"3" help:"Outgoing links to open, 1 to 255."`
 	Serve       int           `default:"6" help:"Incoming links to accept, from --links to 255."`
@@ -44,18 +44,18 @@ type runCmd struct {
 	Metrics     string        `default:"none" help:"Address that serves /metrics, /healthz and /readyz alone, without a key: for Prometheus and probes. Default: ${default}." placeholder:"ADDR"`
 	Retain      time.Duration `help:"How long messages are kept: 1s to 24h, or to 90d with --data. Default: 10m, or 7d with --data." placeholder:"DURATION"`
 	RetainBytes *byteSize     `help:"Size of the log, at least 1MiB. Default: 64MiB, or with --data a tenth of the file system, from 64MiB to 1GiB." placeholder:"SIZE"`
-	ValueBytes  *byteSize     `help:"How many bytes the kept values may take, at least 256KiB. Default: a quarter of --retain-bytes if that is given, or else 16MiB; with --data at least 64MiB." placeholder:"SIZE"`
-	Data        string        `help:"Folder in which messages are saved, so that they outlive a restart or a power cut. A sender gets its answer after the sync, and standard output goes on where it stopped. {name} stands for the name of the peer; none is no folder." placeholder:"DIR"`
+	ValueBytes  *byteSize     `help:"How many bytes the kept values may take, at least 256KiB. Default: a quarter of --retain-bytes if that is given, otherwise 16MiB; with --data at least 64MiB." placeholder:"SIZE"`
+	Data        string        `help:"Folder in which messages are saved, so that they survive a restart or a power cut. A sender gets its acknowledgement after the sync, and standard output continues where it stopped. {name} stands for the name of the peer; none switches saving off." placeholder:"DIR"`
 	History     bool          `help:"Also print the retained messages from before this peer started."`
-	Resume      string        `help:"File that keeps how far this peer has printed, so that after a restart it goes on there. After a kill a pipe or terminal may get the last lines again, a file does not." placeholder:"FILE"`
+	Resume      string        `help:"File that records how far this peer has printed, so that after a restart it continues from there. After a kill a pipe or terminal may get the last lines again, a file does not." placeholder:"FILE"`
 	JSON        bool          `name:"json" help:"Print deliveries as JSON lines."`
 	Quiet       bool          `help:"Print no deliveries."`
 	Lab         bool          `hidden:"" help:"Standard input and output are a lab's: see package hook."`
 	LogLevel    logLevel      `default:"info" enum:"debug,info,warn,error" help:"What is logged to standard error: debug, info, warn or error."`
 
-	TransientTopics []string `help:"What is published through this peer on a topic that matches is a transient message, unless its sender gives it an id or asks for copies. For senders that cannot say so." placeholder:"FILTER"`
+	TransientTopics []string `help:"A message published through this peer on a matching topic is transient, unless its sender gives it an id or asks for copies. For senders that cannot set this option themselves." placeholder:"FILTER"`
 
-	Copies    copiesFlag    `help:"When a message is acknowledged, unless its sender chooses; also for MQTT: 0 when this peer has the message, 1 when its disk has it, 2 or 3 when so many peers have it. Default: 1." placeholder:"N"`
+	Copies    copiesFlag    `help:"When a message is acknowledged, unless its sender chooses; also for MQTT: 0 when this peer has the message, 1 when its disk has it, 2 or 3 when N peers have it. Default: 1." placeholder:"N"`
 	SyncEvery time.Duration `default:"1s" help:"How often the data folder is synced while no sender waits for that, up to 1h. Minutes spare an SD card, with --copies 0. Default: ${default}." placeholder:"DURATION"`
 
 	socketFlags
@@ -192,7 +192,7 @@ func (c *runCmd) Run(s *streams) error {
 	if err := n.Close(); errors.Is(err, node.ErrNotSaved) {
 		log.Error("not all was saved", "err", err)
 	} else if err != nil && n.Saves() {
-		log.Info("not all was sent yet; it is saved, and goes to other peers after the next start", "err", err)
+		log.Info("some messages are not sent yet; they are saved, and go to other peers after the next start", "err", err)
 	} else if err != nil {
 		log.Warn("not all was sent", "err", err)
 	}
@@ -246,7 +246,7 @@ func shutdown(tel *telemetry.Telemetry, log *slog.Logger) {
 	ctx, cancel := context.WithTimeout(context.Background(), flushFor)
 	defer cancel()
 	if err := tel.Shutdown(ctx); err != nil {
-		log.Warn("the last traces, metrics or logs did not leave", "err", err)
+		log.Warn("the last traces, metrics or logs were not exported", "err", err)
 	}
 }
 

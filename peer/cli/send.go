@@ -32,13 +32,13 @@ type sendCmd struct {
 	Lines  bool       `help:"Send each line of standard input as a message."`
 	Raw    bool       `help:"Send standard input as one message, byte for byte."`
 	Import bool       `env:"-" help:"Send each JSON line of standard input as a message, with its own topic, headers, keep and idempotency_key: also what get --json and listen --json print."`
-	Once   bool       `help:"Need no running peer: join the mesh, send the text and leave."`
+	Once   bool       `help:"Send without a running peer: join the mesh, send the text and leave."`
 	Data   string     `hidden:"" env:"-" help:"Refused: a sender has no data folder."`
 	Text   []string   `arg:"" optional:"" help:"The text; - reads it from standard input, without its last newline."`
 
-	Transient bool           `env:"-" help:"Send a transient message: it touches no disk and evicts no event, and a reader that is away misses it."`
+	Transient bool           `env:"-" help:"Send a transient message: it is not stored on disk and evicts no event, and a disconnected reader misses it."`
 	TTL       *time.Duration `env:"-" name:"ttl" help:"Time to live, such as 30s: no reader gets the message later, and a value is then deleted. Needs a topic." placeholder:"DURATION"`
-	Copies    copiesFlag     `env:"-" help:"When the answer comes: 0 when the peer has the message, 1 when its disk has it, 2 or 3 when so many peers have it. Default: as the peer was started." placeholder:"N"`
+	Copies    copiesFlag     `env:"-" help:"When the message is acknowledged: 0 when the peer has the message, 1 when its disk has it, 2 or 3 when N peers have it. Default: the peer's --copies." placeholder:"N"`
 
 	joining `group:"With --once:"`
 }
@@ -107,7 +107,7 @@ func (c *sendCmd) checkFlags(s *streams) error {
 	case c.Raw && (c.Lines || !c.readsInput()):
 		return errors.New("--raw sends standard input as one message: give no text, and no --lines")
 	case !c.Import && c.Lines == (len(c.Text) > 0 || c.Raw):
-		return errors.New("send: give a text, or - for that on standard input, or --lines for a message from each of its lines")
+		return errors.New("send: give a text, or - to read it from standard input, or --lines to send each line as a message")
 	case c.ID != "" && (c.Once || c.Lines):
 		return errors.New("--id is for one text, and for a running peer, which remembers it: not for --once or --lines")
 	case strings.ContainsFunc(c.ID, isUnsendable):
@@ -127,9 +127,9 @@ func (c *sendCmd) checkFlags(s *streams) error {
 func (c *sendCmd) checkKind() error {
 	switch {
 	case c.Transient && c.ID != "":
-		return errors.New("a transient message is on no disk, so it cannot have an id: leave --transient or --id (PEER_ID) out")
+		return errors.New("a transient message is not stored on disk, so it cannot have an id: leave --transient or --id (PEER_ID) out")
 	case c.Transient && c.Copies > 0:
-		return errors.New("a transient message is on no disk, so it has no copies to wait for: leave --transient or --copies out")
+		return errors.New("a transient message is not stored on disk, so it has no copies to wait for: leave --transient or --copies out")
 	case c.TTL == nil:
 		return nil
 	case len(c.Topic) == 0 && !c.Import:

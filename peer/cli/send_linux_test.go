@@ -28,7 +28,7 @@ func TestValuesAreSetReadAndDeleted(t *testing.T) {
 	sh.refuses(exitFailed, "no kept value", "get", "#")
 	first := sh.want("id ", "send", "--topic", "temp/out", "--keep", "--id", "7", "-18.5")
 	sh.want(first, "send", "--topic", "temp/out", "--keep", "--id", "7", "-18.5")
-	sh.refuses(exitFailed, "take a new id", "send", "--topic", "temp/in", "--keep", "--id", "7", "-18.5")
+	sh.refuses(exitFailed, "use a new id", "send", "--topic", "temp/in", "--keep", "--id", "7", "-18.5")
 	sh.pipe("19\n20\n", "send", "--topic", "temp/in", "--keep", "--lines")
 	sh.start("get", "temp/+").wantOutput("temp/in: 20\ntemp/out: -18.5\n")
 	sh.refuses(exitFailed, "2 match", "get", "--raw", "temp/+")
@@ -46,19 +46,19 @@ func TestBadTopicsAreRefusedWithoutAPeer(t *testing.T) {
 	sh := newShell(t)
 	long := strings.Repeat("x", wire.MaxBody)
 	for says, args := range map[string][]string{
-		"the topic is empty":  {"send", "--topic", "", "x"},
-		"is not UTF-8":        {"send", "--topic", "\xff", "x"},
-		"has a wildcard":      {"send", "--topic", "a/#", "--once", "x"},
-		"the limit is 255":    {"send", "--topic", long[:256], "--lines"},
-		"the limit is 4096":   {"send", "--topic", "a", "--header", "k=" + long[:4096], "x"},
-		"the limit is 65536":  {"send", "--topic", "a", long},
-		"give --topic once":   {"send", "--topic", "a", "--topic", "b", "x"},
-		"need a topic":        {"send", "--keep", "x"},
-		"write KEY=VALUE":     {"send", "--topic", "a", "--header", "k", "x"},
-		"must be the last":    {"get", "#/a"},
-		"it must stand alone": {"listen", "--topic", "a+"},
-		"--count must be":     {"listen", "--count", "0"},
-		"--exec is empty":     {"listen", "--exec", ""},
+		"the topic is empty":       {"send", "--topic", "", "x"},
+		"is not UTF-8":             {"send", "--topic", "\xff", "x"},
+		"has a wildcard":           {"send", "--topic", "a/#", "--once", "x"},
+		"the limit is 255":         {"send", "--topic", long[:256], "--lines"},
+		"the limit is 4096":        {"send", "--topic", "a", "--header", "k=" + long[:4096], "x"},
+		"the limit is 65536":       {"send", "--topic", "a", long},
+		"give --topic once":        {"send", "--topic", "a", "--topic", "b", "x"},
+		"need a topic":             {"send", "--keep", "x"},
+		"write KEY=VALUE":          {"send", "--topic", "a", "--header", "k", "x"},
+		"must be the last":         {"get", "#/a"},
+		"it must be a whole level": {"listen", "--topic", "a+"},
+		"--count must be":          {"listen", "--count", "0"},
+		"--exec is empty":          {"listen", "--exec", ""},
 	} {
 		sh.refuses(exitBadUsage, says, append(args, "--socket", filepath.Join(sh.tmp, "none"))...)
 	}

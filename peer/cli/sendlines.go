@@ -180,7 +180,7 @@ func (l *lineSender) flush() error {
 		refusal, refused := errors.AsType[*api.Refusal](err)
 		slow := refused && refusal.Status == http.StatusServiceUnavailable && batch.Count > 0
 		if err == nil && batch.Count == 0 {
-			err = errors.New("the answer is not that of a peer")
+			err = errors.New("the answer is not from a peer")
 		}
 		if err != nil && !slow {
 			return fmt.Errorf("stopped at line %d: %w", l.sent+l.leftOut+1, err)

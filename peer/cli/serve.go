@@ -34,7 +34,7 @@ const readyEvery = 20 * time.Millisecond
 // socketFlags say where a peer's Unix socket is, and who may use it.
 type socketFlags struct {
 	Socket      string `help:"Path of a Unix socket for the HTTP API, which needs no key; none switches it off. Default: hearsay/peer.sock in XDG_RUNTIME_DIR, or else hearsay-UID/peer.sock in the temporary folder." placeholder:"PATH"`
-	SocketMode  string `help:"Permissions of --socket, in octal: whoever may write to it can read and send messages. Default: 600, or 660 with --socket-group." placeholder:"MODE"`
+	SocketMode  string `help:"Permissions of --socket, in octal: any user who may write to it can read and send messages. Default: 600, or 660 with --socket-group." placeholder:"MODE"`
 	SocketGroup string `help:"Name or number of the group of --socket." placeholder:"GROUP"`
 }
 
@@ -148,7 +148,7 @@ func (c *runCmd) serveAPI(n *node.Node, tcp net.Listener, unix apiSocket, metric
 		log.Info("API", "addr", url)
 	}
 	if at, err := netip.ParseAddrPort(self.Addr); err == nil && !at.Addr().IsLoopback() && n.Keys() == nil {
-		log.Warn("the API is open: whoever reaches it can read and send messages (a key closes it, and so does --http 127.0.0.1:0)", "addr", self.Addr)
+		log.Warn("the API is open: anyone who can reach it can read and send messages (a key closes it, and so does --http 127.0.0.1:0)", "addr", self.Addr)
 	}
 	return func() {
 		unregister()
@@ -166,7 +166,7 @@ func (c *runCmd) waitForEnd(ctx context.Context, n *node.Node, log *slog.Logger)
 	}
 	if becomesReady(ctx, n) {
 		if err := systemd.Ready("running as " + n.Name()); err != nil {
-			log.Warn("systemd cannot be told that the peer is ready, and may stop it", "err", err)
+			log.Warn("systemd cannot be notified that the peer is ready, and may stop it", "err", err)
 		}
 	}
 	<-ctx.Done()

@@ -45,7 +45,7 @@ func (s *settings) unusedVariables(app *kong.Application) []string {
 		isKnown := slices.Contains(known, strings.ToUpper(name))
 		if inFile && !ours {
 			if meant, found := withPrefix(word, known); found && os.Getenv(meant) != value {
-				sentences = append(sentences, fmt.Sprintf("the variable %q in %s is no setting; did you mean %s?", name, s.File, meant))
+				sentences = append(sentences, fmt.Sprintf("the variable %q in %s is not a setting; did you mean %s?", name, s.File, meant))
 			}
 		}
 		if !ours || isKnown || len(mistypedVariables(app, []string{entry})) > 0 {

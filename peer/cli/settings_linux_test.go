@@ -138,7 +138,7 @@ func TestAPeerAndTheDoctorNameAFolderThatIsNewUnderAnotherName(t *testing.T) {
 	ann := sh.startPeer("ann", "--data", pattern).waitFor("perhaps its disk is not mounted")
 	sh.want("id ", "send", "saved")
 	ann.end(os.Interrupt)
-	const renamed = "no peer uses those of another name"
+	const renamed = "unused messages under another peer name"
 	sh.want(renamed, "doctor", "--name", "bob", "--data", pattern, "--group", "none", "--interface", "lo", "--listen", freeAddr(t))
 	sh.startPeer("bob", "--data", pattern).waitFor(renamed)
 }

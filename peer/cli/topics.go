@@ -45,7 +45,7 @@ func hintAtWildcards(filter string, s *streams) {
 	}
 	hintAtSpaces(filter, s)
 	if hasForeignWildcard(filter) {
-		s.sayf("hint: * and > are no wildcards, so %q matches only that very topic; / divides levels, + is one level and # all the rest, as in 'prices/#'", filter)
+		s.sayf("hint: * and > are not wildcards, so %q matches only that exact topic; / separates levels, + is one level and # all the rest, as in 'prices/#'", filter)
 	}
 }
 
@@ -57,7 +57,7 @@ func hasForeignWildcard(text string) bool {
 func hintAtTopic(topic string, s *streams) {
 	hintAtSpaces(topic, s)
 	if hasForeignWildcard(topic) {
-		s.sayf("hint: * and > are no wildcards, and a message has one topic, so this goes only to the very topic %q", topic)
+		s.sayf("hint: * and > are not wildcards, and a message has one topic, so this goes only to the exact topic %q", topic)
 	}
 }
 

@@ -20,7 +20,7 @@ func sayNotSampled(s *streams, reason string, wantsTrace bool) {
 	const text = "the message is sent and not sampled, so no collector gets its trace: "
 	switch {
 	case reason == tracing.ByLimit:
-		s.sayf(text + "the trace limit is met, and single sends have used up their reserve; wait a second, or raise the peers' PEER_TRACE_LIMIT")
+		s.sayf(text + "the trace limit is reached, and single sends have used up their reserve; wait a second, or raise the peers' PEER_TRACE_LIMIT")
 	case reason == tracing.BySampler:
 		s.sayf(text + "the sampler has not chosen it; check the flags in TRACEPARENT, and the peer's OTEL_TRACES_SAMPLER")
 	case reason == tracing.Off && wantsTrace:

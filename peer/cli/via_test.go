@@ -89,8 +89,8 @@ func TestVia(t *testing.T) {
 	}{
 		{[]string{"status", "--via", "carol"}, "no peer called carol runs here; there are " + min(first.Name(), second.Name())},
 		{[]string{"status"}, "several peers run here"},
-		{[]string{"send"}, "send: give a text, or - for that on standard input, or --lines"},
-		{[]string{"send", "--lines", "text"}, "send: give a text, or - for that on standard input, or --lines"},
+		{[]string{"send"}, "send: give a text, or - to read it from standard input, or --lines"},
+		{[]string{"send", "--lines", "text"}, "send: give a text, or - to read it from standard input, or --lines"},
 	} {
 		if code, out := run("", test.args...); code != exitBadUsage || !strings.Contains(out, test.says) {
 			t.Errorf("%v: exit %d, %q; want %q", test.args, code, out, test.says)

@@ -29,12 +29,12 @@ type waitCmd struct {
 // waitFlags are the flags that both wait commands share.
 type waitFlags struct {
 	target
-	Timeout *time.Duration `env:"-" help:"Exit 1 after this time, and say what is in the way. Default: no limit." placeholder:"DURATION"`
+	Timeout *time.Duration `env:"-" help:"Exit 1 after this time, and report what the peer is waiting for. Default: no limit." placeholder:"DURATION"`
 }
 
 type caughtUpCmd struct {
 	waitFlags
-	AllowAlone bool `env:"-" help:"Also succeed if the peer knows of no other, as at a site with one peer."`
+	AllowAlone bool `env:"-" help:"Also succeed if the peer knows no other peer, as at a site with one peer."`
 }
 
 type handedOverCmd struct{ waitFlags }

@@ -14,8 +14,8 @@ import (
 // whoCmd lists the names that are announced.
 type whoCmd struct {
 	target
-	Watch  bool   `env:"-" help:"Go on with arrivals and departures."`
-	Wait   bool   `env:"-" help:"If no peer answers yet, wait for one. With --watch, also go on when the peer has restarted."`
+	Watch  bool   `env:"-" help:"Keep running, and print names as they appear and disappear."`
+	Wait   bool   `env:"-" help:"If no peer answers yet, wait for one. With --watch, also continue after the peer has restarted."`
 	JSON   bool   `name:"json" help:"Print each name or change as a line of JSON."`
 	Filter string `arg:"" optional:"" help:"A name, or a filter with + for one level and # for all the rest. Default: all names."`
 
@@ -56,7 +56,7 @@ func (c *whoCmd) untilDone(ctx context.Context, s *streams) error {
 		case unwritten || !triesAgain(err, c.view.live, c.Wait):
 			return err
 		case !c.Wait:
-			return fmt.Errorf("%w; add --wait to go on when the peer is back", err)
+			return fmt.Errorf("%w; add --wait to continue when the peer is back", err)
 		case !c.away:
 			s.sayf("trying again until a peer answers: %v", err)
 			c.away = true

@@ -70,7 +70,7 @@ func TestDoubtfulCommandsWorkAndSaySo(t *testing.T) {
 		{linked, []string{"send", "--topic", "T", "--keep", ""}, exitOK, "<T>", `deletes the value of "T"`},
 		{linked, []string{"status", "--json"}, exitOK, `"name": "ann"`, ""},
 		{linked, []string{"get", "$share/g/a"}, exitFailed, "", "only MQTT has shared subscriptions"},
-		{linked, []string{"send", "-t", "prices/*", "--keep", "1"}, exitOK, "<prices/*>", "no wildcards"},
+		{linked, []string{"send", "-t", "prices/*", "--keep", "1"}, exitOK, "<prices/*>", "not wildcards"},
 		{linked, []string{"send", "-t", "prices ", "1"}, exitOK, "<prices >", "white space"},
 		{linked, []string{"ask", "disk/free"}, exitBadUsage, "", "write --topic before it"},
 		{linked, []string{"listen", "--exec", "true", "--reply", "--no-transient"}, exitBadUsage, "", "would answer none"},

@@ -35,7 +35,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.service_instance_id }} has had no link for {{ $value | humanizeDuration }}"
-          description: Its log and `peer health` say what it has seen. `peer doctor` on its machine checks the way to the mesh.
+          description: Its log and `hearsay health` say what it has seen. `hearsay doctor` on its machine checks the way to the mesh.
       # The metric stays at 1 for a minute after the last loss, so a fault that has passed does not fire.
       - alert: HearsayLinksFlapping
         expr: hearsay_links_flapping > 0
@@ -44,7 +44,7 @@ groups:
         annotations:
           summary: "The links of {{ $labels.service_instance_id }} come and go"
           description: >-
-            Messages may not reach it. Often the path drops large frames: run `peer doctor` on its machine, and compare the MTU.
+            Messages may not reach it. Often the path drops large frames: run `hearsay doctor` on its machine, and compare the MTU.
       # Each run of a peer has series of its own, and increase() does not count the first value of a series. A reader is told
       # right after a restart, before the first scrape. So a new series that is above 0 counts too.
       - alert: HearsayMessagesLost
@@ -82,28 +82,28 @@ groups:
           summary: "{{ $value }} readers are about to miss messages, as {{ $labels.service_instance_id }} sees it"
           description: >-
             The oldest message that waits for a named reader or an MQTT session has used three quarters of its time in the log.
-            `peer readers` names the reader. Start it, speed it up, or remove it.
+            `hearsay readers` names the reader. Start it, speed it up, or remove it.
       - alert: HearsayReaderBehind
         expr: max by (job, hearsay_reader, hearsay_kind) (hearsay_reader_lag_seconds{hearsay_kind!="mqtt"}) > 600
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.hearsay_reader }} is {{ $value | humanizeDuration }} behind"
-          description: "`peer readers` says whether it has stopped, is out of reach or fails, and has its last error."
+          description: "`hearsay readers` says whether it has stopped, is out of reach or fails, and has its last error."
       - alert: HearsayReaderLoss
         expr: max by (job) (hearsay_readers_with_loss) > 0
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} readers that are not connected have missed messages"
-          description: "`peer readers` names them. Start them, or remove them."
+          description: "`hearsay readers` names them. Start them, or remove them."
       - alert: HearsayBridgeDown
         expr: hearsay_bridge_down_seconds > 0 or hearsay_bridge_stuck_seconds > 0 or hearsay_bridge_behind_seconds > 60
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: "The bridge of {{ $labels.service_instance_id }} is down, stuck or behind"
-          description: Messages wait for as long as the retention. `peer health` on its machine has the last error.
+          description: Messages wait for as long as the retention. `hearsay health` on its machine has the last error.
       - alert: HearsayBridgeRefused
         expr: >-
           increase(hearsay_bridge_refused_total[10m]) > 0
@@ -111,7 +111,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The bridge of {{ $labels.service_instance_id }} passes over messages"
-          description: One end refuses them, often by its ACL. `peer health` on its machine names the last one, and why. Replay the dead letters.
+          description: One end refuses them, often by its ACL. `hearsay health` on its machine names the last one, and why. Replay the dead letters.
       - alert: HearsayDiskFailing
         expr: hearsay_disk_failing > 0 or increase(hearsay_disk_messages_skipped_total[10m]) > 0
         for: 1m
@@ -124,4 +124,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.service_instance_id }} found damage in its data folder"
-          description: Neighbors repair what they have. `peer data check` on its machine shows the extent. Check the disk.
+          description: Neighbors repair what they have. `hearsay data check` on its machine shows the extent. Check the disk.

@@ -55,7 +55,7 @@ func ParseJoin(list []string) ([]Target, error) {
 
 func parseTarget(item string) (Target, error) {
 	if strings.Contains(item, "://") {
-		return Target{}, errors.New("a URL is no address of a peer; write HOST, or HOST:PORT with the port for links, which is not that of the HTTP API")
+		return Target{}, errors.New("a URL is not a peer's address; write HOST, or HOST:PORT with the port for links, not the port of the HTTP API")
 	}
 	host, port := item, uint64(wire.MinPort)
 	if inner, ok := strings.CutPrefix(item, "["); ok && strings.HasSuffix(item, "]") {

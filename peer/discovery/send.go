@@ -72,7 +72,7 @@ func (m *Multicast) SendTo(data []byte, to netip.AddrPort) error {
 	addr := to.Addr().Unmap()
 	if addr.Is4() != m.group.Addr().Is4() || addr.IsMulticast() || addr.IsUnspecified() || to.Port() == 0 {
 		m.counters.sendErrors.Add(1)
-		return fmt.Errorf("%s is no address to answer to", to)
+		return fmt.Errorf("%s is not a valid reply address", to)
 	}
 	m.own.SetWriteDeadline(time.Now().Add(sendTimeout))
 	dst := net.UDPAddrFromAddrPort(netip.AddrPortFrom(addr, to.Port()))

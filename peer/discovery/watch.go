@@ -164,7 +164,7 @@ func (m *Multicast) mend(p *member, now time.Duration) (tell bool) {
 	if !p.hears.Load() {
 		return false
 	}
-	m.log.Info("multicast is not heard any more; joining again", "interface", p.Name, "index", p.Index)
+	m.log.Info("multicast is no longer received; joining again", "interface", p.Name, "index", p.Index)
 	if m.watcher.mended != 0 && now-m.watcher.mended < deafMax {
 		return false
 	}

@@ -140,7 +140,7 @@ func (c *Conn) explain(err error) error {
 	case errors.As(err, &network) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
 		return err
 	}
-	return stranger("it does not prove to be a member: %v", err)
+	return stranger("it has not proved that it is a member: %v", err)
 }
 
 // Write writes p. An acceptor that has not heard from the far side yet has nothing to tell but that it hangs up: then

@@ -45,7 +45,7 @@ func read(path string) ([]byte, error) {
 	}
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s does not exist; copy it from another peer, or make the first with `peer keygen > %s`", path, path)
+		return nil, fmt.Errorf("%s does not exist; copy it from another peer, or make the first with `hearsay keygen > %s`", path, path)
 	}
 	if err != nil {
 		return nil, err
@@ -123,7 +123,7 @@ func ParseFile(data []byte) ([]Key, error) {
 		keys = append(keys, k)
 	}
 	if len(keys) == 0 {
-		return nil, errors.New("there is no key in it; copy the file from another peer, or make the first key with `peer keygen`")
+		return nil, errors.New("there is no key in it; copy the file from another peer, or make the first key with `hearsay keygen`")
 	}
 	return keys, nil
 }

@@ -30,9 +30,9 @@ func TestKeyFiles(t *testing.T) {
 		{"three keys", key + "\n" + others, 3, ""},
 		{"one key four times", strings.Repeat(key+"\n", 4), 1, ""},
 		{"four keys", key + "\n" + others + key + "\n" + Generate(), 0, "line 5: there are more than 3 keys; remove the oldest"},
-		{"empty", "", 0, "there is no key in it; copy the file from another peer, or make the first key with `peer keygen`"},
+		{"empty", "", 0, "there is no key in it; copy the file from another peer, or make the first key with `hearsay keygen`"},
 		{"a comment after a key", key + "  # since May\n", 1, ""},
-		{"comments alone", "# a\n", 0, "there is no key in it; copy the file from another peer, or make the first key with `peer keygen`"},
+		{"comments alone", "# a\n", 0, "there is no key in it; copy the file from another peer, or make the first key with `hearsay keygen`"},
 		{"cut short", key + "\n" + key[:60], 0, "line 2: a key has 70 characters, and this one has 60; copy the line again"},
 		{"two on a line", key + " " + key, 0, "line 1: there are several keys on it; each needs a line of its own"},
 		{"appended to a file without a last newline", "#\n" + key + key, 0, "line 2: there are several keys on it; each needs a line of its own"},
@@ -76,7 +76,7 @@ func TestReadFile(t *testing.T) {
 		{write("empty", "", 0o600), "there is no key in it"},
 		{write("huge", strings.Repeat("#\n", maxFile), 0o600), "is longer than"},
 		{dir, "is not a regular file"},
-		{filepath.Join(dir, "missing"), "does not exist; copy it from another peer, or make the first with `peer keygen > "},
+		{filepath.Join(dir, "missing"), "does not exist; copy it from another peer, or make the first with `hearsay keygen > "},
 	} {
 		_, err := ReadFile(test.path)
 		switch {

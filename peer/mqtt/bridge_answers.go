@@ -69,7 +69,7 @@ func (c *bridgeConnection) noteFailure(l *outgoing, why string) {
 }
 
 func failureText(l *outgoing) string {
-	return fmt.Sprintf("the far end has not taken a message on %.64q: %s", l.Topic, l.failure)
+	return fmt.Sprintf("the far end has not accepted a message on %.64q: %s", l.Topic, l.failure)
 }
 
 // confirm removes the settled messages from the send window. It acknowledges them to the bridge's consumer group once the dead letters

@@ -79,7 +79,7 @@ func (c *BridgeConfig) settings() (*bridgeSettings, error) {
 	case err != nil:
 		return nil, fieldError("In", err)
 	case len(c.Out)+len(c.In) == 0:
-		return nil, fieldError("Out", errors.New("the bridge has no topics: give some that go out, such as sales/#, or that come in"))
+		return nil, fieldError("Out", errors.New("the bridge has no topics: give outgoing topics, such as sales/#, or incoming topics"))
 	case len(c.Out) > node.MaxFilters || len(c.In) > node.MaxFilters:
 		return nil, fieldError("Out", fmt.Errorf("a direction has more than %d filters: use wildcards", node.MaxFilters))
 	case !packet.ValidText(c.User) || len(c.User) > maxClientID:
@@ -96,7 +96,7 @@ func (c *BridgeConfig) settings() (*bridgeSettings, error) {
 	lowest := slices.MinFunc(s.addresses, func(a, b address) int { return strings.Compare(a.hostPort, b.hostPort) })
 	s.group = lag.BridgePrefix + s.ID + "@" + lowest.hostPort
 	if _, err = c.readSecrets(); err == nil && c.PasswordFile != "" && c.User == "" {
-		err = fieldError("User", errors.New("there is a password, and no user: give the one to whom it belongs"))
+		err = fieldError("User", errors.New("there is a password but no user: give the user name too"))
 	}
 	return s, err
 }

@@ -219,7 +219,7 @@ func (c *bridgeConnection) handle(p *packet.Packet) error {
 	case packet.Disconnect:
 		return &disconnectError{p.Reason, bridging.Explain(p.Type, p.Reason, p.Properties)}
 	default:
-		return fmt.Errorf("the far end has sent a packet of type %d, which has no place here", p.Type)
+		return fmt.Errorf("the far end has sent a packet of type %d, which is not expected here", p.Type)
 	}
 	return nil
 }

@@ -365,7 +365,7 @@ func inWords(err error) string {
 	case op != nil && op.Op == "remote error":
 		return fmt.Sprintf("the far end refuses the handshake (%v): it may want a client certificate, or another one (--bridge-cert)", op.Err)
 	case timeout != nil && timeout.Timeout():
-		return "the far end does not answer: check the line, and its firewall"
+		return "the far end does not answer: check the network, and its firewall"
 	case errors.Is(err, io.EOF):
 		return "the far end has hung up"
 	case op != nil:

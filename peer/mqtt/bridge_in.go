@@ -137,7 +137,7 @@ func (c *bridgeConnection) onPublish(p *packet.Packet) error {
 // blockedBy records in the status that err blocks incoming messages, unless the connection has already ended. It returns err.
 func (c *bridgeConnection) blockedBy(err error) error {
 	if c.ctx.Err() == nil {
-		c.bridge.report.obstacles.set(unstored, time.Now(), fmt.Sprintf("this site cannot take the next message: %v", err))
+		c.bridge.report.obstacles.set(unstored, time.Now(), fmt.Sprintf("this site cannot accept the next message: %v", err))
 	}
 	return err
 }

@@ -143,11 +143,11 @@ func whereMessagesWait(cfg *BridgeConfig) string {
 // refuse reports a message that was refused. If the message becomes a dead letter, letters is the filter for the bridge's dead
 // letters. The bridge continues with the next message, so its consumer group is not marked as failing.
 func (r *bridgeReport) refuse(who, topic, why, letters string) {
-	text := fmt.Sprintf("%s has refused a message on %.64q, which is passed over: %s", who, topic, why)
+	text := fmt.Sprintf("%s has refused a message on %.64q, which is skipped: %s", who, topic, why)
 	remedy := "correct the ACL, the limit or the message; only events become dead letters, and values are sent again on the next connection"
 	if letters != "" {
 		text = fmt.Sprintf("%s has refused a message on %.64q, which becomes a dead letter: %s", who, topic, why)
-		remedy = fmt.Sprintf("correct the ACL, the limit or the message, and replay the letters: `peer listen '%s' --history --until now --json` lists them", letters)
+		remedy = fmt.Sprintf("correct the ACL, the limit or the message, and replay the letters: `hearsay listen '%s' --history --until now --json` lists them", letters)
 	}
 	r.refused.Add(1)
 	r.lastRefusal.set(text, remedy)
@@ -228,9 +228,9 @@ func (r *bridgeReport) addTo(status *node.Status) {
 	switch behind := time.Duration(s.BehindMS) * time.Millisecond; {
 	case r.state == bridgeDown:
 		s.DownMS = max(time.Since(r.since).Milliseconds(), 1)
-		warn(doctor.BridgeDown, "the bridge is down: "+cmp.Or(r.lastError, dialing), "mend that before the retention is over; until then messages wait "+r.waitAt)
+		warn(doctor.BridgeDown, "the bridge is down: "+cmp.Or(r.lastError, dialing), "fix that before the retention time ends; until then messages wait "+r.waitAt)
 	case behind >= behindAfter:
-		warn(doctor.BridgeBehind, fmt.Sprintf("the bridge is %v behind", behind.Round(time.Second)), "if that does not shrink, send less across it, or give it a faster line")
+		warn(doctor.BridgeBehind, fmt.Sprintf("the bridge is %v behind", behind.Round(time.Second)), "if that does not shrink, send less across it, or give it a faster connection")
 	}
 	for _, o := range r.obstacles.lasting() {
 		s.StuckMS = max(s.StuckMS, time.Since(o.since).Milliseconds())

@@ -27,7 +27,7 @@ func (k obstacleKind) isOutgoing() bool { return k == untaken || k == interrupte
 
 var obstacleRemedies = [obstacleKinds]string{
 	untaken:      "check the far end's load, quotas and limits before the retention is over; if later messages pass, this one is set aside",
-	interrupted:  "run `peer health` at the far end, and check its disks and that enough peers run for its --copies",
+	interrupted:  "run `hearsay health` at the far end, and check its disks and that enough peers run for its --copies",
 	unlettered:   "check this site's disks, and that enough peers run for --copies",
 	unsubscribed: "check the far end's limits and ACL for the filters of --bridge-in",
 	unstored:     "check this site's disks, that enough peers run for --copies, and that the far end speaks MQTT 5 correctly",

@@ -69,7 +69,7 @@ func upgradeFailure(answer *http.Response, err error) error {
 		return fmt.Errorf("the far end answers %s, and redirects to %.200q: if you trust that server, name it in --bridge",
 			statusOf(answer), withoutQuery(answer.Header.Get("Location")))
 	case answer.StatusCode != http.StatusSwitchingProtocols:
-		return fmt.Errorf("the far end answers %s, and opens no WebSocket: check the path in --bridge, and whom the server admits", statusOf(answer))
+		return fmt.Errorf("the far end answers %s, and opens no WebSocket: check the path in --bridge, and which clients the server admits", statusOf(answer))
 	}
 	return err
 }

@@ -102,9 +102,9 @@ func (c *Config) addresses(keyed bool) (list []address, err error) {
 		case err != nil:
 			return nil, fieldError("Listen", err)
 		case unguarded && keyed:
-			return nil, fieldError("Listen", fmt.Errorf("whoever reaches %s could read and send without the key of the mesh: %s", text, remedy))
+			return nil, fieldError("Listen", fmt.Errorf("anyone who can reach %s could read and send without the key of the mesh: %s", text, remedy))
 		case unguarded && !a.loopback:
-			return nil, fieldError("Listen", fmt.Errorf("whoever reaches %s from another machine could read and send: %s", text, remedy))
+			return nil, fieldError("Listen", fmt.Errorf("anyone who can reach %s from another machine could read and send: %s", text, remedy))
 		}
 		list = append(list, a)
 	}

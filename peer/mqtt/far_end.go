@@ -138,7 +138,7 @@ func (c *client) checkReadable(wanted []*subscription) *refusal {
 	}
 	for _, s := range wanted {
 		if !rules.AllowAll(access.Read, s.filter) {
-			r := refuse(causeForbidden, 0, "the ACL does not let this bridge read all of %.64q, and what it denies is passed over", s)
+			r := refuse(causeForbidden, 0, "the ACL does not let this bridge read all of %.64q, and what it denies is skipped", s)
 			c.refused(r)
 			return r
 		}
@@ -152,8 +152,8 @@ func (s *sender) withhold(m *node.Message) {
 		return
 	}
 	s.missed++
-	text := fmt.Sprintf("the ACL denies the bridge %.64q an event on %.64q, which is passed over", s.id, m.Topic)
-	s.server.bridgeRefusal.set(text, "correct the ACL, or narrow that site's --bridge-in; events that were passed over are not sent again")
+	text := fmt.Sprintf("the ACL denies the bridge %.64q an event on %.64q, which is skipped", s.id, m.Topic)
+	s.server.bridgeRefusal.set(text, "correct the ACL, or narrow that site's --bridge-in; skipped events are not sent again")
 	s.refused(refuse(causeForbidden, 0, "%s", text))
 }
 

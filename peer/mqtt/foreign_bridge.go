@@ -272,7 +272,7 @@ func (b *foreignBridge) notePublished(p *packet.Packet, verdict incoming.Verdict
 	}
 	w := node.Warning{
 		Cause:  "mqtt-circle",
-		Text:   fmt.Sprintf("messages circle over the bridges %.64q and %.64q, as on %.64q", c.id, c.server.clientID(other), p.Topic),
+		Text:   fmt.Sprintf("messages loop over the bridges %.64q and %.64q, as on %.64q", c.id, c.server.clientID(other), p.Topic),
 		Remedy: "give the other broker one connection to this mesh, with several addresses",
 	}
 	c.server.circle.Store(&circleWarning{w, time.Now()})

@@ -73,5 +73,5 @@ func (in *input) read(p *packet.Packet) error {
 	case c.accepted.Load():
 		return refuse(causeKeepAlive, packet.KeepAliveTimeout, "the client has been silent for %v, one and a half times its keep-alive", c.keepAlive)
 	}
-	return refuse(causeSlowConnect, 0, "CONNECT has not come within %v: is this an MQTT client, and does it use the right transport?", connectWithin)
+	return refuse(causeSlowConnect, 0, "CONNECT has not arrived within %v: is this an MQTT client, and does it use the right transport?", connectWithin)
 }

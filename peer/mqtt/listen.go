@@ -47,7 +47,7 @@ func (s *Server) acceptOn(l net.Listener, a address) {
 	switch {
 	case a.loopback:
 	case s.cfg.Anonymous && s.cfg.ACL == "":
-		s.log.Warn("MQTT is open: whoever reaches it can read and send all messages (--mqtt-passwords or --mqtt-acl closes it)", "addr", url)
+		s.log.Warn("MQTT is open: anyone who can reach it can read and send all messages (--mqtt-passwords or --mqtt-acl closes it)", "addr", url)
 	case !a.encrypted() && s.node.Keys() != nil:
 		s.log.Warn("MQTT is not encrypted, so the network can read passwords and messages of this keyed mesh: use tls:// or wss://", "addr", url)
 	}

@@ -138,7 +138,7 @@ func (m *member) deadLetter(ctx context.Context, j *job, message *node.Message, 
 	}
 	m.finish(j)
 	w.NoteError(group.GivenUpPrefix + what)
-	c.server.refused(refuse(causePoison, 0, "a message of %.64q is given up: %s", m.group, what))
+	c.server.refused(refuse(causePoison, 0, "a message of %.64q is discarded: %s", m.group, what))
 	return nil
 }
 

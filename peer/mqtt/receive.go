@@ -50,7 +50,7 @@ func (c *client) handle(p *packet.Packet) error {
 	case packet.Disconnect:
 		return c.onDisconnect(p)
 	default:
-		return refuse(causeMalformed, packet.ProtocolError, "a packet of type %d has no place here", p.Type)
+		return refuse(causeMalformed, packet.ProtocolError, "a packet of type %d is not expected here", p.Type)
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func (c *client) onPublish(p *packet.Packet) error {
 	}
 	if r := a.refusal; r != nil && c.foreignBridge.detected && r.isPermanent() {
 		// Skip the message. If we disconnected, the other broker would reconnect and send the same message first, forever.
-		c.refused(refuse(r.cause, 0, "a bridge's message on %.64q is passed over: %s", p.Topic, r.text))
+		c.refused(refuse(r.cause, 0, "a bridge's message on %.64q is skipped: %s", p.Topic, r.text))
 	} else if r != nil {
 		// If the client cannot receive a reason code, only closing the connection can tell it that a message was lost. A denial by the
 		// ACL is silent, as in Mosquitto.
@@ -129,7 +129,7 @@ func (c *client) checkTopic(topic string) *refusal {
 	}
 	first, _, _ := strings.Cut(topic, "/")
 	if first == "$SYS" && !bridgeState.Match(topic) || first == "$share" || first == ownLevel && !strings.HasPrefix(topic, replyTopics) {
-		return refuse(causeForbidden, packet.NotAuthorized, "the topic %.64q is reserved: take one that does not begin with %s", topic, first)
+		return refuse(causeForbidden, packet.NotAuthorized, "the topic %.64q is reserved: use one that does not begin with %s", topic, first)
 	}
 	if !c.may(access.Write, topic) {
 		return refuse(causeForbidden, packet.NotAuthorized, "the ACL does not let this client publish to %.64q", topic)

@@ -75,10 +75,10 @@ func refuse(c cause, reason packet.Reason, format string, args ...any) *refusal 
 // These errors are reasons why a connection ends.
 var (
 	errGoodbye    = errors.New("the client has disconnected")
-	errStopping   = &refusal{"", packet.ShuttingDown, "this peer stops: connect to another"}
+	errStopping   = &refusal{"", packet.ShuttingDown, "this peer is shutting down: connect to another"}
 	errTakenOver  = &refusal{causeTakenOver, packet.TakenOver, "a later connection has the same client ID: if both are meant to run, give each its own"}
 	errUnanswered = &refusal{causeUnavailable, 0, "the disk works again, and the client must connect again to repeat what was not acknowledged"}
-	errDeclared   = &refusal{causeDeclared, packet.Administrative, "this peer was cut off for a day, and another has published the client's will: connect again"}
+	errDeclared   = &refusal{causeDeclared, packet.Administrative, "this peer was partitioned for a day, and another has published the client's will: connect again"}
 )
 
 // refusalOf converts an error of the packet decoder or the node into a refusal for the client.

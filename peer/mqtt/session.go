@@ -202,7 +202,7 @@ func (c *client) takeFilters(r *sessions.Record) (added, removed []wire.Filter) 
 func (c *client) takeDue(r *sessions.Record) error {
 	if r.Gap {
 		c.server.counts.missed.Add(1)
-		c.refused(refuse(causeMissed, 0, "a session was merged too often while its messages waited, and may have missed some: mend the network"))
+		c.refused(refuse(causeMissed, 0, "a session was merged too often while its messages waited, and may have missed some: repair the network"))
 	}
 	if err := c.takeBacklogs(r.Backlogs); err != nil || !r.Resend {
 		return err

@@ -48,7 +48,7 @@ func topicsOf(text string) (wire.Filter, *refusal) {
 		var name string
 		name, inner, _ = strings.Cut(rest, "/")
 		if !isTopicName(name) || inner == "" {
-			return wire.Filter{}, refuse(causeTopic, packet.BadFilter, "%.64q is no shared subscription: write $share/NAME/FILTER, without a wildcard in the name", text)
+			return wire.Filter{}, refuse(causeTopic, packet.BadFilter, "%.64q is not a valid shared subscription: write $share/NAME/FILTER, without a wildcard in the name", text)
 		}
 	}
 	filter, err := wire.ParseFilter(inner)

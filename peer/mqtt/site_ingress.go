@@ -102,7 +102,7 @@ func (in *siteIngress) take(ctx context.Context, p *packet.Packet, denied *refus
 	case a.trail != nil && a.trail.HasLeft(in.gate.site.all()):
 		in.counts.looped.Add(1)
 	case a.trail != nil && len(a.trail.Sites) > crossing.MaxSites:
-		ack.refusal = refuse(causeTopic, packet.Unacceptable, "the message has passed more than %d sites: look for a circle of bridges", crossing.MaxSites)
+		ack.refusal = refuse(causeTopic, packet.Unacceptable, "the message has passed more than %d sites: look for a loop of bridges", crossing.MaxSites)
 	default:
 		var err error
 		if ack.receipt, err = in.publish(ctx, p, &a); err != nil {

@@ -216,7 +216,7 @@ func TestALineThatDiesUnderAMessageDoesNotBlameIt(t *testing.T) {
 		defer b.Close()
 		shop.sendEach("t", strings.Repeat("x", 600))
 		time.Sleep(2 * time.Minute)
-		if status := shop.status().Bridge; status.Refused != 0 || !strings.Contains(status.LastError, "check the line") {
+		if status := shop.status().Bridge; status.Refused != 0 || !strings.Contains(status.LastError, "check the network") {
 			w.t.Errorf("got %+v", status)
 		}
 	})

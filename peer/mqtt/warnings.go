@@ -86,7 +86,7 @@ func (f *files) userWarnings() []node.Warning {
 		w.Remedy = "give a password file (--mqtt-passwords)"
 	default:
 		w.Text = fmt.Sprintf("the ACL has rules for users who are not in the password file (%d, such as %.64q)", len(users), users[0])
-		w.Remedy = "correct the name, or add the user with `peer passwd`"
+		w.Remedy = "correct the name, or add the user with `hearsay passwd`"
 	}
 	return []node.Warning{w}
 }

@@ -196,7 +196,7 @@ func (s *Server) countDelayed(change int) (ok bool) {
 	}
 	s.mu.Unlock()
 	if !ok {
-		s.refused(refuse(causeQuota, 0, "%d wills wait for their delay, so a further one is published at once: spread the clients over more peers", maxDelayedWills))
+		s.refused(refuse(causeQuota, 0, "%d wills wait for their delay, so the next one is published immediately: spread the clients over more peers", maxDelayedWills))
 	}
 	return ok
 }

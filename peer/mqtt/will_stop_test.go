@@ -60,7 +60,7 @@ func TestARestartPublishesOnlyTheDelayedWillsOfClientsThatStayAway(t *testing.T)
 		l.wantNative(sub)
 		time.Sleep(2 * time.Minute)
 		l.wantNative(sub, "offline")
-		if got := p.value("state/0"); got != "offline" || l.lines("published at once") > 0 {
+		if got := p.value("state/0"); got != "offline" || l.lines("published immediately") > 0 {
 			l.t.Errorf("the value is %q, and the log has %s", got, &l.logged)
 		}
 	})

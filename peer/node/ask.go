@@ -36,10 +36,10 @@ var (
 	// ErrTooManyAsks means that the node already has MaxAsks open requests.
 	ErrTooManyAsks = errors.New("too many open requests")
 	// ErrNoRequest means that the message passed to Reply has no valid ReplyTo header.
-	ErrNoRequest = errors.New("the message is no request: it has no header " + ReplyTo + " with a topic")
+	ErrNoRequest = errors.New("the message is not a request: it has no header " + ReplyTo + " with a topic")
 )
 
-var errReceivesNothing = errors.New("a node with SendOnly receives nothing, so it cannot ask, announce or see who is there: leave SendOnly out")
+var errReceivesNothing = errors.New("a node with SendOnly receives nothing, so it cannot ask, announce or list announced names: leave SendOnly out")
 
 // Answers receives the answers to one request. Only one goroutine at a time may read from it.
 type Answers struct {
@@ -150,7 +150,7 @@ func (v *services) publishRequest(a *Answers, p *Post, deadline time.Time) error
 		}
 	}
 	if late {
-		return fmt.Errorf("the request was not published in its time: %w", cmp.Or(context.Cause(a.ctx), context.DeadlineExceeded))
+		return fmt.Errorf("the request was not published before its timeout: %w", cmp.Or(context.Cause(a.ctx), context.DeadlineExceeded))
 	}
 	return nil
 }

@@ -51,13 +51,13 @@ func (e *CopiesError) remedy() string {
 	case e.Gone:
 		return "it has left this peer's log, so it gets no more (see --retain and --retain-bytes)"
 	case e.slow:
-		return fmt.Sprintf("the neighbors are still behind after %v: send less, or give them a faster line or disk", outbox.CopiesLimit)
+		return fmt.Sprintf("the neighbors are still behind after %v: send less, or give them a faster network or disk", outbox.CopiesLimit)
 	case e.obstacle != "":
 		return e.obstacle
 	case e.disks:
-		return "check that enough neighbors are linked (`peer status`), with a working --data folder and release 0.5 or later"
+		return "check that enough neighbors are linked (`hearsay status`), with a working --data folder and release 0.5 or later"
 	}
-	return "check that enough neighbors are linked (`peer status`), with release 0.5 or later"
+	return "check that enough neighbors are linked (`hearsay status`), with release 0.5 or later"
 }
 
 // Copies returns the number of copies that Await waits for if a message does not set Post.Copies: [Unsynced], or 1 to 3.

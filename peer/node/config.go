@@ -182,7 +182,7 @@ func (c Config) withDefaults() (Config, error) {
 	case c.Serve > MaxServe:
 		return fail("Serve", "%d is more than %d", c.Serve, MaxServe)
 	case c.Serve < c.Links:
-		return fail("Serve", "%d is less than the %d links this peer opens: a peer serves at least as many as it takes, or the mesh runs out of slots", c.Serve, c.Links)
+		return fail("Serve", "%d is less than the %d links this peer opens: a peer serves at least as many as it opens, or the mesh runs out of slots", c.Serve, c.Links)
 	case c.Data == "" && (c.Retain < time.Second || c.Retain > 24*time.Hour):
 		return fail("Retain", "%v is not between 1s and 24h; with a data folder it may be up to 90 days", c.Retain)
 	case c.Retain < time.Second || c.Retain > MaxRetainWithData:
@@ -200,7 +200,7 @@ func (c Config) withDefaults() (Config, error) {
 	case c.Data == "" && c.RetainBytes64 > math.MaxInt:
 		return fail("RetainBytes", "%d bytes do not fit into the memory of this machine: give it a data folder", c.RetainBytes64)
 	case c.ValueBytes != 0 && c.ValueBytes < minValueBytes:
-		return fail("ValueBytes", "%d bytes are less than the least, %d", c.ValueBytes, minValueBytes)
+		return fail("ValueBytes", "%d bytes are less than the minimum, %d", c.ValueBytes, minValueBytes)
 	case c.RetainBytes < MinRetainBytes:
 		return fail("RetainBytes", "%d bytes are less than the %d that the largest messages need", c.RetainBytes, MinRetainBytes)
 	}

@@ -38,7 +38,7 @@ func (n *Node) Sync(ctx context.Context) error {
 	}
 	err := n.folder.Sync(ctx, n.sender.All())
 	if errors.Is(err, outbox.ErrEvicted) {
-		return fmt.Errorf("%w; Sync speaks for all messages since the start, so ask SyncMessages about later ones, or restart the node", err)
+		return fmt.Errorf("%w; Sync covers all messages since the start, so ask SyncMessages about later ones, or restart the node", err)
 	}
 	return err
 }
@@ -106,7 +106,7 @@ func addDisk(status *Status, f *folder.Status) {
 		status.Warnings = append(status.Warnings, Warning{
 			Cause:  "disk-damaged",
 			Text:   fmt.Sprintf("the peer has found damage in the data folder (damaged bytes: %d, missing segments: %d), and messages that no other peer has are lost", f.DamagedBytes, f.MissingSegments),
-			Remedy: "check the disk; `peer data check` has details",
+			Remedy: "check the disk; `hearsay data check` has details",
 		})
 	}
 }

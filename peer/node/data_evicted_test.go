@@ -52,7 +52,7 @@ func TestNoCallerOfSyncIsToldThatAnEvictedMessageIsSaved(t *testing.T) {
 		if disk := n.mustStatus().Disk; disk.Skipped == 0 || disk.Unsynced > 0 {
 			t.Errorf("the status is %+v", disk)
 		}
-		m.wantLogged(1, "left the log before the disk took them")
+		m.wantLogged(1, "left the log before they were written to disk")
 	})
 }
 

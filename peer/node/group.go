@@ -209,7 +209,7 @@ func (w *Worker) Confirm(count int) error {
 	w.mu.Lock()
 	if count < 0 || count > w.unconfirmed {
 		defer w.mu.Unlock()
-		return fmt.Errorf("%d messages cannot be confirmed, since %d are unconfirmed", count, w.unconfirmed)
+		return fmt.Errorf("%d messages cannot be acknowledged, since only %d are unacknowledged", count, w.unconfirmed)
 	}
 	first := w.confirmed == 0
 	w.unconfirmed -= count

@@ -42,7 +42,7 @@ func (v *services) reportGroup(report group.Report) {
 		v.shell.Warn(gapWarnings[report.Cause], "group", report.Group)
 	}
 	if report.Missed > 0 {
-		v.shell.Warn("a consumer group came too late for messages that are no longer kept; it goes on with what is left", "group", report.Group, "missed", report.Missed)
+		v.shell.Warn("a consumer group has missed messages that are no longer kept; it continues with the remaining ones", "group", report.Group, "missed", report.Missed)
 	}
 	if report.Err != nil {
 		v.shell.Warn("a consumer group needs attention", "group", report.Group, "err", report.Err)

@@ -11,7 +11,7 @@ import (
 )
 
 // findNeighbor is the advice for a peer that has no neighbor for an unknown reason.
-const findNeighbor = "if there should be one, start it, or run `peer doctor`"
+const findNeighbor = "if there should be one, start it, or run `hearsay doctor`"
 
 // Incomplete returns the reason why a read of a time range may be missing messages, or nil if the read is complete. The result
 // is final once Next has returned io.EOF. Before that, and for a subscription without an end time, only the cause "expired" is
@@ -46,7 +46,7 @@ func (r *reading) explainIncomplete(cause lack.Cause, absent lack.Absent) Warnin
 		w.Text = fmt.Sprintf("the read begins before the retention of %s, so its oldest messages have expired", shell.Days(r.retain))
 		w.Remedy = "begin at a later time, or raise --retain on all peers"
 	case lack.Lost:
-		w.Text = "messages were gone before they could be read, or no peer can rule that out"
+		w.Text = "messages were lost before they could be read, or no peer can rule that out"
 		w.Remedy = "the peer's log says why; see --retain, --retain-bytes and --data"
 	case lack.NoNeighbor:
 		w.Text = "the peer has no neighbor, so other peers may have messages that it lacks"
@@ -55,21 +55,21 @@ func (r *reading) explainIncomplete(cause lack.Cause, absent lack.Absent) Warnin
 		w.Text, w.Remedy = explainUnreached(absent)
 	case lack.DiskStalled:
 		w.Text = "the neighbors have messages that the peer cannot copy, since its disk is full, broken or stalled"
-		w.Remedy = "read at another peer, or mend the disk (`peer health`)"
+		w.Remedy = "read at another peer, or repair the disk (`hearsay health`)"
 	}
 	return w
 }
 
 func explainUnreached(absent lack.Absent) (text, remedy string) {
-	text = "a peer that may have some of the messages is out of reach"
+	text = "a peer that may have some of the messages is unreachable"
 	remedy = "read again when it is back"
 	if absent == (lack.Absent{}) {
-		return text, remedy + "; `peer members` lists the peers in reach, and those that are missing"
+		return text, remedy + "; `hearsay members` lists the peers in reach, and those that are missing"
 	}
 	if absent.Machines != "" {
 		text += " (missing: " + absent.Machines + ")"
 		first, _, _ := strings.Cut(absent.Machines, ", ")
-		remedy += "; if it is gone permanently, run `peer members --forget " + paste.Word(first, "NAME") + "`"
+		remedy += "; if it is gone permanently, run `hearsay members --forget " + paste.Word(first, "NAME") + "`"
 	}
 	if absent.Unlisted != "" {
 		text += " (vanished: " + absent.Unlisted + ")"

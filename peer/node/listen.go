@@ -65,7 +65,7 @@ func (o *ListenOptions) check() error {
 	case o.ToEnd && !o.Until.IsZero():
 		return errors.New("a subscription has one end: leave Until or ToEnd out")
 	case !o.Until.IsZero() && o.Until.Before(o.Since):
-		return fmt.Errorf("until (%s) is before since (%s): exchange them", o.Until.Format(time.RFC3339), o.Since.Format(time.RFC3339))
+		return fmt.Errorf("until (%s) is before since (%s): swap them", o.Until.Format(time.RFC3339), o.Since.Format(time.RFC3339))
 	case o.Name != "":
 		return lag.CheckName(o.Name)
 	}

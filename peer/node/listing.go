@@ -146,7 +146,7 @@ func (l *listing) close() {
 
 func (l *listing) update() {
 	if err := l.write(); err != nil && !errors.Is(err, ErrClosed) {
-		l.warn("the progress of a named reader cannot be noted, so it is not listed, or seems further behind than it is", "err", err)
+		l.warn("the progress of a named reader cannot be recorded, so it is not listed, or seems further behind than it is", "err", err)
 	}
 }
 

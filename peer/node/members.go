@@ -176,7 +176,7 @@ func (l *MemberList) warn(roster []roll.Machine) {
 		l.Warnings = append(l.Warnings, Warning{
 			Cause:  "no-answer",
 			Text:   "linked, and did not answer: " + strings.Join(silent, ", "),
-			Remedy: "check whether they are paused, overloaded or cut off, or allow more time" + upgrade,
+			Remedy: "check whether they are paused, overloaded or partitioned, or allow more time" + upgrade,
 		})
 	}
 }

@@ -89,7 +89,7 @@ func TestAMachineThatReturnsWithAnotherKeyIsLockedOut(t *testing.T) {
 				want(time.Second, "")
 				stranger(3)
 				want(time.Second, "the machine peer-3 has left this mesh, and seems to run at 10.0.0.3 with another key;")
-				want(4*time.Minute, "`peer members --forget peer-3`")
+				want(4*time.Minute, "`hearsay members --forget peer-3`")
 				want(2*time.Minute, "")
 
 				stranger(3)

@@ -202,7 +202,7 @@ func (v *services) beginWatch(w *PresenceWatch) error {
 			return context.Cause(w.ctx)
 		}
 	}
-	return fmt.Errorf("%w: the lists of [%s] have not come within %v; check its links and limits (`peer status`), and try again",
+	return fmt.Errorf("%w: the lists of [%s] have not arrived within %v; check its links and limits (`hearsay status`), and try again",
 		ErrPresenceIncomplete, strings.Join(lacking, ", "), presenceTimeout)
 }
 

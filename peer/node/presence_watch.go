@@ -52,7 +52,7 @@ func (w *PresenceWatch) add(changes []PresenceChange) bool {
 	}
 	if len(w.unread) > maxUnreadChanges {
 		w.unread = nil
-		w.cancel(fmt.Errorf("%w: the limit is %d unread ones; begin anew", ErrSlowWatch, maxUnreadChanges))
+		w.cancel(fmt.Errorf("%w: the limit is %d unread ones; start a new watch", ErrSlowWatch, maxUnreadChanges))
 		return false
 	}
 	select {

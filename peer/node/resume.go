@@ -60,7 +60,7 @@ func (r *reading) parsePosition(text string) (*journal.Position, error) {
 		return nil, err
 	}
 	if age := time.Since(p.Made); age > r.retain {
-		r.shell.Log.Info("a reader goes on from a position that is older than messages are kept; it is told if any are missing", "position", age.Round(time.Second), "kept", r.retain)
+		r.shell.Log.Info("a reader resumes from a position that is older than the retention time; it is notified if messages are missing", "position", age.Round(time.Second), "kept", r.retain)
 	}
 	return &p, nil
 }

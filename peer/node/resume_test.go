@@ -151,8 +151,8 @@ func TestForeignPositions(t *testing.T) {
 		position = l.nodes[1].sub.Position()
 		time.Sleep(DefaultRetain)
 		resume(position)
-		if !log.has("older than messages are kept") {
-			t.Errorf("the log does not say %q", "older than messages are kept")
+		if !log.has("older than the retention time") {
+			t.Errorf("the log does not say %q", "older than the retention time")
 		}
 		if _, err := l.nodes[1].Resume(position[1:]); err == nil {
 			t.Error("a damaged position is taken")

@@ -81,9 +81,9 @@ func (l *MemberList) checkMissing(name string) error {
 	case alike >= 0:
 		return fmt.Errorf("%w: upper and lower case differ; did you mean %q?", ErrNotMissing, l.Missing[alike].Name)
 	case len(l.Missing) == 0:
-		return fmt.Errorf("%w, nor is any other; check the spelling against the stopped machines that `peer members` lists", ErrNotMissing)
+		return fmt.Errorf("%w, nor is any other; check the spelling against the stopped machines that `hearsay members` lists", ErrNotMissing)
 	}
-	return fmt.Errorf("%w: check the spelling; `peer members` lists those that are (%d, such as %q)", ErrNotMissing, len(l.Missing), l.Missing[0].Name)
+	return fmt.Errorf("%w: check the spelling; `hearsay members` lists those that are (%d, such as %q)", ErrNotMissing, len(l.Missing), l.Missing[0].Name)
 }
 
 // present returns the names of the peers that answered, or that have a link to a peer that answered.

@@ -155,7 +155,7 @@ func TestForgerSilencesNobody(t *testing.T) {
 		}
 	}
 	publisher.Close()
-	if warning := regexp.MustCompile(`speaks in this one's name.*a key keeps strangers out.* heard_from=reader-\d addr=127`); len(warning.FindAllString(log.String(), -1)) != 1 {
+	if warning := regexp.MustCompile(`publishes under this peer's identity.*a key keeps strangers out.* heard_from=reader-\d addr=127`); len(warning.FindAllString(log.String(), -1)) != 1 {
 		t.Errorf("the log does not say once who speaks in the publisher's name, and what to do:\n%s", log.String())
 	}
 }

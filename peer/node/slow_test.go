@@ -53,7 +53,7 @@ func TestSlowReaderIsTold(t *testing.T) {
 	if told := slow.Missed(); told != missed {
 		t.Errorf("the reader is told that it missed %d messages, and the status says %d", told, missed)
 	}
-	if n := strings.Count(log.String(), "a reader came too late"); n == 0 || n > 16 {
+	if n := strings.Count(log.String(), "a reader has missed messages that are no longer kept"); n == 0 || n > 16 {
 		t.Errorf("%d lines in the log:\n%s", n, log.String())
 	}
 }

@@ -16,7 +16,7 @@ import (
 const (
 	// causeCopying is the WaitProgress.Cause when nothing is wrong, and the wait only needs more time.
 	causeCopying = "copying"
-	allowTime    = "allow more time; if it does not get on, check the links (`peer status`)"
+	allowTime    = "allow more time; if there is no progress, check the links (`hearsay status`)"
 )
 
 // catchUpProgress returns the current progress of a WaitCaughtUp call that began at since.
@@ -46,7 +46,7 @@ func (w *waits) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgr
 	case alone && allowAlone:
 		p.Cause = string(LogAlone)
 		p.Text = "the peer has no neighbor, but knows of a peer or of messages that it cannot reach"
-		p.Remedy = cmp.Or(w.monitor.Obstacle(), "start that peer; if it is gone for good, allow ten minutes")
+		p.Remedy = cmp.Or(w.monitor.Obstacle(), "start that peer; if it is permanently gone, allow ten minutes")
 	case alone:
 		p.Cause = string(LogAlone)
 		p.Text = "the peer has no neighbor, so it cannot know what it lacks"
@@ -84,7 +84,7 @@ func (w *waits) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgr
 func explainShortfall(s *lack.Shortfall) string {
 	text := fmt.Sprintf("this peer does not keep %d of the %d messages that %s holds", s.Messages, s.Held, s.Neighbor)
 	if s.Held == 0 {
-		text = fmt.Sprintf("this peer may not keep all that %s holds, whose release does not say how much that is", s.Neighbor)
+		text = fmt.Sprintf("this peer may not keep all that %s holds, whose release does not report how much that is", s.Neighbor)
 	}
 	var flags []string
 	if s.ByAge {
@@ -111,7 +111,7 @@ func (w *waits) handoverProgress(now, since time.Time) WaitProgress {
 	case lack.NobodyThere:
 		p.Cause = string(LogAlone)
 		p.Text = "the peer has no neighbor that could take over"
-		p.Remedy = cmp.Or(w.monitor.Obstacle(), "start the peer that replaces it; if that runs, run `peer doctor`")
+		p.Remedy = cmp.Or(w.monitor.Obstacle(), "start the peer that replaces it; if that runs, run `hearsay doctor`")
 	case lack.NoDisk:
 		p.Cause = "no-disk"
 		p.Text = "no neighbor has a data folder"
@@ -123,14 +123,14 @@ func (w *waits) handoverProgress(now, since time.Time) WaitProgress {
 	case lack.DiskBehind:
 		p.Cause = "disk-behind"
 		p.Text = holder + " has not saved everything yet"
-		p.Remedy = "allow more time, and check its disk (`peer members`)"
+		p.Remedy = "allow more time, and check its disk (`hearsay members`)"
 	case lack.FilesLost:
 		p.Cause = string(lack.FilesLost)
 		p.Text = "files of the data folder of " + holder + " were deleted while it was running"
 		p.Remedy = "restart " + holder + ", so that it fetches the lost data again"
 	case lack.OlderRelease:
 		p.Cause = "older-release"
-		p.Text = "the neighbors are of a release before 0.6.0, and cannot say what they hold"
+		p.Text = "the neighbors are of a release before 0.6.0, and cannot report what they hold"
 		p.Remedy = "upgrade one of them"
 	default:
 		p.Cause = causeCopying

@@ -83,7 +83,7 @@ func TestALoneNodeHasCaughtUpOnlyIfThatIsAllowed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newLAN(t, 1, 1, nil).nodes[0]
 		wantDone(t, n.WaitCaughtUp, WaitOptions{AllowAlone: true}, "the peer has no neighbor to catch up with")
-		wantHeldUp(t, n.WaitCaughtUp, "alone", "peer doctor")
+		wantHeldUp(t, n.WaitCaughtUp, "alone", "hearsay doctor")
 		wantHeldUp(t, n.WaitHandedOver, "alone", "replaces it")
 	})
 }

@@ -20,14 +20,14 @@ func newBridgeMetrics(
 	counter func(name, unit, description string) metric.Int64ObservableCounter,
 ) bridgeMetrics {
 	return bridgeMetrics{
-		connected:  level("hearsay.bridge.connected", "{connection}", "1 while this peer's bridge is connected; 0 while it is down or stands by."),
-		down:       level("hearsay.bridge.down", "s", "How long it has been down."),
-		behind:     level("hearsay.bridge.behind", "s", "Age of the oldest message that it has taken, and that has yet to cross."),
-		sent:       counter("hearsay.bridge.sent", "{message}", "Messages that the far end has taken."),
+		connected:  level("hearsay.bridge.connected", "{connection}", "1 while this peer's bridge is connected; 0 while it is down or on standby."),
+		down:       level("hearsay.bridge.down", "s", "How long the bridge has been down."),
+		behind:     level("hearsay.bridge.behind", "s", "Age of the oldest message that the bridge has read but not yet forwarded."),
+		sent:       counter("hearsay.bridge.sent", "{message}", "Messages that the far end has accepted."),
 		received:   counter("hearsay.bridge.received", "{message}", "Messages from the far end that were published here."),
-		duplicates: counter("hearsay.bridge.duplicates", "{message}", "Those that came again, and were dropped."),
-		looped:     counter("hearsay.bridge.looped", "{message}", "Messages that were kept from a site that they had left."),
-		refused:    counter("hearsay.bridge.refused", "{message}", "Messages that either end refused, and that were passed over."),
+		duplicates: counter("hearsay.bridge.duplicates", "{message}", "Duplicate messages from the far end that were dropped."),
+		looped:     counter("hearsay.bridge.looped", "{message}", "Messages that were not sent back to a site that they had already passed through."),
+		refused:    counter("hearsay.bridge.refused", "{message}", "Messages that either end refused, and that were skipped."),
 		missed:     counter("hearsay.bridge.missed", "{message}", "Messages that were gone before they could cross; an unknown number counts as one."),
 
 		stuck:       level("hearsay.bridge.stuck", "s", "How long a direction has made no progress although the far end accepts connections."),

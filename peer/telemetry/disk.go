@@ -38,7 +38,7 @@ var diskInstruments = []diskInstrument{
 		func(d *node.DiskStatus) int64 { return int64(d.Syncs) }},
 	{"hearsay.disk.errors", "{error}", "Writes, syncs and deletions that failed.", true,
 		func(d *node.DiskStatus) int64 { return int64(d.Errors) }},
-	{"hearsay.disk.messages.skipped", "{message}", "Messages that left the log before the disk took them.", true,
+	{"hearsay.disk.messages.skipped", "{message}", "Messages that left the log before they were written to disk.", true,
 		func(d *node.DiskStatus) int64 { return int64(d.Skipped) }},
 }
 

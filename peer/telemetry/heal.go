@@ -35,7 +35,7 @@ const (
 var healExplanations = map[string]string{
 	healLinked:    "A new link has replaced the lost one.",
 	healSaturated: "No peer is left to dial: all that answer are neighbors already. The other links carry the messages.",
-	healAlone:     "No link is left and no known peer answers. The peer goes on announcing and dialling.",
+	healAlone:     "No link is left and no known peer answers. The peer keeps announcing and dialling.",
 	healRelinked:  "The repair had found no peer to dial. A new link came later.",
 }
 

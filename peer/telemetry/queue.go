@@ -88,7 +88,7 @@ func (q *queue) dropped() uint64 {
 		q.deliveries.ring.dropped.Load()
 }
 
-var errFull = errors.New("more happens than spans can be made of; give all peers the same, lower " + traceLimitName)
+var errFull = errors.New("events occur faster than spans can be created; give all peers the same, lower " + traceLimitName)
 
 func (q *queue) sayDropped(rep *reporter) {
 	if n := q.dropped(); n != q.said {

@@ -17,10 +17,10 @@ type readerMetrics struct {
 func newReaderMetrics(level func(name, unit, description string) metric.Int64ObservableUpDownCounter) readerMetrics {
 	return readerMetrics{
 		lag:       level("hearsay.readers.lag", "s", "Age of the oldest message that waits for a named reader, MQTT session or group of the mesh."),
-		atRisk:    level("hearsay.readers.at_risk", "{reader}", "Those whose oldest waiting message has used three quarters of its time in the log."),
-		withLoss:  level("hearsay.readers.with_loss", "{reader}", "Those that are not connected, and have missed messages."),
+		atRisk:    level("hearsay.readers.at_risk", "{reader}", "Named readers, MQTT sessions and groups whose oldest waiting message has used three quarters of its time in the log."),
+		withLoss:  level("hearsay.readers.with_loss", "{reader}", "Named readers, MQTT sessions and groups that are not connected, and have missed messages."),
 		lagByName: level("hearsay.reader.lag", "s", "The lag of a reader, for up to 100 names."),
-		unnamed:   level("hearsay.readers.unnamed", "{reader}", "Those that have no room in hearsay_reader_lag_seconds."),
+		unnamed:   level("hearsay.readers.unnamed", "{reader}", "Named readers, MQTT sessions and groups that have no room in hearsay_reader_lag_seconds."),
 	}
 }
 

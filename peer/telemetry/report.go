@@ -42,7 +42,7 @@ func (r *reporter) failed(signal string, n int, err error) {
 	t.lost += uint64(n)
 	if now := r.now(); first || now.Sub(t.said) >= sayEvery {
 		t.said = now
-		r.log.Warn("telemetry: "+signal+" are being lost; the peer goes on without", "lost", t.lost-t.before, "err", err)
+		r.log.Warn("telemetry: "+signal+" are being lost; the peer continues without them", "lost", t.lost-t.before, "err", err)
 	}
 }
 

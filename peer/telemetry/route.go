@@ -43,7 +43,7 @@ func readRoute(env func(string) string, signal string) (r route, on bool, warnin
 	case slices.Contains(otherExporters, exporter):
 		return off("%s=%s is not supported; set it to otlp or none", exporterName, exporter)
 	case exporter != "" && exporter != "otlp":
-		ignored = append(ignored, fmt.Sprintf("%s=%s is taken for otlp; set it to otlp or none", exporterName, exporter))
+		ignored = append(ignored, fmt.Sprintf("%s=%s is treated as otlp; set it to otlp or none", exporterName, exporter))
 	}
 
 	protocolName, protocol := first(env, "OTEL_EXPORTER_OTLP_"+signal+"_PROTOCOL", "OTEL_EXPORTER_OTLP_PROTOCOL")
@@ -51,7 +51,7 @@ func readRoute(env func(string) string, signal string) (r route, on bool, warnin
 	switch protocol {
 	case "", "grpc", "http/protobuf":
 	case "http/json":
-		return off("%s=%s is not spoken here; set it to http/protobuf, or to grpc with the port for that, usually 4317", protocolName, protocol)
+		return off("%s=%s is not supported; set it to http/protobuf, or to grpc with the port for that, usually 4317", protocolName, protocol)
 	default:
 		ignored = append(ignored, fmt.Sprintf("%s=%s is ignored; set it to grpc or http/protobuf", protocolName, protocol))
 	}
@@ -70,7 +70,7 @@ func readRoute(env func(string) string, signal string) (r route, on bool, warnin
 	// here.
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return off("%s=%s is no address; write it as http://host:4317, or https:// for TLS", endpointName, endpoint)
+		return off("%s=%s is not an address; write it as http://host:4317, or https:// for TLS", endpointName, endpoint)
 	}
 	r.http = protocol == "http/protobuf" || protocol != "grpc" && u.Port() == httpPort
 	switch {

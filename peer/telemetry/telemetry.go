@@ -346,7 +346,7 @@ func (t *Telemetry) shutdown(ctx context.Context) error {
 	select {
 	case err := <-done:
 		if t.life.Err() != nil {
-			err = errors.Join(errors.New("the collector did not take everything in time"), err)
+			err = errors.Join(errors.New("the collector did not accept everything in time"), err)
 		}
 		if err != nil {
 			return fmt.Errorf("flush telemetry: %w", err)

@@ -24,9 +24,9 @@ func newTransientMetrics(
 		delivered:  counter("hearsay.transient.delivered", "{message}", "Other peers' transient messages delivered here."),
 		duplicates: counter("hearsay.transient.duplicates", "{message}", "Copies of transient messages received beyond the first."),
 		relayed:    counter("hearsay.transient.relayed", "{message}", "Copies of transient messages sent on."),
-		lost:       counter("hearsay.transient.lost", "{message}", "Transient messages that were known to exist, and were gone before they came."),
+		lost:       counter("hearsay.transient.lost", "{message}", "Transient messages that were known to exist, and were lost before they arrived."),
 		missed:     counter("hearsay.transient.missed", "{message}", "Transient messages that readers at this peer did not get."),
-		retained:   level("hearsay.transient.retained.messages", "{message}", "Transient messages kept for neighbors that were cut off."),
+		retained:   level("hearsay.transient.retained.messages", "{message}", "Transient messages kept for neighbors that were partitioned."),
 		size:       level("hearsay.transient.retained.size", "By", "Bytes of the transient messages kept."),
 	}
 }

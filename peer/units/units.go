@@ -34,7 +34,7 @@ func ParseSize(text string) (int64, error) {
 	inRange := size >= 0 && size <= maxSize
 	lacksUnit := unit == "" && strings.Contains(number, ".") // rejects 1.5, and 1.000 written for a thousand
 	if !known || err != nil || !inRange || lacksUnit {
-		return 0, fmt.Errorf("%q is no size: write it as 100B, 64KiB or 16MiB", text)
+		return 0, fmt.Errorf("%q is not a size: write it as 100B, 64KiB or 16MiB", text)
 	}
 	return int64(math.Round(size)), nil
 }
@@ -66,7 +66,7 @@ func ParseDuration(text string) (time.Duration, error) {
 	for rest := text; ; {
 		term, size := firstTerm(rest)
 		if size == 0 || term > math.MaxInt64-total {
-			return 0, fmt.Errorf("%q is no duration: write it as 500ms, 20s, 10min, 1h30m or 1d", text)
+			return 0, fmt.Errorf("%q is not a duration: write it as 500ms, 20s, 10min, 1h30m or 1d", text)
 		}
 		total += term
 		rest = rest[size:]
@@ -100,5 +100,5 @@ func ParseSwitch(text string) (bool, error) {
 	case "false", "off", "no", "0":
 		return false, nil
 	}
-	return false, fmt.Errorf("%q is no switch: write it as true or false, or on or off", text)
+	return false, fmt.Errorf("%q is not a boolean: write it as true or false, or on or off", text)
 }

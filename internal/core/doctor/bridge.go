@@ -29,7 +29,7 @@ func (v *view) bridge() (found []Finding) {
 	case b.Addr != "":
 		found = append(found, good("the bridge is connected to %s", b.Addr))
 	case b.State == "standby":
-		found = append(found, good("this peer stands by, and another holds the bridge"))
+		found = append(found, good("this peer is on standby, and another holds the bridge"))
 	case b.Wanted && b.State == "":
 		found = append(found, good("a bridge can start with these settings; only a running one tries the far end"))
 	}

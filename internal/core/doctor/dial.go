@@ -45,7 +45,7 @@ func (d *Dial) subject() string {
 	case d.By == ByAnnouncement:
 		return fmt.Sprintf("heard %s at %s", cmp.Or(d.Name, "a peer"), d.Addr)
 	}
-	return fmt.Sprintf("knows of %s at %s", cmp.Or(d.Name, "a peer"), d.Addr)
+	return fmt.Sprintf("knows %s at %s", cmp.Or(d.Name, "a peer"), d.Addr)
 }
 
 // explain returns the finding for a failed dial. keyed is true if the dialling side has a key.
@@ -58,7 +58,7 @@ func (d *Dial) explain(keyed bool) Finding {
 		return problem(DialRefused, "%s, but TCP to that address is refused", who).withRemedy(
 			"start the peer there, or open TCP port %d if a firewall rejects it; if that peer has moved to another port, name it as HOST:PORT in --join", d.Addr.Port())
 	case wire.ReasonHandshake, wire.ReasonTimeout:
-		return problem(NoAnswer, "%s, and TCP connects, but no answer comes", who).withRemedy(
+		return problem(NoAnswer, "%s, and TCP connects, but no answer arrives", who).withRemedy(
 			"see whether that process is paused or overloaded, or is not a peer%s", mtuHint(keyed))
 	case wire.ReasonEOF, wire.ReasonReset:
 		return problem(NoAnswer, "%s, and TCP connects, but the other side hangs up without an answer", who).withRemedy(
@@ -75,7 +75,7 @@ func (d *Dial) explain(keyed bool) Finding {
 			"open this peer's TCP port to the others, or raise --serve there")
 	}
 	return problem(NoSlot, "%s, but it refuses the link with the reason %s", who, d.Reason).withRemedy(
-		"this peer goes on trying; if it lasts, raise --serve there or name more peers in --join")
+		"this peer keeps trying; if the problem persists, raise --serve there or name more peers in --join")
 }
 
 func (d *Dial) explainUnreached() Finding {
@@ -98,7 +98,7 @@ func mtuHint(keyed bool) string {
 	return ""
 }
 
-const versionRemedy = "upgrade the older peers: `peer --version` prints the protocol version"
+const versionRemedy = "upgrade the older peers: `hearsay --version` prints the protocol version"
 
 func keyMismatch(keyed bool) string {
 	if keyed {

@@ -82,11 +82,11 @@ func (f *Flaps) Explain(now time.Time) (Finding, bool) {
 	if l.Down.IsZero() || now.Sub(l.Down) >= flapWithin {
 		return Finding{}, false
 	}
-	what := "links come and go"
+	what := "links are flapping"
 	if f.stuck {
 		what += " without progress, and the messages that this peer waits for do not arrive"
 	}
-	remedy := "run `peer doctor` on both machines; look for a path that drops large frames (compare the MTU along it), for packet loss, and for a peer that is starved of CPU"
+	remedy := "run `hearsay doctor` on both machines; look for a path that drops large frames (compare the MTU along it), for packet loss, and for a peer that is starved of CPU"
 	if l.Reason == wire.ReasonReset || l.Reason == wire.ReasonEOF {
 		remedy = "read that peer's log, and look for a firewall, NAT or proxy that cuts connections"
 	}

@@ -21,8 +21,8 @@ func TestFlaps(t *testing.T) {
 		links  []link
 		words  string // empty for no warning
 	}{
-		{"one peer, three times", timeout, []link{{"b", -900, 0, 0, 1}, {"b", 1, 4, 0, 2}, {"b", 5, 8, 0, 3}}, "come and go: "},
-		{"resets", wire.ReasonReset, []link{{"b", 0, 1, 0, 0}, {"b", 1, 4, 0, 0}, {"b", 5, 8, 0, 0}}, "come and go: "},
+		{"one peer, three times", timeout, []link{{"b", -900, 0, 0, 1}, {"b", 1, 4, 0, 2}, {"b", 5, 8, 0, 3}}, "are flapping: "},
+		{"resets", wire.ReasonReset, []link{{"b", 0, 1, 0, 0}, {"b", 1, 4, 0, 0}, {"b", 5, 8, 0, 0}}, "are flapping: "},
 		{"stuck behind any peer", timeout, []link{{"a", 0, 3, 1, 7}, {"b", 4, 7, 2, 7}, {"c", 8, 11, 3, 7}}, "without progress"},
 		{"only twice", timeout, []link{{"b", 0, 3, 1, 0}, {"b", 4, 7, 1, 0}}, ""},
 		{"far apart", timeout, []link{{"b", 0, 3, 1, 0}, {"b", 4, 70, 1, 0}, {"b", 71, 74, 1, 0}}, ""},

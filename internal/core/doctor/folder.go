@@ -37,10 +37,10 @@ func (f *Folder) AtStart() []Finding {
 func (f *Folder) findings() (found []Finding) {
 	switch f.Medium {
 	case InMemory:
-		found = append(found, warning(VolatileFolder, "the data folder %s is in memory, so a reboot or a power cut takes its messages, acknowledged ones too", f.Path).withRemedy(
+		found = append(found, warning(VolatileFolder, "the data folder %s is in memory, so a reboot or a power cut loses its messages, including acknowledged ones", f.Path).withRemedy(
 			"name a folder on a disk"))
 	case OnOverlay:
-		found = append(found, warning(VolatileFolder, "the data folder %s is on an overlay, so its messages go with the container, or at a reboot if the upper layer is in memory", f.Path).withRemedy(
+		found = append(found, warning(VolatileFolder, "the data folder %s is on an overlay, so its messages are lost with the container, or at a reboot if the upper layer is in memory", f.Path).withRemedy(
 			"name a folder on a volume or a disk of its own"))
 	}
 	switch {
@@ -52,7 +52,7 @@ func (f *Folder) findings() (found []Finding) {
 			"nothing, at the first start; otherwise check the path, and mount the disk before the peer starts"))
 	}
 	if len(f.Siblings) > 0 {
-		found = append(found, warning(NewFolder, "the data folder %s has no messages, and no peer uses those of another name: %s", f.Path, list(f.Siblings)).withRemedy(
+		found = append(found, warning(NewFolder, "the data folder %s has no messages, but there are unused messages under another peer name: %s", f.Path, list(f.Siblings)).withRemedy(
 			"nothing, for a new peer; if its name has changed, stop it and set --name to the former one, or rename that folder"))
 	}
 	if f.ForeignFiles > 0 {

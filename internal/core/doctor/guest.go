@@ -62,6 +62,6 @@ func (c *Callers) Explain(neighbors []Neighbor, port uint16, advertise string) (
 	if advertise != "" {
 		remedy = fmt.Sprintf("check that --advertise %s leads to TCP port %d of this machine", advertise, port)
 	}
-	f = problem(NoDialBack, "this peer is only a guest: %s did not dial it back. Messages pass, but it has just the links that it opens, and loses them first", list(silent))
-	return f.withRemedy("%s; `peer doctor` tests that", remedy), true
+	f = problem(NoDialBack, "this peer is only a guest: %s did not dial it back. Messages are delivered, but it has only the links that it opens, and loses them first", list(silent))
+	return f.withRemedy("%s; `hearsay doctor` tests that", remedy), true
 }

@@ -116,7 +116,7 @@ func first(findings []Finding) (kept []Finding) {
 	for _, f := range findings {
 		seen[f.Cause]++
 		if seen[f.Cause] == maxListed && total[f.Cause] > maxListed {
-			f.Text += fmt.Sprintf("; so it is with %d more", total[f.Cause]-maxListed)
+			f.Text += fmt.Sprintf("; the same applies to %d more", total[f.Cause]-maxListed)
 		}
 		if seen[f.Cause] <= maxListed {
 			kept = append(kept, f)

@@ -38,7 +38,7 @@ func (v *view) dialBacks() []Finding {
 // judge checks an advertised address that no other peer has dialled.
 func (a *Advertised) judge() Finding {
 	const correct = "correct --advertise, or leave its host out: then peers dial the address that this machine's connections come from"
-	const elsewhere = "while the peer runs here, run `peer doctor --join %s` on another machine"
+	const elsewhere = "while the peer runs here, run `hearsay doctor --join %s` on another machine"
 	how := "times out"
 	switch {
 	case a.Reason == wire.ReasonRefused:
@@ -102,7 +102,7 @@ func (v *view) dialledBack(remote []Peer) (found []Finding) {
 
 func (v *view) noDialBack(peers []Peer) Finding {
 	p := &peers[0]
-	const effect = "so a peer here is only a guest: it has just the links that it opens, and loses them first"
+	const effect = "so a peer here is only a guest: it has only the links that it opens, and loses them first"
 	listens := cmp.Or(v.Ports.Held, v.Ports.Got)
 	if p.NAT {
 		return problem(NoDialBack, "%s cannot dial back to TCP port %d: this machine is behind NAT, and is seen as %s; %s", names(peers), p.BackPort, p.BackTo, effect).withRemedy(

@@ -40,7 +40,7 @@ func (v *view) interfaces() []Finding {
 		return []Finding{good("this machine has a network")}
 	case len(live) == 0:
 		return []Finding{problem(NoInterface, "no interface in use has a carrier, multicast and an address for the group %s", v.Multicast.Group).withRemedy(
-			"check --interface and the cable; where there is only IPv6, use --group '[ff12::4d4d]:49152'; without multicast, use --join").warningIf(v.joinWorks())}
+			"check --interface and the network connection; where there is only IPv6, use --group '[ff12::4d4d]:49152'; without multicast, use --join").warningIf(v.joinWorks())}
 	}
 	// A network bridge without ports also has a carrier. Only the peers that were found show which interfaces matter.
 	leading := slices.DeleteFunc(slices.Clone(live), func(i Interface) bool { return !v.hasPeers(i) })
@@ -79,7 +79,7 @@ func (v *view) ports() (found []Finding) {
 	case p.Err != "":
 		found = append(found, problem(BadAddress, "--listen: %s", p.Err).withRemedy("name an address of this machine, and a port from %d up or 0", wire.MinPort))
 	case p.Holder != "":
-		found = append(found, good("TCP port %d is that of %s, a peer on this machine", p.Held, p.Holder))
+		found = append(found, good("TCP port %d is used by %s, a peer on this machine", p.Held, p.Holder))
 		if !p.Fixed && p.Wanted < p.Held && p.Held < p.Got {
 			found = append(found, v.withHolder(Moved(p.Held)))
 		}
@@ -139,7 +139,7 @@ func (v *view) join() (found []Finding) {
 		case l.Took >= slowLookup:
 			found = append(found, v.slow(l))
 		default:
-			found = append(found, good("%s stands for %s", l.Name, count(l.Found, "address", "addresses")))
+			found = append(found, good("%s resolves to %s", l.Name, count(l.Found, "address", "addresses")))
 		}
 	}
 	for _, p := range where(v.Peers, func(p Peer) bool { return p.Moved && p.reached() }) {
@@ -177,8 +177,8 @@ func (v *view) collector() (found []Finding) {
 			found = append(found, good("%s takes %s", g.Endpoint, g.Signal))
 			continue
 		}
-		found = append(found, problem(CollectorDown, "%s does not take %s: %s", g.Endpoint, g.Signal, strings.TrimSpace(g.Err)).withRemedy(
-			"start the collector, or correct OTEL_EXPORTER_OTLP_ENDPOINT (gRPC is usually on port 4317, HTTP on 4318); switch off a signal that it does not take, as with OTEL_LOGS_EXPORTER=none"))
+		found = append(found, problem(CollectorDown, "%s does not accept %s: %s", g.Endpoint, g.Signal, strings.TrimSpace(g.Err)).withRemedy(
+			"start the collector, or correct OTEL_EXPORTER_OTLP_ENDPOINT (gRPC is usually on port 4317, HTTP on 4318); switch off a signal that it does not accept, as with OTEL_LOGS_EXPORTER=none"))
 	}
 	if len(found) == 0 {
 		return []Finding{good("none is set")}

@@ -44,9 +44,9 @@ func (v *view) multicastOut(announced, hearing []Peer) []Finding {
 	}
 	remedy := "open UDP port %d in their firewalls, and look at IGMP snooping and client isolation in switches and access points; or use --join"
 	if deaf := where(announced, func(p Peer) bool { return p.HearsUs == No }); len(deaf) > 0 {
-		return []Finding{problem(MulticastOut, "announcements come in, but those of this machine do not reach %s", names(deaf)).withRemedy(remedy, group.Port())}
+		return []Finding{problem(MulticastOut, "announcements come in, but this machine's announcements do not reach %s", names(deaf)).withRemedy(remedy, group.Port())}
 	}
-	return []Finding{warning(MulticastOut, "announcements come in, but no answer to ours comes from %s: ours do not arrive, or this machine's firewall drops answers", names(announced)).withRemedy(
+	return []Finding{warning(MulticastOut, "announcements come in, but %s did not answer this machine's announcements: they do not arrive, or this machine's firewall drops answers", names(announced)).withRemedy(
 		"a peer works without answers, and finds others more slowly; otherwise "+remedy, group.Port())}
 }
 

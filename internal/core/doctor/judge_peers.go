@@ -45,7 +45,7 @@ func (v *view) dials() (found []Finding) {
 	others := len(v.Peers) + len(v.Strangers)
 	// The only peer is probably the one that the doctor is examining.
 	if len(v.Peers) == 1 && v.Peers[0].Local && v.Peers[0].reached() {
-		text = "no other peer was found than the one on this machine"
+		text = "the only peer found is the one on this machine"
 		others--
 	}
 	if others == 0 && v.KeyErr == "" {
@@ -134,7 +134,7 @@ func (v *view) clocks() (found []Finding) {
 	case len(told) > 0:
 		return []Finding{good("within %v of %s", clockWarning, names(told))}
 	case len(remote) > 0:
-		return []Finding{good("not compared: peers of an older release do not tell their time")}
+		return []Finding{good("not compared: peers of an older release do not report their time")}
 	}
 	return nil
 }

@@ -45,10 +45,10 @@ func TestJudge(t *testing.T) {
 	}{
 		{"all is well", func(*o, *Peer) {}, OK, nil, "b can dial this machine on TCP port 49152"},
 		{"the first peer", func(o *o, _ *Peer) { nobody(o) }, Warning, []Cause{NobodyHeard}, "if this is the first peer"},
-		{"beside a peer that is alone", func(_ *o, b *Peer) { b.Local = true }, Warning, []Cause{NobodyHeard}, "than the one on this machine"},
+		{"beside a peer that is alone", func(_ *o, b *Peer) { b.Local = true }, Warning, []Cause{NobodyHeard}, "the only peer found is the one on this machine"},
 		{"offline", func(o *o, _ *Peer) { nobody(o); o.Network.Online = false }, Problem, []Cause{NoNetwork, NobodyHeard}, "--interface lo"},
 		{"offline on purpose", func(o *o, _ *Peer) { o.Network.Online = false; o.Network.LocalOnly = true }, OK, nil, ""},
-		{"no carrier", func(o *o, _ *Peer) { o.Network.Used[0].Carrier = false }, Problem, []Cause{NoInterface}, "cable"},
+		{"no carrier", func(o *o, _ *Peer) { o.Network.Used[0].Carrier = false }, Problem, []Cause{NoInterface}, "network connection"},
 		{"no such interface", func(o *o, _ *Peer) { o.Network.Err = "no eth9" }, Problem, []Cause{NoInterface}, "no eth9"},
 		{"idle bridges", func(o *o, _ *Peer) {
 			o.Network.Used = append(slices.Repeat([]Interface{{Name: "br", Carrier: true}}, 20), o.Network.Used...)
@@ -64,13 +64,13 @@ func TestJudge(t *testing.T) {
 		}, Problem, []Cause{MulticastOut}, "Privacy & Security > Local Network"},
 		{"beside a peer", func(o *o, _ *Peer) {
 			o.Ports = Ports{Wanted: 49152, Got: 49153, Fixed: true, Holder: "a", Held: 49152, Services: []Service{{"http", true, "in use"}}}
-		}, OK, nil, "that of a"},
+		}, OK, nil, "is used by a"},
 		{"beside a peer that has moved", func(o *o, _ *Peer) {
 			o.Ports = Ports{Wanted: 49152, Got: 49154, Holder: "a", Held: 49153}
 		}, Warning, []Cause{PortMoved}, "HOST:49153"},
 		{"beside a peer with a port of its own", func(o *o, _ *Peer) {
 			o.Ports = Ports{Wanted: 49152, Got: 49153, Holder: "a", Held: 60000}
-		}, OK, nil, "60000 is that of a"},
+		}, OK, nil, "60000 is used by a"},
 		{"beside a paused peer", func(o *o, _ *Peer) { o.Ports.Got++; o.Ports.Unsure = "paused" }, Warning, []Cause{PortTaken}, "cannot tell"},
 		{"a bad path", func(o *o, _ *Peer) { o.Paths = []Path{{Flag: "data", Path: "/d", Err: "read-only"}} }, Problem, []Cause{BadPath}, "--data /d: read-only"},
 		{"a full disk", func(o *o, _ *Peer) { o.Paths = []Path{{Flag: "data", Path: "/d", Full: true}} }, Problem, []Cause{BadPath}, "make room"},
@@ -130,7 +130,7 @@ func TestJudge(t *testing.T) {
 		{"no clock is told", func(_ *o, b *Peer) { b.Clock = nil }, OK, nil, "not compared"},
 		{"the collector is down", func(o *o, _ *Peer) {
 			o.Collector.Exports = []Export{{"traces", "http://c", "refused"}, {"metrics", "http://c", ""}, {"logs", "http://c", "refused"}}
-		}, Problem, []Cause{CollectorDown}, "does not take traces, logs: refused"},
+		}, Problem, []Cause{CollectorDown}, "does not accept traces, logs: refused"},
 		{"a bad variable", func(o *o, _ *Peer) { o.Collector.Warnings = []string{"no address"} }, Problem, []Cause{CollectorSettings}, "no address"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -181,7 +181,7 @@ func TestTheReportOfALargeMeshIsShort(t *testing.T) {
 	}
 	r := NewReport(seen)
 	text := r.String()
-	if strings.Count(text, "\n") > 22 || !strings.Contains(text, "with 25 more") || len(r.Peers) != 61 {
+	if strings.Count(text, "\n") > 22 || !strings.Contains(text, "to 25 more") || len(r.Peers) != 61 {
 		t.Errorf("it has %d peers, want 61 and a short text:\n%s", len(r.Peers), text)
 	}
 }

@@ -87,7 +87,7 @@ func (s *Solitude) Explain(now time.Time, set Setting) []Finding {
 	}
 	if set.Offline {
 		add(warning(NoNetwork, "no other peer found: this machine has no network. No interface but loopback has a carrier and an address for the group").withRemedy(
-			"connect it, and this peer finds the others by itself; peers on this machine need no network"))
+			"connect it, and this peer finds the others automatically; peers on this machine need no network"))
 	}
 	for _, d := range s.freshDials(now) {
 		add(d.explain(set.Keyed))
@@ -139,11 +139,11 @@ func (set *Setting) noPeerFinding() Finding {
 			"nothing, if this is the first peer; otherwise name another one in --join")
 	case set.GroupPort == 0:
 		return warning(NobodyHeard, "no other peer found: without multicast, others must have this one in their --join").withRemedy(
-			"nothing, if this is the first peer; otherwise run `peer doctor` where the others are")
+			"nothing, if this is the first peer; otherwise run `hearsay doctor` where the others are")
 	case set.Deaf:
 		return problem(MulticastDeaf, "no other peer found on %s: this peer does not even hear its own announcements", where).withRemedy(
 			"open UDP port %d in this machine's firewall, or name peers with --join; --interface lo serves peers on one machine", set.GroupPort)
 	}
-	return warning(NobodyHeard, "no other peer found on %s: is this the only one, or is UDP port %d blocked? No other announcement has come", where, set.GroupPort).withRemedy(
-		"nothing, if this is the first peer; otherwise run `peer doctor`, or name a peer with --join")
+	return warning(NobodyHeard, "no other peer found on %s: is this the only one, or is UDP port %d blocked? No other announcement has arrived", where, set.GroupPort).withRemedy(
+		"nothing, if this is the first peer; otherwise run `hearsay doctor`, or name a peer with --join")
 }

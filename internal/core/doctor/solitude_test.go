@@ -52,7 +52,7 @@ func TestAFailedDialIsExplained(t *testing.T) {
 	}{
 		{Dial{Name: "b", By: ByAnnouncement, Reason: wire.ReasonUnreached}, DialTimeout, "heard b at 10.9.0.2:49152, but TCP to that address times out"},
 		{Dial{By: ByJoin, Reason: wire.ReasonUnreached, Detail: "no route to host"}, DialTimeout, "--join leads to 10.9.0.2:49152, but TCP to that address fails: no route"},
-		{Dial{Name: "b", By: "passive", Reason: wire.ReasonRefused}, DialRefused, "knows of b"},
+		{Dial{Name: "b", By: "passive", Reason: wire.ReasonRefused}, DialRefused, "knows b"},
 		{Dial{Reason: wire.ReasonHandshake}, NoAnswer, "paused"},
 		{Dial{Reason: wire.ReasonEOF}, NoAnswer, "hangs up"},
 		{Dial{Reason: wire.ReasonVerb}, NotAPeer, "moved"},

@@ -12,7 +12,7 @@ import (
 // The errors of Publish.
 var (
 	ErrTooLong = errors.New("the message is too long")
-	ErrBusy    = errors.New("other peers cannot take more just now")
+	ErrBusy    = errors.New("other peers cannot accept more messages right now")
 )
 
 // A publisher that hears of a mark or message in its name that is not its own goes on as a new origin, at most once a second.

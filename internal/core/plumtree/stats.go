@@ -53,7 +53,7 @@ func (t *Tree) Check() error {
 	}
 	for _, o := range t.repair.behind {
 		if !o.repair.waiting || o.repair.due == never {
-			return fmt.Errorf("messages of %s are missing, and nobody will be asked for them", o.ID)
+			return fmt.Errorf("messages of %s are missing, and no peer will be asked for them", o.ID)
 		}
 	}
 	return t.log.Check(t.now, t.cfg.Retain, t.cfg.Retain/8+2*sweepEvery)

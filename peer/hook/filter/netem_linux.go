@@ -47,7 +47,7 @@ func SetDelay(device string, delay, jitter time.Duration) error {
 		return fmt.Errorf("%s has %w; remove it with `tc qdisc del dev %s root`, or do without the delay", device, ErrForeignQueue, device)
 	}
 	if errors.Is(err, unix.ENOENT) {
-		return fmt.Errorf("this kernel has no netem (module sch_netem), which makes packets late: %w", err)
+		return fmt.Errorf("this kernel has no netem (module sch_netem), which delays packets: %w", err)
 	}
 	return err
 }

@@ -40,7 +40,7 @@ func (t *Table) CheckReserve(h *wire.Head, text int) error {
 		return nil
 	}
 	t.stats.Refused++
-	return fmt.Errorf("%w, and so is its reserve: delete values", ErrFull)
+	return fmt.Errorf("%w, and its reserve is full too: delete values", ErrFull)
 }
 
 // Backdate declares that this peer's next value with the given version is meant to lose to other writes. Its loss is then not

@@ -142,7 +142,7 @@ func (r *Roster) Leave() {
 		return
 	}
 	if err := r.cfg.Set(RecordPost(r.peer.Name, nil), nil); err != nil {
-		r.cfg.Warn("this peer cannot take itself off the roster, so `peer members` will list it as missing", err)
+		r.cfg.Warn("this peer cannot take itself off the roster, so `hearsay members` will list it as missing", err)
 	}
 }
 

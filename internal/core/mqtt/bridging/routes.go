@@ -30,7 +30,7 @@ func ParseRoutes(texts []string) (routes Routes, err error) {
 		}
 		filter = strings.TrimSpace(filter)
 		if strings.Contains(filter, "*") {
-			return nil, fmt.Errorf("the * in %.64q is no wildcard: write + for one level, or # for all that follow", filter)
+			return nil, fmt.Errorf("the * in %.64q is not a wildcard: write + for one level, or # for all that follow", filter)
 		}
 		if r.Filter, err = wire.ParseFilter(filter); err != nil {
 			return nil, err
@@ -40,7 +40,7 @@ func ParseRoutes(texts []string) (routes Routes, err error) {
 		}
 		for _, side := range []string{filter, r.target()} {
 			if first, _, _ := strings.Cut(side, "/"); first == "$hearsay" || first == "$share" {
-				return nil, fmt.Errorf("topics that begin with %s cross no bridge: leave %.64q out", first, text)
+				return nil, fmt.Errorf("topics that begin with %s cannot cross a bridge: leave %.64q out", first, text)
 			}
 		}
 		if strings.HasPrefix(r.target(), "$SYS") {

@@ -103,7 +103,7 @@ func (s *Subscriptions) problemOf(filter string, reason packet.Reason, propertie
 	case reason.Failed():
 		return fmt.Sprintf("the far end refuses the filter %q: %s", filter, Explain(packet.Suback, reason, properties))
 	case reason == 0:
-		return fmt.Sprintf("the far end grants the filter %q only QoS 0, so a broken line loses messages", filter)
+		return fmt.Sprintf("the far end grants the filter %q only QoS 0, so a broken connection loses messages", filter)
 	case warns && s.far.Hearsay:
 		return fmt.Sprintf("the far end says %.200q", warning.Text)
 	}

@@ -35,7 +35,7 @@ func (d *decoder) packet(p *Packet) error {
 	b := d.rest
 	first := d.byte()
 	if length := d.varint(); int(length) != len(d.rest) {
-		d.fail(Malformed, "the packet is not as long as it says")
+		d.fail(Malformed, "the packet does not match its declared length")
 	}
 	p.Type = Type(first >> 4)
 	if len(b) > 1 && first == 0x16 && b[1] == 3 { // This is a TLS handshake record, and never a valid CONNECT.
@@ -44,7 +44,7 @@ func (d *decoder) packet(p *Packet) error {
 	d.flags(p, first&0x0F)
 	d.body(p)
 	if len(d.rest) > 0 {
-		d.fail(Malformed, "the packet goes on after its end")
+		d.fail(Malformed, "the packet has extra bytes after its last field")
 	}
 	if d.err != nil {
 		return d.err
@@ -234,7 +234,7 @@ func (d *decoder) properties(in Type) (list Properties) {
 		p := inner.property(in)
 		mayRepeat := p.ID == UserProperty || p.ID == SubscriptionID && in == Publish
 		if seen&(1<<p.ID) != 0 && !mayRepeat {
-			inner.fail(ProtocolError, fmt.Sprintf("the property %#x stands twice", byte(p.ID)))
+			inner.fail(ProtocolError, fmt.Sprintf("the property %#x occurs twice", byte(p.ID)))
 		}
 		seen |= 1 << p.ID
 		list = append(list, p)

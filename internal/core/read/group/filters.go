@@ -39,7 +39,7 @@ func (g *group) checkFilters(m *Member) (decided bool, err error) {
 		// A member that shares no filter with the group probably has a typing error.
 		before := g.board.newest().Filters
 		if len(g.admitted) == 0 && !slices.Equal(before, wanted) && len(without(before, wanted)) == len(before) {
-			return true, fmt.Errorf("%w: %q reads %s, and this member %s: keep one of the group's filters, choose another name, or remove the group and what waits for it",
+			return true, fmt.Errorf("%w: %q reads %s, and this member %s: keep one of the group's filters, choose another name, or remove the group and its backlog",
 				ErrMismatch, g.name, inWords(before), inWords(wanted))
 		}
 		return true, nil

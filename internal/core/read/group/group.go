@@ -73,9 +73,9 @@ func mismatch(m *Member, other *token) error {
 	if m.token.Shards != other.Shards {
 		return sharingDiffers(m)
 	}
-	remedy := "give those that `hearsay readers` shows, add or remove filters in separate deploys, or stop all members first"
+	remedy := "use the filters that `hearsay readers` shows, add or remove filters in separate deploys, or stop all members first"
 	if other.Width == 0 {
-		remedy = "give those that `hearsay readers` shows, or upgrade that peer from release 0.6.0 before you change them"
+		remedy = "use the filters that `hearsay readers` shows, or upgrade that peer from release 0.6.0 before you change them"
 	}
 	return fmt.Errorf("%w: a member of %q at %s reads other topics than %s: %s", ErrMismatch, m.options.Name, other.peer, inWords(m.options.Topics), remedy)
 }

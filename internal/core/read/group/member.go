@@ -210,7 +210,7 @@ func (m *Member) look(now time.Time) {
 		if m.countsCrashes {
 			m.blame(1)
 		}
-		m.end(fmt.Errorf("%w: it had work, and confirmed nothing and gave no sign for %v; other members get its messages", ErrSilent, m.options.Patience))
+		m.end(fmt.Errorf("%w: it had work, and sent no acknowledgement or heartbeat for %v; other members get its messages", ErrSilent, m.options.Patience))
 		peer.limits["group-patience"]++
 		peer.cfg.Report(Report{Group: m.group.name, Err: m.err})
 	}

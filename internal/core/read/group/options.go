@@ -30,9 +30,9 @@ const (
 // The errors that end a member.
 var (
 	// ErrMismatch means that a member's options conflict with the group's other members or with its records.
-	ErrMismatch = errors.New("the consumer group is defined otherwise")
+	ErrMismatch = errors.New("the consumer group has a different definition")
 	// ErrSilent means that a member was evicted because it had work and sent no heartbeat within Options.Patience.
-	ErrSilent = errors.New("this member was put out of its consumer group")
+	ErrSilent = errors.New("this member was evicted from its consumer group")
 	// ErrNotAdmitted means that the member's peer cannot get the group's state or cannot save the group's start record.
 	ErrNotAdmitted = errors.New("the consumer group cannot be joined")
 	// ErrLeft means that the member has left the group.
@@ -59,7 +59,7 @@ type Options struct {
 func CheckName(name string) error {
 	printable := !slices.ContainsFunc([]rune(name), func(r rune) bool { return r < ' ' || r == '\x7f' || r == '\uFFFD' })
 	if name == "" || len(name) > MaxName || !printable {
-		return fmt.Errorf("%w: %.64q is no name for a consumer group: give 1 to %d bytes of text, such as billing", wire.ErrBadTopic, name, MaxName)
+		return fmt.Errorf("%w: %.64q is not a valid name for a consumer group: give 1 to %d bytes of text, such as billing", wire.ErrBadTopic, name, MaxName)
 	}
 	return nil
 }
@@ -68,7 +68,7 @@ func CheckName(name string) error {
 func (o *Options) complete() ([]wire.Filter, error) {
 	switch {
 	case o.Window < 0 || o.Window > MaxWindow:
-		return nil, fmt.Errorf("the window is %d messages, and its limits are 1 and %d", o.Window, MaxWindow)
+		return nil, fmt.Errorf("the window is %d messages, but must be from 1 to %d", o.Window, MaxWindow)
 	case o.Patience < 0 || o.SaveEvery < 0 || o.StandBy < 0:
 		return nil, errors.New("a member's Patience, SaveEvery and StandBy cannot be negative: leave them out for the defaults")
 	}

@@ -76,7 +76,7 @@ func Topic(name string) string { return Prefix + name }
 // CheckName returns an error if name is not a valid name for a reader.
 func CheckName(name string) error {
 	if len(name) > maxName || wire.CheckTopic(name) != nil {
-		return fmt.Errorf("%w: %.64q is no name for a reader: give 1 to %d bytes of text without + and #, such as billing", wire.ErrBadTopic, name, maxName)
+		return fmt.Errorf("%w: %.64q is not a valid name for a reader: give 1 to %d bytes of text without + and #, such as billing", wire.ErrBadTopic, name, maxName)
 	}
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 // These errors say why a message is not accepted.
 var (
 	ErrClosed   = errors.New("the node is closed")
-	ErrKeyUsed  = errors.New("the same id was given to another text, topic or header before, and that one stands: take a new id")
+	ErrKeyUsed  = errors.New("the same id was already used for a message with another text, topic or header, which remains valid: use a new id")
 	ErrReplaced = errors.New("the value has changed")
 
 	// ErrBusy means that the caller must try again after the event loop has taken the lane's messages.

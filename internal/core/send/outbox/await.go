@@ -73,7 +73,7 @@ type run struct {
 // CheckCopies returns an error if a sender cannot wait for the given number of copies.
 func CheckCopies(copies int) error {
 	if copies < Unsynced || copies > MaxCopies {
-		return fmt.Errorf("%d copies cannot be waited for: the most are %d", copies, MaxCopies)
+		return fmt.Errorf("%d copies cannot be waited for: the maximum is %d", copies, MaxCopies)
 	}
 	return nil
 }

@@ -79,7 +79,7 @@ func (o *Outbox) followingVersion(p *Post) (uint64, error) {
 	}
 	v := o.core.Log().ValueTable().Get(p.Topic)
 	if v == nil || v.Expired || wire.MessageID(v.Origin, v.Seq) != p.Replaces {
-		return 0, fmt.Errorf("%w: that of %.64q is no longer message %.64s; read it again", ErrReplaced, p.Topic, p.Replaces)
+		return 0, fmt.Errorf("%w: the value of %.64q is no longer message %.64s; read it again", ErrReplaced, p.Topic, p.Replaces)
 	}
 	return min(v.Version+1, wire.MaxVersion), nil
 }

@@ -47,7 +47,7 @@ func Claim(path string, warn func(string), sidecars ...Sidecar) (release func(),
 		warn(fmt.Sprintf("%v; make sure that no other peer uses %s", err, path))
 		return func() {}, keepForeign(path, warn, sidecars)
 	case errors.Is(err, filelock.ErrLocked):
-		return nil, &PathError{fmt.Errorf("another reader (`peer listen`, or a running peer) uses %s, and one of the two would lose messages; stop that reader, or give each its own file", path)}
+		return nil, &PathError{fmt.Errorf("another reader (`hearsay listen`, or a running peer) uses %s, and one of the two would lose messages; stop that reader, or give each its own file", path)}
 	case disk.IsFull(err):
 		return nil, SaveError(err)
 	}

@@ -104,7 +104,7 @@ func ReadFile(path string) (string, error) {
 		}
 	}
 	if found == nil {
-		return "", fmt.Errorf("%s holds something else, and would be written over", path)
+		return "", fmt.Errorf("%s holds something else, and would be overwritten", path)
 	}
 	return string(found[1]), nil
 }

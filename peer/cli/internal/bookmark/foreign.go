@@ -35,7 +35,7 @@ func keepForeign(resume string, warn func(string), sidecars []Sidecar) error {
 		if err := WriteSynced(kept, data, 0o600); err != nil {
 			return SaveError(err)
 		}
-		warn(fmt.Sprintf("%s is damaged or belongs to another program, and --resume writes over it; its content is kept in %s", path, kept))
+		warn(fmt.Sprintf("%s is damaged or belongs to another program, and --resume overwrites it; its content is kept in %s", path, kept))
 	}
 	return nil
 }

@@ -196,7 +196,7 @@ func (s *Slots) write(slot int64, c checkpoint) error {
 
 func (s *Slots) logFailure(err error) {
 	if !s.failed {
-		s.log.Error("the position of standard output cannot be saved: printing goes on, and the next run may repeat lines", "err", err, "remedy", disk.Remedy(err))
+		s.log.Error("the position of standard output cannot be saved: printing continues, and the next run may repeat lines", "err", err, "remedy", disk.Remedy(err))
 	}
 	s.failed = true
 }

@@ -61,7 +61,7 @@ func (e *PathError) Unwrap() error { return e.Err }
 
 // SaveError wraps the error of a failed write to the resume file or a [Sidecar], and adds advice for the user.
 func SaveError(err error) error {
-	return fmt.Errorf("the resume file cannot be written, so nothing more is printed; mend that and start again, and the peer goes on where it stopped: %w", err)
+	return fmt.Errorf("the resume file cannot be written, so nothing more is printed; fix that and restart, and the peer continues where it stopped: %w", err)
 }
 
 // WriteSynced is like os.WriteFile, but also syncs the file.

@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	mayLack = "the read may lack messages"
+	mayLack = "the read may be missing messages"
 	// lostWarning is the consumer's own text for a loss. It cannot use the peer's warning, because a later feed does not
 	// know about a loss in an earlier feed.
-	lostWarning = "messages were gone before they could be read, or no peer can rule that out; the peer's log says why; see --retain, --retain-bytes and --data"
+	lostWarning = "messages were lost before they could be read, or no peer can rule that out; the peer's log says why; see --retain, --retain-bytes and --data"
 )
 
-var errCannotTell = errors.New("--require-complete needs a peer of release 0.6.0 or later, since an earlier one cannot say whether a read is whole: upgrade it")
+var errCannotTell = errors.New("--require-complete needs a peer of release 0.6.0 or later, since an earlier one cannot report whether a read is complete: upgrade it")
 
 // completeness tracks whether any feed of this run has reported that messages may be missing.
 type completeness struct {
@@ -67,7 +67,7 @@ func (c *completeness) logState(state node.LogState) {
 	switch {
 	case c.bounded || c.allowAlone:
 	case state == node.LogAlone:
-		c.log.Warn("the peer has no neighbor, so no messages of other peers come; if there should be one, run `peer doctor`", "state", state)
+		c.log.Warn("the peer has no neighbor, so no messages arrive from other peers; if there should be one, run `hearsay doctor`", "state", state)
 	case state == node.LogLoading:
 		c.log.Info("the peer is catching up with its neighbors", "state", state)
 	case state == node.LogComplete:

@@ -129,7 +129,7 @@ func (c *connection) subscribe(ctx context.Context, options *node.ListenOptions)
 	nameless := *options
 	nameless.Name = ""
 	if feed, err = c.peer.Client.Subscribe(ctx, nameless); err == nil {
-		c.log.Warn("the peer is of a release before 0.5.0; the reader goes on, but `hearsay readers` does not show its progress until the peer is upgraded", "name", options.Name)
+		c.log.Warn("the peer is of a release before 0.5.0; the reader continues, but `hearsay readers` does not show its progress until the peer is upgraded", "name", options.Name)
 	}
 	return feed, err
 }

@@ -104,7 +104,7 @@ func New(cfg Config) (*Consumer, error) {
 		return nil, err
 	}
 	if held := len(c.values.topics); cfg.Current && position == "" && held > 0 {
-		cfg.Log.Warn("there is no position, but a list of values from an earlier run: all current values come again, and the deletions of those "+
+		cfg.Log.Warn("there is no position, but a list of values from an earlier run: all current values are delivered again, and the deletions of those "+
 			"in the list; to begin without those, remove the list together with the resume file", "list", c.values.path, "values", held)
 	}
 	c.values.synced = cfg.Command != nil // with a command, the position is synced too

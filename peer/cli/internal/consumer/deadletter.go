@@ -23,7 +23,7 @@ func (h *handler) giveUp(ctx context.Context, m *api.Message, cause error, log *
 	// A dead letter gets no further dead letter. Otherwise two readers could pass one message back and forth forever.
 	isLetter := deadletter.Is(m.AllHeaders())
 	if h.isRequest(m) { // Replaying a request would run it long after the requester has timed out.
-		log.Error("the request is given up, and gets no answer and no dead letter; mend the command, and ask again")
+		log.Error("the request is discarded, and gets no answer and no dead letter; fix the command, and ask again")
 		return nil
 	}
 	published := h.command.DeadLetter != "" && !isLetter
@@ -31,7 +31,7 @@ func (h *handler) giveUp(ctx context.Context, m *api.Message, cause error, log *
 		letter, cut := deadLetter(h.command.DeadLetter, m, cause, count)
 		err := h.publish(ctx, letter, m)
 		if errors.Is(err, errExpired) {
-			log.Error("the message is given up, and gets no dead letter, since its time to live has ended; mend the command")
+			log.Error("the message is discarded, and gets no dead letter, since its time to live has ended; fix the command")
 			return nil
 		}
 		if err != nil {
@@ -42,7 +42,7 @@ func (h *handler) giveUp(ctx context.Context, m *api.Message, cause error, log *
 			log = log.With("cut_for_lack_of_room", cut)
 		}
 	}
-	log.Error("the message is given up, and later ones go on; " + h.remedy(m, published, isLetter))
+	log.Error("the message is discarded, and processing continues with the next one; " + h.remedy(m, published, isLetter))
 	return nil
 }
 
@@ -50,18 +50,18 @@ func (h *handler) remedy(m *api.Message, published, isLetter bool) string {
 	topic := paste.Word(m.Topic, "TOPIC")
 	switch {
 	case m.Kept && m.Text == "":
-		return "mend the command, and delete the value again to get it again: `peer send --topic " + topic + " --keep --raw </dev/null`"
+		return "fix the command, and delete the value again to get it again: `hearsay send --topic " + topic + " --keep --raw </dev/null`"
 	case m.Kept:
-		return "mend the command, and set the value again to get it again: `peer get --json " + topic + "` piped into `peer send --import`"
+		return "fix the command, and set the value again to get it again: `hearsay get --json " + topic + "` piped into `hearsay send --import`"
 	case m.Transient:
-		return "mend the command; the message is transient, so no history has it, and only a reader that is connected now gets a dead letter of it"
+		return "fix the command; the message is transient, so no history has it, and only a reader that is connected now gets a dead letter of it"
 	case published:
-		return "mend the command, and send the message again from its dead letter: `peer listen --history --json --topic " +
+		return "fix the command, and send the message again from its dead letter: `hearsay listen --history --json --topic " +
 			paste.Word(h.command.DeadLetter, "DEAD_LETTER") + "` prints that, and the recipe 'Replay dead letters' sends it"
 	case isLetter:
-		return "it is a dead letter itself and gets no other; `peer listen --history --json` prints it while it is retained"
+		return "it is a dead letter itself and gets no other; `hearsay listen --history --json` prints it while it is retained"
 	}
-	return "mend the command, and send the message again: `peer listen --history --json` prints it while it is retained; --dead-letter collects such messages"
+	return "fix the command, and send the message again: `hearsay listen --history --json` prints it while it is retained; --dead-letter collects such messages"
 }
 
 // publish publishes a dead letter. An event gets an idempotency key, so a retry or a restart creates no duplicate. Readers

@@ -102,7 +102,7 @@ func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
 		if h.isLast(last.count) {
 			return givenUp, h.giveUp(ctx, m, errReaderDied, log)
 		}
-		log.Warn("the reader died while the command ran, so it runs again; --max-attempts gives up a message that kills the reader", "attempt", last.count)
+		log.Warn("the reader died while the command ran, so it runs again; --max-attempts discards a message that kills the reader", "attempt", last.count)
 	}
 	for pause := retryFirst; ; pause = min(2*pause, retryLongest) {
 		failure, err := h.attempt(ctx, m, log)
@@ -125,11 +125,11 @@ func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
 		}
 		switch {
 		case notStarted:
-			log.Error("the command cannot be started, which counts as no attempt; it is retried, and later messages wait", "err", failure, "retry_in", pause)
+			log.Error("the command cannot be started, which does not count as an attempt; it is retried, and later messages wait", "err", failure, "retry_in", pause)
 		case h.isLast(count):
 			return givenUp, h.giveUp(ctx, m, failure, log)
 		case h.command.Reply && h.command.MaxAttempts == 0 && !h.isRequest(m):
-			log.Warn("the command failed for a message that is no request; it is retried, and no request is answered meanwhile; --max-attempts gives such a message up",
+			log.Warn("the command failed for a message that is not a request; it is retried, and no request is answered meanwhile; --max-attempts discards such a message",
 				"attempt", count, "err", failure, "retry_in", pause)
 		default:
 			log.Warn("the command failed; it is retried, and later messages wait", "attempt", count, "err", failure, "retry_in", pause)

@@ -101,7 +101,7 @@ func (m *member) committed(string) error {
 	}
 	err := m.tell(func(ctx context.Context) error { return m.feed.Handled(ctx, m.taken, "") })
 	if err != nil {
-		m.log.Warn("messages were handled and cannot be confirmed, so a member gets them again", "messages", m.taken-m.confirmed, "err", err)
+		m.log.Warn("messages were handled and cannot be acknowledged, so a member gets them again", "messages", m.taken-m.confirmed, "err", err)
 	}
 	m.confirmed = m.taken
 	return err

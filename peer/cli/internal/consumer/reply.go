@@ -29,7 +29,7 @@ func (h *handler) hintAtReply(m *api.Message, log *slog.Logger) {
 		return
 	}
 	h.hinted = true
-	log.Warn("the command runs for a request, and the asker gets no answer from this reader; add --reply to answer with its output, or --no-transient to leave requests out")
+	log.Warn("the command runs for a request, and the requester gets no answer from this reader; add --reply to answer with its output, or --no-transient to leave requests out")
 }
 
 // output collects a command's output for the reply. It accepts and drops excess bytes, so that the command never blocks.
@@ -63,7 +63,7 @@ func (h *handler) reply(ctx context.Context, request *api.Message, answer *outpu
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopFor)
 	defer cancel()
 	if _, err := h.conn.peer.Client.Reply(ctx, request, node.Post{Text: answer.text}, traceparent); err != nil {
-		log.Error("the command has run, and its answer cannot be sent; the asker gets none", "err", err)
+		log.Error("the command has run, and its answer cannot be sent; the requester gets none", "err", err)
 	}
 }
 
@@ -77,6 +77,6 @@ func (h *handler) tellFailure(ctx context.Context, request *api.Message, failure
 	defer cancel()
 	notice := node.Post{Topic: topic, Text: []byte(failure.Error()), Transient: true}
 	if _, err := h.conn.peer.Client.Post(ctx, notice, cmp.Or(traceparent, request.Traceparent)); err != nil {
-		log.Warn("the asker cannot be told that the command has failed", "err", err)
+		log.Warn("the requester cannot be notified that the command has failed", "err", err)
 	}
 }

@@ -99,7 +99,7 @@ func (a *audit) warnOfStale(topic string) {
 		return
 	}
 	a.warnedStale = true
-	a.log.Warn("the peer's value is passed over, since this reader has had a newer one; nothing needs doing after a partition or a change of peer; "+
+	a.log.Warn("the peer's value is passed over, since this reader has already read a newer one; nothing needs doing after a partition or a change of peer; "+
 		"if the mesh was restored from a backup, "+a.remedy(), "topic", topic)
 }
 

@@ -29,7 +29,7 @@ func SharedSubscription(filter string) string {
 	if match == nil {
 		return ""
 	}
-	return fmt.Sprintf("only MQTT has shared subscriptions, so here %+q matches only topics that begin so; to share %+q, join a consumer group", filter, match[1])
+	return fmt.Sprintf("only MQTT has shared subscriptions, so here %+q matches only topics with that literal prefix; to share %+q, join a consumer group", filter, match[1])
 }
 
 // TopicAsWord returns a hint if the first word of a plain message looks like a topic, as in the arguments of `nats pub`.

@@ -102,7 +102,7 @@ func parseRule(text string) (rule, error) {
 	}
 	rights, known := rightWords[word]
 	if !known {
-		return rule{}, fmt.Errorf("%.32q is no access: write read, write, readwrite or deny", word)
+		return rule{}, fmt.Errorf("%.32q is not an access type: write read, write, readwrite or deny", word)
 	}
 	parsed, err := wire.ParseFilter(filter)
 	return rule{parsed, rights}, err

@@ -64,14 +64,14 @@ func ParsePasswords(text string) (*Passwords, error) {
 		user, hashed, found := strings.Cut(line, ":")
 		user = strings.Trim(user, blanks)
 		if !found || user == "" {
-			return nil, fmt.Errorf("line %d is not USER:HASH: remove it, and add the user with `peer passwd`", number)
+			return nil, fmt.Errorf("line %d is not USER:HASH: remove it, and add the user with `hearsay passwd`", number)
 		}
 		if _, twice := p.users[user]; twice {
 			return nil, fmt.Errorf("line %d repeats the user %.64q: remove one of them", number, user)
 		}
 		h, ok := parseHash(strings.Trim(hashed, blanks))
 		if !ok {
-			return nil, fmt.Errorf("line %d has no hash of the kinds $7$ (PBKDF2) or $6$ (SHA-512): set the password again with `peer passwd`", number)
+			return nil, fmt.Errorf("line %d has no hash of the kinds $7$ (PBKDF2) or $6$ (SHA-512): set the password again with `hearsay passwd`", number)
 		}
 		if d, found := doubtOf(number, "name", user); found {
 			p.Doubts = append(p.Doubts, d)
@@ -126,7 +126,7 @@ func (p *Passwords) Hash(user string) string { return p.users[user].text }
 func CheckUser(user string) error {
 	bad := func(r rune) bool { return r == ':' || unicode.IsControl(r) }
 	if user == "" || user[0] == '#' || user != strings.TrimSpace(user) || strings.ContainsFunc(user, bad) || !utf8.ValidString(user) {
-		return fmt.Errorf("%.64q cannot be a user: take a name without colons and control characters, and without # or spaces at its start or end", user)
+		return fmt.Errorf("%.64q cannot be a user: choose a name without colons and control characters, and without # or spaces at its start or end", user)
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func checkText(text string) error {
 		case strings.Contains(line, "\r"):
 			return fmt.Errorf("line %d has a carriage return without a line feed: save the file with LF or CRLF", i+1)
 		case !utf8.ValidString(line) && line[0] != '#':
-			return fmt.Errorf("line %d is not UTF-8: save the file so", i+1)
+			return fmt.Errorf("line %d is not UTF-8: save the file as UTF-8", i+1)
 		}
 	}
 	return nil

@@ -13,7 +13,7 @@ import (
 func Parse(text string) (int, error) {
 	switch count, err := strconv.Atoi(text); {
 	case err != nil || count < 0 || count > outbox.MaxCopies:
-		return 0, fmt.Errorf("%.20q is not 0 (the peer has the message), 1 (its disk has it), 2 or 3 (so many peers have it)", text)
+		return 0, fmt.Errorf("%.20q is not 0 (the peer has the message), 1 (its disk has it), 2 or 3 (that many peers have it)", text)
 	case count == 0:
 		return outbox.Unsynced, nil
 	default:

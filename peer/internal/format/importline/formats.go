@@ -11,7 +11,7 @@ const (
 	sniffBytes = 4 << 10
 
 	example     = `{"topic":"a/b","text":"1"}`
-	convertRows = "make each row a line such as " + example + ", or send the rows as texts with `peer send --lines`"
+	convertRows = "make each row a line such as " + example + ", or send the rows as texts with `hearsay send --lines`"
 	unpack      = "unpack it first"
 )
 
@@ -40,10 +40,10 @@ var formats = sync.OnceValue(func() []format {
 		{pattern(`^(data: ?\{|(id|event|retry): ?\S+$)`), "server-sent events", "keep only their data with sed -n 's/^data: //p'"},
 		{pattern(`^<[?!A-Za-z]`), "XML or HTML", "make each message a line such as " + example},
 		{pattern(`^(---$|- \w+:|\w+:$)`), "YAML", "make each message a line such as " + example},
-		{pattern(`^[^{\s",;][^\t",;]*: `), "text (as from `peer get` or `peer listen`) or YAML", "export with --json, which prints lines such as " + example},
+		{pattern(`^[^{\s",;][^\t",;]*: `), "text (as from `hearsay get` or `hearsay listen`) or YAML", "export with --json, which prints lines such as " + example},
 		{pattern(`^[^{].*\t`), "TSV", convertRows},
 		{pattern(`^[^{].*[,;]`), "CSV", convertRows},
-		{pattern(`^[^{]`), "plain text", "write lines such as " + example + ", or send each line as a text with `peer send --lines`"},
+		{pattern(`^[^{]`), "plain text", "write lines such as " + example + ", or send each line as a text with `hearsay send --lines`"},
 	}
 })
 

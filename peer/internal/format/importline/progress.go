@@ -20,7 +20,7 @@ const MaxKeyed = 100_000
 const _ = uint(outbox.MaxBulkKeys - MaxKeyed) // fails to compile if a peer remembers fewer keys
 
 var errTooManyKeys = fmt.Errorf("an import may have %d lines with an idempotency_key, since the peer could not recognize more when they are repeated; "+
-	"import the rest by itself, and do not repeat these afterwards", MaxKeyed)
+	"import the rest separately, and do not repeat these afterwards", MaxKeyed)
 
 // SendAll is [node.Node.SendAll], or a function that behaves like it.
 type SendAll func(context.Context, []node.Post) ([]node.Receipt, error)

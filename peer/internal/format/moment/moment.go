@@ -12,7 +12,7 @@ import (
 	"hearsay/peer/units"
 )
 
-var errNoTime = errors.New("is no time; write a duration above 0 such as 90m or 2d, 14:30, yesterday 2pm, 2026-03-01 14:30, " +
+var errNoTime = errors.New("is not a time; write a duration above 0 such as 90m or 2d, 14:30, yesterday 2pm, 2026-03-01 14:30, " +
 	"2026-03-01T14:30:00Z, @ and Unix seconds, or now")
 
 // Time is one end of a Span. The zero value is no limit.

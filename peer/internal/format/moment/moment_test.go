@@ -46,7 +46,7 @@ func TestTimesAreReadAsTheyAreMeant(t *testing.T) {
 func TestWhatIsInDoubtIsRefused(t *testing.T) {
 	clock := clockIn("Europe/Berlin", sunday)
 	for want, texts := range map[string][]string{
-		"is no time": {
+		"is not a time": {
 			"", "0", "10", "1M", "@", "25:00", "14:60", "13pm", "2026-02-30", "2026-13-01", "2026-00-01", "2026-03-01 14", "0001-01-01", "z", "monday 14:00",
 			"March", "March 2026", "1.3.26", "14.30", "+1h ago", "--1h", "today yesterday", "yesterday 2026-03-01", "14:00 15:00", "14:30 2026",
 			"Di 29. Dez 12:03:06 CET 2026", "mar 29 dic 2026 12:03:06 -03", "14:00 /etc/localtime",

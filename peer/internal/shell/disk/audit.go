@@ -49,7 +49,7 @@ func (w *Writer) runAudit(now time.Time) (next time.Time) {
 	w.audit.retryAt = next
 	w.mu.Unlock()
 	if err != nil && before.Err == nil {
-		w.log.Error("the data folder has lost files while the peer was running, so the peer takes no handover", "err", err, "remedy", AuditRemedy)
+		w.log.Error("the data folder has lost files while the peer was running, so the peer cannot accept a handover", "err", err, "remedy", AuditRemedy)
 	}
 	w.wakeLoop()
 	return next

@@ -73,7 +73,7 @@ func (w *Writer) report(now time.Time, before, err error) {
 	switch {
 	case err != nil && (before == nil || now.Sub(w.logged) >= remindEvery):
 		w.logged = now
-		w.log.Error("messages cannot be saved, so senders get errors unless a neighbor's disk has theirs; relaying goes on, and saving resumes by itself", "err", err, "remedy", Remedy(err))
+		w.log.Error("messages cannot be saved, so senders get errors unless a neighbor's disk has theirs; relaying continues, and saving resumes automatically", "err", err, "remedy", Remedy(err))
 	case err == nil && before != nil:
 		w.log.Info("messages are being saved again")
 	}
@@ -84,7 +84,7 @@ func (w *Writer) report(now time.Time, before, err error) {
 	w.stalled = deleteErr != nil
 	markErr := w.status.MarkErr
 	if markErr != nil && err == nil && !w.unmarked {
-		w.log.Warn("the data folder's marker cannot be written, so a deleted segment may go unnoticed; saving goes on", "err", markErr, "remedy", Remedy(markErr))
+		w.log.Warn("the data folder's marker cannot be written, so a deleted segment may go unnoticed; saving continues", "err", markErr, "remedy", Remedy(markErr))
 	}
 	w.unmarked = markErr != nil
 }

@@ -25,8 +25,8 @@ func (m *Monitor) watchLine(now time.Time) {
 	}
 	m.line = lineLog{narrow, now}
 	if narrow {
-		m.shell.Log.Info("messages come over a narrow line: this machine's, or that of a neighbor which sends them", "bytes_per_second", line.Rate)
+		m.shell.Log.Info("messages arrive over a slow connection: either this machine's, or a sending neighbor's", "bytes_per_second", line.Rate)
 	} else {
-		m.shell.Log.Info("messages come over a wide line again")
+		m.shell.Log.Info("messages arrive over a fast connection again")
 	}
 }

@@ -82,7 +82,7 @@ func (v *valueWatch) overruledWarning(now time.Time) (w Warning, found bool) {
 	return Warning{
 		Cause:  string(doctor.Overruled),
 		Text:   "a wrong clock has let an older value overwrite one that was set here: " + strings.Join(topics, ", "),
-		Remedy: "correct the clock that `peer members` warns of, if any, and set the value again",
+		Remedy: "correct the clock that `hearsay members` warns of, if any, and set the value again",
 	}, true
 }
 
@@ -92,7 +92,7 @@ func (v *valueWatch) warnOfCopies(neighbor string, window mesh.Window) {
 	if now := v.shell.Now(); v.copiesWarned.IsZero() || now.Sub(v.copiesWarned) >= olderWarnEvery {
 		v.copiesWarned = now
 		v.shell.Log.Warn("a neighbor is of an earlier release, so all kept values are published again and again; the copies push saved messages out of the log and off the disk of every peer, "+
-			"the sooner the less that neighbor keeps: upgrade it", "peer", neighbor, "retain", shell.Days(window.Retain), "retain_bytes", window.Bytes)
+			"and this happens sooner if that neighbor keeps little: upgrade it", "peer", neighbor, "retain", shell.Days(window.Retain), "retain_bytes", window.Bytes)
 	}
 }
 

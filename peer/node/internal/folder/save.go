@@ -72,9 +72,9 @@ func (f *Folder) whyUnsaved() string {
 	before := f.warnedNoRoom
 	f.warnedNoRoom = f.shell.NoRoom()
 	if f.warnedNoRoom > before {
-		return "old messages came late, and this peer has not saved them, since the log had no room for them beside newer ones: raise --retain-bytes"
+		return "old messages arrived late, and this peer has not saved them, since the log had no room for them beside newer ones: raise --retain-bytes"
 	}
-	return "messages left the log before the disk took them, so this peer has not saved them: the disk fails, or is too slow for this traffic"
+	return "messages left the log before they were written to disk, so this peer has not saved them: the disk fails, or is too slow for this traffic"
 }
 
 // TraceSyncs registers this peer's traced messages in events with the writer, which later reports when each was synced.

@@ -61,7 +61,7 @@ func (a *announcer) send(data []byte, to netip.AddrPort) {
 		err = a.group.Send(data)
 	}
 	if err != nil {
-		a.shell.Warn("announcement not sent; will go on trying", "err", err)
+		a.shell.Warn("announcement not sent; will keep trying", "err", err)
 	}
 	if s := &a.selfTest; !s.until.IsZero() && time.Now().After(s.until) {
 		s.until, s.failed = time.Time{}, true

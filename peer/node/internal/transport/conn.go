@@ -244,7 +244,7 @@ func (c *conn) read(quickTurn func(*Input) bool, brake *disk.Brake, inbox chan<-
 		}
 		if c.isClosing() {
 			if late += n; late > lingerBytes {
-				err = errors.Join(err, errors.New("it goes on after it was closed"))
+				err = errors.Join(err, errors.New("it keeps sending after it was closed"))
 			}
 		}
 		if err != nil {

@@ -81,7 +81,7 @@ func (l *Links) accept() {
 				return
 			}
 			// The process is most likely out of file descriptors. Retry, because other connections may close.
-			l.shell.Tell(func(time.Time) { l.shell.Warn("no connection can be accepted; will go on trying", "err", err) })
+			l.shell.Tell(func(time.Time) { l.shell.Warn("no connection can be accepted; will keep trying", "err", err) })
 			select {
 			case <-time.After(pause):
 				pause = min(2*pause, time.Second)

@@ -89,7 +89,7 @@ func (l *Links) logBroken(c *conn, err error) {
 		l.observer.MetOtherKey(remoteOf(c.net))
 		return
 	}
-	l.shell.Warn("closed a connection for what it sent (`peer status` counts all by reason)", "addr", c.net.RemoteAddr().String(), "err", err)
+	l.shell.Warn("closed a connection for what it sent (`hearsay status` counts all by reason)", "addr", c.net.RemoteAddr().String(), "err", err)
 }
 
 // turnAway closes a connection without an answer, as if the network had lost its first frame.
@@ -101,10 +101,10 @@ func (l *Links) turnAway(now time.Time, c *conn) {
 
 // renew begins a new epoch, because frames on c have shown that another peer impersonates this one.
 func (l *Links) renew(now time.Time, c *conn) {
-	remedy := "a key keeps strangers out (`peer keygen`)"
+	remedy := "a key keeps strangers out (`hearsay keygen`)"
 	if l.cfg.Keys != nil {
 		remedy = "it has a key of this mesh: give a new one to all others"
 	}
-	l.shell.Warn("a peer speaks in this one's name, and some of this one's messages may not get through; "+remedy, "heard_from", c.name, "addr", c.net.RemoteAddr().String())
+	l.shell.Warn("a peer publishes under this peer's identity, and some of this one's messages may not get through; "+remedy, "heard_from", c.name, "addr", c.net.RemoteAddr().String())
 	l.cfg.Renew(now)
 }
