@@ -67,7 +67,7 @@ func withoutLeavers(st *control.Status) *control.Status {
 
 // peerArgs are peers as people name them, in one word or several.
 type peerArgs struct {
-	Peers []string `arg:"" help:"Which peers: 3 or peer-3, 1,2, root, any, random 2, half, all or dead." placeholder:"PEERS"`
+	Peers []string `arg:"" help:"The peers to select: one peer (3 or peer-3), a list (1,2), or one of root, any, random 2, half, all and dead." placeholder:"PEERS"`
 }
 
 // list is one word, as fleet.Select reads it: "random 2" stays together, everything else is a list.
@@ -120,8 +120,8 @@ func (c *topCmd) Run(ctx context.Context, s streams) error {
 
 type graphCmd struct {
 	remote
-	DOT bool `name:"dot" xor:"form" help:"For Graphviz."`
-	SVG bool `name:"svg" xor:"form" help:"As a picture."`
+	DOT bool `name:"dot" xor:"form" help:"Print the graph in Graphviz's DOT format."`
+	SVG bool `name:"svg" xor:"form" help:"Print the graph as an SVG image."`
 }
 
 // Run prints a table unless told otherwise.
@@ -162,12 +162,12 @@ func (c *downCmd) Run(ctx context.Context, s streams) error {
 
 type sendCmd struct {
 	remote
-	From      string   `help:"The peer that sends it. Default: peer-1, or the next that can." placeholder:"PEER"`
+	From      string   `help:"The peer that sends the message. Default: peer-1, or the next peer that is able to send." placeholder:"PEER"`
 	Topic     string   `help:"The message's topic, such as prices/eu." placeholder:"TOPIC"`
 	Header    []string `sep:"none" help:"A header; repeat the flag for several. It needs --topic." placeholder:"KEY=VALUE"`
 	Keep      bool     `help:"Make the text the topic's current value. An empty text deletes the value."`
-	Transient bool     `help:"Send a transient message: it touches no disk and evicts no event."`
-	TTL       *string  `name:"ttl" help:"Time to live, such as 30s: no reader gets the message later. It needs --topic." placeholder:"DURATION"`
+	Transient bool     `help:"Send a transient message: it is not stored on disk, and does not push ordinary messages out of the log."`
+	TTL       *string  `name:"ttl" help:"Time to live, such as 30s. After that time the message is no longer delivered. It needs --topic." placeholder:"DURATION"`
 	Text      []string `arg:"" help:"The text; - reads it from standard input."`
 }
 

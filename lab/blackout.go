@@ -11,12 +11,12 @@ import (
 
 // dataFlag is the --data flag of the commands that start peers.
 type dataFlag struct {
-	Data bool `help:"Give each peer a data folder: a send is acknowledged after the sync, and a peer restarts from its folder."`
+	Data bool `help:"Give each peer a data folder: messages are acknowledged once they are synced to disk, and a restarted peer loads them from its folder."`
 }
 
 type blackoutCmd struct {
 	remote
-	Peers []string      `arg:"" optional:"" help:"Which peers: 3 or peer-3, 1,2, root, any, random 2, half or all, which is the default." placeholder:"PEERS"`
+	Peers []string      `arg:"" optional:"" help:"The peers to select: one peer (3 or peer-3), a list (1,2), or one of root, any, random 2, half and all. Default: all." placeholder:"PEERS"`
 	For   time.Duration `default:"${blackout}" help:"How long the power stays off; Ctrl+C brings it back earlier."`
 }
 

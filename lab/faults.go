@@ -25,10 +25,10 @@ type faultCmds struct {
 	Resume    peersCmd     `cmd:"" help:"Let paused peers continue."`
 	Partition partitionCmd `cmd:"" help:"Block TCP and multicast between groups of peers: 1,2,3/4,5,6."`
 	Isolate   peersCmd     `cmd:"" help:"Partition peers from all others."`
-	Delay     delayCmd     `cmd:"" help:"Delay what these peers send: 50ms±10ms 1,2."`
-	Loss      lossCmd      `cmd:"" help:"Drop a percentage of the packets that these peers send: 5% 1,2."`
-	Heal      healCmd      `cmd:"" help:"Remove all network faults, and end a churn."`
-	Churn     churnCmd     `cmd:"" help:"Kill random peers, and start them again: 1/s."`
+	Delay     delayCmd     `cmd:"" help:"Delay the packets that these peers send. Example: delay 50ms±10ms 1,2."`
+	Loss      lossCmd      `cmd:"" help:"Drop a percentage of the packets that these peers send. Example: loss 5% 1,2."`
+	Heal      healCmd      `cmd:"" help:"Remove all network faults, and stop a running churn command."`
+	Churn     churnCmd     `cmd:"" help:"Keep killing and restarting random peers, at a rate such as 1/s."`
 	Scale     scaleCmd     `cmd:"" help:"Set the number of running peers."`
 }
 
@@ -55,7 +55,7 @@ func (c *partitionCmd) Run(ctx context.Context, s streams) error {
 
 // senderArgs are the peers whose packets come late or not at all.
 type senderArgs struct {
-	Peers []string `arg:"" optional:"" help:"Which peers: 3 or peer-3, 1,2, root, any, random 2, half or all, which is the default." placeholder:"PEERS"`
+	Peers []string `arg:"" optional:"" help:"The peers to select: one peer (3 or peer-3), a list (1,2), or one of root, any, random 2, half and all. Default: all." placeholder:"PEERS"`
 }
 
 type delayCmd struct {
@@ -70,7 +70,7 @@ func (c *delayCmd) Run(ctx context.Context, s streams) error {
 
 type lossCmd struct {
 	remote
-	Share quantity.Share `arg:"" help:"How much: 5%."`
+	Share quantity.Share `arg:"" help:"The percentage of packets to drop, such as 5%."`
 	senderArgs
 }
 

@@ -49,11 +49,11 @@ type cli struct {
 	Top     topCmd     `cmd:"" help:"Watch peers, links and figures in the terminal."`
 	Down    downCmd    `cmd:"" help:"End the lab."`
 
-	Watch watchCmd `cmd:"" help:"Serve a page that shows a real mesh, and what is wrong with it, through this machine's peer. The page is read-only."`
+	Watch watchCmd `cmd:"" help:"Serve a read-only web page that shows a real mesh and its problems. The data comes from this machine's peer."`
 
-	Run     runCmd     `cmd:"" help:"Run scenarios, check what they expect, and keep the evidence."`
+	Run     runCmd     `cmd:"" help:"Run scenarios, check their expectations, and save the results in a folder."`
 	Report  reportCmd  `cmd:"" help:"Build the report page of a run again."`
-	Replay  replayCmd  `cmd:"" help:"Open a failed run of your own nodes on the page, at its failure."`
+	Replay  replayCmd  `cmd:"" help:"Replay a failed run of your own nodes in the web page, starting at the moment of the failure."`
 	Compare compareCmd `cmd:"" help:"Compare two runs."`
 
 	Sim simCmd `cmd:"" help:"Simulate up to thousands of peers in virtual time."`

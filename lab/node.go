@@ -16,7 +16,7 @@ import (
 // nodeFlags make the lab run a user's own program instead of hearsay peers.
 type nodeFlags struct {
 	Node     *string `help:"Run this shell command in place of each peer: a node for Maelstrom, such as 'python3 node.py'. See docs/your-node.md." placeholder:"COMMAND"`
-	Topology string  `help:"With --node: the neighbors that nodes are offered: grid, line, total, tree, tree2, tree3 or tree4. Default: the scenario's, or grid." placeholder:"NAME"`
+	Topology string  `help:"With --node: the topology that the lab suggests to the nodes: grid, line, total, tree, tree2, tree3 or tree4. Default: the scenario's, or grid." placeholder:"NAME"`
 }
 
 func (n *nodeFlags) checkNode(engineName string) error {

@@ -19,7 +19,7 @@ import (
 
 type replayCmd struct {
 	Folder string `arg:"" help:"The folder of a run with --node that has failed."`
-	Port   int    `help:"Where the page is served on 127.0.0.1. Default: ${port}, or the next that is free." placeholder:"PORT"`
+	Port   int    `help:"The port of the lab's web page on 127.0.0.1. Default: ${port}, or the next free port." placeholder:"PORT"`
 }
 
 // Run serves the page until it is interrupted.

@@ -32,7 +32,7 @@ func (c *reportCmd) Run(s streams) error {
 
 type compareCmd struct {
 	A    string `arg:"" help:"A folder that lab run made."`
-	B    string `arg:"" help:"Another one."`
+	B    string `arg:"" help:"The folder of the second run."`
 	JSON bool   `help:"Print one JSON object on standard output."`
 	Out  string `help:"Also write a page with the plots of both runs." placeholder:"FILE.html"`
 }

@@ -21,10 +21,10 @@ import (
 )
 
 type runCmd struct {
-	Files  []string       `arg:"" name:"file" help:"Scenarios: YAML files such as lab/scenarios/partition.yaml, or names of those that ship, such as partition."`
-	Engine string         `enum:"local,docker,sim" default:"local" help:"What the peers are: processes on this machine, containers, or simulated: ${enum}."`
-	Seed   uint64         `default:"1" help:"Seed for random choices, such as which peers half selects. With sim, it determines the whole run."`
-	Seeds  *quantity.Span `help:"Run with each of these seeds, with sim: 1..100. Only the folders of failed runs are kept." placeholder:"A..B"`
+	Files  []string       `arg:"" name:"file" help:"Scenarios: YAML files such as lab/scenarios/partition.yaml, or names of built-in scenarios, such as partition."`
+	Engine string         `enum:"local,docker,sim" default:"local" help:"How the peers run, one of ${enum}: as processes on this machine, as containers, or in the simulator."`
+	Seed   uint64         `default:"1" help:"Seed for random choices, such as which peers a step selects. With --engine sim, the seed determines the whole run."`
+	Seeds  *quantity.Span `help:"With --engine sim: run once for each seed in this range, such as 1..100. Only the folders of failed runs are kept." placeholder:"A..B"`
 	Out    string         `help:"The folder for the results. An earlier run in it is replaced. Default: a temporary folder." placeholder:"DIR"`
 	nodeFlags
 	openFlag

@@ -32,14 +32,14 @@ var errInterrupted = errors.New("interrupted: these are the results so far")
 
 // simNetwork are the flags of what peers live in.
 type simNetwork struct {
-	Seed      uint64         `default:"1" help:"Same seed, same run."`
-	Links     int            `default:"3" help:"Outgoing links that a peer wants."`
-	Serve     int            `default:"6" help:"Incoming links that a peer serves."`
+	Seed      uint64         `default:"1" help:"The random seed. The same seed always produces the same run."`
+	Links     int            `default:"3" help:"How many outgoing links each peer opens."`
+	Serve     int            `default:"6" help:"How many incoming links each peer accepts."`
 	Latency   quantity.Range `default:"50us..250us" help:"How long a packet takes."`
 	Loss      quantity.Share `default:"0%" help:"Share of packets that are lost."`
-	Multicast bool           `default:"true" negatable:"" help:"Multicast works."`
+	Multicast bool           `default:"true" negatable:"" help:"Whether the simulated network delivers multicast."`
 	Domains   int            `default:"1" help:"Multicast domains that the peers are divided among; peers in different domains need --join to find each other."`
-	Join      bool           `help:"Peers look up a name that resolves to some of them."`
+	Join      bool           `help:"Give the peers a DNS name to join, which resolves to some of the peers."`
 	Retain    time.Duration  `default:"10m" help:"How long peers keep messages for peers that missed them."`
 	RetainMax quantity.Bytes `name:"retain-bytes" default:"1MiB" help:"Size of each peer's log."`
 }
@@ -72,18 +72,18 @@ func (f *simNetwork) check() error {
 type simPlan struct {
 	Peers     int            `default:"1000" help:"How many peers."`
 	Within    time.Duration  `default:"10s" help:"The peers start one by one within this time."`
-	Messages  int            `default:"100" help:"Messages that one peer publishes while nothing is broken."`
+	Messages  int            `default:"100" help:"How many messages one peer publishes while there is no fault."`
 	Rate      quantity.Rate  `default:"20/s" help:"The rate of these messages."`
 	Size      quantity.Bytes `default:"100B" help:"Size of a message."`
-	Values    int            `help:"Kept values that one peer sets after its messages, and a survivor again after the fault." placeholder:"N"`
-	Transient int            `help:"Transient messages that one peer publishes after its messages, and a survivor again after the fault." placeholder:"N"`
+	Values    int            `help:"How many kept values one peer sets after it has published its messages. After the fault, a surviving peer does the same." placeholder:"N"`
+	Transient int            `help:"How many transient messages one peer publishes after its ordinary messages. After the fault, a surviving peer does the same." placeholder:"N"`
 	Kill      quantity.Share `help:"Kill this share of the peers simultaneously, such as 80%." placeholder:"SHARE"`
 	Silent    bool           `help:"The killed peers' machines fail too, so their neighbors get no TCP reset."`
 	At        *time.Duration `help:"When the fault happens; by default after all messages are delivered." placeholder:"DURATION"`
 	Partition string         `help:"Cut the network in half: ${enum}." enum:"none,half" default:"none"`
 	For       time.Duration  `help:"How long the partition, or the churn, lasts." placeholder:"DURATION"`
 	Churn     quantity.Rate  `help:"Kill peers at this rate, such as 1/s, and start them again." placeholder:"RATE"`
-	Siphoners int            `name:"unreachable" aliases:"siphoners" help:"Additional peers that cannot be dialled."`
+	Siphoners int            `name:"unreachable" aliases:"siphoners" help:"How many additional peers to simulate that cannot accept incoming connections."`
 	Rest      time.Duration  `help:"At the end, leave the mesh idle for this long, and count its announcements." placeholder:"DURATION"`
 	Broadcast string         `enum:"plumtree,flood" default:"plumtree" help:"How messages spread: ${enum}."`
 	simNetwork

@@ -22,14 +22,14 @@ import (
 type simCheckCmd struct {
 	Seeds    uint64        `default:"1000" help:"How many random schedules of faults to run."`
 	From     uint64        `default:"1" help:"The first seed."`
-	Peers    quantity.Span `default:"6..12" help:"How many peers a schedule has."`
-	Parallel int           `default:"${cpus}" help:"How many run at a time. Default: the number of processors." placeholder:"N"`
+	Peers    quantity.Span `default:"6..12" help:"How many peers to simulate in each fault schedule."`
+	Parallel int           `default:"${cpus}" help:"How many simulations run in parallel. Default: the number of processors." placeholder:"N"`
 	Replay   string        `help:"Instead of searching, run the schedule in this file (- is standard input), and print what happens." placeholder:"FILE"`
 	Trace    string        `help:"With --replay or one seed: write the run as spans (OTLP JSON), for Jaeger." placeholder:"FILE" type:"path"`
 	All      bool          `help:"With --replay or one seed: print every event, not only what led to the violation."`
-	Planted  string        `help:"Plant a bug, and see it found (needs a build with -tags planted)." placeholder:"NAME"`
-	Digest   bool          `help:"Print one hash of everything sent, read, reported and saved. A refactoring does not change it."`
-	Floor    bool          `help:"Fail if a rule was armed less often than it is in 2,000 schedules of 6..12 peers, less a margin."`
+	Planted  string        `help:"Enable this deliberate bug, to check that the search finds it. This needs a build with -tags planted." placeholder:"NAME"`
+	Digest   bool          `help:"Print one hash of everything that the peers sent, read, reported and saved. Use it to check that a refactoring does not change behavior."`
+	Floor    bool          `help:"Fail if the schedules exercised any of the checked rules too rarely. The minimum is the rule's usual count in 2,000 schedules of 6..12 peers, minus a margin."`
 	JSON     bool          `help:"Print one JSON object on standard output."`
 }
 

@@ -13,8 +13,8 @@ import (
 // simCurveCmd draws the figure of HyParView's paper: how many survivors the first message after a failure reaches.
 type simCurveCmd struct {
 	Peers    int    `default:"1000" help:"How many peers."`
-	Seeds    int    `default:"3" help:"Runs for each point, with seeds starting at --seed; their mean is shown."`
-	Parallel int    `default:"${cpus}" help:"How many run at a time. Default: the number of processors." placeholder:"N"`
+	Seeds    int    `default:"3" help:"How many runs to average for each point of the curve. Their seeds start at --seed."`
+	Parallel int    `default:"${cpus}" help:"How many simulations run in parallel. Default: the number of processors." placeholder:"N"`
 	Silent   bool   `help:"The killed peers' machines fail too, so their neighbors get no TCP reset."`
 	Plots    string `help:"Draw pictures into this folder." placeholder:"DIR" type:"path"`
 	JSON     bool   `help:"Print one JSON object on standard output."`

@@ -24,21 +24,21 @@ import (
 
 type upCmd struct {
 	Peers  int        `default:"6" help:"How many peers to start."`
-	Engine string     `enum:"local,docker,sim,compose" default:"local" help:"What the peers are: processes on this machine, containers, simulated, or those beside this one in a compose project: ${enum}."`
+	Engine string     `enum:"local,docker,sim,compose" default:"local" help:"How the peers run, one of ${enum}: as processes on this machine, as containers, in the simulator, or as other containers of the lab's own compose project."`
 	Name   string     `help:"The lab's name, to select it if several are running. Default: its port." placeholder:"NAME"`
-	Port   int        `help:"Where the page is served on 127.0.0.1. Default: ${port}, or the next that is free." placeholder:"PORT" env:"LAB_PORT"`
-	Listen netip.Addr `help:"In a container that publishes the port: 0.0.0.0. The lab then still accepts requests only from this machine. Default: ${default}." default:"127.0.0.1" placeholder:"ADDR" env:"LAB_LISTEN"`
-	OTLP   string     `name:"otlp" help:"Where traces are received, over gRPC and HTTP. Default: a free port of 127.0.0.1." placeholder:"ADDR:PORT" env:"LAB_OTLP"`
+	Port   int        `help:"The port of the lab's web page on 127.0.0.1. Default: ${port}, or the next free port." placeholder:"PORT" env:"LAB_PORT"`
+	Listen netip.Addr `help:"The IP address that the lab listens on. Use 0.0.0.0 in a container that publishes the port. The lab still accepts requests only from this machine. Default: ${default}." default:"127.0.0.1" placeholder:"ADDR" env:"LAB_LISTEN"`
+	OTLP   string     `name:"otlp" help:"The address on which the lab receives traces, by OTLP over gRPC or HTTP. Default: a free port of 127.0.0.1." placeholder:"ADDR:PORT" env:"LAB_OTLP"`
 	nodeFlags
 	Workload string `help:"With --node: the workload to run against the nodes: echo, unique-ids, broadcast, g-counter, pn-counter, g-set, kafka, txn-rw-register or lin-kv. Default: broadcast." placeholder:"NAME"`
 	openFlag
 	dataFlag
-	Set map[string]string `short:"s" mapsep:"," help:"Flags of the peers: --set links=4,serve=8." placeholder:"FLAG=VALUE"`
+	Set map[string]string `short:"s" mapsep:"," help:"Flags to pass to the peers, for example --set links=4,serve=8." placeholder:"FLAG=VALUE"`
 	dockerFlags
 	composeFlags
-	Jaeger   string `help:"Address of a Jaeger that gets the same traces, to which the page and the commands link: http://127.0.0.1:16686." placeholder:"URL" env:"LAB_JAEGER"`
-	FaultsTo string `help:"A collector that gets the traces of faults, and not the peers' spans, over gRPC: http://otel-collector:4317." placeholder:"URL" env:"LAB_FAULTS_TO"`
-	Lessons  string `help:"A folder of scenarios that the page offers as lessons, beside those that ship." placeholder:"DIR" type:"existingdir"`
+	Jaeger   string `help:"URL of a Jaeger UI that receives the same traces. The lab's page and commands then link to it. Example: http://127.0.0.1:16686." placeholder:"URL" env:"LAB_JAEGER"`
+	FaultsTo string `help:"Send the lab's traces of faults to this collector over gRPC, without the peers' spans. Example: http://otel-collector:4317." placeholder:"URL" env:"LAB_FAULTS_TO"`
+	Lessons  string `help:"A folder of scenarios that the web page offers as lessons, in addition to the built-in ones." placeholder:"DIR" type:"existingdir"`
 	JSON     bool   `help:"Print only one JSON object, once the peers are running."`
 }
 

@@ -15,8 +15,8 @@ import (
 
 // watchCmd serves the page for a real mesh.
 type watchCmd struct {
-	Via  string `help:"The local peer to watch through: its name, or the path of its socket. Default: PEER_SOCKET, the only one that runs here, or the system service." placeholder:"NAME|PATH"`
-	Port int    `help:"Where the page is served on 127.0.0.1. Default: ${port}, or the next that is free." placeholder:"PORT" env:"LAB_PORT"`
+	Via  string `help:"The local peer to watch through: its name, or the path of its socket. Default: PEER_SOCKET, then the only peer running on this machine, then the system service." placeholder:"NAME|PATH"`
+	Port int    `help:"The port of the lab's web page on 127.0.0.1. Default: ${port}, or the next free port." placeholder:"PORT" env:"LAB_PORT"`
 }
 
 func (c *watchCmd) Run(ctx context.Context, s streams) error {

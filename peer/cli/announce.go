@@ -20,7 +20,7 @@ type announceCmd struct {
 	target
 	Wait bool     `env:"-" help:"If no peer answers yet, wait for one, for example at boot."`
 	Name string   `arg:"" help:"The name, written like a topic, such as till/3."`
-	Text []string `arg:"" optional:"" help:"Data that goes with it, at most 4 KiB; - reads it from standard input."`
+	Text []string `arg:"" optional:"" help:"Data to attach to the name, at most 4 KiB. Write - to read it from standard input."`
 }
 
 func (c *announceCmd) Run(s *streams) (err error) {

@@ -25,11 +25,11 @@ type askCmd struct {
 	Topic   exactTexts    `short:"t" env:"-" help:"The request's topic, such as till/3/drawer." placeholder:"TOPIC"`
 	Header  exactTexts    `env:"-" help:"A header of the request. May be repeated." placeholder:"KEY=VALUE"`
 	All     bool          `env:"-" help:"Print every answer that arrives within --timeout, and not only the first."`
-	Timeout time.Duration `env:"-" default:"2s" help:"How long to wait, at most 30s. No responder starts later. Default: ${default}." placeholder:"DURATION"`
+	Timeout time.Duration `env:"-" default:"2s" help:"How long to wait for an answer, at most 30s. After this time the request expires, so no responder begins to handle it. Default: ${default}." placeholder:"DURATION"`
 	JSON    bool          `name:"json" help:"Print each answer as a line of JSON."`
-	Raw     bool          `env:"-" help:"Print only the answer, byte for byte. With -, also send standard input unchanged. Not with --all."`
-	Jaeger  string        `help:"Address of Jaeger's page, such as http://127.0.0.1:16686, to print on standard error where the trace is shown." placeholder:"URL"`
-	Text    []string      `arg:"" optional:"" help:"The text; - reads it from standard input, without its last newline."`
+	Raw     bool          `env:"-" help:"Print only the answer, byte for byte. If the text is -, also send standard input byte for byte. It cannot be combined with --all."`
+	Jaeger  string        `help:"URL of the Jaeger UI, such as http://127.0.0.1:16686. The command then prints a link to the trace on standard error." placeholder:"URL"`
+	Text    []string      `arg:"" optional:"" help:"The message's text. Write - to read the text from standard input, without its last newline."`
 }
 
 func (c *askCmd) Run(s *streams) error {

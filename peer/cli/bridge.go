@@ -15,14 +15,14 @@ import (
 
 // bridgeFlags configure a bridge from this mesh to another site.
 type bridgeFlags struct {
-	Bridge             []string `help:"Addresses of another site's MQTT port, or of any broker for MQTT 5, such as tls://hq1:8883 or wss://hq1/mqtt; none switches it off. Other peers with these flags are on standby." placeholder:"ADDR"`
-	BridgeOut          []string `help:"Topics to send to the far end; sales/#=shops/7/ adds a prefix." placeholder:"FILTER[=PREFIX]"`
-	BridgeIn           []string `help:"Topics to receive from the far end." placeholder:"FILTER[=PREFIX]"`
-	BridgeUser         string   `help:"User at the far end." placeholder:"NAME"`
-	BridgePasswordFile string   `help:"File with its password." placeholder:"FILE"`
-	BridgeID           string   `name:"bridge-id" help:"Client ID at the far end; each site needs its own. Default: the user." placeholder:"ID"`
+	Bridge             []string `help:"Run a bridge to another site's MQTT port or to any MQTT 5 broker, at these addresses, such as tls://hq1:8883 or wss://hq1/mqtt. The value none turns the bridge off. If several peers have the same bridge flags, one runs the bridge and the others are on standby." placeholder:"ADDR"`
+	BridgeOut          []string `help:"Topics that the bridge sends to the remote broker. For example, sales/#=shops/7/ sends sales/# and puts shops/7/ before each topic." placeholder:"FILTER[=PREFIX]"`
+	BridgeIn           []string `help:"Topics that the bridge receives from the remote broker." placeholder:"FILTER[=PREFIX]"`
+	BridgeUser         string   `help:"The user name with which the bridge logs in to the remote broker." placeholder:"NAME"`
+	BridgePasswordFile string   `help:"File that contains the password of --bridge-user." placeholder:"FILE"`
+	BridgeID           string   `name:"bridge-id" help:"The bridge's MQTT client ID at the remote broker. Each site needs a different ID. Default: the value of --bridge-user." placeholder:"ID"`
 	BridgeCA           string   `name:"bridge-ca" help:"Certificates to trust for tls:// and wss://, in PEM. Default: the system's." placeholder:"FILE"`
-	BridgeCert         string   `help:"Client certificate, in PEM." placeholder:"FILE"`
+	BridgeCert         string   `help:"The bridge's TLS client certificate, in PEM." placeholder:"FILE"`
 	BridgeKey          string   `help:"Private key of --bridge-cert, in PEM." placeholder:"FILE"`
 	BridgeALPN         string   `name:"bridge-alpn" help:"Protocol name to offer in the TLS handshake. Some clouds need one on port 443." placeholder:"NAME"`
 }

@@ -46,19 +46,19 @@ type commands struct {
 	Ask      askCmd      `cmd:"" help:"Publish a request, and print the answer. Exit 1 if none arrives."`
 	Members  membersCmd  `cmd:"" help:"List the peers that a running peer can reach, and the machines that are missing."`
 	Readers  readersCmd  `cmd:"" help:"List the named readers, MQTT sessions and consumer groups, with their lag."`
-	Announce announceCmd `cmd:"" help:"Hold a name for as long as this command runs."`
+	Announce announceCmd `cmd:"" help:"Announce a name as online for as long as this command runs."`
 	Who      whoCmd      `cmd:"" help:"List the names that are announced, or watch for changes."`
 
 	Status statusCmd `cmd:"" help:"Print the status of a running peer as JSON."`
 	Health healthCmd `cmd:"" help:"Exit 0 if a running peer reports that it is healthy."`
 	Wait   waitCmd   `cmd:"" help:"Wait until a running peer has caught up, or has handed its data over."`
-	Doctor doctorCmd `cmd:"" help:"Check this machine and the way to the mesh, with the flags of a peer. Exit 1 if something is wrong."`
+	Doctor doctorCmd `cmd:"" help:"Check this machine and its network path to the other peers. Pass the same flags as to the peer. Exit 1 if something is wrong."`
 	Data   dataCmd   `cmd:"" help:"Look into a data folder, without starting a peer."`
 	Keygen keygenCmd `cmd:"" help:"Print a new key, for a key file: ${name} keygen > mesh.key"`
 	Passwd passwdCmd `cmd:"" help:"Set or remove the password of an MQTT user, in a file for --mqtt-passwords."`
 	Hand   handCmd   `cmd:"" hidden:"" help:"Serve a lab beside a running peer, on standard input and output: see package hook."`
 
-	EnvFile string `help:"File of NAME=VALUE lines with the variables of the flags. Flags and the environment override it." placeholder:"FILE"`
+	EnvFile string `help:"Read environment variables for the flags from this file of NAME=VALUE lines. Flags and the real environment override the file." placeholder:"FILE"`
 
 	settings settings
 

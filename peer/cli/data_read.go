@@ -20,7 +20,7 @@ type dataCmd struct {
 
 // dataFolder is the folder argument of `data check` and `data dump`.
 type dataFolder struct {
-	Dir string `arg:"" optional:"" env:"PEER_DATA" placeholder:"DIR" help:"The folder that a peer has as --data."`
+	Dir string `arg:"" optional:"" env:"PEER_DATA" placeholder:"DIR" help:"The data folder, as given to the peer with --data."`
 }
 
 // folderContent is what a data folder holds.

@@ -23,10 +23,10 @@ const (
 // deleteCmd deletes kept values.
 type deleteCmd struct {
 	target
-	Yes    bool       `env:"-" help:"Do not ask, although a filter has a wildcard."`
+	Yes    bool       `env:"-" help:"Do not ask for confirmation, even if a filter has a wildcard."`
 	JSON   bool       `name:"json" help:"Print the result as JSON."`
-	Copies copiesFlag `env:"-" help:"When the deletion is acknowledged, as for send." placeholder:"N"`
-	Filter []string   `arg:"" help:"Topics, or filters with + for one level and # for all the rest."`
+	Copies copiesFlag `env:"-" help:"When to acknowledge the deletion. The values are the same as for send --copies." placeholder:"N"`
+	Filter []string   `arg:"" help:"Topics, or filters in which + matches one level and # matches all remaining levels."`
 }
 
 // deletion is a line of an import that deletes a value.

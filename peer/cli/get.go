@@ -15,7 +15,7 @@ type getCmd struct {
 	target
 	JSON   bool     `name:"json" help:"Print each value as a line of JSON."`
 	Raw    bool     `env:"-" help:"Print the one value that matches, byte for byte and without its topic."`
-	Filter []string `arg:"" help:"Topics, or filters with + for one level and # for all the rest."`
+	Filter []string `arg:"" help:"Topics, or filters in which + matches one level and # matches all remaining levels."`
 }
 
 func (c *getCmd) Run(s *streams) error {

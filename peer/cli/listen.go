@@ -25,33 +25,33 @@ import (
 // Its flags have no environment variables, because PEER_RESUME and similar variables are often set for the peer itself.
 type listenCmd struct {
 	target
-	Topic   exactTexts `env:"-" help:"Read only messages whose topic matches: + is one level, # all the rest. May be repeated. Default: all messages." placeholder:"FILTER"`
+	Topic   exactTexts `env:"-" help:"Read only messages whose topic matches: + matches one level, and # matches all remaining levels. May be repeated. Default: all messages." placeholder:"FILTER"`
 	JSON    bool       `env:"-" name:"json" help:"Print messages as JSON lines."`
 	Resume  string     `env:"-" help:"File that keeps the position (offset), so that the next run continues from there." placeholder:"FILE"`
 	History bool       `env:"-" help:"Begin with all retained messages, unless --resume has a position."`
-	Current bool       `env:"-" help:"Begin with the kept values, except those that an earlier run with this --resume has read."`
+	Current bool       `env:"-" help:"First read the current kept value of each matching topic. Values that an earlier run with the same --resume file has read are skipped."`
 	Wait    bool       `env:"-" help:"If no peer answers yet, wait for one, for example at boot."`
 	Count   *int       `env:"-" help:"End after N messages." placeholder:"N"`
-	Latest  bool       `env:"-" help:"Skip a kept value that is already replaced or deleted."`
+	Latest  bool       `env:"-" help:"Skip an update of a kept value if a later update has already replaced or deleted that value."`
 
 	NoTransient bool     `env:"-" help:"Leave transient messages out."`
 	Skip        []string `env:"-" help:"Count the message with this ID as handled, without printing it or running the command. May be repeated." placeholder:"ID"`
 
-	Name string `env:"-" help:"List this reader, and its lag, in the readers command of every peer. It does not replace --resume." placeholder:"NAME"`
+	Name string `env:"-" help:"Name this reader, so that the readers command shows it and its lag at every peer. To continue after a restart, you still need --resume." placeholder:"NAME"`
 
-	ConsumerGroup *string `env:"-" help:"Work as a member of this consumer group, whose position the mesh keeps. One member works, and the others are on standby." placeholder:"NAME"`
-	Share         bool    `env:"-" help:"Share the work among the members of the consumer group, in no order."`
+	ConsumerGroup *string `env:"-" help:"Join this consumer group. The mesh stores the group's position. Without --share, one member gets all messages and the others are on standby." placeholder:"NAME"`
+	Share         bool    `env:"-" help:"Distribute the messages among all members of the consumer group. They are then processed in no particular order."`
 	Unconfirmed   *int    `env:"-" name:"window" help:"Maximum number of unacknowledged messages for each member. Default: 1 with --exec, otherwise 1024." placeholder:"N"`
 
-	Since   *string        `env:"-" help:"Begin with the retained messages since this time, such as 1h, 14:30 or '2026-03-01 14:30', unless --resume has a position. A consumer group skips what is older." placeholder:"TIME"`
-	Until   *string        `env:"-" help:"End after the messages until this time; now is the present end of the log." placeholder:"TIME"`
-	Timeout *time.Duration `env:"-" help:"End after this time. Exit 1 if no peer has answered, or --count or --until is not reached." placeholder:"DURATION"`
+	Since   *string        `env:"-" help:"Begin with the retained messages since this time, such as 1h, 14:30 or '2026-03-01 14:30', unless --resume has a position. In a consumer group, older messages are skipped." placeholder:"TIME"`
+	Until   *string        `env:"-" help:"Read the messages published up to this time, and then exit. Write now to stop at the current end of the log." placeholder:"TIME"`
+	Timeout *time.Duration `env:"-" help:"Exit after this duration. The exit code is 1 if no peer has answered by then, or if --count or --until was not reached." placeholder:"DURATION"`
 
 	RequireComplete bool `env:"-" help:"Exit 1 if a read with --since or --until may be missing messages. Without this flag, that is only a warning."`
 	AllowAlone      bool `env:"-" help:"Do not warn or fail if the peer knows no other peer, as at a site with one peer."`
 
-	Exec        *string        `env:"-" help:"Run this shell command for each message, and retry it until it succeeds. It gets the payload on standard input, and the rest in HEARSAY_ variables." placeholder:"COMMAND"`
-	ExecTimeout *time.Duration `env:"-" help:"Stop a command that runs longer. That is a failed attempt." placeholder:"DURATION"`
+	Exec        *string        `env:"-" help:"Run this shell command for each message, and retry it until it succeeds. It gets the payload on standard input, and the message's other fields in HEARSAY_ environment variables." placeholder:"COMMAND"`
+	ExecTimeout *time.Duration `env:"-" help:"Stop the --exec command if it runs longer than this. That counts as a failed attempt." placeholder:"DURATION"`
 	Drain       *time.Duration `env:"-" help:"After SIGTERM or Ctrl+C, take no new message, and let a running command finish for up to this time. A second signal stops it. Default: 1s." placeholder:"DURATION"`
 	MaxAttempts *int           `env:"-" help:"Discard a message after N failed attempts, and continue. With --resume or --consumer-group attempts are counted across restarts. Default: never." placeholder:"N"`
 	Reply       bool           `env:"-" help:"Answer each request with the standard output of the command."`

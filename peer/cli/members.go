@@ -22,7 +22,7 @@ type membersCmd struct {
 	target
 	Timeout time.Duration `env:"-" default:"1s" help:"How long to wait for answers, at most 30s. Default: ${default}." placeholder:"DURATION"`
 	JSON    bool          `name:"json" help:"Print the list as JSON."`
-	Forget  *string       `env:"-" help:"Take this machine, which is missing or stopped and will not return, off the list." placeholder:"NAME"`
+	Forget  *string       `env:"-" help:"Remove this missing or stopped machine from the list. Use it for a machine that will not return." placeholder:"NAME"`
 }
 
 func (c *membersCmd) Run(s *streams) error {

@@ -12,12 +12,12 @@ import (
 
 // mqttFlags make a peer an MQTT broker.
 type mqttFlags struct {
-	MQTT          []string `name:"mqtt" help:"Addresses for MQTT clients, such as 127.0.0.1:1883; each may begin with tls://, ws:// or wss://. Beyond loopback, or with a key, it needs --mqtt-passwords or --mqtt-anonymous." placeholder:"ADDR"`
-	MQTTPasswords string   `name:"mqtt-passwords" help:"Mosquitto's password file, which the command passwd writes too." placeholder:"FILE"`
+	MQTT          []string `name:"mqtt" help:"Addresses on which to accept MQTT clients, such as 127.0.0.1:1883. Each may begin with tls://, ws:// or wss://. If an address is not loopback, or the mesh has a key, you must also set --mqtt-passwords or --mqtt-anonymous." placeholder:"ADDR"`
+	MQTTPasswords string   `name:"mqtt-passwords" help:"Password file for MQTT clients, in Mosquitto's format. The passwd command can create and edit it." placeholder:"FILE"`
 	MQTTACL       string   `name:"mqtt-acl" help:"Mosquitto's ACL file: who may read and write which topics." placeholder:"FILE"`
 	MQTTAnonymous bool     `name:"mqtt-anonymous" help:"Let MQTT clients in without a user name."`
 	MQTTInFlight  int      `name:"mqtt-inflight" default:"64" help:"How many messages of QoS 1 an MQTT client may have unacknowledged, up to 32768. Default: ${default}." placeholder:"N"`
-	MQTTAttempts  uint16   `name:"mqtt-max-attempts" default:"3" help:"How many deliveries of a message to a shared subscription may end in a crash of the client, before it becomes a dead letter. 0 is no limit. Default: ${default}." placeholder:"N"`
+	MQTTAttempts  uint16   `name:"mqtt-max-attempts" default:"3" help:"In a shared subscription, a message becomes a dead letter after this many deliveries that ended in a crash of the client. 0 means no limit. Default: ${default}." placeholder:"N"`
 	MQTTCert      string   `name:"mqtt-cert" help:"Certificate chain for tls:// and wss://, in PEM." placeholder:"FILE"`
 	MQTTKey       string   `name:"mqtt-key" help:"Private key of --mqtt-cert, in PEM." placeholder:"FILE"`
 }

@@ -20,7 +20,7 @@ const maxPassword = 32 << 10
 // passwdCmd changes a password file of the MQTT server.
 type passwdCmd struct {
 	File   string `arg:"" help:"The file. If it does not exist, it is created with mode 600." placeholder:"FILE"`
-	User   string `arg:"" help:"The user. The password is asked for, or is the first line of standard input."`
+	User   string `arg:"" help:"The user name. The command prompts for the password, or reads it from the first line of standard input."`
 	Delete bool   `env:"-" help:"Remove the user."`
 }
 

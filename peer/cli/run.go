@@ -29,34 +29,34 @@ const sigTTIN = syscall.Signal(21)
 
 // runCmd runs a peer.
 type runCmd struct {
-	Name        string        `help:"The peer's name: 1 to 63 printable ASCII characters without spaces. Default: the replica's or the host's name, with the port if that is not 49152." placeholder:"NAME"`
-	Listen      string        `default:":0" help:"TCP address for links; port 0 is the first free one from 49152 up. Default: ${default}." placeholder:"ADDR"`
-	Advertise   string        `help:"Where others can dial this peer behind NAT or a published port: IP:PORT, IP or :PORT, with a port from 49152 up." placeholder:"ADDR"`
-	Group       string        `default:"239.255.77.77:49152" help:"Multicast group for discovery, such as [ff12::4d4d]:49152 where there is only IPv6; none switches it off. Default: ${default}." placeholder:"ADDR"`
+	Name        string        `help:"The peer's name: 1 to 63 printable ASCII characters without spaces. Default: the name of the container replica or of the host. The TCP port is appended unless it is 49152." placeholder:"NAME"`
+	Listen      string        `default:":0" help:"TCP address on which to accept connections from other peers. Port 0 selects the first free port from 49152 up. Default: ${default}." placeholder:"ADDR"`
+	Advertise   string        `help:"The address at which other peers can reach this peer, if it is behind NAT or a published container port. Write IP:PORT, IP or :PORT. The port must be 49152 or higher." placeholder:"ADDR"`
+	Group       string        `default:"239.255.77.77:49152" help:"Multicast group on which peers discover each other. On an IPv6-only network, use for example [ff12::4d4d]:49152. The value none turns multicast off. Default: ${default}." placeholder:"ADDR"`
 	Interface   []string      `help:"Network interfaces for multicast (lo for this machine only). Default: all." placeholder:"NAME"`
-	Join        []string      `help:"Addresses or DNS names of seed peers. Names are resolved again for as long as this peer runs." placeholder:"HOST"`
+	Join        []string      `help:"Addresses or DNS names of seed peers. The peer resolves the names repeatedly while it runs." placeholder:"HOST"`
 	KeyFile     *string       `help:"File with the keys of the mesh. Only peers that have one of these keys can join, and links are encrypted. Without it the mesh is open." placeholder:"FILE"`
 	RequireKey  bool          `help:"Refuse to start without a key."`
-	Links       int           `default:"3" help:"Outgoing links to open, 1 to 255."`
-	Serve       int           `default:"6" help:"Incoming links to accept, from --links to 255."`
-	HTTP        string        `name:"http" default:"127.0.0.1:0" help:"TCP address of the HTTP API; with none it is only on the socket. Default: ${default}, a free port that the log names." placeholder:"ADDR"`
-	AllowHost   api.Hosts     `help:"DNS names by which the HTTP API may be called, as behind a proxy; with the port, if the address of your page has one." placeholder:"NAME"`
-	Metrics     string        `default:"none" help:"Address that serves /metrics, /healthz and /readyz alone, without a key: for Prometheus and probes. Default: ${default}." placeholder:"ADDR"`
+	Links       int           `default:"3" help:"How many links (connections to other peers) this peer opens, from 1 to 255."`
+	Serve       int           `default:"6" help:"How many links this peer accepts from other peers: at least --links, and at most 255."`
+	HTTP        string        `name:"http" default:"127.0.0.1:0" help:"TCP address of the HTTP API. The value none serves the API only on the Unix socket. Default: ${default}, which selects a free port and logs it." placeholder:"ADDR"`
+	AllowHost   api.Hosts     `help:"Additional host names under which clients may call the HTTP API, for example through a proxy. Include the port if the URL of your web page has one." placeholder:"NAME"`
+	Metrics     string        `default:"none" help:"An additional address that serves only /metrics, /healthz and /readyz, for Prometheus and health probes. It requires no key. Default: ${default}." placeholder:"ADDR"`
 	Retain      time.Duration `help:"How long messages are kept: 1s to 24h, or to 90d with --data. Default: 10m, or 7d with --data." placeholder:"DURATION"`
-	RetainBytes *byteSize     `help:"Size of the log, at least 1MiB. Default: 64MiB, or with --data a tenth of the file system, from 64MiB to 1GiB." placeholder:"SIZE"`
-	ValueBytes  *byteSize     `help:"How many bytes the kept values may take, at least 256KiB. Default: a quarter of --retain-bytes if that is given, otherwise 16MiB; with --data at least 64MiB." placeholder:"SIZE"`
-	Data        string        `help:"Folder in which messages are saved, so that they survive a restart or a power cut. A sender gets its acknowledgement after the sync, and standard output continues where it stopped. {name} stands for the name of the peer; none switches saving off." placeholder:"DIR"`
+	RetainBytes *byteSize     `help:"Maximum size of the message log, at least 1MiB. Default: 64MiB. With --data, the default is a tenth of the file system's size, but between 64MiB and 1GiB." placeholder:"SIZE"`
+	ValueBytes  *byteSize     `help:"How many bytes the kept values may take, at least 256KiB. Default: a quarter of --retain-bytes if that is given, otherwise 16MiB. With --data, the default is at least 64MiB." placeholder:"SIZE"`
+	Data        string        `help:"Folder in which messages are saved, so that they survive a restart or a power cut. A message is acknowledged once it is synced to disk. After a restart, the peer resumes printing messages where it stopped. {name} in the path is replaced by the peer's name. The value none turns saving off." placeholder:"DIR"`
 	History     bool          `help:"Also print the retained messages from before this peer started."`
-	Resume      string        `help:"File that records how far this peer has printed, so that after a restart it continues from there. After a kill a pipe or terminal may get the last lines again, a file does not." placeholder:"FILE"`
-	JSON        bool          `name:"json" help:"Print deliveries as JSON lines."`
-	Quiet       bool          `help:"Print no deliveries."`
+	Resume      string        `help:"File that records how far this peer has printed, so that after a restart it continues from there. If the peer is killed, it may repeat the last lines on a pipe or terminal, but not when its output is a file." placeholder:"FILE"`
+	JSON        bool          `name:"json" help:"Print received messages as JSON lines."`
+	Quiet       bool          `help:"Do not print received messages."`
 	Lab         bool          `hidden:"" help:"Standard input and output are a lab's: see package hook."`
 	LogLevel    logLevel      `default:"info" enum:"debug,info,warn,error" help:"What is logged to standard error: debug, info, warn or error."`
 
-	TransientTopics []string `help:"A message published through this peer on a matching topic is transient, unless its sender gives it an id or asks for copies. For senders that cannot set this option themselves." placeholder:"FILTER"`
+	TransientTopics []string `help:"Make messages on these topics transient (not stored on disk) when they are published through this peer. Use it for senders that cannot set that option themselves. It does not apply to a message whose sender sets an id or asks for copies." placeholder:"FILTER"`
 
-	Copies    copiesFlag    `help:"When a message is acknowledged, unless its sender chooses; also for MQTT: 0 when this peer has the message, 1 when its disk has it, 2 or 3 when N peers have it. Default: 1." placeholder:"N"`
-	SyncEvery time.Duration `default:"1s" help:"How often the data folder is synced while no sender waits for that, up to 1h. Minutes spare an SD card, with --copies 0. Default: ${default}." placeholder:"DURATION"`
+	Copies    copiesFlag    `help:"When to acknowledge a message. 0: once this peer has it in memory. 1: once it is on this peer's disk. 2 or 3: once that many peers have it. This also applies to MQTT clients. A sender can override it. Default: 1." placeholder:"N"`
+	SyncEvery time.Duration `default:"1s" help:"How often to sync the data folder to disk when no sender is waiting for a sync, at most 1h. To reduce wear on an SD card, set several minutes and use --copies 0. Default: ${default}." placeholder:"DURATION"`
 
 	socketFlags
 	mqttFlags

@@ -25,20 +25,20 @@ type sendCmd struct {
 	target
 	Topic  exactTexts `short:"t" env:"-" help:"The message's topic, such as prices/eu." placeholder:"TOPIC"`
 	Header exactTexts `env:"-" help:"A header of the message; needs --topic, and may be repeated." placeholder:"KEY=VALUE"`
-	Keep   bool       `env:"-" help:"Make the text the topic's current value. An empty text deletes that."`
-	Jaeger string     `help:"Address of Jaeger's page, such as http://127.0.0.1:16686, to print where the trace is shown." placeholder:"URL"`
+	Keep   bool       `env:"-" help:"Make the text the topic's current value. An empty text deletes the value."`
+	Jaeger string     `help:"URL of the Jaeger UI, such as http://127.0.0.1:16686. The command then prints a link to the trace." placeholder:"URL"`
 	JSON   bool       `name:"json" help:"Print each answer as JSON."`
-	ID     string     `name:"id" help:"An idempotency key of your own. The peer publishes one message for it, however often it is sent. Not with --once or --lines." placeholder:"ID"`
+	ID     string     `name:"id" help:"An idempotency key of your own. If you send the same key several times, the peer publishes the message only once. It cannot be combined with --once or --lines." placeholder:"ID"`
 	Lines  bool       `help:"Send each line of standard input as a message."`
 	Raw    bool       `help:"Send standard input as one message, byte for byte."`
-	Import bool       `env:"-" help:"Send each JSON line of standard input as a message, with its own topic, headers, keep and idempotency_key: also what get --json and listen --json print."`
+	Import bool       `env:"-" help:"Read JSON lines from standard input, and send each as a message. A line can have its own topic, headers, keep and idempotency_key. The output of get --json and listen --json is valid input."`
 	Once   bool       `help:"Send without a running peer: join the mesh, send the text and leave."`
 	Data   string     `hidden:"" env:"-" help:"Refused: a sender has no data folder."`
-	Text   []string   `arg:"" optional:"" help:"The text; - reads it from standard input, without its last newline."`
+	Text   []string   `arg:"" optional:"" help:"The message's text. Write - to read the text from standard input, without its last newline."`
 
-	Transient bool           `env:"-" help:"Send a transient message: it is not stored on disk and evicts no event, and a disconnected reader misses it."`
-	TTL       *time.Duration `env:"-" name:"ttl" help:"Time to live, such as 30s: no reader gets the message later, and a value is then deleted. Needs a topic." placeholder:"DURATION"`
-	Copies    copiesFlag     `env:"-" help:"When the message is acknowledged: 0 when the peer has the message, 1 when its disk has it, 2 or 3 when N peers have it. Default: the peer's --copies." placeholder:"N"`
+	Transient bool           `env:"-" help:"Send a transient message: it is not stored on disk, and does not push ordinary messages out of the log. A disconnected reader misses it."`
+	TTL       *time.Duration `env:"-" name:"ttl" help:"Time to live, such as 30s. After that time the message is no longer delivered, and a kept value is deleted. The message must have a topic." placeholder:"DURATION"`
+	Copies    copiesFlag     `env:"-" help:"When to acknowledge the message. 0: once the peer has it in memory. 1: once it is on the peer's disk. 2 or 3: once that many peers have it. Default: the peer's --copies." placeholder:"N"`
 
 	joining `group:"With --once:"`
 }

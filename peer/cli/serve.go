@@ -33,9 +33,9 @@ const readyEvery = 20 * time.Millisecond
 
 // socketFlags say where a peer's Unix socket is, and who may use it.
 type socketFlags struct {
-	Socket      string `help:"Path of a Unix socket for the HTTP API, which needs no key; none switches it off. Default: hearsay/peer.sock in XDG_RUNTIME_DIR, or else hearsay-UID/peer.sock in the temporary folder." placeholder:"PATH"`
+	Socket      string `help:"Path of a Unix socket that serves the HTTP API without requiring a key. The value none turns the socket off. Default: hearsay/peer.sock in XDG_RUNTIME_DIR, or else hearsay-UID/peer.sock in the temporary folder." placeholder:"PATH"`
 	SocketMode  string `help:"Permissions of --socket, in octal: any user who may write to it can read and send messages. Default: 600, or 660 with --socket-group." placeholder:"MODE"`
-	SocketGroup string `help:"Name or number of the group of --socket." placeholder:"GROUP"`
+	SocketGroup string `help:"The Unix group that owns the socket file, as a name or a number." placeholder:"GROUP"`
 }
 
 // apiSocket is a peer's Unix socket, if it has one.

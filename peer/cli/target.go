@@ -14,9 +14,9 @@ import (
 
 // target is how the client commands name the peer they talk to.
 type target struct {
-	Via     string  `aliases:"to" help:"Through which peer: the name of one that runs on this machine, the address of its HTTP API, or the path of its socket. Default: --socket, PEER_HTTP, the only one that runs here, or the system service." placeholder:"NAME|ADDR"`
+	Via     string  `aliases:"to" help:"The peer to use. Give the name of a peer on this machine, the address of a peer's HTTP API, or the path of its socket. Default: --socket, then PEER_HTTP, then the only peer running on this machine, then the system service." placeholder:"NAME|ADDR"`
 	Socket  string  `help:"Path of the peer's Unix socket, which needs no key." placeholder:"PATH"`
-	KeyFile *string `help:"The peer's key file, if it has one and is called by its address." placeholder:"FILE"`
+	KeyFile *string `help:"The peer's key file. It is needed only if the peer has a key and you connect to it by its TCP address." placeholder:"FILE"`
 
 	found string // the name of the user's own peer, if a search found it
 }

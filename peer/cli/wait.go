@@ -23,7 +23,7 @@ const (
 // waitCmd waits for a running peer.
 type waitCmd struct {
 	CaughtUp   caughtUpCmd   `cmd:"" help:"Wait until a peer has all messages and values that its neighbors have now. Use it after a start."`
-	HandedOver handedOverCmd `cmd:"" help:"Wait until a neighbor holds all messages and values that a peer has now. Use it before the machine is retired."`
+	HandedOver handedOverCmd `cmd:"" help:"Wait until all of a peer's current messages and values are replicated to a neighbor. Use it before you retire the machine."`
 }
 
 // waitFlags are the flags that both wait commands share.

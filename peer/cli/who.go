@@ -17,7 +17,7 @@ type whoCmd struct {
 	Watch  bool   `env:"-" help:"Keep running, and print names as they appear and disappear."`
 	Wait   bool   `env:"-" help:"If no peer answers yet, wait for one. With --watch, also continue after the peer has restarted."`
 	JSON   bool   `name:"json" help:"Print each name or change as a line of JSON."`
-	Filter string `arg:"" optional:"" help:"A name, or a filter with + for one level and # for all the rest. Default: all names."`
+	Filter string `arg:"" optional:"" help:"A name, or a filter in which + matches one level and # matches all remaining levels. Default: all names."`
 
 	view presenceView
 	away bool // the user has been warned that the peer is unreachable

@@ -12,8 +12,8 @@ type From = crossing.From
 
 // BridgeStatus is the status of a node's bridge to another site. The counters are totals since the bridge started.
 type BridgeStatus struct {
-	Name       string `json:"name"`                 // The name of the bridge's consumer group
-	State      string `json:"state"`                // connected, down, or standby while another peer runs the bridge
+	Name       string `json:"name"`                 // The name of the consumer group in which the bridge stores its position
+	State      string `json:"state"`                // The bridge's state: "connected", "down", or "standby" while another peer runs the bridge
 	Addr       string `json:"addr,omitempty"`       // The remote broker's address, while the bridge is connected
 	DownMS     int64  `json:"down_ms"`              // How long the bridge has been down, or 0
 	BehindMS   int64  `json:"behind_ms"`            // Age of the oldest message that the bridge has read but not yet forwarded
@@ -22,9 +22,9 @@ type BridgeStatus struct {
 	Sent       uint64 `json:"sent"`                 // Messages that the remote broker has accepted
 	Received   uint64 `json:"received"`             // Messages from the remote broker that were published at this site
 	Duplicates uint64 `json:"duplicates"`           // Incoming messages that were dropped as duplicates
-	Looped     uint64 `json:"looped"`               // Messages that were stopped from returning to a site that they had already passed
+	Looped     uint64 `json:"looped"`               // Messages that were dropped to prevent a loop, because they had already passed through the destination site
 	Refused    uint64 `json:"refused"`              // Messages that were skipped because either end refused them
 	Missed     uint64 `json:"missed"`               // Messages that were lost before the bridge could forward them, in either direction. A gap of unknown size counts as one
 
-	DeadLetters uint64 `json:"dead_letters"` // Refused events that were stored as dead letters
+	DeadLetters uint64 `json:"dead_letters"` // Refused messages that were published to a dead-letter topic
 }

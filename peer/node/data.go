@@ -60,7 +60,7 @@ func (n *Node) SyncMessages(ctx context.Context, receipts ...Receipt) error {
 // DiskStatus is the status of the data folder.
 type DiskStatus struct {
 	Failing    bool  `json:"failing"`     // True while the peer cannot save anything. A warning in the status has the error
-	Bytes      int64 `json:"bytes"`       // Size of the log's files, the segments
+	Bytes      int64 `json:"bytes"`       // Total size of the log's files, which are called segments
 	Segments   int   `json:"segments"`    // Number of segments
 	ValueBytes int64 `json:"value_bytes"` // Size of the files that store kept values
 
@@ -72,7 +72,7 @@ type DiskStatus struct {
 	BacklogBytes int64  `json:"backlog_bytes"` // Size of the new messages that wait in memory for the disk writer
 	Skipped      uint64 `json:"skipped"`       // Messages that were evicted from memory before this peer could save them
 
-	Pages    uint64 `json:"pages"`    // Reads from the segments, for readers and neighbors that are behind
+	Pages    uint64 `json:"pages"`    // How often the peer read from the log's files, to serve readers and neighbors that are behind
 	Rechecks uint64 `json:"rechecks"` // Segments that were read again because they or their indexes were damaged
 
 	Restored        uint64 `json:"restored"`         // Messages that the peer restored when it started

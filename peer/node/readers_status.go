@@ -15,7 +15,7 @@ import (
 // ReadersStatus sums up [Node.Readers]. A call of Status has it measured anew, unless it is only seconds old.
 type ReadersStatus struct {
 	Count    int    `json:"count"`               // Number of readers
-	AtRisk   int    `json:"at_risk"`             // Readers that are about to miss messages
+	AtRisk   int    `json:"at_risk"`             // Readers that are so far behind that their unread messages will soon be deleted from the log
 	WithLoss int    `json:"with_loss,omitempty"` // Disconnected readers that have missed messages
 	LagMS    int64  `json:"lag_ms"`              // Age of the oldest message that any reader has not handled
 	Slowest  string `json:"slowest,omitempty"`   // The name of the reader with the largest lag

@@ -22,7 +22,7 @@ type TransientStatus struct {
 	Relayed       uint64 `json:"relayed"`        // Copies that this peer sent to neighbors
 	Lost          uint64 `json:"lost"`           // Messages that this peer knew of, but that were gone before it could fetch them
 	Missed        uint64 `json:"missed"`         // Messages that readers on this machine did not get
-	Retained      uint64 `json:"retained"`       // Messages of the last 30 seconds, stored for neighbors that were disconnected
+	Retained      uint64 `json:"retained"`       // Transient messages of the last 30 seconds, which the peer stores so that a briefly disconnected neighbor can fetch them
 	RetainedBytes int64  `json:"retained_bytes"` // Size of those stored messages
 }
 

@@ -39,23 +39,23 @@ const (
 
 // ValueStats counts kept values.
 type ValueStats struct {
-	Count      int    `json:"count"`       // Topics that have a value
-	Deletions  int    `json:"deletions"`   // Topics whose deletion is remembered
-	Bytes      int    `json:"bytes"`       // Size of the values
-	Limit      int    `json:"limit_bytes"` // Size beyond which this peer refuses to set more
-	Copied     uint64 `json:"copied"`      // Copies that this peer has published for neighbors of earlier releases. They count in messages too
-	Superseded uint64 `json:"superseded"`  // Kept messages that came after a newer value of their topic
-	Refused    uint64 `json:"refused"`     // Values that this peer refused to set, at a limit
-	Dropped    uint64 `json:"dropped"`     // Values of other peers for which it had no room. It then lacks them
-	Forgotten  uint64 `json:"forgotten"`   // Deletions that are no longer remembered, at their limit
-	Overruled  uint64 `json:"overruled"`   // Its own values that lost to one that was set earlier. A clock is wrong
-	Expired    uint64 `json:"expired"`     // Values whose time to live has ended
+	Count      int    `json:"count"`       // Number of topics that have a kept value
+	Deletions  int    `json:"deletions"`   // Number of deleted values for which the peer still stores a deletion marker (tombstone)
+	Bytes      int    `json:"bytes"`       // Total size of the kept values
+	Limit      int    `json:"limit_bytes"` // The limit for that total size. Above the limit, this peer refuses to set more values
+	Copied     uint64 `json:"copied"`      // Values that this peer has republished so that neighbors running older releases get them. The counters under messages include these copies
+	Superseded uint64 `json:"superseded"`  // Updates of a value that arrived when the peer already had a newer value for that topic
+	Refused    uint64 `json:"refused"`     // Attempts to set a value that this peer refused because a limit was reached
+	Dropped    uint64 `json:"dropped"`     // Values from other peers that this peer could not store because its table of values was full. The peer lacks those values
+	Forgotten  uint64 `json:"forgotten"`   // Deletion markers (tombstones) that were discarded because the limit for them was reached
+	Overruled  uint64 `json:"overruled"`   // How often a value set at this peer was overwritten by an older value from another peer. This happens only if a machine's clock is wrong
+	Expired    uint64 `json:"expired"`     // Values that were deleted because their time to live ended
 
 	// A log alone leaves these zero.
-	State    ValueState `json:"state,omitempty"` // complete; alone: it has no neighbor, and answers with what it has; loading: values have yet to come; overflowed: it has no room for them
-	Rounds   uint64     `json:"rounds"`          // Times that it has asked a neighbor for values that differ
-	Received uint64     `json:"received"`        // Values that came in answer
-	Sent     uint64     `json:"sent"`            // Values that it sent when asked
+	State    ValueState `json:"state,omitempty"` // "complete" if the peer has synchronized its values with the mesh. "alone" if it has no neighbor, and answers reads from its own copy. "loading" while it is still fetching values. "overflowed" if it has no room for all values
+	Rounds   uint64     `json:"rounds"`          // Anti-entropy rounds: how often the peer has asked a neighbor for the values that differ between them
+	Received uint64     `json:"received"`        // Values that the peer received from neighbors in those rounds
+	Sent     uint64     `json:"sent"`            // Values that the peer sent to neighbors in their anti-entropy rounds
 }
 
 // keptValues updates the table of values from new log messages and from disk, and converts values back to Messages. It has no
