@@ -172,8 +172,11 @@ func TestNodeFlagsAreChecked(t *testing.T) {
 	wantBad(t, 2, "is no topology", "--node", "true", "--topology", "ring")
 	wantBad(t, 2, "hearsay's own peers", "--node", "true", "--data")
 	wantBad(t, 2, "name their command", "run", "1-one", "--engine", "sim")
-	wantBad(t, 2, "1-one, 2-many", "run", "paxos", "--node", "true")
 	wantBad(t, 3, "means nothing for nodes", "run", "churn", "--node", "true")
+	// The list of scenarios takes several lines.
+	if code, out, errs := command(t, "run", "paxos", "--node", "true"); code != 2 || out != "" || !strings.Contains(errs, "1-one, 2-many") {
+		t.Errorf("an unknown scenario: exit %d, %q, %q; want 2 and the list of scenarios", code, out, errs)
+	}
 }
 
 // startNodes starts a lab of three nodes as a process, and returns the flag by which commands find it.

@@ -70,7 +70,7 @@ func runNodes(t *testing.T, b, release build, class string, wantExit int) (folde
 }
 
 // aReplayOpens has today's lab serve the page of a failed run that the release has recorded. The lab reads all messages and events
-// of the run before it names the first failure.
+// of the run before it names the failure.
 func aReplayOpens(t *testing.T, old, current build) {
 	folder := runNodes(t, old, old, "Crashes", 1)
 	_, port, err := net.SplitHostPort(nodetest.Addr(t))
@@ -89,7 +89,7 @@ func aReplayOpens(t *testing.T, old, current build) {
 	eventually(t, "the lab serves the replay", func() error {
 		printed, err := os.ReadFile(out.Name())
 		must(t, err)
-		if !bytes.Contains(printed, []byte("First failure")) || !bytes.Contains(printed, []byte("Page: ")) {
+		if !bytes.Contains(printed, []byte("Failure at")) || !bytes.Contains(printed, []byte("Page: ")) {
 			return fmt.Errorf("it has printed %q", printed)
 		}
 		return nil
