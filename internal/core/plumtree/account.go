@@ -12,10 +12,12 @@ import (
 // This file works out which messages this peer is missing. It has no state of its own, and reads that of repair and
 // backfill.
 //
-//   - Above our high-water marks, a message is missing if a neighbor offers it.
-//   - Below them, awaited holes are missing. An abandoned hole counts too, until we have asked each neighbor for it.
+//   - A message above our high-water mark for its publisher is missing if a neighbor offers it.
+//   - A hole is a range below that mark that we lack. Its messages are missing while we wait for them. After we have
+//     abandoned a hole, they still count until we have asked each neighbor for them.
 //   - A message that no neighbor offers, but that is known to exist, is expected for 30 seconds after the last news of it.
-//   - We learn of messages only from neighbors. So a verdict waits for fresh marks from each neighbor (word.go).
+//   - We learn of messages only from neighbors. So before Judge says that nothing is missing, it waits for each neighbor's
+//     current high-water marks (word.go).
 //   - For two seconds after the start, or after the last link has ended, we may not have found the neighbors that have more.
 
 const (
@@ -92,15 +94,16 @@ func (t *Tree) Judge(q lack.Query) lack.Verdict {
 
 // mayOfferOfTime reports whether the next message of o on l may lie in the time range of q.
 //
-// The next message is never older than our last one. But each hop makes our last message seem newer, and a slow link does so
-// by seconds. So a query that reaches the present also checks the high-water mark that the neighbor reported on request.
+// The next message is never older than the last one that we have. But our estimate of a publish time errs on the late side
+// with each hop, and by seconds on a slow link. So if q reaches up to the present, we also check the high-water mark that
+// the neighbor reported on request (view.atWord).
 func mayOfferOfTime(l *link, o *origin, q lack.Query) bool {
 	return o.Published-clockError <= q.Until || q.Until >= q.AsOf-clockError && l.view(o).atWord > l.after(o)
 }
 
-// judgeAlone implements Judge for a peer without neighbors. It waits for a hole until such a peer would abandon the hole
-// (restore.go). It returns NoNeighbor only if no message is known to be missing, so a site with one peer can rely on that
-// cause.
+// judgeAlone implements Judge for a peer without neighbors. If the log has a recent hole, the verdict is Wait until the
+// timeout for that hole has passed (restore.go). The cause is NoNeighbor only if no message is known to be missing. So at a
+// site with only one peer, NoNeighbor means that the result is complete.
 func (t *Tree) judgeAlone(q lack.Query) lack.Verdict {
 	lacksHistory := t.lacksHistory(q)
 	isNew := func(o *origin) bool {
@@ -125,8 +128,8 @@ func (t *Tree) Drained() bool {
 	return len(t.repair.behind) == 0 && !slices.ContainsFunc(t.backfill.incomplete.list, t.backfill.isClaimed)
 }
 
-// counts reports whether the remote peer is a full neighbor: it has sent its initial marks, and is neither send-only nor a
-// visitor.
+// counts reports whether the remote peer is a full neighbor: it has sent its initial high-water marks, and is neither
+// send-only nor short-lived.
 func (l *link) counts() bool { return l.ready && !l.sender && !l.far.Visitor }
 
 func (t *Tree) hasNeighbor() bool { return slices.ContainsFunc(t.links, (*link).counts) }
@@ -145,7 +148,7 @@ func (t *Tree) isSearching() bool {
 func (t *Tree) isOverdue(o *origin) bool {
 	late := t.now-max(o.Published, t.repair.behindSince) > underWayFor
 	return slices.ContainsFunc(t.links, func(l *link) bool {
-		hadAtFirst := !l.ready || l.view(o).opening > l.after(o) // The end of the neighbor's initial marks may be delayed.
+		hadAtFirst := !l.ready || l.view(o).opening > l.after(o) // Until l is ready, its initial marks are still arriving.
 		return t.repair.offers(l, o) && (late || hadAtFirst)
 	})
 }

@@ -10,22 +10,24 @@ import (
 
 // announcer is the part of repair that sends our high-water marks to neighbors.
 //
-//   - On a new link we send all our marks, and then an empty IHAVE. Before a FOLLOW or a GRAFT, and in answer to a FOLLOW, we
-//     send all marks that the neighbor does not know yet. Otherwise it would push messages that we already got from others.
+//   - On a new link we send all our marks, and then an empty IHAVE to end the list. Before a FOLLOW or a GRAFT, and in
+//     answer to a FOLLOW, we send all marks that the neighbor does not know yet. Otherwise it would push messages that we
+//     already got from other neighbors.
 //   - At other times we announce only messages that the neighbor lacks and that we will not push. So marks mostly go to lazy
-//     links. An eager neighbor also learns of messages that it announced and we got elsewhere, since it may withhold later
-//     messages until then.
+//     links. There is one exception. If an eager neighbor announced a message and we got it from another link, we tell that
+//     neighbor, because it may withhold later messages until it knows.
 //   - A single message is announced 2 to 3 ms after it arrives, and later if the processors are busy.
-//   - Messages of one origin that arrive within 50 ms of each other form a stream. A stream's marks are sent only every 100
-//     ms, because an IHAVE costs as much as a message. Instead, a peer that misses a message reports it. When the next
-//     message is late by half the usual interval plus 2 ms, the peer sends its mark on all lazy links, even to neighbors that
-//     know it. That ends the stream.
+//   - Messages of one origin (publisher) that arrive within 50 ms of each other form a stream. A stream's marks are sent
+//     only every 100 ms, because an IHAVE costs as much as a message. To detect a loss sooner, a peer reports when the
+//     stream's next message is overdue. With a message every 10 ms, that is after 17 ms: one and a half intervals plus 2 ms.
+//     The peer then sends its mark on all lazy links, even to neighbors that know it, and the stream ends.
 //   - If a neighbor's IHAVE is behind our mark, we answer immediately with the marks that the neighbor lacks.
 //   - If the neighbor would treat our last message of an origin as history, a SKIP precedes the IHAVE. If that message is no
 //     longer in our log, we send GAP instead, so that the loss is visible.
 //   - After sending FLOOR or GAP to a neighbor, we send an update when our holes change.
-//   - A rumor is a mark above ours that arrived in a GAP, FLOOR or SKIP. We forward it once, as a SKIP, to each neighbor that
-//     has some messages of the origin, but fewer. So a false mark reaches the publisher.
+//   - A GAP, FLOOR or SKIP frame may name a sequence number above our mark. We call that number a rumor. We forward it once,
+//     as a SKIP, to each neighbor that has some messages of the origin but has not reached that number. If the number is
+//     forged, it thus reaches the publisher, which detects the forgery.
 type announcer struct {
 	*shared
 	push    *push
@@ -42,8 +44,9 @@ type stream struct {
 }
 
 const (
-	// ihaveDelayMin is the shortest wait before we announce our marks after a message or a tree change. Marks are needed
-	// when a peer fails silently, but cost as much to send as messages. So the messages go first.
+	// ihaveDelayMin is the shortest wait before we announce our high-water marks after a message or a tree change.
+	// Announcements matter only when a peer fails silently, but cost as much to send as messages. The wait lets the messages
+	// go out first.
 	ihaveDelayMin = 2 * time.Millisecond
 	// ihaveLate is the threshold for detecting CPU load. If marks are sent this much later than planned, the delay grows.
 	ihaveLate = 2 * time.Millisecond
@@ -52,8 +55,8 @@ const (
 	// streamPause is the longest interval between two messages of a stream. With longer intervals, announcing marks only
 	// every ihaveDelayMax would save little.
 	streamPause = ihaveDelayMax / 2
-	// maxStreams limits the number of streams, because each turn of the event loop scans them all ("streams"). Messages of
-	// further origins are announced as single messages.
+	// maxStreams limits the number of streams, because each turn of the event loop scans them all. At the limit, the
+	// messages of further origins are announced one by one, and Stats.Limits["streams"] is incremented.
 	maxStreams = 128
 )
 
@@ -68,8 +71,8 @@ func (a *announcer) soon() { a.within(a.delay + a.jitter(a.delay/2)) }
 func (a *announcer) afterTreeChange() { a.within(ihaveDelayMin) }
 func (a *announcer) afterHistory()    { a.within(ihaveDelayMax) }
 
-// onMessage is called when a message has raised our mark of o, before o.movedAt is updated. direct is true if the message
-// arrived over the tree.
+// onMessage schedules the announcement of a message that has just raised our high-water mark of o. It must be called before
+// o.movedAt is updated. direct is true if the message arrived over the broadcast tree.
 func (a *announcer) onMessage(o *origin, direct bool) {
 	s := &o.repair.stream
 	pause := a.now - o.movedAt
@@ -101,7 +104,8 @@ func (a *announcer) onMessage(o *origin, direct bool) {
 	a.streams = append(a.streams, o)
 }
 
-// onBehind is called when an IHAVE of l has a mark below ours.
+// onBehind is called when the neighbor on l announces a high-water mark that is below ours. It answers with the marks that
+// the neighbor lacks.
 func (a *announcer) onBehind(l *link) {
 	if l.ready && !l.full && a.now >= l.repair.answerAt {
 		l.repair.answerAt = a.now + a.delay // Without this limit, two peers would answer each other as long as messages flow.
@@ -196,8 +200,8 @@ func (a *announcer) prepareMark(l *link, o *origin, all bool) bool {
 	}
 	_, last := a.log.At(o.Last)
 	if last == nil && !a.log.InFiles(&o.Origin, 0, unknown) && !o.Hole(o.Upto).Awaited {
-		// Do not report the loss to a peer that never had this origin. Otherwise peers would remind each other of it
-		// forever.
+		// Our last message of o has left the log. Do not send GAP to a neighbor that never had this origin and was not meant
+		// to get that message. Otherwise peers would remind each other of the origin forever.
 		notDue := o.Published < l.since() || o.taken == 0 && !o.Own
 		if !v.fresh() || !notDue {
 			a.sendUpTo(l, wire.AppendGap, &o.Origin, o.Upto, o.Published)
@@ -231,7 +235,9 @@ func (a *announcer) tellChangedHoles(l *link, o *origin) {
 	if told > 0 && told != o.Changes {
 		lowest := o.Hole(1)
 		a.tellLack(l, &o.Origin, lowest.High, lowest.At)
-		if top := o.Top(); top.Awaited { // Without this IHAVE, a search would delay the request that our GAP answers.
+		// Announce what we have below the hole. Otherwise the neighbor's search of our history would delay the request that
+		// we answer with GAP.
+		if top := o.Top(); top.Awaited {
 			a.tellBelow(l, &o.Origin, top.High)
 		}
 	}

@@ -12,8 +12,8 @@ import (
 // joining peer lacks, or messages that repair skipped. A joining peer copies everything that its neighbors retain. So any
 // peer can serve any other, and no peer has to look beyond its neighbors.
 //
-// "Among disks" below means that some peer of the mesh has a data folder. A search walks down a neighbor's messages, hole by
-// hole.
+// "Among disks" below means that some peer of the mesh has a data folder. A "search" is a series of requests to one neighbor
+// that fetches its messages from the newest to the oldest, one hole at a time.
 //
 // Ask.
 //   - We ask one neighbor at a time, on a link that is at least 20 ms old. For each origin, HISTORY names the top of our
@@ -26,13 +26,15 @@ import (
 //     the message above it.
 //   - The message at the top of a hole may be lost, because all peers that had it have stopped. So a neighbor that lacks it
 //     announces the next lower message that it has. We request that message only once the hole is 200 ms old, since another
-//     neighbor may fill the hole from the top. This splits the hole, at most 32 times for an origin, or 4,096 times among
-//     disks ("splits").
-//   - We request nothing while half of our memory is waiting to be written to disk ("disk-behind"), so a slow disk slows
-//     backfill down. No hole is given up during that pause, but after 30 s readers continue without the missing messages.
+//     neighbor may fill the hole from the top. That message splits the hole in two. An origin allows 32 such splits, or
+//     4,096 among disks (Stats.Limits["splits"]).
+//   - We request nothing while half of our memory is waiting to be written to disk (Stats.Limits["disk-behind"]), so a slow
+//     disk slows backfill down. No hole is given up during that pause, but after 30 s readers continue without the missing
+//     messages.
 //   - We send DONE 1 to the neighbors when we await no history, and DONE 0 when we await some again.
 //
-// Give up. Readers that are due messages in a hole wait for them. We give a hole up, and count what was due as lost:
+// Give up. A reader that needs the messages in a hole blocks until they arrive. So we abandon a hole, and count the messages
+// that readers needed as lost:
 //   - one second after a neighbor sent GAP for it, or as soon as two neighbors have. The wait is 20 s while another neighbor
 //     claims to have part of the hole. Among disks it is also 20 s until each neighbor has been searched, because a disk can
 //     have holes anywhere and a GAP describes only one;
@@ -55,7 +57,7 @@ type backfill struct {
 	from     *link   // from is the link on which we are requesting history, or nil.
 	turnEnds instant // turnEnds is when we stop using that link and try the next one.
 	last     *link   // last is the link on which we last requested history.
-	cameAt   instant // cameAt is when a message last opened or narrowed a hole at the start of an origin.
+	cameAt   instant // cameAt is when we last accepted a backfilled message, or a first message that left a hole below it.
 	due      instant // due is when to ask the next neighbor, or to review the awaited holes.
 	linkedAt instant // linkedAt is when a neighbor last sent its initial marks on a new link.
 	pausedAt instant // pausedAt is when backfill paused because the disk is behind. It is never if backfill is not paused.
@@ -79,15 +81,16 @@ type backfillLink struct {
 	pages      journal.Pages
 }
 
-// backfillView is the backfill state of one origin at one neighbor.
+// backfillView is the backfill state for one publisher (origin) at one neighbor.
 type backfillView struct {
 	lack shortfall // lack is the history that the neighbor has reported as missing.
-	// below is a message that the neighbor has, according to its last IHAVE or OLD. We have not requested that message
-	// since.
+	// below is the sequence number of a message that the neighbor has, according to its last IHAVE or OLD frame. It is a
+	// candidate for our next history request.
 	below uint64
 	asked uint64 // asked is the value of below in our last request, or 0 if that request was for something else.
-	again uint64 // again is where the next search starts once the current one ends, or 0 if none is planned.
-	// The neighbor may have any message up to older, despite its GAP, because our search has not gone that far down yet.
+	again uint64 // again is the sequence number at which to search the neighbor's history once more, or 0.
+	// older is the sequence number down to which we have searched the neighbor's history. The neighbor may have any message
+	// up to older, even if it has sent GAP.
 	older uint64
 	steps int    // steps counts the holes requested from the neighbor since either side last had something new.
 	wants uint64 // wants is the next message that the neighbor has requested from us.
@@ -104,14 +107,14 @@ type backfillOrigin struct {
 }
 
 const (
-	// liveFirst is how long we wait before requesting history on a new link. By then the neighbor has pushed the first
-	// message of each origin, so a single pass fetches the rest in order.
+	// liveFirst is how long we wait before requesting history on a new link. By then the neighbor has pushed a live message
+	// of each origin. So we know where each origin's history ends, and can fetch all of it in one pass.
 	liveFirst = 20 * time.Millisecond
 	// historyBytes is the size of a slice, which is one batch of history. Live messages never wait behind more than one
 	// slice.
 	historyBytes = 64 << 10
-	// historySkipCost is the number of bytes charged to a slice for each message examined. It keeps turns of the event loop
-	// short.
+	// historySkipCost is the number of bytes that each examined log entry counts against historyBytes, even if it is not
+	// sent. So a scan over many unwanted messages cannot block the event loop for long.
 	historySkipCost = 4
 	// historyPause is the pause between two slices on one link. It limits a neighbor to 64 MiB per second.
 	historyPause = time.Millisecond
@@ -123,12 +126,14 @@ const (
 	historyRest = 200 * time.Millisecond
 	// holeCheckEvery is the interval between reviews of the remaining holes.
 	holeCheckEvery = 200 * time.Millisecond
-	// lastCall is how long before its expiry we abandon a hole that no neighbor can fill. The messages above the hole may
-	// expire at the same moment, and readers must get them first. lastCall is longer than the interval between two reviews.
+	// lastCall is a safety margin: a hole that no neighbor can fill is abandoned this long before its messages expire.
+	// Readers are blocked at the hole, and must get the messages after it before those expire too. lastCall exceeds
+	// holeCheckEvery, so that a check always falls within the margin.
 	lastCall = holeCheckEvery + 50*time.Millisecond
 	// holeCheckAfter is how soon we review the holes after receiving history that we did not request.
 	holeCheckAfter = 4 * time.Millisecond
-	// splitAfter is how long a hole must have been open, or its origin silent, before it is split.
+	// splitAfter is how long we wait before we request a message from the middle of a hole, which splits the hole in two.
+	// The wait counts from when the hole opened or when its origin's last message arrived, whichever is earlier.
 	splitAfter = 200 * time.Millisecond
 	// holePatience is how long we await a hole after one neighbor reports that its messages are gone. holeClaimPatience
 	// applies instead if another neighbor claims to have some of them.
@@ -181,15 +186,16 @@ func (b *backfill) onIHave(l *link, o *origin, seq uint64) {
 	if l != b.from { // The IHAVE is not an answer to our request.
 		v.backfill.steps = 0
 	}
-	if v.has == 0 || seq < v.has { // This is the neighbor's first mark, or the message below one of its holes.
+	if v.has == 0 || seq < v.has { // seq is the neighbor's first mark, or a message just below a range that it lacks.
 		v.backfill.older = seq
 	}
 }
 
 // searchFrom starts a downward search of a neighbor's history at message seq, which that neighbor has.
 //
-// In a mesh with disks, a search that is already further down finishes first. Peers that repair each other announce messages
-// repeatedly. If each announcement restarted the search, the lowest holes would wait for all others every time.
+// If some peer of the mesh has a data folder, a search that is already below seq finishes first, and the new search follows
+// it. Peers that repair each other announce messages repeatedly. If each announcement restarted the search at the top, the
+// search would reach the lowest holes very late.
 func (b *backfill) searchFrom(v *backfillView, o *origin, seq uint64) {
 	at := max(v.below, v.asked)
 	if b.policy().holesMayFill && seq > at && b.log.Wants(&o.Origin, at) > 0 {
@@ -199,8 +205,10 @@ func (b *backfill) searchFrom(v *backfillView, o *origin, seq uint64) {
 	}
 }
 
-// onLack handles a GAP or FLOOR frame. A search of a smaller log ends with a GAP. That GAP does not replace an earlier,
-// higher GAP, because we would then request the two ranges alternately.
+// onLack handles a GAP or FLOOR frame, in which the neighbor reports messages of o that it lacks.
+//
+// A neighbor with a smaller log than ours sends a final GAP when our requests reach the oldest message that it keeps. That
+// GAP must not replace an earlier GAP for higher sequence numbers. Otherwise we would request the two ranges alternately.
 func (b *backfill) onLack(l *link, o *origin, said shortfall) {
 	v := &l.view(o).backfill
 	endsSearch := l == b.from && v.asked > 0 && (said.gone || said.limited)
@@ -215,7 +223,7 @@ func (b *backfill) onLack(l *link, o *origin, said shortfall) {
 // onFirst is called when we accept our first message of origin o.
 func (b *backfill) onFirst(o *origin, a *arrival) {
 	if a.link.sender && a.Seq == 1 {
-		return // There is no hole. Recording one would make readers scan all origins for each sender.
+		return // There is no hole. Recording one would make readers scan all origins whenever a send-only peer connects.
 	}
 	if !a.old && a.Seq > 1 {
 		b.cameAt = b.now
@@ -234,9 +242,11 @@ func (b *backfill) onHole(o *origin) {
 	b.askIn(0)
 }
 
-// onJump is called when a hole has opened above our previous mark. We normally do not ask a neighbor that sent FLOOR for the
-// top of the hole. But a damaged disk may still have the rest. So in a mesh with disks, each neighbor's search restarts at
-// its mark.
+// onJump is called when we have skipped messages of o, which opens a hole above our previous high-water mark.
+//
+// We normally do not ask a neighbor for a hole if it has reported that it lacks the hole's newest message. But a neighbor
+// with a damaged disk may still have the older ones. So if some peer has a data folder, we search each neighbor's history
+// again, starting from its newest message.
 func (b *backfill) onJump(o *origin) {
 	if b.policy().holesMayFill {
 		for _, l := range b.links {
@@ -326,9 +336,11 @@ func (b *backfill) ask(l *link) bool {
 	return true
 }
 
-// stepsDown counts one step in the search of l, and reports whether the next step may follow without a backoff. Damaged
-// disks lack many of the same messages, and each such hole costs a step that fetches nothing. The limit is two steps per
-// hole: after new information, the current search must finish and one more must run.
+// stepsDown counts one more request in the downward search of the neighbor's history. It reports whether the next request
+// may follow without a backoff.
+//
+// Damaged disks often lack the same messages, and each such hole costs a request that fetches nothing. We allow two requests
+// per hole: one to finish the current search, and one for the search that new information starts.
 func (b *backfill) stepsDown(l *link, o *origin) bool {
 	v := &l.view(o).backfill
 	if !b.policy().holesMayFill || v.asked == 0 {
@@ -389,8 +401,8 @@ func (b *backfill) takes(o *origin, a *arrival) bool {
 	return b.log.Wants(&o.Origin, a.Seq) == a.Seq
 }
 
-// onOld is called for each message that arrives as history. taken says whether we accepted it. Rejections are counted
-// ("history").
+// onOld is called for each message that arrives as history. taken says whether we accepted it. Rejections are counted in
+// Stats.Limits["history"].
 func (b *backfill) onOld(o *origin, a *arrival, taken bool) {
 	l := a.link
 	l.view(o).backfill.below = a.Seq

@@ -12,8 +12,9 @@ import (
 // restart this wait. Otherwise a peer that repeatedly falls behind would never abandon a hole.
 func (o *origin) waitsSince(h *journal.Hole) instant { return max(h.Opened, o.backfill.progressAt) }
 
-// dateHole records the publish time of a message that we rejected. If it is the last message of a hole, the hole gets that
-// time. Readers then need not wait for the hole until the later messages expire too.
+// dateHole is called when we reject message seq because it has expired. If seq is the newest message of a hole, the hole
+// takes its publish time, and so counts as expired too. Otherwise the hole would keep a later, estimated time, and block
+// readers until that time expires.
 func (o *origin) dateHole(seq uint64, published instant) {
 	for h := range o.Awaited {
 		if h.High == seq {
@@ -56,8 +57,8 @@ func (b *backfill) mayRegain(o *origin) bool {
 	})
 }
 
-// searchesSmallLog reports whether we still expect a message of o that a neighbor with a smaller log announced below its
-// GAP.
+// searchesSmallLog reports whether the neighbor on l has a smaller log than ours and may still send us a message of o. Such
+// a neighbor may have evicted a range of messages but announced an older one that it kept.
 func (b *backfill) searchesSmallLog(l *link, o *origin) bool {
 	v := &l.view(o).backfill
 	return l.far.LessRoom && (l == b.from && v.asked > 0 || b.splits(o, b.log.Wants(&o.Origin, v.below)))
@@ -128,9 +129,10 @@ func (b *backfill) unoffered(o *origin) (n uint64) {
 	return n
 }
 
-// unsearched reports whether a neighbor may still announce a message of hole h. That happens only in a mesh with disks. A
-// search without recent progress is ignored. Otherwise a neighbor with a disk that sends GAP after 30 s would start another
-// wait.
+// unsearched reports whether a neighbor may have a message of hole h that it has not announced yet, because we have not
+// searched its history that far down. That happens only if some peer has a data folder. The result is false after
+// holeClaimPatience without progress. Otherwise a neighbor that sends GAP only after its own 30 s timeout would make us
+// start a second wait.
 func (b *backfill) unsearched(o *origin, h *journal.Hole) bool {
 	recent := b.now-max(o.waitsSince(h), b.linkedAt) < holeClaimPatience
 	return b.policy().holesMayFill && recent && slices.ContainsFunc(b.links, func(l *link) bool {

@@ -28,15 +28,17 @@ func (b *backfill) onHistory(l *link, hasMarks bool) {
 // onHistoryMark handles one mark of a HISTORY frame.
 func (b *backfill) onHistoryMark(l *link, o *origin, seq uint64) {
 	b.tellBelow(l, &o.Origin, seq)
-	// Damage destroyed our last messages, and the neighbor can start at any message.
+	// If disk damage destroyed our newest messages and the neighbor has none of o, serve it from the newest message that we
+	// still have.
 	if o.Hole(seq).High == o.Upto && l.view(o).has == 0 {
 		seq = cmp.Or(o.Had(seq), seq)
 	}
 	inLowerHole := seq <= o.Top().Low && o.Had(seq) != seq // If told of such a hole, the neighbor would graft in vain.
 	if seq <= o.Upto && !inLowerHole {
 		l.view(o).backfill.wants = seq
-		// A neighbor that requests a message that we lack may have all the others, so it gets nothing below our holes. A
-		// neighbor of an earlier release accepts only the messages that it requested.
+		// Decide whether to keep sending when we reach one of our own holes. We do not if we lack the requested message,
+		// because the neighbor may already have all the others. We also do not for a neighbor of an earlier release, which
+		// accepts only the messages that it requested.
 		l.view(o).backfill.passesHoles = o.Had(seq) == seq && l.far.Answers
 		b.tellIfGone(l, o, seq)
 		if e := b.keptLast(l, o); e != nil && e.Seq < seq {
@@ -71,7 +73,7 @@ func (b *backfill) serve(l *link) {
 		switch {
 		case e != nil:
 			slice = b.appendOld(slice, l, chunk, e)
-		case waits: // The slice continues with the next page, because each hole ends a page.
+		case waits: // A page is being read from disk. Keep the slice open, because a page that ends at a hole may be tiny.
 			c.wantsSlice = true
 			c.sliceSent += len(slice)
 			if len(slice) > 0 {
@@ -144,8 +146,8 @@ func (b *backfill) passHole(l *link, o *journal.Origin) {
 	}
 }
 
-// tellStoredBelow announces the highest message in the data folder below an evicted message. It does for files what
-// tellsKept decides for memory.
+// tellStoredBelow announces the newest message of o in the data folder whose sequence number is below evicted. It does so
+// only to a neighbor with a larger log. See tellsKept for the same rule for a log in memory.
 func (b *backfill) tellStoredBelow(l *link, o *journal.Origin, evicted uint64) {
 	if !l.far.MoreRoom || !l.far.Answers || !b.log.Saves() {
 		return
@@ -182,9 +184,9 @@ func (s *shared) keptLast(l *link, o *origin) *journal.Entry {
 // tellsKept reports whether we announce message e, which lies below evicted messages. We do so only to a neighbor with a
 // larger log.
 //
-// A full log evicts messages in arrival order, so it may lack a range in the middle or at the end of an origin. That range
-// is not a hole, and no GAP shows where it starts. A neighbor of an earlier release is not told, because it would request
-// the two sides of the range alternately (see onLack).
+// A full log evicts messages in arrival order, and backfilled messages arrive last. So it may keep messages 1 to 10 of an
+// origin after it has evicted 11 to 20. A GAP names only the end of that range, so the neighbor would not learn of message
+// 10. A neighbor of an earlier release is not told, because it would request messages 10 and 20 alternately (see onLack).
 func (s *shared) tellsKept(l *link, e *journal.Entry) bool {
 	return e != nil && !s.expired(e.Published) && l.far.MoreRoom && l.far.Answers && !s.log.Saves()
 }

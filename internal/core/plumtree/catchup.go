@@ -20,8 +20,8 @@ func (s *shared) beginCatchUp(l *link) {
 	}
 }
 
-// countCatchUp counts a message that has raised our mark. If it is our first of its origin, the earlier messages count as
-// history.
+// countCatchUp adds a newly accepted message to the catch-up span of its link. first is true for our first message of its
+// origin. The origin's earlier messages are then left to backfill, so the span stops expecting them.
 func countCatchUp(a *arrival, first bool) {
 	c := &a.link.catchUp
 	if a.old {

@@ -8,10 +8,11 @@ import (
 // These rules apply when the overlay finds that this peer's own network connection is saturated. All links share that
 // connection, so a duplicate takes bandwidth from other messages.
 //
-//   - The peer does not graft a second source. It immediately requests only a message that it has dropped, or a link's next
-//     send window.
-//   - The peer immediately accepts the messages after a GAP or FLOOR. The missing messages become a hole, so backfill
-//     requests only those. If the origin cannot have another hole, the peer believes a GAP.
+//   - The peer postpones grafts, because a second source would send duplicates. It grafts immediately only for a message
+//     that it has dropped, or to open the next send window of the link that is already delivering.
+//   - When a neighbor reports that it lacks some messages (GAP or FLOOR), the peer immediately accepts the later ones. The
+//     missing messages become a hole, so backfill requests only those. If the origin has reached its limit of holes, the
+//     peer skips ahead only after a GAP, and counts the messages as lost.
 //   - Before it skips ahead like this, a second neighbor must have announced the message, if there is a second neighbor. So a
 //     forged message cannot move a high-water mark beyond the real messages.
 

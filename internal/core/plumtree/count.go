@@ -46,8 +46,8 @@ func (t *Tree) count(o *origin, a *arrival) journal.Flags {
 	return 0
 }
 
-// traceHistory reports the hop of a traced message that is taken as history. Telemetry may summarize such hops, so later hops must not
-// name this span as their parent.
+// traceHistory records the span for receiving a traced message that was published before this peer started. Telemetry may
+// merge such spans into a summary, so a.span is cleared: the next peer must not name it as its parent.
 func (t *Tree) traceHistory(a *arrival) {
 	if !a.Context.Sampled {
 		return
@@ -57,9 +57,9 @@ func (t *Tree) traceHistory(a *arrival) {
 	a.span = wire.Context{}
 }
 
-// dateAsCounted adjusts the times of log entry e to before this peer's start if the message was counted as history, and to
-// after the start otherwise. Readers rely on these times, but links disagree about them: history from a slow link can seem
-// newer than the message after it.
+// dateAsCounted makes the timestamps of log entry e agree with how the message was counted. A message that counted as
+// history is dated before this peer's start, and a delivered message after it. Readers decide by these timestamps, which are
+// only estimates: an old message from a slow link can seem newer than its successor.
 func (t *Tree) dateAsCounted(o *origin, a *arrival, e *journal.Entry) {
 	const start instant = 0
 	if e.Published.Abs() > clockError || t.cfg.History {

@@ -11,14 +11,15 @@ const (
 	delayHalfLife = 20 * time.Second
 	// brokenFor is how long the overlay takes to replace a root that failed in silence.
 	brokenFor = 7 * time.Second
-	// graftBreak is the time without a graft that ends a series of grafts. It is twice as long as a repeated graft lasts.
+	// graftBreak is the time without a graft that ends a series of grafts. It is twice graftFor, the time for which a
+	// repeatedly grafted link keeps pushing without another graft.
 	graftBreak = 2 * time.Second
 	// slowStep is added to the graft delay when the tree is slow. It exceeds the delivery time of a deep tree on a slow LAN.
 	slowStep = 30 * time.Millisecond
 )
 
-// graftDelay is how long repair waits for an announced message before it grafts. On an idle LAN that is hardly any time. Where
-// the processors are busy, or the tree is deep, messages are late, and early grafts make duplicates and more load.
+// graftDelay is how long repair waits for an announced message before it grafts. On an idle LAN it is 2 ms. It must grow
+// when CPUs are busy or the tree is deep, because messages are then late, and early grafts add duplicates and load.
 //
 //   - The delay doubles when the tree delivers a message that we grafted for, at most once per graft.
 //   - A broken tree is replaced within seven seconds. So if we graft for that long, with no break of two seconds, the tree is
@@ -43,8 +44,9 @@ func (d *graftDelay) at(now instant) instant {
 	return graftDelayMin + d.excess>>halvings
 }
 
-// onGraft records a graft, and raises the delay if grafts have continued for longer than brokenFor. Duplicates alone may not
-// reveal a slow tree: the grafted copies travel along the tree too, and meet the slow copies at other peers.
+// onGraft records a graft, and raises the delay if grafts have continued for longer than brokenFor. The delay cannot rely on
+// duplicates alone. We forward a grafted message along the tree, so it may meet the slow copy at another peer, and we never
+// see a duplicate.
 func (d *graftDelay) onGraft(now instant) {
 	if now-d.lastGraft > graftBreak {
 		d.runBegan = now

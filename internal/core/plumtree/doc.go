@@ -1,9 +1,10 @@
-// Package plumtree is the broadcast. A message that one peer publishes reaches every other once, and in its publisher's order,
-// as long as a peer that can be reached still keeps it.
+// Package plumtree implements the broadcast. A published message reaches every other peer exactly once and in its
+// publisher's order, as long as some reachable peer still retains it.
 //
-// It follows Plumtree (Leitão, Pereira and Rodrigues, "Epidemic Broadcast Trees", SRDS 2007): eager links form a tree and carry
-// messages, and lazy links carry announcements that repair it. There, duplicates shape the tree. Under load duplicates come
-// late, and peers cut a cycle in several places. So here the tree is that of the root beacon (package overlay).
+// It follows Plumtree (Leitão, Pereira and Rodrigues, "Epidemic Broadcast Trees", SRDS 2007): eager links form a tree and
+// carry messages, and lazy links carry announcements that repair it. In the paper, a peer prunes a link when it receives a
+// duplicate. Under load duplicates arrive late, so several peers cut the same cycle and split the tree. Here the tree
+// follows the paths of a beacon that one root peer floods (package overlay).
 //
 // The package is pure: no sockets, clock, goroutines, locks or logger. The caller, or shell, tells a [Tree] what happened, and
 // does what [Tree.Effects] says. The frames of a link must arrive in order and without loss, or the link must go down.
@@ -27,17 +28,18 @@
 //	flow      slows publishers down while a peer cannot keep up                    HOLD
 //	handoff   finds out when a neighbor has our messages, and when we may stop     PING and PONG, through the overlay
 //
-// Push depends on no other machine. Repair, flow and handoff ask push about its cursors. Backfill has repair announce what it
-// changes. All five share the log, the table of origins, the links, and a view of each far side (shared.go). Any machine that
-// is asked for a message that we lack answers with GAP or FLOOR (frames.go).
+// Push depends on no other machine. Repair, flow and handoff ask push about its cursors. Backfill uses repair to announce
+// its changes. All five share the log, the table of origins, the links, and what is known about each neighbor (shared.go).
+// Any machine that is asked for a message that we lack answers with GAP or FLOOR (frames.go).
 //
-// What we lack, and whether more may come, is read from these machines in one place (account.go). For that, word has neighbors tell
-// all their marks (word.go).
+// account.go works out from these machines which messages we lack, and whether more may arrive. For that, word.go asks the
+// neighbors for all their marks.
 //
 // [Tree] has no protocol state of its own. It passes each event to the machines that it concerns (tree.go, receive.go,
-// publish.go), and gives each a turn in Effects. A peer that only publishes runs a part of this (sender.go).
-// One with a disk begins with what it has saved, and waits for holes by other rules (restore.go, policy.go).
-// A message that was held back while its publisher was off or alone is marked, and dated so that no reader skips it (late.go).
+// publish.go), and runs each machine once in Effects. A send-only peer runs only some of them (sender.go). A peer with a
+// disk starts with its saved messages, and has other timeouts for holes (restore.go, policy.go). A message that could not be
+// sent while its publisher was down or had no neighbors is marked as late, and gets a timestamp that no reader skips
+// (late.go).
 //
 // # The life of a message
 //
@@ -47,25 +49,28 @@
 //
 // # Flow control
 //
-// What is pushed cannot be taken back. So a second copy of a queue is the one great waste, and each rule answers one question.
+// Data that is queued on a link cannot be recalled. So the main waste is to receive the same backlog on two links. Each rule
+// below answers one question to avoid that.
 //
-// Can the receiver's line afford a second copy? The receiver measures that, and tells its neighbors (package gauge). Until it has
-// said that its line is wide, messages that it may be getting on another link have a window: 8 KiB of each origin, which each GRAFT
-// doubles. A lazy link always has one. All other messages are pushed at once (doubt.go).
+// Does the receiver have the bandwidth for duplicates? It measures its bandwidth, and tells its neighbors (package gauge).
+// Until it has reported a fast connection, a send window limits the messages that it may also be getting on another link.
+// The window is 8 KiB for each origin, and each GRAFT doubles it. A lazy link always has a window. All other messages are
+// pushed immediately (doubt.go).
 //
-// Is a missing message lost, or only queued? The age of the messages that the tree still brings shows how long its queues are,
-// whether a line or a processor is short. A graft waits for four times that lag, and while a link is in the middle of a frame
-// (slow.go). In a tree without lag it waits for the graft delay, which grows if grafts prove needless (delay.go).
+// Is a missing message lost, or only queued? The age of the messages that the tree still delivers shows how long its queues
+// are, whether the bottleneck is the network or a CPU. A graft waits for four times that lag, and also while a link is in
+// the middle of a frame (slow.go). In a tree without lag it waits for the graft delay, which grows if grafts prove
+// unnecessary (delay.go).
 //
-// Is our own line full? The overlay says so only of a line that was measured as narrow, and makes us a leaf. We then graft no
-// second source, and take messages after a gap at once (congestion.go).
+// Is our own network connection saturated? The overlay reports that only after it has measured low bandwidth, and makes us a
+// leaf of the tree. We then graft no second source, and immediately accept the messages after a gap (congestion.go).
 //
 // Is a peer about to lose messages? A link whose cursor is a sixteenth of the log behind slows all publishers down (flow.go).
 //
 // # Frames
 //
-// Package wire has their form, and an example of their order. A MARK is an origin and a number. TIME is by the clock of the peer
-// that sends the frame, which began a retention window before the peer did.
+// Package wire defines the frames' format, and has an example of their order. A MARK is an origin and a sequence number.
+// TIME is on the clock of the peer that sends the frame. That clock starts one retention window before the peer started.
 //
 //	ORIGIN     the number by which I call an origin from now on, the same on every link
 //	CLOCK TIME what my clock shows now. It comes before a frame with a TIME, at most every 100 ms
@@ -87,9 +92,12 @@
 // # Invariants
 //
 //   - A reader gets each message once, and those of an origin in order. A link is pushed them in order, too.
-//   - Only a message moves a mark, never a neighbor's word. So a liar that sends no messages costs only time, as long as a
-//     neighbor keeps the true ones. If a forged message comes first, the true one is a duplicate. SECURITY.md has the rest.
-//   - Every message that an eager link has yet to push is at its cursor or after it, or the cursor is about to move back, or it was announced instead.
+//   - Only a message moves a mark, never a neighbor's claim. So a lying neighbor that sends no messages causes only delay,
+//     as long as another neighbor retains the real ones. If a forged message arrives first, the real one counts as a
+//     duplicate. SECURITY.md has the details.
+//   - Every message that an eager link has yet to push is at or after the link's cursor. The exceptions are a cursor that is
+//     about to move back, and a message that was announced instead of pushed.
 //   - While a neighbor has what we lack, a time is set for the next graft, or the next request for history.
-//   - Everything that grows has a limit. Stats.Limits counts how often one was reached, under the name that its comment quotes.
+//   - Everything that grows has a limit. Stats.Limits counts how often each limit was reached. The comment on a limit quotes
+//     its key.
 package plumtree

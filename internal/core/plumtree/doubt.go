@@ -10,8 +10,8 @@ import (
 // A message is "in doubt" if the neighbor may also be receiving it on another link. Such messages are limited by a send
 // window with slow start. Other messages have no window.
 //
-//   - These messages are in doubt: those that left the tree on their path (detours), all on a lazy link, those that we had
-//     when the link became eager or was grafted, and those of an origin that the neighbor pushes to us.
+//   - A message is in doubt in four cases. It left the tree somewhere on its path (a detour). The link is lazy. We already
+//     had the message when the link became eager or was grafted. Or the neighbor itself pushes that origin's messages to us.
 //   - For each origin, we push up to 8 KiB of messages in doubt. We withhold further messages and only announce them, until
 //     the neighbor grafts or gets them elsewhere.
 //   - A GRAFT opens a window of 16 KiB, or at least one message, for each origin that it names. It doubles the window if the
@@ -25,8 +25,9 @@ import (
 //     earlier release has no window, because it does not graft again immediately.
 
 const (
-	// doubtBytes is the initial send window for messages in doubt ("withheld"). It holds dozens of short messages, which can
-	// then cross a broken tree without a graft at each hop. Sending it takes 30 ms at 2 Mbit/s.
+	// doubtBytes is the initial send window for messages that the neighbor may also be receiving on another link. It holds
+	// dozens of short messages, which can then cross a broken tree without a graft at each hop. Sending it takes 30 ms at 2
+	// Mbit/s. Stats.Limits["withheld"] counts how often a window was used up.
 	doubtBytes = 8 << 10
 	// maxDoublings limits the window to 128 MiB. At that size, the round trip of a graft is negligible.
 	maxDoublings = 14
@@ -45,21 +46,21 @@ func (p *push) onDescribed(l *link) {
 
 // pushView is the send window of one origin at one neighbor.
 type pushView struct {
-	doubtful  uint64 // the messages up to this one are in doubt
+	doubtful  uint64 // The neighbor may also be receiving the messages up to this one on another link.
 	withheld  uint64 // withheld is the last message that we announced instead of pushing it.
 	spent     int32  // spent is the number of bytes of the window that are used.
 	doublings uint8  // doublings is how often the window has doubled. It is 0 until a GRAFT opens it.
 }
 
-// passed returns the last message that the push cursor need not examine again.
+// passed returns the highest sequence number that we have pushed or withheld, or that the neighbor already has.
 func (v *view) passed() uint64 { return max(v.sent, v.push.withheld) }
 
-// onPushed is called when the neighbor has pushed us a message of this origin. The neighbor evidently has another source, so
-// all messages of the origin are in doubt until it grafts.
+// onPushed is called when the neighbor has pushed us a message of this origin. The neighbor evidently gets that origin from
+// another peer. So the send window applies to all of the origin's messages, until the neighbor grafts.
 func (v *pushView) onPushed() { v.doubtful = math.MaxUint64 }
 
-// doubtBacklog marks all current messages as in doubt, just before l becomes eager. The neighbor's previous links may
-// already have queued everything that it lacks.
+// doubtBacklog applies the send window to all messages that are now in the log. It is called just before l becomes eager,
+// because the neighbor's previous links may already have queued those messages for it.
 func (p *push) doubtBacklog(l *link) {
 	if p.eager(l) {
 		return
@@ -93,8 +94,8 @@ func (p *push) inDoubt(l *link, e *journal.Entry) bool {
 	return l.far.Windowed && (e.Flags&journal.Detour != 0 || e.Seq <= l.views[e.Slot].push.doubtful)
 }
 
-// admit charges a message to the send window of l, and reports whether it may be pushed. The charge ignores the real frame
-// length, because otherwise tracing would change the peer's behavior.
+// admit charges a message to the send window of l, and reports whether it may be pushed. The charge is the payload size plus
+// headerBytes. The real frame length includes trace context, so using it would let tracing change the peer's behavior.
 func (p *push) admit(l *link, chunk *journal.Chunk, e *journal.Entry) bool {
 	v := &l.views[e.Slot]
 	w := &v.push

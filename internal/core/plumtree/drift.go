@@ -3,8 +3,8 @@ package plumtree
 import "time"
 
 const (
-	// Up to 1/driftShare of the time between two CLOCK frames may be clock drift. chrony slews a clock by up to a twelfth,
-	// so two clocks that it slews in opposite directions differ by 18 %.
+	// driftShare limits what we accept as clock drift: at most 1/driftShare of the time between two CLOCK frames. chrony
+	// slews a clock by up to a twelfth, so two clocks that it slews in opposite directions differ in rate by 18 %.
 	driftShare = 4
 	// leastDrift is the drift rate that we always assume, because jitter would hide such a small drift. It is twice ntpd's
 	// maximum correction rate.
@@ -30,7 +30,8 @@ func (d *drift) add(gain, elapsed time.Duration) {
 	d.watched += elapsed
 }
 
-// over estimates how much our clock gains during elapsed. It prefers to overestimate, which makes messages seem newer.
+// over estimates how far our clock runs ahead of the neighbor's during elapsed. It errs on the high side, so that the
+// neighbor's messages seem too new rather than too old.
 func (d *drift) over(elapsed time.Duration) time.Duration {
 	rate := float64(d.gained) / float64(max(d.watched, 1))
 	return time.Duration(min(max(rate, leastDrift), 1.0/driftShare) * float64(elapsed))

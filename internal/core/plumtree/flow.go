@@ -15,8 +15,8 @@ import (
 //     not count.
 //   - While a link lags, we send HOLD 31 on every other eager link. A peer that receives HOLD n sends HOLD n-1 on its other
 //     eager links, so the signal dies out in a cycle. HOLD 0 ends the backpressure. Only changes are sent.
-//   - While one of our links lags or has sent HOLD, this peer is throttled ("hold"). All publishers together then publish 1
-//     MiB per second. The rate is divided equally among those that published in the last second.
+//   - While one of our links lags or has sent HOLD, this peer is throttled (Stats.Limits["hold"]). All publishers together
+//     then publish 1 MiB per second. The rate is divided equally among those that published in the last second.
 //   - Publishers never stop completely, so a stalled or lying peer does limited harm to the others.
 type flow struct {
 	*shared

@@ -11,13 +11,15 @@ import (
 // This file writes the frames that several of the package's state machines send.
 //
 //   - ORIGIN comes before the first frame that names an origin on a link, and CLOCK before a frame with a TIME.
-//   - A TIME cannot lie before the beginning of our clock. The note "earlier" comes before a frame that needs such a time.
+//   - A TIME field cannot be negative. To send a time before the start of our clock, we first send an "earlier" note with
+//     the difference.
 //   - If the neighbor needs messages that we lack, we send FLOOR while backfill may still fetch them, and GAP otherwise.
 
 // clockEvery is the interval between CLOCK frames on a busy link. Clocks hardly drift in that time.
 const clockEvery = 100 * time.Millisecond
 
-// noteEarlier says that the time of the next GAP, FLOOR, SKIP or OLD is Age before its TIME.
+// noteEarlier extends the TIME field of the next GAP, FLOOR, SKIP or OLD frame, which cannot be negative. The real time is
+// that TIME minus the note's Age.
 const noteEarlier wire.NoteKind = "earlier"
 
 // outbound is the state for writing frames to one neighbor.
@@ -30,8 +32,9 @@ type outbound struct {
 // it can express the time of every retained message.
 func (s *shared) clock(x instant) time.Duration { return x + s.cfg.Retain + time.Millisecond - 1 }
 
-// appendEarlier appends the note "earlier" if x lies before the start of our wire clock. An idle publisher's last message
-// may be of any age. A reader that started after that message must not be told that it missed the message.
+// appendEarlier appends a noteEarlier if time x lies before the start of our wire clock, and so does not fit a TIME field.
+// That happens with the last message of a long-idle publisher. Without the note the message would seem newer, and a reader
+// that started after it could be told that it had missed the message.
 func (s *shared) appendEarlier(b []byte, l *link, x instant) []byte {
 	shown := s.clock(x)
 	if shown >= 0 || !l.far.Answers {
@@ -109,8 +112,8 @@ func (s *shared) sendUpTo(l *link, write func([]byte, time.Duration, wire.Mark) 
 	s.send(l, write(s.appendEarlier(nil, l, published), s.clock(published), mark))
 }
 
-// tellLack sends FLOOR or GAP to report that we lack the messages up to seq. When our holes change, repair sends a new
-// report.
+// tellLack sends FLOOR or GAP to report that we lack the messages up to seq. FLOOR means that we may still get them, and GAP
+// that we do not expect them. The announcer sends an update when our holes change.
 func (s *shared) tellLack(l *link, o *journal.Origin, seq uint64, published instant) {
 	write := wire.AppendGap
 	if o.Hole(seq).Awaited {
@@ -120,8 +123,8 @@ func (s *shared) tellLack(l *link, o *journal.Origin, seq uint64, published inst
 	s.sendUpTo(l, write, o, seq, published)
 }
 
-// tellHole reports whether message next is in a range that we lack just before e. If so, it sends FLOOR or GAP for that
-// range.
+// tellHole reports whether we lack message next of o, given that e is a later message that we have. If so, it sends FLOOR or
+// GAP for the missing range, which ends just before e.
 func (s *shared) tellHole(l *link, o *journal.Origin, e *journal.Entry, next uint64) bool {
 	if s.log.KeepsBefore(o, e, next-1, unknown) {
 		return false
@@ -130,8 +133,8 @@ func (s *shared) tellHole(l *link, o *journal.Origin, e *journal.Entry, next uin
 	return true
 }
 
-// tellIfGone sends GAP or FLOOR if the neighbor requests a message that we once had, and we retain no such message of o any
-// more. It reports whether it sent a frame.
+// tellIfGone answers a request for message seq with GAP or FLOOR if seq is not above our high-water mark, but our log
+// retains nothing of o from seq on. It reports whether it sent a frame.
 func (s *shared) tellIfGone(l *link, o *origin, seq uint64) bool {
 	_, last := s.log.At(o.Last)
 	switch {

@@ -17,8 +17,8 @@ import (
 //     So we may stop once one neighbor has answered. A neighbor that may lack history counts only after its DONE 1.
 //   - A neighbor that announces its own shutdown no longer counts, and is pinged again. Of two stopping peers, the one with
 //     the lower ID stops first.
-//   - A neighbor is long-running once it has answered a ping that was sent after it had run for a second, unless it was
-//     stopping.
+//   - A neighbor counts as long-running once it answers a ping that we sent when its uptime was at least a second. An answer
+//     from a stopping neighbor does not count.
 //   - A peer is short-lived if it only publishes, or stops within its first second. Its own messages count as sent only when
 //     a long-running neighbor has them. It waits until a younger neighbor has run long enough, and then pings that neighbor.
 //   - Flush asks for the same confirmation without stopping.
@@ -54,9 +54,9 @@ type ping struct {
 	mature  bool          // The neighbor had been running for at least longRunning.
 }
 
-// longRunning is how long a peer must have run before short-lived peers rely on it. A program that starts, publishes and
-// closes its node takes only milliseconds. A peer that has just started still qualifies within the two seconds that such a
-// program waits.
+// longRunning is the uptime that a neighbor needs before a short-lived peer entrusts its messages to it. It excludes
+// programs that start, publish and exit, which take only milliseconds. Such a program waits two seconds for a handoff, which
+// is enough for a newly started neighbor to qualify.
 const longRunning = time.Second
 
 func (h *handoff) linkUp(l *link) {
@@ -165,7 +165,8 @@ func (h *handoff) takesOver(l *link) bool {
 	return !h.shortLived || n.longRunning || n.stopping
 }
 
-// unsent is how many of our own messages do not count as sent.
+// unsent returns how many of our own messages no neighbor has acknowledged. For a short-lived peer, only a long-running
+// neighbor's acknowledgment counts.
 func (h *handoff) unsent() uint64 {
 	if h.shortLived {
 		return h.stats.Published - h.confirmed

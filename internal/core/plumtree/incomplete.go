@@ -13,7 +13,7 @@ type incomplete struct {
 	met  int       // met counts all origins ever added to the origin table.
 }
 
-// meet adds an origin that is new in the origin table.
+// meet is called when o enters the origin table. It assigns the sort rank of o, and adds o to the list.
 func (c *incomplete) meet(o *origin) {
 	c.met++
 	o.backfill.rank = c.met

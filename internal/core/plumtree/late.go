@@ -9,10 +9,12 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// A message is late if it could not be sent because its publisher was down or had no neighbors. Its TIME may then be later
-// than the best estimate of its publish time, so that a wrong clock cannot make a reader skip it (package journal).
+// A message is late if it could not be sent because its publisher was down or had no neighbors. Readers resume by timestamp,
+// so a wrong clock could make them skip such a message. To prevent that, its TIME field may be set later than the best
+// estimate of its publish time (package journal).
 //
-//   - A neighbor's PONG confirms our messages, once we have pushed everything that it lacked and it awaits no history.
+//   - Our messages count as sent once a neighbor answers a ping. Before that ping we must have pushed everything that the
+//     neighbor lacked, and the neighbor must await no history.
 //   - The note "held" says that the following MSG frames are late, and how much later their TIME is than the best estimate.
 //     It applies until the next such note.
 //   - A neighbor of an earlier release does not get that note. We shorten the message's TTL instead, so that it still expires
@@ -20,14 +22,15 @@ import (
 //   - Every timestamp from a neighbor is adjusted by the clock uncertainty that the neighbor has reported (loss.Doubts).
 
 const (
-	// noteHeld is the note that marks late messages. Its Count is 1 for late messages and 0 for others. Its Age is
-	// journal.Entry.Held.
+	// noteHeld is a control frame that says whether the following messages on the link are late. Its Count is 1 if they are,
+	// and 0 if not. Its Age is how far their timestamps were moved forward (journal.Entry.Held).
 	noteHeld wire.NoteKind = "held"
 	// aloneFor is how long a message must have waited for a link to count as late. Peers find each other within a second.
 	aloneFor = 3 * time.Second
 )
 
-// lateness is what a note "held" says. The zero value is that of a message that is not late.
+// lateness is the content of a noteHeld: whether a message is late, and how far its timestamp was moved forward. The zero
+// value describes a message that is not late.
 type lateness struct {
 	late bool
 	held time.Duration
@@ -40,14 +43,15 @@ type lateLink struct {
 	unshared instant     // When the link came up, no neighbor had confirmed our local messages from this time on.
 }
 
-// LearnDoubt handles a note of the kind loss.NoteDoubt, which arrived on conn at the given time.
+// LearnDoubt handles a loss.NoteDoubt, in which the neighbor on conn reports how uncertain some of its timestamps are.
 func (t *Tree) LearnDoubt(conn wire.Conn, note wire.Note, arrived time.Time) {
 	if l := t.link(conn); l != nil {
 		t.log.LearnDoubt(&l.late.doubts, note, arrived)
 	}
 }
 
-// DateNote returns a note that arrived on conn, adjusted to the local timestamp of the message that the note refers to.
+// DateNote adjusts the time in a note from conn, so that it agrees with our timestamp for the message that the note refers
+// to.
 func (t *Tree) DateNote(conn wire.Conn, note wire.Note, arrived time.Time) wire.Note {
 	if l := t.link(conn); l != nil {
 		return t.log.DateNote(&l.late.doubts, note, arrived)

@@ -6,21 +6,24 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// These are the calls by which the shell drives the handoff.
+// The caller of a Tree uses these methods to hand its messages over to a neighbor before it stops (handoff.go).
 
-// Leaving says that this peer ends as soon as HandedOn. Until then every link gets all messages.
+// Leaving starts this peer's shutdown. From then on every link, lazy or eager, is pushed all messages that it lacks. The
+// peer may stop once HandedOn returns true.
 func (t *Tree) Leaving(now time.Time) {
 	t.Advance(now)
 	t.handoff.leave()
 }
 
-// Flush has neighbors pinged as soon as they were sent our messages, until a long-running one has the first n.
+// Flush requests an acknowledgment of this peer's first n messages. Neighbors are pinged after they were sent the messages,
+// until Confirmed reaches n.
 func (t *Tree) Flush(now time.Time, n uint64) {
 	t.Advance(now)
 	t.handoff.flush(n)
 }
 
-// Unasked returns a link on which a ping would now tell whether all is handed on, or zero.
+// Unasked returns a link that the caller should ping now, because Leaving or Flush needs that neighbor's acknowledgment. It
+// returns zero if there is none.
 func (t *Tree) Unasked() wire.Conn {
 	for _, l := range t.links {
 		if t.handoff.pingAt(l) <= t.now {
@@ -30,7 +33,7 @@ func (t *Tree) Unasked() wire.Conn {
 	return 0
 }
 
-// Asked says that a ping goes out on conn, behind what Effects has returned so far.
+// Asked records that the caller is sending a ping on conn, after all frames that Effects has returned so far.
 func (t *Tree) Asked(conn wire.Conn) {
 	if l := t.link(conn); l != nil {
 		t.handoff.onPingSent(l)
@@ -38,7 +41,8 @@ func (t *Tree) Asked(conn wire.Conn) {
 	}
 }
 
-// Answered says that the far side of conn has answered the last ping. If it stays longer than we do, what it has is safe.
+// Answered records that the neighbor on conn has answered our last ping. stays is true if that neighbor will outlive this
+// peer, and so takes responsibility for the messages that it has received.
 func (t *Tree) Answered(conn wire.Conn, stays bool) {
 	if l := t.link(conn); l != nil {
 		t.handoff.onPong(l, stays)
@@ -46,7 +50,8 @@ func (t *Tree) Answered(conn wire.Conn, stays bool) {
 	}
 }
 
-// Answers says that we answer a ping on conn, and whether its far side is leaving.
+// Answers records that we are answering a ping on conn, which makes us responsible for all messages received so far. leaving
+// is true if the neighbor is shutting down.
 func (t *Tree) Answers(conn wire.Conn, leaving bool) {
 	t.handoff.takeResponsibility()
 	l := t.link(conn)
@@ -59,17 +64,19 @@ func (t *Tree) Answers(conn wire.Conn, leaving bool) {
 	}
 }
 
-// HandedOn reports whether a neighbor that stays has everything that we are responsible for.
+// HandedOn reports whether this peer may stop, because a neighbor that outlives it has all messages that it is responsible
+// for.
 func (t *Tree) HandedOn() bool { return t.handoff.done() }
 
 // Unheard is how many of our own messages no other peer is known to have.
 func (t *Tree) Unheard() uint64 { return t.stats.Published - t.handoff.heard }
 
-// Unsent is how many of our own messages do not count as sent, once we are Leaving.
+// Unsent returns how many of our own messages no neighbor has acknowledged. Call it after Leaving. For a short-lived peer,
+// only a long-running neighbor's acknowledgment counts.
 func (t *Tree) Unsent() uint64 { return t.handoff.unsent() }
 
 // Published is how many messages we have published.
 func (t *Tree) Published() uint64 { return t.stats.Published }
 
-// Confirmed is how many of those a long-running peer is known to have.
+// Confirmed returns how many of our own messages a long-running neighbor has acknowledged.
 func (t *Tree) Confirmed() uint64 { return t.handoff.confirmed }

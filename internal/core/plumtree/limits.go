@@ -4,11 +4,15 @@ import (
 	"hearsay/internal/core/planted"
 )
 
-// A GAP speaks only for the neighbor that says it. One that keeps less than we do, by age or by bytes, cannot know that a message is
-// gone. So its GAP counts as FLOOR: the messages become a hole, which a later neighbor can fill.
+// A neighbor sends GAP for messages that it lacks and does not expect to get. If that neighbor has a smaller retention limit
+// than ours, by age or by bytes, other peers may still have them. So we treat its GAP like a FLOOR ("I may still get them"):
+// the messages become a hole, which another neighbor can fill later.
 
-// expireRumor counts the messages of a rumor as lost when they can no longer come, and returns when to look again. If they are gone
-// at a neighbor, by its limits, no later message need show that. So the wait for another neighbor is as long as that for a hole.
+// expireRumor handles messages of o above our high-water mark that we know of only from a neighbor's report (o.Rumor). It
+// counts them as lost once they can no longer arrive, and returns when to check again.
+//
+// If a neighbor's retention limits have evicted those messages, there may never be a later message that reveals the loss. So
+// we wait for another source only as long as we would for a hole (unclaimedPatience).
 func (r *repair) expireRumor(o *origin) (again instant) {
 	lacks := o.Lacks(o.Rumor, o.RumorAt)
 	news := max(o.repair.rumorSince, o.movedAt)
@@ -26,8 +30,9 @@ func (r *repair) expireRumor(o *origin) (again instant) {
 	return never
 }
 
-// goneOnlyAt reports whether we would keep a message of o that the limits of the far side of l may have cost it. Where o has no
-// room for another hole, we take the neighbor's word.
+// goneOnlyAt reports whether the neighbor on l may have evicted a message of o that our larger retention limits would keep.
+// Other peers may then still have the message. The result is false if o has reached its limit of holes, because we could not
+// keep track of the missing message.
 func (s *shared) goneOnlyAt(l *link, o *origin, published instant) bool {
 	shorter := l.far.Retain > 0 && l.far.Retain < s.cfg.Retain-s.cfg.Retain/8
 	tooOld := shorter && s.now-published > l.far.Retain-clockError

@@ -9,20 +9,21 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// startSlack allows for the time that a neighbor's HELLO took. If it is too short, messages come as history.
+// startSlack is subtracted from a neighbor's estimated start time, to allow for the transit time of its HELLO. If it is too
+// small, messages from just after the neighbor's start are backfilled instead of pushed.
 const startSlack = 20 * time.Millisecond
 
-// link is one link, and what we know of its far side.
+// link is the state of one connection to a neighbor, and what we know about that neighbor.
 type link struct {
 	conn    wire.Conn
-	started instant // when the far peer started, at the latest
-	sender  bool    // the far peer only publishes
-	ready   bool    // the far side has told its marks
-	full    bool    // the shell's queue is past its limit, so the link gets only small frames
-	views   []view  // by origin.Slot
-	seats   *int    // how many origins have a reserved entry because this link named them
+	started instant // when the neighbor started, at the latest
+	sender  bool    // the neighbor is send-only
+	ready   bool    // the neighbor has sent its initial high-water marks
+	full    bool    // the link's send queue is full, so it gets only small control frames
+	views   []view  // the neighbor's state for each origin, indexed by origin.Slot
+	seats   *int    // how many reserved entries of the origin table this link has used
 
-	far lack.Neighbor // what the far side has said of itself
+	far lack.Neighbor // the capabilities and limits that the neighbor has reported
 
 	in      inbound
 	out     outbound
@@ -38,52 +39,54 @@ type link struct {
 	word     wordLink
 }
 
-// view is what a link's far side has of one origin, and what it knows of us.
+// view records which messages of one origin (publisher) a neighbor has, and what it knows about ours.
 type view struct {
-	has     uint64  // its mark, as it says
-	opening uint64  // its mark when the link began
-	atWord  uint64  // has, when it gave its word. That stands until we have as much (word.go)
-	sent    uint64  // its mark, with what we have sent
-	skip    uint64  // the mark of its last SKIP
+	has     uint64  // the high-water mark that the neighbor has reported
+	opening uint64  // the neighbor's high-water mark when the link came up
+	atWord  uint64  // the value of has when the neighbor answered our request for marks (word.go)
+	sent    uint64  // the highest sequence number that the neighbor has, or that we have sent it
+	skip    uint64  // the sequence number in the neighbor's last SKIP frame
 	skipAt  instant // when message skip was published
-	early   uint64  // the files have shown that the messages up to this one are from before its start
+	early   uint64  // our data folder shows that the messages up to this one predate the neighbor's start
 
-	told      uint64 // our mark, as it knows it
-	toldHoles int    // origin.Changes when it was last told what we lack; 0 if it was not
-	named     bool   // it knows our number for the origin
+	told      uint64 // our high-water mark, as far as the neighbor knows it
+	toldHoles int    // origin.Changes when we last sent the neighbor GAP or FLOOR; 0 if we never did
+	named     bool   // we have sent the ORIGIN frame that assigns our number to this origin
 
 	push     pushView
 	repair   repairView
 	backfill backfillView
 }
 
-// inbound is what we need to read the frames of a far side.
+// inbound is the state for decoding a neighbor's frames.
 type inbound struct {
-	names     []named // what its numbers for origins stand for
-	clocked   bool    // it has told its clock
-	offset    instant // from its clock to ours
-	earlier   instant // by how much the TIME of its next GAP, FLOOR, SKIP or OLD is too late
-	old       bool    // its next message is history
-	oldBefore instant // when the message before that one was published
+	names     []named // the origins that the neighbor has named, indexed by its numbers for them
+	clocked   bool    // the neighbor has sent a CLOCK frame
+	offset    instant // added to a time on the neighbor's clock, offset gives the time on ours
+	earlier   instant // the correction to subtract from the TIME of the next GAP, FLOOR, SKIP or OLD
+	old       bool    // the next message is backfilled history, because an OLD frame preceded it
+	oldBefore instant // when the predecessor of that backfilled message was published
 }
 
-// named is what one of the far side's numbers stands for.
+// named is an origin that a neighbor has introduced in an ORIGIN frame. Later frames refer to it by a number.
 type named struct {
 	name      wire.Origin
 	publisher string
-	origin    *origin // once we know it
+	origin    *origin // the entry in our origin table; nil until a frame uses the number
 }
 
-// shortfall is a neighbor's GAP or FLOOR: it does not have what we need of an origin, up to a number.
+// shortfall records a neighbor's GAP or FLOOR frame. Both say that the neighbor lacks an origin's messages up to sequence
+// number upto.
 type shortfall struct {
 	upto      uint64
 	published instant // when message upto was published, at the latest
-	gone      bool    // it said GAP, so it does not expect to get them
-	goneSince instant // when it first said so
-	limited   bool    // it said GAP, but keeps less than we do, so that counts as FLOOR
+	gone      bool    // the frame was a GAP: the neighbor does not expect to get the messages
+	goneSince instant // when the neighbor first reported the messages as gone
+	limited   bool    // the frame was a GAP, but the neighbor retains less than we do, so others may have them
 }
 
-// update takes a GAP or FLOOR that has just come, and reports whether it is news. A gap above our mark that only grows is none.
+// update records a GAP or FLOOR that has just arrived, and reports whether it has new information. mark is our high-water
+// mark. If an earlier GAP already reaches above mark, a report that only extends it is not new, and goneSince is kept.
 func (k *shortfall) update(said shortfall, mark uint64) (news bool) {
 	news = !k.gone || k.upto <= mark && k.upto != said.upto
 	if !news {
@@ -95,24 +98,27 @@ func (k *shortfall) update(said shortfall, mark uint64) (news bool) {
 
 func (l *link) view(o *origin) *view { return &l.views[o.Slot] }
 
-// since is from when on the far peer is due the messages of an origin that it does not know.
+// since returns the neighbor's start time, minus a margin. If the neighbor has nothing of an origin, we push only the
+// messages that were published from this time on.
 func (l *link) since() instant { return l.started - startSlack }
 
-// fresh reports whether the far side has nothing of the origin.
+// fresh reports whether the neighbor has no message of this origin, and has not been sent one.
 func (v *view) fresh() bool { return v.sent == 0 }
 
-// learn notes that the far side has come as far as message seq.
+// learn records that the neighbor's high-water mark is at least seq.
 func (v *view) learn(seq uint64) {
 	v.has = max(v.has, seq)
 	v.sent = max(v.sent, seq)
 }
 
-// skips reports whether a message is not pushed to the far side, which will take it as history.
+// skips reports whether we do not push message e on l, so that the neighbor must fetch it by backfill. That applies only
+// while the neighbor has nothing of e's origin, and only if e predates the neighbor's start or we got e by backfill.
 func (l *link) skips(e *journal.Entry) bool {
 	return l.views[e.Slot].fresh() && (e.Published < l.since() || e.Flags&journal.Old != 0)
 }
 
-// after is the number after which we expect l to push the messages of o.
+// after returns the sequence number after which we expect l to push the messages of o. That is our high-water mark. If we
+// have no message of o yet, it is the number in the neighbor's last SKIP frame.
 func (l *link) after(o *origin) uint64 {
 	if o.Upto == 0 {
 		return l.view(o).skip
@@ -120,7 +126,7 @@ func (l *link) after(o *origin) uint64 {
 	return o.Upto
 }
 
-// expects reports whether the far side has sent the ORIGIN and CLOCK frames that f depends on.
+// expects reports whether the neighbor has sent the ORIGIN and CLOCK frames that f depends on.
 func (in *inbound) expects(f *wire.Frame) bool {
 	unnamed := func(m wire.Mark) bool { return m.Number >= len(in.names) || in.names[m.Number].name == "" }
 	switch f.Verb {
@@ -141,7 +147,7 @@ func (in *inbound) takeTime(shown time.Duration) instant {
 	return at
 }
 
-// name takes an ORIGIN frame.
+// name handles an ORIGIN frame, which assigns a number to an origin.
 func (in *inbound) name(n *wire.Named) {
 	in.names = append(in.names, make([]named, max(0, n.Number+1-len(in.names)))...)
 	in.names[n.Number] = named{name: n.Origin, publisher: n.Name}

@@ -9,32 +9,37 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// The table of origins.
+// This file maintains the origin table, which has one entry for each origin (one run of a publisher).
 //
-//   - It has room for 4,096, or 10,000 with a disk ("origins"). The first 512 that each link names get a reserved entry, or seat, up to 2,048 in all. A
-//     full table never forgets those to make room, not even when the link is gone.
-//   - An origin is forgotten after three retention windows of silence, except for its mark, so that no message comes twice. A
-//     neighbor may have received its last message one window after us, and announce it for another. The third is for slow clocks.
+//   - The table holds 4,096 origins, or 10,000 at a peer with a disk. A full table evicts an origin, which is counted in
+//     Stats.Limits["origins"]. The first 512 origins that each link names get a reserved entry, called a seat, up to 2,048
+//     in all. An origin with a seat is never evicted to make room, even after its link has closed.
+//   - An origin is forgotten after three retention windows of silence. Only its high-water mark is kept, to reject
+//     duplicates. Three windows are needed because a neighbor may receive the last message one window after us, and announce
+//     it for a second one. The third allows for slow clocks.
 
 const (
-	// maxOrigins is the size of the table. At the limit, a new origin takes the place of one out of roomDraws that have no
-	// seat. Each link gives maxShare seats, all together maxSeated, so that there is always room.
+	// maxOrigins is the size of the origin table. When the table is full, a new origin evicts one of roomDraws randomly
+	// drawn origins. Origins with a reserved entry (a seat) are exempt. Each link may reserve maxShare entries, and all
+	// links together maxSeated, so that some origin can always be evicted.
 	maxOrigins = 4096
 	maxSeated  = maxOrigins / 2
 	maxShare   = maxOrigins / 8
 	roomDraws  = 16
-	// sweepEvery is how often expired messages are looked for, at most. Usually it is eight times in a window.
+	// sweepEvery is the minimum interval between two scans for expired messages. The usual interval is an eighth of the
+	// retention time.
 	sweepEvery = time.Second
 )
 
 // origin is what we know of one publisher.
 type origin struct {
-	// Upto is our mark: every message up to Upto has come, lies in a hole, or was given up. Only a message moves it, never a
-	// neighbor's word. Slot is its place in every link's views, and its number on every link.
+	// Origin.Upto is our high-water mark: every message up to Upto was received, lies in a hole, or was given up as lost.
+	// Only a received message raises it, never a neighbor's claim. Origin.Slot is the origin's index in link.views, and the
+	// number by which our frames refer to it.
 	journal.Origin
-	movedAt   instant // when Upto last moved
-	taken     int     // how many messages have moved it
-	seats     *int    // the count of the link that gave it a seat; nil if it has none
+	movedAt   instant // when Upto last rose
+	taken     int     // how many messages have raised Upto
+	seats     *int    // the counter of the link that reserved this entry; nil if the entry is not reserved
 	forgotten bool
 
 	firstDelivered uint64 // the lowest number that was counted as delivered; 0 if none was
@@ -43,15 +48,16 @@ type origin struct {
 	backfill backfillOrigin
 }
 
-// table is the state of the table of origins, beside shared.origins.
+// table holds the index and the limits of the origin table. The list of origins itself is shared.origins.
 type table struct {
 	byName  map[wire.Origin]*origin
-	room    int     // for how many origins
-	seated  int     // origins that have a seat
-	sweepAt instant // when to look for what has expired
+	room    int     // the maximum number of origins
+	seated  int     // the number of origins with a reserved entry
+	sweepAt instant // when to scan next for expired messages and silent origins
 }
 
-// originOf is the origin that one of the far side's numbers stands for. It makes an entry if there is none.
+// originOf returns the origin to which the neighbor on l has assigned the given number. It adds the origin to the table if
+// necessary.
 func (t *Tree) originOf(l *link, number int) *origin {
 	n := &l.in.names[number]
 	if n.origin == nil || n.origin.forgotten {
@@ -68,7 +74,7 @@ func (t *Tree) originOf(l *link, number int) *origin {
 	return n.origin
 }
 
-// meet makes an entry for an origin that we do not know.
+// meet adds a new origin to the table. If the table is full, it evicts another origin first.
 func (t *Tree) meet(name wire.Origin, publisher string) *origin {
 	if len(t.origins) >= t.room {
 		t.makeRoom()
@@ -76,7 +82,8 @@ func (t *Tree) meet(name wire.Origin, publisher string) *origin {
 	o := &origin{Origin: journal.Origin{ID: name, Name: publisher, Published: unknown, RumorAt: unknown}, movedAt: t.now}
 	t.log.Meet(&o.Origin)
 	for _, l := range t.links {
-		if cap(l.views) < t.log.Slots() { // append would copy a large table five times over, within one turn
+		// Double the capacity. append grows large slices in small steps, and would copy them many times in one turn.
+		if cap(l.views) < t.log.Slots() {
 			l.views = slices.Grow(l.views, min(len(l.views), max(t.room-len(l.views), 0)))
 		}
 		l.views = append(l.views, make([]view, t.log.Slots()-len(l.views))...)
@@ -87,8 +94,9 @@ func (t *Tree) meet(name wire.Origin, publisher string) *origin {
 	return o
 }
 
-// makeRoom forgets an origin that has no seat. Of a few that are drawn it takes the one of which the fewest messages have
-// come, and of several the one that has been silent for longest. It spares our own former epochs if it can.
+// makeRoom evicts one origin that has no reserved entry. It draws a few origins at random, and evicts the one with the
+// fewest messages. In a tie it evicts the one that has been silent longest. It avoids this peer's own earlier origins if it
+// can.
 func (t *Tree) makeRoom() {
 	var least *origin
 	for i := 0; i < roomDraws || least == nil; i++ {
@@ -104,8 +112,8 @@ func (t *Tree) makeRoom() {
 	t.forget(least)
 }
 
-// mattersLess reports whether to forget o rather than another origin. With a disk the table fills over weeks, so many of its origins
-// have only expired messages. Those go first.
+// mattersLess reports whether to evict o rather than other. At a peer with a disk the table fills over weeks, so many
+// origins have only expired messages. Those are evicted first.
 func (t *Tree) mattersLess(o, other *origin) bool {
 	if t.policy().keepsForDays && t.expired(o.movedAt) != t.expired(other.movedAt) {
 		return t.expired(o.movedAt)
@@ -152,5 +160,6 @@ func (t *Tree) sweep() {
 	}
 }
 
-// sweepBy has the next sweep take place at a time, if that is sooner.
+// sweepBy schedules the next sweep for time at, unless one is due earlier. It never schedules one less than sweepEvery from
+// now.
 func (t *Tree) sweepBy(at instant) { t.sweepAt = min(t.sweepAt, max(at, t.now+sweepEvery)) }

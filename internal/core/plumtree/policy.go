@@ -13,8 +13,8 @@ type diskPolicy struct {
 	// again for each hole.
 	holesMayFill bool
 
-	// ordersRuns is true if some peer of the mesh has a data folder. Such a peer orders a machine's successive runs by their
-	// timestamps, so links carry more CLOCK frames.
+	// ordersRuns is true if some peer of the mesh has a data folder. Such a peer uses timestamps to order the messages from
+	// before and after a publisher's restart. That needs accurate clock offsets, so links carry more CLOCK frames.
 	ordersRuns bool
 }
 

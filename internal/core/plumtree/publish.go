@@ -15,29 +15,34 @@ var (
 	ErrBusy    = errors.New("other peers cannot accept more messages right now")
 )
 
-// A publisher that hears of a mark or message in its name that is not its own goes on as a new origin, at most once a second.
+// If a publisher learns of a message under its origin that it never published, it continues under a new origin. That starts
+// a new epoch, at most once a second.
 
 const (
 	// renewEvery is how often a new epoch may begin, since each costs every peer an entry in its table of origins.
 	renewEvery = time.Second
-	// forgeryWindow is how many of our latest messages are compared with copies that come back.
+	// forgeryWindow is how many of our latest messages are checked for forgery. If a neighbor sends us one of these sequence
+	// numbers, we compare its body with ours.
 	forgeryWindow = 512
 )
 
-// epoch is the state of the origin as which we publish.
+// epoch is the state of the origin under which this peer currently publishes.
 type epoch struct {
-	beginsAt instant // when it began, or may begin
-	forged   bool    // a neighbor has messages of it that are not ours
+	beginsAt instant // when the epoch began; if this is in the future, Publish refuses until then
+	forged   bool    // a neighbor has messages under this origin that we never published
 }
 
-// Publish sends body to every peer, as the next message of this one: number Next of origin Self. Its context is a span in
-// parent's trace if that is valid, or else the first of a trace that follows from its number. Publish refuses rather than
-// drops: with ErrTooLong, or with ErrBusy while some peer cannot take more and before a new epoch may begin.
+// Publish broadcasts body to every peer. The message gets the origin Self and the sequence number Next. If parent is valid,
+// the message's span joins parent's trace. Otherwise it starts a trace whose ID is derived from the origin and the sequence
+// number.
+//
+// Publish never drops a message silently. It returns ErrTooLong if body is too large. It returns ErrBusy while a slow peer
+// applies backpressure, and during the pause after Renew.
 func (t *Tree) Publish(now time.Time, body []byte, parent wire.Context) error {
 	return t.PublishSince(now, now, body, parent)
 }
 
-// PublishSince is Publish for a message whose age counts from when it was accepted.
+// PublishSince is like Publish, but the message's age counts from the time accepted instead of from now.
 func (t *Tree) PublishSince(now, accepted time.Time, body []byte, parent wire.Context) error {
 	var waited time.Duration
 	if accepted != now { // only a message with a time to live costs the subtraction
@@ -77,7 +82,7 @@ func (t *Tree) publish(now time.Time, waited time.Duration, body []byte, parent 
 		}
 	}
 	if ctx.Sampled || parent.Valid() {
-		m.Context = ctx // its span is this hop's, too
+		m.Context = ctx // the publish span also serves as the span of the first hop
 	}
 	t.log.Append(&o.Origin, journal.Entry{Published: published, Before: min(o.Published, published), Flags: journal.Own}, &m, t.now)
 	t.repair.announce.onMessage(o, true)
@@ -97,12 +102,13 @@ func (t *Tree) publish(now time.Time, waited time.Duration, body []byte, parent 
 func (t *Tree) Self() wire.Origin { return t.self.ID }
 func (t *Tree) Next() uint64      { return t.self.Upto + 1 }
 
-// Forged reports whether somebody speaks in our name: a neighbor has messages of ours that we never published. What we say
-// next would be taken for a duplicate, so the caller begins a new epoch with Renew.
+// Forged reports whether a neighbor has messages under our origin that we never published. Our next messages would be
+// discarded as duplicates, so the caller must switch to a new origin with Renew.
 func (t *Tree) Forged() bool { return t.epoch.forged }
 
-// forged reports, and notes, that a mark or message in our name is not ours. When another peer is quicker to use our next
-// number, its message and ours cross on the way, so recent texts are compared. In a former epoch it does no harm.
+// forged reports whether message seq of o claims to be ours although we never published it. m is the message, or nil if a
+// neighbor only announced it. A forger may use our next sequence number just before we do, so the bodies of recent messages
+// are compared too. Only a forgery under our current origin makes Forged return true.
 func (t *Tree) forged(o *origin, seq uint64, m *wire.Msg) bool {
 	if !o.Own {
 		return false
@@ -120,9 +126,9 @@ func (t *Tree) forged(o *origin, seq uint64, m *wire.Msg) bool {
 	return true
 }
 
-// Renew has us publish as another origin from now on, whose name nobody can guess. The messages of the former one stay
-// good. If that one began within the last second, Publish refuses until the second is over. So a peer that forges all the
-// time makes messages late, and takes the place of few.
+// Renew makes this peer publish under the new origin self, which must be unguessable. The messages of the previous origin
+// remain valid. If that origin is less than a second old, Publish returns ErrBusy until the second has passed. So a
+// persistent forger can delay our messages, but can displace only a few.
 func (t *Tree) Renew(now time.Time, self wire.Origin) {
 	t.Advance(now)
 	t.epoch = epoch{beginsAt: max(t.now, t.epoch.beginsAt+renewEvery)}

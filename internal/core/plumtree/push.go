@@ -7,23 +7,26 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// push sends messages. Each link has a cursor in the log, so new messages, those that a reconnected neighbor missed, and those
-// that a slow one has yet to take all go the same way.
+// push sends messages to the neighbors. Each link has a cursor in the log. So one mechanism serves new messages, the
+// messages that a reconnected neighbor missed, and the backlog of a slow neighbor.
 //
-//   - A link is eager if it is the parent link of one of its two ends. We say FOLLOW on our parent link. An eager link gets
-//     every message at once, in both directions. A lazy link gets none.
-//   - Nothing is pushed before the far side has told its marks. Then it gets only messages above its mark and above the last
-//     that we sent. So a message never goes back to where it came from.
-//   - Of an origin that the far side does not know, it gets only what was published since it started, and nothing that we got
-//     as history. SKIP comes before the first such message, unless that is number 1.
-//   - If we lack the next message that the far side needs, it gets FLOOR or GAP, and then the later ones.
-//   - A GRAFT has a lazy link pushed what its far side lacks, of every origin, to the end of the log. A second GRAFT within half a second
-//     means that the tree is broken, so the link also gets new messages for one second. PRUNE ends both, and a FOLLOW.
-//   - The first GRAFT on a new parent link, before its FOLLOW, does not have messages sent again. They are on their way.
-//   - A message is a detour if it came announced or on a lazy link, and is less than 500 ms old. We announce it before we push it.
-//     Otherwise the far side would think that the tree works.
-//   - Messages that the far side may be getting on another link have a window. Beyond it they are only announced (doubt.go).
-//   - A link gets 64 KiB in a turn. While the shell's queue for it is full, its cursor waits.
+//   - A link is eager if either end uses it as its parent link in the tree. We send FOLLOW on our parent link. An eager link
+//     gets every message immediately, in both directions. A lazy link gets none.
+//   - Nothing is pushed before the neighbor has sent its high-water marks. It then gets only messages above its mark and
+//     above the last one that we sent. So a message never returns to the neighbor that sent it.
+//   - If the neighbor has nothing of an origin, it gets only messages that were published since it started, and none that we
+//     got by backfill. A SKIP precedes the first such message, unless that is message 1.
+//   - If we lack the next message that the neighbor needs, we send FLOOR or GAP, and then the later messages.
+//   - After a GRAFT, a lazy link is pushed everything that the neighbor lacks, of every origin, up to the end of the log. A
+//     second GRAFT within half a second means that the tree is broken, so the link also gets new messages for one second.
+//     PRUNE cancels a GRAFT or a FOLLOW.
+//   - The first GRAFT on our new parent link does not make us resend messages, because they are still in flight. This does
+//     not apply once that neighbor has sent FOLLOW.
+//   - A message is a detour if it is less than 500 ms old, and either was announced before it arrived or arrived on a lazy
+//     link. We announce a detour before we push it. Otherwise the neighbor would conclude that the tree works.
+//   - A send window limits the messages that the neighbor may also be getting on another link. Messages beyond the window
+//     are only announced (doubt.go).
+//   - A link gets 64 KiB in each turn of the event loop. While its send queue is full, its cursor does not move.
 //   - When we are about to stop, every link is pushed everything.
 type push struct {
 	*shared
@@ -33,45 +36,50 @@ type push struct {
 
 // pushLink is the cursor of one link.
 type pushLink struct {
-	child bool // this is the parent link of the far side
+	child bool // the neighbor is our child in the tree: it has sent FOLLOW
 
-	grafted    bool    // the far side asked for what it lacks: it gets messages to the end of the log
-	graftedAt  instant // when it last did
-	graftUntil instant // until when it gets new messages as well
+	grafted    bool    // the neighbor has sent GRAFT, so it gets messages up to the end of the log
+	graftedAt  instant // when the last GRAFT arrived
+	graftUntil instant // the graft also covers new messages until this time
 
-	// at is the cursor. Every message that the far side lacks, and that we keep, is at or after it, unless rewind is set.
+	// at is the link's position in the log. Unless rewind is set, every retained message that the neighbor lacks is at or
+	// after this position.
 	at       journal.Place
-	rewind   bool    // at is to be set anew
-	rewindAt instant // the earliest time for that
-	passed   bool    // at has passed a message whose turn had not come, and is set anew when it reaches the end of the log
+	rewind   bool    // the cursor must be repositioned
+	rewindAt instant // the earliest time at which to reposition the cursor
+	passed   bool    // the cursor skipped an out-of-order message, and must rewind at the end of the log
 
-	withholds bool // at may have passed messages that the far side lacks (doubt.go)
+	withholds bool // the cursor may have skipped messages because a send window was full (doubt.go)
 
 	withheldAt journal.Place // see firstWithheld
-	withheldOf int           // the slot of that origin
+	withheldOf int           // the slot of the origin that has been withheld since withheldAt
 
-	pages journal.Pages // while rewind is set
+	pages journal.Pages // reads messages from the data folder while rewind is set
 }
 
 const (
-	// sliceBytes is how much of the log one link gets in one turn.
+	// sliceBytes is how many bytes of messages one link gets in one turn of the event loop.
 	sliceBytes = 64 << 10
-	// skipCost is what it costs of a slice to pass a message over, so that no turn takes long.
+	// skipCost is the number of bytes that a skipped message counts against sliceBytes. So a scan over many messages that
+	// the neighbor already has cannot block the event loop for long.
 	skipCost = 4
-	// graftFor is how long a link that was grafted twice within graftAgain goes on with new messages. If the tree works
-	// again, they may be duplicates at peers further on, and we do not notice.
+	// If a link is grafted twice within graftAgain, it keeps getting new messages for graftFor. That time is short because
+	// we cannot tell when the tree has recovered: the duplicates may appear only at peers further downstream.
 	graftFor   = time.Second
 	graftAgain = 500 * time.Millisecond
-	// crossingFor is how long after the start of a link its first GRAFT may have crossed what we push anyway. Its far side has
-	// not waited for gapPatience yet, so it does not ask for messages that it has dropped.
+	// crossingFor is how long after a link comes up we assume that its first GRAFT crossed our messages in flight, so that
+	// we need not resend them. The GRAFT cannot be for messages that the neighbor has dropped, because the neighbor waits
+	// for gapPatience before it requests those.
 	crossingFor = gapPatience
-	// settleFor is how long a cursor waits after the tree has changed, until the far side has told what it got from others.
+	// settleFor is how long we pause pushing after our parent has changed. In that time the neighbor reports which messages
+	// it already got from other peers.
 	settleFor = 2 * time.Millisecond
-	// rewindSteps is how far a cursor is moved back message by message. One that must go farther begins at the start of the
-	// log, at most once in rewindEvery.
+	// rewindSteps is the most messages that rewind walks back one by one. If the neighbor lacks more, the cursor jumps to
+	// the start of the log instead, at most once in rewindEvery.
 	rewindSteps = 512
 	rewindEvery = 100 * time.Millisecond
-	// passEvery is how often a cursor comes back for messages in the files that follow those in memory.
+	// passEvery is the interval between rewinds while the neighbor needs messages that are only in the data folder, but must
+	// first be sent earlier messages from memory.
 	passEvery = 4 * time.Millisecond
 )
 
@@ -85,13 +93,13 @@ func (p *push) open(l *link) bool {
 	return l.ready && !l.sender && (l.push.grafted || p.toAll || p.eager(l))
 }
 
-// brings reports whether the cursor of l will bring the far side the last message of o.
+// brings reports whether the last message of o will be pushed on l without a further request from the neighbor.
 func (p *push) brings(l *link, o *origin) bool {
 	c := &l.push
 	return (c.grafted || p.eager(l)) && (c.rewind || !o.Last.Before(c.at))
 }
 
-// relays is how many links a message of o will go out on.
+// relays returns the number of links on which message seq of o will be pushed.
 func (p *push) relays(o *origin, seq uint64) (n int) {
 	for _, l := range p.links {
 		if p.open(l) && l.view(o).sent < seq {
@@ -101,7 +109,8 @@ func (p *push) relays(o *origin, seq uint64) (n int) {
 	return n
 }
 
-// reached is the place before which the far side of l was sent all that it lacked. It is zero if that is not known.
+// reached returns a log position such that the neighbor on l has been sent all earlier messages that it lacked. It returns
+// the zero Place if no such position is known.
 func (p *push) reached(l *link) journal.Place {
 	if l.push.rewind || l.push.passed || l.push.withholds {
 		return journal.Place{}
@@ -109,11 +118,12 @@ func (p *push) reached(l *link) journal.Place {
 	return l.push.at
 }
 
-// backlog is how many bytes of the log l has yet to pass. It is 0 for a link that gets no messages, and for history.
+// backlog returns how many bytes of the log lie ahead of the cursor of l. It returns 0 if l gets no messages, or if its next
+// message predates the neighbor's start.
 func (p *push) backlog(l *link) int {
 	c := &l.push
 	moving := p.open(l) && !c.rewind
-	if l.sender || !moving && !p.eager(l) { // a new link of the tree counts before it gets messages
+	if l.sender || !moving && !p.eager(l) { // a new eager link has a backlog even before we begin to push on it
 		return 0
 	}
 	at := &c.at
@@ -133,7 +143,7 @@ func (p *push) linkUp(l *link) {
 
 func (p *push) linkDown(l *link) {
 	if l == p.parent {
-		p.parent = nil // until the overlay names another
+		p.parent = nil // until the overlay chooses a new parent
 	}
 }
 
@@ -148,21 +158,21 @@ func (p *push) setParent(l *link) (former *link) {
 		c := &l.push
 		c.rewind = true
 		if !c.child {
-			c.at = p.log.End() // where a lazy link once stood is no backlog
+			c.at = p.log.End() // the stale cursor of a lazy link must not count as a backlog
 			c.rewindAt = max(c.rewindAt, p.now+settleFor)
 		}
 	}
 	return former
 }
 
-// floodFrom prepares a lazy link to be flooded, from a time on.
+// floodFrom prepares the lazy link l to be pushed all messages, starting at the given time.
 func (p *push) floodFrom(l *link, at instant) {
-	l.push.at = p.log.End() // where a lazy link once stood is no backlog
+	l.push.at = p.log.End() // the stale cursor of a lazy link must not count as a backlog
 	l.push.rewind = true
 	l.push.rewindAt = max(l.push.rewindAt, at)
 }
 
-// drain has every link pushed all that its far side lacks, from now on.
+// drain makes us push to every neighbor all messages that it lacks, from now on, even on lazy links.
 func (p *push) drain() {
 	p.toAll = true
 	for _, l := range p.links {
@@ -183,7 +193,8 @@ func (p *push) onPrune(l *link) {
 	l.push.grafted = false
 }
 
-// onGraftMark takes one mark of a GRAFT. It says what the far side has, where we may have that wrong.
+// onGraftMark handles one high-water mark of a GRAFT frame. The mark normally replaces our record of what the neighbor has,
+// even if we have sent more, because the neighbor may have dropped messages.
 func (p *push) onGraftMark(l *link, o *origin, seq uint64) {
 	v := l.view(o)
 	p.openWindow(l, o, seq)
@@ -193,7 +204,8 @@ func (p *push) onGraftMark(l *link, o *origin, seq uint64) {
 	} else {
 		v.sent = seq
 	}
-	// What we have announced may have become history since: it was repaired, or the files date it earlier than memory did.
+	// A message that we announced may no longer qualify for pushing: we got it again by backfill, or our data folder dates
+	// it before the neighbor's start. SKIP tells the neighbor to request it as history.
 	if !p.tellIfGone(l, o, seq+1) && seq < o.Upto && p.isHistoryAt(l, o) {
 		p.sendUpTo(l, wire.AppendSkip, &o.Origin, o.Upto, o.Published)
 	}
@@ -228,7 +240,7 @@ func (p *push) deadline(l *link) instant {
 	return p.now
 }
 
-// advance gives l its turn.
+// advance pushes the next batch of messages on l. It repositions the link's cursor first, if that is due.
 func (p *push) advance(l *link) {
 	c := &l.push
 	if l.full || !p.open(l) {
@@ -246,7 +258,7 @@ func (p *push) advance(l *link) {
 	}
 }
 
-// sendSlice sends l what comes next in the log and its far side lacks, up to sliceBytes.
+// sendSlice sends the next messages in the log that the neighbor on l lacks, up to sliceBytes.
 func (p *push) sendSlice(l *link) {
 	c := &l.push
 	for left := sliceBytes; ; {
@@ -263,7 +275,8 @@ func (p *push) sendSlice(l *link) {
 	}
 }
 
-// reachEnd is called when a cursor is at the end of the log.
+// reachEnd is called when a link's cursor reaches the end of the log. That ends a graft, unless graftUntil extends it. If
+// the cursor has skipped an out-of-order message, reachEnd schedules a rewind instead.
 func (p *push) reachEnd(c *pushLink) {
 	if !c.passed && p.now >= c.graftUntil {
 		c.grafted = false
@@ -272,7 +285,7 @@ func (p *push) reachEnd(c *pushLink) {
 	c.passed = false
 }
 
-// offer sends a message from the log if the far side lacks it. It returns what that costs of a slice.
+// offer sends log entry e on l if the neighbor lacks it. It returns the number of bytes to count against sliceBytes.
 func (p *push) offer(l *link, chunk *journal.Chunk, e *journal.Entry) (cost int) {
 	o := p.log.Of(e)
 	v := &l.views[e.Slot]
@@ -286,7 +299,7 @@ func (p *push) offer(l *link, chunk *journal.Chunk, e *journal.Entry) (cost int)
 	if v.fresh() && e.Seq > 1 {
 		p.sendUpTo(l, wire.AppendSkip, o, e.Seq-1, e.Before)
 	} else if e.Seq != v.sent+1 && !p.tellHole(l, o, e, v.sent+1) {
-		l.push.passed = true // the one before lies elsewhere in the log
+		l.push.passed = true // the message's predecessor is elsewhere in the log, and must be sent first
 		return skipCost
 	}
 	if e.Flags&journal.Detour != 0 && v.told < e.Seq {
@@ -302,7 +315,7 @@ func (p *push) offer(l *link, chunk *journal.Chunk, e *journal.Entry) (cost int)
 	return len(chunk.Frame(e))
 }
 
-// rewind puts the cursor of l before everything that the far side lacks.
+// rewind moves the cursor of l back to the earliest log entry that the neighbor lacks.
 func (p *push) rewind(l *link) {
 	c := &l.push
 	c.at = p.log.End()
@@ -319,7 +332,7 @@ func (p *push) rewind(l *link) {
 			}
 		}
 	}
-	if p.anyInFiles(l) { // they follow messages in memory
+	if p.anyInFiles(l) { // the data folder has messages to send after those in memory, so rewind again soon
 		c.passed = true
 		c.rewindAt = p.now + passEvery
 	}

@@ -8,16 +8,16 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// This file passes each frame to the machines that it concerns, and takes messages into the log.
+// This file dispatches each received frame to the state machines that it concerns, and adds received messages to the log.
 //
-//   - Any message may be the first that we have of its origin. After that we take the one after our mark, and history that
-//     backfill wants.
-//   - A lower number is a duplicate. A higher one is dropped, unless repair believes that we may go on, or our line is full
-//     (congestion.go). It comes again.
+//   - Our first message of an origin may have any sequence number. After that we accept the message that follows our
+//     high-water mark, and older messages that backfill wants.
+//   - A lower number is a duplicate. A higher number is dropped, and is resent later. We accept it only if repair has
+//     decided to skip the missing messages, or if our network connection is saturated (congestion.go).
 
-// Receive takes a frame from conn; at is when its bytes arrived. It keeps none of the frame's memory. A reason that is not
-// empty says what the far side did that no peer may; the caller closes the link. Frames from a link that is not up are
-// ignored, since they were under way when it went down.
+// Receive handles a frame that arrived on conn at time at. It keeps no reference to the frame's memory. A non-empty result
+// names a protocol violation, and the caller must close the link. Frames from a link that is down are ignored, because they
+// were in flight when it went down.
 func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Time) wire.Reason {
 	t.Advance(now)
 	l := t.link(conn)
@@ -72,7 +72,7 @@ func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Tim
 	return ""
 }
 
-// Partial says whether what has just come on conn ended within a frame.
+// Partial records that bytes have arrived on conn. partial is true if they ended in the middle of a frame.
 func (t *Tree) Partial(now time.Time, conn wire.Conn, partial bool) {
 	t.Advance(now)
 	if l := t.link(conn); l != nil {
@@ -84,11 +84,12 @@ func (t *Tree) Partial(now time.Time, conn wire.Conn, partial bool) {
 func (t *Tree) onOrigin(l *link, n *wire.Named) {
 	l.in.name(n)
 	if o := t.byName[n.Origin]; o != nil {
-		l.view(o).repair.rumor = 0 // it may have forgotten the origin meanwhile
+		l.view(o).repair.rumor = 0 // the neighbor may have forgotten the origin, so send it o.Rumor again
 	}
 }
 
-// onIHave learns what the far side has. An empty IHAVE ends what it says when a link begins.
+// onIHave handles an IHAVE frame, which lists high-water marks of the neighbor. The first empty IHAVE on a link ends the
+// neighbor's initial list of marks.
 func (t *Tree) onIHave(l *link, marks []wire.Mark) {
 	behind := false
 	for _, m := range marks {
@@ -112,7 +113,7 @@ func (t *Tree) onIHave(l *link, marks []wire.Mark) {
 	}
 }
 
-// onReady is called when the far side of a new link has told its marks.
+// onReady is called when the neighbor on a new link has sent all its initial high-water marks.
 func (t *Tree) onReady(l *link) {
 	l.ready = true
 	t.noteNeighbors()
@@ -137,7 +138,8 @@ func (t *Tree) onReady(l *link) {
 	t.backfill.askIn(0)
 }
 
-// onUpTo takes a GAP, FLOOR or SKIP. The frame does not say whether it answers a GRAFT or a HISTORY, so both machines see it.
+// onUpTo handles a GAP, FLOOR or SKIP frame. The frame does not say whether it answers a GRAFT or a HISTORY request, so both
+// repair and backfill see it.
 func (t *Tree) onUpTo(l *link, verb wire.Verb, m wire.Mark, published instant) {
 	o := t.originOf(l, m.Number)
 	if t.forged(o, m.Seq, nil) || o.Own && !o.Top().Damage {
@@ -145,7 +147,7 @@ func (t *Tree) onUpTo(l *link, verb wire.Verb, m wire.Mark, published instant) {
 	}
 	theirs := published
 	published = t.date(l, o, m.Seq, theirs)
-	if o.Had(m.Seq) != m.Seq { // it may never come
+	if o.Had(m.Seq) != m.Seq { // we lack the message and may never get it, so record its timestamp now
 		t.log.Dated(&o.Origin, m.Seq, published, published-theirs)
 	}
 	t.repair.onRumor(l, o, m.Seq, published, verb != wire.VerbSkip)
@@ -166,19 +168,20 @@ func (t *Tree) onUpTo(l *link, verb wire.Verb, m wire.Mark, published instant) {
 	t.backfill.askIn(0)
 }
 
-// arrival is a message on its way in.
+// arrival is a received message while it is being processed.
 type arrival struct {
 	*wire.Msg
 	link        *link
 	at          instant // when it arrived
 	published   instant
-	moved       time.Duration // by how much published is later than the far side's date
-	unannounced bool          // the far side pushed it without an IHAVE before
-	old         bool          // it comes as history
-	span        wire.Context  // this hop's, in the message's trace; zero if that is not recorded
+	moved       time.Duration // how far we moved published forward from the neighbor's timestamp
+	unannounced bool          // the neighbor pushed the message without announcing it first
+	old         bool          // the message arrived by backfill
+	span        wire.Context  // the span of this hop in the message's trace; zero if the trace is not recorded
 }
 
-// before is when the previous message of o was published, at the latest. Only the link that brings this one is believed.
+// before returns an upper bound on the publish time of the message that precedes a in origin o. It uses reports only from
+// the link that delivered a.
 func (a *arrival) before(o *origin) instant {
 	v := a.link.view(o)
 	previous := a.Seq - 1
@@ -195,10 +198,11 @@ func (a *arrival) before(o *origin) instant {
 	return a.published
 }
 
-// jumps reports whether a live message is neither the first of o that we get, nor at most the one after our mark.
+// jumps reports whether accepting the message would skip sequence numbers of o, as message 7 does if our high-water mark is
+// 5. Our first message of o never counts as a jump.
 func (a *arrival) jumps(o *origin) bool { return o.Upto > 0 && a.Seq-1 > o.Upto }
 
-// onMsg takes a message. Every message takes this path at every peer, so in the usual case it allocates nothing.
+// onMsg handles a MSG frame. It runs for every message at every peer, so in the usual case it allocates nothing.
 func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 	o := t.originOf(l, m.Number)
 	theirs := l.publishedAt(m, at)
@@ -242,7 +246,7 @@ func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 	}
 }
 
-// accept takes a message into the log, from which readers and links get it.
+// accept adds a message to the log, from which readers and links get it.
 func (t *Tree) accept(o *origin, a *arrival) {
 	first := o.Upto == 0
 	opensHole := a.jumps(o) && o.MaySplit() && !t.repair.givesUp(a.link, o)
@@ -290,7 +294,8 @@ func (t *Tree) accept(o *origin, a *arrival) {
 	t.repair.onMarkMoved(o, a)
 }
 
-// onFirst is called for the first message of an origin that we take. The name that comes with it is the publisher's.
+// onFirst is called when we accept our first message of origin o. The publisher's name is taken from the link that delivered
+// this message.
 func (t *Tree) onFirst(o *origin, a *arrival) {
 	o.Name = a.link.in.names[a.Number].publisher
 	o.Local = o.Local || a.link.sender

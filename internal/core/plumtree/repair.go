@@ -29,8 +29,8 @@ import (
 // Prune. We prune a link that we grafted when a message comes both over it and over an eager link. When the parent link changes,
 // we prune the former one and all that we grafted.
 //
-// Go on. A neighbor that lacks our next message says FLOOR or GAP, and sends the later ones anyway. We drop those, and do not
-// graft that neighbor for them until one of these holds:
+// Skip. A neighbor that lacks our next message sends FLOOR or GAP, and sends the later ones anyway. We drop those, and do
+// not graft that neighbor for them until one of these holds:
 //   - The neighbor sent FLOOR a second ago. We accept the later messages, and backfill awaits the missing ones as a hole. A
 //     damaged disk has many holes. So among disks we do not wait if we already await another hole between two messages.
 //   - The neighbor sent GAP a second ago, or a second neighbor sends GAP too. The missing messages are lost. Among disks,
@@ -62,16 +62,16 @@ type repairLink struct {
 // repairView is the repair state of one origin at one neighbor.
 type repairView struct {
 	lack      shortfall // lack is the range that the neighbor has reported it cannot push.
-	ahead     shortfall // ahead is the last such report that reached above our mark.
+	ahead     shortfall // ahead is the last GAP or FLOOR that reached above our high-water mark.
 	lackSince instant   // lackSince is when the neighbor began to lack the message after our mark.
 	believed  uint64    // believed is the neighbor's mark when we last skipped messages because of its GAP.
-	rumor     uint64    // rumor is the highest second-hand mark that the neighbor knows (see announcer).
+	rumor     uint64    // rumor is the highest sequence number of a GAP, FLOOR or SKIP that the neighbor knows of.
 }
 
 // repairOrigin is the repair state of one origin.
 type repairOrigin struct {
 	by         wire.Conn // by is the link that delivered the origin's last message.
-	mayPause   bool      // We have not grafted since that message. After a graft, an IHAVE may have crossed our GRAFT.
+	mayPause   bool      // We have sent no GRAFT since that message, so an IHAVE on that link is not stale.
 	paused     bool      // That link has since announced more messages, so its send window may be exhausted.
 	asked      uint64    // asked is the first message that the last graft requested.
 	rumorSince instant   // rumorSince is when the origin's Rumor last increased.
@@ -94,8 +94,9 @@ const (
 	// to graftPatienceMax. It equals tens of round trips on a LAN, and is much shorter than the timeout for a dead link.
 	graftPatience    = 200 * time.Millisecond
 	graftPatienceMax = 5 * time.Second
-	// gapPatience is how long we wait for a message after one neighbor reports that it lacks the message. Later messages
-	// wait too. The wait repeats at each downstream peer, which does not believe our report any sooner.
+	// gapPatience is how long we wait for a message after one neighbor reports that it lacks the message. The origin's later
+	// messages are blocked meanwhile. Each downstream peer waits this long again after our own report, so the delay adds up
+	// per hop.
 	gapPatience = time.Second
 	// claimPatience replaces gapPatience when another neighbor claims to have the message.
 	claimPatience = 20 * time.Second
@@ -203,8 +204,9 @@ func (r *repair) onRumor(l *link, o *origin, seq uint64, published instant, exac
 	r.announce.soon()
 }
 
-// update records a GAP or FLOOR, and reports whether it has new information. A report about history may arrive between two
-// reports about the message after our mark. That does not restart the wait for this message.
+// update records a GAP or FLOOR frame, and reports whether it has new information. mark is our high-water mark. Reports
+// about messages above mark may alternate with reports about older messages. v.ahead preserves the former, so that the
+// latter do not restart the wait for message mark+1.
 func (v *repairView) update(said shortfall, mark uint64, now instant) (news bool) {
 	if said.upto > mark && v.ahead.upto > mark {
 		v.lack = v.ahead
@@ -252,8 +254,9 @@ func (r *repair) onMessage(o *origin, a *arrival) {
 	}
 }
 
-// isDetour reports whether a recent message left the tree somewhere on its path. An older message is part of a catch-up and
-// is no detour, because announcing such messages would make neighbors graft slow links.
+// isDetour reports whether a recent message left the broadcast tree somewhere on its path. We announce such a message before
+// we push it. A message older than graftDelayMax never counts: it is part of a backlog, and announcing it would make
+// neighbors graft although the link is only slow.
 func (r *repair) isDetour(a *arrival) bool {
 	direct := a.unannounced && r.push.eager(a.link)
 	return !direct && r.now-a.published < graftDelayMax
@@ -282,7 +285,8 @@ func (r *repair) onGivenUp(l *link, o *origin) {
 // onDuplicate handles a duplicate message. It prunes a grafted link that the duplicate shows to be redundant.
 func (r *repair) onDuplicate(o *origin, a *arrival) {
 	r.duplicateAt = r.now
-	// This message is newer than one with a higher number, so our mark may be forged.
+	// This message was published after our last one, yet has a lower sequence number. So our high-water mark may come from a
+	// forged message. Announce the mark, so that the publisher notices.
 	if a.Seq < o.Upto && a.published > o.Published {
 		o.Rumor = max(o.Rumor, o.Upto)
 		r.announce.soon()
@@ -291,7 +295,8 @@ func (r *repair) onDuplicate(o *origin, a *arrival) {
 	if first == nil {
 		return
 	}
-	// If one copy came over an eager link, the grafted one is not needed. Two grafted links may be, for other publishers.
+	// If one copy arrived on an eager link, prune the grafted link that delivered the other. If both links are grafted, keep
+	// both, because each may be needed for other publishers.
 	needless := func(l, other *link) bool { return l.repair.grafted && !r.push.eager(l) && r.push.eager(other) }
 	if needless(first, a.link) {
 		r.prune(first)
@@ -408,7 +413,7 @@ func (r *repair) nextToGraft(o *origin) *link {
 // graft sends GRAFT on l to request the missing messages of o. The request also covers each other origin that l offers,
 // unless another link was grafted for that origin or the origin's messages are still arriving.
 func (r *repair) graft(l *link, o *origin) {
-	if o.repair.from == nil { // Only the first graft is evidence about the tree.
+	if o.repair.from == nil { // A retry on another link is no further evidence that the tree is slow.
 		r.delay.onGraft(r.now)
 	}
 	r.announce.tellAll(l)
@@ -475,8 +480,9 @@ func (r *repair) givesUp(l *link, o *origin) bool {
 	return waited >= gapPatience || waitedBefore || r.anyView(o, agrees)
 }
 
-// goesAhead reports whether we accept the messages after a range that the neighbor on l lacks and still awaits. If we
-// refused them, they would be lost when the peers that hold them stop, and downstream peers would never get them.
+// goesAhead reports whether we may skip messages of o that the neighbor on l lacks but still expects, and accept the later
+// ones. The skipped range becomes a hole. If we kept refusing the later messages, they would be lost when the peers that
+// hold them stop, and downstream peers would never get them.
 func (r *repair) goesAhead(l *link, o *origin) bool {
 	v := &l.view(o).repair
 	if v.lack.gone || !o.MaySplit() || planted.On(planted.DropBeyondHole) {

@@ -14,9 +14,10 @@ import (
 //   - Its origin table has room for 10,000 origins.
 //   - After a power cut, all peers may await the same hole. A hole that no neighbor can fill is abandoned after 30 seconds
 //     without progress.
-//   - The wait is 5 seconds if the peer had no neighbor before it stopped. It is also 5 seconds if the hole is at the start
-//     of an origin and the log is more than half full, because those messages were evicted. Damage may destroy the record
-//     that the peer had a neighbor. So a damaged folder with messages from other peers gets the full 30 seconds.
+//   - The timeout is only 5 seconds if the peer had no neighbor before it stopped. Disk damage may destroy the record of
+//     that, so a damaged folder that holds messages of other peers gets the full 30 seconds. The timeout is also 5 seconds
+//     for a hole at the start of an origin when the log is more than half full, because those messages were probably
+//     evicted.
 
 const (
 	// maxSavedOrigins is the size of the origin table at a peer with a data folder. It is the most origins that frames can
@@ -27,7 +28,8 @@ const (
 	// running peers.
 	unclaimedPatience = 30 * time.Second
 	briefPatience     = 5 * time.Second
-	// givenUpCheckEvery is how often such a peer rechecks abandoned holes. A new neighbor is asked for them immediately.
+	// givenUpCheckEvery is how often a peer with a data folder asks again for holes that it has abandoned. A new neighbor is
+	// asked for them immediately.
 	givenUpCheckEvery = 10 * time.Second
 )
 
@@ -59,8 +61,9 @@ func (t *Tree) Restore(now time.Time, s *journal.Saved) journal.Restored {
 	return did
 }
 
-// mayReturn reports whether lost messages of o may still be on the disk of a stopped peer. published is the time of the last
-// one. Such messages become a hole, because a skipped number can never be accepted later or passed on to joining peers.
+// mayReturn reports whether lost messages of o may still be on the disk of a stopped peer. published is the publish time of
+// the newest of them. If so, the caller records them as a hole. Only messages in a hole can be accepted later, and then be
+// passed on to joining peers.
 func (s *shared) mayReturn(o *origin, published instant) bool {
 	return s.policy().holesMayFill && o.MaySplit() && !s.expired(published)
 }

@@ -7,7 +7,8 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Package rounds uses the methods in this file, so that the synchronization of values does not overtake the messages.
+// Package rounds synchronizes the key-value table between neighbors. It uses the methods in this file to avoid fetching a
+// value whose message is still in flight.
 
 // Expects reports whether message seq of the named origin is in flight from a neighbor, and will be delivered to readers. It
 // returns false if no message of that origin has arrived since the given time.
@@ -25,8 +26,8 @@ func (r *repair) brings(o *origin, seq uint64) bool {
 	return r.waitsFor(o) && slices.ContainsFunc(r.links, has)
 }
 
-// brings reports whether we expect a neighbor to send message seq of o as history, although it may be newer than our start.
-// A neighbor does that with messages that it received as history itself.
+// brings reports whether we expect a neighbor to send message seq of o as history, even though the message may have been
+// published after we started. A neighbor does that with messages that it received as history itself.
 func (b *backfill) brings(o *origin, seq uint64) bool {
 	if o.Upto == 0 {
 		return b.anyView(o, func(v *view) bool {

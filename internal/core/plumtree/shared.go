@@ -32,7 +32,7 @@ type shared struct {
 	now   instant
 
 	log     journal.Log
-	origins []*origin // origins is in order of discovery. A map's random order must not reach the wire.
+	origins []*origin // origins is in order of discovery. It is a slice, so that the order of frames is deterministic.
 	self    *origin   // self is the origin of the messages that this peer publishes.
 	links   []*link   // links is in the order in which the links came up.
 

@@ -11,7 +11,8 @@ const (
 	lagFactor = 4
 	// maxLag limits the lag estimate. So a neighbor that sends only old messages can postpone a graft by at most a minute.
 	maxLag = time.Minute / lagFactor
-	// firstLag is the most lag that a single late message can indicate. The largest message takes that long at 1 Mbit/s.
+	// firstLag caps the lag estimate that a single late message can cause. It is the time to send the largest message at 1
+	// Mbit/s.
 	firstLag = 500 * time.Millisecond
 	// partialFor is how long a link may stall in the middle of a frame. The rest of the frame has been sent, but a slow
 	// network loses packets. TCP then retransmits after 200 ms, and after twice that the next time.
@@ -38,7 +39,8 @@ func (g *lag) add(age, now instant) {
 	g.until = max(g.until, now+min(age, stallMax))
 }
 
-// outwaitedAt returns when a wait that began at since reaches lagFactor times the lag.
+// outwaitedAt returns when a wait that began at since has lasted lagFactor times the lag. The lag shrinks as time passes, so
+// this solves t - since = lagFactor * (endsAt - t).
 func (g *lag) outwaitedAt(since instant) instant {
 	return (since + lagFactor*g.endsAt) / (1 + lagFactor)
 }

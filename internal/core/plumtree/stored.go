@@ -10,8 +10,8 @@ import (
 
 // At a peer with a folder, most of the log is in files. Push and backfill read those in pages, by the same rules as memory.
 //
-//   - A push cursor that is repositioned first reads all messages that it needs from the files. Meanwhile it throttles
-//     publishers only if it did so before.
+//   - After a link's cursor is rewound, the link first gets the messages that it needs from the files. Meanwhile its
+//     backpressure on publishers stays on or off, as it was before.
 //   - Backfill serves memory first, and then the files.
 //   - Messages that the disk has lost, or did not write in time, become holes, which backfill fills.
 
@@ -36,7 +36,8 @@ func (t *Tree) mend(origins []*journal.Origin) {
 	}
 }
 
-// need returns which messages of o the neighbor still needs: those with a number above after and a time from since on.
+// need returns which messages of o the neighbor still needs: those with a sequence number above after that were published no
+// earlier than since.
 func (l *link) need(o *journal.Origin) (after uint64, since instant) {
 	v := &l.views[o.Slot]
 	if !v.fresh() {
@@ -93,8 +94,9 @@ func (b *backfill) nextOld(l *link) (_ *journal.Chunk, _ *journal.Entry, waits b
 	return nil, nil, c.pages.Open() || c.pages.AskBackward(&b.log, wants)
 }
 
-// tellUnserved runs at the end of a pass over the log. It reports to the neighbor the requested messages that the files
-// lack, and that were therefore not read. It returns whether the pass continues below those messages.
+// tellUnserved is called when a scan of the log for requested history has ended. If the data folder lacks a requested
+// message, it sends GAP or FLOOR for the missing range. It reports whether older messages remain to be served below such a
+// range.
 func (b *backfill) tellUnserved(l *link) (goesOn bool) {
 	for _, o := range b.origins {
 		wants := &l.view(o).backfill.wants

@@ -12,7 +12,8 @@ import (
 // from another link. So if a CLOCK arrives later than drift can explain, the offset between the two clocks moves only by the
 // usual drift. The first CLOCK after the stall corrects that estimate.
 //
-// That offset is an upper bound, so errors make a message seem newer. A message with a TTL needs a lower bound instead.
+// The offset from a CLOCK's arrival time is an upper bound, so errors make a message seem newer. A message with a TTL must
+// never seem too new, so it needs a lower bound instead.
 //
 // A frame that follows a PONG was sent after our PING. So each CLOCK gives two bounds on the offset: one from its arrival
 // time, and one from the send time of that PING. We keep the highest lower bound, which never makes a message seem too new,
@@ -23,10 +24,12 @@ import (
 // came up.
 
 const (
-	// tightenEvery is how often a timed link gets a CLOCK behind a PONG. Clocks drift by a few milliseconds in that time.
+	// tightenEvery is how often we send a CLOCK frame right after a PONG, which refreshes the neighbor's bounds on our clock
+	// offset. Clocks drift by a few milliseconds in that time.
 	tightenEvery = 10 * time.Second
-	// tightenAmongDisks replaces tightenEvery in a mesh with disks, and is shorter than the ping interval. In such a mesh,
-	// timestamps order a machine's runs. After ten idle seconds, a stall of one second would be mistaken for drift.
+	// tightenAmongDisks replaces tightenEvery if some peer has a data folder. It is shorter than the ping interval, so every
+	// PONG gets a CLOCK. Such peers order a publisher's restarts by timestamp, and need accurate offsets. With ten seconds
+	// between CLOCK frames, a stall of one second would be mistaken for drift.
 	tightenAmongDisks = 500 * time.Millisecond
 	// leastStall is the shortest transit time that counts as a stall. Anything shorter is a normal round trip on a LAN.
 	leastStall = 5 * time.Millisecond
@@ -44,7 +47,8 @@ type transit struct {
 
 	shown  time.Duration // shown is the time in the neighbor's last CLOCK frame.
 	cameAt instant       // cameAt is when that frame arrived.
-	// guessedFor is how long CLOCK frames have been delayed. During that time the offset has moved only by the usual drift.
+	// guessedFor is how long the neighbor's CLOCK frames have been arriving too late to be trusted. During that time the
+	// clock offset was extrapolated from the measured drift.
 	guessedFor time.Duration
 	drift      drift
 }
@@ -71,7 +75,8 @@ func (l *link) onClock(shown time.Duration, at instant) {
 		x.guessedFor = 0
 	default:
 		x.guessedFor += elapsed
-		// The far side's clock may also have stood still, as in a suspended machine. Then the lower bound catches up with it.
+		// Extrapolate the offset. The delay may also mean that the neighbor's clock stopped, as in a suspended machine. In
+		// that case the lower bound x.offset soon rises, and corrects the offset.
 		offset = max(l.in.offset+x.drift.over(elapsed), x.offset)
 	}
 	x.shown = shown
@@ -115,8 +120,9 @@ func (l *link) publishedAt(m *wire.Msg, at instant) instant {
 	return min(m.Time+offset, at)
 }
 
-// noteStall records a message that was delayed in its link as a late arrival, whatever its timestamp says. A reader may have
-// disconnected during the delay, with a position that wrongly counts the message as read.
+// noteStall tells the log if message a was delayed by a stalled link. A reader may have disconnected during the stall, and
+// saved a position that is later than the message's timestamp. Without this record, that reader would skip the message when
+// it resumes.
 func (s *shared) noteStall(a *arrival) {
 	if l := a.link; l.stalled() {
 		s.log.HeldUp(a.Time+l.transit.offset, s.now)

@@ -9,27 +9,28 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Config is what a Tree is told once.
+// Config is the configuration of a Tree.
 type Config struct {
 	Self        wire.Origin
 	Name        string
-	Started     time.Time     // when this peer started; it is owed what is published from then on
-	Retain      time.Duration // how long messages are kept for those who missed them
-	RetainBytes int           // and how many bytes of them; a message counts with what it takes to keep it
-	History     bool          // readers are owed what was published before Started, too
-	Flood       bool          // no link is ever pruned: what Plumtree is compared with
-	SendOnly    bool          // only publish: take nothing from others
-	// Sample decides whether a trace that begins here is recorded. It must be a function of its arguments alone. Nil is never.
+	Started     time.Time     // when this peer started; its readers get the messages published from then on
+	Retain      time.Duration // how long messages are retained for peers that missed them
+	RetainBytes int           // the size limit of the retained messages, including their overhead in the log
+	History     bool          // readers also get the messages published before Started
+	Flood       bool          // push on every link; this is the baseline for comparison with Plumtree
+	SendOnly    bool          // only publish, and receive no messages from other peers
+	// Sample decides whether a trace that begins at this peer is recorded. Its result must depend only on its arguments. If
+	// Sample is nil, no such trace is recorded.
 	Sample func(parent wire.Context, trace wire.TraceID) bool
-	// Admit has the last word on the trace of a message that is published here and that Sample chose. It may keep state, to
-	// limit the rate of traces. Nil admits all.
+	// Admit is called for each locally published message that Sample has chosen, and can veto its trace. It may keep state,
+	// to limit the rate of traces. If Admit is nil, all chosen traces are recorded.
 	Admit func(now time.Time) bool
 }
 
 // Tree is one peer's part in the broadcast. One goroutine owns it.
 //
-// Its driver says what happened, then takes Effects and performs them, and calls Advance at Deadline. Only Effects moves
-// the cursors of links, so it must be called after any of the others.
+// The caller reports events through the Tree's methods, and calls Advance at the Deadline. After any such call it must call
+// Effects and perform the result, because messages are pushed only in Effects.
 type Tree struct {
 	shared
 	table
@@ -75,18 +76,20 @@ func New(cfg Config, rng *rand.Rand) *Tree {
 	return t
 }
 
-// Log is what readers on this machine read.
+// Log returns the message log, from which local readers read.
 func (t *Tree) Log() *journal.Log { return &t.log }
 
-// Advance lets time pass. Effects does what is due then. Every method that is told the time calls it first.
+// Advance moves the Tree's clock to now. The next call of Effects does the work that has become due. Methods that take the
+// current time call Advance themselves.
 func (t *Tree) Advance(now time.Time) { t.now = max(t.now, t.at(now)) }
 
-// LinkUp says that a link is up; uptime is the far peer's, from its handshake. Both sides begin by saying what they have.
+// LinkUp adds conn as a link to a neighbor. uptime is the neighbor's uptime, from its handshake. Both ends begin by sending
+// their high-water marks.
 func (t *Tree) LinkUp(now time.Time, conn wire.Conn, uptime time.Duration) {
 	l := t.addLink(now, conn, uptime)
 	t.handoff.linkUp(l)
 	t.repair.linkUp(l)
-	if t.cfg.SendOnly { // a far side that takes us for an ordinary peer must not hand its log on to us
+	if t.cfg.SendOnly { // Report that we lack history, so that a stopping neighbor does not rely on us to keep its messages.
 		t.send(l, wire.AppendDone(nil, false))
 	}
 }
@@ -109,7 +112,7 @@ func (t *Tree) addLink(now time.Time, conn wire.Conn, uptime time.Duration) *lin
 	return l
 }
 
-// LinkDown says that a link is down. What it was asked for is asked of others at once.
+// LinkDown removes the link conn. Messages that we had requested on it are immediately requested from other neighbors.
 func (t *Tree) LinkDown(now time.Time, conn wire.Conn) {
 	t.Advance(now)
 	l := t.link(conn)
@@ -127,7 +130,7 @@ func (t *Tree) LinkDown(now time.Time, conn wire.Conn) {
 	t.noteNeighbors()
 }
 
-// Follow says that conn leads to the root from now on. If it is zero, there is no link.
+// Follow makes conn the parent link, which leads toward the root of the broadcast tree. Zero means that there is no parent.
 func (t *Tree) Follow(now time.Time, conn wire.Conn) {
 	t.Advance(now)
 	parent := t.link(conn)
@@ -135,23 +138,26 @@ func (t *Tree) Follow(now time.Time, conn wire.Conn) {
 	t.repair.onNewParent(parent, former)
 }
 
-// floodAfter is how long a lazy link waits before it begins to flood: time for the far side's marks, on a slow LAN too.
+// floodAfter is how long after SetFlood we begin to push on a lazy link. It lets the neighbor's high-water marks arrive
+// first, even on a slow LAN.
 const floodAfter = 100 * time.Millisecond
 
-// SetFlood changes Config.Flood while the peer runs. The tree is kept up during flooding, so it is there when flooding ends.
-// It is meant for all peers at the same time, paused ones too, and so does not let time pass.
+// SetFlood changes Config.Flood while the peer runs. The tree is maintained during flooding, so it is ready when flooding
+// ends. SetFlood does not call Advance, because it is meant to be called on all peers at the same time, including paused
+// ones.
 func (t *Tree) SetFlood(now time.Time, on bool) {
 	for _, l := range t.links {
 		if on && l.ready && !t.push.open(l) {
-			t.repair.announce.tellAll(l) // or the far side would push old messages again
+			t.repair.announce.tellAll(l) // otherwise the neighbor would push messages that we already have
 			t.push.floodFrom(l, t.at(now)+floodAfter)
 		}
 	}
 	t.cfg.Flood = on
 }
 
-// Full says that what is queued for conn passed the shell's high mark, or has drained below its low mark. It changes no
-// effects, so it may be called while they are being performed.
+// Full records whether the send queue of conn is full. The caller passes true when the queue exceeds its upper threshold,
+// and false when it has drained below its lower threshold. Full does not modify the result of Effects, so it may be called
+// while that result is being performed.
 func (t *Tree) Full(now time.Time, conn wire.Conn, full bool) {
 	t.Advance(now)
 	if l := t.link(conn); l != nil {
@@ -159,7 +165,7 @@ func (t *Tree) Full(now time.Time, conn wire.Conn, full bool) {
 	}
 }
 
-// Eager reports whether conn gets messages, and not only marks.
+// Eager reports whether conn is an eager link, on which messages are pushed. A lazy link gets only announcements.
 func (t *Tree) Eager(conn wire.Conn) bool {
 	l := t.link(conn)
 	return l != nil && t.push.eager(l)
@@ -174,9 +180,9 @@ func (t *Tree) Deadline() time.Time {
 	return t.when(d)
 }
 
-// Effects returns what is to be done since the last call of Effects, and lets every link have a slice of what its far side
-// lacks. While one that is not full is behind, another call returns the next slice. What it returns is good until the next
-// call; the bytes that it refers to are good for ever.
+// Effects does the work that is due, and returns the frames to send and the events since the last call. Each link gets at
+// most one batch of the messages that it lacks, so a link with a backlog needs further calls. The result is valid until the
+// next call. The frame bytes that it refers to remain valid forever.
 func (t *Tree) Effects() *Effects {
 	t.mend(t.log.Holed())
 	t.repair.advance()

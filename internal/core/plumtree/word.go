@@ -7,9 +7,9 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// word asks the neighbors for their current high-water marks, so that a verdict rests on fresh information. A neighbor's
-// answer is called its word. Asking is necessary for two reasons. A broken link looks like an idle one for three seconds.
-// And an eager link does not announce the messages that are queued for it.
+// word asks the neighbors for their current high-water marks, so that Tree.Judge decides from fresh information whether we
+// have all messages. A neighbor's answer is called its word. Asking is necessary for two reasons. A broken link looks like
+// an idle one for three seconds. And an eager link does not announce the messages that are queued for it.
 //
 //   - For a verdict we send each neighbor the note "tell". The neighbor sends all its marks, and then the note "told". Each
 //     link has at most one open request, which serves all waiting verdicts.
@@ -37,7 +37,8 @@ type wordLink struct {
 }
 
 const (
-	// noteTell asks for all marks, and noteTold follows them. Release 0.6.0 puts a guess into its Count and Age, which is ignored.
+	// noteTell asks a neighbor for all its high-water marks. The neighbor sends them, and then noteTold. Release 0.6.0 fills
+	// in the note's Count and Age, which we ignore.
 	noteTell wire.NoteKind = "tell"
 	noteTold wire.NoteKind = "told"
 	// tellLagEvery is how often we send our marks to a neighbor that is behind.
@@ -75,7 +76,7 @@ func (t *Tree) TakeNote(conn wire.Conn, note wire.Note) bool {
 }
 
 // noteMarks saves the marks that the neighbor on l has just reported. It keeps an earlier saved mark that we have not
-// reached yet. Otherwise a lagging peer would never finish a wait while new waits keep starting.
+// reached yet. Otherwise each new request would raise the target, and a lagging peer would never reach it.
 func (w *word) noteMarks(l *link) {
 	for _, o := range w.origins {
 		if v := l.view(o); v.atWord <= l.after(o) {
