@@ -16,10 +16,12 @@ import (
 // The broadcast layer (package plumtree) tracks which messages a peer is missing. This file extends that tracking to the table
 // of values and to the disk.
 
-// canTell is a capability bit in the Count of a wire.NoteCan. It means that the sender answers "tell" and "takeover" notes.
+// canTell is a capability bit in the Count of a wire.NoteCan. It means that the sender reports its high-water marks on
+// request (noteTell), and can take over the data of a retiring peer (noteTakeover).
 const canTell = wire.CanLanes << 1
 
-// canHold is a capability bit in the Count of a wire.NoteCan. It means that the sender understands the "held" note.
+// canHold is a capability bit in the Count of a wire.NoteCan. It means that the sender understands the "held" control frame,
+// which marks messages that were delayed while their publisher was offline.
 const canHold = canTell << 1
 
 // syncWhileWaiting is the interval between disk syncs while a caller waits for the peer to catch up. It applies even if the
@@ -28,7 +30,8 @@ const syncWhileWaiting = time.Second
 
 // catchUp records how far this peer is known to have caught up with its neighbors, for callers that wait for that.
 type catchUp struct {
-	// savedAsOf is a time as of which this peer has everything that its neighbors had. If it has a disk, all of that is saved.
+	// savedAsOf is the latest time T for which this peer is known to have everything that its neighbors had at T. If the
+	// peer has a disk, all of that is saved too.
 	savedAsOf time.Duration
 
 	// hasAsOf is like savedAsOf, but the data may not be saved yet. When the peer reached hasAsOf, entered was the number of
@@ -71,7 +74,7 @@ func (m *Mesh) caughtUp(asOf time.Duration) (done, waitsForDisk bool) {
 	// An unreachable peer is no reason to wait. It is enough to have caught up with the reachable peers.
 	if verdict.Wait || verdict.Cause == lack.DiskStalled || !hasValues || !slices.ContainsFunc(m.noteLinks, (*noteLink).isLongLived) {
 		c.hasAsOf = c.savedAsOf
-		// Messages that left memory before they were saved count as missing until the next sync.
+		// Request a sync periodically. A message that was evicted from memory counts as missing until a sync has saved it.
 		if log.Saves() && m.uptime() >= c.syncAt {
 			c.syncAt = m.uptime() + syncWhileWaiting
 			log.Saving().Has(log.Saving().Entered)

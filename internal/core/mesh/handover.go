@@ -18,8 +18,8 @@ import (
 
 const (
 	// noteTakeover asks a neighbor to take over the sender's data. Subject identifies the handover. Count is the size of the
-	// log in bytes. Age is the time of the oldest message that the neighbor must hold. That time is given on the link's CLOCK,
-	// because a relative age would be wrong by however long the link delays the note.
+	// log in bytes. Age is the publish time of the oldest message that the neighbor must hold. Despite the field's name it
+	// is an absolute time on the sender's clock, because a relative age would be off by the note's transit time.
 	noteTakeover wire.NoteKind = "takeover"
 
 	// These are the answers to noteTakeover. Each repeats its Subject. Count is the number of messages that the neighbor is
@@ -96,9 +96,9 @@ func (m *Mesh) handOverTo(now time.Time, l *noteLink, asOf uint64) lack.Handover
 	return h
 }
 
-// takeoverNote builds the takeover request. The size omits bytes beyond the log's limit, and the age omits the eighth of the
-// log that is next to be evicted. Those messages are about to be dropped anyway, and two full logs with the same limit can
-// differ by a chunk or a segment.
+// takeoverNote builds the request that asks a neighbor to take over our log. The request leaves out the messages that are
+// about to be evicted anyway: the size is capped at the log's limit, and the time range omits the oldest eighth of a full
+// log. That margin is needed because two full logs with the same limit can differ by a chunk or a segment.
 func (m *Mesh) takeoverNote(now time.Time) wire.Note {
 	bytes, limit := m.Log().Size()
 	oldest := max(m.uptime()-m.Log().Reach(now).Oldest, m.Log().Brink())
@@ -161,13 +161,13 @@ func (m *Mesh) answerTakeover(l *noteLink, question wire.Note) {
 	m.sendNotes(l.conn, []wire.Note{answer})
 }
 
-// hasRoomFor reports whether this peer can keep as many bytes as the requesting neighbor has, and for as long. This peer must
-// not have evicted any message in the requested time range. That includes evictions for messages that arrived late, or that
-// the requesting neighbor has not received yet.
+// hasRoomFor reports whether this peer's retention limits are large enough to take over the log that question describes. The
+// result is also false if this peer has already evicted a message in that log's time range. That can happen even with equal
+// limits, if this peer holds messages that the neighbor lacks.
 func (m *Mesh) hasRoomFor(l *noteLink, question wire.Note) bool {
 	_, limit := m.Log().Size()
 	oldest := m.tree.Dated(l.conn, question.Age)
-	if limit < l.logBytes() { // otherwise, the eighth that takeoverNote omits is enough margin for errors in ages
+	if limit < l.logBytes() { // allow for timestamp errors; with equal limits, takeoverNote leaves enough margin
 		oldest -= loss.Slack
 	}
 	fits := question.Count <= uint64(limit) && m.cfg.Retain >= l.retain && m.Log().Horizon() < oldest

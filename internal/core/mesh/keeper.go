@@ -12,9 +12,9 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// keeper supplies values to neighbors of earlier releases, which lack the anti-entropy protocol of package rounds. It
-// republishes each value before the log evicts the message that carries it. It does so only while such a neighbor is linked.
-// The broadcast layer itself does not treat values specially.
+// keeper supplies retained values to neighbors of earlier releases, which lack the anti-entropy protocol of package rounds.
+// It republishes each value before the log evicts the message that carries it. It does so only while such a neighbor is
+// linked. The broadcast layer itself does not treat values specially.
 //
 // Copying: a value is due for a copy when the newest message that carries it has passed a certain share of the retention
 // window, by age or by bytes. The window is the smallest among this peer and those neighbors, because a neighbor rejects
@@ -69,20 +69,20 @@ const (
 	// these.
 	leastRetain = time.Second
 	leastBytes  = 1 << 20
-	// reviewsPerWindow is the most reviews of the values in one retention window. A copy is late by at most one review
-	// interval.
+	// reviewsPerWindow is how often, at most, the keeper scans for values to republish within one retention window. So a
+	// value is republished at most 1/32 of the window late.
 	reviewsPerWindow = 32
-	// reviewJitter is the largest random delay of a review. It spreads the reviews of peers whose values are due at the same
-	// moment.
+	// reviewJitter is the largest random delay before a scan for values to republish. It keeps peers from republishing the
+	// same value at the same moment.
 	reviewJitter = 200 * time.Millisecond
 
-	// digestAfter is how long the table must be unchanged before its digest is sent. differAfter is how long two digests must
-	// differ before all values are copied. These delays give the broadcast layer time to repair lost messages.
+	// digestAfter is how long the table must be unchanged before its digest is sent. differAfter is how long two digests
+	// must differ before all values are republished. These delays give the broadcast layer time to repair lost messages.
 	digestAfter = 2 * time.Second
 	differAfter = 5 * time.Second
 
-	// olderFor is how long a neighbor of an earlier release takes to copy the values that a newly linked peer is missing.
-	// Backfill counts as finished when no backfilled message has arrived for historyStill.
+	// olderFor is how long we allow a neighbor of an earlier release to republish the values that we are missing. Backfill
+	// counts as finished when no backfilled message has arrived for historyStill.
 	olderFor     = time.Second
 	historyStill = 250 * time.Millisecond
 )
@@ -95,8 +95,9 @@ func newKeeper(self wire.Origin) keeper {
 
 func (k *keeper) drawShare() { k.share = 0.5 + k.rng.Float64()/4 }
 
-// AppendCopy appends the body of the next value that is due for a copy, and reports whether there was one. The caller passes
-// the body to PublishCopy, in order with its own messages, because a copy uses a sequence number as they do.
+// AppendCopy appends the body of the next retained value that must be republished for neighbors of earlier releases. It
+// reports whether there was one. The caller passes the body to PublishCopy, in order with its own messages, because it uses
+// a sequence number as they do.
 func (m *Mesh) AppendCopy(b []byte) ([]byte, bool) {
 	if m.keeper.leaving {
 		return b, false
@@ -104,10 +105,11 @@ func (m *Mesh) AppendCopy(b []byte) ([]byte, bool) {
 	return m.Log().AppendCopy(b, &m.keeper.due)
 }
 
-// CopiesDue reports whether AppendCopy may have a copy.
+// CopiesDue reports whether a value may be due for republishing. See AppendCopy.
 func (m *Mesh) CopiesDue() bool { return m.keeper.due.Len() > 0 && !m.keeper.leaving }
 
-// PublishCopy is PublishHeaded without a trace.
+// PublishCopy republishes a value whose body came from AppendCopy. It is like PublishHeaded, but the message is never
+// traced.
 func (m *Mesh) PublishCopy(now time.Time, body []byte) error {
 	m.sealer.Seal(body, m.Next())
 	return m.tree.PublishUntraced(now, body)
@@ -145,7 +147,7 @@ func (l *keeperLink) takeValueNote(note wire.Note, at time.Time) bool {
 	return true
 }
 
-// window returns the smallest retention limits among this peer and its neighbors that lack package rounds.
+// window returns the smallest retention limits among this peer and its neighbors of earlier releases.
 func (m *Mesh) window() (retain time.Duration, bytes int) {
 	retain = m.cfg.Retain
 	bytes = m.cfg.RetainBytes
@@ -158,7 +160,8 @@ func (m *Mesh) window() (retain time.Duration, bytes int) {
 	return retain, bytes
 }
 
-// isOlder reports whether a neighbor is known to get values only from the log.
+// isOlder reports whether a neighbor runs an earlier release that lacks anti-entropy for values (package rounds). Such a
+// neighbor learns values only from messages in the log.
 func (m *Mesh) isOlder(l *noteLink) bool { return l.ready && !m.shares(l, wire.CanRounds) }
 
 // copyValues runs the keeper's comparisons and reviews that are due, and sets the keeper's deadline.
@@ -233,7 +236,8 @@ func (m *Mesh) compareValues(now time.Time, l *noteLink, digest uint64) {
 	difference := digest ^ l.digest // a change that both peers apply does not alter this XOR
 	differs := !l.digestAt.IsZero() && difference != 0 && difference != l.compared
 	due := latest(k.changedAt, l.digestAt).Add(differAfter)
-	// Each transient value causes a difference, which the next copy repairs.
+	// An older neighbor gets transient values only when we republish them, so each one makes the digests differ. Limit how
+	// often that republishes all values.
 	if m.Log().ValueTable().HadTransient() {
 		retain, _ := m.window()
 		due = latest(due, k.allCopiedAt.Add(min(retain, assumedRetain)/2))
@@ -245,7 +249,8 @@ func (m *Mesh) compareValues(now time.Time, l *noteLink, digest uint64) {
 	}
 }
 
-// reviewValues finds the values that are due for a copy. A peer without neighbors copies values only if it has a disk.
+// reviewValues finds the values that must be republished before the log evicts their messages. A peer without neighbors
+// republishes values only if it has a disk.
 func (m *Mesh) reviewValues(now time.Time) {
 	k := &m.keeper
 	oldest, some := m.Log().OldestCarried()

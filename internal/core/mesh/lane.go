@@ -19,8 +19,8 @@ import (
 //
 // The lane opens with the first transient message: first at the publisher, then at each peer that receives a frame of the
 // lane. Until then it costs nothing. Its frames are sent between a LANE 1 frame and a LANE 0 frame. Neighbors of earlier
-// releases are not part of the lane. They never receive a transient message as an event either, because then one forgotten
-// program of an earlier release would cause the events of all peers to be evicted.
+// releases are not part of the lane. We do not send them transient messages as events either. Otherwise a single outdated
+// peer would put that traffic into every peer's event log, where it would evict real events.
 
 const (
 	// TransientRetain is how long transient messages are kept. It is longer than the repair of a broken tree, or a short
@@ -29,7 +29,8 @@ const (
 	// TransientShare sets the size limit for transient messages: Config.RetainBytes divided by TransientShare. This space is
 	// in addition to Config.RetainBytes.
 	TransientShare = 4
-	// laneEpoch is the epoch bit that distinguishes the origin of a peer's transient messages from the origin of its events.
+	// laneEpoch is the bit that is flipped in a peer's epoch to form the origin of its transient messages. So transient and
+	// ordinary messages have separate origins and sequence numbers.
 	laneEpoch = 1 << 63
 )
 
@@ -74,8 +75,8 @@ func (a *lane) link(conn wire.Conn) *laneLink {
 }
 
 // PublishTransient is like Publish, but for a transient message. The message gets the origin TransientSelf and the sequence
-// number NextTransient. If headed is true, body begins with the result of wire.AppendHead, and the seal is written into body.
-// The message's age counts from the time accepted.
+// number NextTransient. If headed is true, body begins with a header from wire.AppendHead, and a checksum of the message's
+// ID (the seal) is written into that header. The message's age counts from the time accepted.
 func (m *Mesh) PublishTransient(now, accepted time.Time, body []byte, headed bool, parent wire.Context) error {
 	if m.cfg.Older {
 		return errNoLane
@@ -87,7 +88,8 @@ func (m *Mesh) PublishTransient(now, accepted time.Time, body []byte, headed boo
 	return m.lane.tree.PublishSince(now, accepted, body, parent)
 }
 
-// PublishTransientUntraced is PublishTransient for a message with a head that is never traced.
+// PublishTransientUntraced is like PublishTransient, but the message is never traced. body must begin with a header from
+// wire.AppendHead.
 func (m *Mesh) PublishTransientUntraced(now time.Time, body []byte) error {
 	if m.cfg.Older {
 		return errNoLane
@@ -123,8 +125,8 @@ func (m *Mesh) ConfirmedTransient() uint64 {
 	return m.lane.tree.Confirmed()
 }
 
-// openLane creates the second tree, unless it exists. The tree has its own random generator, so that it does not affect other
-// random choices.
+// openLane creates the broadcast tree for transient messages, unless it exists. The tree has its own random generator, so
+// that it does not affect other random choices.
 func (m *Mesh) openLane(now time.Time) {
 	a := &m.lane
 	if a.tree != nil {
@@ -147,7 +149,7 @@ func (m *Mesh) openLane(now time.Time) {
 	}
 }
 
-// join adds a link to the lane, if the lane is open and the remote peer supports it.
+// join adds a link to the broadcast tree for transient messages, if that tree exists and the remote peer supports it.
 func (a *lane) join(now time.Time, l *laneLink) {
 	if a.tree == nil || !l.capable && !planted.On(planted.LaneToAll) {
 		return
@@ -208,7 +210,8 @@ func (a *lane) follow(now time.Time, e *overlay.Effect) {
 	}
 }
 
-// onLane handles a LANE frame, which switches the link's incoming frames into or out of the lane.
+// onLane handles a LANE frame, which says whether the link's following frames belong to the tree for transient messages or
+// to the tree for ordinary ones.
 func (m *Mesh) onLane(now time.Time, l *laneLink, enters bool) wire.Reason {
 	if l == nil || !l.capable {
 		return wire.ReasonFrame
@@ -218,14 +221,15 @@ func (m *Mesh) onLane(now time.Time, l *laneLink, enters bool) wire.Reason {
 	return ""
 }
 
-// addEffects advances the lane's tree, and appends its effects to the effects of the tree for events.
+// addEffects advances the tree for transient messages, and appends its effects to those of the main tree. It brackets each
+// link's frames with LANE 1 and LANE 0.
 func (a *lane) addEffects(now time.Time, to *plumtree.Effects) {
 	if a.tree == nil {
 		return
 	}
 	a.tree.Advance(now)
 	e := a.tree.Effects()
-	a.tree.Log().News() // discard the notes: local readers learn of losses, and neighbors do not need to
+	a.tree.Log().News() // discard the loss reports; neighbors are not told of lost transient messages
 	for i, s := range e.Sends {
 		if i == 0 || e.Sends[i-1].Conn != s.Conn {
 			to.Sends = append(to.Sends, plumtree.Send{Conn: s.Conn, Frames: slices.Clip(enterLane)})
@@ -269,8 +273,8 @@ func (m *Mesh) laneForwarded() bool {
 	return m.unsentTransient() == 0 && (a.tree.Unheard() == 0 || !taker)
 }
 
-// maxLaneWithDisk caps the lane's size when it is derived from the disk limit. It fits two of the largest MQTT payloads that a
-// large data folder allows.
+// maxLaneWithDisk caps the size of the log of transient messages when that size is derived from the disk limit. It fits two
+// of the largest MQTT payloads that a large data folder allows.
 const maxLaneWithDisk = 128 << 20
 
 func (c *Config) laneBytes() int {

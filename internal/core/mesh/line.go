@@ -7,20 +7,21 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// A peer measures the incoming traffic on its links (package gauge) to decide whether its network connection, or line, is wide
-// (fast) or narrow (slow). It reports this verdict to its neighbors. The broadcast layer sends to a wide line without a
-// flow-control window. The overlay blames a peer for a backlog only if that peer's line is narrow.
+// A peer measures the incoming traffic on its links (package gauge) to decide whether its network connection, or line, is
+// wide (fast) or narrow (slow). It reports this verdict to its neighbors. The broadcast layer sends to a wide line without a
+// flow-control window. The overlay uses the verdict to decide which end of a congested link is the bottleneck.
 
 const (
-	// canGauge is a capability bit in the Count of a wire.NoteCan. It means that the sender measures its line and understands
-	// the "line" note.
+	// canGauge is a capability bit in the Count of a wire.NoteCan. It means that the sender measures its incoming bandwidth
+	// and understands noteLine.
 	canGauge = canHold << 1
-	// noteLine has a gauge.Verdict as its Count. On a new link the verdict is gauge.Unknown.
+	// noteLine reports whether the sender's network connection is fast or slow. Its Count is a gauge.Verdict. Until the note
+	// arrives, the verdict is gauge.Unknown.
 	noteLine wire.NoteKind = "line"
 )
 
-// Measure records a read from conn that began and ended in the middle of a frame. The read returned the given number of bytes,
-// after blocking for the time waited.
+// Measure records a bandwidth sample: a read from conn that began and ended in the middle of a frame. The read returned the
+// given number of bytes, after blocking for the time waited.
 func (m *Mesh) Measure(now time.Time, conn wire.Conn, bytes int, waited time.Duration) {
 	if m.noteLink(conn) == nil {
 		return
@@ -41,14 +42,15 @@ func (m *Mesh) Measure(now time.Time, conn wire.Conn, bytes int, waited time.Dur
 // Line returns this peer's measurement of the speed of its network connection.
 func (m *Mesh) Line() gauge.Reading { return m.gauge.Reading }
 
-// sendLineVerdict sends a neighbor our verdict on the speed of our line, if there is one.
+// sendLineVerdict tells a neighbor whether our network connection is fast or slow, if we have measured that.
 func (m *Mesh) sendLineVerdict(l *noteLink) {
 	if m.gauge.Verdict != gauge.Unknown && m.shares(l, canGauge) {
 		m.sendNotes(l.conn, []wire.Note{{Kind: noteLine, Count: uint64(m.gauge.Verdict)}})
 	}
 }
 
-// takeLine handles a neighbor's verdict on the speed of its line. It returns false for any other note.
+// takeLine handles a noteLine, in which a neighbor reports whether its network connection is fast or slow. It returns false
+// for any other note.
 func (m *Mesh) takeLine(l *noteLink, note wire.Note) bool {
 	if note.Kind != noteLine {
 		return false

@@ -10,7 +10,8 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// shortLivedUptime is the minimum uptime of a stopping peer that still reports what the whole mesh retains. See Mesh.noteToSend.
+// shortLivedUptime is the uptime below which a stopping peer is assumed to have only a part of the mesh's messages. Such a
+// peer limits what it claims to its neighbors. See Mesh.noteToSend.
 const shortLivedUptime = time.Second
 
 // noteLink is the state of the exchange of notes with one neighbor. Notes are control frames from which readers learn whether
@@ -29,7 +30,7 @@ type noteLink struct {
 	// or the time of the last answered PING.
 	sentAfter time.Time
 
-	line     gauge.Verdict // the neighbor's verdict on the speed of its own line
+	line     gauge.Verdict // whether the neighbor has measured its network connection as fast or slow
 	savesFor time.Duration // how long the neighbor's disk keeps messages; 0 if it has no disk
 
 	// opening buffers the notes that arrived before the neighbor was ready. A neighbor's claims about what the mesh retains
@@ -61,7 +62,7 @@ func (m *Mesh) notesUp(now time.Time, e *overlay.Effect) {
 	m.describe(l)
 	notes := append(m.Log().AllNotes(), m.valueNotes(l)...)
 	if !m.cfg.Older {
-		// This goes before the notes of package rounds, because the table of a short-lived peer counts for less.
+		// Send our capabilities first. Package rounds must know whether we are short-lived before it relies on our values.
 		notes = append(notes, wire.Note{Kind: wire.NoteCan, Count: m.capabilities()})
 		notes = append(notes, m.rounds.LinkUp(e.Conn)...)
 		notes = append(notes, m.firstRoom(l)...)
@@ -143,7 +144,7 @@ func (m *Mesh) takeNote(conn wire.Conn, f *wire.Frame, at time.Time) bool {
 	}
 	l.understandsNotes = l.understandsNotes || isNote
 	switch {
-	case isNote && note.Kind == loss.NoteDoubt: // this note applies to the marks that follow, so it cannot be buffered
+	case isNote && note.Kind == loss.NoteDoubt: // this note corrects the timestamps that follow, so it cannot wait
 		m.tree.LearnDoubt(conn, note, at)
 	case isNote && note.Kind == wire.NoteCan:
 		if !l.ready {
@@ -217,9 +218,11 @@ func (m *Mesh) sendNotes(conn wire.Conn, notes []wire.Note) {
 	m.out.Overlay = append(m.out.Overlay, overlay.Effect{Action: overlay.Send, Conn: conn, Frame: frames})
 }
 
-// noteToSend returns the note in the form in which this peer may send it, and whether it may send it at all. A NoteClock promises
-// that the peer has the mesh's messages, or will report which ones it is missing. A peer that stops within its first second
-// has only begun to copy those messages, so its notes cover only its own uptime.
+// noteToSend returns the note in the form in which this peer may send it, and whether it may send it at all.
+//
+// Some notes, such as NoteClock, promise that the sender has all of the mesh's messages or will report the missing ones. A
+// peer that stops within its first second has only begun to backfill, and cannot promise that. So it drops those notes, and
+// limits NoteCovers to its own uptime.
 func (m *Mesh) noteToSend(note wire.Note) (wire.Note, bool) {
 	if !m.fleeting {
 		return note, true

@@ -8,11 +8,11 @@ import (
 	"hearsay/internal/core/send/outbox"
 )
 
-// Outbox saves a peer's log and acknowledges its messages, for a shell that has no goroutines. It has no rules of its own: it
-// runs the same code as package node.
+// Outbox saves a peer's log and acknowledges its messages, for a caller that drives the peer without goroutines. It runs the
+// same code as package node.
 //
-// The shell calls Feed after each turn. It calls Step soon after Feed has returned true, while Awaited returns true, and at
-// the saver's deadline.
+// The caller calls Feed after each turn of its event loop. It calls Step soon after Feed has returned true, while Awaited
+// returns true, and at the saver's deadline.
 //
 // Deprecated: Nothing uses it. Use package node, or lab/sim for a peer without goroutines.
 type Outbox struct {

@@ -8,7 +8,7 @@ import (
 	"hearsay/internal/core/log/journal"
 )
 
-// ValueFiles are the files of values in a data folder, for a shell that has an [Outbox].
+// ValueFiles are the files in a data folder that store retained values. They are used together with an [Outbox].
 type ValueFiles struct{ files *valuefile.Files }
 
 // OpenValueFiles opens the value files on disk, and adds their contents to saved. The log argument is the saver of the same

@@ -9,16 +9,16 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Presence runs a peer's presence protocol for a shell that has no goroutines. It has no rules of its own: it runs the same
-// code as package node.
+// Presence runs a peer's presence protocol, for a caller that drives the peer without goroutines. It runs the same code as
+// package node.
 //
-// The shell calls Turn after each turn of the mesh, after calling any other method, and at the Deadline.
+// The caller calls Turn after each turn of the mesh, after calling any other method, and at the Deadline.
 //
 // Deprecated: Nothing uses it. Use package node, or lab/sim for a peer without goroutines.
 type Presence struct {
 	mesh   *Mesh
 	state  *presence.State
-	reader *journal.Reader // nil until the lane opens
+	reader *journal.Reader // nil until the log of transient messages exists
 	linked bool
 }
 
@@ -35,7 +35,7 @@ func (m *Mesh) NewPresence(now time.Time) *Presence {
 	return &Presence{mesh: m, state: presence.New(m.TransientSelf(), m.cfg.Name, now)}
 }
 
-// Hold adds a token of this peer, and returns its serial number.
+// Hold announces a presence token, which is a name with some data, and returns the token's serial number.
 func (p *Presence) Hold(name string, data []byte) (serial uint64, err error) {
 	return p.state.Hold(name, data)
 }

@@ -18,8 +18,8 @@ func (m *Mesh) Restore(now time.Time, s *journal.Saved) journal.Restored {
 	return m.tree.Restore(now, s)
 }
 
-// learn passes a neighbor's note to the log. If the neighbor keeps less than this peer, a message that is gone there may still
-// exist elsewhere, so such a note is recorded as applying only to the neighbor.
+// learn passes a neighbor's note to the log. A NoteGone reports that messages no longer exist. If the neighbor retains less
+// than this peer, other peers may still have them, so the note is recorded as applying only to that neighbor.
 func (m *Mesh) learn(l *noteLink, note wire.Note, at time.Time) {
 	if note.Kind == wire.NoteDisk {
 		l.savesFor = time.Duration(min(note.Count, uint64(wire.MaxTime.Milliseconds()))) * time.Millisecond

@@ -8,10 +8,11 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Each peer learns the capacity of the smallest table of values in the mesh, and refuses to set more values than fit into it.
-// A peer sends each neighbor the smallest capacity that it knows from its own table and its other links, with the distance in
-// hops. After the peer with the smallest table has left, its stale capacity circulates until the distance exceeds maxRoomHops.
-// A neighbor of an earlier release sends no such note, so its capacity is derived from the size of its log.
+// Each peer learns the capacity of the smallest table of values in the mesh, and refuses to set more values than fit into
+// it. This works like distance-vector routing. A peer sends each neighbor the smallest capacity that it knows from its own
+// table and its other links, with the distance in hops. After the peer with the smallest table has left, its stale capacity
+// circulates until the distance exceeds maxRoomHops. A neighbor of an earlier release reports no capacity, so we derive one
+// from the size of its log.
 
 const (
 	// noteRoom says that a peer that is Subject hops away from the sender can hold Count bytes of values.
@@ -32,8 +33,8 @@ func (r room) note() wire.Note {
 	return wire.Note{Kind: noteRoom, Subject: r.hops, Count: uint64(r.bytes)}
 }
 
-// takeRoom handles a noteRoom, and returns false for any other note. A reported capacity is raised to at least the capacity of
-// a peer with the smallest possible log.
+// takeRoom handles a noteRoom, which reports the smallest capacity for values that a neighbor knows of. It returns false for
+// any other note. A capacity below the minimum that any peer has is raised to that minimum.
 func (m *Mesh) takeRoom(l *noteLink, note wire.Note) bool {
 	if note.Kind != noteRoom {
 		return false
@@ -43,7 +44,8 @@ func (m *Mesh) takeRoom(l *noteLink, note wire.Note) bool {
 	return true
 }
 
-// leastRoom returns the smallest known table capacity. It ignores the link without, which may be nil.
+// leastRoom returns the capacity of the smallest table of values that this peer knows of. It ignores the report from the
+// link that is passed as without, which may be nil.
 func (m *Mesh) leastRoom(without *noteLink) room {
 	least := room{bytes: m.Log().ValueTable().Holds()}
 	for _, l := range m.noteLinks {

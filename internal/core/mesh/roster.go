@@ -13,11 +13,12 @@ import (
 // The broadcast layer compares a peer only with its neighbors. This file extends the comparison to the other machines of the
 // site. Package roll keeps the list of those machines.
 
-// RosterConfig is the configuration that a shell provides for the list of machines.
+// RosterConfig configures the roster, which is the list of machines that belong to the mesh.
 type RosterConfig = roll.Config
 
-// StartRoster creates the list of machines. It must be called before the peer has a link. The shell calls the roster's Tend in
-// each turn, and its Leave before [Mesh.Leaving]. Without a roster, a read by time compares the peer only with its neighbors.
+// StartRoster creates the roster, which is the list of machines that belong to the mesh. It must be called before the peer
+// has a link. The caller must call the roster's Tend in each turn of the event loop, and its Leave before [Mesh.Leaving].
+// Without a roster, a read of a time range checks only the neighbors for missing messages.
 func (m *Mesh) StartRoster(cfg RosterConfig) *roll.Roster {
 	peer := roll.Peer{
 		ID: m.cfg.ID, Name: m.cfg.Name, Visitor: m.cfg.SendOnly || m.cfg.ShortLived, Retain: m.cfg.Retain,

@@ -7,8 +7,9 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// A peer has caught up when it has everything that its own limits let it keep. That can be a small part of what its neighbors
-// hold. So each answer to a "tell" note includes the size of the log, and a wait for catch-up reports the difference.
+// A peer has caught up when it has everything that its own limits let it keep. That can be a small part of what its
+// neighbors hold. So a neighbor that reports its high-water marks also reports the size of its log, and Mesh.Shortfall
+// returns the difference.
 
 const (
 	// noteTell is the broadcast layer's request for all of a neighbor's high-water marks.

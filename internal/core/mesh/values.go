@@ -48,7 +48,8 @@ func (m *Mesh) ValueStats() journal.ValueStats {
 	return s
 }
 
-// PublishHeaded is Publish for a body that begins with the result of wire.AppendHead. It writes the seal into body.
+// PublishHeaded is like Publish, for a body that begins with a header from wire.AppendHead. It writes a checksum of the
+// message's ID (the seal) into that header.
 func (m *Mesh) PublishHeaded(now time.Time, body []byte, parent wire.Context) error {
 	return m.PublishHeadedSince(now, now, body, parent)
 }
@@ -91,8 +92,8 @@ func (m *Mesh) tendValues() {
 	m.copyValues(now)
 }
 
-// sendRounds appends the frames of package rounds after the broadcast layer's frames, so that the high-water marks are sent
-// first.
+// sendRounds appends the anti-entropy frames for values after the broadcast layer's frames. So a neighbor learns which
+// messages are in flight before it compares values.
 func (m *Mesh) sendRounds(e *plumtree.Effects) {
 	for _, s := range m.rounds.Sends() {
 		e.Sends = append(e.Sends, plumtree.Send(s))
