@@ -33,7 +33,7 @@ const (
 	// wideRate is the lowest rate that counts as Wide, in bytes per second. At this rate a link's queue drains in a quarter
 	// of a second.
 	wideRate = 4 << 20
-	// batch is the number of samples that are evaluated together. At 2 Mbit/s they take 50 ms.
+	// batch is the number of samples that are evaluated together. At 2 Mbit/s, collecting that many takes 50 ms.
 	batch = 8
 	// outliers is the number of fastest samples that are ignored in each batch. Even on a slow connection, a delayed reader
 	// finds several packets at once.

@@ -12,8 +12,8 @@ import (
 // Switching would be wasteful: the new parent would resend every message that is still queued at the old parent.
 
 const (
-	// maxUnanswered is the maximum number of unanswered pings that are tracked for a link: one minute's worth. A longer backlog
-	// does not allow the link's beacons to be any later.
+	// maxUnanswered is the maximum number of unanswered pings that are tracked for a link: one minute's worth. Each one
+	// extends how long we wait for the link's root beacons, so this also caps that wait.
 	maxUnanswered = 60
 	// slowedMin is the minimum increase in round-trip time that indicates a saturated network connection. Even with fair
 	// queueing, a ping waits for one packet, and a packet takes this long at 6 Mbit/s.

@@ -62,7 +62,7 @@ func (o *Overlay) checked(c *conn, ok bool) {
 	c.unverified = !ok
 	switch {
 	case c.state == up && ok:
-		o.befriend(c) // the address may have belonged to another process until now
+		o.befriend(c) // record the peer at this address, where another process may have listened before
 	case c.state == held:
 		o.judge(c)
 	}
@@ -91,8 +91,9 @@ func (o *Overlay) helloPort() uint16 {
 	return o.cfg.Port
 }
 
-// onAdvertised starts a dial-back if the guest on c has listed its own advertised address among candidates. Only one such
-// address is accepted for each link. We share the address with other peers only after the guest has answered there.
+// onAdvertised starts a dial-back if the unverified peer on c has listed itself, with its advertised address, among
+// candidates. Only one such address is accepted for each link. We share the address with other peers only after the
+// dial-back has succeeded.
 func (o *Overlay) onAdvertised(c *conn, candidates []wire.Candidate) {
 	i := slices.IndexFunc(candidates, func(k wire.Candidate) bool { return k.ID == c.peer })
 	if i < 0 || !c.isGuest() || !c.serves() || c.advertised.IsValid() {

@@ -20,11 +20,13 @@ import (
 // A guest never loses its last link to another guest. This keeps guests from evicting each other endlessly when slots are
 // scarce.
 
-// guestPart sets the guests' share of the incoming slots: one slot in six.
+// guestPart sets the share of the incoming slots that guests may always use: one slot in six. A guest is a peer that cannot
+// be dialled, or that accepts fewer links than it opens.
 const guestPart = 6
 
-// beyondShareMark is the purpose that an accepting peer puts in its HELLO to mark a slot that exceeds the guests' share. The
-// value is safe to reuse: a dial for a link never has this purpose, and earlier releases ignore the accepting peer's purpose.
+// beyondShareMark is a flag in the purpose field of the accepting peer's HELLO. It tells a guest that its slot exceeds the
+// share that is set aside for guests. Reusing PurposeVerify is safe: a dial for a link never has this purpose, and earlier
+// releases ignore the accepting peer's purpose.
 const beyondShareMark = wire.PurposeVerify
 
 // isVerifiedServer reports whether the remote peer of c is known not to be a guest. Such a peer has answered a dial at its
@@ -60,8 +62,8 @@ func (o *Overlay) roomForGuest(c, old *conn) bool {
 		// guest that replaces its existing link needs no additional slot.
 		return alone || o.apart(c.hello.Root, c.hello.RootSeq) || old != nil && !old.out
 	}
-	// Only an urgent request may evict a guest, because a peer makes one urgent request at a time. Otherwise one peer could
-	// take all links of a guest, and that guest would then take them back.
+	// Only a peer without links may evict a guest, and only with an urgent request, of which it makes one at a time. With
+	// concurrent requests it could evict one guest from all its links, and that guest would then evict it in turn.
 	if !alone || c.purpose != wire.PurposeUrgent {
 		return false
 	}
@@ -80,8 +82,8 @@ func (o *Overlay) declines(c, old *conn) bool {
 	if c.hello.Purpose != beyondShareMark || o.degree() == 0 || old != nil {
 		return false
 	}
-	// While a mesh is forming, peers briefly follow different roots. Only a bridge dial has waited long enough for different
-	// roots to prove a partition.
+	// Keep the link only if it joins two partitions. Different roots suggest that, but also occur briefly while a mesh is
+	// forming. Only a dial with PurposeBridge has waited long enough to rule that out.
 	return c.purpose != wire.PurposeBridge || !o.apartFrom(c.hello)
 }
 

@@ -7,9 +7,9 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// withNextPorts returns the join list's addresses, extended with the following ports of each host whose default port has no
-// peer of this mesh. A peer that finds the default port in use listens on the next free one. The extra addresses are added only
-// while the list is shorter than maxJoin.
+// withNextPorts returns the join list's addresses, plus the next few ports of each host whose default port has no peer of
+// this mesh. For example, HOST:49152 adds HOST:49153 and so on, because a peer that finds the default port in use listens on
+// the next free one. Addresses are added only while the list is shorter than maxJoin.
 func (o *Overlay) withNextPorts(addrs []netip.AddrPort) []netip.AddrPort {
 	all := slices.Clone(addrs)
 	for step := 1; step < o.cfg.JoinPorts; step++ {

@@ -21,12 +21,13 @@ import (
 //     that also arrives on the parent link, and only closing the link discards that queue.
 
 const (
-	// leafFor is how long we remain a leaf after our line was last saturated. Becoming a leaf is counted as "narrow-line". The
-	// time is long because bandwidth seldom changes, and each new detection delays other peers for up to two seconds. The value
-	// is a guess.
+	// leafFor is how long we remain a leaf of the broadcast tree, relaying for no other peer, after our network connection
+	// was last saturated. The time is long because bandwidth seldom changes, and each new detection delays other peers for
+	// up to two seconds. The value is a guess. Becoming a leaf is counted under the limit "narrow-line".
 	leafFor = 10 * time.Minute
-	// leafHops is the penalty that a leaf adds to the hop count of its beacons. It exceeds the length of a detour around one
-	// peer in a mesh of 10,000 peers.
+	// leafHops is the penalty that a peer with a saturated connection adds to the hop count of the root beacons that it
+	// forwards, so that neighbors choose another parent. It exceeds the length of a detour around one peer in a mesh of
+	// 10,000 peers.
 	leafHops = 8
 	// shedEvery is the minimum interval between two rounds of closing links that have a backlog. Neighbors that have no other
 	// path reconnect.
@@ -70,7 +71,8 @@ func (o *Overlay) judgeLine() {
 		o.counts.limit("narrow-line")
 		o.root.becomeLeaf(o)
 	}
-	// Flow-control windows keep a leaf's queues short, so its connection can be saturated without any backlog.
+	// Report congestion to the broadcast layer. For a leaf, a recent measurement of low bandwidth is enough: flow control
+	// keeps its queues short, so its connection can be saturated without any backlog.
 	if alone && suspect || o.isLeaf() && (suspect || measured < pingEvery) {
 		o.effect(Effect{Action: Congested})
 	}

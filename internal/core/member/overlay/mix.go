@@ -16,13 +16,14 @@ import (
 // unreachable. If those candidates are really dead, no link changes.
 
 const (
-	// mixMin and mixMax bound the random delay before the first dial. The delay lets the two sides catch up over the bridge,
-	// and keeps peers from replacing their links all at the same time.
+	// mixMin and mixMax bound the random delay between the healing of a partition and our first dial to the other side. The
+	// delay lets the two sides catch up over the link that joined them, and keeps peers from replacing their links all at
+	// the same time.
 	mixMin, mixMax = 3 * time.Second, 10 * time.Second
 	// mixEvery is the interval between dials. It is longer than the timeout of a dial that gets no answer.
 	mixEvery = 2 * time.Second
-	// mixTries is the maximum number of dials after one root change. If half of the candidates are dead, all six dials fail at
-	// one peer in 64.
+	// mixTries is the maximum number of dials after one root change. If half of the candidates are dead, the chance that all
+	// six dials fail is 1 in 64.
 	mixTries = 6
 	// A candidate counts as having been in another partition if it announced the new root at least apartFor before that root's
 	// beacon reached us. On an unpartitioned LAN, an announcement arrives less than apartFor ahead of the beacon.
@@ -36,8 +37,8 @@ type mix struct {
 	dial  *conn   // the most recent dial
 }
 
-// beforeBeacon is called before we accept a new beacon from root id. It starts a search if the root has changed, or if our
-// root's beacons were missing for cutOffFor.
+// beforeBeacon is called before we accept a new beacon from root id. If the root has changed, or its beacons were missing
+// for cutOffFor, a partition may have just healed. beforeBeacon then starts to look for a link to the other side.
 func (m *mix) beforeBeacon(o *Overlay, id wire.ID) {
 	r := &o.root
 	if id == r.id && o.now.Sub(r.heard) < cutOffFor || planted.On(planted.NeverMix) {

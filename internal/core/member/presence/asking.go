@@ -7,20 +7,21 @@ import (
 )
 
 const (
-	// gatherFor is how long a peer waits before it requests a list. After a partition, many heartbeats arrive together, and one
-	// "ask" message can then cover them all.
+	// gatherFor is how long a peer waits before it requests another peer's list of tokens. After a partition, many
+	// heartbeats arrive together, and one "ask" message can then request all the missing lists.
 	gatherFor = 20 * time.Millisecond
 	// askGap is the minimum time between two "ask" messages of one peer.
 	askGap = 200 * time.Millisecond
-	// askAgainAfter is how long a peer waits for a list, or for the list's next part, before it asks again. It is longer than a
-	// holder's repeatGap.
+	// askAgainAfter is how long a peer waits for a requested list of tokens, or for the list's next part, before it asks
+	// again. It is longer than repeatGap, for which the other peer may delay its answer.
 	askAgainAfter = 1500 * time.Millisecond
 	// maxAsked is the maximum number of holders in one "ask" message. The rest go into the next one.
 	maxAsked = 512
 	// askToLive is the time to live of "ask" and "call" messages.
 	askToLive = 3 * time.Second
 
-	// callFor is how long a peer waits for heartbeats after its "call" message: callGap plus a round trip.
+	// callFor is how long a peer waits for heartbeats after it has requested them with a "call" message. It covers the
+	// longest delay of an answer (callGap) plus a round trip.
 	callFor = 750 * time.Millisecond
 	// aloneFor is how long a starting peer waits for a link before it assumes that its own tokens are the only ones. The table
 	// of kept values waits equally long.
@@ -52,7 +53,8 @@ func (v *view) setWanted(now time.Time, wanted bool) {
 	}
 }
 
-// hasAllHeartbeats reports whether the peer has had links long enough to receive a heartbeat from every holder.
+// hasAllHeartbeats reports whether the peer has had links long enough to receive a heartbeat from every peer that holds
+// tokens.
 func (v *view) hasAllHeartbeats(now time.Time) bool {
 	return now.Sub(v.linkedAt) > periodFor(len(v.holders)+1)+callFor
 }

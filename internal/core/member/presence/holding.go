@@ -20,10 +20,11 @@ const (
 	// repair of a dead link.
 	beatsToLive = 3
 
-	// callGap is the minimum time between a holder's last message and a heartbeat that a "call" message requests.
+	// callGap limits how quickly this peer answers a request for a heartbeat (a "call" message). The heartbeat follows this
+	// peer's previous message by at least callGap.
 	callGap = 200 * time.Millisecond
-	// repeatGap is the minimum time between the end of one list and the start of a requested repeat. Changes are sent in
-	// between.
+	// repeatGap is the minimum time between two transmissions of this peer's full list of tokens. Incremental changes are
+	// sent in between.
 	repeatGap = time.Second
 	// partBytes is the size at which no further entry is added to a message. partGap is the pause after such a full message. So
 	// a long list uses 3 MB/s of bandwidth.
@@ -115,7 +116,7 @@ func (h *holding) nextText(now time.Time) []byte {
 		return nil
 	case len(h.parts) > 0:
 		return h.part(now)
-	case h.sentCount == 0: // peers do not store empty lists, so they could not apply a change
+	case h.sentCount == 0: // other peers have dropped our empty list, so send a full list instead of a change
 		return h.beginList(now)
 	case h.asked && !now.Before(h.repeatAt):
 		return h.beginList(now)

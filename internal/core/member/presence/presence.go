@@ -184,7 +184,8 @@ func (s *State) Deadline() time.Time {
 // Linked records that the peer has gained its first link (true), or lost its last link (false).
 func (s *State) Linked(now time.Time, linked bool) { s.view.setLinked(now, linked) }
 
-// Want sets whether a reader is using the view. Only then does the peer request missing lists and record Changes.
+// Want sets whether a local reader is watching the mesh's tokens. Only then does the peer request missing lists and record
+// Changes.
 func (s *State) Want(now time.Time, wanted bool) { s.view.setWanted(now, wanted) }
 
 // Complete reports whether the view has the lists of all reachable holders, as far as the peer can tell. Call Want first.

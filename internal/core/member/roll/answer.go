@@ -16,20 +16,21 @@ import (
 // reached them.
 
 const (
-	// maxMarks limits the high-water marks in an answer: at most maxMarks for the peer's own runs, and as many for other
-	// publishers. The oldest marks are omitted. A link that is behind still reports those publishers in its rumors (package
-	// plumtree).
+	// maxMarks limits the high-water marks in the answer to a roll call: at most maxMarks for the answering peer's own runs,
+	// and as many for other publishers. The oldest marks are omitted. The caller can still learn of those publishers from
+	// its neighbors, which announce the messages that are queued on a slow link (package plumtree).
 	maxMarks = 16
 	// markTimeout is how long a read waits while the log makes no progress toward an answer's high-water marks. The broadcast
 	// layer waits equally long for a message that no neighbor offers.
 	markTimeout = 30 * time.Second
 
-	// plainAnswer is the payload of the answer to a roll call that is not for a read. It is not empty, because a read would
-	// mistake an empty payload for the answer of release 0.6.0, which has no high-water marks.
+	// plainAnswer is the payload of the answer to an ordinary roll call, which checks only that a machine is alive. It must
+	// not be empty. Release 0.6.0 sends empty answers, and a peer that waits for high-water marks accepts those as complete.
 	plainAnswer = "{}"
 )
 
-// question is the payload of a roll call for a read. Release 0.6.0 ignores the payload, and sends an empty answer.
+// question is the payload of a roll call that a read of a time range has triggered. It asks each peer for its high-water
+// marks. Release 0.6.0 ignores the payload, and sends an empty answer.
 type question struct {
 	Caller wire.ID       `json:"caller"`
 	At     time.Duration `json:"at"` // the time of the call, since the caller's start

@@ -15,7 +15,8 @@ const (
 )
 
 const (
-	// callAfter delays a roll call so that links can heal first. Then only machines that stay unreachable count as missing.
+	// callAfter delays a roll call, the broadcast request that every machine must answer, so that links can heal first. Then
+	// only machines that stay unreachable count as missing.
 	callAfter = 2 * time.Second
 	// callSpread is the maximum random delay that is added to a roll call. If several peers plan a call at the same moment, the
 	// first peer makes it and the others cancel theirs.
@@ -56,8 +57,9 @@ func (c *Call) Doubt(now time.Time, rng *rand.Rand) {
 	c.dueAt = now.Add(wait + time.Duration(rng.Int64N(int64(callSpread))))
 }
 
-// Suspect plans a roll call, because a machine has been missing for an unknown time. This call is later than any call that
-// Doubt plans, because a peer that has lost its link to the machine knows better when the absence started.
+// Suspect plans a roll call, because a machine has been missing for an unknown time. The call is scheduled later than any
+// that Doubt plans. So a peer that has lost its link to the machine calls first, and records the more accurate start of the
+// absence.
 func (c *Call) Suspect(now time.Time) {
 	if c.doubtedAt.IsZero() {
 		c.doubtedAt = now
@@ -112,7 +114,8 @@ func (c *Call) Advance(now time.Time, send func() bool) *Result {
 	return nil
 }
 
-// MarkVersion returns the version with which to mark a record as missing. The argument is the record's current version. The
-// marked record loses to any later write by the machine itself, whose version is higher by the record's age in milliseconds. If
-// two parts of a partitioned mesh both mark a record, the larger part wins.
+// MarkVersion returns the version with which to overwrite a machine's record to mark it as missing. record is the current
+// version, and the highest version wins. The result is only slightly higher, so the machine's own next write beats it: that
+// write adds the record's age in milliseconds. The result grows with the number of answers, so if both sides of a partition
+// mark a record, the larger side wins.
 func (r *Result) MarkVersion(record uint64) uint64 { return record + 1 + uint64(len(r.Answered)) }

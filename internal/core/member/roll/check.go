@@ -18,8 +18,9 @@ import (
 //     link has timed out.
 
 const (
-	// unnoticedFor is how long before the recorded start of a machine's absence its messages may have stopped arriving. A link
-	// times out in three seconds. The rest is a guess at how much a connection's buffers hold.
+	// unnoticedFor is a safety margin: a machine's messages may have stopped arriving this long before its absence was
+	// noticed. A link takes three seconds to time out. The other seven are a guess at how long messages can wait in a
+	// connection's buffers.
 	unnoticedFor = 10 * time.Second
 	// checkEvery is the minimum interval between roll calls for reads. One call serves all waiting reads.
 	checkEvery = 200 * time.Millisecond
@@ -34,7 +35,7 @@ const (
 	namedMissing = 5
 )
 
-// check is the state of the roll calls that this peer makes for its reads.
+// check is the state of the roll calls that this peer makes to verify that a read of a time range is complete.
 type check struct {
 	callAt   time.Time // when the next call is due; zero if no read waits for one
 	calledAt time.Time // when the last call was made

@@ -8,8 +8,9 @@ import (
 )
 
 const (
-	// vanishedFor is how long a neighbor without a record counts as missing after its link broke. No command can remove such a
-	// peer from the list, so it needs a timeout. The value equals the time for which the log waits for an announced message.
+	// vanishedFor is how long a former neighbor that is not in the roster counts as missing after its link broke. An
+	// operator cannot remove such a peer, as it has no record, so it needs a timeout. The value equals the time for which
+	// the log waits for an announced message.
 	vanishedFor = 10 * time.Minute
 	// maxVanished is how many such former neighbors are remembered. At the limit the oldest is dropped, because it would expire
 	// first.
@@ -27,7 +28,7 @@ type neighbors struct {
 type vanished struct {
 	name     string
 	at       time.Time // when the link broke
-	revision uint64    // the revision of the deletion of the neighbor's record when the link broke; 0 if there was none
+	revision uint64    // the revision of the neighbor's deleted record when the link broke; 0 if there was none
 }
 
 // LinkUp is called when a long-lived neighbor has reported which messages it has.

@@ -72,9 +72,9 @@ func Parse(text []byte) (r Record, ok bool) {
 // Marked reports whether the record is marked as missing, because the machine did not answer a roll call.
 func (r Record) Marked() bool { return r.AwayMS > 0 }
 
-// Mark returns the record of a machine that has been missing for the duration away, and that record's time to live. The record
-// lives until the machine has been missing for its own retention time or the caller's, whichever is longer. Otherwise a peer
-// without a disk would make the mesh forget a machine within minutes.
+// Mark returns a copy of r that says that the machine has been missing for the duration away, and the copy's time to live.
+// The copy expires when the absence reaches the machine's own retention time or retain, whichever is longer. With retain
+// alone, a marking peer without a disk would make the mesh forget the machine within minutes.
 func (r Record) Mark(away, retain time.Duration) (marked Record, ttl time.Duration) {
 	r.AwayMS = max(away.Milliseconds(), 1)
 	retain = max(retain, time.Duration(r.RetainMS)*time.Millisecond)

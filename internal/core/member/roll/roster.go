@@ -30,8 +30,8 @@ type Config struct {
 	Addr    func() string
 	Rand    *rand.Rand
 
-	// Set publishes a transient kept value. If date is not nil, it chooses the value's version. Post publishes a transient
-	// message.
+	// Set publishes a retained value in a transient message. If date is not nil, it chooses the value's version. Post
+	// publishes a transient message.
 	Set  func(post outbox.Post, date outbox.Dater) error
 	Post func(post outbox.Post) error
 	// Warn reports that the peer's own record cannot be written.
@@ -172,7 +172,8 @@ func (r *Roster) begin(now time.Time) {
 	r.doubt(now)
 }
 
-// noteRunning detects that the peer was suspended. A peer with a link normally runs at least once a second, because of pings.
+// noteRunning detects whether this process was suspended, and if so clears r.seen. Pings wake a peer with a link at least
+// once a second, so a pause of several seconds means a suspension.
 func (r *Roster) noteRunning(now time.Time) {
 	if len(r.neighbors.linked) > 0 && now.Sub(r.tendedAt) > unnoticedFor/2 {
 		clear(r.seen)
@@ -297,7 +298,7 @@ func (r *Roster) mark(now time.Time, result *Result) {
 		post := RecordPost(m.Name, marked.Text())
 		post.TTL = ttl
 		old := table.Get(post.Topic)
-		if old == nil { // the record is under a topic that no peer would write
+		if old == nil { // the record's topic is not the one that its name implies, so no peer wrote it
 			continue
 		}
 		version := result.MarkVersion(old.Version)
