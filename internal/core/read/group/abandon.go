@@ -5,10 +5,12 @@ import (
 	"time"
 )
 
-// maxAbandonedRead is how many messages a peer reads for each shard to count what a temporary group leaves. It bounds that turn.
+// maxAbandonedRead is how many messages per shard are read to count the backlog of a temporary group that ends. It keeps the
+// count from blocking the event loop.
 const maxAbandonedRead = 1000
 
-// reportAbandoned warns if a temporary group ends before it has handled all its events. The limit's name is group-ended.
+// reportAbandoned warns if a temporary group ends before it has handled all its messages. It counts that under the limit
+// "group-ended".
 func (g *group) reportAbandoned(now time.Time, last *Member) {
 	count, exact := g.countBacklog(now, last)
 	if count == 0 && exact {
@@ -23,7 +25,7 @@ func (g *group) reportAbandoned(now time.Time, last *Member) {
 		"to keep them, give one of its MQTT clients a persistent session, or in Go leave Temporary out", amount)})
 }
 
-// countBacklog counts the events behind the group's saved positions that match a member's filters.
+// countBacklog counts the messages after the group's saved positions that match a member's filters.
 func (g *group) countBacklog(now time.Time, m *Member) (count int, exact bool) {
 	log, start := g.peer.cfg.Log, &g.starts.all[0].record
 	exact = true

@@ -6,12 +6,12 @@ import (
 	"hearsay/internal/core/log/journal"
 )
 
-// A member that calls Attempt before each message saves one record per message. A member with many messages in flight, such
-// as an MQTT client, instead counts only the deliveries that ended in a crash. Both methods use the same counter in the
-// shard's record.
+// There are two ways to detect a poison message. A member can call Attempt before each message, which saves one record per
+// message. A member with many messages in flight, such as an MQTT client, instead counts only the deliveries that ended in a
+// crash. Both ways use the same counter in the shard's record.
 
-// CountCrashes enables Crashes. If the member is later evicted for a timeout, that counts as a crash on its oldest
-// unacknowledged message.
+// CountCrashes makes Crashes return results for this member. It also makes an eviction for a timeout count as a crash on the
+// member's oldest unacknowledged message.
 func (m *Member) CountCrashes() { m.countsCrashes = true }
 
 // Crash records a crash on each of the count oldest unacknowledged messages, since any of them may be the cause. It then
@@ -33,8 +33,8 @@ func (m *Member) blame(count int) {
 	}
 }
 
-// blame counts one attempt for each of the count oldest messages delivered to the holder. It skips transient messages, which
-// are never redelivered.
+// blame counts one attempt for each of the count oldest messages delivered to the shard's member. It skips transient
+// messages, which are never redelivered.
 func (s *shard) blame(count int) {
 	var ids []string
 	for i := 0; count > 0 && len(ids) < maxAttempts; i++ {
@@ -47,7 +47,7 @@ func (s *shard) blame(count int) {
 			ids = append(ids, p.message.ID())
 		}
 	}
-	for _, id := range slices.Backward(ids) { // When the list of attempts is full, it drops the entry that was counted first.
+	for _, id := range slices.Backward(ids) { // Count the oldest message last, so that a full list drops it last.
 		s.attemptAt(id)
 	}
 }

@@ -23,7 +23,7 @@ func includes(list, other []string) bool {
 	return !slices.ContainsFunc(other, func(filter string) bool { return !slices.Contains(list, filter) })
 }
 
-// known returns the subset of filters that the group has used before in the shard, under any start record.
+// known returns the subset of filters that appear in the start record or in any of the shard's progress records.
 func (b board) known(start *record, shard int, filters []string) []string {
 	return slices.DeleteFunc(slices.Clone(filters), func(filter string) bool {
 		has := func(e *entry) bool { return e.Shard == shard && slices.Contains(e.Filters, filter) }
@@ -63,8 +63,8 @@ func without(list, other []string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(filter string) bool { return slices.Contains(other, filter) })
 }
 
-// saveAddedFilters makes a joining member's new filters begin at the group's current position. It reports true once the
-// board has that position for every shard. Like a start record, these records are stored durably, because they define which
+// saveAddedFilters makes a joining member's new filters begin at the group's current position. It writes one record for each
+// shard, and reports true once all of them appear in g.board. These records are stored durably, because they define which
 // messages the group must receive.
 func (g *group) saveAddedFilters(now time.Time, m *Member) (saved bool, err error) {
 	start, wanted := &g.starts.all[0].record, m.options.Topics
@@ -98,7 +98,7 @@ func (g *group) saveAddedFilters(now time.Time, m *Member) (saved bool, err erro
 // topics, so they never replace each other.
 func (g *group) recordTopic(start *record, shard int, filters []string) string {
 	topic := progressTopic(g.key, shard, string(g.peer.cfg.Self.ID()))
-	// Release 0.6.0 uses the plain topic for any set of filters.
+	// Release 0.6.0 never appends the digest, so the topic may already hold a record with other filters.
 	taken := func(e *entry) bool { return e.value.Topic == topic && !slices.Equal(e.Filters, filters) }
 	if slices.Equal(filters, start.Filters) && !slices.ContainsFunc(g.board, taken) {
 		return topic
@@ -118,7 +118,8 @@ func (m *Member) reportDroppedFilters() {
 	}
 }
 
-// presentFilters returns those of the active members. If no record tells them, it returns those of the last record.
+// presentFilters returns the topic filters of the group's active members. A member announces only a digest of its filters,
+// so they are looked up in the records. If none matches, presentFilters returns the filters of the newest record.
 func (b board) presentFilters(members roster) []string {
 	for _, t := range members.active() {
 		if i := slices.IndexFunc(b, func(e *entry) bool { return digest(e.Filters) == t.Filters }); i >= 0 {
@@ -128,7 +129,7 @@ func (b board) presentFilters(members roster) []string {
 	return b.newest().Filters
 }
 
-// unread returns the filters that have a record of progress and are not among the present ones, sorted.
+// unread returns, sorted, the topic filters for which the group has saved progress, but that are not in present.
 func (b board) unread(start *record, present []string) (filters []string) {
 	for _, e := range b {
 		if e.Shard != startShard && e.follows(start.Start) {
@@ -139,7 +140,8 @@ func (b board) unread(start *record, present []string) (filters []string) {
 	return slices.Compact(filters)
 }
 
-// partial is the progress of a member that lacked some of a holder's filters.
+// partial is the progress of an earlier member that read only some of the current member's topic filters. The messages that
+// it handled are skipped.
 type partial struct {
 	filters  []wire.Filter
 	position *journal.Position
@@ -173,9 +175,9 @@ func (p partials) covers(m *journal.Message) bool {
 	return false
 }
 
-// replaces reports whether the shard's own record makes the record e obsolete. If e has a filter that the holder lacks, e
-// stays for the retention time, and the filter then counts as dropped. If e has fewer filters, e stays until the holder has
-// caught up.
+// replaces reports whether the shard's own progress record makes record e obsolete. If e has a filter that the current
+// member lacks, e is kept for the retention time, in case a member with that filter returns. If e has fewer filters, e is
+// kept until the current member has caught up.
 func (s *shard) replaces(now time.Time, e *entry) bool {
 	own := s.holder.options.Topics
 	switch {

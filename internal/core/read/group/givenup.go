@@ -8,9 +8,9 @@ import (
 // GivenUpPrefix is the prefix of an error text which says that a member discarded a message and continued.
 const GivenUpPrefix = "given up: "
 
-// GivenUp is the last error that starts with GivenUpPrefix. The next acknowledgement clears any other error. This error
-// stays in the shard's record and passes to later holders, because the message was never handled. The zero value means no
-// error.
+// GivenUp is a member's last error about a message that it discarded, which is an error that starts with GivenUpPrefix.
+// Other errors are cleared by the next acknowledgement. This one stays in the shard's record, even when another member takes
+// over, because the message was never handled. The zero value means no error.
 type GivenUp struct {
 	Text string
 	At   time.Time

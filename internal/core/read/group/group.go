@@ -25,8 +25,8 @@ type group struct {
 	dealt  [SharedShards]*Member
 }
 
-// readBoard copies the group's changed records from the value table. It does not read the log, because a log reader would
-// block at every missing event.
+// readBoard updates g.board, the local copy of the group's records, from the table of retained values. It does not read the
+// records from the log, because a log reader would block at every missing message.
 func (g *group) readBoard() {
 	log := g.peer.cfg.Log
 	for _, v := range log.ValueTable().Since(g.revision) {
@@ -52,7 +52,7 @@ func (g *group) see(r roster) {
 		if !m.token.Active || len(g.active) == 0 {
 			continue
 		}
-		// The two members joined on different sides of a partition.
+		// A conflict between active members means that they joined on different sides of a partition. The first one stays.
 		if first := &g.active[0]; !m.token.agrees(first) && !m.token.ranksAgainst(first) {
 			m.end(mismatch(m, first))
 		}
@@ -100,7 +100,7 @@ func (g *group) tend(now time.Time) {
 	g.readBoard()
 	g.tendStarts(now)
 	for _, m := range g.members {
-		// The start record that this member used has lost to one with another number of shards.
+		// After a partition, the group has settled on a definition with another number of shards than this member uses.
 		if m.token.admitted() && len(g.starts.all) == 1 && g.starts.current.Shards != m.token.Shards {
 			m.end(sharingDiffers(m))
 		}

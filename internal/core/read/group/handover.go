@@ -16,17 +16,17 @@ import (
 const (
 	// handoverSlack is the largest expected difference between two peers' estimates of a transient message's age.
 	handoverSlack = time.Second
-	// handoverReach is how far back the next holder reads at most. It is well within the retention of transient messages, so their
-	// normal expiry is not reported as a loss.
+	// handoverReach is the age of the oldest transient message that a member delivers when it takes over a shard. It is well
+	// within the retention of transient messages, so their normal expiry is not reported as a loss.
 	handoverReach = 20 * time.Second
-	// maxHandoverPublishers limits the number of publishers in a handover, and so the size of a record. Above the limit, the
-	// shard hands nothing over until the extra publishers' messages are too old for a handover. The limit's name is
-	// group-handover.
+	// maxHandoverPublishers limits the number of publishers in a handover, and so the size of a record. With more recent
+	// publishers than that, the shard's next member gets none of the undelivered transient messages. That is counted under
+	// the limit "group-handover".
 	maxHandoverPublishers = 256
 )
 
-// handover is the part of a record that says which transient messages the next holder must deliver. The zero value means
-// none.
+// handover is the part of a shard's record that tells the next member which transient messages it must still deliver. The
+// zero value means none.
 type handover struct {
 	// Messages up to this age, measured when the record was written, are undelivered.
 	AgeMS int64 `json:"age_ms"`
@@ -46,7 +46,8 @@ type takenMark struct {
 	at  time.Time
 }
 
-// inheritTransients continues where the previous holder has stopped. It returns how far back the cursor must read for that.
+// inheritTransients loads from the shard's newest record which transient messages the previous member left undelivered. It
+// returns how far back in time the cursor must read to find them.
 func (s *shard) inheritTransients(now time.Time) time.Duration {
 	s.transients = transients{since: now, taken: map[wire.Origin]takenMark{}}
 	last := s.group.board.where(func(e *entry) bool { return e.Shard == s.index }).newest()
@@ -58,7 +59,7 @@ func (s *shard) inheritTransients(now time.Time) time.Duration {
 	for origin, seq := range last.Handover.Taken {
 		s.transients.taken[origin] = takenMark{seq: seq, at: now}
 	}
-	s.saving.atOnce = true // Otherwise, after a crash of this peer, a third holder would use the same handover.
+	s.saving.atOnce = true // Save now. Otherwise, if this peer crashed, the next member would deliver the same messages again.
 	return ago
 }
 

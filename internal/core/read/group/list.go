@@ -121,9 +121,9 @@ func (b board) lastFailureAt(peer wire.ID) *entry {
 	return e
 }
 
-// isLeftOver reports whether a member has joined again at another run of its peer. The tokens of a run that was killed stay until
-// they expire. A restart can change the peer's ID, so the peer's name and the label identify the member. Runs have no order, so
-// the one that has saved last counts.
+// isLeftOver reports whether t is the stale presence token of a member whose peer was killed and has restarted. Such a token
+// stays until it expires. A restart can change the peer's ID, so members are matched by peer name and label. Nothing says
+// which of two runs is newer, so the run that wrote a record last counts as the live one.
 func (b board) isLeftOver(t *token, members roster) bool {
 	return slices.ContainsFunc(members, func(other token) bool {
 		if other.run == t.run || other.peer != t.peer || other.Label != t.Label || t.Label == "" {

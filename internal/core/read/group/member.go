@@ -11,7 +11,7 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Member is one consumer in a group. The shell calls its methods during a turn of the event loop, before Peer.Tend.
+// Member is one consumer in a group. Its methods must be called on the event loop, before that turn's call of Peer.Tend.
 type Member struct {
 	group   *group
 	options Options
@@ -22,7 +22,7 @@ type Member struct {
 	position    string // the log position at joinedAt; a new group starts there
 	informed    bool   // the peer had all of the mesh's tokens and values in the previous turn
 	wroteStart  bool
-	savedShards uint16 // one bit for each shard in which the member has saved the start of its added filters
+	savedShards uint16 // one bit per shard: the starting position of the member's new filters is saved
 
 	token     token  // the member's current state
 	announced token  // the state that was last published to presence
@@ -227,8 +227,8 @@ func (m *Member) reportLoss() {
 	m.lost = readers.Losses{}
 }
 
-// announce publishes the member's token if it changed. A member that has ended keeps its token until it has released its
-// shards.
+// announce publishes the member's state as a presence token, if the state has changed. A member that has ended keeps its
+// token until it has released its shards.
 func (m *Member) announce() {
 	m.gone = m.err != nil && m.token.Holds == 0 && !m.announced.admitted()
 	if m.token == m.announced && !m.gone {

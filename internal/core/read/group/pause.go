@@ -8,15 +8,17 @@ import (
 )
 
 const (
-	// slowAfter is how long a member must have work continuously to count as busy. It is also how long a job must run before
-	// the member's token names it. So quick jobs cause no token updates.
+	// slowAfter is how long a member must have work continuously to count as busy. It is also how long a member must work on
+	// one message before it announces that message's ID. So quick jobs cause no presence updates.
 	slowAfter = time.Second
-	// blockedAfter is how long a message waits before its member pauses. It exceeds slowAfter, so that members which get work
-	// at the same moment see each other as busy, and do not all pause.
+	// blockedAfter is how long a message may wait behind a member's slow job before the member pauses, which passes its
+	// shards to idle members. It exceeds slowAfter, so that members which get work at the same moment see each other as
+	// busy, and do not all pause.
 	blockedAfter = slowAfter + 2*claimFor
 	// minPause is the shortest pause. It gives the member that takes over time to appear in the roster.
 	minPause = 2 * claimFor
-	// minBlockedPause is the shortest pause of a blocked member while all others are idle. It lets them take its shards and get busy.
+	// minBlockedPause is the shortest pause of a member that paused because of a slow job, as long as all other members are
+	// idle. It gives them time to take over its shards and report that they are busy.
 	minBlockedPause = 3 * slowAfter
 )
 
@@ -88,7 +90,7 @@ func (m *Member) mayWork(now time.Time) bool {
 	g, p := m.group, &m.pausing
 	switch {
 	case g.roster.hasWider(&m.token) || m.anyOtherActive(func(t *token) bool { return !t.agrees(&m.token) }):
-		return false // release 0.6.0 ends an active member that disagrees with the first one
+		return false // release 0.6.0 would evict an active member whose filters differ from the first member's
 	case !m.anyOtherActive(func(*token) bool { return true }):
 		return true
 	case !g.peer.passed(now, m.joinedAt.Add(m.options.StandBy)):

@@ -22,12 +22,12 @@ const (
 	urgentHeader = "save-soon"
 )
 
-// Config holds what the shell must supply to a Peer.
+// Config holds what a Peer needs from the node or the simulator that runs it.
 type Config struct {
 	Self     wire.Origin // identifies this run of the peer
 	Name     string      // the peer's name
 	Log      *journal.Log
-	Presence *presence.State // the shell must keep the view of presence current while Peer.Active is true
+	Presence *presence.State // the caller must keep the view of presence current while Peer.Active is true
 	Retain   time.Duration
 
 	// HasValues reports whether the value table has the values of all reachable peers.
@@ -104,16 +104,16 @@ func (p *Peer) groupOf(name string) *group {
 // Active reports whether the peer has a member.
 func (p *Peer) Active() bool { return len(p.groups) > 0 }
 
-// See notifies the Peer of changes in presence. The shell must call Tend later in the same turn.
+// See notifies the Peer of changes in presence. The caller must call Tend later in the same turn.
 func (p *Peer) See(changes []presence.Change) {
 	if p.Active() && slices.ContainsFunc(changes, func(c presence.Change) bool { return strings.HasPrefix(c.Name, Prefix) }) {
 		p.staleRosters = true
 	}
 }
 
-// Tend advances all groups. The shell calls it in every turn, after the log and presence have processed the input. Tend
-// reports whether it set a value or changed a token. If so, the shell publishes the values first, then advances presence,
-// and then runs another turn.
+// Tend advances all groups. Call it in every turn of the event loop, after the log and presence have processed the input.
+// Tend reports whether it set a retained value or changed a presence token. If so, the caller must publish the values first,
+// then advance presence, and then run another turn.
 func (p *Peer) Tend(now time.Time) (wrote bool) {
 	p.due = time.Time{}
 	if !p.Active() {
@@ -146,7 +146,7 @@ func (p *Peer) readRosters() {
 	}
 }
 
-// Stop saves the progress of all members, and ends them. The shell then releases all tokens.
+// Stop saves the progress of all members, and ends them. The caller must then release their presence tokens.
 func (p *Peer) Stop(now time.Time, why error) {
 	for _, g := range p.groups {
 		g.stop(now, why)

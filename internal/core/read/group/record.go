@@ -52,10 +52,10 @@ type record struct {
 	Temporary bool `json:"temporary,omitempty"` // the group is deleted when its last member leaves
 
 	// Only progress records use these fields.
-	Loss               // losses before the position that no acknowledged message has reported
+	Loss               // losses before Position that no member has acknowledged yet
 	Attempts []attempt `json:"attempts,omitempty"` // attempt counts of unacknowledged messages
 	Error    string    `json:"error,omitempty"`    // the holder's last error
-	Held     bool      `json:"held,omitempty"`     // the holder was not about to release the shard
+	Held     bool      `json:"held,omitempty"`     // the member still held the shard, and was not releasing it
 
 	GivenUp storedGivenUp `json:"given_up,omitzero"` // Release 0.6.0 drops it.
 
@@ -93,8 +93,8 @@ type entry struct {
 // board holds the records of one group, sorted by topic.
 type board []*entry
 
-// take applies a new value or a deletion to the board. It returns the new entry, or nil if the topic no longer has a valid
-// record.
+// take applies a new or deleted retained value to b, the group's records. It returns the new entry, or nil if the topic no
+// longer has a valid record.
 func (b *board) take(value *journal.Message) *entry {
 	i, found := slices.BinarySearchFunc(*b, value.Topic, func(e *entry, topic string) int { return strings.Compare(e.value.Topic, topic) })
 	if found {
@@ -134,9 +134,9 @@ func (b board) newest() *entry {
 	return slices.MinFunc(b, func(x, y *entry) int { return cmp.Compare(age(&x.value, then), age(&y.value, then)) })
 }
 
-// resume returns the record and the position from which a member with these filters continues in a shard. A progress record
-// qualifies if it has each of these filters that the group has used before. resume returns the newest such record, and the
-// merged position of all such records. New filters also begin at that position.
+// resume returns where a member with the given filters continues in a shard. It considers the progress records that cover
+// all of those filters, ignoring filters that are new to the group. It returns the newest such record, and the merged
+// position of all of them. If there is none, it returns the start record and its position.
 func (b board) resume(start *record, shard int, filters []string) (*record, *journal.Position) {
 	known := b.known(start, shard, filters)
 	if planted.On(planted.IgnoreFilters) {

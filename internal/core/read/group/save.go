@@ -24,9 +24,10 @@ const (
 	lookEvery    = time.Minute
 	refreshEvery = time.Hour
 	retainShare  = 10
-	// removeAfter is the age at which another peer's record is removed. By then, a record that supersedes it is on disk.
+	// removeAfter is the age at which another peer's progress record for the same shard is deleted. By then, a record that
+	// supersedes it is on disk.
 	removeAfter = 2 * time.Minute
-	// releaseWithin is how long a shard that yields waits for its record to be published.
+	// releaseWithin is how long a member that gives up a shard waits for its final progress record to be published.
 	releaseWithin = 2 * time.Second
 )
 
@@ -129,8 +130,9 @@ func (s *shard) removeCovered(now time.Time) {
 	}
 }
 
-// yield waits for the holder's acknowledgements and saves the position. It reports true once the value table has the saved
-// record, or after releaseWithin. Waiting makes the record reach the next holder before the release of the shard does.
+// yield gives up the shard: it waits for the member's outstanding acknowledgements, and saves the position. It reports true
+// once the saved record appears in the value table, or after releaseWithin. So the next member receives the record before it
+// sees that the shard is free.
 func (s *shard) yield(now time.Time) (released bool) {
 	peer, v := s.group.peer, &s.saving
 	s.yielding = true

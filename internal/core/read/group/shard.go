@@ -16,17 +16,17 @@ const (
 	// each other within that time.
 	claimFor = 250 * time.Millisecond
 
-	// restFor is how long a shard delays delivery after a late event, which is one that arrives more than saveEvery after it
-	// was published. The other side of a partition may already have handled that event, and the delay lets its progress
-	// record arrive. The record is a transient value, which can wait a second behind earlier transient messages that no
-	// longer exist.
+	// restFor is how long a shard delays delivery after a message arrives late, which is more than saveEvery after it was
+	// published. That suggests a healed partition, whose other side may already have handled the message. The delay lets
+	// that side's progress record arrive. The record can take over a second, because it may wait behind transient messages
+	// that have been lost.
 	restFor = 2 * time.Second
 
 	// maxPending limits how far a shard reads past its oldest unacknowledged message. At the limit, it waits for that
 	// acknowledgement.
 	maxPending = MaxWindow + readers.ReadAhead
-	// maxAttempts is the number of messages for which a record stores attempt counts. One is not enough, because peers
-	// interleave publishers in different orders.
+	// maxAttempts is the number of messages for which a record stores attempt counts. One is not enough: peers interleave
+	// publishers in different orders, so the next member may start with a different message.
 	maxAttempts = 8
 )
 
@@ -44,7 +44,8 @@ func ShardOf(m *journal.Message, shards int) int {
 		_, _ = h.Write([]byte(m.Origin))
 		seq = m.Seq
 	}
-	// The finalizer of SplitMix64. Without it, a publisher that sends its topics in turn would fill only some shards.
+	// The finalizer of SplitMix64. Without it, consecutive sequence numbers would map to shards in a regular pattern, and a
+	// publisher that rotates through its topics could send one topic to only a few shards.
 	x := h.Sum64() + seq*0x9e3779b97f4a7c15
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
 	x = (x ^ x>>27) * 0x94d049bb133111eb
@@ -121,7 +122,7 @@ func (s *shard) open(now time.Time) {
 	}
 	s.saving = saving{position: base.Position, savedAt: now, lookedAt: now, error: base.Error}
 	s.saving.progressed = true // forces a save, so that a record names the new holder
-	// Without Own, the position would permanently skip the messages that this peer publishes.
+	// Own includes this peer's own messages. Without it, the position would permanently skip them.
 	options := readers.Options{From: position, Filters: s.holder.filters, Confirms: true, Own: true, TransientAge: s.inheritTransients(now)}
 	s.cursor = readers.Open(g.peer.cfg.Log, now, g.peer.cfg.Self, options)
 	g.peer.cursors.Add(s.cursor, s)
@@ -173,9 +174,10 @@ func (s *shard) fill() {
 	s.atEnd = s.cursor.AtEnd()
 }
 
-// noteLate is the cursor's readers.Amender. It leaves the queue unchanged, and delays delivery if the queue has a late event
-// (see restFor). A shard that already has a backlog is not delayed, because it cannot repeat much work before the record
-// arrives.
+// noteLate is a readers.Amender that leaves the queue unchanged. If a newly queued message arrived late, it delays delivery
+// for restFor, because a member on the other side of a partition may have handled that message. A shard that is already
+// working through late messages is not delayed again, because it cannot repeat much work before that member's progress
+// record arrives.
 func (s *shard) noteLate(_ *journal.Reader, queue []journal.Message, first int) []journal.Message {
 	now := s.group.peer.cfg.Log.Now()
 	late := func(m journal.Message) bool {
@@ -219,7 +221,7 @@ func (s *shard) ready(now time.Time) bool {
 			if !s.partials.covers(m) {
 				return true
 			}
-			s.saving.progressed = true // It counts as waiting until the record has passed it.
+			s.saving.progressed = true // Save soon, because the message counts as backlog until our record covers it.
 		}
 		s.cursor.Give(1)
 		s.untold.add(s.lossOf(m))

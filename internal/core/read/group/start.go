@@ -16,8 +16,9 @@ const (
 	// admitWithin is how long a joining member waits for the mesh's tokens and values. It is longer than detecting a dead
 	// peer takes.
 	admitWithin = 20 * time.Second
-	// settleFor is how long the start records must stay unchanged before the first member chooses one. After a partition
-	// heals, the other side's clocks and tokens arrive separately from its values.
+	// settleFor is how long a group's start records must stay unchanged before the first member chooses among them. After a
+	// partition heals, the other side's records arrive separately from its members and its clock information, which the
+	// choice needs too.
 	settleFor = time.Second
 )
 
@@ -30,7 +31,8 @@ type starts struct {
 	placing   []placing // one entry for each start record, while this peer chooses among them
 }
 
-// placing converts the creation time of a start record to this peer's clock.
+// placing is the state for converting the creation time of a start record to this peer's clock, so that competing start
+// records can be ordered.
 type placing struct {
 	start  *entry
 	cursor journal.Reader
@@ -56,7 +58,8 @@ func (s *starts) read(now time.Time, b board) {
 	}
 }
 
-// tendStarts ensures that the group has exactly one start record. Only the peer of the first active member makes changes.
+// tendStarts ensures that the group has exactly one start record, which holds its initial position. A partition can leave
+// several, or none. Only the peer of the first active member makes changes.
 func (g *group) tendStarts(now time.Time) {
 	s := &g.starts
 	if s.stale {
@@ -92,7 +95,8 @@ func (g *group) chooseStart(now time.Time) (chosen bool) {
 	if planted.On(planted.LaterStartWins) {
 		slices.Reverse(list)
 	}
-	// The other start records are removed once the board shows this one as permanent.
+	// The winner is temporary, but another start record is permanent. Make the winner permanent first. A later call removes
+	// the others.
 	if list[0].start.Temporary && !g.starts.temporary() {
 		_ = g.setLasting(now, list[0].start) // a failure is already reported, and is retried later
 		return true
@@ -182,7 +186,8 @@ func (g *group) admit(now time.Time, m *Member) error {
 	if saved, err := g.saveAddedFilters(now, m); !saved {
 		return err
 	}
-	// A member with StandBy has just left its work to another member, whose token may still say that it is paused.
+	// A member with StandBy starts paused if the group has any other member. It has just left its work to that member, which
+	// may not have announced yet that it is active.
 	if m.mayWork(now) && (m.options.StandBy == 0 || len(g.admitted) == 0) {
 		m.activate()
 	} else {
@@ -209,8 +214,8 @@ func (g *group) found(now time.Time, m *Member) error {
 	})
 }
 
-// writeOnce calls write to save a start record, unless this member has already saved one. The board shows the record in a
-// later turn.
+// writeOnce calls write to save a start record, unless this member has already saved one. The record appears in group.board
+// only in a later turn of the event loop.
 func (m *Member) writeOnce(write func() error) error {
 	if m.wroteStart {
 		return nil

@@ -9,8 +9,8 @@ import (
 // Each reader name has one stored record. Two connected readers with the same name would overwrite each other's record. So each
 // reader also attaches its record to its presence token, which ends when the reader disconnects.
 
-// TokenData returns the record as the data for a presence token. If the record is too large, TokenData omits the position, and
-// the reader is listed without a count.
+// TokenData returns the record as the data for a presence token. If the record is too large, TokenData omits the position,
+// and the reader is listed without its backlog.
 func (r *Record) TokenData() []byte {
 	if text := r.Text(); len(text) <= presence.MaxData {
 		return text

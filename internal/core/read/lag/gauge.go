@@ -10,12 +10,13 @@ import (
 )
 
 const (
-	// MaxCount is the count at which a gauge stops. The gauge of a shard also stops once it has seen this many messages of all
-	// shards together.
+	// MaxCount is the backlog size at which a Gauge stops counting. For one shard of a consumer group, the Gauge also stops
+	// once it has examined this many messages of all shards together.
 	MaxCount = 10_000
 	// step is how many messages a gauge counts in one turn of the event loop.
 	step = 1000
-	// riskShare defines when a reader is at risk: less than 1/riskShare of the log's retention remains for its oldest message.
+	// riskShare defines when a reader is at risk of losing messages: its oldest unread message has less than 1/riskShare of
+	// the retention time left.
 	riskShare = 4
 )
 

@@ -13,12 +13,13 @@ import (
 // BridgePrefix is the name prefix of a bridge's consumer group.
 const BridgePrefix = "bridge/"
 
-// NoTopic is a placeholder filter in every bridge's consumer group. It lets all other filters of the group change. It also
-// gives a receive-only bridge a group, which decides which member dials.
+// NoTopic is a placeholder filter in every bridge's consumer group. A joining member must share at least one filter with its
+// group, so the placeholder lets all real filters change. It also gives a receive-only bridge a group, which elects the peer
+// that dials.
 const NoTopic = "$hearsay/none"
 
-// Groups returns a record for each shard of each consumer group, in the order of the shards. A group's Unread records
-// follow its others.
+// Groups returns a record for each shard of each consumer group, in the order of the shards. If a group has filters that no
+// member reads, a second set of records with Unread set follows.
 func Groups(values []journal.Message, tokens []presence.Token) (list []Record) {
 	for _, g := range group.List(values, tokens) {
 		for i, shard := range g.Shards {
@@ -45,7 +46,8 @@ func unreadRecords(g *group.Summary) (list []Record) {
 	return list
 }
 
-// isReadByMembers reports whether r is an Unread record, and the group's present filters match topic as well.
+// isReadByMembers reports whether a message on topic must be left out of r's backlog. That is the case if r counts the
+// filters that no member reads (Unread), but a current member's filter matches topic too.
 func (r *Record) isReadByMembers(topic string) bool {
 	return r.Unread && slices.ContainsFunc(r.Group.Filters, func(text string) bool {
 		filter, err := wire.ParseFilter(text)

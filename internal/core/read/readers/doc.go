@@ -26,5 +26,6 @@
 //
 //   - A position is never beyond a message that the program has not been given, or that a feed has not confirmed.
 //   - The queue is bounded. The rest stays in the log, so a reader may be as slow as the log is long, and holds up no other.
-//   - A loss that an expired message would have shown is shown by the next message of its kind.
+//   - If a message that carries a loss report expires before delivery, the next message of the same kind, transient or not,
+//     carries the report.
 package readers

@@ -34,9 +34,9 @@ func (r *Reader) Confirm(m *journal.Message) {
 	}
 }
 
-// Settle reports whether the program has finished with all messages read from the log. If so, the position advances to the
-// checkpoint. The program calls Settle, or the event loop does if the reader acknowledges manually. The caller must hold the
-// reader's lock.
+// Settle reports whether the program has finished with all messages read from the log. If so, the position also advances
+// past the messages that the reader skipped, such as those of other topics. The program calls Settle, or the event loop does
+// if the reader acknowledges manually. The caller must hold the reader's lock.
 func (r *Reader) Settle() (done bool) {
 	r.note()
 	if r.feed {

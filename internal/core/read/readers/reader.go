@@ -37,7 +37,7 @@ type Options struct {
 	Feed      bool // The reader's filters can change. Without any filter it gets no messages.
 	Confirms  bool // The position advances only through Confirm. Feed implies this.
 	Resumable bool // The reader tracks its position from the start.
-	Raw       bool // The reader also gets copies of values, and values that lost to a higher version.
+	Raw       bool // The reader also gets republished values, and values that lost to a higher version.
 }
 
 // Losses counts the messages and gaps that a reader has missed permanently.

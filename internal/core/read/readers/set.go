@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// SpareFrom is the number of readers from which a turn skips the idle ones. With fewer readers, checking them all costs
-	// less than the timer.
+	// SpareFrom is the number of readers from which Set.Turn skips those that have no new messages. With fewer readers,
+	// visiting them all is cheaper than the timer that skipping needs.
 	SpareFrom = 16
 	// SpareFor is how long an idle reader may be skipped. The reader may learn that much later of a loss, or of a value that
 	// arrived without a message.
