@@ -15,7 +15,7 @@ var (
 	ErrKeyUsed  = errors.New("the same id was already used for a message with another text, topic or header, which remains valid: use a new id")
 	ErrReplaced = errors.New("the value has changed")
 
-	// ErrBusy means that the caller must try again after the event loop has taken the lane's messages.
+	// ErrBusy means that the queue is full. The caller must try again after the event loop has taken the queued messages.
 	ErrBusy = plumtree.ErrBusy
 	// ErrValue means that the caller must pass the post to the event loop, which calls [Outbox.AcceptValue].
 	ErrValue = errors.New("a value needs the event loop")
@@ -36,16 +36,17 @@ type Receipt struct {
 	Keyed    bool
 	Repeated bool // the receipt is for a retry of a bulk post
 
-	NotSampled string // why a post with Single is not traced; empty for any other message, and for a retry
+	NotSampled string // why a post with Post.Single set is not traced; otherwise empty, and empty for a retry
 }
 
-// AcceptText is like Accept, for a plain event of at most wire.MaxBody bytes. It is shared: call it under the node's lock.
+// AcceptText is like Accept, for a message without a topic, of at most wire.MaxBody bytes. The caller must hold the node's
+// lock.
 func (o *Outbox) AcceptText(text []byte, parent wire.Context) (ID, error) {
 	return o.addPlain(Events, text, parent, "")
 }
 
-// Accept copies a prepared post into the queue, and assigns its ID. now is used only if the post has a time to live, a key, or
-// Single set. Accept is shared: call it under the node's lock.
+// Accept copies a prepared post into the queue, and assigns its ID. now is used only if the post has a time to live, a key,
+// or Single set. The caller must hold the node's lock.
 func (o *Outbox) Accept(now time.Time, p *Post, parent wire.Context) (Receipt, error) {
 	if p.Key != "" {
 		return o.AcceptOnce(now, p, parent)
@@ -53,14 +54,14 @@ func (o *Outbox) Accept(now time.Time, p *Post, parent wire.Context) (Receipt, e
 	return o.accept(now, p, parent)
 }
 
-// AcceptOnce is like Accept, but deduplicates by the post's key even if the key is empty. It is shared: call it under the
-// node's lock.
+// AcceptOnce is like Accept, but deduplicates by the post's key even if the key is empty. The caller must hold the node's
+// lock.
 func (o *Outbox) AcceptOnce(now time.Time, p *Post, parent wire.Context) (Receipt, error) {
 	return o.acceptUnlessRetry(now, p, func() (Receipt, error) { return o.accept(now, p, parent) })
 }
 
-// AcceptOwn accepts a transient message that the peer sends for itself. The message must have a topic. Flush does not wait for
-// it. AcceptOwn is shared: call it under the node's lock.
+// AcceptOwn accepts a transient message that the peer sends for itself. The message must have a topic. Flush does not wait
+// for it. The caller must hold the node's lock.
 func (o *Outbox) AcceptOwn(now time.Time, p Post, parent wire.Context, mayTrace bool) (Receipt, error) {
 	p.Transient = true
 	if err := o.Prepare(&p); err != nil {
@@ -76,7 +77,7 @@ func (o *Outbox) AcceptOwn(now time.Time, p Post, parent wire.Context, mayTrace 
 	return Receipt{ID: id, Lane: Transient, Parent: parent, NotSampled: o.noteTracing(now, &p, id, parent)}, nil
 }
 
-// UntraceOwn turns tracing off for the transient message that was just accepted. It is shared: call it under the node's lock.
+// UntraceOwn turns tracing off for the transient message that was just accepted. The caller must hold the node's lock.
 func (o *Outbox) UntraceOwn() { o.lanes[Transient].Untrace() }
 
 func (o *Outbox) accept(now time.Time, p *Post, parent wire.Context) (Receipt, error) {
@@ -115,7 +116,8 @@ func (o *Outbox) addPlain(lane Lane, text []byte, parent wire.Context, key strin
 	if !q.LooksSealed(text) {
 		return q.Add(nil, text, parent, key), nil
 	}
-	// The text starts with a valid seal, so readers would mistake it for a head. An empty head in front prevents that.
+	// The text happens to start like a header, including the checksum of this message's ID (the seal). Readers would parse
+	// it as one. An empty header in front prevents that.
 	head := &wire.Head{}
 	if room := wire.MaxBody - len(wire.AppendHead(nil, head)); len(text) > room {
 		return ID{}, fmt.Errorf("%w: %d bytes, the limit is %d for one that begins with its own seal", plumtree.ErrTooLong, len(text), room)

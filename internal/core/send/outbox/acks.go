@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// maxBuffer is how many bytes of records may wait for the saver. Further messages stay in the log until the buffer has
-	// room.
+	// maxBuffer is how many bytes of records may wait for the saver, which writes them to disk. Further messages stay in the
+	// log until the buffer has room.
 	maxBuffer = 1 << 20
 	// bufferShare also limits the buffer to 1/bufferShare of the log's size.
 	bufferShare = 16
@@ -30,13 +30,13 @@ type Acks struct {
 	maxBytes int    // the size at which the buffer is full
 	encoder  segment.Encoder
 
-	// Invariant: fed covers taken, and taken covers synced.
+	// Records pass these three stages in order, so synced <= taken <= fed.
 	fed    progress // how far records have been added to the buffer
 	taken  progress // how far records have been passed to the saver
 	synced progress // how far records would survive a power cut
 
 	waiters []waiter // in the order in which they started to wait
-	held    uint64   // the loop publishes nothing until the message with this count is synced
+	held    uint64   // the event loop publishes nothing until this many own messages are synced
 	urged   bool     // the event loop has started to wait for a sync since the saver last took records
 	news    bool     // see TakeNews
 	evicted []Span   // the messages that will never be saved, sorted
@@ -46,7 +46,7 @@ type Acks struct {
 
 // progress is an offset in the stream of records.
 type progress struct {
-	own     uint64 // the count of this peer's last message before the offset
+	own     uint64 // how many of this peer's own messages lie before the offset
 	records uint64 // the number of records of any kind before the offset
 }
 
@@ -75,7 +75,7 @@ func (a *Acks) Add(r *segment.Record) {
 
 func (a *Acks) full() bool { return len(a.buffer) >= a.maxBytes }
 
-// cover records that this peer's messages up to the given count have been added to the buffer.
+// cover records that this peer's first count messages have been added to the buffer.
 func (a *Acks) cover(count uint64) { a.fed.own = max(a.fed.own, count) }
 
 // lose records that a range of this peer's messages will never be saved. The range must come after those of earlier calls.
@@ -92,7 +92,8 @@ func (a *Acks) anyEvicted(s Span) bool { return overlaps(a.evicted, s) }
 // Pending reports whether the saver should run: there are records to take, or the event loop has started to wait for a sync.
 func (a *Acks) Pending() bool { return a.fed != a.taken || a.urged }
 
-// urge makes Pending return true if step is true. The event loop passes it the step result of Wait or Hold.
+// urge makes Pending return true if step is true, so that the disk writer runs soon. The event loop passes it the result
+// named step of Wait or Hold.
 func (a *Acks) urge(step bool) { a.urged = a.urged || step }
 
 // Take empties the buffer and returns its records for the saver, which must not be full. The records are valid until the next
@@ -166,8 +167,8 @@ func (a *Acks) answer(w waiter) bool {
 // Waiters returns the number of waiting callers.
 func (a *Acks) Waiters() int { return len(a.waiters) }
 
-// Gathered reports whether the saver can stop waiting for more callers to share the next sync. That is the case if the sync
-// would answer the given number of callers, or if no more callers can join it.
+// Gathered implements group commit: it reports whether the disk writer can stop waiting for more callers to share the next
+// sync. That is the case if the sync would answer the given number of callers, or if no more callers can join it.
 func (a *Acks) Gathered(callers int) bool {
 	if a.Holding() || a.full() || a.err != nil {
 		return true
@@ -185,8 +186,9 @@ func (a *Acks) Cancel(caller Caller) {
 	a.waiters = slices.DeleteFunc(a.waiters, func(w waiter) bool { return w.caller == caller })
 }
 
-// Hold is a variant of Wait for the event loop, which must not block. hold is true if this peer's messages up to the given
-// count are not synced yet and the disk works. step is true if the saver should run now.
+// Hold is a variant of Wait for the event loop, which must not block. hold is true if the loop must delay publishing,
+// because this peer's first count messages are not synced yet. It is false while the disk fails. step is true if the disk
+// writer should run now.
 func (a *Acks) Hold(count uint64) (hold, step bool) {
 	if a.synced.own >= count || a.err != nil {
 		return false, false
@@ -211,10 +213,11 @@ func (a *Acks) Close(closed error) {
 // Err returns the error that prevents saving, or nil while the disk works.
 func (a *Acks) Err() error { return a.err }
 
-// Synced returns the count up to which every message of this peer is either synced or evicted.
+// Synced returns the largest n such that each of this peer's first n messages is either synced or evicted.
 func (a *Acks) Synced() uint64 { return a.synced.own }
 
-// Acknowledged reports whether this peer's message with the given count is synced.
+// Acknowledged reports whether one of this peer's messages is synced. count is the message's position among all that this
+// run has accepted, from 1.
 func (a *Acks) Acknowledged(count uint64) bool {
 	return count <= a.synced.own && !a.anyEvicted(Span{count, count})
 }

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// Unsynced is the value of Copies for a message that is acknowledged as soon as it is accepted. Zero selects the default
-	// instead.
+	// Unsynced is the value of Post.Copies for a message that is acknowledged as soon as it is queued, like acks=0 in Kafka.
+	// Zero cannot mean that, because it selects the default.
 	Unsynced = -1
 	// MaxCopies is the most copies that a sender can wait for. A peer opens three links, so its neighbors alone can provide
 	// that many.
@@ -24,8 +24,9 @@ const (
 	// CopiesWithin is how long a caller waits for neighbors that make no progress. It is longer than it takes to replace a
 	// neighbor that has failed silently.
 	CopiesWithin = 5 * time.Second
-	// CopiesLimit is how long a caller waits for neighbors that do make progress (the limit "slow-copies"). A link that is
+	// CopiesLimit is how long a caller waits for replication to neighbors that are slow but making progress. A link that is
 	// always overloaded never catches up, and its senders must find that out. In one minute, a 2 Mbit/s link carries 15 MB.
+	// Reaching the limit is counted as "slow-copies".
 	CopiesLimit = time.Minute
 	// reviewEvery is how often a wait is checked once it has lasted longer than CopiesWithin.
 	reviewEvery = time.Second
@@ -54,7 +55,7 @@ type Request struct {
 
 	runs  []run
 	keyed bool   // a message has a key; only the peer's own disk stores keys, so no neighbor can replace it
-	last  uint64 // the highest count among the messages
+	last  uint64 // the position of the last message among all that this run has accepted
 
 	caller Caller
 	until  time.Time // when the wait ends, unless the missing copies are in flight
@@ -67,7 +68,7 @@ type Request struct {
 type run struct {
 	replica.Range
 	origin   wire.Origin
-	repeated bool // the messages are lines that an earlier import already published
+	repeated bool // the messages are retries of an import, and were published earlier
 }
 
 // CheckCopies returns an error if a sender cannot wait for the given number of copies.
@@ -88,8 +89,8 @@ func (o *Outbox) Waits(chosen int) bool {
 	return copies > 1 || copies == 1 && (o.cfg.Disk != nil || o.cfg.Visitor)
 }
 
-// Request returns the Request that acknowledges the messages with the given receipts. It asks for the highest number of copies
-// among them. The result is nil if there is nothing to wait for. Request is shared: call it under the node's lock.
+// Request returns the Request that acknowledges the messages with the given receipts. It asks for the highest number of
+// copies among them. The result is nil if there is nothing to wait for. The caller must hold the node's lock.
 func (o *Outbox) Request(receipts iter.Seq[Receipt]) (*Request, error) {
 	r := new(Request)
 	for receipt := range receipts {
@@ -139,7 +140,8 @@ func (o *Outbox) Await(now time.Time, r *Request, caller Caller) {
 		neighbors++
 	}
 	for _, x := range r.runs {
-		// Lines that have expired from the log need no copies. Otherwise a repeated import could never get past them.
+		// A repeated import may name messages that have expired since the first import. Do not wait for copies of those, or
+		// the import could never get past them.
 		if x.repeated {
 			x.First = max(x.First, replica.Oldest(o.core.Log(), x.Publisher))
 		}

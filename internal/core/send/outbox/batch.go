@@ -10,10 +10,11 @@ import (
 // Kind says how a message is published.
 type Kind uint8
 
-// The kinds of message. A head is sealed only when its message is published, because the message's ID is not final before then.
+// These are the kinds of message. A header ends with a checksum of the message's ID (the seal). That is written only when
+// the message is published, because the ID is not final before then.
 const (
-	Plain    Kind = iota // the message has no head
-	Headed               // the message has a topic, or an empty head
+	Plain    Kind = iota // the message has no header
+	Headed               // the message has a header, which may be empty
 	Copy                 // the message republishes a kept value
 	Untraced             // the message has a topic, and the peer sends it for itself without a trace
 )
@@ -63,7 +64,8 @@ func (b *Batch) At(i int) (*Message, []byte) {
 	return m, b.bodies[m.from:m.to]
 }
 
-// HasKeys reports whether the batch must be written ahead before any of it is published.
+// HasKeys reports whether a message in the batch has an idempotency key. If so, the batch must be synced to disk before any
+// of it is published.
 func (b *Batch) HasKeys() bool { return len(b.keys) > 0 }
 
 // Drop removes the first n messages, which have been published.

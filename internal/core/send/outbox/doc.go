@@ -34,8 +34,8 @@
 //
 // # Drivers
 //
-// Some methods are documented as "shared". They access state that both the publishers' goroutines and the event loop use, so
-// the node calls them under one lock. Only the event loop may call the other methods.
+// Some methods require the node's lock, and say so. They access state that both the publishers' goroutines and the event
+// loop use. Only the event loop may call the other methods.
 //
 // A publisher calls Prepare, Accept and optionally Request. Each turn of the event loop calls Take, Publish and Tend, then
 // performs the core's effects, and then calls Save and EndFlushes.

@@ -16,7 +16,7 @@ type Log interface {
 
 // Passed is a cursor's progress through the peer's own messages.
 type Passed struct {
-	Own     uint64 // the count of this peer's last message that the cursor has passed
+	Own     uint64 // how many of this peer's messages the cursor has passed
 	Evicted uint64 // how many of this peer's messages the cursor has skipped because they were evicted
 }
 
@@ -24,7 +24,7 @@ type Passed struct {
 type Publisher struct {
 	Name      string
 	Next      ID     // the ID of the next message to be published
-	Published uint64 // the count of the last message that was published
+	Published uint64 // how many messages this run has published
 
 	Unshared time.Time // see segment.Record
 }
@@ -37,10 +37,11 @@ type Feeder struct {
 	lastPublished time.Time      // the publication time of this peer's last message that the cursor yielded
 
 	aheadID    ID     // the ID of the last message that was written ahead in order
-	aheadCount uint64 // the count of the message aheadID
+	aheadCount uint64 // the position of that message among all that this run has accepted
 
-	// spared lists the messages whose eviction is not an error for any caller, because they were written ahead or only
-	// republish values. The list is sorted, and contains only messages that the cursor has not passed yet.
+	// spared lists the messages that may be evicted from the log unsaved without an error for any caller. They were either
+	// saved before they were published, or only republish a value. The list is sorted, and contains only messages that the
+	// cursor has not passed yet.
 	spared []Span
 }
 
@@ -88,8 +89,8 @@ func (f *Feeder) evict(a *Acks, gone Span) {
 	}
 }
 
-// Copied records that the message with the given count republishes a value. No caller sent it, so its eviction causes no error.
-// The exception is a disk that is behind by more than maxSpans ranges of such messages.
+// Copied records that this run's count-th message only republishes a value. No caller sent it, so evicting it before it is
+// saved causes no error. At most maxSpans ranges of such messages are remembered.
 func (f *Feeder) Copied(count uint64) {
 	if len(f.spared) < maxSpans {
 		f.spared = Append(f.spared, Span{count, count})
@@ -136,6 +137,6 @@ func (f *Feeder) WriteAhead(a *Acks, q *Queue, self Publisher, now time.Time) bo
 	return true
 }
 
-// Ahead returns the count of the last message that was written ahead in order. Until that message is published, the event loop
-// must check [Acks.Hold].
+// Ahead returns the position, among this run's messages, of the last one that WriteAhead passed to the disk in order. Until
+// that message is published, the event loop must check with [Acks.Hold] that it is synced.
 func (f *Feeder) Ahead() uint64 { return f.aheadCount }

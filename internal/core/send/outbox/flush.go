@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// flush is a caller that waits until a long-running peer has this peer's messages, up to the given count in each lane.
+// flush is a caller that waits until a long-running peer has this peer's messages. events and transient are the numbers of
+// ordinary and transient messages that it waits for.
 type flush struct {
 	events, transient uint64
 	caller            Caller

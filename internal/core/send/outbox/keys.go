@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// maxKeys is how many keys are remembered. At the limit the oldest is forgotten.
+	// maxKeys is how many idempotency keys are remembered. At the limit the oldest is forgotten.
 	maxKeys = 4096
 	// MaxBulkKeys is how many keys from imports are remembered, in addition to maxKeys. With a separate limit, an import cannot
 	// evict other senders' keys, and a peer that gets no imports needs no memory for them.
@@ -73,8 +73,8 @@ func NewKeys(seed maphash.Seed) Keys {
 	return Keys{messages: map[string]*keyed{}, bridges: map[string]*[]string{}, seed: seed}
 }
 
-// Fingerprint hashes a message. It uses only whether the head has a version, because a retry would get a different version. It
-// ignores the trace context headers, because a retry may belong to another trace.
+// Fingerprint hashes a message. For a retained value it ignores the version number, because a retry would get a different
+// one. It ignores the trace context headers, because a retry may belong to another trace.
 func (k *Keys) Fingerprint(head *wire.Head, text []byte) Fingerprint {
 	same := wire.Head{Topic: head.Topic, Headers: head.Headers, Version: min(head.Version, 1)}
 	if slices.ContainsFunc(head.Headers, isTraceState) {

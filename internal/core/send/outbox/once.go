@@ -49,8 +49,9 @@ func (p *Post) storedKey() string {
 	return p.Key
 }
 
-// saveAgain saves the record of a retried message from an earlier run again. r may be nil. An expired record is not saved: if
-// the clock has jumped, that record would hide the copy that a neighbor sends back.
+// saveAgain is called when a sender retries a message from before the last restart. It writes the message's record r to disk
+// again, because r may have survived only in the page cache. r may be nil. An expired record is not saved: if the clock has
+// jumped, that record would hide the copy that a neighbor sends back.
 func (o *Outbox) saveAgain(now time.Time, r *segment.Record) {
 	if r == nil {
 		return
@@ -66,5 +67,5 @@ func needsDisk(cause error) error {
 	return fmt.Errorf("a message with an id needs this peer's own disk: %w", cause)
 }
 
-// ForgottenBulkKeys returns how many keys from imports were evicted by newer ones. It is shared: call it under the node's lock.
+// ForgottenBulkKeys returns how many keys from imports were evicted by newer ones. The caller must hold the node's lock.
 func (o *Outbox) ForgottenBulkKeys() uint64 { return o.keys.forgotten }

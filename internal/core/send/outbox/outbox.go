@@ -49,7 +49,7 @@ type Core interface {
 	Unsent() uint64
 }
 
-// Disk is the code that drives the saver. It shares the Acks with the outbox.
+// Disk is the code that writes records to the data folder. It shares the Acks with the outbox.
 type Disk interface {
 	// Borrow gives the caller exclusive access to the Acks until it calls Return.
 	Borrow() *Acks
@@ -70,8 +70,8 @@ type Config struct {
 	Tracer          Tracer
 }
 
-// Outbox manages a peer's own messages. Methods that are documented as "shared" must be called under the node's lock. See the
-// package documentation.
+// Outbox manages a peer's own messages. Methods that publishers' goroutines share with the event loop require the node's
+// lock, and say so. See the package documentation.
 type Outbox struct {
 	cfg     Config
 	core    Core
@@ -80,7 +80,7 @@ type Outbox struct {
 	// Both the publishers' goroutines and the event loop access these fields.
 	lanes         [Lanes]Queue
 	keys          Keys
-	sentTransient uint64 // the count of the last transient message that a caller has sent
+	sentTransient uint64 // how many transient messages had been accepted when a caller last sent one
 	closed        bool
 
 	// Only the event loop accesses these fields.
@@ -112,8 +112,9 @@ func New(cfg Config, core Core, now time.Time) *Outbox {
 	return o
 }
 
-// Renumber switches the queues to the core's new epoch. Queued messages are published in the new epoch too, because no peer
-// would accept them in the old one. Their receipts still name the old epoch. Renumber is shared: call it under the node's lock.
+// Renumber switches the queues to the core's current origin, which changes after another peer has forged this peer's
+// messages. Queued messages are published under the new origin too, because no peer would accept them under the old one.
+// Their receipts still name the old origin. The caller must hold the node's lock.
 func (o *Outbox) Renumber() {
 	o.lanes[Events].Renumber(ID{o.core.Self(), o.core.Next()})
 	o.lanes[Transient].Renumber(ID{o.core.TransientSelf(), o.core.NextTransient()})

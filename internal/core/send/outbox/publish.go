@@ -7,14 +7,14 @@ import (
 	"hearsay/internal/core/plumtree"
 )
 
-// Waiting returns how many messages of a lane the event loop has not taken yet. It is shared: call it under the node's lock.
+// Waiting returns how many messages of a lane the event loop has not taken yet. The caller must hold the node's lock.
 func (o *Outbox) Waiting(lane Lane) int { return o.lanes[lane].Waiting() }
 
-// Take hands a lane's waiting messages to the event loop, unless the loop still holds earlier ones. It reports whether that has
-// freed room in the lane. Take is shared: call it under the node's lock.
+// Take hands a lane's waiting messages to the event loop, unless the loop still holds earlier ones. It reports whether that
+// has freed room in the lane. The caller must hold the node's lock.
 func (o *Outbox) Take(lane Lane) bool { return o.lanes[lane].Take() }
 
-// Holds reports whether the loop has taken messages of a lane that are not published yet.
+// Holds reports whether the event loop has taken messages from the lane's queue that are not published yet.
 func (o *Outbox) Holds(lane Lane) bool { return o.lanes[lane].Taken.Len() > 0 }
 
 // Busy reports whether Holds is true for either lane.
@@ -23,8 +23,8 @@ func (o *Outbox) Busy() bool { return o.Holds(Events) || o.Holds(Transient) }
 // Publish publishes the taken messages of a lane in order, until the disk or the core is busy. It reports whether all are
 // published.
 //
-// The caller must read now from its clock after Take, because the process may be suspended at any point. With an earlier time,
-// a peer that has started in the meantime would mistake the messages for backfill.
+// The caller must read now from its clock after Take, because the process may be suspended at any point. With an earlier
+// timestamp, a peer that has started in the meantime would treat the messages as older than itself, and not deliver them.
 func (o *Outbox) Publish(now time.Time, lane Lane) (all bool) {
 	if o.spans.takenAt[lane].IsZero() && o.Holds(lane) {
 		o.spans.takenAt[lane] = now

@@ -17,7 +17,7 @@ const maxOpenSpans = 4096
 type publishSpans struct {
 	takenAt [Lanes]time.Time   // when the loop first tried to publish the lane's batch; zero without a batch
 	begun   [Lanes][]spanStart // the span starts of messages whose events the core has not reported yet, in order
-	open    []openSpan         // sorted by message count
+	open    []openSpan         // in the order of their messages
 
 	synced   uint64    // the result of Acks.Synced at the last review
 	reviewAt time.Time // when to review the open spans even without a sync; zero means in the next turn
@@ -29,7 +29,7 @@ type publishSpans struct {
 // spanStart is what is known of a span when its message is published.
 type spanStart struct {
 	at     time.Time
-	count  uint64 // the message's count
+	count  uint64 // the message's position among all that this run has accepted
 	copies int    // how many copies the sender waits for; 0 if it does not wait
 }
 

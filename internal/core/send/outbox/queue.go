@@ -36,8 +36,8 @@ type Queue struct {
 
 	next      ID          // the ID of the next message to be added
 	sealer    wire.Sealer // for the origin of next
-	accepted  uint64      // the count of the last message
-	lastValue uint64      // the count of the last message that sets a value
+	accepted  uint64      // how many messages this run has accepted
+	lastValue uint64      // the value of accepted after the last message that sets a value
 
 	epochs  []epoch     // the oldest first
 	adopted map[ID]bool // messages from earlier runs that were saved again; at most one per restored key
@@ -55,10 +55,11 @@ func (q *Queue) Renumber(next ID) {
 	q.beginEpoch()
 }
 
-// Accepted returns the count of the last accepted message.
+// Accepted returns how many messages this run has accepted.
 func (q *Queue) Accepted() uint64 { return q.accepted }
 
-// LastValue returns the count of the last message that sets or deletes a value. Republished values are ignored.
+// LastValue returns the position, among this run's messages, of the last one that sets or deletes a value. Republished
+// values are ignored.
 func (q *Queue) LastValue() uint64 { return q.lastValue }
 
 // Len is how many messages are accepted and not yet published.
@@ -70,11 +71,12 @@ func (q *Queue) Waiting() int { return q.waiting.Len() }
 // Full reports whether publishers must wait until the loop has taken the messages.
 func (q *Queue) Full() bool { return q.waiting.Len() >= maxWaiting || q.bytes >= q.maxBytes }
 
-// LooksSealed reports whether readers would mistake the start of text for a head, if text were the next message's body.
+// LooksSealed reports whether text, as the next message's body, would happen to start with a valid header and checksum.
+// Readers would then misparse it.
 func (q *Queue) LooksSealed(text []byte) bool { return q.sealer.HeadLen(text, q.next.Seq) > 0 }
 
-// Add copies a message into the queue, and returns its ID. head is nil for a plain message. A message with a key will be
-// written ahead.
+// Add copies a message into the queue, and returns its ID. head is nil for a plain message. A message with an idempotency
+// key will be synced to disk before it is published.
 func (q *Queue) Add(head *wire.Head, text []byte, parent wire.Context, key string) ID {
 	id := q.next
 	b := &q.waiting

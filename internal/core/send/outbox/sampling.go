@@ -12,7 +12,7 @@ import (
 const replyTopics = OwnTopics + "reply/"
 
 // Tracer decides which of the peer's messages are traced. The zero value allows all messages except the peer's internal
-// records.
+// ones, whose topics are under OwnTopics.
 type Tracer struct {
 	// Admit decides whether to trace a message that is being published and that the sampler has chosen. It runs on the event
 	// loop. If it is nil, all such messages are traced.
@@ -54,8 +54,9 @@ func (o *Outbox) noteTracing(now time.Time, p *Post, id ID, parent wire.Context)
 	return notSampled
 }
 
-// isRecord reports whether a message is internal to the peer and is not part of a sampled trace. A reply without a parent span
-// is not internal: it comes from an MQTT client, because the peer's own replies have the request as their parent.
+// isRecord reports whether a message is internal bookkeeping of the peer, and is not part of a sampled trace. Replies use
+// internal topics too. A reply without a parent span comes from an MQTT client, and so is not internal. The peer's own
+// replies always have the request as their parent.
 func isRecord(topic string, parent wire.Context) bool {
 	if !strings.HasPrefix(topic, OwnTopics) || parent.Sampled {
 		return false

@@ -65,8 +65,9 @@ func (o *Outbox) Backlog() int { return o.core.Log().UnsavedBytes(&o.cursor.Unsa
 // Skipped returns how many messages of any publisher were evicted from the log before they were saved.
 func (o *Outbox) Skipped() uint64 { return o.cursor.Evicted }
 
-// waitsForDisk reports whether the taken events must wait for the disk before they are published. They never wait for a failing
-// disk.
+// waitsForDisk reports whether the messages that the event loop has taken from the queue must wait for the disk before they
+// are published. They wait if one has an idempotency key that is not synced yet, or if the disk is too far behind. They
+// never wait for a failing disk.
 func (o *Outbox) waitsForDisk(now time.Time) bool {
 	if o.cfg.Disk == nil {
 		return false
@@ -95,11 +96,11 @@ func (o *Outbox) diskErr() error {
 	return o.cfg.Disk.Borrow().Err()
 }
 
-// Accepted returns the count of the last accepted event. It is shared: call it under the node's lock.
+// Accepted returns how many non-transient messages this run has accepted. The caller must hold the node's lock.
 func (o *Outbox) Accepted() uint64 { return o.lanes[Events].Accepted() }
 
-// Spans converts receipts to ranges of message counts, for [Acks.Wait]. It skips transient messages. Spans is shared: call it
-// under the node's lock.
+// Spans converts receipts to the ranges of messages that [Acks.Wait] takes. It skips transient messages. The caller must
+// hold the node's lock.
 func (o *Outbox) Spans(receipts iter.Seq[Receipt]) (messages []Span, err error) {
 	for r := range receipts {
 		if r.Lane == Transient {

@@ -9,13 +9,15 @@ import (
 )
 
 const (
-	// longRunning is how long a peer without a disk must have run before it counts as a copy. Flush uses the same threshold.
+	// longRunning is how long a peer without a disk must have run before it confirms that it holds a copy of a neighbor's
+	// messages. Flush uses the same threshold.
 	longRunning = time.Second
 	// maxPromises limits the batches of answers that wait for a sync. At the limit, the neighbors' queries stay queued.
 	maxPromises = 64
 )
 
-// promise is a batch of answers to neighbors, which is sent once a sync has finished.
+// promise is a batch of confirmations that this peer holds neighbors' messages. It is sent once those messages are synced to
+// disk.
 type promise struct {
 	synced  *ticket
 	answers []replica.Answer

@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// Span is the range of this peer's messages with the counts from First to Last. It is empty if Last is less than First.
+// Span is a range of this peer's messages, from First to Last. Messages are numbered from 1 in the order in which this run
+// accepted them. The range is empty if Last is less than First. A Span is unrelated to trace spans.
 type Span struct{ First, Last uint64 }
 
 // Append adds s to a list, and joins it with the list's last span if the two leave no gap.

@@ -19,7 +19,7 @@ func (t *ticket) Answer(err error) {
 // ticket is a variant of Wait for the event loop. Messages that are already synced succeed, even if the disk has failed since.
 func (a *Acks) ticket(messages []Span) *ticket {
 	t := &ticket{acks: a}
-	// A count of 0 means a message from an earlier run.
+	// Message number 0 stands for a message from before the last restart, which is being saved again.
 	unsynced := func(s Span) bool { return s.First == 0 || s.Last > a.synced.own || a.anyEvicted(s) }
 	if t.done = len(messages) > 0 && !slices.ContainsFunc(messages, unsynced); !t.done {
 		a.urge(a.Wait(messages, t))

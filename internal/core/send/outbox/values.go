@@ -9,7 +9,7 @@ import (
 
 // AcceptValue is like Accept, for a post that sets a value. The value's version depends on the table of values, so the event
 // loop calls AcceptValue right after it has published all that it can. After ErrBusy, the loop tries again in RetryEvery.
-// AcceptValue is shared: call it under the node's lock.
+// The caller must hold the node's lock.
 func (o *Outbox) AcceptValue(now time.Time, p *Post, parent wire.Context) (Receipt, error) {
 	accept := func() (Receipt, error) {
 		head := p.head()
@@ -42,8 +42,8 @@ func (o *Outbox) version(now time.Time, p *Post, head *wire.Head) (uint64, error
 // Dater chooses the version of a value, and checks that the table has room. It may change the values of the head's headers.
 type Dater func(now time.Time, head *wire.Head) (uint64, error)
 
-// AcceptDated is like AcceptValue, for a post without a key whose version is chosen by date. It is shared: call it under the
-// node's lock.
+// AcceptDated is like AcceptValue, for a post without a key whose version is chosen by date. The caller must hold the node's
+// lock.
 func (o *Outbox) AcceptDated(now time.Time, p *Post, parent wire.Context, date Dater) (Receipt, error) {
 	switch {
 	case o.closed:
@@ -64,15 +64,16 @@ func (o *Outbox) valueMustWait(p *Post) bool {
 	return o.Holds(p.Lane()) && (p.Transient || !o.valueMayQueue())
 }
 
-// valueMayQueue reports whether a value may be queued behind messages that wait for the disk. Under steady traffic, there are
-// always such messages. The value's version is correct as long as none of those messages sets a value.
+// valueMayQueue reports whether a value may be queued behind messages that wait for the disk. Without this, steady traffic
+// would block values forever. A value's version is computed from the published values, so it is correct only if no queued
+// message sets a value.
 func (o *Outbox) valueMayQueue() bool {
 	q := &o.lanes[Events]
 	return o.cfg.Disk != nil && !q.Full() && q.LastValue() <= o.core.Published()
 }
 
-// followingVersion returns the version for a post with Replaces. That version beats the replaced value, and loses to any value
-// that another peer has set later.
+// followingVersion returns the version for a conditional write (Post.Replaces): the replaced value's version plus one. That
+// beats the replaced value, and loses to any value that another peer has set later.
 func (o *Outbox) followingVersion(p *Post) (uint64, error) {
 	if o.Busy() { // the table may lack values that were accepted
 		return 0, ErrBusy

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// askEvery is how often an unanswered query is repeated. It is longer than most syncs of an SD card, and much shorter than a
-// caller's timeout.
+// askEvery is how often we repeat an unanswered query whether a neighbor holds our messages. It is longer than most syncs of
+// an SD card, and much shorter than a caller's timeout.
 const askEvery = 250 * time.Millisecond
 
 // askAtLeastEvery is the longest interval between repeats of a query. The interval grows with the query's age, because queries

@@ -14,8 +14,8 @@ import (
 const (
 	// reportEvery is how often a peer checks the age of the newest message that it has received.
 	reportEvery = time.Second
-	// behindBy is the age of the newest received message from which a peer counts as having a backlog. A message that arrived
-	// on time may already be reportEvery old at the check.
+	// behindBy is the threshold for a backlog: a peer is behind if the newest message that it has received is at least this
+	// old. It is twice reportEvery, because even a punctual message may be reportEvery old at the next check.
 	behindBy = 2 * reportEvery
 )
 
