@@ -8,8 +8,9 @@ import (
 )
 
 const (
-	// A peer warns when there are evictionsWarned repeated evictions within evictionsWithin, spread over at least
-	// evictionsLast. Peers that start together also evict each other, but they settle within seconds.
+	// A peer warns when evictionsWarned repeated evictions occur within evictionsWithin, and the first and the last are at
+	// least evictionsLast apart. The second condition excludes peers that start together, which evict each other for only a
+	// few seconds.
 	evictionsWarned = 4
 	evictionsWithin = 2 * time.Minute
 	evictionsLast   = 10 * time.Second

@@ -105,8 +105,8 @@ func (f Finding) warningIf(works bool) Finding {
 	return f
 }
 
-// first keeps the first maxListed findings of each cause. It appends the number of omitted findings to the last one that it
-// keeps.
+// first keeps at most maxListed findings of each cause. If it omits any, it says how many in the text of the last one that
+// it keeps.
 func first(findings []Finding) (kept []Finding) {
 	total, seen := map[Cause]int{}, map[Cause]int{}
 	for _, f := range findings {

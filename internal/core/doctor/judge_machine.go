@@ -42,7 +42,8 @@ func (v *view) interfaces() []Finding {
 		return []Finding{problem(NoInterface, "no interface in use has a carrier, multicast and an address for the group %s", v.Multicast.Group).withRemedy(
 			"check --interface and the network connection; where there is only IPv6, use --group '[ff12::4d4d]:49152'; without multicast, use --join").warningIf(v.joinWorks())}
 	}
-	// A network bridge without ports also has a carrier. Only the peers that were found show which interfaces matter.
+	// List first the interfaces on which peers were found. A carrier alone says little, because even a virtual bridge
+	// without ports has one.
 	leading := slices.DeleteFunc(slices.Clone(live), func(i Interface) bool { return !v.hasPeers(i) })
 	others := slices.DeleteFunc(live, v.hasPeers)
 	var described []string
@@ -94,7 +95,8 @@ func (v *view) ports() (found []Finding) {
 	default:
 		found = append(found, v.withHolder(Moved(p.Got)))
 	}
-	// The doctor is sure to find a local peer of another mesh only if it receives that peer's announcements.
+	// A taken port may belong to a local peer of another mesh. The doctor can rule that out only if multicast works on this
+	// machine and it has contacted every peer that it heard.
 	certain := v.Multicast.Echo && !v.Partial && p.Unsure == ""
 	peerHere := p.Holder != "" || slices.ContainsFunc(v.Peers, func(p Peer) bool { return p.Local && p.reached() })
 	for _, s := range p.Services {

@@ -50,8 +50,9 @@ func (v *view) multicastOut(announced, hearing []Peer) []Finding {
 		"a peer works without answers, and finds others more slowly; otherwise "+remedy, group.Port())}
 }
 
-// multicastIn checks incoming multicast. It is called if outgoing announcements arrive but none was received. In an idle mesh
-// only the root sends announcements, so silence is a problem only if the root is among the given peers.
+// multicastIn checks incoming multicast. It is called if outgoing announcements arrive but none was received. In an idle
+// mesh only the root of the broadcast tree sends announcements. So silence is a problem only if the root is in hearing, the
+// peers that received our announcement.
 func (v *view) multicastIn(hearing []Peer) []Finding {
 	group := v.Multicast.Group
 	root := slices.IndexFunc(hearing, func(p Peer) bool { return p.Root == p.ID })

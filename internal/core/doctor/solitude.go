@@ -123,7 +123,8 @@ func (s *Solitude) freshDials(now time.Time) (dials []Dial) {
 	return dials
 }
 
-// guessed reports whether a dial only probed a port after a host's default port, and found no peer there.
+// guessed reports whether d was a refused dial to a port that we only guessed. If a host in --join has no peer on the
+// default port, the following ports are tried too. Those failures are not worth reporting.
 func (s *Solitude) guessed(d Dial) bool {
 	first := netip.AddrPortFrom(d.Addr.Addr(), wire.MinPort)
 	return d.By == ByJoin && d.Reason == wire.ReasonRefused && d.Addr != first &&
