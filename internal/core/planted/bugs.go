@@ -1,5 +1,5 @@
-// Package planted has the bugs that are put into the protocol on purpose, one at a time, to see that the
-// checkers of the simulator find them: a checker that was never seen to fail proves nothing.
+// Package planted has bugs that are injected into the protocol on purpose, one at a time, as in mutation testing. They
+// verify that the simulator's checkers can fail.
 //
 // Each bug is one call of On in the core. In a normal build On is false at compile time, and the compiler
 // leaves out what depends on it. With the build tag planted it is a variable, which is set before peers run:
@@ -8,10 +8,10 @@
 //	go run -tags planted ./lab sim check --planted never-bridge
 package planted
 
-// Bug names one.
+// Bug identifies one injected bug.
 type Bug uint8
 
-// The bugs. None is none.
+// These are the bugs. None means that no bug is injected.
 const (
 	None Bug = iota
 	DropMessage
@@ -102,7 +102,7 @@ const (
 	count
 )
 
-// Info is what a person may know of a bug.
+// Info is a bug's name and description.
 type Info struct {
 	Bug        Bug
 	Name, What string

@@ -3,7 +3,7 @@
 // search tests the same order that runs in production.
 package turn
 
-// Shell is the I/O layer that drives a peer's core. None of its methods blocks.
+// Shell is the I/O layer that drives a peer's core, which is its protocol state machines. None of its methods blocks.
 type Shell interface {
 	// Publish passes queued messages to the core, and replies to the senders whose wait is over.
 	Publish()
