@@ -15,15 +15,18 @@ import (
 // neighbors must request its own round.
 
 const (
-	// progressTimeout is how long a round may make no progress before the peer asks another neighbor too. It is also how long a
-	// value waits for its own message while no message of that publisher arrives.
+	// progressTimeout is how long a round may make no progress before the peer also asks another neighbor.
+	//
+	// The same timeout applies to a heldValue. Such a value stops waiting for the message that set it if no message of that
+	// publisher has arrived for this long.
 	progressTimeout = 10 * time.Second
 	// askAfter is how long a peer with a complete table waits before it requests a round. Most differences are only messages
 	// that are still in flight.
 	askAfter = 100 * time.Millisecond
-	// releaseEvery is how often the peer checks the values that wait for their messages.
+	// releaseEvery is how often the peer checks whether the values in asker.held may enter the table.
 	releaseEvery = 50 * time.Millisecond
-	// maxHeldBytes limits the total size of the waiting values. Beyond it, values enter the table before their messages arrive.
+	// maxHeldBytes limits the total size of the values in asker.held. Beyond the limit, a new value enters the table
+	// immediately, and does not wait for the message that set it.
 	maxHeldBytes = 32 << 20
 )
 
@@ -45,11 +48,12 @@ type askLink struct {
 	askedAt    time.Duration // when the round started
 	progressAt time.Duration // when the round last made progress
 	dropped    uint64        // how many values the table had dropped when the round started
-	answered   bool          // the round's last slice has arrived, but some values may still wait for their messages
-	complete   bool          // the last slice said that the neighbor's table was complete
+	answered   bool          // the neighbor has sent all values, but some may still wait in asker.held
+	complete   bool          // the neighbor's final SYNCED frame said that its table was complete
 }
 
-// heldValue is a value that arrived in a round, and that waits because its own message is still in flight.
+// heldValue is a value that arrived by anti-entropy while the message that set it is still in flight. The value stays out of
+// the table until that message arrives. Otherwise readers could skip the topic's earlier updates.
 type heldValue struct {
 	values.Arrival
 	heldAt time.Duration
@@ -118,8 +122,8 @@ func (r *Rounds) askNext() {
 	}
 }
 
-// mayAsk reports whether a round with the neighbor is worth its traffic. If this peer's table is incomplete and a complete
-// table is reachable, the peer waits until a neighbor is complete.
+// mayAsk reports whether an anti-entropy round with the neighbor is worth its traffic. Suppose that this peer is still loading
+// values, and some reachable peer has them all. Then this peer asks only a neighbor that has them all.
 func (r *Rounds) mayAsk(l *link) bool {
 	c := &r.completion
 	if c.complete && l.received.distance > 0 && len(l.serve.topics) > 0 {
@@ -174,8 +178,8 @@ func (r *Rounds) onSynced(l *link, how wire.Synced) {
 	a.complete = how == wire.SyncedComplete && !l.visitor
 }
 
-// release passes waiting values to the table once their messages have arrived or are no longer expected. When no value waits
-// any more, it ends the rounds whose last slice has arrived.
+// release moves values from asker.held into the table. A value moves when the message that set it has arrived or is no longer
+// expected. Once asker.held is empty, release ends each round that the neighbor has answered in full.
 func (r *Rounds) release() {
 	k := &r.asker
 	if len(k.held) > 0 && r.now >= k.releaseAt {

@@ -9,9 +9,9 @@ import (
 // digest. The table stays complete until it drops a value for lack of room. A complete table may still be out of date, because
 // another part of a partitioned mesh may have newer values.
 //
-// Some table must be the first complete one. A peer that has not recently learned of a complete table declares its own table
-// complete, after a round with each neighbor. A peer that has values does so sooner, so that peers with disks come first after
-// a power cut.
+// When a mesh starts, no table is complete yet, so one peer must declare its own table complete. A peer does so if it has
+// synced with each neighbor and has not recently learned of a complete table. A peer that has values waits less than an empty
+// one. After a power cut, the peers that loaded values from disk therefore become complete first.
 
 // State says whether a table may be read.
 type State string
@@ -25,14 +25,14 @@ const (
 )
 
 const (
-	// unreachable is the distance that means "no complete table is reachable". It stops the count to infinity among peers that
-	// have lost their path to a complete table.
+	// unreachable is the hop count that means "no peer with a complete table is reachable". As in distance-vector routing, this
+	// maximum stops the count to infinity after peers have lost their path to such a peer.
 	unreachable = 32
-	// waiting is the distance that a peer advertises while it waits for a complete table that has become unreachable. It keeps
-	// the peer's neighbors from declaring their own tables complete.
+	// waiting is a special hop count. A peer advertises it after losing its path to a peer with a complete table, while it
+	// waits for that peer to return. Neighbors that receive it do not declare their own tables complete.
 	waiting = unreachable - 1
-	// sourceMemory is how long a peer waits for a complete table that has become unreachable. The value is a guess: it equals
-	// the default retention time.
+	// sourceMemory is how long a peer that is still loading values waits for a peer with a complete table to become reachable
+	// again. The value is a guess: it equals the default retention time.
 	sourceMemory = 10 * time.Minute
 	// sourceLostAfter is how long a complete table must be unreachable to count as lost. The mesh repairs a link within that
 	// time.
@@ -41,8 +41,8 @@ const (
 	// short-lived peer) is never the first peer of its mesh, so it looks for the longer time visitorSearch.
 	searchFor     = time.Second
 	visitorSearch = 10 * time.Second
-	// firstWithValues is how long after its first link a peer may declare its own table complete. firstWithout is the same
-	// delay for a peer whose table is empty.
+	// If no peer has a complete table, a peer may declare its own table complete. It first waits for some time after its first
+	// neighbor has connected: firstWithValues if its table has values, and firstWithout if the table is empty.
 	firstWithValues = 500 * time.Millisecond
 	firstWithout    = 1500 * time.Millisecond
 )
@@ -75,7 +75,8 @@ func newCompletion(visitor bool) completion {
 	return completion{visitor: visitor, state: Loading, distance: unreachable, began: never, linkedAt: never, nearAt: longAgo, lackedAt: longAgo}
 }
 
-// onSource records that this peer's table has everything that a complete table has, and so is complete too.
+// onSource marks this peer's table as complete. It is called when the peer has all values of a neighbor whose table is
+// complete.
 func (c *completion) onSource() {
 	c.complete = true
 	c.overflowed = false
@@ -84,11 +85,11 @@ func (c *completion) onSource() {
 // State returns the table's state as of the last call of Advance.
 func (r *Rounds) State() State { return r.completion.state }
 
-// Awaits reports whether the table is loading from a reachable complete table, so that more values will arrive.
+// Awaits reports whether more values will arrive: the table is still loading, and a peer that has all values is reachable.
 func (r *Rounds) Awaits() bool { return r.State() == Loading && r.completion.distance < unreachable }
 
-// HasLostSource reports whether the table is still loading only because all known complete tables are unreachable. The result
-// is as of the last call of Advance.
+// HasLostSource reports whether the table cannot finish loading, because every peer that was known to have all values has
+// become unreachable. The result is as of the last call of Advance.
 func (r *Rounds) HasLostSource() bool {
 	c := &r.completion
 	return c.state == Loading && c.distance == unreachable && c.nearAt+sourceLostAfter <= r.now && r.now < c.nearAt+sourceMemory
@@ -125,8 +126,9 @@ func (r *Rounds) updateState(older Older) {
 	}
 }
 
-// updateDistance updates the distance from an incomplete table to the nearest complete one. It declares the table complete if it
-// is the first in its mesh, or equals the table of an older neighbor.
+// updateDistance recomputes the number of hops to the nearest peer with a complete table. It also declares this peer's table
+// complete in two cases: the mesh has no complete table yet (see mayBeFirst), or a neighbor that runs an older release has the
+// same values.
 func (r *Rounds) updateDistance(older Older, linked bool) {
 	c := &r.completion
 	wasNear := c.distance < unreachable
@@ -165,7 +167,8 @@ func (r *Rounds) mayBeFirst(older Older) bool {
 		!slices.ContainsFunc(r.links, unsynced) && (!older.Linked || older.Drained)
 }
 
-// searched reports whether a peer without neighbors has no reason to wait for values.
+// searched reports whether a peer without neighbors may stop waiting for values. It must have looked for neighbors for long
+// enough. It also must not have known of a peer with more values during the last sourceMemory.
 func (r *Rounds) searched() bool {
 	c := &r.completion
 	search := searchFor

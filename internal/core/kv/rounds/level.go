@@ -2,8 +2,9 @@ package rounds
 
 import "time"
 
-// Level reports whether the table has every value that each neighbor had at the time asOf. If not, it requests a round from the
-// neighbors in question, and the caller should call again later. An equal digest is not enough, because it may be out of date.
+// Level reports whether the table has every value that each neighbor had at the time asOf. If not, Level schedules an
+// anti-entropy round with each neighbor that it has not synced with since then, and the caller should call again later. Equal
+// digests are no proof, because the neighbor's last reported digest may be out of date.
 func (r *Rounds) Level(asOf time.Duration) bool {
 	level := true
 	for _, l := range r.links {

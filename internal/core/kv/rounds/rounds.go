@@ -13,11 +13,11 @@ const (
 	// advertiseAfter is the delay between a change and sending the new digest to the neighbors. By then the neighbors have
 	// received the change itself as a message.
 	advertiseAfter = 10 * time.Second
-	// relayAfter replaces advertiseAfter for a change that arrived in a round. No message spreads such a change, so each hop adds
-	// this delay.
+	// relayAfter is the delay before the new digest is sent to the neighbors, if the change arrived by anti-entropy. It is much
+	// shorter than advertiseAfter, because no broadcast message carries such a change: the change waits this long at every hop.
 	relayAfter = 250 * time.Millisecond
-	// overflowedEvery is how often a full table is compared with its neighbors. It differs from all other tables, and each
-	// round is long.
+	// overflowedEvery is how often a peer whose table is full runs anti-entropy. A full table lacks values, so its digest never
+	// matches a neighbor's, and every round transfers many values.
 	overflowedEvery = time.Minute
 
 	never   time.Duration = math.MaxInt64
@@ -29,8 +29,8 @@ type Broadcast interface {
 	// Expects reports whether a message is in flight: a neighbor has it, and some message of its publisher has arrived since
 	// the given time.
 	Expects(origin wire.Origin, seq uint64, since time.Duration) bool
-	// Announce sends a neighbor this peer's high-water marks. They must be written before the frames from the next call of
-	// Sends.
+	// Announce sends a neighbor this peer's high-water marks: the highest sequence number that it has of each publisher. The
+	// caller must write them to the link before the frames that the next call of Rounds.Sends returns.
 	Announce(conn wire.Conn)
 }
 
@@ -47,8 +47,9 @@ type Stats struct {
 	Sent     uint64
 }
 
-// Rounds is one peer's state machine for comparing tables. After each event that it reports, the caller must call Advance and
-// write the result of Sends. It must do the same at the time that Deadline returns.
+// Rounds is one peer's state machine for anti-entropy: it compares the peer's table of values with the neighbors' tables. After
+// reporting an event, the caller must call Advance, and then write the frames that Sends returns. It must do the same at the
+// time that Deadline returns.
 type Rounds struct {
 	table     *values.Table
 	broadcast Broadcast
@@ -71,8 +72,8 @@ type link struct {
 
 	received    tableSummary  // what the neighbor last reported; empty before its first note
 	advertised  tableSummary  // what this peer last reported to the neighbor
-	advertiseAt time.Duration // when to send this peer's digest, if it differs from told.digest
-	covered     bool          // the neighbor has reported this peer's digest, or was sent a whole round
+	advertiseAt time.Duration // when to send this peer's digest, if it differs from advertised.digest
+	covered     bool          // the neighbor was sent all our values, or has reported a digest equal to ours
 
 	syncedAsOf time.Duration // this peer has every value that the neighbor had at this time
 
@@ -93,7 +94,8 @@ func New(table *values.Table, broadcast Broadcast, visitor bool) *Rounds {
 	return &Rounds{table: table, broadcast: broadcast, deadline: never, sliceBytes: sliceBytes, completion: newCompletion(visitor)}
 }
 
-// ShrinkSlices sets the size of a slice in bytes. It is for simulators, whose tables are small.
+// ShrinkSlices sets how many bytes of values the peer sends in answer to one request. It is for simulators, whose tables are
+// small.
 func (r *Rounds) ShrinkSlices(bytes int) { r.sliceBytes = bytes }
 
 // LinkUp adds a new neighbor of any release, and returns the first notes to send on its link.
@@ -144,8 +146,8 @@ func (r *Rounds) TakeNote(now time.Duration, conn wire.Conn, note wire.Note) boo
 	default:
 		r.now = now
 		l.received.digest = note.Subject
-		// Ignore a visitor's distance: its table may count as complete only because this peer's table was the only one that it
-		// found.
+		// Do not trust a short-lived peer (a visitor) that reports a complete table. It may consider its table complete only
+		// because it has copied this peer's table and found no other.
 		if !l.visitor {
 			l.received.distance = int(min(note.Count, unreachable))
 		}
@@ -225,8 +227,9 @@ func (r *Rounds) reached(at time.Duration) bool {
 	return r.now >= at
 }
 
-// advertise sends a neighbor a new distance or floor immediately, and a new digest after a delay. Further changes do not extend
-// the delay, because the table may never stop changing.
+// advertise sends a neighbor the summary of this peer's table if the summary has changed. A change of the distance or of the
+// floor is sent immediately. A change of the digest is sent after a delay. Further changes do not restart that delay, because
+// the table may never stop changing.
 func (r *Rounds) advertise(l *link) {
 	changed := l.advertised.digest != r.table.Digest()
 	if changed && r.completion.overflowed {
@@ -245,7 +248,8 @@ func (r *Rounds) advertise(l *link) {
 	r.sends = append(r.sends, Send{l.conn, frames})
 }
 
-// relay shortens the delay before the neighbors get the new digest. It is for changes that no message delivers to them.
+// relay schedules the new digest to be sent to the neighbors within relayAfter. It is called for a change that arrived by
+// anti-entropy, which the neighbors will not receive as a message.
 func (r *Rounds) relay() {
 	for _, l := range r.links {
 		if !r.completion.overflowed {
@@ -254,8 +258,8 @@ func (r *Rounds) relay() {
 	}
 }
 
-// notes returns the notes that describe this peer's table to a neighbor. The floor comes first, because it may change the
-// neighbor's digest.
+// notes returns the control frames that describe this peer's table to a neighbor. The floor is sent before the digest. A higher
+// floor makes the neighbor discard old tombstones, which changes the digest that the neighbor compares.
 func (r *Rounds) notes(l *link) (notes []wire.Note) {
 	own := tableSummary{digest: r.table.Digest(), floor: r.table.Floor(), distance: r.advertisedDistance()}
 	if own.floor != l.advertised.floor {

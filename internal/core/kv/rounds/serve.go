@@ -6,11 +6,12 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// A peer that serves a round lists the topics of the buckets that differ, and sends the latest value of each. It sends each
-// slice only on request, so messages never queue behind more than one slice.
+// A peer that serves an anti-entropy round lists the topics in the hash buckets whose digests differ, and sends the latest
+// value of each topic. It sends the values in batches, called slices, and the neighbor must request each slice. So a live
+// message never queues behind more than one slice.
 
 const (
-	// sliceBytes is the size of a slice.
+	// sliceBytes is how many bytes of values a peer sends in answer to one request.
 	sliceBytes = 64 << 10
 	// roundPause is the minimum time between the starts of two rounds on one link, because each round scans the whole table.
 	roundPause = 50 * time.Millisecond
