@@ -10,10 +10,12 @@ import (
 )
 
 const (
-	// saveAfter is the delay before a change that arrived as a message is saved. The delay reduces flash wear. A power cut may
-	// lose the transient values of this period.
+	// saveAfter is the delay before a change that arrived as a message is written to the value files. The delay reduces flash
+	// wear. Most such changes are also in the saved log. Transient messages are not, so a power cut can lose the values that
+	// they set during this period.
 	saveAfter = time.Minute
-	// saveUnloggedAfter is the delay before a change that is in no log is saved.
+	// saveUnloggedAfter is the delay before a change is saved if the message log does not contain it, such as a value that
+	// arrived by anti-entropy.
 	saveUnloggedAfter = time.Second
 	// batchBytes is the size of a batch. Each batch is built in one turn of the event loop. The size doubles after every
 	// growEvery batches, so that the cursor catches up with a table that changes quickly.
@@ -23,7 +25,7 @@ const (
 	slackBytes = 2 << 20
 )
 
-// Demand is what Files needs from the Feeder.
+// Demand is the state of the disk from which the Feeder decides when to save values, and whether to rewrite the whole table.
 type Demand struct {
 	Held    uint64 // the last log segment that cannot be deleted until its values are saved; 0 if there is none
 	Weight  int64  // the total size of the value files
@@ -34,7 +36,8 @@ type Demand struct {
 	SyncEvery time.Duration // the minimum delay before changes are saved
 }
 
-// Batch is a part of one pass over the table's changes.
+// Batch is a group of encoded changes of the table, ready to be written. A pass is a series of batches that brings the files up
+// to date with the table.
 type Batch struct {
 	records  []byte
 	rewrites bool   // the batch is the first of a pass that rewrites the whole table
@@ -51,7 +54,7 @@ type Feeder struct {
 	started time.Time // the peer's start; the table's times are relative to it
 
 	revision uint64    // the changes up to this revision are already in batches
-	floor    uint64    // the table's floor that was last put into a batch
+	floor    uint64    // the last result of Table.Floor that was put into a batch
 	erased   uint64    // the result of Table.Erased at the last check
 	stale    bool      // the files may have a value whose deletion the table has already forgotten
 	released uint64    // Batch.releases of the last batch
@@ -64,7 +67,8 @@ type Feeder struct {
 	encoder segment.Encoder
 }
 
-// NewFeeder returns a cursor that starts after the revision and the floor that the files already have.
+// NewFeeder returns a Feeder that yields only the changes that are not on disk yet. revision and floor are the values of
+// Table.Revision and Table.Floor that the files already reflect.
 func NewFeeder(table *values.Table, started time.Time, revision, floor uint64) *Feeder {
 	return &Feeder{table: table, started: started, revision: revision, synced: revision, floor: floor}
 }
@@ -135,12 +139,14 @@ func (f *Feeder) cut(now time.Time, d Demand, b Batch) *Batch {
 	}
 	f.revision = f.table.Revision()
 	f.batches = 0
-	// Write the floor last, because at startup the table accepts no value from the log that is below the saved floor.
+	// Write the floor after the values. At startup, the table ignores log messages whose version is at or below the saved
+	// floor. If a crash left the new floor on disk without the values, those values could not be restored from the log.
 	if f.floor != f.table.Floor() {
 		f.floor = f.table.Floor()
 		b.records = f.appendFloor(b.records, now)
 	}
-	if !f.stale { // if the files are stale, only the log has the deletion, so its segments must stay
+	// Stale files still have a deleted value, and only the log has the deletion. The log's segments must then stay.
+	if !f.stale {
 		f.released = max(f.released, d.Held)
 	}
 	b.last = true
@@ -160,7 +166,7 @@ func appendBody(b []byte, v *values.Value) []byte {
 	return append(b, v.Text...)
 }
 
-// FloorOf decodes the floor from the body of a note record. It returns 0 if the body is malformed.
+// FloorOf decodes a saved [values.Table.Floor] from the body of a note record. It returns 0 if the body is malformed.
 func FloorOf(body []byte) uint64 {
 	floor, _ := binary.Uvarint(body)
 	return min(floor, wire.MaxVersion)

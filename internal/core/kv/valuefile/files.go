@@ -48,7 +48,8 @@ func (f *Files) Demand() Demand {
 	return Demand{Held: segment.Held(f.log), Weight: segment.Weight(f.saver), Damaged: f.damaged, Lost: f.lost}
 }
 
-// Takes reports whether Add may be called. It is false while a finished pass is not synced yet, and while the saver is full.
+// Takes reports whether Add may be called. It is false while the saver's buffer is full. It is also false after a batch for
+// which Batch.Last is true, until that batch is synced to disk.
 func (f *Files) Takes() bool { return !f.ended && !f.saver.Full() }
 
 // Add queues a batch for writing. The caller must then call Step.
@@ -66,8 +67,9 @@ func (f *Files) Add(b *Batch) {
 	f.releases = b.releases
 }
 
-// Step writes the queued records, and syncs them at the end of a pass. wall is the machine's wall clock time. Step returns an
-// error if it cannot save everything. The caller must then call it again at the time that Deadline returns.
+// Step writes the queued records. It also syncs them if Batch.Last was true for the latest batch. wall is the machine's wall
+// clock time. Step returns an error if it cannot save everything. The caller must then call it again at the time that Deadline
+// returns.
 func (f *Files) Step(now, wall time.Time) error {
 	f.saver.FollowClock(now, wall)
 	err := f.saver.Step(now, f.ended)
