@@ -6,10 +6,11 @@ import (
 	"hearsay/internal/core/planted"
 )
 
-// The table remembers deletions so that a peer that was offline cannot bring a deleted value back. No age limit would be safe,
-// because a machine may be off for months. So only the number and size of the deletions are limited. At the limit, the table
-// raises its floor and forgets the deletions up to that version. Neighbors exchange their floors, so they forget the same
-// deletions.
+// The table keeps a tombstone for each deletion, so that a peer that was offline cannot bring a deleted value back. No age
+// limit would be safe, because a machine may be off for months. So only the number and size of the tombstones are limited.
+//
+// At the limit, the table discards all tombstones up to some version. That version is called the floor. Neighbors exchange
+// their floors, so they discard the same tombstones.
 
 const (
 	// MaxDeletions is how many deletions the table remembers. maxDeletedBytes limits their total size. Deletions do not count
@@ -46,8 +47,8 @@ func (t *Table) remembers(v *Value) bool {
 	return !v.Deleted() || v.Version > t.floor && !planted.On(planted.ForgetDeletions)
 }
 
-// Erased returns the revision of the last deletion that left no entry in the table. A copy of the table from before that
-// revision may still have the deleted value, and [Table.Since] does not list the deletion.
+// Erased returns the revision of the last deletion for which the table keeps no tombstone. [Table.Since] cannot list such a
+// deletion. So a copy of the table from before that revision may still have the deleted value.
 func (t *Table) Erased() uint64 { return t.erased }
 
 // erase applies a deletion that the table does not remember: it removes the topic's old value, if there is one.
@@ -55,7 +56,8 @@ func (t *Table) erase(old, deletion *Value) {
 	if old == nil {
 		return
 	}
-	// The value has expired. Every copy of the table that has the value expires it too, so no new revision is needed.
+	// This deletion is the expiry of old. Every copy of the table expires the value by its own timer, so the change needs no
+	// new revision.
 	if old.SameMessage(deletion.Stamp) {
 		t.erased = max(t.erased, old.Revision)
 	} else {
@@ -65,9 +67,12 @@ func (t *Table) erase(old, deletion *Value) {
 	t.remove(old)
 }
 
-// mayRevive reports whether a message for a topic without an entry is so old that the table may have forgotten its deletion.
-// Logs still contain such messages, and backfill delivers the newest messages first. It is safe to ignore the message: if the
-// value is still current, some table has it, and a round or a republished copy will deliver it.
+// mayRevive reports whether a message could bring a deleted value back. The caller has found no entry for the topic. If the
+// version is at or below t.floor, the table may have had a later tombstone and discarded it. Such old messages do arrive,
+// because backfill delivers the newest messages first.
+//
+// It is safe to ignore the message. If its value is still current, another peer's table has it, and anti-entropy will deliver
+// it.
 func (t *Table) mayRevive(a *Arrival) bool {
 	return a.Head.Version <= t.floor && !a.isCopy() && !a.Saved && !a.Own
 }

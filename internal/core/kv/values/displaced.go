@@ -6,13 +6,14 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// A writer that moves between peers knows the order of its own writes better than their versions do. The table cannot sort by
-// that order, because with a second writer the order is not transitive. So when a write loses to an earlier write of the same
-// writer, the table only stores the loser as "displaced". A gateway, such as the MQTT server, then publishes it again.
+// A client may write A at one peer, reconnect, and write B at another. If the peers' clocks differ, A can get the higher
+// version and win. The client's own order (WriterHeader) shows that B is later. But the table cannot sort by that order: mixed
+// with the versions of a second client, it is not transitive. So the table keeps A, and stores B as "displaced". A gateway,
+// such as the MQTT server, then publishes B again.
 
 const (
-	// WriterHeader identifies a writer and the order of its writes. Its value is WRITER:PLACE, then a space and any text. The
-	// PLACE strings of one writer sort in the order of its writes.
+	// WriterHeader is the header that says which client wrote a value, and in which order. Its value has the form "WRITER:PLACE
+	// TEXT". Of two writes with the same WRITER, the one whose PLACE sorts higher was written later. The table ignores TEXT.
 	WriterHeader = "mqtt-writer"
 	// maxDisplacedBytes limits the total size of the displaced writes to twice a large payload. A write that does not fit is
 	// lost, and counts as superseded.
@@ -32,11 +33,11 @@ func writtenAfter(a, b []wire.Header) bool {
 	return later > earlier && earlier != "" && strings.HasPrefix(earlier, later[:strings.IndexByte(later, ':')+1])
 }
 
-// Displaced returns, by topic, the latest write that lost to an earlier write of the same writer. That earlier write is still
-// the topic's value. The caller must not change the map.
+// Displaced returns the writes that should be published again, by topic. Each lost to an earlier write of the same client,
+// because the earlier write has the higher version and is still the topic's value. The caller must not change the map.
 func (t *Table) Displaced() map[string]*Value { return t.displaced.byTopic }
 
-// Dismiss forgets a topic's displaced write.
+// Dismiss removes a topic's entry from the map that [Table.Displaced] returns.
 func (t *Table) Dismiss(topic string) {
 	if v := t.displaced.byTopic[topic]; v != nil {
 		t.displaced.bytes -= v.weight
@@ -44,7 +45,8 @@ func (t *Table) Dismiss(topic string) {
 	}
 }
 
-// noteWinner updates the displaced writes. It is called before winner replaces old, which may be nil.
+// noteWinner is called before winner replaces old, which may be nil. If the same client wrote old after winner, noteWinner adds
+// old to t.displaced. It removes the topic's existing entry there, unless that entry was also written after winner.
 func (t *Table) noteWinner(winner, old *Value) {
 	if v := t.displaced.byTopic[winner.Topic]; v != nil && !writtenAfter(v.Headers, winner.Headers) {
 		t.Dismiss(winner.Topic)

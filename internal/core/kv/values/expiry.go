@@ -5,8 +5,9 @@ import (
 	"time"
 )
 
-// When a value's time to live ends, each peer independently turns the value into a deletion. The deletion has the value's
-// stamp, with Expired set. So it beats the value at peers that still hold it, and loses to any later value.
+// When a value's time to live ends, each peer independently turns the value into a deletion. The deletion has the same Stamp as
+// the value, except that Stamp.Expired is set. So the deletion wins over the value at peers that still hold it, and loses to
+// any later value.
 
 // expiry is the time at which a value with a time to live expires.
 type expiry struct {

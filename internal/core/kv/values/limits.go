@@ -10,13 +10,15 @@ import (
 )
 
 const (
-	// MaxValues is how many topics may have a value. By default, the values may use 1/logShare of the log's size limit. At
-	// either limit, a peer refuses to set more values.
+	// MaxValues is how many topics may have a value. The total size of the values is limited too, by default to a quarter
+	// (1/logShare) of the log's size limit. At either limit, a peer refuses to set more values.
 	MaxValues = 100_000
 	logShare  = 4
-	// minBytes is the least that the table accepts from other peers. They may have accepted more values than this peer would,
-	// during a partition or with a larger log. So the table accepts up to twice its own limits from them. Beyond that, it drops
-	// values that would make it grow, and counts them in Stats.Dropped.
+	// minBytes is the lower bound of Table.acceptLimit, the total size of values that the table accepts from other peers.
+	//
+	// Other peers may have set more values than this peer would allow, during a partition or because they have a larger log. So
+	// acceptLimit is at least twice the limit for this peer's own writes. Beyond it, the table drops values that would make it
+	// grow, and counts them in Stats.Dropped.
 	minBytes = 32 << 20
 )
 
@@ -60,9 +62,11 @@ func (t *Table) sizeWith(topic string, weight int) (count, size int) {
 // NextVersion returns the version for a value that is set now. text is the payload's size. NextVersion returns an error if the
 // table is full. There is always room for a deletion, and for a value that is no larger than the one it replaces.
 //
-// The version is the wall clock in milliseconds, but at least the current value's version plus that value's age. So the new
-// value beats the current one even if clocks are wrong. If two peers replace the same value, the later write wins. An uncertain
-// age is underestimated, because versions would otherwise run ahead of correct clocks.
+// The version is normally the wall clock in milliseconds. But it is at least the current value's version plus that value's age
+// in milliseconds. For example, if version 9000 was set two seconds ago, the new version is at least 11000, even if this peer's
+// clock reads 5000. So if two peers replace the same value, the later write wins even if clocks are wrong.
+//
+// If the age is uncertain, NextVersion uses the lowest estimate. Otherwise versions would run ahead of correct clocks.
 func (t *Table) NextVersion(now time.Duration, wall time.Time, h *wire.Head, text int) (uint64, error) {
 	if err := t.checkRoom(h, text); err != nil {
 		t.stats.Refused++

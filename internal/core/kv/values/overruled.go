@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// recordTopics is the topic prefix of the peers' internal records. Users cannot set these values again.
+// recordTopics is the prefix of the topics that peers use internally. Users cannot set those values, so StillOverruled does not
+// list them.
 const recordTopics = "$hearsay/"
 
 // Overruled describes a value that this peer set, and that lost to a value that was set earlier.
@@ -14,9 +15,11 @@ type Overruled struct {
 	By    string // the name of the peer that set the winner
 }
 
-// noteOverruled counts the case that v replaces this peer's value old, although v was set earlier. Only a wrong clock causes
-// that. Roster records are exempt: records that mark a machine as missing have special versions, and a peer repairs its own
-// record automatically.
+// noteOverruled is called before v replaces old. If this peer set old, and v wins although it was set earlier, some clock is
+// wrong. noteOverruled counts that case in Stats.Overruled.
+//
+// The membership records under RosterTopics are not counted. A record that marks a machine as missing has a special version,
+// and a peer repairs its own record automatically.
 func (t *Table) noteOverruled(v, old *Value) {
 	if old == nil || !old.Own || old.follows || v.Own || v.Published >= old.Published-ageError || v.isRoster() {
 		return
@@ -35,7 +38,8 @@ func (t *Table) noteOverruled(v, old *Value) {
 // LastOverruled returns the most recent value that was counted in Stats.Overruled.
 func (t *Table) LastOverruled() Overruled { return t.overruled }
 
-// StillOverruled returns the users' overruled values whose topics have not changed since then, sorted by topic.
+// StillOverruled lists the topics in which a write of this peer lost to an older write, and which have not changed since. The
+// list is sorted by topic, and omits internal topics.
 func (t *Table) StillOverruled() (list []Overruled) {
 	for v := range t.outdated {
 		list = append(list, Overruled{v.Topic, v.Name})

@@ -10,10 +10,12 @@ import (
 // This file supports the internal records of gateways, such as the MQTT server's sessions.
 
 const (
-	// UrgentHeader marks a hidden value that each peer saves to disk within about a second, although no saved log contains it.
+	// UrgentHeader is a header for values with Head.Hidden set. Each peer saves such a value to disk within about a second. The
+	// header is for values whose message is not in any saved log.
 	UrgentHeader = "save-soon"
-	// Records that keep clients online may exceed the table's limits by a reserve. The reserve is 1/reserveShare of each limit,
-	// and at least minReserve bytes.
+	// A gateway needs some records, such as MQTT sessions, to keep its clients connected even when the table is full. Those
+	// records may exceed each limit of the table by a quarter (1/reserveShare). For the size limit, this reserve is at least
+	// minReserve bytes.
 	reserveShare = 4
 	minReserve   = 1 << 20
 )
@@ -31,7 +33,8 @@ func Header(headers []wire.Header, key string) string {
 // Urgent returns the revision of the last change that should be saved to disk soon.
 func (t *Table) Urgent() uint64 { return max(t.urgent, t.unlogged) }
 
-// CheckReserve returns an error if a value does not fit into the table even with the reserve. text is the payload's size.
+// CheckReserve is the size check for a gateway's records, which may exceed the table's normal limits by a reserve (see
+// reserveShare). It returns an error if the value does not fit even then. text is the payload's size.
 func (t *Table) CheckReserve(h *wire.Head, text int) error {
 	count, size := t.sizeWith(h.Topic, weigh(h, text))
 	tooMany := count > t.stats.Count && count > MaxValues+MaxValues/reserveShare
@@ -43,6 +46,6 @@ func (t *Table) CheckReserve(h *wire.Head, text int) error {
 	return fmt.Errorf("%w, and its reserve is full too: delete values", ErrFull)
 }
 
-// Backdate declares that this peer's next value with the given version is meant to lose to other writes. Its loss is then not
-// reported as a sign of a wrong clock.
+// Backdate announces that this peer is about to set a value with a deliberately low version, so that other writes win over it.
+// If the value then loses to an older write, Stats.Overruled does not count that as a sign of a wrong clock.
 func (t *Table) Backdate(version uint64) { t.backdated = version }

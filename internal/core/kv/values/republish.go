@@ -16,16 +16,16 @@ const DeletionLife = 100 * 24 * time.Hour
 // republishState is the table's state for republishing values to neighbors of older releases.
 type republishState struct {
 	traffic uint64        // the total bytes added to the log, not counting republished values
-	oldest  time.Duration // a lower bound for the time at which any value last appeared in the log
-	orphans bool          // the log may no longer serve the messages that carry some values
+	oldest  time.Duration // no value was last published or republished before this time
+	orphans bool          // the log has forgotten a publisher whose messages contain values
 
 	transient bool // some value arrived as a transient message, which older peers do not receive
 
 	values, deletions uint64 // the digests that release 0.3.0 compares
 }
 
-// count adds v to the digests, or removes it if it was added before. Release 0.3.0 counts an expired value as a value, not as a
-// deletion.
+// count toggles v in the XOR digests: the first call adds v, and a second call removes it. An expired value goes into c.values,
+// not c.deletions, because release 0.3.0 computes the digests that way.
 func (c *republishState) count(v *Value) {
 	s := v.Stamp
 	s.Expired = false
@@ -44,25 +44,29 @@ func (t *Table) Digests() (values, deletions uint64) {
 // HadTransient reports whether any value has arrived as a transient message.
 func (t *Table) HadTransient() bool { return t.republish.transient }
 
-// Carrier is the log's identifier for the origin of a message that carries a value. The log never serves the zero Carrier.
+// Carrier identifies the publisher of a log message that contains a value, by that publisher's slot and serial number in the
+// log. The zero Carrier means that no log message contains the value.
 type Carrier struct{ Slot, Serial uint32 }
 
-// carriage describes the newest message in the log that carries a value.
+// carriage describes the newest log message that contains a value: either the message that set the value, or a republished
+// copy.
 type carriage struct {
 	by      Carrier
 	at      time.Duration // when the message was published
-	traffic uint64        // the value of copies.traffic when the message arrived
+	traffic uint64        // the value of republishState.traffic when the message arrived
 }
 
 // Horizon defines which values must be republished. A value is due if it meets any of the conditions.
 type Horizon struct {
 	// ByAge selects the values that last appeared in the log at or before this time.
 	ByAge time.Duration
-	// ByBytes is like ByAge, but selects a value only if Bytes/4 of other messages have arrived since it appeared in the log.
+	// ByBytes selects the values that are close to eviction because the log is filling up. Such a value last appeared in the
+	// log at or before this time, and at least Bytes/4 bytes of other messages have arrived since.
 	ByBytes time.Duration
 	// Bytes is the size of the part of the log that is newer than ByBytes.
 	Bytes int
-	// Serves reports whether the log still serves a carrier's messages to other peers. If not, the carrier's values are due.
+	// Serves reports whether the log still sends a publisher's messages to other peers. If not, the values in those messages
+	// must be republished.
 	Serves func(Carrier) bool
 }
 
@@ -83,7 +87,8 @@ func (d *Due) Len() int { return len(d.values) }
 func (t *Table) AddTraffic(bytes int) { t.republish.traffic += uint64(bytes) }
 func (t *Table) Traffic() uint64      { return t.republish.traffic }
 
-// Carried records that a message in the log carries v. It reports whether that message is the newest one that carries v.
+// Carried records that the log has a message that contains the value v: the original or a republished copy. by is the message's
+// publisher. Carried reports whether this is the newest such message.
 func (t *Table) Carried(v *Value, by Carrier, published time.Duration) bool {
 	if published < v.carried.at {
 		return false
@@ -93,10 +98,12 @@ func (t *Table) Carried(v *Value, by Carrier, published time.Duration) bool {
 	return true
 }
 
-// Orphaned records that the log has stopped serving some carrier's messages.
+// Orphaned records that the log has forgotten a publisher whose messages contain values. Other peers can no longer get those
+// messages, so the next call of Due checks every value.
 func (t *Table) Orphaned() { t.republish.orphans = true }
 
-// OldestCarried returns a time since which every value has appeared in the log. It returns false if the table is empty.
+// OldestCarried returns a time t such that each value was last published or republished at t or later. It returns false if the
+// table is empty.
 func (t *Table) OldestCarried() (time.Duration, bool) {
 	if t.republish.orphans {
 		return longAgo, t.Len() > 0
@@ -118,7 +125,8 @@ func (t *Table) Due(now time.Duration, h Horizon) Due {
 		if v.Replaced || v.isRoster() || v.Deleted() && now-v.Published > DeletionLife {
 			continue
 		}
-		// Republished values do not count as traffic. Otherwise the copies of a large table would evict each other forever.
+		// c.traffic excludes republished values. Otherwise, with a large table, republishing some values would make the others
+		// due, and republishing would never end.
 		pushedOut := v.carried.at <= h.ByBytes && c.traffic-v.carried.traffic >= uint64(h.Bytes/4)
 		if v.carried.at <= h.ByAge || pushedOut || !h.Serves(v.carried.by) {
 			due.values = append(due.values, dueValue{v, v.carried.at})
@@ -132,8 +140,9 @@ func (t *Table) Due(now time.Duration, h Horizon) Due {
 	return due
 }
 
-// AppendDue appends the unsealed message body for the next value to republish. It skips values that have changed, or that
-// another peer has republished in the meantime. It returns false when no value is left.
+// AppendDue appends to b the message body that republishes the next value in due. The caller must still call wire.Sealer.Seal
+// on the body. AppendDue skips values that have changed, or that another peer has republished, since due was made. It returns
+// false when no value is left.
 func (t *Table) AppendDue(b []byte, now time.Duration, due *Due) ([]byte, bool) {
 	for len(due.values) > 0 {
 		v := due.values[0]
@@ -142,7 +151,7 @@ func (t *Table) AppendDue(b []byte, now time.Duration, due *Due) ([]byte, bool) 
 			continue
 		}
 		body := v.AppendCopy(b, now)
-		if len(body)-len(b) > wire.MaxBody { // the value's publisher did not leave wire.KeptRoom free
+		if len(body)-len(b) > wire.MaxBody { // the value is too large for the extra fields of a copy
 			continue
 		}
 		t.stats.Copied++

@@ -5,8 +5,9 @@ import (
 	"fmt"
 )
 
-// SetLimits sets the table's size limits in bytes. This peer refuses to set values beyond sets. The table accepts at least
-// holds bytes from other peers. Call SetLimits before the table is used.
+// SetLimits sets the table's size limits in bytes. The argument sets is the total size beyond which this peer refuses to set
+// values itself. The argument holds is the minimum total size that the table accepts from other peers. Call SetLimits before
+// the table is used.
 func (t *Table) SetLimits(sets, holds int) {
 	t.configuredLimit = sets
 	t.limit = sets
@@ -16,10 +17,12 @@ func (t *Table) SetLimits(sets, holds int) {
 // Holds returns how many bytes of values the table accepts from other peers.
 func (t *Table) Holds() int { return t.acceptLimit }
 
-// HeldBeside returns the value of Holds for a peer of a release before 0.5.0 whose log is limited to logBytes.
+// HeldBeside returns how many bytes of values a peer of a release before 0.5.0 accepts from other peers. Those releases derive
+// that capacity from logBytes, the size limit of their log.
 func HeldBeside(logBytes int) int { return NewTable(logBytes).acceptLimit }
 
-// sharedReserve is the part of the mesh's smallest table that is reserved for gateways' records and for concurrent writes.
+// sharedReserve is how many bytes Fit leaves free in the smallest table of any peer. The space is for gateways' records, such
+// as MQTT sessions, and for writes that other peers make at the same time.
 const sharedReserve = 2 << 20
 
 // Fit lowers the table's limit, so that this peer sets no values that the mesh's smallest table could not hold. smallest is the

@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// The roster's records (package roll) are values that peers set for themselves. They do not count toward the users' limits or
-// the statistics. They are not republished for neighbors of older releases, because readers at those peers would receive them.
+// The roster is the list of a site's machines (package roll). Each peer stores its own entry as a value in the table. These
+// values do not count toward the users' limits or the statistics. They are not republished for neighbors of older releases,
+// because those releases would deliver them to ordinary readers.
 
 const (
 	// RosterTopics is the topic prefix of the machines' records. The machine's name follows.

@@ -18,7 +18,7 @@ type Table struct {
 	configuredLimit int  // the configured limit; the field limit is lower if another peer's table is smaller
 	smallest        int  // the capacity of the mesh's smallest table in bytes; 0 if unknown
 	acceptLimit     int  // the size in bytes beyond which the table drops values from other peers
-	restoring       bool // Restore is running, so the ceiling does not apply
+	restoring       bool // Restore is running, so acceptLimit does not apply
 	maxDeletions    int
 
 	byTopic  map[string]*Value
@@ -35,15 +35,15 @@ type Table struct {
 	expiries     expiries
 
 	hidden    int   // how many of the values in stats.Count are hidden
-	roster    tally // the part of stats that belongs to the roster's records
+	roster    tally // the part of stats that counts the membership records under RosterTopics
 	stats     Stats
 	overruled Overruled
-	outdated  map[*Value]struct{} // the values in byTopic that have overruled a value of this peer
+	outdated  map[*Value]struct{} // the current values that won over a later write of this peer
 	republish republishState
 
 	displaced displaced
 	urgent    uint64 // the revision of the last value with UrgentHeader
-	backdated uint64 // see Backdate
+	backdated uint64 // the version that was last passed to Backdate
 }
 
 // Stats holds a table's counters.
@@ -93,7 +93,9 @@ func (t *Table) Offer(now time.Duration, a *Arrival) *Value {
 	v.follows = v.Own && (v.Version == t.backdated || old != nil && follows(v, old))
 	t.noteOverruled(v, old)
 	if old != nil && a.Transient {
-		v.carried = old.carried // otherwise every sensor reading would be republished into the log
+		// A transient message is not in the main log. Keep the old value's place in the republishing schedule. Otherwise each
+		// transient update, such as a sensor reading, would be republished into the main log.
+		v.carried = old.carried
 	}
 	t.republish.transient = t.republish.transient || a.Transient && !v.isRoster()
 	t.noteWinner(v, old)
@@ -107,8 +109,9 @@ func (t *Table) Offer(now time.Duration, a *Arrival) *Value {
 	return t.byTopic[a.Head.Topic]
 }
 
-// follows reports whether v was written to replace only old, as with node.Post.Replaces. Such a write has old's version plus 1.
-// The version of any other write is higher by old's age in milliseconds: see NextVersion.
+// follows reports whether v is a conditional write, which should replace old but lose to any other write (see
+// node.Post.Replaces). Such a write has old's version plus 1. A normal write adds at least old's age in milliseconds, so it
+// adds more than 1 once old is 2 ms old.
 func follows(v, old *Value) bool {
 	return v.Version == old.Version+1 && (old.follows || v.Published-old.Published >= 2*time.Millisecond)
 }
@@ -206,7 +209,7 @@ func (t *Table) Sums() (sums wire.Sums) {
 	return sums
 }
 
-// Stats returns a copy of the counters, without the roster.
+// Stats returns a copy of the counters. They exclude the membership records under RosterTopics.
 func (t *Table) Stats() Stats {
 	s := t.stats
 	s.Count -= t.roster.count

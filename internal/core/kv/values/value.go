@@ -30,9 +30,9 @@ type Value struct {
 	Context   wire.Context  // the trace context of the message that set the value, if known
 	Hops      int           // the number of links that the value travelled to reach this peer
 	Own       bool          // this peer set the value in its current run
-	Hidden    bool          // see wire.Head
+	Hidden    bool          // only readers with a matching filter get the value
 	Transient bool          // the value arrived here as a transient message
-	Bucket    uint8         // see wire.Buckets
+	Bucket    uint8         // the topic's hash bucket for anti-entropy; see wire.Buckets
 
 	Replaced bool   // the value has left the table; all other fields except Revision are cleared
 	Revision uint64 // the table's revision when the value entered it
@@ -40,7 +40,7 @@ type Value struct {
 
 	setBy time.Duration // the latest possible time at which the value was set
 
-	follows bool // this peer set the value with its predecessor's version plus 1, so that any other write beats it
+	follows bool // this peer made a conditional write; see the function follows
 	weight  int  // how many bytes the value counts toward the limits
 	carried carriage
 }
@@ -66,16 +66,17 @@ func (a *Arrival) isCopy() bool { return a.Head.Of.Seq > 0 }
 // set returns when the value was set.
 func (a *Arrival) set() time.Duration { return max(a.Published-a.Head.Of.Age, longAgo) }
 
-// stamp returns the value's stamp at the time now. An expired value is transmitted with its time to live but without its
-// payload.
+// stamp returns the value's Stamp at the time now. The value counts as expired if its time to live has ended. It also does if
+// it has a time to live and no payload, because peers transmit an expired value in that form.
 func (a *Arrival) stamp(now time.Duration) Stamp {
 	s := StampOf(a.Head, a.Origin, a.Seq)
 	s.Expired = a.Head.TTL > 0 && (len(a.Text) == 0 || now-a.set() >= a.Head.TTL)
 	return s
 }
 
-// setBy returns the latest possible time at which the value was set, if it arrives now. A value with a time to live seems older
-// with each hop, so that it never lives too long. Any other value seems newer with each hop.
+// setBy returns the latest time at which the value can have been set, given that it arrives now. Ages become slightly inexact
+// at each hop. For most values the error makes them seem newer, so a.set() is already an upper bound. For a value with a time
+// to live, peers overestimate the age so that the value never outlives its TTL. setBy adds ageError to make up for that.
 func (a *Arrival) setBy(now time.Duration) time.Duration {
 	if a.Head.TTL == 0 || a.Own && !a.isCopy() {
 		return a.set()
@@ -90,7 +91,7 @@ func newValue(now time.Duration, a *Arrival, s Stamp) *Value {
 		Name: a.Name, Published: a.set(), TTL: h.TTL, Context: a.Context, Hops: a.Hops, Hidden: h.Hidden, Transient: a.Transient,
 		weight: weigh(h, len(a.Text)), carried: carriage{at: longAgo}, setBy: a.setBy(now),
 	}
-	// If the key does not fit, no peer would accept a copy of the value with that key.
+	// Drop an idempotency key that would make a republished copy of the value too large, because peers would reject that copy.
 	if h.Key != "" && h.KeyFits(len(a.Text)) {
 		v.Key = h.Key
 	}
@@ -120,8 +121,8 @@ func (v *Value) Head() wire.Head {
 	return wire.Head{Topic: v.Topic, Headers: v.Headers, Version: v.Version, TTL: v.TTL, Hidden: v.Hidden, Key: v.Key}
 }
 
-// AppendCopy appends the unsealed body of a message that republishes v now. The body identifies the message that set v, and
-// gives its age.
+// AppendCopy appends to b the body of a message that republishes v. The body includes the ID of the message that set v, and
+// that message's age at the time now. The body's head has no seal (checksum) yet.
 func (v *Value) AppendCopy(b []byte, now time.Duration) []byte {
 	head := v.Head()
 	head.Of = wire.Source{Origin: v.Origin, Seq: v.Seq, Name: v.Name, Age: now - v.Published}
