@@ -19,8 +19,9 @@ import (
 const (
 	// Header is the header that holds a message's trail. MQTT clients cannot set it.
 	Header = "mqtt-from"
-	// MaxSites is how many sites a message may pass through. The next bridge then rejects the message. The limit breaks a
-	// forwarding loop among sites that have lost their names.
+	// MaxSites is how many sites a message may pass through before a bridge rejects it. Bridges normally detect a forwarding
+	// loop by the site names in the message's Trail. This hop limit ends the loop if sites have lost their names and picked new
+	// ones.
 	MaxSites = 16
 )
 
@@ -32,7 +33,7 @@ type From struct {
 	Key  string    `json:"key,omitempty"` // the idempotency key that the sender gave the message
 }
 
-// Trail is what a message carries across bridges.
+// Trail is the metadata of a message that bridges have forwarded between sites: where it was first published, and its route.
 type Trail struct {
 	From
 	Sites   []string // the sites that the message has left, in order
@@ -86,9 +87,11 @@ func (t *Trail) HasLeft(names []string) bool {
 	return slices.ContainsFunc(t.Sites, func(site string) bool { return slices.Contains(names, site) })
 }
 
-// Replaces reports whether a value with this trail replaces the value that has the given headers. Versions are compared only if
-// both values come from the same first site. Otherwise the new value always wins. So a value from the writing site overwrites a
-// stray local value, and a site that has lost its values and its name can start again.
+// Replaces reports whether a value with this trail should replace the local value, which has the given headers. If both values
+// were first published at the same site, the higher version wins. Otherwise the new value always wins.
+//
+// So a bridged value overwrites a value that was set locally. And a site that has lost its data, and has picked a new name, can
+// overwrite its own earlier values.
 func (t *Trail) Replaces(headers []wire.Header) bool {
 	old, crossed := In(headers)
 	return !crossed || old.Sites[0] != t.Sites[0] || t.stamp().Beats(old.stamp())
