@@ -8,15 +8,15 @@ import (
 	"hearsay/internal/core/log/loss"
 )
 
-// Package plumtree works out which messages a peer lacks, in the terms of package lack. This file has the Log methods that
-// plumtree needs for that, apart from the methods about holes.
+// Package plumtree computes which messages a peer is missing, and reports the result with the types of package lack. This file
+// has the Log methods that plumtree needs for that. The methods for missing ranges of sequence numbers are in hole.go.
 
 // Consult sets the function that the log calls to learn whether the peer has all messages of a time range. Without such a
 // function, the log assumes that the peer has them all.
 func (g *Log) Consult(judge func(lack.Query) lack.Verdict) { g.reading.setJudge(judge) }
 
-// Overdue records whether a neighbor has announced messages that should have arrived by now. While messages are overdue, no
-// reader's position counts as caught up.
+// Overdue records whether a neighbor has announced messages that should have arrived by now. While that is so, no reader's
+// position records that the reader is caught up.
 func (g *Log) Overdue(overdue bool) { g.evidence.Overdue(overdue) }
 
 // Expected yields, for each publisher, the last message that is known to exist and may still arrive.
@@ -43,8 +43,8 @@ func (g *Log) Horizon() time.Duration {
 	return g.store.memory.crowdedOut
 }
 
-// Brink returns the publication time up to which messages are about to be evicted, because newer messages already fill seven
-// eighths of the size limit. If there are no such messages, the result is far in the past.
+// Brink returns the publication time up to which messages are close to eviction. The messages that are newer than this time
+// fill seven eighths of the log's size limit. If the log is not that full, the result is far in the past.
 func (g *Log) Brink() time.Duration {
 	if s := g.store.files; s != nil {
 		return s.instant(s.catalog.Brink)

@@ -4,7 +4,7 @@ import "hearsay/internal/core/kv/values"
 
 // This file has the methods with which a gateway, such as the MQTT server, changes what its local readers receive.
 
-// Selects reports whether the filters of r match a topic. The topic must not be a hidden one.
+// Selects reports whether the filters of r match a topic. It assumes that the message does not have wire.Head.Hidden set.
 func (r *Reader) Selects(topic string) bool { return r.selection.selects(topic, false) }
 
 // followValues implements [Log.FollowValues].
@@ -34,8 +34,8 @@ func (pr *presenter) appendValues(r *Reader, list []Message, has func(values.Sta
 	return list
 }
 
-// Substitute replaces m, which must be a current value from the table, with another message. It keeps the loss report and the
-// position data of m.
+// Substitute overwrites m with other, but keeps the fields of m that report losses and that update the reader's position.
+// m.Current must be true.
 func (m *Message) Substitute(other Message) {
 	other.Missed = m.Missed
 	other.Gap = m.Gap

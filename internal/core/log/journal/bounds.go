@@ -10,14 +10,16 @@ import (
 // range. The zero value is a range without limits.
 type timeBounds struct {
 	hasEnd bool // the reader has an end time
-	// end is the end time, in log time. For each origin, the reader stops before the first message published after end.
+	// end is the reader's end time, as a duration since the peer started. For each publisher, the reader stops before the first
+	// message that was published after end.
 	end time.Duration
-	// asOf is the later of end and the time at which end was set. The reader gets the messages that the neighbors have at asOf.
+	// asOf is the moment for which the read must be complete: the reader gets all messages in its range that the neighbors have
+	// at asOf. It equals end, or the time of the request if end was already in the past.
 	asOf        time.Duration
 	someStopped bool // the reader has reached the end time in at least one origin; see readUpTo.stopped
 
 	hasStart bool          // the reader has a start time
-	start    time.Duration // the start time, in log time
+	start    time.Duration // the start time, as a duration since the peer started
 	askedAt  time.Duration // when the reader was created with its start time
 
 	hasVerdict bool        // reading.judge has been asked at least once whether more messages may arrive
@@ -33,9 +35,9 @@ func (b *timeBounds) setEnd(end, now time.Duration) {
 	b.asOf = max(end, now)
 }
 
-// beginsAfter reports whether the reader's start time is later than the estimated publication time of e. It is for messages
-// whose date was moved forward (Entry.Held). It returns false if e may have been published after the read began, because an
-// estimate is no reason to skip such a message.
+// beginsAfter reports whether e was probably published before the reader's start time, so that the reader skips it. It is for a
+// message whose publication time is only an estimate (e.Held > 0). If e may have been published after the reader was created,
+// beginsAfter returns false, so that a wrong estimate cannot hide a new message.
 func (b *timeBounds) beginsAfter(e *Entry) bool {
 	return b.hasStart && e.estimatedPublished() < b.start && e.Published < b.askedAt
 }
@@ -45,8 +47,9 @@ func (b *timeBounds) endsBefore(published time.Duration) bool {
 	return b.hasEnd && published > b.end
 }
 
-// needsVerdict reports whether the caller should now ask reading.judge if more messages may arrive. The first query does not
-// wait until the reader is drained, because a neighbor may have left by the time that a long read finishes.
+// needsVerdict reports whether the caller should now ask reading.judge if more messages of the reader's time range may arrive.
+// The first query is due as soon as the end time has passed, because a neighbor may leave before a long read finishes. Later
+// queries wait until the reader has read all available messages.
 func (b *timeBounds) needsVerdict(now time.Duration) bool {
 	return b.hasEnd && now >= b.end && (!b.hasVerdict || b.drained)
 }
@@ -55,8 +58,9 @@ func (b *timeBounds) needsVerdict(now time.Duration) bool {
 // be incomplete. atEnd means that the reader is not waiting for backfill. lost means that the reader was notified of a loss.
 func (b *timeBounds) takeVerdict(verdict lack.Verdict, atEnd, lost bool) (ended bool) {
 	b.hasVerdict = true
-	// If the missing messages cannot arrive, the reader ends without the messages that are blocked behind the hole. Its position
-	// stays before the blocked messages, so a later read still gets them.
+	// A reader that waits for backfill normally does not end. But if verdict.Cause says that the backfill cannot arrive, the
+	// reader ends without the messages that follow the missing range. Its position stays before them, so a later read gets
+	// them.
 	if !b.drained || verdict.Wait || verdict.Cause == "" && !atEnd {
 		return false
 	}

@@ -7,13 +7,13 @@ import (
 
 // Chunk is a block of the in-memory log. It stores the wire frames of its messages contiguously.
 type Chunk struct {
-	number  uint32        // orders the chunks; chunks numbered below middle hold backfill, in reverse order
+	number  uint32        // the sort key; backfill chunks count down from the constant middle, and others count up
 	buf     []byte        // the frames; buf never grows beyond its initial capacity
 	entries []Entry       // one entry for each message, in order of arrival
 	opened  time.Duration // when the chunk was created
 	newest  time.Duration // the publication time of the newest message in the chunk
-	// protectedAt is set if readers are waiting for backfill in this chunk. Eviction then treats the chunk as published no
-	// earlier than protectedAt.
+	// protectedAt delays the eviction of a backfill chunk that readers are waiting for. The log evicts the chunk with the
+	// oldest messages first, and treats this chunk as no older than protectedAt.
 	protectedAt time.Duration
 	before      tally // how many messages were added at the same end of the log before this chunk
 	bytesBefore int   // how many bytes were added at the same end of the log before this chunk
@@ -27,11 +27,11 @@ type Entry struct {
 	Published time.Duration
 	Before    time.Duration // the latest possible publication time of the origin's previous message
 	Held      time.Duration // how much later Published is than the estimated publication time; see custody.go
-	Prev      Place         // the place of the origin's previous message
+	Prev      Place         // where the same publisher's previous message is in the log
 	off, size uint32        // the offset and length of the message's frame in Chunk.buf
 	body      uint32        // the length of the message's body
-	serial    uint32        // the serial number of the message's origin
-	Slot      uint16        // the slot of the message's origin
+	serial    uint32        // tells apart the publishers that have used the same Slot
+	Slot      uint16        // the publisher's index in originTable.slots
 	Hops      uint16        // the number of links that the message crossed to reach this peer
 	head      uint16        // the length of the wire.Head at the start of the body; 0 if there is none
 	Flags     Flags
@@ -55,8 +55,8 @@ const (
 // weight returns the number of bytes that the chunk counts toward the log's size limit.
 func (c *Chunk) weight() int { return len(c.buf) + len(c.entries)*EntryBytes }
 
-// bounds returns the place of the chunk's first message and the place just after its last message. In a backfill chunk, indexes
-// count down from middle.
+// bounds returns the place of the chunk's first message, and the place just after its last message. A backfill chunk grows
+// toward the front, so its indexes count down: with three messages, they are middle-3 to middle-1.
 func (c *Chunk) bounds() (first, end Place) {
 	if n := uint32(len(c.entries)); c.number < middle {
 		return Place{c.number, middle - n}, Place{c.number, middle}
@@ -128,8 +128,8 @@ const (
 	headMax = 160
 	// EntryBytes is the memory overhead of one message in the log, in addition to its frame.
 	EntryBytes = 64
-	// chunkShare limits the size and the time span of a chunk. A chunk accepts messages for 1/chunkShare of the retention time,
-	// and may take 1/chunkShare of the log's size limit.
+	// chunkShare limits a chunk to a sixteenth of the log, in both time and size. A chunk accepts messages for 1/chunkShare of
+	// the retention time, and may take 1/chunkShare of the log's size limit.
 	chunkShare = 16
 	// burstChunk defines a burst: traffic is a burst if it fills a chunk of the maximum size within this time.
 	burstChunk = 100 * time.Millisecond

@@ -15,21 +15,21 @@ type logClock struct {
 	evidence  *loss.Evidence // stores the current time
 }
 
-// now returns the current log time, as set by the last call of Log.Advance.
+// now returns the time that was last passed to Log.Advance, as a duration since the peer started.
 func (c *logClock) now() time.Duration { return c.evidence.Now() }
 
 // setWallAhead records how far the wall clock has been set forward since the peer started.
 func (c *logClock) setWallAhead(ahead time.Duration) { c.wallAhead = ahead }
 
-// instant converts a time.Time to log time.
+// instant converts t to a duration since the peer started.
 func (c *logClock) instant(t time.Time) time.Duration { return loss.Bounded(t.Sub(c.started)) }
 
-// byWall converts a wall-clock time that a user has given to log time. It allows for changes of the wall clock since the peer
-// started.
+// byWall converts a wall-clock time that a user has given to a duration since the peer started. It compensates for any setting
+// of the wall clock since then.
 func (c *logClock) byWall(t time.Time) time.Duration { return c.instant(t.Round(0)) - c.wallAhead }
 
-// oldestExpected returns the publication time of the oldest message that a reader of past messages can rely on getting. Older
-// messages may expire during the backfill.
+// oldestExpected returns the publication time of the oldest message that a reader of past messages can rely on getting. That is
+// seven eighths of the retention time ago. Older messages may expire before backfill has fetched them.
 func (c *logClock) oldestExpected() time.Duration { return c.now() - c.retain + c.retain/8 }
 
 // dateEntry sets m.Published to the estimated publication time of e, and sets m.Late.
@@ -39,7 +39,7 @@ func (c *logClock) dateEntry(m *Message, e *Entry) {
 	m.Late = e.Flags&HeldBack != 0
 }
 
-// dateMessage sets m.Published to the wall-clock time that corresponds to the log time published.
+// dateMessage sets m.Published to the wall-clock time that corresponds to published, a duration since the peer started.
 func (c *logClock) dateMessage(m *Message, published time.Duration) {
 	m.Published = c.started.Add(published)
 	if c.wallAhead != 0 {

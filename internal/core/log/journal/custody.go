@@ -19,8 +19,9 @@ import (
 // Readers see the estimated publication time, not the date. The order of delivery, reads by time, TTLs and the table of values
 // also use the estimate.
 
-// catchUpAfter decides when Log.Shared has a note written to disk: when the acknowledged time advances by more than this in one
-// step. On a healthy link it advances by the ping interval, which is one second.
+// catchUpAfter is a threshold for Log.Shared. Neighbors acknowledge messages up to a point in time, which on a healthy link
+// advances by one second with each ping. If that point jumps by more than catchUpAfter, a neighbor has caught up on a backlog,
+// and the log saves the new point to disk immediately.
 const catchUpAfter = 5 * time.Second
 
 // custody tracks how far neighbors have acknowledged the local messages. A message is local if this peer published it, or if a
@@ -37,12 +38,15 @@ func (e *Entry) estimatedPublished() time.Duration { return e.Published - e.Held
 // estimatedPublished returns the estimated publication time of the origin's last message.
 func (o *Origin) estimatedPublished() time.Duration { return o.Published - o.lastHeld }
 
-// Unshared returns the date from which on no neighbor has acknowledged the local messages.
+// Unshared returns the time up to which neighbors have acknowledged the messages that entered the mesh at this peer. Any such
+// message with this timestamp or a later one may exist only at this peer.
 func (g *Log) Unshared() time.Time { return g.clock.started.Add(g.store.custody.unshared) }
 
-// Shared records that a neighbor has all messages dated before until. Normally that time reaches the disk in the record of the
-// next local message. Shared has a separate note written if the peer is leaving, or if the next startup would otherwise treat
-// many acknowledged messages as unacknowledged.
+// Shared records that a neighbor has acknowledged all messages with timestamps before until.
+//
+// Normally that time is saved as a field of the next message that this peer publishes. Shared saves it in a separate record if
+// the peer is leaving, or if the time has advanced by more than catchUpAfter. Otherwise the next startup would treat many
+// acknowledged messages as unacknowledged.
 func (g *Log) Shared(until time.Duration, leaving bool) {
 	step := g.store.custody.acknowledge(until)
 	if step > catchUpAfter || leaving && step > 0 {
@@ -65,23 +69,25 @@ func (c *custody) restore(unshared, behind time.Duration) {
 	*c = custody{unshared: unshared, behind: behind}
 }
 
-// noteHold records that the data folder has a message whose date was moved forward by a downtime.
+// noteHold records that a restart has moved the timestamp of some saved message forward, so that the downtime does not count
+// toward that message's age.
 func (c *custody) noteHold() { c.holds = true }
 
-// isUnshared reports whether the last message of o is local and unacknowledged. The next startup may move the date of such a
-// message forward.
+// isUnshared reports whether the last message of o entered the mesh at this peer, and no neighbor has acknowledged it. After a
+// restart, the timestamp of such a message moves forward by the downtime.
 func (c *custody) isUnshared(o *Origin) bool { return o.Local && o.Published >= c.unshared }
 
 // HasNeighbors records whether the peer currently has a neighbor.
 func (g *Log) HasNeighbors(linked bool) { g.evidence.HasNeighbors(linked) }
 
-// LearnDoubt adds a neighbor's note of the kind loss.NoteDoubt to theirs, which records the dates that this neighbor has only
-// estimated.
+// LearnDoubt processes a loss.NoteDoubt, in which a neighbor reports that some of its message timestamps are only estimates. It
+// adds the report to theirs, the list of such reports from that neighbor.
 func (g *Log) LearnDoubt(theirs *loss.Doubts, note wire.Note, arrived time.Time) {
 	g.evidence.LearnDoubt(theirs, note, arrived)
 }
 
-// Date returns the date that this log gives to a message, when a neighbor reports the date published for it.
+// Date returns the timestamp under which this log stores message seq of o. published is the timestamp that a neighbor reports.
+// If theirs says that published is only an estimate, the result may be later, so that no reader skips the message as too old.
 func (g *Log) Date(theirs *loss.Doubts, o *Origin, seq uint64, published time.Duration) time.Duration {
 	if o.Own || published > 0 && !theirs.Concern(published) {
 		return published
@@ -89,26 +95,29 @@ func (g *Log) Date(theirs *loss.Doubts, o *Origin, seq uint64, published time.Du
 	return g.evidence.Date(theirs, o.progress(), seq, published)
 }
 
-// DateNote applies [Log.Date] to the message that a neighbor's note refers to, and returns the corrected note.
+// DateNote corrects the age in a neighbor's note about a missing message, in the same way as [Log.Date] corrects the timestamp
+// of a message. It returns the corrected note.
 func (g *Log) DateNote(theirs *loss.Doubts, note wire.Note, arrived time.Time) wire.Note {
 	return g.evidence.DateNote(g.store.view(), theirs, note, arrived)
 }
 
-// DateClock corrects the first note about a mesh clock for the note's transit time, which was at most onItsWay.
+// DateClock corrects a neighbor's reading of a shared clock (loss.Clock) for the time that the note spent in transit, which was
+// at most onItsWay. It changes the note only if this peer does not know that clock yet.
 func (g *Log) DateClock(note wire.Note, onItsWay time.Duration) wire.Note {
 	return g.evidence.DateClock(note, onItsWay)
 }
 
-// Dated records the date of a new message that the log has received or learned of. moved is how far [Log.Date] has moved that
-// date forward.
+// Dated records the timestamp that [Log.Date] gave to a message that the log has just received or learned of. moved is how much
+// later that is than the neighbor's timestamp. The log uses this to warn readers that may skip the message.
 func (g *Log) Dated(o *Origin, seq uint64, date, moved time.Duration) {
 	if moved > 0 || date < 0 {
 		g.evidence.Dated(&o.claim, seq, date, moved)
 	}
 }
 
-// followStep notifies loss.Evidence that the wall clock was set forward. Like the saver, it ignores small steps, and the part of
-// a step that only makes up for a clock that was behind at startup.
+// followStep notifies loss.Evidence that the wall clock was set forward by ahead, which means that the last downtime was longer
+// than estimated. It first subtracts the amount by which the clock was already known to be behind at startup. It ignores a
+// remainder below segment.ClockStepMin, as segment.Saver does.
 func (g *Log) followStep(ahead time.Duration) {
 	if step := ahead - g.store.custody.behind; step >= segment.ClockStepMin {
 		g.evidence.OutageWasLonger(step.Round(time.Second))

@@ -19,16 +19,18 @@ import (
 // new, and would outlive messages that were published after them. So the two kinds go into separate chunks.
 
 const (
-	// backfillPause separates backfills. A backfilled message that arrives after a longer pause begins a new backfill.
+	// backfillPause is the idle time after which a backfill counts as finished. A backfilled message that arrives after a
+	// longer pause begins a new backfill.
 	backfillPause = 2 * time.Second
 	// longestTurn is an upper bound on the duration of one iteration of the peer's event loop.
 	longestTurn = time.Second
-	// Protected backfill leaves 1/spareShare of the log's size limit to other messages. A log that holds less than that share
-	// counts as not yet in use.
+	// Backfill that readers are waiting for is protected from eviction, but must leave a quarter (1/spareShare) of the log's
+	// size limit to other messages. No backfill is protected if the log was less than a quarter full when the backfill began.
 	spareShare = 4
 	// delayedAfter is the age on arrival above which a message counts as delayed, which means that the peer is catching up.
 	delayedAfter = time.Second
-	// limitNoRoom is the key under which Log.Limits counts messages that were evicted during their own backfill.
+	// limitNoRoom is a key in the result of Log.Limits. It counts backfilled messages for which the log had no room: they were
+	// refused, or evicted before the backfill had finished.
 	limitNoRoom = "no-room"
 )
 
@@ -43,11 +45,12 @@ type demand struct {
 	backfillBegan time.Duration // when the first message of the latest backfill arrived
 	backfillLast  time.Duration // when the last message of the latest backfill arrived
 	backfillRoom  int           // how many more bytes of the latest backfill may be protected from eviction
-	noRoom        uint64        // how many messages were evicted during their own backfill, or refused for lack of room
+	noRoom        uint64        // how many backfilled messages were refused, or evicted before the backfill ended
 
 	settles int // counts the calls of Log.Settle; when it changes, readers check for backfilled messages
-	// slack is the number of extra calls of Log.Settle for which a reader's wait stays valid. It is 1 for a log with a data
-	// folder, because the peer then requests backfill before the readers read again. Otherwise it is 0.
+	// A reader that waits for backfill must call await again after each Log.Settle, or its wait expires. slack is the number of
+	// extra Log.Settle calls that a wait survives. It is 1 for a log with a data folder, because such a peer requests backfill
+	// before its readers have had a chance to call await again. Otherwise it is 0.
 	slack int
 }
 
@@ -68,8 +71,9 @@ func (d *demand) reportPlace(at Place) {
 	d.hasReport = true
 }
 
-// grow is called when a message is added to the log. Every cursor reports its place after each iteration of the event loop. If
-// none has reported within longestTurn, grow assumes that no cursor is left.
+// grow is called when a message is added to the log. It sets d.unreadFrom to the place of the slowest cursor. Every cursor
+// reports its place after each iteration of the event loop. If none has reported within longestTurn, grow assumes that no
+// cursor is left.
 func (d *demand) grow(now time.Duration) {
 	switch {
 	case d.hasReport:
@@ -84,7 +88,8 @@ func (d *demand) grow(now time.Duration) {
 // settle implements [Log.Settle].
 func (d *demand) settle() { d.settles++ }
 
-// extendWaits keeps a reader's wait valid for one more call of [Log.Settle]. A log with a data folder needs that; see d.slack.
+// extendWaits makes the log remember for longer that a reader is waiting for backfill: for one more call of [Log.Settle]. A log
+// with a data folder needs that; see demand.slack.
 func (d *demand) extendWaits() { d.slack = 1 }
 
 // noteBackfill is called before a backfilled message is added. limit is the log's size limit in bytes.
@@ -115,12 +120,14 @@ func (d *demand) await(o *Origin, above uint64, since time.Duration) {
 func (d *demand) protect(c *Chunk, o *Origin, e *Entry, size int) {
 	if d.isAwaited(o, e.Seq, e.Published) && d.backfillRoom >= size {
 		d.backfillRoom -= size
-		// All chunks of one backfill get the same time, so that the oldest of them is evicted first.
+		// Use the start time of the backfill, not the current time. Its chunks then rank equally for eviction, and the one with
+		// the oldest messages is evicted first.
 		c.protectedAt = d.backfillBegan
 	}
 }
 
-// isAwaited reports whether a reader is waiting for the backfill of a message. Readers renew their waits after each Log.Settle.
+// isAwaited reports whether a reader is waiting for message seq of o to be backfilled. A wait expires unless the reader calls
+// await again after each Log.Settle.
 func (d *demand) isAwaited(o *Origin, seq uint64, published time.Duration) bool {
 	a := o.awaited
 	return a.round > 0 && a.round >= d.settles-d.slack && seq > a.above && published >= a.since
@@ -157,8 +164,11 @@ func (d *demand) countNoRoom(mem *memory, c *Chunk, now time.Duration) {
 // countRefused adds messages to d.noRoom that are not backfilled because the data folder has no room for them.
 func (d *demand) countRefused(messages uint64) { d.noRoom += messages }
 
-// closeIfKindChanges keeps delayed and timely messages in separate chunks. It closes c if the next message is of the other kind,
-// and reports whether it did. A chunk smaller than 1/chunkShare of a full chunk stays open, which bounds the number of chunks.
+// closeIfKindChanges keeps messages that arrived with a delay out of the chunks of those that arrived on time, so that each
+// chunk has messages of similar age. delayed describes the next message. If that message does not belong in c,
+// closeIfKindChanges trims c and returns true.
+//
+// A chunk with less than 1/chunkShare of the full size accepts both kinds, which bounds the number of chunks.
 func (c *Chunk) closeIfKindChanges(delayed bool, limit int) bool {
 	full := min(chunkMax, limit/chunkShare)
 	if c.timely != delayed || len(c.buf) < full/chunkShare {

@@ -14,8 +14,9 @@ import (
 // MaxNotes is the maximum number of notes that [Log.Notes] returns.
 const MaxNotes = loss.MaxShortNotes
 
-// Join tells the log that its peer is part of a mesh, and starts as the origin self. From then on the caller must exchange Notes
-// and News with the neighbors, call Advance whenever time has passed, and let the readers read at each Deadline.
+// Join tells the log that its peer is part of a mesh, and publishes under the ID self. From then on the caller has three
+// duties. It exchanges the results of Notes and News with the neighbors. It calls Advance whenever time has passed. And it lets
+// the readers read at each Deadline.
 func (g *Log) Join(self wire.Origin) { g.evidence.Join(Publisher(self)) }
 
 // Advance sets the current time of the log, and of its log of transient messages.
@@ -32,14 +33,16 @@ func (g *Log) Deadline() time.Time { return g.evidence.Deadline() }
 // Review schedules a check for messages that neighbors have announced and that have not arrived.
 func (g *Log) Review() { g.evidence.Review() }
 
-// News runs the checks that are due, and returns the notes to send to all neighbors.
+// News runs the periodic checks for lost messages if they are due. It returns the notes (control frames) with which to inform
+// all neighbors of what has changed.
 func (g *Log) News() []wire.Note { return g.evidence.News(g.store.view()) }
 
-// AllNotes returns the notes to send to a new neighbor.
+// AllNotes returns all that this peer knows about lost messages and shared clocks, as notes (control frames) for a new
+// neighbor.
 func (g *Log) AllNotes() []wire.Note { return g.evidence.Notes(g.store.view()) }
 
-// Notes is like AllNotes, but returns at most MaxNotes notes. They identify fewer missing messages, so the neighbor's readers
-// are notified of more gaps.
+// Notes is like AllNotes, but returns at most MaxNotes notes. The shorter list names fewer of the lost messages. So the
+// neighbor's readers more often get a general warning (Message.Gap) instead of an exact count.
 func (g *Log) Notes() []wire.Note { return g.evidence.ShortNotes(g.store.view()) }
 
 // Limits returns, for each named limit of the log and of its loss tracking, how often that limit caused data to be dropped.
@@ -72,14 +75,13 @@ func (g *Log) Learn(note wire.Note, arrived time.Time) {
 	}
 }
 
-// LearnGoneThere is like Learn, for a note that reports a message as gone and comes from a neighbor that retains less than this
-// peer. Another neighbor may still have the message, so readers are notified of a loss only if it does not arrive soon.
+// LearnGoneThere replaces Learn for a wire.NoteGone from a neighbor that retains less than this peer. The message is gone at
+// that neighbor, but another neighbor may still have it. So readers are notified of a loss only if it does not arrive soon.
 func (g *Log) LearnGoneThere(note wire.Note, arrived time.Time) {
 	g.evidence.LearnGoneThere(g.store.view(), note, arrived)
 }
 
-// LearnUptime records the start time of a neighbor that does not send notes. Such a neighbor does not report which messages have
-// expired.
+// LearnUptime records the start time of a neighbor whose release is too old to report lost or expired messages.
 func (g *Log) LearnUptime(started time.Time) { g.evidence.LearnUptime(started) }
 
 // Saves reports whether the log belongs to a peer with a data folder, which is the case after [Log.Restore].
@@ -113,6 +115,6 @@ func (o *Origin) progress() loss.Publisher {
 	}
 }
 
-// HeldUp records that a newly arrived message was delayed in transit. It may have been published as early as published, although
-// its date is later.
+// HeldUp records that a message has arrived after a delay in transit. published is the earliest time at which it may have been
+// published. The timestamp under which the log stores it is later.
 func (g *Log) HeldUp(published, now time.Duration) { g.evidence.Arrived(published, now) }

@@ -7,7 +7,7 @@ import "time"
 // inactive.
 type fileCursor struct {
 	pages  Pages // the page that the reader is reading or waiting for
-	active bool  // the reader follows walker.plan, and not its place in memory
+	active bool  // walker.plan picks the next messages, and Reader.memory.place is not used
 	used   bool  // the reader has read from disk at some time, so it may have skipped values
 
 	early          bool          // the current message is delivered ahead of older messages
@@ -37,8 +37,8 @@ func (c *fileCursor) endPage(f *Fetch) {
 	c.early = false
 }
 
-// takeCut returns c.cutAt and c.cut, and clears c.cut. If cut is true, the reader must read the in-memory origins that end by
-// the time at before it reads the next page.
+// takeCut reports whether the last page from disk ended early, and clears that flag. If cut is true, the reader must next read
+// the publishers whose messages are in memory and end by the time at. Only then may it read another page.
 func (c *fileCursor) takeCut() (at int64, cut bool) {
 	cut = c.cut
 	c.cut = false

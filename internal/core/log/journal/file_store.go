@@ -18,7 +18,7 @@ import (
 // may be dropped from memory. It opens holes for messages that are neither in memory nor on disk. It does no I/O, but queues
 // disk reads for the caller of Log.Fetches.
 //
-// Invariant: each origin's stock equals the catalog's runs of that origin, without the expired runs.
+// Invariant: for each origin, Origin.stock lists exactly the unexpired ranges of messages that the catalog lists.
 type fileStore struct {
 	memory   *memory        // the in-memory chunks
 	origins  *originTable   // the origins; each has its own index of messages on disk (originInFiles)
@@ -27,12 +27,12 @@ type fileStore struct {
 
 	catalog       *segment.Catalog // the saver's latest list of what is on disk
 	tail          int              // how many bytes stay in memory even though they are on disk
-	expiredBefore int64            // a run of messages that ended before this Unix time (ns) has expired
-	zero          int64            // log time zero, in Unix nanoseconds
-	frameOffset   time.Duration    // added to a log time to get the TIME field of a frame
+	expiredBefore int64            // a saved range of messages has expired if it ended before this Unix time (ns)
+	zero          int64            // when the peer started, in Unix nanoseconds
+	frameOffset   time.Duration    // converts a time since the peer's start to the TIME field of a frame
 	unsaved       *Unsaved         // the cursor that yields the messages to save; nil until its first use
 	moves         int              // increases whenever a cursor's next message may have moved from memory to disk
-	holed         []*Origin        // the origins with a new hole for unsaved messages, since the last Log.Holed
+	holed         []*Origin        // the origins that have lost unsaved messages since the last Log.Holed
 
 	fetches        []*Fetch      // the queued disk reads that Log.Fetches has not yet returned
 	verifying      *Fetch        // the read that is verifying a segment; nil if there is none
@@ -46,10 +46,10 @@ type originInFiles struct {
 	droppedSeq       uint64        // the highest sequence number that has been dropped from memory
 	droppedPublished time.Duration // the latest publication time among the messages dropped from memory
 	lateUpto         uint64        // the highest sequence number of a message with the flag Late
-	hadNoRoom        bool          // do not count this origin's backfill under limitNoRoom again
+	hadNoRoom        bool          // demand.noRoom already includes the refused backfill of this origin
 }
 
-// instant converts a timestamp on disk (Unix nanoseconds) to log time.
+// instant converts a timestamp on disk (Unix nanoseconds) to a duration since the peer started.
 func (fs *fileStore) instant(at int64) time.Duration {
 	if at == math.MinInt64 {
 		return loss.LongAgo
@@ -57,7 +57,7 @@ func (fs *fileStore) instant(at int64) time.Duration {
 	return loss.Bounded(time.Duration(at - fs.zero))
 }
 
-// date converts a log time to a timestamp on disk (Unix nanoseconds).
+// date converts a duration since the peer started to a timestamp on disk (Unix nanoseconds).
 func (fs *fileStore) date(at time.Duration) int64 {
 	switch {
 	case at <= loss.LongAgo:
@@ -68,7 +68,8 @@ func (fs *fileStore) date(at time.Duration) int64 {
 	return fs.zero + int64(at)
 }
 
-// setExpiredBefore records that each run of messages that ended before then has expired. It does not update the origins.
+// setExpiredBefore sets the expiry cutoff: a saved range of messages has expired if its newest message was published before
+// then. It does not remove such ranges from the origins.
 func (fs *fileStore) setExpiredBefore(then time.Duration) { fs.expiredBefore = fs.date(then) }
 
 // trackUnsaved records the cursor that yields the messages to save.
@@ -91,7 +92,8 @@ func (fs *fileStore) takeHoled() []*Origin {
 	return holed
 }
 
-// takeCatalog switches to a new catalog, and returns the origins whose holes have changed.
+// takeCatalog switches to c, the saver's new list of the messages on disk. It returns the origins whose missing ranges (holes)
+// have changed as a result.
 func (fs *fileStore) takeCatalog(c *segment.Catalog) (damaged []*Origin) {
 	gone := map[*segment.Extent]bool{}
 	for _, x := range fs.catalog.Extents {
@@ -123,7 +125,8 @@ func (fs *fileStore) takeCatalog(c *segment.Catalog) (damaged []*Origin) {
 	return damaged
 }
 
-// replaceParts updates the stock of o for a new catalog, and reports whether the holes of o have changed.
+// replaceParts updates o.stock, the list of the messages of o on disk, for a new catalog. It reports whether the missing ranges
+// (holes) of o have changed.
 func (fs *fileStore) replaceParts(o *Origin, former, added []*segment.Part, gone map[*segment.Extent]bool, reread map[string]bool) bool {
 	before := o.Changes
 	if grown, ok := o.stock.Grow(former, added, fs.expiredBefore); ok {
@@ -148,8 +151,8 @@ func (fs *fileStore) restock(o *Origin, added []*segment.Part, gone map[*segment
 	}
 }
 
-// expire drops the runs whose messages were all published before then. The saver may delete their files later. expire also
-// starts a verification pass when one is due.
+// expire forgets each saved range of messages that was published entirely before then. The saver may delete the files later.
+// expire also starts the periodic scan of all segments for damage, if that scan is due.
 func (fs *fileStore) expire(then time.Duration) {
 	fs.setExpiredBefore(then)
 	if fs.verifying == nil && fs.evidence.Now()-fs.verifyingSince >= verifyEvery {
@@ -164,8 +167,8 @@ func (fs *fileStore) expire(then time.Duration) {
 	}
 }
 
-// openHoles opens holes for the messages that a segment used to have, and that are now neither on disk nor in memory. Backfill
-// then fetches them from neighbors.
+// openHoles is called after a segment was rescanned. had lists the messages of o that the segment contained before. openHoles
+// records those that are now neither on disk nor in memory as missing, so that backfill fetches them from neighbors.
 func (fs *fileStore) openHoles(o *Origin, had *segment.Part) {
 	for _, run := range had.Runs {
 		if run.Newest < fs.expiredBefore {
@@ -204,7 +207,8 @@ func (fs *fileStore) isStored(c *Chunk) bool {
 	return true
 }
 
-// noteLeaving is called when c is dropped from memory. It reports whether c has an origin's last message that is not on disk.
+// noteLeaving is called when c is dropped from memory. It returns true if that loses some publisher's latest message, because
+// the message is not on disk.
 func (fs *fileStore) noteLeaving(c *Chunk) (lost bool) {
 	fs.moves++
 	for i := range c.entries {
@@ -225,8 +229,8 @@ func (fs *fileStore) noteLeaving(c *Chunk) (lost bool) {
 	return lost
 }
 
-// hasRoom reports whether the data folder's size limit leaves room for the messages of a hole. If readers are waiting for them,
-// the folder may exceed its limit by three quarters, the same share that such backfill gets in memory.
+// hasRoom reports whether the data folder has room to backfill the missing range h. It has if the messages are recent enough to
+// be retained under the size limit. If readers are waiting for them, the folder may also grow to 1.75 times its limit.
 func (fs *fileStore) hasRoom(o *Origin, h *Hole) bool {
 	c := fs.catalog
 	if fs.date(h.At) >= c.Horizon {

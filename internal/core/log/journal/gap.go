@@ -13,16 +13,17 @@ type GapCause string
 const (
 	// GapDamaged means that the reader's position could not be read.
 	GapDamaged = GapCause(loss.Damaged)
-	// GapUnknown means that no peer remembers the position's time. Either all peers were restarted, or the position is from
-	// another mesh.
+	// GapUnknown means that the mesh cannot tell what was published since the reader's position was saved. Either all peers
+	// have restarted since then, or the position is from another mesh.
 	GapUnknown = GapCause(loss.Unknown)
-	// GapClock means that the position's time was interpreted with a wrong wall clock, or that the reader skipped messages whose
-	// age was estimated from a wall clock.
+	// GapClock means that a wrong wall clock may have made the reader skip messages. The clock was used either to interpret the
+	// times in the reader's position, or to estimate the age of messages after a downtime.
 	GapClock = GapCause(loss.WrongClock)
 	// GapGone means that messages of a publisher are gone. They cannot be counted, because the reader has no sequence number for
 	// that publisher.
 	GapGone = GapCause(loss.Gone)
-	// GapCrowded means that the position had no room for all publishers, so it is unknown whether some messages were read.
+	// GapCrowded means that the reader's position had no room for the sequence numbers of all publishers. So it is unknown
+	// whether the reader has read some messages.
 	GapCrowded = GapCause(loss.Crowded)
 	// GapEarlier means that the position was saved after a gap occurred, but before a message had reported that gap.
 	GapEarlier = GapCause(loss.Earlier)

@@ -18,7 +18,7 @@ func (g *Log) Attach(lane *Log) {
 	lane.store.memory.setOnBurst(g.store.memory.onBurst)
 }
 
-// attachLane makes lane serve the transient messages for the readers of d.
+// attachLane makes the readers of d get their transient messages from lane, which reads the separate log of those messages.
 func (d *reading) attachLane(lane *reading) {
 	d.lane = lane
 	lane.presenter.becomeLane()
@@ -56,8 +56,8 @@ func (m *Message) TimeLeft(now time.Time) time.Duration {
 	return m.TTL - now.Sub(m.Published.Add(-m.ahead))
 }
 
-// joinLane gives r a cursor in the log of transient messages, if that log exists. If r was already reading before that log was
-// created, the cursor starts at its beginning.
+// joinLane gives r a cursor in the separate log of transient messages, if that log exists. If r was already reading before that
+// log was created, the cursor starts at that log's first message.
 func (g *Log) joinLane(r *Reader) {
 	switch {
 	case g.lane == nil:
@@ -104,7 +104,8 @@ func (r *Reader) showTransient(m *Message) {
 	m.TransientMissed, _ = r.loss.Show()
 }
 
-// addToLane adds a cursor for transient messages to t.lane, which it creates if necessary. It does nothing if t is nil.
+// addToLane registers a reader's cursor in the log of transient messages. Those cursors have their own Router, t.lane, which
+// addToLane creates if necessary. It does nothing if t is nil.
 func (t *Router) addToLane(cursor *Reader) {
 	if t == nil {
 		return

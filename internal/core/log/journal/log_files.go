@@ -4,8 +4,9 @@ import "hearsay/internal/core/log/segment"
 
 // This file has the Log methods for the code that writes and reads the data folder.
 
-// Stored gives the log the saver's current catalog. It does nothing unless the log was restored from a catalog. It returns the
-// origins whose holes have changed, for example because messages on disk were damaged.
+// Stored gives the log the saver's current list of the messages on disk. It returns the origins whose missing ranges (holes)
+// have changed, for example because saved messages were damaged. It does nothing unless the log was restored with
+// [Saved.InFiles].
 func (g *Log) Stored(c *segment.Catalog) (damaged []*Origin) {
 	s := g.store.files
 	if s == nil || c == s.catalog {
@@ -63,7 +64,8 @@ func (g *Log) DiskBehind() bool {
 	return g.UnsavedBytes(u)+g.UnsavedHistory(u) > g.Limit/2
 }
 
-// Holed returns the origins that got a new hole since the last call, because messages were evicted before they were saved.
+// Holed returns the origins that have lost messages since the last call, because the messages were evicted from memory before
+// they were saved. Each of these origins has a new [Hole], which backfill can fill.
 func (g *Log) Holed() (holed []*Origin) {
 	if s := g.store.files; s != nil {
 		holed = s.takeHoled()

@@ -29,8 +29,9 @@ func (g *Log) History(own bool) Reader {
 // Delivered returns a Reader that starts with the retained messages that were delivered since the peer started.
 func (g *Log) Delivered(own bool) Reader { return g.reading.newReader(own, 0, 0) }
 
-// Read appends the next messages of r to list, until list has most messages. The result can be longer in two cases. A batch of a
-// [Router] is never split. Transient messages have a separate allowance of the same size.
+// Read appends the next messages of r to list, until the length of list reaches most. The list can get longer in two cases. If
+// a [Router] has found messages for r, Read appends all of them. And transient messages are counted separately, so they can add
+// the same number again.
 func (g *Log) Read(r *Reader, list []Message, most int) []Message {
 	if r.selection.lanes && r.lane == nil {
 		g.joinLane(r)
@@ -49,8 +50,8 @@ func (g *Log) Until(r *Reader, t time.Time) time.Duration { return g.reading.unt
 // this peer has, and no more of them are in flight.
 func (g *Log) Ended(r *Reader) bool { return g.reading.ended(r) }
 
-// Peek returns a Reader of the messages after a position. Unlike [Log.Resume], it interprets the position's times by the wall
-// clock, does not update the position, and has no effect on the mesh.
+// Peek returns a Reader of the messages after a position. Unlike [Log.Resume], it takes the position's times as wall-clock
+// times, never updates the position, and sends nothing to other peers.
 func (g *Log) Peek(p *Position) Reader { return g.reading.peek(p) }
 
 // Unread returns the number of messages that r has yet to read. It counts whole chunks, so it is cheap even for a long backlog.
@@ -82,9 +83,9 @@ func (g *Log) Earlier(m *Message, filter wire.Filter, most int) (list []Message)
 	return list
 }
 
-// EarlierStored continues the search of [Log.Earlier] on disk, one page for each call. Pass nil as ran in the first call. Then
-// run the returned fetch, and pass it to the next call. Each call returns the matches that ran has read, newest first. next is
-// nil when the search is finished.
+// EarlierStored continues the search of [Log.Earlier] on disk, one page at a time. In the first call, pass nil for ran. If the
+// result next is not nil, run that Fetch, and pass it as ran to the following call. Each call returns the matches in the page
+// that ran has read, newest first. The search is finished when next is nil.
 func (g *Log) EarlierStored(m *Message, filter wire.Filter, ran *Fetch) (list []Message, next *Fetch) {
 	return g.reading.presenter.earlierStored(m, filter, ran)
 }

@@ -54,8 +54,8 @@ func (g *Log) InFiles(o *Origin, after uint64, since time.Duration) bool {
 	return g.store.inFiles(o, after, since)
 }
 
-// KeepsBefore reports whether the log retains a message of o with a sequence number greater than after and less than e.Seq. On
-// disk, it ignores runs of messages that ended before since.
+// KeepsBefore reports whether the log retains a message of o whose sequence number is strictly between after and e.Seq. On
+// disk, it ignores each range of messages that was published entirely before since.
 func (g *Log) KeepsBefore(o *Origin, e *Entry, after uint64, since time.Duration) bool {
 	return g.store.keepsBefore(o, e, after, since)
 }
@@ -73,9 +73,11 @@ func (g *Log) KeptFrom(o *Origin, seq uint64) (first uint64, before time.Duratio
 // Count returns the number of messages that the log retains, in memory or on disk.
 func (g *Log) Count() uint64 { return g.store.count() }
 
-// Wants returns the highest sequence number up to seq that Prepend would accept for o, or 0 if there is none. A log without a
-// data folder fills a hole only while it retains the message after the hole. A log with a data folder decides by the hole's age
-// whether it has room, wherever that message is.
+// Wants returns the highest sequence number up to seq that is missing from o and that Prepend would accept, or 0 if there is
+// none.
+//
+// A log without a data folder accepts a missing message only while it retains the message that follows the missing range. A log
+// with a data folder accepts it if the folder has room for messages of that age.
 func (g *Log) Wants(o *Origin, seq uint64) uint64 { return g.store.wants(o, seq) }
 
 // Size returns the log's size and its size limit in bytes, including the data folder. The size on disk may omit the messages of
@@ -97,9 +99,9 @@ func (g *Log) Ends() map[wire.Origin]uint64 {
 
 // Reach reports how far back the log goes, and estimates how long it will retain a new message. It visits every chunk.
 //
-// The estimate is the full retention time while the log is less than three quarters full. The rate of a short burst would
-// mislead, and the last quarter leaves enough time to warn. The estimate is also the full retention time if it would be less
-// than an eighth shorter, because the log evicts whole chunks.
+// While the log is less than three quarters full, the estimate is the full retention time. Extrapolating that early would
+// mistake a short burst for the normal rate, and the last quarter leaves enough time for a warning. An estimate above seven
+// eighths of the retention time is rounded up to the full time, because the log evicts whole chunks and so is not that precise.
 func (g *Log) Reach(now time.Time) Reach {
 	return g.store.reach(now.Sub(g.clock.started), g.clock.retain, g.Limit)
 }

@@ -21,8 +21,8 @@ func (g *Log) ValuesOfMany(filters []wire.Filter) (list []Message) {
 // ValueStats returns the counters of the table of values.
 func (g *Log) ValueStats() ValueStats { return g.values.stats() }
 
-// Forgotten returns a version that is greater than the [Message.Version] of every deletion that the table has forgotten. It
-// returns "" if the table has forgotten none.
+// Forgotten returns an upper bound for the deletions whose tombstones the table has discarded: the result is greater than the
+// [Message.Version] of each. It returns "" if the table has discarded none.
 func (g *Log) Forgotten() string { return g.values.forgotten() }
 
 // ReplacedBy returns the message ID of the value or deletion in the table that supersedes the given kept message. It returns ""
@@ -35,14 +35,15 @@ func (g *Log) ReplacedBy(h *wire.Head, origin wire.Origin, seq uint64) string {
 // are no values.
 func (g *Log) OldestCarried() (time.Time, bool) { return g.values.oldestCarried() }
 
-// DueValues lists the values that must be republished as copies, because their last message in the log is older than h allows.
+// DueValues lists the values that must be republished, because the last log message that contains them is close to eviction. h
+// defines how close.
 func (g *Log) DueValues(h Horizon) Due {
 	return g.values.due(h, g.store)
 }
 
-// AppendCopy appends to b the message body that republishes the next value in due. The caller must still seal the body.
-// AppendCopy skips values that have changed, or that another peer has republished, since due was made. It returns false when no
-// value is left.
+// AppendCopy appends to b the message body that republishes the next value in due. The caller must still call wire.Sealer.Seal
+// on the body. AppendCopy skips values that have changed, or that another peer has republished, since due was made. It returns
+// false when no value is left.
 func (g *Log) AppendCopy(b []byte, due *Due) ([]byte, bool) {
 	return g.values.table.AppendDue(b, g.clock.now(), &due.due)
 }

@@ -139,8 +139,8 @@ func (mem *memory) hasRoomIn(c *Chunk, m *wire.Msg, now time.Duration) bool {
 }
 
 // open creates a chunk with room for twice the bytes of the previous chunk, so chunks stay small when there is little traffic.
-// It adds headMax because takes reserves that much for each new message. Without it, chunks that hold one large message would
-// never grow.
+// It adds headMax bytes, because hasRoomIn requires that much spare room for each message. Without them, a chunk would never
+// fit two large messages, and so the chunks would never grow.
 func (mem *memory) open(number uint32, before *Chunk, m *wire.Msg, now time.Duration, tail int) *Chunk {
 	size, each := chunkMin, 256 // each is the estimated size of a message in bytes
 	if before != nil {
@@ -301,8 +301,8 @@ func (mem *memory) oldestHistory() time.Duration {
 	return oldest
 }
 
-// followedBy returns a time such that the chunks with newer messages hold at least size bytes. If memory holds too few bytes,
-// the result is far in the past.
+// followedBy returns the publication time that separates the newest size bytes of the log from the rest, rounded to whole
+// chunks. If memory holds too few bytes, the result is far in the past.
 func (mem *memory) followedBy(size int) time.Duration {
 	if mem.bytes < size {
 		return loss.LongAgo - 1

@@ -6,14 +6,14 @@ package journal
 // Invariant: each unread message that the cursor has passed is in the backlog, or a later walker.lookBack will find it.
 type memoryCursor struct {
 	place   Place   // the place of the next message to examine; zero before the first read
-	backlog []Place // passed messages to read first: backfill, and messages that waited for backfill
+	backlog []Place // messages before place to read first: backfill, and messages that waited for it
 
 	blocked       bool // the cursor has passed messages that must wait for the backfill of earlier ones
 	awaitsHistory bool // backfill that the reader must receive has not yet arrived
-	uncounted     bool // an origin's last message is gone; it is counted as missed after the earlier ones are read
+	uncounted     bool // a publisher's last message is gone, and walker.countMissed has yet to count it
 
-	prependedSeen  int // memory.prepended at the last look back
-	settlesSeen    int // demand.settles at the last look back
+	prependedSeen  int // memory.prepended when walker.lookBack last ran
+	settlesSeen    int // demand.settles when walker.lookBack last ran
 	settlesChecked int // demand.settles at the last check for outstanding backfill
 	sweepsSeen     int // memory.sweeps when the reader last counted its missed messages
 }

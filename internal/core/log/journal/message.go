@@ -27,7 +27,7 @@ type Message struct {
 	Transient bool // the message is retained for 30 seconds, is never saved to disk, and advances no position
 	Kept      bool // the message sets its topic's value, or deletes the value if Text is empty
 	Current   bool // the message is a value from the table, and not the next message of its publisher
-	Copy      bool // the message republishes a value to keep it in the log; only raw readers get copies
+	Copy      bool // the message only republishes a kept value; see Reader.Raw
 	early     bool // the reader has yet to receive messages that are older than this one
 	expired   bool // the message is the deletion that replaced a value when its TTL ended
 
@@ -38,7 +38,7 @@ type Message struct {
 
 	key        string        // see Key
 	version    uint64        // the version of a kept message; 0 for other messages
-	ahead      time.Duration // how much later Published is than the message's date in the log
+	ahead      time.Duration // Published minus the timestamp under which the log stores the message
 	checkpoint *Checkpoint   // the reader's state for Position.Advance; usually nil
 	carrier    *carrier      // for Position.Advance; nil unless the value arrived in a republished copy
 }
@@ -65,8 +65,9 @@ type carrier struct {
 	published time.Time
 }
 
-// logged returns the log message that a position must advance past when m is read. It returns the zero value if m is transient
-// or comes from the table of values.
+// logged identifies the log entry that delivered m, which is the entry that a position must advance past. For a republished
+// value, that is the copy and not the original message. logged returns the zero value if m is transient or comes from the table
+// of values.
 func (m *Message) logged() carrier {
 	switch {
 	case m.Current, m.Transient:

@@ -21,7 +21,7 @@ type Fetch struct {
 	verify  *segment.Extent // if not nil, Run verifies this segment and ignores query
 	origins []pagedOrigin   // one for each element of query.Wants
 	zero    int64
-	clock   time.Duration // added to a log time to get the TIME field of a frame
+	clock   time.Duration // converts a time since the peer's start to the TIME field of a frame
 	matcher *filterSet    // an index of query.Filters; nil unless there are more than fewFilters
 
 	// Run stores its result, the page, in these fields.
@@ -37,10 +37,11 @@ type pagedOrigin struct {
 	entry    Entry // the template for the origin's entries in the page
 	sealer   wire.Sealer
 	lateUpto uint64
-	passing  int // 1 + the index of the origin's last entry if that is a spanPassed; otherwise 0
+	passing  int // if the origin's last entry in the page is a spanPassed, its index plus 1; otherwise 0
 }
 
-// span describes which messages an entry of a page represents.
+// span describes one entry of a page that was read from disk. An entry is usually one message, but it can also stand for a
+// range of skipped messages.
 type span struct {
 	first uint64 // the entry covers the sequence numbers from first to Entry.Seq
 	kind  spanKind
@@ -109,8 +110,8 @@ func (fs *fileStore) newFetch() *Fetch {
 	return &Fetch{query: segment.Query{Horizon: math.MaxInt64, Until: math.MaxInt64}, zero: fs.zero, clock: fs.frameOffset}
 }
 
-// want adds the messages of o with sequence numbers in [from, to] to the query. By default, the messages of other origins do
-// not wait for this origin to end (segment.Want.Ends).
+// want adds the messages of o with sequence numbers in [from, to] to the query. It returns the new Want, which the caller may
+// adjust. Want.Since and Want.Ends are initially set so that they have no effect.
 func (f *Fetch) want(o *Origin, from, to uint64) *segment.Want {
 	e := Entry{Slot: uint16(o.Slot), serial: o.serial, Hops: restoredHops, Flags: paged}
 	if o.Own {

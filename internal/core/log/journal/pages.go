@@ -21,8 +21,8 @@ type Need func(*Origin) (after uint64, since time.Duration)
 // Open reports whether the cursor has a page or has requested one.
 func (p *Pages) Open() bool { return p.fetch != nil }
 
-// Waits reports whether the cursor is blocked. Either its page has not been read yet, or the page ended at damage that the saver
-// has not yet checked.
+// Waits reports whether the cursor is blocked. Either the disk read for its page has not finished, or that read found a damaged
+// segment and the saver has not rescanned the segment yet.
 func (p *Pages) Waits(g *Log) bool { return p.waits(g.store.files) }
 
 // waits implements [Pages.Waits].
@@ -80,9 +80,11 @@ func (p *Pages) moved(fs *fileStore) bool {
 	return true
 }
 
-// AskForward requests a page with the next messages of all origins that the cursor must read from disk. It reports whether there
-// are such origins. If need returns a start time, an earlier backfilled message in memory does not delay the request, because
-// such a cursor skips backfill.
+// AskForward requests the next page for a cursor that reads oldest first. need says where the cursor is in each origin.
+// AskForward reports whether any origin's next message must be read from disk.
+//
+// An origin is normally left out of the page if the cursor must first read one of its messages from memory. A cursor with a
+// start time skips backfilled messages, so those do not count for it.
 func (p *Pages) AskForward(g *Log, need Need) bool { return p.askForward(g.store, need) }
 
 func (p *Pages) askForward(s *store, need Need) bool {

@@ -8,7 +8,7 @@ package journal
 func (mem *memory) relink(index int, origins *originTable) {
 	c := mem.chunks[index]
 	if index == 0 && c.number >= middle {
-		return // the usual case: the oldest chunk points only to chunks that are already gone
+		return // the usual case: no earlier chunk is left, so the lists can simply end here
 	}
 	open := mem.pointersOut(c)
 	if open == 0 {
@@ -28,8 +28,8 @@ func (mem *memory) relink(index int, origins *originTable) {
 	for o := range origins.all {
 		bypass(&o.newest)
 	}
-	// Start with the following chunk, which usually has an origin's next message. Wrap around, because a message that filled a
-	// hole is at the start of the log.
+	// Fix Entry.Prev in the other chunks. Start with the chunk after c, which usually has each publisher's next message. Wrap
+	// around to the first chunks, because backfill can put a later message at the start of the log.
 	for step := 1; open > 0 && step < len(mem.chunks); step++ {
 		entries := mem.chunks[(index+step)%len(mem.chunks)].entries
 		for i := range entries {
@@ -48,8 +48,9 @@ func (mem *memory) pointersOut(c *Chunk) (n int) {
 	return n
 }
 
-// linkIn inserts the backfilled entry e, which is at p, into the linked list of the in-memory messages of o. It searches the
-// list, because the message that follows the hole is on disk and cannot serve as the insertion point.
+// linkIn inserts the backfilled entry e, which is at p, into the linked list of the in-memory messages of o. It is for the case
+// that the message after the missing range is not in memory. That message would mark the insertion point, so linkIn must search
+// the list instead.
 func (mem *memory) linkIn(o *Origin, e *Entry, p Place) {
 	link := &o.newest
 	for _, later := range mem.messagesOf(o) {

@@ -15,7 +15,7 @@ import (
 type Restored struct {
 	Messages   int // messages that are now in the log
 	Publishers int // publishers whose messages were added to the log
-	Holes      int // holes between two messages of the same publisher
+	Holes      int // missing ranges between two messages of the same publisher
 	Expired    int // messages older than the retention time
 	Evicted    int // messages for which the log had no room
 	Forgotten  int // messages of the oldest publishers, for which the table of origins had no room
@@ -25,7 +25,7 @@ type Restored struct {
 type Table struct {
 	Room  int                                         // how many more origins the table can hold
 	Meet  func(id wire.Origin, name string) *Origin   // creates an origin, and passes it to Log.Meet
-	Clock func(published time.Duration) time.Duration // converts a log time to the TIME field of a frame
+	Clock func(published time.Duration) time.Duration // converts a time since the start to a frame's TIME field
 }
 
 // restoredHops is the hop count given to a restored message, because records do not store the real count.
@@ -91,14 +91,15 @@ func (g *Log) leaveOut(s *Saved, run *savedRun, messages []runMessage) {
 		a := values.Arrival{Origin: run.id, Seq: m.seq, Name: run.name, Published: m.published, Context: s.context(&m)}
 		g.values.offerUnkept(&a, s.body(&m))
 	}
-	// If the origin has no message left, no later message may reveal the loss to a reader, so record the loss here. Do not set
-	// the origin's high-water mark: if this peer's clock is ahead, the neighbors still have the messages.
+	// If all messages of the publisher are left out, readers will see no jump in sequence numbers, so record the loss
+	// explicitly. Do not record the messages as received, though. They may only seem expired because this peer's clock is
+	// ahead, and then they should still be fetched from neighbors.
 	if len(messages) == len(run.messages) {
 		g.evidence.Gone(g.store.view(), Publisher(run.id), run.last().seq, run.last().published)
 	}
 }
 
-// dropExpired removes the expired messages, and returns the runs that still have messages.
+// dropExpired removes the expired messages from s, and returns the publishers that still have messages.
 func (g *Log) dropExpired(s *Saved, did *Restored) []*savedRun {
 	return slices.DeleteFunc(s.runs, func(run *savedRun) bool {
 		n := sort.Search(len(run.messages), func(i int) bool { return !g.evidence.HasExpired(run.messages[i].published) })
@@ -109,8 +110,8 @@ func (g *Log) dropExpired(s *Saved, did *Restored) []*savedRun {
 	})
 }
 
-// dropExcessOrigins returns the runs that published most recently, up to room of them. It records the others as forgotten
-// origins.
+// dropExcessOrigins limits the number of publishers to room, and returns those that published most recently. For each of the
+// others, the log remembers only the last sequence number.
 func (g *Log) dropExcessOrigins(s *Saved, runs []*savedRun, room int, did *Restored) []*savedRun {
 	slices.SortFunc(runs, func(a, b *savedRun) int {
 		return cmp.Or(cmp.Compare(a.last().published, b.last().published), cmp.Compare(a.id, b.id))
@@ -139,9 +140,10 @@ func (g *Log) restore(s *Saved, o *Origin, m *runMessage, at time.Duration) {
 	}
 }
 
-// arrangeHoles drops the holes of a restored origin that have expired or whose next message was evicted. A log that had kept
-// running would have dropped them too. It returns the number of remaining holes between messages. These holes do not count
-// toward the limit on splits, because the number of records bounds them.
+// arrangeHoles cleans up the missing ranges (holes) of a restored origin. It drops a hole if the hole has expired, or if the
+// message after it was evicted. It returns the number of remaining holes that lie between two messages.
+//
+// Restored holes do not count toward maxSplits, because the number of saved records already bounds them.
 func (g *Log) arrangeHoles(o *Origin) int {
 	o.holes = slices.DeleteFunc(o.holes, func(h Hole) bool {
 		_, next := g.store.memory.at(h.next)

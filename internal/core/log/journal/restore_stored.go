@@ -12,8 +12,9 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// InFiles makes [Log.Restore] leave the messages on disk. The log then keeps only tail bytes of saved messages in memory. After
-// this call, Add stores only notes and values. Restore calls catalog to learn which messages are on disk.
+// InFiles makes [Log.Restore] leave the messages on disk instead of loading them. tail is how many bytes of saved messages the
+// log keeps in memory too. Restore calls catalog to learn which messages are on disk. After InFiles, Add collects only note
+// records and kept values.
 func (s *Saved) InFiles(tail int, catalog func() *segment.Catalog) {
 	s.tail = tail
 	s.catalog = catalog
@@ -106,8 +107,9 @@ func (g *Log) forgetSaved(id wire.Origin, last uint64, published time.Duration) 
 	g.Forget(o)
 }
 
-// noteExpired reports to loss.Evidence the origins that have no messages left. It does not set their high-water marks: if this
-// peer's clock is ahead, the neighbors still have the messages.
+// noteExpired reports to loss.Evidence the publishers whose saved messages have all expired. It does not record those messages
+// as received. They may only seem expired because this peer's clock is ahead, and then they should still be fetched from
+// neighbors.
 func (fs *fileStore) noteExpired(view *storeView, found []*Origin) {
 	gone := maps.Clone(fs.catalog.Gone)
 	for _, o := range found {
@@ -118,8 +120,8 @@ func (fs *fileStore) noteExpired(view *storeView, found []*Origin) {
 	}
 }
 
-// restoreOrigin copies the state found on disk into o, and opens holes for the missing messages. It returns the number of holes
-// between messages.
+// restoreOrigin copies the state found on disk into o, and records each missing range of sequence numbers as a Hole. It returns
+// the number of holes, not counting one before the first saved message.
 func (fs *fileStore) restoreOrigin(o, found *Origin) (between int) {
 	low := o.Upto
 	o.restored = true
@@ -140,7 +142,8 @@ func (fs *fileStore) restoreOrigin(o, found *Origin) (between int) {
 			o.Changes++
 			at := max(fs.instant(run.Before), previous)
 			heldFromHere := at+o.held <= fs.instant(run.Oldest)
-			// If this peer's clock is wrong, the neighbors that acknowledged the missing messages still have them.
+			// The missing messages may only seem expired because a wrong clock overstated the downtime. Neighbors would then
+			// still have them. So move their time forward by o.held, as was done for the saved messages that follow them.
 			if heldFromHere && fs.evidence.HasExpired(at) {
 				at += o.held
 			}

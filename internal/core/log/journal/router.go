@@ -11,8 +11,8 @@ import (
 // readers in a tree of their filters. A reader that is caught up then takes only its matches, and skips the rest. Any other
 // reader scans the log as usual, so a Router affects only performance. The zero value is ready to use.
 //
-// The routed messages form a batch, which may span many iterations of the event loop. A reader without matches need not read
-// until the batch ends, so idle readers cost almost nothing.
+// The messages that the Router has examined form a batch, which may grow over many iterations of the event loop. A reader with
+// no match in the batch need not call Read until the batch ends, so idle readers cost almost nothing.
 type Router struct {
 	filters topic.Tree[*Reader]
 	readers []*Reader
@@ -33,8 +33,8 @@ const (
 	// maxBatch is the maximum number of messages that one call of Route or Extend adds to a batch. A reader takes a batch in one
 	// Read. If more messages have arrived, the readers scan the log instead.
 	maxBatch = 8192
-	// A batch may grow to 1/batchShare of the in-memory log, so that idle readers stay far from the messages that are being
-	// evicted.
+	// A batch may grow to an eighth (1/batchShare) of the in-memory log. Readers without a match do not advance until the batch
+	// ends, and this limit keeps them from falling so far behind that their next message is evicted.
 	batchShare = 8
 )
 
@@ -98,7 +98,8 @@ func (t *Router) addMatch(r *Reader, p Place) {
 	t.wake(r)
 }
 
-// wake records that r may no longer be Idle. If r is a cursor in the transient log, wake wakes its owner. t may be nil.
+// wake adds r to the list of readers that may have something to read. If r is a reader's cursor in the log of transient
+// messages, wake adds that reader instead. t may be nil.
 func (t *Router) wake(r *Reader) {
 	if owner := r.routing.owner; owner != nil {
 		t = owner.routing.router
@@ -134,7 +135,8 @@ func (t *Router) Extend(g *Log) {
 	t.route(&g.reading)
 }
 
-// Spares reports whether the current batch may be extended. If so, only the readers that are not Idle need to read.
+// Spares reports whether the caller may call Extend instead of Route. After Extend, only the readers that are not Idle need to
+// read. After Route, all readers must.
 func (t *Router) Spares(g *Log) bool {
 	at := t.from
 	g.store.memory.next(&at)
@@ -198,7 +200,8 @@ func (t *Router) isWhole(s *store) bool {
 	return !slices.ContainsFunc(t.runs, func(run originRun) bool { return s.origins.slots[run.origin.Slot] != run.origin })
 }
 
-// extend adds e to the run of its origin, and reports whether the batch is still usable.
+// extend updates t.runs with the message e. It returns false if readers can no longer use the batch: the origin is unknown, e
+// has expired, or e does not directly follow the origin's previous message.
 func (t *Router) extend(o *Origin, e *Entry) bool {
 	if o == nil || e.Flags&Late != 0 {
 		return false
@@ -217,8 +220,9 @@ func (t *Router) extend(o *Origin, e *Entry) bool {
 	return follows
 }
 
-// inStep reports whether r can take the batch instead of scanning the log. The cursor of r must be inside the batch, and r must
-// be entitled to all remaining messages of the batch.
+// inStep reports whether r can take its precomputed matches instead of scanning the log. For that, the cursor of r must be
+// inside the router's current batch. In addition, r must be reading every publisher in the batch, and must lack no earlier
+// message of it.
 func (t *Router) inStep(r *Reader) bool {
 	if t == nil || !t.usable || t.done || len(r.memory.backlog) > 0 || r.files.active || r.bounds.hasEnd {
 		return false
@@ -232,7 +236,7 @@ func (t *Router) inStep(r *Reader) bool {
 			continue
 		}
 		m := r.upTo(run.origin)
-		// This is a new publisher. Handle its first message as walker.tryAdvance does.
+		// The batch starts with the first message of a new publisher. Start reading that publisher, as walker.tryAdvance would.
 		if !m.marked && run.first == 1 && m.seq == 0 && r.owed(m, run.begun) {
 			r.loss.PassOver(run.begun)
 			m.marked = true

@@ -24,7 +24,7 @@ type Saved struct {
 	values   savedValues
 	latest   *savedRun // caches the result of the last lookup in byOrigin
 
-	limit   int // the log's size limit in bytes, set by Fit; 0 disables shedding (saved_shed.go)
+	limit   int // the log's size limit in bytes, set by Fit; if 0, Add never drops messages
 	weight  int // the total weight of the collected messages, in bytes
 	shedAt  int // the weight above which the oldest messages are dropped
 	dropped int // how many messages shed has dropped
@@ -43,8 +43,8 @@ type savedRun struct {
 	origin   *Origin // nil until Restore has added the origin to the log
 }
 
-// runMessage is a saved message of a savedRun. Its times count from the Unix epoch until savedRun.order converts them to log
-// time. It contains no pointers, so the garbage collector need not scan millions of these.
+// runMessage is one message that was read from disk. Its times count from the Unix epoch at first. savedRun.order makes them
+// relative to the peer's start. The struct has no pointers, so the garbage collector need not scan millions of them.
 type runMessage struct {
 	seq               uint64
 	published, before time.Duration
@@ -59,7 +59,7 @@ type savedBlock struct {
 	left  int // how many messages in the block have not yet been copied to the log
 }
 
-// unixEpoch is the base of the times in a runMessage until they are converted to log time.
+// unixEpoch is the base of the times in a runMessage, until savedRun.order makes them relative to the peer's start.
 var unixEpoch = time.Unix(0, 0)
 
 // Add copies what it needs from r, so the caller may reuse r. It ignores a record that is not valid as a wire frame.
@@ -166,9 +166,8 @@ func (s *Saved) release(m *runMessage) (free []byte) {
 	return free
 }
 
-// order sorts the messages by sequence number, drops duplicates, and converts their times to log time. When in doubt it picks
-// the later time: of two duplicates it keeps the later one, and no message is older than its predecessor. It caps all times at
-// just before the peer's start.
+// order sorts the messages by sequence number, drops duplicates, and makes the times relative to the peer's start. It also
+// corrects the times, so that no message is older than its predecessor and all are earlier than the peer's start.
 func (run *savedRun) order(started time.Time) {
 	run.sort()
 	instant := func(d time.Duration) time.Duration {

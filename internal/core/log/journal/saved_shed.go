@@ -15,8 +15,8 @@ import (
 //   - The last of each publisher's old messages. It sets the publisher's high-water mark, and prevents a hole before the
 //     messages that stay.
 
-// shedShare sets how often Saved sheds. It sheds again after growing by 1/shedShare of the log's limit, or of its own size if
-// that is larger.
+// shedShare sets how often Saved drops its oldest messages. It does so each time it has grown by a quarter (1/shedShare) of the
+// log's size limit, or of its own size if that is larger.
 const shedShare = 4
 
 // Fit limits s to slightly more messages than fit in a log of logBytes bytes. Call it before Add.

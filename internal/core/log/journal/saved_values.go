@@ -63,7 +63,8 @@ func headSize(h *wire.Head) int {
 	return size
 }
 
-// restore loads the values from the files of values into the table. It then creates the feeder, which saves only later changes.
+// restore loads the values that package valuefile has saved into the table. It then creates k.feeder, which passes only later
+// changes to the disk.
 func (k *keptValues) restore(saved *savedValues) {
 	k.table.RaiseFloor(saved.floor)
 	k.offerSaved(saved, true)

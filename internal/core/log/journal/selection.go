@@ -23,8 +23,8 @@ type selection struct {
 
 	seen     values.Seen // the last value that the reader received for each topic
 	revision uint64      // the reader has processed the table's changes up to this revision
-	opening  uint64      // the reader processes the table's changes up to this revision before it reads the log
-	closing  uint64      // replaces opening after Reader.CatchUp: the initial values come after the log's messages
+	opening  uint64      // the table revision up to which the reader gets values before any log message
+	closing  uint64      // like opening, but the values follow the log's messages; see Reader.CatchUp
 
 	skips   bool      // the reader has skipped at least one message
 	skipped []skipped // for each origin, the last skipped message that is not yet in a checkpoint
@@ -43,8 +43,8 @@ type skipped struct {
 // values. r receives nothing from the table of values.
 func (r *Reader) Raw() { r.selection.raw = true }
 
-// CatchUp makes r receive the current values after its backlog of messages, not before. Otherwise the current values would hide
-// older values in the backlog.
+// CatchUp makes r receive the current values after its backlog of messages, not before. A reader never gets a value that is
+// older than one it already has. So if the current values came first, r would skip the earlier updates in its backlog.
 func (r *Reader) CatchUp() {
 	r.selection.closing = r.selection.opening
 	r.selection.opening = 0
@@ -53,7 +53,7 @@ func (r *Reader) CatchUp() {
 // SelectDeletions makes r receive the table's deletions together with the current values.
 func (r *Reader) SelectDeletions() { r.selection.deletions = true }
 
-// Opening reports whether r has yet to read some of its initial current values.
+// Opening reports whether r has yet to read some of the values that were current when [Log.Select] was called.
 func (r *Reader) Opening() bool {
 	return r.selection.revision < max(r.selection.opening, r.selection.closing)
 }

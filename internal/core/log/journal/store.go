@@ -21,8 +21,8 @@ type store struct {
 // attachFiles makes s retain the messages in the data folder too.
 func (s *store) attachFiles(files *fileStore) { s.files = files }
 
-// nextStored returns the first run of messages of o that a cursor may have to read from disk. The run follows sequence number
-// after, and has a message published at or after since.
+// nextStored returns the first range of consecutive messages of o that a cursor may have to read from disk. The range starts
+// above the sequence number after, and its newest message was published at or after since.
 func (s *store) nextStored(o *Origin, after uint64, since time.Duration) (segment.Run, bool) {
 	if after >= o.droppedSeq || o.droppedPublished < since {
 		return segment.Run{}, false

@@ -71,8 +71,8 @@ func (w *walker) unreadInFiles(r *Reader) (count uint64) {
 	return count + w.unreadHistory(r)
 }
 
-// unreadHistory counts the backfilled messages in memory that r has yet to read, and that unreadInFiles has not counted. Those
-// are the messages that are not on disk and have a sequence number up to Origin.droppedSeq.
+// unreadHistory counts the unread messages that unreadInFiles overlooks. unreadInFiles assumes that a message up to
+// Origin.droppedSeq can only be on disk. But backfill may have put such a message into memory without it being saved yet.
 func (w *walker) unreadHistory(r *Reader) (count uint64) {
 	for _, c := range w.store.memory.chunks[:w.store.memory.find(middle)] {
 		for i := range c.entries {

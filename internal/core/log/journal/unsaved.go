@@ -23,7 +23,7 @@ type Unsaved struct {
 	notes loss.Recorder
 }
 
-// nextMessage fills r with the next message to save, and reports whether there is one. started is log time zero.
+// nextMessage fills r with the next message to save, and reports whether there is one. started is when the peer started.
 func (u *Unsaved) nextMessage(s *store, started time.Time, r *Record) bool {
 	for {
 		c, e := u.nextAppended(&s.memory)

@@ -10,8 +10,8 @@ import (
 // find them missing and fetch them from neighbors. To get the same result without a restart, the log opens holes for them
 // immediately, as it does for damaged records.
 
-// leaveUnsaved is called when a message that is not on disk is dropped from memory. It opens a hole for the message, unless the
-// data folder would not retain the message anyway.
+// leaveUnsaved is called when a message that is not on disk is dropped from memory. It records the message as missing (a Hole),
+// so that backfill fetches it again. It does nothing if the data folder would not retain the message anyway.
 func (fs *fileStore) leaveUnsaved(o *Origin, e *Entry) {
 	if e.Flags&Late != 0 || fs.evidence.HasExpired(e.Published) || fs.date(e.Published) < fs.catalog.Horizon {
 		return
@@ -25,8 +25,8 @@ func (fs *fileStore) leaveUnsaved(o *Origin, e *Entry) {
 	}
 }
 
-// widenHole extends an adjacent hole to include e, and reports whether it did. It extends only holes that are caused by damage
-// and are still awaited.
+// widenHole adds e to an adjacent missing range of o, and reports whether it did. It extends only a range that the disk has
+// lost or never stored (Hole.Damage), and that backfill may still fill (Hole.Awaited).
 func (o *Origin) widenHole(e *Entry) bool {
 	below := o.below(e.Seq)
 	above := o.below(e.Seq + 1)
@@ -52,8 +52,8 @@ func (o *Origin) widenHole(e *Entry) bool {
 
 func (h *Hole) awaitsDamage() bool { return h.Damage && h.Awaited }
 
-// closeHoles removes the messages that are now on disk from the holes caused by damage. A message may have been in the write
-// queue when it was dropped from memory. A failed read may also succeed later.
+// closeHoles shrinks the missing ranges with Hole.Damage set, if some of their messages are on disk after all. That happens if
+// a message was still in the write queue when it was dropped from memory, or if a failed read succeeds later.
 func (o *Origin) closeHoles() {
 	mended := func(h Hole) bool { return h.Damage && o.stock.Count(h.Low+1, h.High) > 0 }
 	if !slices.ContainsFunc(o.holes, mended) {

@@ -64,7 +64,8 @@ type keptValues struct {
 	table  *values.Table     // shared by the main log and the log of transient messages
 	clock  *logClock         // converts publication times to wall-clock time
 	feeder *valuefile.Feeder // yields the changes to save to disk; nil unless the log was restored
-	// transient is true in the log of transient messages. Its messages do not count as carrying a value to other peers.
+	// transient is true if this is the log of transient messages. Peers of older releases do not get those messages, so a value
+	// in one of them does not count as republished.
 	transient bool
 }
 
@@ -131,8 +132,8 @@ func (k *keptValues) admit(o *Origin, e *Entry, p Place, m *wire.Msg) {
 	}
 }
 
-// addTraffic adds the size of m to the table's traffic counter. The counter shows how close the messages with values are to
-// eviction.
+// addTraffic adds the size of m to the table's count of bytes written to the log. The table uses that count to tell when a
+// value's message is close to eviction, so that the value must be republished.
 func (k *keptValues) addTraffic(m *wire.Msg) {
 	if !k.transient {
 		k.table.AddTraffic(len(m.Body) + EntryBytes)

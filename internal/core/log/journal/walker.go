@@ -12,8 +12,8 @@ import (
 // and counts the messages that the reader misses. It does not build Messages; presenter does. Reading from disk is in
 // walker_files.go.
 //
-// Invariant: a reader takes no message while it must still get an earlier message of the same origin. This applies if the
-// earlier message is retained, or if its backfill is awaited and the origin is not Stalled.
+// Invariant: a reader gets the messages of one origin in order. It takes no message while the log retains an earlier one that
+// the reader must get. It also waits for earlier messages that backfill may still bring, unless Origin.Stalled is set.
 type walker struct {
 	store    *store         // the retained messages
 	evidence *loss.Evidence // tells whether the peer has a disk
@@ -103,8 +103,8 @@ func (w *walker) tryAdvance(r *Reader, o *Origin, e *Entry) bool {
 	return m.marked && e.Flags&Late == 0
 }
 
-// countMissed handles the origins whose last message is no longer retained. It counts their unread messages as missed by r. It
-// does so only after r has read the origin's earlier messages that are still retained.
+// countMissed finds the publishers whose last message the log no longer retains, and counts their unread messages as missed by
+// r. It postpones a publisher while r can still read some of its earlier messages.
 func (w *walker) countMissed(r *Reader) {
 	r.memory.uncounted = false
 	for o := range w.store.origins.all {
@@ -122,9 +122,11 @@ func (w *walker) countMissed(r *Reader) {
 	}
 }
 
-// lookBack is called when r is at the end of the log. It fills the backlog of r with the backfilled messages that r must get.
-// While the backfill is still running, it waits until all messages that block r have arrived. This lets r read backfilled
-// messages in the order of the log.
+// lookBack is called when r has reached the end of the log. Backfill adds messages at the start of the log, behind r, so
+// lookBack finds those that r must get and puts them in r.memory.backlog.
+//
+// If r still lacks earlier messages and the backfill is running, lookBack adds nothing yet. That way r can later read all
+// backfilled messages in the order of the log.
 func (w *walker) lookBack(r *Reader) {
 	due, settled := r.memory.beginLookBack(w.demand.settles, w.store.memory.prepended)
 	if !due {
@@ -171,7 +173,7 @@ func (w *walker) await(r *Reader, o *Origin) {
 // readableByPlace lists the in-memory messages of the given origins that r may read next, in the order of the log where
 // possible.
 func (w *walker) readableByPlace(r *Reader, origins []*Origin) (places []Place) {
-	var mixed []Place // the messages of origins that are out of order in the log, because some filled a hole
+	var mixed []Place // the messages of origins that backfill has put out of order in the log
 	for _, o := range origins {
 		if list := w.readable(r, o); slices.IsSortedFunc(list, Place.compare) {
 			places = append(places, list...)

@@ -7,9 +7,11 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// If a reader's next message of some origin is no longer in memory, the reader reads pages from disk until it needs nothing more
-// from there. Then it reads the messages in memory, in order of publication. If an origin ended before a message was published,
-// the reader gets that whole origin before the message, whether they are in memory or on disk.
+// If a reader's next message of some origin is no longer in memory, the reader reads pages from disk until it needs nothing
+// more from there. Then it reads the messages in memory, in order of publication.
+//
+// One rule spans both memory and disk. If origin A published its last message before origin B published message m, the reader
+// gets all of A before m.
 
 // hasInFiles reports whether the disk has a message of o that r may read, either now or after some in-memory messages.
 func (w *walker) hasInFiles(r *Reader, o *Origin) bool {
@@ -53,9 +55,9 @@ func (w *walker) plan(r *Reader, ready []*Origin) []Place {
 	return nil
 }
 
-// beforeFiles truncates places, which is sorted by time, so that r returns to the disk in time. It cuts at the earliest end time
-// among the origins that still have unread messages on disk. It keeps at least one place, because timestamps can go back
-// slightly.
+// beforeFiles shortens places, a list of in-memory messages sorted by time, so that r does not get ahead of older messages on
+// disk. For each origin with unread messages on disk, it drops the places that are newer than that origin's last message. It
+// always keeps the first place, so that r makes progress even if timestamps are slightly out of order.
 func (w *walker) beforeFiles(r *Reader, origins []*Origin, places []Place) []Place {
 	horizon := loss.Century
 	for _, o := range origins {
@@ -123,8 +125,9 @@ func (w *walker) nextPaged(r *Reader) (*Chunk, *Entry) {
 	}
 }
 
-// skipOlderInMemory advances r past the in-memory messages of o with sequence numbers less than below, if they were published
-// before the reader's start time. Otherwise they would be counted as missed, together with a hole that follows them.
+// skipOlderInMemory is called before r reads message number below of o from disk. Earlier messages of o may be in memory. If
+// they were published before the reader's start time, skipOlderInMemory advances r past them. Otherwise r could count them as
+// missed, together with a missing range that follows them.
 func (w *walker) skipOlderInMemory(r *Reader, o *Origin, below uint64) {
 	m := r.upTo(o)
 	if m.marked || below <= m.seq+1 {
