@@ -89,7 +89,8 @@ func (p *Peer) openSaver(saved *journal.Saved) (err error) {
 	return err
 }
 
-// frameTime converts a log time to the TIME field of a frame, which must not be negative.
+// frameTime converts a time since the peer's start to the TIME field of a frame. It adds an offset, because that field must not
+// be negative.
 func frameTime(published time.Duration) time.Duration { return published + 10*Retain }
 
 func (p *Peer) meet(id wire.Origin, name string) *journal.Origin {
