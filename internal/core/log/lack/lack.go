@@ -35,8 +35,8 @@ type Account struct {
 	Missing uint64 // messages published since the peer started that are known to exist and have not arrived
 	Awaited uint64 // older or unsaved messages that may still be backfilled; at least 1 while State is Loading
 
-	// Unoffered counts older messages that the peer would retain, but that no neighbor has. For a while they also count as
-	// Awaited.
+	// Unoffered counts older messages that the peer would retain, but that no neighbor has. Until the peer stops waiting for
+	// them, they are also included in Awaited.
 	Unoffered uint64
 }
 
@@ -51,8 +51,8 @@ const (
 	Lost Cause = "lost"
 	// NoNeighbor means that the peer has no neighbor, and does not know of any missing peer or message.
 	NoNeighbor Cause = "alone"
-	// Unreached means that some messages may be out of reach. A machine is missing, a neighbor has disappeared or does not
-	// respond, or messages are known to exist that no neighbor has.
+	// Unreached means that some messages may be at a peer that cannot be reached. The signs are a missing machine, a neighbor
+	// that has disappeared or does not respond, or messages that are known to exist but that no neighbor has.
 	Unreached Cause = "unreached"
 	// DiskStalled means that neighbors have more messages, but the peer's disk accepts no writes.
 	DiskStalled Cause = "disk"
@@ -62,7 +62,7 @@ const (
 type Query struct {
 	Since time.Duration
 	Until time.Duration
-	AsOf  time.Duration // only reports that neighbors make after this time count
+	AsOf  time.Duration // the answer must rest on what the neighbors have reported after this time
 }
 
 // Verdict is the answer to a Query. The zero value means that the peer has all requested messages.
@@ -79,7 +79,7 @@ type Absent struct {
 	Unlisted string // former neighbors that are not on the roster
 }
 
-// And combines two verdicts, for a query that is complete only if both are.
+// And merges the verdicts of two checks of the same query. The result says that no message is missing only if both verdicts do.
 func (v Verdict) And(other Verdict) Verdict {
 	switch {
 	case v.Wait || other.Wait:
@@ -93,10 +93,11 @@ func (v Verdict) And(other Verdict) Verdict {
 // Neighbor holds what the remote peer of a link has reported about itself.
 type Neighbor struct {
 	Answers bool // the neighbor reports all its high-water marks on request
-	// Windowed means that the neighbor's connection is not known to have high bandwidth. This peer then applies a flow-control
-	// window to it, even on an eager (tree) link.
+	// Windowed means that this peer uses a send window toward the neighbor, even if the link is part of the broadcast tree. It
+	// does so unless the connection is known to have high bandwidth. The window limits the messages that the neighbor may
+	// already have.
 	Windowed  bool
-	Withholds bool // the neighbor may apply a flow-control window to this peer, even on an eager link
+	Withholds bool // the neighbor may apply flow control to this peer, even on a link of the broadcast tree
 	Visitor   bool // the neighbor is short-lived, so its reports do not count
 	LessRoom  bool // the neighbor's size limit is clearly lower than this peer's
 	MoreRoom  bool // the neighbor's size limit is clearly higher than this peer's
@@ -120,8 +121,8 @@ type Shortfall struct {
 	ByAge  bool // the peer's retention time is a cause
 	BySize bool // the peer's size limit is a cause
 
-	// Held is the number of messages that the neighbor has. Messages is how many more that is than this peer has. Both are 0 if
-	// the neighbor runs a release that does not report its count. ByAge and BySize are then only likely causes.
+	// Held is the number of messages that the neighbor has. Messages is Held minus the number that this peer has. Both are 0 if
+	// the neighbor's release does not report its count. In that case ByAge and BySize are only likely causes.
 	Held, Messages uint64
 }
 

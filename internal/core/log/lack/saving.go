@@ -18,19 +18,19 @@ func (s *Saving) Has(count uint64) bool {
 	return s.Synced >= count
 }
 
-// Audit tracks the check that a data folder still has all files that its peer has written. The check is needed because a sync
-// says nothing about earlier files.
+// Audit tracks the check that a data folder still has all files that its peer has written. A successful sync of the newest file
+// does not prove that, because another process may have deleted the earlier files.
 //
-// A wait, such as that for a handover, is identified by its start time plus one. The zero value therefore means that no wait has
-// requested a check.
+// Callers request the check while they wait for something, such as a neighbor's copy of all data. Each request is identified by
+// the start time of that wait plus 1 ns, so that zero means no request.
 type Audit struct {
-	Wanted time.Duration // the latest wait that has requested a check
-	Passed time.Duration // the latest wait for which a check found all files
+	Wanted time.Duration // identifies the latest request for a check
+	Passed time.Duration // identifies the latest request for which a check found all files
 	Err    error         // the error of the last check; nil if it passed
 }
 
-// Intact reports whether a check has found all files for the wait that started at began. If not, it requests a check by raising
-// a.Wanted.
+// Intact reports whether a check that was requested at the time began, or later, has found all files. If not, it requests a
+// check by raising a.Wanted.
 func (a *Audit) Intact(began time.Duration) bool {
 	a.Wanted = max(a.Wanted, began+1)
 	return a.Passed > began && a.Err == nil
