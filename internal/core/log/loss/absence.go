@@ -9,8 +9,8 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// absence is a publisher's last known message, which this peer does not have. Since the message is the last one, readers cannot
-// detect the loss from a jump in sequence numbers.
+// absence identifies a message that this peer does not have, and that is the last known message of its publisher. No later
+// message follows it, so readers cannot detect the loss from a jump in sequence numbers.
 type absence struct {
 	publisher uint64
 	seq       uint64
@@ -18,15 +18,15 @@ type absence struct {
 
 	waitingSince   time.Duration // when this peer started to wait for the message; set only for expected messages
 	goneAtNeighbor bool          // a neighbor with a shorter retention has reported the message as gone
-	lastHere       uint64        // the publisher's last local sequence number when the wait for an unlikely message started
+	lastHere       uint64        // if goneAtNeighbor is set, the last sequence number received as of waitingSince
 }
 
 // absences tracks the messages that a peer knows of but cannot deliver to its readers.
 type absences struct {
 	gone     absenceList // messages that are no longer available
 	expected absenceList // messages that this peer or a neighbor lacks, and that may still arrive
-	lacking  bool        // the last review found a message that was still expected
-	overdue  bool        // see Evidence.Overdue
+	lacking  bool        // reviewAbsences last found a message that may still arrive
+	overdue  bool        // a neighbor offers messages that should have arrived by now
 	losses   losses      // the queue of losses that the connected readers must process
 
 	copiedAt time.Duration // when backfill last delivered a message
@@ -46,16 +46,16 @@ func (a absence) fact(kind wire.NoteKind) fact {
 
 func (f fact) absence() absence { return absence{publisher: f.subject, seq: f.count, published: f.at} }
 
-// last returns the last message that arrived from the publisher, as an absence.
+// last returns the ID and the publication time of the last message that arrived from the publisher.
 func (p Publisher) last() absence {
 	return absence{publisher: p.ID, seq: p.Last, published: p.Published}
 }
 
-// absenceList is a list of absences, sorted by byImportance. It has at most one entry per publisher.
+// absenceList is a list of missing messages, sorted by byImportance. It has at most one entry per publisher.
 type absenceList []absence
 
-// byImportance sorts the newest absence first. The entry for outages precedes all others, because the number of outages must
-// never be dropped.
+// byImportance sorts missing messages newest first, so that a full list drops the oldest. The entry of outagePublisher sorts
+// before all others. Its sequence number counts the mesh-wide outages, and must never be dropped.
 func byImportance(a, b absence) int {
 	switch {
 	case a.publisher == b.publisher:
@@ -90,10 +90,11 @@ func (list *absenceList) add(a absence, limit int) (dropped absence, full bool) 
 	return rest[len(rest)-1], len(rest) > limit
 }
 
-// newestOf returns the newest absences, at most limit of them. cutAt is the publication time of the newest absence that did not
-// fit, or LongAgo if all fit.
+// newestOf returns the newest entries of all, at most limit of them. cutAt is the publication time of the newest entry that did
+// not fit, or LongAgo if all fit.
 func newestOf(all []absence, limit int) (kept absenceList, cutAt time.Duration) {
-	// A peer with a disk runs this code at each eviction, and plain times sort many times faster than absences.
+	// Discard most of the excess before the full sort. A peer with a disk runs this code at each eviction, and sorting bare
+	// timestamps is many times faster than sorting the structs.
 	if len(all) > 2*limit {
 		times := make([]time.Duration, len(all))
 		for i := range all {
@@ -127,9 +128,9 @@ type losses struct {
 // lossEvent is one entry of losses.
 type lossEvent struct {
 	absence
-	forgotten Forgotten // nil unless the log had the message and has now forgotten its publisher
+	forgotten Forgotten // set if the log had the message, but has removed its publisher
 	late      bool      // the peer learned of the message late, for example after a partition
-	unnamed   bool      // the event comes from a watermark, so only the publication time is known
+	unnamed   bool      // the publisher and sequence number are unknown; only the publication time is set
 }
 
 func (e *Evidence) addLoss(event lossEvent) {
@@ -145,16 +146,18 @@ func (e *Evidence) addLoss(event lossEvent) {
 // total returns the number of losses so far, including those that were trimmed.
 func (l *losses) total() int { return l.trimmed + len(l.queue) }
 
-// Lacking reports whether the last review found a message that was still expected, or whether a message is overdue now.
+// Lacking reports whether the peer is waiting for a message that it knows to exist. That is so if the last periodic check found
+// such a message, or if Overdue was last called with true.
 func (e *Evidence) Lacking() bool { return e.absences.lacking || e.absences.overdue }
 
-// Overdue records whether a neighbor offers messages that this peer lacks and that are not simply in flight.
+// Overdue records whether a neighbor offers messages that should have arrived by now.
 func (e *Evidence) Overdue(overdue bool) { e.absences.overdue = overdue }
 
 // Copied records that backfill has delivered a message.
 func (e *Evidence) Copied(now time.Duration) { e.absences.copiedAt = now }
 
-// Gone records that a message will never arrive. The publisher may send no later message that would reveal the loss.
+// Gone records that a message will never arrive. Readers need this explicit record, because the publisher might never send a
+// later message whose sequence number would reveal the loss.
 func (e *Evidence) Gone(log Log, publisher, seq uint64, published time.Duration) {
 	e.learnGone(log, absence{publisher: publisher, seq: seq, published: published})
 }
@@ -181,8 +184,9 @@ func (e *Evidence) learnGone(log Log, a absence) {
 	if !e.isAbsent(log, a) || all.gone.has(a) {
 		return
 	}
-	// If a neighbor's clock runs fast or has jumped, the neighbor reports the message as older than it is. A reader might then
-	// not expect the message and miss the loss. So use the latest known publication time.
+	// A neighbor whose clock runs fast or has jumped reports the message as older than it is. The message could then seem to
+	// precede a reader's start time, and that reader would not be notified of the loss. So use the latest publication time that
+	// any source gives.
 	p, ok := log.Publisher(a.publisher)
 	if ok && p.Last > 0 {
 		a.published = max(a.published, p.Published)
@@ -202,13 +206,15 @@ func (e *Evidence) learnGone(log Log, a absence) {
 	}
 	e.watermark.surprisedAt = e.now
 	e.share(a.fact(wire.NoteGone))
-	// No reader has received a late message in time, so a position must not treat it as read.
+	// The peer learned of this message long after its publication, so no reader can have read it. Record that, because a
+	// position may otherwise assume that all messages of that age were read.
 	if late {
 		e.arrivedLate(lateArrival{a.published, e.now})
 	}
 }
 
-// keepGone adds a to the table of gone messages. It reports whether the table or the watermark has changed.
+// keepGone adds a to the list of messages that will never arrive. If the list is full, it drops the oldest entry and raises
+// e.watermark to that entry's time. It reports whether the list or the watermark has changed.
 func (e *Evidence) keepGone(a absence) bool {
 	if e.absences.gone.has(a) {
 		return false
@@ -223,8 +229,9 @@ func (e *Evidence) keepGone(a absence) bool {
 	return isNews
 }
 
-// expect records that a message exists but has not arrived, and forwards that fact to the neighbors. If the table is full, the
-// dropped message counts as gone, unless its publisher's Claim still tracks it.
+// expect records that a message exists but has not arrived, and notifies the neighbors. If the list of such messages is full,
+// expect drops the oldest entry and reports it to readers as lost. It makes no report if the publisher's Claim still tracks
+// that message.
 func (e *Evidence) expect(log Log, a absence) {
 	all := &e.absences
 	a.waitingSince = e.now
@@ -247,8 +254,8 @@ func isClaimed(log Log, a absence) bool {
 	return ok && p.Claim.seq >= a.seq
 }
 
-// reviewAbsences declares expected messages gone when their wait has timed out. It reports whether some Claim has not yet been
-// reported to the neighbors.
+// reviewAbsences checks the messages that the peer is waiting for, and declares those lost whose wait has timed out. It returns
+// true if some announced message is missing and the neighbors have not been notified of that yet.
 func (e *Evidence) reviewAbsences(log Log) (unshared bool) {
 	all := &e.absences
 	for i, a := range all.expected {
@@ -272,8 +279,8 @@ func (e *Evidence) reviewAbsences(log Log) (unshared bool) {
 	return unshared
 }
 
-// redateGone corrects the publication times of gone messages. Such a time is wrong if an earlier message of the same publisher
-// has since arrived with a later time.
+// redateGone corrects the publication times of lost messages. For example, if message 9 is lost with the time 10:00, and
+// message 8 then arrives with the time 10:05, message 9 cannot be older than 10:05.
 func (e *Evidence) redateGone(log Log) {
 	var misdated []absence
 	e.absences.gone = slices.DeleteFunc(e.absences.gone, func(a absence) bool {
@@ -299,8 +306,8 @@ func (e *Evidence) isOverdue(a absence) bool {
 	return e.HasExpired(a.published) || waited > maxWait || a.goneAtNeighbor && waited > goneAtNeighborWait
 }
 
-// goneHere lists the messages that a new neighbor can never get from this peer. It returns at most limit messages, and a
-// watermark that covers the rest.
+// goneHere lists the messages that a new neighbor can never get from this peer. It returns the newest ones, at most limit of
+// them. The watermark is a time that no omitted message is newer than.
 func (e *Evidence) goneHere(log Log, limit int) (absenceList, watermark) {
 	var all []absence
 	for _, a := range e.absences.gone {

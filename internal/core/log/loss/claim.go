@@ -11,12 +11,12 @@ import (
 type Claim struct {
 	seq          uint64        // the sequence number of the announced message
 	published    time.Duration // the latest possible publication time of the announced message
-	waitingSince time.Duration // when a review first found the announced message missing
+	waitingSince time.Duration // when reviewClaim first saw the announcement
 	reviewed     bool          // waitingSince is set
 	shared       bool          // the neighbors know that this peer lacks the announced message
 	givenUp      uint64        // the messages up to this sequence number were reported to readers as gone
 
-	old      uint64 // the messages up to this sequence number are so old that an error in their dates does not matter
+	old      uint64 // Evidence.Date leaves the timestamps up to this sequence number uncorrected
 	restored uint64 // at startup, the data folder had the messages up to this sequence number, or knew that they are gone
 }
 
@@ -47,7 +47,7 @@ func (c *Claim) Pending(last uint64) (seq uint64, published time.Duration, pendi
 	return c.seq, c.published, c.seq > max(last, c.givenUp)
 }
 
-// claimed returns the result of Claim.Pending as an absence.
+// claimed returns the highest message of p that a neighbor has announced, and whether this peer is still waiting for it.
 func (p Publisher) claimed() (absence, bool) {
 	seq, published, pending := p.Claim.Pending(p.Last)
 	return absence{publisher: p.ID, seq: seq, published: published, waitingSince: p.Claim.waitingSince}, pending

@@ -10,9 +10,9 @@ import (
 // Clock is a mesh clock: it counts the time since some peer started. Neighbors pass the clock on, so it outlives that peer. It
 // ends only when all peers stop.
 //
-// A position contains a clock's ID and a reading of that clock. A peer that knows the clock can therefore tell when the
-// position was written, without relying on wall clocks. It also knows that an unbroken chain of linked peers leads from then to
-// now.
+// A reader's saved position contains a clock's ID and a reading of that clock. A peer that knows the clock can therefore tell
+// when the position was written, without relying on wall clocks. Knowing the clock also proves that the mesh has existed
+// without interruption since then, because only peers pass a clock on.
 type Clock struct {
 	ID       uint64        // the hash of the first origin of the peer that started the clock; 0 means no clock
 	Zero     time.Duration // when the clock started
@@ -24,16 +24,17 @@ type Clock struct {
 type clocks struct {
 	oldest  Clock   // the clock that new positions refer to
 	used    []Clock // the clocks that existing positions may refer to
-	private []Clock // clocks from a disk that was off for longer than the retention time; never sent to neighbors
+	private []Clock // clocks restored after a downtime longer than the retention time; never sent to neighbors
 }
 
 const (
 	// clockTolerance is how much two peers' readings of a clock may differ before the lower reading is corrected.
 	clockTolerance = 20 * time.Millisecond
-	// minJump is the smallest correction of a clock that counts as a jump. Readers already tolerate smaller errors.
+	// minJump is the smallest correction of a shared clock for which the start times of readers are adjusted. Such a correction
+	// is called a jump. Readers already tolerate smaller errors.
 	minJump = timeError
-	// repeatAfter is the delay after which a peer sends the note of a used clock a second time. A link that stalls for this
-	// long has already timed out.
+	// repeatAfter is the delay after which a peer sends its reading of a clock a second time, in case a stalled link delayed
+	// the first note. No note is delayed for longer, because the link would time out.
 	repeatAfter = 4 * time.Second
 )
 
@@ -64,7 +65,7 @@ func (cs *clocks) find(id uint64) (Clock, bool) {
 	return Clock{}, false
 }
 
-// findShared is like find, but ignores private clocks.
+// findShared is like find, but ignores cs.private, the clocks that this peer does not share with its neighbors.
 func (cs *clocks) findShared(id uint64) (Clock, bool) {
 	if id == cs.oldest.ID {
 		return cs.oldest, id != 0
@@ -86,18 +87,20 @@ func (cs *clocks) stalest() int {
 	return pick
 }
 
-// admissionThreshold returns the threshold for entering a full table: a clock is rejected if its last use is not later than
-// this. The margin is needed because each hop makes a use seem slightly later. Without it, two clocks would evict each other
-// forever, and their readings would drift.
+// admissionThreshold applies when cs.used is full: a new clock may evict the least recently used one only if its own last use
+// is later than the result.
+//
+// The result includes a margin, because transit delays make a clock's last use seem slightly later at each hop. Without the
+// margin, two clocks would keep evicting each other as neighbors pass them back and forth.
 func (cs *clocks) admissionThreshold() time.Duration {
 	return cs.used[cs.stalest()].lastUsed + timeError
 }
 
 // trustedClock returns the clock with the given ID, and whether it is reliable enough to convert a position's times.
 //
-// In a mesh with disks, clocks can jump. A peer that evicts a clock also forgets its jumps, and may later get the reading from
-// before the jumps from another peer. All peers share their clocks, so no peer has evicted a clock that started after the
-// watermark.
+// In a mesh with disks, a clock's reading may be corrected after a restart (see takeJump). A peer that evicts the clock from a
+// full table forgets the correction, and may later learn the uncorrected reading from another peer. So if the table is full,
+// only a clock that started after admissionThreshold is trusted. No peer can have evicted such a clock.
 func (e *Evidence) trustedClock(id uint64) (Clock, bool) {
 	cs := &e.clocks
 	c, known := cs.find(id)
@@ -121,8 +124,9 @@ func (e *Evidence) keepPrivate(c Clock) {
 	cs.private = append(cs.private, c)
 }
 
-// learnClock processes a neighbor's oldest clock. Of two readings of one clock the higher one wins, because a delay in transit
-// can only make a reading too low.
+// learnClock processes a neighbor's report of the oldest clock that it knows. This peer adopts that clock if it is older than
+// its own oldest. If both are the same clock, the higher reading wins, because a delay in transit can only make a reading too
+// low.
 func (e *Evidence) learnClock(c Clock) {
 	cs := &e.clocks
 	// Existing positions that refer to the clock must use the new reading too.
@@ -144,12 +148,12 @@ func (e *Evidence) learnClock(c Clock) {
 	}
 }
 
-// DateClock corrects a clock note for its time in transit, which may have been as long as onItsWay. It changes only the first
-// note about a clock that positions use.
+// DateClock corrects a wire.NoteUsed for its time in transit, which may have been as long as onItsWay. It changes the note only
+// if this peer does not know the note's clock yet.
 //
-// If the reading were too low, the readers of those positions would skip messages. The only other peer that knows the clock may
-// stop before it repeats the note. Placement already tolerates an error of Slack/2, so only the excess is added. If the note
-// was not delayed after all, readers get a few more old messages.
+// A delayed note gives a reading that is too low. Positions that use the clock then seem newer than they are, and their readers
+// skip messages. The sender repeats the note, but may stop before it does. So DateClock assumes the longest delay, minus the
+// error of Slack/2 that readers tolerate anyway. If the note was not delayed, readers only get a few more old messages.
 func (e *Evidence) DateClock(note wire.Note, onItsWay time.Duration) wire.Note {
 	if note.Kind != wire.NoteUsed {
 		return note
@@ -200,9 +204,11 @@ func (e *Evidence) keepClock(c Clock) {
 	e.share(c.fact(wire.NoteUsed))
 }
 
-// repeatClocks sends each used clock to the neighbors a second time, and returns when the next repeat is due. A stalled link
-// may have delayed the first note, and with that low reading every position would seem to be in the future. A mesh with disks
-// repeats nothing, because the correction would count as a jump there.
+// repeatClocks sends each clock in e.clocks.used to the neighbors a second time, and returns when the next repeat is due. A
+// stalled link may have delayed the first note. The neighbor's reading would then be too low, and positions would seem to be in
+// the future.
+//
+// A mesh with disks repeats nothing, because takeJump would mistake the corrected reading for a longer downtime.
 func (e *Evidence) repeatClocks() (next time.Duration) {
 	next = never
 	for i := range e.clocks.used {

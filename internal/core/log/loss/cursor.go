@@ -20,10 +20,10 @@ const (
 
 // Window defines which messages a reader expects, by publication time.
 type Window struct {
-	Since        time.Duration // if the reader has no mark for a publisher, it gets that publisher's messages from this time on
+	Since        time.Duration // the start time for publishers that are not in the reader's position
 	ReportFrom   time.Duration // absent messages that were published before this time are not reported
-	unmarkedFrom time.Duration // an additional limit like ReportFrom, for publishers for which the reader has no mark
-	margin       time.Duration // how much too late ReportFrom may be, because it comes from another peer's clock
+	unmarkedFrom time.Duration // like ReportFrom, but only for publishers that are not in the reader's position
+	margin       time.Duration // the possible error of ReportFrom, which may come from another peer's clock
 }
 
 // Cursor is one reader's state for loss detection: which messages the reader expects, and which losses were reported to it.
@@ -32,7 +32,7 @@ type Cursor struct {
 	Missed   uint64 // the number of messages that the reader expected and did not get
 	Gaps     uint64 // how often the reader has learned that an unknown number of messages may be lost
 	Cause    Cause  // the cause of the last gap
-	FromPast bool   // the reader started with old messages or from a position, so ReportFrom also applies to evicted messages
+	FromPast bool   // the reader started with old messages, or resumed from a position
 
 	shown      uint64 // the part of Missed that was already reported with delivered messages
 	gapPending bool   // the next delivered message must report a gap
@@ -40,10 +40,10 @@ type Cursor struct {
 	seen       int                 // how many entries of the Evidence's loss queue the cursor has processed
 	reported   map[uint64]reported // the absent messages that were reported to the reader, by publisher
 	lastGoneAt time.Duration       // when the reader last got a gap for absent messages
-	toldUntil  time.Duration       // see ToldUntil
-	cleared    time.Duration       // see Cleared
+	toldUntil  time.Duration       // the reader was already warned of all losses before this time
+	cleared    time.Duration       // the result of Cleared
 
-	forgotReports bool // the map reported has overflowed, so a new count might include messages that were counted before
+	forgotReports bool // the map in the field reported has overflowed, so counting losses could count some twice
 
 	marks   map[uint64]uint64 // the sequence numbers in the position from which the reader resumed, by publisher
 	resumed *resumption       // the other data of the position from which the reader resumed; nil if it has not resumed
@@ -58,7 +58,7 @@ func (e *Evidence) Tail(since, reportFrom time.Duration) Cursor {
 		cleared:    LongAgo,
 		toldUntil:  LongAgo,
 	}
-	if gone := e.absences.gone; len(gone) > 0 { // if there is an entry for outages, it is the first
+	if gone := e.absences.gone; len(gone) > 0 { // the entry of outagePublisher, if there is one, sorts first
 		c.skipOutage(e, gone[0])
 	}
 	return c
@@ -71,7 +71,8 @@ func (c *Cursor) Rewind(e *Evidence, log Log, r Reader) {
 	c.reportPast(e, log, r)
 }
 
-// Update brings the cursor up to date with the evidence. It returns false while the reader must wait for more evidence.
+// Update reports to the reader the losses that the peer has detected since the last call. It returns false while a resumed
+// reader must wait, because the peer cannot interpret the reader's position yet.
 func (c *Cursor) Update(e *Evidence, log Log, r Reader) (mayRead bool) {
 	if c.resumed != nil && !c.place(e, log, r) {
 		return false
@@ -87,8 +88,8 @@ func (c *Cursor) Update(e *Evidence, log Log, r Reader) (mayRead bool) {
 	return true
 }
 
-// Predates reports whether a message was published before the reader's window. The eviction of such a message is not reported
-// to the reader.
+// Predates reports whether a message was published before the time from which the reader is notified of losses. The eviction of
+// such a message is not reported to the reader.
 func (c *Cursor) Predates(published time.Duration) bool {
 	return c.FromPast && published < c.ReportFrom-c.margin
 }
@@ -96,14 +97,14 @@ func (c *Cursor) Predates(published time.Duration) bool {
 // Mark returns the publisher's sequence number in the position from which the reader resumed, or 0 if there was none.
 func (c *Cursor) Mark(publisher uint64) uint64 { return c.marks[publisher] }
 
-// HasMarks reports whether the reader has resumed from a position with marks.
+// HasMarks reports whether the reader has resumed from a position that has a sequence number for at least one publisher.
 func (c *Cursor) HasMarks() bool { return len(c.marks) > 0 }
 
-// Cleared returns a publication time. For every publisher that the log has forgotten, the messages before that time were either
-// read by the reader or reported to it as lost.
+// Cleared returns a publication time that concerns the publishers that the log has removed from its table. Each of their
+// messages before that time was either read by the reader or reported to it as lost.
 func (c *Cursor) Cleared() time.Duration { return c.cleared }
 
-// Flag records a gap, which the next delivered message reports.
+// Flag records a gap: an unknown number of messages may be missing. The next delivered message reports the gap to the reader.
 func (c *Cursor) Flag(cause Cause) {
 	c.Gaps++
 	c.Cause = cause

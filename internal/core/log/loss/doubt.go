@@ -17,11 +17,13 @@ import (
 // neighbor's readers may have started before that time, the neighbor uses it as the message's date, so the reader gets the
 // message.
 
-// NoteDoubt is the kind of note that carries a doubt. Age is the age of doubt.until. Count is doubt.by in milliseconds. Subject
-// is the time from doubt.until to doubt.latest in milliseconds.
+// NoteDoubt is the kind of note in which a peer reports that its older message timestamps are only estimates. The note encodes
+// the struct doubt. Age is the age of doubt.until. Count is doubt.by in milliseconds. Subject is the time from doubt.until to
+// doubt.latest in milliseconds.
 const NoteDoubt wire.NoteKind = "doubt"
 
-// doubt records that some messages may be newer than their dates say, because a peer had to estimate its downtime.
+// doubt records that some messages may be newer than their timestamps say. A peer that restarts must estimate its downtime from
+// the wall clock. If the estimate is too long, its saved messages seem older than they are.
 type doubt struct {
 	until  time.Duration // the doubt applies to the messages that are dated at this time or earlier
 	by     time.Duration // the largest possible error in the date of an affected message
@@ -41,7 +43,7 @@ func (d doubt) covers(other doubt) bool {
 	return other.until <= d.until+timeError && other.latest <= d.latest+timeError && other.by <= d.by
 }
 
-// after returns the doubt, increased by an additional estimated downtime.
+// after returns d as it applies after another restart. outage is the estimated downtime, which adds to the possible error.
 func (d doubt) after(outage time.Duration) doubt {
 	return doubt{until: d.until, by: Bounded(d.by + outage), latest: Bounded(d.latest + outage)}
 }
@@ -51,8 +53,9 @@ type Doubts struct {
 	list []doubt // sorted by doubt.until
 }
 
-// Concern reports whether a message with the given date may have been published later than that. The comparison allows for
-// Slack, because a note and a message can have different delays on the same link.
+// Concern reports whether a message with the timestamp published may really be newer, because that timestamp is an estimate.
+// The comparison has a tolerance of Slack, because the message and the note that reported the uncertainty can have different
+// delays in transit.
 func (all *Doubts) Concern(published time.Duration) bool {
 	return len(all.list) > 0 && published <= all.list[len(all.list)-1].until+Slack
 }
@@ -68,9 +71,11 @@ func (all *Doubts) latest(published time.Duration) time.Duration {
 	return latest
 }
 
-// addDoubt adds d to a list, and reports whether d contained new information. If the list exceeds its limit, two adjacent
-// entries are merged into one that covers both. addDoubt picks the pair whose merge adds the least uncertainty relative to its
-// age, because only recent doubts affect new readers.
+// addDoubt adds d to all, and reports whether d contained new information.
+//
+// If the list exceeds its limit, two adjacent entries are merged into one with the larger error. addDoubt picks the pair with
+// the lowest cost: the difference between their errors, divided by their age. Old entries are cheap to merge, because they
+// rarely affect new readers.
 func (e *Evidence) addDoubt(all *Doubts, d doubt) bool {
 	if slices.ContainsFunc(all.list, func(known doubt) bool { return known.covers(d) }) {
 		return false
@@ -100,7 +105,8 @@ func (e *Evidence) addDoubt(all *Doubts, d doubt) bool {
 	return true
 }
 
-// facts returns all doubts as facts, each increased by an additional estimated downtime.
+// facts returns the list in the form in which it is sent or saved. It first adds outage, an estimated downtime, to the possible
+// error of each entry.
 func (all *Doubts) facts(outage time.Duration) (facts []fact) {
 	for _, d := range all.list {
 		facts = append(facts, d.after(outage).fact())
@@ -108,13 +114,15 @@ func (all *Doubts) facts(outage time.Duration) (facts []fact) {
 	return facts
 }
 
-// LearnDoubt adds the doubt in a neighbor's note to theirs, the doubts of that neighbor. The note arrived at the given time.
+// LearnDoubt processes a NoteDoubt that arrived from a neighbor at the given time. It adds the note's content to theirs, which
+// records how uncertain that neighbor's timestamps are.
 func (e *Evidence) LearnDoubt(theirs *Doubts, note wire.Note, arrived time.Time) {
 	e.addDoubt(theirs, asFact(note, min(e.instant(arrived), e.now)).doubt())
 }
 
-// adopt copies a neighbor's doubts when this peer accepts an estimated date from that neighbor. This peer's other neighbors
-// must receive the doubts before they learn of the message.
+// adopt is called when this peer stores a message under a timestamp that the neighbor has only estimated. This peer's
+// timestamps are then equally uncertain, so adopt copies the neighbor's entries to e.doubts. It sends them on immediately,
+// because the other neighbors need them before they learn of the message.
 func (e *Evidence) adopt(theirs *Doubts) {
 	for _, d := range theirs.list {
 		if e.addDoubt(&e.doubts, d) {
@@ -124,8 +132,8 @@ func (e *Evidence) adopt(theirs *Doubts) {
 	}
 }
 
-// horizon returns the time since which this peer would have received every message in its part of the mesh. Until the peer has
-// had time to catch up with its first neighbors, the horizon is the peer's start.
+// horizon returns the time since which this peer would have received every message in its part of the mesh. The peer needs some
+// time to catch up with its first neighbors. Until then, horizon returns 0, which is the peer's start.
 func (e *Evidence) horizon() time.Duration {
 	if e.informedAt < e.now-goneAtNeighborWait {
 		return e.coverage.since
@@ -134,14 +142,16 @@ func (e *Evidence) horizon() time.Duration {
 }
 
 // Date returns the publication time that this peer assigns to a message that a neighbor announces or sends. Normally that is
-// the neighbor's date. If that date is an estimate and the message may have been published after this peer's horizon, Date
-// returns the latest possible publication time.
+// published, the neighbor's timestamp.
+//
+// If theirs says that published is only an estimate, the message may really be newer. If it could be newer than e.horizon(),
+// some reader may expect it. Date then returns the latest possible publication time, so that no reader skips it as too old.
 func (e *Evidence) Date(theirs *Doubts, p Publisher, seq uint64, published time.Duration) time.Duration {
 	if seq <= p.Claim.old {
 		return published
 	}
 	latest := min(theirs.latest(published), e.now)
-	if seq <= p.Last { // the message cannot be newer than a later message of its publisher
+	if seq <= p.Last { // the message cannot be newer than the publisher's last message
 		latest = min(latest, p.Published)
 	}
 	guessed := latest > published
@@ -180,8 +190,9 @@ type correction struct {
 	longer time.Duration // how far the wall clock was set forward in this run; the downtime was that much longer than estimated
 }
 
-// OutageWasLonger records how far the wall clock has been set forward since the peer started. At the next start, the messages
-// of earlier runs will seem older by that amount. The saved clocks and doubts must shift by the same amount.
+// OutageWasLonger records how far the wall clock has been set forward since the peer started. The clock was behind by that
+// much, so the last downtime was longer than estimated. At the next start, the saved messages of earlier runs will seem older
+// by that amount. So the clock readings and error bounds that are saved from now on get the same correction.
 func (e *Evidence) OutageWasLonger(by time.Duration) {
 	if by > e.correction.longer {
 		e.correction.longer = by
@@ -189,7 +200,8 @@ func (e *Evidence) OutageWasLonger(by time.Duration) {
 	}
 }
 
-// corrected returns the clock with the correction applied, ready for saving.
+// corrected returns the clock in the form to save. If the clock was restored at startup, its reading is advanced by c.longer,
+// the amount by which the downtime was underestimated.
 func (c *correction) corrected(clock Clock) Clock {
 	if i := indexOfClock(c.clocks, clock.ID); i >= 0 {
 		clock.Zero = min(clock.Zero, c.clocks[i].Zero-c.longer)

@@ -8,16 +8,16 @@ type Evidence struct {
 	started    time.Time     // when the peer started, by its wall clock
 	retain     time.Duration // the peer's retention time
 	now        time.Duration // the latest time that was passed to Advance
-	informedAt time.Duration // when evidence first arrived from a neighbor; the constant never until then
+	informedAt time.Duration // when a neighbor first reported its coverage; equals never until then
 	joined     bool          // the peer is part of a mesh; if false, every position is trusted without checks
 
 	limits    limits            // the size limits of the tables in this struct
 	overflows map[string]uint64 // how often each limit was reached
 
 	clocks    clocks       // the mesh clocks, which convert the times in readers' positions
-	coverage  coverage     // how far back the evidence is complete
+	coverage  coverage     // since when every message is either available or known to be missing
 	absences  absences     // messages that exist but that this peer does not have
-	watermark watermark    // summarizes the absences that were dropped at a limit
+	watermark watermark    // the newest publication time among the entries that full tables have dropped
 	forgotten lastNumbers  // the last sequence numbers of the publishers that the log has forgotten
 	late      lateArrivals // messages that arrived long after they were published
 	disks     disks        // which peers have a data folder, and whether this peer's last stop may have lost messages
@@ -25,24 +25,24 @@ type Evidence struct {
 	doubts     Doubts     // the uncertainty of the publication times in the log
 	correction correction // how much the peer underestimated its last downtime
 	suspicions suspicions // which resumed readers may have skipped a message because its date was wrong
-	exposure   exposure   // until when readers may have started at this peer or its neighbors before this run
+	exposure   exposure   // the latest time before this run at which a reader may have started here
 
-	news       []fact        // the facts that are queued for sending to the neighbors
-	mustResend bool          // the queue news has overflowed, so all evidence must be sent to the neighbors again
+	news       []fact        // the updates that are queued for sending to the neighbors
+	mustResend bool          // the field news has overflowed, so the whole state must be sent again
 	resendAt   time.Duration // the earliest time at which all evidence may be sent again
 	reviewAt   time.Duration // when to check for absent messages and to send the queued facts
 	syncAt     time.Duration // when to send the oldest clock to the neighbors again
 	revision   uint64        // increases whenever the evidence that is saved to disk may have changed
 	saveAgain  uint64        // the number of calls of SaveAgain, which forces a save of unchanged evidence
 
-	readerWaited    bool          // some resumed reader has had to wait for evidence
-	readerWaitsTill time.Duration // the earliest time at which the most recently resumed of the waiting readers may stop waiting
+	readerWaited    bool          // some resumed reader has had to wait for information from neighbors
+	readerWaitsTill time.Duration // when to wake the waiting reader that resumed last
 }
 
-// coverage is how far back the evidence is complete.
+// coverage says since when the peer can account for every message of the mesh.
 type coverage struct {
 	since time.Duration // every message published since this time is either available or known to be absent
-	mixed bool          // an older peer that sends no notes has been in the mesh, so a position's clock may not have been passed on
+	mixed bool          // the mesh has had a peer of an older release, which does not pass shared clocks on
 }
 
 // New returns the evidence for a peer that has just started. retain is the peer's retention time.
@@ -81,8 +81,8 @@ func (e *Evidence) instant(t time.Time) time.Duration { return sinceStart(e.star
 // Evicted records that the log has evicted messages.
 func (e *Evidence) Evicted() { e.revision++ }
 
-// Swept records that the log has checked for expired messages. It schedules a review, because absent messages may have expired
-// too.
+// Swept records that the log has checked for expired messages. It schedules a check of the messages that the peer is waiting
+// for, because those may have expired too.
 func (e *Evidence) Swept() {
 	e.revision++
 	e.late.mergeOlderThan(e.now - 2*e.retain)
@@ -110,13 +110,14 @@ func (e *Evidence) Deadline() time.Time {
 	return e.started.Add(next)
 }
 
-// LearnUptime records the start time of an older neighbor that sends no notes. The start time is the only evidence that such a
-// neighbor provides. It says nothing about messages that have already expired.
+// LearnUptime records the start time of a neighbor whose release is too old to report lost messages. This peer assumes that the
+// neighbor has all unexpired messages since that time.
 func (e *Evidence) LearnUptime(started time.Time) {
 	e.cover(coverage{since: max(e.instant(started), e.now-e.retain), mixed: true})
 }
 
-// cover adds a neighbor's coverage to this peer's.
+// cover merges a neighbor's coverage into this peer's. If the neighbor can account for messages further back, then so can this
+// peer. cover notifies the other neighbors of any change.
 func (e *Evidence) cover(theirs coverage) {
 	e.informedAt = min(e.informedAt, e.now)
 	ours := &e.coverage

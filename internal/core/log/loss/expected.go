@@ -9,7 +9,7 @@ import (
 type Expected struct {
 	Publisher uint64
 	Published time.Duration // the latest possible publication time
-	Since     time.Duration // when a review first found the message missing; LongAgo if no review has yet
+	Since     time.Duration // when a periodic check first found the message missing; LongAgo if none has yet
 }
 
 // Expected yields the messages that may still arrive. They were announced to this peer, or reported as missing by another peer.

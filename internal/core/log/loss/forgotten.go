@@ -8,7 +8,8 @@ import (
 	"hearsay/internal/core/planted"
 )
 
-// LastNumber is the state of a publisher at the time when the log forgot it. The zero value describes an unknown publisher.
+// LastNumber is what the peer remembers of a publisher after the log has removed (forgotten) it from its table of publishers.
+// The zero value describes an unknown publisher.
 type LastNumber struct {
 	Last      uint64        // the sequence number of the last message that arrived
 	Published time.Duration // when the last message was published
@@ -18,7 +19,8 @@ type LastNumber struct {
 	old       uint64        // see Claim.old
 }
 
-// lastNumbers is a table of forgotten publishers, in two generations.
+// lastNumbers remembers the last sequence number of each publisher that the log has removed. It uses two maps, so that it can
+// drop the older half of its entries in one step when it is full.
 type lastNumbers struct {
 	newer map[uint64]LastNumber // receives new entries; when it is full, it replaces the map older
 	older map[uint64]LastNumber
@@ -92,7 +94,7 @@ func (e *Evidence) Forget(log Log, handle Forgotten) {
 	a, pending := p.claimed()
 	switch {
 	case !pending:
-	case a.published < 0: // the message is from before the peer's start, and no neighbor offers backfill twice
+	case a.published < 0: // only backfill could bring this old message, and neighbors offer backfill only once
 		e.learnGone(log, a)
 	default:
 		e.expect(log, a)

@@ -8,8 +8,9 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// lateArrival summarizes messages that reached some peer long after they were published, for example when a partition healed. A
-// position that has dropped marks may wrongly treat these messages as already read.
+// lateArrival summarizes messages that reached some peer long after they were published, for example when a partition healed.
+// They matter to a reader whose position no longer lists their publisher. Such a position assumes that all messages before a
+// certain time were read, which is wrong for these.
 type lateArrival struct {
 	published time.Duration // when the oldest of the messages was published
 	arrived   time.Duration // when the last of the messages arrived
@@ -17,8 +18,9 @@ type lateArrival struct {
 
 var noLateArrival = lateArrival{LongAgo, LongAgo}
 
-// lateArrivals holds all late arrivals that a peer knows of. Recent ones are stored separately. A single summary could claim
-// that a message from Monday arrived on Friday, and crowded positions would then report false gaps.
+// lateArrivals holds all late arrivals that a peer knows of. Recent ones have separate entries, because merging loses
+// precision. If one delay on Monday and one on Friday were merged, a message from Monday would seem to have arrived on Friday.
+// Readers would then get false warnings of loss.
 type lateArrivals struct {
 	recent []lateArrival // sorted by arrival time; no entry covers another
 	older  lateArrival   // one summary of all entries that arrived more than twice the retention time ago
@@ -81,8 +83,8 @@ func (all *lateArrivals) addOlder(l lateArrival) bool {
 	return true
 }
 
-// spans reports whether l may include a message that was published earlier than the time before and arrived later than the time
-// after. The tolerance accounts for the late arrivals that l covers.
+// spans reports whether l may include a message for which published < before and arrived >= after. Both comparisons have a
+// tolerance of lateAfter, because l also stands for entries that differed from it by that much.
 func (l lateArrival) spans(before, after time.Duration) bool {
 	return l != noLateArrival && l.published-lateAfter < before && l.arrived+lateAfter >= after
 }
@@ -102,8 +104,9 @@ func (all *lateArrivals) facts() (facts []fact) {
 	return facts
 }
 
-// isLate reports whether a message counts as late if this peer first learns of it now. While the peer backfills from its first
-// neighbors, messages from before its start do not count as late.
+// isLate reports whether a message counts as late if this peer first learns of it now. A newly started peer is expected to
+// backfill old messages. So messages from before its start do not count until goneAtNeighborWait after its first contact with a
+// neighbor.
 func (e *Evidence) isLate(published, now time.Duration) bool {
 	informed := e.informedAt < now-goneAtNeighborWait
 	return now-published > lateAfter && (published >= 0 || informed)
@@ -111,8 +114,8 @@ func (e *Evidence) isLate(published, now time.Duration) bool {
 
 // Arrived records that a message has just arrived. The message is either new, or the first backfilled message of its publisher.
 //
-// In a mesh with disks, old messages can come from a machine that restarts late. But the messages that this peer missed during
-// its own downtime do not count as late while it catches up.
+// In a mesh with disks, a machine that restarts after the others can bring old messages, and those count as late. The exception
+// is the messages that were published during this peer's own downtime, while this peer is still catching up on them.
 func (e *Evidence) Arrived(published, now time.Duration) {
 	if now-published <= lateAfter {
 		return

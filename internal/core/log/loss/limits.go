@@ -1,15 +1,19 @@
 package loss
 
-// These are the size limits of the evidence. No limit drops anything silently: see the invariant in the package documentation.
+// These are the size limits of the tables in Evidence. If a limit drops an entry, readers that the entry could concern are
+// warned that they may have lost messages.
 const (
-	// maxAbsences limits how many gone messages, and how many expected messages, a peer stores and sends. The peer keeps the
-	// newest ones and raises the watermark to cover the others. The limit exceeds the number of publishers in a position, so a
-	// reader that has read all its publishers is never behind the watermark.
+	// maxAbsences limits two lists: the messages that are lost, and those that the peer still waits for. At the limit, the peer
+	// drops the oldest entry and remembers only its time, in Evidence.watermark.
+	//
+	// The limit is higher than the number of publishers that fit in a position. So a reader whose position lists all publishers
+	// never gets a warning because of it.
 	maxAbsences = 512
-	// maxLosses limits the queue of losses that readers have yet to process. A reader that falls behind the queue gets a gap.
+	// maxLosses limits the queue of losses that readers have yet to process. If entries are dropped before a reader has
+	// processed them, the reader is warned that an unknown number of messages may be missing.
 	maxLosses = 1 << 13
-	// maxForgotten is how many forgotten publishers the peer still recognizes if they publish again. At the limit, the older
-	// half is dropped and the watermark rises to cover it.
+	// maxForgotten is the number of publishers whose last sequence number the peer remembers after the log has removed them. At
+	// the limit, the older half is dropped, and Evidence.watermark rises to the newest publication time among them.
 	maxForgotten = 1 << 16
 	// maxClocks limits the table of clocks that positions use. At the limit, the least recently used clock is evicted. A reader
 	// whose position refers to that clock gets a gap when it resumes: see trustedClock. Most positions refer to the oldest
@@ -17,15 +21,18 @@ const (
 	maxClocks = 64
 	// maxLate limits the list of recent late arrivals. At the limit, the two entries with the closest arrival times are merged.
 	maxLate = 16
-	// maxDoubts limits this peer's list of doubts, and the list of each neighbor. At the limit, two entries are merged.
+	// maxDoubts limits the entries in one Doubts, which records how uncertain a peer's timestamps are. At the limit, two
+	// entries are merged.
 	maxDoubts = 16
-	// maxSuspicions limits the list of suspicions. At the limit, the two oldest entries are merged.
+	// maxSuspicions limits the list of time ranges in which a wrong timestamp may have made readers skip a message. At the
+	// limit, the two oldest entries are merged.
 	maxSuspicions = 16
 	// maxNews is how many notes a peer forwards in one batch, so that a faulty neighbor cannot flood the mesh with notes. If
 	// there are more, the peer sends all its evidence again, at most once per resendEvery.
 	maxNews = MaxShortNotes
 	// maxReported is the number of publishers for which a cursor remembers the losses that it has reported. At the limit, the
-	// cursor forgets them all. From then on it reports gaps, because a count might include messages that were counted before.
+	// cursor forgets them all. It could then count a loss twice, so from then on it reports only that messages may be missing,
+	// without a count.
 	maxReported = 4096
 )
 

@@ -25,8 +25,8 @@ type Publisher struct {
 	Claim     *Claim        // what neighbors have announced; the log stores it on behalf of this package
 }
 
-// Forgotten is the log's handle for a publisher that the log has forgotten. The handle is passed to each reader once, so that
-// the reader can count its unread messages of that publisher.
+// Forgotten is a handle for a publisher that the log has removed from its table of publishers. The handle is passed to each
+// reader once, so that the reader can count its unread messages of that publisher as missed.
 type Forgotten interface {
 	// Final returns the publisher's state at the time when the log forgot it.
 	Final() Publisher

@@ -18,8 +18,8 @@ type fact struct {
 }
 
 const (
-	// MaxNotes is the maximum number of notes that Notes returns: five single notes, the watermark, and the entries of the
-	// tables.
+	// MaxNotes is the maximum number of notes that Notes returns: one for each entry of each table, plus six notes that occur
+	// at most once.
 	MaxNotes = 6 + maxDoubts + maxSuspicions + maxLate + maxClocks + 2*maxAbsences
 	// MaxShortNotes is the maximum number of notes that ShortNotes returns. A peer of release 0.3 accepts this many notes on a
 	// new link.
@@ -37,7 +37,8 @@ const (
 	lackingEvery = 10 * time.Second
 )
 
-// share queues a fact for sending to the neighbors.
+// share queues f for sending to all neighbors as a note. If the queue is full, it schedules a resend of the peer's whole state
+// instead.
 func (e *Evidence) share(f fact) {
 	e.revision++
 	if !e.joined {
@@ -88,8 +89,8 @@ func (e *Evidence) News(log Log) []wire.Note {
 	return notes
 }
 
-// Notes returns all evidence, as the notes to send to a new neighbor. The notes that a peer of release 0.3 can use come first,
-// because such a peer ignores the rest.
+// Notes returns the peer's whole state as notes (control frames) for a new neighbor. A peer of release 0.3 reads only a limited
+// number of notes, so those that it can use come first.
 func (e *Evidence) Notes(log Log) []wire.Note {
 	gone, mark := e.goneHere(log, e.limits.absences)
 	lacking := e.lackingHere(log, e.limits.absences)
@@ -102,14 +103,16 @@ func (e *Evidence) Notes(log Log) []wire.Note {
 	))
 }
 
-// ShortNotes is like Notes, but returns at most MaxShortNotes notes. It lists fewer absences, so its watermark is higher.
+// ShortNotes is like Notes, but returns at most MaxShortNotes notes. It names fewer of the missing messages. One
+// wire.NoteDropped gives the time of the newest lost message that was left out.
 func (e *Evidence) ShortNotes(log Log) []wire.Note {
 	gone, mark := e.goneHere(log, shortAbsences)
 	lacking := e.lackingHere(log, shortAbsences-1)
 	return e.asNotes(slices.Concat(e.openingFacts(), gone.facts(wire.NoteGone), lacking.facts(wire.NoteLacks), mark.facts()))
 }
 
-// openingFacts returns the facts that a new neighbor gets before the absences: disks, clocks, coverage and late arrivals.
+// openingFacts returns what a new neighbor is sent before the lists of missing messages: which peers have disks, the shared
+// clocks, e.coverage, and the late arrivals.
 func (e *Evidence) openingFacts() []fact {
 	single := []fact{e.clocks.oldest.fact(wire.NoteClock), e.coverage.fact()}
 	return slices.Concat(e.diskFacts(), single, e.late.facts(), e.clocks.usedFacts())

@@ -7,17 +7,18 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// A clock that was restored from disk proves that the disks reach back to a position. It does not prove that they hold every
-// message. Messages may have been lost with peers that have no disk, or in damaged records.
+// After all peers have stopped, a shared clock that was restored from disk still lets a reader resume from its position. But
+// the disks may not hold every message since that position. Messages may have been lost with peers that have no disk, or in
+// damaged records.
 //
-// In that case the peer declares an outage: it records a gone message of a reserved, fictitious publisher. Every reader that
-// started earlier then gets one gap. A reader that started later stores the outage's sequence number in its position, so no
-// peer reports that outage to it.
+// In that case the peer declares an outage. It records the outage as a lost message of the fictitious outagePublisher, so the
+// normal loss reporting applies. Every reader that started before the outage is warned once. A reader that started later stores
+// the outage's sequence number in its position, so that no peer warns it.
 
 // disks is what a peer knows about its own data folder and the data folders of other peers.
 type disks struct {
 	saves  bool // this peer has a data folder
-	inMesh bool // some peer of the mesh has one
+	inMesh bool // some peer of the mesh has a data folder
 
 	outlasted bool // some data folder may keep messages for longer than this peer does
 
@@ -29,20 +30,24 @@ type disks struct {
 	stop       suspectStop   // this peer's last stop, until it is known whether that stop lost messages
 }
 
-// suspectStop describes a stop of this peer that may have lost messages undetected. The zero value means no such stop.
+// suspectStop describes the last shutdown or crash of this peer, if messages may have been lost in it without a trace. The zero
+// value means that none were.
 type suspectStop struct {
 	diskless bool          // the mesh had peers without a disk; reset when it turns out that some peer kept running
 	damaged  bool          // some records are unreadable; reset when any neighbor connects, because the neighbor repairs them
 	at       time.Duration // when this peer was last known to run
-	// the reading of the oldest clock at startup; if the clock jumps later, the field at is corrected by the jump
+	// clock is the oldest shared clock, as it was restored at startup. If a neighbor later corrects that clock, the field at
+	// needs the same correction.
 	clock   Clock
 	outages uint64 // how many outages were declared before the stop
 }
 
 const (
-	// outagePublisher is the ID of a fictitious publisher. Each outage is recorded as a gone message of this publisher.
+	// outagePublisher is the ID of a fictitious publisher. An outage is a stop of all peers that may have lost messages. Outage
+	// number n is recorded as the lost message n of this publisher, so that readers are warned of it like any other loss.
 	outagePublisher uint64 = 0x6f7574616765
-	// outageMargin dates an outage slightly before the peers' restart, so that readers that start at the restart get no gap.
+	// outageMargin is how long before the peers' restart an outage is dated. Readers that start right at the restart are then
+	// clearly after the outage, and are not warned of it.
 	outageMargin = 50 * time.Millisecond
 	// disklessFor is how long a peer without a disk counts as part of the mesh after it was last reported. Its neighbors report
 	// it again once per syncEvery.
@@ -124,7 +129,9 @@ func (s suspectStop) isSuspect() bool {
 	return (s.diskless || s.damaged) && !planted.On(planted.TrustDisks)
 }
 
-// unclearedStop returns this peer's last stop, without the reasons for suspicion that the neighbors' evidence has ruled out.
+// unclearedStop returns e.disks.stop, updated with what neighbors have reported since. It clears diskless if some peer kept
+// running during the stop, or if another peer has already declared an outage. It clears damaged if a neighbor has connected,
+// because the neighbor repairs the damage.
 func (e *Evidence) unclearedStop() suspectStop {
 	s := e.disks.stop
 	at := s.at
@@ -136,13 +143,15 @@ func (e *Evidence) unclearedStop() suspectStop {
 	return s
 }
 
-// mayDeclareOutage reports whether this peer may still declare an outage. The peer decides when it has run for evidenceFor.
+// mayDeclareOutage reports whether it is still undecided if this peer's last stop lost messages. reviewStop decides that once
+// the peer has run for evidenceFor.
 func (e *Evidence) mayDeclareOutage() bool {
 	return e.disks.stop.isSuspect() && e.unclearedStop().isSuspect()
 }
 
-// reviewStop decides whether this peer's last stop may have lost messages. If neighbors have had time to connect and have not
-// ruled that out, it declares an outage. It returns true if it is too early to decide.
+// reviewStop decides whether messages may have been lost when this peer last stopped. Neighbors have until evidenceFor to
+// connect and rule that out. If they do not, reviewStop records an outage, of which readers are warned. It returns true if it
+// is too early to decide.
 func (e *Evidence) reviewStop(log Log) (undecided bool) {
 	s := &e.disks.stop
 	if !s.isSuspect() {

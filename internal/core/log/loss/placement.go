@@ -7,7 +7,7 @@ import (
 	"hearsay/internal/core/planted"
 )
 
-// reorder is how long after a newer message an older message may normally arrive. Late arrivals are tracked separately.
+// reorder is the amount of reordering that counts as normal: a message may arrive this long after a newer one.
 const reorder = 250 * time.Millisecond
 
 // situation is the state of the peer that the function place needs to convert a position's times to the peer's time.
@@ -18,13 +18,13 @@ type situation struct {
 
 	clock        Clock // the peer's reading of the position's clock
 	clockKnown   bool  // the peer knows the position's clock
-	clockPrivate bool  // the reading comes from a disk that was off for a long time, so a neighbor's reading would be better
+	clockPrivate bool  // the clock was restored after a long downtime, so a neighbor's reading is better
 
-	coverage     coverage // how far back the peer's evidence is complete
+	coverage     coverage // since when the peer can account for every message
 	joined       bool     // the peer is part of a mesh
 	amongDisks   bool     // some peer of the mesh has a data folder
 	mayLearnMore bool     // the peer may still find neighbors that have more evidence
-	placed       bool     // the reader is already reading, after a placement with byWallClock or atStart
+	placed       bool     // an earlier call of place chose byWallClock or atStart, and the reader has begun
 }
 
 // method is the way in which a position's times are converted to the peer's time.
@@ -32,27 +32,27 @@ type method uint8
 
 const (
 	wait        method = iota // it is too early to decide
-	unchanged                 // the earlier placement remains valid
+	unchanged                 // keep the result of the earlier conversion
 	byClock                   // use a mesh clock that both the position and the peer know; this placement is final
 	byWallClock               // use the wall clock until the peer learns the position's clock
-	atStart                   // ignore the times: the reader gets every retained message that its marks do not cover
+	atStart                   // ignore the times, and go by the position's sequence numbers alone
 )
 
 // placement is the result of converting a position's times to the peer's time.
 type placement struct {
 	Window
 	method method
-	gap    Cause         // why messages since the position may be missing; empty if the evidence reaches back to the position
+	gap    Cause         // why messages since the position may be missing; empty if the peer can account for all
 	shift  time.Duration // the offset that converts the position's times to the peer's times
 	ahead  time.Duration // how far the position was moved back, because its clock put it in the future
 
-	// uncertainFrom applies to a crowded position. Its reader may or may not have read the messages that were published between
-	// uncertainFrom and Since.
+	// uncertainFrom is set if the position was full and has dropped some publishers. It is then unknown whether the reader has
+	// read their messages that were published between uncertainFrom and Since.
 	uncertainFrom time.Duration
 }
 
-// place converts a position's times to the peer's time, and decides whether the evidence reaches back to the position. It has
-// no side effects.
+// place converts the times in a reader's saved position to this peer's time. It also decides whether the peer can account for
+// all messages since the position was written. It has no side effects.
 func place(p *position.Fields, s situation) placement {
 	trustWallClock := planted.On(planted.TrustWallClock)
 	switch {
@@ -66,7 +66,8 @@ func place(p *position.Fields, s situation) placement {
 
 	made := s.instant(p.Made)
 	wrongClock := made > s.resumedAt+Slack && !trustWallClock
-	// If all peers forward clocks, an unknown clock proves that the chain of peers is broken, whatever the wall clock says.
+	// Peers pass their shared clock on to each other, unless they run an older release (coverage.mixed). So if the position's
+	// clock is unknown, the mesh has not run continuously since then, whatever the wall clock says.
 	broken := p.Clock != 0 && !s.coverage.mixed && !trustWallClock
 	covered := !wrongClock && !broken && s.coverage.since <= made
 	trusted := covered || !s.joined || planted.On(planted.TrustPosition)
@@ -89,28 +90,32 @@ func place(p *position.Fields, s situation) placement {
 
 func (s situation) instant(t time.Time) time.Duration { return sinceStart(s.started, t) }
 
-// readsLate reports whether the peer's reading of the clock puts the position in the future. That happens when the note with
-// the reading was delayed in transit. Using that reading would make the reader skip messages that it expects. In a mesh with
-// disks, the difference is handled as a clock jump instead.
+// readsLate reports whether this peer's reading of the position's clock is so low that the position seems to have been written
+// in the future. That happens when the note with the reading was delayed in transit, and would make the reader skip messages.
+// It is always false in a mesh with disks, where Cursor.followJumps corrects the difference later.
 func (s situation) readsLate(p *position.Fields) bool {
 	made := s.clock.Zero + p.Made.Sub(p.ClockZero)
 	return !s.amongDisks && made-s.resumedAt >= Slack
 }
 
-// byClock converts a position's times with the mesh clock that both the position and the peer know. It never puts the position
-// in the future. The peer that wrote the position may have had a higher reading, from a jump or a fast clock, that this peer
-// has not received yet.
+// byClock converts a position's times with the shared clock that both the position and this peer know.
+//
+// The peer that wrote the position may have had a higher reading of that clock than this peer has yet. The position would then
+// seem to be in the future, so byClock moves it back to the time at which the reader resumed.
 func (s situation) byClock(p *position.Fields) placement {
 	shift := s.started.Add(s.clock.Zero).Sub(p.ClockZero)
 	ahead := max(s.instant(p.Made.Add(shift))-s.resumedAt, 0)
 	shift -= ahead
 	result := s.shifted(p, byClock, shift, timeError)
 	result.ahead = ahead
-	// A clock reading lags by the transit time of its note, so the converted times are too late by that much. The margin is
-	// capped, because a reader of old messages allows some time for messages that expire during backfill. The margin must not
-	// use up most of that time.
+	// This peer's reading of the clock lags by the transit time of the note that brought it, so the converted times are
+	// slightly too late. To compensate, report losses from a margin earlier.
+	//
+	// Cap the margin at a sixteenth of the retention time. Readers of old messages ignore losses in the oldest eighth, where
+	// messages expire during backfill. A larger margin would report those as lost.
 	result.margin = min(Slack, s.retain/16)
-	// If the shift is this small, a delayed clock note is a more likely cause than a wrong wall clock.
+	// shift is the difference between the shared clock and the wall clocks. If it is this small, a delayed clock note is a more
+	// likely cause than a wrong wall clock. So start the reader earlier by that amount.
 	if heldUp := reorder <= shift && shift < Slack; heldUp && !p.Crowded {
 		result.unmarkedFrom -= shift
 		result.Since = min(result.Since, result.unmarkedFrom)
@@ -118,8 +123,8 @@ func (s situation) byClock(p *position.Fields) placement {
 	return result
 }
 
-// shifted returns the placement that results from adding shift to the position's times. timeError is how much newer than its
-// real publication time a message may seem, if the position has dropped its publisher's mark.
+// shifted converts the position's times by adding shift to them. timeError is how much a message's timestamp at this peer may
+// exceed its real publication time. It matters only if the position has dropped publishers for lack of room.
 func (s situation) shifted(p *position.Fields, m method, shift, timeError time.Duration) placement {
 	since := s.instant(p.Since.Add(shift))
 	w := Window{Since: since - Slack/2, ReportFrom: s.instant(p.ReportFrom.Add(shift)), unmarkedFrom: since}
@@ -138,8 +143,8 @@ func (s situation) shifted(p *position.Fields, m method, shift, timeError time.D
 	return placement{Window: w, method: m, shift: shift, uncertainFrom: uncertainFrom}
 }
 
-// atStart returns a placement that delivers every retained message that the position's marks do not cover. A duplicate is
-// better than a loss.
+// atStart returns a placement that ignores the position's times. The reader gets every retained message that is not at or below
+// one of the position's sequence numbers. It may get duplicates, which is better than a loss.
 func (s situation) atStart(p *position.Fields) placement {
 	since := s.resumedAt - 2*s.retain
 	return placement{

@@ -14,15 +14,16 @@ import (
 // These kinds of note are only saved, and never sent.
 const (
 	noteLinked  wire.NoteKind = "linked"  // the peer has had a neighbor
-	notePrivate wire.NoteKind = "dormant" // the clock Subject started Age ago, by a wall clock that may be far ahead
-	noteStopped wire.NoteKind = "stopped" // the peer stopped Age ago, after Count outages, in a mesh with diskless peers
-	noteDamaged wire.NoteKind = "damaged" // the peer stopped Age ago, after Count outages, and then found damaged records
+	notePrivate wire.NoteKind = "dormant" // like wire.NoteUsed, for a clock in clocks.private
+	noteStopped wire.NoteKind = "stopped" // stores suspectStop.diskless; Age encodes at, and Count is outages
+	noteDamaged wire.NoteKind = "damaged" // stores suspectStop.damaged; Age encodes at, and Count is outages
 )
 
-// recordTolerance is how far a clock may drift from its saved reading while messages are saved.
+// recordTolerance is how far a clock may drift from its saved reading before the reading is saved again. Drift causes a save
+// only if messages were saved in the meantime, so an idle peer writes nothing.
 const recordTolerance = 100 * time.Millisecond
 
-// Recorder decides when the evidence is saved again. The zero value has saved nothing.
+// Recorder decides when the peer's Evidence has changed enough to be written to disk again. The zero value has saved nothing.
 type Recorder struct {
 	facts    []fact // the facts in the last record
 	asked    uint64 // the value of Evidence.saveAgain when the last record was saved
@@ -62,8 +63,8 @@ func (r *Recorder) same(a, b fact) bool {
 	return a.kind == b.kind && a.subject == b.subject && a.count == b.count && !drifted
 }
 
-// savedFacts returns the facts to save. It omits messages that are only expected, because they are on another peer's disk, and
-// that peer may return at any time.
+// savedFacts returns the part of e that is written to disk. It omits the messages that the peer is still waiting for. They may
+// be on the disk of another peer that can return at any time, so they must not count as lost after a restart.
 func (e *Evidence) savedFacts(log Log) []fact {
 	d := &e.disks
 	facts := []fact{e.correction.corrected(e.clocks.oldest).fact(wire.NoteClock)}
@@ -105,7 +106,7 @@ type Saved struct {
 
 	Returns bool          // the folder is not new, so Outage and Guessed are valid
 	Outage  time.Duration // how long the folder was off, according to the wall clock
-	Guessed time.Duration // the latest date of any message whose age includes the estimated Outage
+	Guessed time.Duration // the newest timestamp that depends on the estimate in Outage
 }
 
 // Restore loads the evidence from a data folder, and records that this peer has a disk. Call it before the peer has readers or
@@ -148,7 +149,7 @@ func (e *Evidence) restoreFact(log Log, f fact, written, outage time.Duration) {
 		d.stop.diskless = true
 	case noteLinked:
 		d.wasLinked = true
-	case noteStopped, noteDamaged: // the previous run ended before it could decide about an outage
+	case noteStopped, noteDamaged: // the previous run ended before reviewStop had decided
 		d.stop.diskless = d.stop.diskless || f.kind == noteStopped
 		d.stop.damaged = d.stop.damaged || f.kind == noteDamaged
 		d.stop.at = f.at
@@ -158,10 +159,11 @@ func (e *Evidence) restoreFact(log Log, f fact, written, outage time.Duration) {
 
 // restoreClock loads a saved clock, and advances it by the downtime according to the wall clock.
 //
-// If the downtime exceeds the retention time, the wall clock may be years ahead, and no retained message depends on the
-// reading. The clock is then private: only this peer's readers use it. The clock is also private if the record is older than
-// the newest message by more than the retention time. In that case later records were damaged, and the wall clock may have
-// jumped in between.
+// In two cases the result is unreliable, so the clock is kept private and is not sent to neighbors.
+//
+// First, the downtime may exceed the retention time. The wall clock may then be years ahead, and no retained message needs the
+// reading. Second, the saved reading may be older than the newest message by more than the retention time. Later readings were
+// then lost to damage, and the wall clock may have jumped in between.
 func (e *Evidence) restoreClock(f fact, written time.Duration) {
 	if planted.On(planted.ForgetClocks) {
 		return

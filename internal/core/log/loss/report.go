@@ -8,20 +8,20 @@ import (
 	"hearsay/internal/core/planted"
 )
 
-// oneGap is the period within which several detected losses count as the same gap.
+// oneGap is the period within which several detected losses are merged into one warning to the reader.
 const oneGap = time.Second
 
 // reported describes which absent messages of one publisher were already reported to a reader.
 type reported struct {
 	low, high uint64 // the range of sequence numbers; low is exclusive and high is inclusive
-	// at is the time of the report. A position drops its oldest marks first, and the report's mark must outlast the publisher's
-	// own mark.
+	// at is the time of the report. The position's entry for the report gets this time, not the publication time. A full
+	// position drops its oldest entries first, so it keeps the report for longer than the publisher's own entry.
 	at      time.Duration
 	counted bool // the messages were added to Missed; if false, they were reported as a gap
 }
 
-// FlagGone records a gap for absent messages. Losses that are detected close together count as one gap, unless a message is
-// delivered between them.
+// FlagGone records a gap with the cause Gone: messages are lost, and their number is unknown. It does nothing if such a gap was
+// recorded within the last second (oneGap) and has not been delivered to the reader yet.
 func (c *Cursor) FlagGone(e *Evidence) {
 	if !c.gapPending || e.now-c.lastGoneAt > oneGap {
 		c.Flag(Gone)
@@ -29,8 +29,9 @@ func (c *Cursor) FlagGone(e *Evidence) {
 	}
 }
 
-// ReportLosses reports to the reader the losses that the peer has detected since the last call. It must run before the reader
-// accesses any publisher, because a forgotten publisher's slot may now belong to another publisher.
+// ReportLosses reports to the reader the losses that the peer has detected since the last call. Call it before the reader looks
+// up its progress in any publisher. The log reuses the slot of a removed publisher, so the lookup could overwrite the progress
+// that is needed to count that publisher's losses.
 func (c *Cursor) ReportLosses(e *Evidence, log Log, r Reader) {
 	all := &e.absences.losses
 	if c.seen == all.total() {
@@ -66,7 +67,8 @@ func (c *Cursor) reportPast(e *Evidence, log Log, r Reader) {
 	c.seen = e.absences.losses.total()
 }
 
-// reportForgotten makes the reader count its unread messages of a forgotten publisher.
+// reportForgotten is called when the log has removed a publisher. It makes the reader count its unread messages of that
+// publisher as missed.
 func (c *Cursor) reportForgotten(e *Evidence, r Reader, handle Forgotten) {
 	p := handle.Final()
 	c.cleared = max(c.cleared, p.Published+e.retain/2)
@@ -83,8 +85,9 @@ func (c *Cursor) reportAbsent(e *Evidence, log Log, r Reader, a lossEvent) {
 	}
 }
 
-// report reports the messages after low, up to and including a, if the reader expects a. If low is 0, the number of messages
-// that the reader expects is unknown.
+// report notifies the reader that a publisher's messages from low+1 to a.seq are lost, unless the loss is from before the
+// reader's start. If low is 0, it is unknown how many of them the reader should have got. The reader then gets a gap instead of
+// a count.
 func (c *Cursor) report(e *Evidence, r Reader, a lossEvent, low uint64) {
 	if c.skipOutage(e, a.absence) {
 		r.Mark(reportKey(outagePublisher), a.seq, e.now)
@@ -119,9 +122,12 @@ func (c *Cursor) remember(e *Evidence, publisher uint64, told reported) {
 	c.reported[publisher] = told
 }
 
-// skipOutage marks an outage as already reported if it happened shortly before the reader's window. It returns whether it did.
-// Each hop makes a note's time slightly later, so the reader's next peer might date the outage inside the window. The outage's
-// sequence number is the same at every peer, so the mark prevents a false gap there.
+// skipOutage prevents a false warning about a mesh-wide outage that happened shortly before the reader's start. It marks such
+// an outage as already reported, and returns whether it did.
+//
+// Transit delays make the outage's time slightly later at each hop. So if the reader moves to another peer, the outage may seem
+// to be after its start. The mark prevents a warning there, because it uses the outage's sequence number, which is the same at
+// all peers.
 func (c *Cursor) skipOutage(e *Evidence, a absence) bool {
 	justBefore := c.ReportFrom-maxWait < a.published && !c.expects(lossEvent{absence: a})
 	if a.publisher != outagePublisher || !justBefore || a.seq <= c.reportedOf(outagePublisher).high {
@@ -134,20 +140,21 @@ func (c *Cursor) skipOutage(e *Evidence, a absence) bool {
 // expects reports whether the loss of an absent message must be reported to the reader.
 func (c *Cursor) expects(a lossEvent) bool {
 	from := c.ReportFrom - c.margin
-	if a.publisher == outagePublisher { // no margin here, because readers that start with the peers' restart are just after the outage
+	// A reader may have started right after the outage, when the peers restarted. With the margin it would be warned falsely.
+	if a.publisher == outagePublisher {
 		from = c.ReportFrom
 	}
-	// A position that has dropped marks treats all messages before a certain time as read. But its reader cannot have read a
-	// message that arrived late.
+	// For a publisher that it does not list, a position assumes that all messages before c.unmarkedFrom were read. That cannot
+	// be true for a message that the mesh learned of late.
 	takenForRead := a.published < c.unmarkedFrom && (!a.late || a.published < c.ReportFrom)
-	// Use only the position's marks here, not the peer's own sequence number of the publisher. The position may have dropped
-	// the mark that records an earlier report.
+	// Check whether the position lists the publisher, not whether this peer knows it. If the position has dropped the
+	// publisher, it may also have dropped the entry which says that this loss was already reported.
 	return a.published >= from && (c.marks[a.publisher] > 0 || !takenForRead)
 }
 
-// reportKey returns the key under which a position stores the last absent message of a publisher that was reported to the
-// reader. The key differs from that of the publisher's own mark, so the reader does not skip messages that a neighbor reported
-// as gone but that arrive after all.
+// reportKey returns the key under which a position records that a publisher's losses up to some sequence number were reported.
+// The reader's progress in that publisher has a separate key. So if a message that was reported as lost arrives after all, the
+// reader still gets it.
 func reportKey(publisher uint64) uint64 { return ^publisher }
 
 func (c *Cursor) reportedOf(publisher uint64) reported {

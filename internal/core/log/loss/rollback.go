@@ -8,15 +8,16 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// A data folder that was restored from a backup still knows a position's clock, and has no trace of the messages after the
-// backup. The only evidence of the restore is a reader whose position names messages that no peer knows.
+// A data folder that was restored from a backup looks intact, although it lacks the messages after the backup. The only sign of
+// the rollback is a reader whose position has sequence numbers that no peer knows of.
 
 // unsyncedFor is the period of newest messages that a disk can lose in a power cut: one sync interval, plus the same time for
 // the sync itself.
 const unsyncedFor = 2 * time.Second
 
-// allowForRollback handles a position that names messages that this peer does not know. The reader waits while neighbors may
-// still supply those messages, and then gets a gap.
+// allowForRollback checks whether the reader has read messages that this peer does not know of, as happens after a restore from
+// backups. If so, the reader first waits for neighbors that may have those messages. If none has, the reader gets a gap with
+// the cause Restored.
 func (c *Cursor) allowForRollback(e *Evidence, log Log, r Reader, p placement) placement {
 	made := e.instant(c.resumed.position.Made.Add(p.shift))
 	ahead := c.marksAhead(e, log, made)
@@ -26,21 +27,24 @@ func (c *Cursor) allowForRollback(e *Evidence, log Log, r Reader, p placement) p
 		}
 		p.gap = Restored
 	}
-	// Record the marks as reported. Otherwise the next stop of all peers would cause the same gap again.
+	// Record in the position that these unknown messages were dealt with. Otherwise the reader would get the same warning after
+	// the next restart of all peers.
 	for _, m := range ahead {
 		r.Mark(reportKey(m.Publisher), m.Seq, e.now)
 	}
 	return p
 }
 
-// marksAhead lists the position's marks that name messages that this peer does not know. It returns nil unless all peers have
-// stopped since the position was written, so that only disks lead back to it. made is when the position was written.
+// marksAhead lists the entries of the reader's position whose sequence number is higher than any that this peer knows of. made
+// is when the position was written. marksAhead returns nil if some peer has kept running since then, because a rollback
+// requires that all peers restarted from disk.
 func (c *Cursor) marksAhead(e *Evidence, log Log, made time.Duration) (ahead []position.Mark) {
 	if !e.disks.inMesh || e.coverage.since <= made {
 		return nil
 	}
-	// A publisher may also be unknown because a limit has dropped it. But the marks are in the order in which the reader met
-	// the publishers. So if any publisher is newer than the backup, the last one is.
+	// An unknown publisher does not prove a rollback, because a full table may have dropped it. But the position lists
+	// publishers in the order in which the reader first saw them. So if any publisher started after the backup, the last one in
+	// the list did. Count unknown publishers only if the last one is unknown, or if a later entry has already shown a rollback.
 	isLast := e.watermark.at < made-e.retain
 	for _, m := range slices.Backward(c.resumed.position.Marks) {
 		if m.Seq == wire.MaxSeq || c.isReport(e, log, m.Publisher) {
@@ -70,8 +74,9 @@ func (e *Evidence) lastKnown(log Log, publisher uint64) uint64 {
 	return last
 }
 
-// stoppedNear reports whether some publisher's saved messages end at about the given time. If so, the disks are as new as a
-// position from that time. They lack only unacknowledged messages that were lost in a power cut.
+// stoppedNear reports whether some publisher's saved messages end within unsyncedFor of the time made, at which a position was
+// written. If so, the disks were not restored from an older backup. They lack only the last, unsynced messages before a power
+// cut.
 func (e *Evidence) stoppedNear(log Log, made time.Duration) bool {
 	near := func(a absence) bool { return a.published < e.coverage.since && (a.published-made).Abs() <= unsyncedFor }
 	for p := range log.Publishers {

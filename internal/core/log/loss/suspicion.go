@@ -9,28 +9,30 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Correcting a message's date (doubt.go) helps only the readers at the peers that made the correction. A reader may resume at a
-// peer that still has the old date. The reader's own start time may also be wrong, if a downtime since then was longer than
-// estimated. No correction of the message's date can compensate for that.
+// A reader skips the messages that are older than its start time. After a restart, timestamps depend on an estimate of the
+// downtime, so a new message can wrongly seem that old. Evidence.Date corrects the timestamp, but that is not always enough.
+// The reader may resume at a peer that has the uncorrected timestamp. Or the reader's own start time may be wrong, because a
+// later downtime was underestimated.
 //
-// So when a peer receives a message that such a reader might skip, it sends a suspicion to the mesh: the range of start times
-// that are affected. A resumed reader that started in that range gets a gap.
+// So when a peer receives a message that such a reader might skip, it sends the affected range of start times to the mesh. This
+// range is called a suspicion. A resumed reader that started in the range is warned that it may have lost messages.
 
 const (
-	// noteSuspect is the kind of note that carries a suspicion. Age is the age of suspicion.until. Count is the age of
-	// suspicion.arrived in milliseconds. Subject is the time from suspicion.from to suspicion.until in milliseconds.
+	// noteSuspect is the kind of note that warns of a message that readers may skip because its timestamp is wrong. The note
+	// encodes the struct suspicion. Age is the age of suspicion.until. Count is the age of suspicion.arrived in milliseconds.
+	// Subject is the time from suspicion.from to suspicion.until in milliseconds.
 	noteSuspect wire.NoteKind = "suspect"
 	// noteAlone is only saved, and never sent. It means that no reader has started at this peer or its neighbors for the
 	// duration Age.
 	noteAlone wire.NoteKind = "alone"
 )
 
-// suspicion is a range of start times. A reader that started in this range may skip a message that wrongly seems older than the
-// reader's start.
+// suspicion describes a message whose timestamp may be too early. A reader that started between from and until may skip the
+// message, because it wrongly seems older than the reader's start.
 type suspicion struct {
 	from, until time.Duration
-	arrived     time.Duration // when the message arrived; a reader that was up to date after this time already got its gap
-	redated     bool          // this peer gave the message its latest possible date, so readers that started here do get it
+	arrived     time.Duration // when the message arrived; a reader that has caught up since then was already warned
+	redated     bool          // this peer moved the timestamp forward, so readers that started here do get the message
 }
 
 func (s suspicion) fact() fact {
@@ -53,8 +55,8 @@ func (s suspicion) union(other suspicion) suspicion {
 // suspicions holds all suspicions that a peer knows of.
 type suspicions struct {
 	list []suspicion // sorted by suspicion.arrived
-	// pending is the union of this peer's own suspicions since the last review. Merging them keeps the number of notes small
-	// during a long catch-up.
+	// pending merges the entries that this peer has created since the last call of reviewSuspicions. Sending them as one note
+	// keeps the traffic low during a long catch-up.
 	pending *suspicion
 }
 
@@ -81,7 +83,8 @@ func (e *Evidence) learnSuspicion(s suspicion) {
 	e.share(s.fact())
 }
 
-// suspect records a suspicion that this peer has raised itself.
+// suspect records that this peer has received a message that some readers may skip. reviewSuspicions later notifies the
+// neighbors.
 func (e *Evidence) suspect(s suspicion) {
 	if earlier := e.suspicions.pending; earlier != nil {
 		s = s.union(*earlier)
@@ -97,17 +100,18 @@ func (e *Evidence) reviewSuspicions() {
 	}
 }
 
-// exposure is the period before this run in which a reader may have started at this peer, or at a peer that was linked to it.
+// exposure tracks the latest time before this run at which a reader may have started, at this peer or at a peer that was linked
+// to it. If a message from before that time arrives only now, such a reader may skip it.
 type exposure struct {
-	until time.Duration // when the period ended
+	until time.Duration // the latest possible start of such a reader
 
 	linked    bool          // the peer has a neighbor now
 	hasReader bool          // a reader with a position has started in this run
 	endedAt   time.Duration // when the peer last had a neighbor, or when the last run that had a reader with a position ended
 }
 
-// facts returns the end of the exposure as a fact to save. It returns nil while the peer has a neighbor or a reader. If the
-// fact is missing after a restart, the exposure lasts until the folder's last record.
+// facts returns x.endedAt in the form in which it is saved. It returns nil while the peer has a neighbor or a reader with a
+// position. After a restart, the peer then assumes that readers may have started until the folder's last record.
 func (x *exposure) facts() []fact {
 	if x.linked || x.hasReader {
 		return nil
@@ -124,8 +128,8 @@ func (e *Evidence) HasNeighbors(linked bool) {
 	}
 }
 
-// ReaderBegins records that a reader gets its first position. For publishers without a mark, such a reader starts at the
-// beginning of this run.
+// ReaderBegins records that a reader has got its first position in this run. After a restart, the peer must then allow for
+// readers that started during this run; see exposure.
 func (e *Evidence) ReaderBegins() {
 	if !e.exposure.hasReader {
 		e.exposure.hasReader = true
@@ -133,8 +137,8 @@ func (e *Evidence) ReaderBegins() {
 	}
 }
 
-// Dated records that this peer accepts a message with the given date, and raises suspicions if necessary. moved is how far Date
-// has moved the date forward.
+// Dated records that this peer stores a message under the timestamp date. moved is how far Date has moved that timestamp
+// forward. If some readers may skip the message as older than their start, Dated arranges for them to be warned.
 func (e *Evidence) Dated(claim *Claim, seq uint64, date, moved time.Duration) {
 	if moved > 0 {
 		e.suspect(suspicion{from: date - moved, until: date, arrived: e.now, redated: true})
@@ -147,8 +151,9 @@ func (e *Evidence) Dated(claim *Claim, seq uint64, date, moved time.Duration) {
 	}
 }
 
-// maySkip reports whether a message that s describes may seem older than the start of a resumed reader. Two start times
-// matter. The reader gets the messages since its first peer started, but gets loss reports only since it first connected.
+// maySkip reports whether a resumed reader may overlook the message that s describes, because the message's timestamp is too
+// early. There are two ways. The message may seem older than c.Since, so that it is not delivered. Or it may be lost and seem
+// older than c.ReportFrom, so that the loss is not reported.
 func (c *Cursor) maySkip(e *Evidence, s suspicion) bool {
 	ahead := c.resumed.ahead
 	if s.from < c.Since+ahead {
@@ -167,8 +172,9 @@ func (c *Cursor) reportSuspicions(e *Evidence) {
 	if len(e.suspicions.list) == 0 || from.method == atStart || planted.On(planted.SilentSuspicion) {
 		return
 	}
-	// An idle peer saves nothing. So if it underestimates its downtime, its clock repeats readings that it has already shown.
-	// The position may then seem newer than it is, by the error of the wall clock of the peer that wrote it.
+	// The position may seem newer than it is. An idle peer does not save its clock reading. If it then restarts and
+	// underestimates its downtime, its shared clock goes back and repeats earlier readings. The error is at most that of the
+	// wall clock, which move.Shift measures, so subtract that.
 	readUntil := c.ReadUntil(e) - Bounded(from.move.Shift).Abs()
 	told := max(readUntil-lateAfter, from.suspectedUntil)
 	for _, s := range e.suspicions.list {

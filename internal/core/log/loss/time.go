@@ -22,12 +22,12 @@ const (
 // Bounded limits a time to a century before or after the peer's start.
 func Bounded(d time.Duration) time.Duration { return min(max(d, -Century), Century) }
 
-// inMillis converts a duration to milliseconds for a note. It rounds up, and returns 0 for a negative duration.
+// inMillis converts a duration to milliseconds for a field of a wire.Note. It rounds up, and returns 0 for a negative duration.
 func inMillis(d time.Duration) uint64 {
 	return uint64((max(d, 0) + time.Millisecond - 1).Milliseconds())
 }
 
-// ofMillis converts a duration from a note.
+// ofMillis converts the milliseconds in a field of a wire.Note to a duration of at most Century.
 func ofMillis(n uint64) time.Duration {
 	return time.Duration(min(n, uint64(Century.Milliseconds()))) * time.Millisecond
 }
