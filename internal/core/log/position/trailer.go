@@ -10,12 +10,14 @@ import (
 )
 
 const (
-	// GroupSize is the maximum number of marks that share one time in the trailer. A group is larger only if its marks all have
-	// the same time. The times let a decoded position decide which publishers to drop. A position with fewer than GroupSize
-	// marks will not drop any soon, so it has no groups.
+	// GroupSize is the number of marks that share one timestamp in an encoded position. A full position uses the timestamps to
+	// drop its oldest publishers first, and one timestamp per group is precise enough for that.
+	//
+	// A group is larger only if its marks all have the same time. A position with fewer than GroupSize marks is far from full,
+	// so it stores no such timestamps.
 	GroupSize = 128
 
-	// trailerTag is the upper half of the seal.
+	// trailerTag is the magic number that identifies a trailer. It fills the upper 32 bits of the result of Fields.seal.
 	trailerTag = 0x74726c31
 	// maxTrailerMarks is the number of marks that the longest trailer needs.
 	maxTrailerMarks = 16
@@ -30,8 +32,9 @@ type group struct {
 	published time.Time // the latest publication time of any mark in the group
 }
 
-// groups divides the marks into groups. Marks with the same time stay in one group. Otherwise their times would move forward
-// whenever a position is decoded and encoded again.
+// groups divides the marks into groups, each of which is encoded with the time of its newest mark. Marks with equal times stay
+// in one group. If they were split, some could join a newer group, and their times would creep forward each time the position
+// is decoded and encoded again.
 func (f *Fields) groups() []group {
 	if len(f.Marks) < GroupSize {
 		return nil
@@ -52,7 +55,8 @@ func (f *Fields) groups() []group {
 	return groups
 }
 
-// trailer returns the trailer, encoded as marks. It returns nil if the position needs no trailer.
+// trailer encodes the fields that release 0.2 does not know, such as Clock and Missed. It disguises them as extra marks, so
+// that release 0.2 can still parse the position. It returns nil if those fields are not needed.
 func (f *Fields) trailer() []Mark {
 	if f.Clock == 0 && !f.Gap && f.Missed == 0 && !f.Crowded {
 		return nil
@@ -77,7 +81,8 @@ func (f *Fields) trailer() []Mark {
 	return f.asMarks(b)
 }
 
-// asMarks splits the bytes of a trailer into marks, and appends the seal. The last piece is padded with zeros.
+// asMarks splits b into pieces of eight bytes, and stores each piece as the Publisher of a mark. The last piece is padded with
+// zeros. One more mark holds a checksum and the number of pieces.
 func (f *Fields) asMarks(b []byte) []Mark {
 	b = append(b, make([]byte, -len(b)&7)...)
 	var marks []Mark
