@@ -13,8 +13,8 @@ import (
 type bloom []byte
 
 const (
-	// A filter starts with 1/bloomShare of the block's size, before take shrinks it. That is about 20 bits for each message with
-	// a 100-byte payload.
+	// A new Bloom filter has 1/bloomShare of the size of the block that it describes. That is about 20 bits for each message
+	// with a 100-byte payload. bloom.take shrinks the filter when the block is complete.
 	bloomShare = 64
 	// bloomProbes is the number of bits set for each prefix. If a quarter of all bits are set, the false positive rate is 1 in
 	// 256.
@@ -30,8 +30,8 @@ func newBloom(blockBytes int) bloom {
 	return make(bloom, max(minBloom, 1<<bits.Len(uint(blockBytes-1))/bloomShare))
 }
 
-// addTopicOf adds the topic of a message body to the filter. It does not verify the seal of the body's head, so it may add text
-// that only looks like a topic. A false positive is harmless.
+// addTopicOf adds the topic of a message body to the filter. It does not verify the checksum of the body's wire.Head, so it may
+// add text that only looks like a topic. A false positive is harmless.
 func (b bloom) addTopicOf(body []byte) {
 	if len(body) == 0 || body[0] != '@' {
 		return

@@ -22,17 +22,19 @@ import (
 //     toward crowding, and are not copied.
 
 const (
-	// A folder is crowded when it holds crowdedAt times its budget. A new peer's backfill and the messages that replace it just
-	// fit in that space, so such a peer copies almost nothing. Compacting every segment once frees about half of the folder.
+	// crowdedAt is the threshold for compaction: the saver compacts when the folder holds this many times its size limit. A new
+	// peer first fills the limit with backfill, and then once more with the live messages that replace it. Both just fit, so
+	// such a peer copies almost nothing.
 	crowdedAt = 2
-	// quantiles is the number of equally heavy groups into which a segment's messages are divided by age. Each group gets the
-	// time of its oldest message. So at most one group of each segment is wrongly treated as older than a given time.
+	// quantiles is the number of buckets in a segment's histogram of publication times. Each bucket covers the same number of
+	// bytes, and stores the time of its oldest message. So a query for the bytes that are newer than some time is too low by at
+	// most one bucket per segment.
 	quantiles = 16
 )
 
-// dated is the total weight of a group of messages that were published at or after a time.
+// dated is the total size in bytes (weight) of a group of messages, and the publication time of the oldest of them.
 type dated struct {
-	at     int64 // core time, in Unix nanoseconds
+	at     int64 // Unix nanoseconds, by the running peer's clock
 	weight int64
 }
 
@@ -86,7 +88,8 @@ func (t *ageTally) finish(segment *Segment) {
 
 func newestFirst(a, b dated) int { return cmp.Compare(b.at, a.at) }
 
-// budget returns how many bytes the folder may keep now. Until the saver has settled, that is at least what it found at startup.
+// budget returns how many bytes the folder may keep now. Normally that is s.limit. Shortly after startup (see settled), it is
+// at least the size that was found on disk, so that a mistyped limit does not delete data immediately.
 func (s *Saver) budget() int64 {
 	if s.settled() || s.stuck() {
 		return s.limit
@@ -94,14 +97,14 @@ func (s *Saver) budget() int64 {
 	return max(s.limit, s.retention.weightFound)
 }
 
-// stuck reports whether settleTime is over, but a disk error keeps the saver from settling. The disk may be full, so the saver
-// must then apply the lower budget to free space.
+// stuck reports whether the grace period after startup (settleTime) is over, but a disk error keeps that period's records from
+// being synced. The disk may be full, so the saver must then enforce s.limit anyway to free space.
 func (s *Saver) stuck() bool {
 	return s.retention.settleTimePassed && !s.settled() && s.status.Err != nil
 }
 
-// firstIsOutdated reports whether the other segments fill the budget with messages that are at least as new as the newest
-// message of the first segment.
+// firstIsOutdated reports whether the size limit allows no room for the first segment. That is so if the other segments reach
+// the limit with only those messages that are at least as new as all of the first segment's.
 func (s *Saver) firstIsOutdated() bool {
 	newest := int64(math.MinInt64)
 	if at := s.segments[0].newest; !at.IsZero() {
@@ -118,7 +121,7 @@ func (s *Saver) firstIsOutdated() bool {
 	return newer >= s.budget()
 }
 
-// byAge returns the age groups of s.segments[from:], newest first.
+// byAge returns the histogram buckets of all segments in s.segments[from:], newest first.
 func (s *Saver) byAge(from int) (parts []dated) {
 	for i := from; i < len(s.segments); i++ {
 		parts = append(parts, s.segments[i].ages[:]...)
@@ -127,8 +130,8 @@ func (s *Saver) byAge(from int) (parts []dated) {
 	return parts
 }
 
-// filledAt returns the time since which room bytes were published, given age groups sorted newest first. It returns
-// math.MinInt64 if the groups weigh less than room.
+// filledAt adds up the sizes in parts, which must be sorted newest first, and returns the time at which the sum reaches room
+// bytes. It returns math.MinInt64 if the total is less than room.
 func filledAt(parts []dated, room int64) int64 {
 	for _, part := range parts {
 		room -= part.weight
@@ -139,7 +142,8 @@ func filledAt(parts []dated, room int64) int64 {
 	return math.MinInt64
 }
 
-// crowded reports whether the closed segments after the first one weigh at least crowdedAt times the budget.
+// crowded reports whether the folder needs compaction: the closed segments after the first one hold at least crowdedAt times
+// the size limit.
 func (s *Saver) crowded() bool {
 	closed := len(s.segments)
 	if s.writing {
@@ -152,14 +156,16 @@ func (s *Saver) crowded() bool {
 	return sum >= crowdedAt*s.budget()
 }
 
-// firstIsCopied reports whether the first segment may be deleted because the messages that are still needed have been copied.
-// The copies must be synced first, unless the saver is stuck: a full disk needs the space before it can store the copies.
+// firstIsCopied reports whether compaction has copied the needed messages out of the first segment, so that the segment may be
+// deleted. Normally the copies must be synced first. If the disk is failing (see stuck), they need not be, because a full disk
+// has no room for them until the segment is deleted.
 func (s *Saver) firstIsCopied() bool {
 	return s.segments[0].copied && (!s.retention.copiesPending || s.stuck())
 }
 
-// copyFirst compacts the first segment if the folder is crowded, and reports whether it did. It appends the segment's messages
-// that are not outdated to s.pending. The copies are not counted in s.added.
+// copyFirst compacts the first segment if the folder has grown too large (see crowded), and reports whether it did. It appends
+// to s.pending the segment's messages that are new enough to be retained under the size limit. The copies are not counted in
+// s.added.
 func (s *Saver) copyFirst(now time.Time) bool {
 	t := &s.retention
 	if t.endless || !s.crowded() || s.segments[0].copied || now.Before(t.notBefore) {
@@ -177,8 +183,8 @@ func (s *Saver) copyFirst(now time.Time) bool {
 	return true
 }
 
-// readSince returns the messages of a segment that were published later than after. They are encoded and sealed as records of
-// the current run.
+// readSince returns the messages of a segment that were published later than after. It encodes them as new records, with
+// checksums, ready to be appended to s.pending.
 func (s *Saver) readSince(segment Segment, after int64) (records []byte, err error) {
 	segment.Err = nil
 	scanner := scanner{disk: s.disk}
@@ -187,13 +193,14 @@ func (s *Saver) readSince(segment Segment, after int64) (records []byte, err err
 	var r Record
 	scanner.begin(&segment, segment.Size)
 	for e := scanner.record(); e != nil; e = scanner.record() {
-		// If a message was dated in the future, the restore has moved its date back to segment.newest or earlier. Do the same
-		// here.
+		// A wrong clock may have dated a message in the future. Startup has capped such timestamps at segment.newest, so apply
+		// the same cap to the copy.
 		at := min(e.nanos()+int64(segment.step-s.skew), segment.newest.UnixNano())
 		if e.kind() != kindMessage || segment.newest.IsZero() || at <= after || !decoder.message(e, time.Unix(0, at), &r) {
 			continue
 		}
-		// Apply the holds now, because they will not apply to a record of the current run.
+		// Startup moves the timestamps of unacknowledged messages forward by the downtime, but only in the segments of earlier
+		// runs. The copy goes into a segment of this run, so store the moved timestamp in it.
 		if segment.extent != nil {
 			segment.extent.dating.holdRecord(&r)
 		}

@@ -11,9 +11,9 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Catalog lists the saved messages that readers can read. A Catalog is immutable. The saver makes a new one when a block is
-// synced, and when a segment is closed, retired or found damaged. Unchanged extents keep their pointers from one Catalog to the
-// next.
+// Catalog lists the saved messages that readers can read, with one Extent for each segment. A Catalog is immutable. The saver
+// makes a new one when a block is synced, and when a segment is closed, removed or found damaged. An unchanged segment has the
+// same *Extent in the next Catalog.
 type Catalog struct {
 	Extents []*Extent
 	Weight  int64 // the total weight of all segments, which counts toward Limit
@@ -22,8 +22,8 @@ type Catalog struct {
 	Brink   int64 // the messages published since this time (Unix ns) fill seven eighths of Limit
 	Halfway int64 // the messages published since this time (Unix ns) fill half of Limit
 
-	// Expired is the number of messages that had expired at startup. Gone has the last expired run of each origin. Both are set
-	// only in the first catalog.
+	// Expired is the number of messages that had expired at startup. Gone has each publisher's last range of expired messages.
+	// Both are set only in the first Catalog after startup.
 	Expired int
 	Gone    map[wire.Origin]Run
 
@@ -45,8 +45,8 @@ func (c *Catalog) FilledSince(bytes int64) int64 {
 const (
 	// readTries is the number of failed reads of a segment after which the failure counts as damage.
 	readTries = 3
-	// valuesPrefix starts the name of an empty file in the index folder. The rest of the name identifies a segment. The kept
-	// values in that segment and all earlier ones have been saved elsewhere; see [Release].
+	// valuesPrefix starts the name of an empty file in the index folder. The rest of the name identifies a segment. The file
+	// records that package valuefile has saved all kept (retained) values in that segment and in earlier ones; see [Release].
 	valuesPrefix = "values-upto-"
 )
 
@@ -148,7 +148,7 @@ func (c *catalog) markValues(id segmentID) {
 	}
 }
 
-// indexPending adds the records that have just been synced to the open segment's extent.
+// indexPending adds the records that have just been synced to the index of the open segment.
 func (s *Saver) indexPending() {
 	c := s.catalog
 	if c == nil {
@@ -169,7 +169,8 @@ func (s *Saver) indexPending() {
 			grown = c.open.add(&r, block{from, from + int64(len(e))}) || grown
 		}
 	}
-	// Publish copies immediately, because their originals are about to leave the catalog.
+	// If compaction has copied messages, update the catalog without waiting for a full block. The segment with the originals is
+	// about to leave the catalog.
 	if grown || s.retention.copiesPending {
 		segment.extent = c.open.extent(segment, segment.Size, d)
 		c.changed = true
@@ -191,7 +192,7 @@ func (s *Saver) indexClosed() {
 	}
 }
 
-// writeIndex writes the table of a closed segment to its index file, and frees the table's memory. A damaged segment gets no
+// writeIndex writes the in-memory index of a closed segment to its index file, and frees that memory. A damaged segment gets no
 // index file, so every startup scans it.
 func (s *Saver) writeIndex(segment *Segment) {
 	x := segment.extent
@@ -216,7 +217,7 @@ func (s *Saver) writeIndex(segment *Segment) {
 	segment.extent = filed.adopt()
 }
 
-// dropIndex deletes the index file of a retired segment, and has the next catalog omit the segment.
+// dropIndex deletes the index file of a segment that is about to be deleted, and makes the next Catalog omit the segment.
 func (s *Saver) dropIndex(segment *Segment) {
 	if c := s.catalog; c != nil {
 		c.rolled = true
@@ -224,8 +225,8 @@ func (s *Saver) dropIndex(segment *Segment) {
 	}
 }
 
-// updateCatalog runs at the end of each Step. It rescans one suspect segment, and publishes a new catalog if anything has
-// changed.
+// updateCatalog runs at the end of each Step. If readers have reported damaged segments, it rescans one of them. It then
+// publishes a new Catalog if anything has changed.
 func (s *Saver) updateCatalog(now time.Time) {
 	c := s.catalog
 	if c == nil {
@@ -312,7 +313,8 @@ func (s *Saver) publish() {
 		next.Brink = filledAt(parts, s.limit-s.limit/8)
 		next.Halfway = filledAt(parts, s.limit/2)
 	}
-	// Keep the current target until it is reached. In a busy log, a moving target would never be reached.
+	// c.valuesDue names a segment whose values should be saved to the value files. Do not advance it until that has happened.
+	// In a busy log, new segments would otherwise keep it ahead forever.
 	due := c.valuesDue.number > 0
 	for i := range s.segments {
 		segment := &s.segments[i]

@@ -9,7 +9,7 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Run is a range of consecutive messages of one origin. Its times are core time, in Unix nanoseconds.
+// Run is a range of consecutive sequence numbers of one publisher. Its times are Unix nanoseconds, by the running peer's clock.
 type Run struct {
 	First, Last    uint64
 	Before         int64 // the latest possible publication time of the message before First
@@ -62,8 +62,8 @@ type Extent struct {
 	at     sections // the offsets of the sections in the index file
 	keys   [keyKinds]int
 
-	// since is the time before which messages had expired when the segment was scanned. Parts omits those messages. Another
-	// segment may have a copy of such a message with a more accurate date.
+	// since is the expiry cutoff that applied when the segment was scanned. Parts omits the older messages, and readers must
+	// skip their records. Another segment may have a copy of such a message with a more accurate timestamp.
 	since int64
 
 	unreadable bool // part of the segment could not be read; a later read may succeed
@@ -76,12 +76,12 @@ type Part struct {
 	Runs   []Run // sorted; no two runs overlap or are adjacent
 	In     *Extent
 
-	Local bool          // the records are local, so holds apply to them
-	Held  time.Duration // the largest Record.Held among the part's messages, after all holds
+	Local bool          // the messages entered the mesh at this peer, so restarts may move their timestamps (hold.go)
+	Held  time.Duration // the largest amount by which restarts have moved a message's timestamp forward
 
 	index     int           // the index of this part in In.Parts
-	saved     []Run         // Runs before the holds of later startups are applied
-	savedHeld time.Duration // Held before the holds of later startups are applied
+	saved     []Run         // Runs with the timestamps as saved, before later restarts moved them
+	savedHeld time.Duration // Held as saved, before later restarts added to it
 }
 
 // AddTo appends each part of x to its origin's list in parts.
@@ -104,7 +104,8 @@ func (x *Extent) times() (oldest, newest int64) {
 	return oldest, newest
 }
 
-// adopt points each part of x back to x, and applies the holds to the parts' dates. It returns x.
+// adopt finishes a new Extent, and returns it. It points each part back to x, and computes the part's Runs and Held from their
+// saved values.
 func (x *Extent) adopt() *Extent {
 	for i := range x.Parts {
 		x.Parts[i].In = x
@@ -125,7 +126,7 @@ type table struct {
 // block is a byte range of a segment that is read as a unit. It contains only whole records.
 type block struct{ from, to int64 }
 
-// blockRun is a run within one block.
+// blockRun is a range of consecutive messages that are all in one block of a segment.
 type blockRun struct {
 	Run
 	block int
@@ -141,13 +142,14 @@ type keyedRecord struct {
 	kind int
 }
 
-// dating converts the timestamps stored in one segment to core time.
+// dating converts the timestamps stored in one segment to the running peer's clock. It corrects for wall clocks that were
+// wrong.
 type dating struct {
 	shift int64
 	now   int64  // a timestamp later than now came from a wrong clock
 	end   int64  // replaces a timestamp that is later than now
 	limit int64  // the upper bound on all converted times
-	holds []hold // the holds to apply to local messages after the conversion
+	holds []hold // the downtimes by which to move unacknowledged messages forward after the conversion
 }
 
 // shifted returns a dating that adds by to every timestamp, and corrects nothing else.

@@ -25,15 +25,15 @@ type Segment struct {
 	id     segmentID
 	header header        // zero if the header record is damaged
 	step   time.Duration // how far the wall clock was set forward during the run that wrote the segment
-	opened time.Time     // when the segment was created, in core time
-	newest time.Time     // the publication time of the newest message, in core time; zero if there is none
+	opened time.Time     // when the segment was created, by the running peer's clock
+	newest time.Time     // the publication time of the newest message; zero if there is none
 	weight int64         // how many bytes the segment counts toward the size limit
 	synced int64         // how many bytes of the segment are known to have been synced
 	values bool          // the segment may contain a kept value
 	ages   ages          // the histogram of publication times; zero while the segment is open
 	copied bool          // the messages that are still needed have been copied to a later segment
 
-	heldUntil time.Time // the date of the newest message after all holds; zero if it was not computed
+	heldUntil time.Time // like newest, but including the shifts for downtime (hold.go); zero if not computed
 
 	extent   *Extent // nil unless the saver has a catalog
 	partial  bool    // extent omits messages or has corrected times, so no index file is written
@@ -44,8 +44,8 @@ type Segment struct {
 // ErrLaterFormat is returned for a folder to which a later release has written.
 var ErrLaterFormat = errors.New("a later release wrote this folder")
 
-// clockJump is the time difference above which a wrong clock is a more likely cause than downtime. It is twice the longest
-// retention time.
+// clockJump is the longest plausible downtime. If the wall clock differs from the saved timestamps by more, one of the clocks
+// is probably wrong. The value is twice the longest retention time.
 const clockJump = 180 * 24 * time.Hour
 
 // Contents describes the segments of a data folder, as found by reading it.
@@ -129,7 +129,8 @@ func openFolder(disk Disk) (*folder, error) {
 	return f, nil
 }
 
-// findMissing detects deleted segments, from gaps in the segment numbers and from the marker.
+// findMissing detects deleted segments. It looks for gaps in the segment numbers, and compares the numbers with the range that
+// the marker file names.
 func (f *folder) findMissing() {
 	m := f.marking.marker
 	var previous uint64
@@ -169,7 +170,7 @@ func (f *folder) readHeader(s *Segment) error {
 	return nil
 }
 
-// read calls visit for each message and note of a segment. It does not apply holds.
+// read calls visit for each message and note of a segment. It converts the timestamps with d, but does not apply d.holds.
 func (f *folder) read(s *Segment, d dating, visit func(*Record, block)) {
 	var r Record
 	f.scanner.begin(s, s.Size)
@@ -195,7 +196,8 @@ func (f *folder) read(s *Segment, d dating, visit func(*Record, block)) {
 		}
 	}
 	s.weight += s.Damaged + s.Torn
-	// The end looks like a torn write, but the next segment's header or the marker shows that those bytes were synced.
+	// s.synced is how many bytes of the segment are known to have been synced. If the intact records end before that, synced
+	// data was lost. That is damage, even if it looks like a write that a power cut interrupted.
 	if cut := s.synced - (s.Size - s.Torn); cut > 0 {
 		s.Damaged += cut
 		s.Torn = max(s.Size-s.synced, 0)
@@ -243,8 +245,9 @@ func (a ending) latest(b ending) ending {
 	return ending{later(a.last, b.last), later(a.unshared, b.unshared)}
 }
 
-// ending reads the newest segments to find out how the previous run ended. It ignores segments dated far in the future, because
-// an earlier clock was wrong. If all segments are far in the future, the current clock is wrong instead, and ending uses them.
+// ending reads the newest segments to find the last timestamps that the previous run saved. It ignores segments that are dated
+// far in the future, because a wrong clock wrote them. But if all segments are far in the future, the current clock must be the
+// wrong one, and ending uses them.
 func (f *folder) ending(now time.Time) ending {
 	var plausible, all ending
 	for _, s := range slices.Backward(f.Segments) {

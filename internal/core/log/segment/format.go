@@ -101,7 +101,7 @@ func (e *Encoder) Append(b []byte, r *Record) []byte {
 	return endRecord(appendCustody(b, r), start, r.Body)
 }
 
-// These flags are the first byte of a record's optional last fields. Most records omit those fields.
+// A record may end with optional fields, which most records omit. Their first byte holds these flags.
 const (
 	flagLocal    = 1 << iota // Record.Local
 	flagLate                 // Record.Late; Record.Held follows
@@ -209,7 +209,7 @@ type header struct {
 	step   time.Duration // how far the wall clock was set forward during the run; added to all timestamps of the run
 	damage string        // the fingerprints of the damage that the run found, four bytes each
 	before int64         // how many bytes of the previous segment are known to be synced
-	hold   hold          // the hold that the run applied to earlier messages at startup
+	hold   hold          // how this run moved the timestamps of unacknowledged messages at startup
 }
 
 func appendHeader(b []byte, h header) []byte {
@@ -241,8 +241,8 @@ func (e encoded) body() []byte    { return e[e.bodyAt():len(e):len(e)] }
 func (e encoded) nanos() int64    { return int64(binary.LittleEndian.Uint64(e[timeAt:])) }
 func (e encoded) time() time.Time { return time.Unix(0, e.nanos()) }
 
-// weight returns how many bytes the record counts toward the size limit. It ignores the publisher's name and the key. A message
-// therefore weighs slightly less on disk than in the in-memory log, so the disk retains everything that the log does.
+// weight returns how many bytes the record counts toward the size limit: its body plus Overhead. The in-memory log counts
+// slightly more for the same message. So with equal limits, the disk retains every message that the in-memory log does.
 func (e encoded) weight() int64 { return int64(len(e) - e.bodyAt() + Overhead) }
 
 func (e encoded) checksum() uint32 { return crc32.Checksum(e[lengthAt:], castagnoli) }

@@ -14,7 +14,8 @@ import (
 // A hold rewrites no record. Each run stores its hold in the headers of its segments. At startup, the saver applies the holds of
 // all later runs to each segment.
 
-// hold describes how one startup moved the dates of the local messages that no neighbor had acknowledged. The zero value moves
+// hold describes how one startup moved timestamps forward, so that the downtime does not count toward the age of messages. It
+// applies only to the messages that entered the mesh at this peer and that no neighbor had acknowledged. The zero value moves
 // nothing.
 type hold struct {
 	from int64         // the hold applies to local messages dated at or after this time
@@ -22,7 +23,7 @@ type hold struct {
 	upto int64         // the start of the run; no date moves past it. It is not stored in headers
 }
 
-// move returns the date that a local message has after the hold.
+// move returns the timestamp at, moved forward by h.by if h applies to it. The result is never later than h.upto.
 func (h hold) move(at int64) int64 {
 	if h.from == 0 || at < h.from {
 		return at
@@ -30,8 +31,9 @@ func (h hold) move(at int64) int64 {
 	return min(at+int64(h.by), h.upto)
 }
 
-// holdOf returns the hold of the run that wrote a segment, in core time. If the wall clock was set forward during that run, the
-// downtime before the run was longer by the same amount.
+// holdOf returns the shift for downtime that was applied at the start of the run that wrote a segment. It converts the times to
+// the running peer's clock. If the wall clock was set forward during that run, the downtime before the run was longer by the
+// same amount.
 func (s *Saver) holdOf(segment *Segment) hold {
 	h := segment.header.hold
 	if h.from == 0 {
@@ -40,7 +42,8 @@ func (s *Saver) holdOf(segment *Segment) hold {
 	return hold{from: h.from - int64(s.skew), by: h.by + segment.step, upto: segment.header.opened.UnixNano() + int64(segment.step-s.skew)}
 }
 
-// addHolds adds the holds of all later runs to each segment's dating, earliest first.
+// addHolds sets datings[i].holds for each segment i. The list has one entry for each restart since the segment was written,
+// earliest first. Each entry moves the timestamps of unacknowledged messages forward by that restart's downtime.
 func (s *Saver) addHolds(datings []dating, now time.Time) {
 	var holds []hold
 	run := s.run
@@ -63,7 +66,8 @@ func (s *Saver) addHolds(datings []dating, now time.Time) {
 	}
 }
 
-// held returns the date of a local message after all holds. guess is its date without them.
+// held returns the timestamp of an unacknowledged message after each restart in d.holds has moved it forward by its downtime.
+// guess is the timestamp before those moves.
 func (d *dating) held(guess int64) int64 {
 	at := guess
 	for _, h := range d.holds {
@@ -72,13 +76,14 @@ func (d *dating) held(guess int64) int64 {
 	return max(min(at, d.limit), guess)
 }
 
-// concerns reports whether some hold applies to a local message with the date guess. That includes a hold of zero length, which
-// occurs when the wall clock has gone back.
+// concerns reports whether a message with the timestamp guess was still unacknowledged at one of the restarts in d.holds. That
+// can be true even if its timestamp did not move: the downtime counts as zero if the wall clock has gone back.
 func (d *dating) concerns(guess int64) bool {
 	return slices.ContainsFunc(d.holds, func(h hold) bool { return guess >= h.from })
 }
 
-// holdRecord applies the holds to a record that has just been decoded.
+// holdRecord adjusts a record that has just been decoded. If the message was still unacknowledged at a restart, holdRecord
+// moves its timestamps forward by the downtime, adds that amount to r.Held, and sets r.Late.
 func (d *dating) holdRecord(r *Record) {
 	if !r.Local || len(d.holds) == 0 {
 		return
@@ -91,8 +96,8 @@ func (d *dating) holdRecord(r *Record) {
 	r.Late = r.Late || by > 0 || d.concerns(guess)
 }
 
-// holdRun applies the holds to the times of r. Holds preserve the order of dates, so it is enough to move the oldest and the
-// newest.
+// holdRun is like dating.holdRecord, for a range of messages. Moving timestamps forward for downtime preserves their order, so
+// it is enough to move the bounds of the range.
 func (p *Part) holdRun(r Run) Run {
 	if d := &p.In.dating; p.Local && len(d.holds) > 0 {
 		r.Before = d.held(r.Before)
@@ -102,7 +107,8 @@ func (p *Part) holdRun(r Run) Run {
 	return r
 }
 
-// hold computes p.Runs and p.Held by applying the holds to the saved values.
+// hold computes p.Runs and p.Held from p.saved and p.savedHeld. It moves the timestamps of unacknowledged messages forward by
+// the downtime of each later restart.
 func (p *Part) hold() {
 	p.Runs = p.saved
 	p.Held = p.savedHeld
@@ -117,7 +123,7 @@ func (p *Part) hold() {
 	}
 }
 
-// LeastHeld returns the smallest amount by which this folder's holds have moved the date of a message in p.
+// LeastHeld returns the smallest amount by which this peer's restarts have moved the timestamp of a message in p forward.
 func (p *Part) LeastHeld() time.Duration {
 	least := time.Duration(math.MaxInt64)
 	for i, saved := range p.saved {
@@ -126,19 +132,22 @@ func (p *Part) LeastHeld() time.Duration {
 	return least
 }
 
-// Return describes the downtime before the current run, as determined at startup. Its times are core time, in Unix nanoseconds.
+// Return describes the downtime before the current run, as determined at startup. Its times are Unix nanoseconds, by the
+// running peer's clock.
 type Return struct {
 	Outage time.Duration // how long the peer was down, by the wall clock
 	Behind time.Duration // how far the wall clock is behind the saved timestamps; if so, Outage is 0
 
-	// Guessed is the latest date of any message whose age includes the downtime. It is math.MinInt64 for a new folder.
+	// Guessed is the newest timestamp among the messages whose age includes Outage, and so is only an estimate. It is
+	// math.MinInt64 for a new folder.
 	Guessed int64
-	// Unshared is the date from which on the local messages were moved by the hold. No neighbor has acknowledged them.
+	// Unshared is the time from which on no neighbor has acknowledged the messages that entered the mesh at this peer. Their
+	// timestamps, and Unshared itself, were moved forward by the downtime.
 	Unshared int64
 }
 
-// describeReturn computes the Return. Call it after the segments have their extents. last is the time of the last record, or
-// zero if there is none.
+// describeReturn describes the downtime before this run. Call it after all segments have been indexed. last is the time of the
+// last saved record, or zero if there is none.
 func (s *Saver) describeReturn(last, now time.Time) Return {
 	r := Return{Behind: s.skew, Guessed: math.MinInt64, Unshared: now.UnixNano()}
 	if last.IsZero() {

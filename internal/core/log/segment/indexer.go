@@ -24,7 +24,7 @@ type indexedOrigin struct {
 	origin wire.Origin
 	name   string
 	runs   []blockRun
-	local  bool          // at least one of the origin's records is local
+	local  bool          // Record.Local is set in at least one of the origin's records
 	held   time.Duration // the largest Record.Held
 }
 

@@ -231,8 +231,9 @@ func readHead(disk Disk, s Segment, size int64, d dating) (Segment, bool) {
 			head.need(p.saved[j].Newest < d.limit)
 		}
 	}
-	// Earlier releases write indexes without the following fields. If such an index describes a segment with a hold, which only
-	// a later release writes, the segment must be scanned again.
+	// Earlier releases write indexes without the fields Local and savedHeld. Those fields are needed if the segment's header
+	// has a hold. That combination occurs if an earlier release has indexed a segment that a later release wrote. Reject such
+	// an index, so that the segment is scanned again.
 	head.need(len(head.rest) > 0 || len(x.Parts) == 0 || s.header.hold.from == 0)
 	for i := 0; i < len(x.Parts) && len(head.rest) > 0; i++ {
 		x.Parts[i].Local = head.number() == 1
@@ -245,7 +246,8 @@ func readHead(disk Disk, s Segment, size int64, d dating) (Segment, bool) {
 	return s, head.err == nil
 }
 
-// readTable returns the segment's table, from memory or from the index file. It reads the Bloom filters only if topics is true.
+// readTable returns the segment's index of blocks, from memory or from the index file. It reads the Bloom filters only if
+// topics is true.
 func (x *Extent) readTable(disk Disk, topics bool) (*table, error) {
 	if x.table != nil {
 		return x.table, nil

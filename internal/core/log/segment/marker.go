@@ -12,8 +12,8 @@ import (
 // returns both the marker and the segments. The name sorts after the segments' names, so a backup that copies files in that
 // order does not get an outdated marker.
 //
-// The marker may claim less than is on disk, but never more. A segment is added to the marker after its first sync. It is
-// deleted only after a marker without it has been synced. The zero value claims nothing.
+// The marker may list fewer segments than are on disk, but never more. So a segment is added to the marker only after its first
+// sync, and is deleted only after a marker without it has been synced. The zero value lists no segments.
 type marker struct {
 	oldest, newest uint64 // the range of segment numbers; if newest < oldest, no segment is required
 	synced         int64  // the minimum size of the newest segment
@@ -52,7 +52,7 @@ func (m marker) missing(after, before uint64) int {
 	return int(min(before-min(first, before), math.MaxInt32))
 }
 
-// marking is the state with which a Saver maintains the marker.
+// marking is the state with which a Saver maintains the marker: the empty file whose name says which segments must exist.
 type marking struct {
 	marker          // the current state, which may not be written yet
 	files  []string // the names of the marker files in the folder, latest last
@@ -64,8 +64,8 @@ type marking struct {
 // folderSynced records that the folder's file names, including the marker, would survive a power cut.
 func (m *marking) folderSynced() { m.oldestSynced = max(m.oldestSynced, m.oldestWritten) }
 
-// Stop writes the size of the newest segment to the marker, so that the next run can detect truncation. Call it after the final
-// sync.
+// Stop records the size of the newest segment in the name of the marker file, so that the next run can detect truncation. Call
+// it after the final sync.
 func (s *Saver) Stop() {
 	if s.status.Syncs > 0 {
 		s.writeMarker()
@@ -114,8 +114,11 @@ func (s *Saver) removeMarkers(keep int) error {
 	return nil
 }
 
-// syncMarker ensures that after a power cut no marker names a retired segment. A full or failing disk may reject the new marker,
-// but the saver must still be able to free space. In that case syncMarker deletes all markers.
+// syncMarker writes and syncs the marker file before old segments are deleted. Otherwise, after a power cut, an old marker
+// could list a deleted segment, which would look like damage.
+//
+// A full or failing disk may reject the new marker, but the saver must still be able to free space. In that case syncMarker
+// deletes all marker files.
 func (s *Saver) syncMarker() error {
 	s.writeMarker()
 	if s.status.MarkErr == nil {

@@ -10,9 +10,9 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// OpenSaver reads a data folder, and returns a Saver for new records. It calls restore for each saved message in file order, and
-// then for the newest note. Messages may be expired or duplicates. A record's body is valid only during the call. Its times are
-// core time, and are never later than now.
+// OpenSaver reads a data folder, and returns a Saver for new records. It calls restore for each saved message in file order,
+// and then for the newest note record. Messages may be expired or duplicates. A record's body is valid only during the call.
+// Its times are converted to the clock that now comes from, and are never later than now.
 func OpenSaver(disk Disk, cfg SaverConfig, now time.Time, rng *rand.Rand, restore func(*Record)) (*Saver, error) {
 	s := &Saver{disk: disk, cfg: cfg, rng: rng, limit: int64(cfg.RetainBytes)}
 	return s.start(now, restore)
@@ -23,7 +23,8 @@ type LogConfig struct {
 	Retain  time.Duration
 	Bytes   int64
 	Indexes Disk
-	// Keys is how many idempotency keys the caller remembers: first those of senders, then those of imports.
+	// Keys is how many idempotency keys the caller remembers. Keys[0] is for keys that senders set, and Keys[1] for those of
+	// imported messages. Startup restores at least that many of the newest keys.
 	Keys [keyKinds]int
 	// BlockBytes is the size of the blocks in which segments are indexed and read. Zero selects defaultBlock. The simulator uses
 	// less.
@@ -34,14 +35,16 @@ const (
 	// defaultBlock is the default block size. An SD card reads it in about 10 ms, and it keeps the indexes at 2 % of the log's
 	// size.
 	defaultBlock = 256 << 10
-	// Startup always scans the newest segments, even if they have indexes, because a crash most likely damaged those. It scans
-	// at least checkedBlocks blocks and at least checkedSegments segments. Each segment has a copy of the note.
+	// Startup always scans the newest segments, even if they have index files, because a crash most likely damaged those. It
+	// scans at least checkedBlocks blocks and at least checkedSegments segments. This also finds the newest note record,
+	// because each segment starts with a copy of it.
 	checkedBlocks   = 32
 	checkedSegments = 2
 )
 
-// OpenLog is like OpenSaver, but the Saver maintains a [Catalog], and startup reads only a few of the records. restore gets at
-// least the newest note, the newest messages with idempotency keys, and the kept values not yet passed to [Release].
+// OpenLog is like OpenSaver, but the Saver maintains a [Catalog], and startup reads only a few of the records. It calls restore
+// at least for the newest note record, for the newest messages with idempotency keys, and for the kept values in segments that
+// were not yet passed to [Release].
 func OpenLog(disk Disk, cfg LogConfig, now time.Time, rng *rand.Rand, restore func(*Record)) (*Saver, error) {
 	cfg.BlockBytes = cmp.Or(cfg.BlockBytes, defaultBlock)
 	s := &Saver{disk: disk, cfg: SaverConfig{Retain: cfg.Retain}, rng: rng, limit: cfg.Bytes}
@@ -96,8 +99,8 @@ func (s *Saver) start(now time.Time, restore func(*Record)) (*Saver, error) {
 	return s, nil
 }
 
-// datings returns a dating for each segment found at startup. A timestamp in the future came from a wrong clock. It is replaced
-// by the latest possible time, which is when the next segment was created.
+// datings returns the conversion of timestamps for each segment found at startup. A timestamp in the future came from a wrong
+// clock. It is replaced by the latest possible time, which is when the next segment was created.
 func (s *Saver) datings(now time.Time) []dating {
 	list := make([]dating, len(s.segments))
 	d := dating{now: now.UnixNano(), end: now.UnixNano(), limit: now.UnixNano()}
@@ -137,7 +140,8 @@ func (s *Saver) restore(f *folder, now time.Time, restore func(*Record)) {
 				restore(r)
 				return
 			}
-			// The copy omits Unshared, which is out of date.
+			// Leave out r.Unshared. This note is copied to the start of each new segment, where the old value would be out of
+			// date.
 			note = Record{Note: true, Published: r.Published, Body: append(note.Body[:0], r.Body...)}
 			s.noteIn = segment.id.number
 		})
@@ -240,8 +244,8 @@ func (s *Saver) restoreKeyed(f *folder, i int, restore func(*Record)) bool {
 	return !slices.ContainsFunc(pieces, func(b block) bool { return !f.readBlock(x, b, restore) })
 }
 
-// keyRoom returns how many idempotency keys of s.segments[i] the caller can still remember. It subtracts the keys of the indexed
-// segments whose messages are all newer.
+// keyRoom returns how many idempotency keys to restore from s.segments[i]. The caller remembers only the newest keys, up to
+// LogConfig.Keys. So keyRoom subtracts from that limit the keys of the indexed segments whose messages are all newer.
 func (s *Saver) keyRoom(i int) [keyKinds]int {
 	room := s.catalog.Keys
 	newest := s.segments[i].newest.UnixNano()

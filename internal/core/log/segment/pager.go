@@ -19,8 +19,10 @@ type Want struct {
 	From, To uint64 // the first and last sequence number to deliver; From >= To in a backward query
 	Since    int64  // messages are skipped until one was published at or after this time (Unix ns)
 
-	// Ends is the publication time of the origin's last message. Later messages of other origins wait until that message is
-	// delivered, which keeps the successive runs of one machine in order. Continues means that the origin has messages after To.
+	// Ends is the publication time of the origin's last message. Messages of other origins that are newer than Ends wait until
+	// that message is delivered. So if a publisher has restarted, its messages from before the restart come first.
+	//
+	// Continues means that the origin has more messages after To.
 	Ends      int64
 	Continues bool
 }
@@ -45,8 +47,8 @@ type Sink interface {
 	// Pass receives a range of skipped messages. Either all of them are older than Want.Since, or none is older and none matches
 	// the filters.
 	Pass(want int, r Run)
-	// Stop reports that the next message, seq, was published after Query.Until. If that message starts a Run, before is the
-	// run's Before.
+	// Stop reports that the origin's next message, seq, was published after Query.Until. before is Run.Before of the range that
+	// contains seq. It is meaningful only if seq is the first message of that range.
 	Stop(want int, seq uint64, before int64)
 	// Full reports whether the page should end.
 	Full() bool
@@ -82,7 +84,7 @@ type Pager struct {
 	prefixes     []uint64
 	selective    bool
 	reads        int
-	madeProgress bool // the page has made progress: it has a stop, or a message not older than Want.Since
+	madeProgress bool // some cursor has reached Query.Until, or a message not older than Want.Since
 }
 
 type cachedTable struct {
@@ -101,7 +103,8 @@ type cursor struct {
 	found []int // the indexes of this cursor's records in Pager.records
 }
 
-// readyRecord is a record of the current block that continues its origin's sequence. Ready records are delivered in order of at.
+// readyRecord is a record of the current block that can be delivered, because no earlier message of its origin is missing. Such
+// records are delivered in the order of the field at.
 type readyRecord struct {
 	at             int64
 	cursor, record int32
@@ -113,8 +116,8 @@ func NewPager(disk, indexes Disk) *Pager {
 	return &Pager{folder: folder{scanner: scanner{disk: disk}}, indexes: indexes, byOrigin: map[wire.Origin]*cursor{}}
 }
 
-// Page delivers the next messages of q to sink. The page is empty only if all remaining messages are after the horizon, or if an
-// extent is damaged.
+// Page delivers the next messages of q to sink. The page is empty only if all remaining messages must wait for a later page
+// (see Query.Horizon and Want.Ends), or if a segment is damaged.
 func (p *Pager) Page(q *Query, sink Sink) Outcome {
 	p.begin(q, sink)
 	defer p.end()
@@ -181,7 +184,7 @@ func (p *Pager) oldest() (oldest *cursor, horizon int64) {
 	return oldest, horizon
 }
 
-// locate finds the part and the run that contain the next message of c.
+// locate sets c.part and c.run to the segment and the range of messages that contain the next message of c.
 func (p *Pager) locate(c *cursor) {
 	if !c.run.Has(c.From) {
 		c.part, c.run = c.Stock.find(c.From)
@@ -189,9 +192,11 @@ func (p *Pager) locate(c *cursor) {
 	}
 }
 
-// timeOf returns the time by which c is ordered when it reaches the run r. The result does not go back before reached, although
-// saved timestamps can go back slightly. In a forward query it is the estimated publication time, given that the run's dates
-// were moved forward by at most held.
+// timeOf returns the sort key of cursor c when it reaches the range r. The pager serves the cursor with the lowest key first.
+// The key is never less than reached, the previous key, although saved timestamps can go back slightly.
+//
+// In a forward query, the key is the estimated publication time: the timestamp minus held, the most by which restarts have
+// moved it forward.
 func (p *Pager) timeOf(c *cursor, reached int64, r Run, held time.Duration) int64 {
 	if p.query.Backward {
 		return max(reached, -r.Newest)
@@ -239,8 +244,9 @@ func (p *Pager) stop(c *cursor) {
 	c.Continues = false
 }
 
-// step advances c within its segment. If the next message turns out to be later than c.at, step only updates c.at. It returns
-// false if it finds damage.
+// step reads the block that has the next message of c, or skips blocks that c does not need. c.at is only a lower bound. If the
+// index shows that the next message is later than c.at, step only raises c.at, because another cursor may now be first. It
+// returns false if it finds damage.
 func (p *Pager) step(c *cursor) bool {
 	if c.run.Oldest-int64(c.part.Held) > p.query.Until {
 		p.stop(c)
@@ -272,7 +278,7 @@ func (p *Pager) mayMatch(t *table, block int) bool {
 	return !p.selective || slices.ContainsFunc(p.prefixes, t.topics[block].mayHave)
 }
 
-// table returns the table of a segment, or nil if the segment's index file is damaged.
+// table returns the index of a segment's blocks, or nil if the segment's index file is damaged.
 func (p *Pager) table(x *Extent) *table {
 	for _, t := range p.tables {
 		if t.of == x && (t.topics != nil || !p.selective) {

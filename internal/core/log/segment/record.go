@@ -17,20 +17,21 @@ type Record struct {
 	Key       string       // the idempotency key, if any; only the publishing peer saves it
 	Body      []byte
 
-	// Late means that the message was delayed while its publisher was down or isolated. Held is how much later Published is than
-	// the estimated publication time. The two differ because downtime does not count toward the age of such a message.
+	// Late means that the message was delayed while its publisher was down or isolated. Downtime does not count toward the age
+	// of such a message, so Published may have been moved forward. Held is by how much: Published minus Held is the estimated
+	// publication time.
 	Late bool
 	Held time.Duration
 
 	// Local means that the message did not come from a neighbor. This peer published it, or a sender handed it over to this
 	// peer.
 	Local bool
-	// Unshared is the date from which on no neighbor had acknowledged the local messages, when this record was created. Only
-	// local messages and notes have it. It is zero in other records.
+	// Unshared says how far neighbors had acknowledged this peer's messages when the record was created: no neighbor had those
+	// with this timestamp or a later one. It is zero unless Local or Note is set.
 	Unshared time.Time
 
-	// Note marks a record that holds the peer's other state instead of a message. A note uses only Published, Unshared and Body.
-	// Each note replaces all earlier ones. Corrections of the clock apply to Published but not to Body, so Body should store
-	// times as ages.
+	// Note means that the record holds a snapshot of the peer's other state instead of a message. Each such record replaces all
+	// earlier ones, and uses only Published, Unshared and Body. If the wall clock turns out to be wrong, the saver corrects
+	// Published but not Body. So Body should store times relative to Published.
 	Note bool
 }

@@ -9,15 +9,16 @@ import (
 )
 
 const (
-	// settleTime is how long a peer must run before it keeps less data than it found at startup. This gives the operator time to
-	// correct a wrong clock or flag.
+	// settleTime is a grace period after startup, during which the saver keeps at least as much data as it found on disk. If a
+	// wrong clock or a mistyped limit would delete data, the operator has this long to stop the peer.
 	settleTime = time.Minute
 	// deleteRetry is the delay before a failed deletion is retried.
 	deleteRetry = time.Minute
 )
 
 // retention is the state with which a Saver decides on deletions. The saver deletes only the oldest segments, in two steps.
-// First it retires a segment, which removes it from the marker. It deletes the file once that marker is synced.
+// First it "retires" a segment: it removes the segment from the marker, the file that lists the required segments. Once the new
+// marker is synced, it deletes the segment's file.
 type retention struct {
 	started          time.Time // the time of the first Step, not of opening, because a restore may take long
 	stepped          bool      // Step has been called
@@ -33,7 +34,7 @@ type retention struct {
 
 	endless           bool   // there is no retention limit; segments stay until Supersede is called
 	supersededBelow   uint64 // the segments with lower numbers are superseded
-	keepsUntilRelease bool   // a retired segment with a kept value stays until Release covers it
+	keepsUntilRelease bool   // a segment with a kept value is deleted only after Release has been called for it
 	released          uint64 // the highest segment number passed to Release
 }
 
@@ -53,7 +54,8 @@ func (s *Saver) settled() bool {
 	return s.retention.settleTimePassed && s.saved >= s.retention.settledAt
 }
 
-// retireOld retires the oldest segments for as long as they are due for deletion.
+// retireOld moves the oldest segments to the list of those waiting to be deleted, for as long as they are expired or exceed the
+// size limit. It then updates the marker file.
 func (s *Saver) retireOld(now time.Time) {
 	before := len(s.retention.retired)
 	for s.firstIsDue(now) {
@@ -85,9 +87,9 @@ func (s *Saver) firstIsDue(now time.Time) bool {
 	return s.settled() && !now.Before(s.expiry()) || s.firstIsOutdated() || s.firstIsCopied()
 }
 
-// deleteRetired deletes the retired segments that no synced marker names. Usually the first sync of the next segment also syncs
-// the marker. The saver syncs the marker separately only after it has been idle for a while, so that the extra sync delays no
-// acknowledgement.
+// deleteRetired deletes the files in s.retention.retired, once a marker file that no longer lists them is synced. Usually the
+// first sync of the next segment also syncs the marker. The saver syncs the marker separately only after it has been idle for a
+// while, so that the extra sync delays no acknowledgement.
 func (s *Saver) deleteRetired(now time.Time) {
 	t := &s.retention
 	if !t.hasDeletable() || now.Before(t.notBefore) {
@@ -130,8 +132,8 @@ func (t *retention) hasDeletable() bool {
 	return false
 }
 
-// deleteDeadline returns when the saver stops waiting for the next segment's first sync, and syncs the marker itself to delete
-// the retired segments. It returns zero if there is nothing to delete.
+// deleteDeadline returns when deleteRetired will sync the marker file itself, in order to delete old segments. Until then it
+// waits for a regular sync to do that. deleteDeadline returns zero if there is nothing to delete.
 func (s *Saver) deleteDeadline() time.Time {
 	if !s.retention.hasDeletable() {
 		return time.Time{}
@@ -146,11 +148,14 @@ func (s *Saver) remove(name string) error {
 	return nil
 }
 
-// holdsNote reports whether the first segment has the only synced copy of the newest note.
+// holdsNote reports whether the first segment has the only synced copy of the newest note record, which stores the peer's state
+// other than messages.
 func (s *Saver) holdsNote() bool { return s.note != nil && s.segments[0].id.number == s.noteIn }
 
-// inUse reports whether the first segment must stay regardless of its age. That is the case if it is still being written. It is
-// also the case if it has the only synced copy of the note, and either has no messages or the next segment is being written.
+// inUse reports whether the first segment must stay regardless of its age. It must while it is still being written.
+//
+// It also must in two cases if it has the only synced copy of the newest note record. Either the copy in the next segment is
+// not synced yet. Or the segment has no messages, so that replacing it would free nothing.
 func (s *Saver) inUse() bool {
 	if len(s.segments) == 1 && s.writing && (len(s.pending) > 0 || !s.syncedOnce) {
 		return true
@@ -159,9 +164,10 @@ func (s *Saver) inUse() bool {
 	return s.holdsNote() && (busy || s.segments[0].newest.IsZero())
 }
 
-// expiry returns when the first segment may be deleted because of its age. If the segment seemed older than clockJump at
-// startup, the clock may be wrong. The segment then stays until that clock has been in use for the whole retention time, which
-// leaves time to correct the clock.
+// expiry returns when the first segment may be deleted because of its age.
+//
+// If a segment seemed older than clockJump at startup, the wall clock may be wrong, so its age is not trusted. It expires
+// together with the first segment that has a plausible age. If there is none, it expires one retention time after startup.
 func (s *Saver) expiry() time.Time {
 	for i := range s.segments {
 		last := later(later(s.segments[i].opened, s.segments[i].newest), s.segments[i].heldUntil)

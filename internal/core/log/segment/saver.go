@@ -23,7 +23,8 @@ const (
 	// One segment covers at most 1/segmentShare of the size limit and of the retention time. The in-memory log divides its
 	// chunks in the same way.
 	segmentShare = 16
-	// The note at the start of a segment takes at most 1/noteShare of a full segment.
+	// Each segment starts with a copy of the newest note record. Segments are made large enough that this copy takes at most a
+	// quarter (1/noteShare) of a full one.
 	noteShare = 4
 	// ClockStepMin is the smallest change of the wall clock that the saver corrects for. Smaller changes count as drift.
 	ClockStepMin = time.Minute
@@ -45,19 +46,19 @@ type Saver struct {
 	cfg  SaverConfig
 	rng  *rand.Rand
 
-	segments   []Segment // the segments that are not retired, oldest first
+	segments   []Segment // the segments that are not scheduled for deletion, oldest first
 	writing    bool      // the last segment is open
 	syncedOnce bool      // the open segment and its file name have been synced at least once
 	number     uint64    // the number of the next segment
 
 	run  uint64        // the random ID of this run; it is stored in each segment header
-	skew time.Duration // added to core time when saving, so that this run's timestamps follow the previous run's
+	skew time.Duration // added to timestamps when saving; nonzero if the clock was behind the saved data
 	step time.Duration // how far the wall clock has been set forward during this run
-	hold hold          // the hold that this run applied at startup, in saved timestamps
+	hold hold          // how this run moved the timestamps of unacknowledged messages at startup
 
 	damage string // the fingerprints of the damage that this run found; they are stored in each segment header
 
-	pending  []byte    // sealed records that are not synced yet
+	pending  []byte    // encoded records, with checksums, that are not synced yet
 	written  int       // how many bytes of pending have been written to the open segment
 	ages     ageTally  // the publication times in the open segment
 	note     encoded   // the newest note; each segment begins with a copy
@@ -88,7 +89,7 @@ type SaverStatus struct {
 	Errors    uint64 // writes, syncs and deletions that failed
 	Err       error  // why saving currently fails; nil once a sync has succeeded again
 	DeleteErr error  // why the oldest segment cannot be deleted
-	MarkErr   error  // why the marker is out of date
+	MarkErr   error  // why the file that lists the required segments could not be updated
 
 	DamagedBytes    int64  // the number of damaged bytes found after startup
 	MissingSegments int    // the number of segments found missing after startup
@@ -125,9 +126,9 @@ func (s *Saver) Add(records []byte) {
 	}
 }
 
-// roomFor returns the new capacity for s.pending. Each growth copies the buffer to newly allocated memory, which is slow on
-// first access. So once traffic looks like a stream, the buffer grows to its final size in one step. That size covers the
-// maximum of pending records, plus the batch that exceeds it.
+// roomFor returns the new capacity for s.pending. Growing in many steps is slow, because each step copies the buffer to fresh
+// memory pages. So once a sixteenth of s.pendingSize() is needed, the buffer grows to its final capacity. That is 1.5 times
+// s.pendingSize(), because the last batch may exceed the limit.
 func (s *Saver) roomFor(needed int) int {
 	most := s.pendingSize()
 	if whole := most + most/2; needed > most/16 && needed <= whole {
@@ -156,7 +157,7 @@ func (s *Saver) scaled(bytes int64) int64 {
 	return bytes * int64(s.catalog.BlockBytes) / defaultBlock
 }
 
-// segmentSize returns the size at which a segment is full. It must be well above the weight of an empty segment, or compaction
+// segmentSize returns the size at which a segment is full. It must be well above the fixed overhead of a segment, or compaction
 // would free no space.
 func (s *Saver) segmentSize() int64 {
 	return max(min(s.limit/segmentShare, s.scaled(maxSegment)), s.leastWeight()+noteShare*int64(len(s.note)))
@@ -165,13 +166,14 @@ func (s *Saver) segmentSize() int64 {
 // leastWeight returns the disk space that even the smallest file takes.
 func (s *Saver) leastWeight() int64 { return s.scaled(blockSize) }
 
-// SyncEvery lets messages that no caller is waiting for stay in memory for up to interval, or until the saver is full. The saver
-// does not write them before the sync either. A file system commits its journal every few seconds while a file grows, which
-// would double the wear.
+// SyncEvery sets how long messages may stay in memory unsynced, if no caller is waiting for them and the saver is not full. The
+// saver then delays the write too, not only the sync. While a file grows, the file system commits its journal every few
+// seconds, which would double the flash wear.
 func SyncEvery(s *Saver, interval time.Duration) { s.syncEvery = interval }
 
-// interval returns the time from one sync to the next. The longer interval of SyncEvery does not apply to a note, because
-// readers learn of losses from it. It also does not apply after a failure, or after a correction of the clock.
+// interval returns the time from one sync to the next. That is the interval set by SyncEvery, except in three cases that use
+// the shorter syncInterval. A note record is pending, from which readers learn of losses after a crash. Or a new segment is
+// due, as after a correction of the clock. Or the last write failed.
 func (s *Saver) interval() time.Duration {
 	if s.noted || s.rollDue || s.status.Err != nil {
 		return syncInterval
@@ -179,9 +181,9 @@ func (s *Saver) interval() time.Duration {
 	return max(s.syncEvery, syncInterval)
 }
 
-// FollowClock tells the saver that the wall clock reads wall at the core time now. If the wall clock was set forward, it was
-// wrong before, and so are the timestamps that this run has saved. The saver then starts a new segment, whose header corrects
-// them all.
+// FollowClock compares the wall clock, which reads wall, with the peer's own clock, which reads now. If the wall clock has been
+// set forward, the timestamps that this run has saved are too early. The saver then starts a new segment, whose header stores
+// the correction for all of them.
 func (s *Saver) FollowClock(now, wall time.Time) {
 	step := bounded(wall.Round(0).Sub(now.Round(0))) - s.skew
 	if step < s.step+ClockStepMin {
@@ -196,7 +198,8 @@ func (s *Saver) FollowClock(now, wall time.Time) {
 func (s *Saver) Step(now time.Time, waiting bool) error {
 	s.retention.observe(now, s.added)
 	s.saveAndDelete(now, waiting)
-	// The bound keeps the loop from copying its own copies, so that Step terminates.
+	// Compact at most as many segments as exist now. Compaction creates new segments, so without this bound the loop might
+	// never end.
 	for left := len(s.segments); left > 0 && s.copyFirst(now); left-- {
 		s.saveAndDelete(now, true)
 	}
@@ -313,7 +316,7 @@ func (s *Saver) close() {
 	s.writing = false
 }
 
-// write appends sealed records to the open segment.
+// write appends encoded records, whose checksums must be set, to the open segment.
 func (s *Saver) write(records []byte) error {
 	if len(records) == 0 {
 		return nil

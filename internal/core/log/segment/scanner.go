@@ -47,7 +47,7 @@ func (s *scanner) seek(segment *Segment, b block) {
 // record returns the next intact record, or nil at the end. The record is valid until the next call.
 func (s *scanner) record() encoded {
 	var skipped int64
-	cutShort := false // the skipped bytes start like a torn write
+	cutShort := false // the skipped bytes look like a write that a power cut interrupted
 	for s.fill(); len(s.rest) > 0; s.fill() {
 		e, short := s.here()
 		if e != nil {
@@ -96,7 +96,8 @@ func onlyLengthIsWrong(b []byte) bool {
 
 func allZero(b []byte) bool { return len(bytes.TrimLeft(b, "\x00")) == 0 }
 
-// skip advances to the next offset at which a salt may begin, and returns the number of bytes skipped.
+// skip advances to the next offset at which a record may begin, and returns the number of bytes skipped. It searches for the
+// segment's salt, the eight random bytes that start every record.
 func (s *scanner) skip() int {
 	n := 1 + bytes.Index(s.rest[1:], s.segment.id.salt[:])
 	if n == 0 {

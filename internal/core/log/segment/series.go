@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// Two savers cooperate to store kept values. The log's saver does not delete a segment with a value until [Release] covers it.
-// The saver for the files of values has no retention limit, and its caller tells it when segments are superseded.
+// A peer has two savers: one for the message log, and one for the files of kept (retained) values. The log's saver does not
+// delete a segment that contains a value until [Release] says that the value is saved elsewhere. The saver for values has no
+// retention limit. It deletes segments only when [Supersede] tells it to.
 //
 // This file has functions instead of methods, because package journal exports the type Saver, and methods would become public
 // API.
@@ -51,13 +52,15 @@ func Lost(s *Saver, from uint64) bool {
 // Supersede lets a saver from [OpenSeries] delete the segments whose numbers are less than number.
 func Supersede(s *Saver, number uint64) { s.retention.supersededBelow = number }
 
-// Weight returns the approximate size in bytes of the segments that are not retired.
+// Weight returns the approximate size in bytes of all segments, except those that are scheduled for deletion.
 func Weight(s *Saver) int64 { return s.weight() }
 
-// HoldValues makes the saver keep each segment with a kept value until [Release] covers it. Call it before the first Step.
+// HoldValues stops the saver from deleting a segment that contains a kept (retained) value, until [Release] has been called for
+// that segment. Call it before the first Step.
 func HoldValues(s *Saver) { s.retention.keepsUntilRelease = true }
 
-// Held returns the number of the last segment that is waiting for [Release], or 0 if there is none.
+// Held returns the number of the last segment whose kept values must now be saved elsewhere, or 0 if there is none. The caller
+// should save them, and then pass the number to [Release].
 func Held(s *Saver) (number uint64) {
 	for i := range s.retention.retired {
 		if segment := &s.retention.retired[i]; s.retention.awaitsRelease(segment) {
@@ -73,13 +76,14 @@ func Held(s *Saver) (number uint64) {
 // Release tells the saver that the kept values in the segments up to number have been saved elsewhere.
 func Release(s *Saver, number uint64) { s.retention.released = max(s.retention.released, number) }
 
-// awaitsRelease reports whether the retired segment s must stay because its kept values have not been released.
+// awaitsRelease reports whether the segment s must not be deleted yet, because it contains kept values and Release has not been
+// called for it.
 func (t *retention) awaitsRelease(s *Segment) bool {
 	return t.keepsUntilRelease && s.values && s.id.number > t.released
 }
 
-// MayKeep reports whether body may belong to a kept message. It does not verify the seal of the body's head, so false positives
-// are possible.
+// MayKeep reports whether body may belong to a message that sets a kept (retained) value. It does not verify the checksum of
+// the body's wire.Head, so false positives are possible.
 func MayKeep(body []byte) bool {
 	if len(body) == 0 || body[0] != '@' {
 		return false

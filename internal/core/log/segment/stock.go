@@ -13,8 +13,8 @@ type Stock struct {
 	last  *Part
 }
 
-// Update returns a new Stock that includes the added parts. It omits the parts of the extents in gone, and the runs that ended
-// before since.
+// Update returns a new Stock that includes the added parts. It leaves out the segments in gone, and each range of messages that
+// was published entirely before since.
 func (s Stock) Update(added []*Part, gone map[*Extent]bool, since int64) Stock {
 	parts := slices.DeleteFunc(slices.Concat(s.parts, []*Part{s.last}, added), func(p *Part) bool { return p == nil || gone[p.In] })
 	var runs []Run
@@ -45,7 +45,7 @@ func (s Stock) Grow(former, added []*Part, since int64) (Stock, bool) {
 	return Stock{joinRuns(runs), s.parts, added[0]}, true
 }
 
-// From returns the runs that contain a sequence number of seq or higher.
+// From returns the ranges in s.Runs that contain a sequence number of seq or higher.
 func (s Stock) From(seq uint64) []Run { return runsFrom(s.Runs, seq) }
 
 func runsFrom(runs []Run, seq uint64) []Run {
@@ -69,7 +69,8 @@ func (s Stock) Count(first, last uint64) (count uint64) {
 	return count
 }
 
-// Lacks yields the first and last sequence number of each range within of that the stock does not contain.
+// Lacks yields the ranges of sequence numbers between of.First and of.Last that are missing from s, each as its first and last
+// number. For example, if s has 1-3 and 8-9, and the argument is 1-9, Lacks yields 4, 7.
 func (s Stock) Lacks(of Run) iter.Seq2[uint64, uint64] {
 	return func(yield func(first, last uint64) bool) {
 		next := of.First
@@ -85,8 +86,8 @@ func (s Stock) Lacks(of Run) iter.Seq2[uint64, uint64] {
 	}
 }
 
-// Around returns the run that contains message seq, limited to one segment. It returns the zero Run if no segment has the
-// message.
+// Around returns the range of consecutive messages that contains message seq, limited to one segment. It returns the zero Run
+// if no segment has the message.
 func (s Stock) Around(seq uint64) Run {
 	_, run := s.find(seq)
 	return run

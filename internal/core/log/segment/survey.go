@@ -11,8 +11,8 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// surveyBlock is the block size that a survey uses for a segment without an index file. The survey keeps the tables of such
-// segments in memory.
+// surveyBlock is the block size with which a Survey indexes a segment that has no index file. The Survey keeps such indexes in
+// memory.
 const surveyBlock = 512 << 10
 
 // Survey is a read-only view of a data folder, with the timestamps as they were saved. A peer may be using the folder at the
@@ -131,8 +131,8 @@ func (m *merger) wants(stocks map[wire.Origin]Stock) (wants []Want) {
 	return wants
 }
 
-// unasked returns the time of the oldest message that q did not request because it follows a gap. It considers only the origins
-// that have been read up to their gap.
+// unasked returns the time of the oldest message that may come next but that q did not request. A query requests only one range
+// of consecutive messages of each origin. If an origin has been read to the end of that range, its next range counts here.
 func (m *merger) unasked(q *Query) int64 {
 	oldest := int64(math.MaxInt64)
 	for i, w := range q.Wants {
