@@ -74,7 +74,7 @@ func match[E fmt.Stringer](list []E, skip int, topic string, visit func(E)) {
 			continue
 		}
 		first, _ := seek(list, skip, level+"/")
-		end, _ := seek(list, skip, level+"0") // the byte after the slash
+		end, _ := seek(list, skip, level+"0") // '0' follows '/' in ASCII, so this is the end of the prefix range
 		match(list[first:end], skip+len(level)+1, rest, visit)
 	}
 }
