@@ -16,9 +16,10 @@ const (
 	expiryRoom = len(" $ttl=31622400000 $hide=1")
 )
 
-// KeyFits reports whether the idempotency key fits into a message with this head and a payload of the given size. h must have
-// passed Check. Check does not count the key, because earlier releases accept the same message without one. The result is the
-// same for a kept value and for its copies.
+// KeyFits reports whether h.Key fits into a message with this head and a payload of the given size. h must have passed Check.
+//
+// Check does not count the key's size, so that a message that earlier releases accept without a key stays valid. KeyFits gives
+// the same result for a kept value and for its republished copies.
 func (h *Head) KeyFits(payload int) bool {
 	size, _ := h.Check()
 	size += len(keyWord) + escapedLen(h.Key)

@@ -14,9 +14,9 @@ import (
 //
 //	ORIGIN 0 00000000000000000000000000000000.SUBJECT KIND,COUNT,AGE
 //
-// A peer that does not support notes treats the frame as the definition of origin number 0 on that link. This is harmless only
-// until the real origin 0 is defined. A peer therefore sends its notes first on a new link. After that, it sends notes only to
-// a neighbor that has also sent notes.
+// An older peer reads a note as an ordinary ORIGIN frame, which assigns the number 0 to a publisher on that link. That is
+// harmless before the link's real publisher 0 is defined, but would overwrite the definition afterward. So a peer sends its
+// first notes before any other ORIGIN frame. It sends further notes only if the neighbor has sent notes too.
 type Note struct {
 	Kind    NoteKind
 	Subject uint64        // identifies a clock or a publisher, or holds a digest; encoded in hex
@@ -31,17 +31,19 @@ type NoteKind string
 const (
 	NoteClock NoteKind = "clock" // the oldest clock that the sender knows is Subject, which started Age ago
 	NoteUsed  NoteKind = "used"  // clock Subject started Age ago, and a reader's position used it Count milliseconds ago
-	// NoteCovers says that the mesh knows what was published during the last Age. Count is 1 if a peer that does not support
-	// notes has been part of the mesh.
+	// NoteCovers says that the sender can account for all messages of the period Age before now: each is either available or
+	// known to be missing. Count is 1 if a peer that does not support notes has been part of the mesh.
 	NoteCovers NoteKind = "covers"
 	NoteGone   NoteKind = "gone"   // message Count of publisher Subject, published Age ago, is no longer available
 	NoteLacks  NoteKind = "lacks"  // message Count of publisher Subject exists, but has not arrived yet
-	NoteLate   NoteKind = "late"   // a message published Age ago reached a peer only Count milliseconds ago
+	NoteLate   NoteKind = "late"   // a message was published Age ago, and arrived late, Count milliseconds ago
 	NoteKeeps  NoteKind = "keeps"  // the sender's retention limits: Age is the time, and Count is the size in bytes
 	NoteValues NoteKind = "values" // Subject is the digest of the sender's kept values, and Count that of its deletions
 
-	NoteCan   NoteKind = "can"   // Count holds the sender's capability flags, such as CanRounds
-	NoteTable NoteKind = "table" // Subject is the digest of the sender's value table; a complete table is Count hops away
+	NoteCan NoteKind = "can" // Count holds the sender's capability flags, such as CanRounds
+	// NoteTable carries the digest of the sender's table of values in Subject. Count is the number of hops from the sender to
+	// the nearest peer that has all values.
+	NoteTable NoteKind = "table"
 	NoteFloor NoteKind = "floor" // the sender has discarded its deletion markers (tombstones) up to version Count
 
 	NoteDropped NoteKind = "dropped" // more messages are gone than the sender can list; the newest was published Age ago
@@ -57,7 +59,7 @@ const (
 const (
 	CanRounds    = 1 << iota // the peer accepts SUMS, VALUE and SYNCED frames
 	CanOnlyVisit             // the peer is short-lived, so other peers should not rely on it
-	CanLanes                 // the peer accepts LANE frames, and sends the clock readings that a time to live needs
+	CanLanes                 // the peer supports transient messages (LANE frames) and messages with a time to live
 )
 
 // noteOrigin is the prefix of the origin in a note's frame.

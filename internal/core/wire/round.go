@@ -22,14 +22,15 @@ const (
 	maxValue = MaxBody + KeptRoom
 )
 
-// Synced is the status that ends each slice (batch of VALUE frames) of a round.
+// Synced is the status in a SYNCED frame. In anti-entropy, a peer sends its values in batches called slices, and ends each
+// slice with such a frame.
 type Synced uint8
 
 // The values of Synced.
 const (
 	SyncedSome     Synced = iota // more values follow, so the receiver should request the next slice
 	SyncedAll                    // this was the last slice
-	SyncedComplete               // this was the last slice, and the sender's table was complete at the time of the request
+	SyncedComplete               // this was the last slice, and the sender had all of the mesh's values when asked
 )
 
 // Round holds the decoded content of a SUMS, VALUE or SYNCED frame. Its byte slices alias the decoder's buffer.
@@ -55,7 +56,8 @@ func AppendSums(b []byte, sums *Sums) []byte {
 	return append(b, '\n')
 }
 
-// AppendValue appends a VALUE frame to b. body consists of an unsealed head that has a Source, followed by the payload.
+// AppendValue appends a VALUE frame to b. body is the output of AppendHead, followed by the payload. The head must have Of set,
+// and must not have been passed to [Sealer.Seal].
 func AppendValue(b []byte, c Context, body []byte) []byte {
 	b = c.AppendTo(append(b, "VALUE "...))
 	b = appendNumber(append(b, ' '), uint64(len(body)))

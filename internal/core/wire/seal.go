@@ -6,9 +6,9 @@ import (
 	"encoding/binary"
 )
 
-// A message body can hold arbitrary bytes, so no fixed prefix can prove that it starts with a [Head]. A script that republishes
-// a body that it has read would forge a head by accident. A head therefore ends with a seal: a checksum of the ID of its own
-// message. The seal is not a cryptographic signature.
+// A message body can hold arbitrary bytes, so no fixed prefix can prove that it starts with a [Head]. For example, a script may
+// read a whole body and publish it as the payload of a new message. So a head ends with a seal: a checksum of the ID of its own
+// message. The new message has another ID, so the copied seal does not match. The seal is not a cryptographic signature.
 const (
 	sealLabel = "hearsay head 1 "
 	sealMark  = " ~"
