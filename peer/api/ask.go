@@ -41,13 +41,17 @@ func (s *Server) stay(w http.ResponseWriter) (leave func(), ok bool) {
 	}
 }
 
-// ask serves POST /ask. It sends the HTTP status only after the first reply arrives, so the status can report a timeout.
+// ask serves POST /ask, which publishes a request and streams the replies. It writes the HTTP
+// status only after the first reply has arrived, so that it can still respond with 504 if none
+// arrives.
 func (s *Server) ask(w http.ResponseWriter, r *http.Request) {
 	query, queryErr := strictQuery(r)
 	post, postErr := postOf(query)
 	all, allErr := bareSwitch(query, "all")
 	timeout, timeoutErr := queryTimeout(query, node.DefaultAskFor)
-	post.Key = r.Header.Get("Idempotency-Key") // Set the key so that CheckRequest rejects it.
+	// A request must not have an idempotency key. Copy the header anyway, so that CheckRequest
+	// reports it.
+	post.Key = r.Header.Get("Idempotency-Key")
 	if err := cmp.Or(queryErr, postErr, allErr, timeoutErr, post.CheckRequest()); err != nil {
 		fail(w, http.StatusBadRequest, err.Error())
 		return

@@ -25,8 +25,10 @@ type Local struct {
 
 type card struct {
 	Local
-	// Session marks a second copy of the card, for commands that run outside the peer's login session. Commands in other
-	// sessions ignore that copy, because a user who sets XDG_RUNTIME_DIR to another folder wants to keep peers apart.
+	// Session is true in the extra copy of the card that a peer writes to the temporary folder.
+	// That copy lets commands without XDG_RUNTIME_DIR, such as cron jobs, find the peer. Commands
+	// that have XDG_RUNTIME_DIR ignore it, because users set that variable to different folders to
+	// keep their peers apart.
 	Session bool `json:"session,omitempty"`
 }
 
@@ -97,7 +99,8 @@ func pidFile(dir, prefix string, pid int) string {
 	return filepath.Join(dir, prefix+strconv.Itoa(pid))
 }
 
-// entry is one discovery file: a card or a note. The peer that wrote it may no longer run.
+// entry is a file that a peer wrote so that local commands can find it. The file is either a "card"
+// (JSON) or a "note" (the older, one-line format). The peer may no longer run.
 type entry struct {
 	card
 	file    string
@@ -106,13 +109,15 @@ type entry struct {
 
 func (e entry) isNote() bool { return strings.HasPrefix(filepath.Base(e.file), notePrefix) }
 
-// noteFile returns the path of the note that the same process wrote.
+// noteFile returns the path of the old-format discovery file of the process that wrote e. For
+// example, it maps card-123 to peer-123.
 func (e entry) noteFile() string {
 	dir, name := filepath.Split(e.file)
 	return dir + strings.Replace(name, cardPrefix, notePrefix, 1)
 }
 
-// hasCard reports whether other is the card of this note's peer.
+// hasCard reports whether other is the JSON discovery file (card) of the same peer that wrote the
+// old-format discovery file (note) e.
 func (e entry) hasCard(other entry) bool {
 	return !other.isNote() && other.noteFile() == e.file && other.Addr == e.Addr
 }
@@ -126,7 +131,7 @@ func (e entry) remove() {
 	}
 }
 
-// readEntries returns the cards and notes in a folder.
+// readEntries returns the valid peer discovery files in dir, in both formats.
 func readEntries(dir string) []entry {
 	files, _ := os.ReadDir(dir) // An unreadable folder has no entries.
 	var entries []entry
@@ -143,10 +148,10 @@ func readEntries(dir string) []entry {
 	return entries
 }
 
-// read loads the entry from its file, and reports whether the file is a complete card or note.
+// read loads e from e.file, and reports whether that is a completely written peer discovery file.
 func (e *entry) read() bool {
 	if !e.isNote() && !strings.HasPrefix(filepath.Base(e.file), cardPrefix) {
-		return false // The file belongs to a lab.
+		return false // The lab, the test harness, keeps its own files in the same folder.
 	}
 	data, err := os.ReadFile(e.file)
 	if err != nil {

@@ -9,8 +9,10 @@ import (
 // timeHeader is the header that carries the peer's current time in a response from /healthz.
 const timeHeader = "Hearsay-Time"
 
-// ClockAhead returns the smallest offset between the peer's clock and this machine's that fits the measurement. The result
-// is negative if the peer's clock is behind, and 0 if the clocks may agree.
+// ClockAhead estimates how far the peer's clock is ahead of this machine's. The round trip of the
+// request makes the measurement a range, and ClockAhead returns the value in that range that is
+// closest to zero. The result is negative if the peer's clock is behind, and 0 if the clocks may
+// agree.
 func (c *Client) ClockAhead(ctx context.Context) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(ctx, callFor)
 	defer cancel()

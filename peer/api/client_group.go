@@ -49,9 +49,12 @@ func (c *Client) Join(ctx context.Context, options node.GroupOptions) (*Feed, er
 	return f, nil
 }
 
-// Attempt acknowledges messages like [Feed.Handled], and then counts an attempt at the next message like
-// [node.Worker.Attempt]. It is for members of a consumer group. If the membership has ended, the message belongs to another
-// member, and the error is a *Refusal with status 410.
+// Attempt is for members of a consumer group. It acknowledges messages like [Feed.Handled]. It then
+// records that the member starts to process the next message, and returns how many attempts all
+// members have made at that message. See [node.Worker.Attempt].
+//
+// If the membership has ended, the message belongs to another member, and the error is a *Refusal
+// with status 410.
 func (f *Feed) Attempt(ctx context.Context, messages uint64) (count int, err error) {
 	data, err := f.post(ctx, confirmation{Messages: messages, Attempt: attemptBegin})
 	if err != nil {
@@ -62,8 +65,9 @@ func (f *Feed) Attempt(ctx context.Context, messages uint64) (count int, err err
 	return counted.Attempt, err
 }
 
-// Fail reports an error like [Feed.NoteError], for a member of a consumer group. It returns how many other members could
-// take over, like [node.Worker.Others]. A peer of release 0.6.0 always returns 0.
+// Fail reports that a member of a consumer group has failed to process a message, like
+// [Feed.NoteError]. It returns how many other members could take that message over, like
+// [node.Worker.Others]. A peer of release 0.6.0 always returns 0.
 func (f *Feed) Fail(ctx context.Context, messages uint64, text string) (others int, err error) {
 	data, err := f.post(ctx, confirmation{Messages: messages, Error: lag.NewFailure(text, time.Time{}).Text})
 	if err != nil {
@@ -74,12 +78,14 @@ func (f *Feed) Fail(ctx context.Context, messages uint64, text string) (others i
 	return counted.Others, err
 }
 
-// Withdraw undoes the attempt that a member of a consumer group has begun. See [node.Worker.Withdraw].
+// Withdraw undoes the last call of [Feed.Attempt], so that the attempt does not count against the
+// message. See [node.Worker.Withdraw].
 func (f *Feed) Withdraw(ctx context.Context) error {
 	return f.confirm(ctx, confirmation{Attempt: attemptWithdraw})
 }
 
-// newFeed returns a feed with a running silence timer. The caller must stop that timer once the peer has responded.
+// newFeed returns a feed whose context is canceled after silentFor, unless the timer f.silence is
+// stopped. The caller must stop that timer once the peer has responded.
 func (c *Client) newFeed(ctx context.Context) *Feed {
 	f := &Feed{client: c}
 	f.ctx, f.cancel = context.WithCancelCause(ctx)

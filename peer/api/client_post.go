@@ -17,9 +17,12 @@ import (
 // ErrNoTopics is wrapped in the returned error if the peer's release has no routes for topics, values and batches.
 var ErrNoTopics = errors.New("it is of an earlier release, which has no topics: upgrade it")
 
-// Post publishes post as one message. The field Hidden is ignored. If the message may have been published despite an error,
-// the error says so. A peer whose release has no transient messages or TTLs rejects a post that uses them. The tracestate
-// and the baggage of ctx are sent with traceparent.
+// Post publishes post as one message. It ignores post.Hidden. If the message may have been
+// published despite an error, the error says so. An old peer that does not support transient
+// messages or TTLs rejects a post that uses them.
+//
+// traceparent is the W3C parent span of the message, or empty. The tracestate and the baggage come
+// from ctx.
 func (c *Client) Post(ctx context.Context, post node.Post, traceparent string) (Published, error) {
 	path := "/messages" // Every release has this route.
 	if query := queryOf(&post); len(query) > 0 {
@@ -40,7 +43,8 @@ func (c *Client) Post(ctx context.Context, post node.Post, traceparent string) (
 	return published, c.checkKind(&post, published.Transient)
 }
 
-// TakesBatches reports whether the peer supports [Client.PostLines]. The client learns that from the response to a published
+// TakesBatches reports whether the peer supports [Client.PostLines]. The peer advertises that in
+// its response to a publish request, so the result is false until the client has published a
 // message.
 func (c *Client) TakesBatches() bool { return c.batches.Load() }
 
@@ -51,7 +55,9 @@ func (c *Client) PostLines(ctx context.Context, post node.Post, ids bool, tracep
 	if ids {
 		query.Set("ids", "true")
 	}
-	if bytes.HasPrefix(post.Text, byteOrderMark) { // The peer strips one byte order mark, but this one is payload.
+	// The peer strips one leading byte order mark. This text starts with one that belongs to the
+	// payload, so add a second.
+	if bytes.HasPrefix(post.Text, byteOrderMark) {
 		post.Text = slices.Concat(byteOrderMark, post.Text)
 	}
 	var batch Batch
@@ -66,8 +72,9 @@ func (c *Client) PostLines(ctx context.Context, post node.Post, ids bool, tracep
 	return batch, c.checkKind(&post, batch.Transient)
 }
 
-// checkKind returns an error if the peer published a transient message as an event. Every release rejects parameters that it
-// does not know, but a proxy may drop a parameter.
+// checkKind returns an error if post asked for a transient message, but the peer's response says
+// that it published an ordinary, stored one. That can happen if a proxy drops the query parameter
+// "transient".
 func (c *Client) checkKind(post *node.Post, transient bool) error {
 	if post.Transient && !transient {
 		return fmt.Errorf("the peer at %s has published an event, and no transient message: check that the query reaches it, and upgrade it", c.where())
@@ -100,7 +107,8 @@ func (c *Client) post(ctx context.Context, path string, post *node.Post, tracepa
 	return body, answered, err
 }
 
-// needsTopics converts a 404 from a route with topics into an error that wraps ErrNoTopics.
+// needsTopics converts a 404 response into an error that wraps ErrNoTopics. Use it for the routes
+// that an old peer without topics does not have, such as /publish.
 func (c *Client) needsTopics(err error) error {
 	if refusal, ok := errors.AsType[*Refusal](err); ok && refusal.Status == http.StatusNotFound {
 		return fmt.Errorf("the peer at %s: %w", c.where(), ErrNoTopics)

@@ -10,8 +10,9 @@ import (
 	"net/url"
 )
 
-// Announce registers name in the mesh's presence until ctx ends. It returns once the name is registered. When the
-// registration ends, the channel receives one error: either ctx has ended, or the peer has gone away.
+// Announce registers name as present, so that every peer lists it until ctx ends. It returns once
+// the name is registered. When the registration ends, the channel receives one error: either ctx
+// has ended, or the peer has gone away.
 func (c *Client) Announce(ctx context.Context, name string, data []byte) (ended <-chan error, err error) {
 	l, err := c.open(ctx, http.MethodPost, "/presence", url.Values{"name": {name}}, data, "")
 	if err != nil {
@@ -44,8 +45,9 @@ func presenceQuery(filter string) url.Values {
 	return url.Values{"name": {filter}}
 }
 
-// Tokens returns the current presence tokens whose names match filter, sorted by name. The empty filter matches all names. A
-// non-empty warning says why the list may be misleading.
+// Tokens returns the names that running programs currently announce (see [Client.Announce]) and
+// that match filter, in sorted order. The empty filter matches all names. A non-empty warning says
+// why the list may be misleading.
 func (c *Client) Tokens(ctx context.Context, filter string) (tokens []Token, warning string, err error) {
 	l, err := c.open(ctx, http.MethodGet, "/presence", presenceQuery(filter), nil, "")
 	if err != nil {
@@ -56,7 +58,8 @@ func (c *Client) Tokens(ctx context.Context, filter string) (tokens []Token, war
 	return tokens, l.header.Get(warningHeader), err
 }
 
-// Presence yields the current tokens whose names match filter, then EventLive, and then arrivals and departures. The
+// Presence watches the announced names that match filter. It yields one event for each name that is
+// present now, then EventLive, and then an event whenever a name appears or disappears. The
 // iteration always ends with an error: either ctx has ended, or the peer has gone away.
 func (c *Client) Presence(ctx context.Context, filter string) iter.Seq2[PresenceEvent, error] {
 	query := presenceQuery(filter)

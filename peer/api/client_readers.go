@@ -14,9 +14,12 @@ import (
 	"hearsay/peer/node"
 )
 
-// Handled acknowledges messages of a feed that was opened with Confirms. See [node.Subscription.Handled]. It may be called
-// up to a few seconds after Close. It does nothing if the peer's release has no acknowledgements. For a member of a consumer
-// group, see [Client.Join].
+// Handled acknowledges messages of a feed that was opened with the option Confirms. messages is the
+// total number of the feed's messages that were handled so far. See [node.Subscription.Handled].
+// For a member of a consumer group, see [Client.Join].
+//
+// Handled may be called up to a few seconds after Close. It does nothing if the peer is too old to
+// support acknowledgements.
 func (f *Feed) Handled(ctx context.Context, messages uint64, position string) error {
 	return f.confirm(ctx, confirmation{Messages: messages, Position: position})
 }
@@ -42,9 +45,12 @@ func (f *Feed) post(ctx context.Context, c confirmation) (answer []byte, err err
 	return f.client.do(ctx, http.MethodPost, "/handled", nil, bytes.NewReader(body))
 }
 
-// Readers returns the mesh's named readers, as the peer sees them. See [node.Node.Readers].
+// Readers lists the subscribers in the whole mesh that have a name, with their lag, as the peer
+// sees them. See [node.Node.Readers].
 func (c *Client) Readers(ctx context.Context) ([]node.Reader, error) {
-	ctx, cancel := context.WithTimeout(ctx, 2*callFor) // The peer may first wait for its neighbors' presence and values.
+	// Allow twice the usual time, because a peer that has just started first loads the readers'
+	// state from its neighbors.
+	ctx, cancel := context.WithTimeout(ctx, 2*callFor)
 	defer cancel()
 	resp, err := c.get(ctx, "/readers", nil)
 	if err != nil {

@@ -21,7 +21,9 @@ func (c *Client) WaitCaughtUp(ctx context.Context, options node.WaitOptions) err
 	return c.wait(ctx, "/wait/caught-up", query, options.Progress)
 }
 
-// WaitHandedOver runs [node.Node.WaitHandedOver] on the peer. It reports progress and errors like [Client.WaitCaughtUp].
+// WaitHandedOver blocks until a neighbor has a copy of all the peer's current messages and values,
+// so that the peer can be retired. See [node.Node.WaitHandedOver]. It reports progress and errors
+// like [Client.WaitCaughtUp].
 func (c *Client) WaitHandedOver(ctx context.Context, options node.WaitOptions) error {
 	return c.wait(ctx, "/wait/handed-over", url.Values{}, options.Progress)
 }

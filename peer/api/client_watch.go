@@ -16,8 +16,10 @@ const (
 	probeFor = 5 * time.Second
 )
 
-// whilePeerAnswers returns the context for a publish request. The context stays alive while the peer answers health probes.
-// If the peer hangs, the context ends after callFor, like that of any other call.
+// whilePeerAnswers returns a context for a publish request, which may wait a long time for
+// replication. While the request is slow, it probes the peer's health, and it cancels the context
+// only if a probe times out. So a request to a frozen peer still fails after callFor, the usual
+// timeout.
 func (c *Client) whilePeerAnswers(ctx context.Context) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	watch := time.AfterFunc(callFor-probeFor, func() {

@@ -9,8 +9,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// Another machine's clock may run slower than the reader's by 1/driftShare. That is 100 ppm, twice the error of a cheap
-// crystal.
+// driftShare bounds clock drift: another machine's clock may lose up to one second in 10,000
+// against ours. That is 100 ppm, twice the error of a cheap crystal.
 const driftShare = 10_000
 
 // ToMessageAt is like [ToMessage], but also sets the remaining time to live. n must be the node that delivered m.
@@ -22,9 +22,12 @@ func ToMessageAt(n *node.Node, m *node.Message) Message {
 	return out
 }
 
-// streamClock estimates when the peer wrote each line of a stream. Lines wait in buffers while the reader is busy or paused,
-// and that time counts against a message's TTL. The estimate needs no wall clock: the line with the shortest delay shows
-// when the stream began.
+// streamClock estimates when the peer wrote each line of a stream. A line waits in buffers while
+// the client is busy or paused, and that time must count against the message's TTL.
+//
+// The estimate does not compare wall clocks. A line carries the age of the stream when it was
+// written. Its arrival time minus that age is the latest possible start of the stream, and
+// streamClock keeps the earliest such result.
 type streamClock struct {
 	began  time.Time // began is the estimated start of the stream, on the reader's clock.
 	looked time.Time // looked is when began was last updated.

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// maxLine limits the length of a line in a stream. The largest message needs half of that, with every byte escaped and a
-	// base64 copy.
+	// maxLine limits the length of a JSON line in a stream. The largest message needs half of that,
+	// even if every byte of its text is escaped and the line also has the payload in base64.
 	maxLine = 1 << 20
 	// silentFor is how long a stream may go without a keep-alive before the client treats the peer as gone.
 	silentFor = 3 * keepAliveEvery
@@ -31,21 +31,25 @@ var errSilent = fmt.Errorf("the peer has been silent for %v", silentFor)
 // Gap, Live, State, Incomplete, Warning or End.
 type Line struct {
 	Message
-	// Live says that the current values are complete, and that changes follow.
+	// Live marks the end of the initial snapshot: the stream has sent the current value of every
+	// matching topic, and only updates follow.
 	Live bool `json:"live,omitempty"`
-	// End says that the stream has reached the requested end.
+	// End says that the stream has reached the end of the requested time range.
 	End bool `json:"end,omitempty"`
-	// Incomplete is the reason why a read by time may lack messages: see [node.Subscription.Incomplete]. It is sent with
-	// End. The reason "expired" is also sent when the stream begins. Warning then explains the reason and the remedy. A peer
-	// before release 0.6.0 sends neither field.
+	// Incomplete is the reason why a stream with since or until may lack messages: see
+	// [node.Subscription.Incomplete]. It is set in the line that has End. The reason "expired" is
+	// also sent in a line at the start of the stream. Whenever Incomplete is set, Warning has an
+	// explanation and advice for the user. A peer before release 0.6.0 sends neither field.
 	Incomplete string `json:"incomplete,omitempty"`
 	Warning    string `json:"warning,omitempty"`
-	// State says that the peer is alone, is catching up, or has caught up again: see [node.Node.WatchState].
+	// State reports a change in the peer's connectivity: it has no neighbor, is catching up with
+	// its neighbors, or has caught up again. See [node.Node.WatchState].
 	State node.LogState `json:"state,omitempty"`
 	// Working says whether a member of a consumer group is now active (true) or on standby (false). It is nil in other
 	// lines.
 	Working *bool `json:"working,omitempty"`
-	// Forgotten is sent together with Live: see [node.Subscription.Forgotten].
+	// Forgotten is set in the line that has Live if the peer has discarded old tombstones. It is a
+	// version above those of all discarded tombstones. See [node.Subscription.Forgotten].
 	Forgotten string `json:"forgotten,omitempty"`
 	// Expires is when the message's time to live ends, or zero. It may have passed while the line waited for its reader.
 	Expires time.Time `json:"-"`
@@ -53,7 +57,8 @@ type Line struct {
 
 // Feed is a subscription over HTTP: a stream of messages and notices.
 type Feed struct {
-	// Start is the position at which the feed begins. It is empty if the position was too long to pass through a proxy.
+	// Start is the position (offset) at which the feed begins. It is empty if the peer left it out
+	// because a proxy might reject such a long response header.
 	Start string
 	// Alone says that the peer had no neighbor when it sent the current values. Other peers may have newer values.
 	Alone bool
@@ -68,9 +73,10 @@ type Feed struct {
 	silence *time.Timer // silence cancels ctx when it fires. It is nil if the peer sends no keep-alives.
 }
 
-// Subscribe opens a feed, which ends when ctx does. The feed always includes the peer's own messages, whatever the options
-// say. With options.Current, Subscribe waits and fails as [Client.Snapshot] does. If the peer's release lacks one of the
-// options, the error wraps [errors.ErrUnsupported].
+// Subscribe opens a subscription, which ends when ctx does. It always includes the messages that
+// were published at this peer, whatever the options say. With options.Current, Subscribe waits
+// until the peer has loaded its kept values, and can fail as [Client.Snapshot] does. If the peer is
+// too old for one of the options, the error wraps [errors.ErrUnsupported].
 func (c *Client) Subscribe(ctx context.Context, options node.ListenOptions) (*Feed, error) {
 	query := url.Values{"topic": options.Topics, "notices": {"true"}, "keepalive": {"true"}}
 	if options.Position != "" || options.Gap {
@@ -105,7 +111,9 @@ func (c *Client) Subscribe(ctx context.Context, options node.ListenOptions) (*Fe
 		defer stop()
 	}
 	resp, err := c.getWith(f.ctx, "/subscribe", query, http.Header{confirmHeader: {strconv.FormatBool(options.Confirms)}})
-	if errors.Is(err, errors.ErrUnsupported) && options.NoTransient { // Such an old peer has no transient messages anyway.
+	// A peer that does not know the parameter "transient" has no transient messages, so retry
+	// without it.
+	if errors.Is(err, errors.ErrUnsupported) && options.NoTransient {
 		query.Del("transient")
 		resp, err = c.get(f.ctx, "/subscribe", query)
 	}

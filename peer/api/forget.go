@@ -32,7 +32,8 @@ func (s *Server) forgetMember(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// ForgetMember asks the peer to forget a missing machine. See [node.Node.ForgetMember].
+// ForgetMember removes a machine that will not return from the mesh's list of missing machines. See
+// [node.Node.ForgetMember].
 func (c *Client) ForgetMember(ctx context.Context, name string) error {
 	_, err := c.do(ctx, http.MethodDelete, "/members?"+encodeQuery(url.Values{"name": {name}}), nil, nil)
 	if refusal, ok := errors.AsType[*Refusal](err); ok && (refusal.Status == http.StatusNotFound || refusal.Status == http.StatusMethodNotAllowed) {

@@ -17,8 +17,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// standbyAfter is how long after joining a member is notified that it is on standby. A member that gets work starts before
-// then.
+// standbyAfter is how long the server waits before it tells a new consumer group member that it is
+// on standby. The delay avoids a misleading notice for a member that is about to be assigned work.
 const standbyAfter = time.Second
 
 // memberParameters are the parameters of GET /subscribe that require consumer_group. notForMembers are the parameters that
@@ -162,7 +162,8 @@ func (m *memberStream) run(r *http.Request) {
 	}
 }
 
-// pump sends the member's messages to batches. It returns the error that ends them.
+// pump passes each batch of the group member's messages to the channel batches. It returns the
+// error from Worker.Next that ends the membership.
 func (m *memberStream) pump(ctx context.Context, batches chan<- []node.Message) error {
 	for {
 		batch, err := m.worker.Next(ctx)
@@ -215,7 +216,8 @@ func tell[T notice | stateNotice | memberNotice](m *memberStream, line T) {
 	}
 }
 
-// The values of confirmation.Attempt.
+// These are the values of the field "attempt" in POST /handled. With them, a group member starts an
+// attempt to process a message, or takes that attempt back.
 const (
 	attemptBegin    = "begin"
 	attemptWithdraw = "withdraw"

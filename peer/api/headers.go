@@ -12,8 +12,9 @@ import (
 	"hearsay/peer/node"
 )
 
-// Headers are a message's headers. In JSON they are an object, which has the last value of a key that repeats.
-// They are held in one string, so that a Message stays comparable. The zero value is no headers.
+// Headers are a message's headers. Their JSON form is an object; if a key repeats, the object has
+// its last value. The headers are packed into one string, so that a Message can be compared with
+// ==. The zero value has no headers.
 type Headers struct {
 	packed string // In packed, each key and each value ends with NUL, which no header may contain.
 }
@@ -21,7 +22,7 @@ type Headers struct {
 // HeaderList is like Headers, but its JSON form is a list of keys and values. The list keeps their order and repeated keys.
 type HeaderList Headers
 
-// NewHeaders returns the headers of a list.
+// NewHeaders packs list into a Headers value.
 func NewHeaders(list []node.Header) Headers {
 	var packed strings.Builder
 	for _, h := range list {
@@ -64,7 +65,8 @@ func (h *Headers) UnmarshalJSON(data []byte) error {
 	if err := json.Unmarshal(data, &values); err != nil || values == nil {
 		return err
 	}
-	// It is an object of strings, so its tokens are a brace, and then keys and values in turn.
+	// A map loses the order of the keys, so read them again as tokens. data is known to be an
+	// object of strings: an opening brace, followed by alternating keys and values.
 	dec := json.NewDecoder(bytes.NewReader(data))
 	_, _ = dec.Token()
 	var list []node.Header
@@ -85,14 +87,14 @@ func (h *Headers) set(list []node.Header) error {
 	return nil
 }
 
-// MarshalJSON writes a list.
+// MarshalJSON encodes the headers as a JSON array, in their original order.
 func (l HeaderList) MarshalJSON() ([]byte, error) {
 	var out bytes.Buffer
 	err := NewEncoder(&out).Encode(Headers(l).List())
 	return out.Bytes(), err
 }
 
-// UnmarshalJSON reads a list.
+// UnmarshalJSON decodes the JSON array that MarshalJSON writes.
 func (l *HeaderList) UnmarshalJSON(data []byte) error {
 	var list []node.Header
 	if err := json.Unmarshal(data, &list); err != nil {
@@ -120,8 +122,10 @@ func (m *Message) setHeaders(list []node.Header) {
 	}
 }
 
-// takeFrom sets m.From, and returns the headers without the one that names the message's site of origin. So a program that
-// republishes the headers does not pass its message off as another site's.
+// takeFrom fills m.From for a message that came from another site over a bridge. It returns the
+// message's headers without crossing.Header, which names that site. If the header stayed, a program
+// that copies the headers into a new message would make that message appear to come from the other
+// site.
 func (m *Message) takeFrom(from *node.Message) []node.Header {
 	if m.From = from.From(); m.From.ID == "" {
 		return from.Headers
@@ -137,7 +141,8 @@ func (m *Message) AllHeaders() []node.Header {
 	return m.Headers.List()
 }
 
-// Payload returns the exact bytes of the text.
+// Payload returns the message's exact payload: the decoded Base64 field if it is set, and otherwise
+// Text.
 func (m *Message) Payload() []byte {
 	if exact, err := base64.StdEncoding.DecodeString(m.Base64); err == nil && len(exact) > 0 {
 		return exact

@@ -26,15 +26,17 @@ var errBody = errors.New("the body cannot be read")
 
 // Imported is the answer to POST /import.
 type Imported struct {
-	Count      int    `json:"count"`                 // Count is the number of messages published, from the first line on.
-	Set        int    `json:"set"`                   // Set counts the published messages that set a value.
-	Deleted    int    `json:"deleted"`               // Deleted counts the published messages that delete a value.
-	Transient  int    `json:"transient,omitempty"`   // Transient counts the published messages that are transient.
-	Keyed      int    `json:"keyed,omitempty"`       // Keyed counts the lines that had an idempotency key.
-	Repeated   int    `json:"repeated,omitempty"`    // Repeated counts the keyed lines that were duplicates. Count excludes them.
-	IgnoredIDs int    `json:"ignored_ids,omitempty"` // IgnoredIDs counts the lines without a key whose "id" looks like one.
-	Line       int    `json:"line,omitempty"`        // Line is where the import stopped, counted from 1 with blank lines.
-	Error      string `json:"error,omitempty"`       // Error says why the import stopped.
+	Count     int `json:"count"`               // Count is the number of messages published. They are the first ones in the body.
+	Set       int `json:"set"`                 // Set counts the published messages that set a value.
+	Deleted   int `json:"deleted"`             // Deleted counts the published messages that delete a value.
+	Transient int `json:"transient,omitempty"` // Transient counts the published messages that are transient.
+	Keyed     int `json:"keyed,omitempty"`     // Keyed counts the lines that had an idempotency key.
+	Repeated  int `json:"repeated,omitempty"`  // Repeated counts the keyed lines that were duplicates. Count excludes them.
+	// IgnoredIDs counts the lines that have an "id" field but no "idempotency_key". The import does
+	// not deduplicate by "id".
+	IgnoredIDs int    `json:"ignored_ids,omitempty"`
+	Line       int    `json:"line,omitempty"`  // Line is the number of the line that stopped the import, from 1. Blank lines count.
+	Error      string `json:"error,omitempty"` // Error says why the import stopped.
 }
 
 // ImportOptions apply to each line of an import.
@@ -45,7 +47,9 @@ type ImportOptions struct {
 	TTL time.Duration
 	// Copies has the same meaning as node.Post.Copies.
 	Copies int
-	// Keyed continues an import that spans several requests. Set it to the sum of Imported.Keyed from the earlier requests.
+	// Keyed is the number of lines with an idempotency key in the earlier requests of the same
+	// import: the sum of their Imported.Keyed. The peer needs it to enforce its limit on such lines
+	// across requests.
 	Keyed int
 }
 
@@ -131,7 +135,9 @@ type importBody struct {
 	ended  bool   // nothing more can be read
 }
 
-// next returns the next whole lines, which are valid until the next call. An error concerns the line after them.
+// next returns the next complete lines of the body, which are valid until the next call. It may
+// return both lines and an error. The lines are then still good, and the error is about the line
+// that follows them.
 func (b *importBody) next() (lines []byte, err error) {
 	_ = b.conn.SetReadDeadline(time.Now().Add(requestFor))
 	size := copy(b.buffer, b.rest)
@@ -140,7 +146,9 @@ func (b *importBody) next() (lines []byte, err error) {
 		n, err = b.in.Read(b.buffer[size:])
 		size += n
 	}
-	_ = b.conn.SetReadDeadline(time.Time{}) // The deadline would otherwise cancel the wait for the node.
+	// Clear the read deadline. If it expired while the lines are being published, it would cancel
+	// the request's context.
+	_ = b.conn.SetReadDeadline(time.Time{})
 	b.ended = err != nil
 	if errors.Is(err, io.EOF) {
 		return b.buffer[:size], nil

@@ -60,7 +60,8 @@ func (l *lineWriter) keepAlive() {
 
 func (l *lineWriter) flush() bool { return l.rc.Flush() == nil }
 
-// answerList writes list as a JSON response. The list comes from other peers, so its strings may contain any character.
+// answerList writes list as a JSON response. The names in the list come from other peers and may
+// contain any character, so it uses the same escaping encoder as the message streams.
 func answerList[T node.MemberList | []Token](w http.ResponseWriter, list T) {
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeFor))
 	w.Header().Set("Cache-Control", "no-store")

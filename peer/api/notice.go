@@ -9,13 +9,16 @@ import (
 	"hearsay/peer/node"
 )
 
-// notice is a line of GET /messages?notices=true. It reports a loss immediately, instead of with the next message.
+// notice is a line of GET /messages?notices=true that tells the subscriber that it has missed
+// messages. It is sent immediately, so the subscriber need not wait for the next message to find
+// out.
 type notice struct {
 	Missed uint64 `json:"missed,omitempty"` // Missed counts the messages lost since the last notice.
 	Gap    bool   `json:"gap,omitempty"`
 }
 
-// notifier writes the notices of one stream. A nil notifier writes nothing.
+// notifier writes a stream's notices: the lines that are not messages, such as reports of lost
+// messages. A nil notifier writes nothing.
 type notifier struct {
 	sub    *node.Subscription
 	events bool   // the stream is server-sent events
@@ -38,7 +41,8 @@ func writeNotice[T notice | windowNotice | stateNotice | sharedNameNotice](w io.
 	}
 }
 
-// tell writes a notice if there is a new loss. It returns false if the write failed.
+// tell writes a notice if the subscription has missed messages since the last notice. It returns
+// false if the write failed.
 func (n *notifier) tell(w http.ResponseWriter) bool {
 	if n == nil {
 		return true
@@ -56,8 +60,9 @@ func (n *notifier) tell(w http.ResponseWriter) bool {
 	return rc.Flush() == nil
 }
 
-// untilLoss returns a child of parent that is also canceled at the next loss, or at the next change of the peer's state.
-// Once stop has returned, a later call sees all further losses.
+// untilLoss returns a child context of parent. The child is also canceled when the subscription
+// misses messages, or when the peer's catch-up state changes. stop waits for the watching goroutine
+// to end, so that it cannot consume a signal that is meant for the next call.
 func (n *notifier) untilLoss(parent context.Context) (ctx context.Context, stop func()) {
 	if n == nil {
 		return parent, func() {}

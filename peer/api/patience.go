@@ -7,8 +7,9 @@ import (
 )
 
 const (
-	// loadFor is how long a client waits for a peer that is loading its values. The peer has its own timeout for a load that
-	// makes no progress. So loadFor only has to cover a full table on the slowest link.
+	// loadFor is how long a client waits for a peer that is copying the kept (retained) values from
+	// its neighbors. The peer itself gives up if the copy stalls. So loadFor only has to be long
+	// enough to copy the maximum amount of values over the slowest link.
 	loadFor = time.Hour
 	// probeEvery is how often a waiting client checks that the peer still answers.
 	probeEvery = 10 * time.Second
@@ -16,8 +17,9 @@ const (
 
 var errStillLoading = fmt.Errorf("the peer has not sent its values within %v; check its links (`hearsay status`)", loadFor)
 
-// watchLoad probes the peer's health until stop is called, and cancels a request for values if the peer stops answering. A
-// timeout alone cannot distinguish a slow load from a frozen peer.
+// watchLoad probes the peer's health while a request waits for the peer to load its kept values. It
+// calls cancel if the peer stops answering, and runs until stop is called. A timeout alone cannot
+// distinguish a slow load from a frozen peer.
 func (c *Client) watchLoad(ctx context.Context, cancel context.CancelCauseFunc) (stop func()) {
 	ctx, end := context.WithCancel(ctx)
 	done := make(chan struct{})

@@ -19,8 +19,9 @@ var sessionRoot = "/run/user"
 // errForeignFolder is wrapped in the returned error if another user could modify a folder's contents.
 var errForeignFolder = errors.New("set XDG_RUNTIME_DIR to a folder of your own")
 
-// NoteDir returns a folder that only this user can access, and creates it if necessary. The files in it decide which peer
-// `peer send` uses, and which running lab the lab's commands talk to.
+// NoteDir returns the folder for this user's discovery files, and creates it if necessary. Commands
+// such as `peer send` read those files to find a running peer or a running lab (the test harness).
+// Only this user can access the folder, so no other user can redirect the commands.
 func NoteDir() (string, error) {
 	dir := ownFolders()[0]
 	if err := makePrivate(dir); err != nil {

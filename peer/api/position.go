@@ -9,11 +9,13 @@ import (
 	"time"
 )
 
-// maxPositionsEvery limits the interval in ?positions=. A reader that resumes may receive the messages of one interval
-// again.
+// maxPositionsEvery is the longest interval that a client may request with ?positions=, which makes
+// a stream send its position (offset) periodically. A client that resumes from the last position
+// may receive one interval's messages again.
 const maxPositionsEvery = time.Hour
 
-// positionForm is how a stream writes a position that comes without a message.
+// positionForm is the format in which a stream sends a position (offset) on its own, without a
+// message.
 type positionForm int
 
 const (
@@ -22,9 +24,10 @@ const (
 	positionEvent                     // an event named position, with an id and data
 )
 
-// positionFormOf chooses a form of position that the client can read. Firefox drops an event without data, including its id,
-// and would reconnect without a position. Other programs may treat the data of every event as a message, so they get named
-// events only on request.
+// positionFormOf chooses the format for position updates that have no message. In server-sent
+// events, a bare "id:" line would do. But Firefox drops an event without data, including its id, so
+// browsers get a "position" event with data. Other clients get that event only if they asked for
+// notices or positions, because they may treat any data as a message.
 func positionFormOf(r *http.Request, want streamRequest) positionForm {
 	browser := fromBrowser(r) || strings.HasPrefix(r.UserAgent(), "Mozilla/")
 	switch {

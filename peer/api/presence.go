@@ -15,7 +15,7 @@ import (
 	"hearsay/peer/node"
 )
 
-// Token is a name that a running program holds.
+// Token is a presence entry: a name that a program announces for as long as it runs.
 type Token struct {
 	ID       string `json:"id,omitempty"` // ID is unique among all tokens.
 	Name     string `json:"name,omitempty"`
@@ -32,7 +32,7 @@ type PresenceEvent struct {
 	Token
 }
 
-// The events with which a watch begins.
+// A presence watch begins with these events, which list the names that are already announced.
 const (
 	// EventPresent is sent for each token that existed when the watch started.
 	EventPresent = "present"
@@ -40,7 +40,7 @@ const (
 	EventLive = "live"
 )
 
-// aloneWarning comes with the tokens of a peer that has no neighbor.
+// aloneWarning is sent with the list of announced names if the peer has no neighbor.
 const aloneWarning = "the peer has no neighbor, so its list of other peers' names may be out of date"
 
 func toToken(t *node.Token) Token {

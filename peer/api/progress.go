@@ -8,19 +8,22 @@ import (
 	"hearsay/peer/node"
 )
 
-// progressEvery is how soon a stream reports that its position has moved past messages that it does not deliver. The
-// interval is well below the shortest retention.
+// progressEvery is how soon a stream sends a new position (offset) after it has skipped messages
+// that its filters do not match. The interval is far shorter than any retention time, so the
+// client's last position does not expire.
 const progressEvery = 200 * time.Millisecond
 
-// progress sends position updates to a client of GET /subscribe. Without them, the reader of a rarely used topic would
-// resume from a position whose messages expired long ago. A nil progress writes nothing. A failed write makes the stream's
-// next flush fail.
+// progress sends position (offset) updates to a client of GET /subscribe. Without them, the client
+// of a quiet topic would know only the position of its last message. That position may have left
+// the log long ago, so resuming from it would look like a loss.
+//
+// A nil progress writes nothing. A failed write makes the stream's next flush fail.
 type progress struct {
 	sub     *node.Subscription
 	form    positionForm
 	events  bool   // the stream is server-sent events
 	told    string // told is the last position sent to the client.
-	opening bool   // the client waits for the end of the current values
+	opening bool   // the initial snapshot of kept values is still being sent
 }
 
 // sent notes the position of a message that the client was sent.
@@ -43,7 +46,8 @@ func (p *progress) tellPosition(w io.Writer) {
 	p.form.write(w, position)
 }
 
-// tellLive writes the "live" notice once, when the client has all current values. It reports whether it wrote the notice.
+// tellLive writes the "live" notice, which marks the end of the initial snapshot of kept values. It
+// does so once, when that snapshot is complete, and reports whether this call wrote the notice.
 func (p *progress) tellLive(w io.Writer) bool {
 	if p == nil || !p.opening || p.sub.Opening() {
 		return false
@@ -59,7 +63,8 @@ func (p *progress) tellLive(w io.Writer) bool {
 	return true
 }
 
-// liveNotice marks the end of the current values in a stream.
+// liveNotice is the line that separates a stream's initial snapshot of kept values from the updates
+// that follow.
 type liveNotice struct {
 	Live      bool   `json:"live"`
 	Alone     bool   `json:"alone,omitempty"`

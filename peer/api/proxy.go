@@ -23,8 +23,10 @@ func proxied(r *http.Request) bool {
 	return !r.ProtoAtLeast(1, 1) || slices.ContainsFunc([]string{"Via", "Forwarded", "X-Forwarded-For", "X-Real-Ip"}, has)
 }
 
-// setStreamHeaders sets the headers that a stream needs to pass through a proxy. It may omit a long position. A stream of
-// server-sent events also has its first position in the body.
+// setStreamHeaders sets the response headers that stop proxies from caching or buffering a stream.
+// It also sends the start position as Last-Event-ID. It omits a position that is too long for a
+// proxy if the request came through one, or if the stream uses server-sent events, whose body has
+// the position anyway.
 func setStreamHeaders(header http.Header, r *http.Request, position string, events bool) {
 	header.Set("Cache-Control", "no-store")
 	header.Set("X-Accel-Buffering", "no")

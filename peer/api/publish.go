@@ -22,10 +22,13 @@ const (
 	MaxBatchBytes = 1 << 20
 	// MaxBatchLines limits the number of lines in POST /publish/lines, and so the size of the response.
 	MaxBatchLines = 16384
-	// batchHeader advertises MaxBatchLines in the response to a single message. A client cannot simply try a batch, because
-	// a peer without that route may close the connection on a long body before the client reads the 404.
+	// batchHeader is a header in the response to a single publish. It tells the client that the
+	// peer accepts batches, and of how many lines. A client cannot find that out by sending a
+	// batch: an old peer may close the connection during a long body, before the client has read
+	// the 404.
 	batchHeader = "Batch-Lines"
-	// syncFor is how much longer than publishFor a request may wait for the disk. The response still arrives within callFor.
+	// syncFor is the extra time that a publish request may wait for fsync, on top of the publish
+	// timeout publishFor. Their sum is below the client's timeout, callFor.
 	syncFor = 3 * time.Second
 )
 
@@ -160,8 +163,11 @@ func (s *Server) publishLines(w http.ResponseWriter, r *http.Request) {
 	answer(w, code, batch)
 }
 
-// sync waits until the messages are acknowledged. Its deadline is syncFor after that of publishing, because publishing may
-// have used up its own time. A wait for copies on neighbors uses the node's timeouts instead.
+// sync waits until the published messages are on disk, or have the requested number of copies.
+//
+// The wait for the disk ends syncFor after the deadline of the context publishing, because
+// publishing may have used up all of its time. A wait for copies on other peers has no deadline
+// here, because the node applies its own timeouts.
 func (s *Server) sync(publishing context.Context, r *http.Request, copies int, receipts ...node.Receipt) error {
 	if cmp.Or(copies, s.node.Copies()) > 1 {
 		return s.node.Await(r.Context(), receipts...)
@@ -217,7 +223,9 @@ func readBody(w http.ResponseWriter, r *http.Request, buffer *bytes.Buffer, what
 	case err != nil:
 		fail(w, http.StatusBadRequest, "the body cannot be read: "+err.Error())
 	default:
-		_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // The deadline would cancel the wait for the node.
+		// Clear the read deadline. If it expired while the message is being published, it would
+		// cancel the request's context.
+		_ = http.NewResponseController(w).SetReadDeadline(time.Time{})
 	}
 	return buffer.Bytes(), err == nil
 }

@@ -17,8 +17,9 @@ import (
 	"hearsay/peer/units"
 )
 
-// parameters lists the query parameters that each strict route accepts. These routes reject all others. Otherwise a mistyped
-// parameter would silently publish a message without a topic, or disable a filter.
+// parameters lists the query parameters that each route accepts. The routes listed here reject all
+// other parameters. Otherwise a typo such as ?topc=a would silently publish a message without a
+// topic, or disable a filter.
 var parameters = map[string][]string{
 	"/publish":       {"topic", "header", "keep", "transient", "ttl", "copies"},
 	"/publish/lines": {"topic", "header", "keep", "transient", "ttl", "copies", "ids"},
@@ -65,13 +66,17 @@ func strictQuery(r *http.Request) (url.Values, error) {
 	return query, nil
 }
 
-// refuseTopics returns an error if a request to /messages has a topic or a related parameter, which would have no effect
-// there. Earlier releases silently ignore such parameters. That is why topics have their own routes, which earlier releases
-// answer with 404.
+// refuseTopics returns an error if a request to /messages has "topic" or a related parameter, which
+// that route does not support. The error recommends the route instead.
+//
+// Topics cannot be added to /messages, because an old peer would silently ignore the parameter
+// there. On the newer routes, such as /publish, an old peer answers 404.
 func refuseTopics(r *http.Request, instead string) error {
 	query := r.URL.Query()
 	names := []string{"topic", "header", "keep", "current", "deletions", "catchup", "ttl", "since", "until", "consumer_group"}
-	if r.Method == http.MethodPost { // A GET may exclude transient messages, since earlier releases have none anyway.
+	// Only a POST must not have these. A GET may have ?transient=false: an old peer ignores it, but
+	// has no transient messages anyway.
+	if r.Method == http.MethodPost {
 		names = append(names, "transient", "copies")
 	}
 	for _, name := range names {
@@ -110,7 +115,9 @@ func postOf(query url.Values) (post node.Post, err error) {
 	post.TTL = kind.TTL
 	post.Copies = kind.Copies
 	sample := post
-	sample.Text = []byte("?") // A kept post without text would count as a deletion.
+	// The body is not read yet, so validate with a dummy text. With Keep, an empty text would mean
+	// a deletion.
+	sample.Text = []byte("?")
 	return post, sample.Check()
 }
 
@@ -170,9 +177,12 @@ func encodeQuery(query url.Values) string {
 
 var rawSlash = regexp.MustCompile(`/|%2[Ff]`)
 
-// filtersOf returns the topic filters of a query that strictQuery has accepted. Both MQTT wildcards have another meaning in
-// a URL: + is a space, and # ends the query. An unescaped filter would silently match nothing. So filtersOf treats a level
-// that is just + as the wildcard, and rejects a filter that seems to be cut off at a #.
+// filtersOf returns the topic filters of a query that strictQuery has accepted.
+//
+// Both MQTT wildcards mean something else in a URL, so an unescaped filter would silently match
+// nothing. A + means a space, so filtersOf reads a level that is only +, as in a/+/c, as the
+// wildcard. A # ends the query, so a/# arrives as "a/", and filtersOf rejects a filter that is
+// empty or ends with a slash.
 func filtersOf(r *http.Request) ([]string, error) { return filtersNamed(r, "topic") }
 
 // filtersNamed is like filtersOf, but reads the given parameter instead of "topic".

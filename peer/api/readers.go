@@ -17,8 +17,9 @@ import (
 )
 
 const (
-	// confirmHeader requests a stream with manual acknowledgement. It is a header because earlier releases would reject an
-	// unknown parameter. The response has the stream's ID in streamHeader.
+	// confirmHeader is the request header with which a subscriber asks to acknowledge messages
+	// manually. It is not a query parameter, because old peers reject unknown parameters. The
+	// response header streamHeader has the stream ID that the acknowledgements must name.
 	confirmHeader = "Hearsay-Confirm"
 	streamHeader  = "Hearsay-Stream"
 )
@@ -33,7 +34,7 @@ func (want *streamRequest) parseReader(r *http.Request, query url.Values) error 
 	return nil
 }
 
-// sharedNameNotice says that another connected reader has the stream's name.
+// sharedNameNotice warns a named subscriber that another connected subscriber uses the same name.
 type sharedNameNotice struct {
 	Warning string `json:"warning"`
 }
@@ -60,8 +61,10 @@ type confirming struct {
 	streams map[string]*node.Subscription
 }
 
-// add registers sub under a new stream ID. The caller must call ended when the stream ends. The stream then stays registered
-// for lastWordFor, unless more than maxStreams streams were registered when it began.
+// add registers sub under a new stream ID. The caller must call ended when the stream ends. The ID
+// then stays valid for lastWordFor, so that the client can send its last acknowledgements. If more
+// than maxStreams IDs were registered when the stream began, ended removes the ID immediately, to
+// bound memory.
 func (c *confirming) add(w http.ResponseWriter, sub *node.Subscription) (ended func()) {
 	id := nameStream(w)
 	c.mu.Lock()

@@ -13,7 +13,8 @@ import (
 	"hearsay/peer/internal/sys/socket"
 )
 
-// SocketName is the name of the default socket of the first peer in a folder.
+// SocketName is the default file name of a peer's API socket. If another peer already uses it, the
+// next peer adds its process ID to the name.
 const SocketName = "peer.sock"
 
 // furtherSocketName returns the socket name that a peer uses if SocketName is already in use.

@@ -7,7 +7,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// stateNotice says that the peer is alone, is catching up, or has caught up again.
+// stateNotice tells a subscriber that the peer has no neighbor, is catching up with its neighbors,
+// or has caught up again.
 type stateNotice struct {
 	State node.LogState `json:"state"`
 }
@@ -37,7 +38,9 @@ func (t *stateTeller) received(state node.LogState, open bool) {
 	t.latest = state
 }
 
-// tellState writes a notice if the state has changed. It must not run while a call of untilLoss is active.
+// tellState writes a notice if the peer's catch-up state has changed since the last notice. The
+// goroutine that untilLoss starts writes n.state, so tellState must not run until that goroutine is
+// stopped.
 func (n *notifier) tellState(w io.Writer) {
 	if n == nil || n.state.latest == n.state.told {
 		return

@@ -9,10 +9,12 @@ import (
 )
 
 const (
-	// singleHeader is "true" in a publish request that sets node.Post.Single. It is a header because earlier releases ignore
-	// unknown headers, but reject unknown parameters.
+	// singleHeader carries node.Post.Single, which marks a message that a person sends by hand, so
+	// that tracing prefers it. It is not a query parameter, because old peers reject unknown
+	// parameters but ignore unknown headers.
 	singleHeader = "Single-Send"
-	// notSampledHeader carries node.Receipt.NotSampled in the response to a publish request.
+	// notSampledHeader is the response header that says why a published message is not traced. See
+	// node.Receipt.NotSampled.
 	notSampledHeader = "Not-Sampled"
 )
 

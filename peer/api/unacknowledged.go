@@ -8,7 +8,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// unacknowledged is the answer to a request whose messages were accepted, and not acknowledged.
+// unacknowledged is the error response to a publish request whose outcome is unknown. The peer has
+// accepted the messages, but could not confirm that they are on disk or have enough copies.
 type unacknowledged struct {
 	*Imported        // Imported has the part of an import that was acknowledged before the failure.
 	Error     string `json:"error"`

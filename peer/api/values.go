@@ -14,14 +14,16 @@ import (
 	"hearsay/peer/node"
 )
 
-// valuesHeader reports a problem with the peer's values. It is absent if the values are complete.
+// valuesHeader is a response header that warns that the peer's kept (retained) values may be
+// outdated or incomplete. It is absent if there is no such problem.
 const (
 	valuesHeader     = "Hearsay-Values"
 	valuesAlone      = "alone"      // The peer has no neighbor. The response still has the values.
 	valuesIncomplete = "incomplete" // The peer lacks some values. The status is 503.
 )
 
-// Snapshot is the kept values of a peer at one moment.
+// Snapshot holds a peer's kept values at one moment. A kept value is the latest message that was
+// published on a topic with Keep, like a retained message in MQTT.
 type Snapshot struct {
 	// Values are sorted by topic. Each is the message that set it.
 	Values []Message
@@ -29,7 +31,8 @@ type Snapshot struct {
 	Alone bool
 }
 
-// failValues answers a request for values that the node has refused.
+// failValues writes the error response for a failed read of kept values. If the peer lacks some
+// values, it says so in valuesHeader.
 func failValues(w http.ResponseWriter, err error) {
 	if errors.Is(err, node.ErrIncomplete) {
 		w.Header().Set(valuesHeader, valuesIncomplete)
@@ -47,7 +50,9 @@ func (s *Server) values(w http.ResponseWriter, r *http.Request) {
 	}
 	s.warnOfFilters(w, filters)
 	rc := http.NewResponseController(w)
-	_ = rc.SetReadDeadline(time.Time{}) // A new node first waits for the mesh's values.
+	// Clear the read deadline, because a peer that has just started first loads the values from its
+	// neighbors.
+	_ = rc.SetReadDeadline(time.Time{})
 	snapshot, err := s.node.Snapshot(r.Context(), filters...)
 	if err != nil {
 		failValues(w, err)
@@ -60,7 +65,8 @@ func (s *Server) values(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("Content-Type", "application/json")
 	enc := NewEncoder(w)
-	// After a write that fails, Encode fails too.
+	// The errors of WriteString can be ignored: after a failed write, the next Encode fails too and
+	// ends the loop.
 	_, _ = io.WriteString(w, "[")
 	for i := range snapshot.Values {
 		if i > 0 {
@@ -75,7 +81,8 @@ func (s *Server) values(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, "]\n")
 }
 
-// Values returns the kept values that match one of the filters, or all without a filter, sorted by topic: see [Client.Snapshot].
+// Values returns the kept (retained) values that match one of the filters, sorted by topic. Without
+// filters it returns all values. See [Client.Snapshot].
 func (c *Client) Values(ctx context.Context, filters ...string) ([]Message, error) {
 	snapshot, err := c.Snapshot(ctx, filters...)
 	return snapshot.Values, err

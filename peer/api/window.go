@@ -16,11 +16,14 @@ import (
 	"hearsay/peer/units"
 )
 
-// clockSlack is how far the clock of a client may be ahead.
+// clockSlack is how far in the future the parameter since may be. It allows for a client whose
+// clock is ahead of the peer's.
 const clockSlack = time.Minute
 
-// parseWindow parses the parameters since and until. A client with notices may request an empty time range, to get only its
-// starting position.
+// parseWindow parses the query parameters since and until, which select messages by time.
+//
+// It rejects an until in the past on a stream that starts now, because that stream would be empty.
+// A client that sets ?notices may still request such a stream, to learn its starting position.
 func (want *streamRequest) parseWindow(query url.Values) error {
 	if !query.Has("since") && !query.Has("until") {
 		return nil
@@ -58,7 +61,8 @@ func timeIn(query url.Values, name string) *string {
 	return new(query.Get(name))
 }
 
-// setWindow is the reverse of parseWindow.
+// setWindow sets the query parameters since and until from options. The server reads them with
+// parseWindow.
 func setWindow(query url.Values, options *node.ListenOptions) {
 	if !options.Since.IsZero() && options.Position == "" {
 		query.Set("since", options.Since.UTC().Format(time.RFC3339Nano))
@@ -88,7 +92,8 @@ func (o *relay) end() {
 	}
 }
 
-// windowNotice says that a read by time has ended, that it may lack messages, or both.
+// windowNotice is a line in a stream with since or until. It says that the stream has reached
+// until, that the stream may lack messages, or both.
 type windowNotice struct {
 	End        bool   `json:"end,omitempty"`
 	Incomplete string `json:"incomplete,omitempty"`
