@@ -19,11 +19,13 @@ const (
 	lockFor = 2 * time.Second
 )
 
-// Claim checks that this process can write the resume file, and locks it against other processes until release is called or the
+// Claim checks that this process can write the resume file at path, in which a subscriber stores
+// its position (offset). It locks the file against other processes until release is called or the
 // process ends.
 //
-// The lock is on a separate file, FILE.lock, because each write replaces the resume file. The lock file is never removed.
-// Otherwise a process that had just opened it would lock a deleted file, which the next process cannot see.
+// The lock is on a separate file, FILE.lock, because each write replaces the resume file. The lock
+// file is never removed. If it were, one process could lock the deleted file while another creates
+// and locks a new one, and both would run.
 func Claim(path string, warn func(string), sidecars ...Sidecar) (release func(), err error) {
 	if real, err := filepath.EvalSymlinks(path); err == nil {
 		path = real

@@ -35,11 +35,11 @@ type File struct {
 	out     io.Writer   // receives the lines
 	regular regularFile // out, if it is a regular file; else nil
 	found   string      // the position at which the last run ended, possibly damaged; empty if there was none
-	blank   bool        // the resume file is empty or contains zero bytes, as after a power cut
+	blank   bool        // the resume file exists, but is empty or has NUL bytes, as after a power cut
 	failed  bool        // the last write of a position failed, and that error has been logged
 
 	stored    string    // the position in the resume file; empty if there is none
-	idle      idleFile  // may hold a later position than stored
+	idle      idleFile  // FILE.idle, which may hold a later position than stored
 	refreshed time.Time // when Pass last wrote the resume file
 
 	write func(name string, data []byte, mode fs.FileMode) error // writes FILE.new
@@ -81,8 +81,8 @@ func OpenFile(path string, out io.Writer) (*File, error) {
 	return f, nil
 }
 
-// ReadFile returns the position in a resume file. It returns "" if the file is empty, or contains zero bytes from blocks that
-// were never written.
+// ReadFile returns the position in a resume file. It returns "" if the file is empty or contains
+// NUL bytes, which is how a file can look after a power cut.
 func ReadFile(path string) (string, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -124,8 +124,9 @@ func (f *File) Start() (string, error) {
 // Path implements [Store].
 func (f *File) Path() string { return f.path }
 
-// next returns the path of the write-ahead file. That file contains a position. If the output is a regular file, it also
-// contains the output's length before and after the lines.
+// next returns the path of the write-ahead file, FILE.new. Print stores the new position there
+// before it writes the lines. If the output is a regular file, FILE.new also has the output's
+// length before and after those lines.
 func (f *File) next() string { return f.path + nextSuffix }
 
 // recover finishes or undoes an interrupted Print. If all lines were written, it commits the new position. If only some were, it
@@ -157,8 +158,9 @@ func (f *File) length() int64 {
 func (f *File) Print(lines []byte, behind Cursor) error {
 	position := behind.Position()
 	next := []byte(position)
-	// If Print fails, the output may end anywhere between the old and the new position. Clear both stored positions, so that
-	// Close leaves the repair to the next run.
+	// If this call fails, the output may end anywhere between the old and the new position. Forget
+	// both positions in memory until it succeeds. Close then writes nothing, and the next run can
+	// repair the output from FILE.new.
 	f.stored = ""
 	f.idle.position = ""
 	if f.regular != nil {
@@ -192,8 +194,9 @@ func (f *File) Show(lines []byte) error { return writeLines(f.out, lines) }
 // PrintedBefore always returns false, because OpenFile has already made the position and the output consistent.
 func (*File) PrintedBefore([]byte, time.Time) bool { return false }
 
-// isUnusable reports whether the resume file does not exist and cannot be written, for example because its folder was removed.
-// The next run then has no position from which it would repeat lines.
+// isUnusable reports whether a failed write of the position can be ignored. That is so if the
+// resume file does not exist, for example because its folder was removed, and the disk is not just
+// full. The next run then finds no outdated position, so it cannot repeat lines.
 func (f *File) isUnusable(writeErr error) bool {
 	_, err := os.Stat(f.path)
 	return err != nil && !disk.IsFull(writeErr)

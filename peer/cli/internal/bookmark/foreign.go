@@ -7,14 +7,16 @@ import (
 	"os"
 )
 
-// A Sidecar is an additional file that a run writes next to the resume file.
+// A Sidecar is an additional file that a subscriber keeps next to its resume file FILE, such as
+// FILE.attempts.
 type Sidecar struct {
 	Suffix string                 // appended to the resume file's name to get the sidecar's name
-	IsOurs func(data []byte) bool // reports whether data is content that a run has written
+	IsOurs func(data []byte) bool // reports whether this program wrote data, and not some other program
 }
 
-// keepForeign makes a backup copy of the resume file and of each sidecar, if its content was not written by a run. A damaged
-// position looks like any other word, so a mistyped path would otherwise destroy a short unrelated file.
+// keepForeign backs up the resume file and the files next to it (sidecars) before they are
+// overwritten, unless their content is recognizably ours. A short unrelated file looks just like a
+// damaged position. Without the backup, a mistyped --resume path would destroy such a file.
 func keepForeign(resume string, warn func(string), sidecars []Sidecar) error {
 	own := []Sidecar{{"", hasPosition}, {nextSuffix, hasPosition}, {idleSuffix, hasIdleHeading}}
 	for _, file := range append(own, sidecars...) {

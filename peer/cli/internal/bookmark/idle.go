@@ -13,22 +13,25 @@ const (
 	idleSuffix = ".idle"
 	// idleHeading is the first line of the idleFile.
 	idleHeading = "# a later position than that of the resume file\n"
-	// refreshEvery is how often the idleFile's position is also written to the resume file, for users who copy only the resume
-	// file.
+	// refreshEvery is how often a position that normally goes only to FILE.idle is written to the
+	// resume file itself. That keeps the resume file fairly current for users who copy it without
+	// FILE.idle.
 	refreshEvery = time.Hour
 )
 
 func hasIdleHeading(data []byte) bool { return bytes.HasPrefix(data, []byte(idleHeading)) }
 
-// idleFile stores a position that has advanced only past skipped messages. For a reader of a rarely used topic, that can happen
-// several times a second.
+// idleFile is FILE.idle, next to the resume file FILE. It stores the position when that has
+// advanced only past messages that the subscriber does not print. On a quiet topic in a busy mesh,
+// that can happen several times a second.
 //
-// Replacing the resume file each time would wear out flash storage faster than the message log does. The idle file is
-// overwritten in place and never synced, so the kernel writes it to disk about twice a minute. It is correct after a kill of the
-// process. After a power cut it may be old or torn, and the reader then skips the same messages again.
+// Replacing the resume file each time would wear out flash storage faster than the message log
+// does. The idle file is overwritten in place and never synced, so the kernel writes it to disk
+// about twice a minute. It is correct after a kill of the process. After a power cut it may be old
+// or torn, and the subscriber then skips the same messages again.
 //
-// The idle file's checksum also covers the position in the resume file. So any change of the resume file invalidates the idle
-// file.
+// The idle file's checksum also covers the position in the resume file. So any change of the resume
+// file invalidates the idle file.
 type idleFile struct {
 	path     string
 	file     *os.File // nil until the first write
@@ -39,7 +42,8 @@ func encodeIdle(base, position string) []byte {
 	return fmt.Appendf(nil, "%s%s %d\n", idleHeading, position, crc32.ChecksumIEEE([]byte(base+" "+position)))
 }
 
-// load reads the position from the idle file, if that file was written while the resume file contained base.
+// load reads the position from the idle file. base is the position in the resume file. If the idle
+// file was written for another base, it is outdated, and load ignores it.
 func (f *idleFile) load(base string) {
 	data, _ := os.ReadFile(f.path) // if this fails, the resume file's position is used
 	position, _, _ := bytes.Cut(bytes.TrimPrefix(data, []byte(idleHeading)), []byte(" "))

@@ -14,8 +14,9 @@ import (
 const (
 	// endBytes is the number of bytes at the end of the output that are checksummed to recognize the same file again.
 	endBytes = 64
-	// beyondMost is the maximum amount of output that is searched for already printed lines. It is more than one second's
-	// output.
+	// beyondMost limits how much output after the saved position a restarted peer scans for lines
+	// that it has already printed. The position is synced once a second, and this is more than one
+	// second's output.
 	beyondMost = 64 << 20
 )
 
@@ -26,7 +27,8 @@ type outputFile struct {
 	reader *os.File // the same file, opened for reading; nil if that is not possible
 	asJSON bool
 
-	// beyond counts the lines that follow the saved position, by hash. These lines are not printed again.
+	// beyond has the lines that the last run printed after its last saved position, as a count for
+	// each line's hash. Their messages are delivered again, but must not be printed again.
 	beyond map[uint64]int
 	seed   maphash.Seed
 	opened time.Time
@@ -80,8 +82,9 @@ func (f *outputFile) reaches(end outputEnd) bool {
 	return f != nil && end.length >= 0 && f.length() >= end.length && f.endAt(end.length) == end
 }
 
-// readBeyond records the hashes of the lines that follow end. It removes an incomplete last line, because that line will be
-// printed again.
+// readBeyond fills f.beyond with the lines that the output file has after end, the point of the
+// last saved position. It truncates an incomplete last line, because that line will be printed
+// again.
 func (f *outputFile) readBeyond(end outputEnd) {
 	if !f.reaches(end) || f.reader == nil || f.length()-end.length > beyondMost {
 		return
@@ -95,7 +98,9 @@ func (f *outputFile) readBeyond(end outputEnd) {
 	for line := range bytes.Lines(whole) {
 		f.beyond[f.hash(line)]++
 	}
-	if end.length > 0 && len(whole) < len(rest) { // with length 0, nothing proves that this is the same file
+	// If end.length is 0, no checksum proves that this is the file of the last run, so do not
+	// truncate it.
+	if end.length > 0 && len(whole) < len(rest) {
 		_ = f.out.Truncate(end.length + int64(len(whole))) // if this fails, the incomplete line stays
 		f.length()
 	}
@@ -110,7 +115,9 @@ func (f *outputFile) hash(line []byte) uint64 {
 	return maphash.Bytes(f.seed, line)
 }
 
-// takeLine reports whether the file already contains a message's line. Each line of the file matches only one message.
+// takeLine reports whether the last run already printed this line after its last saved position. A
+// match is used up, so if the file has a line twice, two identical messages are suppressed and a
+// third is printed.
 func (f *outputFile) takeLine(line []byte, published time.Time) bool {
 	if f == nil || len(f.beyond) == 0 || published.After(f.opened) {
 		return false

@@ -17,10 +17,13 @@ import (
 	"hearsay/peer/internal/shell/disk"
 )
 
-// Slots stores the position of standard output in one file of the data folder. The file has three slots. They are overwritten in
-// place, so they work on a full disk. The live slot is written after each batch of lines and is not synced. It is correct after
-// a kill of the process. The other two slots are written alternately, at most once a second, after the lines are synced. At
-// least one of them is intact after a power cut.
+// A peer with a data folder saves how far it has printed in the file slotsName. The file has three
+// fixed-size slots for that position. They are overwritten in place, so saving works on a full
+// disk.
+//
+// Slot 2, the live slot, is written after each batch of lines and is not synced. It is correct
+// after a kill of the process. Slots 0 and 1 are written alternately, at most once a second, after
+// the lines are synced. At least one of them is intact after a power cut.
 const (
 	slotsName = "stdout"
 	slotSize  = 16 << 10 // more than the longest position
@@ -30,7 +33,8 @@ const (
 	syncEvery = time.Second
 )
 
-// checkpoint is the content of a slot.
+// checkpoint records how far the peer has printed. Each of the three slots in the position file
+// holds one.
 type checkpoint struct {
 	serial   uint64    // increases with each checkpoint; 0 means that the slot is empty or damaged
 	position string    // the reader's position
@@ -101,7 +105,8 @@ func OpenSlots(folder string, out io.Writer, asJSON bool, log *slog.Logger) *Slo
 	s.live.serial = s.found.serial
 	s.damaged = s.found.serial == 0 && (unreadable || len(bytes.Trim(data, "\x00")) > 0)
 	if !s.output.reaches(s.found.end) && safe.serial > 0 && s.output.reaches(safe.end) {
-		s.found = safe // the last lines were lost in a power cut
+		// A power cut lost the last lines of the output, so fall back to the synced checkpoint.
+		s.found = safe
 	}
 	if s.found.serial > 0 {
 		s.output.readBeyond(s.found.end)
@@ -139,8 +144,10 @@ func (s *Slots) Print(lines []byte, behind Cursor) error {
 	return nil
 }
 
-// Show implements [Store]. If the output is a regular file, Show also records the file's new end. Otherwise the next run would
-// mistake these lines for already printed lines of regular messages.
+// Show implements [Store]. It prints lines that do not advance the position, such as transient
+// messages. If the output is a regular file, Show also records the file's new end. Otherwise the
+// next run would find these lines after the checkpoint, and could suppress an ordinary message with
+// the same text as already printed.
 func (s *Slots) Show(lines []byte) error {
 	if err := writeLines(s.out, lines); err != nil || s.output == nil {
 		return err
@@ -166,7 +173,8 @@ func (s *Slots) note(position string, end outputEnd) {
 	}
 }
 
-// noteLive writes the live slot. The caller holds mu.
+// noteLive writes a new checkpoint to the slot that is updated after every batch and never synced.
+// The caller must hold s.mu.
 func (s *Slots) noteLive(position string, end outputEnd) {
 	s.live = checkpoint{s.live.serial + 1, position, end}
 	if err := s.write(liveSlot, s.live); err != nil {

@@ -26,10 +26,11 @@ type Store interface {
 	Print(lines []byte, behind Cursor) error
 	// Show writes lines that do not advance the position, such as those of transient messages. It does not sync.
 	Show(lines []byte) error
-	// Pass saves a position that has advanced only past skipped messages. It is cheaper than Print, but a power cut may undo it.
+	// Pass saves a position that has advanced without any output, because the messages were
+	// filtered out or skipped. It is cheaper than Print, but a power cut may undo it.
 	Pass(behind Cursor) error
-	// PrintedBefore reports whether the last run already printed line, although the saved position is before that line's
-	// message.
+	// PrintedBefore reports whether the last run printed line and then died before it could save
+	// the position. The caller must not print such a line again.
 	PrintedBefore(line []byte, published time.Time) bool
 	// Path returns the path of the file that stores the position, or "" if there is none.
 	Path() string
