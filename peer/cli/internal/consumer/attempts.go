@@ -16,21 +16,23 @@ import (
 )
 
 const (
-	// attemptsSuffix is appended to the resume file's name to get the name of the attempts file.
+	// attemptsSuffix is appended to the resume file's name to get the name of the file that counts
+	// the runs of --exec for each message.
 	attemptsSuffix = ".attempts"
 	// attemptsHeading is the first line of the attempts file.
 	attemptsHeading = "# attempts of peer listen\n"
-	// attemptsBytes is the size of the attempts file. The file is overwritten in place, and a disk writes one sector
-	// atomically.
+	// attemptsBytes is the size of FILE.attempts. It is one disk sector, so that overwriting the
+	// file in place is atomic.
 	attemptsBytes = 512
 )
 
-// AttemptsFile is FILE.attempts, which a consumer with a command keeps beside the resume file FILE.
+// AttemptsFile describes FILE.attempts, next to the resume file FILE. In it, `listen --exec` counts
+// how often it has run its command for each unfinished message.
 var AttemptsFile = bookmark.Sidecar{Suffix: attemptsSuffix, IsOurs: hasAttemptsHeading}
 
 func hasAttemptsHeading(data []byte) bool { return bytes.HasPrefix(data, []byte(attemptsHeading)) }
 
-// tally is how often the command was run for a message.
+// tally counts how often the --exec command was run for the message with this id.
 type tally struct {
 	id      string
 	count   int  // the number of attempts that have started
@@ -38,10 +40,13 @@ type tally struct {
 	group   int  // the last attempt's process group; 0 if it is known to have ended
 }
 
-// attempts keeps attempt counts across restarts. It lists the unfinished messages, most recent first. There is usually one,
-// but a different message may arrive first after a restart. A message that does not fit in the file counts from 1 again.
+// attempts counts the runs of the --exec command for each unfinished message, and keeps the counts
+// across restarts in FILE.attempts. The most recent message comes first. There is usually only one,
+// but a different message may arrive first after a restart. If the file is full, the oldest entries
+// are dropped, and their messages count from 1 again.
 //
-// Each line of the file is a tally: ID, count, running, group. The rest of the file is padded with newlines.
+// Each line of the file has the fields of one tally: id, count, running and group. The rest of the
+// file is padded with newlines.
 type attempts struct {
 	list []tally
 	file *os.File // nil without a resume file
@@ -61,7 +66,8 @@ func openAttempts(resume string, log *slog.Logger) (*attempts, error) {
 	if hasAttemptsHeading(data) && !a.load(string(data[len(attemptsHeading):])) {
 		log.Warn("the file of attempts is damaged, so a message may count from 1 again", "file", path)
 	}
-	// If another user owns the file, replace it. The resume file is treated the same way.
+	// If the file belongs to another user, for example after a run with sudo, delete it and create
+	// it again. The resume file needs no such step, because each write replaces it.
 	a.file, err = os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o644)
 	if errors.Is(err, fs.ErrPermission) && os.Remove(path) == nil {
 		a.file, err = os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o644)
@@ -83,7 +89,7 @@ func (a *attempts) load(lines string) (whole bool) {
 	for line := range strings.Lines(strings.TrimRight(lines, "\n")) {
 		var t tally
 		_, err := fmt.Sscan(line, &t.id, &t.count, &t.running, &t.group)
-		if err != nil || t.count < 0 || t.group < 0 || t.group == 1 { // a signal for group 1 would go to all processes
+		if err != nil || t.count < 0 || t.group < 0 || t.group == 1 { // kill(-1) would signal all processes
 			whole = false
 			continue
 		}
@@ -150,6 +156,6 @@ func (a *attempts) sync() error {
 
 func (a *attempts) close() {
 	if a.file != nil {
-		_ = a.file.Close() // each write was checked
+		_ = a.file.Close() // the error of each write was already checked
 	}
 }

@@ -34,8 +34,8 @@ var (
 type Command struct {
 	Line           string          // the command line for the shell
 	Stdout, Stderr io.Writer       // receive the output of the process
-	Interrupted    context.Context // stops a running process; the context of Run lets it finish instead
-	Drains         bool            // --drain delays Interrupted
+	Interrupted    context.Context // when it ends, a running process is stopped; the end of Run's context lets it finish
+	Drains         bool            // --drain is set, so Interrupted ends some time after the signal
 
 	Timeout     time.Duration // an attempt that runs longer fails; 0 means no timeout
 	MaxAttempts int           // a message is discarded after this many attempts; 0 means no limit
@@ -44,7 +44,8 @@ type Command struct {
 	Tracer      Tracer        // gets a span for each attempt; may be nil
 }
 
-// start prepares the process for an attempt. The command does not run until process.release is called.
+// start prepares the process that runs the command for message m. The command does not run until
+// process.release is called.
 func (c *Command) start(sh *shell, m *api.Message, attempt int, traceparent string, stdout, stderr io.Writer) (*process, error) {
 	input, closeInput, err := openPayload(m.Payload())
 	if err != nil {
@@ -112,13 +113,16 @@ func (c *Command) supervise(p stoppable, evicted <-chan struct{}, log *slog.Logg
 	}
 }
 
-// settle returns the outcome of a command that ended without being stopped by the reader.
+// settle returns the outcome of a command that exited by itself, and not because supervise stopped
+// it.
 func (c *Command) settle(p stoppable, exited <-chan struct{}, result error) error {
 	// ErrWaitDelay only means that a background process still has the command's output open.
 	if result == nil || errors.Is(result, exec.ErrWaitDelay) {
 		return nil
 	}
-	// A service manager signals all processes of a service, and the command may exit before the reader sees its own signal.
+	// systemd sends SIGTERM to all processes of a service, so the command may die just before this
+	// process sees its own signal. Wait briefly for that signal, so that the shutdown does not
+	// count as a failure of the command.
 	if endedByStopSignal(result) {
 		_ = sleep(c.Interrupted, FinishFor) // the check below covers the error
 	}

@@ -15,7 +15,9 @@ import (
 
 const (
 	shellPath = "/bin/sh"
-	// gateScript holds a command back until the reader writes a line to descriptor 3. If the reader dies first, nothing runs.
+	// gateScript is a shell wrapper that runs the user's command only after this process has
+	// written a line to descriptor 3. That gives this process time to record the attempt on disk.
+	// If it dies before then, the command never runs.
 	gateScript = `read -r _ <&3 && exec "$0" -c "$1" 3<&-`
 
 	// childrenFor is how long the children of a stopped command may take to end, before they are killed.
@@ -31,13 +33,14 @@ func shellCommand(line string) *exec.Cmd {
 	return cmd
 }
 
-// shell starts commands that cannot outlive the reader.
+// shell starts the --exec commands. Its guard, a watchdog process, kills a running command if this
+// process dies.
 type shell struct{ guard guard }
 
 func (s *shell) open() error { return s.guard.start() }
 func (s *shell) close()      { s.guard.stop() }
 
-// process is one attempt.
+// process is one run of the --exec command for one message.
 type process struct {
 	cmd   *exec.Cmd
 	gate  *os.File // writing a line to this pipe lets the command start
@@ -52,30 +55,31 @@ func (s *shell) start(cmd *exec.Cmd, done func()) (*process, error) {
 	}
 	cmd.ExtraFiles = []*os.File{waiting}
 	err = startChild(cmd)
-	_ = waiting.Close() // the child has its own
+	_ = waiting.Close() // the child has its own copy of the descriptor
 	if err == nil {
 		err = s.guard.watch(cmd.Process.Pid)
 	}
 	if err != nil {
-		_ = gate.Close() // so the shell ends, if it has begun
+		_ = gate.Close() // a shell that has already started reads EOF and exits
 		_ = waitChild(cmd)
 		return nil, err
 	}
 	return &process{cmd: cmd, gate: gate, guard: &s.guard, done: done}, nil
 }
 
-// group returns the attempt's process group ID, which a later run uses to find leftover processes.
+// group returns the command's process group ID. It is saved to disk, so that the next `hearsay
+// listen` can find leftover processes after a crash.
 func (p *process) group() int { return p.cmd.Process.Pid }
 
-// release lets the command begin.
+// release lets the command start. Until then, its shell is blocked reading p.gate.
 func (p *process) release() {
-	_, _ = p.gate.WriteString("\n") // if the shell is gone, wait says so
+	_, _ = p.gate.WriteString("\n") // if the shell has died, wait reports that
 }
 
-// abandon ends a process that was not released.
+// abandon ends the waiting shell without running the command. Call it instead of release.
 func (p *process) abandon() {
 	_ = p.gate.Close()
-	_ = p.wait() // it fails, as it should
+	_ = p.wait() // the shell exits with an error, as expected
 }
 
 func (p *process) wait() error { return waitChild(p.cmd) }
@@ -93,7 +97,8 @@ func (p *process) stop(exited <-chan struct{}) {
 	f.signal(syscall.SIGTERM)
 	f.signal(syscall.SIGCONT)
 	select {
-	case <-exited: // the shell usually ends at once, so its children get their own time to clean up
+	// The shell usually exits immediately on SIGTERM. Give its children more time to clean up.
+	case <-exited:
 		if f.await(childrenFor) {
 			return
 		}
@@ -103,12 +108,13 @@ func (p *process) stop(exited <-chan struct{}) {
 	<-exited
 }
 
-// maxFreezes limits the rounds in freeze. Without it, unstoppable processes that keep creating groups would cause an endless
-// loop.
+// maxFreezes limits how often freeze sends SIGSTOP and searches for new process groups. Without a
+// limit, a process that we may not stop could keep creating groups, and freeze would never return.
 const maxFreezes = 16
 
-// freeze suspends all processes of the family. A running process could move to a new group between the search and the next
-// signal.
+// freeze sends SIGSTOP to the command and all its descendants, and repeats that until no new
+// process group appears. A process that kept running could move to a new group, and so escape the
+// next signal.
 func (f *family) freeze() {
 	for range maxFreezes {
 		f.signal(syscall.SIGSTOP)
@@ -120,21 +126,23 @@ func (f *family) freeze() {
 	}
 }
 
-// kill kills the family, and reports whether all its processes ended within limit.
+// kill kills the command and all its descendants, and reports whether they all ended within limit.
 func (f *family) kill(limit time.Duration) bool {
 	f.freeze()
 	f.signal(syscall.SIGKILL)
 	return f.await(limit)
 }
 
-// signal signals all groups, descendants first, because a suspended group gets SIGHUP when its parent ends.
+// signal sends a signal to the process groups of the command and its descendants. The descendants
+// come first, because the kernel sends SIGHUP to a stopped group when its parent exits.
 func (f *family) signal(signal syscall.Signal) {
 	for _, group := range slices.Backward(f.groups) {
 		_ = syscall.Kill(-group, signal) // it may have ended just now
 	}
 }
 
-// await reports whether all processes of the family ended within limit.
+// await waits until the command and all its descendants have ended, and reports whether they did so
+// within limit.
 func (f *family) await(limit time.Duration) bool {
 	for end := time.Now().Add(limit); f.search(); time.Sleep(childrenEvery) {
 		if time.Now().After(end) {
@@ -149,12 +157,14 @@ func anyExists(groups []int) bool {
 	return slices.ContainsFunc(groups, func(group int) bool { return !errors.Is(syscall.Kill(-group, 0), syscall.ESRCH) })
 }
 
-// endOrphan ends the command that a dead reader was running, and waits for it. That reader's guard has usually killed it
-// already.
+// endOrphan kills the command that an earlier `hearsay listen` was running when it died, and waits
+// for it to end. group is that command's process group, and id is its message's ID. Usually the
+// dead process's watchdog has already killed the command.
 func endOrphan(ctx context.Context, id string, group int, log *slog.Logger) error {
 	f := newFamily(group)
 	if !runsFor(group, id) {
-		// The process group ID may now belong to another program, so send no signal. Just give the guard time to act.
+		// The process group ID may have been reused by another program, so send no signal. Only
+		// wait briefly, in case the old watchdog process is still killing the command.
 		f.await(childrenFor)
 		return nil
 	}
@@ -169,7 +179,8 @@ func endOrphan(ctx context.Context, id string, group int, log *slog.Logger) erro
 	return ctx.Err()
 }
 
-// endedByStopSignal reports whether the shell or its program was ended by a signal that also stops the reader.
+// endedByStopSignal reports whether the command died of SIGTERM, SIGINT or SIGHUP. A shell reports
+// such a death of its child as the exit code 128 plus the signal's number.
 func endedByStopSignal(result error) bool {
 	exit, ok := errors.AsType[*exec.ExitError](result)
 	if !ok {
@@ -190,7 +201,7 @@ func filledPipe(payload []byte) *os.File {
 	}
 	written := -1
 	if raw, err := in.SyscallConn(); err == nil {
-		_ = raw.Control(func(fd uintptr) { // a failure shows in written
+		_ = raw.Control(func(fd uintptr) { // after a failure, written stays -1
 			if syscall.SetNonblock(int(fd), true) == nil {
 				written, _ = syscall.Write(int(fd), payload)
 			}

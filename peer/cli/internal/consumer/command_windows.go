@@ -27,7 +27,7 @@ type shell struct{}
 func (*shell) open() error { return nil }
 func (*shell) close()      {}
 
-// process is one attempt.
+// process is one run of the --exec command for one message.
 type process struct {
 	cmd  *exec.Cmd
 	job  *job.Job
@@ -46,7 +46,8 @@ func (*shell) start(cmd *exec.Cmd, done func()) (*process, error) {
 	return &process{cmd: cmd, job: j, done: done}, nil
 }
 
-// group returns 0. A later run needs no process group, because the job ends with the reader.
+// group returns 0, because Windows has no process groups to clean up after a crash. It kills the
+// job object's processes when this process ends.
 func (*process) group() int { return 0 }
 
 // release begins the command.

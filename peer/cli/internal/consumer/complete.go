@@ -15,24 +15,27 @@ import (
 
 const (
 	mayLack = "the read may be missing messages"
-	// lostWarning is the consumer's own text for a loss. It cannot use the peer's warning, because a later feed does not
-	// know about a loss in an earlier feed.
+	// lostWarning explains why a read is incomplete after messages were lost. The text cannot come
+	// from the peer: after a reconnect, the peer does not know what an earlier subscription has
+	// lost.
 	lostWarning = "messages were lost before they could be read, or no peer can rule that out; the peer's log says why; see --retain, --retain-bytes and --data"
 )
 
 var errCannotTell = errors.New("--require-complete needs a peer of release 0.6.0 or later, since an earlier one cannot report whether a read is complete: upgrade it")
 
-// completeness tracks whether any feed of this run has reported that messages may be missing.
+// completeness tracks whether the peer has reported that this run may be missing messages. It lasts
+// across reconnects, and implements --require-complete.
 type completeness struct {
 	required   bool // see Config.RequireComplete
 	allowAlone bool
-	bounded    bool // the read has an end
+	bounded    bool // the read ends at --until
 	log        *slog.Logger
 
 	warning string // describes the first cause and its remedy; empty while the read is complete
 }
 
-// note processes a notice that has End or Incomplete set.
+// note records the reason if line says that the read may be missing messages. Without
+// --require-complete, it logs a warning. Only the first reason is kept.
 func (c *completeness) note(line *api.Line) {
 	cause := lack.Cause(line.Incomplete)
 	if cause == "" || c.warning != "" || cause == lack.NoNeighbor && c.allowAlone {
@@ -50,7 +53,9 @@ func (c *completeness) note(line *api.Line) {
 // noteLoss marks the read as incomplete after a loss. The caller logs the loss.
 func (c *completeness) noteLoss() { c.warning = cmp.Or(c.warning, lostWarning) }
 
-// hopeless reports whether an unbounded read must fail now. A bounded read first delivers all available messages.
+// hopeless reports whether a read without --until must fail now, because it is incomplete and
+// --require-complete is set. A read with --until first delivers all available messages, and fails
+// at its end.
 func (c *completeness) hopeless() bool { return !c.bounded && c.failure() != nil }
 
 // failure returns the error for a read that ends now, or nil if the read is acceptable.
@@ -61,7 +66,8 @@ func (c *completeness) failure() error {
 	return fmt.Errorf("%s: %s", mayLack, c.warning)
 }
 
-// logState logs that the peer has no neighbor, is catching up, or has caught up. A bounded read reports only the state at
+// logState logs that the peer has no neighbor, is catching up, or has caught up. It logs nothing
+// with --allow-alone. It also logs nothing with --until, because such a read reports any problem at
 // its end.
 func (c *completeness) logState(state node.LogState) {
 	switch {

@@ -38,21 +38,22 @@ type AbsentError struct{ Err error }
 func (e *AbsentError) Error() string { return e.Err.Error() }
 func (e *AbsentError) Unwrap() error { return e.Err }
 
-// connection opens one feed after another, across restarts of the peer.
+// connection opens the subscription to the peer, and opens it again after the peer has restarted.
 type connection struct {
 	locator Locator
 	wait    bool               // also wait for a peer that has never responded
 	group   *node.GroupOptions // the consumer group that each feed joins; may be nil
 	log     *slog.Logger
 
-	// prepare completes the options of the first feed. It is nil once it has succeeded.
+	// prepare adjusts the options before the first subscription, once a peer is found. The field is
+	// set to nil after a successful call.
 	prepare func(context.Context, *api.Client, *node.ListenOptions) error
 
 	peer   Endpoint // the peer's last known endpoint; zero until it is found
 	opened bool     // the peer has answered before
 	down   bool     // the peer is unreachable, and that has been logged
 
-	standBy time.Duration // the StandBy option for the next join
+	standBy time.Duration // after the next join, how long this member leaves the work to other members
 }
 
 // find looks for the peer for the first time.
@@ -69,8 +70,9 @@ func (c *connection) find(ctx context.Context) (err error) {
 	}
 }
 
-// open starts a feed. It retries if the peer has responded before or reports that it is busy. With --wait it also waits for
-// a peer that has never responded.
+// open subscribes at the peer. After an error it retries with backoff if the peer has responded
+// before, or if it returns a 5xx status. With --wait it also retries if the peer has never
+// responded.
 func (c *connection) open(ctx context.Context, options node.ListenOptions) (*api.Feed, error) {
 	if c.peer.Client == nil {
 		if err := c.find(ctx); err != nil {
@@ -119,7 +121,9 @@ func (c *connection) subscribe(ctx context.Context, options *node.ListenOptions)
 	if c.group != nil {
 		member := *c.group
 		member.StandBy = c.standBy
-		c.standBy = 0 // after a failure, the peer may come back as a release without StandBy
+		// Use StandBy only once. If this join fails, the peer may have been rolled back to a
+		// release that rejects the option.
+		c.standBy = 0
 		return join(ctx, c.peer.Client, &member)
 	}
 	feed, err := c.peer.Client.Subscribe(ctx, *options)
@@ -134,7 +138,8 @@ func (c *connection) subscribe(ctx context.Context, options *node.ListenOptions)
 	return feed, err
 }
 
-// call repeats a request until the peer answers it. The peer must have answered before.
+// call runs request, and retries it with backoff while the peer is unreachable or returns a 5xx
+// status. Use it only after open has succeeded once.
 func (c *connection) call(ctx context.Context, request func(*api.Client) error) error {
 	err := request(c.peer.Client)
 	for pause := reconnectFirst; err != nil && c.isTemporary(err); pause = min(2*pause, reconnectLongest) {
@@ -152,7 +157,8 @@ func (c *connection) call(ctx context.Context, request func(*api.Client) error) 
 	return err
 }
 
-// noAnswer is the client's error for a peer that is absent, silent, or has hung up.
+// noAnswer matches the errors with which api.Client reports that a peer is unreachable, has timed
+// out or has closed the connection.
 type noAnswer interface {
 	error
 	NoAnswer()
@@ -163,7 +169,8 @@ func (c *connection) isTemporary(err error) bool {
 	if refusal, ok := errors.AsType[*api.Refusal](err); ok {
 		return refusal.Status >= http.StatusInternalServerError
 	}
-	// A peer closes its connections once when it has finished restoring its data.
+	// Retry a dropped connection if we are waiting for the peer anyway. A starting peer drops its
+	// connections once, when it has finished loading its data folder.
 	if _, ok := errors.AsType[noAnswer](err); ok && (c.wait || c.down) {
 		return true
 	}

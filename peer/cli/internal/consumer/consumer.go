@@ -28,12 +28,12 @@ type Config struct {
 
 	Topics  []string // topic filters; empty selects all messages
 	History bool     // begin with all retained messages, unless the store has a position
-	Current bool     // begin with the kept values, unless an earlier run has handled them
+	Current bool     // begin with the current kept value of each topic, unless an earlier run has handled it
 	Count   int      // end after this many messages; 0 means no limit
-	Latest  bool     // skip a kept value that is already replaced
+	Latest  bool     // skip an update of a kept value if the peer already has a newer update
 
 	NoTransient bool     // leave transient messages out
-	Skip        []string // the IDs of messages that count as handled
+	Skip        []string // the IDs of messages to acknowledge without handling them (--skip)
 
 	Span moment.Span // the time range; its start is ignored if the store has a position
 	Name string      // the reader's name in the mesh's list of readers
@@ -49,12 +49,13 @@ type Config struct {
 	Log     *slog.Logger
 }
 
-// A Consumer reads lines from successive feeds, and advances its position past each line that it has handled.
+// A Consumer subscribes at a peer, and prints each message or runs a command for it. It saves its
+// position (offset) after the messages that it has handled, and resumes there after a reconnect.
 type Consumer struct {
 	cfg      Config
 	conn     *connection
 	options  node.ListenOptions // the options for the next feed; Position follows the last handled message
-	left     int                // messages until the end; negative without a count
+	left     int                // how many messages remain until --count is reached; negative without --count
 	lines    bytes.Buffer       // formatted, and not yet printed
 	saved    string             // the position in the store
 	values   *valuesSeen
@@ -65,12 +66,14 @@ type Consumer struct {
 	member   *member   // the same object as reporter in a consumer group; otherwise nil
 	expiry   *expiry   // the expiry of the current message
 	handler  *handler  // nil without a command
-	cutoff   time.Time // older messages are skipped
+	cutoff   time.Time // messages published before this time are skipped (--since)
 	backlog  backlog   // counts the messages that a group member skipped because of cutoff
-	skips    skips     // which messages of --skip have yet to come
-	unsaved  bool      // an event was handled since the position was saved
+	skips    skips     // the IDs in --skip whose messages have not arrived yet
+	unsaved  bool      // a non-transient message was handled since the position was saved
 
-	// These fields accumulate the losses reported on skipped messages. The next handled message reports them.
+	// The peer reports lost messages in fields of the next message that it delivers. If the
+	// consumer skips that message, these fields carry the report over to the next message that the
+	// user sees.
 	missed          uint64
 	gap             bool
 	transientMissed uint64
@@ -202,8 +205,9 @@ func (c *Consumer) next(ctx context.Context, feed *api.Feed) (api.Line, error) {
 	return feed.Next()
 }
 
-// open starts the next feed. A reader of current values requests them for every feed, because positions do not cover values
-// that the peer copied from another peer's table.
+// open subscribes at the peer, at the start and after each reconnect. With --current, it requests a
+// snapshot of the kept values every time. Resuming from the position is not enough, because values
+// that the peer has copied from a neighbor's snapshot do not appear in its log.
 func (c *Consumer) open(ctx context.Context) (*api.Feed, error) {
 	c.options.Current = c.values.current
 	c.options.CatchUp = c.values.current && !c.values.pending
@@ -230,7 +234,8 @@ func (c *Consumer) open(ctx context.Context) (*api.Feed, error) {
 	return feed, err
 }
 
-// live handles the "live" notice, which marks the end of the current values.
+// live handles the "live" notice, with which the peer marks the end of its snapshot of kept values.
+// It commits the position, checks the snapshot, and records that the snapshot is complete.
 func (c *Consumer) live(notice *api.Line) error {
 	if err := c.commit(); err != nil {
 		return err
@@ -241,7 +246,8 @@ func (c *Consumer) live(notice *api.Line) error {
 	return c.values.complete()
 }
 
-// follow reads a feed. It returns nil if the caller must open a new feed.
+// follow handles the lines of one subscription until it ends. It returns nil if the caller must
+// subscribe again, for example after the connection was lost.
 func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 	c.moveTo(feed.Start)
 	for ctx.Err() == nil {
@@ -250,7 +256,9 @@ func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 				return err
 			}
 		}
-		// The notice that follows the last value is read too, so that the next run does not ask for the values.
+		// After --count is reached, still read one line if it is already buffered. It may be the
+		// "live" notice that ends the snapshot of kept values, and recording that saves the next
+		// run from starting with a snapshot.
 		if c.left == 0 && !c.ready(feed) {
 			return errCounted
 		}
@@ -314,7 +322,8 @@ func (c *Consumer) warnOfLoss(notice *api.Message) {
 	}
 }
 
-// warnOfTransientLoss warns each time that the count has doubled.
+// warnOfTransientLoss adds up the transient messages that were lost before m. It logs a warning at
+// the first loss, and then each time the total has doubled.
 func (c *Consumer) warnOfTransientLoss(m *api.Message) {
 	c.transientLost += m.TransientMissed
 	if m.TransientMissed > 0 && c.transientLost >= c.transientWarnAt {
@@ -331,7 +340,9 @@ func (c *Consumer) warnOfParts(m *api.Message) {
 	}
 }
 
-// giveLosses adds the losses reported on skipped messages to m. Events and transient messages have separate counts.
+// giveLosses adds to m the reports of lost messages that keepLosses saved from skipped messages. A
+// transient message gets the count of lost transient messages, and any other message gets the other
+// counts.
 func (c *Consumer) giveLosses(m *api.Message) {
 	if m.Transient {
 		m.TransientMissed += c.transientMissed
@@ -344,14 +355,16 @@ func (c *Consumer) giveLosses(m *api.Message) {
 	c.gap = false
 }
 
-// keepLosses saves the losses reported on an unhandled message, so that a later message can report them.
+// keepLosses saves the reports of lost messages (Missed, Gap and TransientMissed) from m, which the
+// user will not see. giveLosses adds them to a later message.
 func (c *Consumer) keepLosses(m *api.Message) {
 	c.transientMissed += m.TransientMissed
 	c.missed += m.Missed
 	c.gap = c.gap || m.Gap
 }
 
-// take handles a message, or skips it.
+// take handles or skips one message, and then advances the position past it. With --exec it also
+// commits the position.
 func (c *Consumer) take(ctx context.Context, m *api.Message) error {
 	c.warnOfTransientLoss(m)
 	c.giveLosses(m)
@@ -360,7 +373,8 @@ func (c *Consumer) take(ctx context.Context, m *api.Message) error {
 	if err != nil {
 		return err
 	}
-	// A transient message's position differs from the current one only if the feed has skipped events.
+	// A transient message has no place in the log, so it normally leaves the position alone. Its
+	// position is ahead of ours only if the peer has filtered out ordinary messages in between.
 	if !m.Transient || !journal.SamePlace(m.Position, c.Position()) {
 		c.moveTo(m.Position)
 	}
@@ -386,7 +400,9 @@ func (c *Consumer) take(ctx context.Context, m *api.Message) error {
 	if result != givenUp {
 		return c.handler.attempts.forget(m.ID)
 	}
-	c.reporter.fail(lag.GivenUp + c.failure) // after the commit, which counts as a recovery
+	// Report the discarded message after the commit, because the peer treats a commit as a recovery
+	// from the failure.
+	c.reporter.fail(lag.GivenUp + c.failure)
 	return cmp.Or(c.handler.attempts.forget(m.ID), c.handler.afterGivingUp(m))
 }
 
@@ -403,7 +419,8 @@ func (c *Consumer) handle(ctx context.Context, m *api.Message) (outcome, error) 
 		c.values.learn(m)
 		return skipped, nil
 	}
-	if m.Transient && c.cfg.NoTransient { // the peer sends transient messages to a group member anyway
+	// For a member of a consumer group, the peer does not filter out transient messages.
+	if m.Transient && c.cfg.NoTransient {
 		return skipped, nil
 	}
 	if c.isSkippedByID(m) {
@@ -428,7 +445,9 @@ func (c *Consumer) handle(ctx context.Context, m *api.Message) (outcome, error) 
 		c.warnOfParts(m)
 		return c.handler.handle(ctx, m)
 	}
-	if c.cfg.Latest && !m.Current { // A snapshot value needs no check, because the snapshot is fresh and printing is fast.
+	// Skip the check for a value from the initial snapshot (m.Current). The snapshot is fresh, and
+	// printing it is fast.
+	if c.cfg.Latest && !m.Current {
 		if replaced, err := isReplaced(ctx, c.conn, m); replaced || err != nil {
 			return skipped, err
 		}

@@ -15,8 +15,9 @@ import (
 	"hearsay/peer/node"
 )
 
-// giveUp discards a message: it publishes the dead letter, if any, and logs what the user can do. The position advances only
-// afterward, so no dead letter is lost.
+// giveUp discards a message after its last failed attempt. If --dead-letter is set, it first
+// publishes the message there. It logs how the user can recover the message. The caller advances
+// the position only after giveUp has succeeded, so a crash cannot lose a dead letter.
 func (h *handler) giveUp(ctx context.Context, m *api.Message, cause error, log *slog.Logger) error {
 	count := h.attempts.of(m.ID).count
 	log = log.With("attempts", count, "err", cause)
@@ -64,8 +65,10 @@ func (h *handler) remedy(m *api.Message, published, isLetter bool) string {
 	return "fix the command, and send the message again: `hearsay listen --history --json` prints it while it is retained; --dead-letter collects such messages"
 }
 
-// publish publishes a dead letter. An event gets an idempotency key, so a retry or a restart creates no duplicate. Readers
-// with different commands use different keys. publish returns errExpired if the message expires first.
+// publish publishes letter, the dead letter for m. Unless the letter is transient, it gets an
+// idempotency key, so that a retry or a restart creates no duplicate. The key includes the command
+// line, so two consumers with different commands each publish their own letter. publish returns
+// errExpired if m expires first.
 func (h *handler) publish(ctx context.Context, letter node.Post, m *api.Message) error {
 	if !letter.Transient {
 		sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", m.ID, letter.Topic, h.command.Line))
@@ -84,12 +87,15 @@ func (h *handler) publish(ctx context.Context, letter node.Post, m *api.Message)
 		return errExpired
 	}
 	if refusal, ok := errors.AsType[*api.Refusal](err); ok && refusal.Status == http.StatusUnprocessableEntity {
-		return nil // an earlier run has published it, with another count or error
+		// The idempotency key is taken: an earlier run has published this letter, with another
+		// attempt count or error text.
+		return nil
 	}
 	return err
 }
 
-// deadLetter returns the letter for a message, and what was cut from it for lack of room.
+// deadLetter builds the dead letter for m. If the letter would be too large, cut names the part
+// that was dropped or truncated: "headers", "payload" or "both".
 func deadLetter(topic string, m *api.Message, cause error, attempts int) (letter node.Post, cut string) {
 	original := node.Post{
 		Topic: m.Topic, Headers: m.AllHeaders(), Text: m.Payload(), Key: m.Key, Keep: m.Kept, Transient: m.Transient, TTL: timeLeft(m),

@@ -22,7 +22,7 @@ const (
 // inherited from an outer `hearsay listen`.
 func environment(inherited []string, m *api.Message, attempt int) []string {
 	env := slices.DeleteFunc(inherited, func(v string) bool { return strings.HasPrefix(v, headerPrefix) })
-	set := func(name, value string) { env = append(env, name+"="+value) } // the last one of a name counts
+	set := func(name, value string) { env = append(env, name+"="+value) } // if a name repeats, os/exec uses the last value
 	flag := func(name string, on bool) {
 		if on {
 			set(name, "1")
@@ -57,7 +57,7 @@ func environment(inherited []string, m *api.Message, attempt int) []string {
 	flag("HEARSAY_LATE", m.Late)
 	flag("HEARSAY_KEPT", m.Kept)
 	flag("HEARSAY_CURRENT", m.Current)
-	headers, _ := json.Marshal(m.Headers) // strings cannot fail
+	headers, _ := json.Marshal(m.Headers) // encoding strings cannot fail
 	set("HEARSAY_HEADERS", string(headers))
 	for _, h := range m.AllHeaders() {
 		set(headerPrefix+strings.Map(variableRune, h.Key), h.Value)

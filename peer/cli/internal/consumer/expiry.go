@@ -15,7 +15,7 @@ var errExpired = errors.New("the time to live has ended")
 // expiry tracks the time to live of the current message. The zero value means that the message does not expire.
 type expiry struct {
 	at      time.Time // zero is never
-	skipped uint64    // messages that have expired here
+	skipped uint64    // the number of messages that expired before this consumer could handle them
 }
 
 // passed reports whether the message has expired. It also updates m.TTLMS to the remaining time.

@@ -10,7 +10,7 @@ import (
 	"syscall"
 )
 
-// procEntry is what /proc tells of a process.
+// procEntry holds the fields that we need from /proc/PID/stat.
 type procEntry struct {
 	procID
 	parent, group int
@@ -36,29 +36,32 @@ func liveProcesses() (list []procEntry) {
 	if self, _ := os.Readlink("/proc/self"); self != strconv.Itoa(os.Getpid()) {
 		return nil
 	}
-	entries, _ := os.ReadDir("/proc") // those before an error will do
+	entries, _ := os.ReadDir("/proc") // after an error, use the entries that were read
 	for _, entry := range entries {
 		pid, err := strconv.Atoi(entry.Name())
 		if err != nil {
 			continue
 		}
-		stat, _ := os.ReadFile("/proc/" + entry.Name() + "/stat") // it may have ended
+		stat, _ := os.ReadFile("/proc/" + entry.Name() + "/stat") // the process may have exited
 		fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
 		if len(fields) <= statStarted || fields[statState] == "Z" {
 			continue
 		}
 		p := procEntry{procID: procID{pid, fields[statStarted]}}
-		p.parent, _ = strconv.Atoi(fields[statParent]) // the kernel writes numbers
+		p.parent, _ = strconv.Atoi(fields[statParent]) // these fields are always numbers
 		p.group, _ = strconv.Atoi(fields[statGroup])
 		list = append(list, p)
 	}
 	return list
 }
 
-// family is the process groups of a command: its own, and those to which its descendants have moved.
+// family tracks a command and all its descendants. groups has the command's own process group,
+// followed by any groups that its descendants have moved to.
 type family struct {
-	groups  []int
-	members map[procID]bool // processes seen in the groups; one may change its group after its parent has ended
+	groups []int
+	// members has the processes found so far. It lets search recognize a descendant that changes
+	// its group after its parent has exited.
+	members map[procID]bool
 }
 
 func newFamily(group int) *family { return &family{groups: []int{group}, members: map[procID]bool{}} }
@@ -90,14 +93,15 @@ func (f *family) search() (alive bool) {
 	return len(found) > 0
 }
 
-// runsFor reports whether a process group is known to be a command for this message.
+// runsFor reports whether the process group is running the --exec command for the message with this
+// id. It looks for HEARSAY_ID=id in the environment of the group's processes.
 func runsFor(group int, id string) bool {
 	variable := []byte(idVariable + "=" + id + "\x00")
 	return slices.ContainsFunc(liveProcesses(), func(p procEntry) bool {
 		if p.group != group || group == syscall.Getpgrp() {
 			return false
 		}
-		variables, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", p.pid)) // another user's shows nothing
+		variables, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", p.pid)) // unreadable for another user's process
 		return bytes.Contains(variables, variable)
 	})
 }

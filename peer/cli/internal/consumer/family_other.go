@@ -2,13 +2,15 @@
 
 package consumer
 
-// family is the process group of a command. Without /proc, those to which its descendants have moved are not known.
+// family holds the process group of a command. Without /proc, descendants that move to another
+// process group cannot be found.
 type family struct{ groups []int }
 
 func newFamily(group int) *family { return &family{groups: []int{group}} }
 
-// search reports whether a process of the family is left.
+// search reports whether the command's process group still has a process.
 func (f *family) search() (alive bool) { return anyExists(f.groups) }
 
-// runsFor cannot tell whether a process group is a command for this message.
+// runsFor always returns false. Without /proc, it cannot check whether a process group is running
+// the command for a given message.
 func runsFor(int, string) bool { return false }

@@ -9,9 +9,13 @@ import (
 	"syscall"
 )
 
-// guardScript reads a process group ID when a command starts, and an empty line when the command ends. At end of input it
-// kills the running command immediately, because the next reader may already be starting. If /proc belongs to its PID
-// namespace, it also kills the command's descendants, because programs such as timeout leave their process group.
+// guardScript is the watchdog that kills a running --exec command if `hearsay listen` dies. Its
+// input has a process group ID when a command starts, and an empty line when the command ends.
+//
+// End of input means that `hearsay listen` has died. The script then kills the group with no grace
+// period, because a replacement may already be starting. If /proc belongs to its PID namespace, it
+// also kills the command's descendants, because programs such as timeout(1) leave their process
+// group.
 const guardScript = `trap '' HUP INT QUIT TERM
 end() { kill -STOP "$1"; for child in $(cat /proc/"$1"/task/*/children); do end "$child"; done; kill -9 "$1"; }
 while read -r line; do group=$line; done
@@ -20,9 +24,9 @@ kill -STOP "-$group"
 read -r self _ </proc/self/stat && [ "$self" = $$ ] && end "$group"
 kill -9 "-$group"`
 
-// guard is a watchdog process that kills the command when the reader dies for any reason. It notices the death because the
-// kernel closes the pipe between them. The guard is a shell, so it uses little memory and survives a kill by the reader's
-// process name.
+// guard is a watchdog process that kills the running command when `hearsay listen` dies for any
+// reason. It notices the death because the kernel closes the pipe between them. The guard is a
+// shell, so it uses little memory, and killing all processes named hearsay does not kill it.
 type guard struct {
 	input *os.File      // nil while the guard is not running
 	ended chan struct{} // closed when the guard has exited
@@ -37,9 +41,11 @@ func (g *guard) start() error {
 	cmd.Stdin = out
 	cmd.Dir = "/"
 	cmd.Env = []string{"PATH=/usr/bin:/bin:" + os.Getenv("PATH")}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // the reader's group may be killed as a whole
+	// Use a separate process group, so that the guard survives if this process's whole group is
+	// killed.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	err = startChild(cmd)
-	_ = out.Close() // the child has its own
+	_ = out.Close() // the child has its own copy of the descriptor
 	if err != nil {
 		_ = in.Close()
 		return fmt.Errorf("--exec needs %s; in a container, copy this program into an image that has a shell: %w", shellPath, err)
@@ -47,7 +53,7 @@ func (g *guard) start() error {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		_ = waitChild(cmd) // if it was killed, the next watch finds out
+		_ = waitChild(cmd) // if the guard was killed, the next call of watch restarts it
 	}()
 	g.input = in
 	g.ended = ended
@@ -69,7 +75,7 @@ func (g *guard) watch(group int) error {
 
 // forget notifies the guard that the command has ended.
 func (g *guard) forget() {
-	_, _ = fmt.Fprintln(g.input) // a guard that is gone kills nothing
+	_, _ = fmt.Fprintln(g.input) // an error means that the guard has died, so it cannot kill anything
 }
 
 func (g *guard) stop() {

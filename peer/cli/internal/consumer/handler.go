@@ -21,8 +21,8 @@ const (
 	retryLongest = 30 * time.Second
 )
 
-// latestEvery is how often the handler checks for a newer value during a retry delay, so that a corrected value does not
-// have to wait.
+// latestEvery is how often --latest checks, during a retry delay, whether the failing value has
+// been replaced. A corrected value then does not have to wait for the end of the delay.
 const latestEvery = time.Second
 
 var errReaderDied = errors.New("the reader died while the command ran")
@@ -34,14 +34,14 @@ const (
 	handled outcome = iota
 	givenUp
 	skipped
-	dropped // skipped for ever, as --skip says
+	dropped // skipped permanently, because --skip names the message
 )
 
 // handler runs the command for one message after another, and decides when to try again and when to give up.
 type handler struct {
 	command  *Command
 	conn     *connection
-	latest   bool // a value that is replaced is skipped
+	latest   bool // --latest: skip a kept value if the peer already has a newer one
 	log      *slog.Logger
 	failed   func(*api.Message, string) // called with the reason when an attempt fails
 	attempts *attempts
@@ -51,12 +51,13 @@ type handler struct {
 	hinted   bool   // the warning about unanswered requests has been logged
 
 	handovers handovers
-	evicted   tally // the attempt that was stopped when the reader last lost its group membership
+	evicted   tally // the attempt that was interrupted when this member last lost its place in the consumer group
 
 	errorLine string // the last line of the last attempt's standard error
 }
 
-// open makes sure that no command of an earlier run is left.
+// open kills any command that a crashed `hearsay listen` has left running, and then prepares the
+// shell for new commands.
 func (h *handler) open(ctx context.Context) error {
 	for _, t := range slices.Clone(h.attempts.list) {
 		if t.group == 0 {
@@ -78,18 +79,20 @@ func (h *handler) close() {
 	h.attempts.close()
 }
 
-// handle runs the command for a message until it succeeds or ctx ends, or until the message is discarded, replaced or
-// expired.
+// handle runs the command for a message, and retries until it succeeds or ctx ends. It also stops
+// if the message is discarded, expires, or is replaced by a newer value.
 //
-// Each run of the reader makes at least one attempt regardless of the count, because the command may have been fixed. The
-// exception is a message whose last allowed attempt crashed the reader, since it would do so again.
+// After a restart, handle makes at least one attempt even if --max-attempts is used up, because the
+// command may have been fixed. The exception is a message during whose last allowed attempt this
+// program died, since another attempt might kill it again.
 func (h *handler) handle(ctx context.Context, m *api.Message) (outcome, error) {
 	log := h.command.withTraceID(h.log.With("id", m.ID, "topic", m.Topic), m)
 	h.hintAtReply(m, log)
 	if h.member != nil {
 		defer h.member.keepAlive()()
 	}
-	if m.Transient { // no later run gets it, so its attempts need no file
+	// A transient message is not redelivered after a restart, so count its attempts only in memory.
+	if m.Transient {
 		saved := h.attempts
 		h.attempts = &attempts{}
 		defer func() { h.attempts = saved }()
@@ -146,7 +149,9 @@ func (h *handler) hasOthers(m *api.Message) bool {
 	return h.member != nil && h.member.others > 0 && !m.Transient
 }
 
-// handsOver reports whether another member is to make the next attempt at a message.
+// handsOver reports whether this member should leave a failed message to another member of its
+// consumer group. count is the number of attempts so far. notStarted means that the command could
+// not even be started on this host.
 func (h *handler) handsOver(m *api.Message, count int, notStarted bool) bool {
 	if !h.hasOthers(m) {
 		return false
@@ -154,8 +159,9 @@ func (h *handler) handsOver(m *api.Message, count int, notStarted bool) bool {
 	return notStarted || h.handovers.isRepeat(m.ID, count) || !h.isLast(count) && h.handovers.isDue(count, h.command.MaxAttempts)
 }
 
-// handOver waits for the retry delay and then returns errHandOver. Because of the delay, a fault on all hosts uses up
-// attempts no faster than retries on one host would.
+// handOver leaves a failed message to another member of the consumer group. It waits for the retry
+// delay, and then returns errHandOver. Without the delay, a fault that affects all hosts would make
+// the members use up --max-attempts much faster than retries on one host would.
 func (h *handler) handOver(ctx context.Context, m *api.Message, failure error, pause time.Duration, log *slog.Logger) error {
 	count := h.attempts.of(m.ID).count
 	log = log.With("attempt", count, "err", failure)
@@ -171,8 +177,9 @@ func (h *handler) handOver(ctx context.Context, m *api.Message, failure error, p
 	return errHandOver
 }
 
-// afterGivingUp returns errHandOver if no other member has attempted the discarded message, so that another member gets the
-// next message.
+// afterGivingUp is called after a group member has discarded a message. With --max-attempts 1, no
+// other member has tried that message, so the fault may lie with this host. afterGivingUp then
+// returns errHandOver, so that another member gets the next message.
 func (h *handler) afterGivingUp(m *api.Message) error {
 	if !h.hasOthers(m) || h.command.MaxAttempts != 1 {
 		return nil
@@ -182,8 +189,8 @@ func (h *handler) afterGivingUp(m *api.Message) error {
 	return errHandOver
 }
 
-// failureOf formats an error for the list of readers. It adds the message's topic and ID, and the command's last line of
-// stderr.
+// failureOf formats a failure for the output of `hearsay readers`. It adds the message's topic and
+// ID, and the command's last line of stderr.
 func failureOf(m *api.Message, failure error, errorLine string) string {
 	text := fmt.Sprintf("%v, for %s", failure, strings.TrimSpace(m.Topic+" "+m.ID))
 	if errorLine != "" {
@@ -212,7 +219,9 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger)
 	if err != nil {
 		return nil, err
 	}
-	// A member that made the last allowed attempt and survived would have discarded the message. So that member died.
+	// The consumer group has already used all attempts for this message. The member that made the
+	// last attempt would have discarded the message if it had survived, so it must have died.
+	// Report that without running the command again.
 	if h.member != nil && h.isLast(t.count-1) {
 		return errReaderDied, h.attempts.set(tally{id: t.id, count: h.command.MaxAttempts})
 	}
@@ -236,7 +245,7 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger)
 		p.abandon()
 		return nil, err
 	}
-	if h.expiry.passed(m) { // the sync may have taken long
+	if h.expiry.passed(m) { // check again, because the disk sync may have been slow
 		p.abandon()
 		return nil, errExpired
 	}
@@ -253,11 +262,13 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger)
 		h.reply(ctx, m, answer, span.traceparent(), log)
 	}
 	if stopped {
-		ended.count-- // the message is not to blame
+		ended.count-- // an interrupted attempt does not count against --max-attempts
 		h.withdraw(m)
 	}
 	err = h.attempts.set(ended)
-	// Without a sync, a power cut would make it look as if the command had crashed the reader.
+	// Sync the end of an interrupted or final attempt. Otherwise, after a power cut, the file would
+	// still say "running", and the next run would conclude that the command had killed this
+	// process.
 	if err == nil && (stopped || h.isLast(t.count)) {
 		err = h.attempts.sync()
 	}
@@ -274,7 +285,8 @@ func (h *handler) attempt(ctx context.Context, m *api.Message, log *slog.Logger)
 	return failure, err
 }
 
-// logInterruption reports a command that was stopped with its reader.
+// logInterruption warns that a running command was stopped because `hearsay listen` is shutting
+// down.
 func (h *handler) logInterruption(log *slog.Logger) {
 	text := "the command was stopped with the reader, so its message is not acknowledged"
 	if !h.command.Drains {
@@ -283,7 +295,9 @@ func (h *handler) logInterruption(log *slog.Logger) {
 	log.Warn(text)
 }
 
-// eviction returns a channel that is closed when another member may get the message, or nil if none can.
+// eviction returns a channel that is closed when this member loses its place in the consumer group,
+// so that another member may get m. It returns nil outside a group, and for a transient message,
+// which is never redelivered.
 func (h *handler) eviction(m *api.Message) <-chan struct{} {
 	if h.member == nil || m.Transient {
 		return nil
@@ -291,21 +305,25 @@ func (h *handler) eviction(m *api.Message) <-chan struct{} {
 	return h.member.ended.Done()
 }
 
-// notStarted withdraws an attempt whose command could not be started, and returns its failure.
+// notStarted handles a command that could not be started. It takes back the attempt, so that it
+// does not count, and notifies a waiting requester. It returns a *startError.
 func (h *handler) notStarted(ctx context.Context, m *api.Message, cause error, log *slog.Logger) error {
 	h.withdraw(m)
 	h.tellFailure(ctx, m, fmt.Errorf("the command cannot be started: %w", cause), "", log)
 	return &startError{cause}
 }
 
-// count returns the tally of a message with one more attempt.
+// count returns the tally for m, including the attempt that is about to start. In a consumer group,
+// the count comes from the peer and includes the attempts of all members.
 func (h *handler) count(m *api.Message) (t tally, err error) {
 	t = h.attempts.of(m.ID)
 	t.count++
 	if h.member != nil && !m.Transient {
 		t.count, err = h.member.attempt()
 	}
-	if err == nil && h.evicted == (tally{id: t.id, count: t.count - 1}) { // a peer that was killed has not withdrawn that attempt
+	// The count includes our previous attempt, which was interrupted when the membership ended. A
+	// peer that was killed could not take that attempt back, so do it now.
+	if err == nil && h.evicted == (tally{id: t.id, count: t.count - 1}) {
 		h.evicted = tally{}
 		h.withdraw(m)
 		t.count--

@@ -8,8 +8,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// deletionWithin is how long the reader searches the log for the deletion of a value that the peer no longer has. If it
-// finds none in that time, it handles the value.
+// deletionWithin is how long --latest searches the peer's log for the deletion of a value that the
+// peer no longer has. If it finds a deletion, it skips the value. Otherwise it handles the value.
 const deletionWithin = 2 * time.Second
 
 // isReplaced reports whether m sets or deletes a value for which the peer has a newer update.
@@ -23,7 +23,9 @@ func isReplaced(ctx context.Context, conn *connection, m *api.Message) (replaced
 		case err != nil:
 			return err
 		case len(values) > 0 && values[0].Version != "" && m.Version != "":
-			replaced = values[0].Version > m.Version // after a switch to another peer, that peer may lag
+			// Compare versions, not IDs. After a reconnect to another peer, that peer's value may
+			// be older than m.
+			replaced = values[0].Version > m.Version
 		case len(values) > 0:
 			replaced = values[0].ID != m.ID
 		case m.Text != "":
@@ -34,8 +36,9 @@ func isReplaced(ctx context.Context, conn *connection, m *api.Message) (replaced
 	return replaced, err
 }
 
-// deletionFollows reports whether the log has a deletion of the value after m. A missing value does not prove a deletion:
-// the peer's table may be full, or the peer may have restarted. Skipping the message in those cases would lose it.
+// deletionFollows reports whether the peer's log has a deletion of m's topic after m. It is not
+// enough that the peer has no value for the topic: the peer may have had no room for the value, or
+// may have restarted. Skipping m in those cases would lose it.
 func deletionFollows(ctx context.Context, peer *api.Client, m *api.Message) bool {
 	ctx, cancel := context.WithTimeout(ctx, deletionWithin)
 	defer cancel()

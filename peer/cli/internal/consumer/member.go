@@ -18,8 +18,9 @@ const (
 	signEvery = 5 * time.Second
 	// tellFor is the timeout for one request by a member. It is shorter than the peer's heartbeat timeout.
 	tellFor = 10 * time.Second
-	// maxLinesAhead is how many lines a member with a command reads beyond the current message. When that buffer is full,
-	// only the next heartbeat can detect that the membership has ended.
+	// maxLinesAhead is how many lines a group member buffers from its stream while a command runs.
+	// Reading ahead lets it notice immediately that the stream, and so its membership, has ended.
+	// When the buffer is full, only the next heartbeat can detect that.
 	maxLinesAhead = 256
 )
 
@@ -34,8 +35,8 @@ func join(ctx context.Context, client *api.Client, options *node.GroupOptions) (
 	return client.Join(lasting, *options)
 }
 
-// member reports the progress of a feed in a consumer group. It sends acknowledgements immediately, because the peer waits
-// for them before it sends more messages.
+// member is the client side of one membership in a consumer group. It sends acknowledgements
+// immediately, because the peer waits for them before it sends more messages.
 type member struct {
 	feed      *api.Feed
 	log       *slog.Logger
@@ -44,9 +45,9 @@ type member struct {
 	err       error // the error of a failed request, which ends the feed
 	others    int   // how many other members could take over, as of the last failure
 
-	ended context.Context // is canceled when the membership has ended, with errNoMember in its cause
+	ended context.Context // canceled when the membership has ended; its cause wraps errNoMember
 	end   context.CancelCauseFunc
-	ahead chan feedLine // the lines that readAhead has read; nil without it
+	ahead chan feedLine // the lines that readAhead has buffered; nil if readAhead was not called
 }
 
 // feedLine is a result of Feed.Next.
@@ -61,7 +62,9 @@ func newMember(feed *api.Feed, log *slog.Logger) *member {
 	return m
 }
 
-// readAhead keeps reading the feed while a command runs. The end of the feed means that the membership has ended.
+// readAhead starts a goroutine that keeps reading the stream while a command runs. When the stream
+// ends, the membership has ended too, and the goroutine cancels m.ended so that the command is
+// stopped.
 func (m *member) readAhead() {
 	m.ahead = make(chan feedLine, maxLinesAhead)
 	go func() {
@@ -81,7 +84,8 @@ func (m *member) readAhead() {
 	}()
 }
 
-// tell sends a request to the peer, even while the reader is stopping.
+// tell sends a request to the peer with its own timeout, so that it also works during shutdown.
+// After one request has failed, tell sends no more and returns that error.
 func (m *member) tell(request func(context.Context) error) error {
 	if m.err == nil {
 		ctx, cancel := context.WithTimeout(context.Background(), tellFor)
@@ -109,7 +113,7 @@ func (m *member) committed(string) error {
 
 func (m *member) fail(failure string) {
 	m.others = 0
-	_ = m.tell(func(ctx context.Context) (err error) { // the next attempt returns the error
+	_ = m.tell(func(ctx context.Context) (err error) { // tell keeps the error, and its next call returns it
 		m.others, err = m.feed.Fail(ctx, m.confirmed, failure)
 		return err
 	})
@@ -132,7 +136,9 @@ func (m *member) ready() bool {
 	return m.feed.Ready()
 }
 
-// next waits for a line. All messages are acknowledged at this point, so the member may leave when ctx ends.
+// next waits for the next line of the stream. If ctx ends during the wait, next closes the stream,
+// which leaves the consumer group. That is safe, because the caller has acknowledged all messages
+// before it waits.
 func (m *member) next(ctx context.Context) (api.Line, error) {
 	if !m.ready() {
 		defer context.AfterFunc(ctx, m.feed.Close)()
@@ -158,8 +164,9 @@ func (m *member) attempt() (count int, err error) {
 // counted.
 func (m *member) withdraw() { _ = m.tell(m.feed.Withdraw) }
 
-// keepAlive sends heartbeats until stop is called. It runs during a command and its retries. A reader that is blocked on its
-// output sends no heartbeats, and so loses its shards.
+// keepAlive sends heartbeats until stop is called. It is used only during a command and its
+// retries. So a member that is blocked on its standard output sends none, and the group reassigns
+// its messages to other members.
 func (m *member) keepAlive() (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})

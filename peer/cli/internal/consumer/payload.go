@@ -21,9 +21,9 @@ func payloadFile(payload []byte) (input *os.File, done func(), err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	removed := os.Remove(file.Name()) == nil // Windows removes no open file
+	removed := os.Remove(file.Name()) == nil // Windows cannot remove an open file
 	done = func() {
-		_ = file.Close() // its content is of no more use
+		_ = file.Close() // the content is no longer needed
 		if !removed {
 			_ = os.Remove(file.Name())
 		}

@@ -77,7 +77,8 @@ func reapEnded() bool {
 	return true
 }
 
-// peekEnded returns a child that has ended, and leaves its status for a later wait. It returns 0 if there is none.
+// peekEnded returns the PID of a child process that has exited, or 0 if there is none. It does not
+// reap the child.
 func peekEnded() int {
 	// This is siginfo_t, whose si_pid has no name in unix.Siginfo.
 	var info struct {

@@ -12,13 +12,14 @@ import (
 	"hearsay/peer/node"
 )
 
-// maxAnswerBytes bounds an answer. It leaves room in a message for any topic.
+// maxAnswerBytes is the maximum size of a reply that --reply sends. It is small enough that the
+// reply fits into one message with any topic.
 const maxAnswerBytes = 63 << 10
 
 var errLongAnswer = fmt.Errorf("the command has run, and printed more than the %d bytes of an answer", maxAnswerBytes)
 
-// isRequest reports whether a requester is waiting for a reply to m. Without --reply, an event never counts as a request,
-// regardless of its headers.
+// isRequest reports whether m is a request, whose sender is waiting for a reply. A request has a
+// reply topic in its headers. Without --reply, it must also be transient.
 func (h *handler) isRequest(m *api.Message) bool {
 	return (m.Transient || h.command.Reply) && node.ReplyTopic(m.AllHeaders()) != ""
 }
@@ -59,7 +60,7 @@ func (h *handler) reply(ctx context.Context, request *api.Message, answer *outpu
 		h.tellFailure(ctx, request, errLongAnswer, traceparent, log)
 		return
 	}
-	// A stopping reader still replies for a command that it has run.
+	// The command has already run, so send its reply even if ctx has ended because of a shutdown.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopFor)
 	defer cancel()
 	if _, err := h.conn.peer.Client.Reply(ctx, request, node.Post{Text: answer.text}, traceparent); err != nil {

@@ -15,7 +15,8 @@ const (
 	reportFor = time.Second
 )
 
-// progress reports the consumer's progress in one feed to the peer.
+// progress tells the peer how far the consumer has got in one subscription. reporter implements it
+// for a plain subscription, and member for a consumer group.
 type progress interface {
 	// took counts a message that was handled or skipped.
 	took()
@@ -38,10 +39,10 @@ type reporter struct {
 	done   chan struct{}
 
 	// Only the run goroutine accesses these fields.
-	feed    *api.Feed // the consumer's feed, or its stand-in (see standin.go)
-	before  uint64    // the number of messages taken before feed was opened
+	feed    *api.Feed // the consumer's subscription, or its replacement if the peer has dropped it (see standin.go)
+	before  uint64    // how many of the counted messages arrived before feed was opened
 	told    report
-	failure *report // the last failure that was due to be sent
+	failure *report // the latest failure, kept so that it can be sent again on a replacement feed
 }
 
 type report struct {
@@ -50,7 +51,9 @@ type report struct {
 	failure  string // why the next message failed
 }
 
-// startReporter starts a reporter for feed. The function standIn opens a replacement feed. It is nil for an unnamed reader.
+// startReporter starts a goroutine that reports the consumer's progress in feed to the peer. If the
+// peer drops feed while the consumer is busy, the goroutine calls standIn to open a replacement.
+// standIn is nil for a consumer without --name.
 func startReporter(feed *api.Feed, standIn openStandIn) *reporter {
 	ctx, stop := context.WithCancel(context.Background())
 	r := &reporter{feed: feed, due: make(chan struct{}, 1), stop: stop, done: make(chan struct{})}
@@ -66,7 +69,9 @@ func (r *reporter) committed(position string) error {
 	if before.messages != r.taken || before.position != position {
 		r.latest.Store(&report{messages: r.taken, position: position})
 	}
-	if before.messages != r.taken { // a change of only the position is sent with the final report
+	// Report only if messages were handled. A position that has moved without messages can wait for
+	// the next report.
+	if before.messages != r.taken {
 		r.wake()
 	}
 	return nil
@@ -115,7 +120,7 @@ func (r *reporter) tellNews() {
 		_ = r.tell(failed) // an older peer does not accept failures
 	}
 	if *latest != r.told && latest.messages >= r.told.messages && r.tell(latest) != nil {
-		r.wake() // retry; the feed detects a peer that is gone
+		r.wake() // retry later; if the peer is gone, the consumer's read of the feed notices that
 	}
 }
 

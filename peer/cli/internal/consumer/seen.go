@@ -16,38 +16,50 @@ import (
 )
 
 const (
-	// valuesSuffix is appended to the resume file's name to get the name of the values file.
+	// valuesSuffix is appended to the resume file's name to get the name of the file that lists the
+	// kept values that were already handled.
 	valuesSuffix = ".values"
 	// valuesHeading is the first line of the values file.
 	valuesHeading = "# values that peer listen has read\n"
-	// completeWord begins the line that names the filters whose current values were all read.
+	// completeWord starts a line in FILE.values that marks a snapshot of kept values as completely
+	// handled. The rest of the line has the snapshot's topic filters.
 	completeWord = "complete"
-	// maxStaleLines is how many lines the file may have beyond two for each value. Above that, the file is compacted.
+	// maxStaleLines controls the compaction of FILE.values, which grows by one line for each
+	// update. The file is rewritten once the appended lines outnumber the topics by more than this.
 	maxStaleLines = 1000
-	// maxDeletions is how many deletions the reader remembers. A peer has the same limit. Above it, the oldest eighth is
-	// forgotten, and a lagging peer could deliver the old values of those topics again.
+	// maxDeletions is how many deleted topics (tombstones) the consumer remembers. A peer has the
+	// same limit. Above it, the consumer forgets the oldest eighth. If a lagging peer then sends an
+	// old value for one of those topics, that value is handled again.
 	maxDeletions = 100_000
-	// versionMark separates an ID from its version. Release 0.3.0 reads the whole word as an unknown ID.
+	// versionMark separates a message ID from its version in FILE.values, as in ID@VERSION. After a
+	// rollback, release 0.3.0 can still read the file: it takes the whole word for an ID that
+	// matches no message.
 	versionMark = "@"
-	// begunID is a placeholder ID for a value whose command has started. The command may have had effects, so a deletion of
-	// the value must still be delivered.
+	// begunID is recorded in place of a message ID when the command for a topic's value has
+	// started, but has not yet succeeded. The command may already have had effects, so a later
+	// deletion of that value must still be delivered.
 	begunID = "?"
 )
 
-// valuesSeen records which kept values `hearsay listen` has handled. A position cannot record that: it does not move while
-// current values arrive, it moves past topics that no filter matches, and it does not order the values of two publishers. So
-// every feed sends all values again, and the reader skips those that are not newer than the recorded ones.
+// valuesSeen records which kept (retained) values `hearsay listen` has handled. Every subscription
+// sends a snapshot of all values again, and the consumer skips those that are not newer than the
+// recorded ones.
 //
-// With --resume and --current, a file beside the resume file lists the values. Each line has ID@VERSION and a topic, and the
-// last line for a topic wins. A deletion has no ID. Lines from release 0.3.0, or from a peer without versions, have no @VERSION.
+// The log position cannot serve that purpose. It does not move while a snapshot arrives. It moves
+// past topics that the filters exclude, which a later run may include. And it does not say which of
+// two publishers' values is newer.
+//
+// With --resume and --current, the record is stored in FILE.values. Each line has ID@VERSION and a
+// topic, and the last line for a topic wins. A deletion has no ID. Lines from release 0.3.0, or
+// from a peer without versions, have no @VERSION.
 type valuesSeen struct {
 	topics    map[string]seenValue
 	deletions int    // the number of deleted entries in topics
 	filters   string // this run's filters, in the file's format
 	current   bool   // the reader has --current
-	pending   bool   // the current values are not complete, so the next feed must begin with them
-	synced    bool   // the file is synced after a line for an event is added
-	hasEvent  bool   // unsaved contains a line for an event
+	pending   bool   // no complete snapshot was handled, so the next subscription must begin with one
+	synced    bool   // sync the file after adding a line for a non-transient message
+	hasEvent  bool   // unsaved has a line for a non-transient message
 	path      string // the path of the values file; empty if there is none
 	unsaved   []byte // lines that are not yet written to the file
 	lines     int    // the number of lines added since the file was last rewritten
@@ -60,7 +72,8 @@ type seenValue struct {
 	deleted bool
 }
 
-// ValuesFile is FILE.values, which a consumer keeps beside the resume file FILE.
+// ValuesFile describes FILE.values, next to the resume file FILE. In it, `listen --current` records
+// which kept values it has handled.
 var ValuesFile = bookmark.Sidecar{Suffix: valuesSuffix, IsOurs: hasValuesHeading}
 
 func hasValuesHeading(data []byte) bool { return bytes.HasPrefix(data, []byte(valuesHeading)) }
@@ -88,7 +101,9 @@ func openValuesSeen(current bool, filters []string, resume string, resumed bool)
 	if !resumed {
 		v.startOver()
 	}
-	// A run without --current also advances the position. So the file must no longer mark other filters as complete.
+	// Rewrite an existing file even without --current. This run advances the position past updates
+	// that its filters exclude. So if the file says that the snapshot for other filters is
+	// complete, that line must go.
 	if current || hasValuesHeading(data) {
 		if err := v.rewrite(); err != nil {
 			return nil, err
@@ -116,8 +131,9 @@ func (v *valuesSeen) load(lines string) {
 	}
 }
 
-// startOver resets a reader that has lost its position, so that every current value is delivered again. Topics that had a
-// value stay listed, because the user's copy may still have them and must receive their deletions.
+// startOver forgets the handled versions after the position was lost, so that every current value
+// is delivered again. Topics that had a value stay listed. The user's program may still store those
+// values, so it must get their deletions.
 func (v *valuesSeen) startOver() {
 	for topic, had := range v.topics {
 		if had.deleted {
@@ -130,7 +146,8 @@ func (v *valuesSeen) startOver() {
 	v.pending = true
 }
 
-// rewrite replaces the file atomically. A partial file would omit topics whose deletions must still be delivered.
+// rewrite replaces FILE.values with one line for each topic. It does so atomically: if a crash left
+// a topic out, a later deletion of that topic would be skipped as unknown.
 func (v *valuesSeen) rewrite() error {
 	if v.path == "" {
 		return nil
@@ -151,14 +168,15 @@ func (v *valuesSeen) rewrite() error {
 	return nil
 }
 
-// requestSnapshot makes the next feed begin with the current values, even in a later run. The caller must first print all
-// messages that it passed to add.
+// requestSnapshot makes the next subscription begin with a snapshot of the kept values, even after
+// a restart. It saves everything that add has recorded, so the caller must first print those
+// messages.
 func (v *valuesSeen) requestSnapshot() error {
 	v.pending = true
 	return v.rewrite()
 }
 
-// complete notes that all current values were dealt with.
+// complete records that the whole snapshot of kept values was handled.
 func (v *valuesSeen) complete() error {
 	if !v.pending {
 		return nil
@@ -175,11 +193,13 @@ func (v *valuesSeen) has(m *api.Message) bool {
 	case !m.Kept:
 		return false
 	case v.current && m.Current && m.Text == "" && !v.holds(m.Topic):
-		return true // there is nothing to delete
+		return true // skip the deletion of a value that the consumer does not have
 	case had.version != "" && m.Version != "":
 		return m.Version <= had.version
 	}
-	return had.id == m.ID && m.Text != "" // a value that expires becomes a deletion with the same ID
+	// The same ID with an empty text is new: when a value expires, the peer sends a deletion with
+	// the value's ID.
+	return had.id == m.ID && m.Text != ""
 }
 
 // hasNewer reports whether the reader has handled a newer update than the kept message m. It reports false if both are
@@ -205,8 +225,9 @@ func (v *valuesSeen) add(m *api.Message) {
 	}
 }
 
-// learn records the version of a skipped message, if it is a higher version of the value or deletion that is already
-// recorded.
+// learn is called for a message that is skipped as already handled. If the message is the recorded
+// value or deletion but has a higher version, learn stores that version. That happens, for example,
+// if the record was written without a version.
 func (v *valuesSeen) learn(m *api.Message) {
 	had := v.topics[m.Topic]
 	same := had.id == m.ID || had.deleted && m.Text == ""
@@ -235,7 +256,9 @@ func (v *valuesSeen) set(topic string, had seenValue) {
 	if v.topics[topic].deleted {
 		v.deletions--
 	}
-	if had.deleted && had.version == "" { // it cannot be compared with anything
+	// A deletion without a version cannot be compared with later updates, so there is no use in
+	// remembering it.
+	if had.deleted && had.version == "" {
 		delete(v.topics, topic)
 		return
 	}
@@ -266,7 +289,8 @@ func (v *valuesSeen) forgetDeletions() {
 	}
 }
 
-// word returns the first field of the value's line in the file.
+// word returns the first field of the value's line in FILE.values: ID@VERSION, or only the ID if
+// there is no version.
 func (s seenValue) word() string {
 	if s.version == "" {
 		return s.id
@@ -274,7 +298,7 @@ func (s seenValue) word() string {
 	return s.id + versionMark + s.version
 }
 
-// note adds a line for the file.
+// note buffers a line for FILE.values. save writes it.
 func (v *valuesSeen) note(id, topic string) {
 	if v.path != "" {
 		v.unsaved = appendSeen(v.unsaved, id, topic)
@@ -286,7 +310,8 @@ func appendSeen(lines []byte, id, topic string) []byte {
 	return fmt.Appendf(lines, "%s %s\n", id, topic)
 }
 
-// save writes to the file what was added.
+// save appends the buffered lines to FILE.values. It rewrites the whole file instead if the file is
+// missing or has too many outdated lines.
 func (v *valuesSeen) save() error {
 	if len(v.unsaved) == 0 {
 		return nil
@@ -324,7 +349,7 @@ func replaceFile(path string, data []byte) error {
 		err = disk.Rename(temporary.Name(), path)
 	}
 	if err != nil {
-		_ = os.Remove(temporary.Name()) // the first error is the cause
+		_ = os.Remove(temporary.Name()) // report the first error, not this one
 		return err
 	}
 	return disk.SyncFolder(filepath.Dir(path))

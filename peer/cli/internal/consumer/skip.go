@@ -17,20 +17,22 @@ func (c *Consumer) isSkippedByID(m *api.Message) bool {
 	return true
 }
 
-// skips is what has become of the IDs of --skip.
+// skips tracks the message IDs that were given with --skip.
 type skips struct {
-	pending []string // those whose messages have not come
-	hinted  string   // the ID of the last failing message for which the log has listed them
+	pending []string // the IDs whose messages have not arrived yet
+	hinted  string   // the ID of the last failing message that hintAtSkip has warned about
 }
 
-// logPendingSkips logs a line if any message of --skip has not come.
+// logPendingSkips logs text with the IDs in --skip whose messages have not arrived, if there are
+// any.
 func (c *Consumer) logPendingSkips(text string) {
 	if len(c.skips.pending) > 0 {
 		c.cfg.Log.Info(text, "skip", strings.Join(c.skips.pending, ","))
 	}
 }
 
-// hintAtSkip warns once for each message that fails while a skip is pending, since the operator may have meant that one.
+// hintAtSkip warns if m fails while an ID in --skip has not matched any message yet. The operator
+// may have meant to skip m, and given the wrong ID. It warns once for each message.
 func (c *Consumer) hintAtSkip(m *api.Message) {
 	if len(c.skips.pending) == 0 || c.skips.hinted == m.ID {
 		return
@@ -43,7 +45,7 @@ func (c *Consumer) hintAtSkip(m *api.Message) {
 // backlog counts the consumer group's messages that are skipped because of --since.
 type backlog struct {
 	skipped int
-	logged  int // the count in the last line of the log
+	logged  int // the value of skipped when it was last logged
 }
 
 // noteBacklog counts a message that a member skipped as too old. It logs the first one, and then each time the count grows
@@ -58,7 +60,8 @@ func (c *Consumer) noteBacklog() {
 	}
 }
 
-// logBacklog logs the count if it has grown.
+// logBacklog logs how many messages were skipped because of --since, if that number has grown since
+// it was last logged.
 func (c *Consumer) logBacklog() {
 	if c.backlog.skipped > c.backlog.logged {
 		c.backlog.logged = c.backlog.skipped

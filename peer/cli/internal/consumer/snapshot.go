@@ -11,13 +11,16 @@ import (
 	"hearsay/peer/api"
 )
 
-// errRebuild ends a reader whose copy of the values cannot be corrected any more.
+// errRebuild ends `hearsay listen` if it may have missed a deletion that the peer no longer
+// remembers. The user must then clear whatever the values were copied into, and start again.
 var errRebuild = errors.New("the copy of the values must be rebuilt")
 
-// ownPrefix begins the topics that peers use among themselves. A feed without filters lacks them.
+// ownPrefix is the prefix of the mesh's internal topics. A subscription without filters does not
+// receive them.
 const ownPrefix = "$hearsay/"
 
-// snapshot compares the values that one feed sends before its "live" notice with the values that the reader has handled.
+// snapshot tracks the initial snapshot of kept values that a subscription sends, so that it can be
+// compared with the values that the consumer has handled before.
 type snapshot struct {
 	// stale has an entry for each received topic. The entry is true if the peer's latest update is older than the reader's.
 	stale map[string]bool
@@ -25,19 +28,21 @@ type snapshot struct {
 
 func newSnapshot() *snapshot { return &snapshot{stale: map[string]bool{}} }
 
-// audit tells the user where the reader and its peer disagree about values.
+// audit compares the peer's kept values with those that the consumer has already handled. It warns
+// if the peer has an older value, and fails if the consumer may have missed a deletion.
 type audit struct {
 	values  *valuesSeen
 	filters []string
 	resume  string // the path of the resume file, or empty
 	log     *slog.Logger
 
-	snapshot    *snapshot // nil unless the feed has yet to complete its current values
+	snapshot    *snapshot // nil except while a snapshot of kept values is arriving
 	warnedStale bool
 	warnedAlone bool
 }
 
-// begin starts on a new feed.
+// begin resets the audit for a new subscription. current says whether that subscription includes a
+// snapshot of the kept values.
 func (a *audit) begin(current bool) {
 	a.snapshot = nil
 	if current {
@@ -45,7 +50,8 @@ func (a *audit) begin(current bool) {
 	}
 }
 
-// observe looks at a message before it is handled.
+// observe checks whether m is older than the value that the consumer already has for its topic.
+// During a snapshot it only records the result. Call it before m is handled.
 func (a *audit) observe(m *api.Message) {
 	if !m.Kept {
 		return
@@ -55,7 +61,7 @@ func (a *audit) observe(m *api.Message) {
 	case a.snapshot == nil && stale:
 		a.warnOfStale(m.Topic)
 	case a.snapshot != nil && (m.Text != "" || a.values.holds(m.Topic)):
-		a.snapshot.stale[m.Topic] = stale // a newer one may yet follow
+		a.snapshot.stale[m.Topic] = stale // do not warn yet, because a newer update may still follow
 	}
 }
 
@@ -78,8 +84,9 @@ func (a *audit) end(live *api.Line) error {
 	if live.Forgotten == "" {
 		return nil
 	}
-	// A missing value may only mean that the peer lags. It is an error only if the peer may have forgotten the deletion,
-	// which would then never arrive.
+	// Look for values that the consumer has, but the snapshot lacks. Usually the peer only lags.
+	// But if a value is older than live.Forgotten, the peer may have discarded its tombstone. The
+	// deletion would then never arrive, so that is an error.
 	var missing []string
 	selects := selector(a.filters)
 	for topic, had := range a.values.topics {
@@ -110,11 +117,12 @@ func (a *audit) remedy() string {
 	return fmt.Sprintf("stop the reader, empty its copy of the values AND remove %s and %[1]s%s, and start it again", a.resume, valuesSuffix)
 }
 
-// selector returns a function that reports whether a feed with these filters has a topic.
+// selector returns a function that reports whether a topic matches the filters in texts. Without
+// filters, all topics match except the mesh's internal ones.
 func selector(texts []string) func(topic string) bool {
 	var filters []wire.Filter
 	for _, text := range texts {
-		if filter, err := wire.ParseFilter(text); err == nil { // the peer has accepted them
+		if filter, err := wire.ParseFilter(text); err == nil { // the peer has already validated the filters
 			filters = append(filters, filter)
 		}
 	}

@@ -10,8 +10,9 @@ import (
 	"hearsay/peer/node"
 )
 
-// settleSpan resolves relative --since and --until times with the peer's clock, because that clock dates the messages. It
-// logs the resulting time range. It runs once, before the first feed.
+// settleSpan resolves relative times, such as --since 1h, with the peer's clock, because the
+// messages' timestamps come from that clock. It logs the resulting time range. It runs once, before
+// the first subscription.
 func (c *Consumer) settleSpan(ctx context.Context, peer *api.Client, options *node.ListenOptions) error {
 	span := c.cfg.Span
 	resumed := c.options.Position != ""

@@ -10,18 +10,24 @@ import (
 	"hearsay/peer/node"
 )
 
-// A consumer that is stuck on a message does not notice when its feed ends, for example after a peer restart or a timeout.
-// The mesh would then list the reader as stopped. The consumer must not drop the old feed, because its buffered messages may
-// no longer be in the log. So a second feed, the stand-in, keeps the reader's name connected until the consumer opens its
-// next feed. The stand-in's messages are discarded.
+// A consumer that is stuck on one message does not read its subscription (feed). So it does not
+// notice when the feed ends, for example because the peer has restarted. `hearsay readers` would
+// then show the consumer as stopped.
+//
+// The consumer cannot simply reconnect, because the messages that the old feed has buffered may no
+// longer be in the peer's log. Instead, a second feed, the stand-in, is opened under the same name,
+// and its messages are discarded. It keeps the consumer listed as connected until the consumer
+// opens its next real feed.
 
-// probeEvery is how often a named reader asks whether its peer still knows its feed.
+// probeEvery is how often a consumer with --name checks that the peer still has its subscription.
 const probeEvery = 5 * time.Second
 
-// openStandIn begins a feed at a position.
+// openStandIn opens a placeholder subscription at position. Its only purpose is to keep a busy
+// consumer listed as connected.
 type openStandIn func(ctx context.Context, position string) (*api.Feed, error)
 
-// standIn returns the function that opens a stand-in feed, or nil for an unnamed reader.
+// standIn returns a function that opens a placeholder subscription under the consumer's name. It
+// returns nil without --name, because such a consumer is not listed by `hearsay readers`.
 func (c *Consumer) standIn() openStandIn {
 	if c.cfg.Name == "" {
 		return nil
@@ -32,8 +38,9 @@ func (c *Consumer) standIn() openStandIn {
 	}
 }
 
-// replaceIfGone opens a stand-in if the peer no longer knows the reporter's feed, and reports whether it did. The stand-in
-// ends with ctx.
+// replaceIfGone checks whether the peer has dropped the subscription r.feed. If so, it opens a
+// placeholder subscription, so that the consumer stays listed as connected and can still report its
+// progress. It reports whether it did that. The placeholder ends with ctx.
 func (r *reporter) replaceIfGone(ctx context.Context, open openStandIn) bool {
 	probe, cancel := context.WithTimeout(ctx, reportFor)
 	defer cancel()
@@ -43,11 +50,11 @@ func (r *reporter) replaceIfGone(ctx context.Context, open openStandIn) bool {
 	}
 	latest := r.latest.Load()
 	if latest.position == "" {
-		return false // a stand-in would start at the end of the log and show no lag
+		return false // without a position, the new subscription would start at the end of the log and show no lag
 	}
 	feed, err := open(ctx, latest.position)
 	if err != nil {
-		return false // until the next probe
+		return false // the next probe tries again
 	}
 	go discard(feed)
 	r.feed = feed

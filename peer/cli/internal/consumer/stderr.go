@@ -9,7 +9,8 @@ import (
 	"unicode"
 )
 
-// maxErrorLine is how many bytes of a command's last line the list of readers shows. The reader's standard error has all of it.
+// maxErrorLine is how many bytes of a failed command's last stderr line `hearsay readers` shows.
+// The whole line still goes to the stderr of `hearsay listen`.
 const maxErrorLine = 200
 
 // stderrTap forwards the standard error of one attempt, and remembers its last line.
@@ -17,7 +18,7 @@ type stderrTap struct {
 	input  *os.File      // the command writes to this end of the pipe
 	pipe   *os.File      // the tap reads this end
 	out    io.Writer     // the reader's standard error
-	copied chan struct{} // closed when the first copy has ended
+	copied chan struct{} // closed when the copying goroutine of tapStderr has ended
 
 	mu   sync.Mutex
 	last lastLine
@@ -35,17 +36,18 @@ func tapStderr(out io.Writer) (*stderrTap, error) {
 	t := &stderrTap{input: input, pipe: pipe, out: out, copied: make(chan struct{})}
 	go func() {
 		defer close(t.copied)
-		_, _ = io.Copy(t, pipe) // it ends with the last writer, or when release interrupts it
+		_, _ = io.Copy(t, pipe) // ends when all writers have closed the pipe, or when release interrupts it
 	}()
 	return t, nil
 }
 
-// Write never fails, so that a command does not wait for a broken standard error.
+// Write forwards p, and remembers its last line. It ignores write errors, so that the pipe keeps
+// being drained and the command cannot block on it.
 func (t *stderrTap) Write(p []byte) (int, error) {
 	t.mu.Lock()
 	t.last.add(p)
 	t.mu.Unlock()
-	_, _ = t.out.Write(p) // there is no other place for the error
+	_, _ = t.out.Write(p) // an error on stderr cannot be reported anywhere
 	return len(p), nil
 }
 
@@ -58,7 +60,8 @@ func (t *stderrTap) finish() string {
 	return t.last.text()
 }
 
-// lastLine keeps the beginning of the last line of a stream that is not blank. The zero value has seen none.
+// lastLine remembers the start of the last non-blank line that was passed to add. The zero value is
+// empty.
 type lastLine struct {
 	line  []byte // at most maxErrorLine bytes
 	cut   bool   // the line was longer

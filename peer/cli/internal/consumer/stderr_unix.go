@@ -9,12 +9,13 @@ import (
 	"time"
 )
 
-// maxPipeBytes is Linux's default limit on a pipe's capacity. Any bytes read beyond it were written after the command ended.
+// maxPipeBytes is the most that a pipe can hold on Linux by default. drain stops after that many
+// bytes, because any further output must come from a background process of the finished command.
 const maxPipeBytes = 1 << 20
 
 // release forwards the output that remains in the pipe. It does not wait for the command's background processes.
 func (t *stderrTap) release() {
-	_ = t.pipe.SetReadDeadline(time.Now()) // a pipe takes a deadline
+	_ = t.pipe.SetReadDeadline(time.Now()) // interrupts the copying goroutine; pipes support deadlines
 	<-t.copied
 	_ = t.pipe.SetReadDeadline(time.Time{})
 	if ended := t.drain(); ended {
@@ -43,20 +44,22 @@ func (t *stderrTap) drain() (ended bool) {
 	return false
 }
 
-// handOver gives the pipe to a cat process, which ends with the last writer. A server that the command has started may outlive the
-// reader, and would die of SIGPIPE if only the reader had the pipe. On a machine without cat, the reader copies.
+// handOver starts a cat process that forwards the rest of the pipe, until all writers have closed
+// it. The command may have started a daemon that still writes to this pipe. If this process were
+// the pipe's only reader, the daemon would die of SIGPIPE once this process exits. If cat cannot be
+// started, a goroutine forwards the output instead.
 func (t *stderrTap) handOver() {
 	cat := exec.Command("cat")
 	cat.Stdin = t.pipe
 	cat.Stdout = t.out
-	cat.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl+C must not reach it
+	cat.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // a separate process group, so that Ctrl+C does not kill cat
 	if startChild(cat) == nil {
-		_ = t.pipe.Close()                 // cat has its own
-		go func() { _ = waitChild(cat) }() // only to collect it
+		_ = t.pipe.Close()                 // cat has its own copy of the descriptor
+		go func() { _ = waitChild(cat) }() // reap cat when it exits
 		return
 	}
 	go func() {
-		_, _ = io.Copy(t, t.pipe) // it ends with the last writer
+		_, _ = io.Copy(t, t.pipe) // ends when all writers have closed the pipe
 		_ = t.pipe.Close()
 	}()
 }

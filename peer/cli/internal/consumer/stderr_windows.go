@@ -2,10 +2,12 @@ package consumer
 
 import "time"
 
-// drainFor is how long the end of a command's standard error is awaited. Only a process in the background keeps it open for longer.
+// drainFor is how long to wait for EOF on a command's stderr after the command has exited. EOF
+// takes longer only if a background process still has the pipe open.
 const drainFor = 250 * time.Millisecond
 
-// release waits for what the command has left in the pipe. The copy continues while a process in the background has the pipe.
+// release waits up to drainFor until the finished command's stderr is forwarded. If a background
+// process still has the pipe open, forwarding continues after release returns.
 func (t *stderrTap) release() {
 	go func() {
 		<-t.copied

@@ -13,7 +13,7 @@ import (
 	"hearsay/peer/internal/diag/attempt"
 )
 
-// A Tracer records attempts as spans.
+// A Tracer records each run of the --exec command as an OpenTelemetry span.
 type Tracer interface {
 	// Sample decides whether a span beneath parent is recorded.
 	Sample(parent wire.Context, trace wire.TraceID) bool
@@ -23,7 +23,7 @@ type Tracer interface {
 // attemptSpan is the span of an attempt that has begun.
 type attemptSpan struct {
 	attempt.Attempt
-	tracer Tracer // nil unless it is recorded
+	tracer Tracer // nil if the span is not sampled
 }
 
 // beginSpan starts the span of an attempt. If the peer is too old to send a parent span, no span is recorded.
@@ -42,7 +42,8 @@ func (c *Command) beginSpan(m *api.Message, number int) *attemptSpan {
 	return s
 }
 
-// withTraceID adds the trace of a message to a log, if the message or the attempts at it are recorded.
+// withTraceID returns log with m's trace ID as an attribute. If neither the message nor the
+// command's span is sampled, there is no trace to look up, and it returns log unchanged.
 func (c *Command) withTraceID(log *slog.Logger, m *api.Message) *slog.Logger {
 	parent, err := wire.ParseContext(m.Traceparent)
 	if err != nil || !parent.Sampled && (c.Tracer == nil || !c.Tracer.Sample(parent, parent.Trace)) {
