@@ -51,7 +51,8 @@ func Parse(text string, dialect Dialect) (variables map[string]string, mistakes 
 	return variables, mistakes
 }
 
-// assignment reads one line. The name is empty if it sets nothing.
+// assignment parses one NAME=VALUE line. name is empty if the line sets no variable. mistake
+// describes a problem with the line, if there is one.
 func (d Dialect) assignment(line string) (name, value, mistake string) {
 	name, rest, found := strings.Cut(exported.ReplaceAllString(line, ""), "=")
 	name = strings.TrimSpace(name)

@@ -18,7 +18,8 @@ const findHostFor = 4 * time.Second
 
 // advertised returns the address that the peer would advertise. It is invalid unless --advertise includes a host.
 func (r *run) advertised() netip.AddrPort {
-	// Config.Check has validated the text; this tries the form without a port
+	// Config.Check has validated --advertise, which is either HOST or HOST:PORT. Try the form
+	// without a port first.
 	host, _ := netip.ParseAddr(strings.Trim(r.cfg.Advertise, "[]"))
 	if at, err := netip.ParseAddrPort(r.cfg.Advertise); err == nil {
 		host = at.Addr()
@@ -30,8 +31,9 @@ func (r *run) advertised() netip.AddrPort {
 	return netip.AddrPortFrom(host.Unmap(), port)
 }
 
-// dialAdvertised dials the advertised address from this machine. Other peers cannot test that address for the doctor, because
-// they dial back only to the address that the doctor's request came from.
+// dialAdvertised tests the address in --advertise by dialling it from this machine. A remote peer
+// cannot test it for us: when asked to dial back, it dials only the address that the request came
+// from.
 func (r *run) dialAdvertised(ctx context.Context) (a doctor.Advertised) {
 	at := r.advertised()
 	if !at.IsValid() {
@@ -62,8 +64,8 @@ func (r *run) dialAdvertised(ctx context.Context) (a doctor.Advertised) {
 	return a
 }
 
-// namesAdvertised reports whether a remote peer lists the locally running peer under its advertised address. A remote peer
-// does so when it has dialled that address.
+// namesAdvertised reports whether the remote peer that sent reply lists our local peer as a
+// neighbor at its --advertise address. That shows that the remote peer has reached it there.
 func (r *run) namesAdvertised(reply *doctor.Reply) bool {
 	at := r.advertised()
 	return r.running != nil && at.Addr() != reply.Dialled.Addr() &&

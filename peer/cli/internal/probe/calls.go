@@ -10,8 +10,9 @@ import (
 	"hearsay/peer/keys"
 )
 
-// calls records which peers dial the doctor. It answers only with a CLOSE frame. If it sent HELLO, the caller would treat the
-// doctor as a peer that accepts links, and would free a link slot for it.
+// calls accepts the connections of peers that dial back to the doctor, and records who dialled. It
+// answers only with a CLOSE frame. If it sent HELLO, the remote peer would take the doctor for a
+// real peer, and might drop a neighbor to make room for it.
 type calls struct {
 	listener net.Listener // nil if the doctor could not open a port
 	stop     context.CancelFunc

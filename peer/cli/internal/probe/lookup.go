@@ -19,7 +19,7 @@ const lookUpFor = 12 * time.Second
 // seed is one resolved address of the join list.
 type seed struct {
 	addr netip.AddrPort
-	bare bool // the entry in the join list has no port, so a peer also tries the following ports
+	bare bool // the --join entry has no port, so a peer tries the default port and the next few
 }
 
 // lookUp resolves each item of the join list separately, to measure how long each lookup takes.

@@ -80,8 +80,9 @@ func leadsOut(i net.Interface) bool {
 	return len(addrs) > 0
 }
 
-// checkPorts checks whether the peer's ports are free, and returns the listener for dial-backs. The listener uses the peer's
-// own address if that is free. The result is nil if no port can be opened.
+// checkPorts checks whether the ports that the peer would listen on are free. It returns a listener
+// on which remote peers can dial the doctor back. That listener uses the peer's own port if it is
+// free, and otherwise a random one. The result is nil if no port can be opened.
 func (r *run) checkPorts() net.Listener {
 	p := &r.seen.Ports
 	for _, flag := range slices.Sorted(maps.Keys(r.cfg.Services)) {

@@ -17,8 +17,9 @@ import (
 )
 
 const (
-	// listenFor is how long the doctor listens to the multicast group first. Each root peer announces itself every two
-	// seconds, so this is long enough to receive an announcement from each.
+	// listenFor is how long the doctor listens to the multicast group before it sends anything. In
+	// every mesh, one peer (the root) announces itself every two seconds, so this is long enough to
+	// notice each mesh.
 	listenFor = 2300 * time.Millisecond
 	// questions is how many announcements the doctor sends to ask peers for an answer. It waits answerFor after each. The
 	// second announcement is a retry in case a datagram was lost.
@@ -26,9 +27,13 @@ const (
 	answerFor = 350 * time.Millisecond
 )
 
-// listenAndAsk listens to the multicast group, and then asks peers to answer. Listening first prevents two kinds of harm. If
-// the doctor finds only peers with another key or protocol version, it sends nothing. In a mesh with a key, it avoids
-// advancing the mesh time when the local clock is ahead.
+// listenAndAsk listens to the multicast group, and then sends announcements that ask peers to
+// answer.
+//
+// Listening first prevents two kinds of harm. If only peers with another key or protocol version
+// are heard, the doctor sends nothing. And the doctor can sign its announcements with the mesh's
+// time instead of its own. Otherwise a local clock that is ahead would advance the time that the
+// peers use to detect replays.
 func (r *run) listenAndAsk(ctx context.Context) {
 	m := &r.seen.Multicast
 	group, err := discovery.Open(r.discovery())
@@ -48,12 +53,15 @@ func (r *run) listenAndAsk(ctx context.Context) {
 		m.SendErr = text(send())
 		r.listenForAnnouncements(ctx, group, answerFor)
 	}
-	self.Leaving = true // a peer of an older release has recorded the doctor as a candidate
-	_ = send()          // if this fails, that peer forgets the doctor once its dials fail
+	// Announce that the doctor is leaving, because a peer of an older release has recorded it as a
+	// peer to dial.
+	self.Leaving = true
+	_ = send() // if this fails, that peer forgets the doctor once its dials fail
 }
 
-// meshTime returns the local time, or the latest time among the mesh's members if that is earlier. If their time is later than
-// ours, the key ring adjusts to it automatically.
+// meshTime returns the timestamp for the doctor's signed announcements. That is the local time,
+// unless all peers that were heard have earlier clocks. It is then the latest of their clocks.
+// Peers whose clocks are ahead of ours need no handling here, because keys.Ring adjusts to them.
 func (r *run) meshTime() time.Time {
 	var offsets []time.Duration
 	for _, p := range r.seen.Peers {
@@ -96,10 +104,13 @@ func (r *run) onDatagram(d discovery.Datagram) {
 	case err != nil:
 		r.addStranger(doctor.Stranger{Addr: addr, Reason: wire.ReasonVersion, Detail: refusal.Detail})
 	case a.Slots == wire.Slots{}:
-		// This is a send-only peer or another doctor. Neither accepts links.
+		// The sender offers no link slots, so it is a publish-only peer or another doctor. Ignore
+		// it.
 	case a.Leaving:
 		r.seen.Peers = slices.DeleteFunc(r.seen.Peers, func(p doctor.Peer) bool { return p.ID == a.ID })
-	case errors.Is(keyErr, keys.ErrOtherKey): // an apparent replay is a member whose clock differs, so it is not handled here
+	// keys.ErrReplay does not count as a wrong key. It comes from a peer that has our key, but a
+	// different clock.
+	case errors.Is(keyErr, keys.ErrOtherKey):
 		r.addStranger(doctor.Stranger{Name: a.Name, Addr: addr, Reason: wire.ReasonKey})
 	default:
 		r.onMemberAnnouncement(d, &a, addr, local)

@@ -8,12 +8,13 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// askOlder tests whether a peer of the first release can dial back. It returns the other peers that this peer reports.
+// askOlder tests whether a peer of the first release, which has no dial-back request, can connect
+// to this machine. It returns the other peers that this peer reports.
 //
-// Such a peer dials the doctor without being asked if it has received the doctor's announcement and needs more links.
-// Otherwise it dials back only after a link request. So the doctor requests a link, and leaves after one round trip. The
-// doctor never answers the dial-back with HELLO. The peer therefore treats it as a guest, and closes no other link to make
-// room for it.
+// Such a peer may already have dialled the doctor, if it has heard the doctor's announcement and
+// needs more links. Otherwise it dials back only after a link request. So the doctor requests a
+// link, and leaves after one round trip. It never answers the dial-back with HELLO. The peer
+// therefore sees a client that accepts no links, and does not drop a neighbor to make room for it.
 func (r *run) askOlder(ctx context.Context, p *doctor.Peer) (named []wire.Candidate) {
 	p.BackPort = r.ownPort()
 	p.Doubtful = r.usesOtherPort()

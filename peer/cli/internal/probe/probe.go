@@ -1,9 +1,10 @@
-// Package probe makes the observations of `peer doctor`. It provides the sockets, the clock and the goroutines for the pure
-// package doctor.
+// Package probe runs the network tests of `peer doctor`. It does all the I/O, and package doctor
+// turns the observations into findings.
 //
-// It contacts the multicast group, the addresses in the join list, this machine's own ports, and the peers that it discovers
-// through them. It publishes nothing and does not join the mesh: it announces that it has no link slots, and its handshakes
-// create no link. See askOlder for the one exception.
+// It contacts the multicast group, the addresses in the join list, this machine's own ports, and
+// the peers that it discovers through them. It publishes nothing and does not join the mesh: it
+// announces that it accepts no links, and its handshakes create none. See askOlder for the one
+// exception.
 package probe
 
 import (

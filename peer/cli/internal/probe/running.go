@@ -60,8 +60,9 @@ func (r *run) foundTaken(port uint16) bool {
 	return port >= ports.Wanted && port < ports.Got
 }
 
-// places returns the local addresses at which a peer may be running, sorted by port. An address without a host stands for a
-// port that the doctor found in use.
+// places returns the local addresses at which a peer may already be running, sorted by port. If
+// only a port is known to be in use, the address may have no host, and knock then tries each of
+// this machine's addresses.
 func (r *run) places() (places []netip.AddrPort) {
 	ports := &r.seen.Ports
 	add := func(at netip.AddrPort) {
@@ -115,7 +116,9 @@ func (r *run) knock(ctx context.Context, at netip.AddrPort) (found running) {
 	return found
 }
 
-// usesOtherPort reports whether the doctor's port differs, or may differ, from the port that the peer uses.
+// usesOtherPort reports whether the doctor listens, or may be listening, on a different port than
+// the real peer would. A dial-back to the doctor then does not prove that the peer's port is
+// reachable.
 func (r *run) usesOtherPort() bool {
 	ports := &r.seen.Ports
 	return r.running != nil || ports.Got != ports.Wanted && (ports.Got == 0 || ports.Fixed || ports.Unsure != "")

@@ -21,17 +21,19 @@ const (
 	dialFor = 2 * time.Second
 	// handshakeFor is the handshake timeout. It is slightly longer than the timeout that peers use with each other.
 	handshakeFor = 2500 * time.Millisecond
-	// remoteTimeoutAfter separates two cases of a closed connection. Before this time, the remote side rejected us. After it, the
-	// remote side timed out waiting for us. Either side ends a stalled TLS handshake after two seconds.
+	// remoteTimeoutAfter tells apart two reasons why the remote side may close a connection during
+	// the handshake. If it closes sooner than this, it has rejected us. If it closes later, it has
+	// timed out waiting for our data, which happens after two seconds.
 	remoteTimeoutAfter = 1500 * time.Millisecond
-	// maxRest limits how many bytes are read after a handshake. A peer of an older release sends its high-water marks at the
-	// start of a link.
+	// maxRest limits how many bytes the doctor reads after a handshake. It is large because an
+	// older peer starts each link by listing the latest sequence number of every publisher.
 	maxRest = 1 << 20
 	// winsockRefused is WSAECONNREFUSED. On Windows, no socket returns syscall.ECONNREFUSED.
 	winsockRefused = syscall.Errno(10061)
 )
 
-// A talk is one connection with a deadline.
+// A talk is one of the doctor's test connections to or from a peer. It has a deadline, and is
+// closed when its context ends.
 type talk struct {
 	conn   net.Conn
 	in     *bufio.Reader

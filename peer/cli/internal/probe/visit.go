@@ -165,8 +165,9 @@ func (r *run) ask(ctx context.Context, p *doctor.Peer) (reply doctor.Reply, repl
 	return reply, true
 }
 
-// sendLarge tests the path MTU. It sends a HELLO in a full-size TCP segment, so an answer proves that such segments get
-// through. A peer whose release supports the doctor sends full-size segments back.
+// sendLarge tests the path MTU. It pads a HELLO to fill a full-size TCP segment, so any answer
+// proves that such segments reach the peer. If bothWays is true, the peer is new enough to pad its
+// answer, and sendLarge checks that direction too.
 func (r *run) sendLarge(ctx context.Context, p doctor.Peer, bothWays bool) doctor.Result {
 	t, _ := r.greet(ctx, &p, append(r.hello(wire.PurposeProbe, r.ownPort(), wire.Slots{}), doctor.Padding()...))
 	if t == nil {
@@ -186,8 +187,9 @@ func (r *run) sendLarge(ctx context.Context, p doctor.Peer, bothWays bool) docto
 	return doctor.Unknown
 }
 
-// answersInTheClear reports whether a peer with a key promptly rejects a short plaintext line. If it does, small packets get
-// through. The TLS handshake, in contrast, needs full-size TCP segments.
+// answersInTheClear is called after a TLS handshake has timed out. It sends a short plaintext line,
+// and reports whether the peer promptly rejects it for lacking the key. If so, small packets get
+// through but the handshake's large ones do not, which indicates an MTU problem.
 func (r *run) answersInTheClear(ctx context.Context, addr netip.AddrPort) bool {
 	conn, err := r.dial(ctx, addr, dialFor)
 	if err != nil {

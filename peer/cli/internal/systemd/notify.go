@@ -16,10 +16,10 @@ const notifyFor = time.Second
 // Listens reports whether a service manager waits for notifications.
 func Listens() bool { return os.Getenv("NOTIFY_SOCKET") != "" }
 
-// Ready says that the start is complete. The status is what `systemctl status` shows.
+// Ready tells systemd that startup is complete. `systemctl status` shows the text status.
 func Ready(status string) error { return notify("READY=1", statusLine(status)) }
 
-// Stopping says that the peer is leaving.
+// Stopping tells systemd that the peer is shutting down.
 func Stopping() error { return notify("STOPPING=1", statusLine("leaving")) }
 
 // Progress reports that a long startup is making progress, and extends the startup timeout by next.
@@ -27,7 +27,8 @@ func Progress(status string, next time.Duration) error {
 	return notify(statusLine(status), fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", next.Microseconds()))
 }
 
-// statusLine keeps the status on one line, since a second one would be another assignment.
+// statusLine returns the STATUS= line for sd_notify. It replaces newlines in status, because
+// systemd would read the text after one as another variable.
 func statusLine(status string) string {
 	return "STATUS=" + strings.Join(strings.Fields(status), " ")
 }
@@ -36,7 +37,8 @@ func notify(lines ...string) error {
 	if !Listens() {
 		return nil
 	}
-	// Package net takes a leading @ for the abstract namespace, as systemd does.
+	// NOTIFY_SOCKET may start with @, which means an abstract socket. Package net uses the same
+	// convention.
 	conn, err := net.Dial("unixgram", os.Getenv("NOTIFY_SOCKET"))
 	if err != nil {
 		return fmt.Errorf("NOTIFY_SOCKET: %w", err)
