@@ -19,8 +19,9 @@ func (c *copiesFlag) UnmarshalText(text []byte) error {
 	return err
 }
 
-// awaitedAtOnce and awaitedBytesAtOnce limit the unacknowledged messages of `send --once --copies`. The limits are low
-// enough that the neighbors still retain those messages.
+// awaitedAtOnce and awaitedBytesAtOnce limit how many messages and bytes `send --once --copies`
+// sends before it waits for acknowledgements. With higher limits, the neighbors could evict the
+// first messages from their logs before the sender has confirmed its copies.
 const (
 	awaitedAtOnce      = 1024
 	awaitedBytesAtOnce = node.MinRetainBytes / 4

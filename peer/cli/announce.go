@@ -15,7 +15,8 @@ import (
 // announceRetry is the interval between attempts to reach an unreachable peer. It is short because an attempt is cheap.
 const announceRetry = 250 * time.Millisecond
 
-// announceCmd announces a name in the mesh's presence for as long as the command runs.
+// announceCmd implements `hearsay announce`. It registers a name that every peer lists as present
+// for as long as the command runs.
 type announceCmd struct {
 	target
 	Wait bool     `env:"-" help:"If no peer answers yet, wait for one, for example at boot."`
@@ -37,7 +38,8 @@ func (c *announceCmd) Run(s *streams) (err error) {
 	defer stop()
 	peers := &locator{asked: c.target}
 	find := peers.Find
-	// held: the name was announced at least once; told: the user was warned that it is not announced now
+	// held is true once the name has been announced. told is true once the user has been warned
+	// about the current outage.
 	held, told := false, false
 	for {
 		ended, err := announceAt(ctx, find, c.Name, data)
@@ -73,7 +75,8 @@ func announceAt(ctx context.Context, find func() (consumer.Endpoint, error), nam
 	return peer.Client.Announce(ctx, name, data)
 }
 
-// silentPeer is the client's error for a peer that is absent, silent, or has hung up.
+// silentPeer matches the errors with which api.Client reports that a peer is unreachable, has timed
+// out or has closed the connection.
 type silentPeer interface {
 	error
 	NoAnswer()

@@ -16,10 +16,10 @@ import (
 	"hearsay/peer/node"
 )
 
-// askCmd publishes a request, and prints its answers.
+// askCmd implements `hearsay ask`, which publishes a request and prints the replies.
 //
-// The flags that define the request have no environment variables, because a command run by `listen --exec` would inherit
-// them.
+// The flags that define the request cannot be set by environment variables. Otherwise a script that
+// `listen --exec` runs would inherit them, and send a request that it did not intend.
 type askCmd struct {
 	target
 	Topic   exactTexts    `short:"t" env:"-" help:"The request's topic, such as till/3/drawer." placeholder:"TOPIC"`
@@ -69,7 +69,8 @@ func (c *askCmd) ask(client *api.Client, post node.Post, s *streams) (trace stri
 	return trace, nil
 }
 
-// unansweredTrace returns the trace that a peer names when a request got no answer.
+// unansweredTrace extracts the trace ID from the peer's error for a request that timed out. That
+// error ends with "(trace ID)". The result is empty for other errors.
 func unansweredTrace(err error) string {
 	found := regexp.MustCompile(`\(trace ([0-9a-f]{32})\)$`).FindStringSubmatch(err.Error())
 	if found == nil {

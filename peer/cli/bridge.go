@@ -75,8 +75,9 @@ func (f *bridgeFlags) startBridge(n *node.Node, tel node.Telemetry, log *slog.Lo
 	return bridge.Close, nil
 }
 
-// surveyBridge checks the bridge flags and their files, and queries a running peer. It does not dial the remote broker,
-// because that would take over the running bridge's session.
+// surveyBridge collects the doctor's observations about the MQTT bridge. It checks the bridge flags
+// and their files, and asks the running peer for the bridge's status. It does not dial the remote
+// broker, because a second connection with the same client ID would disconnect the running bridge.
 func (c *doctorCmd) surveyBridge(ctx context.Context, running bool) (seen doctor.Bridge) {
 	err := c.checkBridge()
 	unreadable, isPath := errors.AsType[*fs.PathError](err)

@@ -9,12 +9,14 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// completeWord is the first argument with which the shell completions in peer/deploy/package call a program. The words
-// typed so far follow it. The last of them is the one to complete, and may be empty.
+// completeWord is the hidden first argument that asks the program for shell completions. The
+// scripts in peer/deploy/package pass it, followed by the words typed so far, as in `hearsay
+// __complete send --to`. The last word is the one to complete, and may be empty.
 const completeWord = "__complete"
 
-// Complete answers a shell that asks for completions, and reports whether args were such a request. It prints one
-// candidate on each line. With none, the shell completes file names. The peer and the lab share it.
+// Complete handles a request for shell completions, and reports whether args were such a request.
+// It prints one candidate on each line. If it prints none, the shell completes file names. Both the
+// peer and the lab program use it.
 func Complete(app *kong.Application, args []string, out io.Writer) bool {
 	if len(args) < 2 || args[0] != completeWord {
 		return false
@@ -23,7 +25,7 @@ func Complete(app *kong.Application, args []string, out io.Writer) bool {
 	partial := args[len(args)-1]
 	for _, word := range candidates(app.Node, typed, partial) {
 		if strings.HasPrefix(word, partial) {
-			_, _ = fmt.Fprintln(out, word) // the shell has stopped reading
+			_, _ = fmt.Fprintln(out, word) // an error only means that the shell has stopped reading
 		}
 	}
 	return true

@@ -24,7 +24,7 @@ type dataDumpCmd struct {
 type dumpedMessage struct {
 	api.Message
 	Key    string `json:"key,omitempty"`     // the sender's --id
-	CopyOf string `json:"copy_of,omitempty"` // for a copy of a value, the ID of the original message
+	CopyOf string `json:"copy_of,omitempty"` // if the message republishes a kept value, the ID of the message that first set it
 }
 
 func (c *dataDumpCmd) Run(s *streams) error {
@@ -62,8 +62,9 @@ func (c *dataDumpCmd) Run(s *streams) error {
 	return content.damage()
 }
 
-// unpackRecord converts a stored record to the message that readers get. It also returns the message's key and, for a copy
-// of a value, the ID of the original.
+// unpackRecord converts a record on disk to the message that subscribers get. It also returns the
+// message's idempotency key. If the message only republishes a kept value, copyOf is the ID of the
+// message that first set that value.
 func unpackRecord(r *segment.Record) (m node.Message, key, copyOf string) {
 	m = node.Message{Origin: r.Origin, Seq: r.Seq, Name: r.Name, Published: r.Published, Late: r.Late, Context: r.Context, Text: r.Body}
 	size := wire.NewSealer(r.Origin).HeadLen(r.Body, r.Seq)
@@ -83,7 +84,8 @@ func unpackRecord(r *segment.Record) (m node.Message, key, copyOf string) {
 	return m, wire.KeyText(head.Key), copyOf
 }
 
-// appendDumped appends the time, the ID, the kind, and the line that a peer prints.
+// appendDumped appends one line of `data dump`: the message's time, ID and kind, followed by the
+// message as a running peer prints it.
 func appendDumped(b []byte, m *node.Message) []byte {
 	kind := "message"
 	switch {

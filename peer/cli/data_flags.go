@@ -11,7 +11,9 @@ import (
 	"hearsay/peer/node"
 )
 
-// AfterApply reads --data none, and sets the default of --retain, which depends on --data.
+// AfterApply is a Kong hook that runs after the flags are parsed. It treats `--data none` as no
+// data folder. It also sets the default of --retain, which depends on whether there is a data
+// folder.
 func (c *runCmd) AfterApply(k *kong.Context) error {
 	if noData(c.Data) {
 		c.Data = ""

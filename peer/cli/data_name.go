@@ -10,14 +10,17 @@ import (
 )
 
 const (
-	// nameMark is the placeholder for the peer's name in --data. It exists because the replicas of a Compose service share
-	// their settings and named volumes, and differ only in their names.
+	// nameMark is the placeholder for the peer's name in --data, as in --data /data/{name}. The
+	// replicas of a Docker Compose service share their settings and volumes, so this is how each
+	// replica gets its own folder.
 	nameMark = "{name}"
-	// nameTries is how many times a replica looks up its name. A busy Docker engine may not respond within replicaTimeout.
+	// nameTries is how many times a peer in a container looks up its default name. One try is not
+	// enough, because a busy Docker engine may not respond within replicaTimeout.
 	nameTries = 10
 )
 
-// nameData substitutes the peer's name into --data, and pins that name for this run. The function host returns the default
+// nameData replaces {name} in --data with the peer's name. If --name is not set, it gets the
+// default name from host and stores it in c.Name, so that the peer and its folder use the same
 // name.
 func (c *runCmd) nameData(ctx context.Context, host func(context.Context) string) error {
 	if !strings.Contains(c.Data, nameMark) {

@@ -29,7 +29,8 @@ type folderContent struct {
 	values valueContent
 }
 
-// read surveys the folder's content. If indexes is given, read trusts the index files in it.
+// read scans the data folder's message log and value files. If indexes is not nil, read relies on
+// the index files there instead of scanning every segment.
 func (f *dataFolder) read(indexes segment.Disk) (*folderContent, error) {
 	if f.Dir == "" {
 		return nil, usageError{errors.New("name the data folder, or set PEER_DATA")}

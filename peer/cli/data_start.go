@@ -18,21 +18,24 @@ import (
 )
 
 const (
-	// longRestore is how long requests wait for the node to restore its data. After that, startingHandler answers them.
+	// longRestore is how long requests wait while a starting node loads its data folder. After that
+	// time, startingHandler answers them with the progress.
 	longRestore = 250 * time.Millisecond
-	// progressEvery is how often the restore's progress is reported to systemd. progressWithin is how long systemd should
-	// then wait for the next report. The last step reports no progress, and takes seconds per million messages.
+	// A peer that is loading its data folder reports its progress to systemd every progressEvery.
+	// Each report extends systemd's startup timeout by progressWithin. That is generous because the
+	// last step of loading reports no progress, and takes seconds per million messages.
 	progressEvery  = time.Second
 	progressWithin = 5 * time.Minute
-	// startingClients bounds the connections to a peer that is restoring.
+	// startingClients is the maximum number of API connections while the peer is still loading its
+	// data folder.
 	startingClients = 64
 )
 
 // listeners are where a peer answers requests. Each may be nil.
 type listeners struct{ api, socket, probes net.Listener }
 
-// start starts the node. During a long restore it answers health probes. It returns a nil node and a nil error if ctx ends
-// first.
+// start starts the node. If loading the data folder takes long, start answers health probes in the
+// meantime. It returns a nil node and a nil error if ctx ends first.
 func (c *runCmd) start(ctx context.Context, cfg node.Config, at listeners) (*node.Node, error) {
 	if cfg.Data == "" {
 		return node.Start(cfg)
@@ -63,7 +66,9 @@ func (c *runCmd) start(ctx context.Context, cfg node.Config, at listeners) (*nod
 		case <-long:
 			defer serveStarting(&cfg, at, startingHandler(&percent))()
 		case <-ctx.Done():
-			go func() { // a restore only reads, so the process may end at once
+			// Do not wait for the node. Loading the data folder only reads, so the process may exit
+			// at any point.
+			go func() {
 				if <-started; err == nil {
 					_ = n.Close()
 				}
@@ -87,11 +92,12 @@ func startingHandler(percent *atomic.Int32) http.Handler {
 			w.Header().Set("Retry-After", "1")
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
-		_ = json.NewEncoder(w).Encode(answer) // the client has gone
+		_ = json.NewEncoder(w).Encode(answer) // an error means that the client has disconnected
 	})
 }
 
-// serveStarting serves h on the listeners until stop is called, which leaves them open.
+// serveStarting serves h on the peer's listeners while the node is still starting. stop ends that
+// but leaves the listeners open, so that the real API can take them over.
 func serveStarting(cfg *node.Config, at listeners, h http.Handler) (stop func()) {
 	self := api.Local{Name: cfg.Name}
 	var stops []func()
@@ -134,7 +140,7 @@ func (l borrowed) Close() error { return l.SetDeadline(time.Unix(1, 0)) }
 func serveBorrowed(l net.Listener, secure *tls.Config, h http.Handler, log *slog.Logger) (stop func()) {
 	lent, ok := l.(deadlineListener)
 	if !ok {
-		return func() {} // requests wait for the node
+		return func() {} // the listener cannot be shared, so requests wait until the node has started
 	}
 	l = borrowed{lent}
 	if secure != nil {
@@ -146,7 +152,7 @@ func serveBorrowed(l net.Listener, secure *tls.Config, h http.Handler, log *slog
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		_ = server.Serve(l) // it ends by Shutdown
+		_ = server.Serve(l) // Serve returns an error when Shutdown is called
 	}()
 	return func() {
 		ctx, cancel := context.WithTimeout(context.Background(), longRestore)

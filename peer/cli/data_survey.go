@@ -10,7 +10,8 @@ import (
 	"hearsay/peer/internal/shell/disk"
 )
 
-// surveyData inspects the data folder. Call it after nameData.
+// surveyData checks the data folder for problems, such as a RAM disk or files of another user. Call
+// it after nameData has replaced {name} in the path.
 func (c *runCmd) surveyData() (folder doctor.Folder) {
 	if c.Data == "" {
 		return folder
@@ -24,7 +25,8 @@ func (c *runCmd) surveyData() (folder doctor.Folder) {
 
 // warnOfData logs the reasons why the data folder may lose messages. Call it before the folder is created.
 func (c *runCmd) warnOfData(log *slog.Logger) {
-	if c.Lab { // a lab makes new folders for each run, wherever temporary files go
+	// The lab (the test harness) uses temporary folders on purpose, so it needs no warning.
+	if c.Lab {
 		return
 	}
 	folder := c.surveyData()

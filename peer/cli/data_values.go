@@ -19,13 +19,14 @@ import (
 	"hearsay/peer/internal/shell/disk"
 )
 
-// valueContent is the content of the value files in a data folder.
+// valueContent is the content of a data folder's value files, which store the kept (retained)
+// values apart from the message log.
 type valueContent struct {
 	segment.Contents
-	winners map[string]filedValue // by topic
+	winners map[string]filedValue // the newest update of each topic
 }
 
-// filedValue is the message that set or deleted a value.
+// filedValue is a record in the value files: a message that set or deleted a topic's kept value.
 type filedValue struct {
 	segment.Record
 	stamp   values.Stamp
@@ -40,14 +41,16 @@ type valueReport struct {
 	MissingAtEnd int             `json:"missing_at_end"`
 }
 
-// read reads the value files. Call it after reading the log, because the log drops a value only once these files have it.
+// read reads the value files. Call it after reading the message log. A running peer deletes a value
+// from the log only after it has written it to these files, so in this order no value is missed.
 func (c *valueContent) read(dir string) (err error) {
 	c.winners = map[string]filedValue{}
 	c.Contents, err = segment.ReadFolder(disk.Read(dir).Sub(valuefile.Folder), c.offer)
 	if err != nil {
 		return fmt.Errorf("%s: %w", filepath.Join(dir, valuefile.Folder), err)
 	}
-	// A running peer may have written the table again meanwhile.
+	// Ignore the files that a running peer has deleted since they were listed. It does that when it
+	// rewrites its values into new files.
 	c.Segments = slices.DeleteFunc(c.Segments, func(s segment.Segment) bool { return errors.Is(s.Err, fs.ErrNotExist) })
 	return nil
 }
@@ -58,7 +61,8 @@ func (c *valueContent) offer(_ string, r *segment.Record) {
 	}
 	size := wire.NewSealer(r.Origin).HeadLen(r.Body, r.Seq)
 	head, ok := wire.ParseHead(r.Body[:size])
-	// Skip the roster's values, because importing them would bring back removed machines.
+	// Skip records that are not values. Also skip the mesh's internal list of machines
+	// (RosterTopics): if a dump with that list were imported, removed machines would reappear.
 	if !ok || head.Version == 0 || strings.HasPrefix(head.Topic, values.RosterTopics) {
 		return
 	}
@@ -71,7 +75,9 @@ func (c *valueContent) offer(_ string, r *segment.Record) {
 	c.winners[head.Topic] = v
 }
 
-// messages yields the log's messages between two times, merged with the values whose messages are no longer in the log.
+// messages yields the messages that were published between since and until, in Unix nanoseconds. It
+// also yields the kept values of that period that exist only in the value files, because the log
+// has already dropped them.
 func (c *folderContent) messages(since, until int64) iter.Seq[*segment.Record] {
 	stocks := c.Stocks()
 	var unlogged []*segment.Record

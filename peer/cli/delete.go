@@ -29,14 +29,16 @@ type deleteCmd struct {
 	Filter []string   `arg:"" help:"Topics, or filters in which + matches one level and # matches all remaining levels."`
 }
 
-// deletion is a line of an import that deletes a value.
+// deletion is a JSON line for POST /import that deletes a topic's kept value: Keep is true, and
+// Text is empty.
 type deletion struct {
 	Topic string `json:"topic"`
 	Text  string `json:"text"`
 	Keep  bool   `json:"keep"`
 }
 
-// Run deletes the topics that had a value when it listed them. A topic that was created after the confirmation prompt is not
+// Run lists the topics that match the filters and have a value, asks for confirmation if needed,
+// and deletes exactly those values. A topic that gets its first value after the listing is not
 // deleted.
 func (c *deleteCmd) Run(s *streams) error {
 	if err := checkFilters(c.Filter); err != nil {
@@ -61,7 +63,7 @@ func (c *deleteCmd) Run(s *streams) error {
 		var lines bytes.Buffer
 		enc := json.NewEncoder(&lines)
 		for _, value := range part {
-			_ = enc.Encode(deletion{Topic: value.Topic, Keep: true}) // into a buffer
+			_ = enc.Encode(deletion{Topic: value.Topic, Keep: true}) // encoding into a buffer cannot fail
 		}
 		if err := im.add(lines.Bytes()); err != nil {
 			return fmt.Errorf("stopped with %d of %d known to be deleted; run it again for the rest: %w", im.done.Deleted, len(values), err)
@@ -89,7 +91,7 @@ func confirmDeletion(values []api.Message, s *streams) error {
 	if len(values) == 1 {
 		what = "this value"
 	}
-	_, _ = fmt.Fprintf(s.err, "%sDelete %s on all peers? [y/N] ", question, what) // an answer may come all the same
+	_, _ = fmt.Fprintf(s.err, "%sDelete %s on all peers? [y/N] ", question, what) // read the answer even if the prompt cannot be written
 	answer, _, err := readLine(bufio.NewReader(decodeText(s.in)))
 	switch word := strings.ToLower(strings.TrimSpace(string(answer))); {
 	case word == "y" || word == "yes":

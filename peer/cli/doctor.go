@@ -22,7 +22,8 @@ import (
 	"hearsay/peer/telemetry"
 )
 
-// collectorFor is the timeout for checking the trace collector. The doctor listens to the multicast group for about as long.
+// collectorFor is the timeout for the test export to the OpenTelemetry collector. The doctor's
+// multicast check runs in parallel and takes about as long.
 const collectorFor = 3 * time.Second
 
 // statusFor is the timeout for a local peer's status.
@@ -41,7 +42,8 @@ var doctorFlags = []string{"name", "listen", "advertise", "group", "interface", 
 	"mqtt", "mqtt-passwords", "mqtt-acl", "mqtt-anonymous", "mqtt-cert", "mqtt-key",
 	"bridge", "bridge-out", "bridge-in", "bridge-user", "bridge-password-file", "bridge-id", "bridge-ca", "bridge-cert", "bridge-key", "bridge-alpn"}
 
-// doctorHelp fits the help of the peer's flags to the doctor.
+// doctorHelp adapts the help text of `doctor`, which inherits all flags of `run`. It hides the
+// flags that are not in doctorFlags, and rewords the help of --json.
 func doctorHelp() kong.Option {
 	return kong.PostBuild(func(k *kong.Kong) error {
 		for _, flag := range subcommand(k.Model.Node, "doctor").Flags {
@@ -124,7 +126,8 @@ func (c *doctorCmd) print(s *streams, report *doctor.Report) error {
 	return out.Encode(report)
 }
 
-// probeConfig builds the probe's configuration from the flags. An unusable key file becomes a finding, not an error.
+// probeConfig builds the configuration for the doctor's network checks from the flags. If the key
+// file is unusable, it sets cfg.KeyErr for the report instead of returning an error.
 func (c *doctorCmd) probeConfig(ctx context.Context) (cfg probe.Config, err error) {
 	flags := c.runCmd
 	_, cfg.KeyErr = openKeys(c.KeyFile)
@@ -150,8 +153,9 @@ func (c *doctorCmd) probeConfig(ctx context.Context) (cfg probe.Config, err erro
 	return cfg, nodeError(cfg.Check())
 }
 
-// findRunning returns the link address of the peer that `hearsay status` would find. The doctor also has other ways to find
-// that peer.
+// findRunning returns the peer-to-peer address of the local peer that `hearsay status` would find.
+// silent is true if that peer did not answer in time. Errors are ignored, because the doctor also
+// looks for a local peer by dialling its ports.
 func (c *doctorCmd) findRunning(ctx context.Context) (addr netip.AddrPort, silent bool) {
 	client, err := target{Socket: c.Socket, KeyFile: c.KeyFile}.client()
 	if err != nil {

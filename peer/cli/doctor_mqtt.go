@@ -12,7 +12,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// surveyMQTT checks the flags of MQTT and their files, and asks a running peer about its clients.
+// surveyMQTT collects the doctor's observations about the MQTT server. It checks the MQTT flags and
+// their files, and asks the running peer about its MQTT clients.
 func (c *doctorCmd) surveyMQTT(ctx context.Context, running bool) (seen doctor.MQTT) {
 	err := c.checkMQTT()
 	unreadable, isPath := errors.AsType[*fs.PathError](err)
@@ -48,7 +49,7 @@ func (c *doctorCmd) surveyMQTT(ctx context.Context, running bool) (seen doctor.M
 			seen.Unusable = append(seen.Unusable, doctor.Service{Flag: "mqtt", Taken: node.PortTaken(err), Err: err.Error()})
 			continue
 		}
-		_ = l.Close() // it has taken no connection
+		_ = l.Close() // the listener only tested that the port is free
 		seen.Free = append(seen.Free, addr)
 	}
 	return seen

@@ -26,7 +26,7 @@ func (c *doctorCmd) checkPaths(ctx context.Context) (paths []doctor.Path, err er
 		if err != nil {
 			p.Err = err.Error()
 		}
-		p.Full = flag != "socket" && isFull(nearest(path)) // a socket takes no room
+		p.Full = flag != "socket" && isFull(nearest(path)) // a socket needs no disk space
 		paths = append(paths, p)
 	}
 	if c.Socket != "none" {

@@ -22,7 +22,7 @@ func mayWriteIn(folder string) error {
 // isFull reports whether the file system of path has no free block for this user. Root may use the reserved blocks.
 func isFull(path string) bool {
 	var mount unix.Statfs_t
-	if err := unix.Statfs(path, &mount); err != nil || mount.Blocks == 0 { // such a file system has no size
+	if err := unix.Statfs(path, &mount); err != nil || mount.Blocks == 0 { // a virtual file system reports 0 blocks, but is not full
 		return false
 	}
 	return mount.Bfree == 0 || mount.Bavail == 0 && unix.Geteuid() != 0

@@ -8,13 +8,16 @@ import (
 	"path/filepath"
 )
 
-// serviceUser is the user of the packaged service.
+// serviceUser is the Unix user that the packaged systemd service runs as.
 const serviceUser = "hearsay"
 
-// serviceData is the data folder that the unit of the service names. It is a variable for tests.
+// serviceData is the data folder that the packaged systemd unit sets. It is a variable so that
+// tests can change it.
 var serviceData = "/var/lib/hearsay"
 
-// adoptService adds the settings from the service's systemd unit to those from its settings file.
+// adoptService applies when the doctor checks the packaged systemd service. The unit file sets the
+// data folder and the socket, which the service's environment file does not mention. So
+// adoptService fills in those two paths.
 func (c *doctorCmd) adoptService() {
 	s := c.settings
 	if !s.Service {
@@ -30,14 +33,17 @@ func (c *doctorCmd) adoptService() {
 	if c.Socket == "" && exists(filepath.Dir(serviceSocket)) {
 		c.Socket = serviceSocket
 	}
-	if c.Socket == "" { // The mode and the group apply only to the unit's socket path.
+	// The unit's socket path is not in use, and --socket-mode and --socket-group would be an error
+	// without a path.
+	if c.Socket == "" {
 		c.SocketMode = ""
 		c.SocketGroup = ""
 	}
 }
 
-// closedToUser reports whether err is a permission error caused by running the doctor as another user than the service's. If
-// so, it records the path for the report.
+// closedToUser reports whether err is a permission error that only the doctor gets: it checks the
+// systemd service's settings, but does not run as the service's user. If so, it records path, so
+// that the report lists it as not checked.
 func (c *doctorCmd) closedToUser(path string, err error) bool {
 	if !c.settings.Service || !errors.Is(err, fs.ErrPermission) {
 		return false

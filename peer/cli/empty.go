@@ -8,7 +8,9 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// emptyMeans describes the effect of an empty value, for each flag that accepted one in release d6d7fa9.
+// emptyMeans lists the flags that may have an empty value, as in --name "", and describes the
+// effect for a warning. The first release (commit d6d7fa9) accepted these, so scripts may rely on
+// them.
 var emptyMeans = map[string]string{
 	"name":      "the default name is used",
 	"listen":    "links are accepted on all addresses",
@@ -22,13 +24,15 @@ var emptyMeans = map[string]string{
 	"jaeger":    "no address of the trace is printed",
 }
 
-// emptyTakers lists the commands that accept empty flags: those of release d6d7fa9, and doctor, which accepts a peer's
-// command line.
+// emptyTakers lists the commands for which an empty flag value can be a warning instead of an
+// error. They are the commands of the first release (commit d6d7fa9), and doctor, which must accept
+// any command line of run.
 var emptyTakers = []string{"run", "send", "status", "health", "doctor"}
 
-// checkEmptyFlags finds flags with an empty value, which usually comes from an unset shell variable. Such a flag would
-// disable what the user asked for. It is an error, or only a warning where existing scripts may rely on it. Environment
-// variables are not checked.
+// checkEmptyFlags looks for flags with an empty value, as in --key-file "$KEY" with KEY unset. Such
+// a flag would silently disable what the user asked for, so it is an error. For the flags in
+// emptyMeans, on which existing scripts may rely, it is only a warning. Flags that are set by
+// environment variables are not checked.
 func checkEmptyFlags(k *kong.Context, s *streams) error {
 	for _, step := range k.Path {
 		flag := step.Flag

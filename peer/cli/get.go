@@ -52,7 +52,7 @@ func (c *getCmd) Run(s *streams) error {
 	enc := api.NewEncoder(&lines)
 	for _, value := range values {
 		if c.JSON {
-			_ = enc.Encode(value) // into a buffer
+			_ = enc.Encode(value) // encoding into a buffer cannot fail
 			continue
 		}
 		line := appendEscaped(lines.AvailableBuffer(), []byte(value.Topic))
@@ -62,7 +62,8 @@ func (c *getCmd) Run(s *streams) error {
 	return writeLines(s.out, lines.Bytes())
 }
 
-// readValues returns the values that match, and warns of what may make the answer misleading.
+// readValues returns the kept values that match the filters. It prints a warning if the peer has no
+// neighbor, and a hint if a filter looks like a mistake.
 func readValues(client *api.Client, filters []string, s *streams) ([]api.Message, error) {
 	snapshot, err := client.Snapshot(context.Background(), filters...)
 	if err != nil {

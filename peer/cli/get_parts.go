@@ -29,8 +29,9 @@ func wholePayload(client *api.Client, value *api.Message) ([]byte, error) {
 	return payload, nil
 }
 
-// warnOfMissingParts warns if an export lacks the parts of large MQTT payloads. An import would restore only their
-// placeholders.
+// warnOfMissingParts warns if the output of `get --json` is incomplete as a backup. A large MQTT
+// payload is stored in parts on separate topics, and its own topic has only a placeholder. If the
+// parts are not in values, an import would restore only the placeholder.
 func warnOfMissingParts(values []api.Message, s *streams) {
 	exported := map[string]bool{}
 	for i := range values {

@@ -11,7 +11,8 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// pathPlaceholders mark the flags that name a file or a folder.
+// pathPlaceholders are the placeholders in the help text, as in --data=DIR, by which we recognize a
+// flag whose value is a path.
 var pathPlaceholders = []string{"FILE", "DIR", "PATH"}
 
 // expandHome replaces the tilde in ~/path with the home folder. A shell does not expand it in --data=~/path, and neither do

@@ -16,7 +16,7 @@ import (
 // importer publishes JSON lines and counts them. If the peer supports imports, only the peer parses the lines.
 type importer struct {
 	send   sender
-	probed bool // it is known whether the peer takes imports
+	probed bool // probe has already checked whether the peer supports POST /import
 	done   importline.Progress
 }
 
@@ -49,13 +49,15 @@ func (im *importer) add(lines []byte) error {
 			_, lines, _ = bytes.Cut(lines, newline)
 			im.done.Lines++
 		}
-		// The peer's backpressure timeout applies to a whole request. If some lines were accepted, the mesh is only slow, so
-		// continue.
+		// A 503 means that the peer's timeout for the whole request expired under backpressure. If
+		// the peer published some lines first, the mesh is only slow, so send the remaining lines.
 		if hasStatus(err, http.StatusServiceUnavailable) && result.Count > 0 && result.Line > 1 {
 			continue
 		}
 		if result.Line > 0 {
-			return errors.New(result.Error) // it is about the line, and the peer's address would only distract
+			// Use the peer's own text, which describes the bad line. err would add the peer's
+			// address, which only distracts.
+			return errors.New(result.Error)
 		}
 		return err
 	}
@@ -81,8 +83,8 @@ func hasStatus(err error, status int) bool {
 	return ok && refusal.Status == status
 }
 
-// sendEach publishes the posts one at a time, for a sender without imports. Its receipts contain only the kind of each
-// message.
+// sendEach publishes the posts one at a time. It is the fallback for an old peer without POST
+// /import, and for `send --once`. In the returned receipts, only the field Transient is set.
 func (im *importer) sendEach(_ context.Context, posts []node.Post) (receipts []node.Receipt, err error) {
 	for _, post := range posts {
 		if post.Key != "" {

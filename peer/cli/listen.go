@@ -62,14 +62,16 @@ type listenCmd struct {
 	window window
 }
 
-// drainBeginsAfter is how long after a signal the log reports the drain. A reader without a running command has ended by then. Further
-// signals in that time count as the first, since programs such as timeout signal both a process and its group.
+// drainBeginsAfter is the delay between the first stop signal and the "draining" log line. If no
+// command is running, the process has exited by then, and logs nothing. A second signal during this
+// delay is ignored, because programs such as timeout(1) signal both a process and its group.
 const drainBeginsAfter = 200 * time.Millisecond
 
-// errTimedOut ends a reader at its --timeout.
+// errTimedOut is the context cause when `hearsay listen` reaches its --timeout.
 var errTimedOut = errors.New("--timeout has passed")
 
-// errOutputClosed ends a reader whose standard output has no reader.
+// errOutputClosed is the context cause when the other end of standard output has been closed, as in
+// `hearsay listen | head`.
 var errOutputClosed = errors.New("standard output is closed")
 
 // A tooFewError means that the peer responded, but --count was not reached before the timeout.
@@ -80,7 +82,7 @@ func (c *listenCmd) Run(k *kong.Context, s *streams) error {
 		return err
 	}
 	c.hint(s, argumentsFollow(k, "exec"))
-	signals := make(chan os.Signal, 2) // the first begins the drain, and the second ends it
+	signals := make(chan os.Signal, 2) // the first signal starts --drain, and a second cuts it short
 	signal.Notify(signals, listenSignals()...)
 	defer signal.Stop(signals)
 	interrupted, stop := context.WithCancel(context.Background())
@@ -93,7 +95,8 @@ func (c *listenCmd) Run(k *kong.Context, s *streams) error {
 	// Treat a broken pipe as an ordinary error. Catch SIGPIPE instead of ignoring it, because commands would inherit an
 	// ignored signal.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-	// When the output is closed, a command that is running may finish.
+	// A closed standard output cancels ctx but not interrupted. So no new message is taken, but a
+	// running --exec command may finish.
 	ctx, end := context.WithCancelCause(interrupted)
 	defer end(nil)
 	go whenClosed(ctx, s.out, func() { end(errOutputClosed) })
@@ -150,7 +153,8 @@ func (c *listenCmd) Run(k *kong.Context, s *streams) error {
 	return err
 }
 
-// outcome converts the error with which the reader ended to the command's error.
+// outcome converts err, the result of Consumer.Run, to the result of `hearsay listen`. A signal, a
+// closed output or --timeout is a normal end, unless the read had a goal that it did not reach.
 func (c *listenCmd) outcome(ctx context.Context, r *consumer.Consumer, err error) error {
 	stopped := ctx.Err() != nil && errors.Is(err, ctx.Err())
 	timedOut := stopped && errors.Is(context.Cause(ctx), errTimedOut)
@@ -197,7 +201,9 @@ func listenSignals() []os.Signal {
 	return []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP}
 }
 
-// drain returns when a command that still runs is to be stopped. That command then gets consumer.FinishFor more.
+// drain implements --drain after a stop signal. It returns when the running --exec command must be
+// stopped: on a second signal, or when the time is nearly up. It returns consumer.FinishFor early,
+// because the command still gets that grace period afterward.
 func (c *listenCmd) drain(ctx context.Context, signals <-chan os.Signal, log *slog.Logger) {
 	if c.Drain == nil {
 		return
@@ -274,7 +280,7 @@ func (c *listenCmd) newConsumer(drained context.Context, s *streams, log *slog.L
 }
 
 func formatJSON(lines *bytes.Buffer, m *api.Message) {
-	_ = api.NewEncoder(lines).Encode(m) // into a buffer
+	_ = api.NewEncoder(lines).Encode(m) // encoding into a buffer cannot fail
 }
 
 func formatText(lines *bytes.Buffer, m *api.Message) {

@@ -48,7 +48,9 @@ func (c *listenCmd) warnOfPipe(out io.Writer, log *slog.Logger) {
 	}
 }
 
-// warnOfClosedPipe says why a member that prints has ended, and what that may have lost.
+// warnOfClosedPipe warns if a consumer group member that prints its messages stops because its
+// output pipe was closed. The messages that were still in the pipe are lost, because they were
+// already acknowledged.
 func (c *listenCmd) warnOfClosedPipe(log *slog.Logger) {
 	if c.ConsumerGroup != nil && c.Exec == nil {
 		log.Warn("the pipe of standard output has closed, so this member stops; the messages in the pipe were acknowledged, " +
@@ -65,7 +67,9 @@ func (c *listenCmd) group() *node.GroupOptions {
 		Name: *c.ConsumerGroup, Topics: c.filters(), Share: c.Share, History: c.History || c.Since != nil, Window: orZero(c.Unconfirmed),
 		Label: fmt.Sprint("pid ", os.Getpid()),
 	}
-	if c.Unconfirmed == nil && c.Exec != nil { // Prefetched messages would wait for this member while other members may be idle.
+	// Take one message at a time. A prefetched message would wait behind a slow command while other
+	// members may be idle.
+	if c.Unconfirmed == nil && c.Exec != nil {
 		options.Window = 1
 	}
 	return options

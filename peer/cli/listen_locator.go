@@ -8,7 +8,8 @@ import (
 	"hearsay/peer/cli/internal/consumer"
 )
 
-// locator finds the peer from which `peer listen` reads, across its restarts.
+// locator finds the peer that `peer listen` reads from, and finds it again after that peer has
+// restarted.
 type locator struct {
 	asked target            // the target that the user specified
 	name  string            // the peer's name, if a search found the peer
@@ -27,8 +28,10 @@ func (l *locator) Find() (consumer.Endpoint, error) {
 	return consumer.Endpoint{}, err
 }
 
-// Relocate searches again for a peer that a search found earlier, because the peer may restart at another port or socket. It
-// never falls back to the system service, which may belong to another mesh.
+// Relocate returns the peer's endpoint after a lost connection. If the user gave an address, that
+// address is reused. If the peer was found by a local search, Relocate searches again, because it
+// may have restarted at another port or socket. It never falls back to the system service, which
+// may belong to another mesh.
 func (l *locator) Relocate() (consumer.Endpoint, error) {
 	if l.name == "" {
 		return l.last, nil
@@ -38,7 +41,7 @@ func (l *locator) Relocate() (consumer.Endpoint, error) {
 		peer, err = api.FindLocal("")
 	}
 	if err != nil {
-		return consumer.Endpoint{}, err // another peer may have its socket now
+		return consumer.Endpoint{}, err // do not retry the old socket, which may now belong to another peer
 	}
 	return l.connect(l.asked.at(peer))
 }

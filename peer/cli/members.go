@@ -63,7 +63,8 @@ func (c *membersCmd) Run(s *streams) error {
 	return err
 }
 
-// lockedOut returns the first warning, from any member, about a machine that uses another key.
+// lockedOut returns the first warning from any member that some machine cannot join the mesh
+// because it has a different key.
 func lockedOut(members []node.Member) []node.Warning {
 	for _, m := range members {
 		if i := slices.IndexFunc(m.Warnings, func(w node.Warning) bool { return w.Cause == string(doctor.LockedOut) }); i >= 0 {
@@ -77,14 +78,15 @@ func (c *membersCmd) forget(client *api.Client, s *streams) error {
 	if err := client.ForgetMember(context.Background(), *c.Forget); err != nil {
 		return err
 	}
-	readers, _ := client.Readers(context.Background()) // the machine is forgotten all the same
+	readers, _ := client.Readers(context.Background()) // the list is only for a hint, so an error does not matter
 	if text := leftBehind(readers, *c.Forget); text != "" {
 		s.sayf("%s", withName(text, s.program))
 	}
 	return nil
 }
 
-// leftBehind returns a note about the disconnected readers that last read at the machine, or "" if there are none.
+// leftBehind returns a hint for `members --forget`: the disconnected named readers that last used
+// the forgotten machine stay in the list of readers. It returns "" if there are none.
 func leftBehind(readers []node.Reader, machine string) string {
 	var names []string
 	for _, r := range readers {
@@ -147,7 +149,7 @@ func alignColumns(rows [][]string) []byte {
 		for _, cell := range row {
 			line = append(appendEscaped(line, []byte(cell)), '\t')
 		}
-		_, _ = w.Write(append(bytes.TrimRight(line, "\t"), '\n')) // into a buffer
+		_, _ = w.Write(append(bytes.TrimRight(line, "\t"), '\n')) // writing to a buffer cannot fail
 	}
 	_ = w.Flush()
 	return table.Bytes()

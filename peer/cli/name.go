@@ -6,10 +6,12 @@ import (
 	"strings"
 )
 
-// usualName is the program's name in a checkout and in the image. Older releases write their messages with it.
+// usualName is the name of the binary in a source build and in the container image. Older releases
+// use it in the commands that their error messages suggest.
 const usualName = "peer"
 
-// installedName is the program's name in a release. Messages are written with it.
+// installedName is the name of the binary in a release package. The source code uses it in the
+// commands that error messages suggest, and withName replaces it with the actual name.
 const installedName = "hearsay"
 
 // CalledAs returns the name by which a program was invoked, given os.Args[0]. If arg0 has no file name, it returns usual.

@@ -43,7 +43,8 @@ func (c *passwdCmd) Run(s *streams) error {
 	if c.Delete && !found {
 		return fmt.Errorf("%s has no user %q", c.File, c.User)
 	}
-	// If the file has a line for this user, that line may be the invalid one, and this command replaces it.
+	// Refuse to edit a file that does not parse, unless it has a line for this user. That line may
+	// be the broken one, and this command replaces or removes it.
 	if _, err := access.ParsePasswords(string(old)); err != nil && !found {
 		return fmt.Errorf("%s is left as it is: %w", c.File, err)
 	}

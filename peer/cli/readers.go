@@ -45,7 +45,7 @@ func (c *readersCmd) Run(s *streams) error {
 	}
 	var lines bytes.Buffer
 	for _, r := range list {
-		_ = api.NewEncoder(&lines).Encode(r) // into a buffer
+		_ = api.NewEncoder(&lines).Encode(r) // encoding into a buffer cannot fail
 	}
 	return writeLines(s.out, lines.Bytes())
 }
@@ -88,7 +88,7 @@ func readersTable(list []node.Reader) []byte {
 	return alignColumns(rows)
 }
 
-// memberRow returns a group member's table row.
+// memberRow returns the table row for one member of a consumer group.
 func memberRow(m *node.GroupMember, group *node.Reader) []string {
 	state, shards := "working", "-"
 	switch {
@@ -125,7 +125,7 @@ func readerLag(r *node.Reader) string {
 	return age
 }
 
-// shownFilters is how many filters of a reader the table has.
+// shownFilters is how many of a reader's topic filters the table shows. The rest are only counted.
 const shownFilters = 3
 
 func readerFilters(r *node.Reader) string {
@@ -140,7 +140,8 @@ func readerFilters(r *node.Reader) string {
 	return "(all)"
 }
 
-// unreadFilters is empty unless a group has filters without a member.
+// unreadFilters returns a note for the FILTERS column if a consumer group has topic filters that
+// none of its members reads. Otherwise it returns "".
 func unreadFilters(r *node.Reader) string {
 	if len(r.UnreadFilters) == 0 {
 		return ""
@@ -157,7 +158,7 @@ func errorText(text string, ageMS int64) string {
 
 // remove removes a reader, and reports any messages that are lost as a result.
 func (c *readersCmd) remove(client *api.Client, s *streams) error {
-	list, _ := client.Readers(context.Background()) // the removal says what is wrong
+	list, _ := client.Readers(context.Background()) // if this fails, RemoveReader reports the same problem
 	if err := client.RemoveReader(context.Background(), *c.Remove); err != nil {
 		return err
 	}

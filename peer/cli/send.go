@@ -17,10 +17,10 @@ import (
 	"hearsay/peer/node"
 )
 
-// sendCmd publishes a text at a running peer.
+// sendCmd implements `hearsay send`, which publishes a message.
 //
-// The flags that define the message have no environment variables, because a command run by `listen --exec` would inherit
-// them.
+// The flags that define the message cannot be set by environment variables. Otherwise a script that
+// `listen --exec` runs would inherit them, and send a message that it did not intend.
 type sendCmd struct {
 	target
 	Topic  exactTexts `short:"t" env:"-" help:"The message's topic, such as prices/eu." placeholder:"TOPIC"`
@@ -50,9 +50,11 @@ var errNoBatches = errors.New("the peer is not known to take batches")
 // A sender publishes messages, through a running peer or through a node of its own.
 type sender struct {
 	one func(node.Post) (api.Published, error)
-	// publishes each line of the text; nil if batches are unsupported
+	// batch publishes each line of the post's text as a message. It is nil if the sender has no
+	// batches.
 	batch func(node.Post) (api.Batch, error)
-	// imports publishes JSON lines. It is nil if the sender cannot parse them.
+	// imports publishes one message for each JSON line, and leaves the parsing to the peer. It is
+	// nil if the sender has no such route.
 	imports func(lines []byte, options api.ImportOptions) (api.Imported, error)
 	leave   func() error // called after the last message
 }
@@ -69,7 +71,8 @@ func (c *sendCmd) Run(s *streams) error {
 	if err != nil {
 		return err
 	}
-	// Buffer the result. It says that the message was sent, so it must be printed only after the confirmation.
+	// Buffer the output, which says that the message was sent. With --once, that is certain only
+	// after send.leave has succeeded.
 	var result bytes.Buffer
 	switch {
 	case c.Import:
@@ -144,7 +147,8 @@ func (c *sendCmd) checkKind() error {
 // isUnsendable reports whether an HTTP header cannot carry r.
 func isUnsendable(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f }
 
-// post returns the message, without its text if that is on standard input.
+// post builds the message from the flags and arguments. If the text comes from standard input, the
+// caller must still fill it in.
 func (c *sendCmd) post() (node.Post, error) {
 	if c.Import {
 		return node.Post{}, nil
@@ -165,7 +169,9 @@ func (c *sendCmd) post() (node.Post, error) {
 	}
 	if c.readsInput() || c.Lines {
 		sample := post
-		sample.Text = []byte("?") // without a text it would be taken for a deletion
+		// The input is not read yet, so validate with a dummy text. With --keep, an empty text
+		// would mean a deletion.
+		sample.Text = []byte("?")
 		return post, checkPost(sample)
 	}
 	post.Text = joinWords(c.Text)
@@ -184,7 +190,8 @@ func (c *sendCmd) readsInput() bool {
 	return len(c.Text) == 1 && c.Text[0] == "-" || c.Raw && len(c.Text) == 0
 }
 
-// sendText sends one message, and writes to result what is to be printed at the end.
+// sendText sends one message. It writes the message's ID and trace ID to result, which the caller
+// prints once the send is confirmed.
 func (c *sendCmd) sendText(s *streams, send sender, post node.Post, result *bytes.Buffer) (err error) {
 	if c.readsInput() {
 		if post.Text, err = readMessage(s.in, c.Raw); err != nil {
@@ -257,5 +264,5 @@ func senderThrough(client *api.Client, ids bool) sender {
 
 // sayf writes a line to standard error.
 func (s *streams) sayf(format string, args ...any) {
-	_, _ = io.WriteString(s.err, s.program+": "+fmt.Sprintf(format, args...)+"\n") // there is no other place to complain
+	_, _ = io.WriteString(s.err, s.program+": "+fmt.Sprintf(format, args...)+"\n") // an error on stderr cannot be reported anywhere
 }

@@ -23,7 +23,9 @@ func (through sender) warningIfAlone(client *api.Client, s *streams) sender {
 	warning := through
 	warning.one = func(post node.Post) (api.Published, error) {
 		sent, err := through.one(post)
-		if err == nil && client.TakesBatches() { // Only peers of release 0.3 or later have a known status format.
+		// Support for batches shows that the peer is of release 0.3 or later, whose status format
+		// check can read.
+		if err == nil && client.TakesBatches() {
 			check()
 		}
 		return sent, err

@@ -12,10 +12,11 @@ import (
 	"hearsay/peer/internal/format/importline"
 )
 
-// importChunkBytes is the most that is read at once.
+// importChunkBytes is the size of the buffer in which `send --import` reads standard input.
 const importChunkBytes = 64 << 10
 
-// sendImport publishes the JSON lines of standard input, and writes to result what is to be printed at the end.
+// sendImport publishes one message for each JSON line of standard input. It writes a summary to
+// result, which the caller prints at the end.
 func (c *sendCmd) sendImport(s *streams, send sender, result *bytes.Buffer) error {
 	im := importer{send: send}
 	im.done.Defaults = importline.Defaults{Transient: c.Transient, TTL: orZero(c.TTL), Copies: int(c.Copies)}
@@ -32,7 +33,7 @@ func (c *sendCmd) sendImport(s *streams, send sender, result *bytes.Buffer) erro
 			outcome.Line = im.done.Lines + 1
 			outcome.Error = err.Error()
 		}
-		_ = json.NewEncoder(result).Encode(outcome) // into a buffer
+		_ = json.NewEncoder(result).Encode(outcome) // encoding into a buffer cannot fail
 	} else if err == nil {
 		fmt.Fprintln(result, im.summary("sent before"))
 	}
@@ -68,7 +69,7 @@ func importAll(input io.Reader, im *importer) error {
 			return importline.TooLong(waiting)
 		}
 	}
-	return im.add(waiting) // the last line has no newline
+	return im.add(waiting) // send a last line that has no newline
 }
 
 // readImport reads until the input ends or done is closed. A chunk may end within a line.
@@ -81,7 +82,7 @@ func readImport(input io.Reader, chunks chan<- chunk, done <-chan struct{}) {
 			err = nil
 		}
 		next := chunk{text: make([]byte, len(line)+in.Buffered())}
-		_, _ = in.Read(next.text[copy(next.text, line):]) // they are buffered
+		_, _ = in.Read(next.text[copy(next.text, line):]) // these bytes are already buffered, so this cannot fail
 		if !errors.Is(err, io.EOF) {
 			next.err = err
 		}

@@ -22,9 +22,9 @@ var newline = []byte("\n")
 
 // chunk holds either lines of standard input that arrived together, or one error.
 type chunk struct {
-	text    []byte // with their line ends
+	text    []byte // the lines, including their line ends
 	count   int
-	tooLong int   // the size of a line that cannot be sent
+	tooLong int   // the size of a line that is too long to send; otherwise 0
 	err     error // the error from reading standard input
 }
 
@@ -105,7 +105,8 @@ func readChunks(input io.Reader, limit int, chunks chan<- chunk, done <-chan str
 
 // readChunk returns the complete lines that are already buffered, or else waits for one line.
 func readChunk(in *bufio.Reader, limit int) (next chunk, more bool) {
-	// None of these lines can exceed the limit. They are sent unchanged, because the peer strips line ends as readLine does.
+	// Take at most limit bytes, so that no line among them can be too long. The lines keep their
+	// line ends, which the peer strips.
 	lines, _ := in.Peek(min(in.Buffered(), limit))
 	count := bytes.Count(lines, newline)
 	if count > api.MaxBatchLines {
@@ -114,7 +115,7 @@ func readChunk(in *bufio.Reader, limit int) (next chunk, more bool) {
 	}
 	if count > 0 {
 		next = chunk{text: bytes.Clone(lines[:bytes.LastIndexByte(lines, '\n')+1]), count: count}
-		_, _ = in.Discard(len(next.text)) // they are buffered
+		_, _ = in.Discard(len(next.text)) // these bytes are already buffered, so this cannot fail
 		return next, true
 	}
 	line, size, end := readLine(in)
@@ -124,7 +125,9 @@ func readChunk(in *bufio.Reader, limit int) (next chunk, more bool) {
 	case size > limit:
 		next.tooLong = size
 	case end == nil || size > 0:
-		next = chunk{text: append(line, "\r\n"...), count: 1} // CRLF preserves a CR at the end of the text
+		// End the line with CRLF. The peer strips one LF or CRLF, so with a plain LF it would also
+		// strip a CR that ends the text.
+		next = chunk{text: append(line, "\r\n"...), count: 1}
 	}
 	return next, end == nil
 }
@@ -132,14 +135,14 @@ func readChunk(in *bufio.Reader, limit int) (next chunk, more bool) {
 // lineSender gathers lines, and sends them in batches.
 type lineSender struct {
 	send sender
-	post node.Post // what all lines have in common
-	ids  io.Writer // gets the answer for each line, unless it is nil
+	post node.Post // the topic, headers and options for every line
+	ids  io.Writer // receives each published line's IDs as JSON; may be nil
 
 	waiting   chunk
 	sent      int
 	transient int // how many of the sent lines were transient
 	leftOut   int
-	endsEmpty bool // the last line that it has taken is empty
+	endsEmpty bool // the last line passed to add was empty
 }
 
 func (l *lineSender) summary() string {
@@ -164,7 +167,7 @@ func (l *lineSender) add(c chunk) error {
 	return nil
 }
 
-// flush sends the lines that wait.
+// flush sends the buffered lines.
 func (l *lineSender) flush() error {
 	for rest := l.waiting.text; len(rest) > 0; {
 		batch, err := l.sendSome(rest)
@@ -175,8 +178,8 @@ func (l *lineSender) flush() error {
 		if unwritten := l.printIDs(batch); unwritten != nil {
 			return fmt.Errorf("after %d lines were sent: %w", l.sent, unwritten)
 		}
-		// The peer's backpressure timeout applies to a whole request. If some lines were accepted, the mesh is only slow, so
-		// continue.
+		// A 503 means that the peer's timeout for the whole request expired under backpressure. If
+		// the peer published some lines first, the mesh is only slow, so send the remaining lines.
 		refusal, refused := errors.AsType[*api.Refusal](err)
 		slow := refused && refusal.Status == http.StatusServiceUnavailable && batch.Count > 0
 		if err == nil && batch.Count == 0 {
@@ -196,7 +199,8 @@ func (l *lineSender) flush() error {
 	return nil
 }
 
-// sendSome sends all lines if the sender takes batches, and else the first.
+// sendSome sends all lines as one batch if the sender supports batches. Otherwise it sends only the
+// first line.
 func (l *lineSender) sendSome(lines []byte) (api.Batch, error) {
 	post := l.post
 	if l.send.batch != nil {
@@ -221,7 +225,7 @@ func (l *lineSender) printIDs(batch api.Batch) error {
 	var lines bytes.Buffer
 	enc := json.NewEncoder(&lines)
 	for _, published := range batch.Published {
-		_ = enc.Encode(published) // strings and a buffer cannot fail
+		_ = enc.Encode(published) // encoding strings into a buffer cannot fail
 	}
 	return writeLines(l.ids, lines.Bytes())
 }

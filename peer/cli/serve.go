@@ -41,12 +41,13 @@ type socketFlags struct {
 // apiSocket is a peer's Unix socket, if it has one.
 type apiSocket struct {
 	listener net.Listener
-	missing  error // why the default place could not be used
-	squatted error // another user has taken the path that was asked for
+	missing  error // why the socket could not be opened at its default path
+	squatted error // set if another user's file is at the path given by --socket
 }
 
-// openSocket opens the API socket. A failure is an error only if the path was given explicitly. Even then it is not an error
-// if another user has taken the path, because no user may prevent the peer from starting.
+// openSocket opens the API's Unix socket. A failure at the default path is not an error, and the
+// peer runs without a socket. A failure at an explicit --socket path is an error, unless another
+// user has put a file there. Otherwise any user could prevent the peer from starting.
 func (f socketFlags) openSocket(byDefault bool) (apiSocket, error) {
 	if f.Socket == "none" || f.Socket == "" && !byDefault {
 		return apiSocket{}, nil
@@ -59,7 +60,8 @@ func (f socketFlags) openSocket(byDefault bool) (apiSocket, error) {
 		l, err := api.ListenSocket("", mode, group)
 		return apiSocket{listener: l, missing: err}, nil
 	}
-	// A peer that was just killed, or is leaving, still has the socket.
+	// Retry for a while, because a previous peer that was just killed or is shutting down may still
+	// hold the socket.
 	for end := time.Now().Add(socketFreeFor); ; time.Sleep(socketFreeEvery) {
 		l, err := api.ListenSocket(f.Socket, mode, group)
 		if err == nil {
@@ -110,11 +112,13 @@ func groupID(name string) (int, error) {
 
 func (s apiSocket) close() {
 	if s.listener != nil {
-		_ = s.listener.Close() // its server may have done so
+		_ = s.listener.Close() // the HTTP server may already have closed it
 	}
 }
 
-// serveAPI serves the API on a TCP listener, which may be nil, and on the socket. Commands find it until stop is called.
+// serveAPI serves the API on a TCP listener, which may be nil, and on the Unix socket. It also
+// writes the files through which local commands find the peer. stop removes those files and closes
+// the servers.
 func (c *runCmd) serveAPI(n *node.Node, tcp net.Listener, unix apiSocket, metrics http.Handler, log *slog.Logger) (stop func()) {
 	var servers []*api.Server
 	serve := func(l net.Listener) *api.Server {
@@ -160,7 +164,9 @@ func (c *runCmd) serveAPI(n *node.Node, tcp net.Listener, unix apiSocket, metric
 
 // waitForEnd blocks until ctx ends. It notifies systemd when /readyz would return 200, and again when the peer stops.
 func (c *runCmd) waitForEnd(ctx context.Context, n *node.Node, log *slog.Logger) {
-	if c.Lab || !systemd.Listens() { // a lab's peers inherit its environment
+	// A peer that the lab (the test harness) starts inherits the lab's NOTIFY_SOCKET, and must not
+	// use it.
+	if c.Lab || !systemd.Listens() {
 		<-ctx.Done()
 		return
 	}
@@ -170,7 +176,7 @@ func (c *runCmd) waitForEnd(ctx context.Context, n *node.Node, log *slog.Logger)
 		}
 	}
 	<-ctx.Done()
-	_ = systemd.Stopping() // it sees the end of the process in any case
+	_ = systemd.Stopping() // if this fails, systemd still notices that the process exits
 }
 
 func becomesReady(ctx context.Context, n *node.Node) bool {

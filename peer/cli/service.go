@@ -75,7 +75,7 @@ func (t target) serviceAddress(err error) (target, error) {
 	if dialErr != nil {
 		return t, fmt.Errorf("%w. The service does not answer at %s: see `systemctl status hearsay`", err, t.Via)
 	}
-	_ = conn.Close() // nothing was sent
+	_ = conn.Close() // the connection only tested that the service listens
 	if path, keyed := settings["PEER_KEY_FILE"]; keyed && t.KeyFile == nil {
 		t.KeyFile = &path
 		return t, mayReadKey(path)

@@ -21,8 +21,9 @@ import (
 // maxSettings bounds a settings file, so that a wrong path such as /dev/zero is an error.
 const maxSettings = 1 << 20
 
-// ownPeerFlags lists the flags which indicate that the user means their own peer. If one is set, the doctor ignores the
-// service's settings.
+// ownPeerFlags lists the flags which show that `doctor` should check a peer that the user runs by
+// hand, and not the systemd service. If one of them is set, the doctor does not load the service's
+// settings file.
 var ownPeerFlags = []string{"name", "listen", "group", "interface", "http", "socket", "data", "resume"}
 
 // settings describes the environment file that a command has read. Its variables are added to the environment, so
@@ -44,7 +45,7 @@ func (c *commands) BeforeReset(k *kong.Context) error {
 		command = selected.Name
 	}
 	switch {
-	case path == "none" || named && path == "": // checkEmptyFlags refuses an empty one
+	case path == "none" || named && path == "": // load nothing; checkEmptyFlags later rejects an empty --env-file
 	case named:
 		if err := s.load(path); err != nil {
 			return fmt.Errorf("--env-file: %w", err)
@@ -52,8 +53,9 @@ func (c *commands) BeforeReset(k *kong.Context) error {
 	case command == "doctor":
 		s.loadForDoctor(k)
 	case command == "run" && os.Getenv("RUNTIME_DIRECTORY") == filepath.Dir(serviceSocket):
-		// This process is the service. systemd has already read the file, but reports little about the lines that it skips.
-		variables, mistakes, _ := readSettings(serviceSettings) // a unit need not have the file
+		// This process is the systemd service, so systemd has already loaded the settings file.
+		// Read it again only to warn about bad lines, which systemd skips with little explanation.
+		variables, mistakes, _ := readSettings(serviceSettings) // the file is optional
 		s.File = serviceSettings
 		s.names = slices.Sorted(maps.Keys(variables))
 		s.mistakes = mistakes
@@ -83,7 +85,9 @@ func (s *settings) load(path string) error {
 		return err
 	}
 	s.Service = isServiceSettings(path)
-	if len(mistakes) > 0 && !s.Service { // the service runs with its mistakes, so commands must too
+	// Bad lines are an error, except in the service's file. systemd starts the service despite
+	// them, so commands must work too.
+	if len(mistakes) > 0 && !s.Service {
 		return errors.New(strings.Join(mistakes, "; "))
 	}
 	s.File = path
@@ -98,7 +102,9 @@ func (s *settings) load(path string) error {
 	return nil
 }
 
-// loadForDoctor gives the doctor the settings of the service, if there is one and no other peer is meant.
+// loadForDoctor loads the systemd service's settings file, so that `doctor` checks the service's
+// configuration. It does not if the file is missing, or if one of ownPeerFlags shows that the user
+// means another peer.
 func (s *settings) loadForDoctor(k *kong.Context) {
 	if _, err := os.Stat(serviceSettings); errors.Is(err, fs.ErrNotExist) {
 		return
@@ -124,7 +130,7 @@ func (s *settings) add(name, value string) {
 // unload removes the variables that load added to the environment.
 func (s *settings) unload() {
 	for _, name := range s.added {
-		_ = os.Unsetenv(name) // it was set under that name
+		_ = os.Unsetenv(name) // the name is valid, because Setenv accepted it
 	}
 }
 

@@ -14,23 +14,28 @@ import (
 	"hearsay/peer/internal/shell/disk"
 )
 
-// programPrefix is the variable prefix that users may guess from the program's name. The correct prefix is variablePrefix.
+// programPrefix is a wrong prefix for settings that users may guess from the program's name, as in
+// HEARSAY_DATA. The correct prefix is PEER_.
 const programPrefix = "HEARSAY_"
 
-// handlerVariables shows whether this process was started by `listen --exec`, which sets these and many other variables with
-// programPrefix.
+// handlerVariables are some of the variables that `listen --exec` sets for its command. If one is
+// set, this process runs under --exec, and the HEARSAY_ variables in its environment are not
+// misspelled settings.
 var handlerVariables = []string{programPrefix + "ID", programPrefix + "GAP", programPrefix + "MISSED"}
 
-// kindSuffix matches a suffix that names the kind of a variable's value. Among our variables, few have such a suffix.
+// kindSuffix matches a suffix that users may wrongly add to a variable's name, as in PEER_DATA_DIR
+// for PEER_DATA.
 var kindSuffix = regexp.MustCompile(`_?(DIR|DIRECTORY|FOLDER|PATH|FILE|ADDR|ADDRESS)$`)
 
-// synonyms are other programs' words for our flags.
+// synonyms maps the setting names of similar programs to our flags. For example, PEER_SEEDS
+// probably means --join.
 var synonyms = map[string]string{
 	"RETENTION": "retain", "RETENTION_BYTES": "retain-bytes", "RETAIN_SIZE": "retain-bytes", "MAX_BYTES": "retain-bytes", "MAX_AGE": "retain",
 	"SEEDS": "join", "PEERS": "join", "STORE": "data", "STORAGE": "data", "STATE_DIR": "data", "KEY": "key-file",
 }
 
-// unusedVariables returns a sentence for each variable that looks meant for this program, and that it does not use.
+// unusedVariables returns a warning for each environment variable that looks like a setting of this
+// program but has no effect, such as HEARSAY_DATA for PEER_DATA.
 func (s *settings) unusedVariables(app *kong.Application) []string {
 	sentences := mistypedVariables(app, os.Environ())
 	known := slices.Concat(otherVariables, variablesOf(app.Node))
@@ -52,10 +57,11 @@ func (s *settings) unusedVariables(app *kong.Application) []string {
 			continue
 		}
 		switch meant, found := meantVariable(word, known); {
-		// If the values are equal, a script has already copied the value to the right variable.
+		// Do not warn if the correct variable has the same value. A wrapper script has then
+		// probably copied it.
 		case found && os.Getenv(meant) != value:
 			sentences = append(sentences, fmt.Sprintf("the variable %q is unknown, and is ignored; did you mean %s?", name, meant))
-		case !found && inFile: // in our own file it cannot be another program's
+		case !found && inFile: // a variable in our own settings file is not meant for another program
 			sentences = append(sentences, fmt.Sprintf("the variable %q in %s is unknown, and is ignored", name, s.File))
 		}
 	}
@@ -63,8 +69,9 @@ func (s *settings) unusedVariables(app *kong.Application) []string {
 	return sentences
 }
 
-// withPrefix returns the known variable that name would be if it had our prefix. It allows no typos, because a settings file
-// may also have variables for --exec commands: DATE is not meant as PEER_DATA.
+// withPrefix returns the setting that name would be with the prefix PEER_, such as PEER_DATA for
+// DATA. It allows no typos, because a settings file may also have variables for --exec commands:
+// DATE is not meant as PEER_DATA.
 func withPrefix(name string, known []string) (meant string, found bool) {
 	for _, word := range []string{name, kindSuffix.ReplaceAllString(name, "")} {
 		if meant := envOf(cmp.Or(synonyms[word], word)); slices.Contains(known, meant) && meant != envOf("lab") {
@@ -80,7 +87,8 @@ func meantVariable(word string, known []string) (meant string, found bool) {
 		if flag, found := synonyms[w]; found {
 			return envOf(flag), true
 		}
-		// Never suggest PEER_LAB: the lab sets similarly named variables for the processes that it starts.
+		// Never suggest PEER_LAB. The lab (the test harness) sets variables with similar names for
+		// its child processes, and those are not typos.
 		if meant, found := closest(variablePrefix+w, known, variablePrefix); found && meant != envOf("lab") {
 			return meant, true
 		}
@@ -113,8 +121,9 @@ var (
 	switchWords  = []string{"none", "off", "no", "false", "0", "null", "on", "yes", "true", "1"}
 )
 
-// pathDoubt returns a warning if path looks like the result of an environment file that was parsed by unexpected rules.
-// Docker's --env-file keeps quotes and comments, systemd keeps comments, and a shell keeps carriage returns.
+// pathDoubt returns a warning if path has leftovers from an environment file, such as quotes or a
+// trailing comment. Programs parse such files differently: Docker's --env-file keeps quotes and
+// comments, systemd keeps comments, and a shell keeps carriage returns.
 func pathDoubt(flag, path string) string {
 	switch {
 	case path == "":

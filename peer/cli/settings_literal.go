@@ -13,12 +13,14 @@ import (
 var (
 	// expansion matches text that a shell, cmd.exe or a systemd unit would expand.
 	expansion = regexp.MustCompile("\\$[{(A-Za-z_]|`.+`|%[A-Z_]{3,}%|%[Hh]\\b")
-	// dollarTopic is the start of a topic such as $SYS/load.
+	// dollarTopic matches the start of a topic such as $SYS/load, whose dollar sign is not an
+	// unexpanded variable.
 	dollarTopic = regexp.MustCompile(`\$(SYS|share|hearsay)/`)
 )
 
-// unexpanded returns a warning for each of the command's variables whose value has shell syntax that no shell expanded.
-// Warnings never quote a value, because it may be a secret.
+// unexpanded returns a warning for each setting in the environment whose value still has shell
+// syntax, as in PEER_NAME=$HOSTNAME. A settings file does not expand such values. Warnings never
+// quote a value, because it may be a secret.
 func (s *settings) unexpanded(k *kong.Context) (sentences []string) {
 	names := slices.DeleteFunc(slices.Clone(s.names), func(name string) bool {
 		return !strings.HasPrefix(name, "OTEL_") && !slices.Contains(otherVariables, name)

@@ -12,7 +12,8 @@ import (
 	"hearsay/peer/api"
 )
 
-// target is how the client commands name the peer they talk to.
+// target holds the flags with which client commands, such as send and status, select the peer to
+// talk to.
 type target struct {
 	Via     string  `aliases:"to" help:"The peer to use. Give the name of a peer on this machine, the address of a peer's HTTP API, or the path of its socket. Default: --socket, then PEER_HTTP, then the only peer running on this machine, then the system service." placeholder:"NAME|ADDR"`
 	Socket  string  `help:"Path of the peer's Unix socket, which needs no key." placeholder:"PATH"`
@@ -23,7 +24,7 @@ type target struct {
 
 var errNoAPI = errors.New("PEER_HTTP is none, and no socket was found: the peer has no API to talk to; name one with --via")
 
-// client finds the peer.
+// client finds the peer that t selects, and returns an API client for it.
 func (t target) client() (*api.Client, error) {
 	t, err := t.resolve()
 	if err != nil {
@@ -91,8 +92,9 @@ func socketPath(via string) (path string, ok bool) {
 	return via, filepath.IsAbs(via) || strings.HasPrefix(via, "./") || strings.HasPrefix(via, "../")
 }
 
-// at returns the target for one of the user's own peers. With a key file it prefers the address to the socket, because only
-// TLS can verify that the peer belongs to the key's mesh.
+// at returns the target for a local peer that a search has found. It normally uses the peer's
+// socket. With --key-file it prefers the TCP address, because only a TLS handshake can verify that
+// the peer has that key.
 func (t target) at(peer api.Local) target {
 	if peer.Socket == "" || t.KeyFile != nil && peer.Addr != "" {
 		return target{Via: peer.Addr, KeyFile: t.KeyFile, found: peer.Name}

@@ -13,7 +13,8 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// maxInput bounds what is read for one message: the longest body in UTF-16, with a byte order mark and CRLF.
+// maxInput limits how many bytes of standard input are read for one message. It allows for the
+// longest payload in UTF-16, at two bytes for each character, plus a byte order mark and a CRLF.
 const maxInput = 2 * (1 + wire.MaxBody + 2)
 
 var (
@@ -34,7 +35,7 @@ func readMessage(in io.Reader, raw bool) ([]byte, error) {
 		return data, nil
 	}
 	text, err := io.ReadAll(decodeText(bytes.NewReader(data)))
-	if err != nil { // it is binary, and only begins like UTF-16
+	if err != nil { // binary data that only happens to start with a UTF-16 byte order mark
 		text = data
 	}
 	text, ended := bytes.CutSuffix(text, []byte("\n"))
@@ -44,8 +45,9 @@ func readMessage(in io.Reader, raw bool) ([]byte, error) {
 	return text, nil
 }
 
-// decodeText returns in without its byte order mark, and as UTF-8 if the mark is that of UTF-16. All other input stays as it is.
-// It waits for the first byte.
+// decodeText returns a reader that strips a leading byte order mark from in. If the mark says
+// UTF-16, the reader also converts the text to UTF-8. Other input passes through unchanged.
+// decodeText blocks until the first byte of in is available.
 func decodeText(in io.Reader) io.Reader {
 	r := bufio.NewReader(in)
 	first, err := r.Peek(1)
@@ -68,16 +70,17 @@ func decodeText(in io.Reader) io.Reader {
 // delayed.
 func skipMark(r *bufio.Reader, mark string) bool {
 	for size := 1; size <= len(mark); size++ {
-		head, _ := r.Peek(size) // after an error it is too short
+		head, _ := r.Peek(size) // after an error, head is too short to match
 		if string(head) != mark[:size] {
 			return false
 		}
 	}
-	_, _ = r.Discard(len(mark)) // they are buffered
+	_, _ = r.Discard(len(mark)) // Peek has buffered these bytes, so this cannot fail
 	return true
 }
 
-// failedReader returns the same error on every read. It is needed because a terminal reports EOF only once.
+// failedReader returns err on every read. decodeText uses it to pass on an EOF that it has already
+// consumed. A terminal reports EOF only once, so reading the terminal again would block.
 type failedReader struct{ err error }
 
 func (f failedReader) Read([]byte) (int, error) { return 0, f.err }

@@ -38,7 +38,8 @@ func checkFilters(filters []string) error {
 	return nil
 }
 
-// hintAtWildcards warns of a filter that seems to have the wildcards of NATS or of a shell. It is valid all the same.
+// hintAtWildcards prints a hint if a filter is valid but probably a mistake. For example, NATS's *
+// and > are ordinary characters here.
 func hintAtWildcards(filter string, s *streams) {
 	if sentence := hint.SharedSubscription(filter); sentence != "" {
 		s.sayf("hint: %s", sentence)

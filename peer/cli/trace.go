@@ -14,8 +14,9 @@ func callersTrace() context.Context {
 	return tracing.ContinueText(context.Background(), os.Getenv("TRACEPARENT"), state)
 }
 
-// sayNotSampled prints why a message has no trace, unless reason is empty. Many meshes have no collector, so that reason is
-// printed only if the user asked for the trace's URL.
+// sayNotSampled prints why a sent message is not traced. It prints nothing if reason is empty. Many
+// meshes do not use tracing at all, so the reason tracing.Off is printed only if wantsTrace says
+// that the user asked for a link to the trace.
 func sayNotSampled(s *streams, reason string, wantsTrace bool) {
 	const text = "the message is sent and not sampled, so no collector gets its trace: "
 	switch {

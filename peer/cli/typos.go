@@ -54,8 +54,9 @@ func variablesOf(command *kong.Node) (names []string) {
 	return names
 }
 
-// commandHint returns advice to append to the error when the first word is not a command. Kong treats that word as an
-// argument of run.
+// commandHint returns advice to append to a parse error if args[0] is not a command. Kong's own
+// error is misleading then, because it treats the unknown word as an argument of the default
+// command, run.
 func commandHint(app *kong.Application, args []string, err error) string {
 	if len(args) > 0 && otherWords[strings.ToLower(args[0])] != "" {
 		return unknownCommand(app.Name, args[0], nil)

@@ -83,14 +83,16 @@ func (l *logLevel) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// textMark is prefixed to a word of a message that the parser would mistake for a flag. A real process argument cannot
-// contain it.
+// textMark is put before an argument such as -5 in `send -5`, so that the flag parser does not take
+// it for a flag. It is a NUL byte, which no real process argument can contain.
 const textMark = "\x00"
 
 // negativeNumber matches the start of -18.5, -.5 and -3°C. No flag starts that way.
 var negativeNumber = regexp.MustCompile(`^-[.,]?[0-9]`)
 
-// markNumbers puts textMark before the negative numbers in the text of `peer send`. Flags may still follow the text.
+// markNumbers lets `peer send` take negative numbers as text, as in `send -18.5`. It puts textMark
+// before them, so that they do not look like flags. Inserting "--" would not do, because real flags
+// may still follow the text.
 func markNumbers(app *kong.Application, args []string) []string {
 	if len(args) == 0 || args[0] != "send" {
 		return args

@@ -8,16 +8,19 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// release is the number of the release that this source is, or will be. The Makefile reads it from this line.
+// release is the version number of this source tree. The Makefile parses this line, so keep its
+// form.
 var release = "0.7.0"
 
-// commit is set by the linker, in the Makefile and the Dockerfiles. Other builds take it from Go's own stamp.
+// commit is the Git commit of this build. The Makefile and the Dockerfiles set it with a linker
+// flag. If it is empty, builtFrom uses the VCS information that Go embeds.
 var commit string
 
 // commitDigits is how much of a commit's hash is shown: as much as in Go's pseudo-versions.
 const commitDigits = 12
 
-// Version names this build in one word: the release and, if it is known, the commit. Telemetry and run folders carry it.
+// Version identifies this build without spaces: the release and, if it is known, the commit, as in
+// v0.7.0+0123456789ab. It is recorded in telemetry and in the results of lab runs.
 func Version() string {
 	if c := builtFrom(); c != "" {
 		return "v" + release + "+" + c
@@ -41,7 +44,7 @@ func builtFrom() string {
 
 func stampedCommit(info *debug.BuildInfo) string {
 	if info.Main.Path != "hearsay" {
-		return "" // the stamp describes the repository of a program that imports hearsay
+		return "" // hearsay is a dependency, so the VCS information is about the importing program
 	}
 	var revision, suffix string
 	for _, s := range info.Settings {

@@ -20,7 +20,8 @@ const (
 	waitQuietFor = 500 * time.Millisecond
 )
 
-// waitCmd waits for a running peer.
+// waitCmd implements `hearsay wait`, whose subcommands block until a running peer has caught up
+// with its neighbors, or has replicated its data to one of them.
 type waitCmd struct {
 	CaughtUp   caughtUpCmd   `cmd:"" help:"Wait until a peer has all messages and values that its neighbors have now. Use it after a start."`
 	HandedOver handedOverCmd `cmd:"" help:"Wait until all of a peer's current messages and values are replicated to a neighbor. Use it before you retire the machine."`
@@ -106,7 +107,7 @@ func (w *waiter) try(ctx context.Context, peers *locator) error {
 }
 
 func (w *waiter) note(p node.WaitProgress) {
-	text := string(appendEscaped(nil, []byte(p.Text))) // it has the names of other peers
+	text := string(appendEscaped(nil, []byte(p.Text))) // escaped, because it includes names that other peers chose
 	if p.Done {
 		w.result = text
 		return
@@ -115,7 +116,7 @@ func (w *waiter) note(p node.WaitProgress) {
 	if p.Cause == string(node.LogAlone) {
 		w.pending += w.ifAlone
 	}
-	if p.Cause == "copying" { // it needs no remedy
+	if p.Cause == "copying" { // copying is normal progress, so print no advice
 		w.print(text)
 		return
 	}

@@ -11,7 +11,8 @@ import (
 	"hearsay/peer/api"
 )
 
-// whoCmd lists the names that are announced.
+// whoCmd implements `hearsay who`, which lists the names that running programs have registered with
+// `hearsay announce`.
 type whoCmd struct {
 	target
 	Watch  bool   `env:"-" help:"Keep running, and print names as they appear and disappear."`
@@ -44,7 +45,8 @@ func (c *whoCmd) Run(s *streams) error {
 // An outputError is a failed write to standard output. Retrying the request to the peer cannot fix it.
 type outputError struct{ error }
 
-// untilDone lists or watches, and with --wait tries again while the peer is away.
+// untilDone lists or watches the announced names. With --wait, it retries while the peer is
+// unreachable.
 func (c *whoCmd) untilDone(ctx context.Context, s *streams) error {
 	peers := &locator{asked: c.target}
 	for {
@@ -98,7 +100,7 @@ func (c *whoCmd) list(ctx context.Context, client *api.Client, s *streams) error
 	var lines bytes.Buffer
 	for _, token := range tokens {
 		if c.JSON {
-			_ = api.NewEncoder(&lines).Encode(token) // into a buffer
+			_ = api.NewEncoder(&lines).Encode(token) // encoding into a buffer cannot fail
 		} else {
 			lines.Write(appendToken(nil, &token))
 		}
@@ -109,7 +111,8 @@ func (c *whoCmd) list(ctx context.Context, client *api.Client, s *streams) error
 	return nil
 }
 
-// appendToken appends NAME at PEER, and after a colon the data if there is any.
+// appendToken appends one line of `hearsay who`: "NAME at PEER", or "NAME at PEER: DATA" if the
+// name has data.
 func appendToken(line []byte, token *api.Token) []byte {
 	line = appendEscaped(line, []byte(token.Name+" at "+token.PeerName))
 	if data := token.Data(); len(data) > 0 {
@@ -118,7 +121,7 @@ func appendToken(line []byte, token *api.Token) []byte {
 	return append(line, '\n')
 }
 
-// watch prints one stream.
+// watch prints the announced names and their changes until the connection to the peer ends.
 func (c *whoCmd) watch(ctx context.Context, client *api.Client, s *streams) error {
 	c.view.begin()
 	for event, err := range client.Presence(ctx, c.Filter) {

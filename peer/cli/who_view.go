@@ -9,8 +9,9 @@ import (
 	"hearsay/peer/node"
 )
 
-// presenceView merges successive presence streams into one continuous watch. Each stream begins with a list of all present
-// tokens.
+// presenceView hides reconnects from the user of `who --watch`. Each new stream begins by listing
+// all announced names (tokens) again, and presenceView turns that list into only the changes since
+// the last stream.
 type presenceView struct {
 	shown   map[string]api.Token // the tokens that the output shows as present, by ID
 	opening []api.Token          // the current stream's initial tokens, collected until its "live" event
@@ -25,7 +26,8 @@ func (v *presenceView) begin() {
 	}
 }
 
-// take returns what is to be shown for an event.
+// take updates the view with an event from the peer, and returns the events to print. It holds back
+// a stream's initial list of names until that list is complete.
 func (v *presenceView) take(event api.PresenceEvent) []api.PresenceEvent {
 	switch event.Event {
 	case api.EventPresent:
@@ -41,8 +43,9 @@ func (v *presenceView) take(event api.PresenceEvent) []api.PresenceEvent {
 	return []api.PresenceEvent{event}
 }
 
-// catchUp returns the events that turn v.shown into v.opening. A missing token is reported as silent, because no release of
-// it was seen.
+// catchUp compares a new stream's initial list of names (v.opening) with the names printed so far
+// (v.shown), and returns the differences as events. A name that has disappeared is reported as
+// node.TokenSilent, because we did not see its owner release it.
 func (v *presenceView) catchUp() (events []api.PresenceEvent) {
 	kind := api.EventPresent
 	if v.live {

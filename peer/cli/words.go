@@ -26,13 +26,15 @@ const (
 	statusForm = "status"
 )
 
-// wordsAsFlags turns `help`, `help COMMAND` and `version` into the flags that do that.
+// wordsAsFlags rewrites the arguments `help`, `help COMMAND` and `version` to `--help`, `COMMAND
+// --help` and `--version`.
 func wordsAsFlags(args []string) []string {
 	switch {
 	case len(args) == 0:
 	case args[0] == "help":
-		// Keep only the words before the first flag. After --, the added --help would be a text to send, and another flag
-		// might take it as its value.
+		// Drop everything from the first flag on, so that the appended --help is parsed as a flag.
+		// Otherwise `help send --` would publish the text "--help", and `help send --topic` could
+		// take it as the topic.
 		end := slices.IndexFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "-") })
 		if end < 0 {
 			end = len(args)
