@@ -9,7 +9,8 @@ const (
 	defaultShare = 10
 	// The folder leaves 1/reservedShare of the file system free for other programs.
 	reservedShare = 5
-	// peakBytes is the factor by which a folder may temporarily exceed its limit. See docs/delivery.md.
+	// peakBytes is the factor by which a data folder may temporarily exceed its size limit: with a
+	// limit of 1 GiB, it may briefly take 2.5 GiB. See docs/delivery.md.
 	peakBytes = 2.5
 	// overshoot is the amount by which a full folder usually exceeds its limit: the size of two segments.
 	overshoot = 32 << 20
@@ -21,9 +22,10 @@ type Space struct {
 	Miscounted  int64 // the total as release 0.5.0 computed it, which is too high on some file systems
 }
 
-// Allowance computes the default size limit of a data folder. The folder stops growing early enough to leave a fifth of the disk
-// free. If other programs fill the disk, the folder keeps its size, because a large download must not make readers lose
-// messages.
+// Allowance computes the default size limit of a data folder from the free disk space. The limit
+// stops growing early enough to leave a fifth of the disk free. If other programs then fill the
+// disk, the limit does not drop below what the folder already holds. Otherwise a large download
+// would delete messages that subscribers have not yet read.
 type Allowance struct {
 	space func() Space
 	limit int64 // the last result of Limit; 0 before the first call
@@ -52,7 +54,9 @@ func (a *Allowance) Limit(size, weight int64) int64 {
 	if a.limit == 0 {
 		held = min(weight-overshoot, mostOn(s))
 	}
-	// Release 0.5.0 may have allowed more. An upgrade must not delete messages for that reason.
+	// Release 0.5.0 overestimated the size of some file systems, and so allowed a larger folder. On
+	// the first call, keep what such a folder already holds, so that an upgrade deletes no
+	// messages.
 	if a.limit == 0 && s.Miscounted > s.Total && weight-overshoot > max(allowed, LeastByDefault) {
 		held = min(weight, mostOn(Space{Total: s.Miscounted}))
 	}

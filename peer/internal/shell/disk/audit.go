@@ -10,15 +10,17 @@ import (
 // AuditRemedy says what to do about a folder that has lost files.
 const AuditRemedy = "restart the peer, so that it fetches the lost data from its neighbors"
 
-// auditSlot holds the event loop's request to check that the data folder still has its files, and the writer's result. Writer.mu
-// guards it.
+// auditSlot passes audits between the event loop and the writer goroutine. An audit checks that no
+// file has been deleted from the data folder. The event loop requests it, and the writer stores the
+// result. Writer.mu guards it.
 type auditSlot struct {
 	lack.Audit
 	retryAt time.Time // when to repeat a failed audit; zero if the last audit passed
 }
 
-// Audit passes a request for an audit from a to the writer, and copies the writer's last result to a. The writer wakes the event
-// loop when it has a new result.
+// Audit lets the event loop request a check that the data folder still has all its files. If a asks
+// for a new check, Audit passes that request to the writer goroutine. It then copies the latest
+// result into a. The writer wakes the event loop when it has a new result.
 func (w *Writer) Audit(a *lack.Audit) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -5,12 +5,15 @@ import (
 	"time"
 )
 
-// stuckAfter is how long links wait for a disk that makes no progress.
+// stuckAfter is how long the Brake may pause reading from neighbors without a completed disk sync.
+// After that, the disk counts as stuck and reading resumes.
 const stuckAfter = time.Second
 
-// Brake applies backpressure from the disk to the links. While the disk is far behind, links wait before large reads. Otherwise
-// a peer that catches up could receive messages faster than an SD card can save them, and would never save them. A disk that
-// fails or hangs does not block the links. The zero value is a released brake.
+// Brake applies backpressure from the disk to the connections with neighbors (links). While the
+// disk is far behind, each link pauses before a large read. Otherwise a peer that is catching up
+// could receive messages faster than an SD card can write them, and they would leave memory
+// unsaved. A disk that fails or hangs does not block the links. The zero value applies no
+// backpressure.
 type Brake struct{ applied atomic.Pointer[braking] }
 
 type braking struct {

@@ -9,7 +9,8 @@ import (
 // Catalog returns the current list of the messages on disk.
 func (w *Writer) Catalog() *segment.Catalog { return w.catalog.Load() }
 
-// Recheck asks the saver to rescan the segment of x, in which a reader has found damage.
+// Recheck asks the writer goroutine to rescan the segment file that contains x. Call it when a read
+// of x has found damaged data.
 func (w *Writer) Recheck(x *segment.Extent) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

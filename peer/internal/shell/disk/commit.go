@@ -9,7 +9,8 @@ import (
 // remindEvery is how often the error about a failing disk is logged again.
 const remindEvery = 10 * time.Minute
 
-// commit passes the queued records to the saver, runs one step of the saver, and reports the result to the waiting callers.
+// commit passes the queued records to w.saver, and lets it write and sync whatever is due. It then
+// answers the callers that were waiting for those records.
 func (w *Writer) commit(now time.Time, urgent bool) round {
 	batch, wasFull, waited, wallAhead := w.take()
 	if wasFull {
@@ -27,8 +28,9 @@ func (w *Writer) commit(now time.Time, urgent bool) round {
 	return done
 }
 
-// take removes the batch of queued records, unless the saver is full. waited reports whether a caller is waiting for records
-// that the saver has once it gets this batch.
+// take removes the queued records and returns them as a batch, unless w.saver has no room for more.
+// waited reports whether a caller is waiting for a record in this batch or an earlier one, so that
+// a sync is needed now.
 func (w *Writer) take() (batch []byte, wasFull, waited bool, wallAhead time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -42,8 +44,9 @@ func (w *Writer) take() (batch []byte, wasFull, waited bool, wallAhead time.Dura
 	return batch, wasFull, w.acks.Awaited(), w.wallAhead
 }
 
-// settle records the result of a step of the saver, and answers the waiting callers. It returns the step's statistics, whether
-// the event loop should be woken, and the error of the previous step.
+// settle records the result of one write and sync, and answers the callers that were waiting for
+// it. It returns the statistics for group commit, whether the event loop must be woken, and the
+// error of the previous write.
 func (w *Writer) settle(sync Sync, err error) (done round, wakeLoop bool, before error) {
 	status := w.saver.Status()
 	w.mu.Lock()
@@ -67,8 +70,9 @@ func (w *Writer) settle(sync Sync, err error) (done round, wakeLoop bool, before
 	return done, w.acks.TakeNews() || wakeLoop || traced || (before == nil) != (err == nil), before
 }
 
-// report logs when the disk starts to fail, and when it works again. It also logs failures to delete a segment or write the
-// marker.
+// report logs when the disk starts to fail, and when it works again. It also logs a failure to
+// delete an old segment, or to update the marker file, whose name records which segments must
+// exist.
 func (w *Writer) report(now time.Time, before, err error) {
 	switch {
 	case err != nil && (before == nil || now.Sub(w.logged) >= remindEvery):

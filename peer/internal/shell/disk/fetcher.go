@@ -12,8 +12,9 @@ import (
 const (
 	// fetchers is the number of pages that are read concurrently, so that one slow read does not block all readers.
 	fetchers = 2
-	// A background read (journal.Fetch.Idle) starts after a pause. The pause is idleShare times the duration of the previous
-	// background read, and at least idlePause.
+	// A background read (journal.Fetch.Idle) verifies stored data, and no subscriber waits for it.
+	// It starts after a pause of idleShare times the duration of the previous one, and at least
+	// idlePause. So such reads take at most about 5% of the disk's time.
 	idlePause = time.Second
 	idleShare = 20
 )
@@ -25,7 +26,7 @@ type Fetcher struct {
 	done   func(*journal.Fetch)
 
 	mu      sync.Mutex
-	queue   []*journal.Fetch // bounded, because each cursor has at most one fetch
+	queue   []*journal.Fetch // bounded, because each reader of the log has at most one read pending
 	running int
 	idle    *time.Timer
 	pause   time.Duration

@@ -239,7 +239,8 @@ func (f *Folder) Append(_ string, p []byte) error {
 	return nil
 }
 
-// Sync syncs a file and the folder. It skips the folder if the file is the open one and its directory entry is already synced.
+// Sync syncs a file, and then the folder, so that the file's directory entry is durable too. For
+// the file that is open for appending, it syncs the folder only the first time.
 func (f *Folder) Sync(name string) error {
 	path := filepath.Join(f.path, name)
 	if name != f.openName {
@@ -262,7 +263,8 @@ func (f *Folder) Sync(name string) error {
 	return nil
 }
 
-// Mark renames the empty file former to name. If former is "" or does not exist, Mark creates the file.
+// Mark updates the marker, an empty file whose name records which segments must exist. It renames
+// the file from former to name. If former is "" or does not exist, Mark creates the file.
 func (f *Folder) Mark(former, name string) error {
 	path := filepath.Join(f.path, name)
 	if former != "" {

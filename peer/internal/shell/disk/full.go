@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// fullOnWindows are ERROR_HANDLE_DISK_FULL, ERROR_DISK_FULL and ERROR_DISK_QUOTA_EXCEEDED. Windows never returns the numbers that
-// package syscall has there for ENOSPC and EDQUOT.
+// fullOnWindows lists ERROR_HANDLE_DISK_FULL, ERROR_DISK_FULL and ERROR_DISK_QUOTA_EXCEEDED. On
+// Windows, syscall.ENOSPC and syscall.EDQUOT are invented numbers that the system never returns.
 var fullOnWindows = []syscall.Errno{39, 112, 1295}
 
 // IsFull reports whether err means that the disk is full or a quota is exceeded.

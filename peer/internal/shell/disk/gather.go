@@ -5,25 +5,32 @@ import (
 	"time"
 )
 
-// This file implements group commit. Callers that have just been acknowledged often publish again immediately. If the next sync
-// starts without them, the callers split into two alternating groups, and each sync serves only half of them. So the writer
-// waits for those callers to return, as long as waiting is faster than a sync.
+// This file implements group commit: one disk sync acknowledges many publishers.
+//
+// A publisher that has just been acknowledged often publishes again immediately. If the next sync
+// starts before it does, the publishers split into two alternating groups, and each sync serves
+// only half of them. So before a sync, the writer briefly waits for the publishers of the previous
+// one. It always waits for less time than a sync takes.
 
 const (
-	// maxGather limits the wait for callers when the disk is slow. Callers on the same machine or LAN return sooner.
+	// maxGather is the longest that the writer delays a sync so that more publishers can share it.
+	// It matters only on a slow disk. A publisher on the same machine or LAN sends its next message
+	// sooner than this.
 	maxGather = 5 * time.Millisecond
-	// maxGatherPause is the maximum number of syncs between two waits, if callers keep missing the wait.
+	// maxGatherPause limits the backoff of group commit. If delaying a sync keeps timing out, the
+	// writer still tries it again after this many syncs.
 	maxGatherPause = 1024
 )
 
-// gathering decides before which syncs the writer waits for callers. It backs off when waits time out. With the zero value, the
-// writer waits before the next sync.
+// gathering decides whether the writer delays a sync so that more publishers can share it (group
+// commit). If the publishers do not arrive in time, it backs off exponentially. With the zero
+// value, the next sync is delayed.
 type gathering struct {
 	pause int // how many syncs go without a wait after a timeout; doubles on timeout, halves on success
 	left  int // how many more syncs go without a wait
 }
 
-// due reports whether the writer should wait for callers before this sync.
+// due reports whether the writer should delay this sync so that more publishers can share it.
 func (g *gathering) due() bool {
 	if g.left > 0 {
 		g.left--
@@ -32,7 +39,8 @@ func (g *gathering) due() bool {
 	return true
 }
 
-// note records the result of a wait. inTime means that the callers returned before the timeout.
+// note updates the backoff after the writer has delayed a sync. inTime means that the expected
+// publishers arrived before the timeout.
 func (g *gathering) note(inTime bool) {
 	if inTime {
 		g.pause /= 2
@@ -42,20 +50,23 @@ func (g *gathering) note(inTime bool) {
 	g.left = g.pause
 }
 
-// round holds the statistics of one step of the saver.
+// round holds the statistics of one write and sync, from which gather decides how long to delay the
+// next sync.
 type round struct {
 	answered int
 	callers  int // the callers that were answered, plus those that are still waiting
 	took     time.Duration
 }
 
-// gather waits until as many callers are ready for the next sync as the last sync had, or until a timeout. It may reset timer.
+// gather delays the next sync until as many publishers are waiting for it as the last sync had, or
+// until a timeout. It may reset timer.
 func (w *Writer) gather(last round, timer *time.Timer) {
 	if last.answered == 0 || last.callers == 1 {
 		return
 	}
-	// Wait for less than a sync takes. A steady stream of new callers needs a whole sync to reach the same number, so it times
-	// out.
+	// Wait for only three quarters of a sync's duration. Waiting pays off if the same publishers
+	// come straight back. Independent publishers that arrive at a steady rate need a whole sync's
+	// duration to reach the same number, so the wait times out and the writer backs off.
 	limit := min(last.took*3/4, maxGather)
 	if limit <= 0 || !w.gathering.due() {
 		runtime.Gosched() // callers that run now can still share the next sync

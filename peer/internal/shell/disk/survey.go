@@ -53,9 +53,10 @@ func segmentsIn(path string) []fs.DirEntry {
 	return slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return !strings.HasSuffix(e.Name(), ".seg") })
 }
 
-// Siblings finds the data folders of peers with other names. pattern is a path in which the placeholder mark stands for the
-// peer's name. Siblings returns the matching folders that have segments and that no running peer uses. It returns nil if the
-// folder for name itself has segments.
+// Siblings finds data folders that this peer may have used under another name. pattern is a path in
+// which the placeholder mark stands for the peer's name, such as /data/{name}. Siblings returns the
+// matching folders that have segments and that no running peer uses. It returns nil if the folder
+// for name itself has segments.
 func Siblings(pattern, mark, name string) (paths []string) {
 	if len(segmentsIn(strings.ReplaceAll(pattern, mark, name))) > 0 {
 		return nil

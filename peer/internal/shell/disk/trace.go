@@ -10,8 +10,9 @@ import (
 const (
 	// maxTraces is the maximum number of traced messages that wait for their sync. Further messages get no sync span.
 	maxTraces = 4096
-	// A sync that no caller waited for is added to a message's trace only if it starts within promptSync after the publication.
-	// A later sync would only make the trace look slow.
+	// promptSync decides whether a message's trace shows a sync that no publisher waited for. It
+	// does only if the sync starts within this time after the publication. A later background sync
+	// would only make the trace look slow.
 	promptSync = 100 * time.Millisecond
 )
 
@@ -21,7 +22,8 @@ type Sync struct {
 	waited     bool
 }
 
-// Trace is a traced message that this peer has published, and for which Writer.Synced has not yet reported a sync.
+// Trace is a traced message of this peer that is waiting for its disk sync, so that Writer.Synced
+// can report that sync as a span.
 type Trace struct {
 	published plumtree.Event
 	own       uint64
@@ -34,7 +36,9 @@ func (w *Writer) Trace(published *plumtree.Event, own uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	t := Trace{published: *published, own: own}
-	if own <= w.acks.Synced() { // the message was synced before it was published (write-ahead)
+	// The message was written ahead: it was synced before it was published, so its sync is already
+	// over.
+	if own <= w.acks.Synced() {
 		t.sync = w.heldSync
 	}
 	if len(w.traces) < maxTraces {

@@ -7,7 +7,8 @@ import (
 	"hearsay/internal/core/log/segment"
 )
 
-// valueSlot holds the state that the event loop and the writer share for the files of kept values. Writer.mu guards it.
+// valueSlot passes kept (retained) values from the event loop to the writer goroutine, which saves
+// them in their own files. Writer.mu guards it.
 type valueSlot struct {
 	batch  *valuefile.Batch // the batch that the writer has not taken yet, or nil
 	open   bool             // the event loop may add the next batch
@@ -21,7 +22,8 @@ func (w *Writer) SaveValues(files *valuefile.Files) {
 	w.values = valueSlot{open: true, demand: files.Demand(), status: files.Status()}
 }
 
-// ValueDemand returns which values the files of kept values need next, and whether the writer accepts a batch now.
+// ValueDemand tells the event loop which kept values must be saved next, and whether it may call
+// AddValues now.
 func (w *Writer) ValueDemand() (valuefile.Demand, bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -37,7 +39,7 @@ func (w *Writer) AddValues(batch *valuefile.Batch) {
 	w.signal()
 }
 
-// ValueStatus returns a copy of the counters of the files of values.
+// ValueStatus returns the counters for the files in which kept values are saved.
 func (w *Writer) ValueStatus() segment.SaverStatus {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -12,9 +12,10 @@ import (
 	"hearsay/internal/core/send/outbox"
 )
 
-// Writer runs a segment.Saver on its own goroutine, and holds the lock that guards the outbox's Acks. The event loop adds new
-// records while the writer syncs earlier ones. So the event loop never waits for the disk, and all callers that arrive during
-// one sync share the next sync.
+// Writer writes the message log to disk on its own goroutine, using a segment.Saver. It also owns
+// the outbox.Acks, which queues the records and tracks the publishers that wait for them. The event
+// loop adds new records while the writer syncs earlier ones. So the event loop never waits for the
+// disk, and all publishers that arrive during one sync share the next sync.
 type Writer struct {
 	saver    *segment.Saver
 	files    *valuefile.Files // nil unless SaveValues was called
@@ -26,7 +27,7 @@ type Writer struct {
 	// Only the writer goroutine accesses these fields.
 	logged   time.Time
 	stalled  bool // a warning has been logged that old segments cannot be deleted
-	unmarked bool // a warning has been logged that the marker cannot be written
+	unmarked bool // a warning has been logged that the file that lists the segments cannot be updated
 
 	gathering gathering  // only the writer goroutine accesses this field
 	allowance *Allowance // nil if the size limit is fixed
@@ -36,7 +37,7 @@ type Writer struct {
 	mu        sync.Mutex
 	acks      outbox.Acks
 	wallAhead time.Duration // how far the wall clock is ahead of the protocol's clock
-	heldSync  Sync          // the last sync that saved write-ahead messages, which wait for it before publication
+	heldSync  Sync          // the last sync that saved messages which are published only once they are on disk
 	traces    []Trace
 	status    Status
 	values    valueSlot
@@ -89,7 +90,8 @@ func (w *Writer) Return() {
 	}
 }
 
-// FollowClock tells the writer how far the wall clock is ahead of the protocol's clock.
+// FollowClock tells the writer how far the wall clock is ahead of the node's monotonic clock, for
+// example after NTP has stepped it.
 func (w *Writer) FollowClock(ahead time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -107,7 +109,8 @@ func (w *Writer) Wait(ctx context.Context, messages []outbox.Span) error {
 	if answered { // return an available answer even if ctx has ended
 		return <-done
 	}
-	if step { // otherwise Return wakes the writer once the messages are added
+	// If step is false, the messages are not queued yet. Return wakes the writer once they are.
+	if step {
 		w.signal()
 	}
 	select {
@@ -137,8 +140,9 @@ func (w *Writer) Status() Status {
 	return status
 }
 
-// Run writes records until stop is closed. It then calls drain and drainValues to add the remaining records, until they return
-// false, and syncs. Callers that wait for records that were never added get the error closed.
+// Run writes records until stop is closed. It then calls drain and drainValues, which queue the
+// remaining messages and values, until they return false, and syncs. A caller of Wait whose records
+// were never queued gets the error that is passed as closed.
 func (w *Writer) Run(stop <-chan struct{}, drain, drainValues func() (more bool), closed error) {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
