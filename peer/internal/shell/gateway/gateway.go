@@ -20,7 +20,8 @@ type (
 	Worker interface{ Confirm(count int) error }
 )
 
-// Open returns the core of a node. Package node sets it.
+// Open returns the internals of a running node. Package node assigns this variable, because this
+// package cannot import it.
 var Open func(Node) *Core
 
 // Loop is the part of the node's event loop that a server may use. Package loop documents the methods.
@@ -33,33 +34,39 @@ type Loop interface {
 // Core gives access to the internals of a running node.
 type Core struct {
 	Loop
-	// Sender accepts the server's messages, in the same way as the messages of the node's own callers.
+	// Sender publishes the messages of MQTT clients, by the same path as Node.Send.
 	Sender *sending.Sender
 	// Folder is the path of the node's data folder, or empty if it has none.
 	Folder string
 	// SetBytes is the value of --retain-bytes if that flag was given. Otherwise it is the default for a peer without a data
 	// folder.
 	SetBytes int64
-	// Crashes returns group.Member.Crashes for the last batch of a worker. Only the caller of Next may use it.
+	// Crashes returns, for the batch that Worker.Next last returned, how often a consumer has
+	// crashed on each message. The keys are indexes into the batch. Only the goroutine that calls
+	// Next may use it. See group.Member.Crashes.
 	Crashes func(Worker) map[int]int
 
 	// The remaining fields may be used only on the event loop.
 	Log *journal.Log
-	// WithReader fills a feed with new messages, and calls the function with the feed's reader.
+	// WithReader moves any new messages from the log into a feed's queue, and then calls the
+	// function with the feed's underlying reader.
 	WithReader func(Feed, func(*readers.Reader))
-	// WithMember applies a worker's confirmations so far, and calls the function with its member.
+	// WithMember applies the acknowledgements that a consumer group worker has made so far, and
+	// then calls the function with the worker's underlying group.Member.
 	WithMember func(Worker, func(*group.Member))
-	// FillAll makes the current turn of the event loop deliver to idle readers too.
+	// FillAll makes the current iteration of the event loop pass new messages to all subscribers,
+	// including idle ones.
 	FillAll func() bool
 	// SetOverlay sets the node's only Overlay. A nil argument removes it.
 	SetOverlay func(Overlay)
 }
 
-// Overlay modifies what the programs at one peer read. It does not apply to feeds, whose owners handle that themselves. The
-// event loop calls its methods.
+// Overlay lets the MQTT server change what local subscribers read, without changing the log or
+// affecting other peers. It does not apply to a node.Feed, whose owner makes such changes itself.
+// The event loop calls its methods.
 type Overlay interface {
 	// Values modifies the list of kept values that match the filters, or of all kept values if there are no filters.
 	Values(filters []wire.Filter, list []journal.Message) []journal.Message
-	// Reader returns the Amender for a new reader.
+	// Reader returns the Amender that may add messages to what a new subscriber receives.
 	Reader(*readers.Options) readers.Amender
 }

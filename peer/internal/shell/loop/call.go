@@ -57,13 +57,15 @@ func Ask[T any](ctx context.Context, l *Loop, f func(now time.Time) T) (T, error
 	}
 }
 
-// Try runs f in a turn on the caller's goroutine, if the event loop is idle. It reports whether f ran.
+// Try runs f as one iteration (turn) of the event loop, but on the caller's goroutine, which avoids
+// waking the loop's goroutine. It does so only if the loop is idle, and reports whether f ran.
 func (l *Loop) Try(f func(now time.Time)) bool {
 	if !l.turn.TryLock() {
 		return false
 	}
 	defer l.turn.Unlock()
-	if l.leaving { // only Run can end the loop
+	// During shutdown, every iteration must run in Run, which checks whether the loop may end.
+	if l.leaving {
 		return false
 	}
 	l.beginTurn()
@@ -77,7 +79,8 @@ func (l *Loop) After(d time.Duration, f func(now time.Time)) *time.Timer {
 	return time.AfterFunc(d, func() { l.Tell(f) })
 }
 
-// Wake makes the event loop run a turn soon. It never blocks, so it may also be called during a turn.
+// Wake makes the event loop run another iteration soon, even without input. It never blocks, so
+// code on the event loop may call it too.
 func (l *Loop) Wake() {
 	select {
 	case l.wake <- struct{}{}:

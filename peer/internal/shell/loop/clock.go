@@ -37,8 +37,9 @@ func (c *Clock) WallNow() time.Time {
 
 // check detects whether the machine has been suspended. The event loop calls it before it processes input.
 func (c *Clock) check() {
-	// Asking the kernel is too slow for a loop that runs ten thousand turns a second. The wall clock also keeps running during
-	// a suspension, so ask only if the wall clock has jumped.
+	// Calling c.asleep costs system calls, which is too slow for a loop that runs ten thousand
+	// times a second. During a suspension the wall clock keeps running but the monotonic clock does
+	// not, so call it only if the two have moved apart.
 	now := time.Now()
 	wall := now
 	if c.Wall != nil {
@@ -49,11 +50,14 @@ func (c *Clock) check() {
 		return
 	}
 	c.drift = drift
-	// The result of asleep is slightly too low if the process is interrupted during that call.
+	// Ignore a decrease, and an increase of a second or less. c.asleep subtracts two clock
+	// readings, so its result is slightly too low if the process is descheduled between them.
 	if slept := int64(c.asleep() - c.asleepAtStart); slept > c.slept.Load()+int64(time.Second) {
 		c.slept.Store(slept)
 	}
 }
 
-// WallAhead is how far the wall clock has been set forward since the start, as of the last check.
+// WallAhead returns how far the wall clock has been stepped forward, for example by NTP, since this
+// Clock was created. It is negative after a step backward. The value is as of the last call of
+// check.
 func (c *Clock) WallAhead() time.Duration { return c.drift - time.Duration(c.slept.Load()) }

@@ -12,14 +12,14 @@ import (
 const (
 	// callsLen is how many calls from other goroutines may be queued for the loop. Further callers block.
 	callsLen = 64
-	// turnCalls is the maximum number of queued calls that run in one turn.
+	// turnCalls is the maximum number of queued calls that run in one iteration of the loop.
 	turnCalls = 16
 )
 
 // ErrClosed is returned for a call after the loop has ended.
 var ErrClosed = outbox.ErrClosed
 
-// Steps are the callbacks that a loop runs for its owner.
+// Steps are the callbacks that a Loop runs around each of its iterations (turns), and at shutdown.
 type Steps struct {
 	// BeginTurn runs before a turn processes its input.
 	BeginTurn func()
@@ -27,21 +27,21 @@ type Steps struct {
 	EndTurn func() time.Duration
 	// BeginLeaving runs once, in a turn after Stop was called.
 	BeginLeaving func()
-	// MayEnd is called after each turn once the loop is leaving. It reports whether the loop may end. After mesh.LeaveFor, the
-	// loop ends in any case.
+	// MayEnd is called after each iteration once the shutdown has begun. It reports whether the
+	// loop may end. After mesh.LeaveFor, the loop ends in any case.
 	MayEnd func() bool
 	// End runs as the last turn.
 	End func()
 }
 
-// Loop is an event loop. It runs one turn at a time. Any goroutine may call its methods, unless a method's documentation says
-// otherwise.
+// Loop is an event loop. It runs one iteration (turn) at a time, and only that turn may access the
+// node's state. Any goroutine may call its methods, unless a method's documentation says otherwise.
 type Loop struct {
 	Clock *Clock
 
 	steps Steps
 	calls chan func(now time.Time)
-	wake  chan struct{} // has an element if a turn without input is due
+	wake  chan struct{} // Wake sends on it to request an iteration without input
 
 	turn    sync.Mutex  // held during a turn, before the first turn, and permanently after the last
 	timer   *time.Timer // fires when the wait that EndTurn returned is over

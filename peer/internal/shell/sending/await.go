@@ -23,10 +23,11 @@ type explainedAnswer struct {
 
 func (a *explainedAnswer) Answer(err error) { a.done <- a.explain(err) }
 
-// Copies is how many copies a message needs if its sender does not choose.
+// Copies returns the default number of copies that must exist before a message is acknowledged.
 func (s *Sender) Copies() int { return s.outbox.Copies(0) }
 
-// Request returns what must still be awaited for the messages with the given receipts, or nil if there is nothing to wait for.
+// Request builds the argument for Await from the receipts of published messages. It returns nil if
+// the messages need no waiting.
 func (s *Sender) Request(receipts iter.Seq[outbox.Receipt]) (*outbox.Request, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -52,8 +53,8 @@ func (s *Sender) Await(ctx context.Context, request *outbox.Request, explain fun
 	}
 }
 
-// Flush returns once a long-running peer has every accepted message. If the context's deadline passes first, the error includes
-// the text that why returns.
+// Flush waits until a neighbor that is a long-running peer has every message that this node has
+// accepted. If the context's deadline passes first, the error includes the text that why returns.
 func (s *Sender) Flush(ctx context.Context, why func() string) error {
 	done := make(answer, 1)
 	err := s.loop.Call(ctx, func(now time.Time) {

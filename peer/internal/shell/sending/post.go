@@ -15,17 +15,19 @@ type Options struct {
 	Parent wire.Context
 	// Once deduplicates by the post's key even if the key is empty.
 	Once bool
-	// TryTurn publishes the post on the caller's goroutine if the event loop is idle. Use it if no further post follows
-	// immediately.
+	// TryTurn publishes the post on the caller's goroutine if the event loop is idle, which saves
+	// waking the loop. It prevents batching, so use it only if no further post follows immediately.
 	TryTurn bool
-	// Date chooses the version of a value without a key. If it is nil, the value replaces the one that the node currently has.
+	// Date chooses the version of a kept value that has no idempotency key. If it is nil, the value
+	// gets a version that replaces the node's current value.
 	Date outbox.Dater
 	// Accepted, if not nil, is called with the receipt before the message can be published. It runs under the Sender's lock, so
 	// it must neither block nor send.
 	Accepted func(outbox.Receipt)
 }
 
-// Prepare validates a post, and decides its lane. Post calls Prepare itself.
+// Prepare validates a post, and decides whether it goes to the queue for transient or for ordinary
+// messages. Post calls Prepare itself.
 func (s *Sender) Prepare(p *outbox.Post) error { return s.outbox.Prepare(p) }
 
 // Post returns once a copy of p is accepted. It waits for room in the queue. For a kept value, it also waits until the node has
@@ -38,7 +40,9 @@ func (s *Sender) Post(ctx context.Context, p *outbox.Post, o Options) (outbox.Re
 		return s.postValue(ctx, *p, o)
 	}
 	receipt, err := s.postMessage(ctx, p, &o)
-	if errors.Is(err, outbox.ErrValue) { // the key is new, so the post is not a retry
+	// The post sets a value and its idempotency key is new, so it is not a retry and must be
+	// accepted on the event loop.
+	if errors.Is(err, outbox.ErrValue) {
 		return s.postValue(ctx, *p, o)
 	}
 	return receipt, err
@@ -85,7 +89,8 @@ func (s *Sender) accept(now time.Time, p *outbox.Post, o *Options) (receipt outb
 	return receipt, err
 }
 
-// PostText is a faster variant of Post for a plain event of at most wire.MaxBody bytes.
+// PostText is a faster variant of Post for a message that has only a text: no topic, headers or
+// options. The text may have at most wire.MaxBody bytes.
 func (s *Sender) PostText(ctx context.Context, text []byte, parent wire.Context) (outbox.ID, error) {
 	for {
 		s.mu.Lock()
@@ -111,8 +116,9 @@ func (s *Sender) PostOwn(p outbox.Post, parent wire.Context, mayTrace bool) (out
 	return receipt, err
 }
 
-// unlockAndWaitForRoom handles an error from the outbox, and releases s.mu. If the lane was only full, it waits for room and
-// returns nil.
+// unlockAndWaitForRoom releases s.mu after the outbox has rejected a post with the error why. If
+// the queue (lane) was merely full, it waits for room and returns nil, so that the caller can
+// retry. Otherwise it returns the error.
 func (s *Sender) unlockAndWaitForRoom(ctx context.Context, lane outbox.Lane, why error) error {
 	if !errors.Is(why, outbox.ErrBusy) {
 		s.mu.Unlock()
@@ -131,7 +137,8 @@ func (s *Sender) unlockAndWaitForRoom(ctx context.Context, lane outbox.Lane, why
 	}
 }
 
-// wakeLoopIfFirst wakes the event loop if the message that was just accepted is the first one waiting in its lane.
+// wakeLoopIfFirst wakes the event loop if the message that was just accepted is the only one in its
+// queue (lane). If there are others, the loop was already woken for them.
 func (s *Sender) wakeLoopIfFirst(lane outbox.Lane) {
 	if s.outbox.Waiting(lane) == 1 {
 		s.loop.Wake()

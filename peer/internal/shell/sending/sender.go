@@ -18,19 +18,20 @@ type Sender struct {
 	outbox   *outbox.Outbox
 	sendOnly bool // the node receives nothing, so it never has the mesh's kept values
 
-	mu   sync.Mutex                  // guards the outbox's shared methods, and the field room
+	mu   sync.Mutex                  // guards room, and the outbox methods that other goroutines may call
 	room [outbox.Lanes]chan struct{} // closed when the lane has room again; nil while no caller waits for that
 
 	valuesKnown chan struct{} // closed once the node may set values
 	knowsValues bool          // the loop has closed valuesKnown
 }
 
-// New returns the sender of a core that has been restored.
+// New returns the Sender for m. The mesh must already have restored its state from disk.
 func New(l *loop.Loop, m *mesh.Mesh, cfg outbox.Config, sendOnly bool, now time.Time) *Sender {
 	return &Sender{loop: l, mesh: m, outbox: outbox.New(cfg, m, now), sendOnly: sendOnly, valuesKnown: make(chan struct{})}
 }
 
-// Unsaved is the part of the outbox that the data folder uses. Its methods run on the event loop.
+// Unsaved is the interface through which the disk writer gets the messages that are not yet on
+// disk. Its methods run on the event loop.
 type Unsaved interface {
 	Save() (more bool)
 	Backlog() int
@@ -41,7 +42,8 @@ type Unsaved interface {
 // Unsaved returns the interface through which the data folder gets the unsaved records.
 func (s *Sender) Unsaved() Unsaved { return s.outbox }
 
-// Publish publishes the messages left over from earlier turns, and then the newly accepted ones. It runs on the event loop.
+// Publish broadcasts the queued messages: first those that an earlier call could not publish, and
+// then the newly accepted ones. It runs on the event loop.
 func (s *Sender) Publish() {
 	for lane := range outbox.Lanes {
 		if s.outbox.Holds(lane) && !s.outbox.Publish(s.loop.Now(), lane) {
@@ -83,11 +85,13 @@ func (s *Sender) wakeCallers(lane outbox.Lane) {
 // Tend answers the callers of Await whose messages have enough copies, or whose wait has timed out. It runs on the event loop.
 func (s *Sender) Tend(now time.Time) { s.outbox.Tend(now) }
 
-// EndFlushes answers the callers of Flush whose messages a neighbor has. It runs on the loop.
+// EndFlushes wakes each caller of Flush whose messages have all reached a neighbor. It runs on the
+// event loop.
 func (s *Sender) EndFlushes() { s.outbox.EndFlushes() }
 
-// TendValues queues the values that are due for republishing. It returns true once: when the node may start to set values. It
-// runs on the event loop.
+// TendValues queues the kept values that are due for republishing. It also unblocks the callers
+// that wait to set a value, once the node has loaded its neighbors' values. It returns true only
+// from the call that unblocks them. It runs on the event loop.
 func (s *Sender) TendValues() (begins bool) {
 	begins = !s.knowsValues && s.mesh.KnowsValues()
 	if begins {
@@ -108,7 +112,8 @@ func (s *Sender) acceptCopies() {
 	}
 }
 
-// Busy reports whether messages wait to be published, so that a turn is due in outbox.RetryEvery. It runs on the loop.
+// Busy reports whether accepted messages are still waiting to be published. If so, the event loop
+// must run again within outbox.RetryEvery. Busy runs on the event loop.
 func (s *Sender) Busy() bool { return s.outbox.Busy() }
 
 // Deadline returns when Tend must be called next, or the zero time. It runs on the event loop.
@@ -120,7 +125,8 @@ func (s *Sender) HandedOn() bool { return s.outbox.HandedOn() }
 // Unsent is how many of the node's messages no other peer is known to have. It runs on the loop.
 func (s *Sender) Unsent() int { return s.outbox.Unsent() }
 
-// Renew starts a new epoch, and renumbers the queued messages. It runs on the event loop.
+// Renew starts a new epoch, a new sequence of message numbers for this peer, and moves the queued
+// messages to it. It runs on the event loop.
 func (s *Sender) Renew(now time.Time) {
 	s.mesh.Renew(now, NewEpoch())
 	s.mu.Lock()
@@ -128,11 +134,12 @@ func (s *Sender) Renew(now time.Time) {
 	s.outbox.Renumber()
 }
 
-// NewEpoch returns an unpredictable epoch. An attacker who could guess it could forge messages in that epoch before this peer
+// NewEpoch returns a random ID for a new sequence of this peer's message numbers. It must be
+// unpredictable: an attacker who guessed it could forge messages in that sequence before this peer
 // uses it.
 func NewEpoch() uint64 { return rand.Uint64() }
 
-// ForgottenBulkKeys returns how many keys from imports were evicted by newer ones.
+// ForgottenBulkKeys returns how many idempotency keys from imports were evicted by newer ones.
 func (s *Sender) ForgottenBulkKeys() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -6,12 +6,13 @@ import (
 	"hearsay/internal/core/plumtree"
 )
 
-// The methods in this file run on the loop.
+// The methods in this file run on the event loop.
 
-// Admit makes the final decision whether to trace the message that the core is publishing.
+// Admit makes the final decision whether to trace the message that is being published.
 func (s *Sender) Admit(now time.Time) bool { return s.outbox.Admit(now) }
 
-// EndSpans returns the core's events for telemetry. The event for a publication is included once its message is acknowledged.
+// EndSpans returns the broadcast events that are ready to become spans. It holds back the event for
+// a publication until the message is acknowledged, so that the span covers that wait.
 func (s *Sender) EndSpans(events []plumtree.Event) []plumtree.Event {
 	if !s.outbox.HasSpans() {
 		return events
@@ -19,8 +20,10 @@ func (s *Sender) EndSpans(events []plumtree.Event) []plumtree.Event {
 	return s.outbox.EndSpans(s.loop.Now(), events)
 }
 
-// CloseSpans returns the publications that are not acknowledged when the node stops.
+// CloseSpans is called when the node stops. It returns the events of the traced publications that
+// are still unacknowledged, so that their spans are not lost.
 func (s *Sender) CloseSpans() []plumtree.Event { return s.outbox.CloseSpans(s.loop.Now()) }
 
-// SpansCutShort is how many publish spans have ended before their acknowledgement, since too many were open.
+// SpansCutShort returns how many publish spans were ended before their message was acknowledged,
+// because too many spans were open.
 func (s *Sender) SpansCutShort() uint64 { return s.outbox.SpansCutShort() }

@@ -9,7 +9,8 @@ import (
 	"hearsay/peer/internal/shell/disk"
 )
 
-// ErrNotSaved is node.ErrNotSaved.
+// ErrNotSaved means that a message could not be written to disk. Package node exports it as
+// node.ErrNotSaved.
 var ErrNotSaved = errors.New("not saved to the disk")
 
 // NotSaved returns an error that wraps ErrNotSaved and the cause, and includes the remedy if there is one.
@@ -28,14 +29,16 @@ func WithRemedy(err error) error {
 	return err
 }
 
-// All returns the range of all events that have been accepted since the node started.
+// All returns one range that covers all non-transient messages that were accepted since the node
+// started.
 func (s *Sender) All() []outbox.Span {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return []outbox.Span{{First: 1, Last: s.outbox.Accepted()}}
 }
 
-// Spans converts receipts to ranges of accepted events. An error wraps ErrNotSaved.
+// Spans converts receipts to ranges of message numbers, for disk.Writer.Wait. These are not tracing
+// spans. An error wraps ErrNotSaved.
 func (s *Sender) Spans(receipts iter.Seq[outbox.Receipt]) ([]outbox.Span, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

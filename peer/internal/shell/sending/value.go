@@ -37,9 +37,11 @@ func (s *Sender) postValue(ctx context.Context, p outbox.Post, o Options) (recei
 	}
 }
 
-// PostValues sets values in one turn of the event loop, and stops at the first value that would have to wait. It passes the
-// receipts to o.Accepted. Call it only after Post has set a value, because PostValues does not wait for the neighbors' values
-// to load.
+// PostValues sets several kept values in one iteration of the event loop, and passes their receipts
+// to o.Accepted. If the queue becomes full, it stops early and returns nil.
+//
+// Unlike Post, it does not wait until the node has loaded its neighbors' values. So call it only
+// after Post has set a value.
 func (s *Sender) PostValues(ctx context.Context, values iter.Seq[outbox.Post], o Options) error {
 	var refusal error
 	err := s.loop.Call(ctx, func(now time.Time) {
@@ -58,8 +60,9 @@ func (s *Sender) PostValues(ctx context.Context, values iter.Seq[outbox.Post], o
 	return cmp.Or(err, refusal)
 }
 
-// SetOwn sets a transient value for the peer itself, without a trace. date may be nil. SetOwn runs on the event loop, so it
-// returns outbox.ErrBusy instead of waiting.
+// SetOwn sets a transient kept value that the peer publishes for its internal use. The value is not
+// traced. date chooses its version, and may be nil. SetOwn runs on the event loop, so it returns
+// outbox.ErrBusy instead of waiting.
 func (s *Sender) SetOwn(p outbox.Post, date outbox.Dater) error {
 	if err := s.outbox.Prepare(&p); err != nil {
 		return err
@@ -69,10 +72,12 @@ func (s *Sender) SetOwn(p outbox.Post, date outbox.Dater) error {
 	return err
 }
 
-// acceptValue passes a value to the outbox. It runs on the event loop, and the same turn then publishes the value. It may
-// return outbox.ErrBusy.
+// acceptValue queues a post that sets a kept value. It runs on the event loop, which publishes the
+// value later in the same iteration. It returns outbox.ErrBusy if the caller must retry.
 func (s *Sender) acceptValue(now time.Time, p *outbox.Post, o *Options) (receipt outbox.Receipt, err error) {
-	s.Publish() // so that the table has every value that was accepted
+	// Publish the queued values first. The new value's version depends on the table of values,
+	// which must be up to date.
+	s.Publish()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if o.Date != nil {
@@ -86,7 +91,8 @@ func (s *Sender) acceptValue(now time.Time, p *outbox.Post, o *Options) (receipt
 	return receipt, WithRemedy(err)
 }
 
-// awaitValues waits until the node may set values.
+// awaitValues waits until the node has loaded its neighbors' kept values, or has given up on that.
+// Only then can a new value get a version that replaces theirs.
 func (s *Sender) awaitValues(ctx context.Context) error {
 	if s.sendOnly {
 		return ErrNoValues
@@ -101,8 +107,9 @@ func (s *Sender) awaitValues(ctx context.Context) error {
 	}
 }
 
-// SetRecord is like SetOwn, but the value need not be transient, and it must beat the value that the neighbors have. So
-// SetRecord returns outbox.ErrBusy until the neighbors' values are loaded.
+// SetRecord sets a kept value that the peer publishes for its internal use. Unlike SetOwn, it also
+// accepts a value that is not transient. The value must get a higher version than the neighbors'
+// value, so SetRecord returns outbox.ErrBusy until their values are loaded.
 func (s *Sender) SetRecord(now time.Time, p *outbox.Post) error {
 	select {
 	case <-s.valuesKnown:
