@@ -1,5 +1,5 @@
-// Package attempt describes one run of a reader's command. Package consumer makes the description, and package telemetry
-// turns it into a span.
+// Package attempt describes one run of the command of `hearsay listen --exec`. Package consumer
+// fills in the description, and package telemetry turns it into a span.
 package attempt
 
 import (

@@ -6,11 +6,13 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// A Delivery is a traced message that the MQTT server has sent to a client, or that a member of a consumer group has got.
+// A Delivery describes, for a span, how a traced message was delivered to an MQTT client or to a
+// member of a consumer group.
 type Delivery struct {
 	Parent wire.Context // the span of the message
-	// For MQTT, Start is when the message was next in line, and End is when the client had room for it. For a consumer group,
-	// Start is the publication, and End is when the member received the message.
+	// Start and End bound the time that the message waited. For MQTT, it waited from reaching the
+	// head of the client's queue until the client had room for it. For a consumer group, it waited
+	// from its publication until the member received it.
 	Start, End time.Time
 
 	MessageID string

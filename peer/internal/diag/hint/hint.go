@@ -32,7 +32,8 @@ func SharedSubscription(filter string) string {
 	return fmt.Sprintf("only MQTT has shared subscriptions, so here %+q matches only topics with that literal prefix; to share %+q, join a consumer group", filter, match[1])
 }
 
-// TopicAsWord returns a hint if the first word of a plain message looks like a topic, as in the arguments of `nats pub`.
+// TopicAsWord returns a hint if the first word of a message without a topic looks like a topic. A
+// user of `nats pub` may type `hearsay send orders.new hello`, which sends both words as the text.
 func TopicAsWord(words []string) string {
 	if len(words) < 2 {
 		return ""

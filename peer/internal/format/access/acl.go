@@ -11,7 +11,7 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Right is what a rule grants.
+// Right is a set of permissions that an ACL rule grants: Read, Write or both.
 type Right byte
 
 // The rights. A rule without any right denies access.
@@ -61,7 +61,8 @@ func ParseACL(text string) (*ACL, error) {
 		r, err := parseRule(rest)
 		if d, found := doubtOf(number, "filter", filterIn(rest)); found {
 			a.Doubts = append(a.Doubts, d)
-			if err != nil { // replace the misleading error about a wildcard or an access type
+			// A trailing comment or quotes probably caused the parse error, so report that instead.
+			if err != nil {
 				err = errors.New(d.Text + ": " + d.Remedy)
 			}
 		}
@@ -129,7 +130,9 @@ func (a *ACL) For(user, clientID string) Rules {
 		switch {
 		case err == nil:
 			rules.patterns = append(rules.patterns, rule{filter, p.rights})
-		// A deny pattern has become too long after substitution, but might have matched a topic. To be safe, apply no patterns.
+		// Substituting the user name or client ID has made this deny pattern invalid, for example
+		// too long. Skipping only this pattern could allow a topic that it should deny, so drop all
+		// patterns.
 		case p.rights == 0:
 			return Rules{own: rules.own}
 		}
@@ -137,7 +140,7 @@ func (a *ACL) For(user, clientID string) Rules {
 	return rules
 }
 
-// Equal reports whether two sets have the same lines.
+// Equal reports whether rules and other have the same rules in the same order.
 func (rules Rules) Equal(other Rules) bool {
 	same := func(a, b rule) bool { return a.rights == b.rights && a.filter.String() == b.filter.String() }
 	return slices.EqualFunc(rules.own, other.own, same) && slices.EqualFunc(rules.patterns, other.patterns, same)

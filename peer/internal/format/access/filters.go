@@ -7,7 +7,9 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// AllowAll reports whether one rule grants a right to all topics of a filter, and none denies any of them.
+// AllowAll reports whether the client has right on every topic that filter matches. A single rule
+// must grant it for all of those topics, and no deny rule that takes precedence may match any of
+// them.
 func (rules Rules) AllowAll(right Right, filter wire.Filter) bool {
 	for _, list := range [2][]rule{rules.own, rules.patterns} {
 		denies := func(r rule) bool { return r.rights == 0 && reachOf(r.filter, filter) != none }

@@ -9,7 +9,9 @@ import (
 	"hearsay/internal/core/send/outbox"
 )
 
-// Parse returns the value for node.Post.Copies. In that field zero selects the default, so "0" becomes outbox.Unsynced.
+// Parse converts a number of copies, as the user writes it, to the value for node.Post.Copies. In
+// that field 0 selects the default, so the user's "0" (do not wait for the disk) becomes
+// outbox.Unsynced.
 func Parse(text string) (int, error) {
 	switch count, err := strconv.Atoi(text); {
 	case err != nil || count < 0 || count > outbox.MaxCopies:

@@ -31,8 +31,8 @@ const (
 	CutBoth    = "both"
 )
 
-// These limits make sure that a letter's own headers always fit, even if escaping turns each byte into three. Longer texts are
-// truncated.
+// These limits truncate the error text and the original topic in a dead letter's headers. The
+// dead-* headers then always fit into a message, even if escaping turns each byte into three.
 const (
 	maxErrorBytes = 256
 	maxTopicBytes = 384 // an invalid topic may be longer than wire.MaxTopic
@@ -73,7 +73,8 @@ func (f *Failure) letterWithout(cut, topic string) node.Post {
 	letter := node.Post{Topic: topic, Headers: slices.Clone(m.Headers), Text: m.Text, Transient: m.Transient, TTL: m.TTL}
 	if cut == CutHeaders || cut == CutBoth {
 		letter.Headers = nil
-		// The manifest of a large payload stays, because the payload cannot be found without it.
+		// When the other headers are dropped, keep the one that says where the parts of a large
+		// MQTT payload are. The payload could not be found without it.
 		manifest := parts.ManifestIn(m.Headers)
 		if cut == CutHeaders && manifest.Count > 0 {
 			letter.Headers = []node.Header{{Key: parts.Header, Value: manifest.String()}}

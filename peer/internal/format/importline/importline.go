@@ -70,8 +70,8 @@ type fields struct {
 	ttl        time.Duration
 	key        string
 	hasID      bool
-	id         []byte // a message ID, if a peer has printed the line
-	unknown    []byte // the name of a field that only a line with a message ID may have
+	id         []byte // the value of "id"; a message ID if the line is the output of a peer
+	unknown    []byte // the name of an unknown field; an error unless id is a message ID
 }
 
 // read reads the value of one field. A null counts as an absent field, except for idempotency_key, which must not be dropped
@@ -105,7 +105,8 @@ func (f *fields) read(s *scanner, name []byte) {
 		f.key = readKey(s)
 	case "origin", "name", "seq", "hops", "trace_id", "traceparent", "time", "current", "alone", "version", "position", "missed", "gap", "transient_missed", "stream_ms":
 		s.skipValue()
-	// This includes "key", which peers print. Using it as the idempotency key would prevent the message from being sent again.
+	// Unknown fields include "key", the idempotency key that peers print. It is ignored on purpose:
+	// if an import reused it, the peer would drop the message as a duplicate of the original.
 	default:
 		f.unknown = name
 		s.skipValue()
@@ -185,7 +186,9 @@ func readHeaderList(s *scanner) (list []node.Header) {
 // may have unknown fields, because a later release may print more fields.
 func (f *fields) post() (node.Post, error) {
 	post := node.Post{Topic: f.topic, Headers: f.headers, Keep: f.keep, Text: f.text, Transient: f.transient, TTL: f.ttl, Key: f.key, Bulk: f.key != ""}
-	// A line does not say whether its message was hidden. The MQTT server's internal values always are.
+	// The JSON format has no field for Hidden, so derive it from the topic. The MQTT server's
+	// internal topics (payload parts, wills and sessions) are always hidden from subscribers
+	// without filters.
 	post.Hidden = strings.HasPrefix(f.topic, parts.Topics) || strings.HasPrefix(f.topic, "$hearsay/will/") || sessions.HashIn(f.topic) != ""
 	if f.headerList != nil {
 		post.Headers = f.headerList

@@ -10,7 +10,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// postsPerBatch is how many lines are parsed before they are sent: enough to fill a turn of the node's loop.
+// postsPerBatch is how many lines are parsed before they are sent together. That is enough work for
+// one iteration of the node's event loop.
 const postsPerBatch = 1024
 
 // MaxKeyed is how many lines of one import may have an idempotency key. A peer remembers somewhat more keys, so that it
@@ -31,7 +32,7 @@ type Error struct{ Err error }
 func (e *Error) Error() string { return e.Err.Error() }
 func (e *Error) Unwrap() error { return e.Err }
 
-// Defaults apply to each line.
+// Defaults are the options that apply to every line of an import.
 type Defaults struct {
 	Transient bool
 	TTL       time.Duration // for lines that have no time to live and are not deletions
@@ -63,7 +64,7 @@ type Progress struct {
 
 	Keyed      int // lines with a key
 	Repeated   int // lines with a key that had already been published
-	IgnoredIDs int // see ignoresID
+	IgnoredIDs int // lines with an "id" that the user may have meant as an idempotency key
 }
 
 // Import sends the message of each line, in order. It stops at the first line that is invalid or that send rejects. The caller

@@ -144,7 +144,8 @@ func (s *scanner) restOfString() []byte {
 	}
 }
 
-// literalBytes is how many bytes at the start of data are literal.
+// literalBytes returns how many bytes at the start of data need neither unescaping nor UTF-8
+// validation.
 func literalBytes(data []byte) int {
 	for i, c := range data {
 		if !literal[c] {

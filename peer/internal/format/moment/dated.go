@@ -158,7 +158,8 @@ func (d *dated) takeWord(word string, namesMonth bool) bool {
 		if match[1] == "-" {
 			offset = -offset
 		}
-		// An unknown word before an offset is not a zone. It may be a month in another language.
+		// Reject an offset after a word that was taken for a zone, unless that word means UTC. In
+		// "Mai 12 14:30", for example, the unknown word may be a month in another language.
 		afterUnknownWord := !universal.MatchString(d.zone)
 		return max(offset, -offset) <= maxOffset && !afterUnknownWord && setOnce(&d.offset, &offset)
 	}

@@ -29,8 +29,9 @@ type Span struct {
 	ToEnd bool
 }
 
-// Corrected returns s with its relative times moved to another clock. That clock is ahead of the clock that parsed s by the
-// given duration.
+// Corrected shifts the relative times in s, such as "1h ago", by ahead. Use it when s was parsed
+// with the local clock but will be compared with another clock that is ahead by that much. Absolute
+// times do not change.
 func (s Span) Corrected(ahead time.Duration) Span {
 	for _, t := range []*Time{&s.Since, &s.Until} {
 		if t.Relative {
@@ -102,7 +103,8 @@ func (c Clock) parseUntil(text string, since Time, begin *dated) (Time, error) {
 		return Time{Time: sameDay}, sameDayErr
 	case begin.hasClock && sameDay.After(since.Time):
 		return Time{Time: sameDay}, nil
-	case begin.hasClock && err == nil && today.After(since.Time) && !today.After(since.AddDate(0, 0, 1)): // last night
+	// The range runs over midnight, as in --since "yesterday 22:00" --until 06:00.
+	case begin.hasClock && err == nil && today.After(since.Time) && !today.After(since.AddDate(0, 0, 1)):
 		return Time{Time: today}, nil
 	}
 	return Time{}, fmt.Errorf("may be on the day of since or on a later one; add its day, as in %q", "today "+normal(text))

@@ -12,7 +12,7 @@ import (
 
 var (
 	zoneName = regexp.MustCompile(`^[A-Za-z]+(/[A-Za-z][-+\w]*)+$`)
-	// universal matches the ways in which people write UTC in TZ, other than the names in the time zone database.
+	// universal matches common spellings of UTC, such as Z, utc, GMT+0 and the empty string.
 	universal = regexp.MustCompile(`(?i)^(|z|(utc|gmt)([-+]?0+(:00)*)?)$`)
 
 	// zoneByAbbreviation maps each unambiguous zone abbreviation to a time zone that uses it. CST, IST and PST are ambiguous, so
@@ -124,8 +124,9 @@ func (c Clock) resolveIn(zone *time.Location, d dated, abbreviated string) (time
 	return found[0], nil
 }
 
-// instantAt converts a wall clock time to an instant. It uses the UTC offset that the zone has at the given distance from that
-// time.
+// instantAt converts a wall clock time in zone to an instant, with the UTC offset that the zone has
+// at wall+distance. With distances of -24h and +24h, it gives the two candidates around a change of
+// daylight saving time.
 func instantAt(wall time.Time, zone *time.Location, distance time.Duration) time.Time {
 	_, offset := wall.Add(distance).In(zone).Zone()
 	return wall.Add(-time.Duration(offset) * time.Second).In(zone)

@@ -22,7 +22,8 @@ const (
 	Header = "mqtt-parts"
 	// Size is the size in bytes of every part except the last.
 	Size = 60 << 10
-	// MaxCount is more parts than the largest payload needs. A head that claims more is treated as an ordinary message.
+	// MaxCount is an upper bound on the number of parts, above what the largest payload needs. A
+	// message whose Manifest claims more parts is treated as an ordinary message.
 	MaxCount = 1100
 )
 

@@ -11,8 +11,9 @@ import (
 	"syscall"
 )
 
-// Any user who can open a file can lock it, even without write permission. So a lock file is accessible only to users who could
-// replace it anyway.
+// Any user who can open a file can lock it, even without write permission, and could so keep a peer
+// from starting. This file therefore makes a lock file accessible only to users who can write to
+// its folder, and so could replace it anyway.
 
 // open opens a lock file, and creates it if necessary.
 func open(path string) (*os.File, error) {
@@ -30,7 +31,7 @@ func open(path string) (*os.File, error) {
 		return nil, fmt.Errorf("the lock %s belongs to user %d, and this is user %d: %w", path, system(info).Uid, os.Geteuid(), fs.ErrPermission)
 	}
 	if err == nil {
-		restrict(file, false) // earlier releases let all users read the file
+		restrict(file, false) // tighten the mode, because earlier releases made the file world-readable
 	}
 	return file, err
 }
@@ -66,7 +67,8 @@ func restrict(file *os.File, isNew bool) {
 	case !sticky && folder.Mode()&0o020 != 0 && group == system(folder).Gid:
 		mode = 0o660
 	}
-	// Leave root's existing file in a user's folder alone. With a stricter mode, that user could no longer lock it.
+	// Do not tighten the mode of an existing file that root owns in another user's folder. That
+	// user could then no longer open and lock it.
 	lendsIt := !isNew && system(info).Uid == 0 && system(folder).Uid != 0
 	if info.Mode().Perm() != mode && !lendsIt {
 		_ = file.Chmod(mode)

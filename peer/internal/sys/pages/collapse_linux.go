@@ -2,11 +2,13 @@ package pages
 
 import "golang.org/x/sys/unix"
 
-// collapse replaces the small pages from the address start with one huge page that has the same content. It needs Linux 6.1.
-// Unlike MADV_HUGEPAGE, it sets no lasting flag on the range, so memory that Go later returns to the kernel stays free.
+// collapse replaces the 4 KiB pages in the 2 MiB range at start with one huge page that has the
+// same content. It needs Linux 6.1. Unlike MADV_HUGEPAGE, it sets no lasting flag on the range, so
+// memory that Go later returns to the kernel stays free.
 //
-// The call is raw. During an ordinary one, Go's scheduler hands the processor to another thread and restarts its monitor. That
-// gains nothing, since the event loop waits for the call either way, and the monitor takes processor time from a busy machine.
+// It uses RawSyscall. During an ordinary system call, Go's scheduler hands the processor to another
+// thread and wakes its monitor thread (sysmon). That costs CPU time and gains nothing, because the
+// event loop has to wait for the call anyway.
 func collapse(start uintptr) {
 	_, _, _ = unix.RawSyscall(unix.SYS_MADVISE, start, hugeSize, unix.MADV_COLLAPSE) // on failure, the small pages still work
 }

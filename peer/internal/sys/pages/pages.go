@@ -15,7 +15,8 @@ import (
 const (
 	// hugeSize is the size of a huge page on systems with 4 KiB pages.
 	hugeSize = 2 << 20
-	// forgetAfter is the pause after which Go may have given memory back to the kernel.
+	// forgetAfter is how long a Grower may be idle before it forgets which huge pages it has
+	// requested. By then, Go may have returned that memory to the kernel.
 	forgetAfter = time.Second
 )
 
@@ -38,7 +39,7 @@ func (g *Grower) Prepare(now time.Time, buf []byte) {
 	g.prepareAround(&buf[len(buf)-1])
 }
 
-// Asked returns how many huge pages g has requested since the last pause.
+// Asked returns how many huge pages g has requested since it was last idle for forgetAfter.
 func (g *Grower) Asked() int { return len(g.huge) }
 
 func (g *Grower) prepareAround(b *byte) {
@@ -47,6 +48,6 @@ func (g *Grower) prepareAround(b *byte) {
 		return
 	}
 	g.huge[start] = true
-	*b = 0 // the kernel skips a range that has no page at all
+	*b = 0 // touch the range, because the kernel does not collapse one that has no page yet
 	collapse(start)
 }

@@ -1,3 +1,5 @@
-// Package quickio reads and writes a plain TCP connection with fewer wake-ups than package net needs. The node's links and the MQTT
-// server use it. On other connections and systems, it reads as usual and leaves all writing to its caller.
+// Package quickio reads and writes a plain TCP connection with fewer thread wake-ups than package
+// net causes. The connections between peers and the MQTT server use it. For other kinds of
+// connection, and on unsupported systems, reads fall back to the connection's own Read, and the
+// caller must do the writing itself.
 package quickio

@@ -7,8 +7,9 @@ import (
 	"unsafe"
 )
 
-// These functions use raw system calls. A socket of package net never blocks, so Go's scheduler need not know of the call.
-// Notifying the scheduler would wake the runtime's monitor thread, which costs a mostly idle peer more than the message itself.
+// These functions use raw system calls, which bypass Go's scheduler. That is safe because the
+// sockets of package net are non-blocking. An ordinary system call would wake the runtime's monitor
+// thread (sysmon), which costs a mostly idle peer more CPU time than the message itself.
 
 func readSocket(fd uintptr, b []byte) (int, error)  { return onSocket(syscall.SYS_READ, fd, b) }
 func writeSocket(fd uintptr, b []byte) (int, error) { return onSocket(syscall.SYS_WRITE, fd, b) }

@@ -13,10 +13,11 @@ import (
 // maxVectors is how many slices one writev accepts. Linux calls this limit IOV_MAX.
 const maxVectors = 1024
 
-// vectorWriter writes to a plain TCP connection with raw writev calls.
+// vectorWriter writes to a plain TCP connection with raw writev calls, which bypass Go's scheduler.
 //
-// An ordinary system call restarts the runtime's monitor thread, which then polls every 20 µs for a millisecond or more. If
-// processors are short, each poll interrupts a peer that has work to do.
+// An ordinary system call wakes the runtime's monitor thread (sysmon), which then polls every 20 µs
+// for a millisecond or more. On a machine with no idle CPU, each poll preempts a peer that has work
+// to do.
 type vectorWriter struct {
 	socket  syscall.RawConn
 	attempt func(fd uintptr) bool // It is made once, so that a write allocates nothing.
@@ -76,7 +77,8 @@ func (w *vectorWriter) writeOnce(fd uintptr) (int, error) {
 		v.SetLen(len(b))
 		w.vectors = append(w.vectors, v)
 	}
-	// Pointers that stayed in the vectors would keep evicted parts of the log in memory.
+	// Clear the iovecs after the call. Their pointers would otherwise keep evicted parts of the
+	// message log from being garbage collected.
 	defer clear(w.vectors)
 	n, _, errno := syscall.RawSyscall(syscall.SYS_WRITEV, fd, uintptr(unsafe.Pointer(&w.vectors[0])), uintptr(len(w.vectors))) //nolint:gosec // as above
 	if errno != 0 {
@@ -85,7 +87,8 @@ func (w *vectorWriter) writeOnce(fd uintptr) (int, error) {
 	return int(n), nil
 }
 
-// discard removes n written bytes from the start of the rest, and the empty slices that follow them.
+// discard drops the first n bytes, which were written, from w.rest. It also drops any empty slices
+// that are then at its front.
 func (w *vectorWriter) discard(n int) {
 	for len(w.rest) > 0 && len(w.rest[0]) <= n {
 		n -= len(w.rest[0])

@@ -26,7 +26,7 @@ const (
 // ErrInUse is what Listen's error wraps if a running process listens on the path.
 var ErrInUse = errors.New("a running program listens there")
 
-// Access says who may connect, beside the owner.
+// Access says which users other than the owner may connect to a socket.
 type Access struct {
 	Mode  fs.FileMode // connecting needs the permission to write
 	Group *int        // nil is the group that a new file gets
@@ -34,7 +34,8 @@ type Access struct {
 
 // Listen listens on a path. Close removes the socket.
 func Listen(path string, access Access) (net.Listener, error) {
-	// an absolute path also keeps a leading @ from meaning an abstract socket, which has no permissions
+	// Make the path absolute. Otherwise a leading @ would select an abstract socket, which has no
+	// permissions.
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return nil, err
@@ -98,8 +99,9 @@ func removeStale(path string) error {
 	}
 }
 
-// probe checks whether a process listens on the path. It connects twice: the first connection only waits for a dying process to
-// end.
+// probe returns nil if a live process listens on the path. A process that was just killed may still
+// accept a connection. So probe waits up to dyingFor for a first connection to be closed, and only
+// a second connection decides.
 func probe(path string) error {
 	first, err := Dial(context.Background(), path)
 	if err != nil {

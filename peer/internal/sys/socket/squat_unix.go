@@ -9,8 +9,9 @@ import (
 	"syscall"
 )
 
-// Squatter checks whether another unprivileged user owns the file at path, in a world-writable folder such as /tmp. If so, it
-// returns that user. Any user can create such a file while the socket does not exist.
+// Squatter reports whether the file at path belongs to another user than this one or root, and is
+// in a world-writable folder such as /tmp. If so, it returns that user. In such a folder, any user
+// can occupy a socket's path before the peer starts.
 func Squatter(path string) (user int, found bool) {
 	info, err := os.Lstat(path)
 	folder, folderErr := os.Stat(filepath.Dir(path))
