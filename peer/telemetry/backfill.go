@@ -22,8 +22,9 @@ func isHistory(e *plumtree.Event) bool {
 	return e.Kind == plumtree.Processed && e.Reason == reasonHistory
 }
 
-// backfill counts the backfilled messages that get no span of their own, for one summary span. The event loop adds to the
-// count, and the goroutine that builds spans collects it. The zero value is ready to use.
+// backfill counts the old messages that a new peer copies from its neighbors and that get no span
+// of their own. The count becomes one summary span. The event loop adds to the count, and the
+// goroutine that builds spans collects it. The zero value is ready to use.
 type backfill struct {
 	mu      sync.Mutex
 	summary backfillSummary

@@ -10,9 +10,10 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// A heal span covers the repair of a lost link, from the last data received from the neighbor until a new link is up. If no
-// peer is left to dial, the overlay ends the repair without a link, and the span is exported immediately. A link may still come
-// up later, for example when the network recovers. A second heal span in the same trace then covers the whole period.
+// A heal span covers the repair of a lost link, from the last data received from the neighbor until
+// a new link is up. If no peer is left to dial, the repair ends without a link, and the span is
+// exported immediately. A link may still come up later, for example when the network recovers. A
+// second heal span in the same trace then covers the whole period.
 
 const (
 	// maxOpenHeals is the maximum number of remembered repairs that ended without a link. At the limit, the oldest repair is
@@ -95,7 +96,8 @@ func (s *spans) beginHeal(e *overlay.Event) *span {
 	return span
 }
 
-// changedAt is when a link came up or ended, or the root changed.
+// changedAt returns the time of the change that e describes. A new link counts from the end of its
+// handshake, and any other change from the start of the event.
 func changedAt(e *overlay.Event) time.Time {
 	if e.Kind == overlay.Dialled || e.Kind == overlay.Accepted {
 		return e.End
@@ -137,7 +139,8 @@ func (s *spans) handshakeEnded(e *overlay.Event) {
 			open = append(open, h)
 		}
 	}
-	// An outgoing link fills one free slot, so it completes the oldest repair even if it leads to a different peer.
+	// If this link completed no repair above and we dialled it, let it complete the oldest open
+	// repair. It leads to a different peer, but replaces one lost link all the same.
 	if e.Kind == overlay.Dialled && len(open) > 0 && len(open) == len(s.openHeals) {
 		s.relinked(open[0], e)
 		open = open[1:]
@@ -159,8 +162,9 @@ func (s *spans) relinked(h openHeal, link *overlay.Event) {
 	span.end(e.End)
 }
 
-// secondSpanID derives the ID of a repair's second span from that of its first, so that the same seed gives the same trace. The
-// result is never zero, and never equals id.
+// secondSpanID derives the ID of a link repair's second span from the ID of its first. It uses no
+// randomness, so a run with the same seed gives the same trace. The result is never zero, and never
+// equals id.
 func secondSpanID(id wire.SpanID) wire.SpanID {
 	id[0] ^= 0xff
 	id[len(id)-1] |= 1

@@ -34,9 +34,9 @@ const (
 
 // poster sends a gRPC exporter's requests over OTLP/HTTP, which uses the same protobuf messages.
 //
-// The SDK's HTTP exporters do not export their error types. With them, we could not distinguish temporary from permanent
-// failures, or learn how much of a batch was rejected. With poster, both protocols also share the code for retries, timeouts,
-// headers and counters.
+// We do not use the SDK's HTTP exporters, because their error types are unexported. So they cannot
+// tell us whether a failure is temporary, or how much of a batch was rejected. With poster, both
+// protocols also share the code for retries, timeouts, headers and counters.
 type poster struct {
 	url    string
 	gzip   bool

@@ -7,7 +7,8 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// maxLateSpans is the maximum number of late duplicates in one trace. The next duplicate starts a new trace.
+// maxLateSpans is the maximum number of spans in one trace that collects late duplicates of
+// messages. The next duplicate starts a new trace.
 const maxLateSpans = 1000
 
 // lateDuplicates assigns a separate trace to duplicates that arrive after their message's trace has finished. In the original
@@ -19,7 +20,8 @@ type lateDuplicates struct {
 	spans int
 }
 
-// contextOf returns the IDs for the span of a received message.
+// contextOf returns the trace and span IDs for the span of a received message. They are the
+// message's own, except that a late duplicate is moved to the current trace for late duplicates.
 func (l *lateDuplicates) contextOf(e *plumtree.Event) wire.Context {
 	ids := e.Context
 	if e.Outcome != plumtree.Duplicate || e.Delay < lateAfter || !ids.Valid() {

@@ -25,15 +25,19 @@ const (
 	// traceBurst is the minimum burst size. After an idle period, this many messages are all traced, for example the lines of a
 	// pasted file.
 	traceBurst = 1000
-	// traceDebt limits how far the shared bucket can go below zero. The debt makes up for publishers that took the last token
-	// at the same time. The limit lets tracing resume soon after a peer that ignores the trace limit has left.
+	// traceDebt limits how far the mesh-wide token bucket can go below zero. Several publishers may
+	// each take the last token at the same time, and the negative balance makes up for that.
+	// Without a limit, a peer that ignores PEER_TRACE_LIMIT could run up a debt that stops tracing
+	// long after it has left.
 	traceDebt = 100
 	// reserveBurst and reserveRate configure each publisher's own token bucket, which it uses when the shared bucket is empty.
 	// So a quiet peer still gets traces, however busy the other publishers are.
 	reserveBurst = 5
 	reserveRate  = 0.1
-	// singleBurst and singleRate configure a second reserve, for messages with node.Post.Single. It covers the rate at
-	// which a person can type. A script that sends faster is told that its message was not sampled.
+	// singleBurst and singleRate configure a token bucket for messages that a person sends by hand
+	// (node.Post.Single). It is used when the mesh-wide bucket is empty, and allows about as many
+	// messages as a person can type. A script that sends faster is told that its message was not
+	// sampled.
 	singleBurst = 10
 	singleRate  = 1
 )
@@ -65,7 +69,8 @@ func (l *limiter) admit(now time.Time, congested bool) bool {
 	return l.admitWith(&l.reserve, now, congested)
 }
 
-// admitSingle is like admit, but uses the reserve for messages with node.Post.Single.
+// admitSingle is like admit, for a message that a person sends by hand (node.Post.Single). Such
+// messages have their own token bucket to fall back on.
 func (l *limiter) admitSingle(now time.Time, congested bool) bool {
 	return l.admitWith(&l.single, now, congested)
 }

@@ -39,7 +39,9 @@ func (t *Telemetry) Delivered(d *attempt.Delivery) {
 		q.ring.dropped.Add(1)
 		return
 	}
-	if q.ring.slots == nil { // no race: the consumer reads slots only after it has seen the tail advance
+	// This is no data race: the goroutine that builds spans reads slots only after put has advanced
+	// the ring's tail.
+	if q.ring.slots == nil {
 		q.ring.slots = make([]attempt.Delivery, maxDeliveries)
 	}
 	q.ring.put(d, t.events)

@@ -7,8 +7,9 @@ import (
 	"hearsay/peer/internal/diag/attempt"
 )
 
-// maxPublications is the number of recent messages whose MQTT client is remembered, separately for transient and other
-// messages. If more messages are published before a message's span is built, that span has no client ID.
+// maxPublications is for how many recent messages the peer remembers which MQTT client published
+// them. Transient and other messages each have this many entries. If an entry is overwritten before
+// its message's span is built, that span has no client ID.
 const maxPublications = 4096
 
 // publishers records which MQTT client published each of this peer's recent messages, for that message's span. The zero value

@@ -6,8 +6,9 @@ import (
 	"hearsay/peer/node"
 )
 
-// observeState reports 1 for the log's current state and 0 for each other state. Without the zeros, the series of a previous
-// state would only go stale.
+// observeState reports whether the peer is loading, complete or alone, as one series for each
+// state: 1 for the current state, and 0 for the others. Without the zeros, a previous state would
+// keep showing 1 until its series went stale.
 func (m *metrics) observeState(o metric.Observer, present node.LogState) {
 	for _, state := range []node.LogState{node.LogLoading, node.LogComplete, node.LogAlone} {
 		var is int64
