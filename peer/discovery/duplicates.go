@@ -14,9 +14,10 @@ const (
 	recentSenders = 8
 )
 
-// duplicates filters repeated announcements from other peers on this host, which arrive once on each interface. Only the first
-// copy is kept, and it has the sender's best address. The other copies would fill the candidate table with the addresses of
-// virtual network bridges, and we would refer other hosts to those addresses.
+// duplicates filters the announcements of other peers on this host, which arrive once on each
+// network interface. Only the first copy is kept, because a sender uses its best interface first.
+// The later copies come from addresses such as that of a Docker bridge. We would store those
+// addresses and pass them on to other hosts, which cannot reach them.
 type duplicates struct {
 	recent [recentSenders]firstDatagram
 	next   int
@@ -44,7 +45,7 @@ func (c *duplicates) repeats(members []*member, d Datagram, now time.Time) bool 
 		first.at = now // same source address, so this is a new announcement with the same content
 		return false
 	}
-	d.Data = slices.Clone(d.Data) // the receiver owns the original
+	d.Data = slices.Clone(d.Data) // copy the data, because the caller passes the original on
 	c.recent[c.next] = firstDatagram{d, now}
 	c.next = (c.next + 1) % recentSenders
 	return false

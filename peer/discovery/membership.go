@@ -7,9 +7,10 @@ import (
 	"syscall"
 )
 
-// Linux lets one socket join a multicast group on at most MaxInterfaces interfaces. However, the shared socket also receives
-// the datagrams of groups that other sockets have joined. So each membership beyond the limit gets its own socket, which only
-// holds the membership.
+// Linux lets one socket join a multicast group on at most MaxInterfaces interfaces. However, our
+// receiving socket (m.shared) also gets the datagrams of groups that other sockets have joined. So
+// for each interface beyond the limit we open an extra socket, which joins the group and is never
+// read.
 
 // join joins the multicast group on ifi. If that fails, it leaves the group and tries again, because a stale membership can
 // remain after an interface is removed.

@@ -8,8 +8,9 @@ import (
 	"hearsay/peer/node"
 )
 
-// Embedded is a node that runs inside the lab's process, together with its Session. The lab uses it in place of a separate peer
-// process started with --lab.
+// Embedded is a node that runs inside the process of the lab (the test harness), together with the
+// Session through which the lab controls it. The lab uses it in place of a separate peer process
+// started with --lab.
 type Embedded struct {
 	Node *node.Node
 
@@ -20,8 +21,11 @@ type Embedded struct {
 	resume chan struct{} // closed to resume the node; nil unless the node is paused
 }
 
-// PauseFunc blocks a node's event loop until the channel is closed. If Config.Network has the method StartNode(node.Config,
-// PauseFunc) (*node.Node, error), node.Start calls that method with a PauseFunc instead of starting the node itself.
+// PauseFunc blocks a node's event loop until the channel is closed, which simulates SIGSTOP.
+//
+// Package node does not export this function. To get it, give Config.Network the method
+// StartNode(node.Config, PauseFunc) (*node.Node, error). node.Start then calls that method instead
+// of starting the node itself.
 type PauseFunc = func(n *node.Node, until <-chan struct{}) bool
 
 // drainTimeout is how long the lab has to read a stopped node's remaining events.
@@ -91,8 +95,8 @@ func (e *Embedded) Resume() {
 	}
 }
 
-// Kill simulates a crash. It resets the node's connections before closing the node, so the node neither hands over its messages
-// nor says goodbye to its neighbors.
+// Kill simulates a crash. It resets the node's connections before it closes the node. So the node
+// can neither flush its pending messages to its neighbors nor tell them that it is leaving.
 func (e *Embedded) Kill() {
 	law := &e.session.network.law
 	_ = law.set(Rules{CutAll: true}) // these rules are valid, so set cannot fail

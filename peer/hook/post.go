@@ -17,8 +17,8 @@ type Values struct {
 	More bool          `json:"more,omitempty"` // more values follow; request those after the last topic in List
 }
 
-// RequestFor returns the request that publishes p. It uses the oldest request type that can express p, so that older peers
-// understand it.
+// RequestFor returns the lab protocol request that makes a peer publish p. It uses the oldest
+// request type that can express p, so that peers of older releases understand it.
 func RequestFor(p node.Post) Request {
 	if p.Transient || p.TTL != 0 || p.Hidden {
 		return Request{Do: DoSend, Topic: p.Topic, Headers: p.Headers, Keep: p.Keep, Text: p.Text, Transient: p.Transient, TTL: p.TTL, Hidden: p.Hidden}
@@ -75,7 +75,8 @@ func valuesAfter(n *node.Node, topic string) (*Values, error) {
 	return page, nil
 }
 
-// weight returns the size that a message counts toward maxReadBytes.
+// weight estimates how many bytes m adds to a JSON reply, before escaping. The sum is compared with
+// maxReadBytes.
 func weight(m *node.Message) int {
 	size := len(m.Text) + len(m.Topic) + readOverhead
 	for _, h := range m.Headers {

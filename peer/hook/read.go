@@ -41,11 +41,12 @@ type Batch struct {
 	Gaps     uint64        `json:"gaps,omitempty"`   // the subscription's total count of gaps
 
 	// These fields are set only for a member of a consumer group. Such a member has no Position.
-	Admitted bool   `json:"admitted,omitempty"` // the member has joined, so its group gets all messages published from now on
+	Admitted bool   `json:"admitted,omitempty"` // the member has joined, so its group gets every later message
 	Ended    string `json:"ended,omitempty"`    // why the member has stopped; empty while it runs
 }
 
-// labReader is the subscription that a lab reads.
+// labReader holds the subscription through which the lab (the test harness) polls a peer for its
+// messages.
 type labReader struct {
 	mu     sync.Mutex
 	number int

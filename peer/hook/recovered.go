@@ -20,8 +20,10 @@ const (
 	fullQueuePause = 10 * time.Millisecond
 )
 
-// reportRecovered reports to the lab each readable message that was published before the peer started. Config.Watch is not called
-// for such messages. reportRecovered runs until the peer stops.
+// reportRecovered tells the lab (the test harness) about the messages that were published before
+// this peer started, and that it has since loaded from disk or from a neighbor. The lab would not
+// learn of them otherwise, because Config.Watch is not called for them. reportRecovered runs until
+// the peer stops.
 func (s *Session) reportRecovered(n *node.Node) {
 	until := time.Now().Add(startMargin)
 	sub := n.SubscribeWith(node.SubscribeOptions{History: true})

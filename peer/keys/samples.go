@@ -28,9 +28,10 @@ func (r *timedReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// AppendSamples appends the timings of the socket reads made during the last Read of c. It omits the first and the last read,
-// so that only reads in the middle of a TLS record remain. It appends nothing if c is not encrypted. Only the goroutine that
-// reads from c may call it.
+// AppendSamples appends the timings of the socket reads made during the last Read of c, for
+// bandwidth estimation. It omits the first and the last read. The remaining ones are in the middle
+// of a TLS record, so they waited for the network and not for an idle sender. It appends nothing if
+// c is not encrypted. Only the goroutine that reads from c may call it.
 func AppendSamples(samples []gauge.Sample, c net.Conn) []gauge.Sample {
 	k, keyed := c.(*Conn)
 	if !keyed || len(k.socket.timed.reads) < 3 {
