@@ -43,7 +43,8 @@ func (j *Job) limit(flags uint32) error {
 // query returns information about the job. T must be the struct type of the given information class.
 func query[T any](j *Job, class int32) (*T, error) {
 	info := new(T)
-	var pin runtime.Pinner // see Job.limit for the reason
+	// The call takes the struct's address as a uintptr, so the struct must not move.
+	var pin runtime.Pinner
 	pin.Pin(info)
 	defer pin.Unpin()
 	return info, windows.QueryInformationJobObject(j.handle, class, uintptr(unsafe.Pointer(info)), uint32(unsafe.Sizeof(*info)), nil)

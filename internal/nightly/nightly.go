@@ -1,4 +1,5 @@
-// Package nightly marks the tests that `make nightly` runs and a landing does not wait for, and those that -short leaves out.
+// Package nightly lets a slow test skip itself. [Only] marks a test that runs only in `make
+// nightly`, not in the checks before a merge. [Long] marks a test that `go test -short` skips.
 package nightly
 
 import (
@@ -6,10 +7,10 @@ import (
 	"testing"
 )
 
-// On reports whether the nightly tier is running.
+// On reports whether the nightly tests are enabled, which HEARSAY_NIGHTLY=1 does.
 func On() bool { return os.Getenv("HEARSAY_NIGHTLY") == "1" }
 
-// Only skips a test outside the nightly tier.
+// Only skips the test unless the nightly tests are enabled.
 func Only(t testing.TB) {
 	t.Helper()
 	if !On() {
@@ -17,7 +18,8 @@ func Only(t testing.TB) {
 	}
 }
 
-// Long skips a test under -short: it takes seconds, or runs other programs. A landing runs it.
+// Long skips the test under `go test -short`. Use it for a test that takes seconds or runs other
+// programs. The checks before a merge still run such a test.
 func Long(t testing.TB) {
 	t.Helper()
 	if testing.Short() {

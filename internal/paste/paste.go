@@ -1,4 +1,6 @@
-// Package paste puts users' text into the commands that remedies suggest, so that a POSIX shell gets that text and runs none of it.
+// Package paste quotes user-supplied text, such as a topic, for the shell commands that error
+// messages suggest. A user can paste such a command into a POSIX shell, and the shell does not
+// execute any part of that text.
 package paste
 
 import (
@@ -7,13 +9,17 @@ import (
 )
 
 var (
-	// harmless matches a word that needs no quotes, and is no flag.
+	// harmless matches a word that needs no shell quoting and cannot be mistaken for a flag.
 	harmless = regexp.MustCompile(`^\w[\w./:@-]*$`)
-	// quotable matches a word that is no flag, and that no log, table or page escapes. It has no backtick, which would end the command.
+	// quotable matches a word that is safe between single quotes. The word must not start with "-",
+	// like a flag. It must contain no quote, backslash or control character, because logs and
+	// tables escape those. It must contain no backtick, because error messages put backticks around
+	// a suggested command.
 	quotable = regexp.MustCompile("^[^-'\"`\\\\\\pC][^'\"`\\\\\\pC]*$")
 )
 
-// Option returns a flag with any text as its value.
+// Option returns a flag and its value, quoted for the shell if necessary: --topic a/b, or
+// --topic='a b'.
 func Option(flag, text string) string {
 	if harmless.MatchString(text) {
 		return flag + " " + text
@@ -21,8 +27,9 @@ func Option(flag, text string) string {
 	return flag + "='" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
-// Word returns a text as one argument of a command that stands between backticks in a sentence. It returns the placeholder for a
-// text that would not reach the shell unchanged.
+// Word quotes text as one shell argument, for a command that an error message suggests between
+// backticks. If the text cannot be quoted safely there, for example because it contains a quote,
+// Word returns placeholder, such as "TOPIC".
 func Word(text, placeholder string) string {
 	switch {
 	case harmless.MatchString(text):

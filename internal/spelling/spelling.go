@@ -1,7 +1,9 @@
 // Package spelling measures how far a typed word is from a known one.
 package spelling
 
-// Slips is how many letters must be added, dropped, changed or swapped to make one word of the other.
+// Slips returns the edit distance between a and b: the number of bytes that must be inserted,
+// deleted, replaced or swapped with a neighbor. For example, the distance between "sned" and "send"
+// is 1.
 func Slips(a, b string) int {
 	d := make([][]int, len(a)+1)
 	for i := range d {

@@ -15,7 +15,7 @@ const blockSize = 4096
 type Disk struct {
 	root  string // where the image is mounted
 	image string
-	guard *guard // nil while the image is not mounted
+	guard *guard // guard unmounts the disk if the test dies; nil while the image is not mounted
 }
 
 // Check returns the reason why this process cannot create disks, or nil if it can. It creates a trial disk, because root in a
@@ -83,8 +83,8 @@ func (d *Disk) Close() error {
 	return g.release()
 }
 
-// checkMounted returns an error if the image is not mounted. Otherwise a fault would hit the host file system that holds the
-// mount point.
+// checkMounted returns an error if the image is not mounted. Without this check, Freeze, Fill or
+// MakeReadOnly would act on the host's own file system, which holds the mount point.
 func (d *Disk) checkMounted() error {
 	var inside, outside syscall.Stat_t
 	if err := errors.Join(syscall.Stat(d.root, &inside), syscall.Stat(filepath.Dir(d.root), &outside)); err != nil {

@@ -43,8 +43,9 @@ func startGuard(root string) (*guard, error) {
 	return g, nil
 }
 
-// run runs a program that also keeps the guard's input open, so the guard waits for it. Otherwise the program could mount or
-// freeze the disk after the guard has cleaned up.
+// run runs a program, such as mount, that inherits the writing end of the guard's input. The guard
+// cleans up only when all writers have closed that pipe, so it waits for the program. Otherwise the
+// program could mount or freeze the disk after the cleanup.
 func (g *guard) run(program string, args ...string) error {
 	cmd := exec.Command(program, args...)
 	cmd.ExtraFiles = []*os.File{g.hold}
