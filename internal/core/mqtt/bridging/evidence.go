@@ -5,7 +5,8 @@ import "time"
 // This file decides from acknowledgements and failures whether a message or the connection is at fault. trial.go has the
 // timing.
 
-// StuckSince returns when the current series of retries (the trial) began, or the zero time if messages are flowing.
+// StuckSince returns when the window stopped sending normally and began to retry messages one at a time.
+// It returns the zero time while the window sends normally.
 func (w *Window[M]) StuckSince() time.Time {
 	if !w.trial.active {
 		return time.Time{}
@@ -13,7 +14,7 @@ func (w *Window[M]) StuckSince() time.Time {
 	return w.trial.began
 }
 
-// fail handles a failure that does not say whether the message or the connection is at fault.
+// fail handles a failed send of f whose cause is unknown: either the message or the connection may be at fault.
 func (w *Window[M]) fail(now time.Time, f *Flight[M]) {
 	w.withheld = MaxWindow - 1
 	if w.probing {
@@ -21,12 +22,13 @@ func (w *Window[M]) fail(now time.Time, f *Flight[M]) {
 		w.trial.failures++
 		return
 	}
-	// Other messages may have been in flight, so this failure is no evidence.
+	// Several messages may have been in flight, so we cannot tell which one caused the failure.
+	// Begin a trial, which resends them one at a time.
 	w.trial.begin(now)
 	w.next = 0
 }
 
-// pass handles the far end's acknowledgement of a message.
+// pass handles the remote broker's acknowledgement of the message at index i.
 func (w *Window[M]) pass(now time.Time, i int) {
 	f := &w.flights[i]
 	f.Fate = Passed
@@ -43,8 +45,8 @@ func (w *Window[M]) pass(now time.Time, i int) {
 	}
 }
 
-// acquit ends the trial because the oldest message was acknowledged. The connection was at fault, so all strikes are
-// cleared.
+// acquit ends the retries (the trial) because the broker has acknowledged the oldest message after all.
+// So the connection was at fault, and no message. acquit resets the count of failures (strikes) of every message.
 func (w *Window[M]) acquit() {
 	w.trial.active = false
 	for i := range w.flights {
@@ -52,7 +54,9 @@ func (w *Window[M]) acquit() {
 	}
 }
 
-// strike ends a round in which one message was acknowledged after others had failed. Each failed message gets a strike.
+// strike ends a round of retries in which the broker acknowledged one message after others had failed.
+// The connection evidently works, so each failed message gets a strike.
+// A message with enough strikes is marked Convicted, and is not sent again.
 func (w *Window[M]) strike(now time.Time) {
 	needed := w.trial.strikesToConvict(now)
 	for i := range w.flights {
@@ -63,7 +67,7 @@ func (w *Window[M]) strike(now time.Time) {
 		f.strikes++
 		if f.strikes >= needed {
 			f.Fate = Convicted
-			w.trial.lastStrike = time.Time{} // Otherwise the pauses would grow with each bad message.
+			w.trial.lastStrike = time.Time{} // Reset the backoff, or each bad message would lengthen the pauses for the next one.
 		}
 	}
 	w.trial.endRoundWithPass(now)

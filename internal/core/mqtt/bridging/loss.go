@@ -8,7 +8,7 @@ type Loss struct {
 	Gap    bool // An unknown number of further messages was lost.
 }
 
-// ParseLoss reads what String has written. Any other text is a gap.
+// ParseLoss parses the result of Loss.String. Text that is not a number, such as "unknown", gives a Loss with Gap set.
 func ParseLoss(text string) Loss {
 	missed, err := strconv.ParseUint(text, 10, 48)
 	if err != nil {
@@ -30,7 +30,7 @@ func (l *Loss) Add(other Loss) {
 	l.Gap = l.Gap || other.Gap
 }
 
-// Count returns the number of lost messages. A gap counts as one message.
+// Count returns the number of lost messages. A loss of unknown size (Gap) counts as one message.
 func (l Loss) Count() uint64 {
 	if l.Gap {
 		return l.Missed + 1

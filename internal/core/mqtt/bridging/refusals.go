@@ -6,7 +6,7 @@ import (
 	"hearsay/internal/core/mqtt/packet"
 )
 
-// Reasons that only other brokers give (MQTT 5, section 2.4).
+// These reason codes come only from other brokers. A hearsay peer never sends them (MQTT 5, section 2.4).
 const (
 	serverBusy         packet.Reason = 0x89
 	banned             packet.Reason = 0x8A
@@ -20,7 +20,8 @@ const (
 // ConnectAgain is MQTT's reason code "maximum connect time". A peer sends it to make a bridge reconnect immediately.
 const ConnectAgain packet.Reason = 0xA0
 
-// Shuns reports whether a bridge that was disconnected with reason r should try its other addresses first.
+// Shuns reports whether a bridge should avoid the server that has disconnected it with reason r.
+// If so, the bridge tries its other addresses first when it reconnects.
 func Shuns(r packet.Reason) bool {
 	return r != packet.TakenOver && r != packet.KeepAliveTimeout && r != ConnectAgain && !objectsToPacket(r)
 }
@@ -50,8 +51,9 @@ type Ending struct {
 	Unanswered bool          // a message has missed its deadline
 }
 
-// mayConcernMessage reports whether a message in flight may have ended the connection. Other brokers react to a bad message
-// by disconnecting with various reason codes, or with none. A hearsay peer always answers a message that it can parse.
+// mayConcernMessage reports whether a message in flight may have caused the disconnect.
+// A hearsay peer rejects a bad message with a PUBACK, and disconnects for it only if it cannot read the packet.
+// Other brokers may just disconnect, with almost any reason code or with none.
 func (e Ending) mayConcernMessage(far FarEnd) bool {
 	if far.Hearsay {
 		return objectsToPacket(e.Reason)

@@ -18,8 +18,8 @@ type Route struct {
 // Routes lists the routes of one direction. The first route that matches a topic applies.
 type Routes []Route
 
-// ParseRoutes parses routes. A filter that contains an equals sign needs another one at its end. Spaces around a filter or a
-// prefix are ignored.
+// ParseRoutes parses routes of the form FILTER or FILTER=PREFIX, and ignores spaces around each part.
+// It splits at the last equals sign, so the filter a=b without a prefix must be written as "a=b=".
 func ParseRoutes(texts []string) (routes Routes, err error) {
 	for _, text := range texts {
 		var r Route

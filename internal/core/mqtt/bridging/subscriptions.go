@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// maxFilters is how many filters one request to a foreign broker has. AWS IoT Core documents this limit. Others follow in further
-	// requests.
+	// maxFilters limits the topic filters in one SUBSCRIBE or UNSUBSCRIBE to a broker other than hearsay.
+	// AWS IoT Core documents this limit. The remaining filters are sent in further packets.
 	maxFilters = 8
 	// resubscribeAfter is how long a refused filter waits for its next try.
 	resubscribeAfter = time.Minute
@@ -59,8 +59,8 @@ func (s *Subscriptions) Next(now time.Time) *packet.Packet {
 	return s.request
 }
 
-// takeRequest moves filters from queue into a new request. A hearsay peer gets all filters in one request, because it
-// resends all values for each SUBSCRIBE.
+// takeRequest moves filters from queue into a new SUBSCRIBE or UNSUBSCRIBE packet.
+// A hearsay peer gets all filters in one packet, because it resends all retained messages after each SUBSCRIBE.
 func (s *Subscriptions) takeRequest(kind packet.Type, queue *[]string) *packet.Packet {
 	count := len(*queue)
 	if !s.far.Hearsay {
@@ -81,7 +81,8 @@ func (s *Subscriptions) Answer(now time.Time, p *packet.Packet) {
 		return
 	}
 	s.request = nil
-	if request.Type == packet.Unsubscribe { // If it failed, the filter's events become dead letters here.
+	if request.Type == packet.Unsubscribe {
+		// A failed UNSUBSCRIBE is not retried. Further messages for that filter are refused, and become dead letters.
 		return
 	}
 	for i, filter := range request.Filters {
@@ -110,17 +111,19 @@ func (s *Subscriptions) problemOf(filter string, reason packet.Reason, propertie
 	return ""
 }
 
-// Overdue is [Window.Overdue] for the request in flight.
+// Overdue handles a PINGRESP whose PINGREQ was sent at pingedAt.
+// It reports whether the SUBSCRIBE or UNSUBSCRIBE in flight has timed out.
 func (s *Subscriptions) Overdue(now, pingedAt time.Time) bool {
 	return s.request != nil && s.timer.expired(now, pingedAt, s.far)
 }
 
-// Answered reports whether the far end has answered for every filter.
+// Answered reports whether the remote broker has granted or refused every configured filter.
 func (s *Subscriptions) Answered() bool { return len(s.problems) == len(s.wanted) }
 
 // Problem says why a filter brings no messages, or not all. It is empty if no filter has a problem.
 func (s *Subscriptions) Problem() string {
-	for _, filter := range slices.Concat(s.refused, s.wanted) { // a refusal matters most
+	for _, filter := range slices.Concat(s.refused, s.wanted) {
+		// Refused filters come first, because a refusal is the worst problem.
 		if s.problems[filter] != "" {
 			return s.problems[filter]
 		}

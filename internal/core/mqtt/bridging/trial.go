@@ -3,19 +3,24 @@ package bridging
 import "time"
 
 const (
-	// minStrikes is in how many rounds a message must fail, with a later message passing in each, before it is set aside. One round
-	// proves nothing, because the far end may have recovered in the middle of it. The number is a guess that the model test supports.
+	// minStrikes is how many strikes a message needs before the bridge gives up on it.
+	// A message gets a strike when it fails and the broker then acknowledges a later message.
+	// One strike proves nothing, because the broker may have recovered between the two messages.
+	// The number is a guess that the model test supports.
 	minStrikes = 5
-	// maxStrikes limits the number of strikes required when the remote broker fails at random. See strikesToConvict.
+	// maxStrikes is the upper limit of strikesToConvict.
+	// That function allows a message more retries if the remote broker seems to fail at random.
 	maxStrikes = 25
-	// distrustFor is how long more strikes are required after a message with strikes was acknowledged after all.
+	// distrustFor is how long strikesToConvict stays raised after a false alarm.
+	// In a false alarm, a message seemed to be at fault, but the broker accepted it on a later retry.
 	distrustFor = time.Hour
 
-	// firstPause is the pause after a failure. It doubles up to lastPause while nothing passes.
+	// firstPause is how long the bridge waits before it retries after a failure.
+	// The pause doubles up to lastPause while the broker acknowledges no message.
 	firstPause = time.Second
 	lastPause  = 8 * time.Second
-	// maxRest limits the pause after a strike. If the remote broker accepts less than one message in this time, valid
-	// messages may become dead letters.
+	// maxRest limits the backoff between two rounds of retries, which lets a broker's rate limit recover.
+	// If the broker allows less than one message per maxRest, the bridge may give up on valid messages.
 	maxRest = time.Minute
 )
 
@@ -25,19 +30,23 @@ type trial struct {
 	active bool
 	began  time.Time
 
-	round    int // numbers the rounds of all trials, from 1
+	round    int // the number of the current round; it starts at 1 and continues across trials
 	failures int // how many probes have failed in this round
-	depth    int // how many probes a round may have. It begins at 1 and doubles, so a short outage keeps the order of messages
 
-	pause      time.Duration // the last pause after a round in which nothing passed
-	resumeAt   time.Time     // nothing is sent before this
-	lastStrike time.Time     // zero before the first strike
+	// depth is how many different messages a round may try. It starts at 1 and doubles.
+	// So after a short outage only the oldest message is retried, and the messages stay in order.
+	depth int
 
-	falseStrikes int       // the most strikes that a message had before it passed after all
-	misledAt     time.Time // when a message with strikes last passed
+	pause      time.Duration // the current backoff, for rounds in which the broker acknowledges nothing
+	resumeAt   time.Time     // no message is sent before this time
+	lastStrike time.Time     // when a message last failed while a later one was acknowledged; zero if none has
+
+	falseStrikes int       // the most strikes against any message that the broker later acknowledged
+	misledAt     time.Time // when the broker last acknowledged a message that had strikes
 }
 
-// begin starts a trial, or extends its first pause for a further message that was in flight.
+// begin starts a trial after a send has failed.
+// If further messages in flight fail too, each calls begin again, which restarts the first pause.
 func (t *trial) begin(now time.Time) {
 	t.active = true
 	t.began = now
@@ -53,8 +62,8 @@ func (t *trial) beginRound() {
 	t.failures = 0
 }
 
-// roundIsOver reports whether the round has used all its probes. hasMore says whether the window has another message to
-// probe with.
+// roundIsOver reports whether this round of retries has tried as many messages as it may, or has none left to try.
+// hasMore says whether the window has a message that this round has not tried.
 func (t *trial) roundIsOver(hasMore bool) bool {
 	return t.failures >= t.depth || t.failures > 0 && !hasMore
 }
@@ -68,9 +77,10 @@ func (t *trial) endRoundWithoutPass(now time.Time) {
 	t.beginRound()
 }
 
-// endRoundWithPass ends a round in which a probe was acknowledged. It pauses for longer than the time between the last two
-// strikes. If a rate limit is the cause, that limit allowed a message within this time, so it will now allow the oldest
-// message. With a fixed pause, each round could spend the allowance on a later message.
+// endRoundWithPass ends a round of retries in which older messages failed and a later one was acknowledged.
+// A rate limit can cause that: the oldest message arrives just too early, and the next one gets the quota.
+// A fixed pause could repeat this in every round.
+// So the pause is longer than the time between the last two such rounds, which was enough for the broker to allow a message.
 func (t *trial) endRoundWithPass(now time.Time) {
 	rest := firstPause
 	if !t.lastStrike.IsZero() {
@@ -81,7 +91,8 @@ func (t *trial) endRoundWithPass(now time.Time) {
 	t.beginRound()
 }
 
-// noteFalseStrikes records how many strikes a message had when it was finally acknowledged.
+// noteFalseStrikes records that the broker has acknowledged a message that had the given number of strikes.
+// The message was valid, so those strikes were false alarms.
 func (t *trial) noteFalseStrikes(now time.Time, strikes int) {
 	if strikes > 0 {
 		t.falseStrikes = max(t.recentFalseStrikes(now), strikes)
@@ -96,9 +107,10 @@ func (t *trial) recentFalseStrikes(now time.Time) int {
 	return t.falseStrikes
 }
 
-// strikesToConvict returns how many strikes make the bridge give up on a message. The number rises if recent strikes proved
-// false. With a fixed number, a broker that fails half of all messages at random would make the bridge give up on one in a
-// few dozen.
+// strikesToConvict returns how many strikes make the bridge give up on a message.
+// A message gets a strike when it fails and a later message succeeds.
+// That also happens by chance: if a broker fails half of all messages at random, one in a few dozen would reach minStrikes.
+// So the number rises after a message with strikes was acknowledged after all.
 func (t *trial) strikesToConvict(now time.Time) int {
 	return min(minStrikes+2*t.recentFalseStrikes(now), maxStrikes)
 }

@@ -7,13 +7,14 @@ import (
 )
 
 const (
-	// MaxWindow is how many messages may be in flight across a bridge in one direction: 12,800 a second at a round trip of 80 ms.
+	// MaxWindow is how many messages may be in flight across a bridge in one direction.
+	// With a round trip of 80 ms, that allows 12,800 messages a second.
 	MaxWindow = 1024
-	// MaxHeld is how many unacknowledged messages a bridge takes from the log. Further messages wait in the log. Messages
-	// beyond MaxWindow are sent only as probes, so that a trial has probes left even if all messages in flight were
-	// acknowledged.
+	// MaxHeld is how many unacknowledged messages a bridge reads from the log. Further messages wait in the log.
+	// Normally only the first MaxWindow of them are sent.
+	// The others are a reserve: if the oldest message keeps failing, the bridge needs unsent messages to test whether the connection works.
 	MaxHeld = 2 * MaxWindow
-	// LastID is the highest packet ID of a message. Higher ones are for subscriptions.
+	// LastID is the highest packet ID that the bridge uses for PUBLISH. Higher IDs are for SUBSCRIBE and UNSUBSCRIBE.
 	LastID = 1 << 15
 )
 
@@ -30,24 +31,24 @@ type Fate uint8
 // These are the outcomes. A message can leave the window once its Fate is not Pending.
 const (
 	Pending    Fate = iota
-	Passed          // the far end has acknowledged it, or it was sent at QoS 0
-	Skipped         // it need not cross, for example because it has expired
-	Superseded      // it is a value, and a later value of its topic has passed
-	Refused         // it was refused permanently, or no packet can hold it
-	Convicted       // it has failed repeatedly while other messages passed
+	Passed          // the remote broker has acknowledged the message, or it was sent at QoS 0
+	Skipped         // the message need not be forwarded, for example because it has expired
+	Superseded      // the message is retained, and a later retained message of its topic was delivered
+	Refused         // the message was refused permanently, or cannot be encoded as a packet
+	Convicted       // the message has failed repeatedly while the broker accepted other messages
 )
 
-// Flight is a message in a window.
+// Flight is an outgoing message in a Window, with the state of its delivery.
 type Flight[M any] struct {
 	Message  M
 	Fate     Fate
 	Attempts int // how often it was sent
 
-	valueTopic string // empty unless the message is a value
-	id         uint16 // 0 unless it awaits an answer on this connection
-	outdated   bool   // a later value of its topic has passed, so it must not be sent again
-	failedIn   int    // the last round in which it failed as a probe; 0 if there was none
-	strikes    int    // the rounds in which it failed and a later message passed
+	valueTopic string // the message's topic if the message is retained, and otherwise empty
+	id         uint16 // the packet ID; 0 unless the message awaits a PUBACK on this connection
+	outdated   bool   // a later retained message of the topic was delivered, so this one must not be resent
+	failedIn   int    // the last round of retries in which the message failed; 0 if there was none
+	strikes    int    // how often the message failed while a later one was acknowledged
 }
 
 // Window holds the outgoing messages in order, from when the bridge reads them until each has a final outcome. It decides
@@ -59,18 +60,18 @@ type Window[M any] struct {
 	next    int // the index at which Next looks for a message to send
 	awaited int // how many messages await an answer
 	lastID  uint16
-	timer   answerTimer // runs for the oldest message that awaits an answer
+	timer   answerTimer // the timeout of the oldest message that awaits a PUBACK
 
 	// withheld is how many of the MaxWindow slots are blocked. After a failure only one slot is usable. Each acknowledged
 	// message frees another, as in TCP's slow start. So a broker's rate limit refuses only a few messages.
 	withheld int
 
 	trial        trial
-	probing      bool // the message that awaits an answer is a probe of the trial
-	probeRefused bool // the last answer on this connection refused a probe
+	probing      bool // the message in flight is a retry that was sent alone (a probe)
+	probeRefused bool // the last PUBACK on this connection refused such a retry
 }
 
-// Add appends a message. The topic is empty unless the message is a value.
+// Add appends a message to the window. valueTopic is the message's topic if the message is retained, and otherwise empty.
 func (w *Window[M]) Add(m M, valueTopic string) {
 	w.flights = append(w.flights, Flight[M]{Message: m, valueTopic: valueTopic})
 }
@@ -78,13 +79,14 @@ func (w *Window[M]) Add(m M, valueTopic string) {
 // Len is how many messages the window holds.
 func (w *Window[M]) Len() int { return len(w.flights) }
 
-// At returns one of the messages. The first is the oldest.
+// At returns the message at index i. Index 0 is the oldest message.
 func (w *Window[M]) At(i int) *M { return &w.flights[i].Message }
 
 // Connect begins a connection. All pending messages are sent again.
 func (w *Window[M]) Connect(far FarEnd) { w.far = far }
 
-// Next returns the message to send now and its packet ID, or nil. The caller reports the result to Sent or to Settle.
+// Next returns the message to send now and its packet ID, or nil.
+// The caller must then call Sent if it expects a PUBACK, and otherwise Settle.
 func (w *Window[M]) Next(now time.Time) (m *M, id uint16) {
 	if w.trial.active && (w.awaited > 0 || now.Before(w.trial.resumeAt)) {
 		return nil, 0
@@ -111,7 +113,8 @@ func (w *Window[M]) isCandidate(f *Flight[M]) bool {
 	return f.Fate == Pending && !probed
 }
 
-// Deadline is when Next may return a message although nothing else has happened. The zero time means never.
+// Deadline returns when the current pause between retries ends, so that the caller can call Next again then.
+// It returns the zero time if there is no pause.
 func (w *Window[M]) Deadline(now time.Time) time.Time {
 	if w.trial.active && now.Before(w.trial.resumeAt) {
 		return w.trial.resumeAt
@@ -119,9 +122,10 @@ func (w *Window[M]) Deadline(now time.Time) time.Time {
 	return time.Time{}
 }
 
-// NeedsAnswers reports whether even a transient message must be sent at QoS 1. During a trial, a QoS 0 message is useless as
-// a probe, and a stream of them would fill the window before the fault is found. A hearsay peer still gets QoS 0, because it
-// would store a QoS 1 message as an event.
+// NeedsAnswers reports whether even a QoS 0 message must be sent at QoS 1.
+// That is so while the window retries after a failure, because it needs PUBACKs to tell a bad message from a bad connection.
+// Otherwise a stream of QoS 0 messages could fill the window before the fault is found.
+// A hearsay peer still gets QoS 0, because it would write a QoS 1 message to its log.
 func (w *Window[M]) NeedsAnswers() bool { return w.trial.active && !w.far.Hearsay }
 
 // Sent records that the message returned by Next was sent and awaits a PUBACK.
@@ -168,7 +172,8 @@ func (w *Window[M]) Answer(now time.Time, id uint16, reason packet.Reason) *Flig
 	return f
 }
 
-// find returns the index of the message that awaits a packet ID, or -1, and whether it is the oldest that awaits an answer.
+// find returns the index of the message with the packet ID id, or -1.
+// It also reports whether that message is the oldest one that awaits a PUBACK.
 func (w *Window[M]) find(id uint16) (index int, oldest bool) {
 	oldest = true
 	for i := range w.flights {
@@ -192,8 +197,10 @@ func (w *Window[M]) release(f *Flight[M]) {
 	}
 }
 
-// supersede stops older values of a topic from being sent after a newer one was acknowledged. Another broker would retain
-// whichever value arrives last. A hearsay peer needs no such help: it compares versions, and logs each change.
+// supersede is called when the message at index passed was delivered.
+// If that message is retained, supersede cancels the older retained messages of its topic.
+// Resending one of those would be wrong, because a broker retains whichever message arrives last.
+// A hearsay peer is the exception: it compares versions, so it gets all the messages.
 func (w *Window[M]) supersede(passed int) {
 	topic := w.flights[passed].valueTopic
 	if topic == "" || w.far.Hearsay || !w.far.Retains {
@@ -217,7 +224,8 @@ func (w *Window[M]) Overdue(now, pingedAt time.Time) bool {
 	return w.awaited > 0 && w.timer.expired(now, pingedAt, w.far)
 }
 
-// Disconnect ends a connection. If a message may have caused that, it returns the oldest one that was in flight, and otherwise nil.
+// Disconnect records that the connection has ended.
+// If a message may have caused the disconnect, it returns the oldest message that was in flight. Otherwise it returns nil.
 func (w *Window[M]) Disconnect(now time.Time, end Ending) (suspect *M) {
 	for i := range w.flights {
 		f := &w.flights[i]
@@ -225,7 +233,8 @@ func (w *Window[M]) Disconnect(now time.Time, end Ending) (suspect *M) {
 			continue
 		}
 		w.release(f)
-		// A broker may refuse a probe and then close the connection. That says nothing about the next probe.
+		// A broker may refuse one retried message with a PUBACK, and then close the connection.
+		// The disconnect must not count against the message that was retried next.
 		if suspect == nil && end.mayConcernMessage(w.far) && !w.probeRefused {
 			suspect = &f.Message
 			w.fail(now, f)
