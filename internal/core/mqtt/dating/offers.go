@@ -5,17 +5,20 @@ import (
 	"hearsay/internal/core/log/crossing"
 )
 
-// MaxOffers is how many topics Offers remembers at least: all values and deletions that one table can hold. After twice that number,
-// it forgets the older half. An outdated value on a forgotten topic stays until the bridge connects again.
+// MaxOffers is the number of topics that Offers is sure to remember.
+// It equals the capacity of the table of retained messages, including deletions. At twice that number, Offers forgets the older half.
+// An outdated value on a forgotten topic goes unnoticed until the bridge connects again.
 const MaxOffers = values.MaxValues + values.MaxDeletions
 
-// An outdated value is reported only after it has survived several calls of Outdated. Cheaper repairs than a full resync of
-// the bridge's values may fix it first.
+// These constants say how many calls of Outdated must find a value outdated before it is reported.
+// A report makes the bridge resend all retained messages, so cheaper repairs get time to work first.
 const (
-	// restoreTicks leaves time to set a [Displaced] write again.
+	// restoreTicks applies if another peer set the outdated value.
+	// It leaves time to publish the overwritten newer value again; see [Displaced].
 	restoreTicks = 4
-	// backlogTicks applies if this peer set the outdated value itself. A resync can overtake the end of a backlog, and the
-	// rest of that backlog then usually delivers the newer value.
+	// backlogTicks applies if this peer set the outdated value itself.
+	// That happens when a bridge sends current values before it has sent all its queued older changes.
+	// The rest of that queue usually delivers the newer value again.
 	backlogTicks = 30
 )
 
@@ -32,16 +35,16 @@ type Offers[Connection any] struct {
 	// The keys are hashes of topics, and the offers hold no texts, so each topic takes about 100 bytes.
 	recent, older map[uint64]offer[Connection]
 
-	suspects  []suspect // The values that were outdated when they entered the table, and are not reported yet.
+	suspects  []suspect // the values that were outdated when they entered the table, and are not reported yet
 	revision  uint64    // Outdated has examined the table up to this revision.
-	forgotten int       // This many topics were dropped at MaxOffers since the last call of TakeForgotten.
+	forgotten int       // the number of topics dropped at MaxOffers since the last call of TakeForgotten
 }
 
 type offer[Connection any] struct {
 	site     uint64 // The hash of the writing site's name.
 	id       uint64 // The hash of the message's ID at that site.
 	version  uint64 // The version at that site.
-	revision uint64 // The revision of the local table when the value was offered.
+	revision uint64 // the revision of the local table when the bridge delivered the value
 	from     Connection
 }
 
@@ -56,7 +59,8 @@ type Outdated[Connection any] struct {
 	From  Connection
 }
 
-// Note records a value or a deletion before it enters the table. Call it also if the table does not need that value.
+// Note records the version of a retained message or a deletion that has arrived over a bridge.
+// Call it before storing the message in the table, and even if the table will reject the message.
 func (o *Offers[Connection]) Note(table *values.Table, topic string, trail *crossing.Trail, from Connection) {
 	if o.recent == nil {
 		o.recent = map[uint64]offer[Connection]{}
@@ -66,7 +70,7 @@ func (o *Offers[Connection]) Note(table *values.Table, topic string, trail *cros
 	next := offer[Connection]{site: Hash(trail.Sites[0]), id: Hash(trail.ID), version: trail.Version, revision: table.Revision(), from: from}
 	previous, known := o.find(key)
 	if known && previous.site == next.site && previous.version > next.version {
-		// A bridge repeats older changes after a failover.
+		// Keep the newer version. After a failover, a bridge resends older changes.
 		next = previous
 		next.from = from
 	}
@@ -88,7 +92,8 @@ func (o *Offers[Connection]) find(key uint64) (offer[Connection], bool) {
 	return found, ok
 }
 
-// Outdated returns each outdated value of the table once. Call it about once a second.
+// Outdated returns the values in the table that are older than a version which a bridge has delivered.
+// It returns each such value only once. Call it about once a second.
 func (o *Offers[Connection]) Outdated(table *values.Table) (list []Outdated[Connection]) {
 	if o.recent == nil {
 		return nil
@@ -117,19 +122,22 @@ func (o *Offers[Connection]) Outdated(table *values.Table) (list []Outdated[Conn
 	return list
 }
 
-// laterOffer returns the offer that makes a value outdated, and whether there is one. A replaced value has no headers, and so has none.
+// laterOffer returns the latest version that a bridge has delivered for the topic of v, and whether that makes v outdated.
+// It returns false if v has already been replaced in the table, because a replaced value has no headers.
 func (o *Offers[Connection]) laterOffer(v *values.Value) (offer[Connection], bool) {
 	trail, crossed := crossing.In(v.Headers)
 	if !crossed {
 		return offer[Connection]{}, false
 	}
 	latest, known := o.find(Hash(v.Topic))
-	// If the value predates the offer, the table has refused the offer. A resync would not change that.
+	// If v was in the table before the bridge delivered its version, the table has rejected that version in favor of v.
+	// Sending it again would change nothing, so v does not count as outdated.
 	return latest, known && v.Revision > latest.revision && latest.follows(&trail)
 }
 
-// follows reports whether the offer may be a later write than the one with the trail. If two writes of a site have the same version,
-// it leaves the decision to the comparison.
+// follows reports whether o may be a later write than the message that carries trail.
+// Writes of different sites have no order, so it returns false for those.
+// For two different writes with the same version it returns true, so that the bridge resends the right one.
 func (o *offer[Connection]) follows(trail *crossing.Trail) bool {
 	if o.site != Hash(trail.Sites[0]) {
 		return false

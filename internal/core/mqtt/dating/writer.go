@@ -13,13 +13,15 @@ import (
 	"hearsay/internal/core/kv/values"
 )
 
-// Last is the Writer.Count of a will, which orders the will after all other writes of its connection.
+// Last is the Writer.Count of an MQTT will.
+// As the highest count, it orders the will after all other retained messages of its connection.
 const Last = math.MaxUint32
 
-// ageError is an upper bound on how much two peers can disagree about an age.
+// ageError is an upper bound on how much two peers can disagree about the age of a message or a connection.
 const ageError = time.Second
 
-// Writer orders a retained write among the writes of the same client. Its times use the clock of the table of values.
+// Writer identifies the client connection that published a retained message, and the message's number in that connection.
+// Peers use it to order the retained messages of one client. Its times use the same clock as values.Value.Published.
 type Writer struct {
 	Client uint64        // Client is the Hash that identifies the client.
 	Since  uint64        // Since is the connection's number. A later connection has a higher one.
@@ -33,17 +35,20 @@ func Hash(text string) uint64 {
 	return binary.BigEndian.Uint64(sum[:]) >> 16
 }
 
-// OfSite returns the Writer for a value that another site wrote at the given version. Began is set to ten years ago, so that
-// only the versions order two such writes, and clocks play no part.
+// OfSite returns the Writer for a retained message that a bridge has brought from another site.
+// The site takes the place of the client, and the version takes the place of the connection's number.
+// Began is ten years in the past, so the age check in Stale always passes, and only the versions decide.
 func OfSite(site string, version uint64) Writer {
 	return Writer{Client: Hash("site " + site), Since: version, Began: -10 * 365 * 24 * time.Hour}
 }
 
-// Blank is a placeholder with the same length as every result of Header.
+// Blank is a placeholder with the same length as every result of Writer.Header.
+// It reserves room in a message until the real header is known.
 var Blank = Writer{}.Header(0, 0)
 
-// Header returns the value of values.WriterHeader for a write made now. The header includes the low bits of the version.
-// That makes it invalid in a copy that a program publishes later, for example from a backup.
+// Header encodes w as the value of values.WriterHeader, for a message that is published now with the given version.
+// The text includes the low 32 bits of the version.
+// If a program later republishes the message, for example from a backup, the version differs and WriterOf ignores the stale header.
 func (w Writer) Header(now time.Duration, version uint64) string {
 	age := uint32(max(now-w.Began+time.Second-1, 0) / time.Second)
 	return fmt.Sprintf("%012x:%016x:%08x %08x:%08x", w.Client, w.Since, w.Count, age, uint32(version))
@@ -67,8 +72,9 @@ func WriterOf(v *values.Value) (Writer, bool) {
 	return Writer{Client: fields[0], Since: fields[1], Count: uint32(fields[2]), Began: v.Published - time.Duration(fields[3])*time.Second}, true
 }
 
-// Stale reports whether v is a later write by the same client, which makes w stale. v may be nil. Both the connection
-// numbers and the ages must show that v is later, because a peer that starts alone with a wrong clock assigns wrong numbers.
+// Stale reports whether v was written after w by the same client. v may be nil.
+// If v is from another connection, that connection needs a higher number, and v must have been published after w.Began.
+// The number alone is not enough, because a peer that starts alone with a wrong clock assigns wrong numbers.
 func (w Writer) Stale(v *values.Value) bool {
 	other, ok := WriterOf(v)
 	switch {
@@ -80,8 +86,8 @@ func (w Writer) Stale(v *values.Value) bool {
 	return other.Since > w.Since && v.Published > w.Began-ageError
 }
 
-// Displaced returns the write that should be the value of topic, but was replaced by an earlier write of the same client. It
-// returns nil if there is none.
+// Displaced returns the retained message on topic that was overwritten by an older message of the same client.
+// That happens if the older message was delayed. Displaced returns nil if there is no such message.
 func Displaced(table *values.Table, topic string) *values.Value {
 	later := table.Displaced()[topic]
 	if later == nil {
@@ -93,8 +99,9 @@ func Displaced(table *values.Table, topic string) *values.Value {
 	return nil
 }
 
-// Restoration returns the values to set again to restore a displaced write: the parts of its payload, and then its head. It
-// also returns the version that they all get. The list is nil while a part is missing.
+// Restoration returns what to publish again to restore the retained message head, which an older message has overwritten.
+// A large payload is stored in parts on partTopics, so the list has those parts first, and then head.
+// All of them get the returned version. The list is nil while a part is missing.
 func Restoration(table *values.Table, head *values.Value, partTopics []string) (list []*values.Value, version uint64) {
 	writer, _ := WriterOf(head)
 	for _, topic := range partTopics {
@@ -111,7 +118,8 @@ func Restoration(table *values.Table, head *values.Value, partTopics []string) (
 	return append(list, head), Shared(table, Following(table, table.Get(head.Topic)), partTopics)
 }
 
-// Following returns the lowest version that replaces v, so that any later write elsewhere still wins. v may be nil.
+// Following returns the lowest version that replaces v, which may be nil.
+// Using the lowest one ensures that a later write at another peer still wins.
 func Following(table *values.Table, v *values.Value) uint64 {
 	if v == nil {
 		return table.Floor() + 1
@@ -119,8 +127,8 @@ func Following(table *values.Table, v *values.Value) uint64 {
 	return v.Version + 1
 }
 
-// Shared returns the common version for the head and the parts of a split payload. The result is at least version, and
-// higher than the current version of each of the topics.
+// Shared returns one version for all messages of a large payload that is split into parts.
+// The result is at least version, and higher than the current version of each of the topics.
 func Shared(table *values.Table, version uint64, topics []string) uint64 {
 	for _, topic := range topics {
 		version = max(version, Following(table, table.Get(topic)))
