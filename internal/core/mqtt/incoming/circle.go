@@ -6,10 +6,12 @@ import (
 )
 
 const (
-	// recent is how many messages a Circle remembers. A new message may overwrite an older one.
+	// recent is the size of the hash table in which a Circle remembers sent messages.
+	// On a collision, the new message overwrites the older one.
 	recent = 1024
-	// A bridge is in a forwarding loop if it returns minReturns messages within returnsWithin. Two brokers may publish the
-	// same message by chance, but hardly that often. One looping message reaches the count even with a round trip of 200 ms.
+	// A loop is detected when a bridge sends back minReturns of our own messages within returnsWithin.
+	// Two brokers may publish identical messages by chance, but hardly that often.
+	// A single looping message reaches the limit even if each round trip takes 200 ms.
 	minReturns    = 50
 	returnsWithin = 10 * time.Second
 )
@@ -19,7 +21,7 @@ const (
 type Circle struct {
 	sent    map[uint32]relayed // The key of sent is the message's checksum modulo recent.
 	since   time.Time
-	returns int // returns counts the messages returned after the time in since.
+	returns int // returns counts the messages that the bridge has sent back since that time.
 }
 
 type relayed struct {

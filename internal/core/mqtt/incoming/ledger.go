@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// maxSums bounds the payloads that are remembered for a topic. Beyond it the oldest is forgotten, and would count as a change.
+// maxSums limits the payload checksums that a Ledger remembers for one topic. Beyond the limit, the oldest is forgotten.
+// If the broker sends that payload again, it counts as a new write.
 const maxSums = 4
 
 // Sum is the checksum of a payload. A deletion has the Sum 0.
@@ -15,23 +16,26 @@ type Sum uint32
 // checksum.
 func SumOf(payload []byte) Sum { return Sum(crc32.ChecksumIEEE(payload)) }
 
-// Ledger records the retained messages that have crossed one bridge. Each connection has its own Ledger. The zero value
-// describes a bridge that has never connected.
+// Ledger records the checksums of the retained messages that were exchanged with one remote broker.
+// When that broker reconnects and resends all its retained messages, the Ledger tells the changed ones from the old ones.
+// Each connection has its own Ledger. The zero value describes a broker that has never connected.
 type Ledger struct {
 	pages   [Pages]page
-	known   bool // A page from an earlier connection was loaded.
+	known   bool // Load has restored state that an earlier connection saved.
 	opening opening
-	flights map[uint16]flight // by packet ID; the window of the connection bounds them
+	flights map[uint16]flight // unacknowledged retained messages by packet ID; the send window limits their number
 }
 
 // entry is the state of one topic in a Ledger.
 type entry struct {
-	sums      []Sum // sums lists the payloads that the broker may have. The last one counts as having crossed.
+	// sums has the checksums of the payloads that the broker may retain. The last one was exchanged most recently.
+	sums []Sum
+
 	before    []Sum // before is the value of sums when the broker connected.
-	stored    bool  // the broker is known to have a retained message, which it has yet to send
-	settled   bool  // The broker's further messages on the topic are live, unless they were queued.
-	overruled bool  // We have resent the mesh's value, which overrides all queued messages on the topic.
-	overtaken bool  // a live message has arrived, so a queued or stored one is outdated
+	stored    bool  // The broker had a retained message on the topic, and has not resent it on this connection yet.
+	settled   bool  // The broker's resend of its retained message is over, so only queued or new messages can follow.
+	overruled bool  // We have rejected a message of the broker and sent it our own value, so its further queued messages lose too.
+	overtaken bool  // A newly published message has arrived, so any queued or resent message that follows is outdated.
 }
 
 // flight is a retained message that the broker has yet to acknowledge.
@@ -40,7 +44,7 @@ type flight struct {
 	sum   Sum
 }
 
-// Value describes the mesh's retained value for a topic.
+// Value describes the retained message that our side, the mesh of peers, has for a topic.
 type Value struct {
 	Sum      Sum
 	Own      bool // The value arrived over this bridge.
@@ -48,18 +52,19 @@ type Value struct {
 	Expires  bool
 }
 
-// Verdict is what to do with a retained message of the broker.
+// Verdict says what to do with a retained message that the remote broker has sent.
 type Verdict int
 
-// The verdicts.
+// These are the verdicts.
 const (
-	Take     Verdict = iota // publish it
-	Echo                    // publish it, also to the bridge
-	Drop                    // only acknowledge it
-	Overrule                // acknowledge it, and send the bridge the mesh's value or deletion
+	Take     Verdict = iota // publish the message in the mesh
+	Echo                    // publish the message in the mesh, and also send it back to the broker
+	Drop                    // acknowledge the message, but do not publish it
+	Overrule                // like Drop, but also send the broker the mesh's retained message or deletion
 )
 
-// Doubts reports whether the retained message just received on topic must be passed to Judge. If not, its verdict is Take.
+// Doubts reports whether the retained message just received on topic may be an old one that the broker resends after connecting.
+// If so, the caller must ask Judge what to do with it. If not, the caller can publish it.
 func (l *Ledger) Doubts(topic string) bool {
 	e := l.entryOf(topic)
 	return e != nil && (!e.settled || l.opening.queued || e.overtaken && !l.opening.live)
@@ -80,7 +85,7 @@ func (l *Ledger) Judge(topic string, sum Sum, v *Value) Verdict {
 	if v != nil {
 		verdict = l.verdict(e, sum, v)
 	}
-	// The broker's stored message will follow its queued messages.
+	// After its queued messages, the broker will resend its current retained message for this topic.
 	e.stored = l.opening.queued && sum != 0
 	e.settled = e.settled || !l.opening.queued
 	if verdict == Drop && sum == v.Sum {
@@ -91,7 +96,7 @@ func (l *Ledger) Judge(topic string, sum Sum, v *Value) Verdict {
 
 func (l *Ledger) verdict(e *entry, sum Sum, v *Value) Verdict {
 	queued := l.opening.queued
-	// The broker wrote this message before it received the mesh's value.
+	// unaware is true if the broker wrote this message before it received the mesh's value.
 	unaware := !l.opening.live && (queued || e.stored || last(e.sums) != v.Sum)
 	meshChanged := l.known && v.Outgoing && !v.Own && v.Sum != last(e.before)
 	repeats := !l.opening.live && (queued || e.stored || v.Own) && sum == v.Sum && !v.Expires
@@ -134,7 +139,9 @@ func (l *Ledger) Acknowledged(id uint16) bool {
 	return ok
 }
 
-// cross records that a payload has crossed the bridge. If certain is false, the broker may still have an earlier payload.
+// cross records that the payload with checksum sum was sent to or received from the broker.
+// If certain is true, the broker now retains that payload, so earlier checksums are dropped.
+// Otherwise they are kept, because the broker may still retain an earlier payload.
 func (l *Ledger) cross(topic string, sum Sum, certain bool) {
 	e := l.entryOf(topic)
 	if e == nil {

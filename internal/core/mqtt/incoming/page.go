@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// Pages is the number of records that store a Ledger, so that one change rewrites only a few bytes. It must never
-	// change.
+	// Pages is the number of records across which a Ledger is stored, by the hash of the topic.
+	// A change to one topic then rewrites only one small record. The number must never change.
 	Pages = 64
 	// maxEntries limits a page so that it fits in one message. All pages together hold more topics than a peer may retain.
 	// For a topic that does not fit, the broker's message always wins.
@@ -74,8 +74,8 @@ func (l *Ledger) Load(index int, text []byte) error {
 	return nil
 }
 
-// Touch marks a page to be saved again. An empty page is skipped, except page 0, which records that the bridge has connected
-// before.
+// Touch marks a page as changed, so that it is saved again. It skips empty pages other than page 0.
+// Page 0 is always saved, because its existence shows that the bridge has connected before.
 func (l *Ledger) Touch(index int) {
 	p := &l.pages[index]
 	p.changed = p.changed || index == 0 || len(p.entries) > 0
