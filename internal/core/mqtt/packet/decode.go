@@ -141,7 +141,7 @@ const (
 	flagUser       = 1 << 7
 )
 
-// levelBridge is set in the protocol level by a bridge of Mosquitto.
+// levelBridge is the bit that Mosquitto sets in the protocol level of CONNECT when it connects as a bridge.
 const levelBridge = 0x80
 
 func protocolName(v Version) string {

@@ -11,7 +11,7 @@ import (
 // Version is the protocol level of a connection.
 type Version byte
 
-// The versions.
+// These are the supported protocol versions.
 const (
 	V31  Version = 3
 	V311 Version = 4
@@ -31,7 +31,7 @@ func (v Version) String() string {
 // Type is the kind of a packet.
 type Type byte
 
-// The types (section 2.1.2).
+// These are the control packet types (section 2.1.2).
 const (
 	Connect Type = iota + 1
 	Connack

@@ -3,7 +3,7 @@ package packet
 // PropertyID names a property.
 type PropertyID byte
 
-// The properties (section 2.2.2.2).
+// These are the property identifiers (section 2.2.2.2).
 const (
 	PayloadFormat      PropertyID = 0x01
 	MessageExpiry      PropertyID = 0x02
@@ -59,7 +59,7 @@ func (list Properties) Find(id PropertyID) (Property, bool) {
 	return Property{}, false
 }
 
-// Number returns the value of the numeric property id. If the property is absent, it returns the argument otherwise.
+// Number returns the value of the numeric property id. The parameter named otherwise is the default for a missing property.
 func (list Properties) Number(id PropertyID, otherwise uint32) uint32 {
 	if p, found := list.Find(id); found {
 		return p.Number

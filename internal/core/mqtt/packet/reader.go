@@ -8,8 +8,8 @@ const (
 	// busyBuffer is the size to which the buffer grows for many small packets. After a large packet, the buffer shrinks to
 	// this size.
 	busyBuffer = 32 << 10
-	// maxPublishHead is the maximum length of a PUBLISH through its packet ID: the fixed header, the longest topic, and the
-	// ID.
+	// maxPublishHead is the most bytes from the start of a PUBLISH to the end of its packet ID.
+	// It adds up the fixed header, the topic's length field, the longest topic, and the ID.
 	maxPublishHead = 5 + 2 + 0xFFFF + 2
 )
 
@@ -26,7 +26,7 @@ type Reader struct {
 	// Lenient makes Read accept invalid strings, and a PUBLISH whose properties cannot be parsed. A client needs that,
 	// because the broker would resend the same message on each new connection.
 	Lenient bool
-	// Flaw says why the properties of the last packet are incomplete. It is nil unless Lenient has accepted such a PUBLISH.
+	// Flaw is the parse error that Lenient has ignored in the properties of the last packet. It is nil if there was none.
 	Flaw *Error
 
 	buffer []byte
@@ -71,7 +71,7 @@ func (r *Reader) skip(p *Packet, size int) error {
 			return err
 		}
 	}
-	// MQTT 3.1.1 has no properties, so none are parsed.
+	// Decode the packet as MQTT 3.1.1, which has no properties. They are not needed, and may extend beyond the buffered bytes.
 	d := decoder{rest: r.buffer[r.start:][:head], version: V311, lenient: r.Lenient}
 	first := d.byte()
 	d.varint()
