@@ -12,7 +12,7 @@ import (
 
 // Connection names one connection of a client, in the whole mesh.
 type Connection struct {
-	Name  string  `json:"name"`  // Name is the name of the presence token, which represents the client ID.
+	Name  string  `json:"name"`  // Name is the client ID in the form that sessions.TokenName returns.
 	Since uint64  `json:"since"` // Since is higher for a later connection of the same client.
 	Peer  wire.ID `json:"peer"`
 	Site  string  `json:"site,omitempty"` // Site is the remote site's name if the client is a bridge.
@@ -26,10 +26,10 @@ func (c Connection) Supersedes(other Connection) bool {
 // Roster holds connections, keyed by the dating.Hash of their names.
 type Roster map[uint64][]Connection
 
-// Client is the key of the connection in a Roster.
+// Client returns the key under which a Roster stores the connection. All connections of one client ID share it.
 func (c Connection) Client() uint64 { return dating.Hash(c.Name) }
 
-// Arrived notes a connection.
+// Arrived adds a connection to the roster.
 func (r Roster) Arrived(c Connection) { r[c.Client()] = append(r[c.Client()], c) }
 
 // Left removes a connection that has ended, or is no longer visible from this peer.
