@@ -8,31 +8,34 @@ import (
 const (
 	// slack is how many seconds two peers may disagree about an age.
 	slack = 1
-	// maxRemoved limits how many unsubscribes a session remembers. If an older one is forgotten, a stale record can restore its
-	// filter.
+	// maxRemoved limits how many unsubscribes a session remembers.
+	// Once an unsubscribe is forgotten, merging an old copy of the session can bring that subscription back.
 	maxRemoved = 256
 )
 
-// Second is a time in seconds on a connection's clock. Whole seconds are used because they compress well. Zero means unknown.
+// Second is a timestamp in whole seconds, on the clock of one client connection. Whole seconds compress well in a stored session.
+// Zero means that the time is unknown.
 type Second int64
 
 // SecondOf converts microseconds to a Second, rounding down.
 func SecondOf(micros uint64) Second { return Second(micros / 1e6) }
 
-// Excludes reports whether a message was sent before a subscription that began at s.
+// Excludes reports whether a message published at the time sent is too old for a subscription that began at s.
+// It tolerates a clock error of slack seconds, and returns false if s is unknown.
 func (s Second) Excludes(sent Second) bool { return s != 0 && sent < s-slack }
 
-// Grant records which connections subscribed to a filter, and when. A merge uses it to order subscribes and unsubscribes.
+// Grant records which connections of a client subscribed to a filter, and when.
+// When two copies of a session are merged, it decides whether a subscribe or an unsubscribe came last.
 type Grant struct {
-	// Tag increases with each connection that subscribes to the filter.
+	// Tag is the version of the subscription. It rises whenever a later connection subscribes to the filter.
 	Tag uint64 `json:"tag,omitempty"`
-	// First identifies the start of the subscription. If two records have the same First, their positions have tracked the
-	// filter from the same starting point.
+	// First is the Tag with which the subscription began to queue messages.
+	// If two copies of a session have the same First, both have queued this filter's messages from the same point.
 	First uint64 `json:"first,omitempty"`
 	Began Second `json:"began,omitempty"`
 }
 
-// Removal records an unsubscribe. It cancels the filter's grants up to and including Tag.
+// Removal records an unsubscribe from the filter Text. It cancels every subscription to that filter whose Grant.Tag is at most Tag.
 type Removal struct {
 	Text string `json:"filter"`
 	Tag  uint64 `json:"tag"`
@@ -45,7 +48,8 @@ func removedUpTo(removed []Removal, text string) uint64 {
 	return 0
 }
 
-// Remove adds a removal to a list.
+// Remove adds the unsubscribe r to the list removed, and returns the list.
+// The list keeps one entry for each filter, and at most maxRemoved entries.
 func Remove(removed []Removal, r Removal) []Removal {
 	r.Tag = max(r.Tag, removedUpTo(removed, r.Text))
 	removed = append(slices.DeleteFunc(removed, func(other Removal) bool { return other.Text == r.Text }), r)
@@ -66,9 +70,10 @@ func (g *Grant) Renew(connection uint64, queued bool) {
 	}
 }
 
-// Rebase converts the record's times to another clock. written is the time on that clock, in microseconds, at which the record
-// was written. exact is false if the record's age spans a restart and so depends on wall clocks. In that case the filters'
-// start times are cleared, because a wrong start time could lose messages.
+// Rebase converts the record's timestamps from the clock of the connection that wrote it to another clock.
+// written is when the record was written, in microseconds on the new clock.
+// exact is false if written had to be estimated from wall clocks, as after a restart.
+// Rebase then clears the subscriptions' start times, because a start time that is too late would skip messages.
 func (r *Record) Rebase(written int64, exact bool) {
 	shift := Second(math.Round(float64(written-int64(r.Written)) / 1e6))
 	move := func(s *Second) {

@@ -11,15 +11,15 @@ type Summary struct {
 	ClientID string
 	Filters  []string // sorted
 	Queued   []string // the Filters at QoS 1; no messages are queued for the other filters
-	Position string   // the position after the messages that the latest connection has acknowledged
-	Latest   string   // the topic of the latest connection's record
+	Position string   // the log position up to which the client's latest connection has acknowledged messages
+	Latest   string   // the topic under which the client's latest connection has stored the session
 	Open     bool     // the latest record does not say that its connection has ended
 	Topics   []string // the topics of the session's records; deleting them all ends an offline client's session
 }
 
-// List returns the sessions that are stored in the given kept values, sorted by client ID. kept yields each value's topic and
-// payload. List skips other values and unreadable records. To find out whether a client is connected, look up its [TokenName]
-// in presence.
+// List returns the sessions that are stored in the given retained messages, sorted by client ID.
+// kept yields the topic and payload of each message. List skips messages that are not readable session records.
+// The result does not say whether a client is connected. For that, look for a presence token with its [TokenName].
 func List(kept iter.Seq2[string, []byte]) (list []Summary) {
 	records := map[string][]*Record{}
 	topics := map[string][]string{}

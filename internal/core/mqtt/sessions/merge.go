@@ -7,17 +7,22 @@ import (
 )
 
 const (
-	// maxBacklogs limits the backlogs of a session, because each needs its own reader. Beyond the limit, a drained backlog is
-	// dropped. If none is drained, the oldest is dropped, and the client gets a gap.
+	// maxBacklogs limits the Backlog entries of a session, because each needs its own log reader.
+	// Beyond the limit, a backlog that was read to its end is dropped.
+	// If there is none, the oldest is dropped, and the session is marked as having lost messages.
 	maxBacklogs = 16
-	// backlogLife is how many seconds a drained backlog is kept, in case a partition has delayed some of its messages.
+	// backlogLife is how many seconds a backlog is kept although all its known messages were delivered.
+	// A network partition may have delayed further messages that belong to it.
 	backlogLife = 24 * 60 * 60
-	// overlap is how many seconds a backlog extends past the start of the subscription that replaces it.
+	// overlap is how many seconds a backlog extends past the start of the session's own subscription to the same filter.
+	// The two ranges overlap so that a clock error cannot lose a message between them.
 	overlap = 2 * slack
 )
 
-// Backlog describes messages that were queued only in a record that has been merged into another. They are read from the merged
-// record's position, in parallel with the session's own position.
+// Backlog describes undelivered messages that a session has inherited in a merge.
+// A client that moves between peers during a partition leaves two session records, each with its own log position.
+// The merged session continues from one position.
+// A Backlog keeps the other position, from which the messages that only that record had queued are read.
 type Backlog struct {
 	ID       string `json:"id"` // a hash of the backlog's initial position and its spans
 	Position string `json:"position"`
@@ -36,14 +41,16 @@ type Span struct {
 // Has reports whether a message was sent within the span.
 func (s Span) Has(sent Second) bool { return !s.From.Excludes(sent) && sent <= s.Until }
 
-// Over reports whether a backlog may be forgotten.
+// Over reports whether the backlog can be deleted: it was read to its end, and all its spans ended at least backlogLife ago.
 func (b *Backlog) Over(now Second) bool {
 	awaits := func(s Span) bool { return !b.Drained || now < s.Until+backlogLife }
 	return !slices.ContainsFunc(b.Spans, awaits)
 }
 
-// Merge merges a session's records, and returns the session that a connection resumes, or nil if there is none. The records'
-// times must already be on the connection's clock. Merge modifies the records.
+// Merge combines the records that different peers have written for one client's session.
+// It returns the session to resume, or nil if there is none.
+// connection is the current time in microseconds on the new connection's clock, to which Rebase must have converted the records.
+// Merge modifies the records.
 func Merge(records []*Record, connection uint64) *Record {
 	records = slices.DeleteFunc(slices.Clone(records), func(r *Record) bool { return r.Mirror })
 	if len(records) == 0 {
@@ -65,7 +72,9 @@ func (r *Record) Absorb(other *Record, now uint64) {
 	}
 	r.Floor = max(r.Floor, min(other.Floor, r.Since))
 	r.Resend = r.Resend || other.Resend
-	r.Values = Intersect(r.Values, other.Values) // either peer may have sent the client an older value over a newer one
+	// Keep only the retained messages that both records list as delivered.
+	// Either peer may have sent the client an older one after a newer one.
+	r.Values = Intersect(r.Values, other.Values)
 	r.ShownElsewhere = append(r.ShownElsewhere, other.Shown)
 	for _, removal := range other.Removed {
 		r.Removed = Remove(r.Removed, removal)
@@ -104,7 +113,7 @@ func (r *Record) adopt(f Filter, now uint64) *Filter {
 	if found && own.Tag >= f.Tag {
 		return own
 	}
-	if !own.Queues() { // r did not queue messages for this filter, so its position has skipped them
+	if !own.Queues() { // r queued no messages for this filter, so its own subscription starts now.
 		own.Grant = Grant{First: now, Began: SecondOf(now)}
 	}
 	own.Tag = f.Tag

@@ -16,14 +16,14 @@ import (
 
 const (
 	format = 1
-	// A record that is larger than plainBytes is compressed. maxBytes limits the compressed size, so that a message has room
-	// for the record and its head.
+	// A record that is larger than plainBytes is compressed.
+	// maxBytes limits the compressed size, so that the record fits in one message together with its topic and headers.
 	plainBytes = 4 << 10
 	maxBytes   = 60 << 10
-	// FilterRoom is the part of maxBytes that the filters may use. The rest is for the position (at most 12 KiB) and the
-	// watermarks.
+	// FilterRoom is how many of a record's maxBytes its topic filters may use.
+	// The rest is for Record.Position (at most 12 KiB) and Record.Values.
 	FilterRoom = 44 << 10
-	// maxUnpacked limits the size of a decompressed record. It is more than 10,000 filters of the maximum length need.
+	// maxUnpacked limits the size of a decompressed record. It leaves room for 10,000 filters of the maximum length.
 	maxUnpacked = 16 << 20
 )
 
@@ -34,39 +34,42 @@ const (
 type Record struct {
 	Format   int                      `json:"format"`
 	ClientID string                   `json:"client"`
-	Since    uint64                   `json:"since"`  // the number of the connection
-	Expiry   uint32                   `json:"expiry"` // in seconds; also the time to live of a connection's final record
+	Since    uint64                   `json:"since"`  // the number of the connection that wrote the record; a later one has a higher number
+	Expiry   uint32                   `json:"expiry"` // the Session Expiry Interval in seconds; also the TTL of the record written at disconnect
 	Position string                   `json:"position"`
 	Filters  []Filter                 `json:"filters,omitempty"` // sorted
 	Barriers []map[wire.Origin]uint64 `json:"barriers,omitempty"`
-	Resend   bool                     `json:"resend,omitempty"` // retained messages were still in flight
+	Resend   bool                     `json:"resend,omitempty"` // retained messages were still undelivered, so the next connection must send them again
 
 	Written uint64 `json:"written,omitempty"` // the time of writing, in microseconds; 0 in release 0.4.0
 	// Floor is the number of the last connection with a clean start. Records of earlier connections are ignored.
 	Floor    uint64          `json:"floor,omitempty"`
 	Removed  []Removal       `json:"removed,omitempty"`
 	Backlogs []Backlog       `json:"backlogs,omitempty"`
-	Shown    json.RawMessage `json:"shown,omitempty"`  // the wills that the client has received
+	Shown    json.RawMessage `json:"shown,omitempty"`  // the wills that a peer has sent to this client without publishing them, as a list of wills.Shown
 	Mirror   bool            `json:"mirror,omitempty"` // the record is a copy for peers of release 0.4.0
 	Closed   bool            `json:"closed,omitempty"` // the record's connection has ended
 
-	// Values is the set of kept values that the client has received for its filters. Releases up to 0.5.0 leave it nil.
+	// Values is the set of retained messages that the client has received for its filters. Releases up to 0.5.0 leave it nil.
 	Values *Watermarks `json:"values,omitempty"`
 
-	// Site is the site of the bridge that uses the session. No other site has used the session since the connection SiteSince.
+	// Site is set if the session's client is the bridge of another site (another mesh of peers), and is that site's name.
+	// SiteSince is the number of the connection with which that site took over the session.
 	Site      string `json:"site,omitempty"`
 	SiteSince uint64 `json:"site_since,omitempty"`
-	// SiteReader is the lineage of the bridge that last acknowledged an event. Releases up to 0.6.0 leave it empty.
+	// SiteReader identifies the data folder of the bridge that last acknowledged a message, as a lineage.Lineage.
+	// With it, a site can detect that a copy of its folder has received its messages. Releases up to 0.6.0 leave it empty.
 	SiteReader string `json:"site_reader,omitempty"`
 
-	// Only a connection's final record has the following fields, because they go out of date immediately.
+	// The following fields describe packets in flight, and change with every message.
+	// So only the record that is written at disconnect has them.
 	Received   []Received `json:"received,omitempty"`
-	Unreleased []uint16   `json:"unreleased,omitempty"` // the form of Received in release 0.4.0
+	Unreleased []uint16   `json:"unreleased,omitempty"` // the packet IDs of Received, as release 0.4.0 stores them
 	InFlight   []Flight   `json:"in_flight,omitempty"`
 	LastID     uint16     `json:"last_id,omitempty"` // the last packet ID sent to the client
 
 	// The following fields are set by a merge, and are not stored.
-	Gap            bool              `json:"-"` // the merge dropped a backlog that was not drained
+	Gap            bool              `json:"-"` // the merge has discarded undelivered messages, because of maxBacklogs
 	ShownElsewhere []json.RawMessage `json:"-"` // the Shown fields of the other records
 }
 
@@ -76,11 +79,12 @@ type Filter struct {
 	Options byte   `json:"options,omitempty"` // as in SUBSCRIBE
 	ID      uint32 `json:"id,omitempty"`
 	Barrier int    `json:"barrier,omitempty"` // a 1-based index into Record.Barriers; 0 means none
-	Merged  bool   `json:"merged,omitempty"`  // a merge has created a backlog for the filter
+	Merged  bool   `json:"merged,omitempty"`  // a merge has added a Backlog with undelivered messages for this filter
 	Grant
 }
 
-// SharePrefix is the filter prefix of a shared subscription, which uses the position of its consumer group.
+// SharePrefix begins the filter of a shared subscription.
+// The session queues no messages for such a filter, because a consumer group tracks its progress.
 const SharePrefix = "$share/"
 
 // Queues reports whether the session queues messages for the filter while the client is offline.
@@ -90,7 +94,8 @@ func (f *Filter) Queues() bool { return f.Options&3 > 0 && !strings.HasPrefix(f.
 type Received struct {
 	ID  uint16 `json:"id"`
 	Sum uint32 `json:"sum"` // see Checksum; 0 in release 0.4.0
-	// Unsafe holds the IDs of the message and its parts, until they are replicated to the required number of peers.
+	// Unsafe holds the message's ID until the required number of peers have a copy of it.
+	// If a large payload was split into parts, Unsafe also holds the IDs of those.
 	Unsafe []string `json:"unsafe,omitempty"`
 }
 
@@ -99,8 +104,9 @@ func Checksum(topic string, payload []byte) uint32 {
 	return max(crc32.Update(crc32.ChecksumIEEE([]byte(topic+"\x00")), crc32.IEEETable, payload), 1)
 }
 
-// Repeats reports whether a message with r's packet ID, in a later connection, is a retransmission of r. The packet ID alone
-// proves nothing: the client may have completed the exchange at an unreachable peer, and then reused the ID.
+// Repeats reports whether a PUBLISH that has r's packet ID, and arrives on a later connection, is a retransmission of r.
+// dup is its DUP flag, and sum is its Checksum.
+// The packet ID alone proves nothing: the client may have completed the QoS 2 exchange at another peer, and then reused the ID.
 func (r *Received) Repeats(dup bool, sum uint32) bool { return dup && (r.Sum == sum || r.Sum == 0) }
 
 // Flight is a message that was sent to the client, and that the client has not acknowledged.
@@ -110,8 +116,8 @@ type Flight struct {
 	Topic   string `json:"topic"`
 }
 
-// Encode returns the record as the payload of a kept value. If the record is too large, Encode omits the fields that only
-// prevent duplicates.
+// Encode serializes the record.
+// If the result would exceed maxBytes, Encode omits the fields whose loss can only cause duplicate deliveries.
 func (r Record) Encode() []byte {
 	r.Format = format
 	if text := r.pack(); len(text) <= maxBytes {

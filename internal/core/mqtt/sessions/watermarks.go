@@ -13,15 +13,16 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// maxWatermarks limits the publishers in Watermarks, so that they use about 1 KiB of a record. Beyond the limit, the publisher
-// with the oldest values is dropped. All values of that age or older then count as part of the set.
+// maxWatermarks limits the publishers that a Watermarks lists, so that it encodes to about 1 KiB.
+// Beyond the limit, the publisher with the lowest version is dropped, and floor rises to that version.
+// All values up to that version then count as part of the set, whoever published them.
 const maxWatermarks = 128
 
-// Watermarks is a set of kept values. For each publisher, it contains the values up to some sequence number. The zero value is
-// empty.
+// Watermarks is a compact set of retained messages, such as those that a client has received.
+// It stores one sequence number for each publisher, and contains that publisher's messages up to the number. The zero value is empty.
 //
-// A position cannot record which values a client has. It has no sequence numbers for transient values, and a lagging peer
-// serves values that are older than the position.
+// A log position cannot serve this purpose.
+// Retained QoS 0 messages are not in the log, and a peer that lags may deliver retained messages that are older than the position.
 type Watermarks struct {
 	floor       uint64 // the set contains every publisher's values up to this version
 	byPublisher map[uint32]watermark
