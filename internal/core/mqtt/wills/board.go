@@ -13,38 +13,44 @@ import (
 )
 
 const (
-	// Grace is how long a client must be invisible, in addition to its Will Delay, before its will is due. The grace period
-	// is needed because a will record may arrive before the client's presence token.
+	// Grace is how long a peer waits after it loses sight of another peer's client, before it treats the client as dead.
+	// The client's Will Delay is added to that time.
+	// The wait is needed because the will of a new client may reach this peer before the news that the client is connected.
 	Grace = 3 * time.Second
-	// AbandonAfter is how long a due will is only shown to local readers. After that, the will's own peer is assumed to be
-	// gone.
+	// AbandonAfter is how long this peer waits for an unreachable peer to return and publish its client's will.
+	// Until then, this peer delivers the will only to its own subscribers.
+	// Afterwards it deletes the stored will, and publishes it if it is retained.
 	AbandonAfter = 24 * time.Hour
-	// lingerFor is how long a will is still shown after its record is deleted, because the published will may arrive after
-	// the deletion.
+	// lingerFor is how long a due will stays in effect after its stored record is deleted.
+	// The client's peer publishes the will and then deletes the record, but the deletion may arrive here first.
 	lingerFor = 2 * time.Second
 )
 
 type state byte
 
 const (
-	absent state = iota // The client is not visible, and its will is not due yet.
+	absent state = iota // No connection of the client is known, but Grace and the Will Delay have not passed yet.
 	due
 	connected
 	superseded // The same device has a later connection.
 )
 
-// Entry is a will record and its state on a Board.
+// Entry is a client's stored will, together with the Board's view of whether that client is still connected.
 type Entry struct {
 	Record
 	Key      string       // the record's topic
-	Stamp    values.Stamp // Stamp is the stamp of the kept value that holds the record.
+	Stamp    values.Stamp // Stamp identifies the retained message in which the record is stored.
 	PeerName string
-	Began    time.Duration // Began is when the connection started, on the clock of the table of values.
-	DueAt    time.Time     // DueAt is when the will becomes due. It is zero while the client is visible.
+
+	// Began is when the client's connection started, on the same clock as values.Value.Published.
+	Began time.Duration
+
+	// DueAt is when the client counts as dead, so that its will is delivered. It is zero while the client is connected.
+	DueAt time.Time
 
 	source  Source
 	state   state
-	removed time.Time // zero while the record exists
+	removed time.Time // when the record was deleted; zero while it exists
 }
 
 // Action asks the caller to delete a will record. If Publish is true, the caller publishes the will first.
@@ -53,18 +59,25 @@ type Action struct {
 	Publish bool
 }
 
-// Board holds the will records that one peer knows. The size limit of the table of values also limits their number.
+// Board holds the stored wills of all MQTT clients in the mesh, and decides which of them are due.
+// It needs no size limit, because each will is stored in the table of retained messages, which has one.
 type Board struct {
 	self    wire.ID
 	earlier []wire.ID // earlier lists the IDs of previous runs on this peer's data folder.
 	table   *values.Table
 
-	byKey     map[string]*Entry
-	byTopic   map[string][]*Entry // byTopic is keyed by will topic, and includes deleted records that linger.
-	due       []*Entry            // due lists the wills that are due, earliest connection first.
-	retracted []retraction        // retracted holds the last maxShown retractions.
-	revision  uint64              // revision rises when viewers may need an update. It is 0 before the first Advance.
-	changed   bool
+	byKey map[string]*Entry
+
+	// byTopic is keyed by the will's own topic. It keeps a due will for lingerFor after its record is deleted.
+	byTopic map[string][]*Entry
+
+	due       []*Entry     // due lists the wills that are due, earliest connection first.
+	retracted []retraction // retracted holds the last maxShown wills that were due and no longer are.
+
+	// revision rises with each change that a Viewer may have to deliver. It is 0 before the first Advance.
+	revision uint64
+
+	changed bool
 }
 
 type retraction struct {
@@ -113,11 +126,11 @@ func (b *Board) drop(e *Entry) {
 	}
 }
 
-// Entries yields the records in no stated order. They are read only.
+// Entries yields all will records, in no particular order. The caller must not modify them.
 func (b *Board) Entries() iter.Seq[*Entry] { return maps.Values(b.byKey) }
 
-// Advance recomputes the state of every will from the visible connections in sight. It returns the same action on each call
-// until that action's record is deleted.
+// Advance recomputes which wills are due. sight has the client connections that this peer currently knows of.
+// Advance returns the wills that the caller must publish or delete, and returns them again until their records are deleted.
 func (b *Board) Advance(now time.Time, sight roster.Roster) (actions []Action, changed bool) {
 	shown := slices.Clone(b.due)
 	b.due = slices.DeleteFunc(b.due, func(e *Entry) bool { return e.removed.IsZero() || now.Sub(e.removed) >= lingerFor })
@@ -131,7 +144,7 @@ func (b *Board) Advance(now time.Time, sight roster.Roster) (actions []Action, c
 			actions = append(actions, Action{Entry: *e})
 		case e.state != due:
 		case own:
-			e.state = absent // Readers will get the published will instead.
+			e.state = absent // An earlier run of this peer left the will, so it is published instead of being delivered only locally.
 			actions = append(actions, Action{*e, !e.Will.Keep || b.covers(e)})
 		case now.Sub(e.DueAt) >= AbandonAfter:
 			actions = append(actions, Action{*e, e.Will.Keep && b.covers(e)})
@@ -164,7 +177,9 @@ func (b *Board) judge(now time.Time, e *Entry, sight roster.Roster) state {
 		return connected
 	case b.successor(e, sight).Name != "":
 		return superseded
-	case len(connections) > 0: // This is an earlier connection about to end, or a later one with a wrong number.
+	case len(connections) > 0:
+		// The client has another connection with a lower number, so it is alive.
+		// That connection is either about to end, or is newer and was numbered by a wrong clock.
 		return connected
 	}
 	e.DueAt = cmp.Or(dueAt, now.Add(Grace+e.Delay))
@@ -174,13 +189,16 @@ func (b *Board) judge(now time.Time, e *Entry, sight roster.Roster) state {
 	return due
 }
 
-// successor returns a visible later connection of the same device, or the zero value.
+// successor returns a current connection that has replaced the connection of e, or the zero value.
+// That is a later connection with the same client ID, or one with an identical will, as from a device with random client IDs.
 func (b *Board) successor(e *Entry, sight roster.Roster) roster.Connection {
 	if newest, _ := sight.Newest(e.source.Client); newest.Supersedes(e.Connection) {
 		return newest
 	}
 	for _, other := range b.byTopic[e.Will.Topic] {
-		isState := other.Will.Keep || other.Birth != nil // Other wills may be one alarm that many clients share.
+		// An identical will identifies a device only if it reports that device's state, such as "offline".
+		// Other wills may be one alarm message that many clients share.
+		isState := other.Will.Keep || other.Birth != nil
 		if isState && other.source.follows(e.source) && slices.Contains(sight[other.source.Client], other.Connection) {
 			return other.Connection
 		}
@@ -202,7 +220,8 @@ func (b *Board) noteRetractions(now time.Time, before []*Entry) {
 	b.retracted = b.retracted[max(len(b.retracted)-maxShown, 0):]
 }
 
-// RetractedSince returns the wills retracted after the time left. A reader that disconnected then may have been shown them.
+// RetractedSince returns the wills that have stopped being due since the time left.
+// A subscriber that disconnected at that time may have received such a will, but not the message that cancels it.
 func (b *Board) RetractedSince(left time.Time) (list []Shown) {
 	for _, r := range b.retracted {
 		if r.at.After(left) {
@@ -214,7 +233,8 @@ func (b *Board) RetractedSince(left time.Time) (list []Shown) {
 
 func (b *Board) covers(e *Entry) bool { return e.Covers(b.table.Get(e.Will.Topic)) }
 
-// Cover returns the due retained will that readers get instead of the value of topic, or nil.
+// Cover returns the retained will that subscribers of this peer get instead of the stored retained message of topic.
+// That is the latest due will which is newer than the stored message. Cover returns nil if there is none.
 func (b *Board) Cover(topic string) (latest *Entry) {
 	if len(b.due) == 0 {
 		return nil
@@ -227,7 +247,8 @@ func (b *Board) Cover(topic string) (latest *Entry) {
 	return latest
 }
 
-// Covering lists the results of Cover for the topics that a function selects.
+// Covering returns the due retained wills that currently hide the stored retained message of their topic; see Cover.
+// It includes only the topics for which selects returns true.
 func (b *Board) Covering(selects func(topic string) bool) (list []*Entry) {
 	for _, e := range b.due {
 		if e.Will.Keep && selects(e.Will.Topic) && b.Cover(e.Will.Topic) == e {
@@ -237,7 +258,8 @@ func (b *Board) Covering(selects func(topic string) bool) (list []*Entry) {
 	return list
 }
 
-// stands reports whether a will that a reader has received is still valid, or may soon be valid again.
+// stands reports whether the will s, which a subscriber has received, still applies.
+// It does as long as its client is not known to be connected. If s is retained, it must also be newer than the topic's value.
 func (b *Board) stands(s *Shown) bool {
 	return slices.ContainsFunc(b.byTopic[s.Topic], func(e *Entry) bool {
 		if e.state != absent && e.state != due || e.Will.Keep != s.Retained {
@@ -247,8 +269,9 @@ func (b *Board) stands(s *Shown) bool {
 	})
 }
 
-// birthAfter returns the connected device whose birth message cancels the will s, or nil. It skips the connections in dead,
-// whose published wills the reader has already received.
+// birthAfter looks for a sign that the client of the will s is alive after all.
+// It returns the entry of a connected client that is the same device, and has published on the will's topic (a birth message).
+// It returns nil if there is none. It skips the connections in dead, whose published wills the subscriber has already received.
 func (b *Board) birthAfter(s *Shown, dead []Source) (latest *Entry) {
 	for _, e := range b.byTopic[s.Topic] {
 		answers := (e.source.follows(s.Source) || e.source == s.Source) && !slices.Contains(dead, e.source)

@@ -18,22 +18,24 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Topics is the prefix of every will record's topic. PEER/SLOT follows it. Slots are reused, so clients with random IDs
-// leave no tombstones behind.
+// Topics is the prefix of the topics under which wills are stored. The peer's ID and a slot number follow it.
+// Slot numbers are reused, so clients with random IDs do not leave an ever-growing number of deleted topics behind.
 const Topics = "$hearsay/will/"
 
-// Record is a connection's will, stored as JSON in a kept value. Because records are stored, fields may only be added.
+// Record is a connection's will, stored as JSON in a retained message that all peers receive.
+// Other releases read stored records, so fields may only be added.
 type Record struct {
 	roster.Connection
 	Age   time.Duration `json:"age"` // Age is the connection's age when the record was written.
 	Delay time.Duration `json:"delay,omitempty"`
-	// Version is the version that a value on the will's topic would have got when the connection began.
+	// Version is the version that a retained message on the will's topic would have got when the connection began.
+	// A retained message with a lower version is therefore older than the connection.
 	Version uint64   `json:"version,omitempty"`
 	Will    Message  `json:"will"`
 	Birth   *Message `json:"birth,omitempty"`
 }
 
-// Message is a will or a birth.
+// Message is a will, or a birth message: the client's last message on the topic of its will, such as "online".
 type Message struct {
 	Topic     string        `json:"topic"`
 	Headers   []wire.Header `json:"headers,omitempty"`
@@ -43,7 +45,7 @@ type Message struct {
 	TTL       time.Duration `json:"ttl,omitempty"`
 }
 
-// Covers reports whether the retained will takes precedence over v, the current value of its topic. v may be nil.
+// Covers reports whether the record's retained will should replace v, the current retained message on the will's topic. v may be nil.
 func (r *Record) Covers(v *values.Value) bool {
 	if v == nil {
 		return true
@@ -54,13 +56,15 @@ func (r *Record) Covers(v *values.Value) bool {
 	return v.Version < r.Version || v.Origin.ID() == r.Peer
 }
 
-// VersionIn returns the version at which to publish a retained will. That version replaces the value in table, but loses to
-// a later value that is still in flight.
+// VersionIn returns the version at which to publish the record's retained will.
+// The version is just high enough to replace the topic's value in table.
+// So a newer message that has not reached this peer yet still wins over the will.
 func (r *Record) VersionIn(table *values.Table) uint64 {
 	return max(dating.Following(table, table.Get(r.Will.Topic)), r.Version)
 }
 
-// Source identifies the connection that a will or a birth message belongs to.
+// Source identifies the client connection that a will or a birth message belongs to.
+// A birth message is one that the client publishes on the topic of its will, such as "online".
 type Source struct {
 	Client uint64 // Client is the hash of the connection's name.
 	Will   uint64 // Will is the hash of the will's topic and payload. It identifies a device under a new client ID.
@@ -80,14 +84,14 @@ func (s Source) follows(other Source) bool {
 // MarkHeader is the header that carries the Mark of a published will or birth message.
 const MarkHeader = "mqtt-will"
 
-// Kind says what a marked message is.
+// Kind says whether a message with a Mark is a will or a birth message.
 type Kind string
 
-// The kinds.
+// These are the kinds. A birth message is one that a client publishes on the topic of its will, such as "online".
 const (
 	Birth Kind = "birth"
 	Will  Kind = "will"
-	Death Kind = "death" // a will that follows a birth
+	Death Kind = "death" // the will of a client that has published a birth message
 )
 
 // Mark labels a published will or birth message with its kind and connection. Marks are stored, so their text must never
@@ -120,7 +124,8 @@ func (r *Record) WillMark() Mark {
 	return Mark{Will, r.Source()}
 }
 
-// Outdated reports whether m marks a will from the peer from, although its client has since connected to another peer.
+// Outdated reports whether m belongs to a will whose client has since reconnected to a different peer.
+// from is the peer that published the will, and sight has the current connections.
 func (m Mark) Outdated(from wire.ID, sight roster.Roster) bool {
 	newest, _ := sight.Newest(m.Client)
 	return m.Kind != Birth && newest.Since > m.Since && newest.Peer != from

@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// maxShown limits how many wills a viewer remembers that are no longer due and still await a birth message. Further wills
-// are forgotten. The reader then gets their birth messages only at the time they are published.
+// maxShown limits how many delivered wills a Viewer remembers while it waits for their clients to return.
+// When a client returns, the Viewer cancels the will by repeating the client's birth message, such as "online".
+// For a forgotten will, the reader gets a birth message only if the client publishes a new one.
 const maxShown = 1024
 
 // Shown is a will that was delivered to a reader. Sessions store it as JSON, so fields may only be added.
@@ -17,24 +18,28 @@ type Shown struct {
 	Source    Source `json:"source"`
 	Retained  bool   `json:"retained,omitempty"`
 	Published bool   `json:"published,omitempty"` // The client's own peer published the will.
-	Awaits    bool   `json:"awaits,omitempty"`    // A birth message would cancel the will.
-	// The reader may have missed the will, or has since received an earlier birth message.
+	Awaits    bool   `json:"awaits,omitempty"`    // The will is to be cancelled by the client's next message on this topic (its birth message).
+	// Unsure means that the will may need to be delivered again.
+	// The reader may have missed it, or has since received an older "online" (birth) message of the client.
 	Unsure bool `json:"unsure,omitempty"`
 
-	// ID and Text are set for a published will, so that it can be delivered again.
+	// ID and Text are the message ID and the payload. They are set only if Published is, so that the will can be delivered again.
 	ID   string `json:"id,omitempty"`
 	Text []byte `json:"text,omitempty"`
 
 	at      time.Time // when the will was due; zero if that is unknown
-	pending bool      // the reader has not confirmed it
+	pending bool      // the reader has not acknowledged the will yet
 }
 
 func (e *Entry) shown() Shown {
 	return Shown{Topic: e.Will.Topic, Source: e.source, Retained: e.Will.Keep, Awaits: true, at: e.DueAt}
 }
 
-// Notice is something to deliver to a reader. If Entry is set, it is that entry's will or birth message. If Again is set, it
-// is a repeat of a published will. Otherwise it is the current value of Topic.
+// Notice tells the caller of Viewer.Update what to deliver to the reader. There are three cases:
+//
+//   - If Entry is set, deliver that entry's will, or its birth message if Birth is true.
+//   - If Again is set, deliver that published will again.
+//   - Otherwise deliver the current retained message of Topic.
 type Notice struct {
 	Topic string
 	Entry *Entry
@@ -43,7 +48,7 @@ type Notice struct {
 	At    time.Time // At is when the will was due, even if the notice retracts the will. It is zero if unknown.
 }
 
-// Viewer tracks which wills one reader has been shown.
+// Viewer tracks which wills have been delivered to one reader (a subscriber), so that they can be retracted if their clients return.
 type Viewer struct {
 	// Changed is set when the result of Save changes.
 	Changed bool
@@ -51,7 +56,9 @@ type Viewer struct {
 	board    *Board
 	revision uint64 // revision is the board's revision at the viewer's last update.
 	byTopic  map[string][]Shown
-	answered []Shown // answered holds the last maxShown wills whose retraction the reader has not acknowledged.
+
+	// answered holds the last maxShown wills that were cancelled, until the reader acknowledges the cancelling message.
+	answered []Shown
 }
 
 // Viewer returns a Viewer for a reader that has already been shown the given wills, at any peer.
@@ -64,7 +71,7 @@ func (b *Board) Viewer(shown []Shown) *Viewer {
 	return v
 }
 
-// Recall adds the wills that the reader was shown while another viewer served it.
+// Recall adds wills that were delivered to the same reader elsewhere, for example at another peer.
 func (v *Viewer) Recall(shown []Shown) {
 	v.revision = 0
 	for _, s := range shown {
@@ -75,7 +82,8 @@ func (v *Viewer) Recall(shown []Shown) {
 	}
 }
 
-// index returns the position of s among the wills of its topic, or -1. All retained wills of a topic share one position.
+// index returns the index of s in v.byTopic[s.Topic], or -1.
+// A topic has only one retained message, so any retained will of the topic matches a retained s.
 func (v *Viewer) index(s *Shown) int {
 	return slices.IndexFunc(v.byTopic[s.Topic], func(other Shown) bool {
 		return other.Retained == s.Retained && (s.Retained || other.Source == s.Source)
@@ -125,7 +133,8 @@ func (v *Viewer) Show(e *Entry) bool {
 	return true
 }
 
-// GotValue records that the reader receives a value of topic, from the table or from the log. That replaces a retained will.
+// GotValue records that the reader receives a retained message on topic.
+// That message replaces any retained will that the reader has received on the topic.
 func (v *Viewer) GotValue(topic string) {
 	if len(v.byTopic) > 0 {
 		v.sift(topic, func(s *Shown) bool { return !s.Retained })
@@ -135,15 +144,17 @@ func (v *Viewer) GotValue(topic string) {
 	}
 }
 
-// GotMarked records that the reader receives a birth message, or a published will that no value retracts. It reports whether
-// the reader was already shown that will.
+// GotMarked records that the reader receives a published will or birth message, which carries the Mark m.
+// A birth message is one that a client publishes on its will's topic, such as "online".
+// GotMarked reports whether the message is a will that the reader already got from this Viewer before it was published.
 func (v *Viewer) GotMarked(topic, id string, text []byte, m Mark, published time.Time) (repeated bool) {
 	v.revision = 0
 	if m.Kind == Birth {
 		v.sift(topic, func(s *Shown) bool {
 			s.Awaits = s.Awaits && !m.follows(s.Source)
 			s.Unsure = s.Unsure || s.Awaits && (s.Source == m.Source || s.Source.follows(m.Source))
-			return s.Retained || s.Published || s.Source != m.Source // A will that is still due must be delivered again.
+			// Forget an unpublished will of the same connection, so that Update delivers it again if it is still due.
+			return s.Retained || s.Published || s.Source != m.Source
 		})
 		return false
 	}
@@ -152,7 +163,7 @@ func (v *Viewer) GotMarked(topic, id string, text []byte, m Mark, published time
 	if i >= 0 {
 		before := &v.byTopic[topic][i]
 		repeated = !before.Published && !before.Unsure && before.Awaits
-		if before.Published && before.at.After(s.at) { // Another feed of the same reader has delivered it.
+		if before.Published && before.at.After(s.at) { // The reader has already got this will by another path, so keep the later time.
 			s.at = before.at
 		}
 	}
@@ -162,11 +173,12 @@ func (v *Viewer) GotMarked(topic, id string, text []byte, m Mark, published time
 	return repeated
 }
 
-// Behind reports whether Update may have something to do.
+// Behind reports whether the board or the viewer has changed since the last call of Update.
 func (v *Viewer) Behind() bool { return v.revision != v.board.revision }
 
-// Update returns the wills and retractions to deliver to the reader. Call it once the reader has received all of its peer's
-// messages.
+// Update returns the wills that are newly due for the reader, and the messages that cancel wills which no longer apply.
+// selects reports whether the reader subscribes to a topic.
+// Call Update only when the reader has caught up with the log, so that a will does not overtake earlier messages.
 func (v *Viewer) Update(selects func(topic string) bool) (notices []Notice) {
 	b := v.board
 	if !v.Behind() {
@@ -219,11 +231,11 @@ func (v *Viewer) Confirm() {
 	}
 }
 
-// Save returns the state from which the reader's next Viewer starts.
+// Save returns the wills that the reader has received, to be stored and later passed to Board.Viewer.
 func (v *Viewer) Save() (list []Shown) {
 	v.Changed = false
 	for _, s := range v.answered {
-		s.Unsure = !s.Published // The log itself redelivers a published will.
+		s.Unsure = !s.Published // A published will needs no flag, because the reader gets it again from the log.
 		list = append(list, s)
 	}
 	for _, topic := range slices.Sorted(maps.Keys(v.byTopic)) {
