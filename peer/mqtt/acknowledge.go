@@ -10,8 +10,9 @@ import (
 	"hearsay/peer/node"
 )
 
-// maxUnsynced limits the acknowledgements that wait until their messages have enough copies. At the limit, the server stops reading
-// from the client. While no disk works, the server keeps reading, and does not acknowledge further messages.
+// maxUnsynced limits the PUBACKs and PUBRECs that wait until their messages are on disk or replicated.
+// At the limit, the server normally stops reading from the client.
+// If the wait is for a failed disk, the server keeps reading instead, and drops the further acknowledgements.
 const maxUnsynced = 4096
 
 // acknowledgement is a PUBACK or PUBREC.
@@ -28,7 +29,7 @@ type acknowledger struct {
 
 	mu       sync.Mutex
 	synced   sync.Cond
-	unsynced []acknowledgement // These wait until their messages have enough copies.
+	unsynced []acknowledgement // These wait until their messages are on disk or replicated.
 	syncing  bool              // A goroutine is running acknowledgeSynced.
 
 	diskFails  bool // The acknowledgements wait for a disk that works.
@@ -42,8 +43,8 @@ func (k *acknowledger) init(c *client) {
 	k.synced.L = &k.mu
 }
 
-// acknowledge sends a PUBACK or PUBREC once its message has as many copies as the node requires. Acknowledgements are sent in the
-// order of their messages.
+// acknowledge sends a PUBACK or PUBREC once its message is stored as durably as node.Config.Copies requires.
+// Acknowledgements are sent in the order of their messages.
 func (k *acknowledger) acknowledge(a *acknowledgement) {
 	c := k.client
 	if n := c.server.node; n.Copies() == node.Unsynced || n.Copies() == 1 && !n.Saves() {
@@ -95,9 +96,10 @@ func (k *acknowledger) acknowledgeSynced() {
 	}
 }
 
-// awaitCopies waits until the messages have enough copies. If there are too few, it returns the refusal for an MQTT 5 client. Earlier
-// MQTT versions have no reason codes, so their clients wait for as long as more copies can arrive. If final is true, the connection
-// must end, because a client retransmits its messages only after it reconnects.
+// awaitCopies waits until the messages are on disk or replicated, as the node requires.
+// If that fails, an MQTT 5 client gets the returned refusal as a reason code.
+// Earlier MQTT versions have no reason codes, so for them awaitCopies keeps waiting while success is still possible.
+// If final is true, the caller must end the connection, because a client retransmits only after it reconnects.
 func (k *acknowledger) awaitCopies(receipts []node.Receipt) (_ *refusal, final bool) {
 	c := k.client
 	for c.ctx.Err() == nil {

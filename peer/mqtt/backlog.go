@@ -12,12 +12,13 @@ import (
 	"hearsay/peer/node"
 )
 
-// maxOverlap limits the message IDs that a connection remembers to detect duplicates between its feeds. Beyond the limit, the client
-// may receive a message twice.
+// maxOverlap limits the message IDs that a connection remembers to detect duplicates.
+// After sessions were merged, a connection reads the log from several positions, and may find a message twice.
+// Beyond the limit, the client may receive such a message twice.
 const maxOverlap = 1024
 
-// backlog delivers a sessions.Backlog: the messages that were still queued for a session record when that record was merged. Each
-// backlog has its own goroutine.
+// backlog delivers the undelivered messages that a session has inherited from another peer's copy of the session; see sessions.Backlog.
+// Each backlog has its own log reader and its own goroutine.
 type backlog struct {
 	id      string
 	feed    *node.Feed
@@ -85,7 +86,8 @@ func (c *client) savedBacklogs() (list []sessions.Backlog) {
 		for _, s := range b.spans.All() {
 			saved.Spans = append(saved.Spans, s.Span)
 		}
-		// A peer that has just joined may still receive older messages.
+		// Keep even a finished backlog during the connection's first saveEvery.
+		// This peer may have just joined the mesh, and may still be receiving older messages.
 		over := saved.Over(sessions.SecondOf(c.now())) && time.Since(c.began) >= saveEvery
 		if !over {
 			list = append(list, saved)
@@ -126,7 +128,8 @@ func (s *sender) deliverBacklog(b *backlog) {
 		for i := 0; i < len(batch) && s.ctx.Err() == nil; i++ {
 			m := &batch[i]
 			var g grant
-			// An outdated will that is retained is sent, because restate sends the current value after it.
+			// Skip the will of a client that has since reconnected, unless the will is retained.
+			// A retained one is harmless, because restate sends the topic's current value after it.
 			if m.Kept || !s.server.isOutdatedWill(m) {
 				g = s.matchBacklog(b, m)
 			}
@@ -143,9 +146,11 @@ func (s *sender) deliverBacklog(b *backlog) {
 	}
 }
 
-// noteMarked reports a will or birth message from a backlog to the client's view. If the message is outdated, the view then sends a
-// correction. The message is reported with the current time, because the correction gets the same time. The correction arrives through
-// the main feed, whose subscription is newer than the will and would exclude an older message.
+// noteMarked tells the client's wills.Viewer that a backlog has delivered m, if m is a will or a birth message.
+// If m is outdated, the viewer then sends a correction, such as the device's latest "online" message.
+//
+// The correction gets the time that is passed here, so pass the current time and not the time of m.
+// The correction goes to the client's main subscription, which skips messages from before it began.
 func (s *sender) noteMarked(m *node.Message) {
 	if mark, marked := wills.MarkIn(m.Headers); marked {
 		s.server.onLoop(func(now time.Time) {
@@ -171,9 +176,11 @@ func (s *sender) matchBacklog(b *backlog, m *node.Message) (g grant) {
 	return g
 }
 
-// overlaps reports whether another feed of the client has already delivered m. The caller must hold o.mu.
+// overlaps reports whether the client has already received m from another of its log readers (the main feed or a backlog).
+// If not, it remembers m. The caller must hold o.mu.
 func (o *outbound) overlaps(m *node.Message, sent sessions.Second) bool {
-	// A retained message is never skipped, because it must arrive in the order of its feed.
+	// Never skip a retained message as a duplicate.
+	// Each reader must deliver its retained messages in order, or an older one could arrive last.
 	if len(o.backlogs) == 0 || sent > o.overlapUntil || m.Kept || m.Current {
 		return false
 	}
@@ -187,8 +194,9 @@ func (o *outbound) overlaps(m *node.Message, sent sessions.Second) bool {
 	return false
 }
 
-// restate queues the current retained message of each topic on which a backlog has delivered a different one. The map has the last
-// retained message that the backlog delivered on each topic.
+// restate ensures that the client ends up with the current retained messages after a backlog has delivered old ones.
+// last maps each topic to the last retained message that the backlog delivered.
+// If a topic's current message differs from that one, restate queues the current message for the client.
 func (s *sender) restate(last map[string]*node.Message) {
 	if len(last) == 0 {
 		return
@@ -200,7 +208,7 @@ func (s *sender) restate(last map[string]*node.Message) {
 				r.values = append(r.values, present)
 			}
 		}
-		s.outbound.mu.Lock() // Queue the values in this turn of the loop, so that they precede any later value.
+		s.outbound.mu.Lock() // Queue the values before leaving the event loop, so that they precede any later change.
 		defer s.outbound.mu.Unlock()
 		if err := s.outbound.addRetained(r); err != nil {
 			s.end(err)

@@ -61,7 +61,7 @@ func (c *bridgeConnection) onPuback(p *packet.Packet) {
 	}
 }
 
-// noteFailure reports a failure after which the message is sent again.
+// noteFailure logs why the remote broker did not accept l. The send window will retry l.
 func (c *bridgeConnection) noteFailure(l *outgoing, why string) {
 	l.failure = why
 	c.heldUntil = c.bridge.gate.core.Now()
@@ -72,8 +72,8 @@ func failureText(l *outgoing) string {
 	return fmt.Sprintf("the far end has not accepted a message on %.64q: %s", l.Topic, l.failure)
 }
 
-// confirm removes the settled messages from the send window. It acknowledges them to the bridge's consumer group once the dead letters
-// of the refused ones are stored.
+// confirm removes the messages that have a final outcome from the send window, and queues dead letters for the refused ones.
+// Once the dead letters are stored, it acknowledges the messages to the consumer group from which the bridge reads.
 func (c *bridgeConnection) confirm() {
 	for f, ok := c.window.Take(); ok; f, ok = c.window.Take() {
 		l := &f.Message
@@ -91,7 +91,8 @@ func (c *bridgeConnection) confirm() {
 		}
 	}
 	if c.saveLetters() && c.unsaved.messages > 0 {
-		_ = c.member.Confirm(c.unsaved.messages) // Confirm cannot fail, because the member has delivered all these messages.
+		// Confirm fails only for messages that Next has not returned, and these all came from Next.
+		_ = c.member.Confirm(c.unsaved.messages)
 		c.unsaved.messages = 0
 	}
 	c.reportOldest()

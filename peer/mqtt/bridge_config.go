@@ -17,7 +17,7 @@ import (
 	"hearsay/peer/node"
 )
 
-// maxBridgeID keeps the name of a bridge's group short.
+// maxBridgeID limits the length of BridgeConfig.ID, which becomes part of the name of the bridge's consumer group.
 const maxBridgeID = 64
 
 // maxALPN is the length of the longest protocol name in TLS (RFC 7301, section 3.1).
@@ -25,15 +25,15 @@ const maxALPN = 255
 
 // BridgeConfig configures a [Bridge]. An invalid field causes a *node.ConfigError that names the field.
 type BridgeConfig struct {
-	// Addrs are the addresses of the far end, such as tls://hq1:8883. The far end is the peers of one other mesh, or any MQTT 5
-	// broker. The bridge uses one address at a time. An address such as wss://broker.example/mqtt uses WebSocket. Encrypted
-	// connections obey HTTPS_PROXY and NO_PROXY.
+	// Addrs are the addresses of the remote broker (the far end), such as tls://hq1:8883.
+	// They belong to the peers of one other mesh, or to any MQTT 5 broker. The bridge uses one address at a time.
+	// An address such as wss://broker.example/mqtt uses WebSocket. Encrypted connections obey HTTPS_PROXY and NO_PROXY.
 	Addrs []string
 	// Out lists the topics that the bridge sends to the far end. In lists the topics that it receives from the far end. Each entry is
 	// FILTER, or FILTER=PREFIX to add a prefix to the matching topics.
 	Out, In []string
-	// User is the bridge's user name at the far end. ID is its client ID, which defaults to User. Bridges in one mesh that have the
-	// same ID and the same addresses, in any order, are standbys for each other.
+	// User is the bridge's user name at the remote broker. ID is its client ID, which defaults to User.
+	// If several peers of a mesh have the same ID and the same Addrs, in any order, only one connects. The others stand by.
 	User, ID string
 	// PasswordFile names a file whose first line is the password. CA names a file of certificates to trust instead of the system's.
 	// Cert and Key name the bridge's client certificate and its key. CA, Cert and Key are PEM files. The bridge reads all these files
@@ -42,9 +42,10 @@ type BridgeConfig struct {
 	// ALPN is the protocol name that the TLS handshake offers, such as x-amzn-mqtt-ca. Some clouds need one on port 443.
 	ALPN string
 
-	// Log may be nil.
+	// Log receives the bridge's log messages. If it is nil, they are discarded.
 	Log *slog.Logger
-	// Telemetry is optional. If it comes from package telemetry, the spans of incoming messages name the bridge.
+	// Telemetry is optional.
+	// If it comes from package telemetry, the trace span of each incoming message has the bridge's ID as its client ID.
 	Telemetry node.Telemetry
 }
 

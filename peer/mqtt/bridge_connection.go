@@ -24,8 +24,9 @@ const slowestLine = 4 << 10
 // PINGREQ is still sent.
 const maxPings = 1024
 
-// bridgeConnection is one network connection of a Bridge. The goroutine that calls run sends the messages, and owns the siteEgress. A
-// second goroutine receives.
+// bridgeConnection is one network connection of a Bridge.
+// The goroutine that calls run sends messages, and is the only one that accesses the embedded siteEgress.
+// A second goroutine receives packets.
 type bridgeConnection struct {
 	bridge *Bridge
 	line   *dialedConn
@@ -56,7 +57,8 @@ type readError struct{ error }
 
 func (e readError) Unwrap() error { return e.error }
 
-// The bridge ends a connection with these errors so that it can retransmit a packet. MQTT 5 allows that only on a new connection.
+// The bridge closes its connection with one of these errors when a packet is not acknowledged in time.
+// It must reconnect to retransmit the packet, because MQTT 5 forbids retransmitting on the same connection.
 var (
 	errNoPuback = errors.New("the far end has not acknowledged a message in time, although it answers pings")
 	errNoSuback = errors.New("the far end has not answered a change of the subscriptions in time, although it answers pings")
@@ -115,7 +117,7 @@ func (c *bridgeConnection) run(ctx context.Context) error {
 // explainEnd reports the end of the connection to the send window, and returns the cause as an error for users.
 func (c *bridgeConnection) explainEnd(err error) error {
 	if _, isRead := errors.AsType[readError](err); isRead && isDeadLine(c.out.failure) {
-		err = c.out.failure // A socket returns its error only once, so the reader may have seen only EOF.
+		err = c.out.failure // Prefer the writer's error. A socket returns an error only once, so the reader may have seen only EOF.
 	}
 	_, isRead := errors.AsType[readError](err)
 	end := bridging.Ending{Closed: isRead && !isDeadLine(err), Unanswered: errors.Is(err, errNoPuback)}
@@ -136,12 +138,15 @@ func (c *bridgeConnection) explainEnd(err error) error {
 		c.bridge.report.obstacles.set(unsubscribed, time.Now(), "a connection has ended before its filters were subscribed: "+err.Error())
 	}
 	unfinished := !c.comparison.done() || c.compared > 0
-	overwritten := end.Reason == packet.TakenOver // Another peer of this site may now send outdated values.
+	// Another peer of this site has connected in our place, and may overwrite what we sent.
+	// So the next connection must resend all retained messages from the start.
+	overwritten := end.Reason == packet.TakenOver
 	c.resumesComparison = unfinished && !c.far.Hearsay && !overwritten && (end.Closed || end.Unanswered)
 	return fmt.Errorf("%v: %w", c.line.target.address, err)
 }
 
-// isDeadLine reports whether err means that the far end was unreachable. No message can be the cause of such an error.
+// isDeadLine reports whether err is a network failure, such as a timeout or an unreachable host.
+// Such an error is never blamed on the message that was being sent.
 func isDeadLine(err error) bool {
 	for _, dead := range []error{os.ErrDeadlineExceeded, syscall.ETIMEDOUT, syscall.EHOSTUNREACH, syscall.ENETUNREACH} {
 		if errors.Is(err, dead) {

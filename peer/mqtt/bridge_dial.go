@@ -24,23 +24,23 @@ const (
 	dialWithin = 5 * time.Second
 	// maxTargets bounds the IP addresses that are tried for one name.
 	maxTargets = 8
-	// bridgeKeepAlive is the bridge's Keep Alive, unless the far end sets a shorter one. The bridge sends PINGREQ twice in each
-	// period.
+	// bridgeKeepAlive is the bridge's MQTT Keep Alive, unless the remote broker sets a shorter one.
+	// The bridge sends PINGREQ twice in each period.
 	bridgeKeepAlive = 20 * time.Second
-	// handshakeWithin limits the time from the TCP handshake to CONNACK. It exceeds connectWithin, because a busy peer may wait that
-	// long before it checks the password. The bridge needs 25 seconds to notice a silent peer, so it leaves a hung peer within 45
-	// seconds.
+	// handshakeWithin limits the time from the TCP handshake to CONNACK.
+	// It is longer than connectWithin, because a busy peer may take that long to check the password.
+	// If a peer hangs, the bridge notices the silence after 25 seconds, redials it for this long, and moves on within 45 seconds.
 	handshakeWithin = connectWithin + 5*time.Second
 	// connectInterval is the least time between two handshakes. AWS IoT Core allows a client one CONNECT a second.
 	connectInterval = time.Second
 )
 
-// target is one way to reach an address of the far end.
+// target is one way to reach an address of the remote broker: through a proxy, or directly at one of its IP addresses.
 type target struct {
 	address
 	dialAt   string // The host and port of the TCP connection: one IP address of the far end, or the proxy.
 	proxy    proxy
-	fallback bool // The address has a proxy, and this target dials it directly.
+	fallback bool // A proxy is configured for the address, but this target bypasses it as a last resort.
 }
 
 func (t target) String() string {
@@ -61,8 +61,8 @@ type dialer struct {
 	maxPacket int
 	dial      func(ctx context.Context, network, addr string) (net.Conn, error)
 
-	aliases []string        // this site's other names
-	lineage lineage.Lineage // The runs of this peer's data folder. It is zero without a folder.
+	aliases []string        // further names of this site; a site has several after parts of its mesh have merged
+	lineage lineage.Lineage // identifies this peer's data folder to the remote broker; zero without a folder
 
 	last    target // the target of the last connection; zero before the first connection
 	shunned bool   // The last target has disconnected the bridge, so the other targets are tried first.
@@ -93,11 +93,12 @@ func (d *dialer) connect(ctx context.Context, here string) (*dialedConn, error) 
 	for i, t := range d.inOrder(targets, returns) {
 		var l *dialedConn
 		var err error
-		// If no TCP connection has succeeded in this round, the network may have recovered only just now. Then try the last peer again
-		// first, because only that peer knows the idempotency keys of the messages that were sent.
+		// If no dial has succeeded so far, the network may have been down.
+		// So if t is reachable now, first retry d.last, the peer that we were connected to before.
+		// Only that peer can recognize the messages that we resend as duplicates.
 		if returns && i > 0 && !d.lastHandshake.After(began) {
 			if err = d.probe(ctx, t, secrets); err == nil {
-				l, _ = d.open(ctx, d.last, secrets, here) // The error of the last target is in causes already.
+				l, _ = d.open(ctx, d.last, secrets, here) // Ignore the error: causes already has one for d.last.
 			}
 		}
 		if l == nil && err == nil {
@@ -114,8 +115,10 @@ func (d *dialer) connect(ctx context.Context, here string) (*dialedConn, error) 
 	return nil, errors.New(strings.Join(slices.Compact(causes), "; "))
 }
 
-// inOrder sorts the targets for dialing. If returns is true, the last target comes first. Otherwise the target after it comes first.
-// Other targets that bypass a proxy come last.
+// inOrder returns the targets in the order in which to dial them.
+// If returns is true, the list starts with d.last, the target of the previous connection.
+// Otherwise it starts with the target after d.last.
+// Targets that bypass a proxy move to the end, unless the list starts with d.last and that is one.
 func (d *dialer) inOrder(targets []target, returns bool) []target {
 	first := slices.Index(targets, d.last)
 	if !returns {
@@ -158,7 +161,8 @@ func (d *dialer) resolve(ctx context.Context) (targets []target, causes []string
 			targets = append(targets, direct...)
 			continue
 		}
-		// Release 0.6.0 ignored HTTPS_PROXY, and many proxies refuse port 8883. A bridge that worked then must keep working.
+		// Also try a direct connection, so that an upgrade does not break a working bridge.
+		// Release 0.6.0 ignored HTTPS_PROXY and dialed directly, and many proxies refuse port 8883.
 		if a.transport == overTLS {
 			targets = append(targets, target{address: a, dialAt: a.hostPort, fallback: true})
 		}
@@ -208,9 +212,9 @@ func (d *dialer) probe(ctx context.Context, t target, s secrets) error {
 	return err
 }
 
-// open connects to one target. Two sites recognize each other by user properties in CONNECT, which Azure Event Grid refuses. So a
-// refusal that may have that cause is followed by a CONNECT without them. The dialer does not remember this for the next
-// connection, because a peer may have replaced the broker by then.
+// open connects to one target. The first CONNECT has user properties that identify this site to a hearsay peer.
+// Azure Event Grid refuses those, so after a refusal that may be about them, open tries again without them.
+// Every new connection starts with the properties again, because a hearsay peer may have replaced the broker by then.
 func (d *dialer) open(ctx context.Context, t target, s secrets, here string) (*dialedConn, error) {
 	l, err := d.handshake(ctx, t, s, here, d.introduction(here))
 	if refusal, ok := errors.AsType[*connectRefusal](err); ok && refusal.mayBlameUserProperties() {
@@ -219,7 +223,8 @@ func (d *dialer) open(ctx context.Context, t target, s secrets, here string) (*d
 	return l, err
 }
 
-// introduction returns the user properties by which a peer recognizes a bridge.
+// introduction returns the user properties for CONNECT that identify this bridge to a hearsay peer.
+// They carry the names of this site, starting with here, and the lineage of this peer's data folder.
 func (d *dialer) introduction(here string) packet.Properties {
 	list := packet.Properties{userProperty(siteProperty, here)}
 	for _, name := range d.aliases[:min(len(d.aliases), maxAliases)] {
@@ -289,9 +294,11 @@ func (r *connectRefusal) Error() string {
 	return "the far end refuses the connection: " + bridging.Explain(packet.Connack, r.reason, r.properties)
 }
 
-// mayBlameUserProperties reports whether the reason code is so general that the user properties in CONNECT could be the cause. It must
-// return false for every refusal by a hearsay peer. Otherwise the bridge would reconnect without the properties, the peer would treat
-// it as an ordinary client, and the protections between two sites would be lost.
+// mayBlameUserProperties reports whether the broker may have refused CONNECT because of its user properties.
+// If so, the bridge retries without them.
+//
+// It must return false for every refusal by a hearsay peer.
+// Without the properties, that peer would treat the bridge as an ordinary client, and would not filter out duplicates and loops.
 func (r *connectRefusal) mayBlameUserProperties() bool {
 	switch r.reason {
 	case packet.Unspecified, packet.Malformed, packet.ProtocolError, packet.Unacceptable:
@@ -307,7 +314,7 @@ func (d *dialer) greet(l *dialedConn, password, here string, introduction packet
 		Version: packet.V5, ClientID: d.ID, KeepAlive: uint16(bridgeKeepAlive / time.Second),
 		HasUser: d.User != "", User: d.User, HasPassword: password != "", Password: password,
 	}, Properties: packet.Properties{
-		// Mosquitto drops the retained messages that fit neither this window nor its queue.
+		// Ask for the largest window. Mosquitto drops the retained messages that fit neither in the window nor in its queue.
 		{ID: packet.ReceiveMaximum, Number: math.MaxUint16},
 		{ID: packet.MaximumPacketSize, Number: uint32(d.maxPacket)},
 	}}
@@ -340,7 +347,8 @@ func (d *dialer) greet(l *dialedConn, password, here string, introduction packet
 	return nil
 }
 
-// noApplicationProtocol is the TLS alert for a wrong ALPN (RFC 7301, section 3.2). Only its text identifies a received alert.
+// noApplicationProtocol is the TLS alert for a wrong ALPN name (RFC 7301, section 3.2).
+// crypto/tls does not export the type of a received alert, so callers must compare the error text.
 const noApplicationProtocol = tls.AlertError(120)
 
 // inWords turns a network error into an explanation for the bridge's operator.

@@ -13,19 +13,20 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// bridgeTopics is the topic prefix of the hidden value that lists the filters of a bridge's session, one per line. With this record,
-// any peer of the site can detect that the far end has lost the session. The record also shows which filters an earlier configuration
-// has left at the far end.
+// bridgeTopics is the prefix of the internal topics where a bridge stores the filters that it has subscribed to, one per line.
+// All peers of this site see that record. If it exists and CONNACK reports no session, the remote broker has lost the session.
+// The record also tells the bridge which filters of an earlier configuration it must unsubscribe from.
 const bridgeTopics = ownLevel + "/bridge/"
 
-// headerSession is the header in which the record of a bridge's filters stores the far end's sessionProperty.
+// headerSession is a header of the stored list of a bridge's filters.
+// It has the session number that the remote peer sent in CONNACK (sessionProperty), so that a later connection can detect a change.
 const headerSession = "mqtt-session"
 
 // subscribing is the state of a bridge's subscriptions at the far end, for one connection.
 type subscribing struct {
 	topic   string // the topic of the record that lists the filters
 	saved   string // the text of that record
-	session string // the headerSession of that record
+	session string // the remote peer's session number when that record was saved
 	wanted  []string
 
 	requests *bridging.Subscriptions

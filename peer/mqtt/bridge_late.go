@@ -6,18 +6,21 @@ import (
 	"hearsay/internal/core/mqtt/bridging"
 )
 
-// This file keeps a foreign broker's retained messages correct after this peer has been paused or partitioned.
+// This file keeps the retained messages at a third-party broker correct after this peer was paused or partitioned.
 //
-// Such a peer takes the bridge back before it has the values that another peer has bridged in the meantime. Its comparison then
-// overwrites those values at the broker, which has no versions. The consumer group does not deliver the newer values again, because
-// the other peer has acknowledged them. But they were all published before this connection began, so the bridge can recognize them by
-// their time and send them again.
+// While this peer is away, a standby peer runs the bridge and forwards newer retained messages.
+// When this peer returns, it may reconnect before it has received those messages itself.
+// It then resends its own older ones, and the broker retains whichever arrives last.
+//
+// The bridge's consumer group does not deliver the newer messages again, because the standby has acknowledged them.
+// So the bridge resends every retained message that reaches this peer late: after the connection began, but published before it.
 
-// lateMargin is added to the start time of a connection, because a value from another peer can seem newer than it is. A value that
-// another peer publishes within the margin is sent twice.
+// lateMargin is added to a connection's start time when compareLate looks for messages that were published before it.
+// A message from another peer can seem newer than it is. The cost is that a retained message from within the margin is sent twice.
 const lateMargin = 2 * time.Second
 
-// compareLate sends the values that were published before the connection began, and that have entered the table since. Call it each tick.
+// compareLate queues the retained messages that other peers published before this connection began, but that reached this peer later.
+// The resync at the start of the connection has missed them. Call it on each tick.
 func (c *bridgeConnection) compareLate() {
 	if !c.comparesLate() || !c.comparison.done() {
 		return
@@ -27,7 +30,7 @@ func (c *bridgeConnection) compareLate() {
 	s.onLoop(func(time.Time) {
 		before := s.core.Log.Instant(c.began) + lateMargin
 		for _, v := range s.table.Since(max(c.lateAfter, c.comparison.until)) {
-			if c.compared+len(late) >= bridging.MaxWindow { // The next tick continues.
+			if c.compared+len(late) >= bridging.MaxWindow { // The send window is full, so continue on the next tick.
 				return
 			}
 			c.lateAfter = v.Revision
@@ -51,9 +54,9 @@ func (c *bridgeConnection) comparesLate() bool {
 	return !c.far.Hearsay && c.far.Retains && len(c.bridge.dialer.out) > 0
 }
 
-// leftToComparison reports whether the bridge must skip a retained message. That is so if the message is older than the connection and
-// is not in the log. Such a message has no defined order, so it could overwrite a newer value of its topic. If it is still the topic's
-// value, a comparison sends it.
+// leftToComparison reports whether the bridge must skip l, because l could overwrite a newer retained message at the broker.
+// That applies to a retained message that is older than the connection and is not in the log, which would define its order.
+// Nothing is lost: if l is still current, the resync of retained messages (the comparison) sends it.
 func (c *bridgeConnection) leftToComparison(l *outgoing) bool {
 	unordered := l.Kept && !l.compared && !isLogged(&l.Message)
 	return unordered && c.comparesLate() && ageOf(&l.Message, c.began) > 0

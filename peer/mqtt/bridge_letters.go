@@ -17,8 +17,9 @@ import (
 	"hearsay/peer/node"
 )
 
-// This file stores the events that cannot cross a bridge as dead letters. A retained message needs no dead letter, because its own
-// site still has it and sends it on each connection. A transient message is not meant to be stored.
+// This file stores ordinary messages (events) as dead letters when they cannot be forwarded over a bridge.
+// A retained message needs no dead letter, because its own site still has it and sends it again on each connection.
+// A transient (QoS 0) message is not meant to be stored.
 
 // letterTopics is the topic prefix of a bridge's dead letters. The bridge's ID follows, and then "in" or "out". The filter # does not
 // match these topics.
@@ -28,21 +29,21 @@ func (b *Bridge) letterTopic(direction string) string {
 	return letterTopics + b.dialer.ID + "/" + direction
 }
 
-// allLetters returns a filter for the dead letters of both directions. A warning uses this filter because its text names only the
-// latest refusal.
+// allLetters returns a topic filter that matches the bridge's dead letters of both directions.
+// The warning about refused messages shows this filter, because earlier refusals may have been in the other direction.
 func (b *Bridge) allLetters() string { return b.letterTopic("#") }
 
 // unsaved tracks the messages that have left the send window, but cannot be acknowledged to the consumer group until a dead letter is
 // stored.
 type unsaved struct {
 	messages int                  // the number of messages to acknowledge to the group
-	failures []deadletter.Failure // the events whose letters are still to be published
-	receipts []node.Receipt       // the letters that are published, and may still lack copies
+	failures []deadletter.Failure // the refused messages whose dead letters are still to be published
+	receipts []node.Receipt       // the dead letters that are published, but may not be on disk or replicated yet
 	failed   bool                 // The last attempt failed. The next tick allows another attempt.
 }
 
-// setAsideOutgoing reports a message that cannot be sent to the far end. If the message is an event, setAsideOutgoing also queues its
-// dead letter.
+// setAsideOutgoing gives up on a message that cannot be sent to the remote broker, and reports it.
+// It also queues a dead letter, unless the message is retained or transient.
 func (c *bridgeConnection) setAsideOutgoing(f bridging.Flight[outgoing]) {
 	l := &f.Message
 	m := &l.Message
@@ -54,7 +55,8 @@ func (c *bridgeConnection) setAsideOutgoing(f bridging.Flight[outgoing]) {
 	if f.Fate == bridging.Convicted {
 		why = fmt.Sprintf("it failed %d times while other messages passed: %s", f.Attempts, why)
 	}
-	// A dead letter gets no dead letter. Otherwise a bridge that forwards its own dead letters could create new ones forever.
+	// Only an unretained message from the log gets a dead letter.
+	// A dead letter itself gets none, or a bridge that forwards its own dead letters could create new ones forever.
 	if !isLogged(m) || m.Kept || strings.HasPrefix(m.Topic, letterTopics) {
 		c.bridge.report.refuse(who, m.Topic, why, "")
 		return
@@ -63,7 +65,7 @@ func (c *bridgeConnection) setAsideOutgoing(f bridging.Flight[outgoing]) {
 	c.bridge.report.refuse(who, m.Topic, why, c.bridge.allLetters())
 }
 
-// saveLetters publishes the queued dead letters, and waits for their copies. It reports whether all are stored.
+// saveLetters publishes the queued dead letters, and waits until they are on disk or replicated. It reports whether all are stored.
 func (c *bridgeConnection) saveLetters() bool {
 	u := &c.unsaved
 	if len(u.failures) == 0 && len(u.receipts) == 0 {
@@ -76,7 +78,8 @@ func (c *bridgeConnection) saveLetters() bool {
 	if err == nil {
 		err = c.bridge.gate.node.Await(c.ctx, u.receipts...)
 	}
-	// An evicted dead letter can get no more copies. Its original event is older, and so has been evicted too.
+	// ErrEvicted means that the dead letter has already been dropped from the log, so waiting longer cannot help.
+	// Treat it as stored: the original message is older, and so is gone too.
 	if err == nil || errors.Is(err, outbox.ErrEvicted) {
 		u.receipts = nil
 		c.bridge.report.obstacles.clear(unlettered)
@@ -103,13 +106,15 @@ func (c *bridgeConnection) publishLetters() error {
 	return nil
 }
 
-// setAsideIncoming reports a message that this site refuses. If the message is an event, setAsideIncoming also publishes its dead
-// letter. The siteIngress acknowledges the message once the dead letter has enough copies.
+// setAsideIncoming reports an incoming message that this site refuses.
+// It also publishes a dead letter, unless the message is retained or transient, or has been at this site before.
+// It stores the dead letter's receipt in ack, so the PUBACK waits until the dead letter is stored.
 func (c *bridgeConnection) setAsideIncoming(ctx context.Context, p *packet.Packet, a *arrival, ack *acknowledgement) error {
 	b := c.bridge
 	why := ack.refusal.text
 	if !c.far.Hearsay {
-		ack.refusal = nil // After a PUBACK with an error, Azure Event Grid closes the connection and sends the message again.
+		// Report success. After a PUBACK with an error, Azure Event Grid closes the connection and sends the message again.
+		ack.refusal = nil
 	}
 	failure := deadletter.Failure{Message: postOf(p), ID: rand.Text(), Cause: why, Attempts: 1, Unread: c.line.reader.Skipped > 0}
 	post := &failure.Message
@@ -132,7 +137,7 @@ func (c *bridgeConnection) setAsideIncoming(ctx context.Context, p *packet.Packe
 	return nil
 }
 
-// publishLetter publishes and counts a dead letter. It does not wait for copies.
+// publishLetter publishes and counts a dead letter. It does not wait until the letter is on disk or replicated.
 func (b *Bridge) publishLetter(ctx context.Context, direction string, f deadletter.Failure) (sent, error) {
 	receipt, err := b.gate.postLetter(ctx, b.letterTopic(direction), f)
 	if err == nil && !receipt.head.Repeated {

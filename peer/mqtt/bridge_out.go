@@ -15,19 +15,23 @@ import (
 // message too.
 const staleAfter = 30 * time.Second
 
-// unblockedAfter is the age at which a connection clears the warning that incoming messages are blocked, even if no message has
-// arrived. It is longer than any wait for copies.
+// unblockedAfter is how long a connection must last before the bridge clears its warning that incoming messages cannot be stored.
+// Normally the next stored message clears the warning, but none may arrive. The time is longer than any wait for replication.
 const unblockedAfter = 2 * time.Minute
 
 // departures is the state that one bridge connection needs to send messages.
 type departures struct {
-	began      time.Time
-	heldUntil  time.Time // When the connection began, or a message last failed. The age of a transient message is measured at this time.
-	maxPacket  uint32    // the far end's Maximum Packet Size
-	properties packet.Properties
-	probeSize  int // the payload size of the last message if it was sent as a probe, or else 0
+	began time.Time
 
-	caughtUp bool // The bridge has sent its backlog, so the comparison may start.
+	// heldUntil is when the connection began, or when a send last failed.
+	// A transient message is dropped if it was already older than staleAfter at this time.
+	heldUntil time.Time
+
+	maxPacket  uint32 // the far end's Maximum Packet Size
+	properties packet.Properties
+	probeSize  int // the payload size of the last message if it was retried alone after a failure, or else 0
+
+	caughtUp bool // The bridge has sent its queued messages, so it may start to resend all retained messages.
 	quiet    bool // No message from the log has been in the send window since the last tick.
 
 	lateAfter uint64 // compareLate has examined the table up to this revision.
@@ -44,7 +48,9 @@ func (c *bridgeConnection) send() error {
 	defer ticker.Stop()
 	for c.ctx.Err() == nil {
 		c.subscribe()
-		now := time.Now() // Read the clock before pump, so that a pause of the window cannot end unnoticed between pump and Deadline.
+		// Read the clock before pump.
+		// If the window's retry pause ends while pump runs, Deadline must still report it, or the loop would not wake up for it.
+		now := time.Now()
 		c.pump()
 		var pauseEnds <-chan time.Time
 		if deadline := c.window.Deadline(now); !deadline.IsZero() {
@@ -122,7 +128,8 @@ func (c *bridgeConnection) add(batch []node.Message) {
 	}
 }
 
-// noteLosses reports the messages that the consumer group has lost since the last call. It also queues a loss notice for the far end.
+// noteLosses reports the messages that were dropped from the log before the bridge could read them, since the last call.
+// It also queues a notice that tells the remote site about the loss.
 func (c *bridgeConnection) noteLosses() {
 	missed, gaps := c.member.Lost()
 	loss := bridging.Loss{Missed: missed - c.missed, Gap: gaps > c.gaps}
@@ -142,7 +149,7 @@ func (c *bridgeConnection) pump() {
 	}
 	for c.ctx.Err() == nil {
 		c.transmitAll()
-		// Settled messages may leave the window now, which makes room for the reserved ones.
+		// Remove the finished messages from the window. If there were any, later messages may now be sent, so loop again.
 		held := c.window.Len()
 		c.confirm()
 		if c.window.Len() < held {
@@ -169,7 +176,8 @@ func (c *bridgeConnection) transmitAll() {
 		case fate == bridging.Pending:
 			c.window.Sent(time.Now())
 		case fate == bridging.Refused && c.ctx.Err() != nil:
-			// The connection ended during the search for the payload's parts. The next connection tries again.
+			// The connection ended while transmit was collecting the parts of a large payload.
+			// Leave the message pending for the next connection.
 		default:
 			c.window.Settle(fate)
 		}
@@ -199,7 +207,9 @@ func (c *bridgeConnection) transmit(l *outgoing, id uint16) bridging.Fate {
 		report.looped.Add(1)
 		return bridging.Skipped
 	}
-	c.unreported.Add(l.told) // The previous attempt may not have arrived, so report its loss again.
+	// l.told is the count of lost messages that the previous attempt to send l carried.
+	// That attempt may not have arrived, so report the count again.
+	c.unreported.Add(l.told)
 	l.told = bridging.Loss{}
 	why := c.pack(&p, m)
 	l.unfit = why != ""
@@ -242,7 +252,9 @@ func (c *bridgeConnection) pack(p *packet.Packet, m *node.Message) (why string) 
 	if m.Transient && !m.Current && !c.window.NeedsAnswers() {
 		p.QoS = 0
 	}
-	if m.TTL == 0 || s.node.TimeLeft(m) > 0 { // An expired value is sent with an empty payload, which deletes the older value at the far end.
+	if m.TTL == 0 || s.node.TimeLeft(m) > 0 {
+		// Attach the payload only if the message has not expired.
+		// An expired retained message is sent empty, which deletes the older one at the remote broker.
 		var whole bool
 		if p.Payload, whole = s.payload(c.ctx, m, false); !whole {
 			return "parts of its large payload are missing: publish it again"

@@ -39,7 +39,7 @@ type proxy struct {
 	authorization string // The value of Proxy-Authorization, or empty. It is a secret.
 }
 
-// String omits the user and the password.
+// String returns the proxy's host and port, without the user and the password.
 func (p proxy) String() string { return p.hostPort }
 
 // proxyFor returns the proxy that HTTPS_PROXY and NO_PROXY choose for an address. Only encrypted connections use one.
@@ -67,7 +67,8 @@ func parseProxy(text string) (proxy, error) {
 		return proxy{}, errBadProxy
 	}
 	defaultPort := map[string]string{"http": "80", "https": "443"}[u.Scheme]
-	// A password with an unencoded / ? or # ends the host early, and its beginning would then be taken for the port.
+	// Reject a URL with a path, a query or a fragment. It usually comes from a password with an unencoded /, ?
+	// or #, as in http://user:12/34@proxy. That URL would parse as the host "user" and the port 12.
 	hasRest := strings.Trim(u.Path, "/")+u.RawQuery+u.Fragment != ""
 	if defaultPort == "" || u.Hostname() == "" || hasRest {
 		return proxy{}, errBadProxy
@@ -84,7 +85,7 @@ func parseProxy(text string) (proxy, error) {
 // certificate from one of the system's authorities, or from one in extraCA.
 func (p proxy) tunnel(ctx context.Context, raw net.Conn, hostPort, extraCA string) (net.Conn, error) {
 	defer context.AfterFunc(ctx, func() { _ = raw.Close() })()
-	_ = raw.SetDeadline(time.Now().Add(tunnelWithin)) // It fails only if Read and Write do.
+	_ = raw.SetDeadline(time.Now().Add(tunnelWithin)) // If this fails, Read and Write fail too.
 	defer func() { _ = raw.SetDeadline(time.Time{}) }()
 	conn := raw
 	if p.encrypted {
@@ -122,7 +123,8 @@ func (p proxy) tlsConfig(extraCA string) *tls.Config {
 	return &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots, ServerName: hostName(p.hostPort)}
 }
 
-// proxyFailure does not wrap its cause, because inWords would then blame the far end.
+// proxyFailure returns an error that describes a problem with the proxy.
+// It does not wrap cause, because inWords would then unwrap it and describe it as a problem with the remote broker.
 func proxyFailure(cause error) error {
 	if _, untrusted := errors.AsType[*tls.CertificateVerificationError](cause); untrusted {
 		return fmt.Errorf("the proxy's certificate is not accepted (%v): add its authority to the system's, or to --bridge-ca", cause)

@@ -22,22 +22,22 @@ const maxNamed = 50
 // dialing is shown in place of an error until the bridge's first connection attempt ends.
 const dialing = "it is dialing"
 
-// The states of a bridge.
+// These are the values of node.BridgeStatus.State.
 const (
 	bridgeStandby   = "standby"
 	bridgeDown      = "down"
 	bridgeConnected = "connected"
 )
 
-// crossings counts the messages that arrive at a site over bridges.
+// crossings counts the messages that a site has received over bridges, and those that it dropped as duplicates or to prevent a loop.
 type crossings struct{ received, duplicates, looped atomic.Uint64 }
 
-// bridgeReport collects what a bridge reports in the status and in the log. The node's loop locks mu, so code that holds mu must not
-// call the node.
+// bridgeReport collects what a bridge reports in the status and in the log.
+// The node's event loop locks mu to build the status, so code that holds mu would deadlock if it called the node.
 type bridgeReport struct {
 	name   string
 	log    *slog.Logger
-	waitAt string // see whereMessagesWait
+	waitAt string // where messages are queued while the bridge is down, such as "in the log"
 
 	crossings
 	sent, refused, missed atomic.Uint64
@@ -80,8 +80,7 @@ func (r *bridgeReport) enter(state, addr string) bool {
 	return isNew
 }
 
-// noteError stores the last error for the status and for the list of readers. It reports whether the error differs from the previous
-// one.
+// noteError stores the last error, which the status and Node.Readers show. It reports whether the error differs from the previous one.
 func (r *bridgeReport) noteError(text string) bool {
 	r.mu.Lock()
 	isNew := text != r.lastError
@@ -140,8 +139,9 @@ func whereMessagesWait(cfg *BridgeConfig) string {
 	return "in the log and at the far end"
 }
 
-// refuse reports a message that was refused. If the message becomes a dead letter, letters is the filter for the bridge's dead
-// letters. The bridge continues with the next message, so its consumer group is not marked as failing.
+// refuse logs and counts a message that was refused, and sets a warning in the status. who is the side that refused it.
+// letters is the topic filter of the bridge's dead letters, or empty if the message gets no dead letter.
+// The bridge continues with the next message, so refuse does not mark it as failing in Node.Readers.
 func (r *bridgeReport) refuse(who, topic, why, letters string) {
 	text := fmt.Sprintf("%s has refused a message on %.64q, which is skipped: %s", who, topic, why)
 	remedy := "correct the ACL, the limit or the message; only events become dead letters, and values are sent again on the next connection"
@@ -182,7 +182,7 @@ func (r *bridgeReport) noteFilterProblem(text string) {
 	}
 }
 
-// noteObstacle records why a connected bridge cannot send, for the status and for the list of readers.
+// noteObstacle stores the reason why a connected bridge cannot send as its last error, which the status and Node.Readers show.
 func (r *bridgeReport) noteObstacle() {
 	for _, o := range r.obstacles.lasting() {
 		if o.kind.isOutgoing() {

@@ -19,14 +19,17 @@ import (
 )
 
 const (
-	// firstRetry is the bridge's first delay before it dials again. The delay doubles up to lastRetry. It has jitter, because all
-	// bridges to a head office break at the same time.
+	// firstRetry is the bridge's first delay before it dials again. The delay doubles up to lastRetry.
+	// It is randomized, because all bridges to one broker lose their connections at the same time.
 	firstRetry = 250 * time.Millisecond
 	lastRetry  = 8 * time.Second
-	// handOverAfter is how long a bridge stays down before a standby peer takes over. The standby's network route may work.
+	// handOverAfter is how long a peer tries to connect before it lets a standby peer take over the bridge.
+	// The standby may have a working network route to the broker.
 	handOverAfter = time.Minute
-	// savePositionEvery is how often the bridge saves its position. After a power cut, the messages of this period are sent again. A
-	// longer period risks that the far end has forgotten their idempotency keys. A shorter period wears out SD cards.
+	// savePositionEvery is how often the bridge saves its log position to disk.
+	// After a power cut, it resends the messages since the last save.
+	// With a longer period, the remote peer might no longer recognize those as duplicates.
+	// With a shorter one, the writes would wear out SD cards.
 	savePositionEvery = 10 * time.Second
 )
 
@@ -38,7 +41,9 @@ type Bridge struct {
 	report bridgeReport
 	gaveUp bool // This peer could not connect and handed the bridge over, and has not seen another peer connect since.
 
-	reportedClone string // The lineage of the last clone that was reported. Only one connection at a time accesses it.
+	// reportedClone identifies the last copy of a data folder that was reported, so that each copy is reported once.
+	// It needs no lock, because the bridge has one connection at a time.
+	reportedClone string
 
 	stop context.CancelFunc
 	wg   sync.WaitGroup
@@ -76,8 +81,8 @@ func startBridge(n *node.Node, cfg BridgeConfig, dial func(context.Context, stri
 		}
 	})
 	b.wg.Go(func() {
-		// The bridge runs these repairs itself, because the peer may have no MQTT server. A standby runs them too, because it may be
-		// the only peer that has the later value.
+		// Repair retained messages that older ones have overwritten. An MQTT server does the same, but this peer may not run one.
+		// A standby bridge repairs too, because its peer may be the only one that has the newer message.
 		r := restorer{gate: b.gate}
 		for sleep(ctx, tick) {
 			r.restore(ctx)
@@ -113,32 +118,33 @@ func (b *Bridge) Close() {
 	b.wg.Wait()
 }
 
-// siteEgress holds the messages that leave this site over a Bridge. It outlives connections, and lasts as long as the bridge is a
-// member of its consumer group.
+// siteEgress is the sending state of a Bridge: the messages that it has read from its consumer group and not finished yet.
+// It survives reconnections, and lasts as long as the bridge is a member of that group.
 type siteEgress struct {
 	member     *node.Worker
 	batches    chan []node.Message
 	window     bridging.Window[outgoing]
 	passed     uint64 // how many messages the far end has acknowledged
 	unsaved    unsaved
-	unreported bridging.Loss // the loss that the next message will report to a foreign broker
+	unreported bridging.Loss // lost messages, whose number the next PUBLISH reports in a user property
 
 	comparison comparison
-	compared   int // how many messages in the window come from a comparison
-	// resumesComparison is true if a foreign broker ended the connection during the comparison. The next connection then continues
-	// that comparison. The cause may be the broker's rate limit, under which a comparison that always restarted would never finish.
+	compared   int // how many messages in the window come from the resync of retained messages
+	// resumesComparison makes the next connection continue the resync of retained messages (the comparison) instead of restarting it.
+	// It is set if a third-party broker ends the connection during the resync.
+	// The cause may be the broker's rate limit, and then a resync that always restarted would never finish.
 	resumesComparison bool
 
-	missed, gaps uint64 // the member's loss counters, as far as loss notices have been queued for them
+	missed, gaps uint64 // the results of member.Lost when noteLosses last ran
 }
 
 // outgoing is one entry in the bridge's send window.
 type outgoing struct {
 	node.Message
-	notice   bridging.Loss // set if the entry is a loss notice instead of a message
-	compared bool          // The message comes from a comparison.
+	notice   bridging.Loss // set if the entry is no message, but a report of lost messages for the remote site
+	compared bool          // The message comes from the resync of retained messages, and not from the consumer group.
 	size     int           // the payload size, once the message has been sent
-	told     bridging.Loss // the loss that its last attempt reported to a foreign broker
+	told     bridging.Loss // the count of lost messages that the last attempt to send this message carried
 	failure  string        // why its last attempt failed
 	unfit    bool          // The bridge could not encode the message as a packet.
 }
@@ -191,7 +197,8 @@ func (b *Bridge) serve(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// read passes batches of messages from the consumer group to the connection. While there is no connection, it blocks with one batch.
+// read passes batches of messages from the consumer group to o.batches.
+// While the bridge is disconnected, nothing receives from that channel, so read holds one batch and reads no more.
 func (b *Bridge) read(ctx context.Context, o *siteEgress) error {
 	defer b.report.holds(time.Time{})
 	for {
@@ -214,13 +221,14 @@ func (b *Bridge) read(ctx context.Context, o *siteEgress) error {
 // errHandedOver ends the membership of a peer that cannot connect, so that a standby peer can try.
 var errHandedOver = errors.New("another peer takes the bridge over")
 
-// errYielded ends the membership when the group has assigned the bridge to another peer, for example after a pause or a partition.
-// Otherwise the group would wait forever for the messages in the send window to be acknowledged, and could never assign the bridge to
-// this peer again.
+// errYielded makes this peer leave the bridge's consumer group after the group has assigned the bridge to another peer.
+// That happens after a pause or a partition. If this peer stayed, the messages in its send window would remain unacknowledged forever.
+// The group could then never assign the bridge to it again.
 var errYielded = errors.New("another peer has the bridge")
 
-// standBy reports that this peer is a standby. A peer that has handed the bridge over keeps its warning until another peer has
-// connected, because every peer may fail in turn.
+// standBy sets the bridge's state to standby.
+// If this peer gave up because it could not connect, standBy first waits until another peer has connected.
+// Until then the "bridge is down" warning must stay, because the other peers may fail too.
 func (b *Bridge) standBy(ctx context.Context) {
 	for b.gaveUp {
 		if !sleep(ctx, lastRetry) {
@@ -254,8 +262,8 @@ func (b *Bridge) hold(ctx context.Context, o *siteEgress) error {
 		}
 		b.report.down(err)
 		if !connected {
-			o.resumesComparison = false   // the far end may have restarted, and lost its values
-			b.report.obstacles.clearAll() // A bridge that is down has its own warning.
+			o.resumesComparison = false   // The broker may have restarted and lost its retained messages, so resend all of them.
+			b.report.obstacles.clearAll() // The "bridge is down" warning replaces the warnings about stuck messages.
 		}
 		if connected {
 			downSince = time.Now()
@@ -269,8 +277,9 @@ func (b *Bridge) hold(ctx context.Context, o *siteEgress) error {
 		if away, ok := errors.AsType[*disconnectError](err); ok {
 			b.dialer.shunned = bridging.Shuns(away.reason)
 			if away.reason == packet.TakenOver {
-				// A peer on the other side of a partition has taken the connection, so let it work for a while. A longer delay would
-				// leave the bridge idle after the partition heals.
+				// Another connection with our client ID has replaced ours, probably from a peer across a network partition.
+				// Wait for the longest retry delay, so that the two peers do not keep disconnecting each other.
+				// An even longer delay would leave the bridge idle after the partition heals.
 				retry = lastRetry
 			}
 		}

@@ -8,16 +8,17 @@ import (
 	"hearsay/peer/node"
 )
 
-// stuckAfter is how long an obstacle must last before the bridge counts as stuck. A rate limit causes shorter obstacles all the time.
+// stuckAfter is how long a bridge must make no progress in one direction before it is reported as stuck.
+// A broker's rate limit causes shorter stalls all the time.
 const stuckAfter = 5 * time.Second
 
 // obstacleKind is a way in which a direction of the bridge makes no progress although the far end accepts connections.
 type obstacleKind int
 
 const (
-	untaken      obstacleKind = iota // the far end does not take the oldest outgoing message
-	interrupted                      // a remote peer has timed out or disconnected, no message is suspected of that, and none has passed since
-	unlettered                       // this site cannot store the dead letter of an outgoing event
+	untaken      obstacleKind = iota // the remote broker keeps failing the oldest outgoing message
+	interrupted                      // a remote peer has timed out or disconnected, and has acknowledged no message since
+	unlettered                       // this site cannot store the dead letter for a refused outgoing message
 	unsubscribed                     // the far end has not acknowledged every SUBSCRIBE and UNSUBSCRIBE
 	unstored                         // this site cannot read or store an incoming message
 	obstacleKinds

@@ -15,7 +15,8 @@ import (
 	"github.com/coder/websocket"
 )
 
-// defaultWebSocketPath is the path that AWS IoT Core, Azure Event Grid and EMQX document. A peer accepts any path.
+// defaultWebSocketPath is the URL path that a bridge uses if its address has none.
+// AWS IoT Core, Azure Event Grid and EMQX document this path, and a hearsay peer accepts any.
 const defaultWebSocketPath = "/mqtt"
 
 // parseWebSocketAddress reads wss://HOST[:PORT][/PATH][?QUERY].
@@ -41,7 +42,7 @@ func (l *dialedConn) openWebSocket(ctx context.Context) error {
 	encrypted := l.Conn
 	client := &http.Client{
 		Transport: &http.Transport{DialTLSContext: func(context.Context, string, string) (net.Conn, error) { return encrypted, nil }},
-		// The password must go only to the addresses that the operator has named.
+		// Follow no redirects. The bridge must send its password only to the addresses that the operator has configured.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	location := overWSS + "://" + strings.TrimSuffix(l.target.hostPort, ":443") + l.target.resource
@@ -58,7 +59,7 @@ func (l *dialedConn) openWebSocket(ctx context.Context) error {
 // upgradeFailure explains why a server has refused the WebSocket upgrade. answer is nil if the server sent no HTTP response.
 func upgradeFailure(answer *http.Response, err error) error {
 	if failed, ok := errors.AsType[*url.Error](err); ok {
-		err = failed.Err // The outer error shows the query.
+		err = failed.Err // Unwrap the error, whose text has the URL. Its query may hold a secret.
 	}
 	switch {
 	case answer == nil && isHangUp(err):
@@ -74,10 +75,11 @@ func upgradeFailure(answer *http.Response, err error) error {
 	return err
 }
 
-// webSocketStream is the binary messages of a WebSocket as a stream of bytes.
+// webSocketStream presents the binary messages of a WebSocket as a stream of bytes.
 //
-// The library closes a WebSocket when a read deadline passes. The bridge instead extends its deadline while it uploads a large
-// message. So a goroutine reads without a deadline, and passes the bytes through a pipe, whose deadline is harmless.
+// The websocket library closes the connection when a read deadline passes.
+// But the bridge must be able to keep reading after a deadline, for example while it uploads a large message.
+// So a goroutine reads without a deadline and copies the bytes into a pipe, and deadlines apply only to that pipe.
 type webSocketStream struct {
 	net.Conn
 	ws      *websocket.Conn
@@ -116,7 +118,7 @@ type webSocketBase struct {
 func (b webSocketBase) Close() error {
 	err := b.Conn.Close()
 	_ = b.stream.pipe.Close()  // Closing a pipe never fails.
-	_ = b.stream.ws.CloseNow() // It reports that the socket is closed already.
+	_ = b.stream.ws.CloseNow() // The error would only say that the socket is already closed.
 	<-b.stream.stopped
 	return err
 }

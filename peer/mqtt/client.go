@@ -48,18 +48,18 @@ type client struct {
 	noProblemInfo bool          // The client wants no Reason String in acknowledgements.
 
 	connection roster.Connection
-	opened     time.Time     // when the connection got its number, by the node's clock
-	writer     dating.Writer // identifies the client's last retained message
+	opened     time.Time     // when the server admitted the connection, by the node's clock
+	writer     dating.Writer // identifies this connection and numbers its retained messages
 
 	accepted atomic.Bool                  // The server has sent a successful CONNACK.
 	rules    atomic.Pointer[access.Rules] // nil without an ACL
-	release  context.CancelFunc           // releases the client's presence token; nil if it has none
-	done     chan struct{}                // closed when the client's next connection may proceed
+	release  context.CancelFunc           // withdraws the announcement to other peers that the client is connected; nil if there is none
+	done     chan struct{}                // closed when cleanup is complete; a new connection with the same client ID waits for it
 
 	warnedOfResponseTopic bool // Only the reader goroutine accesses this field.
 
 	feed *node.Feed
-	view *view // Only the node's loop accesses the view.
+	view *view // adds the wills of unreachable peers' clients to the feed; only the node's event loop accesses it
 
 	// Each of these parts has its own state and methods.
 	input         input
@@ -138,8 +138,8 @@ func (c *client) hangUp() {
 	_ = c.socket.raw.Close()
 }
 
-// finish cleans up after a connection has ended. It saves the session, publishes the will if that is due, and releases the presence
-// token.
+// finish cleans up after a connection has ended. It saves the session, and publishes the will if that is due.
+// It then tells the other peers that the client is gone, by releasing the client's presence token.
 func (c *client) finish() {
 	if c.accepted.Load() {
 		c.session.close()

@@ -15,20 +15,22 @@ import (
 	"hearsay/internal/core/mqtt/lineage"
 )
 
-// This file detects that a clone of a data folder has received events that were meant for the original site.
+// This file detects that a copy (a clone) of a peer's data folder has received messages that were meant for the original site.
+// That happens if a machine is set up from a disk image, because the copy's bridge resumes the same session at the remote broker.
 //
-// A lineage lists the runs of one data folder. A bridge sends its lineage in CONNECT. The far end stores the lineage of the last
-// bridge that has acknowledged an event, and returns it in CONNACK. The site then compares that lineage with the lineages of its own
-// peers.
+// A lineage lists the runs of one data folder, so a copy soon has a different one. A bridge sends its lineage in CONNECT.
+// The remote peer stores the lineage of the last bridge that has acknowledged a message, and returns it in CONNACK.
+// This site then compares that lineage with the lineages of its own peers.
 
 const (
-	// lineageProperty is a user property. In CONNECT, it has the bridge's lineage. In CONNACK, it has the lineage of the last bridge
-	// that acknowledged an event.
+	// lineageProperty is a user property that identifies a bridge's data folder and its runs; see package lineage.
+	// In CONNECT, it describes the connecting bridge.
+	// In CONNACK, it describes the last bridge that acknowledged a message in this session.
 	lineageProperty = "hearsay-lineage"
 	// lineageFile is the file in a data folder that stores the folder's lineage.
 	lineageFile = "bridge-runs"
-	// lineageTopics is the topic prefix of the hidden values that store the lineages of this site's peers. The names of the folder and
-	// the run follow.
+	// lineageTopics is the prefix of the internal topics on which each peer of this site publishes its lineage.Lineage.
+	// A whole topic is lineageTopics + FOLDER/RUN.
 	lineageTopics = bridgeTopics + "lineage/"
 
 	cloneRemedy = "rebuild what depends on those messages; a clone of this site's data folder has received them, or the folder is from a backup: " +
@@ -48,8 +50,8 @@ func (s *gate) recordedLineages(ctx context.Context, folder string) (list []line
 	return list, err
 }
 
-// recordRun adds this run to the data folder's lineage, and publishes the lineage to the site. A standby bridge does so too, so that
-// the other peers can recognize clones of its folder.
+// recordRun appends a random name for this run to the list in the data folder (its lineage), and publishes the list to the other peers.
+// They need it to tell this folder from copies of it. So a standby bridge calls recordRun too.
 func (b *Bridge) recordRun(ctx context.Context) error {
 	s := b.gate
 	if len(b.dialer.in) == 0 || s.core.Folder == "" {
@@ -62,12 +64,13 @@ func (b *Bridge) recordRun(ctx context.Context) error {
 	}
 	runs, _ := lineage.Parse(strings.TrimSpace(text)) // A damaged file begins a new lineage.
 	runs = runs.With(rand.Text()[:lineage.RunLen])
-	// The file must be on the disk before a far end knows the run. Otherwise, after a power cut, the run would count as a clone's.
+	// Sync the file before any remote peer learns of this run.
+	// If a power cut lost the entry, this peer would later mistake its own run for that of a copied folder.
 	if err := replaceFile(path, runs.String()); err != nil {
 		return err
 	}
 	b.dialer.lineage = runs
-	recorded, _ := s.recordedLineages(ctx, runs.Folder) // The next run deletes the records that this one does not find.
+	recorded, _ := s.recordedLineages(ctx, runs.Folder) // After an error, the old records stay, and the next run deletes them.
 	if _, err := s.post(ctx, s.recordOf(lineageTopic(runs), []byte(runs.String()))); err != nil {
 		return err
 	}
@@ -79,9 +82,10 @@ func (b *Bridge) recordRun(ctx context.Context) error {
 	return nil
 }
 
-// watchForClone reports a loss if a clone has received the last events of the bridge's session. If the lineage in CONNACK may belong
-// to another peer of this site, the check repeats each tick. That peer may be switched off, or may have run the bridge on the other
-// side of a partition.
+// watchForClone reports a loss if a copy of one of this site's data folders has received messages from the bridge's session.
+// CONNACK identifies the bridge that received the last message.
+// That may be another peer of this site that is switched off or partitioned.
+// If that cannot be decided yet, a goroutine repeats the check on each tick.
 func (c *bridgeConnection) watchForClone(wg *sync.WaitGroup) {
 	reader, named := lineage.Parse(userText(c.line.connack.Properties, lineageProperty))
 	if !named || c.judgeReader(reader) {
@@ -96,19 +100,20 @@ func (c *bridgeConnection) watchForClone(wg *sync.WaitGroup) {
 	})
 }
 
-// judgeReader checks whether a lineage belongs to a clone, and reports a loss if so. It returns false if it cannot decide yet.
+// judgeReader checks whether reader, the bridge that last read from our session, ran on a copy of one of this site's data folders.
+// If so, this site has missed messages, and judgeReader reports that. It returns false if it cannot decide yet.
 func (c *bridgeConnection) judgeReader(reader lineage.Lineage) (decided bool) {
 	b := c.bridge
 	recorded, err := b.gate.recordedLineages(c.ctx, reader.Folder)
 	if err != nil {
-		return false // The node warns of an incomplete table.
+		return false // The records could not be loaded. The node reports that problem itself.
 	}
 	verdict := lineage.Judge(reader, b.dialer.lineage, recorded)
 	if verdict != lineage.Clone {
 		return verdict == lineage.Own
 	}
-	// The far end keeps returning the clone's lineage until this site has acknowledged an event. So this flag is set again after a
-	// reconnect or a restart.
+	// Flag the next incoming message as following a gap.
+	// The flag needs no saving: until this site acknowledges a message, each CONNACK names the same copy, and we get here again.
 	c.ingress.cloned.Store(true)
 	if b.reportedClone != reader.String() {
 		b.reportedClone = reader.String()
@@ -117,11 +122,12 @@ func (c *bridgeConnection) judgeReader(reader lineage.Lineage) (decided bool) {
 	return true
 }
 
-// lastReader is the far end's record of which bridge has taken events from a session.
+// lastReader records which bridge last acknowledged a message in a session.
+// A bridge is identified by the lineage of its data folder; see package lineage.
 type lastReader struct {
 	own   string      // The lineage of this connection's bridge. It is empty for release 0.6.0, and for a peer without a data folder.
 	prior string      // The lineage that the session had when this connection began.
-	took  atomic.Bool // This connection has acknowledged an event.
+	took  atomic.Bool // This connection has acknowledged an unretained message from the log.
 }
 
 // lineage returns the lineage to store in the session record. f may be nil.
@@ -135,8 +141,9 @@ func (f *farEnd) lineage() string {
 	return f.reader.prior
 }
 
-// noteReader records that this connection's bridge has acknowledged an event. Call it for each PUBACK, while the message is still in
-// flight. Retained messages do not count, because a comparison sends them again.
+// noteReader records that the bridge on this connection has acknowledged an unretained message from the log.
+// Call it for each PUBACK, before the message is removed from the list of messages in flight.
+// Retained messages do not count, because every bridge gets them again when it connects.
 func (c *client) noteReader(id uint16) {
 	o := &c.outbound
 	if o.farEnd == nil || o.farEnd.reader.took.Load() {

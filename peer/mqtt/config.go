@@ -23,8 +23,8 @@ type Config struct {
 	// Anonymous allows clients to connect without a user name. If neither Anonymous nor Passwords is set, all addresses must be
 	// loopback addresses, and the mesh must have no key.
 	Anonymous bool
-	// AllowHosts lists the hosts, with their ports, whose web pages may connect by WebSocket. It also lists the DNS names of this
-	// machine.
+	// AllowHosts lists the hosts, with their ports, whose web pages may connect by WebSocket.
+	// Also list the DNS names by which WebSocket clients reach this machine. Other names may be refused, to prevent DNS rebinding.
 	AllowHosts []string
 	// InFlight limits the unacknowledged QoS 1 messages to each client. The maximum is 32,768. Zero means 64.
 	InFlight int
@@ -32,13 +32,13 @@ type Config struct {
 	// becomes a dead letter on $dead/share/NAME. Zero means 3, and a negative number means no limit.
 	MaxAttempts int
 
-	// Log may be nil.
+	// Log receives the server's log messages. If it is nil, they are discarded.
 	Log *slog.Logger
 	// Telemetry is optional. If it comes from package telemetry, it records a span for each delivery of a traced message.
 	Telemetry node.Telemetry
 }
 
-// The transports.
+// These are the values of address.transport.
 const (
 	overTCP = "tcp"
 	overTLS = "tls"

@@ -96,13 +96,14 @@ func (c *client) open(p, connack *packet.Packet) error {
 	if !p.Login.Clean || c.session.persistent {
 		s.awaitValues(c.ctx)
 	}
-	s.onLoop(s.followRecords) // Learn the numbers of earlier connections, so that this one gets a higher number.
+	// Read the stored sessions and wills first, so that this connection gets a higher number than the client's earlier ones.
+	s.onLoop(s.followRecords)
 	previous, err := s.admit(c)
 	if err != nil {
 		return err
 	}
 	s.pendingLogins.remove(c.socket.raw)
-	c.applyAccess() // A file may have been reloaded before the client was registered.
+	c.applyAccess() // Apply the ACL and the passwords again. A reload before admit would have skipped this client.
 	if previous != nil {
 		previous.yield(p.Login.Clean)
 	}
@@ -143,7 +144,8 @@ func (c *client) takeLogin(p *packet.Packet) error {
 	c.outbound.window = min(int(p.Properties.Number(packet.ReceiveMaximum, maxInFlight)), cmp.Or(c.server.cfg.InFlight, defaultInFlight))
 	c.shares.window = min(int(p.Properties.Number(packet.ReceiveMaximum, defaultMemberWindow)), c.outbound.window)
 	c.foreignBridge.detected = isBridge(l)
-	c.keepAlive = time.Duration(l.KeepAlive) * time.Second * 3 / 2 // section 3.1.2.10
+	// MQTT allows one and a half times the Keep Alive (section 3.1.2.10).
+	c.keepAlive = time.Duration(l.KeepAlive) * time.Second * 3 / 2
 	c.session.setExpiry(p)
 	_, enhanced := p.Properties.Find(packet.AuthMethod)
 	switch {

@@ -13,23 +13,25 @@ import (
 	"hearsay/peer/node"
 )
 
-// This file prepares messages that leave this site. Both a Bridge and the server at its far end use it. Package bridging has the
-// rules.
+// This file prepares messages that a bridge sends to another site, that is, to another mesh or broker.
+// Both ends use it: the Bridge that dials, and the Server that accepts its connection. Package bridging has the rules.
 
-// These are the user properties that bridges use. Only fromProperty and missedProperty are added to messages for a foreign broker.
+// These are the names of the MQTT user properties that bridges use.
+// A message for a third-party broker gets only fromProperty and missedProperty.
 const (
-	siteProperty    = "hearsay-site"    // In CONNECT and CONNACK: the name of the sender's site. CONNECT repeats it for each other name.
+	siteProperty    = "hearsay-site"    // In CONNECT and CONNACK: the name of the sender's site. If the site has several names, CONNECT lists them all.
 	sessionProperty = "hearsay-session" // In CONNACK: a number that changes when the session is new, or another site has used it.
-	fromProperty    = "hearsay-from"    // The message's trail: its origin, and the sites that it has left.
+	fromProperty    = "hearsay-from"    // The message's original publisher, and the sites that it has passed through.
 	traceProperty   = "hearsay-trace"   // The span that published the message at the previous site.
-	currentProperty = "hearsay-current" // The message is a stored value that a comparison sends, not a new write.
+	currentProperty = "hearsay-current" // Marks a retained message that is resent after connecting, and is not a new write.
 	escapedProperty = "hearsay-header"  // A header that is not valid MQTT text, as URL-encoded KEY=VALUE.
 
-	// noticeTopic is the topic of a loss notice. A notice carries only missedProperty, and the receiving site does not publish it.
+	// noticeTopic is the topic of a PUBLISH that only tells the other site how many messages were lost, in missedProperty.
+	// The receiving site does not deliver it to subscribers.
 	noticeTopic = ownLevel + "/missed"
 )
 
-// comparisonBatch limits how many values a comparison reads from the table in one turn of the node's loop.
+// comparisonBatch limits how many retained messages one call of compare returns, so that the call does not block the event loop for long.
 const comparisonBatch = 256
 
 func userProperty(key, text string) packet.Property {
@@ -52,8 +54,9 @@ type route struct {
 	far  string // the name of the other site; empty if the far end is a foreign broker
 }
 
-// wouldLoop reports whether m must not be forwarded, because it has already left this site or the far site once. An ordinary client,
-// such as another broker's bridge, may have brought the message back. Its trail is then in the header fromProperty.
+// wouldLoop reports whether forwarding m would create a loop, because m has already passed through this site or the destination site.
+// The header crossing.Header lists the sites that m has passed through.
+// If an ordinary client, such as Mosquitto's bridge, has brought m back, that list is in the header fromProperty instead.
 func (s *gate) wouldLoop(m *node.Message, r route) bool {
 	for _, h := range m.Headers {
 		if h.Key != crossing.Header && h.Key != fromProperty {
@@ -67,13 +70,13 @@ func (s *gate) wouldLoop(m *node.Message, r route) bool {
 	return false
 }
 
-// trailOf returns the trail of a message that leaves this site, with this site appended.
+// trailOf returns the original publisher of m and the sites that m has passed through, with this site (here) appended.
 func trailOf(m *node.Message, here string) crossing.Trail {
 	t, crossed := crossing.In(m.Headers)
 	if !crossed {
 		t.From = crossing.From{ID: m.ID(), Name: m.Name, Time: m.Published, Key: wire.KeyText(m.Key())}
 		version, _, _ := strings.Cut(m.Version(), "-")
-		t.Version, _ = strconv.ParseUint(version, 16, 64) // An event has no version, and gets 0.
+		t.Version, _ = strconv.ParseUint(version, 16, 64) // A message that is not retained has no version, and gets 0.
 	}
 	t.Sites = append(t.Sites, here)
 	return t
@@ -106,20 +109,21 @@ func (s *gate) appendCrossing(list packet.Properties, m *node.Message, r route) 
 	return list
 }
 
-// comparison is a resync of retained messages over a bridge. It iterates over the values and deletions that were in the table when it
-// began. Later changes arrive through the feed.
+// comparison is the progress of a resync, in which a bridge sends all retained messages and deletions again.
+// It covers the entries that were in the table when it began. Later changes are forwarded like any other new message.
 type comparison struct {
-	after, until uint64 // revisions of the table
+	after, until uint64 // the table revisions in (after, until] remain to be sent
 }
 
 func (c *comparison) done() bool { return c.after >= c.until }
 
-// beginComparison returns a comparison of the whole table. It must run on the node's loop.
+// beginComparison starts a resync of all retained messages that are in the table now. It must run on the node's event loop.
 func (s *gate) beginComparison() comparison { return comparison{until: s.table.Revision()} }
 
-// compare advances a comparison, and returns its next batch of values. It includes only the topics for which crosses returns true.
+// compare returns the next batch of retained messages and deletions for the resync c, and advances c.
+// It includes only the topics for which crosses returns true.
 func (s *gate) compare(c *comparison, crosses func(topic string) bool) (list []node.Message) {
-	after := c.until // If the node has stopped, onLoop does nothing, and the comparison ends.
+	after := c.until // This default ends the resync, also if the node has stopped and onLoop does nothing.
 	s.onLoop(func(time.Time) {
 		for _, v := range s.table.Since(c.after) {
 			switch {

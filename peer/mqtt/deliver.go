@@ -27,12 +27,12 @@ const keyProperty = "hearsay-key"
 // the estimated time of publication.
 const lateProperty = "hearsay-late"
 
-// sender is the state of one goroutine that delivers messages to a client. The main feed, each backlog and each shared subscription
-// have their own sender.
+// sender is the state of one goroutine that delivers messages to a client.
+// A client has one sender for its ordinary subscriptions, one for each shared subscription, and one for each backlog.
 type sender struct {
 	*client
 	properties packet.Properties // a buffer that is reused for each message
-	job        *job              // the job of the message being sent; nil except for a shared subscription
+	job        *job              // tracks the acknowledgement of the message being sent; nil except for a shared subscription
 
 	// These fields describe the losses that have not been reported to the client yet.
 	missed uint64
@@ -58,7 +58,8 @@ func (c *client) deliver() {
 	}
 }
 
-// catchUp handles losses, and sends the queued retained messages. Both must precede the messages that the feed has returned so far.
+// catchUp checks whether the client has lost messages, and sends the retained messages that are queued for it.
+// Call it before sending a batch from the feed, so that an older retained message cannot arrive after a newer one.
 func (s *sender) catchUp() {
 	s.noteLosses()
 	for r := s.nextRetained(); r != nil; r = s.nextRetained() {
@@ -94,12 +95,14 @@ func (s *sender) nextRetained() *retained {
 	return r
 }
 
-// grantsOf returns one grant for each copy of a retained message that the client must receive.
+// grantsOf returns how to deliver the retained message m: one grant (QoS, flags and subscription IDs) for each PUBLISH to send.
+// There are several only if r.each is set and several filters match.
 func (s *sender) grantsOf(r *retained, m *node.Message) (list []grant) {
 	s.outbound.mu.Lock()
 	defer s.outbound.mu.Unlock()
 	r.filters.matching(m.Topic, func(sub *subscription) {
-		if s.foreignBridge.detected && s.isEcho(sub, m) { // Do not return a bridge's own message, because its broker may have a newer one.
+		if s.foreignBridge.detected && s.isEcho(sub, m) {
+			// Do not send a bridge the message that it published itself. Its broker may have a newer one by now.
 			return
 		}
 		if r.each || len(list) == 0 {
@@ -110,7 +113,7 @@ func (s *sender) grantsOf(r *retained, m *node.Message) (list []grant) {
 	return list
 }
 
-// sendNext sends the next message of the feed, if the client is to get it.
+// sendNext sends m, the next message from the feed, if it matches one of the client's subscriptions.
 func (s *sender) sendNext(m *node.Message) {
 	g, late := s.match(m)
 	if !g.matches && late.matches && s.isPresent(m) {
@@ -125,8 +128,9 @@ func (s *sender) isPresent(m *node.Message) (present bool) {
 	return present
 }
 
-// send sends one message to the client. The message comes from the feed from, or from a shared subscription if s.job is set. With
-// neither, it is a retained message at the start of a subscription.
+// send sends m to the client, with the QoS and flags in g. It waits while too many messages are in flight.
+// from is the feed that returned m.
+// It is nil for a message of a shared subscription, in which case s.job is set, and for a retained message at the start of a subscription.
 func (s *sender) send(m *node.Message, g grant, from *node.Feed) {
 	atStart := from == nil && s.job == nil
 	o := &s.outbound
@@ -288,9 +292,10 @@ func (s *sender) trace(m *node.Message, p *packet.Packet, began time.Time) {
 	})
 }
 
-// noteLosses handles the messages that the feed has lost since the last call. If the number of lost messages is known, the feed itself
-// delivers the retained messages that have changed. After a gap of unknown size, the changed topics are unknown too, so all retained
-// messages are sent again.
+// noteLosses handles the messages that were dropped from the log before the client's feed could read them.
+// Some of those may have been retained messages.
+// If the feed knows which messages it lost, it delivers the current retained messages of their topics itself.
+// After a gap of unknown size it cannot, so noteLosses resends all retained messages.
 func (s *sender) noteLosses() {
 	o := &s.outbound
 	missed, gaps := s.feed.Lost()
@@ -338,7 +343,8 @@ func (s *Server) watchLosses() {
 		o := &c.outbound
 		missed, gaps := c.feed.Lost()
 		o.mu.Lock()
-		// Always wake a bridge's sender, whose comparison may be waiting for the end of the backlog.
+		// Always wake the sender for another site's bridge.
+		// It may be waiting to resend all retained messages once it has caught up with the log.
 		if missed != o.missed || gaps != o.gaps || o.farEnd != nil {
 			o.interrupt()
 		}

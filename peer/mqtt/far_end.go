@@ -16,8 +16,9 @@ import (
 	"hearsay/peer/node"
 )
 
-// saveAfter is the number of PUBACKs from a bridge after which its session is saved on the next tick. Saving only every saveEvery is
-// not enough: a failover would resend more messages than the other site remembers idempotency keys for.
+// saveAfter is the number of PUBACKs from a bridge after which its session is saved early, on the next tick.
+// After a failover, all messages since the last save are resent, and the other site can detect only a limited number of duplicates.
+// A busy bridge could exceed that number within the usual interval, saveEvery.
 const saveAfter = bridging.MaxWindow / 2
 
 // farEnd is the server's state for a client that is the Bridge of another site.
@@ -29,9 +30,13 @@ type farEnd struct {
 
 	acknowledged atomic.Uint64 // the number of PUBACKs from the bridge
 
-	due     bool       // A comparison must start, which replaces retained messages for a bridge. outbound.mu guards this field.
-	waiting comparison // The comparison that waits for the end of the backlog. Only the sender accesses it.
-	atEnd   bool       // The sender's last batch has reached the end of the backlog.
+	due bool // due is set when all retained messages must be resent to the bridge. outbound.mu guards it.
+
+	// waiting is the resync of retained messages, which starts once the bridge has caught up with the log.
+	// Only the sender goroutine accesses it.
+	waiting comparison
+
+	atEnd bool // The feed had reached the end of the log when the sender last checked.
 }
 
 // These texts advise the operator after a loss. The advice depends on who sent the lost messages.
@@ -41,11 +46,13 @@ const (
 	sharedIDRemedy      = "give each site its own --bridge-user or --bridge-id"
 )
 
-// ownSiteRefusal is the start of the Reason String when a bridge connects to its own site. No other refusal of a bridge's CONNECT has
-// a general reason code. A bridge recognizes a peer of any release by this text, so the text must never change.
+// ownSiteRefusal begins the Reason String in CONNACK when a bridge connects to a peer of its own site.
+// That refusal has a general reason code, after which a bridge would normally retry without its user properties.
+// The bridge recognizes this text and does not retry. Other releases rely on the text, so it must never change.
 const ownSiteRefusal = "the bridge is of this very site"
 
-// maxAliases limits the additional site names in CONNECT. If a site has more names, the far end may mistake it for another site once.
+// maxAliases limits the additional site names in CONNECT. A site gains names when parts of its mesh merge.
+// With more names than this, the remote peer may once mistake the site for a different one.
 const maxAliases = 64
 
 // openFarEnd sets up the client as the Bridge of another site, if its CONNECT names a site. It adds this site's name to CONNACK.
@@ -98,9 +105,10 @@ func (s *Server) hasOtherSite(c *client, names []string) bool {
 	return slices.ContainsFunc(s.roster[c.connection.Client()], isOther)
 }
 
-// claimForSite records which site owns a bridge's session, and since when. A site with a new name inherits the queued messages,
-// because it may be the same site after it lost its disks. If the earlier site returns, it sees that the time has changed, and so
-// knows that another site has used the session.
+// claimForSite records since which connection the bridge's site has owned the session. r is the stored session, or nil.
+//
+// A site with an unknown name takes over the session and its queued messages, because it may be the same site after a disk loss.
+// That changes siteSince, which CONNACK reports. If the earlier site returns, it sees the change and knows that it has missed messages.
 func (s *session) claimForSite(r *sessions.Record) {
 	f := s.client.outbound.farEnd
 	switch {
@@ -129,8 +137,8 @@ func (c *client) onCrossing(p *packet.Packet) error {
 	return c.outbound.farEnd.ingress.take(c.ctx, p, c.checkTopic(p.Topic))
 }
 
-// checkReadable returns a warning for a bridge's SUBACK if the ACL denies some topics of a filter. The subscription is still granted,
-// so that the denied messages are counted.
+// checkReadable returns a warning for the SUBACK of another site's bridge if the ACL denies some topics of a filter.
+// The subscription is still granted. The bridge gets the allowed topics, and the denied messages are counted as lost.
 func (c *client) checkReadable(wanted []*subscription) *refusal {
 	rules := c.rules.Load()
 	if rules == nil || c.outbound.farEnd == nil {
@@ -146,9 +154,10 @@ func (c *client) checkReadable(wanted []*subscription) *refusal {
 	return nil
 }
 
-// withhold reports an event that the ACL does not let a bridge read. The other site learns only the number of such events.
+// withhold reports a message that is not sent to another site's bridge because the ACL denies it.
+// The other site learns only the number of such messages.
 func (s *sender) withhold(m *node.Message) {
-	if !isLogged(m) || m.Kept { // A retained message is not lost: a comparison sends it once the ACL allows that.
+	if !isLogged(m) || m.Kept { // A retained message is not lost: it is resent when the ACL changes.
 		return
 	}
 	s.missed++
@@ -157,12 +166,14 @@ func (s *sender) withhold(m *node.Message) {
 	s.refused(refuse(causeForbidden, 0, "%s", text))
 }
 
-// errNewRules makes a bridge reconnect after the ACL has changed. The bridge then subscribes and compares values again under the new
-// rules.
+// errNewRules makes another site's bridge reconnect after the ACL has changed.
+// The bridge then subscribes again, and gets all retained messages that the new rules allow.
 var errNewRules = &refusal{"", bridging.ConnectAgain, "the ACL has changed for this bridge"}
 
-// mayCross reports whether a message from the feed may be sent to the other site. A will that this peer only shows is not sent: it is
-// a guess, and the other site would store it as a fact.
+// mayCross reports whether m may be sent to the other site.
+// It must not if that would create a loop, or if this peer made m up for its own subscribers.
+// An example is the will of an unreachable peer's client.
+// This peer may retract that will, but the other site would store it permanently.
 func (s *sender) mayCross(m *node.Message) bool {
 	if m.Seq == 0 || header(m, headerShown) != "" && m.Version() == "" {
 		return false
@@ -174,8 +185,8 @@ func (s *sender) mayCross(m *node.Message) bool {
 	return true
 }
 
-// tendFarEnd sends a bridge the things that do not come from the feed: a loss notice, and the values of a comparison. The sender calls
-// it between batches.
+// tendFarEnd sends another site's bridge the packets that do not come from the log.
+// Those are the report of lost messages, and the resync of all retained messages. The sender calls it between batches.
 func (s *sender) tendFarEnd() {
 	o := &s.outbound
 	f := o.farEnd

@@ -26,7 +26,7 @@ var errFilterMemory = refuse(causeQuota, packet.QuotaExceeded,
 type subscription struct {
 	sessions.Grant
 	filter  wire.Filter
-	barrier *barrier       // nil unless the client was behind the log when it subscribed
+	barrier *barrier       // excludes older messages; nil unless the client had unread messages when it subscribed
 	id      uint32         // its subscription identifier, or 0
 	options packet.Options // the subscription options, with the granted QoS
 	merged  bool
@@ -35,7 +35,8 @@ type subscription struct {
 
 func (s *subscription) String() string { return s.filter.String() }
 
-// barrier prevents a new subscription from matching older messages that a slow client's feed has not reached yet.
+// barrier marks the end of the log at the time of a SUBSCRIBE. A slow client may not have read that far yet.
+// The barrier prevents the new subscription from matching those older messages.
 type barrier struct {
 	ends map[wire.Origin]uint64 // each publisher's last sequence number before the subscription; nil once the feed has passed them all
 }
@@ -67,7 +68,7 @@ func (c *client) putFilter(s *subscription) *subscription {
 		return s
 	}
 	c.countFilter(old, -1)
-	s.filter = old.filter // Keep the old filter, because the feed shares its string.
+	s.filter = old.filter // Keep the old, equal filter. The feed refers to its string, so only one copy stays in memory.
 	*old = *s
 	return old
 }
@@ -93,7 +94,7 @@ func (c *client) countFilter(s *subscription, sign int64) {
 	}
 }
 
-// refilter changes the filters of the feed.
+// refilter adds and removes topic filters on the client's feed, which reads its messages from the node.
 func (c *client) refilter(add, remove []wire.Filter) {
 	c.server.onLoop(func(time.Time) {
 		c.server.core.WithReader(c.feed, func(r *readers.Reader) { r.Refilter(add, remove) })
@@ -117,8 +118,9 @@ func (g *grant) add(s *subscription, m *node.Message) {
 	}
 }
 
-// match finds the subscriptions that match a message from the feed, and returns them in g. A subscription that began after the message
-// was published may receive it only as a retained message. Such subscriptions are returned in late.
+// match finds the subscriptions that match m, a message from the feed, and combines them in g.
+// If m is retained, late combines the matching subscriptions that began after m was published.
+// Those may receive m only if it is still the topic's current retained message.
 func (c *client) match(m *node.Message) (g, late grant) {
 	o := &c.outbound
 	o.mu.Lock()
@@ -142,10 +144,12 @@ func (c *client) match(m *node.Message) (g, late grant) {
 			missed = missed || queues && s.merged && len(o.backlogs) == 0
 		}
 	})
-	if missed && !g.matches { // A partition delayed the message until after its backlog had ended.
+	if missed && !g.matches {
+		// Count the message as lost.
+		// It was meant for a backlog of this session, but a partition delayed it until that backlog was closed.
 		c.server.counts.missed.Add(1)
 	}
-	// A delivery that has begun is completed even after UNSUBSCRIBE (section 3.10.4).
+	// If the previous connection left this message unacknowledged, resend it even if the client has unsubscribed since (section 3.10.4).
 	if len(o.unfinished) > 0 && m.Topic != "" && o.unfinished[m.ID()].ID != 0 {
 		g.matches = true
 		g.qos = 1

@@ -19,25 +19,28 @@ import (
 	"hearsay/peer/node"
 )
 
-// This file serves the bridge of another broker, such as Mosquitto, which connects to this server as a client. Package incoming has
-// the rules. A ledger records which retained messages have crossed the bridge. It is stored in pages, each of which is a hidden value.
+// This file serves the bridge of another broker, such as Mosquitto, which connects to this server as a client.
+// Such a broker resends all its retained messages on each connection, and old ones must not overwrite newer ones here.
+// An incoming.Ledger therefore records which retained messages were exchanged.
+// It is stored in pages, as retained messages on internal topics.
 
 const (
-	// ledgerTopics is the topic prefix of a ledger's pages. The hash of the client ID and the page's index follow.
+	// ledgerTopics is the prefix of the internal topics that store the pages of an incoming.Ledger.
+	// A whole topic is ledgerTopics + HASH/INDEX, with the hash of the bridge's client ID and the index of the page.
 	ledgerTopics = ownLevel + "/crossed/"
-	// ledgerRate limits how many bytes of pages are written per second for one bridge. Each page counts as its text plus
-	// ledgerOverhead. Faster changes are combined into a later write.
+	// ledgerRate limits how many bytes per second are written to save one bridge's ledger.
+	// Each saved page counts as its size plus ledgerOverhead. Changes that arrive faster are combined into a later write.
 	ledgerRate     = 32 << 10
 	ledgerOverhead = 256
-	// renewAfter is the age at which a page is rewritten while its bridge is connected. Otherwise a page expires after maxExpiry, like
-	// a session.
+	// renewAfter is how often the stored pages of a connected bridge's ledger are rewritten even if they have not changed.
+	// That keeps them from expiring, which they do after maxExpiry, like a session.
 	renewAfter = 24 * time.Hour
 	// circleWarnsFor is how long the status warns of a message loop after the loop was last seen.
 	circleWarnsFor = time.Minute
 )
 
-// bridgeState matches the only topics under $SYS that a client may publish to, as in Mosquitto. A bridge reports its connection state
-// there.
+// bridgeState is the filter for the topics on which a Mosquitto bridge reports whether it is connected.
+// As in Mosquitto, they are the only topics under $SYS that a client may publish to.
 var bridgeState, _ = wire.ParseFilter("$SYS/broker/connection/+/state")
 
 // foreignBridge is the state for a client that is the bridge of another broker. Every client has one, which is unused unless detected
@@ -51,7 +54,10 @@ type foreignBridge struct {
 	mu     sync.Mutex // Take no other lock while holding mu.
 	ledger *incoming.Ledger
 	circle incoming.Circle
-	urgent bool // An unsaved change concerns a message that is saved to disk, so peers must save the ledger soon too.
+
+	// urgent makes the next save ask the peers to sync the ledger to disk soon.
+	// It is set when a change concerns a message that is itself synced to disk.
+	urgent bool
 }
 
 // circleWarning describes the last message loop between bridges that the server has seen.
@@ -96,7 +102,8 @@ func (b *foreignBridge) noteReceived(p *packet.Packet) {
 	})
 }
 
-// noteSent updates the ledger for a message to the bridge. Call it before the message's PUBACK can be handled.
+// noteSent records in the ledger that p was sent to the bridge. live is false for a retained message at the start of a subscription.
+// Call noteSent before the PUBACK for p can be handled.
 func (b *foreignBridge) noteSent(p *packet.Packet, m *node.Message, live bool) {
 	b.note(func(l *incoming.Ledger) {
 		if p.Retain {
@@ -182,7 +189,9 @@ func (b *foreignBridge) saveLedger(ctx context.Context) (rest time.Duration) {
 	for index, text := range pages {
 		w := c.server.recordOf(b.pageTopic(index), text)
 		w.TTL = maxExpiry * time.Second
-		if !urgent { // Retained messages at QoS 0 are not synced to disk immediately, so their ledger need not be either.
+		if !urgent {
+			// Drop the header that requests an early disk sync.
+			// The changes concern only QoS 0 messages, which are not synced early either.
 			w.Headers = nil
 		}
 		rest += time.Duration(len(text)+ledgerOverhead) * time.Second / ledgerRate
@@ -200,8 +209,9 @@ func (b *foreignBridge) saveLedger(ctx context.Context) (rest time.Duration) {
 	return rest
 }
 
-// judge decides what to do with a PUBLISH from the client. If the verdict is Overrule, judge has queued the mesh's retained message
-// for the client.
+// judge decides whether a PUBLISH from another broker's bridge is published, or dropped as an old retained message.
+// For an ordinary client, the verdict is always Take.
+// If it is Overrule, judge has already queued our own retained message for the bridge.
 func (b *foreignBridge) judge(p *packet.Packet) (incoming.Verdict, error) {
 	s := b.client.server
 	doubts := false
@@ -220,7 +230,7 @@ func (b *foreignBridge) judge(p *packet.Packet) (incoming.Verdict, error) {
 	return verdict, b.client.resendValue(p.Topic)
 }
 
-// valueOf describes a value of the table from the bridge's point of view. It returns nil if v is nil.
+// valueOf converts the retained message v into the form that Ledger.Judge needs. It returns nil if v is nil.
 func (b *foreignBridge) valueOf(v *values.Value) *incoming.Value {
 	c := b.client
 	if v == nil {
@@ -246,7 +256,7 @@ func (c *client) resendValue(topic string) error {
 	}
 	defer func() { <-c.session.lock }()
 	o := &c.outbound
-	o.pause(true) // Without the pause, a later value could be sent before this one.
+	o.pause(true) // Pause delivery. Otherwise a newer retained message could be sent before this one.
 	defer o.pause(false)
 	r := &retained{filters: &o.filters}
 	c.server.onLoopInline(func(time.Time) { r.values = append(r.values, c.server.presentValue(topic, shownAsValue)) })

@@ -10,7 +10,7 @@ import (
 	"hearsay/peer/node"
 )
 
-// postFrom converts a message back into a Post, for use in a dead letter.
+// postFrom converts a delivered message back into a Post, so that it can be published as a dead letter.
 func (s *gate) postFrom(m *node.Message) node.Post {
 	post := node.Post{Topic: m.Topic, Headers: m.Headers, Text: m.Text, Keep: m.Kept, Key: wire.KeyText(m.Key())}
 	if m.TTL > 0 {
@@ -19,13 +19,14 @@ func (s *gate) postFrom(m *node.Message) node.Post {
 	return post
 }
 
-// postLetter publishes a dead letter, and does not wait for copies. If the same message fails again at this peer, for example after a
-// restart, it gets no second dead letter.
+// postLetter publishes a dead letter on topic, without waiting until it is on disk or replicated.
+// The letter has an idempotency key, so a message that fails again at this peer, for example after a restart, gets no second letter.
 func (s *gate) postLetter(ctx context.Context, topic string, f deadletter.Failure) (receipt sent, err error) {
 	key := outbox.BridgeKey(topic, f.ID, f.Message.Topic, f.Message.Text)
 	letter, _ := f.Letter(topic)
 	if len(letter.Text) < len(f.Message.Text) {
-		// The parts are stored under the event's own topic, where readers look for them after a replay.
+		// The payload does not fit in the dead letter, so publish it in parts.
+		// The parts belong to the original topic, because subscribers look for them there when the dead letter is replayed.
 		if err := acquire(ctx, s.partsLock); err != nil {
 			return sent{}, err
 		}

@@ -16,14 +16,17 @@ import (
 )
 
 const (
-	// maxMembers limits the shared subscriptions of all connected clients of a server. Each one uses a presence token of the node, and
-	// a reader for each of its shards. At the limit, a new shared subscription is refused.
+	// maxMembers limits the shared subscriptions of all connected clients of a server.
+	// Each one is a member of a consumer group, and so costs a presence token and one log reader per shard.
+	// At the limit, a new shared subscription is refused.
 	maxMembers = 500
-	// defaultMemberWindow limits a member's unacknowledged messages if the client sets no Receive Maximum. It is Mosquitto's default.
-	// A member hands work over to a new member only after it has acknowledged this many messages.
+	// defaultMemberWindow limits the unacknowledged messages of a shared subscription if the client sets no Receive Maximum.
+	// It is Mosquitto's default.
+	// A small window speeds up rebalancing: a client must acknowledge the messages that it holds before a new client can take over its work.
 	defaultMemberWindow = 20
-	// shardWithin is how long SUBACK waits for the group to assign the member its first shard. A member without a shard receives no
-	// transient messages. The wait needs a limit because a standby member gets no shard.
+	// shardWithin is how long SUBACK waits for the consumer group to assign the new member a share of the messages (a shard).
+	// Until then, the client would miss QoS 0 messages.
+	// The wait needs a limit, because a member gets no shard if the group has more members than shards.
 	shardWithin = time.Second
 )
 
@@ -42,13 +45,13 @@ type member struct {
 	refusal *refusal      // why the member could not join, for the SUBACK; set before joined is closed
 	worker  atomic.Pointer[node.Worker]
 
-	// Code that holds mu may wait for the node's loop, so it must hold no other lock.
+	// Code that holds mu may block on the node's event loop. To avoid a deadlock, it must hold no other lock.
 	mu        sync.Mutex
 	jobs      []*job        // in delivery order, starting at the oldest job that is not acknowledged to the group
 	confirmed chan struct{} // receives a value when jobs becomes shorter
 }
 
-// job is a message that a member has taken from its group.
+// job tracks one message of a shared subscription, from its delivery until it is acknowledged to the consumer group.
 type job struct {
 	member        *member
 	needsNoPuback bool // The message was sent at QoS 0, or was skipped.
@@ -64,9 +67,9 @@ func (sh *shares) startMember(text string) *member {
 	return m
 }
 
-// ackTimeout returns how long the client may hold messages of a shared subscription without acknowledging any. MQTT has no packet for
-// "still working", so the client controls this timeout through its Keep Alive. A handler that blocks its MQTT library has no more time
-// than that anyway.
+// ackTimeout returns how long the client may hold messages of a shared subscription without acknowledging any.
+// MQTT has no packet for "still working", so a client with long jobs extends the timeout by raising its Keep Alive.
+// A client whose handler blocks its MQTT library needs such a Keep Alive anyway.
 func (sh *shares) ackTimeout() time.Duration { return max(sh.client.keepAlive, group.DefaultPatience) }
 
 func (m *member) run(ctx context.Context) {
@@ -139,8 +142,10 @@ func (m *member) deliver(ctx context.Context, w *node.Worker) error {
 	}
 }
 
-// sendBatch sends a batch of the group's messages. A message that is suspected of crashing clients is sent alone, and the others are
-// sent together. whole is false if the rest of the batch must go to other members.
+// sendBatch sends a batch of the consumer group's messages.
+// crashes has, by index, how often a client has crashed while it held each message.
+// A message that may crash the client is sent alone, and the others are sent together.
+// whole is false if sendBatch stopped early, so that the rest must go to other members.
 func (m *member) sendBatch(ctx context.Context, s *sender, batch []node.Message, crashes map[int]int) (whole bool, err error) {
 	next := 0
 	for i := range batch {
@@ -158,7 +163,8 @@ func (m *member) sendBatch(ctx context.Context, s *sender, batch []node.Message,
 	return m.sendJobs(ctx, s, batch[next:]), nil
 }
 
-// sendJobs sends messages to the client as jobs. It returns false if it stopped early, and the rest must go to other members.
+// sendJobs sends messages of the shared subscription to the client, and tracks each as a job until it is acknowledged.
+// It returns false if it stopped early, for example after UNSUBSCRIBE. The group must then give the rest to other members.
 func (m *member) sendJobs(ctx context.Context, s *sender, batch []node.Message) (whole bool) {
 	var jobs []*job
 	for i := range batch {

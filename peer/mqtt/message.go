@@ -27,15 +27,15 @@ const (
 	headerReplyTo     = "reply-to"
 	headerCorrelation = correlation.Header
 	headerUTF8        = "mqtt-utf8"
-	headerQoS         = "mqtt-qos"    // "0" on a retained message of QoS 0, because a stored value does not record its lane
+	headerQoS         = "mqtt-qos"    // "0" on a retained message of QoS 0, because the table of retained messages does not store the QoS
 	headerClient      = "mqtt-client" // the hash of the publisher's client ID, if it is a bridge or has a No Local subscription
 	headerTopic       = "mqtt-topic"  // on a part of a large payload: the topic of the whole message
 
 	headerBytes          = "mqtt-bytes"    // the Payload Format Indicator is present and 0
 	headerExpiry         = "mqtt-expiry"   // the seconds by which the Message Expiry Interval exceeds the message's TTL
-	headerClientsReplyTo = "mqtt-reply-to" // a Response Topic that only MQTT clients get
-	headerAfter          = "mqtt-after"    // on a will: the ID of its client's last message in the other lane
-	headerShown          = "mqtt-shown"    // marks a message that this peer makes for its own readers, and that is in no log
+	headerClientsReplyTo = "mqtt-reply-to" // a Response Topic that only MQTT subscribers get, because the ACL denies it to the publisher
+	headerAfter          = "mqtt-after"    // on a will: the ID of a message of its client that must be delivered first
+	headerShown          = "mqtt-shown"    // marks a message that this peer makes up for its own subscribers, and never publishes
 
 	traceparent = "traceparent"
 	ownHeaders  = "mqtt-"
@@ -105,7 +105,7 @@ func parentIn(headers []node.Header) wire.Context {
 // header returns the value of a message's first header with a key, or the empty string.
 func header(m *node.Message, key string) string { return values.Header(m.Headers, key) }
 
-// qosOf is the QoS at which a message counts as published.
+// qosOf returns the QoS of m: 0 if m was published as a transient message, and otherwise 1.
 func qosOf(m *node.Message) byte {
 	if m.Transient || (m.Kept || m.Current) && header(m, headerQoS) == "0" {
 		return 0

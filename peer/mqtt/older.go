@@ -18,13 +18,16 @@ import (
 	"hearsay/peer/node"
 )
 
-// This file supports servers of release 0.4.0, which may be in the mesh or may run after a rollback. Those servers share one record
-// for each session, and store wills in their presence tokens.
+// This file supports MQTT servers of release 0.4.0, which may run on other peers, or on this one after a rollback.
+// That release stores each session in a single record that all peers write.
+// It stores a will in the presence token that announces the client.
 
 const (
-	// headerMirror marks the copy of a session that is written for release 0.4.0. Its value orders the copies of one session.
+	// headerMirror marks a copy of a session record in the format of release 0.4.0.
+	// Its value is the connection's number and the time of writing, so a later copy has a greater value.
 	headerMirror = "mqtt-mirror"
-	// maxOlderWills limits how many wills from tokens of release 0.4.0 this peer shows. Further wills are dropped and counted.
+	// maxOlderWills limits how many wills this peer delivers for the clients of unreachable servers of release 0.4.0.
+	// Further wills are dropped and counted.
 	maxOlderWills = 10_000
 )
 
@@ -34,8 +37,8 @@ func (s *Server) seesOlder() bool {
 	return len(s.older) > 0
 }
 
-// mirror writes a copy of a session for release 0.4.0. It does not overwrite a later copy, or a record of that release which has not
-// been merged yet.
+// mirror writes a copy of the session r where servers of release 0.4.0 look for it. It does not overwrite a newer copy.
+// Nor does it overwrite a record that such a server has written, which must be merged into the session first.
 func (s *Server) mirror(ctx context.Context, r *sessions.Record, ttl time.Duration) {
 	w := s.recordOf(sessions.OldTopics+sessions.Hash(r.ClientID), r.Mirrored().Encode())
 	place := fmt.Sprintf("%016x %016x", r.Since, r.Written)
@@ -72,8 +75,8 @@ func (s *Server) mirrorAll(ctx context.Context) {
 	}
 }
 
-// followOlderWills adds wills to the board when a server of release 0.4.0 stops responding. It reads the wills from the presence
-// tokens of that server's clients.
+// followOlderWills makes the wills of a server of release 0.4.0 due when that server stops responding.
+// That release stores each will in its client's presence token, so the wills are read from changes.
 func (s *Server) followOlderWills(changes []node.PresenceChange) {
 	if !slices.ContainsFunc(changes, func(c node.PresenceChange) bool { return len(willIn(&c.Token)) > 0 }) {
 		return

@@ -10,15 +10,18 @@ import (
 	"hearsay/peer/node"
 )
 
-// Events and transient messages travel in two lanes, with no order between them. Only a will is ordered across the lanes: it names its
-// client's last message in the other lane, and is delivered after that message. Ordering all messages would stall subscribers whenever
-// a transient message is lost.
+// Logged messages (QoS 1 and 2) and transient messages (QoS 0) travel between peers in two separate streams, called lanes.
+// A message in one lane can overtake a message in the other.
+// This file prevents that for wills: a will names its client's last message in the other lane, and is delivered after that message.
+// Ordering all messages in this way would stall subscribers whenever a transient message is lost.
 
 const (
-	// overtakeAfter is how long a will waits for its client's earlier messages while none of them arrives. Then the will is sent.
+	// overtakeAfter is how long the delivery of a will waits for earlier messages of the same client.
+	// The wait restarts whenever one of them arrives. After the timeout, the will is delivered without them.
 	overtakeAfter = 2 * time.Second
 	earlierPoll   = 10 * time.Millisecond
-	// maxHeld and maxHeldBytes limit the messages that are held back behind a waiting will. At either limit, the will is sent.
+	// maxHeld and maxHeldBytes limit the later messages that are buffered while a will waits for its client's earlier messages.
+	// At either limit, the wait ends and the will is sent.
 	maxHeld      = 4 * readers.ReadAhead
 	maxHeldBytes = 4 << 20
 )
@@ -77,8 +80,9 @@ func textBytes(list []node.Message) (sum int) {
 	return sum
 }
 
-// sendUpTo sends the held messages that are not in the lane of held[0], in order, up to message seq of origin. It returns the
-// remaining messages.
+// sendUpTo sends the messages in held that must precede the will held[0], and returns the others.
+// The last one to send is message seq of the publisher origin. If the will is transient, only logged messages are sent, and vice versa.
+// Messages of the will's own kind are in order already.
 func (s *sender) sendUpTo(held []node.Message, origin wire.Origin, seq uint64) []node.Message {
 	last := 0
 	for i := range held {
@@ -94,7 +98,8 @@ func (s *sender) sendUpTo(held []node.Message, origin wire.Origin, seq uint64) [
 			continue
 		}
 		for k := range rest {
-			// The held value is older than m, because the feed returns a topic's values in order. It must not be sent after m.
+			// Drop a retained message on the same topic that m overtakes here.
+			// It is older than m, so sending it after m would leave the client with the wrong value.
 			if m.Kept && rest[k].Kept && rest[k].Topic == m.Topic {
 				withhold(&rest[k])
 			}

@@ -17,7 +17,8 @@ const (
 	defaultInFlight = 64
 	// maxInFlight is the maximum of Config.InFlight. It is half of all packet IDs.
 	maxInFlight = 1 << 15
-	// maxFlights limits the extra entries in outbound.flights for messages that need no PUBACK. At the limit, delivery pauses.
+	// maxFlights limits the entries that outbound.flights may have in addition to the client's window.
+	// Those are messages that need no PUBACK, but are queued behind one that does. At the limit, delivery pauses.
 	maxFlights = 4096
 )
 
@@ -33,8 +34,8 @@ type outbound struct {
 	filters filters // A change needs both mu and the session's lock, so either lock is enough for reading.
 
 	backlogs     []*backlog      // A change needs both locks, as for filters.
-	overlap      map[string]bool // the IDs of delivered messages that a second feed may also return
-	overlapUntil sessions.Second // No message that was published after this time can be in two feeds.
+	overlap      map[string]bool // the IDs of delivered messages that both the main feed and a backlog may return
+	overlapUntil sessions.Second // No backlog has a message that was published after this time.
 
 	barriers      []*barrier
 	retained      []*retained // These are sent before any message that the feed returns later.
@@ -48,17 +49,18 @@ type outbound struct {
 
 	unfinished map[string]sessions.Flight // the messages that the previous connection left unacknowledged, by message ID
 
-	missed, gaps uint64 // the feed's loss counters, as far as the server has handled them
+	missed, gaps uint64 // the results of feed.Lost when noteLosses last ran
 
 	waiting   context.Context // the context for Feed.Next; interrupt cancels it to wake the sender
 	interrupt context.CancelFunc
 }
 
-// flight is a message that awaits its PUBACK, or that comes after such a message and so cannot be confirmed to its feed yet.
+// flight is a sent message that the session's log position cannot move past yet.
+// Either the message awaits its PUBACK, or an earlier message does.
 type flight struct {
 	id      uint16        // the packet ID; 0 if no PUBACK is expected any more
 	message *node.Message // nil unless the session can be resumed
-	feed    *node.Feed    // the feed to confirm the message to; nil for a queued retained message
+	feed    *node.Feed    // the feed whose position the PUBACK advances; nil for a queued retained message
 	job     *job          // set instead of message and feed, for a shared subscription
 }
 
@@ -111,8 +113,8 @@ func (o *outbound) nextID() uint16 {
 	return o.lastID
 }
 
-// takeFlights restores the unacknowledged messages from a session record. It returns those of their topics that no filter matches any
-// more.
+// takeFlights restores the messages that the previous connection left unacknowledged, from the session record r.
+// It returns the topics of those that match no current subscription. The feed must still read these topics, to resend the messages.
 func (o *outbound) takeFlights(r *sessions.Record) (topics []string) {
 	o.lastID = r.LastID
 	o.unfinished = map[string]sessions.Flight{}
@@ -169,7 +171,7 @@ func (c *client) track(id uint16, m *node.Message, from *node.Feed) {
 		f := flight{id: id, feed: from}
 		if c.session.resumable {
 			f.message = new(*m)
-			f.message.Text = nil // Keeping the payload would keep a piece of the log in memory.
+			f.message.Text = nil // Drop the payload. It points into a larger buffer of the log, which could otherwise not be freed.
 		}
 		o.flights = append(o.flights, f)
 	}

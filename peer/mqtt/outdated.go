@@ -11,38 +11,47 @@ import (
 	"hearsay/internal/core/mqtt/sessions"
 )
 
-// This file keeps bridged values in the order of their writing site. A peer that was paused or partitioned can set a value after the
-// bridge has moved to another peer and has brought a newer one. The outdated value then wins, and two things repair that.
+// This file keeps retained messages that arrive over a bridge in the order in which their own site wrote them.
 //
-//  1. A bridged value names its writer, as an MQTT client's does, so the restorer sets the later write again. Between two sites, the
-//     writing site's versions give the order. A foreign broker has none, so the bridge numbers its connections and their values.
-//  2. If an outdated value from another site stays all the same, the peer that has received the newer one ends the bridge's connection.
-//     The next connection brings all values and deletions. The far end and the peer that was paused may be of release 0.6.0.
+// Suppose that peer A receives a value and is then paused. The bridge moves to peer B, and delivers a newer value.
+// When A resumes, it stores its older value, which overwrites the newer one on all peers. Two mechanisms repair that:
+//
+//  1. Each bridged value carries a dating.Writer, so the restorer notices the wrong order and publishes the newer value again.
+//     The Writer has the version from the original site. A third-party broker has no versions,
+//     so the bridge numbers its connections and their messages instead.
+//  2. If an outdated value from another site remains anyway, peer B ends the bridge's connection.
+//     The next connection resends all values and deletions. This also works if peer A or the other site runs release 0.6.0.
 
-// errOutdated ends a connection between two sites, so that the next connection compares their values.
+// errOutdated ends a connection between two sites, so that the bridge reconnects and all retained messages are sent again.
 var errOutdated = &refusal{"", bridging.ConnectAgain, "an outdated value has arrived from a peer that was paused or partitioned, so the bridge connects again to compare values"}
 
-// valueOrder is the state with which a siteIngress keeps bridged values in order.
+// valueOrder is the state that prevents an older retained message from a bridge from overwriting a newer one.
 type valueOrder struct {
 	// reconnect ends the bridge's connection, so that the bridge connects again.
 	reconnect func(error)
-	// writer identifies the last value from a foreign broker. It is zero if the far end is another site.
+	// writer numbers the retained messages from a third-party broker, which has no versions of its own.
+	// It is zero if the remote broker is a hearsay peer.
 	writer dating.Writer
 }
 
-// orderByConnection numbers this connection, so that values from a foreign broker can be ordered. The number is the version of a
-// record that each connection replaces. So the number grows after a failover, even if the new peer's clock is behind.
+// orderByConnection gives this connection a higher number than all earlier connections of the bridge.
+// Retained messages from a third-party broker have no versions, so they are ordered by this number.
+//
+// Each connection overwrites one retained record, and uses that record's next version as its number.
+// So the number grows even after a failover to a peer whose clock is behind.
 func (in *siteIngress) orderByConnection(ctx context.Context) {
 	s := in.gate
 	topic := bridgeTopics + sessions.Hash(in.bridge) + "/connection"
 	s.onLoop(func(now time.Time) {
 		in.order.writer = dating.Writer{Client: dating.Hash(topic), Since: s.nextVersion(now, topic), Began: s.core.Log.Instant(now)}
 	})
-	// Without the record, the next number still follows the wall clock. The node itself warns of a full table.
+	// Ignore an error. Without the record, the next connection's number comes from the wall clock alone.
+	// If the cause is a full table, the node reports that itself.
 	_, _ = s.post(ctx, s.recordOf(topic, []byte("1")))
 }
 
-// inOrder returns r with the information that orders an incoming retained message among the writes of its source.
+// inOrder returns r with its writer field set, for a retained message that has arrived over a bridge.
+// With that field, peers can tell which of two messages from the same site or broker is newer.
 func (in *siteIngress) inOrder(r retention, topic string, a *arrival) retention {
 	if in.order.writer.Client != 0 {
 		in.order.writer.Count++
@@ -61,7 +70,8 @@ func (in *siteIngress) inOrder(r retention, topic string, a *arrival) retention 
 	return r
 }
 
-// repairOutdated ends each connection whose values have been replaced by outdated ones. Call it each tick.
+// repairOutdated looks for retained messages from a bridge that older ones have overwritten.
+// It ends that bridge's connection, so that the bridge reconnects and resends all retained messages. Call it on each tick.
 func (s *gate) repairOutdated(log *slog.Logger) {
 	var outdated []dating.Outdated[func(error)]
 	var forgotten int
@@ -73,7 +83,7 @@ func (s *gate) repairOutdated(log *slog.Logger) {
 		log.Warn("bridge: "+errOutdated.text, "topic", outdated[0].Topic, "values", len(outdated))
 	}
 	for _, value := range outdated {
-		value.From(errOutdated) // If that connection has ended already, the next one compares the values anyway.
+		value.From(errOutdated) // End the connection. If it has ended already, the next one resends the values anyway.
 	}
 	if forgotten > 0 {
 		log.Info("bridge: this peer no longer watches its oldest bridged topics for outdated values, until their bridge connects again",

@@ -68,8 +68,8 @@ func (o *output) add(p *packet.Packet, v packet.Version, limit uint32) (fits, fu
 	return true, len(*o.pending) >= writeSize
 }
 
-// flush writes the buffered packets. If another goroutine is already writing, flush waits only while more than most bytes are
-// buffered. If most is 0, it waits until that goroutine has finished.
+// flush writes the buffered packets. If another goroutine is already writing, flush leaves the packets to it.
+// It then waits only until the buffer holds no more than `most` bytes, or, if most is 0, until that goroutine has finished.
 func (o *output) flush(most int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -90,9 +90,9 @@ func (o *output) flushAll() bool {
 	return !o.broken && !o.ended
 }
 
-// flushAside is like flush, but leaves a write that would block to a new goroutine. The reader of a client with subscriptions uses it.
-// Messages may fill that client's socket, and the client may not read until its own write completes. A reader that waited for the
-// socket would then deadlock.
+// flushAside is like flush, but if the write would block, it continues on a new goroutine.
+// The goroutine that reads from a subscribing client uses it to avoid a deadlock.
+// Messages may have filled that client's socket, while the client itself is blocked in a write until we read again.
 func (o *output) flushAside() {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -23,7 +23,8 @@ import (
 // parts. The parts of a retained payload are retained too.
 
 const (
-	// partsWithin is how long a delivery waits for parts that have not reached this peer yet. Then the message counts as missed.
+	// partsWithin is how long the delivery of a large payload waits for parts that have not reached this peer yet.
+	// After that, the message is skipped and counted as missed.
 	partsWithin = 5 * time.Second
 	partsPoll   = 50 * time.Millisecond
 )
@@ -31,13 +32,14 @@ const (
 // This fails to compile if the largest payload needs more parts than the format allows.
 const _ = uint(parts.MaxCount - (maxPayload+packetRoom)/parts.Size - 1)
 
-// sent holds the receipts for one published payload.
+// sent holds the receipts for one published payload. A large payload is published as several parts, followed by a head message.
 type sent struct {
 	head  node.Receipt // the receipt of the message on the real topic
 	parts []node.Receipt
 }
 
-// appendTo appends the receipts whose copies must be awaited. A transient message has none.
+// appendTo appends the receipts that must be passed to Node.Await before the payload is acknowledged.
+// It appends none for a transient message, which is never stored.
 func (s *sent) appendTo(list []node.Receipt) []node.Receipt {
 	if s.head.Seq == 0 || s.head.Transient {
 		return list
@@ -69,7 +71,8 @@ func (s *gate) send(ctx context.Context, w write, r *retention) (sent, error) {
 func (s *gate) sendParts(ctx context.Context, w write, count int) (sent, error) {
 	head := w
 	head.Post = headOf(w.Post, parts.Manifest{Count: count, Last: strings.Repeat("0", 100)})
-	if err := head.Check(); err != nil { // The placeholder in Last reserves room for any message ID.
+	// Check the head before any part is published. The 100 zeros stand in for the last part's ID, which is not known yet.
+	if err := head.Check(); err != nil {
 		return sent{}, err
 	}
 	manifest, receipts, err := s.postParts(ctx, w)
@@ -83,14 +86,16 @@ func (s *gate) sendParts(ctx context.Context, w write, count int) (sent, error) 
 
 func partCount(payload []byte) int { return (len(payload) + parts.Size - 1) / parts.Size }
 
-// headOf returns the head message, which describes a payload that was split into parts.
+// headOf returns the message that is published in place of post after its payload was split into parts.
+// It has the manifest f in a header, and a short explanation as its payload.
 func headOf(post node.Post, f parts.Manifest) node.Post {
 	post.Text = fmt.Appendf(nil, "an MQTT payload of %d bytes, which only MQTT clients and `get --raw` get whole", len(post.Text))
 	post.Headers = append(slices.Clip(post.Headers), node.Header{Key: parts.Header, Value: f.String()})
 	return post
 }
 
-// postParts publishes the parts of a payload, without their head. The caller holds s.parting.
+// postParts splits a large payload into parts, and publishes each part.
+// It returns the manifest for the head message, which the caller publishes afterwards. The caller must hold s.partsLock.
 func (s *gate) postParts(ctx context.Context, w write) (f parts.Manifest, receipts []node.Receipt, _ error) {
 	f = parts.Manifest{Count: partCount(w.Text), Checksum: crc32.ChecksumIEEE(w.Text)}
 	for i, topic := range partTopics(w.Topic, 0, f.Count) {
@@ -121,8 +126,11 @@ func partOf(w *write, topic string, text []byte) write {
 	return write{Post: part, date: w.date}
 }
 
-// payload returns the whole payload of m, or false if parts are missing. It waits only for parts that may still be in flight. So it
-// does not wait if m was imported, or if atStart says that m was already in the complete table when the subscription began.
+// payload returns the whole payload of m, and reassembles it if it was published in parts. It returns false if parts are missing.
+//
+// It waits up to partsWithin for missing parts, except in two cases where none can be in flight.
+// One is that m was imported, and so has a different publisher than its parts.
+// The other is that atStart is true: m was already stored when the subscription began.
 func (s *gate) payload(ctx context.Context, m *node.Message, atStart bool) ([]byte, bool) {
 	f := parts.ManifestIn(m.Headers)
 	if f.Count == 0 {
@@ -144,9 +152,11 @@ func (s *gate) payload(ctx context.Context, m *node.Message, atStart bool) ([]by
 	}
 }
 
-// partsOwner returns the topic under whose hash the parts of a head message are stored. A dead letter shares the parts of its original
-// event, and its manifest header then precedes the dead-letter headers. If a dead letter was split again, for example at another site,
-// its manifest follows those headers, and it has its own parts.
+// partsOwner returns the topic from which the topics of the parts of m are derived. Normally that is m.Topic.
+//
+// A dead letter reuses the parts of its original message, so the result is then the original topic.
+// In that case the parts header comes before the dead-letter headers.
+// If it comes after them, the dead letter itself was split, for example at another site, and has its own parts.
 func partsOwner(m *node.Message) string {
 	if !strings.HasPrefix(m.Topic, letterTopics) && !strings.HasPrefix(m.Topic, shareLetterTopics) {
 		return m.Topic

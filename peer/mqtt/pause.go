@@ -9,8 +9,8 @@ import (
 // peer resumes, it must ignore their stale CONNECT packets, which would take over the clients' live connections.
 
 const (
-	// pausedAfter is the time between two ticks that shows that the server was paused. After it resumes, the server counts as recently
-	// paused for the same time.
+	// pausedAfter is the gap between two ticks from which the server concludes that its process was paused.
+	// After it resumes, the server counts as recently paused for the same duration.
 	pausedAfter = tick * 3 / 2
 	// hangUpWithin is how long a recently paused server waits after CONNECT to see whether the client has closed the connection.
 	hangUpWithin = 100 * time.Millisecond

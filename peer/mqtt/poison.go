@@ -16,14 +16,14 @@ import (
 	"hearsay/peer/node"
 )
 
-// This file stops one message of a shared subscription from crashing its clients forever. A crash counts against each message that the
-// client had not acknowledged. Such a message is a suspect. It is delivered alone from then on, so further crashes count against no
-// other message. After maxAttempts crashes it becomes a dead letter. The counts are stored in the group's records, so all peers share
-// them.
+// This file stops a poison message in a shared subscription from crashing its clients forever.
+// When a client crashes, each message that it had not acknowledged gets one crash counted, and becomes a suspect.
+// A suspect is delivered alone from then on, so further crashes count against no other message.
+// After maxAttempts crashes it becomes a dead letter. The counts are stored with the consumer group, so all peers share them.
 
 const (
-	// defaultMaxAttempts is how many deliveries of a message may end in a crash. The first crash may be another message's
-	// fault, and the second a coincidence.
+	// defaultMaxAttempts is how often clients may crash while they hold a message, before that message becomes a dead letter.
+	// Fewer would not do: the first crash may be another message's fault, and the second a coincidence.
 	defaultMaxAttempts = 3
 	// shareLetterTopics is the topic prefix for the dead letters of shared subscriptions. The share name follows.
 	shareLetterTopics = "$dead/share/"
@@ -32,8 +32,9 @@ const (
 // maxAttempts returns how many deliveries of a message may end in a crash. A negative number means no limit.
 func (s *Server) maxAttempts() int { return cmp.Or(s.cfg.MaxAttempts, defaultMaxAttempts) }
 
-// hasCrashed reports whether the connection has ended because the client failed. A takeover counts as a crash, because a client that
-// restarts within its Keep Alive takes over its own connection.
+// hasCrashed reports whether the connection has ended because the client failed.
+// A new connection with the same client ID counts as a crash too.
+// That is what the server sees if a client crashes and restarts before its Keep Alive expires.
 func (c *client) hasCrashed() bool {
 	why := context.Cause(c.ctx)
 	if r, refused := errors.AsType[*refusal](why); refused {
@@ -59,14 +60,16 @@ func (m *member) countCrash() {
 	m.onLoop(func(member *group.Member) { member.Crash(len(m.jobs)) })
 }
 
-// isSuspect reports whether a message with this many crashes must be delivered alone. The last permitted attempt is always delivered
-// alone.
+// isSuspect reports whether m must be delivered alone, so that a crash of the client can be blamed on it.
+// That is so if a client has already crashed while it held m.
+// With a limit of one attempt, it is so for every message that is not transient.
 func (s *Server) isSuspect(m *node.Message, crashes int) bool {
 	return crashes > 0 || s.maxAttempts() == 1 && !m.Transient
 }
 
-// sendSuspect delivers one message while the member has no other job, and the client has no other suspect in flight. whole is false if
-// the rest of the batch must go to other members.
+// sendSuspect delivers a message that may crash the client, and waits for its PUBACK. The slice suspect holds that one message.
+// It is sent only when this subscription has no unacknowledged message, and the client has no other such message in flight.
+// whole is false if the rest of the batch must go to other members.
 func (m *member) sendSuspect(ctx context.Context, s *sender, suspect []node.Message, crashes int) (whole bool, err error) {
 	if err := m.awaitJobs(ctx); err != nil {
 		return false, err
@@ -74,7 +77,8 @@ func (m *member) sendSuspect(ctx context.Context, s *sender, suspect []node.Mess
 	if crashes >= s.server.maxAttempts() {
 		return true, m.deadLetter(ctx, m.begin(), &suspect[0], crashes)
 	}
-	// Wait until no other member of this client has a suspect in flight. That member's ackTimeout limits the wait.
+	// Wait until no other shared subscription of this client has a suspect message in flight.
+	// The wait is limited, because that subscription ends after ackTimeout.
 	for taken := false; !taken; {
 		select {
 		case s.shares.suspect <- struct{}{}:
@@ -86,7 +90,8 @@ func (m *member) sendSuspect(ctx context.Context, s *sender, suspect []node.Mess
 		}
 	}
 	defer func() {
-		// After ErrMemberSilent the connection is about to end. Keep the slot then, so that the crash counts against no other suspect.
+		// ErrMemberSilent means that the client hangs, and its connection is about to end.
+		// Keep the semaphore then, so that no other suspect message is sent and blamed for this crash.
 		if !errors.Is(err, node.ErrMemberSilent) {
 			<-s.shares.suspect
 		}
@@ -96,8 +101,9 @@ func (m *member) sendSuspect(ctx context.Context, s *sender, suspect []node.Mess
 	}
 	err = m.awaitJobs(ctx)
 	if s.hasCrashed() && m.hasJobs() && crashes+1 >= s.server.maxAttempts() {
-		// Write the dead letter now, because a group of clean sessions may end with this member. If that fails, the crash is counted,
-		// and the next member writes the dead letter.
+		// This was the last attempt, so write the dead letter now.
+		// If all sessions of the group are clean, the group may be deleted when this member leaves.
+		// If the write fails, the crash is still counted, and the next member writes the dead letter.
 		last, cancel := context.WithTimeout(s.server.ctx, finishWithin)
 		defer cancel()
 		_ = m.deadLetter(last, s.job, &suspect[0], crashes+1)
@@ -142,7 +148,7 @@ func (m *member) deadLetter(ctx context.Context, j *job, message *node.Message, 
 	return nil
 }
 
-// storeLetter publishes a dead letter, and retries until the letter has enough copies or ctx ends.
+// storeLetter publishes a dead letter. It retries until the letter is on disk or replicated as the node requires, or ctx ends.
 func (m *member) storeLetter(ctx context.Context, failure deadletter.Failure) error {
 	s, w := m.client.server, m.worker.Load()
 	var receipt sent
@@ -157,7 +163,8 @@ func (m *member) storeLetter(ctx context.Context, failure deadletter.Failure) er
 			err = s.node.Await(try, receipt.appendTo(nil)...)
 		}
 		cancel()
-		// An evicted dead letter can get no more copies. Its original message is older, and so has been evicted too.
+		// ErrEvicted means that the dead letter has already been dropped from the log, so waiting longer cannot help.
+		// Treat it as stored: the original message is older, and so is gone too.
 		if err == nil || errors.Is(err, outbox.ErrEvicted) {
 			return nil
 		}

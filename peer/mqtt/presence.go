@@ -15,15 +15,17 @@ import (
 	"hearsay/peer/node"
 )
 
-// Servers learn about each other through presence tokens. Each server holds the token "mqtt". It also holds a token for each client,
-// whose data is one line of JSON.
+// Servers learn about each other through presence tokens: names that a peer announces to the mesh for as long as it holds them.
+// Each server holds the token "mqtt". It also holds one token for each connected client, whose data is one line of JSON.
 
 const (
 	serverToken = "mqtt"
-	// serverData is the data of a server's token. A server of release 0.4.0 has a token without data.
+	// serverData is the data of the presence token that announces an MQTT server.
+	// A server of release 0.4.0 has a token without data, which is how others recognize it.
 	serverData = "records"
-	// handOverWithin is how long CONNECT waits for the client's previous peer to save the session and release the client's token. A
-	// peer that takes longer is probably dead, and the client then receives some messages twice.
+	// handOverWithin is how long CONNECT waits for the peer that had the client before to save the session and close its connection.
+	// A peer that takes longer is probably dead.
+	// The session then resumes from an earlier save, so the client receives some messages twice.
 	handOverWithin = time.Second
 	handOverPoll   = 5 * time.Millisecond
 	// sightWithin is how long a starting server delays CONNECT while it learns which clients are connected to other peers.
@@ -37,8 +39,8 @@ type tokenData struct {
 	Site  string `json:"site,omitempty"`       // the client's site, if the client is a bridge
 }
 
-// announce publishes the client's presence token. It then waits up to handOverWithin for other peers to release their tokens for the
-// same client ID.
+// announce tells the other peers that the client is connected here, by publishing a presence token.
+// A peer with an older connection of the same client ID then closes that connection. announce waits up to handOverWithin for that.
 func (c *client) announce() error {
 	s := c.server
 	line, _ := json.Marshal(tokenData{Since: c.connection.Since, Site: c.connection.Site}) // Numbers and strings always marshal.
@@ -71,7 +73,8 @@ func connectionOf(t *node.Token) (roster.Connection, tokenData) {
 	return roster.Connection{Name: t.Name, Since: data.Since, Peer: t.Peer(), Site: data.Site}, data
 }
 
-// joinServers announces this server's token until held ends, and starts to watch the tokens of the other servers.
+// joinServers announces this server to the mesh with a presence token, which lasts until the context held ends.
+// It also starts to watch the tokens of the other servers and their clients.
 func (s *Server) joinServers(held context.Context) error {
 	if err := s.node.Announce(held, serverToken, []byte(serverData)); err != nil {
 		return fmt.Errorf("announce the MQTT server: %w", err)

@@ -7,23 +7,28 @@ import (
 	"hearsay/peer/node"
 )
 
-// presentValues ensures that a resumed session ends up with the current retained message of each topic. The client is assumed to have
-// the values that its previous peer had. After a merge of sessions, it is assumed to have only the values that all of its peers had.
-// The other values are sent after its queued messages. Only the node's loop accesses this state.
+// presentValues ensures that a client that resumes a session ends up with the current retained message of each subscribed topic.
+// The session record says which retained messages the client has.
+// If several records were merged, only the messages that all of them list count.
+// The missing ones are sent after the client's queued messages. Only the node's event loop accesses this state.
 type presentValues struct {
-	had         *sessions.Watermarks // the values that the client is known to have; nil if its record does not say
-	due         bool                 // The values that the client lacks have not been added to the feed yet.
-	unconfirmed bool                 // The feed has returned values that its position does not cover, and the client may not have received them.
+	had *sessions.Watermarks // the values that the client is known to have; nil if its record does not say
+	due bool                 // The values that the client lacks have not been added to the feed yet.
+
+	// unconfirmed is true while the client may not have received retained messages that the feed took from the table.
+	// The feed's log position does not track those.
+	unconfirmed bool
 }
 
-// resume starts from the watermarks of a session record. had may be nil.
+// resume sets had, the retained messages that the client has according to its session record.
+// If had is nil, nothing is known, and no retained messages are added.
 func (p *presentValues) resume(had *sessions.Watermarks) {
 	p.had = had
 	p.due = had != nil
 }
 
-// amend appends the values that the client lacks to the feed's queue, once the feed has reached the end of the log. queue[first:] are
-// the messages that are new since the last call.
+// amend appends the retained messages that the client lacks to queue, and returns queue.
+// It does so once, when cursor has reached the end of the log. queue[first:] are the messages that are new since the last call.
 func (p *presentValues) amend(log *journal.Log, cursor *journal.Reader, queue []node.Message, first int) []node.Message {
 	if p.due && cursor.AtEnd() {
 		p.due = false
@@ -35,8 +40,8 @@ func (p *presentValues) amend(log *journal.Log, cursor *journal.Reader, queue []
 	return queue
 }
 
-// save returns the watermarks to store in the session record. Once the client has received all values, they equal this peer's
-// watermarks.
+// save returns the set of retained messages that the client is known to have, for the session record.
+// ofPeer is the set that this peer has. Once the client has caught up, the two are equal.
 func (p *presentValues) save(feed *readers.Reader, ofPeer *sessions.Watermarks) *sessions.Watermarks {
 	if feed.Settle() {
 		p.unconfirmed = false
@@ -44,7 +49,9 @@ func (p *presentValues) save(feed *readers.Reader, ofPeer *sessions.Watermarks) 
 	switch {
 	case feed.AtEnd() && !p.due && !p.unconfirmed:
 		p.had = ofPeer.Clone()
-	case p.had != nil: // In the meantime, SUBSCRIBE may have sent the client older values, if this peer lags.
+	case p.had != nil:
+		// The client has not caught up, so keep only what this peer has too.
+		// If this peer lags, a SUBSCRIBE may have sent the client older values than it had before.
 		p.had = sessions.Intersect(p.had, ofPeer)
 	}
 	return p.had

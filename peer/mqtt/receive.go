@@ -76,7 +76,8 @@ func (c *client) onPublish(p *packet.Packet) error {
 		a.receipt, repeated = c.acks.repeats(p)
 	}
 	if unfit != nil {
-		a.refusal = refuse(unfit.cause, packet.Unacceptable, "%s", unfit.text) // PUBACK and PUBREC allow fewer reason codes than DISCONNECT.
+		// Replace the reason code, which is meant for DISCONNECT and may not be valid in PUBACK or PUBREC.
+		a.refusal = refuse(unfit.cause, packet.Unacceptable, "%s", unfit.text)
 	} else if !repeated {
 		a.receipt, a.refusal = c.publish(p)
 	}
@@ -88,8 +89,8 @@ func (c *client) onPublish(p *packet.Packet) error {
 		// Skip the message. If we disconnected, the other broker would reconnect and send the same message first, forever.
 		c.refused(refuse(r.cause, 0, "a bridge's message on %.64q is skipped: %s", p.Topic, r.text))
 	} else if r != nil {
-		// If the client cannot receive a reason code, only closing the connection can tell it that a message was lost. A denial by the
-		// ACL is silent, as in Mosquitto.
+		// A QoS 0 message or a client before MQTT 5 gets no reason code, so closing the connection is the only way to report a lost message.
+		// A message that the ACL denies is dropped silently, as in Mosquitto.
 		lost := r.cause != causeForbidden && r.cause != causeUnretained
 		if !canTell && lost || r == errStopping || r == errTakenOver || c.ctx.Err() != nil {
 			return r
@@ -137,8 +138,9 @@ func (c *client) checkTopic(topic string) *refusal {
 	return nil
 }
 
-// postOf converts the client's PUBLISH into a Post. If the client may not publish to its own Response Topic, that topic is hidden from
-// responders that do not use MQTT. No ACL restricts those responders, so the client could otherwise use them to bypass its ACL.
+// postOf converts the client's PUBLISH into a Post.
+// If the client may not publish to its own Response Topic, postOf moves that topic to a header that only MQTT subscribers get.
+// Other subscribers have no ACL, so the client could otherwise make them publish a response on a forbidden topic.
 func (c *client) postOf(p *packet.Packet) node.Post {
 	post := postOf(p)
 	for i, h := range post.Headers {
@@ -161,7 +163,7 @@ func (c *client) publish(p *packet.Packet) (sent, *refusal) {
 	c.shares.awaitJoined(p.Topic)
 	w := write{Post: c.postOf(p), client: c.id, alone: !c.input.reader.Buffered()}
 	w.parent = parentIn(w.Headers)
-	w.Async = true // The acknowledger waits for the copies.
+	w.Async = true // Do not wait for the disk or for replication here. c.acks does that before it sends the acknowledgement.
 	verdict, err := c.foreignBridge.judge(p)
 	if err != nil {
 		c.end(refusalOf(err))

@@ -11,18 +11,19 @@ import (
 	"hearsay/peer/node"
 )
 
-// secureWithin is how long a closing connection waits for the copies of its QoS 2 messages. It is shorter than handOverWithin.
+// secureWithin is how long a closing connection waits until its QoS 2 messages are on disk or replicated.
+// It is shorter than handOverWithin, so that the session is saved while the client's next peer still waits for it.
 const secureWithin = 750 * time.Millisecond
 
 // unreleased is a QoS 2 message that has been published, and whose PUBREL has not arrived.
 type unreleased struct {
 	sum       uint32
-	unsafe    sent // the message's receipts; zero once it has enough copies
+	unsafe    sent // the message's receipts; zero once the message is on disk or replicated as required
 	inherited bool // An earlier connection received the message.
 }
 
-// repeats reports whether p retransmits a QoS 2 message that is already published. It returns the receipts of the original, so that
-// the new PUBREC waits for the same copies.
+// repeats reports whether p retransmits a QoS 2 message that is already published.
+// It returns the receipts of the original, so that the new PUBREC also waits until the original is stored.
 func (k *acknowledger) repeats(p *packet.Packet) (sent, bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -44,8 +45,8 @@ func (k *acknowledger) hold(id uint16, u unreleased) {
 	k.unreleased[id] = u
 }
 
-// settle records whether a QoS 2 message has got enough copies. Call it before sending PUBREC. If the message is not safe, its packet
-// ID is forgotten: a PUBREC with an error gets no PUBREL, and the client may reuse the ID.
+// settle records whether the QoS 2 message with the packet ID id was stored durably (safe). Call it before sending PUBREC.
+// If the message is not safe, settle forgets the packet ID: a PUBREC with an error gets no PUBREL, and the client may reuse the ID.
 func (k *acknowledger) settle(id uint16, message node.Receipt, safe bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -68,8 +69,8 @@ func (k *acknowledger) release(id uint16) bool {
 	return held
 }
 
-// secureReceived waits up to secureWithin for the copies of the unreleased QoS 2 messages. Once a message has its copies, any peer can
-// acknowledge a retransmission without publishing it again.
+// secureReceived waits up to secureWithin until the QoS 2 messages that await PUBREL are on disk or replicated.
+// After that, the client's next peer can acknowledge a retransmission without publishing the message again.
 func (k *acknowledger) secureReceived() {
 	k.mu.Lock()
 	held := maps.Clone(k.unreleased)
@@ -78,7 +79,8 @@ func (k *acknowledger) secureReceived() {
 	for _, u := range held {
 		receipts = u.unsafe.appendTo(receipts)
 	}
-	ctx, cancel := context.WithCancel(context.Background()) // Await would count an expired deadline as a lack of copies, so cancel instead.
+	// Use cancellation instead of a deadline. Await would count an expired deadline as a replication failure, and warn of it.
+	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	defer time.AfterFunc(secureWithin, cancel).Stop()
 	if k.client.server.node.Await(ctx, receipts...) != nil {
@@ -102,13 +104,14 @@ func (k *acknowledger) savedReceived() (list []sessions.Received) {
 	return list
 }
 
-// inherit restores the unreleased QoS 2 messages of the previous connection. Only the peer that published a message can wait for its
-// copies. So a message of another peer that still lacks copies is forgotten, and its retransmission is published again.
+// inherit restores the QoS 2 messages for which the previous connection still awaited PUBREL.
+// It skips a message that another peer published and that was not stored durably yet, because only that peer can wait for that.
+// When the client retransmits such a message, it is published again.
 func (k *acknowledger) inherit(list []sessions.Received, self wire.ID) {
 	for _, saved := range list {
 		u := unreleased{sum: saved.Sum, inherited: true}
 		for _, id := range saved.Unsafe {
-			origin, seq, _ := wire.ParseMessageID(id) // An invalid ID counts as another peer's.
+			origin, seq, _ := wire.ParseMessageID(id) // With an invalid ID, the message counts as published by another peer.
 			u.unsafe = sent{node.Receipt{Origin: origin, Seq: seq}, u.unsafe.appendTo(nil)}
 		}
 		if len(saved.Unsafe) == 0 || u.unsafe.head.Origin.ID() == self {

@@ -16,13 +16,14 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// records indexes the session and will records in the table of values. Only the node's loop accesses it.
+// records is an index of the sessions and wills that are stored in the node's table of retained messages.
+// Only the node's event loop accesses it.
 type records struct {
 	revision  uint64              // the table revision up to which the index is current
 	erased    uint64              // the result of table.Erased at the last update
 	sessions  map[string][]string // the topics of each client's session records, by the hash of the client ID
-	published map[string]bool     // the topics whose value is a will
-	values    sessions.Watermarks // watermarks of all values that the table has had, except hidden ones
+	published map[string]bool     // the topics whose retained message is a published will
+	values    sessions.Watermarks // the set of all retained messages that the table has had, except internal ones
 	board     *wills.Board
 }
 
@@ -35,11 +36,12 @@ type storedSession struct {
 	ttl     time.Duration
 }
 
-// headerClock is the header of a session record that has its writer's dating.Clock reading. With it, a peer can advance its own clock
-// without decoding the record.
+// headerClock is a header of a session record. It has the time of writing on the logical clock that numbers connections (dating.Clock).
+// A peer that receives the record advances its own clock from this header, without decoding the record.
 const headerClock = "mqtt-clock"
 
-// openRecords sets up the index of records, and starts to show wills to the node's readers.
+// openRecords sets up the index of stored sessions and wills.
+// It also hooks into the node, so that subscribers that do not use MQTT get the wills of unreachable peers' clients too.
 func (s *Server) openRecords() {
 	earlier, err := recordRun(s.core.Folder, s.node.ID())
 	if err != nil {
@@ -69,7 +71,8 @@ func (s *Server) followRecords(now time.Time) {
 	if r.erased == s.table.Erased() {
 		return
 	}
-	r.erased = s.table.Erased() // Some deletions have left no entry in the table, so check all indexed topics.
+	// Some topics were removed from the table without a tombstone, so the loop above has missed them. Check every indexed topic.
+	r.erased = s.table.Erased()
 	for e := range r.board.Entries() {
 		if strings.HasPrefix(e.Key, wills.Topics) && s.table.Get(e.Key) == nil {
 			r.board.Remove(now, e.Key)
@@ -112,9 +115,11 @@ func (s *Server) takeSessionRecord(now time.Time, v *values.Value) {
 	}
 }
 
-// takeRetained indexes a retained message, and advances the clock past the number of the connection that wrote it. The message may be
-// the will of a connection that is still open here. That means that this peer was partitioned for a day. The client is then
-// disconnected, so that it reconnects and publishes its birth message again.
+// takeRetained indexes the retained message v, and advances s.clock past the number of the connection that published it.
+//
+// v may be the will of a client that is still connected here.
+// Another peer publishes such a will if this peer has been unreachable for a day.
+// takeRetained then disconnects the client, so that it reconnects and announces again that it is online.
 func (s *Server) takeRetained(now time.Time, v *values.Value) {
 	if !v.Hidden {
 		s.records.values.Add(v.Stamp)
@@ -165,8 +170,8 @@ func (s *Server) allSessions() (all [][]storedSession) {
 	return all
 }
 
-// awaitValues waits until a peer that has just started has loaded the table of values. It ignores a full or incomplete table, because
-// values that arrive later are still delivered to subscribers.
+// awaitValues waits until a peer that has just started has loaded the retained messages from its neighbors.
+// It ignores errors, such as a full table, because messages that arrive later are still delivered to subscribers.
 func (s *Server) awaitValues(ctx context.Context) {
 	if !s.loaded.Load() {
 		_, _ = s.node.Values(ctx, ownLevel)

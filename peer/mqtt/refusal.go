@@ -38,8 +38,8 @@ const (
 	causeUnretained  cause = "unretained"
 	causeSkipped     cause = "skipped"
 	causePoison      cause = "poison"
-	causeRetried     cause = "retried" // only in a bridge's log
-	causeMissed      cause = "missed"  // only in the log, because missed messages have their own counter
+	causeRetried     cause = "retried" // appears only in a bridge's log, and not in the status
+	causeMissed      cause = "missed"  // appears only in the log, because the status counts missed messages separately
 )
 
 // logEvery is the minimum interval between two log lines for one cause. Refusals in between are only counted.

@@ -16,20 +16,21 @@ import (
 )
 
 const (
-	// partOverhead is an upper bound on the bytes that a part uses in the table in addition to its payload.
+	// partOverhead is an upper bound on the bytes that one part of a large retained payload uses in the table, in addition to its data.
 	partOverhead = 1 << 10
-	// leaveToWriter is how many ticks other peers wait before they restore a displaced write. The peer that made the write goes first.
+	// leaveToWriter is how many ticks a peer waits before it republishes another peer's retained message that an older one has overwritten.
+	// The wait lets the peer that published the message repair it first.
 	leaveToWriter = 2
 )
 
-// retention is the state of one retained write, which is a single message or a payload in parts. Its date method runs on the node's
-// loop.
+// retention is the state of publishing one retained message. A large payload is published as several parts, which share this state.
+// The node calls the date method on its event loop, to get the version of each part.
 type retention struct {
 	gate    *gate
 	topic   string
 	size    int // the payload size
 	writer  dating.Writer
-	reserve bool          // The topic is that of a will, so the write may use the table's reserve.
+	reserve bool          // The message is on a will's topic, so it may use the table's reserved space even if the table is full.
 	will    *wills.Record // nil unless the message is a will
 
 	// admits is nil unless the message arrived over a bridge. It returns an error if the write must not replace the topic's current
@@ -38,10 +39,11 @@ type retention struct {
 
 	parts    int    // the number of parts of the new payload
 	oldParts int    // the number of parts of the previous payload
-	version  uint64 // 0 until the write's first message is accepted
+	version  uint64 // the version of all parts; 0 until date has accepted the first one
 }
 
-// date gives each message of the write the same version, so that all its parts win or lose together.
+// date is the outbox.Dater of the retained message: it returns the version, and fills in the header that names the writer.
+// All parts of a large payload get the same version, so that they win or lose together against a concurrent write.
 func (r *retention) date(now time.Time, head *wire.Head) (uint64, error) {
 	if r.version == 0 {
 		if err := r.begin(now, head); err != nil {
@@ -68,7 +70,8 @@ func (r *retention) begin(now time.Time, head *wire.Head) error {
 			return err
 		}
 	}
-	// The will is another peer's. The board chose it in an earlier turn of the loop, so check again that it still applies.
+	// abandoned is true if this peer publishes the will of another peer's client.
+	// That was decided earlier, so check again that no newer retained message has arrived since.
 	abandoned := r.will != nil && r.will.Peer != s.node.ID()
 	if r.writer.Stale(old) || abandoned && !r.will.Covers(old) {
 		return errTakenOver
@@ -116,8 +119,9 @@ func addHeader(post *node.Post, key, value string) {
 	}
 }
 
-// publish publishes a message of any size. If the table has no room for a retained message, publish sends it unretained, and returns
-// both the receipt and a refusal.
+// publish publishes a message of any size.
+// If the message is retained and the table of retained messages is full, publish sends it as an ordinary message.
+// It then returns both the receipt and a refusal.
 func (s *gate) publish(ctx context.Context, w write, r retention) (sent, error) {
 	if !w.Keep {
 		return s.send(ctx, w, nil)
@@ -149,13 +153,14 @@ func (s *gate) retain(ctx context.Context, w write, r retention) (sent, error) {
 	for _, topic := range partTopics(w.Topic, r.parts, r.oldParts) {
 		deletion := partOf(&w, topic, nil)
 		deletion.TTL = 0
-		_, _ = s.post(ctx, deletion) // After an error, the sweeper deletes the part.
+		_, _ = s.post(ctx, deletion) // After an error, the part stays until the periodic sweep deletes it.
 	}
 	return receipt, nil
 }
 
-// restorer repairs displaced writes. A retained write is displaced when an earlier write of the same client has overwritten it. The
-// restorer then publishes the later write again.
+// restorer repairs retained messages that were stored in the wrong order.
+// If a client moves to another peer, a delayed older message can overwrite (displace) its newer one.
+// The restorer then publishes the newer message again.
 type restorer struct {
 	gate   *gate
 	waited map[values.Stamp]int // how many ticks each displaced write has waited
@@ -172,7 +177,7 @@ func (r *restorer) restore(ctx context.Context) {
 				s.table.Dismiss(topic)
 			case !v.Own && r.waited[v.Stamp] < leaveToWriter:
 				waited[v.Stamp] = r.waited[v.Stamp] + 1
-			case !v.Hidden: // Parts are hidden, and are restored together with their head message.
+			case !v.Hidden: // Skip the parts of large payloads, which are hidden. They are restored together with their head message.
 				list, version := dating.Restoration(s.table, v, partTopics(topic, 0, parts.ManifestIn(v.Headers).Count))
 				for _, v := range list {
 					writes = append(writes, s.restoring(now, v, version))
@@ -186,7 +191,7 @@ func (r *restorer) restore(ctx context.Context) {
 	}
 }
 
-// restoring returns the write that publishes a displaced value again, with the given version.
+// restoring returns the write that publishes v again with the given version, after an older message has overwritten v.
 func (s *gate) restoring(now time.Time, v *values.Value, version uint64) write {
 	post := node.Post{Topic: v.Topic, Headers: slices.Clone(v.Headers), Text: v.Text, Keep: true, Transient: v.Transient, Hidden: v.Hidden}
 	if v.TTL > 0 && !v.Deleted() {
@@ -195,7 +200,8 @@ func (s *gate) restoring(now time.Time, v *values.Value, version uint64) write {
 	writer, _ := dating.WriterOf(v)
 	return write{Post: post, date: func(now time.Time, head *wire.Head) (uint64, error) {
 		present := s.table.Get(head.Topic)
-		if present != nil && present.Version >= version { // A node's server and its bridge each have a restorer.
+		if present != nil && present.Version >= version {
+			// v may be restored already, because the node's server and its bridge each run a restorer.
 			return 0, errChanged
 		}
 		s.table.Backdate(version)

@@ -13,11 +13,15 @@ import (
 )
 
 const (
-	// runsFile lists the peer IDs of the runs that have served MQTT from a data folder. A peer publishes the wills that these runs
-	// have left. One ID for the whole folder would not work, because a copy of the folder would have the same ID. With an ID for each
-	// run, copies share only runs that have ended.
+	// runsFile is a file in the data folder.
+	// Each start of the peer (a run) has a new peer ID, and the file lists the IDs of the runs that served MQTT.
+	// After a restart, the peer publishes the wills that those runs have left.
+	//
+	// One fixed ID per folder would not work, because a peer on a copy of the folder would publish the wills of the running original.
+	// With one ID per run, a copy shares only the IDs of runs that have ended.
 	runsFile = "mqtt-runs"
-	// maxRuns limits the runs in runsFile. The wills of an older run are only shown, like the wills of any dead peer.
+	// maxRuns limits the peer IDs in runsFile.
+	// This peer treats the wills of an older run like those of any other dead peer: it delivers them only to its own subscribers.
 	maxRuns = 100
 )
 

@@ -16,8 +16,9 @@ import (
 )
 
 const (
-	// A session with up to fewFilters filters is saved after each change. A larger session collects its changes for gatherFor, because
-	// a hub may subscribe to its devices one by one.
+	// A session with up to fewFilters filters is saved after each change of its filters.
+	// For a larger session, the save is delayed by gatherFor to batch changes.
+	// Such a client may be subscribing to hundreds of devices, one SUBSCRIBE at a time.
 	fewFilters = 16
 	gatherFor  = 200 * time.Millisecond
 	// filterOverhead is an upper bound on the bytes that a filter uses in a session record in addition to its text.
@@ -99,7 +100,7 @@ func (s *session) hasRoom(added []packet.Filter) bool {
 		r.Filters = append(r.Filters, sessions.Filter{Text: f.Text, Options: byte(f.Options)})
 	}
 	for i := range r.Filters {
-		r.Filters[i].Grant = sessions.Grant{} // A record that is too large can omit the grants.
+		r.Filters[i].Grant = sessions.Grant{} // Do not count the Grant, because Encode omits it from a record that is too large.
 	}
 	s.room = sessions.FilterRoom - len(r.Encode())
 	return s.room >= 0
@@ -127,9 +128,9 @@ func (s *session) saveFilters() {
 	}
 }
 
-// save writes the record of a persistent session, and then deletes the records that it replaces. It returns the size of the record.
-// After an error, the client stays connected and the next tick tries again. The caller must hold s.lock, except while it handles
-// CONNECT.
+// save writes the record of a persistent session, and then deletes the older records that were merged into it.
+// It returns the size of the record. After an error, the client stays connected and the next tick tries again.
+// The caller must hold s.lock, except while it handles CONNECT.
 func (s *session) save(ctx context.Context, headers []node.Header) (size int) {
 	c := s.client
 	s.unsaved.Store(false)
@@ -140,7 +141,9 @@ func (s *session) save(ctx context.Context, headers []node.Header) (size int) {
 	r := s.record()
 	w := c.server.recordOf(s.topic(), r.Encode())
 	w.Headers = append(slices.Clip(headers), node.Header{Key: headerClock, Value: strconv.FormatUint(r.Written, 10)})
-	w.TTL = wire.MaxTTL // Time spent on a stalled link counts toward a message's age only if the message has a TTL.
+	// Set a TTL although the record should not expire.
+	// Peers need the record's exact age, and they count the time spent on a stalled link only for a message with a TTL.
+	w.TTL = wire.MaxTTL
 	if r.Closed {
 		w.TTL = time.Duration(r.Expiry) * time.Second
 	}

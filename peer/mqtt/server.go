@@ -20,15 +20,14 @@ import (
 )
 
 const (
-	// maxClients limits the connected clients. Together with maxDelayedWills, it leaves some of the node's presence tokens for other
-	// uses. A further client is refused as busy.
+	// maxClients limits the connected clients. A further client is refused as busy.
+	// Each client and each delayed will uses a presence token, so maxClients + maxDelayedWills stays below node.MaxTokens.
 	maxClients = 1500
-	// payloadShare divides the size limit of the log to give the largest payload, which is at most maxPayload. A larger payload is
-	// refused.
+	// The largest payload is the log's size limit divided by payloadShare, but at most maxPayload. A larger payload is refused.
 	payloadShare = 16
 	maxPayload   = 64 << 20
-	// packetRoom is how many bytes a packet may have in addition to the largest payload. It is twice the bus's limit for topic and
-	// headers.
+	// packetRoom is how many bytes a packet may have in addition to the largest payload.
+	// It is twice the node's limit for the topic and headers of a message.
 	packetRoom = 8 << 10
 	// tick is how often the server checks files, sessions, losses and wills.
 	tick = time.Second
@@ -51,10 +50,10 @@ type Server struct {
 
 	ctx     context.Context
 	stop    context.CancelCauseFunc
-	release context.CancelFunc // releases the server's own presence token
+	release context.CancelFunc // withdraws the announcement to other peers that this server runs
 	wg      sync.WaitGroup
 	ready   chan struct{} // closed once the clients of other peers are known
-	hashing chan struct{} // holds a value for each password that is being checked
+	hashing chan struct{} // a semaphore that limits concurrent password checks
 
 	counts      counts
 	refusals    refusals
@@ -67,12 +66,12 @@ type Server struct {
 
 	bridgeLoss, bridgeRefusal recentWarning
 
-	// The node's loop locks mu to build the status, so code that holds mu must not call the node.
+	// The node's event loop locks mu to build the status, so code that holds mu would deadlock if it called the node.
 	mu            sync.Mutex
-	clients       map[string]*client // by token name; includes disconnected clients whose will is delayed
+	clients       map[string]*client // by sessions.TokenName of the client ID; includes disconnected clients whose will is delayed
 	delayedWills  int
 	clientsByHash map[string]*client
-	willSlots     map[string]*client // by the topic of the will's record
+	willSlots     map[string]*client // the clients that have a will, by the topic under which that will is stored
 	freeSlots     []string
 	roster        roster.Roster
 	rosterLoaded  bool             // The roster includes the clients of other peers.
@@ -187,8 +186,9 @@ func tryAcquire(lock chan struct{}) bool {
 // Addrs returns the listeners' addresses, such as tcp://127.0.0.1:1883, in the order of Config.Listen.
 func (s *Server) Addrs() []string { return slices.Clone(s.urls) }
 
-// Close publishes the wills, saves the sessions and ends all connections. A will with a Will Delay is left to the other peers and to
-// this peer's next run. Call Close before you close the node.
+// Close publishes the wills, saves the sessions and ends all connections.
+// A will whose Will Delay has not passed stays stored, so that other peers or this peer after a restart can deliver it.
+// Call Close before you close the node.
 func (s *Server) Close() {
 	s.mu.Lock()
 	s.stop(errStopping)

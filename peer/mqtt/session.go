@@ -11,12 +11,14 @@ import (
 	"hearsay/peer/node"
 )
 
-// A persistent session is stored as a hidden retained value, the session record. The record has the filters, and the log position
-// before the oldest unacknowledged message. It has no message queue, because every peer's log serves as the queue. This file opens and
-// merges sessions, by the rules of package sessions.
+// A persistent session is stored as a retained message on an internal topic, called the session record.
+// The record has the filters, and the log position before the oldest unacknowledged message.
+// It has no message queue, because every peer has all messages in its log.
+// This file opens and merges sessions, by the rules of package sessions.
 
-// maxExpiry is the largest Session Expiry Interval, in seconds. Its 90 days are less than the time for which the table remembers a
-// deletion.
+// maxExpiry is the largest Session Expiry Interval, in seconds.
+// It is 90 days, which is less than the time for which peers remember a deletion.
+// So a session does not outlive the memory that it was deleted.
 const maxExpiry = 90 * 24 * 60 * 60
 
 // session is the state with which one connection loads, merges and saves its client's session.
@@ -25,18 +27,18 @@ type session struct {
 
 	persistent bool          // CONNECT asked for a session that outlives the connection.
 	resumable  bool          // The client's feed tracks a position.
-	siteSince  uint64        // for a bridge: when its site became the owner of the session
+	siteSince  uint64        // for another site's bridge: the number of the connection with which that site took over the session
 	expiry     atomic.Uint32 // the Session Expiry Interval, in seconds
-	savedAt    atomic.Int64  // when the record was last written or found current, as a duration since client.began
+	savedAt    atomic.Int64  // when the record was last written or needed no write, as a duration since client.began
 	unsaved    atomic.Bool   // Something other than the position has changed since the last save.
-	unmerged   atomic.Bool   // another peer has changed one of the client's records
+	unmerged   atomic.Bool   // Another peer has changed a stored record of this session, which must be merged.
 
 	lock     chan struct{} // held to change the filters and to write the record; guards the fields below
 	closed   bool
 	position string // the feed position in the last saved record
 	floor    uint64
 	removed  []sessions.Removal
-	absorbed []storedSession // the records to delete once this connection's record is written
+	absorbed []storedSession // the older records that were merged into this session; deleted after the next save
 	room     int             // how many more bytes of filters are known to fit in the record
 	saveDue  bool            // A goroutine will save the session after gatherFor.
 }
@@ -59,8 +61,9 @@ func (s *session) topic() string {
 	return sessions.Topics + s.client.hash + "/" + string(s.client.connection.Peer)
 }
 
-// now returns the time on the connection's clock, in microseconds. That clock starts at the connection's number, and advances with
-// elapsed time. Changes of the wall clock do not affect it.
+// now returns the time on the connection's own clock, in microseconds.
+// That clock starts at connection.Since, which is both a timestamp and the connection's number.
+// It advances with elapsed time, so changes of the wall clock do not affect it.
 func (c *client) now() uint64 {
 	return c.connection.Since + uint64(c.server.core.Now().Sub(c.opened).Microseconds())
 }
@@ -197,8 +200,8 @@ func (c *client) takeFilters(r *sessions.Record) (added, removed []wire.Filter) 
 	return added, removed
 }
 
-// takeDue arranges the deliveries that a session record requires in addition to the main feed: backlogs, and retained messages that
-// must be sent again.
+// takeDue arranges the extra deliveries that the session record r requires.
+// Those are the undelivered messages from merged copies of the session (backlogs), and retained messages that must be sent again.
 func (c *client) takeDue(r *sessions.Record) error {
 	if r.Gap {
 		c.server.counts.missed.Add(1)

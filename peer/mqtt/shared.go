@@ -12,9 +12,9 @@ import (
 	"hearsay/peer/internal/format/access"
 )
 
-// A shared subscription is stored in the session like any other, under its whole filter $share/NAME/FILTER. It matches nothing in the
-// client's own feed. Instead, the connected client is a member of the consumer group that has the whole filter as its name. See
-// member.go.
+// The session stores a shared subscription like any other, under its whole filter $share/NAME/FILTER.
+// But its messages do not come from the client's own log reader.
+// Instead, the connected client joins a consumer group whose name is that whole filter. See member.go.
 
 // maxLateSubacks limits a client's SUBACKs that wait for consumer groups to be joined. At the limit, the server stops reading from the
 // client.
@@ -22,15 +22,17 @@ const maxLateSubacks = 64
 
 // shares holds a client's memberships in consumer groups, one for each shared subscription.
 type shares struct {
-	client  *client
-	window  int           // how many messages each member may have in flight
-	suspect chan struct{} // holds a value while one of the members has a suspect in flight; see poison.go
+	client *client
+	window int // how many messages each member may have in flight
+
+	// suspect is a semaphore. It lets only one message that may crash the client be in flight at a time; see poison.go.
+	suspect chan struct{}
 
 	// outbound.mu guards members, because the list must change together with the client's filters.
 	members []*member
 
 	// Only the client's reader goroutine sets these fields.
-	lateSubacks     chan struct{} // holds a value for each SUBACK that waits for a group
+	lateSubacks     chan struct{} // a semaphore that counts the SUBACKs that wait for a group to be joined
 	reportedAliveAt time.Time     // when the members were last reported as alive
 }
 
@@ -58,8 +60,8 @@ func topicsOf(text string) (wire.Filter, *refusal) {
 	return filter, nil
 }
 
-// check returns a refusal if s is a shared subscription and the ACL does not let the client read all of its topics. A message that the
-// group assigned to this client, but that the client may not read, would be lost to all members.
+// check returns a refusal if s is a shared subscription and the ACL does not let the client read all of its topics.
+// Each message of a shared subscription goes to only one client, so a message that this client may not read would be lost.
 func (sh *shares) check(s *subscription) *refusal {
 	rules := sh.client.rules.Load()
 	if rules == nil || !s.isShared() {
@@ -129,8 +131,9 @@ func (sh *shares) reserveSuback(p *packet.Packet) error {
 	return acquire(sh.client.ctx, sh.lateSubacks)
 }
 
-// answerOnceJoined sends SUBACK once the groups of the shared subscriptions receive every new message. That takes about a second. It
-// waits on a new goroutine, so the client's other packets are handled in the meantime.
+// answerOnceJoined sends SUBACK once the client has joined the consumer group of each shared subscription in p.
+// From then on, no new message is missed.
+// Joining takes about a second, so a new goroutine waits, and the client's other packets are handled in the meantime.
 func (sh *shares) answerOnceJoined(p, suback *packet.Packet) {
 	c := sh.client
 	members := sh.membersFor(p, suback)
@@ -188,9 +191,10 @@ func (sh *shares) allMembers() []*member {
 	return slices.Clone(sh.members)
 }
 
-// reportAlive tells all of the client's groups that the client is working. It is called when the client acknowledges its oldest
-// message. That counts for every member, because their jobs may just be queued behind that message. PINGREQ does not count, because an
-// MQTT library sends it even while the handler hangs.
+// reportAlive sends a heartbeat to the consumer groups of all the client's shared subscriptions.
+// It is called when the client acknowledges its oldest message.
+// All groups get the heartbeat, because their messages may just be waiting behind that one in the client.
+// PINGREQ is no heartbeat, because an MQTT library sends it even while the application hangs.
 func (sh *shares) reportAlive() {
 	if sh.client.sharedCount.Load() == 0 || time.Since(sh.reportedAliveAt) < tick {
 		return
@@ -203,8 +207,8 @@ func (sh *shares) reportAlive() {
 	}
 }
 
-// refuseMember removes a shared subscription whose group cannot be joined. If no SUBACK is pending to report the failure, it ends the
-// connection instead.
+// refuseMember removes a shared subscription whose consumer group cannot be joined, and lets SUBACK report the refusal r.
+// If no SUBACK is pending, as for a resumed session, it ends the connection instead.
 func (sh *shares) refuseMember(ctx context.Context, m *member, r *refusal) {
 	c := sh.client
 	if acquire(ctx, c.session.lock) != nil {

@@ -17,10 +17,13 @@ import (
 	"hearsay/peer/node"
 )
 
-// This file shows due wills to the readers of this peer, including native readers, which do not use MQTT. To show a will means to
-// deliver it locally without publishing it, so that it can be retracted. The views run on the node's loop.
+// This file delivers the wills of clients whose peer has become unreachable.
+// That peer may only be partitioned, so such a will is not published.
+// Instead, each peer "shows" it: it delivers the will to its own subscribers, and retracts it if the client returns.
+// That includes native subscribers, which do not use MQTT. The methods of view run on the node's event loop.
 
-// view adds shown wills and their retractions to the messages of one reader.
+// view inserts messages into the stream of one local reader (a subscriber).
+// It inserts the wills of clients whose peer is unreachable, and the messages that retract those wills if the clients return.
 type view struct {
 	server *Server
 	viewer *wills.Viewer
@@ -32,11 +35,12 @@ type view struct {
 	getsState bool      // The reader receives retained wills even if they were due before since.
 }
 
-// nativeViews implements gateway.Overlay, which gives views to the readers that do not use MQTT.
+// nativeViews implements gateway.Overlay.
+// Through it, subscribers that do not use MQTT also get the wills of clients whose peer is unreachable.
 type nativeViews struct{ *Server }
 
 func (o nativeViews) Reader(options *readers.Options) readers.Amender {
-	// A reader of the past gets no view, because shown wills describe the present.
+	// A reader whose time range ends in the past gets no extra wills, because those describe the present.
 	if !options.Until.IsZero() && options.Until.Before(time.Now()) {
 		return nil
 	}
@@ -46,7 +50,9 @@ func (o nativeViews) Reader(options *readers.Options) readers.Amender {
 	case options.From != nil:
 		fields, _ := position.Parse(options.From.String()) // A position that was just formatted always parses.
 		v.since = options.From.Made
-		if fields.Complete.Before(v.since) { // The reader stopped before the end of the log, and wills are shown only at the end.
+		if fields.Complete.Before(v.since) {
+			// The reader had not caught up when it saved its position.
+			// Wills are inserted only once a reader has caught up, so go back to when it last had.
 			v.since = fields.Complete
 		}
 		shown = o.records.board.RetractedSince(v.since)
@@ -65,7 +71,8 @@ func (o nativeViews) Values(filters []wire.Filter, list []node.Message) []node.M
 	}))
 }
 
-// cover replaces values in list with the retained wills that this peer shows on their topics.
+// cover adds the retained wills in covering to list, a list of retained messages.
+// They belong to clients whose peer is unreachable, and replace the stored messages on their topics.
 func (s *Server) cover(list []node.Message, covering []*wills.Entry) []node.Message {
 	if len(covering) == 0 {
 		return list
@@ -107,13 +114,15 @@ func (v *view) amend(cursor *journal.Reader, queue []node.Message, first int) []
 	return queue
 }
 
-// withhold prevents a message from being sent to the client. The message stays in the feed, so that it is confirmed in order.
+// withhold clears the topic of m, so that m matches no subscription and is not sent to the client.
+// The message is not removed from the batch, because the session's position must still advance past it.
 func withhold(m *node.Message) {
 	m.Topic = ""
 	m.Headers = nil
 }
 
-// observe reports a message to the viewer. It returns true if the message is outdated, and would mislead the reader.
+// observe tells v.viewer that the reader is about to receive m, so that it can track wills and the messages that cancel them.
+// It returns true if m is outdated or a duplicate, such as the will of a client that has reconnected.
 func (v *view) observe(m *node.Message) (stale bool) {
 	s := v.server
 	mark, marked := wills.MarkIn(m.Headers)
@@ -175,8 +184,8 @@ func (v *view) appendNotice(queue []node.Message, n wills.Notice) []node.Message
 	return append(queue, m)
 }
 
-// presentValue returns the current retained message of a topic, which may be a shown will. If the topic has none, it returns a
-// deletion.
+// presentValue returns the current retained message of a topic. That may be the will of a client whose peer is unreachable.
+// If the topic has no retained message, presentValue returns one with an empty payload. The parameter as is the value for headerShown.
 func (s *Server) presentValue(topic, as string) node.Message {
 	if e := s.records.board.Cover(topic); e != nil {
 		return shownWill(e)
@@ -190,7 +199,7 @@ func (s *Server) presentValue(topic, as string) node.Message {
 	return m
 }
 
-// The values of headerShown.
+// These values of headerShown say why this peer has made up a message for its own subscribers.
 const (
 	shownAsWill       = "will"
 	shownAsRetraction = "retraction"
@@ -199,8 +208,9 @@ const (
 
 func shownWill(e *wills.Entry) node.Message { return shown(e, &e.Will, shownAsWill, e.DueAt) }
 
-// shown builds a message that this peer shows to its own readers. The message has the ID of the will's record, and does not advance a
-// reader's position. It has no version, so any real value can replace it.
+// shown converts m, the will or birth message of e, into a message for this peer's own subscribers. The message is never published.
+// It borrows the ID of the stored will record, and does not advance a reader's position.
+// It has no version, so any published retained message replaces it.
 func shown(e *wills.Entry, m *wills.Message, as string, at time.Time) node.Message {
 	headers := append(slices.Clip(m.Headers), node.Header{Key: headerShown, Value: as})
 	if m.Transient && !m.Keep {
@@ -212,7 +222,8 @@ func shown(e *wills.Entry, m *wills.Message, as string, at time.Time) node.Messa
 	}
 }
 
-// openView attaches a view to the client's feed, so that the client is shown wills. r is the resumed session record, or nil.
+// openView attaches a view to the client's feed, so that the client gets the wills of clients whose peer is unreachable.
+// r is the resumed session record, or nil.
 func (c *client) openView(r *sessions.Record) {
 	s := c.server
 	c.view = &view{server: s, client: c, viewer: s.records.board.Viewer(nil)}
@@ -225,12 +236,12 @@ func (c *client) openView(r *sessions.Record) {
 }
 
 func shownIn(text []byte) (list []wills.Shown) {
-	_ = json.Unmarshal(text, &list) // Most records have an empty text, which gives an empty list.
+	_ = json.Unmarshal(text, &list) // Most records have no such text. Unmarshal then fails, and the list stays empty.
 	return list
 }
 
-// recallShown tells the client's view which values the client has, and which wills other peers have shown it, according to the merged
-// session record r.
+// recallShown restores from the merged session record r what the client has already received.
+// That covers its retained messages, and the unpublished wills that other peers have delivered to it.
 func (c *client) recallShown(r *sessions.Record) {
 	c.view.present.resume(r.Values)
 	for _, text := range r.ShownElsewhere {
@@ -239,8 +250,9 @@ func (c *client) recallShown(r *sessions.Record) {
 	c.server.core.FillAll()
 }
 
-// doubtfulValues lists the topics of retained wills whose current value a resumed session may lack. Normally these are the values of
-// QoS 0, which are in no log. If the session's previous peer died, all is true and every such topic is listed.
+// doubtfulValues lists the topics of retained wills on which a resumed session may have missed the current retained message.
+// Normally that can only be a QoS 0 message, because the session gets all others from the log.
+// all is true if the session's previous peer died. The client's state is then unknown, so messages of any QoS count.
 func (c *client) doubtfulValues(all bool) (list []wills.Shown) {
 	s := c.server
 	add := func(topic string) {

@@ -12,16 +12,18 @@ import (
 )
 
 const (
-	// siteTopics is the topic prefix of the hidden values that name this site. The last level of each topic is one name.
+	// siteTopics is the prefix of the internal topics that store the names of this site (this mesh of peers).
+	// Each name is a retained message on siteTopics + NAME.
 	siteTopics = ownLevel + "/site/"
 	// siteNameLen is the length of a site name. At 5 bits per character, it is enough for thousands of sites. Names are short because
 	// every bridged message carries them.
 	siteNameLen = 8
 )
 
-// siteNames caches the names of this site from the table of values.
+// siteNames caches the random names by which bridges identify this site (this mesh of peers).
+// A site has several names if parts of it were named separately and then merged.
 type siteNames struct {
-	sorted   atomic.Pointer[[]string] // nil until a bridge has needed them
+	sorted   atomic.Pointer[[]string] // the names; nil until a bridge first needs them
 	naming   sync.Mutex               // prevents bridges that connect concurrently from each creating a name
 	revision uint64                   // the table revision up to which the names are current; only the node's loop accesses it
 }
@@ -53,7 +55,8 @@ func (s *gate) readSiteNames() {
 	})
 }
 
-// followSiteNames refreshes the names if they are in use. A site gains names when two parts of a mesh merge. It is called each tick.
+// followSiteNames reloads this site's names, unless no bridge has needed them yet.
+// It runs on each tick, because a site gains names when two parts of a mesh merge.
 func (s *gate) followSiteNames() {
 	if s.site.sorted.Load() != nil {
 		s.readSiteNames()

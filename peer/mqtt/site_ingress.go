@@ -19,11 +19,11 @@ import (
 	"hearsay/peer/node"
 )
 
-// errKnown means that a bridged value is not newer than the value that this site already has.
+// errKnown means that a retained message from a bridge is not stored, because this site already has the same or a newer one.
 var errKnown = errors.New("the value is known")
 
-// siteIngress publishes at this site the messages that arrive over one bridge connection, and acknowledges them. Both a Bridge and the
-// server at its far end have one.
+// siteIngress publishes the messages that arrive over one bridge connection, and acknowledges them.
+// Each end of a connection has one: the Bridge that dials, and the Server that accepts it.
 type siteIngress struct {
 	gate   *gate
 	bridge string // identifies the bridge in the messages' idempotency keys
@@ -35,19 +35,20 @@ type siteIngress struct {
 	refused func(topic string, r *refusal)
 	missed  func(bridging.Loss)
 
-	// Only a Bridge sets these fields. A server needs neither, because the bridge whose message it refuses writes the dead letter.
+	// A Bridge sets these two callbacks, and a Server leaves them nil.
+	// The Bridge writes the dead letters for both directions, so a Server only has to refuse a message.
 	setAside     func(context.Context, *packet.Packet, *arrival, *acknowledgement) error // if set, called instead of refused
 	acknowledged func()
 
-	unsynced   chan *acknowledgement // PUBACKs that wait for copies; while it is full, the connection is not read
-	unreported bridging.Loss         // the loss that the next event will report in a header
-	cloned     atomic.Bool           // A clone of this site has received events, and unreported does not include that loss yet.
+	unsynced   chan *acknowledgement // PUBACKs that wait until their messages are stored; while it is full, the connection is not read
+	unreported bridging.Loss         // lost messages, whose number the next published message reports in a header
+	cloned     atomic.Bool           // A copy of this site has received messages in our place. publish moves that loss to unreported.
 	order      valueOrder
 }
 
 // arrival is the bridge metadata of an incoming PUBLISH.
 type arrival struct {
-	trail   *crossing.Trail // nil if the message originates at a foreign broker
+	trail   *crossing.Trail // the message's origin and path; nil if it was first published at a third-party broker
 	parent  wire.Context
 	current bool
 	loss    bridging.Loss
@@ -83,8 +84,9 @@ func unpack(p *packet.Packet) (a arrival) {
 	return a
 }
 
-// take publishes an incoming PUBLISH, whose topic is already mapped to this site, and queues its PUBACK. If denied is not nil, the
-// message is refused instead. After an error, the caller must not pass any later message.
+// take publishes an incoming PUBLISH, and queues its PUBACK. The caller has already added any prefix to the topic.
+// If denied is not nil, the message is refused instead.
+// After an error, the caller must end the connection, or later messages would overtake this one.
 func (in *siteIngress) take(ctx context.Context, p *packet.Packet, denied *refusal) error {
 	if p.QoS == 2 {
 		return refuse(causeUnsupported, packet.ProtocolError, "a bridge has no QoS 2")
@@ -144,7 +146,7 @@ func lastingRefusal(err error) *refusal {
 
 func (in *siteIngress) publish(ctx context.Context, p *packet.Packet, a *arrival) (receipt sent, err error) {
 	w := write{Post: in.postOf(p), client: in.client, parent: a.parent}
-	w.Async = true // The goroutine that sends PUBACK waits for the copies.
+	w.Async = true // Do not wait for the disk or for replication here. The goroutine that sends PUBACK does that.
 	if !w.parent.Valid() {
 		w.parent = parentIn(w.Headers)
 	}
@@ -158,7 +160,8 @@ func (in *siteIngress) publish(ctx context.Context, p *packet.Packet, a *arrival
 	if in.cloned.Swap(false) {
 		in.unreported.Gap = true
 	}
-	// Only an event reports a loss. A retained message would repeat the report forever.
+	// Attach the count of lost messages only to an ordinary logged message.
+	// On a retained message, every future subscriber would see the count again.
 	tells := in.unreported != (bridging.Loss{}) && !w.Keep && !w.Transient
 	if tells {
 		addHeader(&w.Post, missedProperty, in.unreported.String())
@@ -170,7 +173,7 @@ func (in *siteIngress) publish(ctx context.Context, p *packet.Packet, a *arrival
 			return errKnown
 		case old == nil || a.trail == nil || a.trail.Replaces(old.Headers):
 			return nil
-		case old.Own && !a.current: // The stored value may still lack copies, so the PUBACK must wait for them.
+		case old.Own && !a.current: // This is a retransmission. The original may not be replicated yet, so let the PUBACK wait for it.
 			known = node.Receipt{Origin: old.Origin, Seq: old.Seq, Transient: old.Transient, Repeated: true}
 		}
 		return errKnown
@@ -178,7 +181,9 @@ func (in *siteIngress) publish(ctx context.Context, p *packet.Packet, a *arrival
 	if w.Keep {
 		r = in.inOrder(r, w.Topic, a)
 	}
-	if a.current && w.Keep { // If the table is full, publish would send a compared value as an event, and would do so again on each connection.
+	if a.current && w.Keep {
+		// A resent retained message must not fall back to an ordinary message if the table is full, as it would in publish.
+		// Subscribers would get it again on each connection.
 		receipt, err = in.gate.retain(ctx, w, r)
 	} else {
 		receipt, err = in.gate.publish(ctx, w, r)
@@ -201,8 +206,8 @@ func (in *siteIngress) publish(ctx context.Context, p *packet.Packet, a *arrival
 	return receipt, err
 }
 
-// start starts the goroutine that sends PUBACKs. If messages get too few copies, it ends the connection, so that they are
-// retransmitted.
+// start starts the goroutine that sends each PUBACK once its message is on disk or replicated.
+// If that fails, the goroutine calls end to close the connection, so that the other side retransmits the messages.
 func (in *siteIngress) start(ctx context.Context, wg *sync.WaitGroup, end func(error)) {
 	in.unsynced = make(chan *acknowledgement, bridging.MaxWindow)
 	wg.Go(func() {
@@ -218,7 +223,8 @@ func (in *siteIngress) start(ctx context.Context, wg *sync.WaitGroup, end func(e
 	})
 }
 
-// acknowledge sends the PUBACKs for first and for all messages queued behind it. It waits once for the copies of all of them.
+// acknowledge sends the PUBACKs for first and for all messages queued behind it.
+// It first waits until all of them are on disk or replicated, with a single call of Await.
 func (in *siteIngress) acknowledge(ctx context.Context, first *acknowledgement) error {
 	batch := []*acknowledgement{first}
 	for range len(in.unsynced) {
@@ -232,7 +238,8 @@ func (in *siteIngress) acknowledge(ctx context.Context, first *acknowledgement) 
 		}
 	}
 	err := in.gate.node.Await(ctx, all...)
-	// Waiting for a known value that the log has evicted would fail forever. The files of the value table still have that value.
+	// The original of a duplicate may be so old that the log has dropped it, and Await would then fail forever.
+	// A retained message is still stored in the table's own files, so wait only for the new messages.
 	if errors.Is(err, outbox.ErrEvicted) {
 		err = in.gate.node.Await(ctx, fresh...)
 	}
@@ -262,7 +269,7 @@ type recentWarning struct {
 	at     time.Time
 }
 
-// shownFor is how long the status shows a recentWarning. The alerts last equally long.
+// shownFor is how long the status shows a recentWarning. It matches the duration of the monitoring alerts.
 const shownFor = 10 * time.Minute
 
 func (r *recentWarning) set(text, remedy string) {

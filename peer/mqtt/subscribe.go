@@ -16,8 +16,9 @@ import (
 const (
 	// maxFilters limits the subscriptions of one client. A further subscription is refused.
 	maxFilters = packet.MaxFilters
-	// maxBarriers limits the barriers of one client. Beyond the limit the oldest barrier is dropped, and its subscriptions may then
-	// match older messages.
+	// maxBarriers limits the barriers of one client.
+	// A barrier keeps a new subscription from matching older messages that the client has not read yet.
+	// Beyond the limit the oldest barrier is dropped, so its subscriptions may receive such messages.
 	maxBarriers = 64
 	// maxRetainedWaiting limits the retained messages that are queued for a client. It is enough for all values that a node can hold.
 	// A client that subscribes to more without reading is disconnected.
@@ -50,7 +51,7 @@ func (c *client) onSubscribe(p *packet.Packet) error {
 	for i, f := range p.Filters {
 		s, r := subscriptionOf(f, p.Properties.Number(packet.SubscriptionID, 0))
 		if r != nil && r.reason == packet.BadFilter && c.version != packet.V5 && len(f.Text) <= wire.MaxTopic {
-			return r // MQTT 3.1.1, section 4.8
+			return r // Before MQTT 5, an invalid filter is a protocol violation that ends the connection (MQTT 3.1.1, section 4.8).
 		}
 		if r == nil {
 			r = c.shares.check(s)
@@ -146,8 +147,9 @@ func (c *client) subscribe(wanted []*subscription) error {
 	return o.addRetained(r)
 }
 
-// addToFeed adds subscriptions to the client's feed, like node.Feed.Add, and returns their retained messages. These include the wills
-// that this peer shows, and its $SYS values. If the feed is behind, ends has the current ends of the log, for a barrier.
+// addToFeed adds the filters in list to the client's feed, like node.Feed.Add, and returns the matching retained messages.
+// Those include this peer's $SYS values, and the retained wills of clients whose peer is unreachable.
+// If the feed has unread messages, ends has each publisher's latest sequence number, so that the new filters can skip older messages.
 func (c *client) addToFeed(list []*subscription) (kept []node.Message, ends map[wire.Origin]uint64) {
 	s := c.server
 	var set filters
@@ -223,7 +225,7 @@ func (o *outbound) addRetained(r *retained) error {
 // the session's lock.
 func (c *client) resendRetained() error {
 	o := &c.outbound
-	o.pause(true) // Without the pause, a later value could be sent before these.
+	o.pause(true) // Pause delivery. Otherwise a newer retained message could be sent before these.
 	defer o.pause(false)
 	r := &retained{filters: new(filters)}
 	for _, s := range o.filters.All() {

@@ -55,7 +55,10 @@ func isSys(s *subscription) bool { return strings.HasPrefix(s.String(), "$SYS/")
 // sysSent records which $SYS values one client has been sent.
 type sysSent struct {
 	texts map[string]string // by topic
-	fresh bool              // The client was sent values after the current report began, and they may be newer than the report's.
+
+	// fresh is set if the client was sent values while reportSys was running.
+	// They may be newer than the ones that reportSys has collected.
+	fresh bool
 }
 
 // note records the $SYS values in a batch of retained messages. They are always at the start of the batch.
@@ -88,8 +91,9 @@ func (s *Server) reportSys() {
 	}
 }
 
-// addFigures queues the $SYS values that have changed. It skips a client that is behind, or that subscribes during this report. The
-// next report covers that client.
+// addFigures queues the $SYS values that have changed for one client.
+// It does nothing if retained messages are still queued for the client, or if the client has just subscribed.
+// The next call of reportSys then sends the changes.
 func (o *outbound) addFigures(figures []node.Message) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -102,5 +106,5 @@ func (o *outbound) addFigures(figures []node.Message) {
 			changed = append(changed, *m)
 		}
 	}
-	_ = o.addRetained(&retained{filters: &o.filters, values: changed, live: true}) // the next report tries again
+	_ = o.addRetained(&retained{filters: &o.filters, values: changed, live: true}) // After an error, the next report tries again.
 }

@@ -8,15 +8,15 @@ import (
 	"hearsay/peer/node"
 )
 
-// tracedProperties returns the properties of a message, with traceparent set to the span that published the message. changed is false
-// if list needs no change. The elements of list are not modified, so the caller can still send list if the longer packet is too large
-// for the client.
+// tracedProperties returns list with the user property traceparent set to the span in which this mesh published m.
+// changed is false if list needs no change.
+// The elements of list are not modified, so the caller can still send list if the longer packet is too large for the client.
 //
-// The publisher's own traceparent is kept if the bus records no span between the publisher and the subscriber. So programs can trace
-// each other through peers that have no collector. A traceparent that names another trace is kept too.
+// The publisher's own traceparent is kept if m is not sampled, because no span was then recorded here.
+// So programs can trace each other through peers that have no collector. A traceparent of a different trace is kept too.
 //
-// A response that is not sampled gets no traceparent. If its request had no trace context, the node has invented the parent. Otherwise
-// the requester already knows the context.
+// No traceparent is added to a response that is not sampled.
+// Either the requester already knows the trace context, or it sent none and the node has made one up.
 func tracedProperties(list packet.Properties, m *node.Message) (_ packet.Properties, changed bool) {
 	if !m.Context.Valid() || !m.Context.Sampled && isAnswer(m) {
 		return list, false

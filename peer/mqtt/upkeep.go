@@ -15,21 +15,23 @@ import (
 )
 
 const (
-	// saveEvery is the minimum interval between two saves of a session's progress. After a peer crashes, the client receives the
-	// messages since the last save again.
+	// saveEvery is the minimum interval between two saves of a session's log position.
+	// After a peer crashes, the client receives the messages since the last save again.
 	saveEvery = 10 * time.Second
-	// saveRate limits the bytes of progress records that a server writes per tick. Beyond the limit, the sessions take turns.
+	// saveRate limits the bytes per tick that a server writes to save the log positions of sessions.
+	// If more sessions are due, those with the oldest saves go first, and the others wait.
 	saveRate = 1 << 10
-	// passShare sets how often an idle session is saved, if its feed has skipped messages of other topics. The interval is the time
-	// span that the log covers, divided by passShare. Otherwise the saved position would fall out of the log, and the client would be
-	// told of a loss after its peer dies.
+	// passShare sets how often a session is saved although its client has received nothing.
+	// For example, if the log holds 10 hours of messages, such a session is saved once an hour.
+	// Its position still advances past messages of other topics.
+	// Without these saves, the stored position would fall out of the log, and a failover would wrongly report lost messages.
 	passShare = 10
 )
 
 // saver keeps the session and will records of connected clients up to date.
 type saver struct {
 	server *Server
-	debt   int // the bytes written that saveRate has not paid off yet
+	debt   int // the bytes written beyond what saveRate has allowed so far; it falls by saveRate on each tick
 }
 
 func (v *saver) save() {
@@ -73,8 +75,8 @@ func (v *saver) passEvery() (period time.Duration) {
 	return period
 }
 
-// hasProgress reports whether the client has received messages since the last save. It does not compare positions. Session records
-// also advance the position, so each save would cause other sessions to be saved, forever.
+// hasProgress reports whether the client has received messages since the last save. It uses a flag instead of comparing log positions.
+// A saved session is itself a message that moves the positions of other sessions, so each save would trigger more saves, forever.
 func (c *client) hasProgress() bool {
 	c.outbound.mu.Lock()
 	defer c.outbound.mu.Unlock()
@@ -87,8 +89,8 @@ func (s *session) hasPassed() bool {
 	return !journal.SamePlace(position, s.position)
 }
 
-// refresh merges new records into the session, and saves the session if it has changed. If progress is true, a new position counts as
-// a change. It returns the number of bytes written.
+// refresh merges any session records that have arrived from other peers, and saves the session if it has changed.
+// If progress is true, a new log position counts as a change. It returns the number of bytes written.
 func (s *session) refresh(progress bool) int {
 	c := s.client
 	if !tryAcquire(s.lock) {
@@ -129,7 +131,7 @@ type abandoned struct {
 func (w *sweeper) sweep() {
 	s := w.server
 	if _, err := s.node.Values(s.ctx, ownLevel); err != nil {
-		return // The table is incomplete, which the node itself reports.
+		return // Skip this sweep, because the retained messages have not all loaded. The node reports that itself.
 	}
 	suspects := map[values.Stamp]time.Time{}
 	for _, a := range append(s.abandonedParts(), s.abandonedSessions()...) {
@@ -145,7 +147,7 @@ func (w *sweeper) sweep() {
 	w.suspects = suspects
 }
 
-// abandonedParts returns the stored payload parts that belong to no head message.
+// abandonedParts returns the retained parts of large payloads that no current retained message refers to.
 func (s *Server) abandonedParts() (list []abandoned) {
 	s.onLoop(func(time.Time) {
 		for _, v := range s.table.Since(0) {
@@ -161,7 +163,8 @@ func (s *Server) abandonedParts() (list []abandoned) {
 	return list
 }
 
-// abandonedSessions returns the session records whose peer died before it could start their expiry.
+// abandonedSessions returns the session records that would never expire on their own.
+// A record gets its expiry time when the client disconnects, so it has none if its peer died first.
 func (s *Server) abandonedSessions() (list []abandoned) {
 	const longest = maxExpiry * time.Second
 	for _, k := range slices.Concat(s.allSessions()...) {
@@ -173,7 +176,8 @@ func (s *Server) abandonedSessions() (list []abandoned) {
 			continue
 		}
 		a := abandoned{topic: k.topic, stamp: k.stamp}
-		// A record older than maxExpiry gets no grace period. Otherwise repeated restarts of all peers could keep it forever.
+		// Wait for the Session Expiry Interval before deleting the record, unless the record is already older than maxExpiry.
+		// That wait starts again when a peer restarts, so frequent restarts could otherwise keep the record forever.
 		if s.core.Log.Instant(s.core.Now())-k.written < longest {
 			a.grace = time.Duration(r.Expiry) * time.Second
 		}

@@ -16,7 +16,8 @@ const (
 	warnBefore = 7 * 24 * time.Hour
 )
 
-// Warnings returns the probable mistakes in files that Start accepts. It returns nil if a file cannot be loaded, which Check reports.
+// Warnings returns likely mistakes in the certificate, password and ACL files that would not stop Start.
+// It returns nil if a file cannot be loaded. Use Check to get that error.
 func (c *Config) Warnings() []node.Warning {
 	f, err := openFiles(c)
 	if err != nil {

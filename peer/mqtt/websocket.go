@@ -48,8 +48,9 @@ func (h handshakeErrors) Write(line []byte) (int, error) {
 }
 
 func (s *Server) upgrade(w http.ResponseWriter, r *http.Request, a address) {
-	// The Paho library sends an Origin header, as a web page does. So a client that fails the check may still log in with a password
-	// if it sends no User-Agent. That is safe: every browser sends a User-Agent, and a foreign page has no password.
+	// checkPage blocks the pages of other websites, but may also reject the Paho library, which sends an Origin header too.
+	// So a rejected client without a User-Agent may continue, but must log in with a password.
+	// That is safe: every browser sends a User-Agent, and another website's page has no password.
 	foreign := s.checkPage(r, a)
 	mayLogIn := r.UserAgent() == "" && s.cfg.Passwords != "" && callsItself(r)
 	if foreign != nil && !mayLogIn {

@@ -21,11 +21,13 @@ import (
 )
 
 const (
-	// maxWill limits the size of a will with its topic and properties, because every peer stores the will. A client with a larger will
-	// is refused. A larger birth message is published, but is not stored in the will's record.
+	// maxWill limits the size of a will with its topic and properties, because every peer stores the will.
+	// A client with a larger will is refused.
+	// The limit also applies to the client's last message on the will's topic, which is stored with the will.
+	// A larger one is published, but not stored.
 	maxWill = 4000
-	// maxDelayedWills limits the wills that wait for their Will Delay, because each one holds a presence token. A further will is
-	// published immediately.
+	// maxDelayedWills limits the wills that wait for their Will Delay, because each one uses one of the node's limited presence tokens.
+	// A further will is published immediately.
 	maxDelayedWills = 400
 )
 
@@ -33,8 +35,11 @@ const (
 type will struct {
 	client *client
 
-	superseded context.Context // ends with context.Canceled if the will is cancelled, or with another cause if it is due now
-	supersede  context.CancelCauseFunc
+	// superseded ends early if the will must not wait for its Will Delay.
+	// The cause is context.Canceled if the will is cancelled, and any other error if it must be published now.
+	superseded context.Context
+
+	supersede context.CancelCauseFunc
 
 	record  *wills.Record             // nil if the client has no will
 	unsaved atomic.Bool               // The record in the table is out of date.
@@ -43,7 +48,7 @@ type will struct {
 	lock  chan struct{} // held while the client's message or will is published; guards the fields below
 	slot  string        // the topic of the will's record; empty until open assigns one
 	ended bool
-	last  [outbox.Lanes]node.Receipt // the client's last message in each lane
+	last  [outbox.Lanes]node.Receipt // the client's last logged message and its last transient one; the will must follow both
 }
 
 func (w *will) init(c *client) {
@@ -148,9 +153,12 @@ func (w *will) refresh() {
 	}
 }
 
-// noteBirth handles a birth message, which is a message of the client on its will's topic. It stores the message in the will's record,
-// and marks it with a header. That is unnecessary if both the message and the will are retained, because the table then has the
-// message. The caller must hold w.lock.
+// noteBirth handles a message that the client publishes on its will's topic, such as "online" (a birth message).
+// It stores the message with the will, and marks it with a header.
+// Other peers can then repeat it if they have delivered the will by mistake.
+//
+// That is unnecessary if both the message and the will are retained, because all peers then have the message anyway.
+// The caller must hold w.lock.
 func (w *will) noteBirth(post *node.Post) {
 	before := w.record.Birth
 	if post.Keep && w.record.Will.Keep || len(post.Text) > maxWill || post.Check() != nil {
@@ -171,8 +179,8 @@ func (w *will) delay() time.Duration {
 	return min(w.record.Delay, time.Duration(w.client.session.expiry.Load())*time.Second)
 }
 
-// awaitDelay waits for the Will Delay, which gives the client time to reconnect. The client's presence token is held during the wait,
-// so that no other peer shows the will.
+// awaitDelay waits for the Will Delay, which gives the client time to reconnect.
+// During the wait, other peers still see the client as connected, so they do not deliver the will early.
 func (w *will) awaitDelay() {
 	s := w.client.server
 	if w.delay() == 0 || !w.client.accepted.Load() || s.ctx.Err() != nil || !s.countDelayed(1) {
@@ -222,14 +230,15 @@ func (w *will) publish() {
 			w.ended = true
 			return
 		}
-		s.onLoop(func(time.Time) {}) // Wait for one turn of the loop, so that the client's messages are sent before the will.
+		s.onLoop(func(time.Time) {}) // Wait for the event loop, so that the client's queued messages are published before the will.
 		s.sendWill(ctx, w.record, c.writer.Began, c.id, w.last)
 	}
 	w.close(ctx)
 }
 
-// handOver leaves a delayed will to the other peers and to this peer's next run, as a crash would (section 3.1.2.5). It returns true
-// only if the server is stopping, some delay remains, and the record has been updated with that delay. The caller must hold w.lock.
+// handOver is for a server that stops before a will's delay has passed (section 3.1.2.5).
+// It stores the remaining delay in the will's record, so that other peers, or this peer after a restart, deliver the will later.
+// It reports whether it did. If not, the caller must publish the will now. The caller must hold w.lock.
 func (w *will) handOver(ctx context.Context) bool {
 	r := *w.record
 	r.Delay = w.delay()
@@ -244,7 +253,7 @@ func (w *will) handOver(ctx context.Context) bool {
 func (w *will) close(ctx context.Context) {
 	s := w.client.server
 	w.ended = true
-	_, _ = s.post(ctx, s.recordOf(w.slot, nil)) // After an error, the next will that uses this slot replaces the record.
+	_, _ = s.post(ctx, s.recordOf(w.slot, nil)) // After an error, the record stays until another will reuses its topic.
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.willSlots, w.slot)
@@ -256,7 +265,8 @@ func (s *Server) sendWill(ctx context.Context, r *wills.Record, began time.Durat
 	m := &r.Will
 	w := write{client: client, parent: parentIn(m.Headers)}
 	w.Post = node.Post{Topic: m.Topic, Headers: m.Headers, Text: m.Text, Keep: m.Keep, Transient: m.Transient, TTL: m.TTL}
-	invalid := s.core.Sender.Prepare((*outbox.Post)(&w.Post)) // Prepare decides which lane the will uses.
+	// Prepare may make the post transient, which the code below must know.
+	invalid := s.core.Sender.Prepare((*outbox.Post)(&w.Post))
 	addHeader(&w.Post, wills.MarkHeader, r.WillMark().String())
 	if before := last[laneOf(!w.Transient)]; before.Seq > 0 {
 		addHeader(&w.Post, headerAfter, before.ID())
@@ -283,8 +293,8 @@ func laneOf(transient bool) outbox.Lane {
 	return outbox.Events
 }
 
-// tendWills publishes or deletes the wills that the board selects. These wills belong to connections of other peers, or of this peer's
-// earlier runs.
+// tendWills publishes or deletes the stored wills that their own connection can no longer handle.
+// They belong to clients of other peers, or of this peer before a restart. wills.Board decides what to do with each.
 func (s *Server) tendWills() {
 	var actions []wills.Action
 	s.onLoop(func(now time.Time) {
@@ -301,7 +311,7 @@ func (s *Server) tendWills() {
 	})
 	for i := range actions {
 		a := &actions[i]
-		// If the token has a hash instead of the ID, the client stays unnamed.
+		// Recover the client ID for logs and traces. For a very long ID, the name has only a hash, and client stays empty.
 		client, _ := url.PathUnescape(strings.TrimPrefix(a.Name, sessions.Tokens))
 		switch {
 		case a.Publish && !s.sendWill(s.ctx, &a.Record, a.Began, client, [outbox.Lanes]node.Receipt{}):

@@ -18,7 +18,7 @@ import (
 // errChanged means that a write was dropped because the value that it was meant to replace has changed.
 var errChanged = errors.New("the value has changed")
 
-// gate publishes messages to a node, and reads the node's state. A Server and a Bridge each have one.
+// gate is the interface to the node: it publishes messages, and reads the node's state. A Server and a Bridge each have one.
 type gate struct {
 	node       *node.Node
 	core       *gateway.Core
@@ -27,9 +27,10 @@ type gate struct {
 	publishers publishers    // nil without telemetry
 	maxPacket  int           // the largest packet that this peer accepts
 	site       siteNames
-	partsLock  chan struct{} // holds a value while a payload is sent in parts
+	partsLock  chan struct{} // a lock that is held while a large payload is published in parts
 
-	// offers has the values that bridges have brought. Only the node's loop accesses it.
+	// offers has the latest version of each retained message that has arrived over a bridge, to detect outdated ones.
+	// Only the node's event loop accesses it.
 	offers dating.Offers[func(error)]
 }
 
@@ -53,7 +54,7 @@ type write struct {
 	date   outbox.Dater // assigns the version of a retained message
 }
 
-// post publishes a message, and does not wait for copies.
+// post publishes a message. It does not wait until the message is on disk or replicated.
 func (s *gate) post(ctx context.Context, w write) (node.Receipt, error) {
 	options := sending.Options{Parent: w.parent, TryTurn: w.alone, Date: w.date}
 	if client := w.client; client != "" && s.publishers != nil {
@@ -65,13 +66,14 @@ func (s *gate) post(ctx context.Context, w write) (node.Receipt, error) {
 	return node.Receipt{Origin: r.Origin, Seq: r.Seq, Transient: r.Lane == outbox.Transient, Repeated: r.Repeated}, err
 }
 
-// onLoop runs do on the node's loop, after all accepted messages have entered the log. If the node has stopped, it does nothing.
+// onLoop runs do on the node's event loop, and waits for it. Messages that were posted earlier enter the log first.
+// If the node has stopped, onLoop does nothing.
 func (s *gate) onLoop(do func(now time.Time)) {
 	_ = s.core.Call(context.Background(), s.turn(do))
 }
 
-// onLoopInline is like onLoop, but runs do on the caller's goroutine if the loop is idle. That keeps a later PUBLISH from overtaking
-// it.
+// onLoopInline is like onLoop, but runs do on the caller's goroutine if the event loop is idle.
+// A PUBLISH takes the same shortcut, so one that arrives later could otherwise run before do.
 func (s *gate) onLoopInline(do func(now time.Time)) {
 	if !s.core.Try(s.turn(do)) {
 		s.onLoop(do)
@@ -91,7 +93,9 @@ func (s *gate) nextVersion(now time.Time, topic string) uint64 {
 	return version
 }
 
-// following returns a Dater for a write that replaces the value old, but loses to any later value.
+// following returns a function that assigns the version of a write which replaces the retained message old.
+// The version is the next one after that of old, so any newer write at another peer still wins.
+// The function fails with errChanged if old is no longer the topic's value.
 func (s *gate) following(old values.Stamp) outbox.Dater {
 	return func(_ time.Time, head *wire.Head) (uint64, error) {
 		v := s.table.Get(head.Topic)
@@ -106,17 +110,18 @@ func (s *gate) following(old values.Stamp) outbox.Dater {
 
 var urgently = []node.Header{{Key: values.UrgentHeader, Value: "1"}}
 
-// recordOf returns the write for one of the server's own records. Records are transient values, so they never enter the log.
+// recordOf returns the write that stores internal state, such as a session or a will, as a retained message on topic.
+// The message is transient, so it reaches all peers without taking room in the log.
 func (s *gate) recordOf(topic string, text []byte) write {
 	post := node.Post{Topic: topic, Text: text, Headers: urgently, Keep: true, Transient: true}
 	return write{Post: post, date: func(now time.Time, head *wire.Head) (uint64, error) {
-		// Add one, so that the record wins over another peer's deletion of the previous version.
+		// Skip one version. Another peer may be deleting the previous record with that version, and the new record must win.
 		return s.nextVersion(now, topic) + 1, s.table.CheckReserve(head, len(text))
 	}}
 }
 
-// deleteValue deletes a record or a payload part, unless it has changed since the caller saw it. After an error, the value remains for
-// a later attempt.
+// deleteValue deletes the retained message on topic, unless it is no longer the message seen.
+// Errors are ignored, because the message then remains for a later attempt.
 func (s *gate) deleteValue(ctx context.Context, topic string, seen values.Stamp) {
 	w := s.recordOf(topic, nil)
 	w.date = s.following(seen)
