@@ -23,7 +23,7 @@ const (
 	ReplyTo = "reply-to"
 	// DefaultAskFor is the timeout of a request if its Post has no TTL and its context has no deadline.
 	DefaultAskFor = 2 * time.Second
-	// MaxAskFor is the maximum time to live of a request. It equals the retention time of transient messages.
+	// MaxAskFor is the maximum time to live of a request. A request is a transient message, and peers hold those for only this long.
 	MaxAskFor = 30 * time.Second
 	// MaxAsks is the maximum number of open requests at one node. Each open request uses a subscription.
 	MaxAsks = 1024
@@ -138,7 +138,8 @@ func (v *services) publishRequest(a *Answers, p *Post, deadline time.Time) error
 		if !late && !v.shell.Leaving() {
 			request := p.asRequest(topic, left.Truncate(time.Millisecond))
 			v.traceState.add(&request, state)
-			accepted, _ := v.sender.PostOwn(outbox.Post(request), parentOf(a.ctx), true) // on an error, the loop below retries
+			// After an error, Request.Seq stays 0, and the loop below retries.
+			accepted, _ := v.sender.PostOwn(outbox.Post(request), parentOf(a.ctx), true)
 			a.Request = receiptOf(accepted)
 		}
 	}
@@ -226,8 +227,8 @@ func (n *Node) Reply(ctx context.Context, request *Message, p Post) (Receipt, er
 	return n.Send(ctx, p)
 }
 
-// publisherSpan returns the context of the span that published m. Answers are children of this span, so they are traced only if
-// the request is.
+// publisherSpan returns the context of the span that published m.
+// If m is a request, its answers become children of this span, so they are traced only if the request is.
 func publisherSpan(m *Message) wire.Context {
 	if m.Context.Valid() {
 		return m.Context

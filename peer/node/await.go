@@ -17,8 +17,8 @@ import (
 // is synced to disk within Config.SyncEvery. On the command line and in the HTTP API, this setting is written as 0.
 const Unsynced = outbox.Unsynced
 
-// shortfallShownFor is how long the status warns after a message got too few copies. The warning ends early if a later message
-// gets enough copies.
+// shortfallShownFor is how long the status warns after a message was replicated to fewer peers than its sender requested.
+// The warning ends early if a later message reaches enough peers.
 const shortfallShownFor = time.Minute
 
 var errOneLink = fmt.Errorf("%w: a node with SendOnly has one link, and so gets one copy at most: use ShortLived", ErrBadPost)
@@ -60,10 +60,11 @@ func (e *CopiesError) remedy() string {
 	return "check that enough neighbors are linked (`hearsay status`), with release 0.5 or later"
 }
 
-// Copies returns the number of copies that Await waits for if a message does not set Post.Copies: [Unsynced], or 1 to 3.
+// Copies returns how many peers must have a message before Await returns, if the message does not set Post.Copies.
+// The result is 1 to 3, or [Unsynced] if Await does not wait.
 func (n *Node) Copies() int { return n.sender.Copies() }
 
-// sendWaits reports whether Send calls Await.
+// sendWaits reports whether Send must wait, by calling Await, until p is on disk or replicated.
 func (n *Node) sendWaits(p *Post) bool { return !p.Async && cmp.Or(p.Copies, n.cfg.Copies) > 0 }
 
 // Await waits until the messages of the receipts are acknowledged. Each message needs the highest number of copies that any of
@@ -89,11 +90,12 @@ func (n *Node) Await(ctx context.Context, receipts ...Receipt) error {
 	return n.sender.Await(ctx, request, func(err error) error { return n.shortfalls.explain(ctx, want, err) })
 }
 
-// shortfalls counts and explains the calls of Await that ended with too few copies. The event loop owns its state.
+// shortfalls counts and explains the calls of Await that failed because too few peers had a copy of the message.
+// Only the event loop accesses it.
 type shortfalls struct {
 	shell   *shell.Shell
 	monitor *diagnosis.Monitor
-	saves   bool // the node has a data folder, so only disks count
+	saves   bool // the node has a data folder, so a copy counts only once it is on disk
 	visitor bool // the node is SendOnly or ShortLived
 
 	count  uint64      // the number of calls that ended with too few copies
@@ -102,8 +104,8 @@ type shortfalls struct {
 	lastAt time.Time   // when that call ended; reset to zero when a later call gets last.Want copies
 }
 
-// explain converts the outbox's result for a call of Await into that call's error, and counts a shortfall. It runs on the event
-// loop.
+// explain converts err, the outcome of a wait for want copies of a message, into the error that Await returns.
+// If there were too few copies, it also counts and logs that. It runs on the event loop.
 func (s *shortfalls) explain(ctx context.Context, want int, err error) error {
 	short, isShort := errors.AsType[*outbox.Shortfall](err)
 	if !isShort {
@@ -119,7 +121,8 @@ func (s *shortfalls) explain(ctx context.Context, want int, err error) error {
 	if e.cause == nil && short.Disk != nil {
 		e.cause = sending.NotSaved(short.Disk)
 	}
-	if !errors.Is(ctx.Err(), context.Canceled) && !s.visitor { // short-lived nodes only return the error
+	if !errors.Is(ctx.Err(), context.Canceled) && !s.visitor {
+		// A SendOnly or ShortLived node only returns the error, and does not warn.
 		s.add(e, s.shell.Now())
 		s.shell.Warn("a sender's message has too few copies, so it is not acknowledged", "have", e.Have, "want", e.Want, "remedy", e.remedy())
 	}

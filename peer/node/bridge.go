@@ -2,7 +2,7 @@ package node
 
 import "hearsay/internal/core/log/crossing"
 
-// From describes a message that crossed a bridge, as it was published at its original site. Its fields:
+// From describes a message that arrived over a bridge, as it was published at its original site. It has these fields:
 //
 //	ID   string    // the ID at that site; it is the same if a bridge delivers the message twice
 //	Name string    // the name of the peer that published it

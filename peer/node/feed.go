@@ -26,7 +26,7 @@ type FeedOptions struct {
 	Resumable bool
 	// Position resumes from the position of an earlier feed, which may have run at any node of the mesh. It implies Resumable.
 	Position string
-	// Gap makes the feed start by reporting a gap. Set it if the client's saved position was lost.
+	// Gap makes the feed start by reporting that an unknown number of messages was lost. Set it if the client's saved position was lost.
 	Gap bool
 }
 
@@ -78,7 +78,8 @@ func (f *Feed) Confirm(m *Message) {
 // whether the node has no message after that position.
 func (f *Feed) Position() (position string, atEnd bool) {
 	shell := f.sub.reading.shell
-	_ = shell.Call(context.Background(), func(time.Time) { atEnd = f.catchUp() }) // after Close, the position no longer changes
+	// Call fails only after Close, when the position no longer changes.
+	_ = shell.Call(context.Background(), func(time.Time) { atEnd = f.catchUp() })
 	f.sub.mu.Lock()
 	defer f.sub.mu.Unlock()
 	return f.sub.reader.Position(shell.Now()), atEnd
@@ -126,7 +127,8 @@ func (f *Feed) Remove(ctx context.Context, filters ...string) error {
 	return f.sub.reading.shell.Call(ctx, func(time.Time) { f.sub.reader.Refilter(nil, parsed) })
 }
 
-// Lost returns [Subscription.Missed] and [Subscription.Gaps].
+// Lost returns the number of messages that the feed has missed, and the number of gaps of unknown size.
+// See [Subscription.Missed] and [Subscription.Gaps].
 func (f *Feed) Lost() (missed, gaps uint64) { return f.sub.Missed(), f.sub.Gaps() }
 
 // Close ends the feed.

@@ -13,22 +13,24 @@ import (
 	"hearsay/peer/node/internal/shell"
 )
 
-// GroupOptions configures a member of a consumer group. All members of a group must use the same Share. While members are
-// running, a new member may add Topics or remove Topics, but not both. Only the members with the most Topics then get
-// messages.
+// GroupOptions configures a member of a consumer group. All members of a group must use the same value of Share.
+//
+// A new member's Topics must be a superset or a subset of the Topics of the running members.
+// If they differ, only the members with the most Topics get messages.
 type GroupOptions struct {
 	// Name identifies the group in the whole mesh.
 	Name string
 	// Topics are filters, as in ListenOptions. A member also gets what its own node publishes.
 	Topics []string
-	// Share distributes the messages among up to 12 members. Order is then preserved only among the updates of one kept
-	// value. Without Share, one member gets all messages in order, and the others stand by.
+	// Share distributes the messages among up to 12 members.
+	// Messages may then be processed out of order, except for the updates of one topic's retained value (Post.Keep).
+	// Without Share, one member gets all messages in order, and the others stand by.
 	Share bool
 	// History makes a new group start with the oldest message that the mesh still retains, instead of with the next new
 	// message. An existing group always resumes from its saved position.
 	History bool
-	// Window limits the member's unacknowledged messages. Zero selects 1,024. Use 1 for slow jobs, so that the member can
-	// quickly hand work over to a joining member.
+	// Window limits the member's unacknowledged messages. Zero selects 1,024.
+	// Use 1 for slow jobs: a member must finish the messages that it holds before a new member can take over its work.
 	Window int
 	// Patience is the heartbeat timeout. A member that has work and does not call Confirm, Alive or Attempt for this long
 	// ends with ErrMemberSilent. Zero selects 30 seconds.
@@ -40,12 +42,13 @@ type GroupOptions struct {
 	Temporary bool
 	// Label distinguishes the member from other members at the same peer in [Node.Readers].
 	Label string
-	// StandBy is how long the member takes no work after it joins, unless no other member can work. After a job fails, a
-	// worker can close and rejoin with StandBy, so that another host gets the job.
+	// StandBy is how long the member takes no work after it joins. It is ignored if no other member can work.
+	// After a job fails, a worker can close and rejoin with StandBy, so that another host gets the job.
 	StandBy time.Duration
-	// WithdrawOnStop withdraws the member's current attempt when the node is closed, unless Confirm or NoteError has ended
-	// the attempt. Use it for work that runs in another process, and so cannot have caused the node to stop. It is always
-	// set for members that join through the HTTP API.
+	// WithdrawOnStop makes the node call [Worker.Withdraw] when it is closed,
+	// so that an unfinished attempt does not count against its message. An attempt is unfinished until Confirm or NoteError is called.
+	// Set it if the work runs in another process, because the message then cannot be why the node stopped.
+	// It is always set for members that join through the HTTP API.
 	WithdrawOnStop bool
 }
 
@@ -69,7 +72,7 @@ type Worker struct {
 	shell   *shell.Shell
 	member  *group.Member // only the event loop accesses the member
 	batch   []Message     // the messages that Next last returned
-	crashes map[int]int   // the crash counts of batch by index, for the MQTT server
+	crashes map[int]int   // how often a client has crashed while it held each message of batch, by index; for the MQTT server
 
 	options GroupOptions
 	tracer  deliveryTracer // nil if deliveries are not traced
@@ -99,7 +102,7 @@ func (n *Node) Join(ctx context.Context, options GroupOptions) (*Worker, error) 
 	refusal := ErrClosed
 	err := n.shell.Call(ctx, func(now time.Time) {
 		if !n.shell.Leaving() {
-			n.sender.Publish() // A new group must start after the messages that were already sent.
+			n.sender.Publish() // Append this node's queued messages to the log first, so that a new group starts after them.
 			w.member, refusal = n.services.groups.Join(n.shell.Now(), group.Options(options), w.noteState)
 		}
 	})
@@ -251,44 +254,47 @@ func (w *Worker) Attempt(ctx context.Context) (count int, err error) {
 
 // Withdraw undoes the last Attempt. Call it if the attempt ended for a reason unrelated to the message, such as a shutdown.
 func (w *Worker) Withdraw() {
-	_ = w.call(context.Background(), func(time.Time) { w.member.Withdraw() }) // a node that has stopped has saved the count
+	// Ignore the error: if the node has stopped, the count is already saved.
+	_ = w.call(context.Background(), func(time.Time) { w.member.Withdraw() })
 }
 
 // NoteError sets the error that [Node.Readers] shows for the member. An acknowledgement or an empty text clears the error.
 func (w *Worker) NoteError(text string) {
-	_ = w.call(context.Background(), func(time.Time) { w.member.NoteError(text) }) // a node that has stopped lists nothing
+	// Ignore the error: a node that has stopped shows no errors.
+	_ = w.call(context.Background(), func(time.Time) { w.member.NoteError(text) })
 }
 
 // Others returns the number of other reachable members that could take over this member's work. See GroupOptions.StandBy.
 func (w *Worker) Others() (count int) {
-	_ = w.call(context.Background(), func(time.Time) { count = w.member.Others() }) // a node that has stopped reaches none
+	_ = w.call(context.Background(), func(time.Time) { count = w.member.Others() }) // If the node has stopped, count stays 0.
 	return count
 }
 
-// Working returns true if the member is reading a shard, and false if it stands by. The channel is closed when the result
-// changes.
+// Working returns true if the group has assigned messages to the member, and false if the member stands by.
+// The channel is closed when the result changes.
 func (w *Worker) Working() (working bool, changed <-chan struct{}) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.state.Working, w.workChanged
 }
 
-// Lost returns the same counts as [Subscription.Missed] and [Subscription.Gaps], for the time during which this member has
-// worked.
+// Lost returns how many messages were lost before this member could read them, and the number of gaps of unknown size.
+// The counts cover only the time in which the member was not a standby. See [Subscription.Missed] and [Subscription.Gaps].
 func (w *Worker) Lost() (missed, gaps uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.state.Lost.Missed, w.state.Lost.Gaps
 }
 
-// Losses returns a channel that receives a value after a count of Lost increases, even if no message follows. The channel is
-// never closed.
+// Losses returns a channel that receives a value whenever one of the counts that [Worker.Lost] returns has grown.
+// It signals even if no message follows the loss. The channel is never closed.
 func (w *Worker) Losses() <-chan struct{} { return w.losses }
 
 // Close saves the position after the acknowledged messages, and leaves the group. Unacknowledged messages are redelivered to
 // other members. It is safe to call Close more than once.
 func (w *Worker) Close() {
 	if w.call(context.Background(), func(time.Time) { w.member.Leave() }) == nil {
-		_ = w.await(context.Background(), func(*group.State) bool { return false }) // it ends within two seconds
+		// Wait until the member has left, which takes at most two seconds.
+		_ = w.await(context.Background(), func(*group.State) bool { return false })
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"hearsay/internal/core/read/group"
 )
 
-// newGroups returns the state of this node's members of consumer groups. Package group has the rules.
+// newGroups creates the state for this node's memberships in consumer groups. Package group implements the protocol.
 func (v *services) newGroups(cfg *Config) *group.Peer {
 	mesh := v.shell.Mesh
 	return group.NewPeer(group.Config{
@@ -20,7 +20,8 @@ func (v *services) newGroups(cfg *Config) *group.Peer {
 	})
 }
 
-// tendGroups runs in each turn. It reports whether there is something to publish.
+// tendGroups does the pending work of the consumer groups. It runs in each iteration of the event loop.
+// It reports whether the groups have queued messages that must be published.
 func (v *services) tendGroups() (wrote bool) {
 	if !v.groups.Active() {
 		return false
@@ -49,5 +50,5 @@ func (v *services) reportGroup(report group.Report) {
 	}
 }
 
-// stopGroups saves the positions of a node that stops.
+// stopGroups saves the positions of this node's consumer group members, and ends them. It is called when the node stops.
 func (v *services) stopGroups(now time.Time) { v.groups.Stop(now, ErrClosed) }

@@ -9,14 +9,16 @@ import (
 	"hearsay/peer/node/internal/shell"
 )
 
-// Messages evicted from the log are left to the garbage collector, because readers and writers may still refer to them. By
-// default, Go collects when the garbage is as large as the live heap, so a full log would use twice its size. However, the log
-// has few pointers, so a collection takes only a few milliseconds. With Config.HugePages, the node therefore triggers
-// collections earlier, unless the rest of the program has a large heap.
+// Messages evicted from the log are left to the garbage collector, because readers and writers may still refer to them.
+// By default, Go collects only when the garbage is as large as the live heap, so a full log would use twice its size in memory.
+//
+// With Config.HugePages, the node triggers collections earlier.
+// That is cheap, because the log has few pointers and a collection takes only a few milliseconds.
+// The node does not do so if the rest of the program has a large heap.
 
 const (
-	// A collection is triggered after 1/garbageShare of the log's size limit has been evicted, but at least garbageMin bytes.
-	// With half this amount, collections took a quarter of the CPU time during a burst.
+	// A garbage collection is triggered whenever 1/garbageShare of the log's size limit has been evicted, but at least garbageMin bytes.
+	// Collecting twice as often took a quarter of the CPU time during a burst of messages.
 	garbageShare = 10
 	garbageMin   = 16 << 20
 	// pageGarbage estimates the bytes of garbage created by reading one page of messages from disk.
@@ -29,7 +31,7 @@ const (
 // state.
 type heap struct {
 	shell       *shell.Shell
-	folder      *folder.Folder // each page that it reads from disk creates garbage
+	folder      *folder.Folder // the data folder; its disk reads create garbage too
 	retainBytes int            // the size limit of the log in memory
 
 	evictedAtRequest uint64        // the total of evicted bytes when a collection was last requested
@@ -76,7 +78,8 @@ func (h *heap) start() {
 	}
 }
 
-// collect collects garbage when the loop asks for it.
+// collect runs a garbage collection for each signal on h.requests, until the node stops.
+// It skips the collection if that would be expensive, or if GOGC is set.
 func (h *heap) collect() {
 	samples := []metrics.Sample{{Name: "/gc/scan/heap:bytes"}, {Name: "/gc/gogc:percent"}}
 	for {

@@ -2,11 +2,11 @@ package node
 
 import "time"
 
-// This file lets package hook control a node in ways that Config does not offer. It does so through optional methods of a
-// Network.
+// This file gives the test lab (package hook) control over a node that Config does not offer, such as pausing it.
+// The lab gets that control by implementing optional methods on its Network.
 
-// starter is a Network that takes over starting the node. It lets a lab control a node that the user's code starts. StartNode
-// must call Start again with a different Network.
+// starter is an optional interface of Config.Network. If the Network implements it, Start calls StartNode instead of starting the node.
+// So the test lab can control a node that the user's code starts. StartNode must call Start again with a different Network.
 type starter interface {
 	StartNode(cfg Config, pause func(n *Node, until <-chan struct{}) bool) (*Node, error)
 }

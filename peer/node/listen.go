@@ -27,17 +27,17 @@ type ListenOptions struct {
 	// Current starts with the matching kept values, like retained messages in MQTT. They have Message.Current set. No change is
 	// lost between those values and the messages that follow.
 	Current bool
-	// Deletions makes Current also deliver the deletions that the peer remembers. Use it to keep a local copy of the values in
-	// sync.
+	// Deletions makes Current also deliver a message with an empty Text for each deleted value that the peer remembers.
+	// Use it to keep a local copy of the values in sync.
 	Deletions bool
 	// NoTransient excludes transient messages.
 	NoTransient bool
-	// CatchUp changes how Current works with Position. With CatchUp, the messages after Position come first, followed by the
-	// current values that those messages did not set. Without it, the current values come first, and the changes that led to
-	// them are skipped.
+	// CatchUp matters only if both Current and Position are set.
+	// With CatchUp, the subscription first delivers all messages after Position, and then the current values of the other topics.
+	// Without it, the current values come first, and older changes of those values are skipped.
 	CatchUp bool
-	// Gap makes the subscription start by reporting a gap, as if Resume had found one. Set it if the reader's saved position
-	// was lost.
+	// Gap makes the subscription start by reporting that an unknown number of messages was lost.
+	// Set it if the reader's saved position was lost.
 	Gap bool
 	// Position resumes where an earlier subscription ended: see [Node.Resume]. It overrides History.
 	Position string
@@ -106,7 +106,7 @@ func (n *Node) Listen(options ListenOptions) (*Subscription, error) {
 		s.alone = n.shell.Mesh.ValueState() == journal.ValuesAlone
 		s.forgotten = n.shell.Mesh.Log().Forgotten()
 		s.progress.confirms = options.Confirms
-		if s.reader.Incomplete() == lack.Expired { // other causes are known only at the end
+		if s.reader.Incomplete() == lack.Expired { // Expired is known from the start. Other causes are known only when the read ends.
 			s.noteIncomplete(lack.Expired)
 		}
 		if wait := s.reader.EndsIn(); wait > 0 {
@@ -125,11 +125,13 @@ func (n *Node) Listen(options ListenOptions) (*Subscription, error) {
 // Alone reports whether the node had no neighbor when Listen returned the subscription. Other peers may then have newer values.
 func (s *Subscription) Alone() bool { return s.alone }
 
-// Forgotten returns a version that is greater than the Message.Version of every deletion that the node had already discarded
-// when Listen returned. It returns "" if the node had discarded none.
+// Forgotten helps a reader that keeps its own copy of the retained values to detect deletions that it has missed.
+// The node remembers a deletion only for a limited time.
+// Forgotten returns a version greater than the Message.Version of every deletion that the node had forgotten when Listen returned.
+// It returns "" if the node had forgotten none.
 //
-// Suppose that a reader has stored a value with a lower version. If the value's topic is not among the subscription's initial
-// values and deletions, the reader must treat the value as deleted.
+// If the reader has a value with a lower version, and the subscription's initial values and deletions do not include its topic,
+// the reader must treat that value as deleted.
 func (s *Subscription) Forgotten() string { return s.forgotten }
 
 // rawReader returns the log reader for Config.Watch, which sees every message that the node accepts.

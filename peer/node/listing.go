@@ -20,33 +20,35 @@ import (
 const (
 	// listEvery is the minimum interval between writes of a named reader's progress record.
 	listEvery = time.Second
-	// passEvery is the write interval for a reader that only skips messages of other topics. Without these writes, the recorded
-	// position would fall out of the log, and the reader would appear to have lost messages.
+	// passEvery is how often a named reader's position is recorded while no message matches its filters.
+	// The position still advances past messages of other topics.
+	// Without these writes, the recorded position would fall out of the log, and the reader would appear to have lost messages.
 	passEvery = 10 * time.Second
-	// listTimeout is the timeout of one write. A write may wait for the mesh's values to load, or for room in the transient
-	// log.
+	// listTimeout is the timeout for publishing a named reader's progress record.
+	// That may have to wait until the node has loaded the retained values, or has room for another transient message.
 	listTimeout = 15 * time.Second
 )
 
-// listing publishes a named reader's progress record, which is a kept value, and holds its presence token. The methods that a
-// subscription calls do nothing on a nil listing.
+// listing makes a named reader visible to Node.Readers on all peers.
+// It publishes the reader's position as a retained value, and holds a presence token while the reader is connected.
+// The methods that a subscription calls do nothing on a nil listing.
 type listing struct {
 	services   *services
 	name       string
 	stop       context.CancelFunc // ends watchNamesakes
 	passTicker *time.Ticker
-	sharesName atomic.Bool // see Subscription.SharesName
+	sharesName atomic.Bool // the result of Subscription.SharesName
 
 	writing   sync.Mutex // serializes writes, and guards the next three fields
 	written   lag.Record // the record that was last published
 	token     uint64     // the serial number of the presence token that shows the reader as connected
-	tokenData bool       // the token carries the record as its data
+	tokenData bool       // the token's data is a copy of the record, which is needed while two readers share the name
 
 	mu        sync.Mutex  // guards the fields below
 	record    lag.Record  // the record for the next write; once Open is false, writes are immediate
 	timer     *time.Timer // nil unless a write is scheduled
 	namesakes bool        // another reader holds a token with the same name
-	rewrite   bool        // namesakes changed since the last write, so the stored record may be another reader's
+	rewrite   bool        // The next write must not be skipped, because a reader with the same name may have overwritten our record.
 }
 
 // enlist registers a new subscription as a named reader.
@@ -56,7 +58,7 @@ func (s *Subscription) enlist(options *ListenOptions, v *services, peer string) 
 	if err := l.announce(nil); err != nil {
 		return fmt.Errorf("the reader %q cannot be listed: %w", options.Name, err)
 	}
-	l.update() // only logs an error: a full value table must not stop a reader
+	l.update() // update only logs an error, because a full table of values must not stop a reader.
 	ctx, stop := context.WithCancel(v.shell.Context())
 	l.stop = stop
 	l.passTicker = time.NewTicker(passEvery)
@@ -65,8 +67,8 @@ func (s *Subscription) enlist(options *ListenOptions, v *services, peer string) 
 	return nil
 }
 
-// announce replaces the reader's presence token with one that carries data. Both steps happen in one turn of the event loop, so
-// other peers always see exactly one token.
+// announce replaces the reader's presence token with one that carries data.
+// It releases the old token and takes the new one in a single call on the event loop, so other peers always see exactly one.
 func (l *listing) announce(data []byte) error {
 	v := l.services
 	refusal := ErrClosed
@@ -187,7 +189,8 @@ func (l *listing) write() error {
 	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
 	defer cancel()
 	post := outbox.Post{Topic: lag.Topic(l.name), Text: record.Text(), Keep: true, Transient: true}
-	if !last.Open || !record.Open { // save the first and last record promptly, so that they survive a power failure
+	if !last.Open || !record.Open {
+		// Ask for an early disk sync when the reader opens or closes, so that those records survive a power failure.
 		post.Headers = []Header{{Key: table.UrgentHeader, Value: "1"}}
 	}
 	_, err := l.services.sender.Post(ctx, &post, sending.Options{})

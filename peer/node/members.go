@@ -34,7 +34,7 @@ type Member struct {
 	Name     string   `json:"name"`
 	Addr     string   `json:"addr"`
 	Release  string   `json:"release"`
-	Keys     []string `json:"keys,omitempty"` // fingerprints; none in an open mesh
+	Keys     []string `json:"keys,omitempty"` // the fingerprints of the peer's keys; empty if the mesh has no key
 	UptimeMS int64    `json:"uptime_ms"`
 	// Disk is nil for a peer without a data folder.
 	Disk *MemberDisk `json:"disk,omitempty"`
@@ -55,8 +55,8 @@ type MemberLink struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
 	Addr string `json:"addr"`
-	// Lazy means that the link is a standby link, on which the member does not push messages. It is always false if the member
-	// runs a release before 0.6.0.
+	// Lazy means that the link is not part of the broadcast tree, so the member does not push messages on it.
+	// It is always false if the member runs a release before 0.6.0.
 	Lazy bool `json:"lazy,omitempty"`
 }
 
@@ -147,8 +147,9 @@ func listMembers(heard map[string]Member) MemberList {
 	return list
 }
 
-// warn adds warnings about duplicate names and about peers that did not answer. A machine in roster runs a release that
-// supports Members, so its silence does not cause the advice to upgrade.
+// warn adds warnings about duplicate names and about peers that did not answer.
+// The second warning advises an upgrade, because old releases never answer.
+// That advice is left out if all silent peers are in roster, since only newer releases are listed there.
 func (l *MemberList) warn(roster []roll.Machine) {
 	addrs := map[string][]string{}
 	for _, m := range l.Members {

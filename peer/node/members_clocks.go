@@ -26,9 +26,10 @@ type memberClock struct {
 	ahead time.Duration
 }
 
-// clock returns the smallest offset between the member's wall clock and ours that explains the answer. asked is our wall
-// clock's time when we sent the request. The member read its clock at an unknown time within the next arrivedAfter, so network
-// delay alone gives an offset of zero.
+// clock estimates how far the member's wall clock is ahead of ours.
+// asked is our wall time when we sent the request, and arrivedAfter is the round-trip time.
+// The member read its clock at some time during that round trip.
+// So a reading within it gives an offset of zero, and any other reading gives its distance from the nearer end.
 func (a *whoAnswer) clock(asked time.Time, arrivedAfter time.Duration) memberClock {
 	ahead := time.UnixMilli(*a.ClockMS).Sub(asked)
 	return memberClock{name: a.Name, ahead: ahead - min(max(ahead, 0), arrivedAfter)}

@@ -8,13 +8,15 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// A namesake is another connected reader with the same name. A second presence token does not prove that one exists. The token
-// of a crashed machine remains for a while, and its reader may have restarted on another machine.
+// This file warns if two connected readers have the same name (namesakes).
+// Each named reader holds a presence token, but two tokens do not prove that there are two readers.
+// The token of a crashed machine remains for a while, and its reader may have restarted on another machine.
 //
-// So the warning waits until the other reader shows that it is alive, by adding data to its token. Readers at peers of release
-// 0.5.0 never do that. For those, the warning waits until the token has lasted longer than a stale one could.
+// So a reader that sees a second token adds data to its own, and the warning waits until two tokens have data.
+// Readers at peers of release 0.5.0 never add data. For those, the warning waits for namesakePatience, by when a stale token is gone.
 
-// namesakePatience is longer than a presence token can remain after its peer has crashed, in a mesh of any size.
+// namesakePatience is how long two presence tokens with one reader's name must coexist to prove that there are two readers.
+// It is longer than the token of a crashed peer can remain, in a mesh of any size.
 const namesakePatience = 30 * time.Second
 
 // watchNamesakes watches the presence tokens that have this reader's name, until ctx ends.
@@ -52,8 +54,9 @@ func (l *listing) followTokens(ctx context.Context, w *PresenceWatch) {
 		}
 		for _, c := range changes {
 			held.take(c)
-			// A reader that connected and left within this batch has also overwritten our record. Replacing our own token does
-			// not trigger this, because the old token is released first.
+			// Check after each change, because a reader with our name may have come and gone within this batch.
+			// It has then overwritten our progress record, which must be written again.
+			// Replacing our own token does not trigger this, because the old token is released first.
 			if len(held.hasData) > 1 && !several {
 				l.noteNamesakes(true, false)
 			}

@@ -36,7 +36,7 @@ type PresenceChange = presence.Change
 // PresenceKind is a string that says what has happened to a token: [TokenArrived], [TokenReleased] or [TokenSilent].
 type PresenceKind = presence.Kind
 
-// The kinds of a PresenceChange.
+// These are the values of PresenceChange.Kind.
 const (
 	// TokenArrived means that the token was announced, or that its peer is reachable again.
 	TokenArrived = presence.Arrived
@@ -70,13 +70,14 @@ var (
 	ErrPresenceIncomplete = errors.New("this peer does not know all announced names")
 )
 
-// presenceState is the event loop's state for presence. It causes no work or traffic until presence is used.
+// presenceState tracks the names that programs have announced to the mesh (presence tokens). Only the event loop accesses it.
+// It causes no work or traffic until presence is used.
 type presenceState struct {
 	state      *presence.State  // this peer's tokens, and its view of other peers' tokens
 	timer      *time.Timer      // fires at state.Deadline; nil until the first deadline
 	watches    []*PresenceWatch // the watches that are open
 	overruns   uint64           // the number of watches that were closed with ErrSlowWatch
-	warnedFull uint64           // the "presence-bytes" limit counter when its warning was last logged
+	warnedFull uint64           // the value of the "presence-bytes" counter when the warning about it was last logged
 }
 
 // CheckToken returns an error if name or data is not valid for Announce. The check does not depend on the state of any node.
@@ -240,8 +241,9 @@ func (v *services) tendPresence(now time.Time) {
 	}
 }
 
-// presenceLinked is called when the node gets its first link or loses its last. The caller is in the middle of performing the
-// core's effects, so any resulting work is deferred to a later turn of the event loop.
+// presenceLinked is called when the node gets its first link or loses its last.
+// It runs while the event loop is sending the protocol's output, and must not publish more then.
+// So it schedules tendPresence for a later iteration.
 func (v *services) presenceLinked(linked bool) {
 	v.presence.state.Linked(v.shell.Now(), linked)
 	if linked && v.wantsPresence() {

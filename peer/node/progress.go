@@ -14,9 +14,12 @@ const undeliveredStep = 16
 type progress struct {
 	confirms       bool
 	undelivered    atomic.Int64  // messages of the current batch that the application has not received yet
-	given, handled atomic.Uint64 // totals of received and acknowledged messages; used only with confirms
+	given, handled atomic.Uint64 // totals of received and acknowledged messages; counted only if confirms is true
 	listing        *listing      // nil unless the reader has a name
-	moved          bool          // listing has an outdated position; only the reading goroutine uses this field
+
+	// moved is true if the reader's position has advanced since it was last passed to listing.
+	// Only the goroutine that reads the subscription uses it.
+	moved bool
 }
 
 func (p *progress) waiting() uint64 {
@@ -48,17 +51,18 @@ func (s *Subscription) noteDone() {
 	}
 }
 
-// notePassed updates the named reader's position while no message is waiting for it. The position still advances past messages
-// of other topics, and past lost messages.
+// notePassed updates a named reader's recorded position if the reader has no unhandled messages.
+// Even an idle reader's position advances, past messages of other topics and past lost messages.
 func (s *Subscription) notePassed() {
 	if p := &s.progress; p.listing != nil && p.waiting() == 0 {
 		p.listing.setPosition(s.Position())
 	}
 }
 
-// Handled acknowledges messages. The argument messages is the total number that the program has handled since the subscription
-// began, and position is the position after the last of them. A reader without a name may pass an empty position. Handled
-// returns an error if position is invalid. It is safe for concurrent use, and may be called after Close.
+// Handled acknowledges messages.
+// The count in messages is cumulative: it is how many the program has handled since the subscription began.
+// position is the position after the last of them, and may be empty for a reader without a name.
+// Handled returns an error if position is invalid. It is safe for concurrent use, and may be called after Close.
 func (s *Subscription) Handled(messages uint64, position string) error {
 	p := &s.progress
 	if position != "" {

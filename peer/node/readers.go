@@ -20,7 +20,7 @@ type Reader struct {
 	Filters   []string `json:"filters,omitempty"`
 	Peer      string   `json:"peer"` // the peer at which the reader last read
 	Connected bool     `json:"connected"`
-	// OutOfReach is true if the reader is not known to have stopped, but its peer is no longer in the mesh.
+	// OutOfReach is true if the reader's peer is unreachable, so that it is unknown whether the reader still runs.
 	OutOfReach bool `json:"out_of_reach,omitempty"`
 	// SharesName is true if another connected reader has the same name. Each of these readers is listed.
 	SharesName bool `json:"shares_name,omitempty"`
@@ -29,8 +29,8 @@ type Reader struct {
 	// be larger.
 	Waiting uint64 `json:"waiting"`
 	More    bool   `json:"more,omitempty"`
-	// LagMS is the age of the oldest message in the backlog. AtRisk is true if that age exceeds three quarters of the time
-	// for which the log holds a message.
+	// LagMS is the age of the oldest message in the backlog.
+	// AtRisk is true if that message will soon be dropped from the log: it has used three quarters of its time there.
 	LagMS  int64 `json:"lag_ms"`
 	AtRisk bool  `json:"at_risk,omitempty"`
 	// Missed is the number of messages, on any topic, that were dropped from the log before a stopped reader could read
@@ -46,16 +46,17 @@ type Reader struct {
 	// does.
 	GaveUp bool `json:"gave_up,omitempty"`
 
-	// Group is true for a consumer group. Bridge is true if the group's members are bridges. A group is connected while it
-	// has a member, and the other fields cover all its shards. A group's LastError comes from [Worker.NoteError]. The next
-	// acknowledgement clears that error, unless it is about a discarded message.
+	// Group is true for a consumer group, and Bridge is true if the group's members are MQTT bridges.
+	// For a group, Connected means that it has a member, and the counts cover the whole group. LastError comes from [Worker.NoteError].
+	// The next acknowledgement clears that error, unless it is about a discarded message.
 	Group  bool `json:"group,omitempty"`
 	Bridge bool `json:"bridge,omitempty"`
-	// Shards is the number of shards in a group: 1, or more with GroupOptions.Share.
+	// Shards is the number of partitions into which a group divides its messages. It is 1 unless GroupOptions.Share is set.
 	Shards  int           `json:"shards,omitempty"`
 	Members []GroupMember `json:"members,omitempty"`
-	// UnreadFilters are those that the group has had within the retention time, and that no member has now. UnreadWaiting is how
-	// many messages wait for a member with them. Waiting and LagMS leave those out. More also applies to this count.
+	// UnreadFilters are topic filters that the group used within the retention time, but that no current member has.
+	// UnreadWaiting is the number of messages that wait for a member with those filters. They are not included in Waiting and LagMS.
+	// If More is true, this count may be too low as well.
 	UnreadFilters []string `json:"unread_filters,omitempty"`
 	UnreadWaiting uint64   `json:"unread_waiting,omitempty"`
 }
@@ -68,7 +69,8 @@ type GroupMember struct {
 	Shards []int `json:"shards,omitempty"`
 	// Job is the ID of the member's oldest unacknowledged message, once the member has worked on that message for a second.
 	Job string `json:"job,omitempty"`
-	// LastError is why a member at its peer has left its work to others, LastErrorMS ago. Only a member that stands by has it.
+	// LastError is set only for a standby member. It is the error after which a member at the same peer gave up its work.
+	// LastErrorMS is the age of that error.
 	LastError   string `json:"last_error,omitempty"`
 	LastErrorMS int64  `json:"last_error_ms,omitempty"`
 }
@@ -86,16 +88,17 @@ func (r *Reader) Kind() string {
 	return "reader"
 }
 
-// The errors of RemoveReader.
+// RemoveReader returns these errors.
 var (
 	ErrNoReader        = errors.New("there is no such named reader")
 	ErrReaderConnected = errors.New("that reader is connected: stop it first")
 )
 
 const (
-	// gaugeFor limits the duration of one measurement of all readers. The next measurement continues where this one stopped.
+	// gaugeFor limits how long one call of measure counts the backlogs of the readers. The next call continues where this one stopped.
 	gaugeFor = 3 * time.Second
-	// gaugePause is the pause between a gauge's steps, during which a log page can be read from disk.
+	// gaugePause is the pause between two steps of counting a reader's backlog.
+	// It leaves time to read the next page of the log from disk.
 	gaugePause = time.Millisecond
 )
 
@@ -106,7 +109,7 @@ type lags struct {
 	services   *services // supplies the presence tokens of connected readers
 	shortLived bool      // Config.ShortLived
 
-	gauges  []*lag.Gauge // one for each reader or shard, as of the last measurement
+	gauges  []*lag.Gauge // the backlog counters, one for each reader or shard, as of the last measurement
 	dueAt   time.Time    // the earliest time of the next measurement for the status
 	running bool         // a measurement for the status is in progress
 }
@@ -130,7 +133,8 @@ func (n *Node) Readers(ctx context.Context) ([]Reader, error) {
 	return list, n.checkReach(ctx, list)
 }
 
-// checkReach clears OutOfReach for the readers whose peers respond. Such a peer was restarted, but its reader was not.
+// checkReach clears OutOfReach for the readers whose peers answer a Members request.
+// Such a peer is reachable, so the reader has certainly stopped: the peer restarted without it.
 func (n *Node) checkReach(ctx context.Context, list []Reader) error {
 	if !slices.ContainsFunc(list, func(r Reader) bool { return r.OutOfReach }) {
 		return nil
@@ -169,7 +173,8 @@ func (n *Node) RemoveReader(ctx context.Context, name string) error {
 	return nil
 }
 
-// records returns the records of all readers in the mesh. If there are none, it does not request presence tokens.
+// records returns the stored progress of all readers in the mesh, and marks the ones that are connected.
+// If there are no readers, it skips the presence query, which would cause network traffic.
 func (l *lags) records(ctx context.Context) ([]lag.Record, error) {
 	snapshot, err := l.reading.snapshot(ctx, lag.Filters())
 	if err != nil || len(snapshot.Values) == 0 {
@@ -179,7 +184,8 @@ func (l *lags) records(ctx context.Context) ([]lag.Record, error) {
 	return append(lag.Connect(lag.Records(snapshot.Values), tokens), lag.Groups(snapshot.Values, tokens)...), err
 }
 
-// measure updates the gauges. It runs one step of one gauge in each call on the event loop.
+// measure counts the backlog of each reader in records, and stores the results in l.gauges.
+// It counts in small steps, each in its own call on the event loop, so that it never blocks the loop for long.
 func (l *lags) measure(ctx context.Context, records []lag.Record) error {
 	var gauges []*lag.Gauge
 	err := l.shell.Call(ctx, func(now time.Time) {
@@ -216,7 +222,7 @@ func (l *lags) list(now time.Time) []Reader {
 	return list
 }
 
-// readerOf converts a record to a Reader, without the fields that come from gauges.
+// readerOf converts a stored progress record to a Reader. The add method fills in the backlog and the errors afterwards.
 func readerOf(record *lag.Record) Reader {
 	r := Reader{Name: record.Name, MQTT: record.MQTT, Filters: record.Filters, Peer: record.Peer, Connected: record.Connected, SharesName: record.Shared}
 	if record.Group == nil {
@@ -240,14 +246,14 @@ func readerOf(record *lag.Record) Reader {
 	return r
 }
 
-// add merges the gauge of the reader, or of one of its shards, into r. The argument reach is how long the log holds a
-// message.
+// add adds the measured backlog g to r. A consumer group has one such measurement for each shard.
+// reach is how long the log holds a message.
 func (r *Reader) add(g *lag.Gauge, reach time.Duration) {
 	r.Waiting += g.Count
 	r.More = r.More || !g.Exact
 	if !g.Connected {
 		r.OutOfReach = r.OutOfReach || g.Open
-		r.Missed = max(r.Missed, g.Missed) // every shard counts the missed messages of all shards
+		r.Missed = max(r.Missed, g.Missed) // Take the maximum and not the sum, because each shard's count covers the whole group.
 	}
 	if g.Count > 0 {
 		r.LagMS = max(r.LagMS, g.Lag.Milliseconds())
@@ -255,7 +261,7 @@ func (r *Reader) add(g *lag.Gauge, reach time.Duration) {
 	}
 	age := max(time.Now().UnixMilli()-g.Failure.At, 0)
 	shown := age < r.LastErrorMS
-	if g.Failure.Lasts != r.Failing { // a shard that is failing comes before one that has recovered
+	if g.Failure.Lasts != r.Failing { // Prefer a current error over one that has been cleared, even if the cleared one is newer.
 		shown = g.Failure.Lasts
 	}
 	if g.Failure.Text != "" && (r.LastError == "" || shown) {
@@ -266,7 +272,7 @@ func (r *Reader) add(g *lag.Gauge, reach time.Duration) {
 	}
 }
 
-// addUnread adds the gauge of one shard for the filters that no member has.
+// addUnread adds g to r.UnreadWaiting. g counts one shard's messages for topic filters that no current member of the group has.
 func (r *Reader) addUnread(g *lag.Gauge) {
 	r.UnreadFilters = g.Filters
 	r.UnreadWaiting += g.Count

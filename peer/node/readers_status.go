@@ -12,7 +12,8 @@ import (
 	"hearsay/peer/internal/shell/loop"
 )
 
-// ReadersStatus sums up [Node.Readers]. A call of Status has it measured anew, unless it is only seconds old.
+// ReadersStatus summarizes the result of [Node.Readers].
+// Status measures the readers again if the last measurement is more than a few seconds old.
 type ReadersStatus struct {
 	Count    int    `json:"count"`               // Number of readers
 	AtRisk   int    `json:"at_risk"`             // Readers that are so far behind that their unread messages will soon be deleted from the log
@@ -30,13 +31,15 @@ type ReaderLag struct {
 }
 
 const (
-	// Status measures the readers at most once per gaugeEvery, and spends at most 1/gaugeShare of the time measuring.
+	// Status measures the readers' backlogs at most once per gaugeEvery.
+	// After a slow measurement it waits gaugeShare times as long as that took, so measuring uses at most about 5% of the time.
 	gaugeEvery = 5 * time.Second
 	gaugeShare = 20
-	// gaugePatience is how long Status waits for a measurement before it uses the previous one. A metrics scrape allows
-	// twice as long.
+	// gaugePatience is how long Status waits for a new measurement of the readers before it uses the previous one.
+	// It is half the time that the metrics endpoint allows for Status.
 	gaugePatience = 500 * time.Millisecond
-	// maxReaderLags bounds Status.ReaderLags, since each is a time series at every peer. ReadersStatus.Unnamed counts the rest.
+	// maxReaderLags limits the entries of Status.ReaderLags, because every peer exports each entry as a time series.
+	// ReadersStatus.Unnamed counts the readers that are left out.
 	maxReaderLags = 100
 )
 
@@ -64,7 +67,7 @@ func (l *lags) measureIfDue(now time.Time) <-chan struct{} {
 	done := make(chan struct{})
 	l.shell.Go(func() {
 		defer close(done)
-		// If this fails, the state of the values or links in the status shows the reason.
+		// An error needs no report here, because other fields of the status show its cause.
 		records, err := l.records(l.shell.Context())
 		began := time.Now()
 		if err == nil {
@@ -76,7 +79,8 @@ func (l *lags) measureIfDue(now time.Time) <-chan struct{} {
 			l.dueAt = end.Add(max(gaugeEvery, gaugeShare*took))
 		})
 	})
-	// The records are among the values that are still loading, and a readiness probe must not wait for them.
+	// Do not make the caller wait while the node is still loading retained values, which include the readers' records.
+	// The caller may be a readiness probe, which needs a quick answer.
 	if l.shell.Mesh.ValueState() == journal.ValuesLoading {
 		return nil
 	}
@@ -92,7 +96,8 @@ func (l *lags) addReaders(status *Status, now time.Time) {
 	}
 }
 
-// unreadWarnings names the first group with a filter that no member has, and counts the others.
+// unreadWarnings returns a warning if a consumer group has a topic filter that none of its current members reads.
+// The warning names the first such group, and gives the number of them.
 func unreadWarnings(list []Reader) []Warning {
 	groups := slices.DeleteFunc(slices.Clone(list), func(r Reader) bool { return len(r.UnreadFilters) == 0 })
 	if len(groups) == 0 {
@@ -109,8 +114,8 @@ func unreadWarnings(list []Reader) []Warning {
 	}}
 }
 
-// sumUpReaders returns the summary and the lag of each reader. It reorders list. If readers share a name, only the slowest
-// gets a lag.
+// sumUpReaders returns a summary of list, and the lag of each reader. It reorders list.
+// Of several readers with the same name, only the slowest is listed with its lag.
 func sumUpReaders(list []Reader) (*ReadersStatus, []ReaderLag) {
 	slices.SortFunc(list, func(a, b Reader) int { return cmp.Or(cmp.Compare(b.LagMS, a.LagMS), strings.Compare(a.Name, b.Name)) })
 	sum := &ReadersStatus{Count: len(list), LagMS: list[0].LagMS}

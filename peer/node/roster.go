@@ -15,8 +15,8 @@ import (
 	"hearsay/peer/node/internal/shell"
 )
 
-// MissingMember is a machine that was in the mesh, did not shut down cleanly, and does not answer. Only peers with
-// Config.Roster are tracked in this way.
+// MissingMember is a machine that was in the mesh, did not shut down cleanly, and does not answer.
+// Only peers that set Config.Roster can be listed as missing.
 type MissingMember struct {
 	Name    string `json:"name"`
 	Addr    string `json:"addr"`    // the machine's last known address
@@ -25,7 +25,8 @@ type MissingMember struct {
 	AwayMS int64 `json:"away_ms"`
 }
 
-// StoppedMember is a machine that was shut down cleanly and has not returned. Reads and waits do not wait for it.
+// StoppedMember is a machine that was shut down cleanly and has not returned.
+// Unlike a missing machine, it does not delay WaitCaughtUp or make a read count as incomplete.
 type StoppedMember struct {
 	Name   string `json:"name"`
 	AwayMS int64  `json:"away_ms"` // the time since it stopped
@@ -102,7 +103,9 @@ func (l *MemberList) present() map[string]bool {
 func (l *MemberList) addMissing(roster *roll.Roster, asked, now time.Time) {
 	for _, m := range roll.Absent(roster.Machines(), asked, l.present()) {
 		l.Missing = append(l.Missing, MissingMember{Name: m.Name, Addr: m.Addr, Release: m.Release, AwayMS: m.Away(now).Milliseconds()})
-		if !m.Marked() { // no neighbor of the machine keeps the roster, or their roll call has not happened yet
+		if !m.Marked() {
+			// No peer has marked the machine as missing yet. Its neighbors keep no roster, or have not checked yet.
+			// So ask this peer's roster to check.
 			roster.Suspect(now)
 		}
 	}

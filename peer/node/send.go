@@ -36,7 +36,7 @@ type Post struct {
 	// Topic is the subject that readers filter by, such as prices/eu. See [wire.CheckTopic] for the syntax. A message without a
 	// topic is called a plain message.
 	Topic string
-	// Headers need a Topic.
+	// Headers are optional key-value pairs. A message with headers must have a Topic.
 	Headers []Header
 	// Keep makes Text the topic's current value on all peers, like a retained message in MQTT. An empty Text deletes the value.
 	Keep bool
@@ -63,19 +63,21 @@ type Post struct {
 	// has set after the expected one. Replaces requires Keep.
 	Replaces string
 
-	// Copies sets when the message is acknowledged. With [Unsynced], that is immediately. With 1, the message must be on this
-	// node's disk. With 2 or 3, that many peers must have it. Send waits for the acknowledgement by calling [Node.Await].
+	// Copies is how durably the message must be stored before it counts as acknowledged.
+	// With [Unsynced], it is enough that this node has it in memory. With 1, it must be on this node's disk.
+	// With 2 or 3, that many peers must have it. Send waits for the acknowledgement by calling [Node.Await].
 	//
 	// Zero selects Config.Copies. If that is also zero, Send does not wait, and Await waits for one copy.
 	Copies int
-	// Async makes Send return without waiting for copies. The caller can later pass one or many receipts to Await.
+	// Async makes Send return without waiting until the message is on disk or replicated.
+	// The caller can later pass one or many receipts to Await.
 	Async bool
 	// Bulk marks a message as part of a bulk import. The node remembers up to 131,072 idempotency keys of such messages,
 	// separately from the last 4096 keys of other messages.
 	Bulk bool
-	// Single marks a message that a person sends by hand. If the trace limit is reached, the message can still be traced from a
-	// small reserve that other messages do not use. If it is not traced, Receipt.NotSampled gives the reason. Single requires
-	// a Config.Telemetry from package telemetry.
+	// Single marks a message that a person sends by hand, and so probably wants traced.
+	// Tracing is rate-limited, but such a message may use a small extra quota once the limit is reached.
+	// If it is still not traced, Receipt.NotSampled gives the reason. Single requires a Config.Telemetry from package telemetry.
 	Single bool
 }
 
@@ -103,7 +105,7 @@ func (n *Node) Send(ctx context.Context, p Post) (Receipt, error) {
 	return receipt, err
 }
 
-// post is Send without the wait for copies.
+// post is like Send, but does not wait until the message is on disk or replicated.
 func (n *Node) post(ctx context.Context, p *Post) (Receipt, error) {
 	if p.Copies > 1 && n.cfg.SendOnly {
 		return Receipt{}, errOneLink

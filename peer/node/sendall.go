@@ -9,8 +9,8 @@ import (
 	"hearsay/peer/internal/shell/sending"
 )
 
-// valueBytesPerTurn limits the bytes of values that SendAll sets in one turn of the event loop. Links send nothing until the
-// turn ends, so the limit is a small fraction of the smallest log.
+// valueBytesPerTurn limits the bytes of retained values that SendAll publishes in one iteration of the event loop.
+// Nothing is sent to neighbors until the iteration ends, so a larger batch could push its own first messages out of a small log.
 const valueBytesPerTurn = MinRetainBytes / 16
 
 // SendAll sends several messages in order, each as [Node.Send] does. It is much faster than Send for setting many kept values.
@@ -35,7 +35,8 @@ func (n *Node) SendAll(ctx context.Context, posts []Post) ([]Receipt, error) {
 func (n *Node) postAll(ctx context.Context, posts []Post) ([]Receipt, error) {
 	receipts := make([]Receipt, 0, len(posts))
 	for len(receipts) < len(posts) {
-		// The first post waits until the values have loaded and there is room, so the values after it need not wait.
+		// Send the first post in the normal way, which waits until the node has loaded its values and has room.
+		// The retained values that follow it can then be set in one batch, without waiting.
 		first := posts[len(receipts)]
 		receipt, err := n.post(ctx, &first)
 		if err != nil {
@@ -52,8 +53,8 @@ func (n *Node) postAll(ctx context.Context, posts []Post) ([]Receipt, error) {
 	return receipts, nil
 }
 
-// valuesForOneTurn returns the longest prefix of posts that has only kept values without a key, and fits into
-// valueBytesPerTurn.
+// valuesForOneTurn returns the leading posts that can be published as one batch.
+// They must have Keep set and no Key, and together fit into valueBytesPerTurn.
 func valuesForOneTurn(posts []Post) []Post {
 	room := valueBytesPerTurn
 	for i := range posts {

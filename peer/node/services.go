@@ -19,7 +19,7 @@ type services struct {
 	sender     *sending.Sender
 	reading    *reading // for subscribing to the answers to requests
 	monitor    *diagnosis.Monitor
-	roster     *roll.Roster               // for its limit counters
+	roster     *roll.Roster               // used only by addLimits, which reports how often its limits were reached
 	sendOnly   bool                       // Config.SendOnly
 	traceState *traceState                // adds tracestate and baggage headers to requests
 	describe   func(now time.Time) Member // returns this peer's answer to a Members request
@@ -41,8 +41,8 @@ type asks struct {
 	whoDeclined uint64    // the total of Members requests that this peer did not answer
 }
 
-// onTransient handles a transient message under $hearsay/. The event loop also calls it for this peer's own messages, which it
-// ignores.
+// onTransient handles an internal message under $hearsay/, such as a Members request or a presence heartbeat.
+// It ignores this peer's own messages.
 func (v *services) onTransient(m *Message) {
 	if m.Origin.ID() == v.shell.ID {
 		return

@@ -14,7 +14,8 @@ const (
 	memoryFactor = 2
 )
 
-// settleBytes normalizes the size limits. Afterwards, RetainBytes64 is the limit that the user requested, or 0 if none.
+// settleBytes normalizes the two fields for the log's size limit.
+// Afterwards, RetainBytes64 is the limit that the user requested in either field, or 0 if none.
 // RetainBytes is the limit for the part of the log that is in memory.
 func (c *Config) settleBytes() {
 	c.RetainBytes64 = cmp.Or(c.RetainBytes64, int64(c.RetainBytes))
@@ -24,8 +25,9 @@ func (c *Config) settleBytes() {
 	}
 }
 
-// valueLimits returns two size limits for kept values. The node refuses to set values beyond sets bytes. It accepts at least
-// holds bytes of values from other peers. By default, holds covers what a peer with a data folder can set by default.
+// valueLimits returns two limits, in bytes, for the total size of the retained values.
+// Above the first, sets, this node refuses to set new values. Up to the second, holds, it still accepts values from other peers.
+// By default, holds is large enough for a peer with a data folder, which has a higher default limit.
 func (c *Config) valueLimits() (sets, holds int) {
 	if c.ValueBytes != 0 {
 		return c.ValueBytes, 0

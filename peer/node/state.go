@@ -9,17 +9,18 @@ import (
 	"hearsay/peer/node/internal/shell"
 )
 
-// LogState says whether a peer has the messages of the peers that it can reach.
+// LogState says whether a peer has caught up with the messages of the peers that it can reach.
 type LogState string
 
-// The states of a log.
+// These are the values of LogState.
 const (
-	LogLoading  LogState = "loading"  // the peer still expects messages or values, or a neighbor's first report
+	LogLoading  LogState = "loading"  // the peer is still receiving messages or values, or has not heard yet what a neighbor has
 	LogComplete LogState = "complete" // the peer has everything that its neighbors have
 	LogAlone    LogState = "alone"    // the peer has no neighbor, so it cannot know what it lacks
 )
 
-// stateEvery is how often the state is recomputed while it is watched. Each computation examines every publisher.
+// stateEvery is how often the LogState is recomputed while WatchState is in use.
+// It is not done for every message, because each computation examines every publisher.
 const stateEvery = 250 * time.Millisecond
 
 // WatchState returns a channel that reports changes of the node's LogState. It receives LogAlone when the node has no neighbor,
@@ -38,7 +39,8 @@ func (n *Node) WatchState(ctx context.Context) <-chan LogState {
 		case <-ctx.Done():
 		case <-n.shell.Done():
 		}
-		_ = n.shell.Call(context.Background(), func(time.Time) { n.states.remove(w) }) // a stopped node sends no more states
+		// Call fails only if the node has stopped, and then nothing sends on the channel any more.
+		_ = n.shell.Call(context.Background(), func(time.Time) { n.states.remove(w) })
 		close(w.states)
 	}()
 	return w.states
@@ -71,7 +73,8 @@ func (s *stateWatch) checkState() {
 		return
 	}
 	account := s.shell.Mesh.Account()
-	// Loading without any known missing message is normal right after a start, so it is not reported.
+	// Right after a start, the state is Loading only because no neighbor has reported what it has.
+	// That is normal, so do not notify the watchers until a message is known to be missing.
 	searching := account.State == lack.Loading && account.Missing == 0 && account.Awaited <= 1
 	if !searching {
 		for _, w := range s.watchers {

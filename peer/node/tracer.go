@@ -8,7 +8,8 @@ import (
 	"hearsay/peer/internal/format/tracing"
 )
 
-// singleLimiter has the optional methods that package telemetry implements in addition to TraceLimiter.
+// singleLimiter has the optional methods of a Telemetry that decide whether a message with Post.Single, or an internal record, is traced.
+// Package telemetry implements them in addition to TraceLimiter.
 type singleLimiter interface {
 	AdmitSingle(now time.Time, parent wire.Context, trace wire.TraceID) (notSampled string)
 	TracesRecords() bool

@@ -14,8 +14,8 @@ import (
 	"hearsay/peer/node/internal/transport"
 )
 
-// The polling interval of a wait starts at waitPauseFirst, and doubles up to waitPauseLongest. Most waits end after one round
-// trip.
+// WaitCaughtUp and WaitHandedOver poll. The interval starts at waitPauseFirst, and doubles up to waitPauseLongest.
+// It starts short because most waits end after one round trip.
 const (
 	waitPauseFirst   = 5 * time.Millisecond
 	waitPauseLongest = stateEvery
@@ -44,9 +44,9 @@ type WaitProgress struct {
 	Left uint64 `json:"left"`
 	// Holder is the name of the neighbor that takes over the data in WaitHandedOver. It is empty if there is no such neighbor.
 	Holder string `json:"holder,omitempty"`
-	// Cause is the reason why the wait continues, and is empty if Done is set. Both waits use copying, alone and files-lost.
-	// WaitCaughtUp also uses disk-failing and values-overflowed. WaitHandedOver also uses no-disk, keeps-less, disk-behind and
-	// older-release.
+	// Cause is a code for the reason why the wait continues. It is empty if Done is set.
+	// Both waits use "copying", "alone" and "files-lost". WaitCaughtUp also uses "disk-failing" and "values-overflowed".
+	// WaitHandedOver also uses "no-disk", "keeps-less", "disk-behind" and "older-release".
 	Cause string `json:"cause,omitempty"`
 	// Text describes the progress for a person. Remedy says what to do if the wait does not end.
 	Text   string `json:"text"`
@@ -82,7 +82,8 @@ type waits struct {
 	sendOnly bool // Config.SendOnly
 }
 
-// wait polls look on the event loop until it reports Done. It passes each result to report, which may be nil.
+// wait calls the function look on the event loop repeatedly, until its result has Done set.
+// It passes each result to report, which may be nil.
 func (w *waits) wait(ctx context.Context, report func(WaitProgress), look func(now, since time.Time) WaitProgress) error {
 	if w.sendOnly {
 		return errNoLog

@@ -68,7 +68,7 @@ func (w *waits) catchUpProgress(now, since time.Time, allowAlone bool) WaitProgr
 	case account.Unoffered >= p.Left && p.Left > 0:
 		p.Text = fmt.Sprintf("no neighbor has %d older messages, and the peer waits for another that may", account.Unoffered)
 		p.Remedy = "start the peer that has them; if they have expired, allow 30 seconds, or without --data up to ten minutes"
-	case p.Left > 1: // 1 can also mean that the number is not known yet
+	case p.Left > 1: // Left is also 1 while the real number is unknown, so do not print that.
 		p.Text = fmt.Sprintf("the peer lacks %d messages", p.Left)
 	case w.shell.Mesh.ValueState() == journal.ValuesLoading:
 		p.Text = "the peer is loading the kept values"
