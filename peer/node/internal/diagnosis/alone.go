@@ -60,8 +60,8 @@ func (m *Monitor) alone(now time.Time) {
 	m.explainSoon(now)
 }
 
-// explainSoon logs why the peer has no link. It checks every ExplainAloneAfter, until the isolation that began at since ends.
-// It logs each cause only once.
+// explainSoon logs why the peer has no link, after ExplainAloneAfter and then repeatedly at that interval. It logs each cause only once.
+// since is when the peer became isolated, and the checks stop when that period ends.
 func (m *Monitor) explainSoon(since time.Time) {
 	m.shell.After(ExplainAloneAfter, func(time.Time) {
 		i := &m.isolation
@@ -82,8 +82,8 @@ func (m *Monitor) explainSoon(since time.Time) {
 	})
 }
 
-// justLogged reports whether this cause was recently logged with another message, when a peer with a different key or protocol
-// version was first seen.
+// justLogged reports whether a warning with this cause was logged within the last shell.WarnEvery.
+// That happens for a different key or protocol version, which are logged as soon as such a peer is seen.
 func (m *Monitor) justLogged(cause doctor.Cause) bool {
 	var at time.Time
 	switch cause {
@@ -116,7 +116,7 @@ func (m *Monitor) WaitForLink(ctx context.Context) error {
 	}
 }
 
-// sightings returns findings about the other peers that this peer has seen or dialled, but has no link to.
+// sightings returns a diagnosis for the peers that this peer has discovered or dialled, but could not link to.
 func (m *Monitor) sightings() []doctor.Finding {
 	if heard := m.otherKey.Swap(nil); heard != nil {
 		m.solitude.Heard(heard.at, heard.Stranger)

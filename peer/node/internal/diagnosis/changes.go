@@ -9,8 +9,9 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// maxEndedLinks is the maximum number of closed links that the status lists. It exceeds the number of links that a peer has
-// with the default slots. At the limit, the oldest entry is dropped. The protocol core's counters still include every link.
+// maxEndedLinks limits the closed links that the status lists.
+// By default a peer has fewer links than this, so the list is complete even if all close together.
+// At the limit, the oldest entry is dropped, but the status counters still include it.
 const maxEndedLinks = 16
 
 // EndedLink is a link that the peer no longer has.
@@ -22,8 +23,8 @@ type EndedLink struct {
 	At     time.Time   // when it ended
 }
 
-// lastChanges records recently closed links and the last root change. From these, a client that polls the status can learn when
-// and why the topology changed between two polls.
+// lastChanges records recently closed links, and when the root of the broadcast tree last changed.
+// From these, a client that polls the status can learn when and why the topology changed between two polls.
 type lastChanges struct {
 	ended    []EndedLink // the most recently closed links, oldest first
 	rootedAt time.Time   // when the root last changed; zero if it never has

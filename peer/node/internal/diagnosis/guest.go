@@ -25,8 +25,8 @@ func (m *Monitor) noteCalls(events []overlay.Event) {
 	}
 }
 
-// explainReach is called for each new link. It logs once if this peer is not on the default port, and once if its neighbors
-// cannot dial it.
+// explainReach logs why other peers may be unable to dial this one. It is called for each new link.
+// It logs once if this peer is not on the default port, and once if no neighbor has managed to dial it.
 func (m *Monitor) explainReach() {
 	r := &m.reachability
 	if port := m.links.MovedTo(); port != 0 && !r.loggedMoved {

@@ -6,8 +6,8 @@ import (
 	"hearsay/internal/core/member/gauge"
 )
 
-// lineLogEvery is the minimum interval between log messages about this peer's bandwidth. If a neighbor has a slow connection,
-// the measurement can alternate between narrow and wide.
+// lineLogEvery is the minimum interval between log messages about this peer's bandwidth.
+// The limit is needed because the measurement can flip between slow and fast if one neighbor has a slow connection.
 const lineLogEvery = time.Minute
 
 // lineLog records the last log message about this peer's bandwidth.
@@ -16,7 +16,7 @@ type lineLog struct {
 	at     time.Time
 }
 
-// watchLine logs when the measured bandwidth changes to low (a narrow line), or back to normal (a wide line).
+// watchLine logs when the measured incoming bandwidth becomes low (gauge.Narrow), and when it returns to normal.
 func (m *Monitor) watchLine(now time.Time) {
 	line := m.shell.Mesh.Line()
 	narrow := line.Verdict == gauge.Narrow

@@ -73,7 +73,8 @@ func (m *Monitor) noteLoss(e *overlay.Effect) {
 	}
 }
 
-// noteEviction records a link that was closed to free its slot, and logs a warning if peers keep evicting each other.
+// noteEviction records a link that was closed to make room for a link to another peer.
+// It logs a warning if peers keep displacing each other in this way.
 func (m *Monitor) noteEviction(e *overlay.Effect) {
 	if e.Reason != wire.ReasonRoom {
 		return

@@ -14,9 +14,9 @@ import (
 // WatchRoster gives the monitor the list of the mesh's machines. It must be called before the event loop starts.
 func (m *Monitor) WatchRoster(roster *roll.Roster) { m.roster = roster }
 
-// noteStrangerAt reports to the roster that a peer at addr has a different key. The peer's name is unknown, as happens without
-// multicast, so the names of recent neighbors at that address are tried instead. Loopback addresses are ignored, because they
-// do not identify a machine.
+// noteStrangerAt tells the roster, the list of the mesh's machines, that the peer at addr has a different key.
+// The roster needs a name, and a failed handshake gives none. So this tries the names of recent neighbors at that address.
+// Loopback addresses are ignored, because they do not identify a machine.
 func (m *Monitor) noteStrangerAt(addr netip.Addr) {
 	if addr.IsLoopback() {
 		return

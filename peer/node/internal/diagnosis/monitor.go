@@ -41,14 +41,14 @@ type Monitor struct {
 	cfg   Config
 	links Links // nil before Start
 
-	roster *roll.Roster // identifies peers with another key that used to be machines of this mesh
+	roster *roll.Roster // the mesh's known machines, to recognize one that returns with a different key
 	line   lineLog      // the last log message about this peer's bandwidth
 
 	isolation    isolation            // whether the peer has links, and when it lost the last one
-	solitude     doctor.Solitude      // dials, DNS lookups and incompatible peers, which explain a lack of links
-	failures     map[wire.Conn]string // the errors of connections that failed in this turn of the event loop
+	solitude     doctor.Solitude      // failed dials, DNS results and incompatible peers, for explaining why there is no link
+	failures     map[wire.Conn]string // the errors of connections that have failed since the last call of NoteEvents
 	reachability reachability         // whether others can dial this peer
-	changes      lastChanges          // the last links that ended, and the last change of the root
+	changes      lastChanges          // recently closed links, and when the root of the broadcast tree last changed
 
 	flaps         doctor.Flaps     // links that failed
 	evictions     doctor.Evictions // links that were closed to free a slot for another peer
@@ -59,8 +59,8 @@ type Monitor struct {
 	retention retentionWatch // schedules the checks of the effective retention time
 	values    valueWatch     // state for warnings about kept values and neighbors of earlier releases
 
-	// These fields are safe for concurrent use.
-	// otherKey is the latest announcement from a peer with a different key. sightings moves it to solitude.
+	// The following fields are safe for concurrent use.
+	// otherKey holds the latest announcement from a peer with a different key, until the method sightings passes it to m.solitude.
 	otherKey atomic.Pointer[heardStranger]
 	// strangerLoggedAt is when a peer with a different key was last logged, in Unix nanoseconds. It is reset to zero when our
 	// keys change.
@@ -79,8 +79,8 @@ func (m *Monitor) Start(now time.Time, links Links) {
 	m.alone(now)
 }
 
-// Tend logs new problems with kept values, transient messages, retention and bandwidth. The event loop calls it at the end of
-// each turn.
+// Tend logs new problems with retained values, transient messages, the log's retention time and the bandwidth.
+// The event loop calls it at the end of each iteration.
 func (m *Monitor) Tend(now time.Time) {
 	m.values.watchValues()
 	m.values.watchLane()
@@ -94,18 +94,18 @@ type Report struct {
 	Warnings []Warning
 	// Ended lists the most recently closed links, oldest first. The slice is valid only until the end of the event loop's turn.
 	Ended []EndedLink
-	// RootedAt is when the root last changed. It is zero if the root has never changed.
+	// RootedAt is when the root of the broadcast tree last changed. It is zero if the root has never changed.
 	RootedAt time.Time
-	// EvictedAgain counts the links that were evicted soon after another link to the same neighbor was evicted.
+	// EvictedAgain counts how often a link was closed to make room for another peer, soon after the same had happened to that neighbor.
 	EvictedAgain uint64
 }
 
-// Report returns the present state.
+// Report returns the monitor's current warnings and counters, for the node's status.
 func (m *Monitor) Report(now time.Time) Report {
 	return Report{Warnings: m.warnings(now), Ended: m.changes.ended, RootedAt: m.changes.rootedAt, EvictedAgain: m.evictions.Repeated}
 }
 
-// Resolved records the result of a DNS lookup of the join list.
+// Resolved records the result of a DNS lookup of the configured peer addresses (Config.Join).
 func (m *Monitor) Resolved(err error) { m.solitude.Resolved(err) }
 
 // warnings returns the warnings for the status. Being the only peer on the network does not cause a warning.

@@ -8,7 +8,7 @@ import (
 	"hearsay/peer/internal/shell/loop"
 )
 
-// explainWithin is how much longer a call that has timed out waits for the event loop to supply the cause.
+// explainWithin is how long a call that has timed out waits for the event loop to find a likely cause for its error message.
 const explainWithin = 100 * time.Millisecond
 
 // Obstacle returns the most likely reason why this peer has no link, followed by the remedy. It returns "" if the peer has a

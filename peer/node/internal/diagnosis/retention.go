@@ -11,7 +11,7 @@ const (
 	// RetentionShort is the cause code of the warning that the size limit RetainBytes evicts messages before they reach the age
 	// Retain.
 	RetentionShort = "retention-short"
-	// retentionLooks is how many times the effective retention time is checked for every RetainBytes of new messages.
+	// retentionLooks sets how often watchRetention checks the log: once whenever RetainBytes/retentionLooks bytes have been added.
 	retentionLooks = 64
 	// retentionWarnEvery is how often the warning is logged again while messages keep arriving.
 	retentionWarnEvery = time.Hour
@@ -19,7 +19,7 @@ const (
 
 // retentionWatch schedules the checks of the message log's effective retention time.
 type retentionWatch struct {
-	nextLook uint64    // the total of bytes added to the message log at which the next check is due
+	nextLook uint64    // the next check is due when this many bytes have been added to the log in total
 	warnedAt time.Time // when the warning was last logged
 }
 
@@ -44,7 +44,8 @@ func (m *Monitor) watchRetention(now time.Time) {
 
 // RetentionWarning returns a warning and true if expected, the effective retention time, is shorter than the configured Retain.
 func (m *Monitor) RetentionWarning(expected time.Duration) (w Warning, short bool) {
-	if expected >= m.cfg.Retain || m.cfg.SendOnly || m.cfg.ShortLived { // these peers retain nothing for others
+	if expected >= m.cfg.Retain || m.cfg.SendOnly || m.cfg.ShortLived {
+		// SendOnly and ShortLived peers store no messages for others, so they need no warning.
 		return w, false
 	}
 	return Warning{
@@ -55,6 +56,6 @@ func (m *Monitor) RetentionWarning(expected time.Duration) (w Warning, short boo
 	}, true
 }
 
-// LogChanged forces a retention check in this turn of the event loop. Call it when the message log's files or their size limit
-// change.
+// LogChanged makes the next call of Tend check again how long the log can hold messages.
+// Call it when the message log's files or their size limit change.
 func (m *Monitor) LogChanged() { m.retention.nextLook = 0 }

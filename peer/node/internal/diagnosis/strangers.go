@@ -20,7 +20,7 @@ type heardStranger struct {
 
 // HeardOtherKey records an announcement from a peer that has none of our keys. It runs outside the event loop.
 func (m *Monitor) HeardOtherKey(from netip.AddrPort, a *wire.Announcement) {
-	if a.Slots != (wire.Slots{}) { // skip publish-only peers and the doctor, which never accept links
+	if a.Slots != (wire.Slots{}) { // Skip publish-only peers and `hearsay doctor`, which never accept links.
 		stranger := doctor.Stranger{Name: a.Name, Addr: netip.AddrPortFrom(from.Addr(), a.Port), Reason: wire.ReasonKey}
 		m.otherKey.Store(&heardStranger{stranger, time.Now()})
 		m.shell.Tell(func(now time.Time) { m.roster.NoteStranger(now, stranger.Name, from.Addr().Unmap()) })
@@ -34,8 +34,9 @@ func (m *Monitor) HeardOtherVersion(from netip.AddrPort, err *wire.Error) {
 	m.shell.Warn(otherVersionText, "cause", string(doctor.OtherVersion), "addr", from.Addr().String(), "err", err)
 }
 
-// nameStranger logs that a peer has none of our keys. It logs only the first such peer, because other meshes may share the
-// network permanently. After that, it logs only former neighbors that a key change has disconnected, at a limited rate.
+// nameStranger logs that the peer at addr has none of our keys.
+// Another mesh may share the network permanently, so only the first such peer is logged.
+// The exception is a former neighbor that a key change has disconnected, which is logged at a limited rate.
 func (m *Monitor) nameStranger(addr netip.AddrPort, wasNeighbor bool) {
 	now, last := time.Now().UnixNano(), m.strangerLoggedAt.Load()
 	if last != 0 && (!wasNeighbor || now-last < int64(shell.WarnEvery)) || !m.strangerLoggedAt.CompareAndSwap(last, now) {
@@ -65,5 +66,6 @@ func (m *Monitor) MetOtherKey(addr netip.AddrPort) {
 	m.nameStranger(addr, false)
 }
 
-// KeysChanged resets the log's limit, so that the next peer with a different key is logged. It is safe for concurrent use.
+// KeysChanged is called when this peer's keys change. It lets nameStranger log the next peer with a different key again.
+// It is safe for concurrent use.
 func (m *Monitor) KeysChanged() { m.strangerLoggedAt.Store(0) }

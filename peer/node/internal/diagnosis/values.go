@@ -16,10 +16,10 @@ import (
 const olderWarnEvery = time.Hour
 
 const (
-	// overruledWarnFor is how long the status warns that a value set here lost to an older one, unless the value is set again.
-	// It is long enough to last overnight.
+	// overruledWarnFor is how long the status warns after a wrong clock has let an older retained value overwrite one that was set here.
+	// It is long enough for an operator to see the warning the next morning. Setting the value again ends the warning.
 	overruledWarnFor = 24 * time.Hour
-	// namedOverruled is the maximum number of topics that the warning about overruled values lists. The rest are only counted.
+	// namedOverruled is the maximum number of topics that overruledWarning lists. The rest are only counted.
 	namedOverruled = 3
 )
 
@@ -29,7 +29,7 @@ type valueWatch struct {
 	links Links
 
 	lastStats    table.Stats   // the value table's counters at the last check
-	overruledAt  time.Time     // when a value set by this peer last lost to an older one
+	overruledAt  time.Time     // when a value set by this peer was last overwritten by an older one, because of a wrong clock
 	copiesWarned time.Time     // when we last warned that all values are being republished
 	laneEnd      journal.Place // the end of the log of transient messages at the last check
 	laneWarned   time.Time     // when we last warned that a neighbor gets no transient messages
@@ -86,8 +86,8 @@ func (v *valueWatch) overruledWarning(now time.Time) (w Warning, found bool) {
 	}, true
 }
 
-// warnOfCopies warns that kept values are being republished for a neighbor of an earlier release. It logs at most once in
-// olderWarnEvery.
+// warnOfCopies warns that all retained values are republished periodically, because a neighbor of an earlier release needs that.
+// window has that neighbor's retention limits. The warning is logged at most once per olderWarnEvery.
 func (v *valueWatch) warnOfCopies(neighbor string, window mesh.Window) {
 	if now := v.shell.Now(); v.copiesWarned.IsZero() || now.Sub(v.copiesWarned) >= olderWarnEvery {
 		v.copiesWarned = now
