@@ -27,7 +27,8 @@ type Config struct {
 	SyncEvery time.Duration
 	// Restoring, if not nil, is called with the progress of Open.
 	Restoring func(percent int)
-	// Synced, if not nil, is called in each turn with the events of the traced messages that were synced.
+	// Synced, if not nil, is called in each iteration of the event loop.
+	// It gets a trace event for each traced message that has been synced to disk since the last call.
 	Synced func(...plumtree.Event)
 	// WrapDisk, if not nil, wraps the disk. Tests use it to inject disk failures.
 	WrapDisk func(segment.Disk) segment.Disk
@@ -43,20 +44,20 @@ type Folder struct {
 	brake   disk.Brake
 	unsaved sending.Unsaved // passes new records to the writer; nil before Start
 
-	contents *contents // what Open has read; nil after Restore
-	found    findings  // what Restore has found
+	contents *contents // the data that Open has read from the folder; nil after Restore
+	found    findings  // counts of the restored messages and the damage found at startup
 	limit    int64     // the size limit in bytes while the disk has enough free space
 
 	mu      sync.Mutex       // guards fetched
 	fetched []*journal.Fetch // finished disk reads that have not yet been passed to the log
-	catalog *segment.Catalog // the last catalog that was passed to the log
+	catalog *segment.Catalog // the list of saved messages that was last passed to the log
 	pages   uint64           // how many pages have been read
 
 	warnedDamage  int64  // damaged bytes plus missing segments, as of the last warning about damage
 	warnedSkipped uint64 // the number of messages evicted before being saved, as of the last warning about them
-	warnedNoRoom  uint64 // Shell.NoRoom, as of the last warning about unsaved messages
+	warnedNoRoom  uint64 // the result of Shell.NoRoom when the warning about unsaved messages was last logged
 
-	wallAhead time.Duration // the last value passed to Writer.FollowClock
+	wallAhead time.Duration // how far the wall clock was ahead of the node's clock when the writer was last told
 	valuesDue time.Time     // when to save the next changes of kept values; zero if no save is scheduled
 	// valuesWritten is when the restored values were last saved. It is zero if no values were restored, or once WarnOfOldValues
 	// has warned.
@@ -86,7 +87,8 @@ func (f *Folder) Disk() outbox.Disk {
 	return f.writer
 }
 
-// Brake returns the brake on which links wait before a large read. Without a data folder, the brake is never applied.
+// Brake returns the backpressure signal that makes connections delay large reads while the disk is far behind.
+// Without a data folder, it never delays them.
 func (f *Folder) Brake() *disk.Brake {
 	if f == nil {
 		return new(disk.Brake)

@@ -7,7 +7,8 @@ import (
 	"hearsay/peer/node/internal/shell"
 )
 
-// WindowToldWithin is the time after a link comes up by which the neighbor has certainly reported its retention limits.
+// WindowToldWithin is how long CompareWindow waits after a link comes up.
+// By then, the neighbor has certainly reported its retention limits.
 const WindowToldWithin = time.Second
 
 // KeepsLessText is the warning that CompareWindow logs.

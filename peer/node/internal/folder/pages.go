@@ -10,7 +10,7 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Fetch starts the disk reads that cursors have requested. The event loop calls it at the end of each turn.
+// Fetch starts the disk reads that the log's readers have requested. The event loop calls it at the end of each iteration.
 func (f *Folder) Fetch() {
 	if f == nil {
 		return
@@ -28,8 +28,8 @@ func (f *Folder) onFetched(fetch *journal.Fetch) {
 	f.shell.Wake()
 }
 
-// TakeStored passes the finished disk reads and the writer's latest catalog to the core. It reports whether the catalog has
-// changed. The event loop calls it at the start of each turn.
+// TakeStored passes the finished disk reads and the current list of saved messages (the catalog) to the in-memory log.
+// It reports whether the catalog has changed. The event loop calls it in each iteration, before it delivers messages.
 func (f *Folder) TakeStored(now time.Time) (changed bool) {
 	if f == nil {
 		return false
@@ -82,15 +82,15 @@ func (f *Folder) FetchAfterEnd() bool {
 	return f.takeFetched()
 }
 
-// AddEarlier extends list, the result of Log.Earlier, with matching messages from disk. It returns the newest matches, up to
-// most of them, in order. f must not be nil.
+// AddEarlier continues the search of Log.Earlier on disk. list has the matches that were found in memory.
+// AddEarlier returns the newest matches from both, in order, and no more than `most`. f must not be nil.
 func (f *Folder) AddEarlier(ctx context.Context, list []journal.Message, m *journal.Message, filter wire.Filter, most int) ([]journal.Message, error) {
 	var fetch *journal.Fetch
 	for found := 0; found < most; f.fetcher.Run(fetch) {
 		var more []journal.Message
 		step := func(time.Time) {
 			if fetch != nil {
-				f.onFetched(fetch) // so that any damage that the read found is rechecked
+				f.onFetched(fetch) // Hand the finished read to the event loop, which has the file rechecked if the read found damage.
 			}
 			more, fetch = f.shell.Mesh.Log().EarlierStored(m, filter, fetch)
 		}

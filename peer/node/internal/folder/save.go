@@ -77,7 +77,8 @@ func (f *Folder) whyUnsaved() string {
 	return "messages left the log before they were written to disk, so this peer has not saved them: the disk fails, or is too slow for this traffic"
 }
 
-// TraceSyncs registers this peer's traced messages in events with the writer, which later reports when each was synced.
+// TraceSyncs finds the traced messages that this peer has published among events, and registers them with the disk writer.
+// The writer later reports when each was synced, for its trace.
 func (f *Folder) TraceSyncs(events []plumtree.Event) {
 	if f == nil {
 		return
@@ -90,7 +91,7 @@ func (f *Folder) TraceSyncs(events []plumtree.Event) {
 	}
 }
 
-// Links wait for the disk when the unsaved messages exceed 1/brakeShare of Config.MemoryBytes.
+// Connections delay large reads while the unsaved messages exceed 1/brakeShare of Config.MemoryBytes, so that the disk can catch up.
 const brakeShare = 16
 
 func (f *Folder) setBrake() {

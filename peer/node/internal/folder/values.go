@@ -85,8 +85,8 @@ func (f *Folder) Deadline() time.Time {
 	return f.valuesDue
 }
 
-// WarnOfOldValues warns once if the mesh has forgotten deletions that are newer than the restored values. The restored values
-// could then bring deleted values back.
+// WarnOfOldValues warns once if the data folder is so old that its retained values may undo deletions.
+// Peers remember a deletion only for a limited time. After that, a restored copy of the deleted value spreads through the mesh again.
 func (f *Folder) WarnOfOldValues() {
 	if f == nil {
 		return
