@@ -15,7 +15,7 @@ import (
 	"hearsay/peer/internal/shell/loop"
 )
 
-// Shell is what all parts of a node share.
+// Shell holds what all components of a node share: the event loop, the protocol state (Mesh) and the logger.
 type Shell struct {
 	*loop.Loop
 	// ID and Mesh are set once the data folder has been read and the sockets are open.
@@ -49,7 +49,8 @@ func (s *Shell) Warn(text string, args ...any) {
 // WarnedAt returns when Warn last logged text, or the zero time. It must run on the event loop.
 func (s *Shell) WarnedAt(text string) time.Time { return s.warnings[text].periodBegan }
 
-// NoRoom returns how many old messages arrived when the log was already full of newer ones. It must run on the event loop.
+// NoRoom returns how many messages were dropped because they arrived late, when the log was already full of newer ones.
+// It must run on the event loop.
 func (s *Shell) NoRoom() uint64 { return s.Mesh.Log().Limits()["no-room"] }
 
 // NewRand returns a random generator. If seed is zero, it uses a random seed.
@@ -58,7 +59,7 @@ func NewRand(seed uint64) *rand.Rand {
 		return rand.New(rand.NewPCG(seed, ^seed))
 	}
 	var buf [16]byte
-	_, _ = cryptorand.Read(buf[:]) // it never fails
+	_, _ = cryptorand.Read(buf[:]) // Read never fails.
 	return rand.New(rand.NewPCG(binary.LittleEndian.Uint64(buf[:8]), binary.LittleEndian.Uint64(buf[8:])))
 }
 
