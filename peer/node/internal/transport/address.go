@@ -15,7 +15,7 @@ import (
 	"hearsay/peer/internal/sys/iface"
 )
 
-// Addr is the address of the listener. Any goroutine may call it.
+// Addr returns the address of the listener. It is safe for concurrent use.
 func (l *Links) Addr() netip.AddrPort { return l.sockets.Addr }
 
 // ParseAdvertise parses Config.Advertise. If the host or the port is omitted, that part of the result is zero.
@@ -65,7 +65,8 @@ func (l *Links) Advertised() netip.AddrPort {
 	return netip.AddrPortFrom(bound, at.Port())
 }
 
-// JoinPorts returns how many ports are tried on a host of the join list. That is more than one if any entry has no port.
+// JoinPorts returns how many ports are tried on each host in join, the configured peer addresses.
+// That is 1 if every entry names a port, and otherwise discovery.JoinPorts.
 func JoinPorts(join []string) int {
 	items := strings.Split(strings.Join(join, ","), ",")
 	withoutPort := func(item string) bool {
@@ -79,8 +80,8 @@ func JoinPorts(join []string) int {
 	return 1
 }
 
-// sourceKey is the context key for the node's bound IP address. The context carries the address to System.Dial through any
-// Network that wraps System.
+// sourceKey is the context key for the IP address that the node's listener is bound to.
+// A context value reaches System.Dial even if another Network, such as a test's, wraps System.
 type sourceKey struct{}
 
 // withSource returns a context that makes dials use source as their local address, if source is in the remote peer's subnet.
@@ -165,7 +166,8 @@ func (l *Links) Setting() doctor.Setting {
 		for _, i := range joined {
 			set.Interfaces = append(set.Interfaces, i.Name)
 		}
-		// Unless it is configured to use loopback, a peer joins the group on loopback only when there is no network.
+		// If no interface is configured, a peer joins the multicast group on loopback only as a last resort.
+		// So a loopback membership means that the machine has no network.
 		onLoopback := slices.ContainsFunc(joined, func(i discovery.Interface) bool { return i.Addr.IsLoopback() })
 		set.Offline = len(l.cfg.Interfaces) == 0 && !l.bound.IsLoopback() && (onLoopback || len(joined) == 0)
 	}
@@ -173,7 +175,8 @@ func (l *Links) Setting() doctor.Setting {
 	return set
 }
 
-// MovedTo returns the listener's TCP port if the peer wanted wire.MinPort but found it in use. Otherwise it returns 0.
+// MovedTo returns the listener's TCP port if the default port, wire.MinPort, was in use and the peer took another.
+// Otherwise it returns 0.
 func (l *Links) MovedTo() uint16 {
 	_, port, _ := net.SplitHostPort(l.cfg.Listen) // the node has already validated this setting
 	if port == "0" && l.sockets.Addr.Port() != wire.MinPort && !l.cfg.Visitor {

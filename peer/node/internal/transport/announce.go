@@ -14,19 +14,20 @@ import (
 	"hearsay/peer/node/internal/shell"
 )
 
-// selfTestFor is how long a peer waits to receive its own first announcements.
+// selfTestFor is how long a starting peer waits to receive its own multicast announcement.
+// If none arrives, it warns that multicast does not work.
 const selfTestFor = 3 * time.Second
 
-// announcer sends and receives announcements.
+// announcer sends and receives the UDP announcements by which peers discover each other.
 type announcer struct {
 	shell    *shell.Shell
 	observer Observer
 	cfg      *Config
-	group    Multicast // nil if there is none
+	group    Multicast // nil if the peer uses no multicast
 
 	selfTest      selfTest
-	doctors       []wire.ID // the IDs of the last MaxCheckups `peer doctor` runs that announced themselves
-	reannouncedAt time.Time // when this peer last announced itself in response to an apparent replay
+	doctors       []wire.ID // the IDs of the last MaxCheckups runs of `hearsay doctor` whose announcements arrived
+	reannouncedAt time.Time // when answerReplay last sent an announcement
 
 	otherKey atomic.Uint64 // counts announcements that were not signed with any of this peer's keys
 	replayed atomic.Uint64 // counts announcements that were rejected as replays
@@ -110,7 +111,7 @@ func (a *announcer) receive() {
 					s.until, s.failed = time.Time{}, false
 					a.shell.Log.Debug("multicast works: heard our own announcement")
 				}
-				// The core gets this announcement too, so that it can count another peer that claims our ID.
+				// Do not return here. Mesh.Heard needs this announcement too, to detect another peer that claims our ID.
 			}
 			a.selfTest.heard++
 			a.noteCaller(&heard)
@@ -135,8 +136,9 @@ func (a *announcer) heardStranger(from netip.AddrPort, announcement []byte, err 
 	}
 }
 
-// answerReplay makes this peer announce itself, at most once per second. An apparent replay may come from a joining peer whose
-// clock is behind. That peer learns the mesh time from any announcement.
+// answerReplay announces this peer, at most once per second, after an announcement was rejected as a replay.
+// Its sender may be an honest new peer whose clock is behind.
+// That peer can correct its timestamps from any announcement that it receives.
 func (a *announcer) answerReplay(now time.Time) {
 	if now.Sub(a.reannouncedAt) >= time.Second {
 		a.reannouncedAt = now
@@ -144,7 +146,8 @@ func (a *announcer) answerReplay(now time.Time) {
 	}
 }
 
-// noteCaller records an announcement from `peer doctor`. The doctor later asks whether its announcement arrived.
+// noteCaller records an announcement if it comes from the diagnostic command `hearsay doctor`.
+// That command later asks whether its announcement arrived.
 func (a *announcer) noteCaller(heard *wire.Announcement) {
 	if heard.Name != doctor.Caller || slices.Contains(a.doctors, heard.ID) {
 		return

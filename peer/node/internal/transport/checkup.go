@@ -12,25 +12,26 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// MaxCheckups is the most dial-backs for `peer doctor` that run concurrently. Further requests are answered with "busy", and
-// counted under the limit name "checkups".
+// MaxCheckups limits how many connections this peer opens concurrently to test whether `hearsay doctor` can be dialled.
+// Further requests are answered with "busy", and counted in the status under the limit name "checkups".
 const MaxCheckups = 8
 
-// checkup is a request from `peer doctor`. Package doctor describes the exchange. The core takes part only in the HELLO.
+// checkup is a request from the diagnostic command `hearsay doctor`. Package doctor describes the exchange.
+// The protocol core handles only its HELLO frame, and this file does the rest.
 type checkup struct {
 	caller  wire.ID      // the doctor's ID
 	purpose wire.Purpose // PurposeVerify asks for a dial back
 	port    uint16       // the port that the doctor wants to be dialled back on
 }
 
-// checkups counts the dial-backs for doctors.
+// checkups counts the connections that this peer opens back to `hearsay doctor`, to test whether its host can be dialled.
 type checkups struct {
 	running  int    // how many are running
 	declined uint64 // how many were declined at MaxCheckups
 }
 
-// NoteCheckups marks the connections that come from `peer doctor`. The event loop must call it before performing the effects
-// of these events, because the effects close those connections.
+// NoteCheckups marks the connections that come from the diagnostic command `hearsay doctor`, so that finish answers them.
+// The event loop must call it before it performs the effects that belong to events, because those effects close the connections.
 func (l *Links) NoteCheckups(events []overlay.Event) {
 	for i := range events {
 		e := &events[i]
@@ -43,14 +44,14 @@ func (l *Links) NoteCheckups(events []overlay.Event) {
 	}
 }
 
-// finish closes a connection that the core no longer needs. On a connection from `peer doctor`, it sends the answer first.
+// finish closes a connection that the protocol core no longer needs. On a connection from `hearsay doctor`, it sends the answer first.
 func (l *Links) finish(id wire.Conn) {
 	c := l.conns[id]
 	switch {
 	case c == nil || c.checkup == nil:
 		l.hangup(id)
 	case c.checkup.purpose == wire.PurposeVerify:
-		// Dial only the host that the request came from, as the core's own dial-back does.
+		// Dial only the host that the request came from, so that a request cannot make this peer dial a third host.
 		l.reply(id, c.checkup.caller, netip.AddrPortFrom(remoteOf(c.net).Addr(), c.checkup.port))
 	default:
 		l.Send(id, doctor.Padding())
@@ -58,7 +59,8 @@ func (l *Links) finish(id wire.Conn) {
 	}
 }
 
-// reply dials the doctor back, sends it the result, and closes the connection.
+// reply answers `hearsay doctor` on the connection id.
+// It dials the address back to test it, sends the result, and closes the connection.
 func (l *Links) reply(id wire.Conn, caller wire.ID, back netip.AddrPort) {
 	status := l.shell.Mesh.Status(l.shell.Now())
 	r := doctor.Reply{Dialled: back, Reason: wire.ReasonBusy, Heard: slices.Contains(l.announcer.doctors, caller)}

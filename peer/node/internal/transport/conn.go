@@ -39,7 +39,7 @@ type Input struct {
 	conn    *conn          // the connection that was read
 	at      time.Time      // when the read returned
 	waited  time.Duration  // how long the read took
-	samples []gauge.Sample // the underlying socket reads, if the connection uses TLS
+	samples []gauge.Sample // the sizes and durations of the socket reads beneath TLS, for measuring bandwidth
 	buf     []byte         // headroom bytes of free space, followed by the data
 	n       int            // the length of the data, which starts at buf[headroom]
 	end     wire.Reason    // why the connection ended after this data; empty if it is still open
@@ -65,20 +65,20 @@ type conn struct {
 
 	// Only the event loop accesses these fields.
 	partial    []byte         // the beginning of a frame whose end has not been read yet
-	unflushed  queue          // frames queued in this turn; Flush hands them to the writer
+	unflushed  queue          // frames queued in this iteration of the event loop; Flush hands them to the writer
 	dirty      bool           // the connection is in Links.dirty, and awaits Flush
 	full       bool           // the core was told that the send queue is full
 	hungUp     bool           // the core no longer needs the connection, so Flush closes it
-	keyChecked bool           // checkKey has checked the first frame
+	keyChecked bool           // checkKey has verified the remote peer's identity from its first frame
 	abrupt     bool           // close without lingering; set before the writer is told to close
 	name       string         // the neighbor's name; empty until the connection is a link
-	checkup    *checkup       // nil unless the connection comes from `peer doctor`
-	gate       gate           // nil unless a lab needs to inspect the first frame
+	checkup    *checkup       // nil unless the connection comes from `hearsay doctor`
+	gate       gate           // nil unless a simulated network must approve the connection's first frame
 	quick      quickio.Writer // writes from the event loop without blocking
-	joined     []byte         // this turn's frames, concatenated for the quick writer
+	joined     []byte         // a buffer in which writeQuickly concatenates the unflushed frames
 
-	// handedOver counts the inputs that are waiting for the event loop. While it is positive, quickTurn must not process a
-	// later input, which would overtake them.
+	// handedOver counts this connection's reads that are waiting for the event loop.
+	// While it is positive, the reader goroutine must not process a later read itself (quickTurn), because that would reorder the data.
 	handedOver atomic.Int32
 
 	mu      sync.Mutex // guards pending, writing and closing
@@ -116,13 +116,14 @@ func (c *conn) keep(rest []byte) {
 	c.partial = append(c.partial[:0], rest...)
 }
 
-// flush hands the frames of this turn to the writer goroutine. It returns the number of bytes that are now queued.
+// flush sends the frames in c.unflushed, either directly or through the writer goroutine.
+// If hangup is true, the connection is closed after them. It returns the number of bytes that are still queued.
 func (c *conn) flush(hangup bool) (queued int) {
 	if !hangup && c.writeQuickly() {
 		return 0
 	}
 	if hangup {
-		_ = c.net.SetWriteDeadline(time.Now().Add(lingerFor)) // the writer may be stuck
+		_ = c.net.SetWriteDeadline(time.Now().Add(lingerFor)) // The deadline frees a writer that is blocked on the socket.
 	}
 	c.mu.Lock()
 	c.unflushed.moveTo(&c.pending)
@@ -284,10 +285,11 @@ func endOf(err error) wire.Reason {
 	}
 }
 
-// gate is implemented by an accepted connection that needs to know which peer dialled it, as in a lab. In a mesh with a key
-// the HELLO is encrypted, so only the node can read it.
+// gate is an optional interface of an accepted net.Conn.
+// A simulated network (a lab) implements it to learn which peer has dialled, and to block the connection.
+// It cannot read that from the traffic, because the HELLO frame is encrypted in a mesh with a key.
 type gate interface {
-	// Admit reports whether the node may answer.
+	// Admit reports whether the node may answer the peer that sent this HELLO.
 	Admit(*wire.Hello) bool
 }
 

@@ -15,9 +15,9 @@ const (
 	// dialFor is the dial timeout. On a LAN an answer takes a millisecond. A lost SYN is retransmitted after one second (RFC
 	// 6298 section 2), so two seconds allow one retry.
 	dialFor = 2 * time.Second
-	// maxConns limits the number of connections of any kind, including handshakes. It exceeds the most link slots that a peer
-	// can offer plus the most pending handshakes that the overlay allows. At the limit, a new connection is closed immediately
-	// and counted as busy.
+	// maxConns limits the number of connections of any kind, including handshakes.
+	// It is more than the maximum number of links plus the maximum number of pending handshakes.
+	// At the limit, a new connection is closed immediately and counted as busy.
 	maxConns = 1024
 )
 
@@ -61,7 +61,7 @@ func dialReason(err error) wire.Reason {
 	return wire.ReasonUnreached
 }
 
-// adopt starts the goroutines of a connection.
+// adopt registers a new connection, and starts its reader and writer goroutines.
 func (l *Links) adopt(id wire.Conn, nc net.Conn) {
 	c := newConn(id, nc)
 	l.conns[id] = c

@@ -58,9 +58,9 @@ func (l *Links) renewKeys() {
 	}
 }
 
-// replaceExpired replaces the links that were authenticated with a key that has since been removed. If both ends have the new
-// key, the end that dialled opens a new link before the old one closes. Links that remain after expireWithin are closed, one
-// per call.
+// replaceExpired replaces the links that were authenticated with a key that has since been removed from the key file.
+// For expireWithin, it asks for a new link to each such neighbor, so that traffic continues if both ends have the new key.
+// After that, it closes one of the remaining links on each call.
 func (l *Links) replaceExpired(now time.Time) {
 	expired := l.Expired()
 	switch {

@@ -21,7 +21,7 @@ type Network interface {
 	Resolve(ctx context.Context, join []string) ([]netip.AddrPort, error)
 }
 
-// Multicast carries announcements. It is node.Multicast.
+// Multicast sends and receives the UDP announcements by which peers discover each other. It has the same methods as node.Multicast.
 type Multicast interface {
 	Send(data []byte) error
 	SendTo(data []byte, to netip.AddrPort) error
@@ -52,16 +52,18 @@ type Config struct {
 	Visitor bool
 	// Brake delays large reads while writing to the disk is far behind.
 	Brake *disk.Brake
-	// Renew begins a new epoch. It is called on the event loop when another peer impersonates this one.
+	// Renew makes this peer publish under a fresh identity (a new epoch).
+	// It is called on the event loop when another peer impersonates this one.
 	Renew func(now time.Time)
 }
 
 // Observer is notified of problems that may prevent this peer from joining its mesh. Its methods run on the event loop, unless
 // their comments say otherwise.
 type Observer interface {
-	// ConnFailed reports why a dial or a handshake failed. The core's event for the failure follows in the same turn.
+	// ConnFailed reports why a dial or a handshake failed.
+	// It is called just before the protocol core emits its own event for that failure.
 	ConnFailed(id wire.Conn, why error)
-	// Resolved is called after each lookup of the join list.
+	// Resolved is called after each DNS lookup of the addresses in Config.Join.
 	Resolved(err error)
 	// HeardOtherVersion is called for an announcement of another protocol version.
 	HeardOtherVersion(from netip.AddrPort, err *wire.Error)
@@ -81,17 +83,18 @@ type Links struct {
 	cfg      Config
 	sockets  Sockets
 	bound    netip.Addr      // the IP address that the listener is bound to; invalid for a wildcard address
-	dials    context.Context // cancels dials when the event loop ends, and sets bound as their source address
+	dials    context.Context // the context for dials; it ends with the event loop, and carries the source address
 
-	// inbox is unbuffered. Each link has at most one waiting input, so a busy link does not delay the others.
+	// inbox carries the data of each read to the event loop.
+	// It is unbuffered, so each connection has at most one read waiting, and a busy connection cannot delay the others.
 	inbox    chan *Input
 	conns    map[wire.Conn]*conn              // the connections that the core uses
 	dialling map[wire.Conn]context.CancelFunc // the dials that are running
 	// openConns counts the connections whose reader is still running, including connections that are closing.
 	openConns int
-	dirty     []*conn                // connections with frames to send, or to be closed, in this turn
+	dirty     []*conn                // the connections that the next Flush must write to or close
 	closed    map[wire.Reason]uint64 // connections that the transport closed on its own, by reason
-	// expiredSince is when links with a removed key were first found. It is zero if there are none.
+	// expiredSince is when replaceExpired first found links whose key has been removed from the key file. It is zero if there are none.
 	expiredSince time.Time
 
 	announcer announcer
@@ -155,7 +158,7 @@ func (l *Links) LocalAddr(id wire.Conn) netip.Addr {
 	return own.Addr().Unmap()
 }
 
-// Announcements counts datagrams. node.AnnounceStatus explains the fields.
+// Announcements counts the UDP datagrams of peer discovery. node.AnnounceStatus explains the fields.
 type Announcements struct {
 	Sent, Heard, Bad, OtherKey, Replayed uint64
 	Multicast                            string

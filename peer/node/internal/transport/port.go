@@ -6,10 +6,10 @@ import (
 	"syscall"
 )
 
-// Winsock has its own error numbers. On Windows, Go invents values for syscall.EADDRINUSE and syscall.EACCES, and no socket
-// returns them.
+// These are Winsock's error numbers.
+// They are needed because Windows sockets never return syscall.EADDRINUSE and the like, whose values Go only invents there.
 const (
-	winsockAccess    = syscall.Errno(10013) // WSAEACCES, as for the ranges that Hyper-V reserves
+	winsockAccess    = syscall.Errno(10013) // WSAEACCES, for example for a port that Hyper-V has reserved
 	winsockAddrInUse = syscall.Errno(10048) // WSAEADDRINUSE
 	winsockRefused   = syscall.Errno(10061) // WSAECONNREFUSED
 )

@@ -7,17 +7,17 @@ import (
 	"hearsay/peer/keys"
 )
 
-// Inbox delivers the inputs that were too large for a quick turn, or that arrived while the event loop was busy. The loop
-// passes each one to Take.
+// Inbox returns the channel on which reader goroutines pass received data to the event loop. The loop must call Take for each Input.
+// Small reads bypass the channel while the loop is idle; see quickTurn.
 func (l *Links) Inbox() <-chan *Input { return l.inbox }
 
-// turnSize is how many bytes of input one turn processes before it performs their effects. It is large enough that a busy loop
-// writes in large batches. It is small enough that a message is not delayed by later messages. Each read counts as at least
-// smallRead bytes.
+// turnSize is how many received bytes the event loop processes before it sends the resulting output.
+// A larger value would batch more writes, but would make a message wait longer for the ones behind it.
+// Each read counts as at least smallRead bytes.
 const turnSize = readSize
 
-// quickTurn processes a small input on the reader goroutine if the event loop is idle, and reports whether it did. Waking the
-// loop costs more than such a turn, and would add latency to a message at every hop.
+// quickTurn processes a small read directly on the reader goroutine if the event loop is idle, and reports whether it did.
+// Waking the loop's goroutine would cost more than the processing, and would add latency at every hop.
 func (l *Links) quickTurn(b *Input) bool {
 	if b.n >= smallRead/2 || b.end != "" || b.conn.handedOver.Load() > 0 {
 		return false
@@ -42,7 +42,7 @@ func (l *Links) Take(b *Input) {
 	}
 }
 
-// take passes one input to the core.
+// take passes the data of one read to the protocol core, and handles the end of the connection.
 func (l *Links) take(now time.Time, b *Input) {
 	defer b.release()
 	c := b.conn
@@ -99,7 +99,8 @@ func (l *Links) turnAway(now time.Time, c *conn) {
 	l.shell.Mesh.Closed(now, c.id, wire.ReasonTimeout)
 }
 
-// renew begins a new epoch, because frames on c have shown that another peer impersonates this one.
+// renew makes this peer publish under a fresh identity (a new epoch), and logs a warning.
+// It is called when frames on c show that another peer impersonates this one.
 func (l *Links) renew(now time.Time, c *conn) {
 	remedy := "a key keeps strangers out (`hearsay keygen`)"
 	if l.cfg.Keys != nil {

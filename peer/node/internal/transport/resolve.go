@@ -9,15 +9,15 @@ import (
 )
 
 const (
-	// resolveFor is the initial timeout for resolving the join list. It is short so that one unanswered name does not delay
-	// the others.
+	// resolveFor is the initial timeout for resolving the DNS names in Config.Join.
+	// It is short so that one unanswered name does not delay the others.
 	resolveFor = 2 * time.Second
 	// resolveSlowlyFor is the timeout after a lookup has taken resolveFor or longer. It allows for the operating system's
 	// failover, which waits five seconds for each of three name servers.
 	resolveSlowlyFor = 20 * time.Second
 )
 
-// resolver looks up the join list for the core.
+// resolver resolves the configured peer addresses (Config.Join), and passes the results to the protocol core.
 type resolver struct {
 	shell    *shell.Shell
 	observer Observer
@@ -30,7 +30,7 @@ type resolver struct {
 	truncated uint64 // how often the resolved addresses reached the limit discovery.MaxResolved
 }
 
-// resolve resolves the join list on a new goroutine. It does nothing if a lookup is already running.
+// resolve resolves the addresses in Config.Join on a new goroutine. It does nothing if a lookup is already running.
 func (r *resolver) resolve() {
 	if r.resolving {
 		return

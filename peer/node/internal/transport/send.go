@@ -8,7 +8,7 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Perform carries out a network effect of the overlay.
+// Perform carries out an action that the membership protocol (package overlay) has requested, such as a dial or a send.
 func (l *Links) Perform(e *overlay.Effect) {
 	switch e.Action {
 	case overlay.Dial:
@@ -29,7 +29,7 @@ func (l *Links) Perform(e *overlay.Effect) {
 // SendDatagram sends an announcement to the address to, or to the multicast group if to is invalid.
 func (l *Links) SendDatagram(data []byte, to netip.AddrPort) { l.announcer.send(data, to) }
 
-// Send queues frame for the end of the turn.
+// Send queues frame on the connection id. Flush sends it at the end of this iteration of the event loop.
 func (l *Links) Send(id wire.Conn, frame []byte) {
 	c := l.conns[id]
 	if c == nil {
@@ -54,15 +54,16 @@ func (l *Links) hangup(id wire.Conn) {
 	}
 	delete(l.conns, id)
 	c.hungUp = true
-	c.abrupt = l.openConns > maxConns/2 // connections that are slow to close must not exhaust maxConns
+	// If many connections are open, close this one without draining it, so that closing connections cannot use up maxConns.
+	c.abrupt = l.openConns > maxConns/2
 	if !c.dirty {
 		c.dirty = true
 		l.dirty = append(l.dirty, c)
 	}
 }
 
-// Flush passes the frames queued in this turn to each connection, in one batch per connection. It reports whether it closed a
-// link because the link's queue was too long.
+// Flush sends the frames that Send has queued, in one batch per connection.
+// It reports whether it closed a link because the link's queue was too long.
 func (l *Links) Flush() (ended bool) {
 	for i, c := range l.dirty {
 		l.dirty[i] = nil
@@ -88,7 +89,7 @@ func (l *Links) Flush() (ended bool) {
 	return ended
 }
 
-// drained is called by a writer whose queue has fallen below the low mark.
+// drained tells the protocol core that c can take more data. The writer goroutine calls it when its queue has shrunk to lowMark.
 func (l *Links) drained(c *conn) {
 	l.shell.Tell(func(now time.Time) {
 		if c.full && l.conns[c.id] == c {

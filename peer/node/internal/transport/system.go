@@ -15,8 +15,8 @@ import (
 // System implements Network with the operating system's TCP and DNS.
 type System struct{}
 
-// silentAfter is TCP_USER_TIMEOUT: the connection ends if sent data stays unacknowledged for this long. It is a fallback
-// behind the protocol's own pings, for a peer whose event loop is stuck while its kernel still works.
+// silentAfter is the value of TCP_USER_TIMEOUT: the kernel ends a connection if sent data stays unacknowledged for this long.
+// The protocol's own pings normally detect a dead link first. This timeout still works if an event loop is stuck.
 const silentAfter = 20 * time.Second
 
 // Listen opens a listener for links. Port 0 takes the first free one from wire.MinPort up.
