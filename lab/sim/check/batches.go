@@ -6,27 +6,29 @@ import (
 	"time"
 )
 
-// This file adds batches to schedules. A batch is a sender that waits for the copies of several messages together. The
-// checks are in package sim.
+// This file adds batch senders to schedules (the randomly generated fault scenarios). A batch sender publishes several
+// messages, and then waits until all of them are replicated. The checks are in package sim.
 
 const (
-	// batchPercent is the percentage of schedules with disks that have batches. disklessBatchPercent is the percentage
-	// of the other schedules.
+	// batchPercent is the chance, in percent, that a schedule with disks gets batch senders. disklessBatchPercent is
+	// the same chance for a schedule without disks.
 	batchPercent         = 50
 	disklessBatchPercent = 2
 	// rareSyncPercent is the percentage of schedules with disks and batches that set sync-every.
 	rareSyncPercent = 50
 )
 
-// batches adds batches to some schedules. It uses its own random number generator, so it does not change the other
-// schedules.
+// batches adds batch senders to some schedules. It has its own random number generator, so its draws do not change the
+// other steps that a seed generates.
 func (m *maker) batches() {
 	m.rng = rand.New(rand.NewPCG(m.Seed, 0x62617463686573))
 	percent := disklessBatchPercent
 	if len(m.Data) > 0 {
 		percent = batchPercent
 	}
-	if !m.chance(percent) || m.keepsValues() { // The judge of values does not know values that only a disk had.
+	// A batch may save a retained value to disk and crash before publishing it. The checker of values cannot handle
+	// that.
+	if !m.chance(percent) || m.keepsValues() {
 		return
 	}
 	if len(m.Data) > 0 && m.chance(rareSyncPercent) {
@@ -47,8 +49,8 @@ func (m *maker) batch(at time.Duration, peers []int) Step {
 	return Step{At: at, Verb: Batch, Peers: peers, Count: m.number(2, 6), Every: every, Copies: one(m, 1, 2, 2, 3)}
 }
 
-// batchBefore adds a batch that the given fault may interrupt. Before a blackout, the batch's peer is sometimes
-// partitioned, so that the peer's next run must obtain the copies.
+// batchBefore adds a batch sender just before the given fault, so that the fault may interrupt it. Before a power cut,
+// the sender's peer is sometimes partitioned too. The peer can then replicate the messages only after its restart.
 func (m *maker) batchBefore(fault *Step) {
 	s := m.batch(0, []int{one(m, fault.Peers...)})
 	lead := one(m, time.Millisecond, 20*time.Millisecond, 300*time.Millisecond)

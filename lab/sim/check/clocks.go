@@ -12,12 +12,14 @@ import (
 // partitioned from the others (the office), and then restart with a different wall clock.
 
 const (
-	// One in clocksOneIn schedules is of this kind. All seeds from clocksFrom up to workersFrom give such a schedule.
+	// One in clocksOneIn schedules tests wrong clocks. So does every schedule whose seed is at least clocksFrom and
+	// below workersFrom.
 	clocksOneIn = 14
 	clocksFrom  = 250_000_000_000
 )
 
-// site holds the two sides of a schedule with wrong clocks, and the choices made for that schedule so far.
+// site builds a schedule that tests wrong clocks. It models a shop: the tills are peers that are partitioned from the
+// office peers and restart with a wrong clock.
 type site struct {
 	*maker
 	tills, office []int
@@ -131,7 +133,7 @@ func (s *site) publish(peer []int) {
 	s.step(step)
 }
 
-// sell makes the tills publish, while readers start, disconnect and move.
+// sell makes every peer in s.tills publish messages. Meanwhile readers start, disconnect and move to other peers.
 func (s *site) sell() {
 	for _, till := range s.tills {
 		s.publish([]int{till})

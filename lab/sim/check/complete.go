@@ -18,15 +18,16 @@ const (
 	maxFilters = 4
 	// maxReplayAhead is how far in the future a read by time may end.
 	maxReplayAhead = 10 * time.Second
-	// handoverFor is the timeout of a wait for a handover. The wait need not succeed, because all neighbors may lack
-	// room or a disk.
+	// handoverFor is how long a program waits for a neighbor to hold all of its peer's messages. A timeout is not a
+	// violation, because every neighbor may lack space or a disk.
 	handoverFor = 40 * time.Second
 	// answerWithin is how long an answer may take in a healed mesh. It covers the 30 s for which a peer waits for a
 	// missing message, and a margin.
 	answerWithin = 40 * time.Second
 )
 
-// asks reports whether the schedule has a read by time, or a wait for a catch-up or a handover.
+// asks reports whether the schedule has a step that asks a peer whether its data is complete: Replay, Await or
+// Handover.
 func (s *Schedule) asks() bool { return s.has(Replay, Await, Handover) }
 
 func (s *Schedule) has(verbs ...Verb) bool {
@@ -40,7 +41,8 @@ func (p *play) post(h *sim.Host, i int, s *Step) {
 	if i == s.Count || p.over {
 		return
 	}
-	_, _ = h.Post(wire.Head{Topic: eventTopic(s.Topic)}, false, text(h, s.At, i, int(s.Bytes))) // A refused message counts as never accepted.
+	// The error can be ignored: the checker expects no delivery of a message that the peer refuses.
+	_, _ = h.Post(wire.Head{Topic: eventTopic(s.Topic)}, false, text(h, s.At, i, int(s.Bytes)))
 	p.w.After(s.Every, func() { p.post(h, i+1, s) })
 }
 

@@ -9,17 +9,19 @@ import (
 	"hearsay/lab/sim"
 )
 
-// This file runs the senders and readers of a schedule, and checks their results in act two (the liveness phase). The
-// judge is in package sim.
+// This file runs a schedule's short-lived senders and resuming readers. After all faults have ended, it checks their
+// results with the checker of package sim.
 
 const (
-	// sendersWithin is longer than a sender's wait for a link plus its time to close.
+	// sendersWithin is the time limit for all short-lived senders to exit. It exceeds a sender's timeout for connecting
+	// plus its timeout for closing.
 	sendersWithin = 3 * time.Minute
-	// calmWithin is longer than the time after which the mesh counts as recovered from the last fault.
+	// calmWithin is the time limit for World.Undisturbed to become true after the last fault.
 	calmWithin = 10 * time.Second
 	// waitMost is the longest time that a peer waits for a message that no peer has, whatever the retention time.
 	waitMost = 10 * time.Minute
-	// restedAfter is longer than the time that the judge allows for an update to reach every peer of a healed mesh.
+	// restedAfter is how long to wait after the mesh has healed, so that the checker assumes that every peer is up to
+	// date.
 	restedAfter = 7 * time.Second
 	// toldEvery is the interval at which the readers are checked during a wait.
 	toldEvery = time.Second
@@ -84,8 +86,8 @@ func (p *play) resumeReaders() {
 	}
 }
 
-// Act two (the liveness phase) repeats up to overlapSteps sender steps concurrently, each with up to overlapEach
-// senders.
+// After all faults have ended, sendersHeard runs up to overlapSteps of the schedule's sender steps again, concurrently.
+// Each of these steps starts up to overlapEach senders.
 const (
 	overlapEach  = 6
 	overlapSteps = 2
@@ -133,8 +135,8 @@ func (p *play) longestWait() time.Duration {
 	return most + most/8 // Peers check for expired messages eight times per retention time.
 }
 
-// moved makes every reader resume once more, in the idle mesh. That must lose no message and cause no false gap,
-// whatever state the faults have left in peers and positions.
+// moved disconnects every reader and resumes it once more, after the mesh has become idle. Whatever state the faults
+// have left behind, no reader may lose a message or get a false loss notice.
 func (p *play) moved() bool {
 	if len(p.readers) == 0 {
 		return true
@@ -156,7 +158,7 @@ func (p *play) moved() bool {
 	return p.w.Run(spreadFor) && p.told() && p.calm()
 }
 
-// calm checks that no reader has got a false gap.
+// calm checks that no reader was notified of a possible loss (a gap) when the peers could know that nothing was lost.
 func (p *play) calm() bool {
 	if v := p.w.FalseAlarm(); v != nil {
 		p.w.Violate(*v)

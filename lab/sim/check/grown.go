@@ -15,9 +15,9 @@ const (
 	grownWithin = 30 * time.Second
 )
 
-// grown checks that the sides of each healed partition are connected by enough links. The rule applies only if the
-// slots allow those links without an eviction. Every peer must open at least grownLinks links, and serve more links
-// than it opens. Each side must have at least grownLinks peers that can be dialled.
+// grown checks that at least grownLinks links connect the two sides of each healed partition. The check applies only if
+// peers can add those links without dropping others. So every peer must be configured to dial at least grownLinks
+// links, and to accept more links than it dials. Each side also needs at least grownLinks peers that can be dialled.
 func (p *play) grown() bool {
 	if slices.ContainsFunc(p.s.Steps, func(s Step) bool { return s.Verb == Partition }) {
 		p.w.Armed.Note("thin", false)

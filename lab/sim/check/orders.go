@@ -17,15 +17,16 @@ const (
 	orderBytes = 48
 )
 
-// orders adds senders that send orders until just before their peer ends, and consumers for those orders. It uses its
-// own random number generator.
+// orders adds Order steps, whose senders retry with deduplication ids, just before faults that hit the sender's peer.
+// It also adds consumers for those messages. It uses its own random number generator.
 func (m *maker) orders() {
 	m.rng = rand.New(rand.NewPCG(m.Seed, 0x6f72646572))
 	percent := 5
 	if len(m.Data) > 0 {
 		percent = 60
 	}
-	if !m.chance(percent) || m.keepsValues() { // The judge of values does not know values that only a disk had.
+	// An order may be saved to disk but unpublished at a crash. The checker of retained values cannot handle that.
+	if !m.chance(percent) || m.keepsValues() {
 		return
 	}
 	for _, fault := range m.Steps {
@@ -36,7 +37,7 @@ func (m *maker) orders() {
 		every := one(m, time.Millisecond, 3*time.Millisecond, 40*time.Millisecond)
 		at := max(0, fault.At-time.Duration(count)*every-one(m, 0, 0, 300*time.Millisecond))
 		m.add(Step{At: at, Verb: Order, Peers: []int{one(m, fault.Peers...)}, Count: count, Every: every, Copies: one(m, 1, 2, 2, 3)})
-		if m.Limits == 0 { // With small limits, a full position may repeat messages.
+		if m.Limits == 0 { // With reduced limits, a consumer's saved position may overflow, which allows duplicates.
 			m.add(Step{At: at, Verb: Consume, Peers: m.some(1), Count: 8, Every: 2 * every})
 		}
 	}
@@ -50,7 +51,7 @@ func (p *play) order(h *sim.Host, i int, s *Step) {
 	}
 	p.orders++
 	if text := sim.Text(orderBytes, "order %d;", p.orders); i%4 == 3 {
-		_, _ = h.Publish(text) // A refused message counts as never accepted.
+		_, _ = h.Publish(text) // The error can be ignored: the checker expects no delivery of a message that the peer refuses.
 	} else {
 		h.Order(text, i%2 == 0, s.Copies)
 	}

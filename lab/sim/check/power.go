@@ -50,7 +50,8 @@ func (m *maker) disks() {
 	}
 }
 
-// calmDown removes all other faults, so that the judge has no excuse for a gap.
+// calmDown removes packet loss, bandwidth limits and the fault steps generated so far. The power cut that follows is
+// then the only fault, so the checker can reject loss notices that other faults would justify.
 func (m *maker) calmDown() {
 	m.Loss = 0
 	m.Bandwidth = 0
@@ -73,8 +74,8 @@ func (m *maker) moreReaders() map[int][]int {
 	return readers
 }
 
-// powerCut extends act one (the fault phase) with a power cut. Peers lose power while messages are in flight, and
-// restart in random order.
+// powerCut appends a power cut to the schedule's faults. Peers lose power while messages are in flight, and restart in
+// random order.
 func (m *maker) powerCut(readers map[int][]int) {
 	dark := m.some(m.Peers)
 	if m.chance(25) {

@@ -11,7 +11,8 @@ import (
 	"hearsay/lab/sim"
 )
 
-// This file adds presence to schedules. The checks are in package sim.
+// This file adds presence to schedules: programs announce names, and every peer must list the names that are currently
+// announced. The checks are in package sim.
 
 const (
 	// One in holdOneIn schedules has presence.
@@ -19,8 +20,8 @@ const (
 	// maxHeld limits the number of names in one step. maxHeldBytes limits the data of each name.
 	maxHeld      = 100
 	maxHeldBytes = 4096
-	// listedWithin is the minimum time that presence gets to converge in the healed mesh. It covers one heartbeat, and
-	// the request for the list of tokens that the heartbeat triggers.
+	// listedWithin is the minimum time that the presence lists get to converge after the mesh has healed. A peer needs
+	// one heartbeat to notice that its list is stale, and then one request to fetch the current list.
 	listedWithin = 6 * time.Second
 )
 

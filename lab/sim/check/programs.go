@@ -38,8 +38,8 @@ func (m *maker) programs() {
 	}
 }
 
-// limits shrinks the limits on the records of losses, in some schedules with readers. It uses its own random number
-// generator.
+// limits sets Config.Limits to between 2 and 8 in some schedules with readers. The tables in which peers and saved
+// positions track losses then overflow even in a short simulation. It uses its own random number generator.
 func (m *maker) limits() {
 	m.rng = rand.New(rand.NewPCG(m.Seed, 0x6c696d697473))
 	if m.chance(20) && slices.ContainsFunc(m.Steps, func(s Step) bool { return s.Reader > 0 }) {
@@ -141,10 +141,12 @@ func (m *maker) wrongClocks() {
 	}
 }
 
-// One in crowdOneIn schedules with readers has a crowd. Such a schedule takes as long as a hundred others.
+// One in crowdOneIn schedules with readers gets over 500 short-lived senders (see crowd). The case is rare because it
+// takes a hundred times as long to simulate.
 const crowdOneIn = 500
 
-// crowd adds more senders than a position can list, and a reader that disconnects while they publish and later resumes.
+// crowd adds 520 to 600 short-lived senders, which is more publishers than a reader's saved position can list. It also
+// adds a reader that disconnects while they publish, and later resumes.
 func (m *maker) crowd(reader int) {
 	const every = 10 * time.Millisecond
 	count := m.number(520, 600)

@@ -105,8 +105,9 @@ func (m *maker) smallLogs(at time.Duration) {
 	m.absence(m.speaker(), at, 70)
 }
 
-// absence makes a peer miss the flood, with a probability of percent. A reader resumes at that peer when it restarts.
-// The peer may at first be partitioned from the peers with larger logs.
+// absence stops a peer during the burst of messages that begins at the given time, with a probability of percent. A
+// reader resumes at that peer when it restarts. If some peers have small logs, the restarted peer can at first reach
+// only those.
 func (m *maker) absence(peer []int, at time.Duration, percent int) {
 	if !m.chance(percent) || len(m.mortal(slices.Clone(peer))) == 0 {
 		return
@@ -132,7 +133,9 @@ func (m *maker) absence(peer []int, at time.Duration, percent int) {
 
 // narrowLine limits one peer's bandwidth, and publishes more than that peer can receive in several seconds.
 func (m *maker) narrowLine(at time.Duration) {
-	if m.chance(70) && !m.has(Blackout) { // If the Blackout step were removed, peers would have to run through all the days of the blackout.
+	// Schedules with a Blackout keep their faults. A blackout may last days, and without that step the simulator would
+	// have to run the peers for all that time.
+	if m.chance(70) && !m.has(Blackout) {
 		m.Loss = 0
 		m.Steps = slices.DeleteFunc(m.Steps, func(s Step) bool { return !slices.Contains(harmless, s.Verb) })
 	}

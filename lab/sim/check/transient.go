@@ -17,8 +17,8 @@ import (
 const (
 	// One in chatOneIn schedules has transient messages.
 	chatOneIn = 6
-	// maxChatTTL is the longest time to live. It is shorter than the liveness phase's wait for values to agree, so such
-	// values expire during that wait.
+	// maxChatTTL is the longest time to live of a transient message. It is shorter than the final wait for the peers'
+	// retained values to converge, so a value with a time to live expires during that wait.
 	maxChatTTL = 10 * time.Second
 )
 
@@ -61,7 +61,8 @@ func (p *play) chat(h *sim.Host, i int, s *Step) {
 		head.Topic = fmt.Sprint("topic/", s.Topic)
 	}
 	for ; i < s.Count && !p.over; i++ {
-		_, err := h.PostTransient(head, s.Topic > 0, text(h, s.At, i, int(s.Bytes))) // A refused message counts as never accepted.
+		// The checker expects no delivery of a message that the peer refuses.
+		_, err := h.PostTransient(head, s.Topic > 0, text(h, s.At, i, int(s.Bytes)))
 		if errors.Is(err, sim.ErrValuesUnknown) {
 			p.w.After(keepRetry, func() { p.chat(h, i, s) })
 			return

@@ -13,8 +13,8 @@ import (
 	"hearsay/lab/sim"
 )
 
-// This file adds kept values to schedules, sets those values, and checks them in act two (the liveness phase). The
-// judge is in package sim.
+// This file adds kept values (like MQTT's retained messages) to schedules. It sets the values during the faults, and
+// checks them after the faults have ended. The checker is in package sim.
 
 const (
 	// One in valuesOneIn schedules has values. maxTopics is how many topics a schedule may name.
@@ -25,7 +25,8 @@ const (
 	// outliveUpTo is the longest retention time for which a simulation waits, to check that values outlive the
 	// retention.
 	outliveUpTo = 20 * time.Second
-	// stillEvery is longer than a peer takes to notify its neighbors of a change.
+	// stillEvery is the interval at which still samples the work done for retained values. It is longer than a peer
+	// takes to notify its neighbors of a change, so pending work shows up between two samples.
 	stillEvery = 11 * time.Second
 	// keepRetry is the delay before a value is set again at a peer that is still loading the values of the mesh.
 	keepRetry = 100 * time.Millisecond
@@ -79,7 +80,8 @@ func (p *play) keep(h *sim.Host, i int, s *Step) {
 		if s.Bytes > 0 {
 			value = text(h, s.At, i, int(s.Bytes))
 		}
-		_, err := h.Post(wire.Head{Topic: fmt.Sprint("topic/", s.Topic)}, true, value) // A refused message counts as never accepted.
+		// The checker expects no delivery of a message that the peer refuses.
+		_, err := h.Post(wire.Head{Topic: fmt.Sprint("topic/", s.Topic)}, true, value)
 		if errors.Is(err, sim.ErrValuesUnknown) {
 			p.w.After(keepRetry, func() { p.keep(h, i, s) })
 			return
@@ -92,8 +94,8 @@ func (p *play) keep(h *sim.Host, i int, s *Step) {
 	}
 }
 
-// valueDemands holds the checks of values in act two (the liveness phase). In a schedule without values, the checks
-// always pass.
+// valueDemands holds the checks of retained values that run after all faults have ended. In a schedule without values,
+// the checks always pass.
 type valueDemands struct {
 	*play
 	disagreement func() *sim.Violation

@@ -7,15 +7,16 @@ import (
 	"hearsay/lab/sim"
 )
 
-// wasteAllowance is how many bytes a narrow line may waste in addition to a tenth of its traffic. It covers two
-// messages of the largest size while the broadcast tree forms.
+// wasteAllowance is how many bytes of duplicates may cross a bandwidth-limited line, on top of 10% of its traffic. It
+// allows two duplicates of the largest message while the broadcast tree forms.
 const wasteAllowance = 128 << 10
 
-// harmless lists the steps that cannot justify a duplicate.
+// harmless lists the kinds of steps that give a peer no reason to send a message twice.
 var harmless = []Verb{Start, Narrow, Widen, Send, Post, Order, Batch, Consume, Read, Recall, Unread, Replay, Await, Handover, SetTime}
 
-// thrifty checks that a narrow line has carried very few duplicates. The rule applies only if there is no other fault,
-// because a closed link loses its queue, and a late packet looks like a lost one.
+// thrifty checks that very few duplicates have crossed each bandwidth-limited line. The check applies only if low
+// bandwidth is the only fault. Other faults justify retransmissions: a closed link loses its send queue, and a delayed
+// packet looks like a lost one.
 func (p *play) thrifty() bool {
 	if !p.s.has(Narrow) {
 		return true
@@ -33,8 +34,8 @@ func (p *play) thrifty() bool {
 	return true
 }
 
-// onlyNarrow reports whether narrow lines are the only fault from the first Narrow step on. A peer may still be
-// catching up after an earlier fault.
+// onlyNarrow reports whether low bandwidth is the only fault from the first Narrow step on. Before that step, peers may
+// have been stopped or killed, and links may have been cut and restored.
 func (s *Schedule) onlyNarrow() bool {
 	narrowed := s.Steps[slices.IndexFunc(s.Steps, func(step Step) bool { return step.Verb == Narrow })].At
 	lasting := 0 // The number of cuts that have not ended.

@@ -35,7 +35,9 @@ const (
 
 func (s *Schedule) hasWorkers() bool { return s.has(work, deploy) }
 
-// allowsWorkers reports whether the other judges of the schedule can ignore a group's records and tokens.
+// allowsWorkers reports whether a consumer group can be added to the schedule. A group stores its state in retained
+// values and presence announcements, which would confuse the checkers of those features. Peers of an older release and
+// batch senders also rule a group out.
 func (s *Schedule) allowsWorkers() bool {
 	return len(s.Older) == 0 && !s.keepsValues() && !s.has(Hold, Batch)
 }
@@ -103,8 +105,8 @@ func (m *maker) jobs(from, to time.Duration) {
 	}
 }
 
-// shift extends act one (the fault phase) with one fault that affects the workers, while jobs arrive. The first peer of
-// crew has a worker, which is most likely the active one.
+// shift appends one fault that targets the consumer group's workers, and publishes jobs during that fault. crew lists
+// the peers that may run workers. crew[0] always gets a worker, which is most likely the group's active member.
 func (m *maker) shift(crew []int) {
 	begin := m.End
 	m.End = maxEnd // add would otherwise drop the steps after the old end.
@@ -297,7 +299,7 @@ func (p *play) worked() bool {
 		if k.State().Admitted {
 			return nil
 		}
-		if k.State().Err != nil { // The judge has excused this error, so try again.
+		if k.State().Err != nil { // The checker has already accepted this failure to join as allowed, so start another worker.
 			k = p.hire(h, 1, time.Millisecond, p.s.has(deploy))
 		}
 		return &sim.Violation{Rule: "dismissed", Host: h, What: "a worker is not admitted at " + h.Name}
@@ -306,7 +308,8 @@ func (p *play) worked() bool {
 		return false
 	}
 	for i := range lastJobs {
-		_, _ = h.Post(wire.Head{Topic: eventTopic(jobTopic)}, false, fmt.Append(nil, "last job ", i)) // A refused message counts as never accepted.
+		// The error can be ignored: the checker expects no delivery of a message that the peer refuses.
+		_, _ = h.Post(wire.Head{Topic: eventTopic(jobTopic)}, false, fmt.Append(nil, "last job ", i))
 	}
 	if !p.w.Demand(p.longestWait()+takeoverWithin, toldEvery, p.o.Stop, k.Undone()) {
 		return false
@@ -318,8 +321,9 @@ func (p *play) worked() bool {
 }
 
 const (
-	// agreedAfter is how long the peers of a healed mesh take to agree on the group's start records.
+	// agreedAfter is how long the peers of a healed mesh take to agree on the point from which the consumer group
+	// consumes.
 	agreedAfter = 3 * time.Second
-	// lastJobs is how many jobs act two (the liveness phase) adds.
+	// lastJobs is how many jobs are published after all faults have ended, to check that the group still works.
 	lastJobs = 4
 )
