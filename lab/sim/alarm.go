@@ -9,25 +9,26 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// This file checks for false gap reports. A reader that has missed nothing must not get a gap if the peers have enough
-// information to know that.
+// This file checks for false gaps. A gap is a notice to a reader that an unknown number of messages may be lost. A
+// reader that has missed nothing must not get a gap if the peers have enough information to know that nothing was lost.
 
 // clockSlack is how long before a reader's departure a peer must have started to count as a witness. A witness is a
 // peer that ran during the reader's whole absence.
 const clockSlack = 3 * time.Second
 
-// stay is the period that a reader spends at one peer. An excuse for a gap applies to one stay only, so the judge
-// checks each resume separately.
+// stay is the period from a reader's connection to one peer until it disconnects. The checker decides separately for
+// each stay whether a gap (a notice of possible message loss) is allowed.
 type stay struct {
 	began time.Duration
 	// unclear is true if the peers may be unable to determine what the reader missed before this stay.
 	unclear bool
-	// unclearUntil is a deadline. A fault before the deadline sets unclear.
+	// unclearUntil is a deadline. If a fault occurs before it, noteFault sets the field unclear.
 	unclearUntil time.Duration
-	// fromDisk is true if the peer's disk must know the position from which the reader resumed.
+	// fromDisk is true if the peer's data folder must have enough information to interpret the reader's saved position.
 	fromDisk bool
-	// rewound is true if a gap at an earlier peer entitles the reader to all retained messages. A gap during this stay
-	// does not set the field, because the gap would then excuse itself.
+	// rewound is true if the reader got a gap (a notice of possible loss) after resuming at an earlier peer. Such a gap
+	// moves the reader's start back, so the reader expects all retained messages. A gap during this stay does not set
+	// the field. Otherwise the older messages would count as missing, and would justify that same gap.
 	rewound bool
 	// gapAt is when the reader first got a new gap during this stay. It is negative if there was no gap.
 	gapAt time.Duration
@@ -62,7 +63,8 @@ func (r *Reader) noteResume(h *Host) {
 	w := r.w
 	last := *r.stay()
 	s := stay{began: w.Now(), fromDisk: h.judge.disk.remembers(r.acquainted), rewound: r.rewound, gapAt: -1}
-	// If a reader leaves before its peer has resolved its position, the next stay is unclear too.
+	// A peer may need the time unrest to work out what the reader missed. If the reader left its previous peer sooner,
+	// the uncertainty carries over to the new peer.
 	s.unclear = last.unclear && r.left-last.began < unrest
 	switch {
 	case h.id == r.acquainted[0] || r.witness(h):
@@ -79,8 +81,8 @@ func (r *Reader) witness(h *Host) bool {
 	return h.judge.begun() < r.left-clockSlack && !h.firewalled && slices.Contains(r.acquainted, h.id)
 }
 
-// amongWitnesses reports whether h must find a neighbor immediately, and every possible neighbor ran during the
-// reader's whole absence.
+// amongWitnesses reports whether h is certain to find a neighbor immediately, and every other running peer is a
+// witness. A witness is a peer that ran for the whole time that the reader was disconnected.
 func (r *Reader) amongWitnesses(h *Host) bool {
 	w := r.w
 	witnesses := 0
@@ -97,8 +99,9 @@ func (r *Reader) amongWitnesses(h *Host) bool {
 	return witnesses > 0 && lan && !h.firewalled && w.judge.calm.stalled(w.Now()) == 0
 }
 
-// isAheadOf reports whether the reader has read a message that h lacks. In that case, a restarted peer cannot know
-// whether it had a power cut or its disk was restored from a backup.
+// isAheadOf reports whether the reader has read a later message of some publisher than h retains. A restarted peer that
+// sees such a reader cannot tell whether a power cut destroyed its last writes, or its disk was restored from an old
+// backup.
 func (r *Reader) isAheadOf(h *Host) bool {
 	keeps := h.judge.keeps()
 	for k, s := range r.w.Ledger.Speakers {
@@ -134,8 +137,9 @@ func (r *Reader) noteGap() {
 	r.rewound = r.rewound || len(r.stays) > 1
 }
 
-// mayBeSuspected reports whether the reader's latest gap is excused because an outage has made a message's publication
-// time uncertain.
+// mayBeSuspected reports whether the reader's latest gap (a notice of possible loss) is allowed although nothing may be
+// lost. Peers cannot measure how long they were down. After a restart, they may therefore be unable to tell whether a
+// stored message was published before or after the reader started.
 func (r *Reader) mayBeSuspected(s *stay) bool {
 	power := &r.w.judge.disks.power
 	if r.sub.reader.Cause() != journal.GapClock || len(power.comebacks) == 0 {
@@ -162,24 +166,29 @@ func (w *World) FalseAlarm() *Violation {
 	return nil
 }
 
-// isClear reports whether a gap at the given time during stay s would have no excuse.
+// isClear reports whether it would be a violation to notify the reader of a possible loss (a gap) at the given time
+// during s. That is the case if the reader lacks no message, and no documented exception applies.
 func (r *Reader) isClear(s *stay, at time.Duration) bool {
 	w := r.w
 	switch {
 	case gapWithoutWitness.grants(s.unclear) || !r.inMesh():
 		return false
-	case gapAtLimit.grants(w.cfg.Limits > 0 || r.full || w.judge.tableFull()): // A limit that discards evidence causes a gap.
+	// A peer that has reached a size limit drops its records of losses, and must then assume a loss.
+	case gapAtLimit.grants(w.cfg.Limits > 0 || r.full || w.judge.tableFull()):
 		return false
-	case gapAfterWrongClock.grants(w.judge.ages.drifted(at) > startSlack || w.judge.disks.misdating()): // The position may seem to be in the future.
+	// With a wrong clock, the reader's saved position may seem to come from the future.
+	case gapAfterWrongClock.grants(w.judge.ages.drifted(at) > startSlack || w.judge.disks.misdating()):
 		return false
-	case gapAfterOutage.grants(w.judge.disks.power.suspectAt > 0 && w.judge.disks.power.suspectAt <= at && !w.judge.rested(s.began)): // A peer may declare an outage.
+	// A peer that restarts with a possibly incomplete data folder may warn readers that messages were lost.
+	case gapAfterOutage.grants(w.judge.disks.power.suspectAt > 0 && w.judge.disks.power.suspectAt <= at && !w.judge.rested(s.began)):
 		return false
 	}
 	return r.lacksNothing(s, at)
 }
 
-// lacksNothing reports whether the reader now has every message to which a gap at the given time could refer. If all
-// peers have disks and nothing expires, messages that a power cut destroyed without a trace do not count.
+// lacksNothing reports whether the reader has every message that a loss notice (a gap) at the given time could refer
+// to. One kind of missing message is ignored: a message that a power cut destroyed before any other peer or disk
+// learned of it. This exception applies only if all peers have disks and no message has expired.
 func (r *Reader) lacksNothing(s *stay, at time.Duration) bool {
 	w := r.w
 	if r.readAll(s, at) {
@@ -211,11 +220,12 @@ func (r *Reader) readAll(in *stay, until time.Duration) bool {
 	return true
 }
 
-// toldBefore reports whether any report of the loss of m must have come at the reader's previous peer. That is the case
-// if the mesh was stable and m had expired long before this stay. A position remembers the losses that were reported.
+// toldBefore reports whether the reader's previous peer, and not its current one, was responsible for reporting the
+// loss of m. That is the case if the mesh was stable and m had expired long before the reader resumed. The reader's
+// saved position lists the reported losses, so the current peer must not report them again.
 //
 // The result is false for a message from before the reader's start. Peers may disagree on whether the reader expects
-// such a message, so the next peer may be the first to report it.
+// such a message, so the current peer may be the first to report it.
 func (r *Reader) toldBefore(in *stay, m *Message) bool {
 	w := r.w
 	var longest time.Duration

@@ -38,7 +38,8 @@ type batch struct {
 	keyed  []*order // The messages that have an id.
 }
 
-// attempt is the part of a batch that is sent to one run of the peer. The peer gives one answer for all these messages.
+// attempt is the part of a batch that is sent to the peer between two restarts. The sender waits for a single
+// acknowledgement that covers all of these messages.
 type attempt struct {
 	*batch
 	unsent   []*order
@@ -48,14 +49,16 @@ type attempt struct {
 	receipts []outbox.Receipt // One receipt for each accepted message.
 }
 
-// Batch sends count messages and then waits for all of them together. The messages are a random mix of events and
-// values, with and without ids. One message requests the given number of copies, and the others request at most that
-// number. If every is 0, the peer gets no turn between the messages.
+// Batch sends count messages and then waits for one acknowledgement of all of them. The messages are a random mix of
+// events and retained values, with and without deduplication ids. One message requests the given number of copies
+// (replicas), and the others request at most that number. If every is 0, the peer's event loop does not run between the
+// messages.
 //
-// After each restart of a peer with a disk, the messages with ids are sent again, mixed with new ones. One wait
-// therefore covers several runs of the peer. Sending stops once over returns true.
+// After each restart of a peer with a disk, the messages with ids are sent again, mixed with new ones. One wait can
+// therefore cover messages from before and after a restart. Sending stops once over returns true.
 //
-// Do not combine Batch with JudgeValues: that judge does not know values that only a disk had.
+// Do not combine Batch with JudgeValues. Its checker does not know about a value that was saved to disk but not
+// published before a crash.
 func (h *Host) Batch(count int, every time.Duration, copies int, over func() bool) {
 	if !h.running() || h.stopping {
 		return
@@ -158,7 +161,8 @@ func (a *attempt) judge(err error) {
 	}
 	h := a.host
 	for i, o := range a.accepted {
-		// A message that an earlier import has published needs no copies once it has left its publisher's log.
+		// A retry is deduplicated against the original message. If the publisher's log may have dropped the original by
+		// now, no copies are required.
 		mayBeGone := a.receipts[i].Repeated && h.disk != nil && !h.judge.disk.mustStillHave(o.at)
 		if o.post.Copies != outbox.Unsynced && !mayBeGone {
 			h.judge.waits.judgeCopies(o)

@@ -21,7 +21,8 @@ type brake struct {
 	waiting []*pipe // The pipes that have data to read and wait for the release.
 }
 
-// setBrake applies or releases the brake. Each sync lets the links read once more.
+// setBrake turns backpressure on while the disk is far behind, and off otherwise. While it is on, each completed sync
+// allows the waiting connections one more read.
 func (st *hostStorage) setBrake() {
 	h := st.host
 	if !h.outgrowsMemory() {

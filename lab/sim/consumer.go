@@ -11,7 +11,8 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// consumer reads the messages of Host.Order through a feed, as an MQTT session does. It checks its own deliveries.
+// consumer simulates a client like a persistent MQTT session: it reads the messages that Host.Order sends, and
+// acknowledges them explicitly. It checks its own deliveries.
 type consumer struct {
 	host        *Host
 	options     readers.Options

@@ -35,8 +35,7 @@ func (d *digest) addText(text string) {
 func (w *World) Digest() uint64 { return uint64(w.digest) }
 
 // FullDigest extends Digest with what is not visible on the network: the messages and loss reports that readers got,
-// the positions that readers saved, and the bytes written to disks. A change that only moves code does not change
-// FullDigest.
+// the positions that readers saved, and the bytes written to disks. A pure refactoring must leave FullDigest unchanged.
 func (w *World) FullDigest() uint64 {
 	d := w.digest
 	for _, r := range w.readers {

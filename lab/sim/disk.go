@@ -28,7 +28,7 @@ type disk struct {
 	values  *disk   // The subfolder for values. It is nil until a peer opens it.
 	indexes *disk   // The subfolder for indexes. It is nil until a peer opens it.
 
-	listed map[wire.Origin][]uint64 // The cached result of messages. A change resets it to nil.
+	listed map[wire.Origin][]uint64 // The cached result of the method messages. Every change to the files resets it to nil.
 
 	stepping bool // The saver is performing a step.
 	appends  int  // The number of appends in the current step.
@@ -159,7 +159,8 @@ func (d *disk) hasSynced(text []byte) bool {
 func (d *disk) messages() map[wire.Origin][]uint64 {
 	if d.listed == nil {
 		d.listed = map[wire.Origin][]uint64{}
-		_, _ = files.ReadFolder(d, func(_ string, r *journal.Record) { // The saver has already opened this folder.
+		// The error can be ignored, because the peer has already opened this folder.
+		_, _ = files.ReadFolder(d, func(_ string, r *journal.Record) {
 			d.listed[r.Origin] = append(d.listed[r.Origin], r.Seq)
 		})
 	}

@@ -18,7 +18,9 @@ import (
 type workplace struct {
 	*group.Peer
 	workers []*Worker // The workers that have not ended, oldest first.
-	start   string    // For the judge: the topic of the last start record that was the only one in the peer's table.
+	// The topic of the start record (the group's starting point) that this peer last had as its only one. Only the
+	// checker uses it.
+	start string
 }
 
 // Member is a consumer group member whose program polls for work. The member ends when its peer's run ends.
@@ -38,8 +40,8 @@ func (h *Host) Join(options group.Options) (*Member, error) {
 	return &Member{host: h, member: member}, nil
 }
 
-// Work acknowledges the member's oldest confirm messages. It returns the remaining unacknowledged messages, followed by
-// new ones.
+// Work acknowledges as many of the member's oldest messages as the argument confirm says. It returns the remaining
+// unacknowledged messages, followed by new ones.
 func (m *Member) Work(confirm int) ([]journal.Message, group.State) {
 	h := m.host
 	m.member.Confirm(h.local(), confirm)
@@ -58,14 +60,14 @@ func (m *Member) Leave() {
 // messages has the same size.
 const leastBytes = 256 << 10
 
-// needsRoomForGroup reports whether the simulation has workers and the host's log is smaller than any real peer's. The
-// table of values and the log of transient messages must then keep the size leastBytes. Otherwise the records and
-// tokens of twelve shards would not fit.
+// needsRoomForGroup reports whether the simulation has a consumer group, and gives this host a smaller log than a real
+// peer can have. The table of values and the log of transient messages normally shrink with the log. Here they must
+// stay at leastBytes, or the group's state for its twelve shards would not fit.
 func (h *Host) needsRoomForGroup() bool {
 	return h.w.judge.crew != nil && h.memory()/mesh.TransientShare < leastBytes
 }
 
-// join adds a member to a consumer group. The caller must give the peer a turn afterward.
+// join adds a member to a consumer group. The caller must call h.perform afterward.
 func (h *Host) join(options group.Options, changed func()) (*group.Member, error) {
 	if !h.running() || h.stopping || h.options.Older {
 		return nil, fmt.Errorf("%s does not run, or has no consumer groups", h.Name)
@@ -104,7 +106,8 @@ func (h *Host) reportGroup(report group.Report) {
 	}
 }
 
-// tendGroups gives the groups their turn, and reports whether there is something to publish.
+// tendGroups lets the peer's consumer groups do their pending work, and reports whether they have queued a message to
+// publish.
 func (h *Host) tendGroups() (wrote bool) {
 	return h.workplace != nil && h.attends() && !h.down && h.workplace.Tend(h.local())
 }

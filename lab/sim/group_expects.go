@@ -8,14 +8,17 @@ import (
 	"hearsay/internal/core/read/group"
 )
 
-// The part of the judge of groups that knows which starts must survive, what limits may repeat, where an added topic begins, and which
-// jobs may wait.
+// This file holds the part of the consumer group checker that decides four things: whether a group's starting point
+// must survive a crash, which duplicates the size limits allow, from when an added topic is consumed, and which jobs
+// may wait behind a slow job.
 
-// unblockedWithin is how long a job may wait behind a slow one of another shard, beside idle workers.
+// unblockedWithin is the longest that a job may wait while workers are idle and one worker is busy with a slow job of
+// another shard.
 const unblockedWithin = 5 * time.Second
 
-// isSaved reports whether a sound disk in the mesh must have a start: its writer has had the time to sync, or has acknowledged a
-// later message.
+// isSaved reports whether s, the record of a consumer group's starting point, must be on the disk of the peer that
+// wrote it. That peer must be running, with a healthy disk. It must also have had time to sync, or have acknowledged a
+// later message as synced.
 func (c *crew) isSaved(s *groupStart) bool {
 	w, h := c.w, s.writer.Host
 	if h.disk == nil || !h.longRunning() || h.firewalled || diskFails.grants(h.disk.damaged || h.judge.disk.erased || h.disk.failed) {
@@ -29,26 +32,29 @@ func (c *crew) isSaved(s *groupStart) bool {
 	return hadTime && h.disk.outage.lasted(w.Now()) == 0 && !c.reach.paused(h, s.written)
 }
 
-// isFullFor reports whether the group's positions may be full, and then give a job again, as they would to any reader.
+// isFullFor reports whether job x may be delivered again because of a size limit. A group saves its progress in
+// positions (resume cursors), which list a limited number of publishers. A position at that limit may repeat messages.
 func (c *crew) isFullFor(x sentMessage) bool {
 	return fullPositionRepeats.grants(c.w.judge.mayFillPosition(c.reportedAt >= 0) && c.w.judge.mayLookNew(c.w.judge.message(x), c.reportedAt))
 }
 
-// addition is when a group began to read its second topic.
+// addition records when a consumer group began to consume its second topic.
 type addition struct {
-	by *Worker // the first member with that topic
+	by *Worker // The first admitted worker that subscribes to the second topic.
 	at time.Duration
 }
 
-// noteTopics notes a worker that was admitted.
+// noteTopics is called when the group admits worker k. If k is the first worker with a second topic, it records that
+// the group consumes that topic from now on.
 func (c *crew) noteTopics(k *Worker) {
 	if c.addition == nil && len(k.options.Topics) > 1 {
 		c.addition = &addition{by: k, at: c.w.Now()}
 	}
 }
 
-// noteAddedAgain is called when a peer saves where the second topic begins. That may move its beginning only if the peer could not
-// know of the earlier one, or if the group has not read the topic for the retention time.
+// noteAddedAgain is called when h saves the point from which the group consumes its second topic. If the topic was
+// already added, the earlier point normally remains valid. The checker forgets the earlier point in two cases: h could
+// not have learned of it, or it is older than the retention time.
 func (c *crew) noteAddedAgain(h *Host) {
 	a := c.addition
 	if a == nil {
@@ -60,7 +66,7 @@ func (c *crew) noteAddedAgain(h *Host) {
 	}
 }
 
-// isRead reports whether the group read a job's topic when the job was published.
+// isRead reports whether the group was already subscribed to the topic of job x when x was published.
 func (c *crew) isRead(x sentMessage) bool {
 	m := c.w.judge.message(x)
 	if m.topic == c.topic {
@@ -69,8 +75,9 @@ func (c *crew) isRead(x sentMessage) bool {
 	return c.addition != nil && m.accepted() > c.addition.at+startIsBlurred.margin(c.w.judge.ages.drifted(c.w.Now()-c.addition.at))
 }
 
-// judgeBlocked is called at the end of a slow job. If all other workers were quick and in reach, only jobs of the shards in which the
-// slow worker has one may have waited.
+// judgeBlocked checks for head-of-line blocking when worker k ends a slow job. Only jobs in the shards of which k holds
+// a job may have waited for k. The check applies only if all other workers were fast and connected to k, and nothing
+// else disturbed the group.
 func (c *crew) judgeBlocked(k *Worker, began time.Duration) {
 	if !k.options.Share || k.hung || k.member.Unconfirmed() == 0 {
 		return

@@ -13,8 +13,8 @@ import (
 // peer's clock may run at half speed.
 const guestKnownAfter = 3 * time.Second
 
-// checkRefusal checks that guests give up their slots. A peer must not refuse a dialable peer as "full" while a guest,
-// which cannot be dialled, has one of its slots.
+// checkRefusal checks that a peer prefers neighbors that can be dialled. A peer must not refuse such a neighbor as
+// "full" while one of its inbound link slots is taken by a guest, which is a peer that cannot be dialled.
 func (j *linkJudge) checkRefusal(h *Host, e *overlay.Event) {
 	w := j.w
 	if e.Kind != overlay.Accepted || e.Outcome != "referred" || e.Reason != wire.ReasonFull {
@@ -24,7 +24,9 @@ func (j *linkJudge) checkRefusal(h *Host, e *overlay.Event) {
 	if refused == nil || refused.options.Firewalled || refused.sendOnly() {
 		return
 	}
-	if refused.stopping && h.stopping { // The refused peer may dial as a sender, which takes no slot. A stopping peer serves no senders.
+	// Both peers are stopping. The refused one may be dialling only to hand over its messages, which a stopping peer
+	// rightly refuses.
+	if refused.stopping && h.stopping {
 		return
 	}
 	for _, l := range h.links {

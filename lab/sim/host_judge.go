@@ -39,7 +39,7 @@ type hostDiskJudge struct {
 
 	stored  holdings  // The messages that any run of the host has found in its data folder.
 	ended   uint32    // The last run whose end noteEnd has recorded.
-	vouched []wire.ID // The runs of the host that have certainly saved their clocks.
+	vouched []wire.ID // The peer IDs of the host's earlier runs that had time to save their clock readings to this disk.
 	erased  bool      // A fault has deleted a file from the disk.
 
 	firstError  time.Duration // The error of the wall clock at the host's first start.

@@ -30,24 +30,24 @@ func (h *Host) memory() int {
 // outgrowsMemory reports whether the peer's disk keeps more than its memory.
 func (h *Host) outgrowsMemory() bool { return h.memory() < int(h.retainBytes()) }
 
-// owedFor returns how long a message must be available under the given retention time. It subtracts the possible error
-// in the peers' estimate of the message's age.
+// owedFor returns the age up to which the checker requires a message to be available, given a retention time. It is 90%
+// of the retention time, minus clock drift, because peers only estimate a message's age.
 func (j *worldJudge) owedFor(retain time.Duration) time.Duration {
 	return retain*9/10 - j.ages.drifted(retain)
 }
 
-// window returns how long after its publication a message must be available to the peer. A retention time above the
-// World's does not extend the window, because other peers must relay the message.
+// window returns the age up to which this peer must be able to get a message. It uses the lower of the peer's own
+// retention time and the simulation's default, because peers with the default must relay the message.
 func (j *hostJudge) window() time.Duration {
 	return j.host.w.judge.owedFor(min(j.host.retain(), j.host.w.cfg.Retain))
 }
 
-// room returns how many bytes of messages must be available to the peer. A size limit above the World's does not
-// increase the result.
+// room returns how many bytes of recent messages this peer must be able to get. It is the lower of the peer's own log
+// size and the simulation's default.
 func (j *hostJudge) room() quantity.Bytes { return min(j.host.retainBytes(), j.host.w.cfg.RetainBytes) }
 
-// shouldKeep reports whether the peer's own limits require it to retain m, even if its log holds every message ever
-// published.
+// shouldKeep reports whether the peer has no reason to drop m: m is within the peer's retention time, and all messages
+// published so far fit in the peer's log.
 func (j *hostJudge) shouldKeep(m *Message) bool {
 	h := j.host
 	w := h.w

@@ -11,8 +11,8 @@ import (
 // lineQuantum is how many bytes a pipe may send in its turn on a line: three Ethernet frames.
 const lineQuantum = 3 * 1448
 
-// lostReads sets how often a peer loses a shared processor during a read: in one of every lostReads reads. Otherwise
-// the peer loses the processor between two reads.
+// lostReads applies when peers share one simulated CPU. In one of every lostReads socket reads, a peer is preempted
+// during the read, so the wait looks like low bandwidth. Otherwise the peer is preempted between two reads.
 const lostReads = 8
 
 // line is one direction of a host's low-bandwidth access line. The host's connections share the line round-robin,

@@ -8,7 +8,8 @@ import (
 	"hearsay/internal/core/send/outbox"
 )
 
-// This file simulates and judges senders that use message ids and wait for copies.
+// This file simulates and checks senders that retry with deduplication ids, and that wait until a message is replicated
+// to a given number of peers.
 
 // orderTopic is the topic that Host.Consume reads.
 const orderTopic = "orders"
@@ -99,7 +100,7 @@ func (pub *hostPublisher) offer(o *order, turn bool) (outbox.Receipt, error) {
 	return r, nil
 }
 
-// copiesLimit is slightly less than a sender's timeout for copies that are making progress.
+// copiesLimit is slightly less than how long a sender waits for replication that is slow but making progress.
 const copiesLimit = 55 * time.Second
 
 // judgeWait checks that low bandwidth alone does not fail a wait for copies, if the peer has enough neighbors to store
@@ -123,8 +124,9 @@ func (j *hostWaitJudge) judgeWait(o *order, began time.Duration, err error) {
 	}
 }
 
-// judgeCopies checks an acknowledgement by counting the copies that would survive a power cut now. If the publisher has
-// no disk, it also counts the peers without a disk that have had the message, or may have had it in an earlier run.
+// judgeCopies is called when a sender is told that its message has the requested number of copies. It counts the disks
+// on which the message would survive a power cut now. If the publisher has no disk, copies in memory count too. A
+// diskless peer counts if it has had the message, or may have had it before a restart.
 func (j *hostWaitJudge) judgeCopies(o *order) {
 	h := j.host
 	w := h.w

@@ -6,16 +6,16 @@ import (
 	"time"
 )
 
-// This file tracks outages: the periods for which peers with data folders were down. No peer can measure the length of
-// an outage. A message that was stored during an outage may therefore seem newer than it is. After a restart with a
-// wrong clock, a reader may get a gap instead of a message.
+// This file tracks outages: the periods for which peers with data folders were down. No peer can measure how long it
+// was down, so a message that was on its disk during that time may seem newer than it is. After a restart with a wrong
+// clock, a reader may get a loss notice (a gap) instead of such a message.
 
-// doubtSlack is how long after a folder's last record a message may be published and still be treated as older than
-// that folder's outage.
+// doubtSlack is a margin around the moment at which a peer went down. A message that was published up to doubtSlack
+// after that moment may still be treated as published before it.
 const doubtSlack = 2 * time.Second
 
-// confirmedWithin is the longest time that a neighbor takes to acknowledge a message. After the acknowledgement, no
-// restart treats the message as held back (not yet passed on).
+// confirmedWithin is the longest time that a neighbor takes to acknowledge a message. A publisher that restarts without
+// such an acknowledgement assumes that it has not yet passed the message on.
 const confirmedWithin = 5 * time.Second
 
 // comeback describes one restart of a peer from the data folder of an earlier run.
@@ -24,7 +24,7 @@ type comeback struct {
 	at        time.Duration
 	stoppedAt time.Duration // When the earlier run ended.
 	wroteAt   time.Duration // A lower bound on the time of the folder's last record.
-	syncedAt  time.Duration // The same bound without the last writes, which a power cut may have torn.
+	syncedAt  time.Duration // Like wroteAt, but ignores the writes just before the end, which a power cut may have torn.
 	linkedAt  time.Duration // When the host last had a neighbor. It is negative if the host never had one.
 	misjudged bool          // The wall clock was set since the previous start, so the peer misjudges the outage's length.
 }
@@ -51,11 +51,12 @@ func (j *hostDiskJudge) noteComeback(found holdings) {
 	w.judge.disks.power.comebacks = append(w.judge.disks.power.comebacks, c)
 }
 
-// youngest returns the latest publication time that peers may assume for m. As far as peers can know, each outage may
-// have had a length of zero.
+// youngest returns the latest publication time that peers may assume for m. A restarted peer cannot measure how long it
+// was down, and may assume no time at all. For example, a message that was stored through an outage of an hour may seem
+// an hour newer than it is.
 func (j *ageJudge) youngest(m *Message) time.Duration {
 	list := j.w.judge.disks.power.comebacks
-	after := make([]time.Duration, len(list)) // after[i] is the result after comeback i.
+	after := make([]time.Duration, len(list)) // after[i] is the latest assumed publication time after restart list[i].
 	latest := m.At
 	for i, c := range list {
 		atStop := m.At
@@ -66,13 +67,15 @@ func (j *ageJudge) youngest(m *Message) time.Duration {
 		}
 		switch {
 		case m.accepted() > c.stoppedAt+doubtSlack:
-		case j.w.cfg.Limits > 0: // A full table merges the uncertain periods.
+		case j.w.cfg.Limits > 0: // With reduced limits, peers merge their records of outages, so m may seem as new as this restart.
 			latest = c.at
 		default:
 			age := max(c.wroteAt-atStop, 0)
-			// An acknowledgement is saved with the next write, and a power cut may destroy the last write.
+			// The restarted peer may believe that it never passed m on. A neighbor's acknowledgement is saved only with
+			// the next write, and a power cut may destroy that write.
 			mayBeHeld := c.syncedAt-atStop < confirmedWithin
-			if outage := c.at - c.wroteAt; outage < age+doubtSlack && mayBeHeld { // The message may be both held back and of uncertain age.
+			// Both errors may add up, so m may seem newer by the outage's length once more.
+			if outage := c.at - c.wroteAt; outage < age+doubtSlack && mayBeHeld {
 				age = max(age-outage, 0)
 			}
 			latest = max(latest, c.at-age)
@@ -82,8 +85,9 @@ func (j *ageJudge) youngest(m *Message) time.Duration {
 	return latest
 }
 
-// isMisjudged reports whether a wrong estimate of an outage's length may have misled some peer about the age of x.
-// Estimates by a publisher that has had no neighbor since it accepted x cannot mislead, so they excuse nothing.
+// isMisjudged reports whether some peer may be wrong about the age of x, because a host restarted with a changed wall
+// clock after x was published. A restart of the publisher itself does not count if the publisher had had no neighbor
+// since it accepted x.
 func (j *ageJudge) isMisjudged(x sentMessage) bool {
 	w := j.w
 	m := w.judge.message(x)
@@ -99,13 +103,14 @@ func (j *ageJudge) mayExpireEarly(x sentMessage) bool {
 	return clockExpiresEarly.grants(j.isMisjudged(x) && j.mayHaveExpired(j.w.judge.message(x)))
 }
 
-// mayTakeAgain reports whether an outage can make m look new to this peer, because the peer has evicted the last
-// sequence numbers of some publishers.
+// mayTakeAgain reports whether this peer may deliver m a second time. Two things must coincide: the peer has evicted
+// the last sequence numbers of some publishers, and a restart has made m look newer than it is.
 func (j *hostDiskJudge) mayTakeAgain(m *Message) bool {
 	return forgottenRepeats.grants(j.host.w.judge.ages.youngest(m) > m.At && j.host.mesh.Log().Limits()["forgotten"] > 0)
 }
 
-// hasGapForClock reports whether the reader got a gap that may refer to x, and a wrong clock may have misdated x.
+// hasGapForClock reports whether the reader may skip x because a wrong clock may have misdated x. The reader must have
+// got a loss notice (a gap) since x was published.
 func (r *Reader) hasGapForClock(x sentMessage) bool {
 	return clockGivesGap.grants(r.gapAt >= r.w.judge.message(x).At && r.w.judge.ages.isMisjudged(x))
 }

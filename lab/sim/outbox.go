@@ -13,8 +13,8 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// A host sends through the real outbox, as package node does. The judges learn of a message when the outbox publishes
-// it.
+// A simulated host sends through the real outbox (the queue of messages to publish), as package node does. The checkers
+// record a message when the outbox publishes it, not when the outbox accepts it.
 
 // hostPublisher is the part of a host that passes programs' messages to the peer's outbox, and answers those programs.
 type hostPublisher struct {
@@ -42,8 +42,8 @@ type accepted struct {
 	at time.Duration
 }
 
-// answer receives the outbox's result for one caller. The callback runs after the peer's turn, because the callback may
-// use the peer.
+// answer receives the outbox's result for one caller. It postpones the callback until the peer has finished handling
+// the current event, because the callback may call into the peer again.
 type answer struct {
 	host *Host
 	done func(error)
@@ -77,10 +77,11 @@ func (pub *hostPublisher) openOutbox(keys outbox.Keys) {
 	pub.out.box = outbox.New(cfg, pub.out, h.local())
 }
 
-// send submits a message to the peer, and gives the peer a turn.
+// send submits a message to the peer's outbox, and lets the peer publish it immediately.
 func (pub *hostPublisher) send(p outbox.Post) (outbox.Receipt, error) { return pub.submit(p, true) }
 
-// submit passes a message to the peer's outbox. If turn is false, the caller must give the peer a turn later.
+// submit passes a message to the peer's outbox. If turn is true, the peer publishes the message immediately. Otherwise
+// the caller must call Host.perform later.
 func (pub *hostPublisher) submit(p outbox.Post, turn bool) (outbox.Receipt, error) {
 	h := pub.host
 	if !h.running() || h.stopping {
@@ -132,7 +133,7 @@ func (pub *hostPublisher) publishIfQueued() (published bool) {
 func (pub *hostPublisher) publishQueued() bool {
 	h := pub.host
 	o := pub.out
-	if o.publishing { // A watcher has sent a message from within this call.
+	if o.publishing { // This call is re-entrant: an observer of the simulation has sent a message while the outbox was publishing.
 		return false
 	}
 	o.publishing = true
@@ -208,8 +209,8 @@ func (o *outgoing) note(lane outbox.Lane, seq uint64, body []byte, refusal error
 	return nil
 }
 
-// noteUnpublished adds the queued messages to the ledger when a run ends. The disk may have saved them ahead of their
-// publication, and the next run then passes them on.
+// noteUnpublished is called when a peer ends. It records the messages still in the outbox as published. The disk may
+// already have saved them, and the peer then sends them after its restart.
 func (j *hostJudge) noteUnpublished() {
 	h := j.host
 	queued := h.publisher.out.queued[outbox.Events]
@@ -217,7 +218,8 @@ func (j *hostJudge) noteUnpublished() {
 		return
 	}
 	hasKey := slices.ContainsFunc(queued, func(m accepted) bool { return m.Key != "" })
-	if !hasKey && !slices.Contains(h.disk.messages()[h.mesh.Self()], h.mesh.Next()) { // The message with the key may already be published.
+	// A message with a deduplication key is always recorded, because a retry may treat it as published.
+	if !hasKey && !slices.Contains(h.disk.messages()[h.mesh.Self()], h.mesh.Next()) {
 		return
 	}
 	for i, m := range queued {
@@ -225,7 +227,8 @@ func (j *hostJudge) noteUnpublished() {
 	}
 }
 
-// deadline is when the core, the outbox or a consumer group needs a turn. The zero time means never.
+// deadline returns the earliest time at which the protocol core, the outbox or a consumer group has a timer due. The
+// zero time means never.
 func (h *Host) deadline() time.Time {
 	due := earlier(h.mesh.Deadline(), h.publisher.out.box.Deadline())
 	if h.workplace != nil {

@@ -22,7 +22,8 @@ func (j *hostJudge) mayGiveUp(x sentMessage, holds func(*Host) holdings) bool {
 	if neighborsKeepLess.grants(!w.judge.anyLiving(func(other *Host) bool { return !other.judge.drops(m) && holds(other)[x] })) {
 		return true
 	}
-	// A neighbor that should retain the message but lacks it may have done the waiting for this peer.
+	// If a neighbor should retain the message but lacks it, that neighbor has been waiting for it too. The timeout may
+	// then count from when the neighbor began to wait.
 	waitedSince := max(m.At, j.begun())
 	offered := false
 	for _, l := range j.host.links {
@@ -38,7 +39,8 @@ func (j *hostJudge) mayGiveUp(x sentMessage, holds func(*Host) holdings) bool {
 	return neighborsKeepLess.grants(w.Now()-waitedSince > patienceLeast && !offered)
 }
 
-// outwaitedDisk reports whether the peer's disk has accepted no writes for as long as readers wait for a disk.
+// outwaitedDisk reports whether the peer's disk has been full or stalled for longer than patienceLeast in total. After
+// that time, the peer may skip messages that did not fit in its memory.
 func (j *hostDiskJudge) outwaitedDisk() bool {
 	h := j.host
 	return diskStaysFull.grants(h.disk != nil && h.outgrowsMemory() && h.disk.outage.lasted(h.w.Now()) > patienceLeast)

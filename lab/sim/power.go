@@ -33,7 +33,7 @@ type saving struct {
 	catalog  *files.Catalog // The catalog that the core last received.
 	acks     outbox.Acks
 	brake    brake
-	reported uint64 // The count of the last message that was reported to the ledger.
+	reported uint64 // How many of this run's messages reportSynced has processed.
 	asked    uint64 // The count of accepted messages at the last call of Sync.
 	stepAt   int64  // The time of the earliest scheduled step, or 0 if there is none.
 	syncing  bool   // The scheduled step is a sync for waiting callers.
@@ -43,13 +43,13 @@ type saving struct {
 	valuesAt  int64            // The time of the value files' next step, or 0 if there is none.
 }
 
-// Borrow and Return implement outbox.Disk. Return need not schedule a step, because every turn ends with a call of
-// save.
+// Borrow and Return implement outbox.Disk. Return need not schedule a disk write, because Host.perform always calls
+// hostStorage.save, which does.
 func (s *saving) Borrow() *outbox.Acks { return &s.acks }
 func (s *saving) Return()              {}
 
-// awaited reports whether the next step must sync because a caller waits. A failing disk is retried only at its
-// deadline.
+// awaited reports whether the next disk write must be followed by a sync, because a caller waits for durability. It is
+// false while the disk is failing, so that retries follow the saver's own timer.
 func (s *saving) awaited() bool { return s.acks.Awaited() && s.acks.Err() == nil }
 
 const (
@@ -72,8 +72,8 @@ func (h *Host) addDisk() {
 	h.w.judge.disks.power.disks++
 }
 
-// reuseEpoch implements the planted bug ReuseEpoch. The new run reuses the origin of the previous run, and takes over
-// that run's entry in the ledger.
+// reuseEpoch implements ReuseEpoch, a deliberate bug that tests enable to prove that the checker finds it. The
+// restarted peer keeps its previous publisher identity instead of getting a new one.
 func (h *Host) reuseEpoch(c *mesh.Config, earlier int) {
 	if !planted.On(planted.ReuseEpoch) || h.disk == nil || h.run == 1 {
 		return
@@ -230,7 +230,7 @@ func (st *hostStorage) step() {
 	s.stepAt = 0
 	s.syncing = false
 	if h.paused || h.disk.stalled {
-		return // The peer's next turn, or the end of the stall, schedules the step again.
+		return // The next call of Host.perform, or UnstallDisk, schedules this write again.
 	}
 	s.saver.FollowClock(h.local(), h.local().Add(h.clockError-h.startError))
 	st.stepSaver(syncing)

@@ -54,7 +54,7 @@ func (st *hostStorage) saveValues() {
 		}
 		s.valuesAt = 0
 		if h.paused || h.disk.stalled {
-			return // The peer's next turn, or the end of the stall, schedules the step again.
+			return // The next call of Host.perform, or the end of the disk stall, schedules this write again.
 		}
 		st.stepValues()
 		s.valuesFed = false

@@ -122,7 +122,8 @@ func (h *Host) Release(count int) {
 	h.perform()
 }
 
-// tendPresence gives presence its turn, and reports whether it has published.
+// tendPresence lets the presence protocol process received messages and timers. It reports whether the protocol has
+// published a message.
 func (h *Host) tendPresence() (published bool) {
 	if !h.attends() || h.down {
 		return false
@@ -216,9 +217,10 @@ func (j *hostJudge) judgeChange(c *mesh.TokenChange) {
 	}
 }
 
-// Mislisted returns a violation while a watching peer has a wrong list of tokens. The list must have the tokens of all
-// peers that are reachable through upgraded peers. It must not have a released token, or a token of a dead or
-// unreachable peer. The tokens of peers that cannot be dialled are optional.
+// Mislisted returns a violation while a peer that watches presence has a wrong list of tokens (announced names). The
+// list must have the tokens of all peers that are reachable without passing a peer of an older release. It must not
+// have a released token, or a token of a dead or unreachable peer. The tokens of peers that cannot be dialled are
+// optional.
 func (w *World) Mislisted() *Violation {
 	for _, h := range w.hosts {
 		if !h.attends() || !h.attendance.watched || h.firewalled {

@@ -18,8 +18,9 @@ const (
 	// seenWithin is how long two members take to discover each other once they are connected. It covers one heartbeat,
 	// and the request for the list of tokens that the heartbeat triggers.
 	seenWithin = 6 * time.Second
-	// forgottenWithin is how long a member's token outlives the member's peer. During that time, a newer member
-	// computes a different assignment of the shards.
+	// forgottenWithin is how long other peers may still list a group member as present after its peer has died. A
+	// member that joins during that time does not see the dead member, so it computes a different assignment of the
+	// shards.
 	forgottenWithin = 10 * time.Second
 	// storedWithin is how long a disk takes to save a transient value.
 	storedWithin = 62 * time.Second
@@ -158,9 +159,10 @@ func (r *reach) restedAround(at time.Duration) bool {
 	return changes == 1
 }
 
-// informed reports whether the state that worker a's peer had at the given time could have reached worker b's peer by
-// now. The argument came is when the job arrived at b's peer, or negative. If the job took the same path, its record
-// follows within a moment, and b must wait for that record.
+// informed reports whether the state that worker a's peer had at the given time must have reached worker b's peer by
+// now. The argument came is when the job in question arrived at b's peer, or negative if that is unknown. If the job
+// has just arrived over a healed path, the result is true too. The record that the job is done then follows within a
+// moment, and b must wait for it.
 func (r *reach) informed(a *Worker, at time.Duration, b *Worker, came time.Duration) bool {
 	type knower struct {
 		run   uint32

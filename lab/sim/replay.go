@@ -85,7 +85,7 @@ func (r *replay) poll() {
 		k, known := w.Ledger.byName[m.Origin]
 		x := sentMessage{k, m.Seq}
 		switch {
-		case m.Kept: // Values have their own rules.
+		case m.Kept: // Retained values are checked in values.go.
 			continue
 		case !known || m.Seq > uint64(len(w.Ledger.Speakers[k].Messages)):
 			w.judge.violateAt(r.host, nil, 0, "unexpected", fmt.Sprintf("%v gets %s, which no peer published", r, m.ID()))
@@ -130,8 +130,10 @@ func (r *replay) judgeWhole() {
 	}
 }
 
-// expected lists the messages that the peer, or any host of its site, had when the read was due to end. A read with a
-// lower bound also expects the messages that the peer has delivered, and those that have expired at the peer.
+// expected lists the messages that the read must return if they match its filters and time range. These are the
+// messages that this peer, or any host that it knows of, had when the read was due to end. If the range has a start
+// time, the list also has the messages that this peer has delivered or that have expired. The read must warn if it
+// cannot return them.
 func (r *replay) expected() holdings {
 	h := r.host
 	w := h.w

@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// A step of the saver takes no virtual time, so an endless step would hang the simulator itself. The simulated disk
-// aborts such a step.
+// A step of journal.Saver, which writes the log to disk, takes no virtual time. An endless loop in one step would
+// therefore hang the simulator itself. The simulated disk counts the writes, and aborts such a step.
 
 // maxAppends is more than the number of writes in any valid step, even one that copies every segment of a folder.
 const maxAppends = 10_000

@@ -169,8 +169,9 @@ func (j *hostJudge) judgeClose() {
 	}
 }
 
-// sharesRing reports whether this sender accepts links, peers serve only one link, and another such sender has run at
-// the same time. The two senders may then be each other's only neighbor.
+// sharesRing reports whether this sender may have had only another short-lived sender as its neighbor, so that neither
+// could reach a long-running peer. That is possible if each peer accepts only one link (Serve is 1), and two senders
+// that accept links have run at the same time.
 func (j *hostJudge) sharesRing() bool {
 	h := j.host
 	if h.sendOnly() || h.w.cfg.Serve != 1 {
@@ -183,9 +184,9 @@ func (j *hostJudge) sharesRing() bool {
 
 var toldSender = map[bool]string{true: `closes, and is told "sent"`, false: "closes, and gets an error"}
 
-// judgeCustody is called when a run has ended. Senders are responsible for a sender's message until a long-running peer
-// has it. If the last sender that holds the message closes without an error, the message is silently lost, which is a
-// violation.
+// judgeCustody is called when the peer of h has ended. It checks that a short-lived sender's message is not lost
+// silently. Until a long-running peer has the message, only short-lived senders hold it. If the last of them closes
+// without an error, no program learns of the loss, which is a violation.
 func (j *worldJudge) judgeCustody(h *Host) {
 	w := j.w
 	l := &w.Ledger

@@ -13,7 +13,8 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// This file judges kept values. The judge has its own record of every write, and orders the writes itself.
+// This file checks kept values, which are like MQTT's retained messages: each topic has one current value. The checker
+// has its own record of every write, and decides itself which write must win.
 
 // write is a message that set or deleted a value.
 type write struct {
@@ -169,9 +170,10 @@ func (j *hostValueJudge) readValues() {
 	}
 }
 
-// judgeSeries is called when a reader gets a value. It checks that a value from the table does not overtake the message
-// which set that value. The rule applies if the neighbor that sent the value also had the message, and is still
-// connected.
+// judgeSeries is called when a reader gets a value. A value can arrive in two ways: in the message that set it, or by
+// anti-entropy from a neighbor's table of values. judgeSeries checks that the reader does not get the anti-entropy copy
+// just before the message arrives. The rule applies if the neighbor that sent the copy also had the message, and is
+// still connected.
 func (j *hostValueJudge) judgeSeries(r *valueReader, x *write, m *journal.Message) {
 	h := j.host
 	if !m.Current || r.current || x.transient || h.w.cfg.Retain < defaultRetain || h.w.Overflown() || h.w.judge.disks.power.disks > 0 {
@@ -220,9 +222,9 @@ func (j *hostValueJudge) readable() bool {
 // HasAllValues reports whether the peer has a neighbor and considers its table of values complete.
 func (h *Host) HasAllValues() bool { return h.mesh.ValueState() == journal.ValuesComplete }
 
-// Partial returns a violation if h has different values than other. A peer that cannot be dialled may have no slot
-// anywhere, and so be a partition by itself. Because h may have met such a peer, h may have that peer's value for any
-// topic.
+// Partial returns a violation if h has different values than other. There is one exception. A peer that cannot be
+// dialled may have been isolated, and so have different values. Because h may have connected to such a peer, h may have
+// that peer's value for any topic.
 func (w *World) Partial(h, other *Host) *Violation {
 	has := w.judge.values.table(h)
 	unexplained := slices.Clone(w.judge.values.topics)
@@ -257,9 +259,9 @@ func (j *hostValueJudge) holdsValues() bool {
 	return j.host.longRunning() && !j.host.stopping && !j.host.firewalled
 }
 
-// Disagreement returns a check for convergence. The check returns a violation while peers or their readers differ in a
-// value. It also returns one if they agree on a value that is older than one which some peer had, or had acknowledged,
-// at the call of Disagreement.
+// Disagreement returns a check for convergence. It first records the newest value of each topic that any peer has, or
+// has acknowledged. The check returns a violation while peers or their readers differ in a value, or agree on one that
+// is older than the recorded value.
 func (w *World) Disagreement() func() *Violation {
 	newest := map[string]*write{}
 	for _, h := range w.hosts {

@@ -16,8 +16,8 @@ import (
 const (
 	// pollEvery is the interval at which a wait polls the core.
 	pollEvery = 100 * time.Millisecond
-	// completeAfter is the age from which a peer that reports "complete" must have a message: two seconds, and one more
-	// for delivery.
+	// completeAfter is how far behind a peer may be while it reports its state as "complete". The peer must have every
+	// message older than this. The limit is two seconds, plus one for delivery.
 	completeAfter = 3 * time.Second
 )
 
@@ -227,9 +227,10 @@ func (j *hostWaitJudge) judgeHandover(answer lack.Handover, began time.Duration)
 	}
 }
 
-// mayHaveEvicted returns how many bytes of other's messages this holder may have evicted from its full log. There are
-// three causes. Two full logs of the same size differ by a chunk. Messages beyond the size limit of other's folder are
-// about to be deleted anyway. The holder makes room for messages that arrived during the wait.
+// mayHaveEvicted returns how many bytes of other's messages this peer may have evicted from its full log, after other
+// has handed them over. It adds three amounts. Two full logs of the same size may differ by an eighth. Other may hold
+// more than its own size limit, and that excess is about to be deleted anyway. This peer has also had to make room for
+// messages that arrived during the wait.
 func (j *hostWaitJudge) mayHaveEvicted(other *Host, has holdings, began time.Duration) (size quantity.Bytes) {
 	h := j.host
 	w := h.w

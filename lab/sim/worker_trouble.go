@@ -5,28 +5,31 @@ import (
 	"time"
 )
 
-// Workers with a slow job, and workers whose machine is broken.
+// This file simulates consumer group workers that have a slow job, and workers on which every job fails.
 
 const (
-	// signEvery is how often a worker gives a sign during a slow job.
+	// signEvery is the interval between a worker's heartbeats during a slow job.
 	signEvery = time.Second
-	// failsAfter is how long a failing attempt takes, with the pause before the next.
+	// failsAfter is how long a failing attempt takes, including the pause before the next attempt.
 	failsAfter = 250 * time.Millisecond
-	// A worker that leaves a failed job to others stands by as `listen` does. That time doubles from the first to the longest.
+	// A worker whose job fails leaves the group and rejoins as a standby, as `listen` does, so that another member gets
+	// the job. The standby time starts at standByFirst, and doubles after each failure up to standByLongest.
 	standByFirst   = 2 * time.Second
 	standByLongest = time.Minute
 )
 
-// Prolong has the worker's next job take this long. It gives signs meanwhile.
+// Prolong sets the duration of the worker's next job. The worker sends heartbeats during that job, so the group does
+// not evict it.
 func (k *Worker) Prolong(takes time.Duration) { k.nextTakes = takes }
 
-// Break has every job of the worker fail from now on, also after it has joined again.
+// Break makes every job of the worker fail from now on, even after the worker has rejoined the group.
 func (k *Worker) Break() {
 	k.broken = true
 	k.tell("is broken")
 }
 
-// plod continues a slow job that began at a time.
+// plod continues a slow job, and sends a heartbeat every signEvery. The job started at began, and needs the time left
+// to finish.
 func (k *Worker) plod(began, left time.Duration) {
 	if k.hung || left <= 0 {
 		k.host.w.judge.crew.judgeBlocked(k, began)
@@ -37,8 +40,8 @@ func (k *Worker) plod(began, left time.Duration) {
 	k.after(min(left, signEvery), func() { k.plod(began, left-signEvery) })
 }
 
-// fail ends an attempt of a broken worker. If the group has another member, the worker leaves and joins again as a standby. Otherwise
-// it tries again.
+// fail ends a failed attempt at a job. If the group has another member, the worker leaves and rejoins as a standby, so
+// that the other member gets the job. Otherwise the worker retries the job.
 func (k *Worker) fail() {
 	h := k.host
 	h.w.judge.crew.troubledAt = h.w.Now()
@@ -54,18 +57,18 @@ func (k *Worker) fail() {
 		k.Kill()
 		options := k.options
 		options.StandBy = min(max(2*options.StandBy, standByFirst), standByLongest)
-		if next, err := h.Hire(options, k.takes); err == nil { // Its peer may be stopping.
+		if next, err := h.Hire(options, k.takes); err == nil { // Hire fails if the worker's peer is stopping.
 			next.Break()
 		}
 	}
 }
 
-// isQuick reports whether the worker soon finishes all that it takes.
+// isQuick reports whether the worker is a healthy member of the group and needs at most 20 ms for a job.
 func (k *Worker) isQuick() bool {
 	return k.admitted && !k.hung && !k.broken && !k.quitting && k.takes <= 20*time.Millisecond
 }
 
-// allWorkers lists the workers at all peers that have not ended.
+// allWorkers lists the running workers of all peers.
 func (w *World) allWorkers() (all []*Worker) {
 	for _, h := range w.hosts {
 		if h.workplace != nil {

@@ -6,12 +6,12 @@ import (
 	"hearsay/internal/core/send/outbox"
 )
 
-// worldJudge checks the promises that involve more than one host, and keeps the first violation.
-// It decides which deliveries are expected, and which losses the faults excuse.
+// worldJudge checks the guarantees that involve more than one host, and keeps the first violation. It decides which
+// deliveries are required, and which losses the injected faults allow.
 type worldJudge struct {
 	w *World
 
-	failure *Violation // The first broken promise, or nil.
+	failure *Violation // The first violation, or nil.
 
 	calm       calm          // When faults were in effect.
 	lastFault  time.Duration // When a fault last hit the network or a long-running peer.
