@@ -33,7 +33,7 @@ type idHash [16]byte
 
 // idOrigin describes the first response that contained an ID.
 type idOrigin struct {
-	at        time.Duration // since the first operation
+	at        time.Duration // When the response arrived, measured from the run's first operation.
 	took      time.Duration
 	node, run int32
 	session   int32 // The index of its client.

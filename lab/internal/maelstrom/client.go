@@ -21,8 +21,9 @@ const (
 	// maxIdle is how many times the read interval doubles for a node that receives nothing. The backoff matters because many
 	// nodes log every request.
 	maxIdle = 6
-	// swampedLines is how many lines a node must write while a request is unanswered for a message storm to be the likely
-	// cause. This test is needed because a storm on a slow host never reaches stormRate.
+	// swampedLines helps to explain a timeout. If a node writes this many other lines while a request is unanswered,
+	// the lab suggests a message storm as the cause. The rate limit stormRate is not enough for that, because a storm
+	// on a slow host never reaches it.
 	swampedLines = 200
 	// readTries is how many reads may fail after ReadAll before the node counts as impossible to check. The reads are
 	// retryEvery apart.
@@ -40,14 +41,16 @@ type client struct {
 	givenUp bool      // the node did not start in time, and its input was closed
 	failure error     // why the node ended without an injected fault
 	resumed time.Time // when the node was last resumed; paused time does not count toward timeouts
-	clue    string    // a service's response since the node's last line, if it can explain a crash or a timeout
+	// Describes a key-value service's last response to the node, if that response could explain a crash or a timeout.
+	// The node's next line clears it.
+	clue string
 
 	silence  silence
-	lastRead fleet.NodeOperation // The last read of a broadcast node that was answered. It has no text.
+	lastRead fleet.NodeOperation // The last answered read in the broadcast workload. Its Text is empty.
 
 	readAt      time.Time // when the last read was sent, by the wall clock
 	idle        int       // the number of reads since the node last got a message or a value
-	wantRead    int       // a read with a higher ID than this is needed immediately; 0 if none is needed
+	wantRead    int       // If it is not 0, the lab needs the result of a read with a higher request ID than this.
 	failedReads int       // the number of failed reads since wantRead was set
 	shownAt     time.Time // when the node's last echo or ID was emitted as an event
 }
@@ -61,11 +64,11 @@ type request struct {
 	id        int        // increases with each request, across all clients
 	operation bool       // false for init, topology and the lab's own reads
 	at        time.Time
-	since     time.Time                      // when the request was sent, by Cluster.awake
+	since     time.Time                      // When the request was sent, by Cluster.awake, a clock that excludes stalls of the host.
 	lines     int                            // how many lines the node had written when the request was sent
 	value     *value                         // the value of a broadcast request
 	keys      []string                       // excerpts of the seq-kv keys that the node has read for this request
-	stray     *problem                       // describes a line that would have been the response, except for its in_reply_to
+	stray     *problem                       // Set if the node wrote a response of the right type with a wrong in_reply_to.
 	done      func(answer string, err error) // nil if no caller waits
 }
 
@@ -90,7 +93,8 @@ func (cl *client) awaits(kind string) bool {
 	return slices.ContainsFunc(cl.pending, func(r *request) bool { return r.Type == kind })
 }
 
-// ask sends a request that belongs to no history.
+// ask sends a request for a workload that keeps no history of operations, such as echo or broadcast. It also sends init
+// and topology.
 func (c *Cluster) ask(s *session, body labBody) *request {
 	r := c.submit(s, body)
 	r.operation = c.nodeOf(s).ready && (body.Type != typeRead || !c.polling)
@@ -162,8 +166,8 @@ func (c *Cluster) Started(number int) error {
 	}
 }
 
-// GiveUp records that a node's startup has timed out. The shell then closes the node's input. What the node writes as it
-// exits shows whether it had an unflushed response.
+// GiveUp records that a node's startup has timed out. The caller then closes the node's standard input. If the node
+// writes its response as it exits, the lab can report that the node forgot to flush its output.
 func (c *Cluster) GiveUp(number int) { c.nodes[number-1].givenUp = true }
 
 // Request sends a node the workload's main request, which is never a read. The text is a broadcast's label, the text to
@@ -283,7 +287,7 @@ func (c *Cluster) fail(n *node, r *request, p problem) {
 	if r.op != nil {
 		r.op.failure = new(p)
 	}
-	// A storm holds up the answers of all nodes.
+	// A message storm makes requests time out at all nodes, so those timeouts are not reported separately.
 	if !c.storming() || p.kind != kindSilent {
 		c.complain(n, p)
 	}

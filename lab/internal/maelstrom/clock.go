@@ -13,7 +13,8 @@ type clock struct {
 	now     time.Time
 	pace    fleet.Pace
 	stalled time.Duration // the total network time during which the lab itself could not run
-	// concluded is set once the final checks have begun. The time that they take does not count as a stall.
+	// concluded is set once the final checks have begun. They can keep the lab busy for long, which must not count as a
+	// stall of the host.
 	concluded bool
 }
 
@@ -43,7 +44,7 @@ func (c *Cluster) Deadline() time.Time {
 	if c.clock.pace.Paused || due.IsZero() {
 		return time.Time{}
 	}
-	left := min(due.Sub(c.Now()), time.Hour) // more could overflow at a low speed
+	left := min(due.Sub(c.Now()), time.Hour) // Dividing a longer time by a low speed could overflow.
 	return c.clock.wall.Add(time.Duration(float64(left) / c.clock.pace.Speed))
 }
 

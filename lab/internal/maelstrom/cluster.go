@@ -34,7 +34,7 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// Engine is the name of a fleet of such nodes.
+// Engine is the lab's name for the engine that runs Maelstrom nodes instead of hearsay peers.
 const Engine = "node"
 
 // MaxNodes is the maximum number of nodes. Each node needs two processes and its own buffers.
@@ -51,14 +51,15 @@ const (
 	Added    fleet.Kind = "added"    // Peer acknowledged an add; Count is the sum of all acknowledged adds
 )
 
-// Shell carries out what a Cluster decides. No method may block, or call the Cluster.
+// Shell performs the I/O for a Cluster, which is a pure state machine. No method may block, or call the Cluster.
 type Shell interface {
 	// Write queues a line for a node's standard input. It reports false if MaxBacklog bytes are waiting there.
 	Write(node int, line []byte) bool
 	Queue(events ...fleet.Event)
 }
 
-// Tap observes every message. The arguments from and to are numbers as used by Name.
+// Tap observes every message. The arguments from and to identify a node, a service or a client by number. Name converts
+// such a number to a name such as n0.
 type Tap interface {
 	Message(from, to int, kind, body string, now, due time.Time) (number uint64)
 	Arrived(number uint64, to int, now time.Time)
@@ -87,7 +88,7 @@ type Cluster struct {
 	load             load
 	sessions         []*session // The clients that take turns in the load.
 	clientNames      int        // How many names the clients have used.
-	finishing        bool       // The driver is making its final operations.
+	finishing        bool       // The workload's final reads are in progress.
 	atFirstOperation clock
 	lastID           int            // the ID of the latest request
 	lastMsgID        map[string]int // by client
@@ -107,16 +108,16 @@ type Cluster struct {
 	progress    progress
 }
 
-// node is one run of a node.
+// node is the state of one node process, from its start to its end. A restart creates a new node.
 type node struct {
 	fleet.Peer
 	client
 	port
-	holdings []holding           // indexed like Cluster.values, but may be shorter
+	holdings []holding           // The state of each broadcast value at this node. It is indexed like Cluster.values, but may be shorter.
 	links    map[int]string      // the IDs of the reachable neighbors, by node number
 	spans    *tracepb.ScopeSpans // this node's entry in Cluster.spans, or nil
 	reading  reading
-	glimpses map[string]glimpse // by key and service
+	glimpses map[string]glimpse // The value that the node last saw for each key of each key-value service.
 }
 
 // New returns a cluster without nodes. Only broadcast has a topology.
@@ -303,7 +304,8 @@ func (c *Cluster) emit(n *node, e fleet.Event) {
 	c.shell.Queue(e)
 }
 
-// relink reports each edge of the topology as a link while messages can pass over it.
+// relink emits LinkUp and LinkDown events, so that the web page can draw the nodes like a mesh. An edge of the topology
+// counts as up while both nodes run and no partition separates them.
 func (c *Cluster) relink() {
 	for _, n := range c.nodes {
 		for _, number := range c.topology.neighbors(n.Number, len(c.nodes)) {

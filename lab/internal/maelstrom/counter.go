@@ -72,7 +72,7 @@ func (k *counter) allows(value int) bool {
 }
 
 func (c *Cluster) counted(n *node, r *request, l *Line) {
-	value, _ := integer(l.body["value"]) // the answer is valid
+	value, _ := integer(l.body["value"]) // The response was already validated.
 	if n.reading.readID == 0 || value != n.reading.value {
 		c.emit(n, fleet.Event{Kind: Answered, Reason: strconv.Itoa(value)})
 	}
@@ -80,7 +80,7 @@ func (c *Cluster) counted(n *node, r *request, l *Line) {
 	n.reading.readID = r.id
 	n.reading.read = c.requestRow(r, fleet.OutcomeOK, fmt.Sprintf("final read → %d", value))
 	if !c.counter.allows(value) {
-		n.idle = 0 // the page should show when it catches up
+		n.idle = 0 // Keep polling this node often, so that the web page shows when it catches up.
 	}
 }
 
@@ -89,7 +89,8 @@ func (c *Cluster) judgeCounter() {
 	if most := c.counter.most(); most > c.counter.sum {
 		want += fmt.Sprintf(", or up to %d with those that were not acknowledged", most)
 	}
-	// The verdict quotes the earliest wrong read, so that one must give the example.
+	// The verdict quotes the earliest wrong read, and only the first example is kept. Check the reads in time order, so
+	// that both show the same read.
 	byRead := slices.SortedStableFunc(slices.Values(c.nodes), func(a, b *node) int { return a.reading.read.Ended.Compare(b.reading.read.Ended) })
 	for _, n := range byRead {
 		if n.Alive && n.reading.readID > c.finalAfter && !c.counter.allows(n.reading.value) {
@@ -99,7 +100,8 @@ func (c *Cluster) judgeCounter() {
 	}
 }
 
-// contextOfSum returns what an example shows beside a wrong final read: the last add, and one final read that differs.
+// contextOfSum returns the operations to display next to n's wrong final read: the last acknowledged add, and a final
+// read of another node with a different value.
 func (c *Cluster) contextOfSum(n *node) (rows []fleet.NodeOperation) {
 	if add := c.counter.lastAdd; add.Node != 0 {
 		add.Text = fmt.Sprintf("last add; all sum to %d", c.counter.sum)

@@ -40,7 +40,7 @@ func crashed(request, status string, stderr []string) problem {
 // Java do not.
 var namesError = regexp.MustCompile(`^(panic|fatal error): |^(\S.*)?(Error|Exception)\b`)
 
-// groupMargin is what Python puts before the traceback of a task in an asyncio.TaskGroup.
+// groupMargin is the prefix that Python puts on each traceback line of an exception from an asyncio.TaskGroup.
 const groupMargin = "    | "
 
 // errorLine is the last line that names an error, or else the last that is not empty.
@@ -61,7 +61,7 @@ func Traceback(p fleet.NodeProblem) (lines []string) {
 	if len(p.Stderr) == 1 && strings.Contains(p.Text, p.Stderr[0]) {
 		return nil
 	}
-	name := cmp.Or(p.Name, "n"+strconv.Itoa(p.Node)) // as release 0.5.0 named it
+	name := cmp.Or(p.Name, "n"+strconv.Itoa(p.Node)) // Results saved by release 0.5.0 have no Name, and named a node by its number.
 	for _, line := range p.Stderr {
 		lines = append(lines, name+" | "+quantity.Plain(line))
 	}

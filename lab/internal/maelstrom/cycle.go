@@ -2,7 +2,8 @@ package maelstrom
 
 import "slices"
 
-// maxCycleSteps bounds the search for a shorter cycle, which can take quadratic time. Beyond it the shortest cycle so far is used.
+// maxCycleSteps limits how many edges the search for the shortest cycle visits, because the search can take quadratic
+// time. At the limit, it returns the shortest cycle found so far.
 const maxCycleSteps = 20_000_000
 
 // graph lists the successors of each vertex. No vertex is its own successor.

@@ -8,15 +8,18 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// maxExample bounds the operations of one example, so that a terminal and the page can show it. Its text says how many are left out.
+// maxExample limits the operations in a counterexample, so that it fits in a terminal and on the web page. The
+// example's text says how many operations were omitted.
 const maxExample = 40
 
-// anomaly counts a wrong response, which fails the expectation "wrong", and keeps its example. Only the first example of
-// each anomaly is kept, so a judge must report its smallest example first. The example needs at least one operation.
+// anomaly counts one incorrect response, and adds its counterexample e to the report. The report keeps only the first
+// example of each kind of anomaly, so a checker must report its smallest example first. e must have at least one
+// operation.
 func (c *Cluster) anomaly(e fleet.NodeExample) {
 	e = c.keepExample(e)
 	culprit := Culprit(e)
-	_ = c.wrong(c.nodes[culprit.Node-1], momentOf(culprit), "shows the anomaly "+e.Anomaly+": "+e.Text) // No person waits for the error.
+	// The problem is already in the report, and no caller waits for the error.
+	_ = c.wrong(c.nodes[culprit.Node-1], momentOf(culprit), "shows the anomaly "+e.Anomaly+": "+e.Text)
 }
 
 // keepExample completes an example, and adds it to the report unless the report already has one for the same anomaly.
@@ -28,8 +31,9 @@ func (c *Cluster) keepExample(e fleet.NodeExample) fleet.NodeExample {
 	return e
 }
 
-// CompleteExample sorts an example's operations, names their nodes, and bounds their number. If the judge has marked no culprit, the
-// operation that ended last becomes it.
+// CompleteExample prepares a counterexample for display. It sorts the operations, fills in their node names, and limits
+// their number. If no operation is marked as Culprit (the one that reveals the anomaly), it marks the operation that
+// ended last.
 func CompleteExample(e fleet.NodeExample) fleet.NodeExample {
 	ops := slices.Clone(e.Operations)
 	slices.SortStableFunc(ops, func(a, b fleet.NodeOperation) int { return a.Began.Compare(b.Began) })
@@ -56,7 +60,8 @@ func CompleteExample(e fleet.NodeExample) fleet.NodeExample {
 
 func isCulprit(op fleet.NodeOperation) bool { return op.Culprit }
 
-// Culprit is the operation at which an example's anomaly shows. It is the zero value if a damaged file marks none.
+// Culprit returns the operation that reveals an example's anomaly. It returns the zero value if no operation is marked,
+// which happens only with a damaged result file.
 func Culprit(e fleet.NodeExample) fleet.NodeOperation {
 	if i := slices.IndexFunc(e.Operations, isCulprit); i >= 0 {
 		return e.Operations[i]
@@ -64,7 +69,8 @@ func Culprit(e fleet.NodeExample) fleet.NodeOperation {
 	return fleet.NodeOperation{}
 }
 
-// momentOf returns the time at which a replay opens for an operation: its response, or its request if the result is unknown.
+// momentOf returns the time to which a replay of the run should jump to show an operation. That is the time of the
+// response, or of the request if the outcome is unknown.
 func momentOf(op fleet.NodeOperation) time.Time {
 	if op.Outcome == fleet.OutcomeUnknown {
 		return op.Began

@@ -2,8 +2,9 @@ package maelstrom
 
 import "time"
 
-// finalReads reads each running node at the end of a scenario, with one operation at a time. It retries an operation that fails.
-// After readTries failures in a row the node cannot be judged, which fails the run. The zero value is ready.
+// finalReads reads the state of each running node at the end of a scenario, one operation at a time per node. It
+// retries a failed operation. After readTries failures in a row, the node's state cannot be checked, and the test
+// fails. The zero value is ready to use.
 type finalReads struct {
 	nodes map[int]*finalReader
 }

@@ -7,7 +7,8 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// findings counts the cases of each anomaly in a history, and keeps the example of the first. The zero value is ready.
+// findings counts how often each kind of anomaly occurs in a history, and keeps a counterexample for the first
+// occurrence. The zero value is ready to use.
 type findings []finding
 
 type finding struct {
@@ -41,7 +42,7 @@ func (c *Cluster) reportFindings(all findings) {
 		}
 		for i, op := range f.example.Operations {
 			if op.Ended.IsZero() {
-				f.example.Operations[i].Ended = c.Now() // Its node is paused.
+				f.example.Operations[i].Ended = c.Now() // The operation is still open, because its node is paused.
 			}
 		}
 		c.anomaly(f.example)
@@ -49,7 +50,8 @@ func (c *Cluster) reportFindings(all findings) {
 	}
 }
 
-// exampleOf builds an example. The anomaly shows at the culprit, and the other operations prove it.
+// exampleOf builds a counterexample. culprit is the operation that reveals the anomaly, and others are the operations
+// that prove it wrong.
 func exampleOf(text string, culprit fleet.NodeOperation, others ...fleet.NodeOperation) fleet.NodeExample {
 	culprit.Culprit = true
 	return fleet.NodeExample{Text: text, Operations: append(slices.Clone(others), culprit)}
@@ -61,7 +63,7 @@ func beyondMaelstrom(e fleet.NodeExample) fleet.NodeExample {
 	return e
 }
 
-// row converts an operation to a row of an example.
+// row returns the operation in the form in which a counterexample displays it, with text as its description.
 func (op *operation) row(text string) fleet.NodeOperation {
 	outcomes := [...]fleet.NodeOutcome{outcomeUnknown: fleet.OutcomeUnknown, outcomeOK: fleet.OutcomeOK, outcomeFailed: fleet.OutcomeFailed}
 	return fleet.NodeOperation{Client: op.client, Node: op.node, Text: text, Began: op.invoked, Ended: op.completed, Outcome: outcomes[op.outcome]}
@@ -75,7 +77,8 @@ func (c *Cluster) answeredRow(op *operation, text string) fleet.NodeOperation {
 	return row
 }
 
-// whyNotShared is the likely reason that a node lacks what another node has acknowledged, with the remedy.
+// whyNotShared returns a hint for the user: the likely reason that node n lacks data which another node has
+// acknowledged, and how to fix that. what names the data, such as "element".
 func (c *Cluster) whyNotShared(n *node, what string) string {
 	switch {
 	case c.report.Messages == 0:
@@ -88,7 +91,8 @@ func (c *Cluster) whyNotShared(n *node, what string) string {
 	return "check that each " + what + " is sent to all nodes, and that they store it"
 }
 
-// whyForgotten is the likely reason that a node lacks what it has acknowledged itself, with the remedy.
+// whyForgotten returns a hint for the user: the likely reason that node n lacks data which it has acknowledged itself,
+// and how to fix that. what names the data, such as "element".
 func whyForgotten(n *node, what string) string {
 	if n.Run > 1 {
 		return n.Name + " has restarted with no memory; keep each " + what + " in a service or at another node before you answer"

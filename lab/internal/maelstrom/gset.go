@@ -11,7 +11,8 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// GSet is a set that only grows. In the end each node must list each element, and no read may list any other value.
+// GSet is Maelstrom's grow-only set workload. Each node's final read must list every added element, and no read may
+// list a value that was never added.
 const GSet Workload = "g-set"
 
 const (
@@ -19,7 +20,7 @@ const (
 	anomalyInvented = "invented"
 )
 
-// gSet is the driver of GSet. The elements count from 0.
+// gSet generates and checks the operations of the g-set workload. The elements are the integers 0, 1, 2 and so on.
 type gSet struct {
 	c        *Cluster
 	elements []element
@@ -35,7 +36,7 @@ type element struct {
 
 type setRead struct {
 	*operation
-	listed []bool // By element.
+	listed []bool // listed[i] is true if the read returned element i.
 	size   int
 }
 
@@ -66,8 +67,9 @@ func (g *gSet) read(op *operation, answered func(*setRead)) {
 	})
 }
 
-// listEntries returns the entries of a list, or nil if the valid JSON is no list. Each read lists the whole set, so a list of numbers
-// is only split at its commas, which is many times faster than decoding it.
+// listEntries returns the entries of a JSON array, or nil if text is valid JSON but neither an array nor null. Every
+// read returns the whole set, so speed matters. An array of plain numbers is therefore split at its commas, which is
+// many times faster than decoding it.
 func listEntries(text json.RawMessage) iter.Seq[[]byte] {
 	inner, isList := bytes.CutPrefix(text, []byte("["))
 	if !isList && string(text) != "null" {
@@ -179,8 +181,8 @@ func (g *gSet) judgeAbsence(n *node, r *setRead, i int) {
 	})
 }
 
-// someNodeHasAll reports whether a final read lists all acknowledged elements. Maelstrom judges only the node that it reads last,
-// so it may then pass the run.
+// someNodeHasAll reports whether at least one node's final read lists all acknowledged elements. If so, the real
+// Maelstrom might pass this run, because it checks only the node that it reads last.
 func (g *gSet) someNodeHasAll() bool {
 	for _, r := range g.final {
 		complete := true

@@ -7,10 +7,11 @@ import (
 	"time"
 )
 
-// Some workloads are judged by their history: which client asked what, when, and with which outcome. Each of them has a driver,
-// which chooses the operations, records what they read and wrote, and judges them at the end.
+// Some workloads are checked against their history, as in Jepsen: the list of all client operations with their times
+// and outcomes. Each such workload has a driver. The driver chooses the operations, records what they read and wrote,
+// and checks them at the end.
 
-// driver runs one workload with a history. Workload.spec names its constructor.
+// driver generates the operations of one workload, and checks their history. spec.newDriver creates it.
 type driver interface {
 	// operate starts the next operation of a client, with Cluster.begin and Cluster.call.
 	operate(s *session)
@@ -18,7 +19,8 @@ type driver interface {
 	judge()
 }
 
-// finisher is a driver that reads the nodes after the quiet time at the end of a scenario.
+// finisher is a driver that makes final reads. They happen at the end of a scenario, after the nodes have had time to
+// converge.
 type finisher interface {
 	// finish starts the final operations that are due, and reports whether all have ended. It is called repeatedly until then.
 	finish() (done bool)
@@ -46,22 +48,27 @@ type operation struct {
 	outcome   outcome
 	code      int // The code of the error that ended the operation, or 0.
 
-	failure *problem // Why the operation got no valid answer. It is nil if it got one, or if its node ended.
+	// Why the operation got no valid response. It is nil after a valid response, and also if the node's process ended
+	// first.
+	failure *problem
 	session *session
-	counted bool // The report counts it among the operations.
+	counted bool // The operation is included in the report's count of operations.
 	calls   int  // How many requests it has made.
 }
 
 // call is one request of an operation.
 type call struct {
 	body labBody
-	// field is the one field that the answer must have beside the usual ones. It may be empty.
+	// field names the one field that the response must have in addition to type, in_reply_to and msg_id. It may be
+	// empty.
 	field string
-	// parse reads that field. If the field is malformed, parse records nothing and returns the remedy.
+	// parse decodes and records the value of the response's field. If the value is malformed, parse records nothing,
+	// and returns advice for the node's author.
 	parse func(field json.RawMessage) (remedy string)
 	// then runs after a valid answer, and may make the operation's next call. It may be nil.
 	then func()
-	// normal lists definite error codes that are valid answers, such as that of a cas whose precondition does not hold.
+	// normal lists the error codes that are legitimate responses to this request. An example is error 22 for a
+	// compare-and-set whose expected value does not match.
 	normal []int
 }
 
@@ -73,7 +80,8 @@ func (c *Cluster) begin(s *session) *operation {
 	return op
 }
 
-// beginUncounted starts an operation that Maelstrom does not make, so that it changes none of Maelstrom's figures.
+// beginUncounted starts an extra operation that the real Maelstrom would not make. The operation is left out of the
+// count of operations, so that figures such as messages per operation stay comparable with Maelstrom's.
 func (c *Cluster) beginUncounted(s *session) *operation {
 	return &operation{client: s.name, node: s.node, invoked: c.Now(), session: s}
 }
@@ -153,7 +161,8 @@ func (c *Cluster) complete(op *operation) {
 	}
 }
 
-// showCall reports a valid response to the watchers, and to a user who is waiting for it.
+// showCall emits a valid response as an event for the web page. If a user sent the request by hand, it also passes the
+// response to that user.
 func (c *Cluster) showCall(n *node, r *request, l *Line) {
 	answer := l.kind
 	switch {

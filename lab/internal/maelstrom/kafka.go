@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// Kafka is a set of append-only logs. This file has its clients, kafka_log.go what they observe, and kafka_judge.go the rules.
+// Kafka is Maelstrom's Kafka-style workload: a set of append-only logs. This file has the clients. kafka_log.go records
+// what they observe, and kafka_judge.go checks it.
 const Kafka Workload = "kafka"
 
 const (
@@ -18,7 +19,7 @@ const (
 	typeListCommits = "list_committed_offsets"
 )
 
-// The behavior of Maelstrom's clients.
+// These constants reproduce the behavior of Maelstrom's kafka clients.
 const (
 	// One in assignEvery operations assigns new keys to its client. One in catchUpEvery of those assignments includes all
 	// keys with unpolled messages.
@@ -32,15 +33,17 @@ const (
 )
 
 const (
-	// maxPollKeys bounds the keys of one poll, so that its answer fits into a line. A challenge has about 600 keys. In a longer run
-	// the final polls get finalPollsFor for each maxPollKeys keys.
+	// maxPollKeys limits the keys in one poll, so that the response stays under MaxLine. The Kafka exercises that ship
+	// with the lab use about 600 keys. In a longer run, the final polls get finalPollsFor of time for every maxPollKeys
+	// keys.
 	maxPollKeys = 1000
-	// rereadKeys is how many keys a final poll requests once every message has been polled. Maelstrom requests all keys in
-	// one poll. On a busy host, such a poll times out at a correct node that reads each message from a service.
+	// rereadKeys is how many keys one final poll requests, once every message has been returned by some poll. Maelstrom
+	// requests all keys in one poll. The lab does not, because a correct node that fetches each message from a
+	// key-value service would time out on a busy host.
 	rereadKeys = 50
 )
 
-// kafka is the driver of Kafka.
+// kafka generates and checks the operations of the kafka workload.
 type kafka struct {
 	c         *Cluster
 	keys      *keyspace
@@ -49,11 +52,12 @@ type kafka struct {
 	replaceAt time.Time // When the next client is replaced.
 	findings  findings
 
-	finalUntil time.Time // When the final polls end, by Cluster.awake. It is zero until they begin.
+	finalUntil time.Time // The deadline of the final polls, by the clock Cluster.awake. It is zero until they begin.
 	finalPolls []*finalPoll
 }
 
-// finalPoll is a poll after the quiet time. It can be answered although its operation fails, since that includes a commit.
+// finalPoll is one of the polls at the end of a scenario. Its operation consists of the poll and a commit, so the poll
+// can be answered even though the operation fails.
 type finalPoll struct {
 	*operation
 	answered bool
@@ -99,7 +103,7 @@ func (k *kafka) consumer(s *session) *consumer {
 	return k.consumers[s]
 }
 
-// replace makes a client a fresh one, with a new name and no keys.
+// replace simulates a client's crash and replacement: the session gets a new client name, and loses its assigned keys.
 func (k *kafka) replace(s *session) {
 	s.name = k.c.newClientName()
 	delete(k.consumers, s)
@@ -229,7 +233,8 @@ func (k *kafka) commit(op *operation, highest map[*kafkaLog]int64) {
 	})
 }
 
-// finish has fresh clients poll all keys from 0, until each has caught up or the time is over.
+// finish makes the final polls. New clients poll all keys from offset 0, until each client has caught up or the
+// deadline has passed.
 func (k *kafka) finish() (done bool) {
 	if k.finalUntil.IsZero() {
 		k.finalUntil = k.c.awake().Add(finalPollsFor * time.Duration(1+len(k.logs)/maxPollKeys))

@@ -22,7 +22,8 @@ const (
 )
 
 func (k *kafka) judge() {
-	// The other rules need the order of a log. Where the offsets contradict each other, they would only report consequences.
+	// The remaining checks need one agreed order for each log, so they skip a log whose offsets contradict each other.
+	// They would only report side effects of that contradiction.
 	var ordered []*kafkaLog
 	for _, log := range k.logs {
 		if k.judgeOffsets(log) {
@@ -53,7 +54,8 @@ func (k *kafka) invented(op *operation, key string, p pair) {
 // judgeOffsets checks that messages and offsets match one to one, and reports whether they do.
 func (k *kafka) judgeOffsets(log *kafkaLog) (consistent bool) {
 	consistent = true
-	// Sends come first, since two sends with one offset are the simplest example.
+	// Sort the records from sends before those from polls, because two sends with the same offset are the simplest
+	// counterexample.
 	slices.SortStableFunc(log.sightings, func(a, b *sighting) int { return cmp.Compare(a.rank(), b.rank()) })
 	for i, s := range log.sightings {
 		earlier := log.sightings[:i]
@@ -80,7 +82,8 @@ func (s *sighting) rank() int {
 	return 1
 }
 
-// contradiction is an example of two sightings. One poll may have shown both.
+// contradiction builds a counterexample from two conflicting observations of a log. If one poll returned both, the
+// example lists that poll only once.
 func contradiction(text string, first, second *sighting) fleet.NodeExample {
 	if first.send == nil && first.poll == second.poll {
 		return exampleOf(text, second.describe())
@@ -187,8 +190,9 @@ func (k *kafka) judgeJump(log *kafkaLog, j jump) {
 	})
 }
 
-// noteWrongCommit checks the committed offset that a node lists for a key. It is only a note, since Maelstrom never judges commits.
-// A node may keep the highest commit or the newest, and may list the offset after it.
+// noteWrongCommit checks the committed offset that a node returns for a key. A wrong offset gives a warning and does
+// not fail the run, because Maelstrom never checks commits. A node may return the highest or the latest committed
+// offset, or that offset plus one.
 func (k *kafka) noteWrongCommit(op *operation, log *kafkaLog, listed map[string]int64) {
 	const harmless = "; this fails no run, since Maelstrom does not judge committed offsets"
 	n := k.c.nodeOf(op.session)

@@ -12,8 +12,8 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// What the clients of kafka have observed. A node may return the same messages in thousands of polls, so the lab keeps each fact
-// once, with the first operation that showed it.
+// This file records what the clients of the kafka workload have observed. A node may return the same message in
+// thousands of polls, so each (offset, message) pair is stored once, with the first operation that returned it.
 
 const (
 	// maxSightings limits the distinct (offset, message) pairs that the lab stores for one key. Further pairs are ignored. A
@@ -46,7 +46,7 @@ func (s *sent) describe() fleet.NodeOperation {
 
 // polled is what one poll returned for one key.
 type polled struct {
-	row     fleet.NodeOperation // It lacks its text.
+	row     fleet.NodeOperation // The poll as a counterexample displays it. describe fills in its Text.
 	key     string
 	from    int64
 	records []record // The first maxSightings of them.
@@ -67,7 +67,8 @@ func (p *polled) describe() fleet.NodeOperation {
 	return row
 }
 
-// sighting is a record with the operations that showed it. At least one of them is not nil.
+// sighting is an observed (offset, message) pair, with the operations that returned it. At least one of send and poll
+// is not nil.
 type sighting struct {
 	record
 	send *sent   // The send that was acknowledged with this offset.
@@ -106,7 +107,8 @@ func newKafkaLog(key string) *kafkaLog {
 
 func (l *kafkaLog) hasUnpolled() bool { return l.highest > l.highestPolled }
 
-// sighting returns nil if the record is new and the log has no room for it.
+// sighting returns the log's entry for r, and adds one if r is new. It returns nil if r is new and the log already has
+// maxSightings entries.
 func (l *kafkaLog) sighting(r record) *sighting {
 	if i := slices.IndexFunc(l.sightings, func(s *sighting) bool { return s.record == r }); i >= 0 {
 		return l.sightings[i]
@@ -189,7 +191,8 @@ func (k *kafka) takePoll(op *operation, client *consumer, key string, pairs []pa
 	return log, highest
 }
 
-// commits is what the clients have committed for one key. A fresh client starts at 0, so commits can go back.
+// commits summarizes the offsets that clients have committed for one key. A new client reads from offset 0, so a later
+// commit can have a lower offset.
 type commits struct {
 	lowest, highest int64     // The range of offsets in all commit requests.
 	firstAt         time.Time // When the first commit was acknowledged, or zero.
@@ -214,7 +217,8 @@ type pair struct {
 	msg    json.RawMessage
 }
 
-// offsetOf is like integer, but allows offsets as large as a timestamp in nanoseconds.
+// offsetOf parses a JSON number as a log offset. Unlike the function integer, it accepts 64-bit values, because a node
+// may use nanosecond timestamps as offsets.
 func offsetOf(text []byte) (int64, bool) {
 	if offset, err := strconv.ParseInt(string(text), 10, 64); err == nil {
 		return offset, offset < math.MaxInt64

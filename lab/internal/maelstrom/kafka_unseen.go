@@ -8,11 +8,12 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// A message that no poll has returned by the end may be missing from the log, or the final polls may have failed.
+// onlySlow is advice for a node whose final polls have timed out.
 
 const onlySlow = "if the node is only slow, return fewer messages at a time"
 
-// judgeUnseen reports such messages. If a node has answered none of its final polls, that is reported in their place.
+// judgeUnseen reports the acknowledged messages that no poll has returned by the end of the run. If all final polls of
+// some node have failed, it reports that failure instead, because the messages may well be in the log.
 func (k *kafka) judgeUnseen(unseen []*sent) {
 	if len(unseen) == 0 || k.failUnpollable() {
 		return
@@ -33,7 +34,8 @@ func (k *kafka) failUnpollable() (found bool) {
 			continue
 		}
 		cause := *polls[0].failure
-		// A node that has left another type of request unanswered first is not just slow at polls.
+		// Suggest that polls are merely slow only if a poll was the first request to time out. If another type of
+		// request timed out first, the node has a wider problem.
 		if first := n.silence.first; cause.kind == kindSilent && first != nil && first.Text == typePoll {
 			cause.text += "; " + onlySlow
 		}

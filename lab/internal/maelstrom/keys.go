@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 )
 
-// The keys of kafka and txn-rw-register. The numbers are Maelstrom's.
+// These constants control how the kafka and txn-rw-register workloads choose keys. Maelstrom uses the same values.
 const (
 	// liveKeys is how many keys are in use at a time. Each is twice as likely as the previous one, so operations often
 	// conflict.
@@ -31,7 +31,7 @@ func newKeyspace(rng *rand.Rand) *keyspace {
 	return k
 }
 
-// slot draws an index of live.
+// slot returns a random index into k.live. Each index is twice as likely as the one before.
 func (k *keyspace) slot() int { return bits.Len(1+k.rng.UintN(1<<liveKeys-1)) - 1 }
 
 func (k *keyspace) nextRead() (key int) { return k.live[k.slot()] }

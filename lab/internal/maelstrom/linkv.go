@@ -21,7 +21,8 @@ const (
 	maxUnknownPerKey = 16
 )
 
-// linKVStore is the driver of LinKV. As in Maelstrom, each key has two clients at each node, of which the first only reads.
+// linKVStore generates and checks the operations of the lin-kv workload. As in Maelstrom, each key is used by two
+// clients at each node, and the first of the two only reads.
 type linKVStore struct {
 	c       *Cluster
 	keys    []*register
@@ -32,7 +33,8 @@ type linKVStore struct {
 type register struct {
 	key int
 	ops []*registerOp
-	// checked are the operations that Histories has handed out, in that order.
+	// checked lists the operations that Cluster.Histories has passed to the linearizability checker, in the same order.
+	// The checker's results are indexes into this list.
 	checked []*registerOp
 }
 
@@ -41,7 +43,7 @@ type registerOp struct {
 	*operation
 	kind     linear.Kind
 	from, to int
-	foreign  string // What a read returned, if from is linear.Foreign.
+	foreign  string // The JSON that a read returned, if that is not a value which any client writes.
 }
 
 func newLinKV(c *Cluster) driver { return &linKVStore{c: c, current: map[int]*register{}} }
@@ -123,7 +125,7 @@ func (op *registerOp) takeValue(field json.RawMessage) (remedy string) {
 	return ""
 }
 
-// foundNoKey reports whether a read was answered with error 20.
+// foundNoKey reports whether a read was answered with Maelstrom's error 20, key-does-not-exist.
 func (op *registerOp) foundNoKey() bool { return op.kind == linear.Read && op.code == codeNoSuchKey }
 
 // counts reports whether the operation observed the register, or may have changed it.

@@ -10,7 +10,8 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// The judge of lin-kv. The search for an order can take long, so the shell runs it between Histories and TakeResults.
+// This file checks the lin-kv workload. The linearizability search can take long, so it runs outside the Cluster: the
+// caller gets the input from Histories, and passes the results to TakeResults.
 
 // The anomalies of lin-kv. All are violations of linearizability, and the first four are its common forms.
 const (
@@ -21,10 +22,12 @@ const (
 	anomalyNotLinearizable = "not-linearizable"
 )
 
-// KindUndecided is the kind of problem for a history whose check did not finish. It fails the expectation "wrong".
+// KindUndecided is the kind of problem for a history whose linearizability check did not finish. It fails a scenario's
+// expectation "wrong", which limits the number of incorrect responses.
 const KindUndecided = "undecided"
 
-// judge checks for progress, and notes the nodes that have stopped answering. As in Maelstrom, a node may refuse to serve.
+// judge checks that the store has accepted a write since the last fault, if the scenario requires that. A node that has
+// stopped answering only gets a warning, because Maelstrom allows a node to be unavailable.
 func (k *linKVStore) judge() {
 	k.judgeProgress()
 	for _, n := range k.c.nodes {
@@ -96,14 +99,14 @@ func exampleCost(e fleet.NodeExample) int {
 	return len(e.Operations)
 }
 
-// example builds an example from the core of a non-linearizable history (see linear.Result), plus the writes that its values
-// came from.
+// example builds a counterexample for a history that is not linearizable. It shows result.Core, a small set of
+// operations that already has no valid order, and the writes whose values those operations observed.
 func (k *linKVStore) example(r *register, result linear.Result) fleet.NodeExample {
 	var core []*registerOp
 	for _, i := range result.Core {
 		core = append(core, r.checked[i])
 	}
-	// Only an observation can be impossible, so each core has one.
+	// Writes alone can always be ordered, so the core has at least one completed read or compare-and-set.
 	observers := slices.DeleteFunc(slices.Clone(core), func(op *registerOp) bool { return op.kind == linear.Write || op.outcome == outcomeUnknown })
 	culprit := slices.MaxFunc(observers, func(a, b *registerOp) int { return a.completed.Compare(b.completed) })
 	var e fleet.NodeExample
@@ -122,14 +125,15 @@ func (k *linKVStore) example(r *register, result linear.Result) fleet.NodeExampl
 			row.Outcome = fleet.OutcomeOK
 		}
 		if row.Ended.IsZero() {
-			row.Ended = k.c.Now() // Its node is paused.
+			row.Ended = k.c.Now() // The operation is still open, because its node is paused.
 		}
 		e.Operations = append(e.Operations, row)
 	}
 	return e
 }
 
-// sourceOf returns the last operation that tried to store the value that another has observed, or nil. It prefers one that did not fail.
+// sourceOf returns the last write or compare-and-set that tried to store the value which observer saw, or nil. It
+// prefers an operation that did not fail.
 func (r *register) sourceOf(observer *registerOp) (source *registerOp) {
 	for _, op := range r.ops {
 		stores := op != observer && op.kind != linear.Read && op.to == observer.from && !op.invoked.After(observer.completed)
@@ -140,7 +144,9 @@ func (r *register) sourceOf(observer *registerOp) (source *registerOp) {
 	return source
 }
 
-// explain names the anomaly that a core shows, and says why no order explains it. The core is in the order of its requests.
+// explain classifies a violation of linearizability, and describes it for the user. core is a small set of operations
+// that has no valid order, sorted by invocation time. culprit is the read or compare-and-set in core that completed
+// last.
 func (r *register) explain(core []*registerOp, culprit *registerOp) (anomaly, text string) {
 	found := fmt.Sprintf("%s read %s for key %d", culprit.client, culprit.observed(), r.key)
 	remedy := "answer only after a majority of the nodes has agreed on the order, for reads too"
@@ -151,7 +157,7 @@ func (r *register) explain(core []*registerOp, culprit *registerOp) (anomaly, te
 		found = fmt.Sprintf("a cas of %s succeeded as if it had found %d in key %d", culprit.client, culprit.from, r.key)
 		remedy = "compare the field from with the key's value, and answer with error 22 if they differ; if the node does that, " + remedy
 	}
-	first := core[0] // In a pair, it is the operation beside the culprit.
+	first := core[0] // If core has two operations, first becomes the one that is not the culprit.
 	if first == culprit {
 		first = core[len(core)-1]
 	}

@@ -29,8 +29,8 @@ type load struct {
 	turn      int // The index of the client whose turn is next.
 }
 
-// StopPolling stops the lab's periodic reads. They would add to a node's message count, and would advance its position in
-// seq-kv.
+// StopPolling stops the lab's periodic reads of the nodes. Such reads would cause extra messages between nodes. They
+// would also make a node read seq-kv more often, which would hide stale reads.
 func (c *Cluster) StopPolling() { c.polling = false }
 
 // StartClients generates operations for the duration lasts, with a mean interval of gap. Busy returns false once they have

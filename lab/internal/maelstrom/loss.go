@@ -7,21 +7,24 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// Loss is what the clients have seen of a broadcast value that a node lacks.
+// Loss holds the evidence that a node lacks a broadcast value at the end of a run.
 type Loss struct {
-	// Example has the broadcast and the node's last read. The caller adds the text.
+	// Example lists two operations: the broadcast of the value, and the node's last read. The caller fills in
+	// Example.Text.
 	Example fleet.NodeExample
 	// Late is the time from the start of the last read until a message delivered the value. It is zero if no message has
 	// done so.
 	Late time.Duration
 }
 
-// Loss describes how a node lacks the value of the nth broadcast, which counts from 1.
+// Loss returns the evidence that the node with the given number lacks the value of the nth broadcast. The first
+// broadcast has nth = 1.
 func (c *Cluster) Loss(nth, number int) Loss {
 	v := c.values[nth-1]
 	n := c.nodes[number-1]
 	loss := Loss{Example: fleet.NodeExample{Anomaly: anomalyLost, Operations: []fleet.NodeOperation{v.broadcast}}}
-	// Maelstrom counts a value as lost only if the very last read of any node lacks it.
+	// Maelstrom counts a value as lost only if the last read of the whole run lacks it, whichever node that read went
+	// to. If that read has the value, only the lab reports this loss.
 	_, loss.Example.BeyondMaelstrom = v.sightings.latency()
 	if read := n.lastRead; !read.Began.IsZero() {
 		read.Text = fmt.Sprintf("final read lacks %d", v.number())

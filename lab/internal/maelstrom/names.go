@@ -13,7 +13,8 @@ import (
 const (
 	// Client is the number that represents any client in calls to a Tap.
 	Client = -1
-	// firstService is the number of the first of serviceNames.
+	// firstService is the number of serviceNames[0]. The key-value services are numbered after the highest possible
+	// node.
 	firstService = MaxNodes + 1
 )
 
@@ -63,7 +64,7 @@ func (c *Cluster) named(name string) *node {
 	return c.nodes[number-1]
 }
 
-// FaultText is a fault as people type it, with the nodes' names: partition n0,n1/n2.
+// FaultText formats a fault as a user would type it, with Maelstrom's node names. An example is "partition n0,n1/n2".
 func FaultText(f fleet.Fault) string {
 	list := func(numbers []int) string { return quantity.Join(numbers, ",", Name) }
 	if f.Kind == fleet.Partition {
@@ -77,5 +78,5 @@ func FaultText(f fleet.Fault) string {
 	return strings.TrimSpace(strings.TrimSpace(f.String()) + " " + list(nodes))
 }
 
-// maxListed is how many nodes of a network fault are named.
+// maxListed is the most nodes that FaultText lists by name for a network fault. Above that, it prints only their count.
 const maxListed = 12

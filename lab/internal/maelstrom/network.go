@@ -30,9 +30,10 @@ const (
 	slowHop = time.Millisecond
 )
 
-// These constants define a node's rate limit: stormRate lines per second, with a burst of stormBurst. Each operation adds
-// stormCredit lines per node, twice what flooding to all nodes with acknowledgements needs. Lines above the limit are a
-// message storm.
+// These constants define a token bucket for the lines that a node writes: stormRate lines per second, with a burst of
+// stormBurst. Each client operation raises the allowance by stormCredit lines for each node in the cluster. That is
+// twice what a node needs to send the value to every other node and to acknowledge it. A node that exceeds the limit is
+// reported as causing a message storm.
 const (
 	stormRate   = 1000
 	stormBurst  = 5000
@@ -40,8 +41,9 @@ const (
 	stormBytes  = 16 << 10 // a long line counts as one more line per stormBytes
 )
 
-// The lab adds a note if all nodes together send maxFruitless messages within fruitlessWithin and deliver no value. Many
-// nodes on few cores can cause a storm although no single node reaches stormRate.
+// The lab warns of a message storm if all nodes together send maxFruitless messages within fruitlessWithin, and no node
+// gains a broadcast value. This catches a storm among many nodes on few cores, where no single node reaches the rate
+// limit stormRate.
 const (
 	maxFruitless    = 20_000
 	fruitlessWithin = 20 * time.Second
@@ -51,9 +53,10 @@ type network struct {
 	fruitless      int       // messages since the last delivery
 	fruitlessSince time.Time // by the wall clock
 
-	faults    fleet.Network
-	flying    flights
-	lastSlow  time.Time // the due time of the last message that got a slowHop, excluding its injected delay
+	faults fleet.Network
+	flying flights
+	// The arrival time, before any injected delay, of the last message sent while the network was paused or slowed.
+	lastSlow  time.Time
 	stormedAt time.Time // when a storm was last seen, by the wall clock
 }
 
@@ -140,8 +143,8 @@ func (c *Cluster) admit(n *node, l *Line) bool {
 
 // excess processes a line that exceeds the node's rate limit.
 func (c *Cluster) excess(n *node, l *Line) {
-	// Maelstrom has no rate limit, so with Maelstrom's clients only the responses decide the result. Otherwise a node would
-	// fail only on a fast host.
+	// The real Maelstrom has no rate limit. In a run that imitates it (no periodic reads by the lab), excess lines are
+	// therefore still delivered. Otherwise the same node would pass on a slow host and fail on a fast one.
 	if !c.polling {
 		c.complain(n, readSlowly(l.raw))
 		c.route(n, l)
@@ -180,7 +183,8 @@ func (c *Cluster) tapLine(from *node, to int, l *Line) uint64 {
 // typeName returns a message type in a form that is safe to display.
 func typeName(kind string) string {
 	kind = cmp.Or(strings.Clone(quantity.Cut(kind, maxTypeLength)), "(no type)")
-	return strings.ReplaceAll(kind, ",", ";") // filters are lists with commas
+	// Users filter by a comma-separated list of types, so a type must not contain a comma.
+	return strings.ReplaceAll(kind, ",", ";")
 }
 
 // count counts a message, and returns the type under which it was counted.
@@ -304,13 +308,16 @@ func (c *Cluster) deliver(m *flight) {
 	default:
 		c.tap.Arrived(m.number, m.to, c.Now())
 		c.unload(to, m)
-		if c.workload == Broadcast && !m.ofService() { // other messages may come from the reads themselves
+		// Poll this node more often, because it may have a new value. Other traffic is ignored, because the lab's reads
+		// may themselves cause it.
+		if c.workload == Broadcast && !m.ofService() {
 			to.idle = 0
 		}
 	}
 }
 
-// release delivers what was parked for a node, or drops it if the node has ended.
+// release delivers the messages that were held back while a node was paused or still starting. It drops them if the
+// node has ended.
 func (c *Cluster) release(n *node) {
 	parked := n.parked
 	n.parked = nil

@@ -7,22 +7,24 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// PNCounter is a counter that also takes negative deltas. As for GCounter, only the final reads are judged.
+// PNCounter is Maelstrom's workload for a counter that can be incremented and decremented. Only the final reads are
+// checked.
 const PNCounter Workload = "pn-counter"
 
 const anomalyWrongSum = "wrong-sum"
 
-// negativeDeltas is the advice against the mistake that sets this counter apart from GCounter.
+// negativeDeltas is advice for a node that merges totals by their maximum. That works for g-counter, but loses
+// decrements.
 const negativeDeltas = "a negative delta lowers a total, so merging totals by their maximum loses it; " +
 	"keep for each node one total of its increments and one of its decrements"
 
-// The deltas are Maelstrom's.
+// Each add has a random delta in this range, as in Maelstrom.
 const (
 	lowestDelta  = -5
 	highestDelta = 4
 )
 
-// pnCounter is the driver of PNCounter.
+// pnCounter generates and checks the operations of the pn-counter workload.
 type pnCounter struct {
 	c      *Cluster
 	adds   []counterOp

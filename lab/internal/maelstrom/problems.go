@@ -37,14 +37,15 @@ const (
 )
 
 const (
-	// maxExcerpt is how many bytes of a node's own output a message quotes.
+	// maxExcerpt is how many bytes of a node's output an error message quotes.
 	maxExcerpt    = 120
 	againstStorms = "pass on only new values, do not answer replies, and wait between retries"
 )
 
 func (p problem) of(n *node) error { return errors.New(n.Name + " " + p.text) }
 
-// complain counts a problem. It reports only the first problem of each kind in each run of a node.
+// complain records that node n has misbehaved. It counts every occurrence, but emits an event only for the first
+// problem of each kind since the node's last start.
 func (c *Cluster) complain(n *node, p problem) {
 	i := slices.IndexFunc(c.report.Problems, func(known fleet.NodeProblem) bool { return known.Node == n.Number && known.Kind == p.kind })
 	if i < 0 {
@@ -67,7 +68,8 @@ func (c *Cluster) Broken() bool {
 	return slices.ContainsFunc(c.report.Problems, func(p fleet.NodeProblem) bool { return p.Fails })
 }
 
-// Timed reports whether a problem also depends on the host's speed. Retries accumulate on a slow host.
+// Timed reports whether a slow host can cause the problem. That is true only of a message storm, because retries pile
+// up on a slow host.
 func Timed(p fleet.NodeProblem) bool { return p.Kind == kindStorm }
 
 // Missed reports whether a problem is a request without a valid answer.
@@ -138,8 +140,8 @@ func silentAtStart(request string, stderr []string) problem {
 	return problem{kind: "no-" + request + "-ok", text: text, stderr: stderr}
 }
 
-// silent returns the problem for a request that timed out. The argument lines is how many other lines the node has written
-// since the request. For clue, see client.clue.
+// silent returns the problem for a request that timed out. lines is how many other lines the node has written since the
+// request. clue, if not empty, describes a service's response that may explain the timeout.
 func silent(request string, timeout time.Duration, lines int, clue string) problem {
 	text := fmt.Sprintf("left a request of the type %s without an answer for %v, so its result is unknown: ", request, timeout)
 	switch {
@@ -155,7 +157,8 @@ func silent(request string, timeout time.Duration, lines int, clue string) probl
 	return problem{kind: kindSilent, note: true, text: text}
 }
 
-// unreadable takes how many final reads or polls have failed, as in "3 final reads".
+// unreadable returns the problem for a node whose state cannot be checked because its final reads have failed. reads
+// describes those reads, such as "3 final reads", and last is the last failure.
 func unreadable(reads string, last problem) problem {
 	return problem{kind: "unreadable", at: last.at, text: fmt.Sprintf("cannot be judged, since %s have failed; it %s", reads, last.text)}
 }
@@ -199,7 +202,8 @@ func unknownRequest(service, kind string) problem {
 	return problem{kind: "service-request", note: true, text: fmt.Sprintf("sent %s a message of the type %s: a service takes read, write and cas, and wants no reply", service, quote(kind))}
 }
 
-// withoutMsgID and afterError return texts for client.clue.
+// withoutMsgID and afterError describe a key-value service's response that may have confused a node. The text is
+// appended to the report if the node then crashes or times out.
 func withoutMsgID(service, request string) string {
 	return fmt.Sprintf("its %s to %s had no msg_id, so the answer had no in_reply_to: give each request a new msg_id", request, service)
 }
@@ -258,8 +262,8 @@ func tooManyValues() problem {
 	return problem{kind: "values", text: "gets no further broadcast, since a lab has at most " + quantity.Number(maxValues) + " values: send fewer, or start the lab again"}
 }
 
-// invented returns the problem for an invented value. It is only a note, because a scenario checks it with its own
-// expectation.
+// invented returns the problem for a read that lists a value which was never broadcast. The problem is only a warning
+// here, because the scenario's expectation "invented" decides whether the run fails.
 func invented(value, why string) problem {
 	return problem{kind: KindInvented, note: true, text: "lists " + value + " in a read, " + why}
 }

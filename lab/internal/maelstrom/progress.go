@@ -9,10 +9,11 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// A store that does nothing is linearizable, so Maelstrom passes it. This file has the rule that it must work again after the
-// last fault.
+// This file adds a liveness check to lin-kv: the store must accept a write again after the last fault. Maelstrom has no
+// such check. A store that stops answering is still linearizable, so Maelstrom passes it.
 
-// KindNoProgress is the problem, and the anomaly, of a store that has not worked again in time. It fails the expectation progress.
+// KindNoProgress names the failure of a lin-kv store that acknowledges no write in time after the last fault. It is
+// used both as a problem's kind and as an anomaly's name. It fails the scenario's expectation "progress".
 const KindNoProgress = "no-progress"
 
 // progress tracks whether a store has changed a value since the last fault. The zero value requires nothing.
@@ -20,16 +21,19 @@ type progress struct {
 	within time.Duration
 	// faultAt is when the last fault was made or healed, or when the clients began if that is later.
 	faultAt time.Time
-	// faultAwake is the same by Cluster.awake, so that a stall of the machine does not count against the nodes.
+	// faultAwake is faultAt on the clock Cluster.awake, which stops while the host stalls the lab. Such a stall
+	// therefore does not use up the nodes' time.
 	faultAwake time.Time
 	made       bool
 }
 
-// missed reports whether the rule is broken. Call it once the clients are done.
+// missed reports whether a write was required after the last fault, and none was acknowledged in time. Call it once the
+// clients have finished.
 func (p progress) missed() bool { return p.within > 0 && !p.made }
 
-// RequireProgress says that some node of lin-kv must acknowledge a write or a cas within so long after the last fault. The clients
-// go on until one has, or until that time is over. Zero requires nothing. Call it when the clients start.
+// RequireProgress sets a liveness deadline for lin-kv: some node must acknowledge a write or a compare-and-set no later
+// than within after the last fault. The clients keep running until that happens or the deadline passes. Zero disables
+// the check. Call RequireProgress when the clients start.
 func (c *Cluster) RequireProgress(within time.Duration) {
 	c.progress.within = within
 	c.restartProgress()
@@ -43,7 +47,8 @@ func (c *Cluster) awaitsProgress() bool {
 	return !c.progress.made && c.awake().Sub(c.progress.faultAwake) < c.progress.within
 }
 
-// noteProgress takes an acknowledged write or cas.
+// noteProgress is called for each acknowledged write or compare-and-set. The operation counts as progress if it began
+// after the last fault, and the deadline has not passed.
 func (c *Cluster) noteProgress(op *operation) {
 	if c.awaitsProgress() && !op.invoked.Before(c.progress.faultAt) {
 		c.progress.made = true
@@ -63,7 +68,8 @@ func (k *linKVStore) judgeProgress() {
 		k.c.complain(k.c.nodes[0], p)
 		return
 	}
-	// A request without an answer is the best clue, since the other nodes may only be waiting for that node.
+	// Prefer a request that timed out as the example, because the other nodes may only be waiting for that request's
+	// node.
 	culprit := attempts[max(0, slices.IndexFunc(attempts, (*registerOp).timedOut))]
 	n := k.c.nodes[culprit.node-1]
 	p.at = culprit.invoked
@@ -71,7 +77,7 @@ func (k *linKVStore) judgeProgress() {
 		quantity.Count(len(attempts), "attempt"), deadlock)
 	row := culprit.row(culprit.text())
 	if row.Ended.IsZero() {
-		row.Ended = k.c.Now() // Its node is paused.
+		row.Ended = k.c.Now() // The operation is still open, because its node is paused.
 	}
 	k.c.keepExample(fleet.NodeExample{Anomaly: KindNoProgress, Text: p.of(n).Error(), BeyondMaelstrom: true, Operations: []fleet.NodeOperation{row}})
 	k.c.complain(n, p)

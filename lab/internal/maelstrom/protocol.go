@@ -10,8 +10,8 @@ import (
 	"strconv"
 )
 
-// MaxLine is the maximum length of a node's line in bytes, four times what a list of all values needs. A longer line ends
-// the node.
+// MaxLine is the maximum length in bytes of a line that a node writes. It is four times the size of a read that lists
+// all broadcast values. The lab kills a node that writes a longer line.
 const MaxLine = 2 << 20
 
 // The types of the lab's requests.
@@ -88,7 +88,7 @@ func canonical(text json.RawMessage) string {
 	var value any
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
-	_ = d.Decode(&value) // it was parsed before, or is missing
+	_ = d.Decode(&value) // The text is either missing or was already parsed successfully.
 	return string(mustMarshal(value))
 }
 
@@ -133,11 +133,12 @@ type Line struct {
 
 	// These fields are set only for a body addressed to a client.
 	listed  bool     // the body has a "messages" list
-	values  []int    // the value indexes of the list's entries that may be the lab's values
+	values  []int    // The entries of "messages" that may be broadcast values, as indexes into Cluster.values.
 	strange []string // the list's other entries
 }
 
-// Parse reads a line, with its line break if it has one, and keeps raw. It needs no Cluster, so lines can be parsed in parallel.
+// Parse parses one line of a node's output. raw must include the line break, if there was one, and the result retains
+// raw. Parse uses no Cluster, so lines can be parsed in parallel.
 func Parse(raw []byte) *Line {
 	l := &Line{raw: raw}
 	var envelope object

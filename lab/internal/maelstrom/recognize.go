@@ -6,10 +6,12 @@ import (
 	"unicode"
 )
 
-// The lab does not know the format of the nodes' own messages. It recognizes its broadcast values by their magnitude, and
-// the value 0 by the field in which it appears.
+// The lab traces broadcast values through the messages between nodes, although it does not know the format of those
+// messages. The values start at 7,000,001, so any number in that range is taken for a value. One value is 0. A 0 is
+// taken for that value only in a JSON field that has carried other values.
 
-// maxCarriers limits the fields that are remembered as carrying values. The value 0 is not recognized in further fields.
+// maxCarriers limits how many JSON fields the lab remembers as carrying broadcast values. The broadcast value 0 is
+// recognized only in a remembered field.
 const maxCarriers = 256
 
 // found lists the numbers in a body that may be broadcast values.
@@ -19,8 +21,9 @@ type found struct {
 	zeroes   []string // the fields that have a 0
 }
 
-// recognize finds values in a body: as numbers, in keys and in strings. A number's field is the last key before it that has no
-// digit, since a key with a digit is probably a value or a node's name.
+// recognize finds possible broadcast values anywhere in a JSON body: as numbers, inside keys and inside strings. It
+// attributes each to a field, which is the nearest preceding key without a digit. Keys with digits are skipped, because
+// they are probably values or node names such as "n3".
 func recognize(body []byte) (f found) {
 	var field []byte
 	add := func(fields []string) []string {
@@ -54,7 +57,8 @@ func recognize(body []byte) (f found) {
 	return f
 }
 
-// keyBefore returns the key without a digit whose colon is at i, or nil.
+// keyBefore returns the JSON key that ends at the colon body[i]. It returns nil if there is no such key, or if the key
+// is too long or contains a digit.
 func keyBefore(body []byte, i int) []byte {
 	if body[i] != ':' || i == 0 || body[i-1] != '"' {
 		return nil
@@ -66,7 +70,8 @@ func keyBefore(body []byte, i int) []byte {
 	return key
 }
 
-// carrier is a field of one type of message.
+// carrier identifies a JSON field in which nodes send broadcast values, such as the field "messages" of the message
+// type "gossip".
 type carrier struct{ kind, field string }
 
 // valuesIn returns the indexes of the values in a message. A 0 counts as a value only in a field that has carried a nonzero
@@ -83,7 +88,8 @@ func (c *Cluster) valuesIn(kind string, f found) []int {
 	return f.indexes
 }
 
-// indexOf is the index that a number has, or will have, among the lab's values.
+// indexOf parses a number, and returns the index in Cluster.values of the broadcast that has, or will have, that value.
+// It returns false if no broadcast can have the value.
 func indexOf(text []byte) (int, bool) {
 	number, ok := integer(text)
 	if number == 0 {

@@ -14,11 +14,12 @@ import (
 // The services are key-value stores in the network. A node's injected delay applies to both its requests and their
 // responses. As in Maelstrom, partitions and message loss do not affect services.
 
-// maxGlimpses limits the keys for which the lab remembers what a node has seen. Further keys are never named as the cause of
-// a failure, and firstLook does not apply to them.
+// maxGlimpses limits the service keys for which the lab remembers the value that a node last saw. The lab uses those
+// values to explain a wrong counter, and cannot do so for further keys. The same limit applies to the keys for which
+// firstLook forces a stale read.
 const maxGlimpses = 2 * MaxNodes
 
-// staleMark precedes the type of a stale answer in the frames.
+// staleMark is a prefix for the displayed type of a service's response that has a stale value, as in "stale read_ok".
 const staleMark = "stale "
 
 type service struct {
@@ -78,7 +79,8 @@ func (c *Cluster) serve(m *flight) {
 	}
 	body := answer.encode()
 	line := c.envelop(s.Name, m.from.Name, body)
-	// Refund the line: a node that waits for each response causes no storm, however fast it is.
+	// Undo the request's charge against the node's rate limit. A node that waits for each response cannot cause a
+	// message storm, however fast it is.
 	m.from.debt--
 	kind := c.count(answer.Type, len(line))
 	if stale {
@@ -113,9 +115,9 @@ func (c *Cluster) answerOf(s *service, n *node, body object) (_ labBody, stale b
 	return r.answer, stale
 }
 
-// firstLook reports whether this is the node's first read of key since a client's pending read arrived. The lab then returns
-// the oldest allowed state. Maelstrom chooses a state at random, so a node that trusts the result passes there about every
-// other run.
+// firstLook reports whether this is the node's first read of key from seq-kv while it serves a client's read. The lab
+// answers such a read with the stalest value that sequential consistency allows, so a node that trusts it fails
+// reliably. Maelstrom chooses the staleness at random, so the same node passes there about half of the time.
 func (cl *client) firstLook(key string) bool {
 	i := slices.IndexFunc(cl.pending, func(r *request) bool { return r.operation && r.Type == typeRead })
 	if i < 0 {
@@ -143,7 +145,7 @@ func (c *Cluster) glimpse(n *node, key, kind string, r result, stale bool) {
 	}
 }
 
-// staleKey names a key whose last answer to the node was stale, or is empty.
+// staleKey returns a key for which the node's last response from a service was stale, or "" if there is none.
 func (n *node) staleKey() string {
 	for _, key := range slices.Sorted(maps.Keys(n.glimpses)) {
 		if n.glimpses[key].stale {

@@ -5,7 +5,8 @@ import (
 	"strconv"
 )
 
-// MaxClientsPerNode bounds how many clients a scenario gives each node, since the lab searches them for each operation.
+// MaxClientsPerNode limits how many clients a scenario may give each node. The limit exists because the lab scans the
+// clients for a free one before each operation.
 const MaxClientsPerNode = 50
 
 // session is one client. It talks to one node, and has at most one operation under way.
@@ -29,8 +30,9 @@ func (c *Cluster) newSession(node int) *session {
 	return &session{name: c.newClientName(), node: node}
 }
 
-// newClientName returns an unused name. In Maelstrom each client has its own, so a msg_id alone is not unique. Broadcast is the
-// exception, because release 0.5.0 promised its nodes that all requests come from c1.
+// newClientName returns an unused client name, such as c7. As in Maelstrom, each client has its own name and numbers
+// its own messages. In the broadcast workload all clients are named c1, because nodes written for release 0.5.0 may
+// rely on that.
 func (c *Cluster) newClientName() string {
 	if c.workload == Broadcast {
 		return clientName
@@ -39,7 +41,8 @@ func (c *Cluster) newClientName() string {
 	return "c" + strconv.Itoa(c.clientNames)
 }
 
-// firstSession is the client that sends a node init, the lab's own reads and a person's requests.
+// firstSession returns the node's first client. That client sends init, the lab's periodic reads, and the requests that
+// a user enters by hand.
 func (c *Cluster) firstSession(n *node) *session { return c.sessions[n.Number-1] }
 
 func (c *Cluster) nodeOf(s *session) *node { return c.nodes[s.node-1] }

@@ -15,15 +15,16 @@ const deadlock = "a deadlock, as when a handler holds a lock while it waits for 
 
 // silence tracks how long a node has left requests unanswered. The zero value is ready to use.
 type silence struct {
-	// answered is the last request that the node has answered. The text of each request here is its type.
+	// answered is the last request that the node has answered. In all three fields, Text holds the request's type.
 	answered fleet.NodeOperation
-	// first is the first request that has timed out, or nil. It stays until the node answers a later one of the same type.
+	// first is the first request that has timed out, or nil. It is reset to nil when the node answers a later request
+	// of the same type.
 	first *fleet.NodeOperation
 	// before is the value of answered at the time when the request in first timed out.
 	before fleet.NodeOperation
 }
 
-// requestRow returns an example's row for a request that ends now.
+// requestRow returns a request that ends now, in the form in which a counterexample displays it.
 func (c *Cluster) requestRow(r *request, outcome fleet.NodeOutcome, text string) fleet.NodeOperation {
 	return fleet.NodeOperation{Client: r.client, Node: r.session.node, Text: text, Began: r.at, Ended: c.Now(), Outcome: outcome}
 }
@@ -50,7 +51,8 @@ func (c *Cluster) cannotJudge(n *node, last problem) {
 	c.failUnreadable(n, quantity.Count(readTries, "final read"), last)
 }
 
-// failUnreadable fails a node whose final reads have failed. If it had stopped answering, the failure begins at its first unanswered request.
+// failUnreadable reports that a node's state cannot be checked, because its final reads have failed. If the node had
+// stopped answering earlier, the problem is dated at its first unanswered request.
 func (c *Cluster) failUnreadable(n *node, reads string, last problem) {
 	p := unreadable(reads, last)
 	if s := &n.silence; last.kind == kindSilent && s.first != nil {
@@ -65,7 +67,8 @@ func (c *Cluster) failUnreadable(n *node, reads string, last problem) {
 	c.complain(n, p)
 }
 
-// withoutQuorum replaces the function silent in workloads whose nodes may wait for a majority.
+// withoutQuorum returns the problem for a request that timed out in a workload such as lin-kv. There, a timeout is
+// normal while the node cannot reach a majority.
 func withoutQuorum(request string, timeout time.Duration) problem {
 	return problem{kind: kindSilent, note: true, text: fmt.Sprintf("left a request of the type %s without an answer for %v, so its result is unknown: "+
 		"that is normal during a cut or an election; at other times, look for a missing reply or %s", request, timeout, deadlock)}

@@ -9,7 +9,8 @@ import (
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 )
 
-// The spans have the names and attributes of a peer's, so that the same queries find them.
+// This file creates OpenTelemetry spans for Maelstrom nodes. They have the same names and attributes as the spans of a
+// hearsay peer, so the same trace queries work for both.
 
 const (
 	outcomeDelivered = "delivered"

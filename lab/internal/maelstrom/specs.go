@@ -7,18 +7,19 @@ import (
 	"time"
 )
 
-// spec is what the lab must know of a workload before it runs it.
+// spec holds the fixed settings of one Maelstrom workload.
 type spec struct {
 	name Workload
 	// clients is how many clients a node has unless the scenario says otherwise. Zero means one.
 	clients int
 	// timeout is how long a node may take for a request. Zero means answerWithin.
 	timeout time.Duration
-	// finalReads says that a scenario ends with a quiet time and then reads the nodes.
+	// finalReads is true if a scenario ends by giving the nodes time to converge, and then reading each node's state.
 	finalReads bool
 	// needsQuorum says that a correct node refuses or ignores requests while it cannot reach a majority.
 	needsQuorum bool
-	// newDriver is nil unless the workload is judged by its history.
+	// newDriver creates the workload's operation generator and history checker. It is nil for a workload that keeps no
+	// history, such as echo.
 	newDriver func(*Cluster) driver
 }
 
@@ -50,7 +51,7 @@ func (w Workload) spec() spec {
 	return s
 }
 
-// workloadNames lists the workloads for a sentence.
+// workloadNames returns the names of all workloads as an English list: "a, b and c".
 func workloadNames() string {
 	var names []string
 	for _, s := range specs() {

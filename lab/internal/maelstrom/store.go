@@ -45,7 +45,8 @@ func (q storeRequest) on(value string) (string, labBody) {
 	return q.to, labBody{Type: q.kind + "_ok"}
 }
 
-// result is a store's response, with the key's value before the request (met) and after it (left).
+// result is a store's response to one request. met is the key's value before the request, and left is its value
+// afterward.
 type result struct {
 	answer    labBody
 	met, left string
@@ -61,8 +62,10 @@ type store struct {
 	// Only seq-kv uses these fields. Its states are numbered from 0.
 	state     int
 	undo      []entry     // for each of the last states, the entry as it was before
-	positions map[int]int // for each node, the state from which Maelstrom would have last answered it
-	answered  map[int]int // for each node, the state from which it was last answered; never newer than positions
+	positions map[int]int // For each node, the state from which the real Maelstrom would have answered its last request.
+	// For each node, the state from which the lab has answered its last request. It is never newer than the entry in
+	// positions.
+	answered map[int]int
 
 	// Only lww-kv uses this field.
 	replicas [2]map[string]string
@@ -106,14 +109,16 @@ func (s *store) apply(q storeRequest, value string) result {
 	return result{answer: answer, met: value, left: next}
 }
 
-// sequential implements seq-kv. It tries the request on a random state that is no older than the node's last state. If the
-// request would change that state, it runs on the newest state instead. So a read may be stale no matter how old the write
-// is, and so may a cas that fails or changes nothing.
+// sequential implements seq-kv, a sequentially consistent store. It picks a random past state that is no older than the
+// last one which this node saw, and tries the request there. If the request changes nothing, that state gives the
+// response. Otherwise the request runs on the newest state. So reads and failed compare-and-sets may be stale, however
+// long ago the newer write happened.
 func (s *store) sequential(node int, q storeRequest) result {
 	first := s.state - len(s.undo)
 	oldest := max(s.positions[node], first)
 	chosen := oldest + s.rng.IntN(s.state-oldest+1)
-	// The position moves on even for the oldest answer, so that a repeated read is fresh as often as in Maelstrom.
+	// Advance the node's position even if q.oldest forces a staler response. The node's next read is then as likely to
+	// be fresh as in the real Maelstrom.
 	s.positions[node] = chosen
 	if q.oldest {
 		chosen = max(s.answered[node], first)

@@ -12,7 +12,8 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// TxnRWRegister is transactions that read and write registers. This file has its clients, and txn_judge.go the rules.
+// TxnRWRegister is Maelstrom's workload of transactions that read and write registers. This file has the clients, and
+// txn_judge.go has the checker.
 const TxnRWRegister Workload = "txn-rw-register"
 
 const typeTxn = "txn"
@@ -20,8 +21,9 @@ const typeTxn = "txn"
 const (
 	// maxSteps is the length of Maelstrom's longest transaction.
 	maxSteps = 4
-	// One in loneWriteEvery writes goes to a key that is written only once, to test replication. For almost any other key,
-	// each node gets some of the writes, and so has a value even without replication. Maelstrom makes no such writes.
+	// One in loneWriteEvery writes goes to a key that is never written again. A node that did not serve that write can
+	// have a value for the key only through replication, so the final reads can test replication. Ordinary keys cannot
+	// show that, because every node serves some of their writes. Maelstrom makes no such writes.
 	loneWriteEvery = 32
 	// finalTxnsFor limits the duration of the final reads. Keys that are still unread then are not checked, and the verdict
 	// notes that.
@@ -75,12 +77,12 @@ type txn struct {
 	index    int // Its place in the history.
 	steps    []step
 	hasReads bool   // The node has filled in the reads.
-	strange  string // An excerpt of its first strangeValue.
+	strange  string // An excerpt of the first read result that was neither null nor a positive integer.
 	altered  string // An excerpt of an answer whose steps are not those of the request.
 	final    bool   // It is one of the lab's final reads.
 }
 
-// registers is the driver of TxnRWRegister.
+// registers generates and checks the transactions of the txn-rw-register workload.
 type registers struct {
 	c        *Cluster
 	keys     *keyspace
@@ -90,7 +92,7 @@ type registers struct {
 	findings findings
 
 	finals     finalReads
-	finalUntil time.Time     // When the final reads end, by Cluster.awake. It is zero until they begin.
+	finalUntil time.Time     // The deadline of the final reads, by the clock Cluster.awake. It is zero until they begin.
 	unread     map[int][]int // By node, the keys that its final reads have not covered yet.
 }
 
@@ -134,7 +136,8 @@ func (r *registers) run(op *operation, steps []step, answered func()) *txn {
 	return t
 }
 
-// takeAnswer fills in the reads.
+// takeAnswer parses the txn field of a response, and stores the results of the reads in t.steps. If the field is
+// malformed, it returns advice for the node's author.
 func (t *txn) takeAnswer(field json.RawMessage) (remedy string) {
 	var answer [][]json.RawMessage
 	if json.Unmarshal(field, &answer) != nil || slices.ContainsFunc(answer, isNoStep) {

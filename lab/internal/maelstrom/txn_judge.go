@@ -19,11 +19,11 @@ const (
 	anomalyUnreplicated = "unreplicated"
 )
 
-// dependency says that a transaction has read another's last write of a key.
+// dependency is a write-read edge between two transactions: reader has read the last value that writer wrote to a key.
 type dependency struct {
 	writer, reader *txn
 	read           step
-	overwrites     bool // The reader then writes that key, which is the only evidence of the order of two writes.
+	overwrites     bool // The reader also writes that key. This is the checker's only evidence for the order of two writes.
 }
 
 func (r *registers) judge() {
@@ -45,7 +45,8 @@ func (r *registers) judge() {
 			}
 		}
 	}
-	// A cycle of G0 is also one of G1c, so only the more specific name is reported.
+	// Every G0 cycle (dirty write) is also a G1c cycle (circular information flow), so report G1c only if there is no
+	// G0.
 	if !r.judgeCycle(anomalyG0, dependencies) && committed {
 		r.judgeCycle(anomalyG1c, dependencies)
 	}
@@ -65,7 +66,8 @@ func (t *txn) lastWrite(key int) int {
 	return nullValue
 }
 
-// judgeRead checks the read that is step i, which is not null. It returns the other transaction whose last write was read, or nil.
+// judgeRead checks t.steps[i], which must be a read that returned a value. If another transaction wrote that value as
+// its final write to the key, judgeRead returns that transaction. Otherwise it returns nil.
 func (r *registers) judgeRead(t *txn, i int, committed bool) *txn {
 	s := t.steps[i]
 	var writer *txn
@@ -142,7 +144,8 @@ func (r *registers) judgeCycle(anomaly string, dependencies [][]dependency) bool
 	return true
 }
 
-// judgeFinalReads checks that each node has a value for each key with an acknowledged write. Neither model says which value.
+// judgeFinalReads checks that each node has some value for each key with an acknowledged write. Any written value is
+// accepted, because neither read uncommitted nor read committed says which write wins.
 func (r *registers) judgeFinalReads() {
 	first := map[int]*txn{} // By key, the first final read that has a value.
 	for _, t := range r.history {

@@ -11,16 +11,19 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// Only a read proves that a node has a value. Messages show where the value came from, and when.
+// This file tracks which node has which broadcast value. Only a read proves that a node has a value. The messages
+// between nodes only show from where and when the value arrived.
 
 const (
-	// firstValue is the first broadcast value. It is larger than a node's counters and smaller than its timestamps, and
-	// every number type holds it exactly. The values are consecutive, so that a node can compress them.
+	// firstValue is the first broadcast value. The lab finds values in the nodes' messages by their size, so it is
+	// larger than typical message IDs and smaller than timestamps. Even a float32 holds it exactly. Later values are
+	// consecutive, so that a node can compress them into ranges.
 	firstValue = 7_000_001
-	// zeroIndex is the index of the one value that is 0. Maelstrom also broadcasts 0, and many languages treat it as "no
-	// value". It is not the first value, so that the lab has already learned in which fields the nodes send values.
+	// zeroIndex is the index of the one broadcast whose value is 0. Maelstrom also broadcasts 0, which catches nodes
+	// that treat 0 as "no value". It comes tenth, because the lab must first learn from other values in which JSON
+	// fields to look for a 0.
 	zeroIndex = 9
-	// maxValues bounds the broadcasts of one lab, since each read lists them all. Further ones are refused.
+	// maxValues limits the broadcasts in one run, because every read lists all values. Further broadcasts are refused.
 	maxValues = 50_000
 	// maxInvented is how many distinct invented values are tracked. The count stops at that limit.
 	maxInvented = 1000
@@ -30,7 +33,7 @@ const (
 	maxLabel = 200
 )
 
-// LabelMark stands between the label and the value in a message's text.
+// LabelMark separates a user's label from the broadcast value in a message's text, as in "hello = 7000001".
 const LabelMark = " = "
 
 type value struct {
@@ -54,7 +57,7 @@ func Value(nth int) int {
 	return firstValue + nth - 1
 }
 
-// holding is the state of one value at one run of a node.
+// holding records whether, when and how one broadcast value has reached one node since that node's last start.
 type holding struct {
 	span          uint64    // the span that delivered the value; 0 if it has not arrived
 	since         time.Time // when the value arrived, or the time of the last later read that lacked it
@@ -71,7 +74,8 @@ func (n *node) holding(index int) *holding {
 	return &n.holdings[index]
 }
 
-// cargo is a value in a message, and how it came to the sender.
+// cargo is a broadcast value inside a message between nodes. since, span and hops describe how the value had reached
+// the message's sender.
 type cargo struct {
 	since time.Time
 	span  uint64
@@ -82,7 +86,7 @@ type cargo struct {
 func (c *Cluster) newValue(n *node, label string) *value {
 	v := &value{index: len(c.values)}
 	c.values = append(c.values, v)
-	// Runs with one seed may share a Jaeger, so the time is a part of the ID.
+	// Mix the time into the trace ID. Otherwise two runs with the same seed would send identical trace IDs to Jaeger.
 	binary.BigEndian.PutUint64(v.trace[:8], c.rng.Uint64()^uint64(c.clock.wall.UnixNano()))
 	binary.BigEndian.PutUint64(v.trace[8:], c.rng.Uint64())
 	text := strconv.Itoa(v.number())
@@ -137,7 +141,8 @@ func (c *Cluster) compare(n *node, r *request, l *Line) {
 	listed := make([]bool, len(c.values))
 	for _, index := range l.values {
 		switch {
-		case index == zeroIndex && index >= len(c.values): // a list that is padded with zeroes passes in Maelstrom
+		// Accept a 0 that was not broadcast yet, because Maelstrom accepts a list that is padded with zeroes.
+		case index == zeroIndex && index >= len(c.values):
 		case index >= len(c.values):
 			c.invent(n, strconv.Itoa(Value(index+1)), "which was not broadcast yet: keep only values that a message has brought")
 		case c.values[index].void:
@@ -165,7 +170,7 @@ func (c *Cluster) gained(n *node, v *value, r *request) {
 		h.span = c.readSpan(n, v)
 		h.since = c.Now()
 		c.report.Unrecognized++
-		if v.index != zeroIndex { // The lab can easily miss a 0, so that says nothing about the node.
+		if v.index != zeroIndex { // The lab often fails to spot the value 0 in a message, so that case gets no warning.
 			c.complain(n, unrecognized(v.number()))
 		}
 	}
@@ -182,7 +187,7 @@ func (c *Cluster) lacks(n *node, v *value, r *request) {
 	h.listed = false
 	h.since = later(h.since, r.at)
 	if h.span != 0 && !v.void {
-		n.idle = 0 // the node may store the value on a timer, and frequent reads must measure when
+		n.idle = 0 // Keep polling often. The node may store the value later, on a timer, and only reads show when.
 	}
 	if h.expectedAfter > 0 && r.id > h.expectedAfter {
 		h.expectedAfter = 0

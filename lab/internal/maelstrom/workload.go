@@ -130,7 +130,8 @@ func (c *Cluster) judge(n *node, r *request, l *Line) (string, error) {
 // wrong counts a response that is well-formed but incorrect.
 func (c *Cluster) wrong(n *node, at time.Time, text string) error {
 	c.report.Wrong++
-	p := problem{kind: KindWrong, note: true, at: at, text: text} // a note, since a scenario has an expectation for it
+	// The problem is only a warning here. The scenario's expectation "wrong" decides whether the run fails.
+	p := problem{kind: KindWrong, note: true, at: at, text: text}
 	c.complain(n, p)
 	return p.of(n)
 }
@@ -144,7 +145,8 @@ func (c *Cluster) wrongAt(n *node, anomaly, text string, culprit fleet.NodeOpera
 	return err
 }
 
-// show lets watchers know of an echo or an ID.
+// show emits a node's response as an event for the web page. It emits at most one per node every answerEvery, but
+// always emits the response to a user's own request.
 func (c *Cluster) show(n *node, r *request, answer string) {
 	if r.done != nil || c.Now().Sub(n.shownAt) >= answerEvery {
 		n.shownAt = c.Now()
@@ -157,7 +159,9 @@ func (c *Cluster) Conclude() {
 	c.clock.concluded = true
 	for _, t := range c.tallies {
 		if t.normalError && c.progress.missed() {
-			continue // The store has stopped before such a request could succeed, and that is the cause to report.
+			// The store stopped working before a request of this type could succeed. The liveness check already reports
+			// that root cause.
+			continue
 		}
 		// Maelstrom tolerates failed requests, unless all requests of one type fail.
 		if !t.succeeded && t.node != nil {
