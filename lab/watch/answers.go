@@ -21,7 +21,7 @@ type answer struct {
 	Text   string  `json:"text"`
 }
 
-// workloadView is the current state of a workload.
+// workloadView is what the web page shows for a Maelstrom workload other than broadcast.
 type workloadView struct {
 	Services map[int]string `json:"services"` // the names of the Maelstrom services in use, keyed by number
 	Latest   map[int]string `json:"latest"`   // the Text of each node's newest answer, keyed by Peer

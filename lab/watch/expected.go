@@ -41,8 +41,8 @@ const (
 	forwardTime = time.Second
 	// lateAfter is how long a delivery may take when no fault blocks it. After that, the message counts as lost.
 	lateAfter = 10 * time.Second
-	// keptFor is the share of the retention window during which a message is certainly kept. It is below 1 because a log
-	// evicts whole pages.
+	// keptFor is the fraction of the retention limits within which a message is certain to be retained. It is below 1
+	// because a peer evicts its log a whole page at a time.
 	keptFor = 0.9
 )
 
@@ -89,7 +89,9 @@ func (ex *expectations) eachStanding(msg *message, do func(p *place, r *run, wha
 	}
 }
 
-// standingOf returns a message's standing at a peer. It ignores the network and the other peers, which eachStanding adds.
+// standingOf returns whether msg is expected at peer p and has arrived, and the run (process lifetime) of p to which
+// that applies. It ignores partitions, pauses and whether any other peer still has the message. eachStanding accounts
+// for those.
 func (ex *expectations) standingOf(msg *message, p *place) (r *run, what standing) {
 	if ex.env.nodes {
 		return msg.nodeStanding(p)
@@ -138,7 +140,7 @@ func (ex *expectations) mayBeOld(msg *message, p *place, r *run) bool {
 // holders describes the peers that can still supply a message.
 type holders struct {
 	any              bool         // a living peer has the message
-	sides            map[int]bool // the sides of the network on which a running peer has the message
+	sides            map[int]bool // For each side of a network partition, whether an unpaused peer on that side has the message.
 	hadTimeToForward bool         // the publisher had enough time to forward the message to all peers
 }
 
@@ -190,7 +192,8 @@ func (ex *expectations) holders(msg *message) *holders {
 	return h
 }
 
-// blocked returns the standing of a message that a peer is missing, given the peers that can supply it.
+// blocked classifies a message that peer p is missing: it may be still due, blocked by a fault, expired, or lost with
+// its publisher. h describes the peers that can supply the message.
 func (ex *expectations) blocked(msg *message, p *place, h *holders) standing {
 	reach := h.sides[side(ex.topology.network(), p.Number)]
 	switch {
@@ -245,8 +248,8 @@ func (ex *expectations) neverRead(msg *message) bool {
 	return !h.any && !h.hadTimeToForward
 }
 
-// diedUnread is like neverRead, but requires that the publisher is known to have ended. An unreachable publisher may come
-// back.
+// diedUnread reports whether a message was lost because its publisher ended while no other peer had it. Unlike
+// neverRead, it is false for a publisher that is merely unreachable, because that publisher may come back.
 func (ex *expectations) diedUnread(msg *message) bool {
 	by := ex.roster.publisher(msg)
 	return by != nil && by.endedBy != string(silence) && ex.neverRead(msg)
@@ -259,7 +262,8 @@ func (ex *expectations) unreported(msg *message) bool {
 	return ex.env.cfg.Own && !msg.reported && by != nil && by.ended.IsZero()
 }
 
-// tally counts, for one message, the peers with each standing.
+// tally counts the peers in each delivery state (standing) for one message. For example, t[hasIt] is how many peers
+// have received it.
 type tally [standings]int
 
 func (ex *expectations) tally(msg *message) (t tally) {

@@ -29,7 +29,7 @@ func (ex *expectations) keepers(msg *message) (k keeping) {
 		self := runRef{p.Number, c.number}
 		ordinal := msg.ordinal
 		if slices.Contains(heirs, self) || msg.saved && p.Number == msg.origin.number && self != msg.origin {
-			ordinal = 1 // backfilled messages are evicted first
+			ordinal = 1 // Treat it as the oldest entry in the peer's log, because messages from before a peer's start are evicted first.
 		} else if self != msg.origin {
 			h := msg.hopTo(self)
 			if h == nil || !h.delivery() {

@@ -14,7 +14,8 @@ func (msg *message) nodeHas(p *place) bool {
 	return h != nil && h.delivery()
 }
 
-// nodeStanding is like standingOf, but for a Maelstrom node.
+// nodeStanding returns whether a broadcast value is expected at a Maelstrom node and has arrived, and the node's run to
+// which that applies.
 func (msg *message) nodeStanding(p *place) (*run, standing) {
 	r := p.current()
 	has := msg.nodeHas(p)
@@ -33,8 +34,8 @@ func (msg *message) nodeStanding(p *place) (*run, standing) {
 	return r, isDue
 }
 
-// nodeHolders is like holders, but for Maelstrom nodes. It includes nodes that had the value and dropped it, because the value
-// is still expected in that case.
+// nodeHolders returns a summary of the Maelstrom nodes that could supply a broadcast value. It includes nodes that had
+// the value and have dropped it, because the other nodes must still get the value in that case.
 func (ex *expectations) nodeHolders(msg *message) *holders {
 	all := &holders{sides: map[int]bool{}}
 	for _, p := range ex.roster.all() {

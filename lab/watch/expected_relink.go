@@ -7,9 +7,9 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// relinkWithin is how long peers may take to link again after a partition or a pause. If they take longer, the messages that
-// they miss in that time are still expected. It is shorter than the wait at the end of a scenario, so that a mesh that never
-// heals fails the scenario.
+// relinkWithin is how long peers may take to reconnect after a partition or a pause. If they take longer, the fault no
+// longer excuses the messages that they miss. It is shorter than the wait at the end of a scenario, so a mesh that
+// never reconnects fails the scenario.
 const relinkWithin = 8 * time.Second
 
 // relinking returns the period around t during which a peer, after a partition or a pause, had not yet reconnected to the

@@ -6,8 +6,8 @@ import "time"
 // that none of its earlier runs had. Such a message is not lost when its publisher dies, because it stays on the publisher's
 // disk.
 
-// standingAfterRestart returns a saved message's standing at a peer that has restarted since the publication. In all other
-// cases, r is nil.
+// standingAfterRestart returns whether msg is expected at p and has arrived, for one special case: msg was saved to its
+// publisher's disk, and p has restarted since the publication. In all other cases, r is nil.
 func (ex *expectations) standingAfterRestart(msg *message, p *place) (r *run, what standing) {
 	r = p.current()
 	restartedSince := r != nil && r.began.After(msg.publishedAt) && !p.runs[0].began.After(msg.publishedAt)
@@ -57,9 +57,9 @@ func (ex *expectations) lastReturn(msg *message, p *place) (at time.Time) {
 // concurrentWithin is the time within which two writes of a value count as concurrent. The lab cannot tell which of them wins.
 const concurrentWithin = 100 * time.Millisecond
 
-// superseded reports whether a peer has a value that may have replaced msg. It applies only where the lab sees what an
-// ordinary reader sees, because a reader may never get the replaced value. That is the case for a peer that the lab did not
-// start, and for a value that is older than the peer's run.
+// superseded reports whether peer p need not deliver msg, a kept (retained) value, because p has a newer value for the
+// topic. That excuse applies in two cases: the lab did not start p and so sees only what an ordinary subscriber sees,
+// or msg is older than p's current run.
 func (ex *expectations) superseded(msg *message, p *place, r *run) bool {
 	if !msg.kept || ex.env.cfg.Own && !r.began.After(msg.publishedAt) {
 		return false

@@ -6,8 +6,8 @@ import "hearsay/internal/core/mesh"
 // delivery is not guaranteed. A message with a time to live is expected until that time ends. After that no reader receives
 // it, although peers still replicate an expired event between their logs.
 
-// applyExpiry adjusts the standing what, which was computed for an ordinary event, for a message that is transient or has a time
-// to live.
+// applyExpiry corrects the delivery state of a message that is transient or has a time to live. The argument what is
+// the state that an ordinary message would have at peer p.
 func (ex *expectations) applyExpiry(msg *message, p *place, r *run, what standing) standing {
 	switch {
 	case what == hasIt && msg.deadAt(msg.hopTo(runRef{p.Number, r.number}).at):

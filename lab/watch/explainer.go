@@ -68,7 +68,7 @@ func (xp *explainer) account(what string) (*Account, error) {
 // tree fills in the path of the message, depth first. Siblings are sorted by delivery time.
 func (xp *explainer) tree(a *Account, msg *message) {
 	const publisher, unknown = -1, -2
-	told := map[int][]int{} // indexes into msg.hops, keyed by the index of their sender's hop
+	told := map[int][]int{} // Maps the index of a delivery in msg.hops to the indexes of the deliveries that its peer forwarded.
 	for i := range msg.hops {
 		h := &msg.hops[i]
 		a.Further += len(h.duplicates)
@@ -127,7 +127,8 @@ func (xp *explainer) telling(msg *message, h *hop, depth int) Telling {
 	return t
 }
 
-// newest returns views of the newest messages. The trees argument is how many of the last views include their hops.
+// newest returns the newest messages in the form that the web page shows. Only the most recent of them include their
+// delivery trees, and the argument trees says how many.
 func (xp *explainer) newest(trees int) []MessageView {
 	list := []MessageView{}
 	newest := slices.DeleteFunc(slices.Clone(xp.messages.all()[max(0, len(xp.messages.all())-stateMessages):]), func(msg *message) bool { return !msg.shown() })

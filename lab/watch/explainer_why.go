@@ -9,7 +9,8 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// graftReason is how long before a graft the loss of an eager link still counts as the cause of that graft.
+// graftReason links a Plumtree GRAFT to its cause. If a peer lost an eager link at most this long before it sent the
+// GRAFT, the explanation names that loss as the cause.
 const graftReason = 5 * time.Second
 
 func (xp *explainer) whyThisWay(msg *message, h *hop) string {

@@ -122,5 +122,6 @@ func (f *Fault) breaks(near, far int) bool {
 	return (f.deadly() || f.Kind == fleet.Pause) && slices.Contains(f.Peers, far) && !slices.Contains(f.Peers, near)
 }
 
-// leaves reports whether the fault is only a graceful shutdown of peers that the lab did not request.
+// leaves reports whether the record describes peers that shut down gracefully on their own, without a request from the
+// lab.
 func (f *Fault) leaves() bool { return f.Observed && f.Kind == fleet.Stop }

@@ -28,10 +28,12 @@ type Heal struct {
 	span       SpanRef // zero until the peer's span has arrived
 }
 
-// healMatch is how much the duration of a heal may differ between the fleet's event and the peer's span.
+// healMatch is a tolerance for deduplication. A peer's link repair is reported twice, as an event and as a trace span.
+// The two reports count as the same repair only if their durations differ by less than healMatch.
 const healMatch = 50 * time.Millisecond
 
-// healReported records the heal in a fleet event, unless the peer's span for that heal arrived first.
+// healReported records a peer's completed link repair from an event. It does nothing if a trace span has already
+// reported the same repair.
 func (fl *faultLog) healReported(e *fleet.Event) {
 	if fl.findHeal(e.Peer, e.At, e.Took) == nil {
 		fl.addHeal(Heal{Peer: e.Peer, Lost: []string{}, Took: quantity.MS(e.Took), Outcome: e.Reason, end: e.At}, e.At.Add(-e.Took))
@@ -62,7 +64,8 @@ func (fl *faultLog) addHeal(h Heal, start time.Time) *Heal {
 	return had
 }
 
-// findCause finds the fault that made a heal necessary.
+// findCause finds the fault that made the link repair h necessary, and attaches h to that fault. It returns nil if no
+// fault matches.
 func (fl *faultLog) findCause(h *Heal, start time.Time, lost []int) *Fault {
 	f := fl.cause(start, h.end, h.Peer, lost)
 	if f == nil {
@@ -79,7 +82,8 @@ func (fl *faultLog) findCause(h *Heal, start time.Time, lost []int) *Fault {
 	return f
 }
 
-// cause returns the newest fault that made a heal necessary, or nil. Live labs, scenarios and traces all use this rule.
+// cause returns the newest fault that explains why the peer healer repaired its links between start and end, or nil.
+// lost lists the neighbors that the peer had lost.
 func (fl *faultLog) cause(start, end time.Time, healer int, lost []int) *Fault {
 	list := fl.faults.last(maxOpenFaults)
 	for i := len(list) - 1; i >= 0; i-- {
@@ -106,7 +110,8 @@ func (fl *faultLog) healOf(f *Fault, peer int) (found *Heal) {
 	return found
 }
 
-// spanHealed handles the span of a heal. It adds a span link to the fault that caused the heal.
+// spanHealed records the trace span in which a peer reports a repair of its links. It adds an OpenTelemetry span link
+// to the fault that made the repair necessary.
 func (fl *faultLog) spanHealed(by runRef, a attrs, s *tracepb.Span, start, end time.Time) {
 	if a.text(attrOutcome) == "relinked" {
 		fl.spanRelinked(s)
@@ -134,7 +139,8 @@ func (fl *faultLog) spanHealed(by runRef, a attrs, s *tracepb.Span, start, end t
 	linkToFault(s, fl.findCause(h, start, lost))
 }
 
-// spanRelinked handles the second span of a heal that is already recorded. It links the span to the same fault as the first.
+// spanRelinked handles a follow-up span of a link repair that is already recorded. It adds an OpenTelemetry span link
+// to the fault that caused the repair.
 func (fl *faultLog) spanRelinked(s *tracepb.Span) {
 	trace := hex.EncodeToString(s.TraceId)
 	for _, h := range slices.Backward(fl.heals.list) {

@@ -60,7 +60,7 @@ func (fl *faultLog) observedText(how fleet.FaultKind, peers []int) string {
 	return string(how) + " " + quantity.List(peers)
 }
 
-// noticedEarly adds to a fault the link losses and heals that neighbors reported before the lab knew of the fault.
+// noticedEarly attaches to f the link losses and link repairs that neighbors reported before the lab knew of the fault.
 func (fl *faultLog) noticedEarly(f *Fault, notices []notice) {
 	for _, n := range notices {
 		f.neighbors[n.peer] = true
@@ -72,7 +72,7 @@ func (fl *faultLog) noticedEarly(f *Fault, notices []notice) {
 	fl.findEarlyHeals(f)
 }
 
-// findEarlyHeals finds the heals that ended before the lab knew of the fault that caused them.
+// findEarlyHeals attaches to f the link repairs that it caused, but that ended before the lab knew of the fault.
 func (fl *faultLog) findEarlyHeals(f *Fault) {
 	for i := range slices.Backward(fl.heals.list) {
 		h := &fl.heals.list[i]

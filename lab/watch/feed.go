@@ -16,7 +16,8 @@ type Batch struct {
 	Gone []LostLink `json:"gone,omitempty"` // the links that no longer exist
 }
 
-// These constants limit a Batch to what a person can take in at one time. A client can request the rest.
+// These constants limit one Batch, an incremental update for the web page, to what a person can read. A client can
+// request the rest.
 const (
 	batchMessages = 24
 	batchHops     = 2000 // the most hops in a batch; beyond that, older messages are sent without their hops
@@ -39,7 +40,7 @@ type feed struct {
 	sent      sent        // the state that results from all batches so far
 	gone      int         // how many messages no peer has any more, according to the last Grid
 	figuresAt time.Time   // when the figures were last computed for a batch
-	exact     bool        // the next batch must be fully up to date, because the user may pause the fleet there
+	exact     bool        // The next update must recompute everything, because the user may pause the simulation at that point.
 	pace      *fleet.Pace // the fleet's pace now; nil unless the fleet can be paused
 }
 
@@ -112,8 +113,9 @@ func (fd *feed) addTopology(b *Batch) {
 	}
 }
 
-// addMeasures adds the parts of a batch that are expensive to compute: the Grid, the Tables and the figures. It adds each only
-// if it is due and has changed. The caller must have filled in the batch's lists.
+// addMeasures adds the parts of an update that are expensive to compute: which peer has which message (Grid), the kept
+// values (Tables), and the statistics (Figures). It recomputes them every figuresEvery, or sooner after makeExact, and
+// adds only those that have changed. The caller must first fill in the lists of b.
 func (fd *feed) addMeasures(b *Batch, now time.Time, figures func() Figures) {
 	due := now.Sub(fd.figuresAt) >= figuresEvery
 	gone := fd.gone
@@ -134,7 +136,8 @@ func (fd *feed) changedFigures(b *Batch, f Figures) {
 		return
 	}
 	if f.Expired != fd.sent.figures.Expired {
-		// Messages expire without an event that names them. So check all open messages for changes in the next batch.
+		// No event says which message has expired, so recheck every message with outstanding deliveries in the next
+		// update.
 		fd.messages.markOpenDirty()
 	}
 	b.Figures = f
@@ -155,7 +158,8 @@ func (fd *feed) changedState(b *Batch) {
 	}
 }
 
-// finish adds the pace to a batch and assigns its sequence number. It returns nil if the batch is empty.
+// finish completes an update for the web page: it adds the simulation's speed if needed, and assigns the sequence
+// number. It returns nil if the update is empty.
 func (fd *feed) finish(b *Batch, now time.Time) *Batch {
 	// A paused clock advances in single steps that the web page cannot predict, so send the pace after each step.
 	if fd.pace != nil && (*fd.pace != fd.sent.pace || fd.pace.Paused && !now.Equal(fd.sent.paceAt)) {

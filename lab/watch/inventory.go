@@ -24,7 +24,8 @@ type holding byte
 const (
 	holdsNothing holding = '-' // the peer never had the message, and the message is not expected there
 	holdsIt      holding = 'h' // the peer has the message in its log, or as the value of its topic
-	// The peer started later and could get the message from a neighbor or its disk, or the lab cannot reach the peer.
+	// holdsProbably means that the lab cannot confirm that the peer has the message. Either the peer started later and
+	// could have fetched it from a neighbor or its disk, or the lab cannot reach the peer.
 	holdsProbably holding = 'p'
 	holdsOnDisk   holding = 'd' // the peer is down, had the message, and has a data folder
 	holdsReplaced holding = 'r' // the value was replaced or deleted in the peer's table
@@ -57,9 +58,9 @@ func (inv *inventory) heldByLiving(msg *message) bool {
 	})
 }
 
-// survivesByBackfill reports whether a message has outlived the runs that received it, because later runs backfilled it from each
-// other. Peers do not report backfill, so this is an estimate: each later run must have had a link while an earlier holder was
-// alive.
+// survivesByBackfill reports whether a message probably still exists although every peer that was seen to receive it
+// has ended. A starting peer copies older messages from its neighbors (backfill), but does not report that. So the lab
+// looks for a chain of peers, each of which had a link while the previous holder was alive.
 func (inv *inventory) survivesByBackfill(msg *message, linked []*run) bool {
 	if inv.env.nodes {
 		return false
@@ -87,7 +88,8 @@ func (inv *inventory) survivesByBackfill(msg *message, linked []*run) bool {
 	return false
 }
 
-// holdings returns the holding of a message at each place. The linked argument is the result of roster.linkedRuns.
+// holdings returns, for each peer, whether it has the message now. The result is indexed by peer number minus one.
+// linked must be the result of roster.linkedRuns.
 func (inv *inventory) holdings(msg *message, linked []*run) []holding {
 	if inv.env.nodes {
 		return inv.nodeHoldings(msg)
@@ -115,8 +117,8 @@ func (inv *inventory) holdings(msg *message, linked []*run) []holding {
 	return row
 }
 
-// inTable returns the holding of a kept value according to the peer's table. It returns holdsNothing if the table does not
-// show it.
+// inTable returns whether peer p has the kept value msg, according to the lab's last read of p's table of values. It
+// returns holdsNothing if that read gives no answer.
 func (inv *inventory) inTable(msg *message, p *place) holding {
 	e, known := inv.tables.value(p, msg.topic)
 	if !msg.kept || !known || p.OutOfReach {
@@ -149,8 +151,8 @@ func (inv *inventory) ofEndedRun(p *place) holding {
 	return holdsGone
 }
 
-// inLog returns the holding of a message according to the peer's log. If offered is true, a new peer could backfill the
-// message from its neighbors.
+// inLog returns whether peer p has msg in its log now. offered is true if p is connected to a peer with the message, so
+// that p could have fetched the message when it started.
 func (inv *inventory) inLog(msg *message, p *place, offered bool) holding {
 	if msg.transient {
 		return inv.inLane(msg, p)
@@ -160,7 +162,8 @@ func (inv *inventory) inLog(msg *message, p *place, offered bool) holding {
 	aged := inv.env.now.Sub(msg.publishedAt) > inv.env.cfg.Retain
 	switch {
 	case p.Visitor && p.Alive && !aged:
-		return holdsProbably // a visitor reports nothing, but as a member of the mesh it should have the message
+		// A peer that the lab did not start reports nothing, but as a member of the mesh it should have the message.
+		return holdsProbably
 	case had && aged, has && ordinal > 0 && ordinal <= p.status.evicted:
 		return holdsAged
 	case had && p.OutOfReach:
@@ -201,8 +204,8 @@ func nowOf(row []holding) string {
 	return ""
 }
 
-// held returns a message's holdings as a string of letters, which also marks the peers that still expect the message. The
-// second result says what has become of the message: see nowOf.
+// held returns one letter for each peer that says whether the peer has the message, or still expects it. The letters
+// are the constants of type holding. If no living peer has the message, now says why, such as "on-disk" or "aged".
 func (inv *inventory) held(msg *message, linked []*run) (letters, now string) {
 	row := inv.holdings(msg, linked)
 	now = nowOf(row)
@@ -225,8 +228,8 @@ func (inv *inventory) held(msg *message, linked []*run) (letters, now string) {
 	return string(row), now
 }
 
-// inLane returns the holding of a transient message. Transient messages are not saved to disk, and new peers do not backfill
-// them.
+// inLane returns whether peer p has the transient message msg now. Transient messages are not saved to disk, and a
+// starting peer does not fetch earlier ones.
 func (inv *inventory) inLane(msg *message, p *place) holding {
 	_, has := msg.holdingRun(runRef{p.Number, p.Run})
 	switch {
@@ -242,7 +245,7 @@ func (inv *inventory) inLane(msg *message, p *place) holding {
 	return holdsGone
 }
 
-// nodeHolding returns the holding of a value at a Maelstrom node.
+// nodeHolding returns whether the Maelstrom node p has the broadcast value now, or had it when it ended.
 func (msg *message) nodeHolding(p *place) holding {
 	switch has := msg.nodeHas(p); {
 	case has && p.Alive:

@@ -9,7 +9,7 @@ const (
 	gridReach = 300
 )
 
-// Grid says which peer has which message now. It leaves out the lab's probes.
+// Grid says which peer has which message now. It omits the probe messages that the lab sends to test the mesh.
 type Grid struct {
 	Rows []GridRow `json:"rows"` // the newest first
 	// Now lists the numbers of the messages that no living peer has. The key says what has become of them: see Account.Now.

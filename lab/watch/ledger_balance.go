@@ -30,7 +30,8 @@ func (led *ledger) balances() []Balance {
 		led.expected.eachStanding(msg, func(p *place, _ *run, what standing) {
 			b := &all[p.Number-1]
 			present := runRef{p.Number, p.Run}
-			// A message published during a restart can reach both runs, and eachStanding reports only one of them.
+			// Look up the current run directly. A message published while a peer restarts can reach both the old and
+			// the new process, and eachStanding reports only one of them.
 			h := msg.hopTo(present)
 			switch {
 			case msg.origin == present:

@@ -26,11 +26,11 @@ type measures struct {
 	duplicated int // how many deliveries were duplicates
 	outOfOrder int // how many deliveries followed a later message of the same origin
 	unexpected int // how many other deliveries were incorrect
-	neverRead  int // how many closed messages were lost when their publishers died
+	neverRead  int // How many messages were lost because their publisher died before any other peer had them.
 
-	samples []sample // one sample for each of the newest closed messages
-	// slowest is the latency in milliseconds of the slowest delivery of a closed or forgotten message. It is negative until
-	// there is such a delivery.
+	samples []sample // One sample for each of the newest messages whose deliveries are complete.
+	// slowest is the highest delivery latency, in milliseconds, among the messages that are no longer tracked as in
+	// flight. It is negative until there is such a delivery.
 	slowest float64
 }
 
@@ -50,8 +50,8 @@ func (x *measures) add(s sample, most int) {
 	x.samples = x.samples[max(0, len(x.samples)-most):]
 }
 
-// settle closes the messages that have reached all peers that should have them, once their spans have arrived or timed out. It
-// calls flowed for each message that has reached all peers that it can currently reach.
+// settle stops tracking the messages that have reached all peers that should have them, once their trace spans have
+// arrived or timed out. It calls flowed for each message that has reached every peer that no fault blocks.
 func (led *ledger) settle(now time.Time, flowed func(msg *message, tookMS float64)) {
 	led.messages.closeIf(func(msg *message) bool {
 		settled := led.settled(msg, now, flowed)
@@ -62,7 +62,8 @@ func (led *ledger) settle(now time.Time, flowed func(msg *message, tookMS float6
 	})
 }
 
-// measure adds a message to the figures, when it is closed for the first time.
+// measure adds a message's latency and outcome to the statistics. It is called once per message, when no more
+// deliveries are expected.
 func (led *ledger) measure(msg *message, now time.Time) {
 	msg.measured = true
 	led.measures.add(led.sample(msg), max(maxSamples, led.env.cfg.Messages/4))

@@ -9,7 +9,7 @@ import (
 // The Model remembers only Config.Messages messages, but a long partition can delay more than that. This file keeps the
 // figures correct for the messages that the Model has forgotten.
 
-// backlog counts the forgotten messages that one run of a peer lacks.
+// backlog counts one peer's missing deliveries of messages that the Model has evicted from its bounded history.
 type backlog struct {
 	lost, expired, pending int
 	newest                 time.Time // when the newest pending message was published
@@ -39,7 +39,9 @@ func (led *ledger) forget(msg *message) {
 	})
 }
 
-// deliveredForgotten counts a peer's delivery of a message that is forgotten.
+// deliveredForgotten counts a delivery at p of a message that the Model has already evicted. The message's state is
+// unknown, so it cancels one of p's missing deliveries: a pending one if possible, else an expired one, else a lost
+// one.
 func (led *ledger) deliveredForgotten(p *place) {
 	led.measures.delivered++
 	got := led.receiptsOf(p)
@@ -54,7 +56,7 @@ func (led *ledger) deliveredForgotten(p *place) {
 	}
 }
 
-// backlog counts the forgotten messages that living peers are still missing.
+// backlog sums the missing deliveries at living peers, for the messages that the Model has already evicted.
 func (led *ledger) backlog() (d quantity.Deliveries) {
 	for _, p := range led.roster.all() {
 		if !p.Alive {

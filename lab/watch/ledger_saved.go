@@ -50,9 +50,10 @@ func (led *ledger) recovered(e *fleet.Event) {
 	led.messages.touch(msg, e.At)
 }
 
-// deliveredAgain handles the delivery of a message that is older than the peer's run. It returns false for any other delivery.
-// Such deliveries have two causes. A client of another system prints old messages when it resumes. A hearsay peer delivers a
-// late message that may have been published after its start, because it cannot tell that an earlier run had the message.
+// deliveredAgain handles the delivery of a message that was published before the peer's last start. It returns false
+// for any other delivery. Such deliveries have two causes. A client of another system, such as NATS, replays old
+// messages when it resumes. A hearsay peer may also deliver a delayed message whose age is uncertain, without knowing
+// that it had the message before its restart.
 func (led *ledger) deliveredAgain(p *place, msg *message, e *fleet.Event) bool {
 	r := p.current()
 	if !led.saves || r == nil || !msg.reported || msg.transient {
@@ -89,7 +90,8 @@ func (led *ledger) startDoubt() time.Duration {
 	return newborn
 }
 
-// reopenFor reopens the saved messages that a peer is missing after its restart. For Maelstrom nodes it reopens all messages.
+// reopenFor is called when peer p has started. It resumes tracking the saved messages that p is missing, because p must
+// now receive them. For Maelstrom nodes it resumes tracking all messages.
 func (led *ledger) reopenFor(p *place, at time.Time) {
 	if led.env.nodes {
 		for _, msg := range led.messages.all() {

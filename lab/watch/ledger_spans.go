@@ -61,7 +61,8 @@ func (led *ledger) spanProcessed(by runRef, a attrs, s *tracepb.Span, start, end
 		}
 	case "duplicate":
 		if led.env.nodes {
-			// no limit is needed, because the fleet of nodes creates only a few such spans
+			// The list needs no limit here, because package maelstrom creates only a few duplicate spans per value and
+			// node.
 			h.duplicates = append(h.duplicates, duplicate{from, end, a.text(attrType)})
 			return
 		}

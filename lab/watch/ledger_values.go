@@ -2,11 +2,12 @@ package watch
 
 import "hearsay/lab/fleet"
 
-// Kept values differ from other messages in two ways. First, peers publish copies of them, which readers never see. The lab's
-// figures exclude those copies, but the peers' own counters include them. Second, a reader may never receive a value that
-// another value has replaced.
+// Kept values (like MQTT's retained messages) differ from other messages in two ways. First, peers republish them
+// internally, and readers never see those copies. The lab's statistics exclude the copies, but the peers' own counters
+// include them. Second, a reader may never receive a value that a newer value has replaced.
 
-// valueCopies counts the copies of values at one run of a peer.
+// valueCopies counts the internal republications of kept values that one peer has sent and received since its last
+// start.
 type valueCopies struct {
 	published int                // how many copies the run has published
 	received  int                // how many copies the run has received
@@ -37,7 +38,8 @@ func (led *ledger) copied(e *fleet.Event) {
 	c.spans[from] = c.spans[from].with(e.Message.Seq)
 }
 
-// addCopies adds a peer's copies of values to its Balance. It also merges their sequence numbers into spans.
+// addCopies adds a peer's internal republications of kept values to b, because the peer's own counters include them. It
+// also merges their sequence numbers into the ranges in spans.
 func (led *ledger) addCopies(b *Balance, p *place, spans map[stream]seqSpan) {
 	c := &led.receiptsOf(p).valueCopies
 	b.Published += c.published
@@ -59,7 +61,9 @@ func (led *ledger) noteValue(p *place, msg *message) {
 	}
 	led.tables.watchWrite(p, msg)
 	if led.env.cfg.Own && p.Run == 1 {
-		return // this peer is expected to deliver replaced values too
+		// The lab sees every delivery at a peer that it started and that has not restarted, so a newer value excuses no
+		// missing one.
+		return
 	}
 	for _, other := range led.messages.openMessages() {
 		if other.kept && other.topic == msg.topic {
@@ -68,8 +72,8 @@ func (led *ledger) noteValue(p *place, msg *message) {
 	}
 }
 
-// mayArriveOutOfOrder reports whether a reader may receive a message out of its publisher's order. That is allowed for a value
-// that may come from the table.
+// mayArriveOutOfOrder reports whether a reader may receive a message out of its publisher's order. That is allowed for
+// a kept value that may come from the peer's table of current values instead of its log.
 func (led *ledger) mayArriveOutOfOrder(told *fleet.Message) bool {
 	return told.Current || told.Kept && !led.env.cfg.Own
 }

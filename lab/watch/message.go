@@ -10,7 +10,8 @@ import (
 	"hearsay/peer/api"
 )
 
-// message holds everything that is known about one message. The ledger sets the fields, unless a comment names another part.
+// message holds everything that the lab knows about one published message. The type ledger sets the fields, unless a
+// comment names another type.
 type message struct {
 	id         string       // the message's ID
 	number     int          // counts messages in the order in which the lab learned of them, from 1
@@ -36,11 +37,13 @@ type message struct {
 	reported       bool      // the fleet's event for the publication has arrived
 	hasPublishSpan bool      // the publisher's span has arrived
 	saved          bool      // the publisher has acknowledged the message after a sync
-	measured       bool      // the message has been closed at least once, and counts in the figures
+	measured       bool      // The message's outcome has been added to the statistics.
 
-	hops       []hop       // one for each run that has received the message, in the order in which the lab learned of them
-	index      []int32     // per place: 1 + the index in hops of the place's newest run; 0 if it has no hop
-	restoredBy map[int]int // per place: the last run that reported having the message from before its start
+	hops []hop // one for each run that has received the message, in the order in which the lab learned of them
+	// Indexed by peer number: 1 + the index in hops of the delivery to that peer's newest run, or 0 if there is none.
+	index []int32
+	// Keyed by peer number: the last run of that peer that reported having the message from before its start.
+	restoredBy map[int]int
 
 	// These fields apply only to Maelstrom nodes. They describe the node that received the broadcast request.
 	refused     bool // the node has neither acknowledged the value nor listed it
@@ -73,7 +76,7 @@ var hows = [...]string{"", "eager", "grafted", "catch-up", "message", "read"}
 
 func (h how) String() string { return hows[h] }
 
-// hop holds what is known about a message at one receiving run.
+// hop holds what is known about the arrival of one message at one run (process lifetime) of a peer.
 type hop struct {
 	to         runRef    // the run that received the message
 	from       runRef    // the run that sent the message; zero until a span reports it
@@ -83,8 +86,8 @@ type hop struct {
 	reported   bool      // the fleet's event for the delivery has arrived
 	recovered  bool      // the peer got the message from before its start, so it created no span
 	dropReason string    // why the message was not delivered; empty if it was
-	// ordinal is the message's position among all that the run has published or delivered. It is zero if the event arrived too
-	// late.
+	// ordinal is the message's position among all messages that the receiving run has published or delivered, which is
+	// its position in that run's log. It is zero if the delivery event reached the lab too late to be counted.
 	ordinal    uint64
 	links      int           // how many links the message travelled
 	heldFor    time.Duration // how long the receiver held the message back while waiting for earlier ones
@@ -130,7 +133,7 @@ func (msg *message) delivered() bool {
 // shown reports whether a message appears in views. It does not if the lab knows only that a peer dropped it.
 func (msg *message) shown() bool { return msg.confirmed || msg.delivered() }
 
-// runWithIt is the first run of a peer that had the message, or nil.
+// runWithIt returns the earliest run (process lifetime) of peer p at which the message was delivered, or nil.
 func (msg *message) runWithIt(p *place) *run {
 	for i := range p.runs {
 		if h := msg.hopTo(runRef{p.Number, p.runs[i].number}); h != nil && h.delivery() {

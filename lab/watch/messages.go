@@ -13,8 +13,8 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// messageLog is the part of the Model that remembers the newest messages, and which of them are open. The ledger fills in the
-// messages' fields.
+// messageLog remembers the newest messages, and which of them are open. A message is open while more deliveries or
+// trace spans may arrive for it. The type ledger fills in the messages' fields.
 //
 // Invariant: byID and order hold the same messages. The open list holds those that are not closed.
 type messageLog struct {
@@ -38,7 +38,7 @@ func (ml *messageLog) get(id string) *message { return ml.byID[id] }
 // all returns the messages that are remembered, the oldest first.
 func (ml *messageLog) all() []*message { return ml.order }
 
-// openMessages returns the messages that are open.
+// openMessages returns the messages for which more deliveries or trace spans may still arrive.
 func (ml *messageLog) openMessages() []*message { return ml.open }
 
 func (ml *messageLog) forgottenCount() int { return ml.gone }
@@ -92,8 +92,9 @@ func (ml *messageLog) trim(most int, forget func(*message)) {
 	ml.gone += n
 }
 
-// markForgotten records that a message, and all earlier messages of its publisher, are forgotten. If there are more than
-// maxOrigins publishers, it drops all these records. A late delivery then looks like a new message.
+// markForgotten records that a message, and all earlier messages of its publisher, were evicted from the log, so that
+// late reports about them are recognized. Above maxOrigins publishers, it drops all these records. A late delivery then
+// looks like a new message.
 func (ml *messageLog) markForgotten(id string) {
 	origin, seq, err := wire.ParseMessageID(id)
 	if err != nil {
@@ -105,7 +106,7 @@ func (ml *messageLog) markForgotten(id string) {
 	ml.forgottenUpTo[origin] = max(ml.forgottenUpTo[origin], seq)
 }
 
-// forgot reports whether the ID is that of a message that was forgotten.
+// forgot reports whether the ID belongs to a message that the log has evicted.
 func (ml *messageLog) forgot(id string) bool {
 	if len(ml.forgottenUpTo) == 0 || ml.byID[id] != nil {
 		return false
@@ -119,7 +120,8 @@ func (ml *messageLog) touch(msg *message, at time.Time) {
 	ml.dirty[msg] = true
 }
 
-// recheckOpen marks all open messages for another check. Call it when the set of peers that expect them may have changed.
+// recheckOpen makes the next call of closeIf examine every message that still has outstanding deliveries or spans. Call
+// it when the set of peers that must receive messages may have changed.
 func (ml *messageLog) recheckOpen() {
 	for _, msg := range ml.open {
 		msg.recheck = true
@@ -127,7 +129,7 @@ func (ml *messageLog) recheckOpen() {
 	}
 }
 
-// reopen marks a message for another check, even if it was closed.
+// reopen makes the next call of closeIf examine msg again, even if all its deliveries were already complete.
 func (ml *messageLog) reopen(msg *message, at time.Time) {
 	ml.touch(msg, at)
 	if msg.closed {
@@ -141,10 +143,12 @@ func (ml *messageLog) sortOpen() {
 	slices.SortFunc(ml.open, func(a, b *message) int { return a.number - b.number })
 }
 
-// keepChecking sets whether an open message is checked again even if no new input concerns it.
+// keepChecking sets whether the next call of closeIf examines msg even if nothing new is reported about it. That is
+// needed for a message that can expire.
 func (ml *messageLog) keepChecking(msg *message, again bool) { msg.recheck = again }
 
-// closeIf closes each open message that is marked for a check and for which settled returns true.
+// closeIf removes from the open list each message whose recheck flag is set and for which settled returns true. No more
+// deliveries or spans are expected for such a message.
 func (ml *messageLog) closeIf(settled func(*message) bool) {
 	ml.open = slices.DeleteFunc(ml.open, func(msg *message) bool {
 		if !msg.recheck || !settled(msg) {
@@ -158,7 +162,8 @@ func (ml *messageLog) closeIf(settled func(*message) bool) {
 	})
 }
 
-// markOpenDirty makes the next batch check all open messages for changes.
+// markOpenDirty makes the next update for the web page recompute the view of every message with outstanding deliveries
+// or spans.
 func (ml *messageLog) markOpenDirty() {
 	for _, msg := range ml.open {
 		ml.dirty[msg] = true

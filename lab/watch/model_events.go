@@ -192,8 +192,8 @@ func (m *Model) published(e *fleet.Event) {
 	m.ledger.takePublication(msg, e)
 }
 
-// Span handles a span from the peer with the given ID. If it is the span of a heal, Span may add a link to the fault that
-// caused the heal.
+// Span handles a trace span from the peer with the given ID. If the span describes a repair of lost links, Span may
+// modify it: it adds an OpenTelemetry span link to the fault that caused the repair.
 func (m *Model) Span(peerID string, s *tracepb.Span) {
 	by := m.roster.runOf(peerID)
 	if by == (runRef{}) {

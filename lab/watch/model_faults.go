@@ -9,7 +9,8 @@ import (
 
 // This file defines the order in which the parts of the Model learn of a fault.
 
-// Disturb tells the Model that an action on the peers is about to begin (true) or has finished (false).
+// Disturb tells the Model that the lab is about to act on the peers (true), or has finished (false). The time in
+// between is excluded from the steady-state statistics.
 func (m *Model) Disturb(begins bool) { m.steady.disturb(begins) }
 
 // faulted handles a fault that the fleet has injected.
@@ -30,7 +31,7 @@ func (m *Model) openFault(f Fault) *Fault {
 	m.steady.interrupt()
 	opened := m.faults.add(f)
 	m.tracer.await(opened)
-	m.checkWhole() // the mesh may be whole already, if the fault's effects were reported before the fault
+	m.checkWhole() // The mesh may have recovered already, if the fault's effects were reported before the fault itself.
 	return opened
 }
 
@@ -75,7 +76,8 @@ func (m *Model) pausedOrResumed(p *place, how fleet.FaultKind, at time.Time) {
 	}
 }
 
-// observe opens a fault that the lab did not inject, or adds the peer to such a fault that was just opened.
+// observe records a fault that the lab did not inject, such as a crash. If a fault of the same kind has just been
+// recorded, it adds the peer to that fault instead.
 func (m *Model) observe(p *place, how fleet.FaultKind, at time.Time) *Fault {
 	f := m.faults.extendObserved(p, how, at)
 	if f == nil {

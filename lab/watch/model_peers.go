@@ -56,7 +56,7 @@ func (m *Model) Visitors(now time.Time, list []fleet.Peer) {
 	}
 }
 
-// arrived begins a visitor's run.
+// arrived records that a visitor, which is a peer that the lab did not start, has joined the mesh.
 func (m *Model) arrived(now time.Time, p *place, listed fleet.Peer) {
 	m.started(p, listed.Run, listed.Started)
 	if r := m.roster.runOf(listed.ID); r == (runRef{}) || r.number >= fleet.FirstVisitor {
@@ -80,7 +80,7 @@ func (m *Model) started(p *place, number int, at time.Time) {
 	m.topologyChanged(at)
 }
 
-// identify learns the ID of a place's present run.
+// identify records the peer ID of the process that currently runs as peer p.
 func (m *Model) identify(p *place, id string) {
 	if m.roster.identify(p, id) {
 		m.topology.identified(p)
@@ -88,7 +88,7 @@ func (m *Model) identify(p *place, id string) {
 	}
 }
 
-// endRun ends a place's present run, and with it the run's links.
+// endRun records that the current process of peer p has ended, and removes its links.
 func (m *Model) endRun(p *place, at time.Time, how string) {
 	if !m.roster.endRun(p, at, how) {
 		return
@@ -143,14 +143,15 @@ func (m *Model) linkDown(p *place, far, reason string, at time.Time) {
 	m.topologyChanged(at)
 }
 
-// topologyChanged records a change of the topology, and checks whether the mesh is whole again.
+// topologyChanged records a change of the topology, and checks whether the mesh is fully connected and healthy again.
 func (m *Model) topologyChanged(at time.Time) {
 	m.topology.changed(at)
 	m.checkWhole()
 }
 
-// checkWhole checks whether the mesh is whole, if it is still forming or is recovering from a fault. The mesh counts as whole
-// from the time of the latest topology change, because the events of different peers arrive in any order.
+// checkWhole checks whether a mesh that is forming, or recovering from a fault, has become fully connected and healthy.
+// If so, it dates that moment at the latest topology change, and not at the current event, because the events of
+// different peers arrive in any order.
 func (m *Model) checkWhole() {
 	isNews := !m.topology.hasFormed() || m.faults.recovering()
 	if isNews && m.topology.flaw() == "" {
@@ -190,7 +191,7 @@ func (m *Model) Status(question Asked, s *node.Status) {
 	m.env.learnRetention(&s.Messages)
 	m.steady.count(p, Counters{s.Messages.Delivered, s.Messages.Duplicates, s.Announce.Sent})
 	m.reconcile(p, question.at, s.Links, s.EndedLinks)
-	m.checkWhole() // the peer's slots determine how many links it needs
+	m.checkWhole() // The status says how many links the peer should have, which affects whether the mesh counts as healthy.
 	m.steady.update(question.at)
 }
 
@@ -233,7 +234,8 @@ func lastEnd(ended []node.EndedLink, far string) (reason string, ago time.Durati
 	return "", 0
 }
 
-// askTable is called before a peer is asked for its table.
+// askTable records how many messages a peer has handled so far. Call it just before requesting the peer's kept values,
+// so that the response can be ordered against later deliveries.
 func (m *Model) askTable(number int) tableQuestion {
 	return m.tables.askTable(number, m.ledger.logged(number))
 }

@@ -6,9 +6,9 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// This file has the Model's query methods. Most of them delegate to one part.
+// This file has the Model's query methods. Most of them delegate to one of the Model's components.
 
-// Apart reports whether the network between two peers is cut.
+// Apart reports whether a network partition separates peers a and b.
 func (m *Model) Apart(a, b int) bool { return m.topology.apart(a, b) }
 
 // Cut returns the sides of the network partition as groups of peer numbers. It is empty if there is no partition.
@@ -26,7 +26,7 @@ func (m *Model) Meshed() (why string, since time.Time) {
 // Running counts the peers that live and are not paused.
 func (m *Model) Running() (n int) { return m.roster.running() }
 
-// Lives returns the runs of all peers, in the order of their starts.
+// Lives returns the lifetime of every peer process, sorted by start time. A restarted peer has several.
 func (m *Model) Lives() (list []Life) { return m.roster.lives() }
 
 // Totals adds up the peers' own counters, over all runs.
@@ -48,13 +48,13 @@ func (m *Model) Aftermath(f *Fault) Aftermath { return m.faults.aftermath(f) }
 // Account describes one message. The argument is the message's ID, a prefix of the ID, its trace ID, its text, or "last".
 func (m *Model) Account(what string) (*Account, error) { return m.explainer.account(what) }
 
-// Fates returns what has become of each message that is remembered, the oldest first.
+// Fates returns the delivery outcome of each message that the Model still remembers, the oldest first.
 func (m *Model) Fates() (list []Fate) { return m.explainer.fates() }
 
 // Late describes the deliveries that are missing although no fault prevents them. It returns "" if there are none.
 func (m *Model) Late() string { return m.explainer.late() }
 
-// Balances returns a Balance for each running peer, computed from the remembered messages.
+// Balances returns the lab's own message counts for each running peer, for comparison with that peer's counters.
 func (m *Model) Balances() []Balance { return m.ledger.balances() }
 
 // Wrong returns the incorrect deliveries: duplicates, deliveries out of order, and messages that no peer published.
@@ -100,7 +100,8 @@ func (m *Model) Topology() *State {
 func (m *Model) Flush(now time.Time) *Batch {
 	m.begin(now)
 	m.settle(now)
-	m.topology.components() // compute the components now, because their history records only computed results
+	// Force the lazy computation of the connected components, because their history records only computed results.
+	m.topology.components()
 	b := &Batch{State: State{At: millis(now)}}
 	b.Messages = m.feed.changedMessages()
 	b.Events = m.events.takeUnsent()
@@ -112,5 +113,6 @@ func (m *Model) Flush(now time.Time) *Batch {
 	return m.feed.finish(b, now)
 }
 
-// settle closes the messages for which nothing more is expected. It also tells the faultLog when messages flow again.
+// settle stops tracking the messages for which no more deliveries or spans are expected. It also tells the faultLog
+// when a message has reached all peers after a fault.
 func (m *Model) settle(now time.Time) { m.ledger.settle(now, m.faults.flowed) }

@@ -9,7 +9,8 @@ type MQTTView struct {
 	Clients     []MQTTClientView `json:"clients"` // the clients that the status lists; may be fewer than Connections
 }
 
-// MQTTClientView is a connected MQTT client. The client chooses its ID and user, so show them only as text.
+// MQTTClientView is a connected MQTT client. ID and User are untrusted input from the client, so never render them as
+// HTML.
 type MQTTClientView struct {
 	ID         string `json:"id"`
 	User       string `json:"user,omitempty"`

@@ -8,7 +8,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// place is a numbered position in the fleet, with all runs of the peer in that position. Only the roster changes it.
+// place is a numbered slot in the fleet, such as peer 3. It keeps the history of all processes (runs) that have filled
+// the slot, across restarts. Only the roster changes it.
 type place struct {
 	fleet.Peer
 	seen   bool            // the fleet has reported the peer, in its list or in an event
@@ -25,7 +26,7 @@ type place struct {
 	dialBackFailed     bool // another peer dialled this peer back, and got no answer
 }
 
-// run is one lifetime of the peer in a place, from its start to its end.
+// run is the lifetime of one peer process, from its start to its end. A restart begins a new run.
 type run struct {
 	number   int       // counts the runs of a place, from 1
 	id       string    // the run's peer ID; empty while it is unknown
@@ -37,7 +38,8 @@ type run struct {
 	endedBy  string    // how the run ended: kill, stop, crash, silence or left; empty if that is unknown
 }
 
-// runRef identifies a run by its place number and its run number. The zero value means no run.
+// runRef identifies one lifetime of a peer process. For example, {3, 2} is peer 3 after its first restart. The zero
+// value means none.
 type runRef struct{ number, run int }
 
 // status holds the fields that the Model keeps from a peer's status.
@@ -111,8 +113,9 @@ func (p *place) lostBefore(t time.Time, within time.Duration) *lostLink {
 	return nil
 }
 
-// unreachable reports whether the peer opens links but cannot be dialled. That is the case if it was started that way, if it
-// serves fewer links than it opens, or if a dial-back to it failed. An incoming link overrides a failed dial-back.
+// unreachable reports whether the peer dials others but cannot be dialled itself. That is the case if it was started
+// that way, if it accepts fewer links than it dials, or if another peer has failed to dial it back. An incoming link
+// overrides a failed dial-back.
 func (p *place) unreachable() bool {
 	if p.startedUnreachable || p.status.slots.Serve < p.status.slots.Links {
 		return true

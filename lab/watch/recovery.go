@@ -21,7 +21,7 @@ type Aftermath struct {
 	Severed   int  // how many links ended with the affected peers, including links between those peers
 	Saturated int  // how many peers found too few peers to fill their outgoing slots
 	Alone     int  // how many peers found no peer to dial, and had no link left
-	late      bool // the lab did not inject the fault, and learned of it too late to measure the recovery
+	late      bool // The lab did not inject the fault, and learned of it too late to measure the recovery.
 
 	// A caller that waited for the recovery sets the remaining fields.
 	Waited   time.Duration // the timeout of the wait; if zero, String omits steps that have not happened yet
@@ -39,7 +39,8 @@ func (a Aftermath) Breaks() bool { return a.Ends() || a.cuts() || a.Kind == flee
 
 func (a Aftermath) cuts() bool { return fleet.Fault{Kind: a.Kind}.Cuts() }
 
-// Recovered reports whether the mesh is whole, as far as it can be, and messages flow.
+// Recovered reports whether the mesh has healed as far as any partition allows, and a probe message, if one was sent,
+// has reached all peers. It is also true if no peer is running.
 func (a Aftermath) Recovered() bool {
 	return a.Deserted || a.Healed >= 0 && (!a.Probed || a.Flowed >= 0)
 }

@@ -9,11 +9,11 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// roster is the part of the Model that knows the peers: their places, their runs, and what each reports about itself and its
-// link ends. It does not compare the reports of different peers; the topology does that. This file has the roster's queries,
-// and roster_input.go has its updates.
+// roster knows each peer: its restarts, and what it reports about itself and its links. It does not compare the reports
+// of different peers, which is the job of topology. This file has the roster's queries, and roster_input.go has its
+// updates.
 //
-// Invariant: places[i].Number is i+1. A place is never removed, so other parts may keep its number or a pointer to it.
+// Invariant: places[i].Number is i+1. An entry is never removed, so other code may keep its number or a pointer to it.
 type roster struct {
 	env *environment
 
@@ -88,7 +88,8 @@ func (ros *roster) publisher(msg *message) *run {
 	return nil
 }
 
-// fromVisitor reports whether a visitor published the message. The lab learns of such a message only from its deliveries.
+// fromVisitor reports whether msg was published by a visitor, which is a peer that the lab did not start. The lab
+// learns of such a message only from its deliveries.
 func (ros *roster) fromVisitor(msg *message) bool {
 	p := ros.known(msg.origin.number)
 	return p != nil && p.Visitor
@@ -103,7 +104,8 @@ func (ros *roster) running() (n int) {
 	return n
 }
 
-// follows returns the number of the peer that p regards as the root. It returns 0 if that root is unknown or has restarted.
+// follows returns the number of the peer that p regards as the root of the broadcast tree. It returns 0 if that peer is
+// unknown or has restarted since.
 func (ros *roster) follows(p *place) int {
 	r := ros.runs[p.root]
 	if q := ros.known(r.number); q == nil || q.Run != r.run {

@@ -34,7 +34,8 @@ func (ros *roster) takeName(listed fleet.Peer) *place {
 	return p
 }
 
-// takeLiveness takes from the fleet's list whether a run is alive. It is for a run that no event has reported yet.
+// takeLiveness copies a peer's liveness from the fleet's list of peers. Use it only for a process that no event has
+// reported yet, because the list may be older than the events.
 func (ros *roster) takeLiveness(p *place, listed fleet.Peer, now time.Time) {
 	p.Alive = listed.Alive
 	p.OutOfReach = listed.OutOfReach
@@ -43,8 +44,8 @@ func (ros *roster) takeLiveness(p *place, listed fleet.Peer, now time.Time) {
 	}
 }
 
-// visitor returns the place of a visitor in the fleet's list. It returns nil if the number is out of range or the entry is
-// stale.
+// visitor returns the roster's entry for a listed visitor, which is a peer that the lab did not start. It returns nil
+// if the number is out of range, or if listed describes an earlier process.
 func (ros *roster) visitor(listed fleet.Peer) *place {
 	p := ros.placeOrNew(listed.Number)
 	if p == nil || listed.Run < p.Run {
@@ -137,11 +138,13 @@ func (ros *roster) takeFault(at time.Time, did fleet.Fault) {
 	}
 }
 
-// takeStatus keeps what the present run reports of itself, apart from its links.
+// takeStatus stores the fields of a peer's status that describe the peer itself. Model.reconcile handles the links in
+// the status.
 func (ros *roster) takeStatus(p *place, question Asked, s *node.Status) {
 	if c := p.current(); c != nil {
 		uptime := time.Duration(s.UptimeMS) * time.Millisecond
-		// Trust the peer's own start time. A process takes a while to start, and no earlier message is expected at the peer.
+		// Prefer the start time that the peer's uptime implies. A process takes a while to start, and the peer need not
+		// receive messages that were published in that time.
 		c.began = later(c.began, question.at.Add(-uptime))
 		// The peer read its uptime at some time between the request and now.
 		if upBy := ros.env.now.Add(-uptime); c.upBy.IsZero() || upBy.Before(c.upBy) {

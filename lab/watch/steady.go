@@ -62,8 +62,9 @@ func (st *steadyState) disturb(begins bool) {
 	st.share.disturbed = begins
 }
 
-// noteDelivery marks the steady period as stalled if a delivery was slow, which means that a busy machine did not schedule a
-// peer. The peer's neighbors see that as a pause, and graft other links to bypass it.
+// noteDelivery marks the current fault-free period as stalled if a delivery took longer than flightTime. That means
+// that a busy host did not schedule some peer. The peer's neighbors then graft other links to bypass it, which causes
+// duplicates that would distort the statistics.
 func (st *steadyState) noteDelivery(publishedAt, at time.Time) {
 	if c := &st.share; !c.since.IsZero() && publishedAt.After(c.since) && at.Sub(publishedAt) > flightTime {
 		c.stalled = true
@@ -95,8 +96,9 @@ func (st *steadyState) update(now time.Time) {
 	}
 }
 
-// notePublication records that a message was published. The first message after a fault forms the tree, so it restarts the
-// wait.
+// notePublication records that a message was published. The first message after a fault builds the broadcast tree, and
+// causes extra duplicates. The fault-free period that the statistics cover therefore begins no sooner than steadyAfter
+// after that message.
 func (st *steadyState) notePublication(at time.Time) {
 	if c := &st.share; !c.treeBegun && !c.since.IsZero() {
 		c.interrupt()
@@ -118,7 +120,8 @@ func (st *steadyState) addFigures(f *Figures) {
 	f.Announce = quantity.Round3(announced)
 }
 
-// steadyShare adds up the peers' counters over the steady periods.
+// steadyShare sums the peers' counters over the steady periods, in which there was no fault and the broadcast tree had
+// formed.
 type steadyShare struct {
 	since     time.Time // when the last fault was over, or the time of the first message after that; zero during a fault
 	treeBegun bool      // since is the time of the first message after the fault, which forms the tree
@@ -145,9 +148,9 @@ func (c *steadyShare) interrupt() {
 	c.since, c.active, c.treeBegun, c.stalled = time.Time{}, false, false, false
 }
 
-// rates returns the duplicates per delivery and the announcements per second in the steady periods. A negative result is
-// unknown. The duplicates of stalled periods count only if no other period had a delivery, so that slow peers still get a
-// result.
+// rates returns the duplicates per delivery, and the announcements per second, during the fault-free periods. A
+// negative result means unknown. Periods in which a busy host delayed a delivery are left out of the duplicate rate. If
+// no other period had a delivery, they are used after all, so that a slow host still gives a result.
 func (c *steadyShare) rates() (rmr, announced float64) {
 	all := *c
 	all.interrupt()

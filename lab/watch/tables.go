@@ -9,8 +9,8 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// The lab reads each peer's values directly from the peer's table. Deliveries are not enough, because a peer also gets values
-// from its disk and from its neighbors' tables.
+// The lab polls each peer for its table of kept values (like MQTT's retained messages). Watching deliveries is not
+// enough, because a peer also gets values from its disk and by anti-entropy with its neighbors.
 
 const (
 	// maxTopics is how many of the most recently set topics are compared individually. Other topics are compared only by a
@@ -60,8 +60,8 @@ type entry struct {
 	set          time.Time
 }
 
-// tableQuestion records a peer's progress at the time when its table was requested. The table that it returns is at least as
-// new.
+// tableQuestion records how many messages a peer had handled when the lab requested its kept values. The response
+// reflects at least those messages.
 type tableQuestion struct {
 	number int    // the peer that was asked
 	run    int    // the peer's run at that time
@@ -69,7 +69,8 @@ type tableQuestion struct {
 	writes uint64 // how many kept messages the peer had published or received
 }
 
-// covers reports whether the table was requested after the peer received msg, which has the given ordinal at that peer.
+// covers reports whether the peer had already received msg when the lab requested its kept values. ordinal is the
+// position of msg in the order in which that peer received messages.
 func (q *tableQuestion) covers(msg *message, ordinal uint64) bool {
 	if msg.transient {
 		return ordinal <= q.writes
@@ -130,7 +131,8 @@ func (vt *valueTables) watchWrite(p *place, msg *message) {
 	vt.topics = slices.Insert(vt.topics[:min(len(vt.topics), maxTopics-1)], 0, t)
 }
 
-// askTable is called before a peer is asked for its table. Logged is how many messages its run has published or delivered.
+// askTable returns a record of a peer's progress. Call it just before requesting the peer's kept values. logged is how
+// many messages the peer has published or delivered since its last start.
 func (vt *valueTables) askTable(number int, logged uint64) tableQuestion {
 	p := vt.roster.known(number)
 	if p == nil {

@@ -23,7 +23,8 @@ type topology struct {
 	current        componentTable          // the components, as last computed
 	componentsPast timeline[map[int]int]   // the history of each running peer's component
 	changedAt      time.Time               // the latest change of a peer, a link or the network
-	// milliseconds from the last peer's start until the mesh was first whole; negative before that
+	// formedMS is the time in milliseconds from the last peer's start until the mesh was first fully connected and
+	// healthy. It is negative until then.
 	formedMS float64
 }
 
@@ -31,7 +32,7 @@ func newTopology(env *environment, ros *roster) *topology {
 	return &topology{env: env, roster: ros, links: map[pair]*Link{}, formedMS: -1}
 }
 
-// pair is two places, the lower number first.
+// pair identifies a link by the numbers of its two peers, the lower number first.
 type pair struct{ low, high int }
 
 func pairOf(a, b int) pair { return pair{min(a, b), max(a, b)} }
@@ -83,7 +84,8 @@ func (topo *topology) identified(p *place) {
 	topo.relinkAll(p)
 }
 
-// relink recomputes the link between two places after one of its ends has changed.
+// relink recomputes the link between peers a and b from what each of them reports. Call it when either report has
+// changed.
 func (topo *topology) relink(a, b int) {
 	p, q := topo.roster.known(min(a, b)), topo.roster.known(max(a, b))
 	if p == nil || q == nil || p == q {
@@ -147,8 +149,8 @@ func (topo *topology) combine(p, q *place) *Link {
 	return l
 }
 
-// endTo returns p's end of a link to q, and whether the link is to q's current run. If p has links to several runs of q, it
-// prefers the current run.
+// endTo returns what p reports about its link to q. present is false if that link goes to an earlier process of q, from
+// before a restart. If p reports several links to q, the one to q's current process is preferred.
 func (topo *topology) endTo(p, q *place) (e *end, present bool) {
 	if p.Visitor {
 		return topo.mirror(p, q)

@@ -22,7 +22,7 @@ func (topo *topology) components() [][]int {
 	mesh := meshrule.Mesh{Peers: make([]meshrule.Peer, len(topo.roster.all())), Links: topo.linksByPlace()}
 	for i, p := range topo.roster.all() {
 		mesh.Peers[i].Running = p.running()
-		mesh.Peers[i].Unreachable = p.Visitor // a visitor without links does not count as a component
+		mesh.Peers[i].Unreachable = p.Visitor // A peer that the lab did not start does not count as a component while it has no links.
 	}
 	of, list := make(map[int]int, len(topo.roster.all())), mesh.Parts()
 	if topo.env.nodes {
@@ -78,7 +78,8 @@ func (topo *topology) componentHistory() timeline[map[int]int] {
 	return topo.componentsPast
 }
 
-// linksByPlace returns the links of each place in the form that package topology needs.
+// linksByPlace returns a function that lists a peer's links, in the form that package topology needs. Peers are indexed
+// from 0 there.
 func (topo *topology) linksByPlace() func(place int) []meshrule.Link {
 	list := make([][]meshrule.Link, len(topo.roster.all()))
 	for _, l := range topo.links {
@@ -133,18 +134,20 @@ func (topo *topology) flaw() string {
 	return ""
 }
 
-// hasFormed reports whether the mesh was ever whole.
+// hasFormed reports whether the mesh has ever been fully connected and healthy.
 func (topo *topology) hasFormed() bool { return topo.formedMS >= 0 }
 
-// noteWhole records that the mesh has been whole since the latest topology change.
+// noteWhole is called when the mesh is fully connected and healthy. The first time, it records how long the mesh took
+// to form.
 func (topo *topology) noteWhole() {
 	if !topo.hasFormed() && topo.roster.running() > 1 {
 		topo.formedMS = sinceMS(topo.roster.lastStart(), topo.changedAt)
 	}
 }
 
-// isRoot reports whether a peer is a root. It is if it reports itself as the root, or if it has reported no root and has the
-// lowest ID. A paused peer remains a root only while other peers follow it.
+// isRoot reports whether p is the root of a broadcast tree. That is the case if p reports itself as the root, or if it
+// has reported no root and has the lowest ID. A paused peer remains a root only while some running peer still regards
+// it as the root.
 func (topo *topology) isRoot(p *place) bool {
 	if topo.env.nodes {
 		return false
@@ -166,7 +169,8 @@ func (topo *topology) isRoot(p *place) bool {
 	return p.Alive
 }
 
-// rootsAgreed reports whether each peer follows a root that runs on its side of the network.
+// rootsAgreed reports whether each running peer's broadcast tree has a root that is running and is not partitioned from
+// that peer.
 func (topo *topology) rootsAgreed() bool {
 	for _, p := range topo.roster.all() {
 		if !p.running() || p.root == "" {

@@ -22,7 +22,7 @@ func (topo *topology) takeFault(at time.Time, did fleet.Fault) {
 	}
 }
 
-// apart reports whether the network between two peers is cut.
+// apart reports whether a network partition separates peers a and b.
 func (topo *topology) apart(a, b int) bool { return topo.network().Apart(a, b) }
 
 // cut returns the sides of the network partition as groups of peer numbers. It is empty if there is no partition.
@@ -79,8 +79,10 @@ func (topo *topology) losing(peer int, t time.Time) (quantity.Share, *period) {
 	return share, topo.networks.period(t, func(n fleet.Network) bool { return share > 0 && n.Loss[peer] == share })
 }
 
-// lossBetween finds the packet loss that keeps a message from a peer. Either all peers in have, which hold the message, have
-// outgoing loss, or the peer itself does. The period s is nil if neither is the case.
+// lossBetween looks for injected packet loss that explains why a message has not reached peer. have lists the peers
+// that hold the message. The loss explains it if all of those peers lose outgoing packets, or if peer itself does. It
+// returns a peer with loss, the loss rate, and the period of the loss. The period is nil if there is no such
+// explanation.
 func (topo *topology) lossBetween(have []int, peer int) (loser int, share quantity.Share, s *period) {
 	for _, loser = range have {
 		if share, s = topo.losing(loser, topo.env.now); s == nil {

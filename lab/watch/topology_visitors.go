@@ -5,11 +5,12 @@ import (
 	"time"
 )
 
-// A visitor is a peer that the lab did not start. It has a place, so that it is drawn and belongs to a side of a partition. It
-// reports nothing itself. Its links are those that its neighbors report, and no delivery is expected at it.
+// A visitor is a peer that the lab did not start. It gets a peer number, so that the web page can draw it and a
+// partition can include it. It reports nothing to the lab. Its links are known only from its neighbors' reports, and
+// the lab expects no deliveries at it.
 
-// moveBeside puts a visitor that joins during a partition on the side that the fleet chose for it. It reports whether the
-// network has changed.
+// moveBeside handles a visitor (a peer that the lab did not start) that joins during a partition. It puts the visitor
+// on the same side as the peer visitor.Beside, and reports whether that has changed the network.
 func (topo *topology) moveBeside(visitor *place, now time.Time) bool {
 	n := topo.network()
 	if !n.Cut() || n.Beside[visitor.Number] == visitor.Beside {

@@ -15,9 +15,10 @@ const (
 	// traceAfter is how long the mesh must be quiet before the trace is written. The peers' spans take half of that time to
 	// pass through a collector.
 	traceAfter = time.Second
-	// healsWithin is how long a trace waits for a peer's heal. The peer's dials to a dead machine must time out first.
+	// healsWithin is how long a fault's trace is held back for a peer that has not yet replaced a lost link. The peer's
+	// dials to a dead machine must time out first.
 	healsWithin = 5 * time.Second
-	// traceWithin is the time after which a trace is written even if the mesh is not whole.
+	// traceWithin is the time after which a fault's trace is written even if the mesh has not recovered.
 	traceWithin = 20 * time.Second
 	// maxSteps limits the spans of one trace to what a person can scroll through. The attribute hearsay.omitted counts the
 	// rest.

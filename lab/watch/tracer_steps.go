@@ -34,8 +34,8 @@ type step struct {
 	source     SpanRef // the peer's own span, if it has one
 }
 
-// move is a dial, or a peer's change of root. Peers do not report the cause, so a move is attributed to the last fault before
-// it.
+// move is a peer's possible reaction to a fault: a dial, or a switch to another root of the broadcast tree. Peers do
+// not report why they act, so a move is attributed to the last fault before it.
 type move struct {
 	kind       string // stepDial or stepRoot
 	peer       int
@@ -66,7 +66,7 @@ func (tr *faultTracer) steps(f *Fault) []step {
 	return list
 }
 
-// movesAfter returns the moves between a fault and the next fault that changes links.
+// movesAfter returns the dials and root changes between f and the next fault that affects links.
 func (tr *faultTracer) movesAfter(f *Fault) (list []move) {
 	next := tr.faults.at(f.Number + 1)
 	for next != nil && (!next.changesLinks() || !next.at.After(f.at)) {
