@@ -55,7 +55,7 @@ func (r *run) audit(ctx context.Context, read func(*watch.Model)) audit {
 		byPeer := map[int]*node.Status{}
 		for _, p := range r.fleet.Peers() {
 			s, err := r.fleet.Status(context.WithoutCancel(ctx), p.Number)
-			if err == nil { // compare reports a running peer that did not answer
+			if err == nil { // A peer that does not answer is left out here, and compare reports it as a mismatch.
 				byPeer[p.Number] = s
 				a.statuses = append(a.statuses, s)
 			}
@@ -82,13 +82,12 @@ func (r *run) audit(ctx context.Context, read func(*watch.Model)) audit {
 	}
 }
 
-// compare returns the sums of the peers' counters, and their mismatches with the lab's counts. The argument unknown is the
-// number of messages given to peers that never reported them. A killed peer may have published such a message.
+// compare returns the sums of the peers' counters, and their mismatches with the lab's counts. The argument unknown is
+// the number of messages given to peers that never reported them. A killed peer may have published such a message.
 //
-// The published and delivered counts must match, which also proves how many messages a peer lacks. The peer's count of lost
-// messages cannot be higher than that. It may be lower, because a peer cannot know of every message, but it must include the
-// messages that the peer skipped.
-// have lost more than that. It may count fewer, since it cannot know of every message, but it must count those that it skipped.
+// The published and delivered counts must match, which also proves how many messages a peer lacks. The peer's count of
+// lost messages cannot be higher than that. It may be lower, because a peer cannot know of every message, but it must
+// include the messages that the peer skipped.
 func compare(balances []watch.Balance, statuses map[int]*node.Status, unknown int) (*Counters, []string) {
 	sum := &Counters{}
 	var disagreements []string
@@ -105,16 +104,17 @@ func compare(balances []watch.Balance, statuses map[int]*node.Status, unknown in
 		if own.Published != uint64(b.Published) {
 			disagree("published", own.Published, b.Published)
 		}
-		// An unexpected delivery has its own figure. The peer may have counted it, if it took an old message for a new one.
+		// The lab counts deliveries that it did not expect separately, in b.Unexpected. The peer may include them in
+		// its own count, for example if it mistook a message from before its start for a new one.
 		if own.Delivered < uint64(b.Delivered) || own.Delivered > uint64(b.Delivered+b.Unexpected+b.Unseen) {
 			disagree("delivered", own.Delivered, b.Delivered)
 		}
 		if own.Lost > uint64(b.Lacking+b.Excused+unknown) {
 			disagree("lost or expired", own.Lost, b.Lacking)
 		}
-		// The other drop reasons count duplicates.
+		// Messages dropped for other reasons are duplicates, not losses.
 		dropped := own.Dropped["expired"] + own.Dropped["late"]
-		// A message from the moment of the peer's start can count as history.
+		// A peer may count a message published just as it started under History instead of Lost.
 		if own.Lost+dropped+own.History < uint64(b.Skipped) {
 			disagree("lost or expired", own.Lost+dropped, b.Lacking)
 		}

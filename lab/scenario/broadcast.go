@@ -14,10 +14,10 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// broadcastKind is the kind of a broadcastStep, and of its marks.
+// broadcastKind is the name of a broadcastStep, both in scenario files and in Result.Marks.
 const broadcastKind = "broadcast"
 
-// broadcastStep switches all peers between flooding and the tree.
+// broadcastStep switches all peers between flooding and Plumtree's broadcast tree.
 type broadcastStep struct{ to fleet.Broadcast }
 
 func readBroadcast(r *reader, n *yaml.Node, kind string) action {
@@ -50,7 +50,8 @@ func (s *Scenario) canBroadcast(f fleet.Fleet) error {
 	return fmt.Errorf("%s:%d: %w", s.File, s.Steps[i].Line, fleet.ErrOneBroadcast)
 }
 
-// copiesClaim limits the average number of copies of a message that a peer receives in one broadcast mode.
+// copiesClaim is a scenario's expectation on redundancy. It limits the average number of copies of each message that a
+// peer receives while the peers use the given broadcast mode.
 type copiesClaim struct {
 	with        fleet.Broadcast
 	least, most float64

@@ -121,7 +121,7 @@ func (r *run) settleClients(ctx context.Context) {
 		return
 	}
 	r.say("the clients are done; the final reads follow in %v", recoverFor)
-	// While the machine stalls the lab, no message travels, so that time is added.
+	// No messages are delivered while the host stalls the lab, so extend the wait by the length of the stalls.
 	awake := func() time.Duration { return r.since() - r.nodes.Stalls() }
 	end := awake() + recoverFor
 	_, _ = r.until(ctx, maxRecovery, func() bool { return awake() >= end })
@@ -175,7 +175,8 @@ func (c *perOperationClaim) judge(res *Result) (string, bool) {
 	return fmt.Sprintf("%g (%s for %s)", each, quantity.Number(nodes.Messages), quantity.Count(nodes.Operations, "operation")), each <= c.most
 }
 
-// stableClaim is a latencyClaim about Maelstrom's stable latencies.
+// stableClaim is a scenario's limit on stable latency, Maelstrom's measure of how long a broadcast value takes to
+// appear in all later reads.
 type stableClaim struct{ latencyClaim }
 
 func readStable(r *reader, n *yaml.Node, kind string) claim {

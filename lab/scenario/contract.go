@@ -10,13 +10,13 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// ReaderAccount is the result for a scenario's reader. The reader's contract covers each message sent after the reader
-// started. The reader must either receive the message once, in order and unchanged, or be notified of its loss.
+// ReaderAccount is the result of checking a scenario's reader. For each message sent after the reader started, the
+// reader must either receive the message once, in order and unchanged, or be notified of its loss.
 type ReaderAccount struct {
 	Expected int    `json:"expected"`        // messages that were sent after it began
 	Read     int    `json:"read"`            // expected messages that the reader received
 	Missed   uint64 `json:"missed"`          // the number of missed messages reported to the reader
-	Gaps     uint64 `json:"gaps"`            // the number of gaps reported to the reader
+	Gaps     uint64 `json:"gaps"`            // the number of loss notices without a count that the reader got
 	Silent   int    `json:"silent"`          // messages that the reader lacks without a notification
 	First    string `json:"first,omitempty"` // describes one of the silently lost messages
 	Wrong    string `json:"wrong,omitempty"` // describes the first duplicated, reordered or changed message
@@ -37,7 +37,7 @@ type record struct {
 	changed  string          // describes the first message that arrived with a different text
 }
 
-// contract tracks what one reader has received.
+// contract tracks what one reader has received, to check it against the delivery guarantee.
 type contract struct {
 	*record
 	last         map[string]uint64   // the sequence number of the last message received from each origin
@@ -62,13 +62,14 @@ type peerRun struct {
 
 // tracked is one message. The reader may receive it before the lab learns that it was sent.
 type tracked struct {
-	origin       string
-	name         string // the publisher's name
-	seq          uint64
-	text         uint64 // the hash of the text
-	sentAt       time.Time
-	holders      map[*peerRun]int // for each peer run that has the message, the number of the event that reported it
-	by           *peerRun         // the publisher
+	origin string
+	name   string // the publisher's name
+	seq    uint64
+	text   uint64 // the hash of the text
+	sentAt time.Time
+	// The peer runs that have the message. Each maps to the sequence number of the lab's event that showed this.
+	holders      map[*peerRun]int
+	by           *peerRun // the publisher
 	topic        string
 	kept         bool
 	acknowledged bool // the message was acknowledged to its sender
@@ -85,7 +86,7 @@ func (c *record) newContract() *contract {
 	return &contract{record: c, last: map[string]uint64{}, got: map[*tracked]int{}, values: map[string]*tracked{}}
 }
 
-// observe takes an event of the fleet.
+// observe updates the record with one event from the peers, such as a start, a fault or a delivery.
 func (c *record) observe(e fleet.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -184,8 +185,8 @@ func (c *contract) read(now time.Time, peer, subscription int, messages []fleet.
 	}
 }
 
-// account checks the contract against everything recorded. A gap notice excuses all messages sent before it. A missed count
-// of N excuses N messages.
+// account compares what the reader has received with what was sent. A loss notice without a count (a gap) excuses all
+// messages sent before it. A notice of N missed messages excuses N messages.
 func (c *contract) account() ReaderAccount {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -217,9 +218,10 @@ func (c *contract) expects(m *tracked) bool {
 	return c.got[m] > 0 || !m.optional && !c.superseded(m)
 }
 
-// noticeable reports whether the mesh can know that the reader lacks m. It cannot if all peers that had m ended without
-// leaving a trace of it, while another peer kept running and saw nothing. With data folders, even the end of all peers does
-// not indicate a loss, so an unacknowledged message can disappear unnoticed.
+// noticeable reports whether the peers can know that the reader lacks m, and must therefore report the loss. They
+// cannot if m died with the only peers that had it, while another peer kept running and never heard of m. If peers have
+// data folders, even a restart of all peers causes no loss notice, so an unacknowledged message can disappear
+// unreported.
 func (c *contract) noticeable(m *tracked) bool {
 	if c.last[m.origin] > m.seq {
 		return true

@@ -10,7 +10,7 @@ import (
 	"hearsay/lab/watch"
 )
 
-// countClaim limits the number of deliveries that failed in one particular way.
+// countClaim is a scenario's expectation on a count of failed deliveries, such as `lost: 0`. kind names the count.
 type countClaim struct {
 	kind  string
 	least int
@@ -19,7 +19,8 @@ type countClaim struct {
 
 const noLimit = -1
 
-// readCount reads a number, which is the most that is allowed, or {at-least: N, at-most: N} with one of them or both.
+// readCount parses the limits of a count from YAML. A plain number is an upper limit. A mapping has at-least, at-most,
+// or both.
 func readCount(r *reader, n *yaml.Node, kind string) claim {
 	c := &countClaim{kind: kind}
 	most := whole{&c.most, 0, maxDeliveries}
@@ -78,7 +79,8 @@ func (c *countClaim) judge(res *Result) (string, bool) {
 	if c.kind == "lost" {
 		got += butExpired(f.Expired)
 	}
-	// The claim cannot pass if the lab missed events, or if no delivery was expected.
+	// The expectation must not pass vacuously. It fails if the lab missed events, or if no delivery was expected at
+	// all.
 	eventsOnly := c.kind == "lost" || c.kind == "expired"
 	owed := slices.ContainsFunc(res.Messages, func(m watch.Fate) bool {
 		return m.Owed > 0 && (!m.Transient || !eventsOnly) || c.kind == "expired" && m.Expired > 0
@@ -87,7 +89,7 @@ func (c *countClaim) judge(res *Result) (string, bool) {
 		if undecided := earliest(nodes.Problems, isUndecided); undecided != nil && c.kind == wrongKind && !tooMany {
 			return "undecided: " + undecided.Text, false
 		}
-		// The node that gets a value must keep it too.
+		// Even a single Maelstrom node can lose a value, because the node that accepts a broadcast must keep it too.
 		owed = owed || c.kind != "lost" || nodes.Broadcasts > nodes.Refused+f.NeverRead
 	}
 	switch {

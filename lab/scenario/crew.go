@@ -25,7 +25,7 @@ type WorkAccount struct {
 	First    string `json:"first,omitempty"` // describes one of the skipped jobs
 }
 
-// crew is a scenario's workers. A nil crew does nothing.
+// crew runs the workers of a scenario's consumer group. The methods of a nil *crew do nothing.
 type crew struct {
 	fleet   fleet.Fleet
 	unwatch func()
@@ -61,7 +61,7 @@ func (c *crew) close() {
 	}
 }
 
-// hire returns the worker at a peer, which may be new.
+// hire returns the worker at the given peer, and creates one if there is none.
 func (c *crew) hire(peer int, share bool) *worker {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -112,7 +112,8 @@ func (c *crew) work(ctx context.Context, w *worker) {
 	}
 }
 
-// fetch asks the peer for the worker's jobs, and has it join there first if need be.
+// fetch asks the worker's peer for new jobs. If the peer has restarted, or the worker is new, the request also joins
+// the group.
 func (c *crew) fetch(ctx context.Context, w *worker) (*fleet.Batch, error) {
 	peers := c.fleet.Peers()
 	if w.peer > len(peers) {

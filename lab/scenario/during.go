@@ -30,16 +30,17 @@ func harmTo(peers []fleet.Peer, network fleet.Network) (h harm) {
 	return h
 }
 
-// during holds the snapshot of a run that best shows its faults.
+// during holds a snapshot of the mesh from the moment at which a run's faults were at their worst.
 type during struct {
 	network fleet.Network // the network faults that the steps have applied
-	broken  bool          // a step has broken something; peers that a scale stops are no fault
+	broken  bool          // A step has injected a fault. Stopping peers to scale the mesh down does not count.
 
 	state *watch.State // nil if no fault was seen
 	harm  harm
 }
 
-// lookDuring takes a snapshot of the mesh if it shows the faults better than the previous snapshot.
+// lookDuring replaces the saved snapshot of the mesh if the faults affect more peers now than they did then. If they
+// affect as many, showsMore decides.
 func (r *run) lookDuring(f *watch.Figures) {
 	peers := r.fleet.Peers()
 	r.mu.Lock()

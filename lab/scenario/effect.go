@@ -20,7 +20,7 @@ func (x *effect) observe(e fleet.Event) {
 			x.at = e.At
 		}
 	case string(fleet.Kill), string(fleet.Stop), string(fleet.Pause):
-		// Neighbors may notice before the engine does.
+		// Take the earliest evidence, because a neighbor may report the lost link before the lab sees the process end.
 		sign := e.Kind == fleet.Ended || e.Kind == fleet.Paused || e.Kind == fleet.LinkDown
 		if sign && (x.at.IsZero() || e.At.Before(x.at)) {
 			x.at = e.At
@@ -32,7 +32,8 @@ func (x *effect) observe(e fleet.Event) {
 	}
 }
 
-// date sets the time from which m's durations are measured. The argument began is the start of the run.
+// date corrects m, the record of a step, so that recovery times count from when the step took effect. began is the
+// start of the run.
 func (x *effect) date(m *Mark, began time.Time) {
 	if x.at.IsZero() {
 		return

@@ -10,13 +10,13 @@ import (
 	"hearsay/lab/watch"
 )
 
-// losses is what a run of nodes knows about the broadcast values that they lack.
+// losses summarizes the broadcast values that Maelstrom nodes lack at the end of a run.
 type losses struct {
 	late    int                 // How many of the values arrived after the final read.
 	example []fleet.NodeExample // The example for the first missing value, if any.
 }
 
-// lackingAtNodes is like Result.lacking, but also records the missing value and the reason.
+// lackingAtNodes records in res which Maelstrom nodes lack the broadcast value f, and the likely reason for each.
 func (r *run) lackingAtNodes(res *Result, f *watch.Fate) {
 	unlisted := f.Missing
 	defer func() { res.unlisted += unlisted }()

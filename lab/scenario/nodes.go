@@ -58,7 +58,8 @@ func isForNodes(root *yaml.Node) bool {
 	return false
 }
 
-// leastPeers is 1 in a file for nodes: a single node can lose a value too.
+// leastPeers returns the smallest number of peers that the scenario may ask for. A mesh needs two. One Maelstrom node
+// is enough, because even a single node can lose a value.
 func (r *reader) leastPeers() int {
 	if r.nodes {
 		return 1
@@ -99,7 +100,7 @@ func (r *run) readNodes(ctx context.Context) {
 	if r.nodes == nil {
 		return
 	}
-	// Both fail only if the run is interrupted, which the verdict says.
+	// The errors can be ignored. Both calls fail only if the run is interrupted, and the verdict reports that.
 	_, _ = r.until(ctx, maxFor, func() bool {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -108,7 +109,7 @@ func (r *run) readNodes(ctx context.Context) {
 	_ = r.nodes.ReadAll(ctx)
 }
 
-// concludeNodes makes the final reads, and judges what only a whole run shows.
+// concludeNodes makes the final reads of Maelstrom nodes, and then runs the checks that need the complete history.
 func (r *run) concludeNodes(ctx context.Context) {
 	r.readNodes(ctx)
 	if r.nodes != nil && !r.nodesBroken() && ctx.Err() == nil {
@@ -126,7 +127,7 @@ func (r *run) peerName(number int) string {
 	return fmt.Sprintf("peer-%d", number)
 }
 
-// peerWords returns the form of peerName that is used within a sentence.
+// peerWords returns a peer's name for use in a sentence: "peer 3" instead of "peer-3".
 func (r *run) peerWords(number int) string {
 	return strings.Replace(r.peerName(number), "-", " ", 1)
 }
@@ -151,7 +152,8 @@ func (v *Verdict) judgeNodes(report fleet.NodeReport) {
 	}
 }
 
-// sameCause reports whether the text of a failed step already has a problem of this kind.
+// sameCause reports whether text, the message of a failed step or expectation, already quotes a problem of the same
+// kind as p.
 func sameCause(text string, p fleet.NodeProblem, report fleet.NodeReport) bool {
 	return slices.ContainsFunc(report.Problems, func(other fleet.NodeProblem) bool {
 		return other.Kind == p.Kind && strings.HasSuffix(text, other.Text)

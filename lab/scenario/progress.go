@@ -12,7 +12,8 @@ import (
 
 const progressKind = "progress"
 
-// progressClaim says that a store of lin-kv works again after the last fault.
+// progressClaim is a scenario's liveness expectation for lin-kv: some node must acknowledge a write within the given
+// time after the last fault.
 type progressClaim struct{ within time.Duration }
 
 func readProgress(r *reader, n *yaml.Node, kind string) claim {

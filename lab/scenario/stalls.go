@@ -29,8 +29,9 @@ func (res *Result) slowMachine(failed []Expectation) bool {
 	return len(failed) > 0
 }
 
-// lenient relaxes a claim to allow for the host's stalls. It assumes the best case for the nodes: all stalls fell into the
-// measured time, and all messages came from timers that kept running. A stall never excuses a value that does not arrive.
+// lenient returns a version of an expectation that is relaxed by the time for which the host stalled the lab. It
+// assumes the best case for the nodes. Time limits grow by the total stall time. Message limits grow in proportion,
+// because the nodes' timers kept sending during stalls. An expectation that no value is lost is never relaxed.
 func lenient(c claim, nodes *fleet.NodeReport) claim {
 	stalled := quantity.Duration(nodes.StalledMS)
 	awake := 1 - nodes.StalledMS/nodes.ElapsedMS

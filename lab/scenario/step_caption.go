@@ -13,13 +13,14 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// maxCaption is how many characters the page has room for above the picture, in large type.
+// maxCaption is the longest caption, in characters, that fits above the diagram of the mesh on the web page.
 const maxCaption = 200
 
-// captionStep explains the steps that follow it. It changes nothing, and takes no time.
+// captionStep shows a text on the web page that explains the steps after it. It does not affect the peers, and takes no
+// time.
 type captionStep struct {
 	text   string
-	frames []string // the kinds of frames that the text is about
+	frames []string // the kinds of protocol frames that the caption talks about
 }
 
 func readCaption(r *reader, n *yaml.Node, kind string) action {

@@ -80,7 +80,8 @@ func (s *Scenario) canRead(f fleet.Fleet) error {
 	return nil
 }
 
-// readerClaim limits either the messages that the reader lacks without a notification (silent), or the gaps reported to it.
+// readerClaim is a scenario's limit on one of two counts. The kind "silent" counts messages that the reader lacks
+// without a loss notice. The other kind counts gaps: the reader's loss notices that give no number of messages.
 type readerClaim struct {
 	kind string
 	most int

@@ -59,7 +59,8 @@ func (s *workStep) check(c *checker) {
 	c.work = s
 }
 
-// do starts the workers one at a time, so that the first worker is the active one in a group without share.
+// do starts the workers one at a time. Without the option share, only one member of a group is active, and this order
+// makes it the first worker.
 func (s *workStep) do(ctx context.Context, r *run) error {
 	r.say("%s", s)
 	for _, peer := range s.at {

@@ -59,7 +59,8 @@ func (s *subscriber) read(ctx context.Context) {
 	s.gaps = b.Gaps
 }
 
-// fetch asks the peer for the next batch, and resumes there first if need be.
+// fetch asks the reader's peer for the next batch of messages. After a move or a restart of the peer, the request opens
+// a new subscription at the saved position.
 func (s *subscriber) fetch(ctx context.Context) (*fleet.Batch, error) {
 	peers := s.fleet.Peers()
 	if s.peer > len(peers) {
@@ -77,7 +78,7 @@ func (s *subscriber) fetch(ctx context.Context) (*fleet.Batch, error) {
 	}
 	b, err := s.fleet.(fleet.Readable).Read(ctx, s.peer, s.cursor)
 	if err != nil {
-		s.run = 0 // a batch may have been lost with the answer
+		s.run = 0 // The lost response may have held messages, so resume from the saved position.
 	}
 	return b, err
 }

@@ -7,8 +7,8 @@ import (
 
 var tabInIndent = regexp.MustCompile(`(?m)^[ -]*\t`)
 
-// misplacedTab returns the first line with a tab in its indentation, if tabs are the cause of a YAML error, and otherwise 0.
-// The parser often names another line, and not the tab.
+// misplacedTab returns the number of the first line with a tab in its indentation, if tabs caused the given YAML error.
+// Otherwise it returns 0. The YAML parser's own error often points at a different line, and does not mention tabs.
 func misplacedTab(source []byte, cause error) (line int) {
 	at := tabInIndent.FindIndex(source)
 	if at == nil {

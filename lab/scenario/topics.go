@@ -21,7 +21,8 @@ func (r *reader) readHeaders(n *yaml.Node) (list []wire.Header) {
 	return list
 }
 
-// pairs reads a mapping whose keys are the user's own.
+// pairs calls read for each entry of a YAML mapping with arbitrary keys, such as message headers. what and example
+// appear in the error message if n is not a mapping.
 func (r *reader) pairs(n *yaml.Node, what, example string, read func(key string, value *yaml.Node)) {
 	if n.Kind != yaml.MappingNode {
 		r.fail(n.Line, what+" is not written as NAME: VALUE", "write %s: %s", what, example)

@@ -17,7 +17,8 @@ const transientMissedKind = "transient-missed"
 type TransientAccount struct {
 	Published int `json:"published"`
 	Delivered int `json:"delivered"`
-	Missed    int `json:"missed"` // deliveries missed by peers that ran from the send to the end, except through a time to live
+	// Deliveries missed by peers that ran from the send to the end. Messages whose time to live ended do not count.
+	Missed int `json:"missed"`
 }
 
 // countKinds counts the transient messages, and the deliveries that were not due because a time to live ended.

@@ -21,7 +21,8 @@ const (
 	maxValueText    = 512
 )
 
-// ValuesAccount is what the tables of the running peers held at the end.
+// ValuesAccount summarizes the kept values (like MQTT's retained messages) that the running peers had at the end of a
+// run.
 type ValuesAccount struct {
 	Peers    int     `json:"peers"`              // the number of peers that were queried
 	Count    int     `json:"count"`              // the number of values at the first peer
@@ -50,7 +51,8 @@ func (s *Scenario) valuesLine() int {
 	return 0
 }
 
-// askValues compares the tables of all running peers that can be dialled. It returns nil if the scenario expects nothing of values.
+// askValues fetches the kept values of all running peers that can be dialled, and compares them. It returns nil if the
+// scenario has no expectation about values.
 func (r *run) askValues(ctx context.Context) *ValuesAccount {
 	if r.sc.valuesLine() == 0 || ctx.Err() != nil {
 		return nil
