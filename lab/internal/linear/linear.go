@@ -13,18 +13,20 @@ import (
 )
 
 const (
-	// Values is how many different values a register can hold. They count from 0.
+	// Values is how many different values a register can hold. They are 0 to Values-1.
 	Values = 5
-	// Missing is what a read of a key that does not exist returns. It is the first state of each register.
+	// Missing is the result of reading a key that does not exist. It is the initial state of each register.
 	Missing = Values
-	// Foreign stands for any answer of a read that no write can explain.
+	// Foreign stands for any read result that is not one of the values which clients write.
 	Foreign = Values + 1
 )
 
 const (
-	// TimeLimit bounds the check of one run, with room for a busy machine. Histories that are left then are undecided.
+	// TimeLimit is the timeout for checking all histories of one run, with a margin for a busy machine. Histories that
+	// are not checked by then get the verdict Undecided.
 	TimeLimit = time.Minute
-	// MaxWrong is after how many wrong histories a check stops. They are enough for a small example, and each costs a full search.
+	// MaxWrong is the number of non-linearizable histories after which Check stops. That many are enough to pick a
+	// small counterexample from, and each costs an exhaustive search.
 	MaxWrong = 8
 )
 
@@ -37,14 +39,16 @@ const (
 	CAS
 )
 
-// Op is an operation that took effect, or may have. One that definitely failed is no part of a history, and nor is a read without an answer.
+// Op is an operation on a register that took effect, or may have. A history omits operations that definitely failed,
+// and reads that got no response.
 type Op struct {
 	Kind Kind
 	// From is the value that a read returned, or that a cas expected.
 	From int
 	// To is the value that a write or a cas stores.
 	To int
-	// Call and Return count from any fixed moment. Operations that touch at one instant are concurrent.
+	// Call and Return are the invocation and response times, measured from any common origin. If one operation's Return
+	// equals another's Call, the two count as concurrent.
 	Call, Return time.Duration
 	// Unknown means that the operation may take effect at any time after Call, or never. Return is then ignored.
 	Unknown bool
@@ -56,7 +60,7 @@ func (op Op) Observes() bool { return op.Kind != Write }
 // Stores reports whether the operation sets the register to To.
 func (op Op) Stores() bool { return op.Kind != Read }
 
-// Verdict is how the check of one history came out.
+// Verdict is the outcome of checking one history for linearizability.
 type Verdict uint8
 
 const (
@@ -69,15 +73,16 @@ const (
 // Result is the verdict on one history.
 type Result struct {
 	Verdict Verdict
-	// Core has the ascending indexes of operations that no order explains, whatever the other operations did. It is nil unless the
-	// history is wrong.
+	// Core is a counterexample: the ascending indexes of operations that have no valid order, whatever the other
+	// operations did. It is nil unless Verdict is NotLinearizable.
 	Core []int
-	// NeedsMissing says that the history is wrong only because reads found no key. It is set only with Core.
+	// NeedsMissing is true if the history would be linearizable without the reads that found no key. It is set only
+	// together with Core.
 	NeedsMissing bool
 }
 
-// Check judges the histories in turn, and shrinks the wrong ones. It stops after MaxWrong of those, at the limit, or when ctx ends.
-// The histories that are left then are undecided.
+// Check checks each history for linearizability, and finds a small counterexample for each that fails. It stops after
+// MaxWrong failures, after the time limit, or when ctx ends. The remaining histories get the verdict Undecided.
 func Check(ctx context.Context, histories [][]Op, limit time.Duration) []Result {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

@@ -7,43 +7,49 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// maxUnknown is how many unknown operations fit a set of bits. A history with more is undecided.
+// maxUnknown limits the operations with an unknown outcome in one history, because the search stores sets of them in a
+// uint64. A history with more gets the verdict Undecided.
 const maxUnknown = 64
 
-// state is a register after some order of operations.
+// state is the state of a register after some sequence of operations.
 type state struct {
-	// values has one bit for each value that the register may hold. There are several after a write that may have been skipped.
+	// values has one bit for each value that the register may hold. Several bits are set after an optional write, which
+	// may or may not have taken effect.
 	values uint8
-	// unobserved is set between an unknown operation and the operation that observes its value.
+	// unobserved is true if the last operation had an unknown outcome. The next operation must then observe the value
+	// that it stored.
 	unobserved bool
-	// ended is set after the last known operation. The unknown ones that are left never took effect.
+	// ended is true once all operations with a known outcome are in the sequence. The remaining operations, whose
+	// outcome is unknown, are assumed to have had no effect.
 	ended bool
 }
 
 func bit(value int) uint8 { return 1 << value }
 
-// role says how a step takes part in a search.
+// role says how the linearizability search may place an operation.
 type role uint8
 
 const (
 	required role = iota // The operation takes effect between its call and its return.
 	optional             // The operation stores its value between its call and its return, or does nothing.
 	unknown              // The operation takes effect at any time after its call, or never.
-	ending               // The step follows all returns.
+	ending               // An artificial step that comes after all operations with a known outcome.
 )
 
 type step struct {
 	Op
 	role role
-	// mark identifies the step in a set. An unknown step has a bit of its own, and any other a random number.
+	// mark represents the step in a set of steps. A step with an unknown outcome has its own bit. Any other step has a
+	// random number, so that the XOR of the marks is a hash of the set.
 	mark uint64
 }
 
-// after returns the state that follows a step, and whether the step is possible.
+// after returns the register's state after step x, and whether x is possible in state s.
 //
-// An unknown operation has no deadline, so k of them would multiply the search by 2^k. But one that takes effect matters only if it
-// changes the value and another operation observes that value, and it can be moved to just before that observer. The model permits
-// it only there, which accepts the same histories.
+// An operation with an unknown outcome may take effect at any later time, so k such operations would multiply the
+// search by 2^k. But such an operation matters only if it changes the value and another operation observes the new
+// value. It can then be moved to just before that observer. The model allows it only at that place, which prunes the
+// search without changing any verdict.
 func (s state) after(x step) (state, bool) {
 	switch {
 	case s.ended:
@@ -64,9 +70,9 @@ func (s state) after(x step) (state, bool) {
 	return state{values: bit(x.From)}, true
 }
 
-// stepsOf turns a history into Porcupine's. Only the operations that keep marks must take effect as they were recorded. Any other
-// read is dropped, and any other write or cas may store its value or not. That only permits more orders, so if no order exists for
-// the result, none exists for the whole history.
+// stepsOf converts a history to the input of Porcupine, the linearizability checker. Operation i must take effect as
+// recorded only if keep[i] is true. Otherwise a read is dropped, and a write or compare-and-set may or may not store
+// its value. That only allows more orders. So if the result is not linearizable, neither is the whole history.
 func stepsOf(history []Op, keep []bool) []porcupine.Operation {
 	var last time.Duration
 	for _, op := range history {

@@ -10,17 +10,20 @@ import (
 )
 
 const (
-	// maxStates bounds how many partial orders one run of Porcupine remembers. Each takes about 400 bytes. Beyond it a history is undecided.
+	// maxStates limits the memory of one Porcupine search, as a number of cached states of about 400 bytes each. A
+	// history that needs more gets the verdict Undecided.
 	maxStates = 500_000
-	// quickStates is that bound for the first run, which is enough for nearly all correct histories.
+	// quickStates replaces maxStates in the first attempt. It is enough for nearly all linearizable histories.
 	quickStates = 5000
 )
 
-// search looks for an order of a history, of which it keeps some operations as stepsOf describes. Ctx must have a deadline.
+// search checks whether a history is linearizable. Only the operations with keep[i] set must take effect as recorded
+// (see stepsOf). ctx must have a deadline.
 //
-// Porcupine tries unknown operations first, since their calls are the oldest. To refute a history it then tries each subset of them.
-// So if the first run does not decide, further runs may use 0, 1, 2 and more unknown operations. Each teaches the next which partial
-// orders need fewer of them.
+// Porcupine tries operations with an unknown outcome first, because their calls are the oldest. To refute a history, it
+// must then try every subset of them. So if a quick first attempt is undecided, search uses iterative deepening: it
+// allows 0, then 1, then 2 such operations to take effect, and so on. Each round skips the states that an earlier round
+// has reached with fewer of them.
 func search(ctx context.Context, history []Op, keep []bool) Verdict {
 	s := newSearcher(ctx, history, keep)
 	if slices.ContainsFunc(s.steps, lacksMark) {
@@ -41,7 +44,8 @@ func newSearcher(ctx context.Context, history []Op, keep []bool) *searcher {
 	return &searcher{ctx: ctx, steps: stepsOf(history, keep), cheapest: map[position][]uint64{}}
 }
 
-// deepen permits more and more unknown steps, until a run finds an order or has no use for more.
+// deepen repeats the search, and each round allows one more operation with an unknown outcome to take effect. It stops
+// when a round finds a valid order, gives up, or fails without reaching that limit.
 func (s *searcher) deepen() Verdict {
 	for allowed := 0; ; allowed++ {
 		verdict, wantedMore := s.run(allowed, maxStates)
@@ -54,21 +58,24 @@ func (s *searcher) deepen() Verdict {
 type searcher struct {
 	ctx   context.Context
 	steps []porcupine.Operation
-	// cheapest has, for each position, sets of unknown steps with which an order has reached it.
+	// cheapest maps each search position to the sets of unknown-outcome operations with which the search has reached
+	// it. Each set is a bit mask.
 	cheapest map[position][]uint64
 }
 
-// position is how far an order has come.
+// position identifies a point in the search: the register's state, and which operations with a known outcome have been
+// applied.
 type position struct {
 	state
-	// known is the XOR of the marks of its steps, without the unknown ones. Two of a million sets collide with a chance of 3 in 10^8.
+	// known is a hash of the applied operations with a known outcome: the XOR of their random marks. Among a million
+	// different sets, the chance of any collision is 3 in 10^8.
 	known uint64
 }
 
-// order is a partial order of the steps. It is Porcupine's state.
+// order summarizes a prefix of a candidate linearization. Porcupine uses it as the model's state.
 type order struct {
 	position
-	used uint64 // The marks of its unknown steps.
+	used uint64 // A bit mask of the applied operations with an unknown outcome.
 }
 
 // extend returns the order with one more step, and whether that is possible.
@@ -90,8 +97,9 @@ func (o order) hash() uint64 {
 	return uint64(o.values) * spread
 }
 
-// isWasteful reports whether another order has reached the same position with only some of this one's unknown steps, and otherwise
-// records this one. If any complete order exists, one with the fewest unknown steps exists too, and no part of that one is wasteful.
+// isWasteful reports whether the search has already reached o's position with a strict subset of the unknown-outcome
+// operations that o has used. Otherwise it records o. Pruning such a prefix is safe: if any valid order exists, so does
+// one that uses the fewest such operations, and none of its prefixes is pruned.
 func (s *searcher) isWasteful(o order) bool {
 	if o.unobserved || o.ended {
 		return false
@@ -106,14 +114,16 @@ func (s *searcher) isWasteful(o order) bool {
 	return false
 }
 
-// run runs Porcupine once. It permits only orders with at most the allowed number of unknown steps, and reports whether it has refused one.
+// run runs Porcupine once. At most allowed operations with an unknown outcome may take effect. wantedMore reports
+// whether that limit has ruled out some order.
 func (s *searcher) run(allowed, mostStates int) (_ Verdict, wantedMore bool) {
 	deadline, _ := s.ctx.Deadline()
 	left := time.Until(deadline)
-	if left <= 0 { // Porcupine takes that for no limit.
+	if left <= 0 { // Porcupine would treat a timeout of zero as no timeout.
 		return Undecided, false
 	}
-	// Porcupine has no bound on memory. It remembers each order after a possible step, unless it finds an equal one.
+	// Porcupine has no memory limit, so count the states that it caches. It caches the state after each possible step,
+	// unless it already has an equal one.
 	states := 0
 	gaveUp := false
 	refused := false

@@ -7,16 +7,18 @@ import (
 	"sort"
 )
 
-// shrinker drops operations from a wrong history for as long as it stays wrong. To delete a write would be unsound, since a correct
-// read of its value would then look wrong. So a dropped write stays in the search as one that may have happened: see stepsOf.
+// shrinker finds a small counterexample. It drops operations from a non-linearizable history for as long as the rest
+// stays non-linearizable. Deleting a write outright would be unsound, because a correct read of its value would then
+// look wrong. So a dropped write stays in the search as one that may or may not have happened (see stepsOf).
 type shrinker struct {
 	ctx     context.Context
 	history []Op
-	keep    []bool // Invariant: no order exists for these operations.
+	keep    []bool // Invariant: the operations with keep[i] set are not linearizable.
 }
 
-// shrink returns a set of operations that no order explains, and from which none can be dropped. If time runs out, the set is larger
-// but still has no order. It avoids reads that found no key if it can.
+// shrink returns the indexes of a minimal set of operations that is not linearizable. If time runs out, the set is not
+// minimal, but is still a valid counterexample. It avoids reads that found no key, and needsMissing reports that it
+// could not.
 func shrink(ctx context.Context, history []Op) (core []int, needsMissing bool) {
 	s := shrinker{ctx: ctx, history: history, keep: keepAll(history)}
 	missing := s.kept(func(op Op) bool { return op.Kind == Read && op.From == Missing })
@@ -36,7 +38,7 @@ func (s *shrinker) kept(matches func(Op) bool) (indexes []int) {
 	return indexes
 }
 
-// drop drops these operations if the rest is still wrong, and reports whether it did.
+// drop removes the operations with these indexes if the rest is still not linearizable, and reports whether it did.
 func (s *shrinker) drop(indexes []int) bool {
 	keep := slices.Clone(s.keep)
 	for _, i := range indexes {
@@ -49,14 +51,16 @@ func (s *shrinker) drop(indexes []int) bool {
 	return true
 }
 
-// dropTail drops all that returned after the history first went wrong, so that the example is the earliest one.
+// dropTail drops every operation that returned after the history first became non-linearizable, so that the
+// counterexample shows the earliest violation.
 func (s *shrinker) dropTail() {
 	known := s.kept(func(op Op) bool { return !op.Unknown })
 	slices.SortStableFunc(known, func(a, b int) int { return cmp.Compare(s.history[a].Return, s.history[b].Return) })
 	sort.Search(len(known), func(first int) bool { return s.drop(known[first:]) })
 }
 
-// dropAny drops as many of these operations as it can, by halves. It tries the older ones first, so those near the failure stay.
+// dropAny drops as many of the given operations as it can. It tries to drop all of them, and otherwise recurses on each
+// half. It tries the older half first, so that the operations near the violation remain.
 func (s *shrinker) dropAny(indexes []int) {
 	if s.drop(indexes) || len(indexes) <= 1 {
 		return
