@@ -29,5 +29,5 @@ type Broadcaster interface {
 	SetBroadcast(Broadcast)
 }
 
-// ErrOneBroadcast is the ErrCannot error for a fleet that does not implement Broadcaster.
+// ErrOneBroadcast is returned when a fleet cannot switch between flooding and Plumtree. It matches ErrCannot.
 var ErrOneBroadcast = Cannot("only simulated peers can choose between flooding and the tree: use --engine sim")

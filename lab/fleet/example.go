@@ -2,13 +2,13 @@ package fleet
 
 import "time"
 
-// NodeExample is the smallest set of operations that shows one anomaly.
+// NodeExample is a counterexample: the smallest set of client operations that shows one anomaly in a Maelstrom node.
 type NodeExample struct {
 	// Anomaly names the broken rule, such as duplicate-id or G1c.
 	Anomaly string `json:"anomaly"`
 	// Text explains why these operations cannot all be right. It has no final full stop.
 	Text string `json:"text"`
-	// BeyondMaelstrom is set if Maelstrom lacks the rule, and so may pass the node.
+	// BeyondMaelstrom is true if the real Maelstrom does not check this rule, so the node might pass there.
 	BeyondMaelstrom bool `json:"beyond_maelstrom,omitempty"`
 	// Operations are in the order in which they began.
 	Operations []NodeOperation `json:"operations"`
@@ -18,14 +18,15 @@ type NodeExample struct {
 type NodeOperation struct {
 	Client string `json:"client"`
 	Node   int    `json:"node"`
-	Name   string `json:"name"` // of the node
+	Name   string `json:"name"` // The name of the node, such as n0.
 	// Text is the request and its answer in a few words, such as "read key 3 → 4".
 	Text string `json:"text"`
-	// Began and Ended are by Fleet.Now's clock. Without an answer, Ended is when the client stopped waiting.
+	// Began and Ended are times on the clock of Fleet.Now. If there was no response, Ended is when the client stopped
+	// waiting.
 	Began   time.Time   `json:"began"`
 	Ended   time.Time   `json:"ended"`
 	Outcome NodeOutcome `json:"outcome"`
-	// Culprit marks the operation at which the anomaly shows. A replay opens there.
+	// Culprit marks the operation that reveals the anomaly. A replay of the run opens at this operation.
 	Culprit bool `json:"culprit,omitempty"`
 }
 

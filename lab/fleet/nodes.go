@@ -17,7 +17,8 @@ type NodeReport struct {
 	Succeeded  int `json:"succeeded" says:"operations that got a valid answer"`
 	Unanswered int `json:"unanswered" says:"requests that got no answer in time"`
 	Wrong      int `json:"wrong" says:"echoes, IDs or final sums that are wrong"`
-	// Planned is how many operations the clients of a scenario make on average, if the nodes and the machine keep up.
+	// Planned is the expected number of client operations, given the scenario's rate and duration. Operations is lower
+	// if the nodes or the host cannot keep up.
 	Planned int `json:"planned,omitempty"`
 	// PerOperation and Stable are the same figures that Maelstrom reports. If no scenario runs clients, PerOperation is
 	// negative and Stable is nil.
@@ -28,7 +29,7 @@ type NodeReport struct {
 	Refused    int `json:"refused" says:"broadcasts that a node answered with an error"`
 	Invented   int `json:"invented" says:"values in a read that were never broadcast"`
 	Messages   int `json:"messages" says:"sent between nodes, replies included"`
-	// negative if there was no broadcast
+	// PerBroadcast is negative if there was no broadcast.
 	PerBroadcast float64 `json:"messages_per_broadcast" says:"messages between nodes for each broadcast"`
 	Bytes        int     `json:"message_bytes" says:"in the messages between nodes"`
 	Dropped      int     `json:"dropped" says:"messages that a fault or a limit dropped"`

@@ -28,7 +28,7 @@ type Asker interface {
 	Ask(ctx context.Context, peer int, request Post, within time.Duration) (*Message, error)
 }
 
-// ErrNoTopics is the ErrCannot error for peers that support only plain messages.
+// ErrNoTopics is returned if the peers support only plain messages. It matches ErrCannot.
 var ErrNoTopics = Cannot("these peers do not support topics, headers, kept values or transient messages: send a plain message")
 
 // Send publishes a message at a peer of any fleet.

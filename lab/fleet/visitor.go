@@ -49,8 +49,9 @@ func (n Network) Names(peer int) bool {
 	return slices.Contains(n.Isolated, peer) || slices.ContainsFunc(n.Groups, func(g []int) bool { return slices.Contains(g, peer) })
 }
 
-// WithBeside returns a copy of the network in which a visitor is on the same side as the given peer. If peer is 0, the
-// visitor's own number decides its side.
+// WithBeside returns a copy of the network in which a visitor (a peer that the lab did not start) is always on the same
+// side of a partition as the given peer. If peer is 0, that tie is removed, and the partition's groups decide the
+// visitor's side.
 func (n Network) WithBeside(visitor, peer int) Network {
 	beside := maps.Collect(maps.All(n.Beside))
 	beside[visitor] = peer

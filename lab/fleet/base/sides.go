@@ -10,10 +10,12 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// Host is an Engine that can put visitors on a side of a network partition.
+// Host is an Engine that can include visitors in a network partition. A visitor is a peer that has joined the mesh but
+// that the lab did not start.
 type Host interface {
-	// Sides returns the value for Network.Beside: it maps each visitor that must share a side with another peer to that peer.
-	// The error names a visitor that cannot be partitioned as n requires. The fleet calls Obey afterward.
+	// Sides decides on which side of the partition n each visitor is. In the result, beside[v] = p means that visitor v
+	// must be on the same side as peer p. Sides returns an error if it cannot partition some visitor as n requires. It
+	// changes no traffic: the fleet applies the result afterward by calling Obey.
 	Sides(ctx context.Context, n fleet.Network, visitors []Visitor) (beside map[int]int, err error)
 }
 
@@ -46,8 +48,8 @@ func (b *Fleet[R]) survey(ctx context.Context, within time.Duration) {
 	})
 }
 
-// Recut assigns sides to the visitors that have joined during a partition. The caller must hold Doing, and must then call
-// Obey.
+// Recut extends the current partition to visitors (peers that the lab did not start) that have joined since it began.
+// The caller must hold the mutex b.Doing, and must then call b.Obey to apply the result.
 func (b *Fleet[R]) Recut(ctx context.Context) error {
 	beside, err := b.sides(ctx, b.Network, surveyWithin)
 	if err != nil {
@@ -61,7 +63,7 @@ func (b *Fleet[R]) Recut(ctx context.Context) error {
 	return nil
 }
 
-// setNetwork changes Network. The caller holds Doing.
+// setNetwork sets b.Network and the roster's copy of it. The caller must hold the mutex b.Doing.
 func (b *Fleet[R]) setNetwork(n fleet.Network) {
 	b.Network = n
 	b.Mu.Lock()

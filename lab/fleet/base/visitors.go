@@ -12,20 +12,22 @@ import (
 )
 
 const (
-	// leftAfter is how long a visitor may have no link before it counts as having left. This does not apply if a partition
-	// explains the missing links.
+	// leftAfter is how long a visitor (a peer that the lab did not start) may have no link before it counts as having
+	// left. This does not apply if a partition explains the missing links.
 	leftAfter = 5 * time.Second
-	// maxOwnIDs limits how many IDs of the fleet's own runs are remembered. The oldest is dropped first. IDs of ended runs are
-	// needed because a link outlives its run by seconds.
+	// maxOwnIDs limits how many peer IDs the fleet remembers as its own. The oldest is dropped first. The IDs of ended
+	// peers must be kept too, because neighbors report a link for seconds after its peer has died. That link would
+	// otherwise look like one to a peer from outside.
 	maxOwnIDs = 4096
-	// meetWithin is how long a fleet that attaches to running peers may take to discover a new replica. meetOthersWithin is
-	// the same limit for a node whose name does not look like a replica's. During that time, the node is not treated as a
-	// visitor.
+	// These timeouts apply when the lab attaches to peers that another tool starts, such as Docker Compose. The lab may
+	// see a link to a new peer before it discovers that peer's container. It waits meetWithin before it treats such a
+	// peer as an outsider (a visitor), or meetOthersWithin if the peer's name does not look like a replica's.
 	meetWithin       = 30 * time.Second
 	meetOthersWithin = 3 * time.Second
 )
 
-// roster finds the visitors in the links that peers report. Places.Mu guards it.
+// roster tracks visitors: peers that the lab did not start, and that it knows only from the links which its own peers
+// report. Places.Mu guards it.
 type roster struct {
 	attached bool           // the fleet does not start the peers, so it discovers them late
 	ownIDs   []string       // the IDs of the fleet's own runs, newest last
@@ -47,8 +49,8 @@ type Visitor struct {
 	Neighbor int // the peer that is linked to the visitor and reported Addr; 0 if there is none now
 
 	linked time.Time // when the visitor last had a link, or was behind a partition
-	// witnesses are the peers on the visitor's side that had its last links. If those links end while these peers keep
-	// running, a partition is not the cause.
+	// witnesses lists the peers that last had links to the visitor and were not partitioned from it. If those links end
+	// while these peers keep running, the visitor must have left.
 	witnesses []int
 	unlinked  bool // the visitor has no link on its side
 }
@@ -84,8 +86,9 @@ func (b *Places[R]) Visitors() (list []fleet.Peer) {
 	return list
 }
 
-// visitors updates the roster and returns the visitors. If promptly is true, it does not wait to see whether a new node is one
-// of the fleet's replicas.
+// visitors updates and returns the list of peers that the lab did not start. unseated names those that exceed
+// fleet.MaxVisitors. An unknown peer is normally listed only after a delay, in case it is a replica that the lab has
+// yet to discover. If promptly is true, there is no delay.
 func (b *Places[R]) visitors(promptly bool) (all []Visitor, unseated []string) {
 	b.Mu.Lock()
 	defer b.Mu.Unlock()
@@ -97,7 +100,7 @@ func (b *Places[R]) visitors(promptly bool) (all []Visitor, unseated []string) {
 	return slices.Clone(b.roster.seats), slices.Clone(b.roster.unseated)
 }
 
-// began notes the ID of one of the fleet's own runs.
+// began records the peer ID of a process that belongs to the fleet, so that it is not mistaken for an outside peer.
 func (r *roster) began(id string) {
 	r.ownIDs = append(r.ownIDs, id)
 	r.ownIDs = r.ownIDs[max(0, len(r.ownIDs)-maxOwnIDs):]
@@ -130,7 +133,7 @@ func (r *roster) update(now time.Time, promptly bool) {
 	}
 }
 
-// witness brings a visitor's witnesses up to date.
+// witness updates v.witnesses, the peers that last had links to v and were not partitioned from it.
 func (r *roster) witness(v *Visitor) {
 	var near []int
 	for peer, told := range r.reports {

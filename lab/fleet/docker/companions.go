@@ -20,13 +20,16 @@ import (
 	"hearsay/peer/hook"
 )
 
-// A network partition applies to a user's container in one of three ways. A helper is a container that filters its packets.
+// This file extends a network partition to a user's own containers. A container is partitioned in one of three cases.
+// In the last two, the lab starts a helper container that filters the container's packets.
 //
-//	it shares a peer's network namespace   the peer's own packet filter applies to it
-//	it has the label labelBeside           it gets a helper, and is on the side of the peer in the label
-//	it runs a node that links to peers     it gets a helper, and is on the side that the partition gives that visitor
+// If the container shares a peer's network namespace, that peer's packet filter already applies to it.
 //
-// All other containers, such as the collector, stay reachable from every side.
+// If it has the label labelBeside, it is put on the side of the peer that the label names.
+//
+// If it runs a hearsay node that links to the lab's peers, it is put on the side that the partition gives that node.
+//
+// All other containers, such as the trace collector, stay reachable from every side.
 
 // labelBeside is the container label that names the peer whose side of a partition the container is on: "peer-3" or "3". The
 // value "peer" means the peer with the same replica number as the container.
@@ -51,7 +54,7 @@ type bystander struct {
 	labels   map[string]string
 }
 
-// companions is what a fleet knows about users' containers. The lock Doing guards it.
+// companions holds the state for partitioning a user's own containers. The mutex Fleet.Doing guards it.
 type companions struct {
 	placed  map[string]companion // keyed by endpoint ID, which changes when a container restarts or is reconnected
 	helpers map[string]*session  // the helper of each container, keyed by endpoint ID
@@ -69,7 +72,8 @@ func (f *Fleet) Sides(ctx context.Context, n fleet.Network, visitors []base.Visi
 			return nil, err
 		}
 	}
-	// Put the visitors that the partition lists first, so that they decide the sides of their containers.
+	// Sort the visitors that the partition names explicitly to the front. If a container runs several visitors, the
+	// first one decides the container's side.
 	slices.SortStableFunc(visitors, func(a, b base.Visitor) int { return rank(n, a) - rank(n, b) })
 	beside := map[int]int{}
 	for _, v := range visitors {
@@ -105,8 +109,9 @@ func (f *Fleet) nameOf(number int) string {
 	return p.Name
 }
 
-// companyOf returns the peer or visitor whose side a visitor must be on, or 0 if there is nothing to partition. In a container
-// without labelBeside, the first visitor decides the side of that container.
+// companyOf returns the number of the peer with which v must share a side of a partition, for example because both run
+// in one container. v is a visitor: a peer that the lab did not start. The result is 0 if v needs no partitioning. In a
+// container without labelBeside, the first visitor decides the side for all.
 func (f *Fleet) companyOf(v base.Visitor, others []bystander) (int, error) {
 	at, _ := netip.ParseAddrPort(v.Addr) // an invalid address matches no container
 	if at.Addr().IsLoopback() {

@@ -14,8 +14,9 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// NewClient returns a client of the engine that the docker command would use: that of DOCKER_HOST, or else that of the
-// current context. Docker Desktop, Colima and rootless engines are found by their contexts.
+// NewClient returns a client for the Docker daemon that the docker command would use. That is the daemon in
+// DOCKER_HOST, or else the daemon of the current Docker context. Docker Desktop, Colima and rootless Docker are usually
+// reachable only through a context.
 func NewClient() (*client.Client, error) {
 	dir := configDir()
 	name, err := currentContext(dir)

@@ -19,14 +19,16 @@ import (
 	"hearsay/peer/node"
 )
 
-// A member is a peer of the fleet whose node runs in this process and is started by a user's code. The member's Config.Network
-// intercepts node.Start, and then communicates with the fleet in the same way as a peer process.
+// A member is a peer that a user's own code, usually a test, starts inside this process with node.Start. The lab can
+// inject faults into it like into any other peer. For that, the member's Config.Network intercepts node.Start, and
+// connects the node to the fleet in the same way as a separate peer process.
 
-// memberKey is the Key of a member's place.
+// memberKey is the value of Place.Key for a peer that runs inside this process.
 const memberKey = "member"
 
-// Member reserves a place for a node in this process. It returns the place's number and the Config to start the node with.
-// Each call of node.Start with that Config is a new run of the peer. A run must end before the next one begins.
+// Member reserves a peer number for a node that the caller starts in this process. It returns the number, and the
+// Config to pass to node.Start. Calling node.Start again with that Config restarts the peer. The previous node must be
+// closed first.
 func (f *Fleet) Member(name string) (number int, cfg node.Config, err error) {
 	f.Doing.Lock()
 	defer f.Doing.Unlock()
@@ -57,7 +59,7 @@ var errWrapped = errors.New("the Network of a lab's member cannot be wrapped: pa
 
 func (*memberNetwork) Listen(string) (net.Listener, error) { return nil, errWrapped }
 
-// StartNode begins a run of the member.
+// StartNode is called by node.Start. It starts the node inside this process, and registers it as a peer of the fleet.
 func (m *memberNetwork) StartNode(cfg node.Config, pause hook.PauseFunc) (*node.Node, error) {
 	f, p := m.fleet, m.place
 	f.Doing.Lock()
@@ -110,7 +112,8 @@ func (m *memberNetwork) adapt(cfg *node.Config) (err error) {
 	return err
 }
 
-// awaitEnd waits until the fleet knows that the member's last node was closed. The caller holds Doing.
+// awaitEnd waits until the fleet has recorded the end of the previous in-process node of peer p. The caller must hold
+// the mutex f.Doing.
 func (f *Fleet) awaitEnd(p *place) error {
 	if p.Run == nil || p.Run.member == nil {
 		return nil
@@ -172,7 +175,7 @@ func (r *run) endMember(how fleet.FaultKind) {
 	<-r.ended
 }
 
-// pauseMember stops the loop of a member's node.
+// pauseMember suspends the event loop of an in-process node, in place of the SIGSTOP that a separate process would get.
 func (r *run) pauseMember() error {
 	if !r.member.Pause() {
 		return fmt.Errorf("%s has ended", r.place.Info.Name)

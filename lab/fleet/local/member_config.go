@@ -13,7 +13,7 @@ import (
 	"hearsay/peer/units"
 )
 
-// memberConfig is the Config of a node that is set up like the fleet's processes.
+// memberConfig returns the Config for an in-process node, with the same settings as the fleet's peer processes.
 func (f *Fleet) memberConfig(name string) (node.Config, error) {
 	cfg := node.Config{Name: name, Listen: "127.0.0.1:0"}
 	if err := wire.CheckName(name); err != nil {

@@ -9,9 +9,10 @@ import (
 	"hearsay/lab/fleet/base"
 )
 
-// This engine injects faults inside the lab's own peers, so it cannot partition two visitors from each other. All visitors are
-// therefore on one side, including visitors that join later or that no peer has seen. The peers on every other side accept
-// connections only from the fleet's own peers.
+// A visitor is a peer that has joined the mesh but that the lab did not start. This engine injects faults inside its
+// own peers, so it cannot partition two visitors from each other. All visitors are therefore on one side of a
+// partition, including those that join later or that no peer has seen. The peers on every other side accept connections
+// only from the fleet's own peers.
 
 // Sides implements base.Host.
 func (f *Fleet) Sides(_ context.Context, n fleet.Network, visitors []base.Visitor) (map[int]int, error) {

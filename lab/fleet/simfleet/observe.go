@@ -12,15 +12,16 @@ import (
 // heartbeats are the frames that idle peers exchange. They change nothing that an observer could see.
 var heartbeats = []string{"PING", "PONG", "ROOT"}
 
-// Observe attaches an observer to a fleet whose time advances only in Sleep. The fleet then records its Frames, calls instant
-// whenever something has happened, and calls spans with a copy of each span. Observing does not change the run. Call Observe
-// before the first peer starts. The instant function may query the fleet, but must not change it.
+// Observe attaches an observer to a fleet whose virtual time advances only in Sleep. From then on, the fleet logs its
+// frames (see Frames), calls instant after each simulated instant in which something happened, and calls spans with a
+// copy of each trace span. Observing does not change the simulation. Call Observe before the first peer starts. The
+// function instant may query the fleet, but must not change it.
 func (f *Fleet) Observe(instant func(), spans func(*tracepb.ResourceSpans)) {
 	f.keepFrames()
 	f.frames.Await(framelog.Filter{Skip: heartbeats})
 	f.instant = instant
-	// Withhold spans from the fleet's own receiver until it would get them without an observer. Otherwise a scenario that
-	// waits for spans would end earlier.
+	// An observer makes the fleet collect spans more often. Hold them back from the fleet's usual receiver until the
+	// normal collection time. Otherwise a scenario that waits for spans would end earlier when it is observed.
 	first := f.spans.tell
 	var withheld []*tracepb.ResourceSpans
 	f.spans.tell = func(rs *tracepb.ResourceSpans) {

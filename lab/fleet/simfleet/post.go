@@ -95,7 +95,8 @@ func (f *Fleet) publish(p *place, post *fleet.Post) (seq uint64, err error) {
 	return p.host.Post(head, post.Keep, post.Text)
 }
 
-// published is called when a peer has published a message. If the fleet did not request that message, it is a copy of a value.
+// published is called when a peer has published a message. If the fleet did not request that message, the peer has
+// republished a kept value on its own.
 func (f *Fleet) published(p *place, seq uint64) {
 	if len(p.queued) > 0 && p.queued[0] == seq {
 		p.queued = p.queued[1:]
