@@ -69,8 +69,8 @@ func (f *Fleet) StartClients(gap, lasts time.Duration, perNode int) {
 	f.locked(func() { f.cluster.StartClients(gap, lasts, perNode) })
 }
 
-// AwaitClients waits until all operations have been sent, and have completed or timed out. It returns early if the fleet is
-// Broken.
+// AwaitClients waits until all operations have been sent, and have completed or timed out. It returns early if a node
+// has violated Maelstrom's protocol.
 func (f *Fleet) AwaitClients(ctx context.Context) error {
 	return f.until(ctx, func() bool { return !f.cluster.Busy() || f.cluster.Broken() })
 }
@@ -98,12 +98,12 @@ func (f *Fleet) Conclude(ctx context.Context) {
 	f.locked(func() { f.cluster.TakeResults(results) })
 }
 
-// RequireProgress says how soon after the last fault a store must work again. Zero requires nothing.
+// RequireProgress sets how soon after the last fault a lin-kv node must acknowledge a write. Zero disables the check.
 func (f *Fleet) RequireProgress(within time.Duration) {
 	f.locked(func() { f.cluster.RequireProgress(within) })
 }
 
-// Loss describes how a node lacks the value of the nth broadcast, which counts from 1.
+// Loss returns the evidence that the given node lacks the value of the nth broadcast. The first broadcast has nth = 1.
 func (f *Fleet) Loss(nth, node int) (loss maelstrom.Loss) {
 	f.locked(func() { loss = f.cluster.Loss(nth, node) })
 	return loss

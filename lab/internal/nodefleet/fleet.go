@@ -38,7 +38,7 @@ type Config struct {
 	Spans    func(...*tracepb.ResourceSpans)
 }
 
-// Fleet is a fleet.Fleet.
+// Fleet implements fleet.Fleet for a user's Maelstrom nodes, each of which is a child process.
 type Fleet struct {
 	fleet.Hub // events are queued while mu is held, and delivered after it is released
 	cfg       Config
@@ -99,7 +99,8 @@ func (f *Fleet) locked(do func()) {
 	do()
 }
 
-// deliver wakes the cluster for delayed messages. It has a goroutine of its own, so that a slow watcher adds no delay.
+// deliver delivers delayed messages when their timer fires. Taking the lock is enough, because Fleet.lock advances the
+// cluster's clock. deliver runs in its own goroutine, so that a slow event subscriber cannot delay messages.
 func (f *Fleet) deliver() {
 	for {
 		select {
@@ -122,7 +123,8 @@ func (f *Fleet) poll() {
 	}
 }
 
-// stalling is how long the lab has stalled since the last poll. The caller holds mu.
+// stalling returns by how much the next poll is overdue, which counts as time in which the host did not run the lab.
+// The caller must hold f.mu.
 func (f *Fleet) stalling() time.Duration { return max(0, time.Since(f.polled)-stallFrom) }
 
 // flush gives the watchers all events and spans so far.

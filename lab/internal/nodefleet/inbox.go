@@ -56,7 +56,7 @@ func (in *inbox) copyTo(pipe *os.File) {
 	defer closeAll(pipe)
 	for lines := in.take(); len(lines) > 0; lines = in.take() {
 		if _, err := pipe.Write(lines); err != nil {
-			return // the cluster notices the node's end, or its silence
+			return // The error needs no report: the node has exited, or its requests will time out.
 		}
 	}
 }

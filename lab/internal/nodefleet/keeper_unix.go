@@ -43,14 +43,16 @@ func supported() error {
 }
 
 func keep() int {
-	runtime.LockOSThread() // the node dies with the thread that started it
+	// Linux sends the node its parent-death signal when the thread that started it exits, so keep that thread alive.
+	runtime.LockOSThread()
 	syscall.CloseOnExec(lifelineFD)
 	syscall.CloseOnExec(reportFD)
 	report := os.NewFile(reportFD, "report")
 	ctx, release := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer release()
 	go func() {
-		_, _ = io.Copy(io.Discard, os.NewFile(lifelineFD, "lifeline")) // any end counts
+		// Block until the lab closes the pipe or dies. An error means the same.
+		_, _ = io.Copy(io.Discard, os.NewFile(lifelineFD, "lifeline"))
 		release()
 	}()
 	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", os.Args[1])
@@ -59,13 +61,13 @@ func keep() int {
 	cmd.Stderr = os.Stderr
 	adoptOrphans(cmd)
 	role.Detach(cmd)
-	// The lab may have gone, so a report that cannot be written changes nothing.
+	// Errors from writing to report are ignored. They mean that the lab has exited, so nothing reads the report.
 	if err := cmd.Start(); err != nil {
 		_, _ = fmt.Fprintln(report, "0\n", err)
 		return 1
 	}
 	_, _ = fmt.Fprintln(report, cmd.Process.Pid)
-	_ = cmd.Wait() // ProcessState says it
+	_ = cmd.Wait() // cmd.ProcessState has the exit status.
 	signalGroup(cmd.Process.Pid, syscall.SIGKILL)
 	killOrphans()
 	_, _ = fmt.Fprintln(report, cmd.ProcessState)
@@ -74,17 +76,18 @@ func keep() int {
 
 func signalGroup(group int, s syscall.Signal) {
 	if group > 1 {
-		_ = syscall.Kill(-group, s) // it may have ended
+		_ = syscall.Kill(-group, s) // The process group may have exited already.
 	}
 }
 
-// kept is a node and its keeper, as the lab sees them.
+// kept is the lab's handle on a node process and its keeper, the supervisor process that kills the node if the lab
+// dies.
 type kept struct {
 	pipes
 	keeper   *exec.Cmd
 	lifeline *os.File
 	report   *os.File
-	group    atomic.Int64  // 0 unless the node runs
+	group    atomic.Int64  // The node's process group ID. It is 0 unless the node is running.
 	started  chan struct{} // closed when group was reported
 }
 
@@ -138,7 +141,7 @@ func (k *kept) wait() string {
 		signalGroup(group, syscall.SIGKILL)
 	}
 	k.group.Store(0)
-	_ = k.keeper.Wait() // ProcessState says it
+	_ = k.keeper.Wait() // k.keeper.ProcessState has the exit status.
 	return cmp.Or(strings.TrimSpace(lines.Text()), k.keeper.ProcessState.String())
 }
 
@@ -148,7 +151,8 @@ func (k *kept) working() bool {
 	return group == 0 || runnable(group)
 }
 
-// release closes the lifeline, which makes the keeper kill the node.
+// release kills the node. It closes the pipe that the node's supervisor process watches, and the supervisor then kills
+// the node and its descendants.
 func (k *kept) release() { closeAll(k.lifeline) }
 
 var signals = map[fleet.FaultKind]syscall.Signal{fleet.Stop: syscall.SIGTERM, fleet.Pause: syscall.SIGSTOP, fleet.Resume: syscall.SIGCONT}

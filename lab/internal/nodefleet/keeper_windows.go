@@ -18,18 +18,19 @@ import (
 // On Windows, a job object replaces the keeper process. It contains the node and all its descendants, and ends with the lab.
 
 const (
-	// workingShare is the share of one core from which a node counts as working. An idle one with timers uses less.
+	// workingShare is the CPU usage, as a fraction of one core, from which a node counts as busy. An idle node that
+	// only runs timers uses less.
 	workingShare = 0.02
 	// killWithin is how long killed processes are waited for. Only one that hangs in a driver takes more than an instant.
 	killWithin = 5 * time.Second
 )
 
-// Main does nothing here, since the keeper is no process.
+// Main does nothing on Windows, where a job object replaces the supervisor process that Unix needs.
 func Main() {}
 
 func supported() error { return nil }
 
-// kept is a node and its job.
+// kept is the lab's handle on a node process, and on the Windows job object that contains the node and its descendants.
 type kept struct {
 	pipes
 	shell *os.Process
@@ -112,7 +113,7 @@ func (k *kept) working() bool {
 	}
 	usage, err := k.job.Usage()
 	if err != nil {
-		return true // startWithin still bounds the wait
+		return true // Assume that the node is busy. The timeout startWithin still ends the wait.
 	}
 	share := (usage.CPU - k.used).Seconds() / time.Since(k.lookedAt).Seconds()
 	k.used = usage.CPU
@@ -135,7 +136,8 @@ func (k *kept) signal(fault fleet.FaultKind) (err error) {
 	switch {
 	case k.job == nil:
 	case fault == fleet.Stop:
-		// There is no SIGTERM, and Ctrl+Break makes a JVM print its threads among its messages.
+		// Windows has no SIGTERM, so close the node's input instead. Ctrl+Break is no substitute, because it makes a
+		// JVM print a thread dump to standard output, among the node's messages.
 		closeAll(k.stdin)
 	case fault == fleet.Resume:
 		k.paused.Resume()

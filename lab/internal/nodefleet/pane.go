@@ -12,7 +12,7 @@ type Stderr struct {
 	Reads   int      `json:"reads"`   // the number of lines hidden because they only log a client's read or its response
 }
 
-// Pane collects a node's lines into a Stderr. The zero value is ready to use.
+// Pane collects the last lines of a node's standard error for display on the web page. The zero value is ready to use.
 type Pane struct{ shown Stderr }
 
 // Add takes the next line.
@@ -50,7 +50,7 @@ var (
 // second.
 func quotesRead(line string) bool {
 	if !strings.Contains(line, "read") && !strings.Contains(line, "messages") {
-		return false // cheaply, as for most lines
+		return false // A fast path that spares most lines the regular expressions.
 	}
 	message := namesClient.MatchString(line) && namesRead.MatchString(line)
 	body := !message && quotedRead.MatchString(line) && !namesOther.MatchString(line)

@@ -14,9 +14,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// adoptOrphans makes the keeper the parent of each descendant that loses its own, even outside the node's process group.
+// adoptOrphans makes this process a subreaper: it becomes the parent of every orphaned descendant, even of one that has
+// left the node's process group. It also makes the kernel kill cmd when this process dies.
 func adoptOrphans(cmd *exec.Cmd) {
-	_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) // where a sandbox forbids it, the group is still killed
+	// If a sandbox forbids the call, the node's process group is still killed.
+	_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 }
 
@@ -66,7 +68,8 @@ func tasks(pattern string) (list []task) {
 	for _, file := range files {
 		stat, _ := os.ReadFile(file) // it is empty if the task has gone
 		id, _, _ := bytes.Cut(stat, []byte(" "))
-		afterName := stat[bytes.LastIndexByte(stat, ')')+1:] // the name may hold anything
+		// The command name in parentheses may itself contain spaces and parentheses.
+		afterName := stat[bytes.LastIndexByte(stat, ')')+1:]
 		var t task
 		if _, err := fmt.Sscan(string(id)+string(afterName), &t.id, &t.state, &t.parent, &t.group); err == nil {
 			list = append(list, t)

@@ -18,7 +18,8 @@ const (
 	// maxTail is how many lines of a node's standard error are kept for the page, and maxLogLine how many bytes of each.
 	maxTail    = 200
 	maxLogLine = 1000
-	// logBatch is how many lines are read in a tick. A node that logs faster has to wait.
+	// logBatch is how many lines of a node's standard error are read per tick. A node that logs faster blocks on its
+	// pipe.
 	logBatch = 200
 	// lastLines is how many lines are shown when a node ends. It is enough for a stack trace.
 	lastLines = 30
@@ -67,7 +68,7 @@ func shorten(text string, most int) string {
 	return quantity.Cut(text, most) + "…"
 }
 
-// tail is the newest lines of a node.
+// tail holds the newest lines of a node's standard error.
 type tail struct {
 	mu   sync.Mutex
 	pane Pane
@@ -91,7 +92,7 @@ func (t *tail) begin(run int) {
 	t.last = nil
 }
 
-// lastWords are the last lines of the present run.
+// lastWords returns the last lines that the node's current process has written to standard error.
 func (t *tail) lastWords() []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
