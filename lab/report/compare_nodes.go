@@ -27,7 +27,7 @@ const (
 // rareFigures lists the figures that are shown only if they are nonzero in one of the runs.
 var rareFigures = []string{"refused", "invented", "pending", "never_read", "unanswered", "dropped", "unrecognized"}
 
-// implied are the expectations that a verdict lists only if they fail.
+// implied lists the checks that every run has, but that appear among its expectations only if they fail.
 var implied = []string{"protocol", "steps"}
 
 func (c Comparison) ofNodes() bool { return c.A.Verdict.Nodes != nil || c.B.Verdict.Nodes != nil }

@@ -11,8 +11,9 @@ import (
 	"hearsay/lab/sim"
 )
 
-// Cost is the cost of the broadcast over a whole run. In contrast, the verdict's rmr and ldh cover only the time without
-// faults. A negative value means not measured.
+// Cost measures the redundancy and path lengths of the broadcast over a whole run, including faults. The figures rmr
+// (relative message redundancy) and ldh (last delivery hop) measure the same, but only while there is no fault. A
+// negative value means not measured.
 type Cost struct {
 	Copies   float64 `json:"copies" says:"received for each delivery, in the whole run"`
 	HopsMean float64 `json:"hops_mean" says:"links to the farthest peer, on average, in the whole run"`
@@ -103,8 +104,8 @@ func (d *Data) figures() []quantity.Figure {
 	return slices.DeleteFunc(all, func(f quantity.Figure) bool { return d.foreign && slices.Contains(unknownOfForeign, f.Name) })
 }
 
-// saysOfRun overrides the descriptions of some figures. A live lab measures them for its latest fault, but a run for its
-// worst step.
+// saysOfRun overrides the descriptions of two figures for a scenario's report. The default descriptions are for a live
+// lab, which shows the recovery from the latest fault. A report shows the slowest recovery of the run.
 var saysOfRun = map[string]string{
 	"healed_ms": "the longest from a step to a whole mesh, even if further steps came between",
 	"flowed_ms": "the longest from a step until a message sent after it was at all peers",
@@ -112,6 +113,6 @@ var saysOfRun = map[string]string{
 
 // decimals formats v with at most the given number of decimal places.
 func decimals(v float64, most int) string {
-	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'f', most, 64), 64) // it reads what it has written
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'f', most, 64), 64) // Parsing the output of FormatFloat cannot fail.
 	return strconv.FormatFloat(rounded, 'f', -1, 64)
 }

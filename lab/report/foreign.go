@@ -9,7 +9,8 @@ import (
 // Peers of another system report only what they publish and deliver. A report omits everything that the lab cannot know
 // about them.
 
-// unknownOfForeign are the figures that need links, hops or a peer's own counters.
+// unknownOfForeign lists the figures that cannot be measured for another messaging system, because they need its links,
+// hop counts or internal counters.
 var unknownOfForeign = []string{
 	"copies", "hops_mean", "hops_max", "rmr", "ldh_mean", "ldh_max", "formed_ms", "healed_ms", "announcements_per_s",
 }

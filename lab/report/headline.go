@@ -9,7 +9,7 @@ import (
 	"hearsay/lab/quantity"
 )
 
-// headline is one of the five figures with which a page begins.
+// headline is one of the five key figures at the top of an HTML report.
 type headline struct {
 	Name, Value, Text string
 	Bad               bool
@@ -119,7 +119,9 @@ func (d *Data) recovery() headline {
 	return h
 }
 
-// leftOut returns a sentence about the step that makes healed_ms longer than the slowest recovery, or "" if there is none.
+// leftOut explains a mismatch in the report. The headline shows the slowest recovery that finished before the next
+// step. The figure healed_ms can be longer, because it also counts recoveries that overlapped the next step. leftOut
+// returns a sentence that names such a step, or "" if there is none.
 func leftOut(steps []step, slowest time.Duration) (sentence string) {
 	for _, s := range steps {
 		if s.Kind != begin && !s.Harmless() && s.Meshed > slowest {

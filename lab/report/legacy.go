@@ -135,7 +135,8 @@ func (d *Data) readLegacySamples(from io.Reader) error {
 	})
 }
 
-// maxEventLine bounds a line of events.jsonl, as the release that wrote it did when reading.
+// maxEventLine limits the length of a line in an old run's events.jsonl. The release that wrote such files used the
+// same limit.
 const maxEventLine = 1 << 20
 
 func (d *Data) readLegacyHeals(from io.Reader) error {

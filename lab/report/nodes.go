@@ -36,7 +36,8 @@ func (w nodeWords) Value(nth int) int {
 	return maelstrom.Value(nth)
 }
 
-// nodeName is empty unless the number is that of a user's own node.
+// nodeName returns the Maelstrom name, such as n0, of the node with the given number. It returns "" if the run did not
+// use Maelstrom nodes, or if number is 0.
 func (f *Folder) nodeName(number int) string {
 	if f.engine != maelstrom.Engine || number == 0 {
 		return ""
@@ -59,13 +60,14 @@ func (d *Data) writePeerTable(file, head string, rows func(emit func(...any))) e
 	})
 }
 
-// unknownOfNodes are the figures that mean nothing for a set of values, or that fleet.NodeReport has under another name.
+// unknownOfNodes lists the figures that a report on Maelstrom nodes omits. They either do not apply to such nodes, or
+// appear in fleet.NodeReport under another name.
 var unknownOfNodes = []string{
 	"copies", "rmr", "ldh_mean", "ldh_max", "formed_ms", "healed_ms", "announcements_per_s",
 	"published", "expired", "duplicated", "out_of_order", "unexpected",
 }
 
-// Figures that do not need broadcasts.
+// These lists name the figures that are meaningful in workloads other than broadcast.
 var (
 	ofClients      = []string{"operations", "succeeded", "unanswered", "msgs_per_op"}
 	ofAllWorkloads = []string{"peers", "messages", "message_bytes", "dropped"}
@@ -75,7 +77,7 @@ func broadcasts(nodes *fleet.NodeReport) bool {
 	return nodes.Workload == "" || nodes.Workload == string(maelstrom.Broadcast)
 }
 
-// hadClients reports whether a run has Maelstrom's figures.
+// hadClients reports whether the run had Maelstrom-style clients, and so has figures such as messages per operation.
 func hadClients(nodes *fleet.NodeReport) bool {
 	return nodes.Operations > 0 && nodes.PerOperation >= 0
 }
@@ -137,7 +139,7 @@ func (d *Data) nodeMessages() headline {
 	return headline{Name: name, Value: decimals(nodes.PerBroadcast, 1), Text: "Between nodes, for each broadcast" + byType(nodes) + "."}
 }
 
-// byType lists the counts of messages in brackets, the highest first.
+// byType returns the message counts by type, the highest first, as in " (in all 40 gossip, 38 gossip_ok)".
 func byType(nodes *fleet.NodeReport) string {
 	if len(nodes.Types) == 0 {
 		return ""
@@ -149,7 +151,8 @@ func byType(nodes *fleet.NodeReport) string {
 	return " (in all " + quantity.Join(types, ", ", count) + ")"
 }
 
-// nodeOutcomes is the table of a verdict's expectations. A large stall comes before it, since it can explain what follows.
+// nodeOutcomes formats a table of a run's expectations and their results. If the host stalled the lab for long, a
+// warning comes first, because the stall may explain the failures.
 func nodeOutcomes(v *scenario.Verdict) string {
 	var b strings.Builder
 	if warning := stallWarning(v); warning != "" {
@@ -164,7 +167,8 @@ func nodeOutcomes(v *scenario.Verdict) string {
 	return b.String()
 }
 
-// stallWarning is empty unless the machine held the lab up for a large part of a run of nodes.
+// stallWarning returns a warning if an overloaded host stalled the lab for a large part of a run of Maelstrom nodes.
+// Otherwise it returns "".
 func stallWarning(v *scenario.Verdict) string {
 	nodes := v.Nodes
 	if nodes == nil || !nodes.SlowMachine && !maelstrom.LargeStall(nodes) {

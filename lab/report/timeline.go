@@ -13,7 +13,7 @@ import (
 	"hearsay/lab/watch"
 )
 
-// begin is the kind of the mark of the peers' start.
+// begin is the Kind of the scenario.Mark that records the initial start of the peers.
 const begin = "begin"
 
 // step is a row of the timeline.
@@ -57,17 +57,20 @@ func (d *Data) steps() (list []step) {
 		if cut {
 			s.whole = "each side"
 		} else if parted {
-			s.harmless = false // peers linked again while the lab was still ending the cut
+			// The step did break the mesh. The peers had merely reconnected before the lab finished ending the
+			// partition.
+			s.harmless = false
 		}
 		mended := m.From() + m.Meshed
 		overtaken := slices.IndexFunc(d.Marks[i+1:], func(next scenario.Mark) bool {
-			// A fault that ends before peers notice it leaves the mesh whole at that very moment.
+			// The mesh did not recover on its own if the next step changed links first. The same holds if that step
+			// undid the fault before any peer noticed it, in which case the recovery time equals that step's time.
 			return next.Relinks() && next.At < mended || next.Kind == undoes[m.Kind] && next.At == mended
 		})
 		s.recovered = m.Meshed >= 0 && !s.harmless && overtaken < 0
 		parted = cut && (parted || s.recovered)
 		if m.Kind == begin {
-			s.Flowed = -1 // it would measure when the scenario first sends
+			s.Flowed = -1 // For the first step, this would only measure when the scenario first sends a message.
 		}
 		s.Bars = []bar{d.bar("fault", m.At, s.until)}
 		switch {
