@@ -20,7 +20,7 @@ type blackoutCmd struct {
 	For   time.Duration `default:"${blackout}" help:"How long the power stays off; Ctrl+C brings it back earlier."`
 }
 
-// Help is what --help says beside the flags.
+// Help returns the extra text that --help prints for this command.
 func (c *blackoutCmd) Help() string {
 	return "Peers have data folders if the lab was started with --data. Without them they come back empty. " +
 		"A killed process leaves what it has written in the page cache: only --engine sim drops what was not synced."

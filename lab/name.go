@@ -8,13 +8,15 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// usualName is the program's name in a checkout and in the image, and the one that messages are written with.
+// usualName is the program's name in a source checkout and in the Docker image. Messages that suggest a command are
+// written with this name, and withName replaces it.
 const usualName = "lab"
 
 // programName is the name by which the program was called: hearsay-lab once it is installed. Only main sets it.
 var programName = usualName
 
-// suggestion matches what may be a suggested command, such as "lab start", with the word before it if that is an article.
+// suggestion matches text that may be a suggested command, such as "lab start". It also captures a preceding "the", "a"
+// or "no", which shows that "lab" is a noun, as in "the lab runs".
 var suggestion = regexp.MustCompile("(^|[ (`]|\\b(?:[Tt]he|[Aa]|[Nn]o) )" + usualName + ` (--help|[a-z]+)\b`)
 
 // withName replaces "lab" with the program's actual name in the commands that text suggests. The libraries that write these

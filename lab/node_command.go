@@ -11,14 +11,14 @@ import (
 	"strings"
 )
 
-// Hints for the usual mistakes in the command of --node.
+// This file detects common mistakes in the command given to --node, and suggests a fix.
 
 // interpreters maps a source file's extension to the command that runs it.
 var interpreters = map[string]string{".py": pythonCommand(), ".js": "node", ".mjs": "node", ".rb": "ruby", ".go": "go run"}
 
 func pythonCommand() string {
 	if runtime.GOOS == "windows" {
-		return "python" // its installer there makes no python3
+		return "python" // Python's Windows installer creates no python3 command.
 	}
 	return "python3"
 }
@@ -44,7 +44,8 @@ func checkProgram(command string) error {
 	return nil
 }
 
-// lacksExtension reports whether a program has no extension, and none is found with one.
+// lacksExtension reports whether program has no file extension, and Windows finds no executable by adding one such as
+// .exe.
 func lacksExtension(program string) bool {
 	path, _ := exec.LookPath(program) // empty if there is none
 	return path == "" && filepath.Ext(program) == ""

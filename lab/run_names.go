@@ -16,7 +16,7 @@ import (
 	"hearsay/lab/scenarios"
 )
 
-// maxSlips is the most typos that a word may have for a name to be suggested.
+// maxSlips is the largest number of typos in a scenario name for which the lab still suggests the correct name.
 const maxSlips = 2
 
 // listWidth keeps a list of names within a terminal of 80 columns.
@@ -28,7 +28,8 @@ func loadScenario(name string, forNodes bool) (*scenario.Scenario, error) {
 	if err == nil {
 		return sc, nil
 	}
-	// A folder of that name is probably the --out of an earlier run.
+	// Ignore a folder with this name, which is probably the --out folder of an earlier run, and look for a built-in
+	// scenario.
 	if info, statErr := os.Stat(name); !errors.Is(statErr, os.ErrNotExist) && (statErr != nil || !info.IsDir()) {
 		return nil, err
 	}

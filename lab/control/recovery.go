@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// recoveryTimeout is how long the lab waits for the mesh to recover. After a fault that closes no connection, recovery takes
-	// three seconds.
+	// recoveryTimeout is how long the lab waits for the mesh to recover. It leaves a wide margin: even a silent fault,
+	// which closes no connection, is detected and repaired in about three seconds.
 	recoveryTimeout = 15 * time.Second
 	// slotsWithin is how long the lab waits for peers to replace lost links. After some faults they replace none.
 	slotsWithin = time.Second

@@ -9,7 +9,7 @@ import (
 	"hearsay/lab/watch"
 )
 
-// nodes makes a fleet of a user's own program.
+// nodes sets up the engine to run a user's own Maelstrom node program instead of hearsay peers.
 func (e *Engine) nodes(c Config) (err error) {
 	if len(c.Flags) > 0 || c.Data {
 		return errors.New("--node: options, --set and data folders are for hearsay's own peers: leave them out, and put the node's flags into its command")

@@ -8,7 +8,8 @@ import "embed"
 //go:embed *.yaml sim/*.yaml
 var Files embed.FS
 
-// Exercises are the scenarios for a user's own node, with the challenges. They are no lessons.
+// Exercises holds the scenarios that test a user's own Maelstrom node, including the challenges. The web page does not
+// show them as lessons.
 //
 //go:embed exercises/*.yaml
 var Exercises embed.FS

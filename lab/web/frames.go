@@ -18,14 +18,15 @@ import (
 )
 
 const (
-	// maxRows is how many packets one answer may have, and maxFilter how many verbs or peers a filter may name.
+	// maxRows limits the packets in one HTTP response. maxFilter limits the frame types, and the peers, that a
+	// request's filter may name.
 	maxRows   = 500
 	maxFilter = 256
 )
 
 var errNotSimulated = fleet.Cannot("only simulated peers can be paused, and show their frames: start the lab with --engine sim, or open a lesson")
 
-// simulator is a fleet whose time can be stopped, and whose frames are known.
+// simulator is a fleet whose clock can be paused and stepped, and that logs the frames which its peers exchange.
 type simulator interface {
 	Pace() fleet.Pace
 	SetPace(fleet.Pace) error
@@ -138,7 +139,8 @@ func (p *page) frames(r *http.Request) (*framelog.Window, error) {
 	return &w, nil
 }
 
-// readCount reads how many packets of one sort a request wants.
+// readCount parses the query parameter name as a number of packets from 1 to maxRows. It uses byDefault if the
+// parameter is missing.
 func readCount(q url.Values, name, byDefault string) (int, error) {
 	n, err := strconv.Atoi(cmp.Or(q.Get(name), byDefault))
 	if err != nil || n < 1 || n > maxRows {
@@ -163,7 +165,7 @@ func (p *page) framesOf(r *http.Request) (log *framelog.Log, now float64, err er
 	return s.Frames(), framelog.Millis(p.cfg.Fleet.Now()), nil
 }
 
-// readMoment reads Unix milliseconds, to the microsecond.
+// readMoment parses a time in Unix milliseconds, and rounds it to the microsecond.
 func readMoment(text string) (float64, error) {
 	at, err := strconv.ParseFloat(text, 64)
 	if err != nil || math.IsNaN(at) || math.Abs(at) > 1e15 {

@@ -12,7 +12,8 @@ import (
 	"hearsay/lab/watch"
 )
 
-// inLesson reports whether a request is about a lesson or a recorded run, and not about the running peers.
+// inLesson reports whether a request asks for a recording instead of the live peers. A recording is either a lesson (a
+// simulated scenario) or a saved run.
 func inLesson(r *http.Request) bool {
 	return r.URL.Query().Has("scenario") || r.URL.Query().Has("run")
 }
@@ -58,7 +59,7 @@ func (p *page) lesson(r *http.Request) (*lesson.Lesson, error) {
 	return l, nil
 }
 
-// watchOf returns the watch that a request refers to: a lesson's watch, or the live one.
+// watchOf returns the model of the mesh that a request refers to: that of a recording, or that of the live peers.
 func (p *page) watchOf(r *http.Request) (*watch.Watch, error) {
 	if !inLesson(r) {
 		return p.cfg.Watch, nil

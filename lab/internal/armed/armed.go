@@ -1,8 +1,9 @@
-// Package armed counts how often the rules of the fault search were armed.
+// Package armed measures the coverage of the simulator's randomized fault testing: how often each checked rule could
+// really have failed.
 //
-// A schedule is one generated sequence of faults. A rule is armed in a schedule if a bug of the kind that it checks would
-// have violated it there. Most rules have exemptions, and a rule that is nearly always exempt passes without proving
-// anything.
+// A schedule is one generated sequence of faults. A rule is armed in a schedule if a bug of the kind that it checks
+// would have violated it there. Most rules have exemptions, and a rule that is nearly always exempt passes without
+// proving anything.
 package armed
 
 import (
@@ -11,21 +12,23 @@ import (
 	"slices"
 )
 
-// Count has the number of schedules that contained a rule's subject, such as a reader that resumes. It also has the number
-// of those schedules in which the rule was armed.
+// Count holds the coverage of one checker rule. Subject is the number of simulations that contained what the rule is
+// about, such as a reader that resumes. Armed is the number of those in which no exemption applied, so the rule could
+// have failed.
 type Count struct {
 	Subject int `json:"subject"`
 	Armed   int `json:"armed"`
 }
 
-// Percent is the share of the armed schedules, rounded down.
+// Percent returns Armed as a percentage of Subject, rounded down.
 func (c Count) Percent() int { return 100 * c.Armed / max(c.Subject, 1) }
 
 // Tally has the Count of each rule. The zero value is empty.
 type Tally map[string]Count
 
-// Note records that a schedule contains a rule's subject, and returns armed. The tally must belong to one schedule. The rule
-// counts as armed if any call passes true.
+// Note records that the current simulation contains what the rule is about. armed says whether the rule could fail at
+// this point, and Note returns it unchanged. A simulation counts as armed if any call passes true. Use a separate Tally
+// for each simulation.
 func (t *Tally) Note(rule string, armed bool) bool {
 	c := Count{Subject: 1, Armed: (*t)[rule].Armed}
 	if armed {
@@ -50,27 +53,31 @@ func (t *Tally) set(rule string, c Count) {
 	(*t)[rule] = c
 }
 
-// Rules returns the sorted names of the rules whose subject has occurred.
+// Rules returns the sorted names of the rules for which Note was called.
 func (t Tally) Rules() []string { return slices.Sorted(maps.Keys(t)) }
 
-// floors holds each rule's minimum armed percentage, for a search of 2,000 schedules with 6 to 12 peers. Each floor is five
-// to fifteen points below the result for seeds 1 to 2,000, so that other seeds pass too.
+// floors holds the minimum coverage of each checker rule: the percentage of relevant simulations in which the rule must
+// have been able to fail. The numbers are for 2,000 simulations with 6 to 12 peers. Each is five to fifteen points
+// below the result for seeds 1 to 2,000, so that other seeds pass too.
 var floors = map[string]int{
-	// Peers.
+	// Rules about the peers and their links.
 	"direct": 55, "endless": 90, "forgotten": 90, "lost": 90, "loud": 90, "newcomer": 90, "rmr": 90, "thin": 15,
 	"uncounted": 75, "unkept": 80, "unsettled": 55, "whole": 90,
-	// Senders and readers.
+	// Rules about senders and readers.
 	"alarm": 45, "hidden": 90, "invented": 60, "silent": 90, "twice": 75, "unsent": 20,
 	"copies": 65, "doubled": 60, "redelivery": 85,
-	// Disks, values and presence.
+	// Rules about disks, kept values and presence.
 	"paged": 90, "indexed": 40, "durable": 75, "unsaved": 75, "disagree": 90, "overruled": 75, "partial": 60, "restless": 60, "presence": 90,
-	// Consumer groups, which few schedules have. "attempts" and "hung" have too few for a floor.
+	// Rules about consumer groups. Few simulations have a group. The rules "attempts" and "hung" apply too rarely to
+	// have a minimum.
 	"disorder": 55, "redone": 15, "repeated": 35, "undone": 85,
-	// Scarcity. Few schedules have it, so these are four standard deviations lower. "hasty" and "impatient" have too few for a floor.
+	// Rules about scarce memory, disk or bandwidth. Few simulations have that, so these minimums are four standard
+	// deviations below the measured values. The rules "hasty" and "impatient" apply too rarely to have a minimum.
 	"behind": 80, "short": 20, "stranded": 50, "unended": 90, "waste": 5,
 }
 
-// BelowFloor returns a message for each rule that was armed too rarely, or whose subject never occurred.
+// BelowFloor returns a message for each rule whose coverage is below its minimum in floors, including rules that never
+// applied.
 func (t Tally) BelowFloor() (list []string) {
 	for _, rule := range slices.Sorted(maps.Keys(floors)) {
 		if c := t[rule]; c.Percent() < floors[rule] {

@@ -20,12 +20,13 @@ const (
 	maxPackets = 100_000
 	// maxText is how many bytes of a frame are kept.
 	maxText = 240
-	// maxRuns is the most entries in Packet.Frames. The last entry counts all remaining frames.
+	// maxRuns is the most entries in Packet.Frames, where each entry stands for consecutive frames of one type. The
+	// last entry counts all remaining frames.
 	maxRuns = 12
 )
 
-// preludes are the verbs of frames that only say how to interpret the next frame. They are put into the same packet as that
-// frame.
+// preludes lists the frame types that only give context for the next frame, such as its publisher. The log shows them
+// in the same Packet as that frame.
 var preludes = []string{"ORIGIN", "CLOCK", "LANE"}
 
 // Packet is the data that a peer writes to a connection at one instant, or one datagram. Times are Unix milliseconds.
@@ -48,7 +49,7 @@ type Arrival struct {
 	At   float64 `json:"at"`
 }
 
-// Frames are consecutive frames with one verb.
+// Frames describes consecutive frames of one type. Verb is that type, such as IHAVE.
 type Frames struct {
 	Verb  string `json:"verb"`
 	Count int    `json:"count"`
@@ -170,8 +171,8 @@ func split(data []byte) (list []Frames) {
 	return list
 }
 
-// verbOfNote returns the display verb for a note, which is sent as an ORIGIN frame. The note that begins an anti-entropy round
-// for values gets its own verb.
+// verbOfNote returns the frame type to display for a note, a protocol extension that travels as an ORIGIN frame. The
+// note that begins an anti-entropy round for kept values is shown as "table".
 func verbOfNote(n wire.Note) string {
 	if n.Kind == wire.NoteTable {
 		return "table"

@@ -39,7 +39,8 @@ func (l *Log) dropOldestQuarter() {
 	l.packets = slices.Delete(l.packets, 0, len(old))
 }
 
-// Lost notes that a packet will never arrive, and why. HasArrived reports that like an arrival.
+// Lost records that a packet will never arrive, and why. If the packet matches the filter of Await, the next call of
+// HasArrived returns true, as it would after an arrival.
 func (l *Log) Lost(number uint64, why string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -69,8 +69,8 @@ func record(ctx context.Context, name string, sc *scenario.Scenario, seed uint64
 	defer e.Close()
 	f := e.Fleet.(*simfleet.Fleet)
 
-	// The web page gets its own Watch. It samples far more often than the Watch that checks the scenario, and must not affect
-	// the verdict.
+	// Use a separate Watch (a model of the mesh) for the web page. It samples far more often than the Watch that checks
+	// the scenario, and must not affect whether the scenario passes.
 	model := watch.Config{Own: true, Data: sc.Data}
 	model.Peers(sc.Options)
 	w, err := watch.New(watch.Options{Model: model, NoPort: true, NoForward: true})

@@ -24,7 +24,8 @@ import (
 // maxRead bounds what is read of one file, in bytes. The lab writes less.
 const maxRead = 512 << 20
 
-// Recording is a failed run, as the page gets it. Times are Unix milliseconds.
+// Recording describes a failed run of Maelstrom nodes, in the form that the web page needs to replay it. Times are Unix
+// milliseconds.
 type Recording struct {
 	lesson.Lesson
 	Failure Failure `json:"failure"`

@@ -26,8 +26,8 @@ const (
 	// that range, one state is recorded per coarseEvery.
 	exactAround = 4000
 	coarseEvery = 100 * time.Millisecond
-	// playsOn is how long a recording continues after the failure. With more, the watch would drop the failure from its
-	// history.
+	// playsOn is how far past the first failure a replay extends. The replay's history has a limited length, so a
+	// longer replay would push the failure out of it.
 	playsOn = watch.HistoryFor / 2
 	// maxValues exceeds the number of values in any run.
 	maxValues = 1 << 16
@@ -47,7 +47,7 @@ type Run struct {
 	peers  []fleet.Peer
 }
 
-// happening is an event, or else one span.
+// happening is one item of a replay: either a fleet event or a trace span.
 type happening struct {
 	at    time.Time
 	event *fleet.Event
@@ -146,8 +146,9 @@ func (r *Run) happenings() ([]happening, error) {
 	return all, nil
 }
 
-// ofEvents converts events to happenings. A delivery is backdated to the message that caused it, as in its event, but never
-// to before a read that lacked the value.
+// ofEvents converts events to replay items. A delivery is placed at the time in its event, which is when a message
+// brought the value to the node. If a later read at that node still lacked the value, the delivery is placed no earlier
+// than that read.
 func ofEvents(events []fleet.Event) (all []happening) {
 	type holding struct {
 		node  int

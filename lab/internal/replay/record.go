@@ -29,8 +29,8 @@ const (
 	// maxSpool limits the size of fileSpool in bytes. Later messages are kept only if they are among the run's last.
 	// header.Omitted counts the dropped messages.
 	maxSpool = 1 << 30
-	// spillsWaiting is how many batches, each a quarter of the log, may be queued for the disk. At the limit, the nodes
-	// block.
+	// spillsWaiting is how many batches of messages may be queued for writing to the spool file. Each batch is a
+	// quarter of the in-memory log. If the queue is full, message delivery between the nodes blocks.
 	spillsWaiting = 4
 )
 
@@ -47,7 +47,8 @@ type line struct {
 	framelog.Packet
 }
 
-// Recorder has all messages of a run, up to maxSpool.
+// Recorder records all messages between the nodes of a run, so that those around a failure can be saved afterward.
+// Older messages go to a spool file of at most maxSpool bytes.
 type Recorder struct {
 	dir     string
 	log     *framelog.Log
@@ -62,7 +63,7 @@ func Record(log *framelog.Log, dir string) *Recorder {
 	log.Spill(func(old []framelog.Packet) { spills <- old })
 	go func() {
 		r.spooled <- r.spool(spills)
-		for range spills { // after an error, or beyond maxSpool
+		for range spills { // Discard what is left after a write error, or once the spool is full.
 		}
 	}()
 	return r
@@ -154,7 +155,7 @@ func writeFrames(to io.Writer, h header, packets []framelog.Packet) error {
 	return w.Flush()
 }
 
-// Close drops all that Keep has not written. It may be called again.
+// Close ends the recording, and deletes the messages that Keep has not saved. Calling it more than once is safe.
 func (r *Recorder) Close() {
 	if r.spills != nil {
 		_, _ = r.end() // the messages are not wanted

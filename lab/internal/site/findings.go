@@ -109,8 +109,8 @@ func isBehind(m *node.Member) bool {
 	return m.State == node.LogLoading || isOld(m) && m.Behind > 0
 }
 
-// wasBehind reports whether the peer was behind in this snapshot, or did not answer in time. On a saturated link, the
-// request is queued behind the backfill.
+// wasBehind reports whether the peer was behind in this snapshot, or did not answer in time. A missing answer counts
+// because, on a saturated link, the status request waits behind the messages that the peer is catching up on.
 func (l *look) wasBehind(id string) bool {
 	return slices.ContainsFunc(l.Members, func(m node.Member) bool { return m.ID == id && isBehind(&m) }) ||
 		slices.ContainsFunc(l.Silent, func(m node.KnownStatus) bool { return m.ID == id })

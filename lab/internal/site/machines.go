@@ -8,7 +8,8 @@ import (
 	"hearsay/peer/node"
 )
 
-// lockedOut is the cause of a warning that concerns another machine, not the one that reports it.
+// lockedOut is the cause code of the warning "locked-out". Unlike other warnings, it describes a problem of another
+// machine than the one that reports it.
 const lockedOut = "locked-out"
 
 // Mesh lists the machines of a site and their problems. It has no machines if the local peer does not answer.

@@ -10,8 +10,9 @@ import (
 	"hearsay/peer/node"
 )
 
-// togetherWithin is how far apart two machines may go missing and still count as one network fault. The times differ because
-// links end by timeout, and a roll call may be delayed.
+// togetherWithin is how far apart in time two machines may go missing and still be reported as one network fault. Even
+// with one fault the times differ, because links end by timeout, and the check of which machines are present may run
+// late.
 const togetherWithin = 15 * time.Second
 
 // cutOff returns a finding if the local peer has lost all other peers. A site that has only one peer gets no finding.
@@ -68,7 +69,7 @@ func wentTogether(l *look, group []node.MissingMember) Finding {
 	}
 }
 
-// stopped is a note about the machines that were stopped cleanly, and have not returned.
+// stopped returns an informational finding about the machines that were shut down cleanly and have not returned.
 func stopped(l *look) []Finding {
 	if len(l.Stopped) == 0 {
 		return nil

@@ -31,7 +31,8 @@ const (
 	readerStopped    = "reader-stopped"
 	readerSharesName = "reader-shares-name"
 	bridgeStopped    = "bridge-stopped"
-	// toldByPeer produces no reader finding, because the peer that runs the bridge already warns that it is down or behind.
+	// toldByPeer marks a reader that is a bridge and is failing or behind. It gets no finding of its own, because the
+	// peer that runs the bridge already issues a warning.
 	toldByPeer = "told-by-peer"
 )
 

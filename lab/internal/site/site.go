@@ -50,7 +50,7 @@ const (
 // Site is the mesh as one peer sees it. Its methods are safe for concurrent use.
 type Site struct {
 	peer *api.Client
-	via  string // see New
+	via  string // via is the --via value to add to suggested commands. It may be empty.
 
 	mesh    cache[Mesh]
 	readers cache[Readers]

@@ -11,9 +11,10 @@ import (
 )
 
 const (
-	// minColumn is the least room in which a table's last column continues below itself.
+	// minColumn is the minimum width of a table's last column for its text to wrap within that column.
 	minColumn = 30
-	// rowIndent is where a row continues if its last column has less room, and sentenceIndent is where other lines continue.
+	// rowIndent is the indentation of the continuation lines of a table row whose last column is narrower than
+	// minColumn. sentenceIndent is the indentation of all other continuation lines.
 	rowIndent      = 6
 	sentenceIndent = 2
 )
@@ -70,7 +71,8 @@ func wrapLine(line string, width int) string {
 	return b.String()
 }
 
-// indentOf returns the column in which a line continues. Two or more spaces separate the columns of a table.
+// indentOf returns the indentation for the continuation lines of a wrapped line. A line with two consecutive spaces
+// counts as a table row, and continues under its last column if there is room.
 func indentOf(line string, width int) int {
 	gap := strings.LastIndex(ansi.Truncate(line, width, ""), "  ")
 	if gap < 0 {
