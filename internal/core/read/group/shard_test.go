@@ -161,7 +161,7 @@ func TestMembersOfOneGroupAtOnePeerShareItWhateverTheOrderOfTheirFilters(t *test
 	}
 	changes := first.changes
 	s.wait(time.Second)
-	if len(a.groups) != 2 || first.group != second.group || first.Others() != 1 || !other.State().Working || first.changes != changes {
+	if len(a.groups) != 2 || first.group != second.group || first.Others() != 1 || second.Others() != 1 || !other.State().Working || first.changes != changes {
 		t.Errorf("the peer has %d groups, whose members are %+v, %+v and %+v", len(a.groups), first.State(), second.State(), other.State())
 	}
 }
