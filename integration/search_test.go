@@ -66,18 +66,18 @@ func TestSearches(t *testing.T) {
 		"One message":     {func(s Span) bool { return s.TraceID == trace.TraceID && s.Name == publishSpan }},
 		"Late deliveries": {func(s Span) bool { return s.TraceID == trace.TraceID && late(s) }},
 		"Failed dials":    {func(s Span) bool { return s.Name == "dial" && s.tag("error") == "true" && s.tag("error.type") != "" }},
-		"All that one peer did": {
+		"Everything that one peer did": {
 			func(s Span) bool { return s.Service == cut.service() && s.Name == publishSpan },
 			func(s Span) bool { return s.Service == cut.service() && s.Name == "dial" },
 			func(s Span) bool { return s.Service == cut.service() && s.Name == "heal" },
 		},
-		"What another peer had to do with it": {func(s Span) bool { return s.Service != cut.service() && s.tag("hearsay.peer") == cut.instance() }},
-		"The healing after a fault":           {func(s Span) bool { return s.Name == "heal" && silent(s) && s.tag("hearsay.explanation") != "" }},
-		"A healing that had to wait for the network": {
+		"Another peer's spans that involve that peer": {func(s Span) bool { return s.Service != cut.service() && s.tag("hearsay.peer") == cut.instance() }},
+		"Recovery after a fault":                      {func(s Span) bool { return s.Name == "heal" && silent(s) && s.tag("hearsay.explanation") != "" }},
+		"A recovery that had to wait for the network": {
 			func(s Span) bool { return s.Name == "heal" && s.Duration >= cutFor.Microseconds() },
 		},
-		"How two peers met":                 {named("discover"), named("dial"), named("accept")},
-		"What a new link requested and got": {func(s Span) bool { return s.Name == "catch-up" && s.tag("hearsay.got") == "1" }},
+		"How two peers discovered each other":    {named("discover"), named("dial"), named("accept")},
+		"What a new link requested and received": {func(s Span) bool { return s.Name == "catch-up" && s.tag("hearsay.got") == "1" }},
 	}
 	searches := documentedSearches(t)
 	if len(searches) != len(promises) {

@@ -82,7 +82,7 @@ func TestNodeExercisesEachNeedTheNextSolution(t *testing.T) {
 	for _, c := range []struct{ exercise, before, solution, bar, reason string }{
 		{"1-one", "Node", "Keep", "lost", "its read does not list the value"},
 		{"2-many", "Keep", "Flood", "lost", "no message has brought it"},
-		{"3-partition", "Flood", "Retry", "lost", "do not come later; send each value again until it is acknowledged"},
+		{"3-partition", "Flood", "Retry", "lost", "does not redeliver them; send each value again until it is acknowledged"},
 		{"4-few-messages", "Retry", "Batch", "messages", "for 500 broadcasts"},
 		{"5-crash", "Batch", "Recover", "lost", "it started again with no memory"},
 	} {
@@ -129,7 +129,7 @@ func shortScenario(t *testing.T) string {
 func TestNodesThatAreWrongFailForTheRightReason(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ class, name, reason string }{
-		{"Chatty", "protocol", "no JSON object, `got a value`"},
+		{"Chatty", "protocol", "not a JSON object, `got a value`"},
 		{"UnknownDest", "protocol", `"n99", which does not exist`},
 		{"Crashes", "protocol", "KeyError: 'mesage'"},
 		{"CrashesInTick", "protocol", "ValueError: in tick"},
@@ -169,10 +169,10 @@ func TestNodeFlagsAreChecked(t *testing.T) {
 	wantBad(t, 2, "one of echo, unique-ids, broadcast", "--node", "true", "--workload", "paxos")
 	wantBad(t, 2, "echo has none", "run", "challenge-1", "--node", "true", "--topology", "line")
 	wantBad(t, 2, "name their command", "run", "challenge-4", "--engine", "sim")
-	wantBad(t, 2, "is no topology", "--node", "true", "--topology", "ring")
+	wantBad(t, 2, "is not a topology", "--node", "true", "--topology", "ring")
 	wantBad(t, 2, "hearsay's own peers", "--node", "true", "--data")
 	wantBad(t, 2, "name their command", "run", "1-one", "--engine", "sim")
-	wantBad(t, 3, "means nothing for nodes", "run", "churn", "--node", "true")
+	wantBad(t, 3, "does not apply to nodes", "run", "churn", "--node", "true")
 	// The list of scenarios takes several lines.
 	if code, out, errs := command(t, "run", "paxos", "--node", "true"); code != 2 || out != "" || !strings.Contains(errs, "1-one, 2-many") {
 		t.Errorf("an unknown scenario: exit %d, %q, %q; want 2 and the list of scenarios", code, out, errs)
@@ -276,7 +276,7 @@ func TestNodeProblemsReachASecondShell(t *testing.T) {
 		t.Errorf("the problem of an earlier run is still shown:\n%s", out)
 	}
 	_, flag = startNodes(t, pythonNode(t, "Chatty"))
-	want(t, "send hello"+flag, "all 2 in", "n0 wrote a line that is no JSON object")
+	want(t, "send hello"+flag, "all 2 in", "n0 wrote a line that is not a JSON object")
 }
 
 func TestNodeMessagesAreExplainedWithTheirTypes(t *testing.T) {

@@ -65,7 +65,7 @@ func TestNodeChallengesEachHaveASolutionAndATrap(t *testing.T) {
 		{"2", "IDs", "IDsWithoutName", "wrong", "generated the ID"},
 		{"3a", "Keep", "Falsy", "lost", "n0 lacks 0,"},
 		{"3b", "Skips", "Keep", "lost", "no message has brought it"},
-		{"3c", "Retry", "Flood", "lost", "a cut drops messages"},
+		{"3c", "Retry", "Flood", "lost", "a partition drops messages"},
 		{"3d", "Star", "Batch", "stable-latency", "still lacked"},
 		{"3e", "Star", "Flood", "msgs-per-op", "operations)"},
 		{"4", "CountsInStore", "CountsAlone", "wrong", "only what was added at n"},

@@ -13,7 +13,7 @@ const slowedNote = " The simulator is paused or slowed down, so the result is no
 
 func (s *Server) whySlowed() string {
 	if s.ofNodes() {
-		return " The network is held or slowed down, so the result is not known yet."
+		return " The network is paused or slowed down, so the result is not known yet."
 	}
 	return slowedNote
 }

@@ -86,10 +86,10 @@ type NodeService struct {
 // StableLatencies holds quantiles of the stable latency: the time from a value's acknowledgement to the last read that did not
 // include the value.
 type StableLatencies struct {
-	P50MS float64 `json:"p50_ms" says:"until no read lacks a value: half of the values"`
-	P95MS float64 `json:"p95_ms" says:"until no read lacks a value: 95 % of the values"`
-	P99MS float64 `json:"p99_ms" says:"until no read lacks a value: 99 % of the values"`
-	MaxMS float64 `json:"max_ms" says:"until no read lacks a value: the slowest value"`
+	P50MS float64 `json:"p50_ms" says:"time until every read includes a value: median"`
+	P95MS float64 `json:"p95_ms" says:"time until every read includes a value: 95th percentile"`
+	P99MS float64 `json:"p99_ms" says:"time until every read includes a value: 99th percentile"`
+	MaxMS float64 `json:"max_ms" says:"time until every read includes a value: maximum"`
 	// Values is how many values the quantiles cover. A value that is missing from the final read has no stable latency.
 	Values int `json:"values,omitempty"`
 	// Slowest is the last read that did not include the slowest value. It is nil if no read missed a value.

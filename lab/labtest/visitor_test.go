@@ -163,10 +163,10 @@ func TestWhatCannotBeDoneToAVisitorFailsAndNamesIt(t *testing.T) {
 	visit(t, m, "billing", "")
 	billing := waitDrawn(t, m, "billing", 1)
 	for want, do := range map[string]func(m *labtest.Mesh){
-		"cannot cut between shop and billing": func(m *labtest.Mesh) { m.Partition([]int{1, shop}, []int{billing}) },
-		"cannot cut between billing and shop": func(m *labtest.Mesh) { m.Isolate(billing) },
-		"did not start shop":                  func(m *labtest.Mesh) { m.Pause(shop) },
-		"did not start billing":               func(m *labtest.Mesh) { m.Delay(time.Millisecond, 0, billing) },
+		"cannot separate shop from billing": func(m *labtest.Mesh) { m.Partition([]int{1, shop}, []int{billing}) },
+		"cannot separate billing from shop": func(m *labtest.Mesh) { m.Isolate(billing) },
+		"did not start shop":                func(m *labtest.Mesh) { m.Pause(shop) },
+		"did not start billing":             func(m *labtest.Mesh) { m.Delay(time.Millisecond, 0, billing) },
 	} {
 		wantText(t, failure(t, m, do), want)
 	}

@@ -107,8 +107,8 @@ func (d *Data) figures() []quantity.Figure {
 // saysOfRun overrides the descriptions of two figures for a scenario's report. The default descriptions are for a live
 // lab, which shows the recovery from the latest fault. A report shows the slowest recovery of the run.
 var saysOfRun = map[string]string{
-	"healed_ms": "the longest from a step to a whole mesh, even if further steps came between",
-	"flowed_ms": "the longest from a step until a message sent after it was at all peers",
+	"healed_ms": "the longest time from a step until the mesh recovered, even if other steps ran in between",
+	"flowed_ms": "the longest time from a step until a message sent after that step reached all peers",
 }
 
 // decimals formats v with at most the given number of decimal places.

@@ -38,7 +38,7 @@ func (d *Data) delivery() headline {
 	case f.Published == 0:
 		h = unmeasured(h.Name, "No message was sent.")
 	case due == 0:
-		h = unmeasured(h.Name, "No message had a peer to go to.")
+		h = unmeasured(h.Name, "No message had an expected recipient.")
 	default:
 		h.Text = fmt.Sprintf("%s of %s, for %s.", quantity.Number(all.Made), quantity.Count(due, "delivery"), quantity.Count(f.Published, "message"))
 	}
@@ -126,7 +126,7 @@ func leftOut(steps []step, slowest time.Duration) (sentence string) {
 	for _, s := range steps {
 		if s.Kind != begin && !s.Harmless() && s.Meshed > slowest {
 			slowest = s.Meshed
-			sentence = fmt.Sprintf(" The next step came before the recovery from “%s”, so its %s count only in healed_ms.", s.Label, took(s.Meshed))
+			sentence = fmt.Sprintf(" The next step began before the mesh had recovered from “%s”, so that recovery time (%s) counts only in healed_ms.", s.Label, took(s.Meshed))
 		}
 	}
 	return sentence

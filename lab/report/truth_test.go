@@ -56,10 +56,10 @@ func TestHealedAndTheSlowestRecoverySayWhyTheyDiffer(t *testing.T) {
 	d := runOf(t, strings.Replace(cutStory, "sleep: 5s", "kill: 1, sleep: 5s", 1), func(res *scenario.Result) {
 		res.Marks[2].Meshed /= 2
 	})
-	wantInOrder(t, d.recovery().Text, "until", "recovery from “isolate 4”", "only in healed_ms")
+	wantInOrder(t, d.recovery().Text, "until", "recovered from “isolate 4”", "only in healed_ms")
 	var text strings.Builder
 	if err := (Comparison{A: d, B: d}).Text(&text); err != nil {
 		t.Fatal(err)
 	}
-	wantInOrder(t, text.String(), "healed_ms", "even if further steps came between", "flowed_ms")
+	wantInOrder(t, text.String(), "healed_ms", "even if other steps ran in between", "flowed_ms")
 }

@@ -39,7 +39,7 @@ func (d *Data) uncounted() string {
 	if d.Verdict.Figures.Expired >= 0 || all.Expired == 0 {
 		return ""
 	}
-	return fmt.Sprintf("The lab that made this run did not count what expired. By the peers' own counters at least %s did, and reliability is at most %s.",
+	return fmt.Sprintf("The version of the lab that made this run did not count expired deliveries. The peers' own counters show that at least %s expired, so reliability is at most %s.",
 		quantity.Count(all.Expired, "delivery"), quantity.Percent(all.Reliability()))
 }
 

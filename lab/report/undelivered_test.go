@@ -97,7 +97,7 @@ func TestAFolderWithoutExpiredOpens(t *testing.T) {
 	if f := d.Verdict.Figures; !d.Verdict.OK || f.Delivered != 90 || f.Expired != -1 || len(d.Messages) != 40 {
 		t.Errorf("it is read as %+v", d.Verdict)
 	}
-	if !strings.Contains(readFile(t, dir, fileReport), "at least 30 deliveries did, and reliability is at most 75 %") {
+	if !strings.Contains(readFile(t, dir, fileReport), "at least 30 deliveries expired, so reliability is at most 75 %") {
 		t.Errorf("the page does not warn; the warnings are %q", d.Warnings())
 	}
 	wantNoneFaster(t, cutFor(t, "1m"), d, "B left more undelivered")

@@ -101,7 +101,7 @@ func (h half) wait() string {
 // writePublishing writes a Markdown table of what each half could publish during each partition. The last column is the
 // longest wait in the partition that the chart shows.
 func (c choice) writePublishing(ctx context.Context, w io.Writer, rows [][]outcome) {
-	lines := []string{"\n| Acknowledged during a cut of (machines 1 to 3; 4 to 6) |", "|---|"}
+	lines := []string{"\n| Share of messages acknowledged during a partition, by its length (machines 1 to 3; machines 4 to 6) |", "|---|"}
 	for _, cut := range c.cuts {
 		lines[0] += " " + cut.title + " |"
 		lines[1] += "--:|"

@@ -51,11 +51,11 @@ func (s *Scenario) checkWorkload(r *reader) {
 		r.fail(1, "the workload "+s.Workload+" has no topology", "leave that out")
 	}
 	if s.consistency != "" && s.workload() != maelstrom.TxnRWRegister {
-		r.fail(1, "only the workload txn-rw-register has a consistency", "leave that out")
+		r.fail(1, "only the workload txn-rw-register has a consistency setting", "leave that out")
 	}
 	for _, st := range s.Steps {
 		if st.Kind == "send" && (!broadcast || s.hasClients()) {
-			r.fail(st.Line, "send is for broadcast without clients", "write clients: {rate: 10/s, for: 20s} in its place")
+			r.fail(st.Line, "a send step needs the workload broadcast and a scenario without a clients step", "replace it with clients: {rate: 10/s, for: 20s}")
 		}
 	}
 	for _, e := range s.Expect {

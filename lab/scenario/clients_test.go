@@ -20,7 +20,7 @@ func TestStepsAndExpectationsMustFitTheWorkload(t *testing.T) {
 		{"workload: kafka", "clients: {rate: 1/s, for: 1s, per-node: 0}", "wrong: 0", "from 1 to 50"},
 		{"workload: paxos", clients, "wrong: 0", "one of echo, unique-ids, broadcast"},
 		{"workload: echo, topology: line", clients, "wrong: 0", "echo has no topology"},
-		{"workload: echo", "send", "wrong: 0", "send is for broadcast"},
+		{"workload: echo", "send", "wrong: 0", "a send step needs the workload broadcast"},
 		{"workload: echo", clients, "lost: 0", "lost is not for the workload echo"},
 		{"workload: echo", clients + ", " + clients, "wrong: 0", "started before"},
 		{"workload: echo", "clients: {rate: 5/s}", "wrong: 0", "for how long"},

@@ -148,7 +148,7 @@ func (c *reliabilityClaim) judge(res *Result) (string, bool) {
 	share := res.Verdict.Figures.Reliable
 	switch {
 	case share < 0:
-		return "never measured: no message had a peer to go to", false
+		return "never measured: no message had an expected recipient", false
 	case res.Untold > 0:
 		return quantity.Percent(share) + butUntold(res), false
 	}

@@ -88,7 +88,7 @@ func (s *Scenario) forNodes(workload maelstrom.Workload) error {
 	}
 	for _, e := range s.Expect {
 		if !slices.Contains(nodeClaims, e.Kind) && !slices.Contains(sharedClaims, e.Kind) {
-			return fleet.Cannot("%s:%d: %s means nothing for nodes, which keep a set of values; expect lost, invented, refused, messages, latency, delivered, reliability or traced",
+			return fleet.Cannot("%s:%d: the expectation %s does not apply to nodes started with --node; use lost, invented, refused, messages, latency, delivered, reliability or traced",
 				s.File, e.Line, e.Kind)
 		}
 	}

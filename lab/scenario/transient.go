@@ -42,11 +42,11 @@ func (v *Verdict) countKinds(all []watch.Fate) {
 // is nothing to report.
 func (v *Verdict) Kinds() (sentences []string) {
 	if t := v.Transient; t != nil {
-		sentences = append(sentences, fmt.Sprintf("%s: %s made, %s missed. The counts of events leave them out.",
+		sentences = append(sentences, fmt.Sprintf("%s: %s made, %s missed. The event counts do not include transient messages.",
 			quantity.Count(t.Published, "transient message"), quantity.Count(t.Delivered, "delivery"), quantity.Number(t.Missed)))
 	}
 	if v.Outlived > 0 {
-		sentences = append(sentences, fmt.Sprintf("The time to live ended before %s. That is no loss.", quantity.Count(v.Outlived, "delivery")))
+		sentences = append(sentences, fmt.Sprintf("%s did not happen because the time to live expired first. This does not count as loss.", quantity.Count(v.Outlived, "delivery")))
 	}
 	return sentences
 }
@@ -76,7 +76,7 @@ func (c *transientClaim) judge(res *Result) (string, bool) {
 	t := res.Verdict.Transient
 	switch {
 	case t == nil || t.Delivered+t.Missed == 0:
-		return "no transient message had a peer to go to: add transient: true to a send", false
+		return "no transient message had an expected recipient: add transient: true to a send step", false
 	case res.Untold > 0:
 		return fmt.Sprint(t.Missed) + butUntold(res), false
 	}

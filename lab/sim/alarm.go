@@ -158,7 +158,7 @@ func (w *World) FalseAlarm() *Violation {
 				w.Armed.Note("alarm", r.isClear(s, s.began))
 			}
 			if s.gapAt >= 0 && r.isClear(s, s.gapAt) {
-				what := fmt.Sprintf("%s lacks no message, and was told of a gap at %v, though the mesh could tell", r.Name, s.gapAt)
+				what := fmt.Sprintf("%s was notified of a gap at %v, although it missed no message and the peers could know that", r.Name, s.gapAt)
 				return &Violation{Rule: "alarm", Host: r.at, What: what}
 			}
 		}

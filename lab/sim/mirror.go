@@ -102,7 +102,7 @@ func (m *mirror) behind(topics []string, agreed map[string]*write) *Violation {
 	for _, topic := range topics {
 		have, want := m.writes[topic], agreed[topic]
 		if want != nil && want.beats(have) && want.live() != have.live() {
-			return &Violation{Rule: "outdated", What: fmt.Sprintf("of %s, a reader that moves has %v, and the peers have %v", topic, have, want)}
+			return &Violation{Rule: "outdated", What: fmt.Sprintf("for the topic %s, a reader that moves between peers has %v, but the peers have %v", topic, have, want)}
 		}
 	}
 	return nil

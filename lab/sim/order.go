@@ -91,7 +91,7 @@ func (pub *hostPublisher) offer(o *order, turn bool) (outbox.Receipt, error) {
 	known := before.run == h.run || before.published && w.Armed.Note("doubled", !idForgotten.grants(!h.judge.disk.mustStillHave(before.at)))
 	if r.ID != o.id {
 		if known {
-			w.judge.violateAt(h, nil, 0, "doubled", fmt.Sprintf("%s makes a second message of the id %q", h.Name, o.post.Key))
+			w.judge.violateAt(h, nil, 0, "doubled", fmt.Sprintf("%s published a second message for the idempotency key %q", h.Name, o.post.Key))
 		}
 		o.id = r.ID
 		o.run = h.run
@@ -120,7 +120,7 @@ func (j *hostWaitJudge) judgeWait(o *order, began time.Duration, err error) {
 	onlyNarrow := !w.groups && !w.ruled && w.judge.calm.paused == 0 && w.judge.calm.slow == 0 && w.judge.lastFault <= began && w.cfg.Loss == 0
 	armed := onlyNarrow && able >= o.post.Copies && !w.judge.disks.spoiled() && w.Now()-began < copiesLimit
 	if w.Armed.Note("impatient", armed) && err != nil {
-		w.judge.violateAt(h, nil, 0, "impatient", fmt.Sprintf("%s gives up on the copies of %.12q after %v: %v", h.Name, o.post.Text, w.Now()-began, err))
+		w.judge.violateAt(h, nil, 0, "impatient", fmt.Sprintf("%s stopped waiting for the replication of %.12q after only %v: %v", h.Name, o.post.Text, w.Now()-began, err))
 	}
 }
 

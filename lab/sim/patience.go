@@ -73,7 +73,7 @@ func (r *Reader) judgePassed(speaker int, passed gap) {
 			continue
 		}
 		if w.Armed.Note("hasty", true) && !r.at.judge.mayGiveUp(x, holds) {
-			what := fmt.Sprintf("goes on without %s, which a peer with a larger log has", w.judge.nameOfMessage(x))
+			what := fmt.Sprintf("skips %s, although a peer with a larger log has it", w.judge.nameOfMessage(x))
 			r.violate(r.at, w.Ledger.Speakers[speaker], seq, "hasty", what)
 			return
 		}

@@ -143,7 +143,7 @@ func (h *Host) tendPresence() (published bool) {
 		h.publisher.out.expect(post)
 		published = h.publisher.publishQueued() || published
 		if !a.hasHeld && !a.watched {
-			h.w.judge.violateAt(h, nil, 0, "idle", fmt.Sprintf("%s holds no name and has no reader, and has published %.20q", h.Name, m.Text))
+			h.w.judge.violateAt(h, nil, 0, "idle", fmt.Sprintf("%s has never held a presence name and has no presence reader, but published %.20q", h.Name, m.Text))
 		}
 		return true
 	})
@@ -202,14 +202,14 @@ func (j *hostJudge) judgeChange(c *mesh.TokenChange) {
 	var wrong string
 	switch {
 	case t == nil || t.name != c.Name || !bytes.Equal(t.data, c.Data) || t.host.Name != c.PeerName:
-		wrong = "no program announced it so"
+		wrong = "that does not match what any program announced"
 	case arrives == listed[id]:
-		wrong = "arrivals and departures must take turns"
+		wrong = "arrivals and departures must alternate"
 	case c.Kind == "released" && !t.released:
 		wrong = "its program never released it"
 	}
 	if wrong != "" {
-		h.w.judge.violateAt(h, nil, 0, "presence", fmt.Sprintf("%s shows %q of %s as %s, and %s", h.Name, c.Name, c.PeerName, c.Kind, wrong))
+		h.w.judge.violateAt(h, nil, 0, "presence", fmt.Sprintf("%s shows %q of %s as %s, but %s", h.Name, c.Name, c.PeerName, c.Kind, wrong))
 	}
 	listed[id] = true
 	if !arrives {
@@ -255,7 +255,7 @@ func (j *hostJudge) mislisted() string {
 		}
 	}
 	if len(tokens) != len(listed) {
-		return fmt.Sprintf("lists %d names, and its changes come to %d", len(tokens), len(listed))
+		return fmt.Sprintf("lists %d names, but the arrivals and departures that it reported add up to %d", len(tokens), len(listed))
 	}
 	return ""
 }

@@ -119,7 +119,7 @@ func (j *hostTransientJudge) judgeChat(m *journal.Message) {
 	w := h.w
 	c := w.judge.transient.chatterOf(m.Origin)
 	if c == nil || m.Seq > uint64(len(c.messages)) || c.messages[m.Seq-1].text != string(m.Text) || m.Missed > 0 || m.Gap {
-		w.judge.violateAt(h, nil, 0, "unexpected", fmt.Sprintf("%s delivered the transient %s, which no peer published so", h.Name, m.ID()))
+		w.judge.violateAt(h, nil, 0, "unexpected", fmt.Sprintf("%s delivered the transient message %s, which does not match what any peer published", h.Name, m.ID()))
 		return
 	}
 	heard := j.chatReader.heard[c]

@@ -159,7 +159,7 @@ func (j *hostValueJudge) readValues() {
 			switch {
 			case !m.Kept:
 			case x == nil || x.topic != m.Topic || x.text != string(m.Text) || x.by != m.Name:
-				h.w.judge.violateAt(h, nil, 0, "unexpected", fmt.Sprintf("a reader at %s gets a value of %s that no peer wrote so", h.Name, m.Topic))
+				h.w.judge.violateAt(h, nil, 0, "unexpected", fmt.Sprintf("a reader at %s gets a value of %s that does not match what any peer wrote", h.Name, m.Topic))
 			case !x.beats(r.last[x.topic]):
 				h.w.judge.violateAt(h, nil, 0, "rollback", fmt.Sprintf("a reader at %s gets %v after %v", h.Name, x, r.last[x.topic]))
 			default:
@@ -191,7 +191,7 @@ func (j *hostValueJudge) judgeSeries(r *valueReader, x *write, m *journal.Messag
 	h.after(time.Second, func() {
 		undisturbed := h.run == run && h.w.judge.lastFault < shownAt && x.at > h.judge.begun()+time.Second
 		if undisturbed && k < len(h.judge.heard) && h.judge.heard[k].has(x.seq) && h.w.Ledger.Speakers[k].End < 0 {
-			h.w.judge.violateAt(h, nil, 0, "overtaken", fmt.Sprintf("a reader at %s got %v from the table, just before its message came", h.Name, x))
+			h.w.judge.violateAt(h, nil, 0, "overtaken", fmt.Sprintf("a reader at %s got %v from the table of values, just before the message with that value arrived", h.Name, x))
 		}
 	})
 }
@@ -237,7 +237,7 @@ func (w *World) Partial(h, other *Host) *Violation {
 	if len(unexplained) == 0 {
 		return nil
 	}
-	return &Violation{Rule: "partial", Host: h, What: fmt.Sprintf("%s takes its %d values for complete, and %s has %d", h.Name, len(h.Values()), other.Name, len(other.Values()))}
+	return &Violation{Rule: "partial", Host: h, What: fmt.Sprintf("%s reports that its table of %d values is complete, but the table differs from the one at %s, which has %d", h.Name, len(h.Values()), other.Name, len(other.Values()))}
 }
 
 // shown returns the writes that a reader of all values and deletions gets at h.

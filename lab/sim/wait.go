@@ -162,7 +162,7 @@ func (w *World) Unanswered() *Violation {
 			continue
 		}
 		if slices.ContainsFunc(h.links, func(l linked) bool { return h.judge.neighbor(l) != nil }) {
-			return &Violation{Rule: "unended", Host: h, What: fmt.Sprintf("%s does not say that it has caught up, which it was asked at %v", h.Name, x.began)}
+			return &Violation{Rule: "unended", Host: h, What: fmt.Sprintf("%s has not reported that it has caught up, although a caller has been waiting since %v", h.Name, x.began)}
 		}
 	}
 	return nil
@@ -196,7 +196,7 @@ func (j *hostWaitJudge) judgeHandover(answer lack.Handover, began time.Duration)
 	w := h.w
 	i := slices.IndexFunc(h.links, func(l linked) bool { return l.conn == answer.Holder })
 	if i < 0 {
-		w.judge.violateAt(h, nil, 0, "stranded", h.Name+" has handed over to a connection that is no link")
+		w.judge.violateAt(h, nil, 0, "stranded", h.Name+" has handed over its messages on a connection that is not one of its links")
 		return
 	}
 	holder := w.byID[h.links[i].id]

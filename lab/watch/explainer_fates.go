@@ -99,7 +99,7 @@ func (xp *explainer) fates() (list []Fate) {
 // untraced says why the spans of a message do not form one tree over all living peers that have it. It returns "" if they do.
 func (xp *explainer) untraced(msg *message) string {
 	if !msg.hasPublishSpan {
-		return "the trace lacks its publication"
+		return "the trace has no publish span"
 	}
 	for i := range msg.hops {
 		h := &msg.hops[i]
@@ -124,7 +124,7 @@ func (xp *explainer) untraced(msg *message) string {
 			}
 		}
 		if at.from != msg.origin {
-			return "the way back from " + p.displayName() + " does not lead to its publication"
+			return "the chain of hops from " + p.displayName() + " does not lead back to the publisher"
 		}
 	}
 	return ""

@@ -22,7 +22,7 @@ func (xp *explainer) whyThisWay(msg *message, h *hop) string {
 		return "the lab saw the value in no message, so this is the time of the read"
 	}
 	if h.recovered || xp.env.nodes && p.Run == h.to.run && p.Started.After(msg.publishedAt) {
-		return "it got it after its start"
+		return "it received the message after it started"
 	}
 	if s := p.pausedAt(msg.publishedAt); s != nil {
 		return "it was paused" + lasted(*s)
@@ -227,7 +227,7 @@ func (xp *explainer) whyNodeLacks(msg *message, p *place, what standing) string 
 	case p.Started.After(msg.publishedAt):
 		return "it started again with no memory, and no message has brought it since"
 	case xp.topology.networkHistory().during(msg.publishedAt, xp.env.now, fleet.Network.Cut):
-		return "no message has brought it: a cut drops messages, and they do not come later; send each value again until it is acknowledged"
+		return "no message has brought it: a partition drops messages, and the network does not redeliver them; send each value again until it is acknowledged"
 	}
 	return "no message has brought it"
 }

@@ -64,7 +64,7 @@ func (m *Model) Event(e fleet.Event) {
 			note.Text = "started again"
 		}
 		if n := len(p.runs); n > 1 && e.Far != "" && p.runs[n-2].id == e.Far {
-			note.Text = "answers again: it ran all the time"
+			note.Text = "answers again: it was unreachable, but did not restart"
 		}
 	case fleet.Ended:
 		note.Text = m.ended(p, &e)

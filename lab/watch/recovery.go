@@ -51,7 +51,7 @@ func (a Aftermath) String() string {
 		return "no peer is running any more"
 	}
 	if a.late && a.Healed >= 0 {
-		return "the mesh is whole again; the lab noticed the fault too late to time that"
+		return "the mesh is whole again; the lab noticed the fault too late to time the recovery"
 	}
 	if a.late {
 		return ""
@@ -131,7 +131,7 @@ func (a Aftermath) whole() string {
 	case a.Kind == fleet.Heal && a.Healed == 0 && !a.WasCut:
 		return "the mesh was whole already"
 	case a.Kind == fleet.Heal && a.Healed == 0:
-		return "the mesh was whole again before the lab had removed the last cut"
+		return "the mesh was whole again before the lab had finished removing the partition"
 	case a.Ends() && a.Waited > 0:
 		return "" // the clause about messages flowing again already implies this
 	case a.Cut:

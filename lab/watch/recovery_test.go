@@ -40,7 +40,7 @@ func TestAftermathIsDescribedTruly(t *testing.T) {
 		},
 		"the mesh is whole and the probe is stuck": {
 			Aftermath{Kind: fleet.Heal, WasCut: true, Recovery: Recovery{Flowed: -1}, Waited: waited, Probed: true},
-			"a message was not everywhere after 15s; the mesh was whole again before the lab had removed the last cut", false,
+			"a message was not everywhere after 15s; the mesh was whole again before the lab had finished removing the partition", false,
 		},
 		"all are dead": {Aftermath{Kind: fleet.Kill, Recovery: Unknown, Deserted: true}, "no peer is running any more", true},
 	} {

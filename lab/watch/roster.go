@@ -41,20 +41,20 @@ func (ros *roster) known(number int) *place {
 
 func (ros *roster) numberOf(id string) int { return ros.runs[id].number }
 
-// name returns a peer's display name. A peer outside the fleet is called "a stranger". Other users may run peers on the same
+// name returns a peer's display name. A peer outside the fleet is called "an unknown peer". Other users may run peers on the same
 // network.
 func (ros *roster) name(number int) string {
 	if p := ros.known(number); p != nil {
 		return p.displayName()
 	}
-	return "a stranger"
+	return "an unknown peer"
 }
 
 func (ros *roster) farName(id string) string {
 	if n := ros.numberOf(id); n > 0 {
 		return ros.name(n)
 	}
-	return "a stranger (" + id[:min(len(id), 8)] + ")"
+	return "an unknown peer (" + id[:min(len(id), 8)] + ")"
 }
 
 // foundName returns the name of the remote peer in a span's attributes, or its address if the name is not known yet.

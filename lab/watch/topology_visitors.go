@@ -60,9 +60,9 @@ func (topo *topology) unlinked(p *place) string {
 	case i < 0:
 		return ""
 	case !topo.network().Cut():
-		return p.displayName() + " has no link: it has ended, or has not dialled again yet"
+		return p.displayName() + " has no link: it has exited, or has not reconnected yet"
 	}
-	return p.displayName() + " has no link: it has ended, or knows no peer on its side of the cut (its --join needs one, such as " +
+	return p.displayName() + " has no link: it has exited, or knows no peer on its side of the partition (add one to its --join, such as " +
 		topo.roster.all()[i].displayName() + ")"
 }
 

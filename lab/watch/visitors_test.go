@@ -49,7 +49,7 @@ func TestAVisitorThatLeftDuringACutIsNamedAndNotCounted(t *testing.T) {
 	shop.Alive = false
 	x.m.Visitors(at(6000), []fleet.Peer{shop})
 	s := x.m.Topology()
-	if why := s.Peers[2].Unlinked; s.Figures.Peers != 2 || !strings.Contains(why, "--join needs one, such as peer-2") {
+	if why := s.Peers[2].Unlinked; s.Figures.Peers != 2 || !strings.Contains(why, "add one to its --join, such as peer-2") {
 		t.Errorf("%d peers, and of the visitor: %q", s.Figures.Peers, why)
 	}
 	x.fault(7000, fleet.Of(fleet.Heal))

@@ -32,7 +32,7 @@ func (b *Fleet[R]) sides(ctx context.Context, n fleet.Network, within time.Durat
 	b.survey(ctx, within)
 	visitors, unseated := b.visitors(true)
 	if len(unseated) > 0 {
-		return nil, fleet.Cannot("%s would join the sides: the lab cuts at most %d nodes that it did not start; end some", unseated[0], fleet.MaxVisitors)
+		return nil, fleet.Cannot("%s would connect the sides of the partition: the lab can partition at most %d nodes that it did not start, so stop some of them", unseated[0], fleet.MaxVisitors)
 	}
 	n.Beside = nil
 	return host.Sides(ctx, n, slices.DeleteFunc(visitors, func(v Visitor) bool { return !v.Alive }))

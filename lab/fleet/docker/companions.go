@@ -127,7 +127,7 @@ func (f *Fleet) companyOf(v base.Visitor, others []bystander) (int, error) {
 	case i < 0 && v.Neighbor == 0: // the visitor has ended
 		return 0, nil
 	case i < 0:
-		return 0, fleet.Cannot("%s at %s is in the mesh, and in no container of the peers' network, so it would join the sides: run it in such a container, or end it", v.Name, v.Addr)
+		return 0, fleet.Cannot("%s at %s is in the mesh but not in a container on the peers' network, so it would connect the sides of the partition: run it in such a container, or stop it", v.Name, v.Addr)
 	case f.isReplica(others[i].labels): // this is a replica that the fleet has not discovered yet
 		return 0, nil
 	case others[i].with == 0:
@@ -152,7 +152,7 @@ func (f *Fleet) labelledPeer(c *bystander) (int, error) {
 	}
 	number, _ := strconv.Atoi(text) // after an error the number is 0, which is never a peer
 	if _, known := fleet.Find(f.Peers(), number); !known {
-		return 0, fmt.Errorf("the container %s has the label %s=%q, and there is no such peer: write peer-3, or peer for the replica of its own number", c.name, labelBeside, label)
+		return 0, fmt.Errorf("the container %s has the label %s=%q, but there is no such peer: use a name such as peer-3, or use peer to select the peer with the same replica number as this container", c.name, labelBeside, label)
 	}
 	return number, nil
 }

@@ -29,7 +29,7 @@ func (f *Fleet) Sides(_ context.Context, n fleet.Network, visitors []base.Visito
 	}
 	for _, other := range others {
 		if n.Apart(lead, other) {
-			return nil, fleet.Cannot("the lab cannot cut between %s and %s, since it started neither, and they could join the sides: put them into one group of a partition, or start them as members of labtest",
+			return nil, fleet.Cannot("the lab cannot separate %s from %s because it started neither, so they could connect the sides of the partition: put them into one group of a partition, or start them as members of labtest",
 				nameOf(visitors, lead), nameOf(visitors, other))
 		}
 	}

@@ -81,7 +81,7 @@ var floors = map[string]int{
 func (t Tally) BelowFloor() (list []string) {
 	for _, rule := range slices.Sorted(maps.Keys(floors)) {
 		if c := t[rule]; c.Percent() < floors[rule] {
-			list = append(list, fmt.Sprintf("%s was armed in %d of %d schedules, and its floor is %d %%", rule, c.Armed, c.Subject, floors[rule]))
+			list = append(list, fmt.Sprintf("%s was armed (could have caught a fault) in only %d of %d schedules, which is below its minimum of %d %%", rule, c.Armed, c.Subject, floors[rule]))
 		}
 	}
 	return list

@@ -192,7 +192,7 @@ func (c *Cluster) Check(f fleet.Fault) error {
 	}
 	switch last := slices.Max(f.Peers); {
 	case len(c.nodes) > 0 && last > len(c.nodes):
-		return fleet.Cannot("init has told each node that there are %d, so none can be added: start the lab with more peers", len(c.nodes))
+		return fleet.Cannot("the init message fixed the number of nodes at %d, so none can be added: restart the lab with more peers", len(c.nodes))
 	case last > MaxNodes:
 		return fleet.Cannot("the lab runs at most %d nodes: ask for fewer peers", MaxNodes)
 	}

@@ -142,11 +142,11 @@ func (c *Cluster) whyMiscounted(n *node) string {
 	case onlyOwn:
 		return "that is only what was added at " + n.Name + "; " + share
 	case n.Run > 1:
-		return "it has started again with no memory, and has not regained all adds"
+		return "it restarted with no memory, and has not recovered all adds"
 	case agreeByGossip:
-		return "all nodes agree on too little; if they share one total and keep the highest, concurrent adds at two nodes hide each other, so " + totalsByNode
+		return "all nodes agree on a total that is too low; if they share one total and keep the highest, concurrent adds at two nodes hide each other, so " + totalsByNode
 	case n.cutOff && len(n.glimpses) == 0: // A partition does not affect what a node reads from a service.
-		return "a cut has dropped messages to it, and they do not come later; send them again"
+		return "a partition dropped messages to it, and the network does not redeliver them; send them again"
 	case slices.ContainsFunc(c.nodes, differs):
 		return "other nodes read more, so not all adds have reached it"
 	}

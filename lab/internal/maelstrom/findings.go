@@ -86,7 +86,7 @@ func (c *Cluster) whyNotShared(n *node, what string) string {
 	case n.Run > 1:
 		return n.Name + " has restarted with no memory; have it ask the other nodes for their state"
 	case n.cutOff:
-		return "a cut has dropped messages to " + n.Name + "; send each " + what + " again until the other node acknowledges it"
+		return "a partition dropped messages to " + n.Name + "; send each " + what + " again until the other node acknowledges it"
 	}
 	return "check that each " + what + " is sent to all nodes, and that they store it"
 }

@@ -215,7 +215,7 @@ func answerFlat(q *asked) { q.answer("msgs", []byte(`{"9":[1,2]}`)) }
 
 func TestFinalPollsThatAllFailAreTheCauseAndNoMessageIsUnseen(t *testing.T) {
 	for cause, p := range map[string]program{
-		"left a request of the type poll without an answer for 5s, so its result is unknown: it may be in a deadlock": func([]*asked) {},
+		"did not answer a request of type poll within 5s, so the result is unknown: it may be in a deadlock": func([]*asked) {},
 		"answered poll with the malformed": oneByOne(answerFlat),
 	} {
 		s, _ := withUnpolledMessages(t)

@@ -108,7 +108,7 @@ func TestAStoreMayRefuseRequestsAndApplyUnansweredOnesLate(t *testing.T) {
 		return store.apply(q)
 	})
 	r.wantProblems("unavailable-error no-answer")
-	r.wantText(kindSilent, "for 1s", "normal during a cut", "deadlock")
+	r.wantText(kindSilent, "within 1s", "normal during a partition", "deadlock")
 	if got := r.Report(); got.Unanswered < 12 || got.Wrong != 0 || r.Broken() {
 		t.Errorf("%+v", got)
 	}

@@ -153,7 +153,7 @@ func (c *Cluster) excess(n *node, l *Line) {
 	if to := c.numberOf(l.dest); to != 0 && l.flaw == nil {
 		c.count(l.kind, len(l.raw))
 		c.report.Dropped++
-		c.tap.Lost(c.tapLine(n, to, l), "it is a part of a storm")
+		c.tap.Lost(c.tapLine(n, to, l), "its sender exceeded the rate limit")
 	}
 	if c.Pace().Slowed() {
 		c.complain(n, timersRunOn())
@@ -226,7 +226,7 @@ func (c *Cluster) launch(m *flight, body []byte) {
 	m.number = c.tap.Message(m.src, m.to, m.kind, shown(body), m.sent, m.due)
 	if from.flyingBytes+m.size() > MaxBacklog {
 		c.complain(from, tooMuchUnderWay())
-		c.drop(m, from.Name+" has too much under way")
+		c.drop(m, from.Name+" has too many bytes in flight")
 		return
 	}
 	m.lost = m.src != m.to && !m.ofService() && c.rng.Float64() < float64(c.network.faults.Loss[from.Number])
@@ -278,7 +278,7 @@ func (c *Cluster) Step() bool {
 	c.clock.now = later(c.Now(), m.due)
 	switch {
 	case m.lost:
-		c.drop(m, "the fault loss hit it")
+		c.drop(m, "the lab injected message loss")
 	case m.request != nil:
 		c.tap.Arrived(m.number, m.to, c.Now())
 		c.serve(m)

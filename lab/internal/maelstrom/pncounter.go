@@ -102,7 +102,7 @@ func (p *pnCounter) judge() {
 	sums := p.sums()
 	want := fmt.Sprintf("the adds sum to %d", sums.sum)
 	if sums.most() > sums.sum {
-		want = fmt.Sprintf("no choice among the unacknowledged adds gives that sum (the sums lie between %d and %d)", sums.sum, sums.most())
+		want = fmt.Sprintf("no combination of the unacknowledged adds gives that sum (the possible sums are between %d and %d)", sums.sum, sums.most())
 	}
 	var all findings
 	for _, n := range p.c.nodes {

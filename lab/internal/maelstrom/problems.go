@@ -108,13 +108,13 @@ func excerpt(text []byte) string {
 func quote(text string) string { return quantity.Quote(quantity.Cut(text, 4*maxExcerpt), maxExcerpt) }
 
 func notJSON(line []byte) problem {
-	return problem{kind: "not-json", text: "wrote a line that is no JSON object, `" + excerpt(line) +
-		"`: write one message to a line on standard output, and logs on standard error"}
+	return problem{kind: "not-json", text: "wrote a line that is not a JSON object, `" + excerpt(line) +
+		"`: write one message per line to standard output, and write logs to standard error"}
 }
 
 func notMessage(line []byte) problem {
-	return problem{kind: "not-a-message", text: "wrote JSON that is no message, `" + excerpt(line) +
-		"`: give it the strings src and dest, and the object body; an id is a whole number"}
+	return problem{kind: "not-a-message", text: "wrote JSON that is not a message, `" + excerpt(line) +
+		"`: a message needs the string fields src and dest and the object field body; id, if present, must be an integer"}
 }
 
 func extraInEnvelope(key string) problem {
@@ -143,10 +143,10 @@ func silentAtStart(request string, stderr []string) problem {
 // silent returns the problem for a request that timed out. lines is how many other lines the node has written since the
 // request. clue, if not empty, describes a service's response that may explain the timeout.
 func silent(request string, timeout time.Duration, lines int, clue string) problem {
-	text := fmt.Sprintf("left a request of the type %s without an answer for %v, so its result is unknown: ", request, timeout)
+	text := fmt.Sprintf("did not answer a request of type %s within %v, so the result is unknown: ", request, timeout)
 	switch {
 	case lines >= swampedLines:
-		text += fmt.Sprintf("it wrote %s other lines in that time, so it may retry until a cut heals, or be caught in a storm; answer the client first",
+		text += fmt.Sprintf("it wrote %s other lines in that time, so it may be retrying until a partition heals, or be caught in a message storm; answer the client first",
 			quantity.Number(lines))
 	case clue != "":
 		text += clue

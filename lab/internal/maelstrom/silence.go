@@ -70,8 +70,8 @@ func (c *Cluster) failUnreadable(n *node, reads string, last problem) {
 // withoutQuorum returns the problem for a request that timed out in a workload such as lin-kv. There, a timeout is
 // normal while the node cannot reach a majority.
 func withoutQuorum(request string, timeout time.Duration) problem {
-	return problem{kind: kindSilent, note: true, text: fmt.Sprintf("left a request of the type %s without an answer for %v, so its result is unknown: "+
-		"that is normal during a cut or an election; at other times, look for a missing reply or %s", request, timeout, deadlock)}
+	return problem{kind: kindSilent, note: true, text: fmt.Sprintf("did not answer a request of type %s within %v, so the result is unknown: "+
+		"that is normal during a partition or an election; at other times, look for a missing reply or %s", request, timeout, deadlock)}
 }
 
 func unavailable(request, text string) problem {

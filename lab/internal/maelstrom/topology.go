@@ -18,7 +18,7 @@ var topologies = []string{"grid", "line", "total", "tree", "tree2", "tree3", "tr
 // UnmarshalText accepts Maelstrom's names.
 func (t *Topology) UnmarshalText(text []byte) error {
 	if !slices.Contains(topologies, string(text)) {
-		return fmt.Errorf("%.40q is no topology: write it as one of %s", text, strings.Join(topologies, ", "))
+		return fmt.Errorf("%.40q is not a topology: use one of %s", text, strings.Join(topologies, ", "))
 	}
 	*t = Topology(text)
 	return nil

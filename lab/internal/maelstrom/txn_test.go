@@ -161,7 +161,7 @@ func TestWritesThatACutHasDroppedAreUnreplicated(t *testing.T) {
 	for _, n := range s.nodes {
 		n.cutOff = true
 	}
-	s.play(p).wantAnomaly(wanted{"unreplicated", 2, true, "a cut has dropped messages"})
+	s.play(p).wantAnomaly(wanted{"unreplicated", 2, true, "a partition dropped messages"})
 }
 
 func TestEachAnomalyOfTransactionsHasItsNameAndItsSmallestExample(t *testing.T) {

@@ -172,11 +172,11 @@ func TestAWrongCounterHasItsCause(t *testing.T) {
 		"less than was added at n1":   {reads: []int{5, 0, 5}},
 		"not all adds have reached":   {reads: []int{5, 5, 2}},
 		"acknowledged adds were lost": {reads: []int{4, 4, 4}, before: func(r *rig) { r.say(1, linKV, `"type":"read","key":"k"`) }},
-		"all nodes agree on too little": {reads: []int{4, 4, 4}, before: func(r *rig) {
+		"all nodes agree on a total that is too low": {reads: []int{4, 4, 4}, before: func(r *rig) {
 			r.Do(fleet.Of(fleet.Isolate, 1))
 			r.say(2, "n0", gossip)
 		}},
-		"a cut has dropped": {reads: []int{5, 5, 2}, before: func(r *rig) {
+		"a partition dropped": {reads: []int{5, 5, 2}, before: func(r *rig) {
 			r.Do(fleet.Of(fleet.Isolate, 3))
 			r.say(2, "n2", gossip)
 		}},

@@ -106,7 +106,7 @@ func (l *Log) joins(now time.Time, peers []watch.PeerView) (lines []string) {
 		switch {
 		case !l.begun:
 		case p.ID != "" && p.ID == was.ID:
-			lines = append(lines, p.Name+" answers again: it ran all the time")
+			lines = append(lines, p.Name+" answers again: it was unreachable, but did not restart")
 		default:
 			lines = append(lines, p.Name+" joined")
 		}

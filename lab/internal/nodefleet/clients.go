@@ -43,7 +43,7 @@ func (f *Fleet) request(ctx context.Context, peer int, text string) (published f
 	})
 	defer f.Tell()
 	if err != nil || f.Pace().Slowed() {
-		return published, maelstrom.Name(peer) + " has the request, and the network is held or slowed down", cmp.Or(interrupted, err)
+		return published, maelstrom.Name(peer) + " received the request; the network is paused or slowed down, so the lab does not wait for the answer", cmp.Or(interrupted, err)
 	}
 	select {
 	case a := <-answered:

@@ -62,10 +62,10 @@ func FirstFailure(res *scenario.Result) (at time.Time, text string) {
 // Open loads a run folder for replay. The caller has already loaded res from that folder, and must close the returned Run.
 func Open(ctx context.Context, dir string, res *scenario.Result) (*Run, error) {
 	if res.Verdict.Nodes == nil {
-		return nil, fmt.Errorf("%s holds a run of peers, and only one with --node keeps its messages: read %s", dir, filepath.Join(dir, "report.html"))
+		return nil, fmt.Errorf("%s holds a run of peers, and only a run with --node records its messages for replay: see %s instead", dir, filepath.Join(dir, "report.html"))
 	}
 	if !res.Verdict.Failed() {
-		return nil, fmt.Errorf("the run in %s has not failed, so it has kept no messages: watch the node with lab --node", dir)
+		return nil, fmt.Errorf("the run in %s did not fail, and only a failed run keeps its messages for replay: watch the node with lab --node", dir)
 	}
 	r := &Run{dir: dir, began: res.Began, report: *res.Verdict.Nodes}
 	err := r.readFrames()

@@ -147,7 +147,7 @@ func TestAFolderThatCannotBeShownSaysWhy(t *testing.T) {
 	for want, dir := range map[string]string{
 		"releases up to 0.5.0 did not write": failedRun(t),
 		"holds a run of peers":               "../../report/testdata/run-5c728ae",
-		"has not failed":                     passed,
+		"did not fail":                       passed,
 		"it has 0 of its 2 messages":         withFrames(`{"kept":2}`),
 		"line 2 is not a message":            withFrames(`{"kept":1}` + "\n{}"),
 	} {

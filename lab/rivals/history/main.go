@@ -18,10 +18,10 @@ import (
 )
 
 var (
-	messages = flag.Int("messages", 53_000_000, "how many; the default makes 10 GiB of hearsay's files")
-	folder   = flag.String("folder", "", "where the logs are made; default: the temporary folder")
-	child    = flag.String("child", "", "the step that this process is")
-	middle   = flag.Int64("middle", 0, "for a step: when half of the messages had been published")
+	messages = flag.Int("messages", 53_000_000, "number of messages; the default fills 10 GiB of hearsay's log files")
+	folder   = flag.String("folder", "", "the folder in which to create the logs; default: the temporary folder")
+	child    = flag.String("child", "", "internal: the step to run in this child process")
+	middle   = flag.Int64("middle", 0, "internal, for a child process: the time at which half of the messages had been published")
 )
 
 func main() {

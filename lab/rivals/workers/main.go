@@ -23,9 +23,9 @@ import (
 )
 
 var (
-	messages = flag.Int("messages", 100_000, "how many a round of rate has")
-	watch    = flag.Duration("watch", time.Minute, "for how long the disks are watched; give whole minutes")
-	only     = flag.String("only", "", "measure only the systems whose names have this text")
+	messages = flag.Int("messages", 100_000, "number of messages in each round of the rate measurement")
+	watch    = flag.Duration("watch", time.Minute, "how long to measure disk writes, in whole minutes")
+	only     = flag.String("only", "", "measure only the systems whose names contain this text")
 )
 
 // A system is one kind of broker, together with one way of consuming from it.
@@ -77,10 +77,10 @@ type measure struct {
 }
 
 var measures = []measure{
-	{name: "rate", run: measureRate, rows: []string{"confirmed messages a second, one worker", "µs of the brokers' processor time for each"}},
-	{name: "jobs", run: measureJobs, rows: []string{"jobs of 10 ms a second, one worker", "four workers", "times one's rate", "µs of the brokers' processor time for each"}},
-	{name: "takeover", run: measureTakeover, idle: true, rows: []string{"another worker has the job, after a reader's crash", "after a machine's"}},
-	{name: "disk", run: measureDisk, idle: true, rows: []string{"MiB a day at the worker's machine, five messages a second", "of those for the group"}},
+	{name: "rate", run: measureRate, rows: []string{"acknowledged messages per second, one worker", "broker CPU time per message, µs"}},
+	{name: "jobs", run: measureJobs, rows: []string{"10 ms jobs per second, one worker", "10 ms jobs per second, four workers", "rate of four workers ÷ rate of one", "broker CPU time per job with four workers, µs"}},
+	{name: "takeover", run: measureTakeover, idle: true, rows: []string{"time until another worker has the job, after a worker crashes", "time until another worker has the job, after a machine crashes"}},
+	{name: "disk", run: measureDisk, idle: true, rows: []string{"MiB written per day on the worker's machine, at five messages per second", "MiB of that written for the consumer group"}},
 }
 
 func main() {

@@ -177,7 +177,7 @@ func (p *play) blackout(peers []int) {
 // spoilDisk performs a step that starts or ends a disk fault.
 func (p *play) spoilDisk(s *Step, h *sim.Host) {
 	if !h.HasDisk() {
-		p.note(fmt.Sprintf("that does nothing at %s, which the line data does not name", h.Name))
+		p.note(fmt.Sprintf("this step does nothing at %s, which has no disk: add it to the schedule's \"data\" line", h.Name))
 	}
 	switch s.Verb {
 	case Flip:

@@ -61,7 +61,7 @@ func TestTheAccountTellsOfStepsThatComeToNothing(t *testing.T) {
 		3s handover 1
 		3s batch 1 count 3 every 0s copies 3
 		90s end`)
-	for _, want := range []string{"that does nothing at peer-2", "has not handed over", "does not acknowledge 3 messages"} {
+	for _, want := range []string{"this step does nothing at peer-2", "has not handed over", "does not acknowledge 3 messages"} {
 		if !strings.Contains(account, want) {
 			t.Errorf("the account lacks %q:\n%s", want, account)
 		}

@@ -26,7 +26,7 @@ func (p *play) thrifty() bool {
 	}
 	for _, h := range p.hosts {
 		if t := h.Traffic(); t.Wasted > t.Bytes/10+wasteAllowance {
-			what := fmt.Sprintf("the narrow line of %s has carried %d KiB of messages, and %d KiB of them in vain", h.Name, t.Bytes>>10, t.Wasted>>10)
+			what := fmt.Sprintf("the bandwidth-limited connections of %s carried %d KiB of messages, and the receiver already had %d KiB of them", h.Name, t.Bytes>>10, t.Wasted>>10)
 			p.w.Violate(sim.Violation{Rule: "waste", Host: h, What: what})
 			return false
 		}

@@ -115,7 +115,7 @@ func TestNodesAreSteppedAndTheirTextStaysText(t *testing.T) {
 	p := startNodes(t, "Markup").open(desk)
 	p.stepThrough()
 	p.showsText("detail", markup)
-	p.showsText("problems", "n0 wrote a line that is no JSON object, `"+markup)
+	p.showsText("problems", "n0 wrote a line that is not a JSON object, `"+markup)
 	p.click("#pause")
 	p.showsText("figure-last", "5/5")
 	p.showsText("problems", "likewise 5 other nodes") // from now on the button stays

@@ -52,7 +52,7 @@ func TestAServiceIsDrawnAsANode(t *testing.T) {
 	p.count(".dot.service:not(.paused, .root, .unreachable)", 1)
 	p.showsText("figure-peers", "3")
 	p.click("#pause")
-	p.showsText("nodes-held", "held")
+	p.showsText("nodes-held", "paused")
 	p.click("#tab-frames")
 	p.send("4")
 	p.showsText("frames-box", "n0→seq-kv")

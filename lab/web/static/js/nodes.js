@@ -57,7 +57,7 @@ export class Nodes {
   #show(report) {
     this.kinds.useTypes(Object.keys(report.types));
     const { paused, speed } = this.store.pace ?? {};
-    const held = paused || speed < 1 ? `The network is ${paused ? "held" : "slowed down"}. The nodes' own timers keep running. ` : "";
+    const held = paused || speed < 1 ? `The network is ${paused ? "paused" : "slowed down"}. The nodes' own timers keep running. ` : "";
     const each = report.broadcasts ? `, ${report.messages_per_broadcast.toFixed(1)} for each broadcast` : "";
     const services = (report.services ?? []).map((s) => ` ${s.name} has answered ${count(s.requests, "request")}${s.stale_reads ? `, ${s.stale_reads} of them with a stale value` : ""}.`);
     set($("nodes-held"), held);

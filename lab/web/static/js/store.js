@@ -133,7 +133,7 @@ export class Store extends EventTarget {
 
   name(n) {
     if (n === client) return "the client";
-    return this.#names.get(n) ?? this.services.get(n)?.name ?? (n ? "peer-" + n : "a stranger");
+    return this.#names.get(n) ?? this.services.get(n)?.name ?? (n ? "peer-" + n : "an unknown peer");
   }
 
   /** parts are the members of each part, in the order of the parts' numbers. */
