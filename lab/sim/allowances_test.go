@@ -45,18 +45,24 @@ func cellsOf(line string) []string {
 	return cells
 }
 
-// noticeIn reads the column "told?" of a row. It returns the cell itself if that has no known form.
+// toldOnCondition is the answer of a row whose warning depends on something other than evidence. No allowance has it.
+const toldOnCondition notice = "told on another condition"
+
+// noticeIn reads the column "are you warned?" of a row.
+// It returns the cell itself if that has no known form.
 func noticeIn(header, cells []string) notice {
-	column := slices.Index(header, "told?")
+	column := slices.Index(header, "are you warned?")
 	if column < 0 {
 		return noColumn
 	}
 	switch cell := cells[column]; {
 	case cell == "**No**":
 		return notTold
-	case strings.HasPrefix(cell, "If evidence"):
+	case cell == "Only if a peer can tell that the messages existed":
 		return toldIfEvidence
-	case strings.HasPrefix(cell, "Yes"), strings.HasPrefix(cell, "`missed`"), strings.HasPrefix(cell, "`gap`"):
+	case strings.HasPrefix(cell, "Only if "):
+		return toldOnCondition
+	case strings.HasPrefix(cell, "Yes: "):
 		return told
 	default:
 		return notice(cell)
@@ -65,13 +71,22 @@ func noticeIn(header, cells []string) notice {
 
 func TestEachAllowanceHasItsRowInTheManual(t *testing.T) {
 	for _, a := range allowances {
-		says, exists := rowsOf(t, a.page)[a.row]
-		switch {
-		case !exists:
-			t.Errorf("%s: %s has no row %q", a.name, a.page, a.row)
-		case says != a.told:
-			t.Errorf("%s: the allowance says %q, and its row in %s says %q", a.name, a.told, a.page, says)
+		wantRow(t, a, a.row)
+		if a.also != "" {
+			wantRow(t, a, a.also)
 		}
+	}
+}
+
+// wantRow checks that the allowance's page has the row, and that both agree on whether the user is warned.
+func wantRow(t *testing.T, a allowance, row string) {
+	t.Helper()
+	says, exists := rowsOf(t, a.page)[row]
+	switch {
+	case !exists:
+		t.Errorf("%s: %s has no row %q", a.name, a.page, row)
+	case says != a.told:
+		t.Errorf("%s: the allowance says %q, and its row in %s says %q", a.name, a.told, a.page, says)
 	}
 }
 
