@@ -32,6 +32,7 @@
 //	budget.go              Enforces the size limit, and compacts the oldest segment if necessary.
 //	open.go                Opens the folder at startup. It reads some segments, and only the indexes of the others.
 //	hold.go                Keeps downtime from counting toward the age of messages that no other peer has.
+//	headerless.go          Infers the run and the hold of a segment whose header is damaged.
 //	extent.go, stock.go    Describe the messages in one segment, and the messages of one origin in the whole folder.
 //	indexer.go, bloom.go   Build a segment's index: the offsets of its messages, and a Bloom filter of each block's topics.
 //	indexfile.go           Writes and reads index files.

@@ -72,7 +72,10 @@ func TestEachRestartMovesTheMessagesThatWereUnacknowledgedAtThatTime(t *testing.
 		if c.lastHeaderLost {
 			h = header{}
 		}
-		l.files.put(h, &Record{Note: true, Published: atSecond(150), Unshared: atSecond(130)})
+		// The first note has the same unshared time as c1, which shows that the peer did not restart between the segments.
+		l.files.put(h,
+			&Record{Note: true, Published: atSecond(140), Unshared: atSecond(120)},
+			&Record{Note: true, Published: atSecond(150), Unshared: atSecond(130)})
 		l.startAt(c.now)
 
 		for i, want := range c.want {

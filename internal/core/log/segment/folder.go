@@ -23,7 +23,7 @@ type Segment struct {
 	Err      error // the error that kept part of the file from being read
 
 	id     segmentID
-	header header        // zero if the header record is damaged
+	header header        // if the header record is damaged, zero except for what inferHeaders sets
 	step   time.Duration // how far the wall clock was set forward during the run that wrote the segment
 	opened time.Time     // when the segment was created, by the running peer's clock
 	newest time.Time     // the publication time of the newest message; zero if there is none
@@ -248,13 +248,13 @@ func (a ending) latest(b ending) ending {
 // ending reads the newest segments to find the last timestamps that the previous run saved. It ignores segments that are dated
 // far in the future, because a wrong clock wrote them. But if all segments are far in the future, the current clock must be the
 // wrong one, and ending uses them.
-func (f *folder) ending(now time.Time) ending {
+func (f *folder) ending(segments []Segment, now time.Time) ending {
 	var plausible, all ending
-	for _, s := range slices.Backward(f.Segments) {
+	for _, s := range slices.Backward(segments) {
 		if !all.last.IsZero() && s.header.opened.Sub(now) > clockJump {
 			continue
 		}
-		end := f.endingOf(&s)
+		_, end := f.endingOf(&s)
 		all = all.latest(end)
 		if end.last.Sub(now) > clockJump {
 			continue
@@ -270,8 +270,8 @@ func (f *folder) ending(now time.Time) ending {
 	return plausible
 }
 
-// endingOf returns the latest timestamps in one segment.
-func (f *folder) endingOf(s *Segment) (end ending) {
+// endingOf returns the timestamps of the first record in one segment that has Record.Unshared, and the latest timestamps in it.
+func (f *folder) endingOf(s *Segment) (first, end ending) {
 	var r Record
 	f.scanner.begin(s, s.Size)
 	for e := f.scanner.record(); e != nil; e = f.scanner.record() {
@@ -284,8 +284,11 @@ func (f *folder) endingOf(s *Segment) (end ending) {
 			f.decoder.message(e, at, &r)
 		}
 		end = end.latest(ending{at, r.Unshared})
+		if first.unshared.IsZero() && !r.Unshared.IsZero() {
+			first = ending{at, r.Unshared}
+		}
 	}
-	return end
+	return first, end
 }
 
 // readBlock calls visit for each message in a byte range of a segment, and reports whether that range is intact.

@@ -39,7 +39,10 @@ func (s *Saver) holdOf(segment *Segment) hold {
 	if h.from == 0 {
 		return hold{}
 	}
-	return hold{from: h.from - int64(s.skew), by: h.by + segment.step, upto: segment.header.opened.UnixNano() + int64(segment.step-s.skew)}
+	if segment.hasHeader() {
+		h.upto = segment.header.opened.UnixNano()
+	}
+	return hold{from: h.from - int64(s.skew), by: h.by + segment.step, upto: h.upto + int64(segment.step-s.skew)}
 }
 
 // addHolds sets datings[i].holds for each segment i. The list has one entry for each restart since the segment was written,
@@ -53,15 +56,11 @@ func (s *Saver) addHolds(datings []dating, now time.Time) {
 	}
 	for i := range slices.Backward(s.segments) {
 		segment := &s.segments[i]
-		intact := !segment.header.opened.IsZero()
-		if (!intact && run == s.run || intact && segment.header.run != run) && next.from != 0 {
+		if (run == 0 || segment.header.run != run) && next.from != 0 {
 			holds = slices.Insert(slices.Clone(holds), 0, next)
-			next = hold{}
 		}
-		if intact {
-			run = segment.header.run
-			next = s.holdOf(segment)
-		}
+		run = segment.header.run // zero if the run is unknown
+		next = s.holdOf(segment)
 		datings[i].holds = holds
 	}
 }

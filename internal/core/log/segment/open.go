@@ -60,7 +60,10 @@ func (s *Saver) start(now time.Time, restore func(*Record)) (*Saver, error) {
 	s.number = f.nextNumber()
 	s.marking = f.marking
 	s.run = s.rng.Uint64() | 1
-	end := f.ending(now)
+	if s.catalog != nil {
+		f.inferHeaders(now)
+	}
+	end := f.ending(f.Segments, now)
 	last := end.last
 	if s.catalog != nil && !end.unshared.IsZero() && !planted.On(planted.AgeUnshared) {
 		s.hold = hold{from: end.unshared.UnixNano(), by: max(bounded(now.Sub(last)), 0)}
