@@ -198,7 +198,7 @@ func TestWithoutSpansThePageInventsNoTimeAndNoWay(t *testing.T) {
 	p.marked("has", 2, 3)
 	p.arrowheads("pulse")
 	text := eval[string](p, `document.getElementById("detail").innerText + document.getElementById("step-hop").textContent`)
-	for _, want := range []string{"the publish span is missing", "sender unknown", "the way to 2 peers is unknown"} {
+	for _, want := range []string{"the publish span is missing", "sender unknown", "the path to 2 peers is unknown"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page does not say %q: %s", want, text)
 		}

@@ -65,7 +65,7 @@ func TestTopicsAreSentShownAndFiltered(t *testing.T) {
 	p.click("#list .item")
 	p.details("topic alerts/eu", "level=high")
 	p.filterTopics("prices/e+")
-	p.until("told what is wrong", `document.querySelector("#list .none")?.textContent.includes("must be a whole level") ?? false`)
+	p.until("told what is wrong", `document.querySelector("#list .none")?.textContent.includes("must stand alone in its level") ?? false`)
 	p.filterTopics("#")
 	p.listsTopics("prices/eu/milk", "alerts/eu")
 
