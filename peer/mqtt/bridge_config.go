@@ -23,6 +23,8 @@ const maxBridgeID = 64
 // maxALPN is the length of the longest protocol name in TLS (RFC 7301, section 3.1).
 const maxALPN = 255
 
+var errTooManyRoutes = fmt.Errorf("a direction has more than %d filters: use wildcards", node.MaxFilters)
+
 // BridgeConfig configures a [Bridge]. An invalid field causes a *node.ConfigError that names the field.
 type BridgeConfig struct {
 	// Addrs are the addresses of the remote broker (the far end), such as tls://hq1:8883.
@@ -81,8 +83,10 @@ func (c *BridgeConfig) settings() (*bridgeSettings, error) {
 		return nil, fieldError("In", err)
 	case len(c.Out)+len(c.In) == 0:
 		return nil, fieldError("Out", errors.New("the bridge has no topics: give outgoing topics, such as sales/#, or incoming topics"))
-	case len(c.Out) > node.MaxFilters || len(c.In) > node.MaxFilters:
-		return nil, fieldError("Out", fmt.Errorf("a direction has more than %d filters: use wildcards", node.MaxFilters))
+	case len(c.Out) > node.MaxFilters:
+		return nil, fieldError("Out", errTooManyRoutes)
+	case len(c.In) > node.MaxFilters:
+		return nil, fieldError("In", errTooManyRoutes)
 	case !packet.ValidText(c.User) || len(c.User) > maxClientID:
 		return nil, fieldError("User", fmt.Errorf("a user is a text of up to %d bytes, without control characters", maxClientID))
 	case len(c.ALPN) > maxALPN:
