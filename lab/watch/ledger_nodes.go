@@ -19,7 +19,9 @@ func (led *ledger) nodeReported(e *fleet.Event) {
 		led.nodeAnswered(msg, e)
 		led.messages.reopen(msg, led.env.now)
 	} else if e.Kind == fleet.Delivered {
-		led.deliveredForgotten(led.roster.placeOrNew(e.Peer))
+		if p := led.roster.placeOrNew(e.Peer); p != nil {
+			led.deliveredForgotten(p)
+		}
 	}
 }
 

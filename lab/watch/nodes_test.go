@@ -54,3 +54,15 @@ func TestANodeMustHaveWhatALivingNodeHasHad(t *testing.T) {
 		}
 	}
 }
+
+// A damaged events file can name any node.
+func TestADeliveryAtANodeOutOfRangeIsIgnored(t *testing.T) {
+	for _, node := range []int{-1, 0, MaxPlaces + 1} {
+		m := NewModel(Config{Own: true})
+		m.env.followNodes()
+		m.Event(fleet.Event{At: time.Unix(1e9, 0), Kind: fleet.Delivered, Peer: node, Message: &fleet.Message{ID: "unknown"}})
+		if delivered := m.Figures().Delivered; delivered != 0 {
+			t.Errorf("node %d: %d deliveries are counted, want none", node, delivered)
+		}
+	}
+}
