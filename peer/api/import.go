@@ -196,5 +196,6 @@ func (c *Client) ImportWith(ctx context.Context, lines []byte, options ImportOpt
 		_ = json.Unmarshal(body, &result) // Without a response, no line is known to be published.
 		return result, err
 	}
-	return result, json.Unmarshal(body, &result)
+	err = json.Unmarshal(body, &result)
+	return result, err
 }
