@@ -11,6 +11,8 @@
 //	attempts.go     attempt counts, stored in FILE.attempts
 //	command.go      one attempt's process and timeout; payload.go and environment.go supply its input
 //	guard_unix.go   a watchdog that kills the command if the reader dies; family_linux.go finds the command's descendants
+//	stderr.go       forwards the command's standard error, and remembers its last line
+//	reply.go        --reply: sends the command's output as the reply to a request
 //	trace.go        the span of an attempt
 //	reap_linux.go   reaps orphans when the reader is a container's first process
 //	latest.go       --latest: detects that a value has been replaced
@@ -19,6 +21,7 @@
 //	since.go        the --since cutoff, stored in FILE.since
 //	complete.go     detects an incomplete read; --require-complete
 //	report.go       reports progress to the peer
+//	standin.go      a placeholder feed that keeps a busy consumer listed as connected
 //	member.go       --consumer-group: acknowledges messages; the mesh stores the position and attempt counts
 //	handover.go     decides when a member leaves a failed message to another member
 //	skip.go         --skip, and the count of a group's messages that --since skips
