@@ -232,7 +232,9 @@ func (r *Reader) toldBefore(in *stay, m *Message) bool {
 	for _, h := range w.hosts {
 		longest = max(longest, h.retain())
 	}
-	return r.after(m) && w.judge.rested(in.began) && in.began-m.At > 2*longest
+	// After an outage, a peer may take m for younger than it is. For that peer, m has not expired yet.
+	leastAge := in.began - w.judge.ages.youngest(m)
+	return r.after(m) && w.judge.rested(in.began) && leastAge > 2*longest
 }
 
 // leftNoTrace reports whether a message was lost with its publisher, before any frame or disk had mentioned that
