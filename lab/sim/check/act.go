@@ -58,10 +58,14 @@ type play struct {
 }
 
 // Run carries a schedule out. A panic of the peers' code is a violation of the rule "panic".
-func (s *Schedule) Run(o Options) (out *Outcome) {
+func (s *Schedule) Run(o Options) *Outcome { return s.runAtMost(math.MaxUint64, o) }
+
+// runAtMost is like Run, but it abandons the run soon after the given number of events.
+func (s *Schedule) runAtMost(events uint64, o Options) (out *Outcome) {
 	cfg := s.Config
 	cfg.Sampled = o.Sampled
 	p := &play{s: s, w: sim.New(cfg), o: o, wrong: map[[2]int]*sim.Spoiling{}}
+	p.o.Stop = func() bool { return p.w.Counts.Events >= events || o.Stop != nil && o.Stop() }
 	defer func() {
 		v := p.w.Failed()
 		if r := recover(); r != nil {

@@ -11,6 +11,10 @@ const maxTries = 1500
 // maxEvents bounds how long that takes: half a minute, or so. Schedules of many peers are run fewer times.
 const maxEvents = 20_000_000
 
+// maxGrowth bounds the events of one try, as a multiple of those of the original schedule. Fewer steps can make a much longer
+// run: without the blackout, peers run through the weeks for which they were off. Such a try is abandoned.
+const maxGrowth = 10
+
 // seedsEach is how many seeds a smaller schedule is tried with: the same chance befalls other things in it.
 const seedsEach = 2
 
@@ -22,6 +26,7 @@ const seedsEach = 2
 // Isolating Failure-Inducing Input, 2002).
 func Shrink(s *Schedule, rule string, stop func() bool) *Schedule {
 	k := &shrinker{best: s, rule: rule, stop: stop}
+	k.eventsEach = maxGrowth * s.Run(Options{Stop: stop}).Events
 	for again := true; again && !k.tired(); {
 		again = false
 		for _, pass := range []func() bool{k.fewerSteps, k.fewerPeers, k.lessSaid, k.plainer, k.shorter} {
@@ -37,6 +42,8 @@ type shrinker struct {
 	tries int
 	spent uint64 // events
 	stop  func() bool
+
+	eventsEach uint64 // the limit of one try
 }
 
 func (k *shrinker) tired() bool {
@@ -50,8 +57,11 @@ func (k *shrinker) try(s *Schedule) bool {
 	}
 	for range seedsEach {
 		k.tries++
-		o := s.Run(Options{Stop: k.stop})
+		o := s.runAtMost(k.eventsEach, Options{Stop: k.stop})
 		k.spent += o.Events
+		if o.Events >= k.eventsEach {
+			break
+		}
 		if o.Violation != nil && o.Violation.Rule == k.rule {
 			k.best = s
 			return true

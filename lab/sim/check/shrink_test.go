@@ -70,3 +70,15 @@ func TestNeverWholeIsNotSlow(t *testing.T) {
 		t.Errorf("seed %d was whole after %v", r.Slowest, r.Healed)
 	}
 }
+
+// Without its blackout, a schedule that waits for a month takes hours to run.
+func TestShrinkAbandonsATryThatTakesMuchLonger(t *testing.T) {
+	s, err := Parse("seed 7\npeers 3\n0s start 1,2,3\n600h end")
+	if err != nil {
+		t.Fatal(err)
+	}
+	k := &shrinker{best: s, eventsEach: 1000}
+	if k.try(s) || k.tries != 1 || k.spent < 1000 || k.spent > 2000 {
+		t.Errorf("%d tries take %d events, want one try that ends soon after 1,000", k.tries, k.spent)
+	}
+}
