@@ -2,6 +2,7 @@
 package nodetest
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
@@ -39,5 +40,13 @@ func reserve(t testing.TB, addr string) error {
 	if err != nil {
 		return err
 	}
-	return l.Close()
+	if err := l.Close(); err != nil {
+		return err
+	}
+	// If another test starts a process meanwhile, that process shares the listener until it calls exec.
+	conn, err := net.Dial("tcp", addr)
+	if err != nil {
+		return nil
+	}
+	return errors.Join(errors.New("a child process still holds the listener"), conn.Close())
 }
