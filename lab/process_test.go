@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"testing"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/fleet/role"
 )
 
@@ -87,6 +88,7 @@ func TestKilledLab(t *testing.T) {
 
 // TestClosedTerminal sends what a closed terminal does: SIGHUP, and more than once.
 func TestClosedTerminal(t *testing.T) {
+	nightly.Long(t)
 	if apart(t) {
 		return
 	}

@@ -63,6 +63,7 @@ func stories(t *testing.T) (good, sad, bad string) {
 }
 
 func TestRunTellsAndKeeps(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	good, _, _ := stories(t)
 	out := filepath.Join(t.TempDir(), "out")
@@ -89,6 +90,7 @@ func TestRunTellsAndKeeps(t *testing.T) {
 }
 
 func TestRunJSON(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	good, sad, _ := stories(t)
 	for _, test := range []struct {
@@ -187,6 +189,7 @@ func TestRunInterrupted(t *testing.T) {
 }
 
 func TestCompareTells(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	good, sad, _ := stories(t)
 	dir := t.TempDir()
@@ -231,6 +234,7 @@ func TestRunTakesTheNameOfAShippedScenario(t *testing.T) {
 }
 
 func TestRunDoesNotCountWhatNoPeerCouldSend(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "dark.yaml")
 	const story = "name: dark\npeers: 3\nsteps: [wait: meshed, send: {from: all, rate: 10/s}, sleep: 1s, blackout: all, sleep: 1s, stop: send]\nexpect: [lost: 0]\n"

@@ -31,6 +31,7 @@ func runLab(t *testing.T, ctx context.Context, args ...string) (code int, out, e
 }
 
 func TestSimUsage(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {

@@ -16,6 +16,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/control"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/local"
@@ -223,6 +224,7 @@ func TestBadRequests(t *testing.T) {
 
 // What a page of elsewhere, or another program, makes of it.
 func TestGuard(t *testing.T) {
+	nightly.Long(t)
 	l := start(t, 1)
 	base := "http://127.0.0.1:" + strconv.Itoa(l.Port())
 	token := [2]string{control.TokenHeader, l.Token()}

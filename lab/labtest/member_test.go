@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/fleet"
 	"hearsay/lab/labtest"
 	"hearsay/peer/api"
@@ -42,6 +43,7 @@ func wantText(t *testing.T, got, want string) {
 }
 
 func TestAMemberIsCutPausedAndDelayedLikeAPeer(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	m := labtest.Start(t, 2, labtest.Flag("key-file", keyFile(t)))
 	shop, cfg := m.Member("shop")

@@ -5,11 +5,13 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/labtest"
 	"hearsay/peer/node"
 )
 
 func TestARequestIsAnsweredOnlyOnItsSideOfACut(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	m := labtest.Start(t, 2)
 	stock := m.Responder("stock", "stock/+", func(request node.Message) string { return "7 " + string(request.Text) })

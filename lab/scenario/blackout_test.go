@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/simfleet"
 	"hearsay/lab/watch"
@@ -68,6 +69,7 @@ func (f amnesic) Watch(tell func(fleet.Event)) func() {
 }
 
 func TestAPeerThatDoesNotCatchUpAfterABlackoutHasLostMessages(t *testing.T) {
+	nightly.Long(t)
 	res := sketch{"data: true", darkStory, "lost: 0"}.run(t, 1, func(f *simfleet.Fleet) fleet.Fleet { return amnesic{f} })
 	wantFails(t, res, "lost", "peer-4 lacks message")
 }

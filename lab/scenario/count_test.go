@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/engine"
 	"hearsay/lab/fleet/simfleet"
 	"hearsay/lab/quantity"
@@ -60,6 +61,7 @@ func liveDeliveries(f watch.Figures) quantity.Deliveries {
 
 // The live figures, the verdict and the simulator's ledger are counted by different code. The peers count for themselves.
 func TestOneStoryHasOneAnswer(t *testing.T) {
+	nightly.Long(t)
 	sc, err := Load(longCut)
 	if err != nil {
 		t.Fatal(err)
@@ -137,6 +139,7 @@ func (l statusLiar) Status(ctx context.Context, peer int) (*node.Status, error) 
 }
 
 func TestARunFailsIfCountersDisagree(t *testing.T) {
+	nightly.Long(t)
 	sc, err := Load(longCut)
 	if err != nil {
 		t.Fatal(err)
@@ -228,6 +231,7 @@ func TestACutIsDrawnWithItsSides(t *testing.T) {
 
 // A restarted peer can deliver a message of its earlier run, or one that a lossy network made look newer than its start.
 func TestCountersAgreeAfterRestarts(t *testing.T) {
+	nightly.Long(t)
 	sc := mustParse(t, `
 name: a
 peers: 6

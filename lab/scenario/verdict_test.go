@@ -13,6 +13,7 @@ import (
 
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/engine"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/simfleet"
@@ -404,6 +405,7 @@ func countedStory(steps string) string {
 
 // TestCounted wants a send with a count to be waited for.
 func TestCounted(t *testing.T) {
+	nightly.Long(t)
 	for _, test := range counted {
 		t.Run(test.name, func(t *testing.T) {
 			v := tell(t, newLiar(t, 1), countedStory(test.steps)).Verdict

@@ -6,11 +6,13 @@ import (
 	"flag"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 	"time"
 
 	"hearsay/integration/testimage"
+	"hearsay/internal/nightly"
 	"hearsay/lab/engine"
 	"hearsay/lab/fleet/local"
 	"hearsay/lab/report"
@@ -33,6 +35,10 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
+// faultsOfContainers lists the scenarios that run in containers before a landing. Together they have every kind of fault. All
+// scenarios run in the simulator and as processes then, and in containers each night.
+var faultsOfContainers = []string{"blackout.yaml", "partition.yaml", "rolling-restart.yaml", "silent-death.yaml", "slow-and-lossy.yaml", "unreachable.yaml", "workers.yaml"}
+
 // suite runs every scenario, and wants all of them to come out as expected. How long that takes is said and not
 // judged: it is the machine's affair as much as ours.
 // What a scenario leaves is kept where HEARSAY_EVIDENCE says, for whoever must find out why it did not.
@@ -44,6 +50,9 @@ func suite(t *testing.T, name, image string, atOnce int, within time.Duration) {
 	begun, slots := time.Now(), make(chan struct{}, atOnce)
 	for _, file := range files {
 		t.Run(file, func(t *testing.T) {
+			if name == "docker" && !slices.Contains(faultsOfContainers, file) {
+				nightly.Only(t)
+			}
 			t.Parallel()
 			slots <- struct{}{}
 			defer func() { <-slots }()

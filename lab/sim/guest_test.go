@@ -27,6 +27,10 @@ func beyondShare(w *World) (slots int) {
 func TestAGuestKeepsOneSlotBeyondTheShareAtMost(t *testing.T) {
 	nightly.Long(t)
 	const guests, open = 4, 7
+	seeds := uint64(8)
+	if nightly.On() {
+		seeds = 30
+	}
 	for _, pace := range []struct{ wait, apart time.Duration }{
 		{0, 0},
 		{0, 20 * time.Millisecond},
@@ -35,7 +39,7 @@ func TestAGuestKeepsOneSlotBeyondTheShareAtMost(t *testing.T) {
 		{3 * time.Second, 400 * time.Millisecond},
 	} {
 		t.Run(fmt.Sprintf("open peers start after %v and %v apart", pace.wait, pace.apart), func(t *testing.T) {
-			for seed := range uint64(30) {
+			for seed := range seeds {
 				w := New(Config{Seed: seed + 1, Jitter: 0.5})
 				for range guests {
 					w.Add(Options{Firewalled: true}).Start()

@@ -3,6 +3,8 @@ package sim
 import (
 	"testing"
 	"time"
+
+	"hearsay/internal/nightly"
 )
 
 func do(t *testing.T, p Plan) *Run {
@@ -100,6 +102,7 @@ func TestWhatIsNotKeptIsGivenUp(t *testing.T) {
 
 // As many are killed as were asked for, as long as enough live.
 func TestChurnKillsTheLiving(t *testing.T) {
+	nightly.Long(t)
 	for name, test := range map[string]struct {
 		spoil       func(*Plan)
 		least, most int

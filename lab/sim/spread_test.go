@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"hearsay/internal/nightly"
 )
 
 func spreadRun(t *testing.T, change func(*Plan)) *Run {
@@ -23,6 +25,7 @@ func spreadRun(t *testing.T, change func(*Plan)) *Run {
 }
 
 func TestValuesAndTransientMessagesReachAllPeers(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	for name, test := range map[string]struct {
 		fault   func(*Plan)
@@ -88,6 +91,7 @@ func TestAsManyValuesAsAPlanAllowsFitIntoTheTable(t *testing.T) {
 }
 
 func TestFreeingTheKilledChangesNothing(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	for _, fault := range []func(*Plan){
 		func(p *Plan) { p.Record = true },

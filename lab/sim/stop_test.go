@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"hearsay/internal/nightly"
 )
 
 // Nine peers of twelve stop within half a millisecond, in the middle of what all say. The others get everything that was
@@ -12,6 +14,8 @@ func TestManyStopAtOnce(t *testing.T) {
 	seeds := uint64(400)
 	if testing.Short() {
 		seeds = 20
+	} else if !nightly.On() {
+		seeds = 100
 	}
 	for seed := range seeds {
 		w := New(Config{Seed: seed, Links: 1 + int(seed%3), Serve: 1 + int(seed%3)})

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"testing"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/node"
 )
 
@@ -25,6 +26,7 @@ func wantRefusal(t *testing.T, err error, status int) {
 }
 
 func TestWhatAMemberHasNotConfirmedGoesToTheNext(t *testing.T) {
+	nightly.Long(t)
 	n, s := serve(t)
 	c := NewClient(s.Addr())
 	ctx := patient(t)

@@ -6,10 +6,12 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/node"
 )
 
 func TestAStreamEndsAtUntil(t *testing.T) {
+	nightly.Long(t)
 	n, s := serve(t)
 	say(t, n, "a", "b")
 	code, body := do(t, http.MethodGet, s.URL()+"/subscribe?since=1h&until=now", "")

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/node"
 )
 
@@ -49,6 +50,7 @@ func TestARepeatedKeyIsNotAcknowledgedWhileTheDiskFails(t *testing.T) {
 }
 
 func TestEveryRouteAcknowledgesItsMessageAlthoughEarlierOnesAreLost(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "data")
 	n, s := serveNode(t, node.Config{Data: folder, RetainBytes: node.MinRetainBytes})

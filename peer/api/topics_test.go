@@ -15,6 +15,7 @@ import (
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/wire"
+	"hearsay/internal/nightly"
 	"hearsay/peer/node"
 )
 
@@ -82,6 +83,7 @@ func TestTopicHeadersAndPayloadArriveExactly(t *testing.T) {
 }
 
 func TestCurrentValuesComeFirstThenLiveThenChanges(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	n, s := serve(t)
 	c := NewClient(s.Addr())
@@ -136,6 +138,7 @@ func TestThePositionAdvancesWhileNothingMatches(t *testing.T) {
 }
 
 func TestQueriesAsPeopleTypeThem(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	n, s := serve(t)
 	long := strings.Repeat("x", wire.MaxBody)

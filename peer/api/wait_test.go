@@ -9,10 +9,12 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/node"
 )
 
 func TestAWaitAnswersByItsStatus(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	spec := readOpenAPI(t)
 	_, lone := serve(t)

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/api"
 	"hearsay/peer/node"
 )
@@ -46,6 +47,7 @@ func startSaving(t *testing.T, dir string, posts ...node.Post) *node.Node {
 }
 
 func TestDataCommandsReadTheFolderOfARunningPeer(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	dir := t.TempDir()
 	startSaving(t, dir, node.Post{Text: []byte("red \x1b[31m\nline")}, node.Post{Topic: "a/b", Key: "k1", Text: []byte("\xff")})
@@ -64,6 +66,7 @@ func TestDataCommandsReadTheFolderOfARunningPeer(t *testing.T) {
 }
 
 func TestDataCheckCountsDeletedSegments(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	dir := t.TempDir()
 	for range 3 {

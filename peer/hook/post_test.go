@@ -9,11 +9,13 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
 )
 
 func TestAMessageIsSavedAlthoughEarlierOnesAreLost(t *testing.T) {
+	nightly.Long(t)
 	folder := filepath.Join(t.TempDir(), "data")
 	n, err := node.Start(node.Config{Data: folder, RetainBytes: node.MinRetainBytes, Listen: nodetest.Addr(t), NoMulticast: true})
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/node"
 )
 
@@ -39,6 +40,7 @@ func (p *peer) wantMarked(want ...string) {
 }
 
 func TestASiteIsToldIfItsCloneHasTakenEvents(t *testing.T) {
+	nightly.Long(t)
 	for name, c := range map[string]struct {
 		cloneRuns int
 		taken     node.Post

@@ -152,6 +152,7 @@ func TestRetainedMessagesAreKeptValues(t *testing.T) {
 }
 
 func TestThreeThousandFiltersGetTenThousandRetainedMessages(t *testing.T) {
+	nightly.Long(t)
 	withLAN(t, 1, func(l *lan) {
 		var posts []node.Post
 		for i := range 10_000 {

@@ -16,6 +16,7 @@ import (
 
 	"hearsay/internal/core/log/crossing"
 	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/nightly"
 	"hearsay/peer/node"
 )
 
@@ -46,6 +47,7 @@ func (p *peer) wantValues(prefix string, want map[string]string) {
 }
 
 func TestAValueThatAPausedPeerSetsLateIsRepaired(t *testing.T) {
+	nightly.Long(t)
 	large := strings.Repeat("x", 150<<10)
 	for name, c := range map[string]struct{ held, newer string }{
 		"an older value":                {"1", "2"},

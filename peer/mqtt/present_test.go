@@ -8,6 +8,7 @@ import (
 
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/internal/nightly"
 	"hearsay/peer/node"
 )
 
@@ -113,6 +114,7 @@ func (l *lobby) wantShown(topic, want string) {
 }
 
 func TestASubscriberThatVisitsACutOffPeerEndsOnThePresentValue(t *testing.T) {
+	nightly.Long(t)
 	endings := []struct {
 		name string
 		run  func(l *lobby, home *peer)
@@ -286,6 +288,7 @@ func TestAMoveRepeatsNoValueAndAMergeOnlyThoseThatAPeerLacked(t *testing.T) {
 }
 
 func TestSubscribersEndOnThePresentValuesAfterRandomMovesAndCuts(t *testing.T) {
+	nightly.Long(t)
 	topics := []string{"door/0", "door/1", "door/2"}
 	for seed := range seeds(4, 200) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {

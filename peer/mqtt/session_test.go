@@ -236,6 +236,7 @@ func TestQoS2IsPublishedOnceAlsoAcrossAMove(t *testing.T) {
 }
 
 func TestSilentClientsCauseNoMessage(t *testing.T) {
+	nightly.Long(t)
 	withLAN(t, 2, func(l *lan) {
 		var all []*device
 		for i, id := range numbered(0, 39) {

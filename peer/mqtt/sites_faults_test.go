@@ -23,6 +23,7 @@ func forEachFailure(t *testing.T, test func(w *wan, failure response)) {
 }
 
 func TestWhileABrokerTakesNothingTheBridgeWaitsAndWarns(t *testing.T) {
+	nightly.Long(t)
 	forEachFailure(t, func(w *wan, failure response) {
 		b := &faultyBroker{onPublish: func(*packet.Packet) response { return failure }}
 		shop, cfg := w.shopWith(b)
@@ -53,6 +54,7 @@ func failsPhotos(failure response) func(*packet.Packet) response {
 }
 
 func TestAnEventThatAlwaysFailsBecomesADeadLetterAndTheOthersCross(t *testing.T) {
+	nightly.Long(t)
 	forEachFailure(t, func(w *wan, failure response) {
 		b := &faultyBroker{onPublish: failsPhotos(failure)}
 		shop, cfg := w.shopWith(b)
@@ -168,6 +170,7 @@ func TestABrokerThatAllowsEightFiltersInARequestGetsAll(t *testing.T) {
 }
 
 func TestAFailingSubscriptionWarnsIsRepeatedAndCostsNoEvent(t *testing.T) {
+	nightly.Long(t)
 	forEachFailure(t, func(w *wan, failure response) {
 		b := &faultyBroker{onSubscribe: func([]packet.Filter) response { return failure }}
 		shop, cfg := w.shopWith(b)
@@ -295,6 +298,7 @@ func TestAHungPeerAtTheFarEndCostsAtMost45Seconds(t *testing.T) {
 }
 
 func TestEventsCrossWithinTenSecondsAfterAPartitionOfTheSiteHeals(t *testing.T) {
+	nightly.Long(t)
 	for partition := 10 * time.Second; partition <= 22*time.Second; partition += 3 * time.Second {
 		withWAN(t, func(w *wan) {
 			shop := w.site(2, node.Config{}, Config{})

@@ -19,6 +19,7 @@ import (
 	"hearsay/internal/core/mqtt/bridging"
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/wire"
+	"hearsay/internal/nightly"
 	"hearsay/peer/node"
 )
 
@@ -211,6 +212,7 @@ func TestTheSidesOfAPartitionedSiteTakeTurnsAndLoseNothing(t *testing.T) {
 }
 
 func TestATransientMessageCrossesOnlyWhileItIsFresh(t *testing.T) {
+	nightly.Long(t)
 	withWAN(t, func(w *wan) {
 		for _, d := range directions(w.shopAndOffice(node.Config{})) {
 			watcher := d.to.connect("watcher")
@@ -232,6 +234,7 @@ func TestATransientMessageCrossesOnlyWhileItIsFresh(t *testing.T) {
 }
 
 func TestAfterAnOutageBeyondTheRetentionValuesConvergeAndBothSitesReportTheLoss(t *testing.T) {
+	nightly.Long(t)
 	for i := range 2 {
 		withWAN(t, func(w *wan) {
 			shop, office := w.shopAndOffice(node.Config{Retain: time.Minute})
@@ -298,6 +301,7 @@ func TestAfterAnOutageBeyondTheRetentionValuesConvergeAndBothSitesReportTheLoss(
 }
 
 func TestEachChangeOfAValueCrossesOnceAndInOrder(t *testing.T) {
+	nightly.Long(t)
 	withWAN(t, func(w *wan) {
 		ways := directions(w.shopAndOffice(node.Config{}))
 		changes := numbered(1, bridging.MaxWindow+500)
@@ -352,6 +356,7 @@ func TestAFilterThatIsGivenUpBringsNothingMore(t *testing.T) {
 }
 
 func TestNoMessageCircles(t *testing.T) {
+	nightly.Long(t)
 	for _, sites := range []int{2, 3} {
 		for _, pulls := range []bool{false, true} {
 			withWAN(t, func(w *wan) {

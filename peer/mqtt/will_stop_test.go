@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/nightly"
 	"hearsay/peer/node"
 )
 
@@ -14,6 +15,7 @@ func delayedWill(id string) option {
 }
 
 func TestAStopLeavesTheRestOfAWillsDelayToOtherPeers(t *testing.T) {
+	nightly.Long(t)
 	withLAN(t, 2, func(l *lan) {
 		p, other := l.peers[0], l.peers[1]
 		watcher := watch(other)
@@ -43,6 +45,7 @@ func TestAStopLeavesTheRestOfAWillsDelayToOtherPeers(t *testing.T) {
 }
 
 func TestARestartPublishesOnlyTheDelayedWillsOfClientsThatStayAway(t *testing.T) {
+	nightly.Long(t)
 	const clients = maxDelayedWills + 1
 	withLAN(t, 0, func(l *lan) {
 		cfg := node.Config{Data: l.t.TempDir()}

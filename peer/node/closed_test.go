@@ -11,6 +11,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"hearsay/internal/nightly"
 )
 
 func TestSubscribeAfterClose(t *testing.T) {
@@ -74,6 +76,7 @@ func TestCloseDoesNotWaitForDNS(t *testing.T) {
 
 // Connections that come while a node closes are closed, too.
 func TestCloseLeavesNoConnection(t *testing.T) {
+	nightly.Long(t)
 	for range 3 {
 		n, err := Start(Config{NoMulticast: true, Listen: "127.0.0.1:0"})
 		if err != nil {

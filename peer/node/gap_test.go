@@ -201,6 +201,7 @@ func TestFirstMessageAfterARestartShowsTheGap(t *testing.T) {
 }
 
 func TestNoGapWhenNothingWasMissed(t *testing.T) {
+	nightly.Long(t)
 	replaceAll := func(l *readerLAN) {
 		for range len(l.nodes) {
 			l.add(nil)
@@ -408,6 +409,7 @@ func TestMorePublishersThanAPositionHolds(t *testing.T) {
 
 // A reader that wakes while its node ends the subscriptions still gets what waits in the log.
 func TestReaderKeepsItsBacklogWhenTheNodeStops(t *testing.T) {
+	nightly.Long(t)
 	network := &closingNetwork{Network: SystemNetwork()}
 	n := start(t, Config{Name: "ann", Network: network})
 	sub := n.SubscribeAll()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/nightly"
 	"hearsay/peer/node/internal/diagnosis"
 )
 
@@ -26,6 +27,7 @@ func hello(id wire.ID, edit func(h *wire.Hello)) string {
 // Whatever a stranger sends, its connection ends with a named reason that is counted, and the node's
 // neighbor notices nothing.
 func TestStrangersWhoSendNonsense(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel() // it waits
 	// Room for three guests: on a busy machine b may be one of them for a while.
 	a := start(t, Config{Name: "a", Serve: 18})
@@ -166,6 +168,7 @@ func eventually(t *testing.T, what string, ok func() bool) {
 }
 
 func TestTooLongIsRefused(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel() // it waits
 	a := start(t, Config{Name: "a"})
 	if _, err := a.Publish(t.Context(), make([]byte, wire.MaxBody+1)); err == nil || !strings.Contains(err.Error(), fmt.Sprint(wire.MaxBody)) {

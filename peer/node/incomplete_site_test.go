@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"hearsay/internal/nightly"
 )
 
 // siteSize is so large that most peers are no neighbors of each other, and keep all their links when one goes.
@@ -56,6 +58,7 @@ func (l *lan) endPartition() {
 }
 
 func TestAReadIsUnreachedFromAMachinesCutUntilItsReturn(t *testing.T) {
+	nightly.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		l := meshOf(t, siteSize, onRoster)
 		till := l.nodes[0]
@@ -81,6 +84,7 @@ func TestAReadIsUnreachedFromAMachinesCutUntilItsReturn(t *testing.T) {
 }
 
 func TestOnlyAReadOfTheTimeOfAnAbsenceIsUnreached(t *testing.T) {
+	nightly.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		l := meshOf(t, siteSize, onRoster)
 		before := time.Now()

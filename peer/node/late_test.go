@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"hearsay/internal/nightly"
 )
 
 // No peer can tell a long outage from a clock that was set forward, so these tests let the time pass.
@@ -201,6 +203,7 @@ func TestAScreenWithoutAFolderHasNoGapInTheMorning(t *testing.T) {
 }
 
 func TestAReturningFolderBringsNothingThatTheMeshHasDated(t *testing.T) {
+	nightly.Long(t)
 	withShop(t, 2, func(s *shop) {
 		s.boot(1)
 		till := s.boot(2)

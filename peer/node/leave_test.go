@@ -6,11 +6,13 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/node"
 )
 
 // A program that starts a node, publishes and closes it at once has told the whole mesh.
 func TestPublishThenClose(t *testing.T) {
+	nightly.Long(t)
 	first := start(t, "first")
 	mesh := []*node.Node{first, start(t, "second", first), start(t, "third", first)}
 	var heard []*reader
@@ -33,6 +35,7 @@ func TestPublishThenClose(t *testing.T) {
 
 // If there is nobody to tell, Close says how much was published in vain.
 func TestPublishAloneThenClose(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel() // it waits
 	alone := start(t, "alone")
 	for i := range 3 {
@@ -53,6 +56,7 @@ func TestPublishAloneThenClose(t *testing.T) {
 
 // A neighbor that takes a link and then reads nothing has not got the message.
 func TestPublishToTheDeafThenClose(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel() // it waits
 	speaker := start(t, "speaker")
 	deaf := &stranger{t: t}

@@ -206,6 +206,7 @@ func names(nodes []*testNode) (all []string) {
 }
 
 func TestSixFormAndTalk(t *testing.T) {
+	nightly.Long(t)
 	for seed := uint64(1); seed <= 20; seed++ {
 		synctest.Test(t, func(t *testing.T) {
 			l := newLAN(t, seed, 6, nil)
@@ -235,6 +236,7 @@ func TestSixFormAndTalk(t *testing.T) {
 }
 
 func TestKillHalfUnderTraffic(t *testing.T) {
+	nightly.Long(t)
 	for seed := uint64(1); seed <= 20; seed++ {
 		synctest.Test(t, func(t *testing.T) {
 			l := newLAN(t, seed, 6, nil)

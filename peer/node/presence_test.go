@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"hearsay/internal/nightly"
 )
 
 func (l *lan) announce(ctx context.Context, n *testNode, name string) {
@@ -84,6 +86,7 @@ func TestPresenceTellsAReleaseFromSilence(t *testing.T) {
 }
 
 func TestANewcomerListsAThousandLargeTokens(t *testing.T) {
+	nightly.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		l := meshOf(t, 2, nil)
 		data := bytes.Repeat([]byte("x"), MaxTokenData)
@@ -122,6 +125,7 @@ func TestPresenceCostsNothingWithoutTokens(t *testing.T) {
 }
 
 func TestAWatchThatIsNotReadEnds(t *testing.T) {
+	nightly.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		l := newLAN(t, 1, 1, nil)
 		n := l.nodes[0]

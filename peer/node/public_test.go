@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
 )
@@ -95,6 +96,7 @@ func (r *reader) want(t *testing.T, prefix string, first, last int) {
 
 // If a message had the time at which its peer was frozen, a peer that started meanwhile would take it for history, and not deliver it.
 func TestMessageIsNotOlderThanItsPublish(t *testing.T) {
+	nightly.Long(t)
 	n := start(t, "frozen")
 	own := &reader{node: n, sub: n.SubscribeAll()}
 	said := n.PublishAfterStall(100*time.Millisecond, []byte("hello"))

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/nightly"
 	"hearsay/peer/node/internal/diagnosis"
 )
 
@@ -36,6 +37,7 @@ func (s *store) consume(sub *Subscription, d time.Duration) {
 // A consumer that is killed and started again fifty times under traffic, with its position, gets each message once and
 // in order. Each time it is another peer, with an empty log; or a new consumer at one that runs.
 func TestRestartedConsumerMissesNothing(t *testing.T) {
+	nightly.Long(t)
 	for seed := uint64(1); seed <= 2; seed++ {
 		synctest.Test(t, func(t *testing.T) {
 			rng := rand.New(rand.NewPCG(seed, 7))
@@ -164,6 +166,7 @@ func TestForeignPositions(t *testing.T) {
 
 // A reader that stops for a minute while five thousand messages come each second misses nothing.
 func TestReaderThatStops(t *testing.T) {
+	nightly.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		l := newLAN(t, 1, 2, nil)
 		l.until(2*time.Second, "one mesh", l.meshed)
@@ -280,6 +283,7 @@ func TestPositionBeforeManyPublishers(t *testing.T) {
 
 // All peers are replaced while a reader is away. Each old one stops as soon as a new one has a link.
 func TestReaderOutlivesAllPeers(t *testing.T) {
+	nightly.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		const count = 20_000
 		l := newLAN(t, 1, 3, nil)

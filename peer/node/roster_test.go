@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/member/roll"
+	"hearsay/internal/nightly"
 )
 
 func onRoster(_ int, c *Config) { c.Roster = true }
@@ -29,6 +30,7 @@ func (l *lan) wantMissing(n *testNode, want ...string) {
 }
 
 func TestAMachineIsMissingUntilItReturns(t *testing.T) {
+	nightly.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		l := meshOf(t, 12, onRoster)
 		l.wantMissing(l.nodes[0])
@@ -98,6 +100,7 @@ func TestEachSideOfASplitMissesTheOtherUntilItHeals(t *testing.T) {
 }
 
 func TestAPeerThatWasCutOffDoesNotChangeSinceWhenAnotherIsMissing(t *testing.T) {
+	nightly.Long(t)
 	for lone := range 4 {
 		synctest.Test(t, func(t *testing.T) {
 			l := meshOf(t, 5, onRoster)

@@ -13,6 +13,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"hearsay/internal/nightly"
 )
 
 // keepMany sets so many values, under the topics v/0 and up.
@@ -254,6 +256,7 @@ func TestAPeerWarnsWhenItsWriteLosesToAnOlderOne(t *testing.T) {
 }
 
 func TestValuesSurviveASmallerLogAndDeletionsAWinter(t *testing.T) {
+	nightly.Long(t)
 	withReaderLAN(t, 0, 0, func(l *readerLAN) {
 		dirs := []string{t.TempDir(), t.TempDir()}
 		small := func(dir string) func(*Config) {

@@ -8,12 +8,14 @@ import (
 	"sync"
 	"testing"
 
+	"hearsay/internal/nightly"
 	"hearsay/peer/node"
 )
 
 // A reader that is slower than messages are kept goes on with what is left, in order. It is told how many it missed, the
 // log says it, and the status counts them.
 func TestSlowReaderIsTold(t *testing.T) {
+	nightly.Long(t)
 	const count, size = 1000, 60 << 10
 	var log lockedBuffer
 	listener := startWith(t, node.Config{

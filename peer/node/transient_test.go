@@ -12,6 +12,7 @@ import (
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/wire"
+	"hearsay/internal/nightly"
 )
 
 func (l *readerLAN) chat(n *testNode, topic string, texts ...string) {
@@ -46,6 +47,7 @@ func TestTransientMessagesComeInOrderAndMoveNoPosition(t *testing.T) {
 }
 
 func TestThreeSalesOutliveAFloodOfTransientMessages(t *testing.T) {
+	nightly.Long(t)
 	withReaderLAN(t, 0, 0, func(l *readerLAN) {
 		small := func(c *Config) {
 			c.Data = l.t.TempDir()

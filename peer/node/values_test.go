@@ -94,6 +94,7 @@ func TestAValueOutlivesTheRetentionAndEveryPeer(t *testing.T) {
 }
 
 func TestValuesAreNotCopiedAmongUpgradedPeers(t *testing.T) {
+	nightly.Long(t)
 	withReaderLAN(t, 5, 10*time.Second, func(l *readerLAN) {
 		early := l.listen(l.nodes[1], ListenOptions{})
 		l.keep(l.nodes[0], "t", "once")

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"hearsay/internal/nightly"
 )
 
 type waitMethod func(context.Context, WaitOptions) error
@@ -143,6 +145,7 @@ func TestAHandoverNeedsANeighborThatKeepsAsMuch(t *testing.T) {
 }
 
 func TestANodeWithoutRoomForTheValuesHasNotCaughtUp(t *testing.T) {
+	nightly.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		l := newLAN(t, 1, 1, func(_ int, c *Config) { c.ValueBytes = 64 << 20 })
 		for i := range 580 { // every table takes 32 MiB from others

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/plumtree"
+	"hearsay/internal/nightly"
 )
 
 func TestABulkCopyOfHistoryIsSummarizedWithinTheLimit(t *testing.T) {
@@ -45,6 +46,7 @@ func TestABulkCopyOfHistoryIsSummarizedWithinTheLimit(t *testing.T) {
 }
 
 func TestABackfillSpanIsSentWhileThePeerRuns(t *testing.T) {
+	nightly.Long(t)
 	c := collect(t, "127.0.0.1:0")
 	tel, _ := begin(t, "http://"+c.addr)
 	tel.shortLived = true

@@ -13,6 +13,7 @@ import (
 	"hearsay/internal/core/member/overlay"
 	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/plumtree"
+	"hearsay/internal/nightly"
 )
 
 // nobody returns an address where nobody listens.
@@ -57,6 +58,7 @@ var hop = plumtree.Event{
 }
 
 func TestDeadCollectorCostsOnlyItsData(t *testing.T) {
+	nightly.Long(t)
 	for name, addr := range map[string]func(*testing.T) string{"nobody listens": nobody, "nobody answers": mute} {
 		t.Run(name, func(t *testing.T) {
 			stdout := captureStdout(t)

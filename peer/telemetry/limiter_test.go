@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"hearsay/internal/nightly"
 )
 
 // limitedMesh is the limiters of peers that hear each other's traced messages one tick later.
@@ -43,6 +45,7 @@ func (m *limitedMesh) run(publishers, rate int, d time.Duration) {
 }
 
 func TestTheLimitHoldsForTheWholeMesh(t *testing.T) {
+	nightly.Long(t)
 	const want = traceBurst + 10*600
 	for _, test := range []struct{ peers, publishers, rate int }{{20, 1, 200}, {20, 20, 200}, {6, 6, 3000}} {
 		m := newLimitedMesh(test.peers, 10)

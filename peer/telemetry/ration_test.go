@@ -5,10 +5,12 @@ import (
 
 	"hearsay/internal/core/member/overlay"
 	"hearsay/internal/core/plumtree"
+	"hearsay/internal/nightly"
 )
 
 // However much a hostile peer samples, the collector gets a ration. This peer's own spans are no part of it.
 func TestSpansForOthers(t *testing.T) {
+	nightly.Long(t)
 	c := collect(t, "127.0.0.1:0")
 	t.Setenv("OTEL_BSP_MAX_QUEUE_SIZE", "100000")
 	tel, _ := begin(t, "http://"+c.addr)

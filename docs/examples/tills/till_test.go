@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/labtest"
 )
 
@@ -92,6 +93,7 @@ func TestASharedCountLosesASaleInAPartition(t *testing.T) {
 }
 
 func TestOwnCountsKeepEverySale(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	s := openShop(t, ownCount)
 	s.sellInTurn()

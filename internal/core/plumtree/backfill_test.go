@@ -10,6 +10,7 @@ import (
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/wire"
+	"hearsay/internal/nightly"
 )
 
 // A newcomer is pushed what was published since it started. It gets the rest when it asks for it.
@@ -405,6 +406,7 @@ func TestExpiredHistoryIsGone(t *testing.T) {
 
 // History counts as awaited before the first message of its origin has come.
 func TestAwaitedCountsOriginsWithoutMessages(t *testing.T) {
+	nightly.Long(t)
 	n := newNetwork(t, 1)
 	a := n.start()
 	for range 200 {

@@ -7,11 +7,13 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/nightly"
 )
 
 // Two peers publish as fast as they may, far more than a log holds. The last peer of a line is slower than the others. It
 // gets everything, and at its own speed.
 func TestBurstLargerThanTheLog(t *testing.T) {
+	nightly.Long(t)
 	const rate, each = 5 << 20, 10000
 	n := newNetwork(t, 1)
 	for i := range 5 {
@@ -46,6 +48,7 @@ func TestBurstLargerThanTheLog(t *testing.T) {
 
 // A peer that has just started is held back like any other.
 func TestHeldFromTheStart(t *testing.T) {
+	nightly.Long(t)
 	c := newTalk(t, 0)
 	c.now = c.tree.cfg.Started.Add(100 * time.Millisecond)
 	c.up(1, time.Hour)

@@ -11,6 +11,7 @@ import (
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/wire"
+	"hearsay/internal/nightly"
 
 	"pgregory.net/rapid"
 )
@@ -170,9 +171,7 @@ func (c *talk) invent(link int, rng *rand.Rand, origins int) {
 
 // A neighbor invents more origins than a peer can even remember the marks of, and comes again and again.
 func TestEachLinkHasAShareOfOrigins(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it takes too long for -short")
-	}
+	nightly.Only(t)
 	c := newTalk(t, 2)
 	rng := rand.New(rand.NewPCG(1, 1))
 	c.msg(1, 'a', 1, 0) // before the flood, over the same link
@@ -199,6 +198,7 @@ func TestEachLinkHasAShareOfOrigins(t *testing.T) {
 
 // Announcements of invented origins push out no origin that has spoken, whether it has a seat or not.
 func TestAnnouncedOriginsGoFirst(t *testing.T) {
+	nightly.Long(t)
 	c := newTalk(t, 2)
 	rng := rand.New(rand.NewPCG(1, 1))
 	c.invent(2, rng, 2*maxShare)
@@ -403,6 +403,7 @@ func TestEachGapIsWaitedFor(t *testing.T) {
 
 // Invented history sends no cursor back to the start of a long log.
 func TestInventedHistoryHoldsNoLinkUp(t *testing.T) {
+	nightly.Long(t)
 	for _, old := range []bool{false, true} {
 		c := newTalk(t, 3, func(c *Config) { c.RetainBytes = 64 << 20 })
 		for seq := uint64(1); seq <= 100_000; seq++ {
@@ -442,6 +443,7 @@ func TestInventedHistoryHoldsNoLinkUp(t *testing.T) {
 
 // History of very different sizes takes little more memory than it counts.
 func TestHistoryIsBounded(t *testing.T) {
+	nightly.Long(t)
 	heap := func() int {
 		var m runtime.MemStats
 		runtime.GC()
@@ -497,6 +499,7 @@ func announce(n *network, p *peer, conn wire.Conn, count int) {
 
 // Invented origins do not push out one whose history has yet to come.
 func TestAnnouncementsEraseNoHistory(t *testing.T) {
+	nightly.Long(t)
 	n := newNetwork(t, 1)
 	a := n.start()
 	for range 10 {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/nightly"
 )
 
 // lie has the liar send a line to one of its neighbors. In the line, origin 0 is about, and the liar's clock shows an hour.
@@ -19,6 +20,7 @@ func (liar *peer) lie(to, about *peer, line string) {
 // Three peers are cut off from a publisher, and a neighbor tells them anything but messages. They pass some of it on in
 // good faith. When the network is whole again they get every message, whether the liar is still there or not.
 func TestLiarComesFirst(t *testing.T) {
+	nightly.Long(t)
 	for seed := range uint64(2000) {
 		if !t.Run(fmt.Sprint(seed), func(t *testing.T) { liarComesFirst(newNetwork(t, seed)) }) {
 			break

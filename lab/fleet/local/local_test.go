@@ -235,6 +235,7 @@ func wantError(t *testing.T, err error, says string) {
 }
 
 func TestSixFormTalkAndHeal(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	m := newMesh(t, 6, nil)
 	ctx := t.Context()
@@ -288,6 +289,7 @@ func TestSixFormTalkAndHeal(t *testing.T) {
 }
 
 func TestPartitionCutsBothAndHeals(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	m := newMesh(t, 6, nil)
 	ctx := t.Context()
@@ -455,6 +457,7 @@ func TestSiphoner(t *testing.T) {
 
 // Whatever is done meanwhile, a paused peer holds nobody up, and goes on under the rules of then.
 func TestManyFaultsWhileOneIsPaused(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	m := newMesh(t, 3, nil)
 	if err := m.Can(fleet.Pause); err != nil {

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"testing"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/fleet"
 )
 
 func TestATableThatNeedsSeveralAnswersIsReadWhole(t *testing.T) {
+	nightly.Long(t)
 	m := newMesh(t, 1, nil)
 	const count = 20
 	text := bytes.Repeat([]byte("x"), 60<<10)

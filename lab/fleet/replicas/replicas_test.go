@@ -442,6 +442,7 @@ func TestLeavesTheName(t *testing.T) {
 // Docker takes the service's name from a container that is disconnected from its network, and does not give it back when
 // the container is connected again, with another address.
 func TestReturnsWithoutTheName(t *testing.T) {
+	nightly.Long(t)
 	t.Parallel()
 	one := start(t, "peer-1")
 	two := start(t, "peer-2", one)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/nightly"
 	"hearsay/lab/internal/framelog"
 )
 
@@ -30,6 +31,7 @@ func arrivals(l *Lesson, i int) map[string]int {
 
 // The captions say what the peers do. A change of the protocol must not make them false unnoticed.
 func TestTheCaptionsOfTheCourseAreTrue(t *testing.T) {
+	nightly.Long(t)
 	// For each caption: VERB arrives, or VERB=N arrives so many times.
 	want := map[string][]string{
 		"every-link":  {"MSG=0", "MSG", "MSG=0"},

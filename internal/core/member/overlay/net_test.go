@@ -17,6 +17,8 @@ func seeds(t *testing.T, n int, story func(w *world)) {
 	t.Helper()
 	if testing.Short() {
 		n = max(1, n/10)
+	} else if !nightly.On() {
+		n = max(1, n/4)
 	}
 	if times, err := strconv.Atoi(os.Getenv("HEARSAY_TIMES")); err == nil {
 		n *= times
