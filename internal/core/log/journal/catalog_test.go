@@ -172,19 +172,18 @@ func TestAHoleBeforeHeldMessagesIsAwaitedUnlessItHasExpiredDespiteTheHold(t *tes
 	}
 }
 
-func TestOnlyAFolderThatHoldsLocalMessagesOutlastsItsRetention(t *testing.T) {
+func TestARestartKeepsTheEstimatedTimeOfAHeldMessage(t *testing.T) {
 	for _, c := range []struct {
 		local bool
 		held  time.Duration
-		want  bool
-	}{{true, 1, true}, {true, 0, false}, {false, time.Minute, false}} {
+	}{{true, 1}, {true, 0}, {false, time.Minute}} {
 		p := startingPeer(t)
 		part := p.part(anna, 1, 1)
 		part.Local = c.local
 		part.Held = c.held
 		p.restoreCatalog(p.catalogOf(part))
-		if got := p.tail().position.outlasted; got != c.want {
-			t.Errorf("%+v: a position is outlasted: %t", c, got)
+		if !p.tail().position.amongDisks {
+			t.Errorf("%+v: a position does not know of its own peer's folder", c)
 		}
 		if got := p.origin(anna).estimatedPublished(); got != inLastRun(1)-c.held {
 			t.Errorf("%+v: the last message seems published at %v", c, got)

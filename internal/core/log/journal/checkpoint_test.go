@@ -174,7 +174,7 @@ func TestAFullPositionDropsTheQuietestPublisherAndSaysSo(t *testing.T) {
 	}
 }
 
-func TestAPositionForgetsNoPublisherByAgeOnceAFolderMayOutlastItsPeer(t *testing.T) {
+func TestAPositionForgetsNoPublisherByAgeOnceTheMeshHasAFolder(t *testing.T) {
 	for _, learned := range []string{"never", "before", "later"} {
 		p := firstPeer(t)
 		p.ShrinkLimits(8)
@@ -185,8 +185,8 @@ func TestAPositionForgetsNoPublisherByAgeOnceAFolderMayOutlastItsPeer(t *testing
 		}
 		learn("before")
 		c := p.tail()
-		if c.position.outlasted != (learned == "before") {
-			t.Errorf("%s: a new position is outlasted: %t", learned, c.position.outlasted)
+		if c.position.amongDisks != (learned == "before") {
+			t.Errorf("%s: a new position is among disks: %t", learned, c.position.amongDisks)
 		}
 		p.send(anna, wire.Head{}, "old")
 		c.want("old")

@@ -29,7 +29,6 @@ const catchUpAfter = 5 * time.Second
 type custody struct {
 	unshared time.Duration // no neighbor has acknowledged the local messages dated at or after this time
 	behind   time.Duration // how far the wall clock was behind the data folder's timestamps at startup
-	holds    bool          // the data folder has messages whose dates were moved forward by a downtime
 }
 
 // estimatedPublished returns the estimated publication time of the message.
@@ -68,10 +67,6 @@ func (c *custody) acknowledge(until time.Duration) (step time.Duration) {
 func (c *custody) restore(unshared, behind time.Duration) {
 	*c = custody{unshared: unshared, behind: behind}
 }
-
-// noteHold records that a restart has moved the timestamp of some saved message forward, so that the downtime does not count
-// toward that message's age.
-func (c *custody) noteHold() { c.holds = true }
 
 // isUnshared reports whether the last message of o entered the mesh at this peer, and no neighbor has acknowledged it. After a
 // restart, the timestamp of such a message moves forward by the downtime.

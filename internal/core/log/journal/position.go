@@ -17,7 +17,7 @@ import (
 type Position struct {
 	Made time.Time // when it was last written, or read from its text
 
-	outlasted bool // a data folder may keep messages for longer than kept says
+	amongDisks bool // some peer has a data folder, so a message's age does not prove that it is gone
 
 	kept   time.Duration // how long messages are
 	newest time.Time     // when the newest message was published that was read
@@ -166,10 +166,12 @@ func (p *Position) moveSince(since time.Time) bool {
 const markSpareShare = 8
 
 // expire forgets publishers of which nothing was kept any more when the newest message was published, as long as the position is
-// large. Otherwise each short run of a program would make it longer, until it is full. A folder that still has their messages would give
-// them again if it lost the position's clock.
+// large. Otherwise each short run of a program would make it longer, until it is full.
+//
+// It forgets none in a mesh with data folders. A folder may keep messages for longer, and after a restart their age comes from
+// a wall clock, which may be wrong. The reader would then get them again.
 func (p *Position) expire() {
-	for !p.outlasted && len(p.marks) > p.maxMarks()/markSpareShare {
+	for !p.amongDisks && len(p.marks) > p.maxMarks()/markSpareShare {
 		i := p.oldest()
 		if p.newest.Sub(p.marks[i].Published) <= 2*p.kept {
 			return

@@ -56,9 +56,6 @@ func (g *Log) restoreStored(saved *Saved, table Table) Restored {
 			continue
 		}
 		did.Holes += s.restoreOrigin(table.Meet(f.ID, f.Name), f)
-		if f.held > 0 {
-			g.store.custody.noteHold()
-		}
 		did.Messages += count
 		did.Publishers++
 	}

@@ -173,9 +173,6 @@ func (e *Evidence) learn(log Log, f fact) {
 		e.learnSuspicion(f.suspicion())
 	case wire.NoteDisk:
 		e.learnDisks()
-		if !e.disks.saves || f.count > uint64(e.retain.Milliseconds()) {
-			e.disks.outlasted = true
-		}
 	case wire.NoteDiskless:
 		e.learnDiskless(f.at)
 	}

@@ -20,8 +20,6 @@ type disks struct {
 	saves  bool // this peer has a data folder
 	inMesh bool // some peer of the mesh has a data folder
 
-	outlasted bool // some data folder may keep messages for longer than this peer does
-
 	linked     bool          // this peer has had a neighbor in this run
 	wasLinked  bool          // this peer had a neighbor in its previous run
 	joinedAt   time.Duration // when this peer first had a neighbor in a mesh with disks
@@ -60,9 +58,6 @@ func (e *Evidence) Saves() bool { return e.disks.saves }
 // AmongDisks reports whether some peer of the mesh has a data folder.
 func (e *Evidence) AmongDisks() bool { return e.disks.inMesh }
 
-// Outlasted reports whether a data folder may keep messages for longer than this peer does.
-func (e *Evidence) Outlasted() bool { return e.disks.outlasted }
-
 // WasLinked reports whether this peer had a neighbor before it last stopped.
 func (e *Evidence) WasLinked() bool { return e.disks.wasLinked }
 
@@ -98,6 +93,7 @@ func (e *Evidence) learnDiskless(at time.Duration) {
 	}
 }
 
+// diskFact says that the mesh has a data folder. It includes this peer's retention time, which peers of release 0.6.0 read.
 func (e *Evidence) diskFact() fact {
 	f := fact{kind: wire.NoteDisk, at: e.now}
 	if e.disks.saves {

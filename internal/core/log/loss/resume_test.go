@@ -420,20 +420,16 @@ func TestAPositionThatHasDroppedMarksIsToldOfAGoneMessageOnlyIfItCameLate(t *tes
 	}
 }
 
-func TestAPeerKnowsWhetherAFolderKeepsMoreThanItDoes(t *testing.T) {
-	for _, c := range []struct {
-		saves     bool
-		theirs    time.Duration
-		outlasted bool
-	}{{false, 0, true}, {true, testRetain, false}, {true, testRetain + time.Millisecond, true}} {
+func TestAPeerPassesOnThatTheMeshHasAFolderAndAddsItsOwnRetention(t *testing.T) {
+	for _, saves := range []bool{false, true} {
 		p := newPeer(1)
-		if c.saves {
+		if saves {
 			p = p.restart(false)
 		}
-		p.hear(wire.Note{Kind: wire.NoteDisk, Count: uint64(c.theirs.Milliseconds())})
+		p.hear(wire.Note{Kind: wire.NoteDisk})
 		told := ofKind(wire.NoteDisk, p.Notes(p))
-		if p.Outlasted() != c.outlasted || len(told) != 1 || (told[0].Count == uint64(testRetain.Milliseconds())) != c.saves {
-			t.Errorf("%+v: it is outlasted: %t, and tells %v", c, p.Outlasted(), told)
+		if !p.AmongDisks() || len(told) != 1 || (told[0].Count == uint64(testRetain.Milliseconds())) != saves {
+			t.Errorf("with a folder: %t: it is among disks: %t, and tells %v", saves, p.AmongDisks(), told)
 		}
 	}
 }
