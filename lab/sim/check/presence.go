@@ -20,6 +20,9 @@ const (
 	// maxHeld limits the number of names in one step. maxHeldBytes limits the data of each name.
 	maxHeld      = 100
 	maxHeldBytes = 4096
+	// maxHeartbeatCopies limits the holders of one step, multiplied by the size of the mesh. Every peer gets each holder's
+	// heartbeats, so 200 holders among 500 peers would take several seconds of CPU time for each simulated second.
+	maxHeartbeatCopies = 2000
 	// listedWithin is the minimum time that the presence lists get to converge after the mesh has healed. A peer needs
 	// one heartbeat to notice that its list is stale, and then one request to fetch the current list.
 	listedWithin = 6 * time.Second
@@ -36,6 +39,7 @@ func (m *maker) holders() {
 	}
 	for range m.number(2, 5) {
 		step := Step{At: m.time(0, m.End), Verb: Hold, Peers: m.few(), Count: m.number(1, 3), Bytes: quantity.Bytes(m.number(0, 100))}
+		step.Peers = step.Peers[:min(len(step.Peers), max(1, maxHeartbeatCopies/m.Peers))]
 		if m.chance(10) && m.carriesLongLists() { // This list of names needs several messages.
 			step.Peers = step.Peers[:1]
 			step.Count = 12

@@ -21,3 +21,18 @@ func TestSchedulesWithPresence(t *testing.T) {
 		t.Error("no schedule has a peer of an earlier release")
 	}
 }
+
+func TestALargeMeshGetsFewHolders(t *testing.T) {
+	const peers = 500
+	most := 0
+	for seed := uint64(1); seed <= 100; seed++ {
+		for _, step := range Make(seed, peers, peers).Steps {
+			if step.Verb == Hold {
+				most = max(most, len(step.Peers))
+			}
+		}
+	}
+	if most != 4 {
+		t.Errorf("the largest step has %d holders, want 4", most)
+	}
+}
