@@ -196,7 +196,7 @@ func TestCountsHaveBothLimits(t *testing.T) {
 func TestBadLimitsGetATrueError(t *testing.T) {
 	for expect, want := range map[string]string{
 		"lost: {}":                                   "lost has no limit",
-		"lost: {least: 1}":                           `lost has no "least"; it has: at-least, at-most`,
+		"lost: {least: 1}":                           `lost has no "least"; the possible names are: at-least, at-most`,
 		"lost: {at-least: }":                         "at-least has no value",
 		"lost: {at-least: -1}":                       `at-least is "-1"; it is a whole number`,
 		"expired: {at-least: 10%}":                   `at-least is "10%"; it is a whole number`,

@@ -66,7 +66,7 @@ func (r *reader) mapping(n *yaml.Node, what string, f fields) (had map[string]bo
 	had = map[string]bool{}
 	names := strings.Join(slices.Sorted(maps.Keys(f)), ", ")
 	if n.Kind != yaml.MappingNode {
-		r.fail(n.Line, what+" is not written as NAME: VALUE", "it has: %s", names)
+		r.fail(n.Line, what+" is not written as NAME: VALUE", "the possible names are: %s", names)
 		return had
 	}
 	for i := 0; i+1 < len(n.Content); i += 2 {
@@ -74,11 +74,11 @@ func (r *reader) mapping(n *yaml.Node, what string, f fields) (had map[string]bo
 		to, known := f[key.Value]
 		switch {
 		case !known && cutByComma(n, i):
-			r.fail(key.Line, fmt.Sprintf("%s has no %q", what, key.Value), "%s; it has: %s", quoteComma, names)
+			r.fail(key.Line, fmt.Sprintf("%s has no %q", what, key.Value), "%s; the possible names are: %s", quoteComma, names)
 		case known && cutByComma(n, i):
 			r.failWithoutValue(key)
 		case !known:
-			r.fail(key.Line, fmt.Sprintf("%s has no %q", what, key.Value), "it has: %s", names)
+			r.fail(key.Line, fmt.Sprintf("%s has no %q", what, key.Value), "the possible names are: %s", names)
 		case had[key.Value]:
 			r.fail(key.Line, fmt.Sprintf("%s has %q twice", what, key.Value), "remove one of them")
 		case !r.alias(value):

@@ -42,12 +42,12 @@ func Parse(file string, source []byte) (*Scenario, error) {
 	s := &Scenario{File: file, Source: source, Options: map[string]string{}}
 	r := &reader{file: file}
 	root, err := document(source)
+	if errors.As(err, new(syntaxError)) {
+		r.failSyntax(source, err)
+		return nil, r.err()
+	}
 	if err != nil {
 		line, what := place(err)
-		if tab := misplacedTab(source, err); tab > 0 {
-			r.fail(tab, "the line is indented with a tab", "YAML allows only spaces there")
-			return nil, r.err()
-		}
 		r.fail(line, what, "a scenario is YAML: name, peers, options, steps, expect")
 		return nil, r.err()
 	}
@@ -67,13 +67,13 @@ func document(source []byte) (*yaml.Node, error) {
 	case errors.Is(err, io.EOF) || err == nil && len(doc.Content) == 0:
 		return nil, errors.New("yaml: line 1: the file is empty")
 	case err != nil:
-		return nil, err
+		return nil, syntaxError{err}
 	}
 	if err := d.Decode(&more); !errors.Is(err, io.EOF) {
 		if err == nil {
-			err = fmt.Errorf("yaml: line %d: there is a second document", more.Line)
+			return nil, fmt.Errorf("yaml: line %d: there is a second document", more.Line)
 		}
-		return nil, err
+		return nil, syntaxError{err}
 	}
 	return doc.Content[0], nil
 }
@@ -111,7 +111,7 @@ func (s *Scenario) read(r *reader, root *yaml.Node) (known bool) {
 	r.unknownWorkload = had[workloadKey] && s.Workload == ""
 	for _, name := range []string{"name", "peers", "steps", "expect"} {
 		if !had[name] && root.Kind == yaml.MappingNode {
-			r.fail(root.Line, "the scenario has no "+name, "it has: name, peers, steps, expect, and options if you like")
+			r.fail(root.Line, fmt.Sprintf("%q is missing", name), "a scenario needs name, peers, steps and expect")
 		}
 	}
 	if had["name"] && (strings.TrimSpace(s.Name) == "" || len(s.Name) > 200 || quantity.Plain(s.Name) != s.Name) {
