@@ -180,6 +180,9 @@ func plain(err error, args []string) error {
 		if len(args) > 0 && what == args[0] {
 			return fmt.Errorf("there is no command %q: lab --help lists them", what)
 		}
+		if args[0] == "sim" && strings.HasSuffix(what, ".yaml") {
+			return fmt.Errorf("%q looks like a scenario: simulate it with lab run FILE --engine sim", what)
+		}
 		if strings.HasPrefix(args[0], "-") {
 			args = []string{"up"}
 		}

@@ -266,6 +266,7 @@ func TestCommandsWithoutALab(t *testing.T) {
 	}
 	wantBad(t, 2, `there is no command "frobnicate": lab --help lists them`, "frobnicate")
 	wantBad(t, 2, `"3" is one argument too many (lab heal --help says more)`, "heal", "3")
+	wantBad(t, 2, "simulate it with lab run FILE --engine sim", "sim", "first.yaml")
 	wantBad(t, 2, `"3.5" is not a whole number`, "scale", "3.5")
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -67,7 +67,7 @@ func TestAPeerSaysWhyItsJoinListFails(t *testing.T) {
 	misled.wantWarning("not-a-peer", "is not a peer")
 	unrouted.wantWarning("dial-timeout", "network is unreachable")
 	unresolved.wantWarning("name-unresolved", "peers.shop.test")
-	unresolved.waitLog("TCP port 49152 is taken.*cause=port-moved")
+	unresolved.waitLog(`msg="TCP port 49152 is taken.*cause=port-moved`) // It must not read as the reason for having no link.
 }
 
 // Each peer has a group of its own, and so meets one kind of trouble.

@@ -39,7 +39,7 @@ type Figures struct {
 	First    First   `json:"first_after"`
 	CaughtMS float64 `json:"caught_up_ms" says:"ms from the fault, or its end, until all that had been published by then was everywhere"` // -1 also if some of it was given up
 	Stale    int     `json:"stale" says:"deliveries made after the time for which they had to be kept"`
-	GivenUp  int     `json:"given_up" says:"those of expired that were due to peers that can be dialled"`
+	GivenUp  int     `json:"given_up" says:"of the expired deliveries were meant for peers that accept links"`
 	Churned  int     `json:"churned" says:"peers were killed by turns and started again"`
 	History  uint64  `json:"history" says:"older messages that newcomers copied to keep them for others; rmr leaves them out"`
 	Bytes    uint64  `json:"bytes"` // received on connections, by all

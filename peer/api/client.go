@@ -201,7 +201,7 @@ func (c *Client) unanswered(err error) error {
 		return fmt.Errorf("the peer at %s has none of the keys in this key file; name its own with --key-file (PEER_KEY_FILE)", c.base)
 	}
 	if strings.Contains(err.Error(), "malformed HTTP") { // as from the port for links
-		return fmt.Errorf("%s is not the address of a peer's API, which its log names", c.where())
+		return fmt.Errorf("%s is not the address of a peer's API: use the address of its --http flag, which the peer logs when it starts", c.where())
 	}
 	if cause, ok := errors.AsType[*url.Error](err); ok && c.socket != "" {
 		err = cause.Err // its URL names no socket

@@ -20,7 +20,7 @@ import (
 const answersWithin = time.Second
 
 // ErrNoPeer is what Find's error wraps if no peer of this user runs here.
-var ErrNoPeer = errors.New("no running peer found on this machine; start one, or name the address of another with --via")
+var ErrNoPeer = errors.New("no running peer found on this machine; start one with `hearsay run`, or name the address of another with --via")
 
 // Find returns the API address of the peer of this name that runs under this user on this machine, or of the only one if
 // the name is empty. With none or several it says so, and what to do.

@@ -24,7 +24,7 @@ func (u unacknowledged) fail(w http.ResponseWriter, err error, advice string) {
 		answer(w, http.StatusInternalServerError, u)
 		return
 	}
-	u.Error = err.Error() + "; nothing is withdrawn: " + advice
+	u.Error = err.Error() + "; what was published stays published: " + advice
 	u.Copies = &short.Have
 	answer(w, http.StatusGatewayTimeout, u)
 }
@@ -33,7 +33,7 @@ func retryAdvice(post *node.Post) string {
 	if post.Key != "" {
 		return "retry with the same id (--id, or Idempotency-Key)"
 	}
-	return "this one message has no id, so a retry may repeat it"
+	return "it was sent without --id or Idempotency-Key, so a retry may repeat it"
 }
 
 func someLines(count int) string {

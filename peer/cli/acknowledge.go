@@ -57,7 +57,7 @@ func (u *unacknowledged) await() error {
 	u.receipts = u.receipts[:0]
 	u.bytes = 0
 	if err != nil {
-		return fmt.Errorf("%w; nothing is withdrawn, so a retry makes a second message", err)
+		return fmt.Errorf("%w; what was published stays published, so a retry makes a second message", err)
 	}
 	return nil
 }

@@ -104,7 +104,7 @@ func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Write
 		}
 	}
 	if err != nil {
-		fmt.Fprintf(stderr, "%s: %v%s (%s --help lists the flags)\n", name, err, commandHint(parser.Model, args, err), name)
+		fmt.Fprintf(stderr, "%s: %s\n", name, explainUsage(parser.Model, args, err))
 		return exitBadUsage
 	}
 	s := &streams{stdin, stdout, stderr, name}

@@ -48,7 +48,7 @@ func (f *dataFolder) read(indexes segment.Disk) (*folderContent, error) {
 		return nil, usageError{err}
 	}
 	if _, err := os.Stat(filepath.Join(f.Dir, disk.LockName)); err != nil && len(c.Segments)+c.MissingAtEnd+len(c.values.Segments) == 0 {
-		return nil, usageError{fmt.Errorf("no peer has used %s; name the folder that the peer has as --data", f.Dir)}
+		return nil, usageError{fmt.Errorf("no peer has used the folder %q; name the folder that the peer has as --data", f.Dir)}
 	}
 	return &c, nil
 }

@@ -29,7 +29,7 @@ func FindSocket(via string) (string, error) {
 		return "", fmt.Errorf("the peer at %s has no socket: start it with --socket PATH", found.Via)
 	}
 	if errors.Is(err, api.ErrNoPeer) && via == "" {
-		return "", errors.New("no running peer found on this machine; start one, or name its socket with --via")
+		return "", errors.New("no running peer found on this machine; start one with `hearsay run`, or name its socket with --via")
 	}
 	return "", err
 }

@@ -33,6 +33,10 @@ func TestHelpAndErrorsUseTheNameOfTheCall(t *testing.T) {
 		{[]string{"--help"}, "hearsay keygen > mesh.key"},
 		{[]string{"send", "--help"}, "Usage: hearsay send"},
 		{[]string{"--nonsense"}, "hearsay: unknown flag --nonsense (hearsay --help lists"},
+		{[]string{"data", "check", "--nonsense"}, "(hearsay data check --help lists"},
+		{[]string{"send", "--retain", "x"}, `unknown flag --retain, did you mean "--keep"? (hearsay send --help lists`},
+		{[]string{"listen", "-t", "a"}, `unknown flag -t, did you mean "--topic"? (hearsay listen --help lists`},
+		{[]string{"status", "--queue", "a"}, "unknown flag --queue (hearsay status --help lists"},
 		{[]string{"--key-file", missing}, "`hearsay keygen > "},
 	} {
 		if _, output := callAs("hearsay", c.args...); !strings.Contains(output, c.want) {

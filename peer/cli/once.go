@@ -11,6 +11,7 @@ import (
 
 	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
+	"hearsay/peer/internal/diag/unanswered"
 	"hearsay/peer/node"
 	"hearsay/peer/telemetry"
 )
@@ -51,6 +52,9 @@ func (j *joining) join(keyFile *string, keep bool, s *streams) (send sender, err
 	if err = n.WaitForPeer(ctx); err != nil {
 		n.Close()
 		shutdown(tel, log)
+		if !errors.As(err, new(*unanswered.Error)) { // the node does not know the cause
+			err = fmt.Errorf("%w; name one with --join, or run `hearsay doctor`", err)
+		}
 		return send, fmt.Errorf("not sent: %w", err)
 	}
 	transient := false

@@ -38,7 +38,7 @@ type sendCmd struct {
 
 	Transient bool           `env:"-" help:"Send a transient message: it is not stored on disk, and does not push ordinary messages out of the log. A disconnected reader misses it."`
 	TTL       *time.Duration `env:"-" name:"ttl" help:"Time to live, such as 30s. After that time the message is no longer delivered, and a kept value is deleted. The message must have a topic." placeholder:"DURATION"`
-	Copies    copiesFlag     `env:"-" help:"When to acknowledge the message. 0: once the peer has it in memory. 1: once it is on the peer's disk. 2 or 3: once that many peers have it. Default: the peer's --copies." placeholder:"N"`
+	Copies    copiesFlag     `env:"-" help:"When to acknowledge the message. 0: once the peer has it in memory. 1: once it is on the peer's disk. 2 or 3: once that many peers have it, on disk if the peer has --data. Default: the peer's --copies." placeholder:"N"`
 
 	joining `group:"With --once:"`
 }

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -93,4 +94,32 @@ func closest(word string, known []string, prefix string) (meant string, found bo
 		}
 	}
 	return meant, found
+}
+
+// otherFlags maps flags of NATS and MQTT clients to the flags that do the same here.
+var otherFlags = map[string]string{"-t": "topic", "--subject": "topic", "--retain": "keep", "-r": "keep", "--group": "consumer-group", "--queue": "consumer-group"}
+
+var unknownFlag = regexp.MustCompile(`^unknown flag ([^\s,]+)`)
+
+// explainUsage returns the message for a command line that the parser has refused. It names the help of the command in question.
+func explainUsage(app *kong.Application, args []string, err error) string {
+	text := err.Error() + commandHint(app, args, err)
+	command := namedCommand(app.Node, args)
+	if m := unknownFlag.FindStringSubmatch(text); m != nil {
+		meant := otherFlags[m[1]]
+		if slices.ContainsFunc(command.Flags, func(f *kong.Flag) bool { return f.Name == meant }) {
+			text = fmt.Sprintf(`%s, did you mean "--%s"?`, m[0], meant)
+		}
+	}
+	return fmt.Sprintf("%s (%s --help lists the flags)", text, command.FullPath())
+}
+
+// namedCommand returns the command that the first arguments name, or parent if they name none of its subcommands.
+func namedCommand(parent *kong.Node, args []string) *kong.Node {
+	for _, child := range parent.Children {
+		if len(args) > 0 && child.Name == args[0] {
+			return namedCommand(child, args[1:])
+		}
+	}
+	return parent
 }

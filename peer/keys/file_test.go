@@ -39,8 +39,8 @@ func TestKeyFiles(t *testing.T) {
 		{"mistyped", string(flipped), 0, "line 1: the key is mistyped: its checksum is wrong; copy the line again"},
 		{"not base32", key[:69] + "1", 0, "line 1: the key is mistyped: its checksum is wrong; copy the line again"},
 		{"with carriage returns in it", key[:62] + strings.Repeat("\r", 7) + "a", 0, "line 1: the key is mistyped: its checksum is wrong; copy the line again"},
-		{"another version", strings.Replace(key, "1", "2", 1), 0, "line 1: a key begins with hearsay-key-1:"},
-		{"a pass phrase", "open sesame", 0, "line 1: a key begins with hearsay-key-1:"},
+		{"another version", strings.Replace(key, "1", "2", 1), 0, "line 1: a key begins with hearsay-key-1: and this text does not; `hearsay keygen` makes a key"},
+		{"a pass phrase", "open sesame", 0, "line 1: a key begins with hearsay-key-1: and this text does not; `hearsay keygen` makes a key"},
 	} {
 		keys, err := ParseFile([]byte(test.text))
 		if len(keys) != test.keys || (err == nil) != (test.err == "") || err != nil && err.Error() != test.err {

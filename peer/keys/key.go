@@ -50,7 +50,7 @@ func Generate() string {
 func Parse(text string) (Key, error) {
 	digits, ok := strings.CutPrefix(text, prefix)
 	if !ok {
-		return Key{}, fmt.Errorf("a key begins with %s", prefix)
+		return Key{}, fmt.Errorf("a key begins with %s and this text does not; `hearsay keygen` makes a key", prefix)
 	}
 	if len(text) != textLen {
 		return Key{}, fmt.Errorf("a key has %d characters, and this one has %d; copy the line again", textLen, len(text))

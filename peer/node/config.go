@@ -182,9 +182,9 @@ func (c Config) withDefaults() (Config, error) {
 	case c.Serve > MaxServe:
 		return fail("Serve", "%d is more than %d", c.Serve, MaxServe)
 	case c.Serve < c.Links:
-		return fail("Serve", "%d is less than the %d links this peer opens: a peer serves at least as many as it opens, or the mesh runs out of slots", c.Serve, c.Links)
+		return fail("Serve", "%d is less than the %d links this peer opens: a peer serves at least as many as it opens, or the mesh runs out of slots; raise it to %[2]d or more", c.Serve, c.Links)
 	case c.Data == "" && (c.Retain < time.Second || c.Retain > 24*time.Hour):
-		return fail("Retain", "%v is not between 1s and 24h; with a data folder it may be up to 90 days", c.Retain)
+		return fail("Retain", "%v is not between 1s and 24h; with a data folder (--data) it may be up to 90 days", c.Retain)
 	case c.Retain < time.Second || c.Retain > MaxRetainWithData:
 		return fail("Retain", "%v is not between 1s and 90 days", c.Retain)
 	case c.SendOnly && c.Data != "":

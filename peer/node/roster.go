@@ -82,7 +82,7 @@ func (l *MemberList) checkMissing(name string) error {
 	case alike >= 0:
 		return fmt.Errorf("%w: upper and lower case differ; did you mean %q?", ErrNotMissing, l.Missing[alike].Name)
 	case len(l.Missing) == 0:
-		return fmt.Errorf("%w, nor is any other; check the spelling against the stopped machines that `hearsay members` lists", ErrNotMissing)
+		return fmt.Errorf("%w: the mesh misses no machine at all; check the spelling against the stopped machines that `hearsay members` lists", ErrNotMissing)
 	}
 	return fmt.Errorf("%w: check the spelling; `hearsay members` lists those that are (%d, such as %q)", ErrNotMissing, len(l.Missing), l.Missing[0].Name)
 }

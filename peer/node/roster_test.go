@@ -175,7 +175,7 @@ func TestANameThatCannotBeForgottenGetsItsReason(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if err := new(MemberList).checkMissing("till"); !errors.Is(err, ErrNotMissing) || !strings.Contains(err.Error(), "nor is any other") {
+	if err := new(MemberList).checkMissing("till"); !errors.Is(err, ErrNotMissing) || !strings.Contains(err.Error(), "no machine at all") {
 		t.Errorf("with none missing: %v", err)
 	}
 }

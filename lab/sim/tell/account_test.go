@@ -83,7 +83,7 @@ first_after.ms_to_99_percent  300            99 % had it after so many ms
 first_after.ms_to_all         1,200          and all of them
 caught_up_ms                  650            ms from the fault, or its end, until all that had been published by then was everywhere
 stale                         0              deliveries made after the time for which they had to be kept
-given_up                      0              those of expired that were due to peers that can be dialled
+given_up                      0              of the expired deliveries were meant for peers that accept links
 history                       0              older messages that newcomers copied to keep them for others; rmr leaves them out
 events_per_s                  688,524        of real time
 digest                        00ff           of all that was sent: the same command gives the same

@@ -128,7 +128,7 @@ func (m *Monitor) sightings() []doctor.Finding {
 func (m *Monitor) whyAlone() []doctor.Finding {
 	found := m.sightings()
 	for i := range found {
-		if f := &found[i]; !strings.HasPrefix(f.Text, "no other peer found") {
+		if f := &found[i]; f.Cause != doctor.PortMoved && !strings.HasPrefix(f.Text, "no other peer found") {
 			f.Text = doctor.NoLink + f.Text
 		}
 	}
