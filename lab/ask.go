@@ -202,7 +202,11 @@ func (c *sendCmd) Run(ctx context.Context, s streams) error {
 	if sent.ID == "" { // a request to a node, which has no trace
 		return c.print(s, sent, strings.TrimSpace(sent.Text+"\n"+sent.Warning), sent.OK)
 	}
-	return c.print(s, sent, sent.Text+"\n"+sent.Warning+"trace "+sent.TraceID, sent.OK)
+	report := sent.Text + "\n" + sent.Warning + "trace " + sent.TraceID
+	if sent.TraceURL != "" {
+		report += "\n" + sent.TraceURL
+	}
+	return c.print(s, sent, report, sent.OK)
 }
 
 func (c *sendCmd) ttl() (time.Duration, error) {

@@ -10,6 +10,7 @@ import (
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/nodefleet"
 	"hearsay/lab/internal/replay"
+	"hearsay/lab/internal/tracepage"
 	"hearsay/lab/internal/wrap"
 	"hearsay/lab/quantity"
 	"hearsay/lab/report"
@@ -51,7 +52,12 @@ func (c *replayCmd) Run(ctx context.Context, s streams) error {
 		return misused(err)
 	}
 	defer server.Close()
-	web.Routes(server.Mux(), web.Config{Fleet: run, Watch: rec.Watch, Name: rec.Title})
+	traces, err := tracepage.Start(tracepage.Config{Watch: rec.Watch})
+	if err != nil {
+		return misused(err)
+	}
+	defer traces.Close()
+	web.Routes(server.Mux(), web.Config{Fleet: run, Watch: rec.Watch, Name: rec.Title, TracePage: traces.URL()})
 	server.Serve()
 	_, err = fmt.Fprintf(wrap.ToTerminal(s.out), "%s\nPage: %s   Ctrl+C ends it.\n", quantity.Plain(rec.Steps[0].Text), server.URL())
 	if err == nil {

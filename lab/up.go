@@ -18,6 +18,7 @@ import (
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/news"
 	"hearsay/lab/internal/nodefleet"
+	"hearsay/lab/internal/tracepage"
 	"hearsay/lab/watch"
 	"hearsay/lab/web"
 )
@@ -36,7 +37,7 @@ type upCmd struct {
 	Set map[string]string `short:"s" mapsep:"," help:"Flags to pass to the peers, for example --set links=4,serve=8." placeholder:"FLAG=VALUE"`
 	dockerFlags
 	composeFlags
-	Jaeger   string `help:"URL of a Jaeger UI that receives the same traces. The lab's page and commands then link to it. Example: http://127.0.0.1:16686." placeholder:"URL" env:"LAB_JAEGER"`
+	Jaeger   string `help:"URL of a Jaeger UI that receives the same traces. The lab's page and commands then link to it, and not to the lab's own copy of that UI. Example: http://127.0.0.1:16686." placeholder:"URL" env:"LAB_JAEGER"`
 	FaultsTo string `help:"Send the lab's traces of faults to this collector over gRPC, without the peers' spans. Example: http://otel-collector:4317." placeholder:"URL" env:"LAB_FAULTS_TO"`
 	Lessons  string `help:"A folder of scenarios that the web page offers as lessons, in addition to the built-in ones." placeholder:"DIR" type:"existingdir"`
 	JSON     bool   `help:"Print only one JSON object, once the peers are running."`
@@ -50,6 +51,7 @@ type openFlag struct {
 type lab struct {
 	engine.Engine
 	server *control.Server
+	traces *tracepage.Page // nil if the lab does not serve Jaeger's page itself
 	// guarded puts the lab's token into the page's address, which only the log shows: with the Docker socket a lab has power over the machine.
 	guarded bool
 }
@@ -108,16 +110,22 @@ func (c *upCmd) start(ctx context.Context, con *console) (_ *lab, err error) {
 		return nil, err
 	}
 	l.Watch.Follow(l.Fleet)
+	if c.showsTraces() {
+		l.traces, err = tracepage.Start(tracepage.Config{Watch: l.Watch, Lessons: c.Lessons, Private: l.KeyFile != ""})
+		if err != nil {
+			return nil, err
+		}
+	}
 	l.server, err = control.New(control.Config{
 		Fleet: l.Fleet, Watch: l.Watch, Name: c.Name, Listen: c.Listen, Port: c.Port,
-		Private: l.KeyFile != "", Jaeger: c.Jaeger, Said: con.said,
+		Private: l.KeyFile != "", Jaeger: c.Jaeger, TracePage: l.traces.URL(), Said: con.said,
 	})
 	if err != nil {
 		return nil, err
 	}
 	web.Routes(l.server.Mux(), web.Config{
 		Fleet: l.Fleet, Watch: l.Watch, Name: l.server.Name(), Token: l.server.Token(), Jaeger: c.Jaeger, Guarded: l.guarded,
-		Lessons: c.Lessons,
+		Lessons: c.Lessons, TracePage: l.traces.URL(),
 	})
 	if !c.attaches() {
 		if err := l.Fleet.Do(ctx, fleet.New(nil, c.Peers)); err != nil {
@@ -131,6 +139,12 @@ func (c *upCmd) start(ctx context.Context, con *console) (_ *lab, err error) {
 }
 
 func (c *upCmd) attaches() bool { return c.Engine == "compose" || c.Engine == "docker" && !c.Own }
+
+// showsTraces reports whether the lab serves Jaeger's page itself. A lab in a container does not, because that page's port
+// would not be published. Peers that the lab did not start send it their spans only if --otlp names an address for them.
+func (c *upCmd) showsTraces() bool {
+	return c.Jaeger == "" && c.Listen.IsLoopback() && (!c.attaches() || c.OTLP != "")
+}
 
 // check finds bad flags before anything starts.
 func (c *upCmd) check() error {
@@ -192,6 +206,7 @@ func (c *upCmd) makeEngine(ctx context.Context, l *lab, o watch.Options) (err er
 
 // close ends all of it, the peers before what they talk to.
 func (l *lab) close() {
+	l.traces.Close()
 	l.Engine.Close()
 	if l.server != nil {
 		l.server.Close()
@@ -220,7 +235,7 @@ func (c *upCmd) writeLog(ctx context.Context, l *lab, con *console) {
 		logProblems(ctx, nodes, con)
 		return
 	}
-	log := news.Log{Page: l.url(), Jaeger: c.Jaeger}
+	log := news.Log{Page: l.url(), Jaeger: c.Jaeger, TracePage: l.traces.URL()}
 	if c.attaches() {
 		log.RestFor = restFor
 	}
@@ -248,8 +263,12 @@ func (l *lab) say(ctx context.Context, con *console, line string) {
 	}
 	con.later(func() {
 		l.server.Fared(ctx, line, sent)
-		if ctx.Err() == nil {
+		switch {
+		case ctx.Err() != nil:
+		case sent.TraceURL == "":
 			con.said(sent.Text)
+		default:
+			con.said(strings.TrimSuffix(sent.Text, ".") + ". Trace: " + sent.TraceURL)
 		}
 	})
 }

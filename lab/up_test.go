@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -141,6 +142,21 @@ func wantBad(t *testing.T, code int, says string, args ...string) {
 	}
 }
 
+// wantTrace wants an output to end with a link to Jaeger's page, and the trace that this page loads to contain a text.
+func wantTrace(t *testing.T, output, text string) {
+	t.Helper()
+	link := strings.TrimSpace(output)
+	link = link[strings.LastIndex(link, "\n")+1:]
+	answer, err := http.Get(strings.Replace(link, "/trace/", "/api/traces/", 1))
+	if err != nil {
+		t.Fatalf("%q: %v", output, err)
+	}
+	defer answer.Body.Close()
+	if trace, err := io.ReadAll(answer.Body); err != nil || !strings.Contains(string(trace), text) {
+		t.Errorf("%s has no %s: %.300s (%v)", link, text, trace, err)
+	}
+}
+
 func TestTheFirstMinute(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
@@ -155,7 +171,8 @@ func TestTheFirstMinute(t *testing.T) {
 	s.wait("not sent: the text is not UTF-8")
 	want(t, "--version", "hearsay ")
 	want(t, "status", "peer-5", "root", "meshed", "1 part", "http://127.0.0.1:")
-	want(t, "send --from 3 are you all there", `"are you all there" from peer-3: all 4 in`, "trace ")
+	sent := want(t, "send --from 3 are you all there", `"are you all there" from peer-3: all 4 in`, "trace ")
+	wantTrace(t, sent, `"serviceName":"peer-3"`)
 	want(t, "explain last", `"are you all there" from peer-3`, "received by 4 of 4")
 
 	var o control.Outcome
@@ -163,6 +180,7 @@ func TestTheFirstMinute(t *testing.T) {
 	if err := json.Unmarshal([]byte(out), &o); err != nil || o.Fault != "kill" || len(o.Peers) != 1 || !o.OK || strings.Count(out, "\n") != 1 {
 		t.Errorf("as JSON: %s (%v)", out, err)
 	}
+	wantTrace(t, o.TraceURL, `"operationName":"fault kill"`)
 	s.wait("(root) killed.") // the first shell is told too
 	want(t, "start all", "started.")
 	want(t, "partition 1 2 / 3,4,5", "peer-1, peer-2 | peer-3, peer-4, peer-5", "each side was whole")

@@ -57,6 +57,9 @@ type Config struct {
 	Unlisted bool
 	// Jaeger is the address of the page of a Jaeger that gets the faults' traces. It may be empty.
 	Jaeger string
+	// TracePage is the address of the copy of Jaeger's page that the lab serves itself. It may be empty. That page waits for a
+	// fault's trace, so the lab links to it before the trace is written.
+	TracePage string
 	// Said is told, in a sentence, of each thing that was done and how the mesh took it. It may be nil.
 	Said func(text string)
 }

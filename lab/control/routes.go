@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"hearsay/lab/fleet"
+	"hearsay/lab/internal/jaeger"
 	"hearsay/lab/watch"
 )
 
@@ -40,8 +41,22 @@ func (s *Server) routes() {
 	Handle(s.mux, "GET /api/status", func(*http.Request) (any, error) { return s.status(), nil })
 	Handle(s.mux, "GET /api/explain", func(r *http.Request) (any, error) { return s.account(r.Context(), r.URL.Query().Get("message")) })
 	Handle(s.mux, "POST /api/send", taking(s.Send))
-	Handle(s.mux, "POST /api/fault", taking(s.Fault))
+	Handle(s.mux, "POST /api/fault", taking(s.faultWithLink))
 	s.mux.HandleFunc("POST /api/down", s.end)
+}
+
+// faultWithLink is Fault, with a link to the fault's trace even if the lab has no Jaeger.
+func (s *Server) faultWithLink(ctx context.Context, q FaultRequest) (*Outcome, error) {
+	o, err := s.Fault(ctx, q)
+	if err == nil {
+		o.TraceURL = s.traceURL(o.Trace)
+	}
+	return o, err
+}
+
+// traceURL returns the address of a trace in Jaeger's page, or "" if the lab knows no such page.
+func (s *Server) traceURL(trace string) string {
+	return jaeger.TraceURL(cmp.Or(s.cfg.Jaeger, s.cfg.TracePage), trace)
 }
 
 // Handle has requests answered with what f returns, as JSON.

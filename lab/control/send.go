@@ -50,6 +50,9 @@ type Sent struct {
 	Text    string         `json:"text,omitempty"` // how it fared, in a sentence
 	Account *watch.Account `json:"account,omitempty"`
 
+	// TraceURL is where Jaeger's page shows the message's trace. It is empty if the lab knows no such page.
+	TraceURL string `json:"trace_url,omitempty"`
+
 	// Warning has a line for each problem of a user's own nodes. It is no list, since Sent must stay comparable.
 	Warning string `json:"warning,omitempty"`
 }
@@ -82,7 +85,7 @@ func (s *Server) Send(ctx context.Context, q SendRequest) (*Sent, error) {
 	if err != nil {
 		return nil, fmt.Errorf("not published: %w", s.pointToProblems(err))
 	}
-	sent := &Sent{Published: p, From: from, OK: true}
+	sent := &Sent{Published: p, From: from, OK: true, TraceURL: s.traceURL(p.TraceID)}
 	if !q.NoWait {
 		s.Fared(ctx, q.Text, sent)
 	}

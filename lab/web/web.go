@@ -48,8 +48,11 @@ type Config struct {
 	Token string
 	// Guarded has the page take the token from its own address. Behind a container's port users cannot be told apart.
 	Guarded bool
-	// Jaeger is the address of a Jaeger with the same traces. Empty means that the page shows them itself.
+	// Jaeger is the address of a Jaeger with the same traces. It may be empty.
 	Jaeger string
+	// TracePage is the address of the copy of Jaeger's page that the lab serves itself. It may be empty. Unlike a Jaeger, it
+	// also has the traces of lessons.
+	TracePage string
 	// Lessons is a folder of scenarios that the page offers beside those that ship. It may be empty.
 	Lessons string
 
@@ -65,6 +68,8 @@ type Info struct {
 	Why    string                     `json:"why"`   // nothing can be broken here
 	Jaeger string                     `json:"jaeger"`
 	Cannot map[fleet.FaultKind]string `json:"cannot"` // faults that cannot be made here, and why
+	// TracePage is Config.TracePage.
+	TracePage string `json:"trace_page,omitempty"`
 	// Data says that the lab has given each peer a data folder.
 	Data bool `json:"data,omitempty"`
 	// Broadcast is how the peers spread messages; empty where they have no choice.
@@ -110,6 +115,7 @@ func handle[A any](mux *http.ServeMux, pattern string, f func(*http.Request) (A,
 
 func (p *page) info(r *http.Request) (any, error) {
 	i := Info{Boot: p.boot, Name: p.cfg.Name, Engine: p.cfg.Fleet.Engine(), Token: p.cfg.Token, Cannot: map[fleet.FaultKind]string{}}
+	i.TracePage = p.cfg.TracePage
 	i.Broadcast = p.broadcast()
 	i.Data = fleet.Saves(p.cfg.Fleet)
 	if nodes, ok := p.cfg.Fleet.(reporter); ok {

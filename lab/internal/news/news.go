@@ -4,6 +4,7 @@
 package news
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -28,6 +29,8 @@ const (
 type Log struct {
 	Page   string // the URL of the lab's web page
 	Jaeger string // the URL of Jaeger's web page; may be empty
+	// TracePage is the URL of the lab's own copy of Jaeger's page, which shows the traces if Jaeger is empty.
+	TracePage string
 	// RestFor is how long the set of peers must stay unchanged before the summary line is written. It is needed because other
 	// tools start their peers one at a time.
 	RestFor time.Duration
@@ -177,7 +180,7 @@ func (l *Log) recovery(names string, f *watch.Fault, a watch.Aftermath) string {
 	if text := a.String(); text != "" {
 		line += ": " + text
 	}
-	if url := jaeger.TraceURL(l.Jaeger, f.Trace); url != "" {
+	if url := jaeger.TraceURL(cmp.Or(l.Jaeger, l.TracePage), f.Trace); url != "" {
 		line += ". Trace: " + url
 	}
 	return line

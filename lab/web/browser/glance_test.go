@@ -78,7 +78,7 @@ func (p *page) counts(selector string, n int) {
 	p.until(fmt.Sprint(n, " of ", selector), fmt.Sprintf(`document.querySelectorAll(%q).length === %d`, selector, n))
 }
 
-// TestThePageAtAGlance is the one test of the page that a landing waits for. It looks as a teacher does: on a laptop, and on a projector.
+// TestThePageAtAGlance is the one test of the lab's own page that a landing waits for. It looks as a teacher does: on a laptop, and on a projector.
 func TestThePageAtAGlance(t *testing.T) {
 	l := start(t, 0, 6)
 	l.meshed()

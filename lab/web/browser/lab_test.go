@@ -9,6 +9,7 @@ import (
 	"hearsay/lab/control"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/simfleet"
+	"hearsay/lab/internal/tracepage"
 	"hearsay/lab/watch"
 	"hearsay/lab/web"
 )
@@ -19,7 +20,8 @@ type lab struct {
 	fleet  fleet.Fleet
 	watch  *watch.Watch
 	server *control.Server
-	url    string // of its page
+	traces *tracepage.Page // nil if the lab links to a Jaeger
+	url    string          // of its page
 	once   sync.Once
 }
 
@@ -54,16 +56,22 @@ func serve(t *testing.T, peers int, of control.Config, jaeger string) *lab {
 	t.Helper()
 	w, f := of.Watch, of.Fleet
 	w.Follow(f)
+	var traces *tracepage.Page
+	if jaeger == "" {
+		var err error
+		traces, err = tracepage.Start(tracepage.Config{Watch: w})
+		must(t, err)
+	}
 	s, err := control.New(of)
 	if err != nil {
 		t.Fatal(err)
 	}
-	web.Routes(s.Mux(), web.Config{Fleet: f, Watch: w, Name: of.Name, Token: s.Token(), Jaeger: jaeger})
+	web.Routes(s.Mux(), web.Config{Fleet: f, Watch: w, Name: of.Name, Token: s.Token(), Jaeger: jaeger, TracePage: traces.URL()})
 	if err := f.Do(t.Context(), fleet.New(f.Peers(), peers)); err != nil {
 		t.Fatal(err)
 	}
 	s.Serve()
-	l := &lab{t: t, fleet: f, watch: w, server: s, url: s.URL()}
+	l := &lab{t: t, fleet: f, watch: w, server: s, traces: traces, url: s.URL()}
 	t.Cleanup(l.stop)
 	return l
 }
@@ -72,6 +80,7 @@ func serve(t *testing.T, peers int, of control.Config, jaeger string) *lab {
 func (l *lab) stop() {
 	l.once.Do(func() {
 		l.server.Close()
+		l.traces.Close()
 		l.fleet.Close()
 		l.watch.Close()
 	})

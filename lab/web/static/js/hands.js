@@ -199,12 +199,14 @@ export class Hands extends EventTarget {
     fill($("outcome"), text ? plain(text) : null, trace && [" ", trace]);
   }
 
-  /** #traceOf leads to a fault's trace: in Jaeger if there is one, and else in the details. */
+  /** #traceOf leads to a fault's trace: in the details, and in Jaeger's page. */
   #traceOf(f) {
     if (!f.traced) return null;
     const href = this.lab.jaeger(f.trace);
-    if (href) return el("a", { href, target: "_blank", rel: "noopener noreferrer" }, href);
-    return el("button", { type: "button", onclick: () => this.dispatchEvent(new CustomEvent("trace", { detail: f })) }, "its trace");
+    return [
+      el("button", { type: "button", onclick: () => this.dispatchEvent(new CustomEvent("trace", { detail: f })) }, "its trace"),
+      href ? [" ", el("a", { href, target: "_blank", rel: "noopener noreferrer" }, "in Jaeger ↗")] : null,
+    ];
   }
 
   /** faults tells how the mesh takes what was done, as it becomes known. */

@@ -8,6 +8,7 @@ export class Lab extends EventTarget {
   trouble = ""; // why it is not connected, in the lab's own words if it says anything
   lesson = null; // its recording, once the lab has made it
   #about = lessonQuery(); // what each question carries: in a lesson, its scenario and seed
+  #tracePage = ""; // the lab's own copy of Jaeger's page, if it serves one
   #source = null;
   #timer = 0;
   #silence = 0; // a timer: the lab says something every 5 s
@@ -43,7 +44,9 @@ export class Lab extends EventTarget {
     this.#tell("connection");
     try {
       this.lesson = await this.#get(this.inRun ? "/api/run" : "/api/lesson");
-      if (this.inRun) this.info = await ask("/api/page");
+      const info = await ask("/api/page");
+      this.#tracePage = info.trace_page;
+      if (this.inRun) this.info = info;
     } catch (e) {
       this.failed = true;
       this.trouble = e.message;
@@ -73,6 +76,7 @@ export class Lab extends EventTarget {
         this.#tell("another");
       }
       this.info = info;
+      this.#tracePage = info.trace_page;
       this.#tell("info");
       this.#broadcasts(info.broadcast ? "plumtree" : ""); // the stream says so if they flood
     } catch {
@@ -207,9 +211,13 @@ export class Lab extends EventTarget {
     return ask("/api/lessons");
   }
 
-  /** jaeger is a trace's address, where there is a Jaeger. */
+  /** jaeger is a trace's address in Jaeger's page: that of a real Jaeger, or the lab's own copy. Without either it is empty. */
   jaeger(trace) {
-    return this.info?.jaeger ? this.info.jaeger.replace(/\/$/, "") + "/trace/" + trace : "";
+    const page = this.info?.jaeger || this.#tracePage;
+    if (!page) return "";
+    const { scenario, seed } = this.#about;
+    const lesson = scenario ? `/lesson/${encodeURIComponent(scenario)}/${encodeURIComponent(seed)}` : "";
+    return `${page.replace(/\/$/, "")}${lesson}/trace/${trace}`;
   }
 }
 
