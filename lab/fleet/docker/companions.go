@@ -249,13 +249,14 @@ func (f *Fleet) cutCompanion(ctx context.Context, endpoint string, c companion) 
 	return nil
 }
 
-func (f *Fleet) companionHelper(ctx context.Context, endpoint string, c companion, image string) (*session, error) {
+func (f *Fleet) companionHelper(ctx context.Context, endpoint string, c companion, of peerImage) (*session, error) {
 	all := &f.companions
 	if helper := all.helpers[endpoint]; helper != nil {
 		return helper, nil
 	}
-	if f.foreign {
-		image = f.cfg.Helper
+	image, err := f.helperImage(ctx, of)
+	if err != nil {
+		return nil, err
 	}
 	helper, err := f.open(ctx, helperOptions(image, c.container, hook.NoAPI), func(*hook.Event, uint64) {}, nil, nil)
 	if err != nil {

@@ -24,7 +24,7 @@ type run struct {
 	fleet    *Fleet
 	place    *place
 	number   int
-	image    string
+	image    peerImage
 	api      string // where the peer serves HTTP, in its own namespace
 	keyFile  string // in its container; empty for an open mesh
 	mac      string
@@ -157,7 +157,8 @@ func (r *run) locate(ctx context.Context) error {
 		return err
 	}
 	c := in.Container
-	r.image, r.api = c.Image, "127.0.0.1:7070"
+	r.image = peerImage{id: c.Image, name: c.Config.Image}
+	r.api = "127.0.0.1:7070"
 	for _, e := range c.Config.Env {
 		if at, ok := strings.CutPrefix(e, "PEER_HTTP="); ok && at != "" {
 			r.api = at
@@ -201,13 +202,17 @@ func (r *run) help(ctx context.Context) (*session, error) {
 		return r.helper, nil
 	}
 	f := r.fleet
-	helper := helperOptions(r.image, r.place.Key, r.api)
+	image, err := f.helperImage(ctx, r.image)
+	if err != nil {
+		return nil, fmt.Errorf("the helper of %s: %w", r.place.Info.Name, err)
+	}
+	helper := helperOptions(image, r.place.Key, r.api)
 	if r.keyFile != "" {
 		helper.Config.Env = append(helper.Config.Env, "PEER_KEY_FILE="+r.keyFile)
 		helper.HostConfig.VolumesFrom = []string{r.place.Key + ":ro"}
 	}
 	if f.foreign {
-		helper.Config.Image, helper.Config.Env = f.cfg.Helper, []string{"PEER_HTTP=" + hook.NoAPI}
+		helper.Config.Env = []string{"PEER_HTTP=" + hook.NoAPI}
 	}
 	s, err := f.open(ctx, helper, f.Told(r.place.Info.Number, r.number), nil, nil)
 	if err != nil {
