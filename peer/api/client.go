@@ -32,7 +32,8 @@ type Client struct {
 // callFor is how long a call may take: longer than the server's own patience with a publication.
 const callFor = publishFor + 5*time.Second
 
-// NewClient returns a client of the peer whose API is at addr, a host and port or an http:// URL.
+// NewClient returns a client of the peer whose API is at addr, a host and port or an http:// URL. It reaches a peer on the LAN
+// directly, and any other peer through the proxy in HTTP_PROXY or HTTPS_PROXY, if there is one.
 func NewClient(addr string) *Client {
 	if !strings.Contains(addr, "://") {
 		// A peer that serves on every address is reached on loopback.
@@ -43,7 +44,7 @@ func NewClient(addr string) *Client {
 		}
 		addr = "http://" + addr
 	}
-	return &Client{base: strings.TrimSuffix(addr, "/"), http: http.Client{Timeout: callFor}}
+	return &Client{base: strings.TrimSuffix(addr, "/"), http: http.Client{Timeout: callFor, Transport: newProxyBypass()}}
 }
 
 // By has the client go by way of a transport, whose connections are its owner's to close.
@@ -59,6 +60,7 @@ func (c *Client) Keyed(r *keys.Ring) *Client {
 	}
 	t := http.DefaultTransport.(*http.Transport).Clone()
 	t.TLSClientConfig = r.TLS()
+	t.Proxy = newProxyBypass().proxy
 	c.http.Transport = t
 	c.base = "https://" + c.base[strings.Index(c.base, "://")+3:]
 	return c
