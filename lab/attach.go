@@ -65,9 +65,15 @@ func (c *composeFlags) attach(ctx context.Context, l *lab) error {
 	return err
 }
 
-// inContainer reports whether this process runs in a container: Docker and Podman leave a file in each.
+var containerMarks = []string{"/.dockerenv", "/run/.containerenv"}
+
+// inContainer reports whether this process runs in a container: Docker and Podman leave a file in each. Podman 4
+// leaves none in a read-only container, but always sets a variable.
 func inContainer() bool {
-	for _, mark := range []string{"/.dockerenv", "/run/.containerenv"} {
+	if os.Getenv("container") == "podman" {
+		return true
+	}
+	for _, mark := range containerMarks {
 		if _, err := os.Stat(mark); err == nil {
 			return true
 		}

@@ -66,11 +66,7 @@ func reverseName(ctx context.Context, addrs []netip.Addr, lookup func(context.Co
 	for i, addr := range addrs {
 		lookups.Go(func() {
 			names, _ := lookup(ctx, addr.String()) // no name is as good as an error
-			for _, name := range names {
-				if found[i] = stripReplica(name); found[i] != "" {
-					return
-				}
-			}
+			found[i] = replicaName(names)
 		})
 	}
 	lookups.Wait()
@@ -80,6 +76,38 @@ func reverseName(ctx context.Context, addrs []netip.Addr, lookup func(context.Co
 		}
 	}
 	return ""
+}
+
+// replicaName chooses among the names of one address. Docker gives one name, which includes the network. Podman gives no
+// network, but the container's name and all its aliases. Compose makes the service an alias, and so shows where the
+// project's name ends:
+//
+//	PROJECT-peer-3.  peer.  3f1c9a0b7d2e.     peer-3
+func replicaName(ptrs []string) string {
+	for _, ptr := range ptrs {
+		if name := stripReplica(ptr); name != "" {
+			return stripToService(name, ptrs)
+		}
+	}
+	return ""
+}
+
+// stripToService returns SERVICE-3 for PROJECT-SERVICE-3, if SERVICE is one of the aliases. The longest such alias counts.
+func stripToService(name string, aliases []string) string {
+	unnumbered := strings.TrimRight(name, "0123456789")
+	number := name[len(unnumbered):]
+	longest := ""
+	for _, alias := range aliases {
+		alias = strings.TrimSuffix(alias, ".")
+		matches := strings.HasSuffix(unnumbered, "-"+alias+"-") || strings.HasSuffix(unnumbered, "_"+alias+"-")
+		if matches && len(alias) > len(longest) {
+			longest = alias
+		}
+	}
+	if longest == "" || number == "" {
+		return name
+	}
+	return longest + "-" + number
 }
 
 var (

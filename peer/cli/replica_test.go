@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/netip"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -42,6 +43,22 @@ func TestStripReplica(t *testing.T) {
 	} {
 		if got := stripReplica(test.ptr); got != test.want {
 			t.Errorf("%q: %q, want %q", test.ptr, got, test.want)
+		}
+	}
+}
+
+// The first names are those that Podman 4.3.1 gives with Compose.
+func TestPodmansNamesLoseTheProject(t *testing.T) {
+	for ptrs, want := range map[string]string{
+		"hearsay-peer-3. hearsay-peer-3. peer. 3f1c9a0b7d2e.": "peer-3",
+		"my-app_peer_12. peer. 3f1c9a0b7d2e.":                 "peer-12", // podman-compose
+		"hearsay-slow-peer-3. peer. slow-peer.":               "slow-peer-3",
+		"hearsay-peer-3. bus. 3f1c9a0b7d2e.":                  "hearsay-peer-3",
+		"hearsay-peer-run-5f2c7d. peer.":                      "hearsay-peer-run-5f2c7d",
+		"shop-7. 3f1c9a0b7d2e.":                               "shop-7", // podman run --name shop-7
+	} {
+		if got := replicaName(strings.Fields(ptrs)); got != want {
+			t.Errorf("%s: %q, want %q", ptrs, got, want)
 		}
 	}
 }
