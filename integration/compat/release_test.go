@@ -29,6 +29,7 @@ var releases = []struct {
 	{"740f801", withMQTT},
 	{"4df0781a", withIndexes},
 	{"5f24790d", withGroupsAndBridges},
+	{"6c74dd13", withLettersAndHolds},
 }
 
 // build is the peer and the lab of one commit.
@@ -120,6 +121,13 @@ func withGroupsAndBridges(t *testing.T, old, current build) {
 	bothWays(t, "the records of machines", old, current, machineRecordsOpen)
 	beside(t, "a read by time hears from a distant peer", func(t *testing.T) { aDistantMachineAnswers(t, old, current) })
 	beside(t, "a replay of nodes", func(t *testing.T) { aReplayOpens(t, old, current) })
+}
+
+func withLettersAndHolds(t *testing.T, old, current build) {
+	withGroupsAndBridges(t, old, current)
+	bothWays(t, "dead letters of a bridge", old, current, bridgeLettersOpen)
+	bothWays(t, "dead letters of a shared subscription", old, current, shareLettersOpen)
+	bothWays(t, "segments with holds", old, current, holdsOpen)
 }
 
 func withValueFiles(t *testing.T, old, current build) {
