@@ -26,7 +26,12 @@ spec:
     metadata: {labels: {app: hearsay}}
     spec:
       automountServiceAccountToken: false
-      securityContext: {runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001, fsGroupChangePolicy: OnRootMismatch}
+      securityContext:   # with the container's own, this meets the Pod Security Standard "restricted"
+        runAsNonRoot: true
+        runAsUser: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
       containers:
         - name: peer
           image: hearsay-peer   # yours, in a registry that the cluster can reach

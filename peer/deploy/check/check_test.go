@@ -3,6 +3,7 @@ package check
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -75,6 +76,22 @@ func TestKubernetes(t *testing.T) {
 	for path, probe := range map[string]*corev1.Probe{"/healthz": m.peer.LivenessProbe, "/readyz": m.peer.ReadinessProbe} {
 		if probe == nil || probe.HTTPGet.Path != path || !strings.HasSuffix(m.env["PEER_METRICS"], ":"+probe.HTTPGet.Port.String()) {
 			t.Errorf("the probe is %v, want %s at %s", probe, path, m.env["PEER_METRICS"])
+		}
+	}
+}
+
+// A namespace that enforces the Pod Security Standard "restricted" refuses a pod that lacks one of these settings.
+func TestKubernetesMeetsTheRestrictedStandard(t *testing.T) {
+	m := readManifest(t)
+	pod, container := m.set.Spec.Template.Spec.SecurityContext, m.peer.SecurityContext
+	for setting, has := range map[string]bool{
+		"seccompProfile":           pod.SeccompProfile != nil && pod.SeccompProfile.Type == corev1.SeccompProfileTypeRuntimeDefault,
+		"runAsNonRoot":             pod.RunAsNonRoot != nil && *pod.RunAsNonRoot,
+		"allowPrivilegeEscalation": container.AllowPrivilegeEscalation != nil && !*container.AllowPrivilegeEscalation,
+		"capabilities":             len(container.Capabilities.Add) == 0 && slices.Contains(container.Capabilities.Drop, "ALL"),
+	} {
+		if !has {
+			t.Errorf("%s is missing or allows too much", setting)
 		}
 	}
 }
