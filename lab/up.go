@@ -76,6 +76,9 @@ func (c *upCmd) Run(ctx context.Context, s streams) error {
 		}
 	}
 	go c.writeLog(ctx, l, con)
+	if c.greets(con) {
+		go l.greet(ctx, con)
+	}
 	lines := con.lines(ctx)
 	for {
 		select {
@@ -263,14 +266,18 @@ func (l *lab) say(ctx context.Context, con *console, line string) {
 	}
 	con.later(func() {
 		l.server.Fared(ctx, line, sent)
-		switch {
-		case ctx.Err() != nil:
-		case sent.TraceURL == "":
-			con.said(sent.Text)
-		default:
-			con.said(strings.TrimSuffix(sent.Text, ".") + ". Trace: " + sent.TraceURL)
+		if ctx.Err() == nil {
+			con.said(withTraceLink(sent))
 		}
 	})
+}
+
+// withTraceLink says how a message fared, and where Jaeger's page shows its trace.
+func withTraceLink(sent *control.Sent) string {
+	if sent.TraceURL == "" {
+		return sent.Text
+	}
+	return strings.TrimSuffix(sent.Text, ".") + ". Trace: " + sent.TraceURL
 }
 
 func (l *lab) url() string {
