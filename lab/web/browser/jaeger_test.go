@@ -64,9 +64,6 @@ func wantKill(t *testing.T, rows []jaegerRow, killed string) {
 	}
 }
 
-// jaegerComplaints are what the console says of Jaeger's page in any case. The page probes for dynamic imports with a file "_".
-var jaegerComplaints = []string{"/_:", "MIME type"}
-
 func TestTracesOpenInJaegersPageWithoutDocker(t *testing.T) {
 	l := start(t, 0, 6)
 	l.settled(6)
@@ -79,7 +76,7 @@ func TestTracesOpenInJaegersPageWithoutDocker(t *testing.T) {
 	killed, err := l.server.Fault(t.Context(), control.FaultRequest{Order: fleet.Order{Fault: "kill", Peers: "4"}, Wait: true})
 	must(t, err)
 	wantKill(t, p.openTrace(l.traces.URL()+"trace/"+killed.Trace), "peer-4")
-	p.quiet(jaegerComplaints...)
+	p.quiet()
 
 	readToken := fmt.Sprintf(`fetch(%q).then((r) => r.text(), () => "refused")`, l.url+"api/page")
 	if got := eval[string](p, readToken); got != "refused" {
@@ -96,5 +93,5 @@ func TestALessonsTraceOpensInJaegersPage(t *testing.T) {
 	if rows := p.openTrace(url); rows[0].Operation != "publish mesh" || len(rows) < 2 {
 		t.Errorf("the rows are %+v", rows)
 	}
-	p.quiet(jaegerComplaints...)
+	p.quiet()
 }

@@ -8,6 +8,7 @@ import (
 	"image/color"
 	"image/draw"
 	"image/png"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -43,12 +44,19 @@ func (p *page) keep(name string) {
 	if *pictures == "" {
 		p.t.Skip("no -pictures FOLDER")
 	}
+	p.keepPart(name, image.Rect(0, 0, math.MaxInt32, math.MaxInt32))
+}
+
+// keepPart is keep for a part of the screen.
+func (p *page) keepPart(name string, part image.Rectangle) {
+	p.t.Helper()
 	full, err := png.Decode(bytes.NewReader(run(p, chromedp.CaptureScreenshot())))
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	few := image.NewPaletted(full.Bounds(), palette(full))
-	draw.Draw(few, few.Bounds(), full, image.Point{}, draw.Src)
+	part = part.Intersect(full.Bounds())
+	few := image.NewPaletted(part, palette(full))
+	draw.Draw(few, part, full, part.Min, draw.Src)
 	var out bytes.Buffer
 	if err := (&png.Encoder{CompressionLevel: png.BestCompression}).Encode(&out, few); err != nil {
 		p.t.Fatal(err)

@@ -1,0 +1,191 @@
+package browser
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"image"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"hearsay/integration/testimage"
+	"hearsay/internal/nightly"
+	"hearsay/lab/control"
+	"hearsay/lab/watch"
+)
+
+// TestTheFirstTracesInTheJaegerOfCompose follows the README: it starts compose.yaml, sends a message, kills a peer, and
+// looks at both traces in Jaeger. With -pictures it takes the README's pictures.
+func TestTheFirstTracesInTheJaegerOfCompose(t *testing.T) {
+	nightly.Only(t)
+	s := startStack(t)
+	var status control.Status
+	eventually(t, "six peers have a tree", func() bool {
+		_ = json.Unmarshal(get(t, s.lab+"/api/status"), &status) // the lab may not answer yet
+		eager := slices.DeleteFunc(slices.Clone(status.Links), func(l watch.Link) bool { return !l.Eager })
+		return status.Figures.Peers == 6 && status.Figures.Meshed && len(eager) == 5
+	})
+	time.Sleep(5 * time.Second) // peers still change their parents during the first beacons
+
+	p := (&lab{t: t, url: "about:blank"}).open(screen{width: 1100, height: 900})
+	sent := s.compose("exec", "--no-TTY", "peer", "/peer", "send", "--jaeger", s.jaeger, "hello")
+	message := regexp.MustCompile(`http://\S+`).FindString(sent)
+	eventually(t, "Jaeger has the message at six peers", func() bool {
+		return strings.Count(string(get(t, strings.Replace(message, "/trace/", "/api/traces/", 1))), `"serviceName"`) == 6
+	})
+	wantMessage(t, p.openTrace(message), 6)
+	p.keepTrace("jaeger-message")
+
+	victim := status.Peers[slices.IndexFunc(status.Peers, func(p watch.PeerView) bool { return p.Root })].Name
+	s.docker("kill", s.project+"-"+victim)
+	var kill string
+	eventually(t, "the lab's log links to the kill's trace, and Jaeger has it", func() bool {
+		kill = regexp.MustCompile(`/trace/\w+`).FindString(s.compose("logs", "lab"))
+		return kill != "" && strings.Contains(string(get(t, s.jaeger+"/api/traces/"+filepath.Base(kill))), `"fault `)
+	})
+	time.Sleep(time.Second) // the collector may pass the trace on in two batches
+	wantKill(t, p.openTrace(s.jaeger+kill), victim)
+	p.keepTrace("jaeger-kill")
+}
+
+// keepTrace takes a picture of the open trace, from its title to its last row, if -pictures names a folder.
+func (p *page) keepTrace(name string) {
+	p.t.Helper()
+	if *pictures == "" {
+		return
+	}
+	p.click(".TracePageHeader--detailToggle") // hides the overview, which repeats the bars
+	p.sleep(time.Second)
+	edges := eval[[]int](p, `[
+		document.querySelector(".TracePageHeader").getBoundingClientRect().top,
+		innerWidth,
+		[...document.querySelectorAll(".span-row")].at(-1).getBoundingClientRect().bottom + 1,
+	].map(Math.round)`)
+	p.keepPart(name, image.Rect(0, edges[0], edges[1], edges[2]))
+}
+
+// stack is a running project of compose.yaml.
+type stack struct {
+	t       *testing.T
+	project string
+	env     []string
+	jaeger  string // the address of Jaeger's page
+	lab     string // the address of the lab's page
+}
+
+func startStack(t *testing.T) *stack {
+	t.Helper()
+	root, err := filepath.Abs("../../..")
+	must(t, err)
+	override := filepath.Join(t.TempDir(), "override.yaml")
+	must(t, os.WriteFile(override, []byte(`services:
+  jaeger: {ports: !override ["127.0.0.1::16686"]}
+  lab: {ports: !override ["127.0.0.1::7700"]}
+`), 0o600))
+	s := &stack{t: t, project: fmt.Sprint("hearsay-browser-", os.Getpid())}
+	s.env = []string{"COMPOSE_PROJECT_NAME=" + s.project, "COMPOSE_FILE=" + root + "/compose.yaml:" + override, "COMPOSE_DISABLE_ENV_FILE=1"}
+	for program, variable := range map[string]string{"peer": "PEER_IMAGE", "lab": "LAB_IMAGE"} {
+		s.env = append(s.env, variable+"="+buildImage(t, root, program))
+	}
+	t.Cleanup(func() { s.compose("down", "--volumes", "--timeout", "0") })
+	s.compose("up", "--detach", "--no-build", "--scale", "peer=6", "--wait")
+	s.jaeger = forward(t, s.compose("port", "jaeger", "16686"))
+	s.lab = forward(t, s.compose("port", "lab", "7700"))
+	return s
+}
+
+// buildImage builds a program's image. It works in the repository's root, because the programs belong to the module there.
+func buildImage(t *testing.T, root, program string) string {
+	t.Helper()
+	here, err := os.Getwd()
+	must(t, err)
+	t.Chdir(root)
+	defer t.Chdir(here) // the folder of -pictures may be relative
+	name, remove, err := testimage.Build(t.Context(), program)
+	must(t, err)
+	t.Cleanup(remove)
+	return name
+}
+
+func (s *stack) compose(args ...string) string {
+	s.t.Helper()
+	return s.docker(append([]string{"compose"}, args...)...)
+}
+
+func (s *stack) docker(args ...string) string {
+	s.t.Helper()
+	cmd := exec.Command("docker", args...) // without the test's context, which ends before the cleanup
+	cmd.Env = append(os.Environ(), s.env...)
+	var complaints strings.Builder
+	cmd.Stderr = &complaints
+	out, err := cmd.Output()
+	if err != nil {
+		s.t.Fatalf("docker %s: %v\n%s", strings.Join(args, " "), err, &complaints)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+// forward returns a URL in the tests' own network namespace that leads to a port that the stack has published.
+func forward(t *testing.T, published string) string {
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: published})
+	if os.Getenv(isolatedVariable) != "" {
+		proxy.Transport = &http.Transport{DialContext: dialAsParent}
+	}
+	server := httptest.NewServer(proxy)
+	t.Cleanup(server.Close)
+	return server.URL
+}
+
+// dialAsParent dials from the network namespace of the process that isolated the tests.
+func dialAsParent(ctx context.Context, network, address string) (conn net.Conn, err error) {
+	namespace, err := os.Open(fmt.Sprintf("/proc/%d/ns/net", os.Getppid()))
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = namespace.Close() }()
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		runtime.LockOSThread() // never unlocked, so that the thread ends with this goroutine
+		if err = unix.Setns(int(namespace.Fd()), unix.CLONE_NEWNET); err == nil {
+			conn, err = new(net.Dialer).DialContext(ctx, network, address)
+		}
+	}()
+	<-done
+	return conn, err
+}
+
+// get returns the body of an answer, whatever its status.
+func get(t *testing.T, address string) []byte {
+	t.Helper()
+	answer, err := http.Get(address)
+	must(t, err)
+	defer func() { _ = answer.Body.Close() }()
+	body, err := io.ReadAll(answer.Body)
+	must(t, err)
+	return body
+}
+
+func eventually(t *testing.T, what string, ok func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(2 * patience); !ok(); time.Sleep(200 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatal("it never came true that", what)
+		}
+	}
+}
