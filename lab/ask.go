@@ -15,6 +15,7 @@ import (
 	"hearsay/internal/core/wire"
 	"hearsay/lab/control"
 	"hearsay/lab/graph"
+	"hearsay/lab/internal/legend"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/quantity"
 	"hearsay/lab/top"
@@ -65,6 +66,15 @@ func withoutLeavers(st *control.Status) *control.Status {
 	return &shown
 }
 
+// peerTable returns the table of the peers, with the legend of their links.
+func peerTable(st *control.Status) string {
+	table := strings.Join(top.Rows(withoutLeavers(st)), "\n")
+	if st.Engine == maelstrom.Engine {
+		return table // nodes have neighbors, and no links
+	}
+	return table + "\n" + legend.Links
+}
+
 // peerArgs are peers as people name them, in one word or several.
 type peerArgs struct {
 	Peers []string `arg:"" help:"The peers to select: one peer (3 or peer-3), a list (1,2), or one of root, any, random 2, half, all and dead." placeholder:"PEERS"`
@@ -101,7 +111,7 @@ func (c *statusCmd) Run(ctx context.Context, s streams) error {
 		runs += ", workload " + st.Workload
 	}
 	text := fmt.Sprintf("hearsay lab %s: %s, since %v, %s\n%s\n%s", st.Name, runs, time.Since(st.Began).Round(time.Second), st.URL,
-		strings.Join(top.Rows(withoutLeavers(st)), "\n"), top.Summary(st))
+		peerTable(st), top.Summary(st))
 	for _, p := range st.Problems {
 		text += "\n" + withTraceback(p)
 	}
@@ -138,11 +148,7 @@ func (c *graphCmd) Run(ctx context.Context, s streams) error {
 	case c.SVG:
 		data, err = g.SVG()
 	default:
-		text := strings.Join(top.Rows(withoutLeavers(st)), "\n")
-		if st.Engine != maelstrom.Engine {
-			text += "\n" + top.Legend
-		}
-		return c.print(s, map[string]any{"peers": st.Peers, "links": st.Links, "parts": st.Parts, "cut": st.Cut}, text, true)
+		return c.print(s, map[string]any{"peers": st.Peers, "links": st.Links, "parts": st.Parts, "cut": st.Cut}, peerTable(st), true)
 	}
 	if err == nil {
 		_, err = s.out.Write(data)
@@ -248,7 +254,7 @@ type explainCmd struct {
 // Help is what --help says beside the flags.
 func (c *explainCmd) Help() string {
 	return "Times are measured by the peers, from when the message was published. Eager means that the message was pushed immediately; " +
-		"grafted, that the peer requested it after an announcement; catch-up, that it was backfilled over a new link. " +
+		"grafted, that the peer requested it over a lazy link; catch-up, that it was backfilled over a new link. " +
 		"The exit code is 1 if a peer that should have the message does not."
 }
 

@@ -204,7 +204,7 @@ func TestTheFirstMinute(t *testing.T) {
 	want(t, "churn 10/s --for 500ms", "killed and started again")
 
 	want(t, "top", "PEER", "LINKS") // there is no terminal
-	want(t, "graph", "peer-6", "> dialled")
+	want(t, "graph", "peer-6", "eager links")
 	want(t, "graph --dot", "digraph")
 	want(t, "graph --svg", "<svg")
 

@@ -9,6 +9,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"hearsay/lab/control"
+	"hearsay/lab/internal/legend"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
@@ -24,6 +25,8 @@ const (
 const keys = "↑↓ choose  x kill  s stop/start  r restart  p pause/resume  i isolate  c cut in half  h heal  +/- peers  m send  ? help  q quit"
 
 // Legend says what the signs among LINKS mean.
+//
+// Deprecated: The lab no longer prints this text. It stays because the value of an exported constant cannot change.
 const Legend = `LINKS are neighbors: > dialled, < was dialled, ) and ( where only announcements of messages go,
 ? where only one end has the link. From the root the paths of messages branch out.`
 
@@ -71,11 +74,11 @@ func (m *model) render() string {
 		}
 	}
 	if m.help {
-		legend := Legend
+		help := legend.Links
 		if m.status.Engine == maelstrom.Engine {
-			legend = "NEIGHBORS are those in the topology that a node can reach."
+			help = "NEIGHBORS are those in the topology that a node can reach."
 		}
-		for _, l := range wrap(legend, m.width) {
+		for _, l := range wrap(help, m.width) {
 			line("", l)
 		}
 	}
@@ -218,6 +221,20 @@ func unlinkedVisitors(st *control.Status) string {
 	return strings.Join(whys, "; ")
 }
 
+// copies returns how many copies of the last message a peer received on average, or 0 if that is unknown. Only a traced
+// message has that figure. For any other, the average in the peers' counters stands in.
+func copies(st *control.Status) float64 {
+	switch m := st.Last; {
+	case m == nil:
+		return 0
+	case m.Traced && m.Heard > 0:
+		return 1 + float64(m.Further)/float64(m.Heard)
+	case st.Figures.RMR >= 0:
+		return 1 + st.Figures.RMR
+	}
+	return 0
+}
+
 func Summary(st *control.Status) string {
 	f := &st.Figures
 	parts := []string{f.Shape()}
@@ -267,8 +284,8 @@ func Summary(st *control.Status) string {
 	if f.Rate > 0 {
 		parts = append(parts, fmt.Sprintf("%.1f messages/s", f.Rate))
 	}
-	if f.RMR >= 0 {
-		parts = append(parts, fmt.Sprintf("%.2f copies", 1+f.RMR))
+	if n := copies(st); n > 0 {
+		parts = append(parts, fmt.Sprintf("%.2f copies", n))
 	}
 	switch {
 	case f.HealedMS < 0 || !f.Meshed || unlinked != "":

@@ -154,9 +154,9 @@ func (m *Model) ended(p *place, e *fleet.Event) string {
 func healedText(e *fleet.Event) string {
 	switch e.Reason {
 	case healSaturated:
-		return "has all available links, " + quantity.Time(e.Took) + " after a loss"
+		return "has no peer left to dial, " + quantity.Time(e.Took) + " after a loss"
 	case healAlone:
-		return "is alone: no peer is left to dial"
+		return "is alone: no known peer answers"
 	default:
 		return "has its links again, " + quantity.Time(e.Took) + " after a loss"
 	}

@@ -21,7 +21,7 @@ type unit struct{ scenario, teaches string }
 var course = []unit{
 	{"every-link", "Passing a message over every link reaches all peers, and wastes most copies."},
 	{"tree", "A tree over the same links brings each peer one copy."},
-	{"graft", "The spare links bring a message around a fault, before it is noticed."},
+	{"graft", "The lazy links bring a message around a fault, before it is noticed."},
 	{"catch-up", "Both sides of a partition keep working, and later get what they missed."},
 	{"split-brain", "Both sides of a partition set the same value, and the later write wins."},
 	{"standby", "A consumer group keeps working without its worker's machine, and on both sides of a partition."},

@@ -10,7 +10,7 @@ steps:
   - sleep: 1s
   - pause: root
   - caption:
-      text: A peer sends “hello”. It stops at the root. But IHAVE crosses the dotted links. A peer that lacks the message asks for it with GRAFT, and gets it.
+      text: A peer sends “hello”. It stops at the root. But IHAVE crosses the lazy links. A peer that lacks the message asks for it with GRAFT, and gets it.
       frames: [messages, IHAVE, repair]
   - send: {from: any, text: hello}
   - sleep: 1s

@@ -10,7 +10,7 @@ steps:
       frames: messages
   - sleep: 1s
   - caption:
-      text: The peers stop flooding. Messages now take only the link by which each peer has its shortest way to the root (★). The other links stay open as spares, and are dotted.
+      text: The peers stop flooding. Messages now take only the link by which each peer has its shortest way to the root (★). The other links stay open as lazy links, and are dotted.
       frames: messages
   - broadcast: plumtree
   - sleep: 3s
@@ -20,7 +20,7 @@ steps:
   - send: {from: 1, text: hello}
   - sleep: 1ms
   - caption:
-      text: Five frames for five receivers, and no duplicate. The dotted links carry only IHAVE, the number of the newest message. The next lesson shows why.
+      text: Five frames for five receivers, and no duplicate. The lazy links carry only IHAVE, the number of the newest message. The next lesson shows why.
       frames: IHAVE
   - sleep: 1s
 expect:

@@ -36,7 +36,7 @@ func TestAKillLeadsToItsTrace(t *testing.T) {
 			rows := eval[[]string](p, `[...document.querySelectorAll("#detail .spans .line")].map((row) => row.innerText.replace(/\s+/g, " "))`)
 			for _, words := range []string{
 				"fault kill",
-				fmt.Sprintf(`peer-\d lost peer-%d \(\w+\)`, killed),
+				fmt.Sprintf(`peer-\d lost peer-%d \([\w ]+\)`, killed),
 				fmt.Sprintf("peer-%d is root", p.root()),
 				"the mesh is whole",
 			} {

@@ -71,7 +71,7 @@ func TestAMessageTravels(t *testing.T) {
 	p.click("#list .item")
 	p.until("a tree", `document.querySelectorAll("#detail .tree li").length === 6`)
 	text := eval[string](p, `document.getElementById("detail").innerText`)
-	for _, want := range []string{"over here", "from peer-3", "received by 5 of 5", "sent it", "at once"} {
+	for _, want := range []string{"over here", "from peer-3", "received by 5 of 5", "published", "eager"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the tree does not say %q: %s", want, text)
 		}

@@ -174,7 +174,7 @@ func TestTheWaterfallHasOneTimeAxis(t *testing.T) {
 	if got := eval[[]int](p, ends); got[0] > 1 || got[1] != 40 || got[2] != 81 {
 		t.Errorf("5.6 ms, 4 s and 8.1 s end at %v %% of 10 s", got)
 	}
-	if got := texts("#detail .how"); got != "sent it,at once,pushed late,pushed late" {
+	if got := texts("#detail .how"); got != "published,eager,eager,eager" {
 		t.Errorf("the deliveries are called %s", got)
 	}
 	eval[bool](p, `(document.getElementById("log-scale").click(), true)`)

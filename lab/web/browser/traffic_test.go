@@ -3,6 +3,7 @@ package browser
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
@@ -83,7 +84,7 @@ func TestWhatExpiredIsShown(t *testing.T) {
 	p.quiet()
 }
 
-func TestAProbeCountsInCopiesAndIsNotTheLastMessage(t *testing.T) {
+func TestAProbeDoesNotCountInTheHeader(t *testing.T) {
 	l := start(t, 0, 6)
 	l.settled(6)
 	p := l.open(desk)
@@ -93,7 +94,12 @@ func TestAProbeCountsInCopiesAndIsNotTheLastMessage(t *testing.T) {
 	p.until("flooding", `hearsay.lab.broadcast === "flood" && [...hearsay.store.links.values()].every((l) => l.eager)`)
 	_, err := l.server.Fault(t.Context(), control.FaultRequest{Order: fleet.Order{Fault: "kill", Peers: "6"}})
 	must(t, err)
-	p.until("the probe's copies", `[...hearsay.store.messages.values()].some((m) => m.probe && m.heard === 4) && Number(document.getElementById("figure-copies").textContent) > 1`)
+	p.until("the probe's copies", `[...hearsay.store.messages.values()].some((m) => m.probe && m.heard === 4 && m.traced && m.copies > 0)`)
+	p.shows("#figure-peers", "5")
+	p.sleep(time.Second) // the header is written twice a second
+	if got := eval[string](p, `[...document.querySelectorAll("#figure-copies, #list .extra")].map((e) => e.textContent).join()`); got != "1.00,1.00" {
+		t.Errorf("the header and the row have %s copies", got)
+	}
 	p.until("my message", `document.getElementById("figure-last").textContent.startsWith("5/5")`)
 	p.quiet()
 }

@@ -23,7 +23,7 @@ export class Broadcast {
 
   /** choose switches the peers; without a kind, to the other one. */
   choose(kind = this.lab.broadcast === "flood" ? "plumtree" : "flood") {
-    const text = kind === "flood" ? "Every peer passes every message to all of its neighbors." : "Messages travel along the tree. The other links only announce them.";
+    const text = kind === "flood" ? "Every peer passes every message to all of its neighbors." : "Messages travel along the tree. The lazy links carry only sequence numbers.";
     return this.hands.ask(() => this.lab.setBroadcast(kind).then(() => ({ text })));
   }
 

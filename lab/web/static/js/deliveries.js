@@ -2,9 +2,8 @@
 
 import { bar, linear, logarithmic, ruler } from "./axis.js";
 import { el } from "./dom.js";
-import { plain, short, span } from "./text.js";
+import { plain, short, span, worded } from "./text.js";
 
-const soon = 50; // ms after which a delivery is no longer "at once": a person begins to notice it
 const wide = 100; // if the last delivery is so many times later than the first, a linear axis hides the early ones
 
 /** deliveries draws an account. scale is {log, toggle}: whether the user wants a logarithmic axis, and how that is changed. */
@@ -42,12 +41,11 @@ function row(t, axis, sent, indent, nameOf) {
   );
 }
 
-/** how is how a message came, in everyday words. */
+/** how is how a message came, in the words of `lab explain`. */
 function how(t) {
-  if (t.depth === 0) return "sent it";
+  if (t.depth === 0) return worded("published");
   if (t.type) return short(t.type, 14);
-  if (t.how === "eager") return t.at_ms < 0 ? "pushed" : t.at_ms < soon ? "at once" : "pushed late";
-  return { grafted: "asked for it", "catch-up": "caught up", message: "got it", read: "seen in a read" }[t.how] ?? "?";
+  return { message: "got it", read: "seen in a read" }[t.how] ?? (plain(t.how) || "?");
 }
 
 function duplicates(copies, afterText) {

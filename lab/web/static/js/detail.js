@@ -7,6 +7,7 @@ import { fates, lacking } from "./holding.js";
 import { clientTable } from "./mqtt.js";
 import { treeUntil } from "./newest.js";
 import { stderrOf } from "./nodes.js";
+import { saidOfOutcome } from "./outcomes.js";
 import { clock, count, dayAndClock, ending, list, plain, short, span, worded } from "./text.js";
 import { isLeaving, nameOfFault, saidOfFault } from "./strip.js";
 import { effectOf, kindOf, textOf } from "./topics.js";
@@ -224,7 +225,7 @@ export class Detail {
   heal(h) {
     this.#what = { kind: "heal", id: h.n };
     this.#asked++;
-    this.#fill(el("h2", {}, short(this.store.name(h.peer), 40) + " heals"), el("p", {}, `lost a link; ${plain(h.outcome)} after ${span(h.took_ms)}`), el("p.none", {}, "Its span has not arrived."));
+    this.#fill(el("h2", {}, short(this.store.name(h.peer), 40) + " heals"), el("p", {}, `lost a link; ${saidOfOutcome(h.outcome)} after ${span(h.took_ms)}`), el("p.none", {}, "Its span has not arrived."));
   }
 
   fault(f) {
@@ -239,7 +240,7 @@ export class Detail {
       el(
         "ul.others",
         {},
-        heals.map((h) => el("li", {}, `${short(this.store.name(h.peer), 30)}: ${plain(h.outcome)} after ${span(h.took_ms)} `, h.trace ? el("button", { type: "button", onclick: () => this.trace(h.trace, this.store.name(h.peer) + " heals", f.n) }, "spans") : null)),
+        heals.map((h) => el("li", {}, `${short(this.store.name(h.peer), 30)}: ${saidOfOutcome(h.outcome)} after ${span(h.took_ms)} `, h.trace ? el("button", { type: "button", onclick: () => this.trace(h.trace, this.store.name(h.peer) + " heals", f.n) }, "spans") : null)),
       ),
       f.traced ? this.#traceLink(f.trace, f.what) : null,
     );
@@ -272,7 +273,7 @@ export class Detail {
     const row = (l) => {
       const far = l.from === n ? l.to : l.from;
       const push = l.from === n ? l.push : [l.push[1], l.push[0]];
-      const mode = l.state !== "up" ? l.state : push[0] && push[1] ? "messages" : !push[0] && !push[1] ? "announcements" : push[0] ? "messages out, announcements in" : "announcements out, messages in";
+      const mode = l.state !== "up" ? l.state : push[0] && push[1] ? "eager" : !push[0] && !push[1] ? "lazy" : push[0] ? "eager out, lazy in" : "lazy out, eager in";
       return el(
         "tr",
         {},
@@ -286,7 +287,7 @@ export class Detail {
     return el(
       "table.links",
       {},
-      el("thead", {}, el("tr", {}, ["neighbor", "carries", "dialled by", "round trip", "age"].map((h) => el("th", { scope: "col" }, h)))),
+      el("thead", {}, el("tr", {}, ["neighbor", "link", "dialled by", "round trip", "age"].map((h) => el("th", { scope: "col" }, h)))),
       el("tbody", {}, links.sort((a, b) => a.from - b.from || a.to - b.to).map(row)),
     );
   }

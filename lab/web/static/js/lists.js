@@ -2,7 +2,8 @@
 
 import { $, el, fill, set } from "./dom.js";
 import { fates } from "./holding.js";
-import { nameOfFault } from "./strip.js";
+import { saidOfOutcome, saidOfReason, saidOfSource } from "./outcomes.js";
+import { copiesOf, nameOfFault } from "./strip.js";
 import { clock, list, plain, short, span, worded } from "./text.js";
 import { matches, textOf, wrongFilter } from "./topics.js";
 
@@ -225,7 +226,7 @@ export class Lists extends EventTarget {
       { name: "text", text: (m.transient ? "(transient) " : "") + short(textOf(m), 160), class: fate === "replaced" ? "replaced" : "" },
       { name: "cover", text: m.owed ? `${m.heard}/${m.owed}` : "–", class: all ? "" : "bad" },
       { name: "took", text: fate ? fates[fate].label : took, class: (fate ? fate === "gone" : m.expired) ? "bad" : "" },
-      { name: "extra", text: m.traced && m.heard ? ((m.heard + m.copies) / m.heard).toFixed(1) + "×" : "" },
+      { name: "extra", text: m.traced && m.heard ? copiesOf([m]).toFixed(2) : "" },
     ];
   }
 
@@ -248,11 +249,12 @@ export class Lists extends EventTarget {
   }
 
   discoveries(d) {
+    const why = d.outcome === "linked" ? "" : saidOfReason(d.why); // a reason implies that there is no link
     return [
       { name: "at", text: clock(d.at, 1) },
       { name: "who", text: short(this.#store.name(d.peer), 20) },
-      { name: "text", text: `${d.by === "announcement" && d.why === "new-peer" ? "heard" : "found"} ${short(d.found, 40)} by ${plain(d.by)}` },
-      { name: "cover", text: plain(d.outcome + (d.why && d.outcome !== "linked" && d.why !== "new-peer" ? ": " + d.why : "")) },
+      { name: "text", text: `${short(d.found, 40)} ${saidOfSource(d.by)}` },
+      { name: "cover", text: why || saidOfOutcome(d.outcome) },
       { name: "took", text: span(d.took_ms) },
     ];
   }
@@ -263,7 +265,7 @@ export class Lists extends EventTarget {
       { name: "at", text: clock(h.at, 1) },
       { name: "who", text: short(this.#store.name(h.peer), 20) },
       { name: "text", text: (h.lost.length ? `lost ${h.lost.map((n) => short(n, 20)).join(", ")}` : "lost a link") + (f ? ` after “${nameOfFault(f)}”` : "") },
-      { name: "cover", text: plain(h.outcome) },
+      { name: "cover", text: saidOfOutcome(h.outcome) },
       { name: "took", text: span(h.took_ms) },
     ];
   }

@@ -70,6 +70,9 @@ for (const store of [now, replay.store]) {
   });
 }
 
+// A lab in a terminal sends its first message before the page is open. The page then shows that message travel, once.
+now.addEventListener("state", () => setTimeout(() => replay.live && now.messages.size === 1 && scene.repeat(now.last("messages")), 700), { once: true });
+
 /** refresh writes everything around the picture, at most ten times a second: nobody reads faster. */
 let refreshing = 0;
 function refresh() {
@@ -235,7 +238,7 @@ $("stage").addEventListener("pointermove", (e) => {
   const s = shown();
   const [from, to] = [l.from, l.to].map((n) => short(s.name(n), 24));
   const arrow = l.state !== "up" || !l.eager ? "–" : l.push[0] && l.push[1] ? "↔" : l.push[0] ? "→" : "←";
-  const mode = l.state !== "up" ? l.state : l.eager ? "carries messages" : "only announces messages";
+  const mode = l.state !== "up" ? l.state : l.eager ? "eager, carries messages" : "lazy, carries only sequence numbers";
   set(tip, `${from} ${arrow} ${to}: ${mode}; dialled by ${from} ${span(s.at - l.since)} ago` + (l.rtt_us ? `; round trip ${span(l.rtt_us / 1000)}` : ""));
   if (lab.ofNodes) set(tip, `${from} and ${to} ${lab.workload === "broadcast" ? "are neighbors in the topology" : "can reach each other"}`);
   tip.style.transform = `translate(${Math.min(x + 12, box.width - tip.offsetWidth - 6)}px, ${Math.max(4, y - 32)}px)`;

@@ -51,6 +51,13 @@ export class Scene {
     this.redraw();
   }
 
+  /** repeat shows a message on its way that has arrived already. */
+  repeat(m) {
+    if (!m || !this.#animates(m)) return;
+    this.pulses.add(m, performance.now());
+    this.#ask();
+  }
+
   resize() {
     const { width, height } = this.stage.getBoundingClientRect();
     const scale = Math.min(2, devicePixelRatio || 1);

@@ -20,7 +20,7 @@ export class Strip {
       this.cells[k] = dd;
       box.append(el("div", { id: "cell-" + k }, (this.names[k] = el("dt", {}, title)), dd));
     }
-    this.cells.copies.parentElement.title = "copies that a peer received of each of the newest messages, the lab's probes included: 1 is the least";
+    this.cells.copies.parentElement.title = "how many copies of the newest message a peer received, on average: 1 means no duplicates";
     this.cells.lost.parentElement.title = "deliveries that were due, and were not made";
     this.cells.expired.parentElement.title = "deliveries that were never made, because a partition or a pause lasted longer than the peers keep messages";
     this.cells.gone.parentElement.title = "messages that no peer has any more, since all that had them have ended";
@@ -58,7 +58,8 @@ export class Strip {
     const fate = store.fates.get(m?.n);
     set(this.cells.last, m?.died ? "died" : fate ? fates[fate].label : m?.owed ? `${m.heard}/${m.owed}` + (m.took_ms >= 0 ? " in " + span(m.took_ms) : "") : "–");
     this.cells.last.parentElement.classList.toggle("bad", Boolean(m) && (m.heard < m.owed || fate === "gone"));
-    const copies = copiesOf(newestTraced(store)) || f.rmr + 1;
+    const traced = newestTraced(store);
+    const copies = traced ? copiesOf([traced]) : f.rmr + 1; // without traces, the peers' counters give an average
     set(this.cells.copies, copies > 0 ? copies.toFixed(2) : "–");
     set(this.names.healed, cut ? "each side whole in" : "healed in");
     set(this.cells.healed, span(f.healed_ms));
@@ -66,7 +67,7 @@ export class Strip {
     this.cells.healed.parentElement.hidden = !(f.healed_ms >= 0);
     this.cells.expired.parentElement.hidden = !f.expired;
     this.cells.last.parentElement.hidden = !m;
-    this.cells.copies.parentElement.hidden = !m && !(copies > 1);
+    this.cells.copies.parentElement.hidden = !m;
     if (this.workload) this.#showNodes(store);
   }
 
@@ -87,7 +88,7 @@ export class Strip {
     const counts = this.workload === "g-counter";
     cell("parts", "sides", "of the cut network", { text: String(parts), bad: true, shown: parts > 1 });
     cell("last", "last value", "how many of the other nodes list the newest value, and how long that took");
-    cell("copies", "copies", "how often a node got each of the newest values: 1 is the least");
+    cell("copies", "copies", "how often a node got the newest value: 1 is the least");
     cell("gone", "gone", "values that no node has any more, since all that had them have ended");
     cell("lost", "lacking", "values that living nodes do not list now, once for each node", { text: String(missing), bad: missing > 0, shown: this.workload === "broadcast" });
     cell("sum", "added", "the sum of the adds that nodes have acknowledged", { text: sumOf(store), bad: false, shown: counts });
@@ -95,13 +96,9 @@ export class Strip {
   }
 }
 
-const recentFor = 1500; // ms before the newest message in which others count as recent
-
-/** newestTraced are the recent messages whose copies are known. A mean since the start would hide a change for minutes. */
+/** newestTraced is the message of the topmost row that shows a number of copies. Like the list, it skips the lab's probes. */
 function newestTraced(store) {
-  const traced = [...store.messages.values()].filter((m) => m.traced && m.heard);
-  const newest = Math.max(...traced.map((m) => m.at));
-  return traced.filter((m) => m.at > newest - recentFor);
+  return store.order.messages.map((n) => store.messages.get(n)).findLast((m) => m?.traced && m.heard && !m.probe);
 }
 
 /** copiesOf is how many copies of these messages a peer received on average; 0 if there are no deliveries. */

@@ -2,6 +2,7 @@
 
 import { bar, linear, ruler } from "./axis.js";
 import { el } from "./dom.js";
+import { saidOfOutcome, saidOfReason } from "./outcomes.js";
 import { count, plain, short, span } from "./text.js";
 
 const most = 400; // rows
@@ -17,7 +18,7 @@ export function read(answer) {
       id: s.spanId,
       parent: s.parentSpanId,
       name: s.name,
-      who: String(from["service.instance.id"] ?? from["service.name"]),
+      who: nameOf(from),
       start_us: micros(s.startTimeUnixNano),
       end_us: micros(s.endTimeUnixNano),
       attributes: attributes(s.attributes),
@@ -26,6 +27,13 @@ export function read(answer) {
       error: s.status?.code === 2 ? s.status.message || "error" : "",
     }));
   }).sort((a, b) => a.start_us - b.start_us);
+}
+
+/** nameOf is the name of a span's sender. A peer's instance ID is its name, followed by the start of its ID. */
+function nameOf(resource) {
+  const instance = String(resource["service.instance.id"] ?? resource["service.name"]);
+  const suffix = "-" + String(resource["hearsay.id"]).slice(0, 4);
+  return instance.endsWith(suffix) ? instance.slice(0, -suffix.length) : instance;
 }
 
 /** waterfall shows spans; open is called for a span's link to another trace. */
@@ -63,7 +71,7 @@ function spanCells(s, depth, start, axis) {
 /** stepCells is a row of a fault's trace. Many steps begin with the fault, so their ends give the order and the time. */
 function stepCells(s, depth, start, axis) {
   const { "hearsay.reason": reason, "hearsay.outcome": outcome } = s.attributes;
-  const why = s.error || reason;
+  const why = saidOfReason(s.error || reason);
   const failed = s.error || (outcome && outcome !== "linked");
   return [
     el(depth ? "span.step" : "b.step", {}, plain(s.name), why ? el("span.dim", {}, ` (${plain(why)})`) : null),
@@ -99,7 +107,7 @@ const kind = (s) => s.name.split(" ")[0].replace(/[^a-z-]/g, "");
 
 function outcome(s) {
   const a = s.attributes ?? {};
-  const words = [a["hearsay.outcome"], a["hearsay.reason"], a["hearsay.why"]].filter(Boolean);
+  const words = [saidOfOutcome(a["hearsay.outcome"]), saidOfReason(a["hearsay.reason"]), a["hearsay.why"]].filter(Boolean);
   return words.length ? el("span", {}, " · " + plain(words.join(": "))) : null;
 }
 

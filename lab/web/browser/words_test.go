@@ -1,0 +1,40 @@
+package browser
+
+import (
+	"regexp"
+	"testing"
+
+	"hearsay/lab/fleet"
+)
+
+func TestAPageThatOpensLateShowsTheFirstMessageTravel(t *testing.T) {
+	l := start(t, 0, 6)
+	l.settled(6)
+	l.traced(1, "hello", 5)
+	p := l.open(desk)
+	p.counts("#detail .tree li", 6)
+	p.shows("#legend-pulse", "× slower") // the legend has a factor only once a message has moved
+	p.quiet()
+}
+
+func TestRowsShowNoCodeWords(t *testing.T) {
+	l := start(t, 0, 4)
+	l.settled(4)
+	p := l.open(desk)
+	p.drawn(4)
+	must(t, l.fleet.Do(t.Context(), fleet.Of(fleet.Kill, 1, 2)))
+	p.click("#tab-heals")
+	p.shows("#list", "no peer left to dial")
+	must(t, l.fleet.Do(t.Context(), fleet.Of(fleet.Start, 1, 2)))
+	p.drawn(4)
+	l.meshed()
+	codeWords := regexp.MustCompile(`saturated|probed|other-root|new-peer|passive|heard|spare|undefined`)
+	for _, tab := range []string{"heals", "discoveries", "events"} {
+		p.click("#tab-" + tab)
+		p.until("rows", `document.querySelector("#list .item.`+tab+`") !== null`)
+		if text := eval[string](p, `document.body.innerText`); codeWords.MatchString(text) {
+			t.Errorf("the tab %s says %q: %s", tab, codeWords.FindString(text), text)
+		}
+	}
+	p.quiet()
+}
