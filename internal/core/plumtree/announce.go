@@ -16,6 +16,8 @@ import (
 //   - At other times we announce only messages that the neighbor lacks and that we will not push. So marks mostly go to lazy
 //     links. There is one exception. If an eager neighbor announced a message and we got it from another link, we tell that
 //     neighbor, because it may withhold later messages until it knows.
+//   - A neighbor that announced a message first does not know that we have it too. We confirm such marks within a second.
+//     Otherwise it would push all those messages when the link becomes eager, or when it stops, however old they are.
 //   - A single message is announced 2 to 3 ms after it arrives, and later if the processors are busy.
 //   - Messages of one origin (publisher) that arrive within 50 ms of each other form a stream. A stream's marks are sent
 //     only every 100 ms, because an IHAVE costs as much as a message. To detect a loss sooner, a peer reports when the
@@ -34,6 +36,8 @@ type announcer struct {
 	due     instant   // due is when marks are next sent.
 	delay   instant   // delay is the wait between a single message and its announcement.
 	streams []*origin // streams lists the origins whose next message is expected soon.
+
+	confirmAt instant // confirmAt is when we next send the marks that neighbors need only for their own records.
 }
 
 // stream tracks the intervals between an origin's messages, to detect when the next message is overdue.
@@ -52,6 +56,9 @@ const (
 	ihaveLate = 2 * time.Millisecond
 	// ihaveDelayMax is the upper limit of the delay before marks are announced.
 	ihaveDelayMax = 100 * time.Millisecond
+	// confirmDelay is how long a mark may stay unknown to a neighbor that has the same messages. It limits the age of the
+	// duplicates after a change of the tree, and the cost of confirmations to one IHAVE a second on each link.
+	confirmDelay = time.Second
 	// streamPause is the longest interval between two messages of a stream. With longer intervals, announcing marks only
 	// every ihaveDelayMax would save little.
 	streamPause = ihaveDelayMax / 2
@@ -114,7 +121,7 @@ func (a *announcer) onBehind(l *link) {
 }
 
 func (a *announcer) deadline() instant {
-	d := a.due
+	d := min(a.due, a.confirmAt)
 	for _, o := range a.streams {
 		d = min(d, o.repair.stream.overdueAt)
 	}
@@ -154,6 +161,9 @@ func (a *announcer) endOverdueStreams() {
 // advance announces our marks if an announcement is due.
 func (a *announcer) advance() {
 	a.endOverdueStreams()
+	if a.now >= a.confirmAt {
+		a.confirm()
+	}
 	if a.now < a.due {
 		return
 	}
@@ -172,6 +182,36 @@ func (a *announcer) advance() {
 	}
 }
 
+// confirm sends each neighbor the marks that it does not know, although it has those messages itself.
+func (a *announcer) confirm() {
+	a.confirmAt = never
+	for _, l := range a.links {
+		if !l.ready || l.sender {
+			continue
+		}
+		if l.full {
+			a.confirmSoon()
+			continue
+		}
+		var marks []wire.Mark
+		for _, o := range a.origins {
+			if l.isUnconfirmed(o) && a.prepareMark(l, o, true) {
+				l.view(o).told = o.Upto
+				marks = append(marks, a.mark(l, &o.Origin, o.Upto))
+			}
+		}
+		a.sendMarks(l, wire.AppendIHave, marks)
+	}
+}
+
+func (a *announcer) confirmSoon() { a.confirmAt = min(a.confirmAt, a.now+confirmDelay) }
+
+// isUnconfirmed reports whether the neighbor has all our messages of o, and does not know that we have them.
+func (l *link) isUnconfirmed(o *origin) bool {
+	v := l.view(o)
+	return v.told < o.Upto && v.sent >= o.Upto
+}
+
 // tellAll sends on l all our high-water marks that the neighbor does not know yet.
 func (a *announcer) tellAll(l *link) { a.tell(l, true) }
 
@@ -186,6 +226,8 @@ func (a *announcer) tell(l *link, all bool) {
 		if a.prepareMark(l, o, all) {
 			l.view(o).told = o.Upto
 			marks = append(marks, a.mark(l, &o.Origin, o.Upto))
+		} else if l.isUnconfirmed(o) {
+			a.confirmSoon()
 		}
 	}
 	a.sendMarks(l, wire.AppendIHave, marks)

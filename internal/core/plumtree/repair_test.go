@@ -49,7 +49,7 @@ func TestGraft(t *testing.T) {
 	c.want("the messages go on, announced since they made a detour", "deliver a2", "deliver a3",
 		"1 IHAVE a.2", "1 MSG a2", "1 IHAVE a.3", "1 MSG a3")
 	c.wait(time.Minute)
-	c.want("nothing is missing")
+	c.want("nothing is missing, and the neighbor that only announced learns that", "2 IHAVE a.3")
 }
 
 // Whoever is grafted would send all that it has and we had not, when it last heard of us.

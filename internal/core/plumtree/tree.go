@@ -61,7 +61,7 @@ func New(cfg Config, rng *rand.Rand) *Tree {
 	}
 	s := &t.shared
 	t.push = push{shared: s}
-	t.repair = repair{shared: s, push: &t.push, congestedAt: unknown, announce: announcer{shared: s, push: &t.push, due: never, delay: ihaveDelayMin}}
+	t.repair = repair{shared: s, push: &t.push, congestedAt: unknown, announce: announcer{shared: s, push: &t.push, due: never, confirmAt: never, delay: ihaveDelayMin}}
 	t.backfill = backfill{shared: s, repair: &t.repair, due: never, linkedAt: unknown, pausedAt: never}
 	t.flow = flow{shared: s, push: &t.push}
 	t.handoff = handoff{shared: s, push: &t.push}
