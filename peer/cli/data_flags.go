@@ -15,6 +15,7 @@ import (
 // data folder. It also sets the default of --retain, which depends on whether there is a data
 // folder.
 func (c *runCmd) AfterApply(k *kong.Context) error {
+	c.hasLogLevel = hasLogLevel(k)
 	if noData(c.Data) {
 		c.Data = ""
 	}

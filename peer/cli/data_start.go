@@ -36,7 +36,7 @@ type listeners struct{ api, socket, probes net.Listener }
 
 // start starts the node. If loading the data folder takes long, start answers health probes in the
 // meantime. It returns a nil node and a nil error if ctx ends first.
-func (c *runCmd) start(ctx context.Context, cfg node.Config, at listeners) (*node.Node, error) {
+func (c *runCmd) start(ctx context.Context, cfg node.Config, at listeners, typist *typist) (*node.Node, error) {
 	if cfg.Data == "" {
 		return node.Start(cfg)
 	}
@@ -64,6 +64,7 @@ func (c *runCmd) start(ctx context.Context, cfg node.Config, at listeners) (*nod
 			go debug.FreeOSMemory() // the restore briefly needed twice the log's size in memory
 			return n, err
 		case <-long:
+			typist.notify("Restoring the saved messages.")
 			defer serveStarting(&cfg, at, startingHandler(&percent))()
 		case <-ctx.Done():
 			// Do not wait for the node. Loading the data folder only reads, so the process may exit

@@ -164,7 +164,7 @@ func TestProbesAreAnsweredDuringARestore(t *testing.T) {
 	started := make(chan error)
 	go func() {
 		cfg := node.Config{Name: "anna", Listen: "127.0.0.1:0", NoMulticast: true, Data: t.TempDir(), Log: log}
-		running, err := new(runCmd).start(context.Background(), cfg, listeners{api: tcp, socket: socket})
+		running, err := new(runCmd).start(context.Background(), cfg, listeners{api: tcp, socket: socket}, nil)
 		n.Store(running)
 		started <- err
 	}()

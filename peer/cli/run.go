@@ -51,7 +51,7 @@ type runCmd struct {
 	JSON        bool          `name:"json" help:"Print received messages as JSON lines."`
 	Quiet       bool          `help:"Do not print received messages."`
 	Lab         bool          `hidden:"" help:"Standard input and output are a lab's: see package hook."`
-	LogLevel    logLevel      `default:"info" enum:"debug,info,warn,error" help:"What is logged to standard error: debug, info, warn or error."`
+	LogLevel    logLevel      `default:"info" enum:"debug,info,warn,error" help:"What is logged to standard error: debug, info, warn or error. Beside the prompt in a terminal, the default is warn."`
 
 	TransientTopics []string `help:"Make messages on these topics transient (not stored on disk) when they are published through this peer. Use it for senders that cannot set that option themselves. It does not apply to a message whose sender sets an id or asks for copies." placeholder:"FILTER"`
 
@@ -63,6 +63,7 @@ type runCmd struct {
 	bridgeFlags
 
 	dataPattern string // Data, before the name was put in
+	hasLogLevel bool   // LogLevel is the user's choice, and not the default
 }
 
 // flushFor is how long the last spans may take to leave, and how long the standard streams may take to
@@ -71,8 +72,14 @@ const flushFor = 2 * time.Second
 
 // Run runs the peer until one of endSignals, or the end of its standard output.
 func (c *runCmd) Run(s *streams) error {
-	ctx, stop := signal.NotifyContext(context.Background(), c.endSignals()...)
-	defer stop()
+	ctx, releaseSignals := signal.NotifyContext(context.Background(), c.endSignals()...)
+	defer releaseSignals()
+	typist, s := c.findTypist(s)
+	defer typist.close()
+	stop := func() {
+		typist.leave()
+		releaseSignals()
+	}
 	if err := c.nameData(ctx, hostName); err != nil {
 		return err
 	}
@@ -136,11 +143,11 @@ func (c *runCmd) Run(s *streams) error {
 	signal.Ignore(syscall.SIGPIPE, sigTTIN)
 	logs := startLogWriter(s.err)
 	defer logs.close(flushFor)
-	stderr := c.stderrHandler(logs, s.program)
+	stderr := c.stderrHandler(logs, s.program, typist)
 	telemetry.Quiet(slog.New(stderr))
 	tel := telemetry.Start(telemetry.Resource{ID: cfg.ID, Name: cfg.Name, Version: Version()}, slog.New(stderr))
 	log := slog.New(stderr)
-	if remote := tel.LogHandler(stderr.level); remote != nil {
+	if remote := tel.LogHandler(c.LogLevel.level()); remote != nil {
 		log = slog.New(slog.NewMultiHandler(stderr, remote))
 	}
 	cfg.Log = log
@@ -157,7 +164,8 @@ func (c *runCmd) Run(s *streams) error {
 		cfg.Network, cfg.Watch = lab.Network(cfg.Network), lab.Tell
 	}
 	c.warnOfData(log)
-	n, err := c.start(ctx, cfg, listeners{apiListener, unix.listener, probeListener})
+	typist.meet(&cfg)
+	n, err := c.start(ctx, cfg, listeners{apiListener, unix.listener, probeListener}, typist)
 	if n == nil {
 		shutdown(tel, log)
 		return c.explainStart(nodeError(err))
@@ -177,8 +185,9 @@ func (c *runCmd) Run(s *streams) error {
 	}
 	tel.Observe(n.Status)
 	log.Info("listening", "name", n.Name(), "id", n.ID().Short(), "addr", n.Addr().String())
+	typist.greet()
 
-	said := c.talk(ctx, n, s, lab, file, log, stop)
+	said := c.talk(ctx, n, s, typist, lab, file, log, stop)
 	defer c.serveAPI(n, apiListener, unix, tel.Metrics(), log)()
 	if probeListener != nil {
 		defer api.ServeProbes(n, probeListener, tel.Metrics(), log).Close()
@@ -193,6 +202,7 @@ func (c *runCmd) Run(s *streams) error {
 		log.Error("not all was saved", "err", err)
 	} else if err != nil && n.Saves() {
 		log.Info("some messages are not sent yet; they are saved, and go to other peers after the next start", "err", err)
+		typist.notify("Some messages are not sent yet. They are saved, and go to other peers after the next start.")
 	} else if err != nil {
 		log.Warn("not all was sent", "err", err)
 	}
@@ -223,9 +233,12 @@ func (l listening) Listen(string) (net.Listener, error) { return l.Listener, nil
 // talk has the standard streams speak and hear for the peer: with a person, or with a lab if there is one. What it
 // returns waits until all is written, after the node was closed, or until nobody has read it for flushFor; the
 // error is that of standard output.
-func (c *runCmd) talk(ctx context.Context, n *node.Node, s *streams, lab *hook.Session, file *bookmark.File, log *slog.Logger, stop func()) (wait func() error) {
+func (c *runCmd) talk(ctx context.Context, n *node.Node, s *streams, typist *typist, lab *hook.Session, file *bookmark.File, log *slog.Logger, stop func()) (wait func() error) {
 	if lab == nil {
-		go publishLines(ctx, n, s.in, log)
+		go func() {
+			publishLines(ctx, n, s.in, log)
+			typist.endInput()
+		}()
 		if c.Quiet {
 			return func() error { return nil }
 		}
@@ -308,17 +321,13 @@ func nodeError(err error) error {
 	return err
 }
 
-// stderrHandler logs to standard error at --log-level.
-func (c *runCmd) stderrHandler(stderr io.Writer, program string) leveledHandler {
-	var level slog.Level
-	level.UnmarshalText([]byte(c.LogLevel)) // checked by its enum
-	return leveledHandler{telemetry.TraceIDs(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: level, ReplaceAttr: logWithName(program)})), level}
-}
-
-// leveledHandler is a handler that tells its level.
-type leveledHandler struct {
-	slog.Handler
-	level slog.Level
+// stderrHandler logs to standard error at --log-level. A typist who has not set that flag sees only warnings and errors.
+func (c *runCmd) stderrHandler(stderr io.Writer, program string, typist *typist) slog.Handler {
+	if typist != nil && typist.seesLog && !c.hasLogLevel {
+		return warningHandler{out: stderr, program: program}
+	}
+	level := c.LogLevel.level()
+	return telemetry.TraceIDs(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: level, ReplaceAttr: logWithName(program)}))
 }
 
 // traceURL is where Jaeger shows a trace.

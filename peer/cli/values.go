@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"log/slog"
 	"reflect"
 	"regexp"
 	"slices"
@@ -73,6 +74,11 @@ func (b *byteSize) UnmarshalText(text []byte) error {
 
 // logLevel is the name of a level, in lower case.
 type logLevel string
+
+func (l logLevel) level() (level slog.Level) {
+	_ = level.UnmarshalText([]byte(l)) // the flag's enum has checked the name
+	return level
+}
 
 // UnmarshalText ignores case, and accepts "warning" for "warn". The flag's enum rejects unknown levels.
 func (l *logLevel) UnmarshalText(text []byte) error {
