@@ -227,6 +227,7 @@ func (h *Host) Start() {
 	}
 	c.Links, c.Serve = w.slots(h)
 	if w.cfg.Sampled {
+		c.Clock = fmt.Sprint(h.skew, h.speed)
 		c.Sample = func(wire.Context, wire.TraceID) bool { return true }
 	}
 	earlier := h.judge.origin

@@ -28,7 +28,7 @@ type discoveries struct {
 	roster *roster
 
 	found   ring[Discovery] // the newest discoveries
-	byTrace map[string]int  // the numbers of those that are remembered, by the IDs of their traces
+	byTrace map[string]int  // the numbers of those that are remembered, by keyOf
 }
 
 func newDiscoveries(ros *roster) *discoveries {
@@ -38,12 +38,13 @@ func newDiscoveries(ros *roster) *discoveries {
 // takeSpan adds a span to the discovery of its trace.
 func (ds *discoveries) takeSpan(by runRef, a attrs, s *tracepb.Span, start, end time.Time) {
 	trace := hex.EncodeToString(s.TraceId)
-	d := ds.found.at(ds.byTrace[trace])
+	key := ds.keyOf(a, s)
+	d := ds.found.at(ds.byTrace[key])
 	switch {
 	case s.Name == spanAccept && d == nil:
 		return // its dial will tell; the far side's word alone says nothing new
 	case d == nil:
-		d = ds.record(Discovery{Peer: by.number, Trace: trace, Outcome: "heard", By: "announcement", began: start})
+		d = ds.record(key, Discovery{Peer: by.number, Trace: trace, Outcome: "heard", By: "announcement", began: start})
 	}
 	switch s.Name {
 	case spanDiscover:
@@ -73,13 +74,26 @@ func (ds *discoveries) takeSpan(by runRef, a attrs, s *tracepb.Span, start, end 
 	ds.found.touch(d.Number)
 }
 
+// keyOf returns the key of a span's discovery, which is usually its trace ID. Repeated dials share a trace although they are
+// unrelated, so the key of such a dial, and of its accept, includes the dial's span ID.
+func (ds *discoveries) keyOf(a attrs, s *tracepb.Span) string {
+	trace := hex.EncodeToString(s.TraceId)
+	if a.flag(attrRepeated) {
+		return trace + hex.EncodeToString(s.SpanId)
+	}
+	if key := trace + hex.EncodeToString(s.ParentSpanId); s.Name == spanAccept && ds.byTrace[key] != 0 {
+		return key
+	}
+	return trace
+}
+
 // record adds one. Of those that are forgotten no trace is remembered either.
-func (ds *discoveries) record(d Discovery) *Discovery {
+func (ds *discoveries) record(key string, d Discovery) *Discovery {
 	f := &ds.found
 	gone := f.gone
 	d.Number = f.add(d)
 	f.at(d.Number).Number = d.Number
-	ds.byTrace[d.Trace] = d.Number
+	ds.byTrace[key] = d.Number
 	if f.gone != gone {
 		maps.DeleteFunc(ds.byTrace, func(_ string, n int) bool { return n <= f.gone })
 	}

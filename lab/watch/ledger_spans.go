@@ -26,16 +26,16 @@ func (led *ledger) spanPublished(by runRef, a attrs, s *tracepb.Span, start time
 	led.messages.touch(msg, led.env.now)
 }
 
-func (led *ledger) spanProcessed(by runRef, a attrs, s *tracepb.Span, start, end time.Time) {
+func (led *ledger) spanProcessed(by runRef, a attrs, s *tracepb.Span, arrival, end time.Time) {
 	id := a.text(attrMessage)
 	if id == "" || len(s.TraceId) != 16 {
 		return
 	}
-	msg := led.messageOrNew(id, start)
+	msg := led.messageOrNew(id, arrival)
 	msg.transient = a.flag(attrTransient)
 	msg.trace = messageTrace(s)
 	if a.value(attrDelay) != nil {
-		msg.date(start.Add(-a.ms(attrDelay)), byReceivers)
+		msg.date(arrival.Add(-a.ms(attrDelay)), byReceivers)
 	}
 	from := led.roster.runOf(a.text(attrPeer))
 	led.messages.touch(msg, led.env.now)
@@ -67,7 +67,7 @@ func (led *ledger) spanProcessed(by runRef, a attrs, s *tracepb.Span, start, end
 			return
 		}
 		// An exporter resends spans that were not acknowledged, so ignore repeats.
-		if c := (duplicate{from: from, at: start}); len(h.duplicates) < MaxCopies && !slices.Contains(h.duplicates, c) {
+		if c := (duplicate{from: from, at: arrival}); len(h.duplicates) < MaxCopies && !slices.Contains(h.duplicates, c) {
 			h.duplicates = append(h.duplicates, c)
 		}
 	case "dropped":

@@ -32,6 +32,8 @@ const (
 	attrHeld     = "hearsay.held_ms"
 	attrGraft    = "hearsay.graft_ms"
 	attrDelay    = "hearsay.delay_ms"
+	attrTransit  = "hearsay.transit_ms"
+	attrRepeated = "hearsay.repeated"
 	attrSilent   = "hearsay.silent_ms"
 	attrPurpose  = "hearsay.purpose"
 	attrBy       = "hearsay.by"

@@ -14,6 +14,7 @@ import (
 	"hearsay/internal/core/wire"
 	"hearsay/peer/internal/shell/loop"
 	"hearsay/peer/internal/shell/sending"
+	"hearsay/peer/internal/sys/bootid"
 	"hearsay/peer/keys"
 	"hearsay/peer/node/internal/diagnosis"
 	"hearsay/peer/node/internal/folder"
@@ -120,6 +121,7 @@ func (n *Node) makeCore(now time.Time) {
 		Saves: n.Saves(), DiskBytes: n.folder.Limit(), DiskChosen: n.Saves() && cfg.RetainBytes64 != 0,
 	}
 	if cfg.Telemetry != nil {
+		core.Clock = bootid.Clock()
 		core.Sample = cfg.Telemetry.Sample
 		core.Admit = func(now time.Time) bool { return n.sender.Admit(now) } // the sender is made after the core
 	}

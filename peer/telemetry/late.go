@@ -24,7 +24,7 @@ type lateDuplicates struct {
 // message's own, except that a late duplicate is moved to the current trace for late duplicates.
 func (l *lateDuplicates) contextOf(e *plumtree.Event) wire.Context {
 	ids := e.Context
-	if e.Outcome != plumtree.Duplicate || e.Delay < lateAfter || !ids.Valid() {
+	if !isLateDuplicate(e) || !ids.Valid() {
 		return ids
 	}
 	if l.spans == maxLateSpans || e.Start.Sub(l.began) > time.Second {
@@ -35,4 +35,8 @@ func (l *lateDuplicates) contextOf(e *plumtree.Event) wire.Context {
 	l.spans++
 	ids.Trace = l.trace
 	return ids
+}
+
+func isLateDuplicate(e *plumtree.Event) bool {
+	return e.Outcome == plumtree.Duplicate && e.Delay >= lateAfter
 }

@@ -24,6 +24,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 
 	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/sys/bootid"
 )
 
 // schema names the version of the semantic conventions that our attributes follow.
@@ -80,11 +81,11 @@ func (r Resource) name() []attribute.KeyValue {
 // names of their own, but they share a kernel and its clock; and whoever draws their spans should know
 // that, or it suspects the clocks where a message merely was under way.
 func host() []attribute.KeyValue {
-	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	if err != nil {
+	id := bootid.Read()
+	if id == "" {
 		return nil
 	}
-	return []attribute.KeyValue{semconv.HostID(strings.TrimSpace(string(id)))}
+	return []attribute.KeyValue{semconv.HostID(id)}
 }
 
 // settings is what the environment says, as far as we and not the SDK must read it.

@@ -120,6 +120,9 @@ func (s *spans) dialled(e *overlay.Event) {
 	span.parent(e.Parent, false)
 	span.link(e.Link)
 	span.string(keyBy, e.By)
+	if e.Repeated {
+		span.bool(keyRepeated, true)
+	}
 	span.handshake(e)
 }
 
@@ -171,7 +174,7 @@ const lateAfter = time.Second
 func (s *spans) processed(e *plumtree.Event) {
 	ids := s.late.contextOf(e)
 	s.metrics.processed(e, ids)
-	span := s.start(nameProcess, tracepb.Span_SPAN_KIND_CONSUMER, ids, e.Start)
+	span := s.start(nameProcess, tracepb.Span_SPAN_KIND_CONSUMER, ids, e.Start.Add(-e.Transit))
 	if span == nil {
 		return
 	}
@@ -184,6 +187,10 @@ func (s *spans) processed(e *plumtree.Event) {
 	span.string(keyOutcome, outcome(e.Outcome))
 	span.string(keyReason, e.Reason)
 	span.double(keyDelay, ms(e.Delay))
+	span.double(keyTransit, ms(e.Transit))
+	if e.Estimated {
+		span.bool(keyEstimated, true)
+	}
 	if e.Outcome == plumtree.Delivered && e.Delay >= lateAfter {
 		span.bool(keyLate, true)
 	}

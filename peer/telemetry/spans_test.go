@@ -106,6 +106,7 @@ func TestSpans(t *testing.T) {
 		"messaging.message.id": string(origin) + ".5", "messaging.message.body.size": 100,
 		"network.peer.address": "172.18.0.3", "network.peer.port": 49153,
 		"hearsay.from": "peer-2-7777", "hearsay.peer": "peer-2-7777", "hearsay.peer.id": string(theirID), "hearsay.delay_ms": 0.0,
+		"hearsay.transit_ms": 0.0,
 		"messaging.operation.name": "process", "messaging.operation.type": "process",
 	}
 	with := func(base attrs, more attrs) attrs {
@@ -186,6 +187,17 @@ func TestSpans(t *testing.T) {
 			broadcast: []plumtree.Event{hop},
 			want: want{name: "process mesh", kind: tracepb.Span_SPAN_KIND_CONSUMER, ids: ids(4, 5), parent: ids(4, 4), link: ids(4, 3), start: at(20), end: at(23),
 				attrs: with(message, attrs{"hearsay.hop": 2, "hearsay.outcome": "delivered", "hearsay.reason": "eager", "hearsay.links": 3})},
+		},
+		"a hop begins when it was sent, and an estimate says so": {
+			overlay: []overlay.Event{linked},
+			broadcast: []plumtree.Event{func() plumtree.Event {
+				e := hop
+				e.Transit = 5 * time.Millisecond
+				e.Estimated = true
+				return e
+			}()},
+			want: want{name: "process mesh", kind: tracepb.Span_SPAN_KIND_CONSUMER, ids: ids(4, 5), parent: ids(4, 4), link: ids(4, 3), start: at(15), end: at(23),
+				attrs: with(message, attrs{"hearsay.hop": 2, "hearsay.outcome": "delivered", "hearsay.reason": "eager", "hearsay.links": 3, "hearsay.transit_ms": 5.0, "hearsay.estimated": true})},
 		},
 		"a graft says how long it took": {
 			overlay: []overlay.Event{linked},

@@ -62,6 +62,9 @@ const (
 const (
 	keyPeer        = attribute.Key("hearsay.peer")         // the other peer, spelled as its service.instance.id
 	keyDelay       = attribute.Key("hearsay.delay_ms")     // of process: from the publication to the arrival
+	keyTransit     = attribute.Key("hearsay.transit_ms")   // of process: from the span's start to the arrival
+	keyEstimated   = attribute.Key("hearsay.estimated")    // of process: the span's start is an estimate
+	keyRepeated    = attribute.Key("hearsay.repeated")     // of dial: it shares its trace with other probes and retries
 	keyLate        = attribute.Key("hearsay.late")         // of process: a delivery after lateAfter or more
 	keySilent      = attribute.Key("hearsay.silent_ms")    // of heal: from the last sign of life to the loss of the link
 	keyNeighbors   = attribute.Key("hearsay.neighbors")    // of heal: links at its end

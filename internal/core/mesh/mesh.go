@@ -50,6 +50,9 @@ type Config struct {
 	// Admit has the last word on the trace of a message that is published here and that Sample chose. It may keep
 	// state, to limit the rate of traces. Nil admits all.
 	Admit func(now time.Time) bool
+	// Clock names the wall clock. A traced hop is measured between peers whose clocks have the same name, and is estimated
+	// otherwise. An empty name matches no other.
+	Clock string
 }
 
 // Mesh is one peer's protocol state.
@@ -116,7 +119,7 @@ func New(cfg Config, now time.Time, rng *rand.Rand) *Mesh {
 	m.tree = plumtree.New(plumtree.Config{
 		Self: wire.NewOrigin(cfg.ID, cfg.Epoch), Name: cfg.Name, Started: now,
 		Retain: cfg.Retain, RetainBytes: cfg.RetainBytes, History: cfg.History, Flood: cfg.Flood, Sample: cfg.Sample,
-		Admit: cfg.Admit, SendOnly: cfg.SendOnly,
+		Admit: cfg.Admit, SendOnly: cfg.SendOnly, Clock: cfg.Clock,
 	}, rng)
 	m.Log().Join(m.Self())
 	m.catchUp = catchUp{savedAsOf: loss.LongAgo, hasAsOf: loss.LongAgo}
@@ -396,6 +399,7 @@ func (m *Mesh) Effects() *Effects {
 	m.tendValues()
 	m.out.Broadcast = m.tree.Effects()
 	m.lane.addEffects(m.Log().Now(), m.out.Broadcast)
+	m.timeHops(m.out.Broadcast.Events)
 	m.sendRounds(m.out.Broadcast)
 	m.shareNews()
 	m.replicas.Sends(m.sendNotes)

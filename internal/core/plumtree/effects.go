@@ -63,6 +63,12 @@ type Event struct {
 	Delay time.Duration // of Processed: from the publication to the arrival at this peer
 	Topic string        // of Published and Processed; empty for a plain message
 
+	// Transit is set by package mesh, in a Processed event. It lasts from when the neighbor had the message ready to send until
+	// Start. If Estimated is set, it is half of the link's round trip instead. That is so if the two clocks cannot be compared,
+	// and for a copy that this peer was not waiting for, which may have been sent long after the neighbor got it.
+	Transit   time.Duration
+	Estimated bool
+
 	// Likewise of Published and Processed.
 	HeadSize   int    // bytes of Size that topic and headers take; the rest is the payload
 	Kept       bool   // the message sets or deletes its topic's value
@@ -93,6 +99,11 @@ func (a *arrival) way(o *origin) string {
 	return reasonEager
 }
 
+// stamp returns the ID of the span in which this peer now publishes or relays message seq of o.
+func (t *Tree) stamp(o *origin, seq uint64) wire.SpanID {
+	return wire.Stamp{Clock: t.cfg.Clock, Peer: t.cfg.Self.ID(), Origin: o.ID, Seq: seq}.Span(t.when(t.now))
+}
+
 // processed tells what became of a message, if its trace is recorded.
 func (t *Tree) processed(a *arrival, outcome Outcome, reason string, links int) {
 	if !a.span.Sampled {
@@ -103,6 +114,7 @@ func (t *Tree) processed(a *arrival, outcome Outcome, reason string, links int) 
 		Parent: wire.Context{Trace: a.Context.Trace, Span: cmp.Or(a.Span, a.Context.Span), Sampled: true}, Link: a.Context,
 		Conn: a.link.conn, Origin: a.link.in.names[a.Number].name, From: a.Seq, Seq: a.Seq, Hops: a.Hops,
 		Outcome: outcome, Reason: reason, Links: links, Delay: a.at - a.published,
+		Estimated: outcome != Delivered || reason == reasonHistory,
 	}, a.Body))
 }
 

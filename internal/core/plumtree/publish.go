@@ -81,6 +81,9 @@ func (t *Tree) publish(now time.Time, waited time.Duration, body []byte, parent 
 			ctx.Sampled = t.cfg.Admit(now)
 		}
 	}
+	if ctx.Sampled {
+		ctx.Span = t.stamp(o, m.Seq)
+	}
 	if ctx.Sampled || parent.Valid() {
 		m.Context = ctx // the publish span also serves as the span of the first hop
 	}

@@ -248,6 +248,9 @@ func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 
 // accept adds a message to the log, from which readers and links get it.
 func (t *Tree) accept(o *origin, a *arrival) {
+	if a.span.Sampled {
+		a.span.Span = t.stamp(o, a.Seq)
+	}
 	first := o.Upto == 0
 	opensHole := a.jumps(o) && o.MaySplit() && !t.repair.givesUp(a.link, o)
 	e := journal.Entry{Published: a.published, Before: a.before(o), Hops: uint16(a.Hops)}

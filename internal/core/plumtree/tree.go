@@ -25,6 +25,8 @@ type Config struct {
 	// Admit is called for each locally published message that Sample has chosen, and can veto its trace. It may keep state,
 	// to limit the rate of traces. If Admit is nil, all chosen traces are recorded.
 	Admit func(now time.Time) bool
+	// Clock names this peer's wall clock. It is used only for the IDs of spans; see wire.Stamp.
+	Clock string
 }
 
 // Tree is one peer's part in the broadcast. One goroutine owns it.

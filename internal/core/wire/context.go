@@ -34,10 +34,7 @@ func (c Context) Child(r *rand.Rand) Context {
 // MessageContext is the publisher's context of a message: a span in parent's trace if that is valid, or else the
 // first of a trace that follows from the message's number, so that every peer knows it without being told.
 func MessageContext(o Origin, seq uint64, parent Context) Context {
-	h := uint64(14695981039346656037) // FNV-1a
-	for i := range len(o) {
-		h = (h ^ uint64(o[i])) * 1099511628211
-	}
+	h := fnv(fnvOffset, string(o))
 	c := Context{Trace: parent.Trace}
 	h = mix(h + seq*0x9e3779b97f4a7c15)
 	if !parent.Valid() {

@@ -54,6 +54,7 @@ type conn struct {
 	deadline time.Time // when this state has lasted too long; not for links
 	context  wire.Context
 	parent   wire.Context
+	repeated bool      // the dial's span is in the trace that repeated dials share (repeat.go)
 	priority bool      // another link was given up for it
 	checks   wire.Conn // a dial-back: the connection whose sender it checks
 	swap     bool      // when it comes up and no slot is free, we give up another link for it

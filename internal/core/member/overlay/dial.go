@@ -93,16 +93,34 @@ func (c *conn) hedge() time.Time {
 
 // dialPeer dials a candidate.
 func (o *Overlay) dialPeer(p *peer, purpose wire.Purpose) *conn {
-	parent := o.heal.context
-	if !parent.Valid() && o.since(p.told) < sourceFor {
-		parent = p.source
+	parent := o.causeOfDial(p, purpose)
+	repeated := !parent.Valid() && (purpose == wire.PurposeProbe || p.dialed != 0)
+	if repeated {
+		parent = o.repeats.parent(o.now)
 	}
 	p.dialed = o.present
 	c := o.dial(p.addr, purpose, parent)
+	if repeated {
+		o.repeats.add(c)
+	}
 	c.asSender = purpose == wire.PurposeLink && o.mayDialAsSender(p)
 	p.visited = p.visited || c.asSender
 	c.peer, c.name, c.by = p.id, p.name, p.by
 	return c
+}
+
+// causeOfDial returns the span that leads to a dial: the current heal, or the candidate's recent discovery. It is zero if there
+// is none. A timer starts a probe, so a probe has no such cause.
+func (o *Overlay) causeOfDial(p *peer, purpose wire.Purpose) wire.Context {
+	switch {
+	case purpose == wire.PurposeProbe:
+		return wire.Context{}
+	case o.heal.context.Valid():
+		return o.heal.context
+	case o.since(p.told) < sourceFor:
+		return p.source
+	}
+	return wire.Context{}
 }
 
 func (o *Overlay) dial(addr netip.AddrPort, purpose wire.Purpose, parent wire.Context) *conn {

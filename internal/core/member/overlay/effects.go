@@ -101,6 +101,7 @@ type Event struct {
 	Outcome    string
 	Reason     wire.Reason
 	Priority   bool // room was made for it
+	Repeated   bool // of Dialled: it is a probe or a retry, and shares its trace with others
 
 	LastHeard time.Time // of Healed: the lost neighbor's last sign of life; Start is when the loss was noticed
 	Neighbors int       // of Healed: links at its end

@@ -33,6 +33,15 @@ func (o *Overlay) Links() []Link {
 	return list
 }
 
+// FarSide returns the ID of the peer at the other end of a connection, and the smoothed round-trip time. Each is zero if it is
+// unknown.
+func (o *Overlay) FarSide(id wire.Conn) (peer wire.ID, roundTrip time.Duration) {
+	if c := o.conn(id); c != nil {
+		return c.peer, c.rtt
+	}
+	return "", 0
+}
+
 // linkTo finds the link to a peer.
 func (o *Overlay) linkTo(id wire.ID) *conn {
 	prefix := prefixOf(id)

@@ -59,6 +59,7 @@ type Overlay struct {
 	root     root
 	line     line
 	heal     heal
+	repeats  repeatedDials
 	mix      mix
 	crowd    crowd
 	answered []answered // the answers within answerEvery: the last one for each place

@@ -36,5 +36,6 @@ func (o *Overlay) told(c *conn, outcome string, reason wire.Reason) {
 		kind = Dialled
 	}
 	o.event(Event{Kind: kind, Start: c.began, End: o.now, Context: shown(c.context), Parent: shown(c.parent), Conn: c.id,
-		Peer: c.peer, Name: c.name, Addr: c.addr, Purpose: c.purpose, By: c.by, Outcome: outcome, Reason: reason, Priority: c.priority})
+		Peer: c.peer, Name: c.name, Addr: c.addr, Purpose: c.purpose, By: c.by, Outcome: outcome, Reason: reason, Priority: c.priority,
+		Repeated: c.repeated})
 }
