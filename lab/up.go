@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"net/netip"
@@ -197,7 +198,7 @@ func (c *upCmd) makeEngine(ctx context.Context, l *lab, o watch.Options) (err er
 		}
 		return c.dockerFlags.attach(ctx, l)
 	}
-	e, err := engine.New(ctx, c.withNode(engine.Config{Name: c.Engine, Flags: c.Set, Open: c.Open, Data: c.Data, Watch: o, Image: c.Image, Seed: rand.Uint64(), Live: true, Workload: c.Workload}))
+	e, err := engine.New(ctx, c.withNode(engine.Config{Name: c.Engine, Flags: c.peerFlags(), Open: c.Open, Data: c.Data, Watch: o, Image: c.Image, Seed: rand.Uint64(), Live: true, Workload: c.Workload}))
 	if err != nil {
 		return err
 	}
@@ -205,6 +206,21 @@ func (c *upCmd) makeEngine(ctx context.Context, l *lab, o watch.Options) (err er
 		return fleet.Cannot("the peers of %q belong to another system: lab run supports them, but the page does not", c.Image)
 	}
 	return nil
+}
+
+// sparseLinks is the number of links that each peer of a lab opens. With the peer's default of three, six peers hold nearly all
+// 15 possible links, so a kill would seldom lead to a new one. compose.yaml has the same setting.
+const sparseLinks = "2"
+
+// peerFlags returns the flags of the peers that the lab starts. A user who sets links or serve gets the peer's default for the
+// other.
+func (c *upCmd) peerFlags() map[string]string {
+	if c.Node != nil || c.Set["links"] != "" || c.Set["serve"] != "" {
+		return c.Set
+	}
+	flags := map[string]string{"links": sparseLinks}
+	maps.Copy(flags, c.Set)
+	return flags
 }
 
 // close ends all of it, the peers before what they talk to.
