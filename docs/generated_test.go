@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 )
 
 // This file makes the parts of the reference that are written in the code: flags and status fields.
@@ -113,7 +114,7 @@ func fieldSections(t *testing.T, object reflect.Type) string {
 		if meaning == "" {
 			t.Errorf("%s.%s needs a comment behind it, for the manual", object, field.Name)
 		}
-		if inner := element(field.Type); inner.Kind() == reflect.Struct {
+		if inner := element(field.Type); inner.Kind() == reflect.Struct && inner != reflect.TypeFor[time.Time]() {
 			nested += fmt.Sprintf("\n## %s\n\n%s.\n%s", name, meaning, fieldSections(t, inner))
 			continue
 		}

@@ -9,16 +9,16 @@ import (
 )
 
 // awaitFaultTrace waits until Jaeger has the trace whose address a text names, and wants it to tell of the loss of a peer:
-// the fault, each of its neighbors that noticed, and the moment at which the mesh was whole.
+// the fault, each of its neighbors that noticed, under that neighbor's service, and the moment at which the mesh was whole.
 func awaitFaultTrace(t *testing.T, j jaeger, text, fault, lost string, neighbors ...string) {
 	t.Helper()
 	found := regexp.MustCompile(`/trace/([0-9a-f]{32})`).FindStringSubmatch(text)
 	if found == nil {
 		t.Fatalf("%q has no address of a trace", text)
 	}
-	want := []string{"the mesh is whole"}
+	want := map[string]string{"the mesh is whole": "lab"} // the service of each step
 	for _, name := range neighbors {
-		want = append(want, name+" lost "+lost)
+		want[name+" lost "+lost] = name
 	}
 	eventually(t, patience, "the fault's trace in Jaeger", func() error {
 		trace, err := j.trace(found[1])
@@ -30,9 +30,10 @@ func awaitFaultTrace(t *testing.T, j jaeger, text, fault, lost string, neighbors
 		if root < 0 {
 			return fmt.Errorf("no fault %s is the root of %v", fault, trace)
 		}
-		for _, name := range want {
-			if !slices.ContainsFunc(trace.Spans, func(s Span) bool { return s.Name == name && s.parent() == trace.Spans[root].SpanID }) {
-				return fmt.Errorf("no %q is beneath the fault in %v", name, trace)
+		for name, service := range want {
+			step := slices.IndexFunc(trace.Spans, func(s Span) bool { return s.Name == name && s.Service == service })
+			if step < 0 || trace.Spans[step].parent() != trace.Spans[root].SpanID {
+				return fmt.Errorf("no %q of %s is beneath the fault in %v", name, service, trace)
 			}
 		}
 		return nil

@@ -183,7 +183,7 @@ func TestTheFirstMinute(t *testing.T) {
 	wantTrace(t, o.TraceURL, `"operationName":"fault kill"`)
 	s.wait("(root) killed.") // the first shell is told too
 	want(t, "start all", "started.")
-	want(t, "partition 1 2 / 3,4,5", "peer-1, peer-2 | peer-3, peer-4, peer-5", "each side was whole")
+	want(t, "partition 1 2 / 3,4,5", "peer-1, peer-2 | peer-3, peer-4, peer-5", "Each side healed in ")
 	code, out, errs := command(t, "send", "--from", "peer-1", "half")
 	if code != 1 || !strings.Contains(out, "missed by") || errs != "" {
 		t.Errorf("through a cut: exit %d, %q, %q", code, out, errs)

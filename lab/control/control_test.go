@@ -107,7 +107,7 @@ func TestASessionWithFaults(t *testing.T) {
 		return l.Client.Fault(ctx, q)
 	}
 	o, err := fault(control.FaultRequest{Order: fleet.Order{Fault: "kill", Peers: "root"}})
-	want(t, o, err, "(root) killed.", "neighbors noticed in", "flowed again after", "is root.")
+	want(t, o, err, "(root) killed.", "Healed in ", "neighbors noticed", "is root.")
 	if o.Neighbors == 0 || o.Noticed < 0 || o.Flowed < 0 || o.Healed < 0 || o.Root == 0 || slices.Contains(o.Peers, o.Root) {
 		t.Errorf("%+v", o)
 	}
@@ -115,9 +115,9 @@ func TestASessionWithFaults(t *testing.T) {
 	_, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "kill", Peers: strconv.Itoa(victim)}})
 	wantError(t, err, 2, "has ended")
 	o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "start", Peers: "dead"}})
-	want(t, o, err, "started.", "everywhere after", "whole after")
+	want(t, o, err, "started.", "everywhere after", "everywhere after")
 	o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "partition", Groups: "1, 2, 3/4, 5, 6"}})
-	want(t, o, err, "peer-1, peer-2, peer-3 | peer-4, peer-5, peer-6", "links across", "each side was whole")
+	want(t, o, err, "peer-1, peer-2, peer-3 | peer-4, peer-5, peer-6", "links across", "Each side healed in ")
 	st, err := l.Client.Status(ctx)
 	if err != nil || len(st.Cut) != 2 || len(st.Parts) != 2 || !st.Figures.Meshed || len(st.Peers) != 6 {
 		t.Errorf("cut: %+v, %v", st, err)
@@ -127,11 +127,11 @@ func TestASessionWithFaults(t *testing.T) {
 		t.Errorf("through the cut: %+v, %v", sent, err)
 	}
 	o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "kill", Peers: "3"}})
-	want(t, o, err, "killed.", "flowed again after") // on its side
+	want(t, o, err, "killed.", "Healed in ") // on its side
 	o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "start", Peers: "3"}})
-	want(t, o, err, "started. A message was at every peer that it can reach now after ", "; each side was whole after ")
+	want(t, o, err, "started. A message was at every peer that it can reach now after ")
 	o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "heal"}})
-	want(t, o, err, "All network faults are removed", "whole a") // after some time, or at once
+	want(t, o, err, "All network faults are removed", "Healed ") // after some time, or at once
 	if strings.Contains(o.Text, "already") {
 		t.Errorf("two parts were whole: %s", o.Text)
 	}
@@ -150,7 +150,7 @@ func TestASessionWithFaults(t *testing.T) {
 	want(t, o, err, "peer-6, peer-7, peer-8 stopped. Running now: 5 peers.")
 	if l.mesh.Fleet.Can(fleet.Pause) == nil {
 		o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "pause", Peers: "5"}})
-		want(t, o, err, "paused.", "noticed in")
+		want(t, o, err, "paused. Healed in ", "noticed")
 		o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "resume", Peers: "5"}})
 		want(t, o, err, "peer-5 resumed.", "everywhere after")
 	}

@@ -16,7 +16,7 @@ const (
 	// recoveryTimeout is how long the lab waits for the mesh to recover. It leaves a wide margin: even a silent fault,
 	// which closes no connection, is detected and repaired in about three seconds.
 	recoveryTimeout = 15 * time.Second
-	// slotsWithin is how long the lab waits for peers to replace lost links. After some faults they replace none.
+	// slotsWithin is how long the lab waits for peers to replace lost links. A dial to a silent peer can take longer.
 	slotsWithin = time.Second
 	// probeText is the text of the probe message that a peer publishes after a fault. The time until it reaches all peers shows
 	// how soon messages flow again.
@@ -90,9 +90,6 @@ func (s *Server) awaitRecovery(ctx context.Context, a *action) recovery {
 		r.Probed = probed
 		return r.complete(time.Since(begun))
 	})
-	if a.root && r.root > 0 && !slices.Contains(a.fault.Peers, r.root) {
-		r.NewRoot = names(fleet.All(s.cfg.Fleet), []int{r.root})
-	}
 	return r
 }
 
@@ -120,9 +117,9 @@ func (r recovery) complete(waited time.Duration) bool {
 		return true
 	case r.Breaks() && r.Neighbors > 0 && r.Noticed < 0:
 		return false
-	case r.Ends() && r.Slots < 0 && waited < slotsWithin:
+	case r.Breaks() && r.Relinking && waited < slotsWithin:
 		return false
-	case r.needsRoot && r.root == 0:
+	case r.needsRoot && (r.root == 0 || r.NewRoot == ""):
 		return false
 	}
 	return r.Recovered()

@@ -85,7 +85,7 @@ func TestSummaryOfACut(t *testing.T) {
 		t.Errorf("whole: %s", s)
 	}
 	f.status.Figures.Parts, f.status.Cut = 2, [][]int{{1, 2}, {3, 4}}
-	if s := Summary(&f.status); !strings.Contains(s, "2 parts · each side meshed · cut 1,2/3,4") || !strings.Contains(s, "each side whole in 4.2 ms") || strings.Contains(s, "healed") {
+	if s := Summary(&f.status); !strings.Contains(s, "2 parts · each side meshed · cut 1,2/3,4") || !strings.Contains(s, "each side healed in 4.2 ms") {
 		t.Errorf("cut: %s", s)
 	}
 }

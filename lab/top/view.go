@@ -1,6 +1,7 @@
 package top
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"text/tabwriter"
@@ -287,12 +288,13 @@ func Summary(st *control.Status) string {
 	if n := copies(st); n > 0 {
 		parts = append(parts, fmt.Sprintf("%.2f copies", n))
 	}
+	healed := cmp.Or(f.RecoveredMS, f.HealedMS) // A lab of an earlier release reports only the second.
 	switch {
-	case f.HealedMS < 0 || !f.Meshed || unlinked != "":
+	case healed < 0 || !f.Meshed || unlinked != "":
 	case cut:
-		parts = append(parts, "each side whole in "+quantity.Millis(f.HealedMS))
+		parts = append(parts, "each side healed in "+quantity.Millis(healed))
 	default:
-		parts = append(parts, "healed in "+quantity.Millis(f.HealedMS))
+		parts = append(parts, "healed in "+quantity.Millis(healed))
 	}
 	return strings.Join(parts, " · ")
 }

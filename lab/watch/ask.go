@@ -44,6 +44,7 @@ func (w *Watch) Figures() Figures {
 func (w *Watch) Probe(id string) {
 	defer w.lock()()
 	w.model.ledger.markProbe(id)
+	w.model.faults.noteProbe()
 }
 
 // Churns says which churn goes on, in a sentence; an empty one is none.

@@ -38,6 +38,10 @@ type Fault struct {
 	paused  bool          // a peer stayed paused through the fault
 	severed int           // how many links ended with the affected peers, including links between those peers
 
+	probed  bool   // the lab published a message to see when messages flow again
+	hitRoot bool   // the fault ended or paused the root of the broadcast tree
+	newRoot string // the ID of the peer that took the root's place; empty until one has
+
 	neighbors    map[int]bool     // the peers that Neighbors counts
 	unnoticed    map[lostEnd]bool // the link ends that the fault breaks, at peers that have not noticed yet
 	notices      []notice         // the link losses that peers have noticed
@@ -52,6 +56,15 @@ type Recovery struct {
 	Slots     float64 `json:"slots_ms"`   // time until the last heal that the fault caused ended, with or without new links
 	Healed    float64 `json:"healed_ms"`  // time until the mesh was whole again, or each side of an injected partition was
 	Flowed    float64 `json:"flowed_ms"`  // time until the first message published after the fault reached all reachable peers
+}
+
+// recoveredMS returns the one figure that is displayed for a recovery: the time until messages flowed again. A probe measures
+// that directly. Without one, it is the time until the links were whole again. It is negative while it is unknown.
+func (r Recovery) recoveredMS(probed bool) float64 {
+	if probed {
+		return r.Flowed
+	}
+	return r.Healed
 }
 
 // Unknown is the Recovery of a fault that was just injected. All its times are unknown.

@@ -79,6 +79,7 @@ func (fl *faultLog) add(f Fault) *Fault {
 		fl.newest = had.Number
 		fl.healedMS = -1
 	}
+	had.hitRoot = fl.hitsRoot(had)
 	had.severed = fl.linksEndedBy(had)
 	fl.markLost(had)
 	if len(fl.open) == maxOpenFaults {
@@ -94,6 +95,38 @@ func (fl *faultLog) add(f Fault) *Fault {
 	}
 	fl.faults.touch(had.Number)
 	return had
+}
+
+// hitsRoot reports whether a fault ends or pauses a peer that is the root of the whole mesh.
+func (fl *faultLog) hitsRoot(f *Fault) bool {
+	if f.Cut || !f.deadly() && f.Kind != fleet.Pause {
+		return false
+	}
+	return slices.ContainsFunc(f.Peers, func(n int) bool {
+		p := fl.roster.known(n)
+		return p != nil && fl.topology.isRoot(p)
+	})
+}
+
+// noteRoot records that some peer follows the root with the given ID, after the newest fault has removed the old root. Of
+// several such roots, the one with the lowest ID prevails.
+func (fl *faultLog) noteRoot(id string) {
+	f := fl.faults.at(fl.newest)
+	if f == nil || !f.hitRoot || id == "" || slices.Contains(f.Peers, fl.roster.numberOf(id)) {
+		return
+	}
+	if f.newRoot == "" || id < f.newRoot {
+		f.newRoot = id
+		fl.faults.touch(f.Number)
+	}
+}
+
+// noteProbe records that the lab has published a probe for the newest fault.
+func (fl *faultLog) noteProbe() {
+	if f := fl.faults.at(fl.faults.gone + len(fl.faults.list)); f != nil && !f.Observed {
+		f.probed = true
+		fl.faults.touch(f.Number)
+	}
 }
 
 // markLost marks the ends of links that a fault breaks. The peers there are to notice.

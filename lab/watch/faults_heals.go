@@ -110,6 +110,11 @@ func (fl *faultLog) healOf(f *Fault, peer int) (found *Heal) {
 	return found
 }
 
+// awaitsHeals reports whether a peer that lost an outgoing link through a fault has not yet reported the end of its repair.
+func (fl *faultLog) awaitsHeals(f *Fault) bool {
+	return slices.ContainsFunc(f.notices, func(n notice) bool { return n.out && fl.healOf(f, n.peer) == nil })
+}
+
 // spanHealed records the trace span in which a peer reports a repair of its links. It adds an OpenTelemetry span link
 // to the fault that made the repair necessary.
 func (fl *faultLog) spanHealed(by runRef, a attrs, s *tracepb.Span, start, end time.Time) {
@@ -126,6 +131,7 @@ func (fl *faultLog) spanHealed(by runRef, a attrs, s *tracepb.Span, start, end t
 	}
 	h.Lost, h.Outcome, h.Trace = names, a.text(attrOutcome), hex.EncodeToString(s.TraceId)
 	h.span = refOf(s)
+	fl.redate(h, start, end)
 	if h.Why == "" {
 		h.Why = a.text(attrReason)
 		for _, e := range s.Events {
@@ -137,6 +143,24 @@ func (fl *faultLog) spanHealed(by runRef, a attrs, s *tracepb.Span, start, end t
 	}
 	fl.heals.touch(h.Number)
 	linkToFault(s, fl.findCause(h, start, lost))
+}
+
+// redate gives a heal the times of its span. A heal that is known from a status is dated by the poll, which comes later.
+func (fl *faultLog) redate(h *Heal, start, end time.Time) {
+	h.start = start
+	h.end = end
+	h.At = millis(end)
+	h.Took = quantity.MS(end.Sub(start))
+	f := fl.faults.at(h.Fault)
+	if f == nil {
+		return
+	}
+	f.Slots = 0
+	for _, number := range f.Heals {
+		if other := fl.heals.at(number); other != nil {
+			f.Slots = max(f.Slots, sinceMS(f.at, other.end))
+		}
+	}
 }
 
 // spanRelinked handles a follow-up span of a link repair that is already recorded. It adds an OpenTelemetry span link

@@ -45,6 +45,7 @@ func (fl *faultLog) extendObserved(p *place, how fleet.FaultKind, at time.Time) 
 	f.What = fl.observedText(how, f.Peers)
 	f.at = earlier(f.at, at)
 	f.At = millis(f.at)
+	f.hitRoot = fl.hitsRoot(f)
 	f.Noticed = -1
 	f.Healed = -1
 	fl.markLost(f)

@@ -7,8 +7,9 @@ import (
 	"hearsay/lab/fleet"
 )
 
-// These are the outcomes of a heal in which a peer did not fill all its outgoing slots. The strings come from package overlay.
+// These are the outcomes of a heal. The strings come from package overlay.
 const (
+	healLinked    = "linked"
 	healSaturated = "saturated"
 	healAlone     = "alone"
 )
@@ -31,6 +32,11 @@ func (fl *faultLog) at(number int) *Fault { return fl.faults.at(number) }
 func (fl *faultLog) aftermath(f *Fault) Aftermath {
 	a := Aftermath{Kind: f.Kind, Peers: len(f.Peers), Cut: f.Cut, WasCut: f.wasCut, Paused: f.paused, Severed: f.severed, Recovery: f.Recovery}
 	a.late = f.Observed && (f.Healed == 0 || !f.dated())
+	a.Probed = f.probed
+	a.Relinking = fl.awaitsHeals(f)
+	if f.newRoot != "" {
+		a.NewRoot = fl.roster.farName(f.newRoot)
+	}
 	outcomes := map[int]string{} // the outcome of each peer's last heal
 	for _, number := range f.Heals {
 		if h := fl.heals.at(number); h != nil {
@@ -39,6 +45,8 @@ func (fl *faultLog) aftermath(f *Fault) Aftermath {
 	}
 	for _, outcome := range outcomes {
 		switch outcome {
+		case healLinked:
+			a.relinkers++
 		case healSaturated:
 			a.Saturated++
 		case healAlone:
@@ -85,5 +93,9 @@ func (fl *faultLog) addFigures(f *Figures) {
 	f.HealedMS = fl.healedMS
 	if !f.Meshed || fl.env.nodes { // nodes have no links to heal
 		f.HealedMS = -1
+	}
+	f.RecoveredMS = f.HealedMS
+	if newest := fl.faults.at(fl.newest); newest != nil && f.HealedMS >= 0 {
+		f.RecoveredMS = newest.recoveredMS(newest.probed)
 	}
 }

@@ -103,6 +103,7 @@ func (m *Model) Event(e fleet.Event) {
 		note.Text = "link with " + m.roster.farName(e.Far) + " is " + string(e.Kind) + " now"
 	case fleet.Rooted:
 		m.roster.setRoot(p, e.Far)
+		m.faults.noteRoot(e.Far)
 		m.tracer.addMove(move{kind: stepRoot, peer: p.Number, far: e.Far, start: e.At, end: e.At})
 		note.Far = m.roster.numberOf(e.Far)
 		note.Text = "follows " + m.roster.farName(e.Far) + " as the root"
@@ -209,7 +210,7 @@ func (m *Model) Span(peerID string, s *tracepb.Span) {
 	case spanPublish:
 		m.ledger.spanPublished(by, a, s, start)
 	case spanProcess:
-		m.ledger.spanProcessed(by, a, s, start, end)
+		m.ledger.spanProcessed(by, a, s, start.Add(a.ms(attrTransit)), end)
 	case spanHeal:
 		m.faults.spanHealed(by, a, s, start, end)
 	case spanDiscover, spanDial, spanAccept:
@@ -231,7 +232,7 @@ func (m *Model) spanMet(by runRef, a attrs, s *tracepb.Span, start, end time.Tim
 	if s.Name == spanDial {
 		m.tracer.addMove(move{
 			kind: stepDial, peer: by.number, far: a.text(attrPeer), farName: m.roster.foundName(a), start: start, end: end,
-			outcome: a.text(attrOutcome), reason: a.text(attrReason), source: refOf(s),
+			outcome: a.text(attrOutcome), reason: a.text(attrReason), repeated: a.flag(attrRepeated), source: refOf(s),
 		})
 	}
 	m.discoveries.takeSpan(by, a, s, start, end)

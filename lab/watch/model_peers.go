@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/peertime"
 	"hearsay/lab/fleet"
 	"hearsay/peer/node"
 )
@@ -207,7 +208,7 @@ func (m *Model) reconcile(p *place, asked time.Time, links []node.LinkStatus, en
 			if slices.ContainsFunc(p.lost.list, func(lost lostLink) bool { return lost.far == l.ID && !lost.at.Before(asked) }) {
 				continue
 			}
-			m.linkUp(p, l.ID, l.Dir == "out", asked.Add(-time.Duration(l.SinceMS)*time.Millisecond))
+			m.linkUp(p, l.ID, l.Dir == "out", peertime.Of(l.Since, asked.Add(-time.Duration(l.SinceMS)*time.Millisecond)))
 			if e = p.ends[l.ID]; e == nil {
 				continue
 			}
@@ -217,21 +218,21 @@ func (m *Model) reconcile(p *place, asked time.Time, links []node.LinkStatus, en
 	}
 	for far, e := range p.ends {
 		if !there[far] && e.since.Before(asked) {
-			reason, ago := lastEnd(ended, far)
-			m.linkDown(p, far, reason, asked.Add(-ago))
+			reason, at := lastEnd(ended, far, asked)
+			m.linkDown(p, far, reason, at)
 		}
 	}
 }
 
-// lastEnd returns why and how long ago the link to the peer far ended. It returns zero values if ended does not list that
-// link.
-func lastEnd(ended []node.EndedLink, far string) (reason string, ago time.Duration) {
+// lastEnd returns why and when the link to the peer far ended. If ended does not list that link, it returns no reason, and the
+// time at which the peer was asked.
+func lastEnd(ended []node.EndedLink, far string, asked time.Time) (reason string, at time.Time) {
 	for _, l := range slices.Backward(ended) {
 		if l.ID == far {
-			return string(l.Reason), time.Duration(l.AgoMS) * time.Millisecond
+			return string(l.Reason), peertime.Of(l.At, asked.Add(-time.Duration(l.AgoMS)*time.Millisecond))
 		}
 	}
-	return "", 0
+	return "", asked
 }
 
 // askTable records how many messages a peer has handled so far. Call it just before requesting the peer's kept values,

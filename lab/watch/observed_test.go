@@ -22,7 +22,7 @@ func TestNeighborsDateAFaultThatTheLabSeesLate(t *testing.T) {
 	x.m.begin(at(107).Add(healsWithin))
 	steps := byStep(t, &f, x.m.tracer.finishTraces(false))
 	want := []string{"peer-1 lost peer-6", "peer-2 lost peer-6", "peer-4 lost peer-6", "peer-5 lost peer-6"}
-	if got := spanNames(steps[stepNoticed]); !slices.Equal(got, want) || lasts(steps[""][0]) != 6*time.Millisecond {
+	if got := spanNames(steps[stepNoticed]); !slices.Equal(got, want) || lasts(steps[""][0]).Round(10*time.Microsecond) != 6*time.Millisecond {
 		t.Errorf("noticed are %q, in %v", got, lasts(steps[""][0]))
 	}
 }

@@ -19,6 +19,8 @@ type Aftermath struct {
 	Paused bool // a peer stayed paused throughout the fault
 	Recovery
 	Severed   int  // how many links ended with the affected peers, including links between those peers
+	Relinking bool // a peer is still looking for a new link
+	relinkers int  // how many peers replaced all the outgoing links that they lost
 	Saturated int  // how many peers found too few peers to fill their outgoing slots
 	Alone     int  // how many peers found no peer to dial, and had no link left
 	late      bool // The lab did not inject the fault, and learned of it too late to measure the recovery.
@@ -45,23 +47,57 @@ func (a Aftermath) Recovered() bool {
 	return a.Deserted || a.Healed >= 0 && (!a.Probed || a.Flowed >= 0)
 }
 
-// String describes the aftermath, in lower case and without a full stop. It is empty while nothing is known.
+// String describes the aftermath, in lower case and without a full stop. It is empty while nothing is known. It has one time,
+// which is when messages flowed again. The times of the single steps are in Recovery, and in the fault's trace.
 func (a Aftermath) String() string {
 	if a.Deserted {
 		return "no peer is running any more"
 	}
 	if a.late && a.Healed >= 0 {
-		return "the mesh is whole again; the lab noticed the fault too late to time the recovery"
+		return "healed; the lab noticed the fault too late to time the recovery"
 	}
 	if a.late {
 		return ""
 	}
-	clauses := []string{a.noticed(), a.flowed(), a.relinked(), a.whole()}
+	clauses := []string{a.verdict(), a.noticed(), a.relinked()}
 	if a.NewRoot != "" {
 		clauses = append(clauses, a.NewRoot+" is root")
 	}
 	clauses = slices.DeleteFunc(clauses, func(c string) bool { return c == "" })
 	return strings.Join(clauses, "; ")
+}
+
+// verdict says how long the recovery took, or what is still wrong after the wait.
+func (a Aftermath) verdict() string {
+	took := quantity.Millis(a.recoveredMS(a.Probed))
+	switch {
+	case !a.Recovered() && a.Waited == 0:
+		return ""
+	case a.Healed < 0:
+		return fmt.Sprintf("not healed after %v: %s", a.Waited, a.Flaw)
+	case !a.Recovered():
+		return fmt.Sprintf("not healed after %v: a message was not %s", a.Waited, a.everywhere())
+	case a.Kind == fleet.Heal && a.Healed == 0 && !a.WasCut:
+		return "the mesh was whole already"
+	case a.Kind == fleet.Heal && a.Healed == 0:
+		return "healed before the lab had finished removing the partition"
+	case a.Breaks() && !a.cuts() && a.Neighbors == 0:
+		return "" // No peer that is still running had anything to repair.
+	case a.cuts():
+		return "each side healed in " + took
+	case a.Breaks() || a.Kind == fleet.Heal:
+		return "healed in " + took
+	case a.Probed:
+		return fmt.Sprintf("a message was %s after %s", a.everywhere(), took)
+	}
+	return "linked in " + took
+}
+
+func (a Aftermath) everywhere() string {
+	if a.Cut || a.Paused || a.Kind == fleet.Pause {
+		return "at every peer that it can reach now"
+	}
+	return "everywhere"
 }
 
 func (a Aftermath) noticed() string {
@@ -86,27 +122,11 @@ func (a Aftermath) noticed() string {
 	case a.Noticed < 0:
 		return fmt.Sprintf("not all of %s noticed within %v", neighbors, a.Waited)
 	case a.cuts() && a.Links == 1:
-		return "the link across was closed at both ends within " + quantity.Millis(a.Noticed)
+		return "the link across was closed at both ends"
 	case a.cuts():
-		return fmt.Sprintf("the %s across were closed at both ends within %s", links, quantity.Millis(a.Noticed))
+		return fmt.Sprintf("the %s across were closed at both ends", links)
 	}
-	return neighbors + " noticed in " + quantity.Millis(a.Noticed)
-}
-
-func (a Aftermath) flowed() string {
-	where := "everywhere"
-	if a.Cut || a.Paused || a.Kind == fleet.Pause {
-		where = "at every peer that it can reach now"
-	}
-	switch {
-	case a.Flowed < 0 && a.Probed:
-		return fmt.Sprintf("a message was not %s after %v", where, a.Waited)
-	case a.Flowed < 0, a.cuts():
-		return ""
-	case a.Breaks():
-		return "messages flowed again after " + quantity.Millis(a.Flowed)
-	}
-	return fmt.Sprintf("a message was %s after %s", where, quantity.Millis(a.Flowed))
+	return neighbors + " noticed"
 }
 
 // relinked describes how the peers' search for new links ended. The search can end without success.
@@ -114,28 +134,14 @@ func (a Aftermath) relinked() string {
 	switch {
 	case a.Alone > 0:
 		return quantity.Count(a.Alone, "peer") + " had no link left"
-	case !a.Ends() || a.Slots < 0:
+	case !a.Ends() && a.Kind != fleet.Pause:
 		return ""
+	case a.relinkers == 1:
+		return "1 peer opened a new link"
+	case a.relinkers > 1:
+		return quantity.Count(a.relinkers, "peer") + " opened new links"
 	case a.Saturated > 0:
-		return "peers had opened all the links that they could after " + quantity.Millis(a.Slots)
+		return "no further link was possible"
 	}
-	return "outgoing links were replaced after " + quantity.Millis(a.Slots)
-}
-
-func (a Aftermath) whole() string {
-	switch {
-	case a.Healed < 0 && a.Waited == 0:
-		return ""
-	case a.Healed < 0:
-		return fmt.Sprintf("the mesh was not whole after %v: %s", a.Waited, a.Flaw)
-	case a.Kind == fleet.Heal && a.Healed == 0 && !a.WasCut:
-		return "the mesh was whole already"
-	case a.Kind == fleet.Heal && a.Healed == 0:
-		return "the mesh was whole again before the lab had finished removing the partition"
-	case a.Ends() && a.Waited > 0:
-		return "" // the clause about messages flowing again already implies this
-	case a.Cut:
-		return "each side was whole after " + quantity.Millis(a.Healed)
-	}
-	return "the mesh was whole after " + quantity.Millis(a.Healed)
+	return ""
 }

@@ -18,29 +18,29 @@ func TestAftermathIsDescribedTruly(t *testing.T) {
 		recovered bool
 	}{
 		"the root is killed": {
-			Aftermath{Kind: fleet.Kill, Peers: 1, Recovery: done, Waited: waited, Probed: true, NewRoot: "peer-2"},
-			"its 3 neighbors noticed in 5.0 ms; messages flowed again after 9.0 ms; outgoing links were replaced after 7.0 ms; peer-2 is root", true,
+			Aftermath{Kind: fleet.Kill, Peers: 1, Recovery: done, relinkers: 2, Waited: waited, Probed: true, NewRoot: "peer-2"},
+			"healed in 9.0 ms; its 3 neighbors noticed; 2 peers opened new links; peer-2 is root", true,
 		},
 		"too few peers are left to dial": {
 			Aftermath{Kind: fleet.Kill, Peers: 2, Recovery: done, Saturated: 1, Waited: waited},
-			"their 3 neighbors noticed in 5.0 ms; messages flowed again after 9.0 ms; peers had opened all the links that they could after 7.0 ms", true,
+			"healed in 8.0 ms; their 3 neighbors noticed; no further link was possible", true,
 		},
 		"an isolated peer gets no link back": {
 			Aftermath{Kind: fleet.Isolate, Peers: 1, Cut: true, Recovery: done, Alone: 1},
-			"the 3 links across were closed at both ends within 5.0 ms; 1 peer had no link left; each side was whole after 8.0 ms", true,
+			"each side healed in 8.0 ms; the 3 links across were closed at both ends; 1 peer had no link left", true,
 		},
 		"a paused peer does not get the probe": {
 			Aftermath{Kind: fleet.Start, Peers: 1, Paused: true, Recovery: done, Waited: waited, Probed: true},
-			"a message was at every peer that it can reach now after 9.0 ms; the mesh was whole after 8.0 ms", true,
+			"a message was at every peer that it can reach now after 9.0 ms", true,
 		},
 		"nothing is known yet": {Aftermath{Kind: fleet.Kill, Peers: 1, Recovery: open}, "", false},
 		"nothing happened in time": {
 			Aftermath{Kind: fleet.Kill, Peers: 1, Recovery: open, Waited: waited, Probed: true, Flaw: "peer-1 has 0 neighbors"},
-			"not all of its 3 neighbors noticed within 15s; a message was not everywhere after 15s; the mesh was not whole after 15s: peer-1 has 0 neighbors", false,
+			"not healed after 15s: peer-1 has 0 neighbors; not all of its 3 neighbors noticed within 15s", false,
 		},
 		"the mesh is whole and the probe is stuck": {
 			Aftermath{Kind: fleet.Heal, WasCut: true, Recovery: Recovery{Flowed: -1}, Waited: waited, Probed: true},
-			"a message was not everywhere after 15s; the mesh was whole again before the lab had finished removing the partition", false,
+			"not healed after 15s: a message was not everywhere", false,
 		},
 		"all are dead": {Aftermath{Kind: fleet.Kill, Recovery: Unknown, Deserted: true}, "no peer is running any more", true},
 	} {
@@ -62,7 +62,7 @@ func TestAnIsolatedPeerIsNotItsOwnNeighbor(t *testing.T) {
 	if f.Neighbors != neighbors || f.Links != neighbors || f.Noticed < 0 {
 		t.Errorf("peer-3 had %d neighbors: %+v", neighbors, f)
 	}
-	if !strings.Contains(f.Text, "1 peer had no link left") || strings.Contains(f.Text, "replaced") {
+	if !strings.Contains(f.Text, "1 peer had no link left") || strings.Contains(f.Text, "new link") {
 		t.Errorf("the page is told %q", f.Text)
 	}
 }

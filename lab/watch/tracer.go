@@ -26,7 +26,7 @@ const (
 )
 
 // faultTracer is the part of the Model that writes a trace for each fault. The fault is the root span, and the steps of the
-// recovery are its children.
+// recovery are nested beneath it.
 type faultTracer struct {
 	env      *environment
 	roster   *roster
@@ -52,7 +52,7 @@ func (tr *faultTracer) await(f *Fault) {
 func (tr *faultTracer) addMove(x move) { tr.moves.add(x) }
 
 // finishTraces returns the spans of the faults whose traces are due. If force is true, all unwritten traces are due.
-func (tr *faultTracer) finishTraces(force bool) (spans []*tracepb.Span) {
+func (tr *faultTracer) finishTraces(force bool) (spans []faultSpan) {
 	tr.untraced = slices.DeleteFunc(tr.untraced, func(number int) bool {
 		f := tr.faults.at(number)
 		if f == nil {
@@ -86,72 +86,10 @@ func (tr *faultTracer) traceDue(f *Fault) bool {
 		}
 	}
 	wait := traceAfter
-	if slices.ContainsFunc(f.notices, func(n notice) bool { return n.out && tr.faults.healOf(f, n.peer) == nil }) {
+	if tr.faults.awaitsHeals(f) {
 		wait = healsWithin
 	}
 	return tr.env.now.Sub(last) >= wait && tr.topology.rootsAgreed()
-}
-
-// traceOf returns the fault's span, followed by one child span for each step of the recovery.
-func (tr *faultTracer) traceOf(f *Fault) []*tracepb.Span {
-	root := labSpan(f.span, "fault "+string(f.Kind), f.at, f.at)
-	root.Attributes = textAttrs("hearsay.fault", string(f.Kind), "hearsay.what", f.What, "hearsay.peers", quantity.List(f.Peers))
-	if f.Observed {
-		root.Attributes = append(root.Attributes, textAttr("hearsay.observed", "true"))
-	}
-	if !tr.env.foreign {
-		root.Attributes = append(root.Attributes, textAttrs("hearsay.explanation", tr.faults.aftermath(f).String())...)
-	}
-	if why := tr.topology.flaw(); f.Healed < 0 && tr.env.now.Sub(f.at) >= traceWithin && why != "" {
-		root.Status = &tracepb.Status{Code: tracepb.Status_STATUS_CODE_ERROR, Message: "the mesh is not whole: " + why}
-	}
-	spans := []*tracepb.Span{root}
-	omitted := 0
-	for _, s := range tr.steps(f) {
-		span := s.span(f, len(spans))
-		// Extend the root span, because Jaeger treats a child that ends after its parent as clock skew.
-		root.EndTimeUnixNano = max(root.EndTimeUnixNano, span.EndTimeUnixNano)
-		if len(spans) > maxSteps && (s.kind == stepNoticed || s.kind == stepDial) {
-			omitted++
-			continue
-		}
-		spans = append(spans, span)
-	}
-	if omitted > 0 {
-		root.Attributes = append(root.Attributes, textAttr("hearsay.omitted", itoa(omitted)))
-	}
-	return spans
-}
-
-// span returns the step as the nth span of its fault's trace.
-func (s *step) span(f *Fault, n int) *tracepb.Span {
-	ref := f.span
-	binary.BigEndian.PutUint64(ref.Span[:], binary.BigEndian.Uint64(ref.Span[:])+uint64(n))
-	span := labSpan(ref, s.name, later(f.at, s.start), later(f.at, s.end))
-	span.ParentSpanId = slices.Clone(f.span.Span[:])
-	span.Attributes = textAttrs("hearsay.step", s.kind, "hearsay.peers", quantity.List(s.peers), attrOutcome, s.outcome, attrReason, s.reason)
-	if source := s.source; source != (SpanRef{}) {
-		span.Links = []*tracepb.Span_Link{{TraceId: source.Trace[:], SpanId: source.Span[:]}}
-	}
-	return span
-}
-
-func labSpan(ref SpanRef, name string, start, end time.Time) *tracepb.Span {
-	return &tracepb.Span{
-		TraceId: ref.Trace[:], SpanId: ref.Span[:], Name: name, Kind: tracepb.Span_SPAN_KIND_INTERNAL,
-		StartTimeUnixNano: uint64(start.UnixNano()),
-		EndTimeUnixNano:   uint64(max(end.UnixNano(), start.UnixNano()+1)), // Jaeger warns about spans of zero length
-	}
-}
-
-// textAttrs builds attributes from alternating keys and values. It omits empty values.
-func textAttrs(pairs ...string) (list attrs) {
-	for pair := range slices.Chunk(pairs, 2) {
-		if pair[1] != "" {
-			list = append(list, textAttr(pair[0], pair[1]))
-		}
-	}
-	return list
 }
 
 // faultRef returns the IDs of a fault's span. They are deterministic: the same fault at the same time gets the same IDs.

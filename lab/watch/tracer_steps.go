@@ -28,10 +28,13 @@ type step struct {
 	kind       string
 	name       string
 	start, end time.Time
-	peers      []int   // the peers that performed the step
-	outcome    string  // the outcome of a dial
-	reason     string  // why a link ended, or a dial failed
-	source     SpanRef // the peer's own span, if it has one
+	actor      int       // the peer whose service the span belongs to; 0 for the lab
+	peers      []int     // the peers that performed the step
+	outcome    string    // the outcome of a dial
+	reason     string    // why a link ended, or a dial failed
+	noticedAt  time.Time // when the peer noticed a loss
+	source     SpanRef   // the peer's own span, if it has one
+	dials      []step    // the dials that a loss caused
 }
 
 // move is a peer's possible reaction to a fault: a dial, or a switch to another root of the broadcast tree. Peers do
@@ -44,26 +47,26 @@ type move struct {
 	start, end time.Time
 	outcome    string
 	reason     string
+	repeated   bool    // the dial is a periodic retry, and not part of a heal
 	source     SpanRef // the peer's span; zero if the move is known only from an event
 }
 
-// steps returns what the mesh has done since a fault, sorted by end time.
-func (tr *faultTracer) steps(f *Fault) []step {
+// steps returns what the mesh has done since a fault, with each cause before its effects. It also returns the number of
+// unsuccessful dials that it left out.
+func (tr *faultTracer) steps(f *Fault) (list []step, omitted int) {
 	if !f.changesLinks() || tr.env.foreign {
-		return nil
+		return nil, 0
 	}
 	moves := tr.movesAfter(f)
-	list := slices.Concat(tr.noticeSteps(f), tr.dialSteps(moves), tr.rootSteps(f, moves))
+	dials, omitted := untilLastLink(tr.dialSteps(f, moves))
+	losses := tr.noticeSteps(f)
+	otherDials := nestDials(losses, dials)
+	list = slices.Concat(losses, otherDials, tr.rootSteps(f, moves))
+	slices.SortStableFunc(list, func(a, b step) int { return a.start.Compare(b.start) })
 	if f.Healed >= 0 {
-		at := f.at.Add(quantity.Duration(f.Healed))
-		whole := step{kind: stepWhole, name: "the mesh is whole", start: at, end: at}
-		if f.Cut {
-			whole.name = "each side is whole"
-		}
-		list = append(list, whole)
+		list = append(list, wholeStep(f, list))
 	}
-	slices.SortStableFunc(list, func(a, b step) int { return a.end.Compare(b.end) })
-	return list
+	return list, omitted
 }
 
 // movesAfter returns the dials and root changes between f and the next fault that affects links.
@@ -82,23 +85,25 @@ func (tr *faultTracer) movesAfter(f *Fault) (list []move) {
 	return list
 }
 
+// noticeSteps returns one step for each lost link, in the order in which the peers noticed. Each begins with the fault.
 func (tr *faultTracer) noticeSteps(f *Fault) (list []step) {
 	for _, n := range f.notices {
 		s := step{
 			kind: stepNoticed, name: tr.roster.name(n.peer) + " lost " + tr.roster.farName(n.far),
-			start: f.at, end: n.at, peers: []int{n.peer}, reason: n.reason,
+			start: f.at, end: n.at, noticedAt: n.at, actor: n.peer, peers: []int{n.peer}, reason: n.reason,
 		}
 		if h := tr.faults.healOf(f, n.peer); h != nil {
 			s.source = h.span
 		}
 		list = append(list, s)
 	}
+	slices.SortStableFunc(list, func(a, b step) int { return a.noticedAt.Compare(b.noticedAt) })
 	return list
 }
 
-// dialSteps returns one step for each dial. A successful dial is reported by an event, and also by a span if the peer is
-// traced, so duplicates are removed.
-func (tr *faultTracer) dialSteps(moves []move) (list []step) {
+// dialSteps returns one step for each dial that the fault may have caused, in the order in which they began. A successful dial
+// is reported by an event, and also by a span if the peer is traced, so duplicates are removed.
+func (tr *faultTracer) dialSteps(f *Fault, moves []move) (list []step) {
 	type link struct {
 		peer int
 		far  string
@@ -110,20 +115,64 @@ func (tr *faultTracer) dialSteps(moves []move) (list []step) {
 		}
 	}
 	for _, x := range moves {
-		if x.kind != stepDial || x.source == (SpanRef{}) && traced[link{x.peer, x.far}] {
+		duplicate := x.source == (SpanRef{}) && traced[link{x.peer, x.far}]
+		unrelated := x.outcome != dialLinked && (x.repeated || x.start.Before(f.at.Add(-time.Millisecond)))
+		if x.kind != stepDial || duplicate || unrelated {
 			continue
 		}
 		far := cmp.Or(x.farName, tr.roster.farName(x.far))
 		list = append(list, step{
-			kind: stepDial, name: tr.roster.name(x.peer) + " dialled " + far + ": " + x.outcome,
-			start: x.start, end: x.end, peers: []int{x.peer}, outcome: x.outcome, reason: x.reason, source: x.source,
+			kind: stepDial, name: tr.roster.name(x.peer) + " dialled " + far + ": " + x.outcome, start: x.start, end: x.end,
+			actor: x.peer, peers: []int{x.peer}, outcome: x.outcome, reason: x.reason, source: x.source,
 		})
 	}
+	slices.SortStableFunc(list, func(a, b step) int { return a.start.Compare(b.start) })
 	return list
 }
 
-// rootSteps returns one step for each new root. The step lasts from when the first peer followed that root until the last peer
-// did. Roots that peers followed only temporarily are omitted.
+// untilLastLink removes the dials that ended after the last new link, and counts them. A dial to a dead machine takes a second
+// to fail, which would dwarf a recovery of a millisecond. If there is no new link, the failed dials show why, so they stay.
+func untilLastLink(dials []step) (kept []step, omitted int) {
+	var last time.Time
+	for _, d := range dials {
+		if d.outcome == dialLinked {
+			last = later(last, d.end)
+		}
+	}
+	all := len(dials)
+	kept = slices.DeleteFunc(dials, func(d step) bool { return !last.IsZero() && d.end.After(last) })
+	return kept, all - len(kept)
+}
+
+// nestDials puts each dial beneath the loss that caused it, and extends that loss to the dial's end. It returns the dials of
+// peers that have lost no link.
+func nestDials(losses, dials []step) (others []step) {
+	for _, d := range dials {
+		loss := lossBefore(losses, &d)
+		if loss == nil {
+			others = append(others, d)
+			continue
+		}
+		loss.dials = append(loss.dials, d)
+		loss.end = later(loss.end, d.end)
+	}
+	return others
+}
+
+// lossBefore returns the last loss that the dialling peer noticed before a dial, or nil if that peer has lost no link. The
+// status of an earlier release dates a loss only roughly, so a dial that seems to precede all losses belongs to the first.
+func lossBefore(losses []step, dial *step) (found *step) {
+	for i := range losses {
+		loss := &losses[i]
+		if loss.actor == dial.actor && (found == nil || !loss.noticedAt.After(dial.start)) {
+			found = loss
+		}
+	}
+	return found
+}
+
+// rootSteps returns one step for each new root. The step lasts until the last peer followed that root. It begins when the first
+// link was lost, or else when the first peer followed that root. Roots that peers followed only temporarily are omitted.
 func (tr *faultTracer) rootSteps(f *Fault, moves []move) (list []step) {
 	last := map[int]move{}
 	for _, x := range moves {
@@ -137,12 +186,40 @@ func (tr *faultTracer) rootSteps(f *Fault, moves []move) (list []step) {
 		x := last[peer]
 		if _, ok := index[x.far]; !ok {
 			index[x.far] = len(list)
-			list = append(list, step{kind: stepRoot, name: tr.roster.farName(x.far) + " is root", start: x.start, end: x.end})
+			list = append(list, step{
+				kind: stepRoot, name: tr.roster.farName(x.far) + " is root", start: x.start, end: x.end, actor: tr.roster.numberOf(x.far),
+			})
 		}
 		s := &list[index[x.far]]
 		s.start = earlier(s.start, x.start)
 		s.end = later(s.end, x.end)
 		s.peers = append(s.peers, peer)
 	}
+	for i := range list {
+		for _, n := range f.notices {
+			list[i].start = earlier(list[i].start, n.at)
+		}
+	}
 	return list
+}
+
+// wholeStep returns the last step. It lasts from when all peers had noticed the fault until the mesh had its links and its root.
+func wholeStep(f *Fault, before []step) step {
+	whole := step{kind: stepWhole, name: "the mesh is whole", start: f.at, end: f.at.Add(quantity.Duration(f.Healed))}
+	if f.Cut {
+		whole.name = "each side is whole"
+	}
+	for _, s := range before {
+		whole.start = later(whole.start, later(s.start, s.noticedAt))
+		if s.kind == stepRoot || s.outcome == dialLinked {
+			whole.end = later(whole.end, s.end)
+		}
+		for _, d := range s.dials {
+			if d.outcome == dialLinked {
+				whole.end = later(whole.end, d.end)
+			}
+		}
+	}
+	whole.start = earlier(whole.start, whole.end)
+	return whole
 }

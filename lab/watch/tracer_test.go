@@ -17,7 +17,7 @@ import (
 func (s *stage) awaitTrace() map[string][]*tracepb.Span {
 	s.t.Helper()
 	f := &s.m.faults.faults.list[len(s.m.faults.faults.list)-1]
-	var spans []*tracepb.Span
+	var spans []faultSpan
 	s.until("the fault has no trace", traceWithin+time.Second, func() bool {
 		spans = append(spans, s.m.tracer.finishTraces(false)...)
 		return f.Traced
@@ -26,7 +26,7 @@ func (s *stage) awaitTrace() map[string][]*tracepb.Span {
 }
 
 // byStep sorts the spans of one fault, and checks that they are one tree in which the root lasts as long as any.
-func byStep(t *testing.T, f *Fault, spans []*tracepb.Span) map[string][]*tracepb.Span {
+func byStep(t *testing.T, f *Fault, spans []faultSpan) map[string][]*tracepb.Span {
 	t.Helper()
 	steps := map[string][]*tracepb.Span{}
 	ids := map[string]bool{}
@@ -35,11 +35,11 @@ func byStep(t *testing.T, f *Fault, spans []*tracepb.Span) map[string][]*tracepb
 			continue
 		}
 		step := attrs(span.Attributes).text("hearsay.step")
-		steps[step] = append(steps[step], span)
+		steps[step] = append(steps[step], span.Span)
 		root := steps[""][0]
 		inside := span.StartTimeUnixNano >= root.StartTimeUnixNano && span.EndTimeUnixNano <= root.EndTimeUnixNano
-		if ids[string(span.SpanId)] || step != "" && (!inside || !bytes.Equal(span.ParentSpanId, root.SpanId)) {
-			t.Errorf("%v is no new child within %v", span, root)
+		if ids[string(span.SpanId)] || step != "" && (!inside || !ids[string(span.ParentSpanId)]) {
+			t.Errorf("%v is no new descendant within %v", span, root)
 		}
 		ids[string(span.SpanId)] = true
 	}
@@ -82,8 +82,10 @@ func TestAFaultOfTheRootIsOneTrace(t *testing.T) {
 				t.Errorf("seed %d, %s: noticed are %q, want %q", seed, kind, got, want)
 			}
 			for _, span := range steps[stepNoticed] {
-				if slow := lasts(span) > time.Second; slow != (kind == fleet.Pause) {
-					t.Errorf("seed %d, %s: %s after %v", seed, kind, span.Name, lasts(span))
+				after := attrs(span.Attributes).ms("hearsay.noticed_ms")
+				ends := time.Duration(span.EndTimeUnixNano - steps[""][0].StartTimeUnixNano)
+				if slow := after > time.Second; slow != (kind == fleet.Pause) || ends < after-time.Microsecond {
+					t.Errorf("seed %d, %s: %s after %v, and the span ends after %v", seed, kind, span.Name, after, ends)
 				}
 			}
 			wantRoot := fmt.Sprintf("peer-%d is root", s.m.Figures().Roots[0])

@@ -108,6 +108,9 @@ type Figures struct {
 	Gone        int    `json:"gone,omitempty"`      // messages that ended with the last peer that had them; counted only for a page
 	Transient   int    `json:"transient,omitempty"` // transient messages that were published; the counts above leave them out
 	quantity.Quality
+	// RecoveredMS is the time from the newest fault until messages flowed again. It is displayed as "healed in".
+	RecoveredMS float64 `json:"recovered_ms"`
+
 	Rate      float64 `json:"messages_per_s"`
 	Forgotten uint64  `json:"forgotten"` // messages that newer ones have pushed out of the model
 	Untold    uint64  `json:"untold"`    // events that peers had no room to tell of: then some of the above may be wrong

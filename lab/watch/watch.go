@@ -3,6 +3,7 @@ package watch
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -218,14 +219,20 @@ func (w *Watch) FinishTraces() {
 	w.emit(w.model.tracer.finishTraces(true))
 }
 
-// emit keeps and passes on spans of the lab's own. It is called with mu held, and does not block.
-func (w *Watch) emit(spans []*tracepb.Span) {
-	if len(spans) == 0 {
-		return
+// emit keeps and passes on the spans of faults, in one request. It is called with mu held, and does not block.
+func (w *Watch) emit(spans []faultSpan) {
+	byService := map[string][]*tracepb.Span{}
+	for _, s := range spans {
+		byService[s.service] = append(byService[s.service], s.Span)
 	}
-	lab := &otlp.Resource{Service: "lab", Instance: "lab"}
-	w.receiver.Emit(lab, spans...)
-	otlp.New(otlp.Config{Forward: w.faultsTo}).Emit(lab, spans...)
+	var all []*tracepb.ResourceSpans
+	for _, service := range slices.Sorted(maps.Keys(byService)) {
+		all = append(all, resourceSpans(service, byService[service]))
+	}
+	if len(all) > 0 {
+		w.receiver.TakeAll(all)
+		otlp.New(otlp.Config{Forward: w.faultsTo}).TakeAll(all)
+	}
 }
 
 // run tells subscribers of changes, and asks peers how they are, until ctx ends.

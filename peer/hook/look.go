@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/peertime"
 	"hearsay/peer/node"
 )
 
@@ -39,7 +40,8 @@ func (l *looker) see(now time.Time, s *node.Status) (events []*Event) {
 	for _, k := range s.Links {
 		was, old := l.links[k.ID]
 		if !old {
-			tell(node.LinkUp, Event{Far: k.ID, Reason: k.Dir, At: now.Add(-time.Duration(k.SinceMS) * time.Millisecond)})
+			at := peertime.Of(k.Since, now.Add(-time.Duration(k.SinceMS)*time.Millisecond))
+			tell(node.LinkUp, Event{Far: k.ID, Reason: k.Dir, At: at})
 		}
 		switch {
 		case k.Eager && (!old || !was.Eager):
@@ -62,7 +64,8 @@ func (l *looker) see(now time.Time, s *node.Status) (events []*Event) {
 func endOf(now time.Time, s *node.Status, neighbor string) Event {
 	for _, ended := range slices.Backward(s.EndedLinks) {
 		if ended.ID == neighbor {
-			return Event{Far: neighbor, Reason: string(ended.Reason), At: now.Add(-time.Duration(ended.AgoMS) * time.Millisecond)}
+			at := peertime.Of(ended.At, now.Add(-time.Duration(ended.AgoMS)*time.Millisecond))
+			return Event{Far: neighbor, Reason: string(ended.Reason), At: at}
 		}
 	}
 	return Event{Far: neighbor, Reason: "gone"}

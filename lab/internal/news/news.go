@@ -177,8 +177,11 @@ func (l *Log) recovery(names string, f *watch.Fault, a watch.Aftermath) string {
 	if f.Healed < 0 {
 		line = "not healed without " + names
 	}
-	if text := a.String(); text != "" {
-		line += ": " + text
+	// If the description begins with the same verdict, the line continues with its time.
+	if rest, same := strings.CutPrefix(a.String(), "healed"); same {
+		line += rest
+	} else if rest != "" {
+		line += ": " + rest
 	}
 	if url := jaeger.TraceURL(cmp.Or(l.Jaeger, l.TracePage), f.Trace); url != "" {
 		line += ". Trace: " + url

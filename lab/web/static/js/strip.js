@@ -26,7 +26,7 @@ export class Strip {
     this.cells.gone.parentElement.title = "messages that no peer has any more, since all that had them have ended";
     this.cells.gone.parentElement.className = "bad";
     for (const k of ["gone", "sum", "reads"]) this.cells[k].parentElement.hidden = true;
-    this.cells.healed.parentElement.title = "from the last fault until the mesh was whole again";
+    this.cells.healed.parentElement.title = "from the last fault until messages flowed again";
     this.cells.last.parentElement.title = "how many peers have the newest message, of those that should, and how long it took; the lab's probes are skipped";
   }
 
@@ -61,10 +61,11 @@ export class Strip {
     const traced = newestTraced(store);
     const copies = traced ? copiesOf([traced]) : f.rmr + 1; // without traces, the peers' counters give an average
     set(this.cells.copies, copies > 0 ? copies.toFixed(2) : "–");
-    set(this.names.healed, cut ? "each side whole in" : "healed in");
-    set(this.cells.healed, span(f.healed_ms));
+    set(this.names.healed, cut ? "each side healed in" : "healed in");
+    const healed = f.recovered_ms ?? f.healed_ms; // A replay of an earlier release has only the second.
+    set(this.cells.healed, span(healed));
     // A figure that has nothing to say leaves its room to the others.
-    this.cells.healed.parentElement.hidden = !(f.healed_ms >= 0);
+    this.cells.healed.parentElement.hidden = !(healed >= 0);
     this.cells.expired.parentElement.hidden = !f.expired;
     this.cells.last.parentElement.hidden = !m;
     this.cells.copies.parentElement.hidden = !m;
