@@ -99,11 +99,15 @@ func (t *Tree) Time(conn wire.Conn) {
 // Shown converts a time of our log to the time that our CLOCK frames use. A neighbor converts the result with Dated.
 func (t *Tree) Shown(at time.Duration) time.Duration { return t.clock(at) }
 
-// Dated converts a time from the neighbor on conn to a time of our log. Until the neighbor's first CLOCK frame arrives,
-// Dated returns this peer's start time minus the retention.
+// Dated converts a time from the neighbor on conn to a time of our log. If the neighbor's CLOCK frames may have been
+// delayed, it returns the earliest possible time. Until they give a bound, it returns this peer's start time minus the retention.
 func (t *Tree) Dated(conn wire.Conn, shown time.Duration) time.Duration {
-	if l := t.link(conn); l != nil && l.in.clocked {
+	switch l := t.link(conn); {
+	case l == nil || !l.in.clocked:
+	case !l.stalled():
 		return shown + l.in.offset
+	case l.transit.offset != unknown:
+		return shown + l.transit.offset
 	}
 	return -t.cfg.Retain
 }

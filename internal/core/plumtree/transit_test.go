@@ -3,6 +3,8 @@ package plumtree
 import (
 	"testing"
 	"time"
+
+	"hearsay/internal/core/wire"
 )
 
 func TestAStallDoesNotMoveTheOffsetAndDriftDoes(t *testing.T) {
@@ -55,5 +57,21 @@ func TestASlowClockDriftsOnDuringAStall(t *testing.T) {
 	l.onClock(20*time.Second, 25*time.Second)
 	if got := l.in.offset.Round(time.Millisecond); got != 2*time.Second {
 		t.Errorf("the offset is %v, want 2s", got)
+	}
+}
+
+// After a long silence, a delay of the next CLOCK looks like drift. A handover must not take the oldest message for newer then.
+func TestADelayedClockDatesNothingLater(t *testing.T) {
+	c := newTalk(t, 1)
+	c.tree.Time(1)
+	c.tree.Asked(1)
+	c.tree.Answered(1, true)
+	c.bytes(1, wire.AppendClock(nil, c.clock(0)))
+	shown := c.clock(time.Second)
+	want := c.tree.Dated(1, shown)
+	c.wait(10 * time.Second)
+	c.bytes(1, wire.AppendClock(nil, c.clock(200*time.Millisecond)))
+	if got := c.tree.Dated(1, shown); got != want {
+		t.Errorf("the time is %v, and was %v", got, want)
 	}
 }
