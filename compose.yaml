@@ -6,6 +6,7 @@
 #   echo LAB_SOCKET=/var/run/docker.sock >> .env && docker compose up -d --wait lab     # so that the lab can break them, too
 #   docker compose --profile metrics up -d     # and Prometheus on http://127.0.0.1:9090, with alerts, and Jaeger's Monitor tab
 #
+# It needs Compose 2.30 or later. docs/reference/install.md has the facts on proxies, Podman and a second checkout.
 # LAB_PORT, JAEGER_PORT and PROMETHEUS_PORT move the pages. peer/deploy has files that add a key (keyed.yaml), a disk
 # (data.yaml), MQTT (mqtt.yaml) and a second site (sites.yaml), and those for a Swarm and for Kubernetes.
 name: hearsay
@@ -19,6 +20,19 @@ x-locked-down: &locked-down
     driver: json-file
     options: {max-size: 10m, max-file: "2"}
 
+# Docker passes an office's HTTP proxy to every container, and that proxy cannot reach the other containers. Some programs
+# read only the lower-case variable.
+x-no-proxy: &no-proxy
+  NO_PROXY: &direct localhost,127.0.0.1,peer,otel-collector,jaeger,lab,prometheus${NO_PROXY:+,$NO_PROXY}
+  no_proxy: *direct
+
+# Compose mounts a configuration file with the owner, the mode and the SELinux label that it has in the checkout. After a
+# clone under umask 077, only its owner and root can read it. The mounts are read-only, as the rest of the container is.
+x-reads-checkout: &reads-checkout
+  user: "0"
+  cap_add: [DAC_OVERRIDE]
+  security_opt: &unlabeled ["no-new-privileges:true", "label=disable"]
+
 services:
   peer:
     <<: *locked-down
@@ -27,6 +41,7 @@ services:
     pull_policy: never   # it is built here, and no registry is asked
     stdin_open: true
     environment:
+      <<: *no-proxy
       OTEL_EXPORTER_OTLP_ENDPOINT: http://otel-collector:4317
       OTEL_BSP_SCHEDULE_DELAY: "200"   # milliseconds: a trace can be read as soon as it has been made
       # Messages a second that are traced in the whole mesh, after a burst of 1,000. Jaeger forgets its oldest trace for each
@@ -56,19 +71,25 @@ services:
           memory: 192M   # 64 MiB of retained messages, 32 that a slow reader has not printed, 18 of spans, and the rest
 
   otel-collector:
-    <<: *locked-down
+    <<: [*reads-checkout, *locked-down]
     image: otel/opentelemetry-collector-contrib:0.162.0
     attach: false   # `docker compose logs otel-collector` has its log
     configs:
       - source: otel-collector
         target: /etc/otelcol-contrib/config.yaml
     environment:
+      <<: *no-proxy
       GOMEMLIMIT: 128MiB   # below the point at which its memory limiter refuses data
+    # Without a check, `up --wait` succeeds while the collector restarts for ever. The image has no other program to run.
+    healthcheck:
+      test: ["CMD", "/otelcol-contrib", "validate", "--config=/etc/otelcol-contrib/config.yaml"]
+      interval: 5s
+      timeout: 20s   # a busy machine takes seconds to load so large a program
     depends_on: [jaeger]
     deploy:
       resources:
         limits:
-          memory: 256M
+          memory: 384M   # 256 for the collector, and the rest for its check
 
   jaeger:
     <<: *locked-down
@@ -85,6 +106,7 @@ services:
       - --set=extensions.jaeger_storage.metric_backends.spm.prometheus.normalize_calls=true
       - --set=extensions.jaeger_storage.metric_backends.spm.prometheus.normalize_duration=true
     environment:
+      <<: *no-proxy
       GOMEMLIMIT: 1700MiB
     ports: ["127.0.0.1:${JAEGER_PORT:-16686}:16686"]
     deploy:
@@ -103,7 +125,9 @@ services:
     image: ${LAB_IMAGE:-hearsay-lab}
     pull_policy: never
     user: ${LAB_USER:-${LAB_SOCKET:+0}}   # root with the socket, and else the image's own user
+    security_opt: *unlabeled   # SELinux would keep it from the socket
     environment:
+      <<: *no-proxy
       GOMEMLIMIT: 320MiB
       LAB_PORT: ${LAB_PORT:-7700}   # the same inside, so that the lab's log says the page's address
       LAB_JAEGER: http://127.0.0.1:${JAEGER_PORT:-16686}   # as a browser on this machine calls it
@@ -135,13 +159,14 @@ services:
     image: ${PEER_IMAGE:-hearsay-peer}-shell
     pull_policy: never
     environment:
+      <<: *no-proxy
       PEER_VIA: peer:7070
       OTEL_EXPORTER_OTLP_ENDPOINT: http://otel-collector:4317
       OTEL_BSP_SCHEDULE_DELAY: "200"
     hostname: handler   # its service in Jaeger is handler-listen
 
   prometheus:
-    <<: *locked-down
+    <<: [*reads-checkout, *locked-down]
     profiles: [metrics]
     image: prom/prometheus:v3.5.0
     attach: false
@@ -153,7 +178,11 @@ services:
     configs:
       - {source: prometheus, target: /etc/prometheus/prometheus.yaml}
       - {source: alerts, target: /etc/prometheus/alerts.yaml}
-    tmpfs: ["/prometheus:uid=65534"]
+    tmpfs: [/prometheus]
+    healthcheck:   # it only shows that the container stays up, as the collector's does
+      test: ["CMD", "/bin/prometheus", "--version"]
+      interval: 5s
+      timeout: 20s
     ports: ["127.0.0.1:${PROMETHEUS_PORT:-9090}:9090"]
     deploy:
       resources:

@@ -27,11 +27,11 @@ import (
 //	                   └───────────────────────────────┴─► lab ────► who heard it from whom
 //
 // Only the ports of the pages are others, so that the test runs beside somebody's own lab, and the images are those that
-// these tests build; TestDockerfile builds the real ones.
+// these tests build; TestDockerfile builds the real ones. The machine stands behind an office's HTTP proxy.
 func TestCompose(t *testing.T) {
 	t.Parallel()
 	project := "hearsay-compose-" + run
-	c, compose := composeProject(t, project, "compose.yaml", composeOverride(t))
+	c, compose := composeProject(t, project, "compose.yaml", composeOverride(t), officeProxy(t))
 	do := func(args ...string) string {
 		t.Helper()
 		return c.must(t, "docker", append(slices.Clone(compose), args...)...)
@@ -92,6 +92,7 @@ func TestCompose(t *testing.T) {
 	do("up", "--detach", "--no-build", "--no-recreate", "--scale", "peer=3", "--wait")
 	three := awaitReplicas(t, project, 3)
 	do("exec", "--no-TTY", "peer", "/peer", "send", "three of us")
+	do("exec", "--no-TTY", "peer", "/peer", "health", "--via", project+"-peer-2:7070") // NO_PROXY lacks this name.
 	awaitText(t, three, "peer-1", "three of us")
 
 	// What others do the lab sees, and with the socket it does it itself.

@@ -1,9 +1,10 @@
 # With this file added to compose.yaml, the mesh lets in only those who have the key in secret/mesh.key:
 #
-#   mkdir -m 700 secret && docker run --rm hearsay-peer keygen > secret/mesh.key
+#   mkdir -m 700 secret && docker run --rm hearsay-peer keygen > secret/mesh.key && chmod 644 secret/mesh.key
 #   COMPOSE_FILE=compose.yaml:peer/deploy/keyed.yaml docker compose up -d --scale peer=6 --wait
 #
 # The peers run as nobody in particular, so the file must be readable by all; its folder keeps other users away.
+# With SELinux, also run `chcon --type container_file_t secret/mesh.key`.
 services:
   peer:
     environment:

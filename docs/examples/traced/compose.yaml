@@ -12,6 +12,7 @@ x-program: &program
     PEER_URL: http://peer:7070
     OTEL_EXPORTER_OTLP_ENDPOINT: http://otel-collector:4317
     OTEL_BSP_SCHEDULE_DELAY: "200"
+    NO_PROXY: peer,otel-collector   # Docker may pass on an office's proxy, which cannot reach them
 
 services:
   shipping:
