@@ -108,6 +108,10 @@ services:
     environment:
       <<: *no-proxy
       GOMEMLIMIT: 1700MiB
+    healthcheck:   # it only shows that the container stays up
+      test: ["CMD", "/cmd/jaeger/jaeger-linux", "version"]
+      interval: 5s
+      timeout: 20s
     ports: ["127.0.0.1:${JAEGER_PORT:-16686}:16686"]
     deploy:
       resources:
@@ -179,7 +183,7 @@ services:
       - {source: prometheus, target: /etc/prometheus/prometheus.yaml}
       - {source: alerts, target: /etc/prometheus/alerts.yaml}
     tmpfs: [/prometheus]
-    healthcheck:   # it only shows that the container stays up, as the collector's does
+    healthcheck:   # it only shows that the container stays up
       test: ["CMD", "/bin/prometheus", "--version"]
       interval: 5s
       timeout: 20s

@@ -12,3 +12,7 @@ scrape_configs:
   - job_name: span-metrics   # for Jaeger's Monitor tab
     static_configs:
       - targets: ["otel-collector:8889"]
+    # The tab opens on the first service in the alphabet and on its server spans, and has no setting for either. After a
+    # fault that service is the lab, whose spans are internal. So they count as server spans here, and the tab shows the faults.
+    metric_relabel_configs:
+      - {source_labels: [service_name], regex: lab, target_label: span_kind, replacement: SPAN_KIND_SERVER}
