@@ -8,9 +8,8 @@ import (
 	"hearsay/internal/core/read/group"
 )
 
-// This file holds the part of the consumer group checker that decides four things: whether a group's starting point
-// must survive a crash, which duplicates the size limits allow, from when an added topic is consumed, and which jobs
-// may wait behind a slow job.
+// This file holds the part of the consumer group checker that decides three things: whether a group's starting point
+// must survive a crash, which duplicates the size limits allow, and which jobs may wait behind a slow job.
 
 // unblockedWithin is the longest that a job may wait while workers are idle and one worker is busy with a slow job of
 // another shard.
@@ -36,43 +35,6 @@ func (c *crew) isSaved(s *groupStart) bool {
 // positions (resume cursors), which list a limited number of publishers. A position at that limit may repeat messages.
 func (c *crew) isFullFor(x sentMessage) bool {
 	return fullPositionRepeats.grants(c.w.judge.mayFillPosition(c.reportedAt >= 0) && c.w.judge.mayLookNew(c.w.judge.message(x), c.reportedAt))
-}
-
-// addition records when a consumer group began to consume its second topic.
-type addition struct {
-	by *Worker // The first admitted worker that subscribes to the second topic.
-	at time.Duration
-}
-
-// noteTopics is called when the group admits worker k. If k is the first worker with a second topic, it records that
-// the group consumes that topic from now on.
-func (c *crew) noteTopics(k *Worker) {
-	if c.addition == nil && len(k.options.Topics) > 1 {
-		c.addition = &addition{by: k, at: c.w.Now()}
-	}
-}
-
-// noteAddedAgain is called when h saves the point from which the group consumes its second topic. If the topic was
-// already added, the earlier point normally remains valid. The checker forgets the earlier point in two cases: h could
-// not have learned of it, or it is older than the retention time.
-func (c *crew) noteAddedAgain(h *Host) {
-	a := c.addition
-	if a == nil {
-		return
-	}
-	known := c.reach.informed(a.by, a.at, &Worker{host: h, run: h.run}, -1)
-	if filterAddedAgain.grants(!known || c.w.Now()-a.at > c.w.cfg.Retain) {
-		c.addition = nil
-	}
-}
-
-// isRead reports whether the group was already subscribed to the topic of job x when x was published.
-func (c *crew) isRead(x sentMessage) bool {
-	m := c.w.judge.message(x)
-	if m.topic == c.topic {
-		return true
-	}
-	return c.addition != nil && m.accepted() > c.addition.at+startIsBlurred.margin(c.w.judge.ages.drifted(c.w.Now()-c.addition.at))
 }
 
 // judgeBlocked checks for head-of-line blocking when worker k ends a slow job. Only jobs in the shards of which k holds

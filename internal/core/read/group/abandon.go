@@ -30,7 +30,7 @@ func (g *group) countBacklog(now time.Time, m *Member) (count int, exact bool) {
 	log, start := g.peer.cfg.Log, &g.starts.all[0].record
 	exact = true
 	for i := range start.Shards {
-		_, position := g.board.resume(start, i, m.options.Topics)
+		_, position := g.board.resume(start, i, g.board.reading(start, i, m.options.Topics, byWallClock))
 		cursor := log.Peek(position)
 		log.Select(&cursor, m.filters, false)
 		for _, message := range log.Read(&cursor, nil, maxAbandonedRead) {

@@ -70,19 +70,22 @@ func (g *group) saveAddedFilters(now time.Time, m *Member) (saved bool, err erro
 	start, wanted := &g.starts.all[0].record, m.options.Topics
 	saved = true
 	for i := range m.token.Shards {
-		if len(g.board.known(start, i, wanted)) == len(wanted) {
+		unknown := without(wanted, g.board.known(start, i, wanted))
+		if len(unknown) == 0 {
 			continue
 		}
 		saved = false
-		if m.savedShards&(1<<i) != 0 {
+		if m.savedShards&(1<<i) != 0 || g.rivals.pending {
 			continue
 		}
-		base, position := g.board.resume(start, i, wanted)
+		read := g.board.reading(start, i, wanted, g.rivals.earlier)
+		base, position := g.board.resume(start, i, read)
+		read.added = read.added.with(unknown, stamp(g.peer.positionNow(now, true)))
 		r := record{
 			Group: g.name, Shards: start.Shards, Shard: i, Start: start.Start, Filters: wanted, Peer: g.peer.cfg.Name,
-			Position: position.String(), Loss: base.Loss, Attempts: base.Attempts,
+			Position: position.String(), Loss: base.Loss, Attempts: base.Attempts, Added: read.added,
 		}
-		err := g.peer.set(now, g.name, outbox.Post{Topic: g.recordTopic(start, i, wanted), Text: r.text(), Transient: start.Temporary})
+		err := g.peer.set(now, g.name, outbox.Post{Topic: g.recordTopic(start, i, read), Text: r.text(), Transient: start.Temporary})
 		if errors.Is(err, outbox.ErrBusy) {
 			return false, nil
 		}
@@ -94,16 +97,16 @@ func (g *group) saveAddedFilters(now time.Time, m *Member) (saved bool, err erro
 	return saved, nil
 }
 
-// recordTopic returns the topic of this peer's progress record for a shard. Records with different filters get different
+// recordTopic returns the topic of this peer's progress record for a shard. Records with different readings get different
 // topics, so they never replace each other.
-func (g *group) recordTopic(start *record, shard int, filters []string) string {
+func (g *group) recordTopic(start *record, shard int, r reading) string {
 	topic := progressTopic(g.key, shard, string(g.peer.cfg.Self.ID()))
 	// Release 0.6.0 never appends the digest, so the topic may already hold a record with other filters.
-	taken := func(e *entry) bool { return e.value.Topic == topic && !slices.Equal(e.Filters, filters) }
-	if slices.Equal(filters, start.Filters) && !slices.ContainsFunc(g.board, taken) {
+	taken := func(e *entry) bool { return e.value.Topic == topic && !slices.Equal(e.Filters, r.filters) }
+	if slices.Equal(r.filters, start.Filters) && !slices.ContainsFunc(g.board, taken) {
 		return topic
 	}
-	return topic + "/" + digest(filters)
+	return topic + "/" + r.digest()
 }
 
 // reportDroppedFilters warns if a member that is about to become active lacks filters that the group used before.
@@ -150,14 +153,15 @@ type partial struct {
 // partials maps the digest of a set of filters to the progress made with that set.
 type partials map[string]*partial
 
-func (p partials) add(e *entry) {
-	key := digest(e.Filters)
+// add notes the progress of record e, for some or all of its filters.
+func (p partials) add(e *entry, filters []string) {
+	key := digest(filters)
 	if known := p[key]; known != nil {
 		known.position.Join(e.position())
 		return
 	}
 	added := &partial{position: e.position()}
-	for _, text := range e.Filters {
+	for _, text := range filters {
 		if filter, err := wire.ParseFilter(text); err == nil {
 			added.filters = append(added.filters, filter)
 		}
@@ -176,12 +180,12 @@ func (p partials) covers(m *journal.Message) bool {
 }
 
 // replaces reports whether the shard's own progress record makes record e obsolete. If e has a filter that the current
-// member lacks, e is kept for the retention time, in case a member with that filter returns. If e has fewer filters, e is
-// kept until the current member has caught up.
+// member lacks, e is kept for the retention time, in case a member with that filter returns. If e has fewer filters, or reads
+// one from a later addition, e is kept until the current member has caught up.
 func (s *shard) replaces(now time.Time, e *entry) bool {
 	own := s.holder.options.Topics
 	switch {
-	case slices.Equal(e.Filters, own) || e.Shards != s.holder.token.Shards:
+	case slices.Equal(e.Filters, own) && slices.Equal(s.reading.shares(e), own) || e.Shards != s.holder.token.Shards:
 		return true
 	case includes(own, e.Filters):
 		return s.atEnd && s.cursor.Settle()

@@ -20,19 +20,21 @@ type group struct {
 	revision uint64 // the value table's revision when the board was last updated
 	board    board
 	starts   starts
+	rivals   rivals
 
 	shards [SharedShards]*shard // the shards that members at this peer have claimed
 	dealt  [SharedShards]*Member
 }
 
 // readBoard updates g.board, the local copy of the group's records, from the table of retained values. It does not read the
-// records from the log, because a log reader would block at every missing message.
-func (g *group) readBoard() {
+// records from the log, because a log reader would block at every missing message. It reports whether a record has changed.
+func (g *group) readBoard() (changed bool) {
 	log := g.peer.cfg.Log
 	for _, v := range log.ValueTable().Since(g.revision) {
 		if rest, ours := strings.CutPrefix(v.Topic, g.key); !ours || !strings.HasPrefix(rest, "/") {
 			continue
 		}
+		changed = true
 		e := g.board.take(new(log.MessageOf(v)))
 		if e == nil || e.Shard == startShard {
 			g.starts.stale = true
@@ -41,6 +43,7 @@ func (g *group) readBoard() {
 		}
 	}
 	g.revision = log.ValueTable().Revision()
+	return changed
 }
 
 // see updates the list of members and reassigns the shards.
@@ -97,8 +100,9 @@ func (g *group) member(id string) *Member {
 }
 
 func (g *group) tend(now time.Time) {
-	g.readBoard()
+	changed := g.readBoard()
 	g.tendStarts(now)
+	g.tendAdditions(now, changed)
 	for _, m := range g.members {
 		// After a partition, the group has settled on a definition with another number of shards than this member uses.
 		if m.token.admitted() && len(g.starts.all) == 1 && g.starts.current.Shards != m.token.Shards {
@@ -136,8 +140,9 @@ func (g *group) tendShard(now time.Time, i int) {
 			g.shards[i] = nil
 		}
 	case s.cursor != nil:
+		s.reportUnsureOrder()
 		s.saveIfDue(now)
-	case s.claimHasStood(now) && !g.roster.heldByOther(i, s.holder.token.ID) && len(g.starts.all) == 1:
+	case s.claimHasStood(now) && !g.roster.heldByOther(i, s.holder.token.ID) && len(g.starts.all) == 1 && !g.rivals.pending:
 		s.open(now)
 	}
 }

@@ -83,13 +83,13 @@ func summarize(b board, members roster) Summary {
 	sum.Temporary = start.Temporary
 	sum.Unread = b.unread(&start.record, sum.Filters)
 	for i := range start.Shards {
-		base, position := b.resume(&start.record, i, sum.Filters)
+		base, position := b.resume(&start.record, i, b.reading(&start.record, i, sum.Filters, byWallClock))
 		sum.Shards = append(sum.Shards, Progress{
 			Position: position.String(), Loss: base.Loss, Error: base.Error, Held: base.Held, Saved: b.savedAt(base),
 			GivenUp: b.lastGivenUp(i, func(e *entry) time.Time { return e.value.Published }),
 		})
 		if len(sum.Unread) > 0 {
-			_, position = b.resume(&start.record, i, sum.Unread)
+			_, position = b.resume(&start.record, i, b.reading(&start.record, i, sum.Unread, byWallClock))
 			sum.Shards[i].UnreadAt = position.String()
 		}
 	}

@@ -19,7 +19,7 @@ import (
 //	PREFIX HASH                     a member's token
 //	PREFIX HASH/start/START         a start record
 //	PREFIX HASH/SHARD/PEER          a peer's progress in a shard
-//	PREFIX HASH/SHARD/PEER/DIGEST   a peer's progress with filters that differ from the start record's
+//	PREFIX HASH/SHARD/PEER/DIGEST   a peer's progress with filters that differ from the start record's (see reading)
 const Prefix = "$hearsay/group/"
 
 // startShard is the value of record.Shard in a start record.
@@ -60,6 +60,8 @@ type record struct {
 	GivenUp storedGivenUp `json:"given_up,omitzero"` // Release 0.6.0 drops it.
 
 	Handover handover `json:"handover,omitzero"` // Release 0.6.0 neither writes nor reads it.
+
+	Added additions `json:"added,omitempty"` // Releases up to 0.7.0 drop it.
 }
 
 // attempt counts how often members have started to process one message.
@@ -110,7 +112,7 @@ func (b *board) take(value *journal.Message) *entry {
 
 func (e *entry) valid() bool {
 	_, err := journal.ParsePosition(e.Position)
-	return err == nil && (e.Shards == 1 || e.Shards == SharedShards) && startShard <= e.Shard && e.Shard < e.Shards
+	return err == nil && e.Added.valid() && (e.Shards == 1 || e.Shards == SharedShards) && startShard <= e.Shard && e.Shard < e.Shards
 }
 
 func (b board) where(wanted func(*entry) bool) board {
@@ -134,15 +136,15 @@ func (b board) newest() *entry {
 	return slices.MinFunc(b, func(x, y *entry) int { return cmp.Compare(age(&x.value, then), age(&y.value, then)) })
 }
 
-// resume returns where a member with the given filters continues in a shard. It considers the progress records that cover
-// all of those filters, ignoring filters that are new to the group. It returns the newest such record, and the merged
+// resume returns where a member with the given reading continues in a shard. It considers the progress records that cover
+// all of its filters, ignoring filters that are new to the group. It returns the newest such record, and the merged
 // position of all of them. If there is none, it returns the start record and its position.
-func (b board) resume(start *record, shard int, filters []string) (*record, *journal.Position) {
-	known := b.known(start, shard, filters)
+func (b board) resume(start *record, shard int, r reading) (*record, *journal.Position) {
+	known := b.known(start, shard, r.filters)
 	if planted.On(planted.IgnoreFilters) {
 		known = start.Filters
 	}
-	progress := b.where(func(e *entry) bool { return e.Shard == shard && e.follows(start.Start) && includes(e.Filters, known) })
+	progress := b.where(func(e *entry) bool { return e.Shard == shard && e.follows(start.Start) && includes(r.shares(e), known) })
 	if len(progress) == 0 {
 		return start, start.position()
 	}

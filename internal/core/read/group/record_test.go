@@ -128,7 +128,7 @@ func TestAShardResumesBehindTheRecordsOfItsStartAndFilters(t *testing.T) {
 		"only other filters":       {[]record{progress("y", "s", 0, nil, 9, 9), progress("x", "s", 0, all, 4, 4)}, "1 1"},
 		"more filters":             {[]record{progress("x", "s", 0, orders, 2, 7), progress("y", "s", 0, []string{"jobs", "orders"}, 4, 4)}, "4 7"},
 	} {
-		_, position := boardOf(written(c.records...)).resume(&start, 0, orders)
+		_, position := boardOf(written(c.records...)).resume(&start, 0, reading{filters: orders})
 		if got := marks(t, position.String()); got != c.want {
 			t.Errorf("%s: it resumes behind %s, want %s", name, got, c.want)
 		}

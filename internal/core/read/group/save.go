@@ -88,7 +88,7 @@ func (s *shard) save(now time.Time, urgent bool) error {
 	r := record{
 		Group: g.name, Shards: s.holder.token.Shards, Shard: s.index, Start: s.start, Filters: s.holder.options.Topics, Peer: g.peer.cfg.Name,
 		Position: s.positionText(now), Loss: s.untold, Attempts: s.attempts, Error: s.holder.lastError, Held: !s.yielding,
-		GivenUp: s.givenUp.store(now), Handover: s.handover(now),
+		GivenUp: s.givenUp.store(now), Handover: s.handover(now), Added: s.reading.added,
 	}
 	for i := range s.pending {
 		r.add(s.pending[i].shown)
@@ -119,7 +119,8 @@ func (s *shard) save(now time.Time, urgent bool) error {
 // old records are either superseded by that record or based on another start record.
 func (s *shard) removeCovered(now time.Time) {
 	g := s.group
-	if len(g.starts.all) != 1 || g.roster.heldByOther(s.index, s.holder.token.ID) {
+	mayLose := g.rivals.pending || s.yielding // Another record may have an earlier addition.
+	if len(g.starts.all) != 1 || mayLose || g.roster.heldByOther(s.index, s.holder.token.ID) {
 		return
 	}
 	for _, e := range slices.Clone(g.board) {

@@ -61,6 +61,7 @@ type shard struct {
 	yielding  bool
 
 	start    string            // the ID of the start record on which the position is based
+	reading  reading           // what the position is valid for
 	topic    string            // the topic of its record
 	partials partials          // what members with other filters have handled
 	cursor   *readers.Reader   // nil until the shard is opened
@@ -105,14 +106,15 @@ func (s *shard) claimHasStood(now time.Time) bool {
 func (s *shard) open(now time.Time) {
 	g := s.group
 	start := g.starts.current
-	base, position := g.board.resume(start, s.index, s.holder.options.Topics)
+	s.reading = g.board.reading(start, s.index, s.holder.options.Topics, g.rivals.earlier)
+	base, position := g.board.resume(start, s.index, s.reading)
 	s.start = start.Start
-	s.topic = g.recordTopic(start, s.index, s.holder.options.Topics)
+	s.topic = g.recordTopic(start, s.index, s.reading)
 	s.position = position
 	s.partials = partials{}
 	for _, e := range g.board {
-		if e.Shard == s.index && e.follows(s.start) && !includes(e.Filters, s.holder.options.Topics) {
-			s.partials.add(e)
+		if e.Shard == s.index && e.follows(s.start) && !includes(s.reading.shares(e), s.reading.filters) {
+			s.partials.add(e, s.reading.shares(e))
 		}
 	}
 	s.untold = base.Loss
@@ -158,8 +160,8 @@ func (s *shard) withOwnAttempts(others []attempt) []attempt {
 func (s *shard) join(e *entry) {
 	switch {
 	case s.cursor == nil || !e.follows(s.start) || e.value.Topic == s.topic:
-	case !includes(e.Filters, s.holder.options.Topics):
-		s.partials.add(e)
+	case !includes(s.reading.shares(e), s.reading.filters):
+		s.partials.add(e, s.reading.shares(e))
 	default:
 		now := s.group.peer.cfg.Log.Now()
 		s.position.JoinWritten(e.position(), now.Add(-age(&e.value, now)))

@@ -176,7 +176,7 @@ func TestRecordsWithOtherFiltersNeverShareATopic(t *testing.T) {
 		plain           bool
 	}{{plain, ordersOnly, ordersOnly, true}, {"another", withRefunds, ordersOnly, true}, {plain, withRefunds, ordersOnly, false}, {plain, withRefunds, withRefunds, false}} {
 		g.board = board{{record: record{Filters: c.stored}, value: journal.Message{Topic: c.topic}}}
-		if got := g.recordTopic(start, 0, c.filters); (got == plain) != c.plain {
+		if got := g.recordTopic(start, 0, reading{filters: c.filters}); (got == plain) != c.plain {
 			t.Errorf("%+v: the topic is %s", c, got)
 		}
 	}

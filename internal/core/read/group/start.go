@@ -31,12 +31,20 @@ type starts struct {
 	placing   []placing // one entry for each start record, while this peer chooses among them
 }
 
-// placing is the state for converting the creation time of a start record to this peer's clock, so that competing start
-// records can be ordered.
+// placing is the state for converting the creation time of a position to this peer's clock, so that competing start records or
+// additions can be ordered.
 type placing struct {
-	start  *entry
-	cursor journal.Reader
-	made   time.Time // the result by this peer's clock; zero if the time cannot be converted
+	start   *entry    // the start record that has the position; nil for an addition
+	written time.Time // the creation time by the clock of the position's writer
+	cursor  journal.Reader
+	made    time.Time // the result by this peer's clock; zero if the time cannot be converted
+}
+
+// newPlacing begins to convert the creation time of a valid position.
+func newPlacing(now time.Time, log *journal.Log, text string) placing {
+	position, _ := journal.ParsePosition(text)
+	written := position.Made // Resume changes the position.
+	return placing{written: written, cursor: log.Resume(now, &position, true)}
 }
 
 // temporary reports whether the group has at least one start record, and all are temporary.
@@ -115,10 +123,17 @@ func (g *group) chooseStart(now time.Time) (chosen bool) {
 // information from the neighbors.
 func (s *starts) place(now time.Time, log *journal.Log) (done bool) {
 	for _, e := range s.all[len(s.placing):] {
-		s.placing = append(s.placing, placing{start: e, cursor: log.Resume(now, e.position(), true)})
+		p := newPlacing(now, log, e.Position)
+		p.start = e
+		s.placing = append(s.placing, p)
 	}
-	for i := range s.placing {
-		p := &s.placing[i]
+	return placeAll(s.placing, log)
+}
+
+// placeAll continues the conversions, and reports whether all are done.
+func placeAll(list []placing, log *journal.Log) (done bool) {
+	for i := range list {
+		p := &list[i]
 		log.Read(&p.cursor, nil, 0)
 		shift, known, placed := p.cursor.Placement()
 		if !placed {
@@ -128,7 +143,7 @@ func (s *starts) place(now time.Time, log *journal.Log) (done bool) {
 			shift = 0
 		}
 		if known {
-			p.made = p.start.position().Made.Add(shift)
+			p.made = p.written.Add(shift)
 		}
 	}
 	return true
