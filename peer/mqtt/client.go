@@ -47,6 +47,8 @@ type client struct {
 	maxPacket     uint32        // the client's Maximum Packet Size
 	noProblemInfo bool          // The client wants no Reason String in acknowledgements.
 
+	hasReturned bool // A live client with this ID was displaced just before this connection began; see twins.go.
+
 	connection roster.Connection
 	opened     time.Time     // when the server admitted the connection, by the node's clock
 	writer     dating.Writer // identifies this connection and numbers its retained messages
@@ -95,11 +97,8 @@ func (s *Server) serve(k socket) {
 	c.shares.init(c)
 	c.foreignBridge.client = c
 
-	hungUp := make(chan struct{})
-	context.AfterFunc(c.ctx, func() {
-		c.hangUp()
-		close(hungUp)
-	})
+	hungUp := make(chan bool, 1)
+	context.AfterFunc(c.ctx, func() { hungUp <- c.hangUp() })
 	err := c.connect()
 	if err == nil {
 		c.startBacklogs()
@@ -112,14 +111,26 @@ func (s *Server) serve(k socket) {
 	if r, ok := errors.AsType[*refusal](context.Cause(c.ctx)); ok {
 		c.refused(r)
 	}
+	if c.isDisplacedByTwin() {
+		c.warnOfTwin()
+	}
 	c.finish()
-	<-hungUp
+	halfClosed := <-hungUp
 	s.pendingLogins.remove(k.raw)
+	if halfClosed {
+		c.watchDisplaced()
+	}
 }
 
-// hangUp sends the client the reason why its connection ends, if MQTT allows that, and closes the socket.
-func (c *client) hangUp() {
+// hangUp sends the client the reason why its connection ends, if MQTT allows that, and closes the socket. It closes only
+// the sending half for a displaced worker, and then reports true. The caller must call watchDisplaced in that case.
+func (c *client) hangUp() (halfClosed bool) {
 	c.outbound.wake()
+	half, canHalfClose := c.socket.Conn.(interface{ CloseWrite() error })
+	watch := canHalfClose && c.isDisplacedWorker()
+	if watch {
+		c.input.interrupt() // Otherwise the reader goroutine would consume the client's reaction.
+	}
 	r, refused := errors.AsType[*refusal](context.Cause(c.ctx))
 	if r == errStopping {
 		c.will.publish() // Publish the will first. Otherwise it could arrive after the messages that the client publishes at its next peer.
@@ -130,12 +141,16 @@ func (c *client) hangUp() {
 		c.answer(&packet.Packet{Type: packet.Disconnect}, r)
 	}
 	c.out.flush(0)
+	if watch && half.CloseWrite() == nil {
+		return true
+	}
 	// Closing a socket that has unread bytes resets the connection, and the client may then not receive the reason code.
-	if half, ok := c.socket.Conn.(interface{ CloseWrite() error }); ok && refused && c.input.ended.Load() && half.CloseWrite() == nil {
+	if canHalfClose && refused && c.input.ended.Load() && half.CloseWrite() == nil {
 		_, _ = io.Copy(io.Discard, c.socket.Conn) // The abort timer limits this read.
 	}
 	_ = c.socket.Close() // The connection is over, so an error does not matter.
 	_ = c.socket.raw.Close()
+	return false
 }
 
 // finish cleans up after a connection has ended. It saves the session, and publishes the will if that is due.

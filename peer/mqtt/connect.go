@@ -98,6 +98,7 @@ func (c *client) open(p, connack *packet.Packet) error {
 	}
 	// Read the stored sessions and wills first, so that this connection gets a higher number than the client's earlier ones.
 	s.onLoop(s.followRecords)
+	c.hasReturned = s.displaced.takeReturn(c.id)
 	previous, err := s.admit(c)
 	if err != nil {
 		return err

@@ -48,9 +48,17 @@ func (in *input) Read(b []byte) (int, error) {
 		in.deadline = time.Now().Add(c.keepAlive)
 		_ = c.socket.SetReadDeadline(in.deadline) // If this fails, Read fails too.
 	}
+	if c.ctx.Err() != nil { // The new deadline may have undone interrupt.
+		return 0, errBroken
+	}
 	n, err := in.socket.Read(b)
 	c.server.counts.in.bytes.Add(uint64(n))
 	return n, err
+}
+
+// interrupt ends the current read without closing the socket. Any goroutine may call it, after the client's context has ended.
+func (in *input) interrupt() {
+	_ = in.client.socket.SetReadDeadline(time.Unix(1, 0)) // If this fails, Read fails too.
 }
 
 // read reads one packet. The error is a refusal, or errBroken.

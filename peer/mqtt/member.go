@@ -83,6 +83,7 @@ func (m *member) run(ctx context.Context) {
 	}
 	defer w.Close()
 	m.worker.Store(w)
+	c.shares.hasJoined.Store(true)
 	if c.server.maxAttempts() > 0 {
 		m.onLoop((*group.Member).CountCrashes)
 		defer m.countCrash()

@@ -34,11 +34,11 @@ func (s *Server) maxAttempts() int { return cmp.Or(s.cfg.MaxAttempts, defaultMax
 
 // hasCrashed reports whether the connection has ended because the client failed.
 // A new connection with the same client ID counts as a crash too.
-// That is what the server sees if a client crashes and restarts before its Keep Alive expires.
+// That is what the server sees if a client crashes and restarts before its Keep Alive expires. The exception is in twins.go.
 func (c *client) hasCrashed() bool {
 	why := context.Cause(c.ctx)
 	if r, refused := errors.AsType[*refusal](why); refused {
-		return r.cause == causeKeepAlive || r.cause == causeStalled || r.cause == causeTakenOver
+		return r.cause == causeKeepAlive || r.cause == causeStalled || r.cause == causeTakenOver && !c.isDisplacedByTwin()
 	}
 	return errors.Is(why, errBroken)
 }

@@ -34,6 +34,7 @@ const (
 	causeUnavailable cause = "unavailable"
 	causeCopies      cause = "copies"
 	causeTakenOver   cause = "taken-over"
+	causeSharedID    cause = "shared-id"
 	causeDeclared    cause = "declared-dead"
 	causeUnretained  cause = "unretained"
 	causeSkipped     cause = "skipped"

@@ -47,6 +47,7 @@ type Server struct {
 	urls          []string
 	pendingLogins pendingLogins
 	pauseDetector pauseDetector
+	displaced     displaced
 
 	ctx     context.Context
 	stop    context.CancelCauseFunc

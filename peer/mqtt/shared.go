@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"hearsay/internal/core/mqtt/packet"
@@ -27,6 +28,8 @@ type shares struct {
 
 	// suspect is a semaphore. It lets only one message that may crash the client be in flight at a time; see poison.go.
 	suspect chan struct{}
+
+	hasJoined atomic.Bool // The connection has had a member.
 
 	// outbound.mu guards members, because the list must change together with the client's filters.
 	members []*member
