@@ -12,6 +12,7 @@ func (v *services) newGroups(cfg *Config) *group.Peer {
 	mesh := v.shell.Mesh
 	return group.NewPeer(group.Config{
 		Self: mesh.TransientSelf(), Name: cfg.Name, Log: mesh.Log(), Presence: v.presence.state, Retain: cfg.Retain,
+		ValuesDamaged: v.reading.folder.ValuesDamaged(),
 		HasValues: func() bool {
 			return mesh.ValueState() == journal.ValuesComplete || mesh.ValueState() == journal.ValuesAlone
 		},

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/read/readers"
 	"hearsay/internal/core/send/outbox"
 	"hearsay/internal/core/wire"
 )
@@ -85,6 +86,8 @@ func (g *group) saveAddedFilters(now time.Time, m *Member) (saved bool, err erro
 			Group: g.name, Shards: start.Shards, Shard: i, Start: start.Start, Filters: wanted, Peer: g.peer.cfg.Name,
 			Position: position.String(), Loss: base.Loss, Attempts: base.Attempts, Added: read.added,
 		}
+		addsAgain := g.mayHaveLostRecords(start.Temporary)
+		r.Gap = r.Gap || addsAgain
 		err := g.peer.set(now, g.name, outbox.Post{Topic: g.recordTopic(start, i, read), Text: r.text(), Transient: start.Temporary})
 		if errors.Is(err, outbox.ErrBusy) {
 			return false, nil
@@ -93,6 +96,9 @@ func (g *group) saveAddedFilters(now time.Time, m *Member) (saved bool, err erro
 			return false, fmt.Errorf("%w: the position of its new filters cannot be saved: %w", ErrNotAdmitted, err)
 		}
 		m.savedShards |= 1 << i
+		if addsAgain {
+			m.noteLoss(readers.Losses{Gaps: 1}, journal.GapDamaged)
+		}
 	}
 	return saved, nil
 }

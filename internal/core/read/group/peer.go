@@ -30,6 +30,9 @@ type Config struct {
 	Presence *presence.State // the caller must keep the view of presence current while Peer.Active is true
 	Retain   time.Duration
 
+	// ValuesDamaged is true if the peer found damage in its saved values when it started. Any record may have been among them.
+	ValuesDamaged bool
+
 	// HasValues reports whether the value table has the values of all reachable peers.
 	HasValues func() bool
 	// Set queues a retained value for publishing. If it returns outbox.ErrBusy, the Peer retries later.

@@ -51,8 +51,9 @@ type record struct {
 	// Only start records use this field.
 	Temporary bool `json:"temporary,omitempty"` // the group is deleted when its last member leaves
 
+	Loss // losses before Position that no member has acknowledged yet
+
 	// Only progress records use these fields.
-	Loss               // losses before Position that no member has acknowledged yet
 	Attempts []attempt `json:"attempts,omitempty"` // attempt counts of unacknowledged messages
 	Error    string    `json:"error,omitempty"`    // the holder's last error
 	Held     bool      `json:"held,omitempty"`     // the member still held the shard, and was not releasing it

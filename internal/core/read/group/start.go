@@ -218,15 +218,24 @@ func (g *group) found(now time.Time, m *Member) error {
 	}
 	return m.writeOnce(func() error {
 		o := &m.options
+		// The group may have existed before: some of its progress records remain, or all of its records may have been destroyed.
+		// The gap is part of the record, so a later member gets it if this one leaves before its first message.
+		restarts := len(g.board) > 0 || g.mayHaveLostRecords(o.Temporary)
 		err := g.setStart(now, &record{
 			Group: g.name, Shards: m.token.Shards, Shard: startShard, Start: m.token.ID, Filters: o.Topics, Peer: g.peer.cfg.Name,
-			Position: m.position, Temporary: o.Temporary,
+			Position: m.position, Temporary: o.Temporary, Loss: Loss{Gap: restarts},
 		})
-		if err == nil && len(g.board) > 0 { // The group has earlier progress records, so its start record was lost.
+		if err == nil && restarts {
 			m.lose(readers.Losses{Gaps: 1}, journal.GapDamaged)
 		}
 		return err
 	})
+}
+
+// mayHaveLostRecords reports whether a record that this peer lacks may have been destroyed, rather than never written. The records
+// of a temporary group are not meant to outlive a peer.
+func (g *group) mayHaveLostRecords(temporary bool) bool {
+	return g.peer.cfg.ValuesDamaged && !temporary
 }
 
 // writeOnce calls write to save a start record, unless this member has already saved one. The record appears in group.board

@@ -62,6 +62,7 @@ type Folder struct {
 	// valuesWritten is when the restored values were last saved. It is zero if no values were restored, or once WarnOfOldValues
 	// has warned.
 	valuesWritten time.Time
+	valuesDamaged bool // the files of kept values were damaged at startup
 }
 
 // findings counts what the node found in its data folder at startup.

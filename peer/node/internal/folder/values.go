@@ -32,12 +32,16 @@ func (r *contents) note(record *segment.Record) {
 	}
 }
 
+// ValuesDamaged reports whether startup found damage in the files of kept values.
+func (f *Folder) ValuesDamaged() bool { return f != nil && f.valuesDamaged }
+
 // logValues logs the problems that startup has found with the saved values.
 func (f *Folder) logValues(now time.Time, r *contents) {
 	bytes, missing := r.foundValues.Damage()
 	f.found.DamagedBytes += bytes
 	f.found.MissingSegments += missing
-	if bytes > 0 || missing > 0 {
+	f.valuesDamaged = bytes > 0 || missing > 0
+	if f.valuesDamaged {
 		f.shell.Log.Warn("the files of kept values are damaged: the intact values are restored, and neighbors are asked for the rest; until one answers, values may be missing or old. Check the disk",
 			"folder", filepath.Join(f.cfg.Path, valuefile.Folder), "damaged_bytes", bytes, "missing_segments", missing)
 	}
