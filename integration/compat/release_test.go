@@ -128,6 +128,7 @@ func withLettersAndHolds(t *testing.T, old, current build) {
 	bothWays(t, "dead letters of a bridge", old, current, bridgeLettersOpen)
 	bothWays(t, "dead letters of a shared subscription", old, current, shareLettersOpen)
 	bothWays(t, "segments with holds", old, current, holdsOpen)
+	bothWays(t, "an added filter of a group", old, current, anAddedFilterContinues)
 }
 
 func withValueFiles(t *testing.T, old, current build) {
