@@ -34,16 +34,14 @@ import (
 func TestTheFirstTracesInTheJaegerOfCompose(t *testing.T) {
 	nightly.Only(t)
 	s := startStack(t)
-	var status control.Status
-	eventually(t, "six peers have a tree", func() bool {
-		_ = json.Unmarshal(get(t, s.lab+"/api/status"), &status) // the lab may not answer yet
-		eager := slices.DeleteFunc(slices.Clone(status.Links), func(l watch.Link) bool { return !l.Eager })
-		return status.Figures.Peers == 6 && status.Figures.Meshed && len(eager) == 5
-	})
-	time.Sleep(5 * time.Second) // peers still change their parents during the first beacons
+	s.awaitTree()
+	p := (&lab{t: t, url: s.jaeger}).open(screen{width: 1100, height: 900})
+	eval[bool](p, `(localStorage.spanNameColumnWidth = "0.34", true)`) // as if dragged, so that the names of dials fit
+	status := s.awaitTree()                                            // again, because peers change their parents during the first beacons
 
-	p := (&lab{t: t, url: "about:blank"}).open(screen{width: 1100, height: 900})
-	sent := s.compose("exec", "--no-TTY", "peer", "/peer", "send", "--jaeger", s.jaeger, "hello")
+	// A message from a leaf takes the most hops.
+	leaf := peerWithMost(status, func(l watch.Link, n int) bool { return !l.Eager && (l.From == n || l.To == n) })
+	sent := s.docker("exec", s.project+"-"+leaf, "/peer", "send", "--jaeger", s.jaeger, "hello")
 	message := regexp.MustCompile(`http://\S+`).FindString(sent)
 	eventually(t, "Jaeger has the message at six peers", func() bool {
 		return strings.Count(string(get(t, strings.Replace(message, "/trace/", "/api/traces/", 1))), `"serviceName"`) == 6
@@ -51,7 +49,8 @@ func TestTheFirstTracesInTheJaegerOfCompose(t *testing.T) {
 	wantMessage(t, p.openTrace(message), 6)
 	p.keepTrace("jaeger-message")
 
-	victim := status.Peers[slices.IndexFunc(status.Peers, func(p watch.PeerView) bool { return p.Root })].Name
+	// The peers that have dialled the victim replace those links.
+	victim := peerWithMost(status, func(l watch.Link, n int) bool { return l.To == n })
 	s.docker("kill", s.project+"-"+victim)
 	var kill string
 	eventually(t, "the lab's log links to the kill's trace, and Jaeger has it", func() bool {
@@ -63,13 +62,27 @@ func TestTheFirstTracesInTheJaegerOfCompose(t *testing.T) {
 	p.keepTrace("jaeger-kill")
 }
 
+// peerWithMost returns the name of the peer for which the most links count. It never chooses the root.
+func peerWithMost(status *control.Status, counts func(link watch.Link, peer int) bool) (name string) {
+	most := -1
+	for _, p := range status.Peers {
+		links := slices.DeleteFunc(slices.Clone(status.Links), func(l watch.Link) bool { return !counts(l, p.Number) })
+		if !p.Root && len(links) > most {
+			most = len(links)
+			name = p.Name
+		}
+	}
+	return name
+}
+
 // keepTrace takes a picture of the open trace, from its title to its last row, if -pictures names a folder.
 func (p *page) keepTrace(name string) {
 	p.t.Helper()
 	if *pictures == "" {
 		return
 	}
-	p.click(".TracePageHeader--detailToggle") // hides the overview, which repeats the bars
+	// Hide the overview, which repeats the bars. A click by the mouse would leave the title underlined.
+	eval[bool](p, `(document.querySelector(".TracePageHeader--titleLink").click(), true)`)
 	p.sleep(time.Second)
 	edges := eval[[]int](p, `[
 		document.querySelector(".TracePageHeader").getBoundingClientRect().top,
@@ -120,6 +133,19 @@ func buildImage(t *testing.T, root, program string) string {
 	must(t, err)
 	t.Cleanup(remove)
 	return name
+}
+
+// awaitTree waits until the six peers are one mesh with five eager links.
+func (s *stack) awaitTree() *control.Status {
+	s.t.Helper()
+	var status control.Status
+	eventually(s.t, "six peers have a tree", func() bool {
+		status = control.Status{}
+		_ = json.Unmarshal(get(s.t, s.lab+"/api/status"), &status) // the lab may not answer yet
+		eager := slices.DeleteFunc(slices.Clone(status.Links), func(l watch.Link) bool { return !l.Eager })
+		return status.Figures.Peers == 6 && status.Figures.Meshed && len(eager) == 5
+	})
+	return &status
 }
 
 func (s *stack) compose(args ...string) string {

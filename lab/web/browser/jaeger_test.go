@@ -55,10 +55,10 @@ func wantMessage(t *testing.T, rows []jaegerRow, peers int) {
 	}
 }
 
-// wantKill wants a fault's trace to show that a neighbor lost the killed peer.
+// wantKill wants a fault's trace to show, in a neighbor's own row, that it lost the killed peer.
 func wantKill(t *testing.T, rows []jaegerRow, killed string) {
 	t.Helper()
-	isLoss := func(row jaegerRow) bool { return strings.Contains(row.Operation, "lost "+killed) }
+	isLoss := func(row jaegerRow) bool { return row.Operation == row.Service+" lost "+killed }
 	if !strings.HasPrefix(rows[0].Operation, "fault ") || !slices.ContainsFunc(rows, isLoss) {
 		t.Errorf("want a fault, and the loss of %s: %+v", killed, rows)
 	}

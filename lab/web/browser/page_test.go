@@ -105,7 +105,7 @@ func TestKillFromTheButton(t *testing.T) {
 	}
 	p.drawn(5)
 	p.until("a heal time", `/\d (ms|s)/.test(document.getElementById("figure-healed").textContent)`)
-	p.until("told how it went", `document.getElementById("outcome").textContent.includes("Healed ")`)
+	p.until("told how it went", `document.getElementById("outcome").textContent.includes("healed in ")`)
 	p.click("#tab-heals")
 	p.until("heals", `document.querySelectorAll("#list .item").length > 0`)
 	p.until("a heal with its cause", `[...document.querySelectorAll("#list .item")].some((r) => r.textContent.includes("kill 4"))`)
@@ -137,9 +137,9 @@ func TestALateAnswer(t *testing.T) {
 	p.click(dot(4))
 	p.click("#do-kill")
 	const told = `document.getElementById("outcome").textContent`
-	p.until("told how it went", told+`.includes("Healed ")`)
+	p.until("told how it went", told+`.includes("healed in ")`)
 	p.until("answered", `window.answer?.() ?? window.answered`)
-	if text := eval[string](p, told); !strings.Contains(text, "Healed ") {
+	if text := eval[string](p, told); !strings.Contains(text, "healed in ") {
 		t.Errorf("in the end the page says %q", text)
 	}
 	p.quiet()

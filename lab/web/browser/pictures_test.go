@@ -110,7 +110,10 @@ func startLocal(t *testing.T, peers int) *lab {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f, err := local.New(fleet.Config{Env: []string{"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT=" + w.Endpoint(), "OTEL_BSP_SCHEDULE_DELAY=100"}})
+	f, err := local.New(fleet.Config{
+		Flags: map[string]string{"links": "2"}, // as in `lab up`
+		Env:   []string{"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT=" + w.Endpoint(), "OTEL_BSP_SCHEDULE_DELAY=100"},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

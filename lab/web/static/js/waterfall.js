@@ -40,9 +40,9 @@ function nameOf(resource) {
 export function waterfall(spans, open) {
   const start = Math.min(...spans.map((s) => s.start_us));
   const end = Math.max(...spans.map((s) => s.end_us), start + 1);
-  // The lab writes a fault's trace alone. Its rows are told apart by their names, and not by their peers.
+  // The name of each step in a fault's trace contains its peer, so these rows need no column for the peer.
   const steps = spans.filter(stepOf).length;
-  const rows = tree(steps ? spans.toSorted((a, b) => a.end_us - b.end_us) : spans).slice(0, most);
+  const rows = tree(spans).slice(0, most);
   const axis = linear((end - start) / 1000);
   const ids = new Set(spans.map((s) => s.id));
   const absent = new Set(spans.map((s) => s.parent).filter((id) => id && !ids.has(id)));
@@ -68,13 +68,15 @@ function spanCells(s, depth, start, axis) {
   ];
 }
 
-/** stepCells is a row of a fault's trace. Many steps begin with the fault, so their ends give the order and the time. */
+/** stepCells is a row of a fault's trace. Many steps begin with the fault, so the row shows the time of the step's end. */
 function stepCells(s, depth, start, axis) {
   const { "hearsay.reason": reason, "hearsay.outcome": outcome } = s.attributes;
   const why = saidOfReason(s.error || reason);
   const failed = s.error || (outcome && outcome !== "linked");
+  const name = el(depth ? "span.step" : "b.step", {}, plain(s.name), why ? el("span.dim", {}, ` (${why})`) : null);
+  name.style.paddingLeft = Math.max(0, depth - 1) + "em"; // a dial stands beneath the loss that caused it
   return [
-    el(depth ? "span.step" : "b.step", {}, plain(s.name), why ? el("span.dim", {}, ` (${plain(why)})`) : null),
+    name,
     lane(s, start, axis, failed ? "failed" : kind({ name: stepOf(s) || s.name })),
     el("span.took", { title: "from the fault until this was over" }, span((s.end_us - start) / 1000)),
   ];
