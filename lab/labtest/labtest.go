@@ -1,5 +1,5 @@
-// Package labtest gives Go tests a mesh of real peers to break: processes on this machine, containers, or the replicas
-// of a compose project, each addressed by its number.
+// Package labtest gives Go tests a mesh of real peers to break: processes on this machine, containers, the replicas of a
+// compose project, or containers that Testcontainers started. Each is addressed by its number.
 //
 //	func TestMain(m *testing.M) {
 //		labtest.Main() // the peers are this test binary in another role

@@ -31,6 +31,7 @@ func Attach(ctx context.Context, cfg Config) (*Fleet, error) {
 
 func (f *Fleet) attach(ctx context.Context) error {
 	f.project = f.cfg.Project
+	f.attached = true
 	f.Attached()
 	found, err := f.replicas(ctx)
 	if err != nil {
@@ -75,6 +76,9 @@ type replica struct {
 
 // replicas are the project's peers, those that have ended too. Without a project they are those of all.
 func (f *Fleet) replicas(ctx context.Context) (found []replica, err error) {
+	if len(f.adopted) > 0 {
+		return f.adoptedReplicas(ctx)
+	}
 	which := make(client.Filters).Add("label", labelService+"="+service)
 	if f.project != "" {
 		which.Add("label", labelProject+"="+f.project)
@@ -117,19 +121,24 @@ func (f *Fleet) join(ctx context.Context, p *place, paused bool) error {
 	if err := r.locate(ctx); err != nil {
 		return fmt.Errorf("%s: %w", p.Info.Name, err)
 	}
+	// The helper must be listening before the run begins. From then on each message is expected at this peer, and one that
+	// arrived unobserved would count as lost.
+	r.early.hold()
 	helper, err := r.help(ctx)
 	if err != nil {
 		return err
 	}
 	r.talk = helper
-	f.Began(p, r, r.number)
-	if !f.Network.Whole() {
-		if err := f.Obey(ctx); err != nil {
-			return err
-		}
+	if _, err := helper.agent.Do(ctx, hook.Request{Do: hook.DoGo}); err != nil {
+		r.release()
+		return fmt.Errorf("the helper of %s: %w", p.Info.Name, err)
 	}
-	_, err = helper.agent.Do(ctx, hook.Request{Do: hook.DoGo})
-	return err
+	f.Began(p, r, r.number)
+	r.early.release()
+	if !f.Network.Whole() {
+		return f.Obey(ctx)
+	}
+	return nil
 }
 
 const followEvery = time.Second
@@ -138,7 +147,7 @@ const followEvery = time.Second
 func (f *Fleet) followEngine(ctx context.Context) {
 	for f.Sleep(ctx, followEvery) == nil {
 		f.Doing.Lock()
-		if f.project != "" {
+		if f.attached {
 			f.followReplicas(ctx)
 		}
 		f.followCompanions(ctx)

@@ -18,7 +18,7 @@ const (
 )
 
 // Saves reports whether each peer has a data folder: see fleet.Saves.
-func (f *Fleet) Saves() bool { return f.cfg.Data && f.project == "" }
+func (f *Fleet) Saves() bool { return f.cfg.Data && !f.attached }
 
 // giveData mounts a peer's volume in its container. Docker creates the volume for the peer's first run.
 func (f *Fleet) giveData(o *client.ContainerCreateOptions, peer string) {

@@ -1,9 +1,10 @@
-// Package docker runs a fleet of peers in containers: those of a compose project that runs already, or containers of
-// its own. It speaks with the Docker engine's API alone, needs no compose and no tool in any image, and touches
+// Package docker runs a fleet of peers in containers: those of a compose project that runs already, those that it adopts
+// by their IDs, or containers of its own. It speaks with the Docker engine's API alone, needs no compose and no tool in any image, and touches
 // nothing of the machine's own network: faults are made in the peers' network namespaces, by a helper (see peer/hook)
 // that is one more container of the peers' image in each.
 //
 //	compose's peers   a helper each: it tells what happens by the peer's API, and filters
+//	adopted peers     the same
 //	our own           talk with us by their standard streams, as local ones do; helpers come with the first cut
 //	foreign ones      likewise, in plain lines: see interpreter
 //
@@ -59,7 +60,7 @@ type Fleet struct {
 	cfg     Config
 	docker  *client.Client
 	labels  map[string]string // of all that is ours
-	project string            // that we attached to; empty: the containers are ours
+	project string            // the compose project that we attached to, if any
 	network string            // of our own containers
 	key     []byte            // their key file; nil for an open mesh
 	foreign bool              // they are of another system
@@ -67,6 +68,9 @@ type Fleet struct {
 	keeper  *keeper           // of ours
 	noDelay string            // why nothing can be made late
 	stale   bool              // a peer was reconnected, and not all helpers have the new rules
+
+	attached bool     // the containers are not ours: they are compose's, or adopted
+	adopted  []string // the IDs of the adopted containers, in the order of their peers' numbers; under Doing
 
 	companions companions
 
@@ -92,7 +96,7 @@ func (f *Fleet) Can(k fleet.FaultKind) error {
 }
 
 func (f *Fleet) Begin(ctx context.Context, all []*place) error {
-	if f.project != "" {
+	if f.attached {
 		return base.Each(all, startsAtOnce, func(p *place) error { return f.beginReplica(ctx, p) })
 	}
 	err := base.Each(all, startsAtOnce, func(p *place) error { return f.beginOwn(ctx, p) })
@@ -122,7 +126,7 @@ func (f *Fleet) Obey(ctx context.Context) error {
 	return errors.Join(err, f.cutCompanions(ctx))
 }
 
-// Close removes all helpers, and with them all cuts. Containers that are ours end; compose's go on.
+// Close removes all helpers, and with them all cuts. Containers that are ours end; the others go on.
 func (f *Fleet) Close() error {
 	f.stop()
 	f.follow.Wait()
@@ -134,7 +138,7 @@ func (f *Fleet) Close() error {
 	}
 	mended := f.mend()
 	err := base.Each(all, startsAtOnce, func(p *place) error {
-		if f.project == "" {
+		if !f.attached {
 			p.Run.will("stop")
 			f.remove(p.Key)
 		}
@@ -152,7 +156,7 @@ func (f *Fleet) mend() error {
 	defer cancel()
 	broken := !f.Network.Whole()
 	f.Network = fleet.Network{}
-	if broken && f.project != "" {
+	if broken && f.attached {
 		return f.Obey(ctx)
 	}
 	return f.cutCompanions(ctx)

@@ -148,8 +148,11 @@ func (f *Fleet) letGo(ctx context.Context, p *place) error {
 	return nil
 }
 
-// beginReplica starts a container of the compose project, which keeps it.
+// beginReplica starts an adopted container, or one of the compose project. Its owner keeps it.
 func (f *Fleet) beginReplica(ctx context.Context, p *place) (err error) {
+	if p.Key == "" && f.project == "" {
+		return fleet.Cannot("these containers are adopted, so the lab creates none: start %s yourself, and adopt it", p.Info.Name)
+	}
 	if p.Unreachable {
 		return fleet.Cannot("only containers that the lab starts can be made unreachable, not those of a compose project")
 	}

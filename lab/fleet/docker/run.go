@@ -37,6 +37,9 @@ type run struct {
 	dated    sync.Once
 	endedAt  time.Time // when it was first seen to have ended
 
+	startedAt string      // when the engine started the container
+	early     earlyEvents // of its helper
+
 	mu       sync.Mutex
 	helper   *session   // if there is one
 	sessions []*session // all that there are
@@ -171,6 +174,7 @@ func (r *run) locate(ctx context.Context) error {
 	if endpoint == nil {
 		return errors.New("it is in no network")
 	}
+	r.startedAt = c.State.StartedAt
 	r.mac = endpoint.MacAddress.String()
 	r.endpoint = endpoint.EndpointID
 	r.fleet.Mu.Lock()
@@ -191,7 +195,11 @@ func helperOptions(image, beside, api string) client.ContainerCreateOptions {
 		Config: &container.Config{
 			Image: image, Entrypoint: []string{"/peer", "hand"}, Env: []string{"PEER_HTTP=" + api}, User: "0",
 		},
-		HostConfig: &container.HostConfig{NetworkMode: container.NetworkMode("container:" + beside), CapAdd: []string{"NET_ADMIN"}},
+		HostConfig: &container.HostConfig{
+			NetworkMode: container.NetworkMode("container:" + beside), CapAdd: []string{"NET_ADMIN"},
+			// The lab reads a helper's output, which has a line for each delivery. A log of it would grow without limit.
+			LogConfig: container.LogConfig{Type: "none"},
+		},
 	}
 }
 
@@ -214,7 +222,7 @@ func (r *run) help(ctx context.Context) (*session, error) {
 	if f.foreign {
 		helper.Config.Env = []string{"PEER_HTTP=" + hook.NoAPI}
 	}
-	s, err := f.open(ctx, helper, f.Told(r.place.Info.Number, r.number), nil, nil)
+	s, err := f.open(ctx, helper, r.early.before(f.Told(r.place.Info.Number, r.number)), nil, nil)
 	if err != nil {
 		return nil, fmt.Errorf("the helper of %s: %w", r.place.Info.Name, err)
 	}
@@ -225,7 +233,7 @@ func (r *run) help(ctx context.Context) (*session, error) {
 	if !f.foreign {
 		r.place.Info.ID = s.hello.ID
 	}
-	if f.project != "" {
+	if f.attached {
 		f.noDelay = s.hello.NoDelay
 	}
 	return s, nil
@@ -258,7 +266,7 @@ func (r *run) filter(ctx context.Context) error {
 	r.mu.Lock()
 	had := r.helper != nil
 	r.mu.Unlock()
-	if !had && len(rules.Cut)+len(rules.Lossy) == 0 && r.fleet.project == "" {
+	if !had && len(rules.Cut)+len(rules.Lossy) == 0 && !r.fleet.attached {
 		return nil
 	}
 	if !had && r.fleet.IsPaused(r.place) {
@@ -276,7 +284,7 @@ func (r *run) filter(ctx context.Context) error {
 func (r *run) filters() *hook.Rules {
 	f, number := r.fleet, r.place.Info.Number
 	rules := &hook.Rules{Cut: f.companionsApart(number), Lossy: map[string]float64{}}
-	if f.project != "" {
+	if f.attached {
 		rules.Delay, rules.Jitter = f.Network.Delay[number].Mean, f.Network.Delay[number].By
 	}
 	for _, other := range f.Present() {
@@ -285,7 +293,7 @@ func (r *run) filters() *hook.Rules {
 		case other == r.place:
 		case f.Network.Apart(number, other.Info.Number):
 			rules.Cut = append(rules.Cut, other.Run.mac)
-		case loss > 0 && (f.project != "" || f.foreign):
+		case loss > 0 && (f.attached || f.foreign):
 			rules.Lossy[other.Run.mac] = float64(loss)
 		}
 	}
