@@ -7,13 +7,11 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
 	"testing"
 )
 
-// A command is run in the project's folder, with this process's environment, but what somebody has set
-// for his own peers, and some more.
+// A command is run in the project's folder. Its environment is that of cleanEnvironment, and env.
 type command struct {
 	env   []string
 	stdin string
@@ -23,8 +21,11 @@ type command struct {
 func (c command) run(ctx context.Context, name string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = repo
-	cmd.Env = slices.DeleteFunc(os.Environ(), func(s string) bool { return strings.HasPrefix(s, "PEER_") })
-	cmd.Env = append(cmd.Env, c.env...)
+	env, err := cleanEnvironment()
+	if err != nil {
+		return "", err
+	}
+	cmd.Env = append(env, c.env...)
 	var out, complaint bytes.Buffer
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(c.stdin), &out, &complaint
 	if err := cmd.Run(); err != nil {
@@ -46,7 +47,14 @@ func (c command) must(t testing.TB, name string, args ...string) string {
 // always runs it, also when the test is over, and only reports that it fails.
 func (c command) always(t testing.TB, name string, args ...string) {
 	t.Helper()
-	switch _, err := c.run(context.Background(), name, args...); {
+	_, err := c.run(context.Background(), name, args...)
+	reportCleanup(t, err)
+}
+
+// reportCleanup fails the test if the removal of containers or of a network has failed.
+func reportCleanup(t testing.TB, err error) {
+	t.Helper()
+	switch {
 	case err == nil:
 	case strings.Contains(err.Error(), "has active endpoints"):
 		// Docker 20.10 can miscount the endpoints of containers that end together. It then keeps the empty network until it restarts.

@@ -113,12 +113,7 @@ func TestCompose(t *testing.T) {
 	if out := do("exec", "--no-TTY", "lab", "/lab", "status"); !strings.Contains(out, "replicas") {
 		t.Errorf("started again, the lab says %s", out)
 	}
-	socket, ok := strings.CutPrefix(cmp.Or(os.Getenv("DOCKER_HOST"), "unix:///var/run/docker.sock"), "unix://")
-	if !ok {
-		t.Log("this engine has no socket on this machine, so the lab is not given it")
-		return
-	}
-	c.env = append(c.env, "LAB_SOCKET="+socket)
+	c.env = append(c.env, "LAB_SOCKET="+engine.Socket)
 	do("up", "--detach", "--no-build", "--wait", "lab")
 	page.url = "http://" + strings.TrimSpace(do("port", "lab", "7700"))
 	page.awaitPeers(t, 2)
@@ -159,7 +154,7 @@ func TestComposeSettings(t *testing.T) {
 			Environment map[string]string
 		}
 	}
-	out := c.must(t, "docker", "compose", "--profile", "metrics", "config", "--format", "json")
+	out := c.must(t, "docker", "compose", "--file", "compose.yaml", "--profile", "metrics", "config", "--format", "json")
 	must(t, "read the project", json.Unmarshal([]byte(out), &project))
 	for name, port := range map[string]string{"lab": "17700", "jaeger": "26686", "prometheus": "19090"} {
 		if s := project.Services[name]; len(s.Ports) != 1 || s.Ports[0].Published != port {

@@ -2,25 +2,27 @@ package integration_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
-	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"hearsay/integration/internal/testengine"
 )
 
+// engine is the Docker engine of this run. TestMain sets it, unless the tests are short.
+var engine testengine.Engine
+
 // missingDocker says in one line what to install or start, or is empty if a Docker engine answers.
-var missingDocker = sync.OnceValue(func() string {
-	if _, err := exec.LookPath("docker"); err != nil {
-		return "there is no docker command: install Docker Engine (https://docs.docker.com/engine/install)"
+func missingDocker() string {
+	if !errors.Is(engine.Err, testengine.ErrNoEngine) {
+		return ""
 	}
-	if exec.Command("docker", "info").Run() != nil {
-		return "no Docker engine answers: start it (systemctl start docker), join the group docker, or set DOCKER_HOST"
-	}
-	return ""
-})
+	return engine.Err.Error()
+}
 
 // missingCompose does the same for the compose plugin.
 var missingCompose = sync.OnceValue(func() string {
@@ -47,11 +49,12 @@ func needDocker(t testing.TB) {
 	if missing := missingDocker(); missing != "" {
 		skip(t, "%s", missing)
 	}
+	must(t, "use the Docker engine", engine.Err)
 }
 
 func needCompose(t testing.TB) {
 	t.Helper()
-	skipIfShort(t)
+	needDocker(t)
 	if missing := missingCompose(); missing != "" {
 		skip(t, "%s", missing)
 	}
@@ -60,33 +63,46 @@ func needCompose(t testing.TB) {
 // pullWithin is how long a registry may take to deliver an image.
 const pullWithin = 10 * time.Minute
 
-// needComposeImages pulls the images of compose.yaml that are neither here nor built here. It fails the test with one line
-// if it cannot.
+// needTracingImages pulls the images of the collector and Jaeger, if they are missing. If it cannot, it fails the test with
+// one line, where Testcontainers would retry for a quarter of an hour.
+func needTracingImages(t testing.TB) {
+	t.Helper()
+	needDocker(t)
+	must(t, "get the images of the collector and Jaeger", pullTracingImages())
+}
+
+var pullTracingImages = sync.OnceValue(func() error {
+	ctx, cancel := context.WithTimeout(context.Background(), pullWithin)
+	defer cancel()
+	project, err := readCompose()
+	if err != nil {
+		return err
+	}
+	for _, service := range []string{"otel-collector", "jaeger"} {
+		image := project.Services[service].Image
+		if err := engine.Pull(ctx, image); err != nil {
+			return fmt.Errorf("%s is missing and cannot be pulled (%w): try `docker pull`, or on a closed network .ci/offline/build", image, err)
+		}
+	}
+	return nil
+})
+
+// needComposeImages prepares a test that starts compose.yaml.
 func needComposeImages(t testing.TB) {
 	t.Helper()
 	needCompose(t)
-	if missing := missingComposeImage(); missing != "" {
-		t.Fatal(missing)
+	if engine.Remote {
+		t.Skipf("compose.yaml mounts files of this checkout and serves its pages on loopback, but the Docker engine is on %s", engine.Host)
 	}
+	needTracingImages(t)
 }
 
-var missingComposeImage = sync.OnceValue(func() string {
-	ctx, cancel := context.WithTimeout(context.Background(), pullWithin)
-	defer cancel()
-	images, err := command{}.run(ctx, "docker", "compose", "config", "--images", "otel-collector", "jaeger")
-	if err != nil {
-		return err.Error()
-	}
-	for image := range strings.FieldsSeq(images) {
-		if exec.CommandContext(ctx, "docker", "image", "inspect", image).Run() == nil {
-			continue
-		}
-		if exec.CommandContext(ctx, "docker", "pull", image).Run() != nil {
-			return "the image " + image + " is missing and cannot be pulled: on a closed network, run .ci/offline/build"
-		}
-	}
-	return ""
-})
+// prepareImages returns the peer's image, built from this checkout, once the images for tracing are there too.
+func prepareImages(t testing.TB) string {
+	t.Helper()
+	needTracingImages(t)
+	return peer.image(t)
+}
 
 // Without this test, `go test ./integration` would print a bare "ok" on a machine where every test is skipped.
 func TestDockerAndComposeAreThere(t *testing.T) {

@@ -5,11 +5,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/testcontainers/testcontainers-go"
+	"github.com/testcontainers/testcontainers-go/wait"
+
+	"hearsay/integration/testimage"
 	"hearsay/internal/nightly"
-	"hearsay/lab/labtest"
 )
 
-// The images that people build, by the whole of the Dockerfiles, as they are. It takes minutes, so it is for the nightly
+// The images that `docker compose build` makes of the Dockerfiles as they are. It takes minutes, so it is for the nightly
 // tier, and for whoever sets HEARSAY_DOCKERFILE=1.
 //
 //	golang ─► go build ─► scratch + /peer   ─►   1 ─ 2
@@ -17,27 +20,26 @@ func TestDockerfile(t *testing.T) {
 	if os.Getenv("HEARSAY_DOCKERFILE") != "1" {
 		nightly.Only(t)
 	}
-	needDocker(t)
-	tag := "hearsay-integration-dockerfile:" + run
-	build := func(tag, dockerfile string) {
-		t.Helper()
-		args := []string{"build", "--tag", tag, "--file", dockerfile}
-		if image := os.Getenv("GO_IMAGE"); image != "" {
-			args = append(args, "--build-arg", "GO_IMAGE="+image)
-		}
-		command{}.must(t, "docker", append(args, ".")...)
+	needCompose(t)
+	peerImage := "hearsay-integration-dockerfile:" + run
+	labImage := peerImage + "-lab"
+	t.Cleanup(func() {
+		testimage.Remove(peerImage)
+		testimage.Remove(labImage)
+	})
+	args := []string{"compose", "--file", "compose.yaml", "build", "peer", "lab"}
+	if image := os.Getenv("GO_IMAGE"); image != "" {
+		args = append(args, "--build-arg", "GO_IMAGE="+image)
 	}
-	build(tag, "Dockerfile")
+	command{env: []string{"PEER_IMAGE=" + peerImage, "LAB_IMAGE=" + labImage}}.must(t, "docker", args...)
 
-	t.Cleanup(func() { command{}.always(t, "docker", "rmi", "--force", tag, tag+"-lab") })
-	m := &mesh{Mesh: labtest.Containers(t, 2, labtest.Image(tag)), t: t, quiet: func() {}}
-	m.WaitMeshed(patience)
+	m := newLAN(t).mesh(2, testcontainers.WithImage(peerImage))
 	m.sayAll("built for real")
 	m.waitAllHeard(healTime)
-	command{}.must(t, "docker", "exec", m.container(2), "/peer", "health")
+	m.exec(2, nil, "/peer", "health")
 
-	build(tag+"-lab", "lab/Dockerfile")
-	if out := (command{}).must(t, "docker", "run", "--rm", "--network", "none", tag+"-lab", "--help"); !strings.Contains(out, "Usage: lab") {
+	help := m.lan.run("lab", labImage, "", testcontainers.WithCmd("--help"), testcontainers.WithWaitStrategy(wait.ForExit()))
+	if out := help.logs(); !strings.Contains(out, "Usage: lab") {
 		t.Errorf("the lab's image says %q", out)
 	}
 }

@@ -1,7 +1,6 @@
 package integration_test
 
 import (
-	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
@@ -60,12 +59,7 @@ func TestComposeKeyed(t *testing.T) {
 	}
 
 	// With the socket the lab breaks things: its helpers have the peers' key.
-	socket, ok := strings.CutPrefix(cmp.Or(os.Getenv("DOCKER_HOST"), "unix:///var/run/docker.sock"), "unix://")
-	if !ok {
-		t.Log("this engine has no socket on this machine, so the lab is not given it")
-		return
-	}
-	c.env = append(c.env, "LAB_SOCKET="+socket, "LAB_USER=0")
+	c.env = append(c.env, "LAB_SOCKET="+engine.Socket, "LAB_USER=0")
 	do("up", "--detach", "--no-build", "--no-deps", "--wait", "lab")
 	page.url = "http://" + strings.TrimSpace(do("port", "lab", "7700"))
 	page.awaitPeers(t, 3)

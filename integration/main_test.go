@@ -6,8 +6,11 @@
 //	go test ./integration -run TestFaults -v  one story
 //	go test ./integration -run TestMeasure -measure.runs 20   how fast it is, as a table
 //
-// Each test tells one story, with the topology drawn at its top. The mesh, its faults and what is expected of it are those of
-// lab/labtest, which any project's tests can use. The scenarios in lab/scenarios are run in containers too, beside them.
+// Begin with heal_test.go, which needs nothing but Testcontainers and its module for hearsay, lab/tchearsay.
+//
+// Each test tells one story, with the topology drawn at its top. Testcontainers creates, starts and removes the networks and
+// the containers. Package lab/labtest adopts the peers by their IDs, injects the faults that Testcontainers lacks, and checks
+// each delivery. Only the tests of compose, Swarm and the manual run the docker command.
 package integration_test
 
 import (
@@ -21,18 +24,19 @@ import (
 
 	"github.com/testcontainers/testcontainers-go/log"
 
+	"hearsay/integration/internal/testengine"
 	"hearsay/integration/testimage"
 	"hearsay/lab/labtest"
 )
 
 func TestMain(m *testing.M) {
 	labtest.Main()
-	// Testcontainers' own reaper is one more image to have. What a run leaves is removed with its mesh, or by the next run.
-	os.Setenv("TESTCONTAINERS_RYUK_DISABLED", "true")
-	// Published ports are at loopback, also where testcontainers takes this machine for a container, by /.dockerenv.
-	os.Setenv("TESTCONTAINERS_HOST_OVERRIDE", "127.0.0.1")
 	log.SetDefault(log.NewNoopLogger())
 	flag.Set("test.parallel", "4") // most of it is waiting; -parallel says otherwise
+	flag.Parse()
+	if !testing.Short() {
+		engine = testengine.Prepare()
+	}
 	code := m.Run()
 	for _, p := range []*program{peer, lab, siphoner} {
 		if p.remove != nil {

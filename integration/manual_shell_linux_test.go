@@ -31,10 +31,13 @@ func newTerminal(t *testing.T, env ...string) *terminal {
 	t.Helper()
 	term := &terminal{dir: linkedCheckout(t), enter: privateLAN(t), scratch: t.TempDir()}
 	must(t, "make the file of exports", os.WriteFile(term.exports(), nil, 0o600))
-	term.env = slices.DeleteFunc(os.Environ(), func(s string) bool {
-		name, _, _ := strings.Cut(s, "_")
-		return slices.Contains([]string{"PEER", "LAB", "OTEL", "COMPOSE", "HEARSAY"}, name)
-	})
+	var err error
+	term.env, err = cleanEnvironment()
+	must(t, "prepare the environment", err)
+	// Compose reads the .env that a page writes, and not the one in the real checkout.
+	dotEnv := filepath.Join(term.dir, ".env")
+	must(t, "make an empty .env", os.WriteFile(dotEnv, nil, 0o600))
+	term.env = append(term.env, "COMPOSE_ENV_FILES="+dotEnv)
 	// Go builds as for the images, so the build cache has the packages. Labs and peers leave their notes and folders in scratch.
 	term.env = append(term.env, "CGO_ENABLED=0", "GOFLAGS=-trimpath", "XDG_RUNTIME_DIR="+term.scratch, "TMPDIR="+term.scratch)
 	term.env = append(term.env, env...)

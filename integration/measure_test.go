@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"hearsay/lab/fleet"
+	"hearsay/lab/fleet/docker"
+	"hearsay/lab/labtest"
 	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
 
@@ -43,6 +45,13 @@ func TestMeasure(t *testing.T) {
 	t.Run("redundancy", measureRedundancy)
 }
 
+// startMeasured has the lab start six peers. Unlike adopted peers, these date their own events and have no sidecars that
+// would take processor time.
+func startMeasured(t *testing.T) *mesh {
+	t.Helper()
+	return observed(t, labtest.Containers(t, 6, labtest.Image(peer.image(t))))
+}
+
 // row prints what was measured, and fails if it is more than the issue that asked for it allows.
 func row[T time.Duration | float64](t *testing.T, what string, got []T, unit string, median, p95 T) {
 	t.Helper()
@@ -70,7 +79,7 @@ func row[T time.Duration | float64](t *testing.T, what string, got []T, unit str
 }
 
 func measureForming(t *testing.T) {
-	m := start(t, 6)
+	m := startMeasured(t)
 	var formed []time.Duration
 	for range *measureRuns {
 		m.Kill(1, 2, 3, 4, 5, 6)
@@ -125,7 +134,7 @@ func (m *mesh) underFault(talkers []int, fault func()) (calm, longest time.Durat
 }
 
 func measureKill(t *testing.T, n int) {
-	m := start(t, 6)
+	m := startMeasured(t)
 	var calm, longest, again []time.Duration
 	for i := range *measureRuns {
 		victims := rotate(i)[:n]
@@ -148,7 +157,7 @@ func measureKill(t *testing.T, n int) {
 }
 
 func measurePause(t *testing.T, n int) {
-	m := start(t, 6)
+	m := startMeasured(t)
 	var calm, longest []time.Duration
 	for i := range *measureRuns {
 		victims, others := rotate(i)[:n], rotate(i)[n:]
@@ -164,7 +173,7 @@ func measurePause(t *testing.T, n int) {
 }
 
 func measurePartition(t *testing.T) {
-	m := start(t, 6)
+	m := startMeasured(t)
 	var whole []time.Duration
 	for range *measureRuns {
 		m.chatter(60*time.Millisecond, rotate(0)...)
@@ -187,17 +196,16 @@ func measurePartition(t *testing.T) {
 const idleTime = 30 * time.Second
 
 func measureIdle(t *testing.T) {
-	m := start(t, 6)
+	m := startMeasured(t)
 	for range 10 {
 		m.sayAll("before it is quiet")
 	}
 	m.waitAllHeard(10 * time.Second)
 	time.Sleep(idleTime / 3)
-	docker, err := client.New(client.FromEnv)
-	must(t, "find the Docker engine", err)
-	defer docker.Close()
+	network, _ := m.Fleet.(*docker.Fleet).Beside()
+	nameOf := func(peer int) string { return fmt.Sprintf("%s-peer-%d-1", network, peer) }
 	stats := func(peer int) (s container.StatsResponse) {
-		r, err := docker.ContainerStats(t.Context(), m.container(peer), client.ContainerStatsOptions{})
+		r, err := engine.Client.ContainerStats(t.Context(), nameOf(peer), client.ContainerStatsOptions{})
 		must(t, "docker stats", err)
 		defer r.Body.Close()
 		must(t, "docker stats", json.NewDecoder(r.Body).Decode(&s))
@@ -213,8 +221,9 @@ func measureIdle(t *testing.T) {
 		now := stats(n)
 		used := float64(now.CPUStats.CPUUsage.TotalUsage-before[n].CPUStats.CPUUsage.TotalUsage) / 1e9
 		cpu = append(cpu, 100*used/now.Read.Sub(before[n].Read).Seconds())
-		rows := strings.Fields(command{}.must(t, "docker", "top", m.container(n), "-o", "pid"))
-		status, err := os.ReadFile("/proc/" + rows[len(rows)-1] + "/status")
+		in, err := engine.Client.ContainerInspect(t.Context(), nameOf(n), client.ContainerInspectOptions{})
+		must(t, "find a peer's process", err)
+		status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", in.Container.State.Pid))
 		must(t, "read the status of a peer's process", err)
 		_, own, _ := strings.Cut(string(status), "RssAnon:")
 		kib, err := strconv.ParseFloat(strings.Fields(own)[0], 64)
@@ -226,7 +235,7 @@ func measureIdle(t *testing.T) {
 }
 
 func measureRedundancy(t *testing.T) {
-	m := start(t, 6)
+	m := startMeasured(t)
 	var redundancy []float64
 	for i := range *measureRuns {
 		say := func(n int) (c watch.Counters) {

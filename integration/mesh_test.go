@@ -11,9 +11,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/testcontainers/testcontainers-go"
+
 	"hearsay/lab/fleet"
-	"hearsay/lab/fleet/docker"
 	"hearsay/lab/labtest"
+	"hearsay/lab/tchearsay"
 	"hearsay/lab/watch"
 	"hearsay/peer/node"
 )
@@ -31,45 +33,29 @@ type mesh struct {
 	t       *testing.T
 	quiet   context.CancelFunc
 	talking sync.WaitGroup
+
+	lan     *lan                                 // It is nil if the lab has started the peers itself.
+	options []testcontainers.ContainerCustomizer // Each peer starts with these.
+	started []*tchearsay.Container               // Peer 1 is the first.
 }
 
-func start(t *testing.T, n int, options ...labtest.Option) *mesh {
+// observed returns a mesh whose deliveries are checked when the test ends.
+func observed(t *testing.T, peers *labtest.Mesh) *mesh {
 	t.Helper()
-	m := &mesh{Mesh: labtest.Containers(t, n, append(options, labtest.Image(peer.image(t)))...), t: t, quiet: func() {}}
+	m := &mesh{Mesh: peers, t: t, quiet: func() {}}
 	t.Cleanup(func() {
 		m.hush()
 		if f := m.Watch.Figures(); f.Duplicated+f.OutOfOrder+f.Unexpected > 0 {
 			t.Errorf("delivered twice %d, out of order %d, and %d that nobody said", f.Duplicated, f.OutOfOrder, f.Unexpected)
 		}
 	})
-	if n > 0 {
-		m.WaitMeshed(patience)
-	}
+	m.WaitMeshed(patience)
 	return m
 }
 
-// byName has peers find each other by a DNS name that all of them share, as a service has in compose, where no multicast
-// passes.
-func byName(c *docker.Config) { c.Flags["group"], c.Flags["join"] = "none", "peer" }
-
-// withFlags sets flags of all peers: links=2.
-func withFlags(flags []string) labtest.Option {
-	return func(c *docker.Config) {
-		for _, f := range flags {
-			name, value, _ := strings.Cut(f, "=")
-			c.Flags[name] = value
-		}
-	}
-}
-
-func (m *mesh) docker() *docker.Fleet { return m.Fleet.(*docker.Fleet) }
-
-// container is the name of a peer's container.
-func (m *mesh) container(peer int) string {
-	network, _ := m.docker().Beside()
-	p := m.Peers()[peer-1]
-	return fmt.Sprintf("%s-%s-%d", network, p.Name, p.Run)
-}
+// byName are the flags of peers that find each other by a DNS name that all of them share, as a service has in compose,
+// where no multicast passes.
+var byName = []string{"group=none", "join=peer"}
 
 // alive are the peers that can be asked, the root first.
 func (m *mesh) alive() (list []int) {

@@ -1,138 +1,117 @@
 package integration_test
 
 import (
-	"bytes"
 	"errors"
+	"io"
 	"net/http"
-	"net/netip"
-	"os"
 	"path/filepath"
-	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/moby/moby/api/types/container"
-	mobynet "github.com/moby/moby/api/types/network"
 	"github.com/testcontainers/testcontainers-go"
-	"go.yaml.in/yaml/v3"
+	"github.com/testcontainers/testcontainers-go/network"
+	"github.com/testcontainers/testcontainers-go/wait"
+
+	"hearsay/lab/tchearsay"
 )
 
-// service is a container beside a mesh, which is removed with it.
+// service is a container beside a mesh.
 type service struct {
-	t        testing.TB
-	name, id string
-	port     string // that tells whether it is ready; empty: none does
-	url      string // of this port
+	t         testing.TB
+	name      string
+	container testcontainers.Container
+	port      string // The service is ready when this port answers HTTP. It may be empty.
+	url       string // This is the URL of the port.
 }
 
-// beside makes a container beside the peers, and does not start it. The port tells whether it is ready; empty: none does.
-func (m *mesh) beside(name, port string, r testcontainers.ContainerRequest) *service {
-	m.t.Helper()
-	network, labels := m.docker().Beside()
-	r.Networks, r.NetworkAliases, r.Labels = []string{network}, map[string][]string{network: {name}}, labels
-	r.ConfigModifier = func(c *container.Config) {
-		c.Hostname = name
-		c.Healthcheck = &container.HealthConfig{Test: []string{"NONE"}}
-	}
-	r.HostConfigModifier = func(h *container.HostConfig) {
-		h.CapDrop = []string{"ALL"}
-		if port != "" { // published to this machine alone
-			loopback := []mobynet.PortBinding{{HostIP: netip.MustParseAddr("127.0.0.1")}}
-			h.PortBindings = mobynet.PortMap{mobynet.MustParsePort(port + "/tcp"): loopback}
-		}
-	}
+// run starts a container on the network, and waits until its port answers, if it has one.
+func (l *lan) run(name, image, port string, options ...testcontainers.ContainerCustomizer) *service {
+	l.t.Helper()
+	options = append(options,
+		network.WithNetwork([]string{name}, l.network),
+		testcontainers.WithConfigModifier(func(c *container.Config) {
+			c.Hostname = name
+			c.Healthcheck = &container.HealthConfig{Test: []string{"NONE"}}
+			c.StopSignal = "SIGKILL"
+		}),
+		testcontainers.WithHostConfigModifier(func(h *container.HostConfig) { h.CapDrop = []string{"ALL"} }),
+		tchearsay.WithLoopbackPorts(),
+	)
 	if port != "" {
-		r.ExposedPorts = []string{port + "/tcp"}
+		options = append(options, testcontainers.WithExposedPorts(port), testcontainers.WithWaitStrategy(wait.ForHTTP("/").WithPort(port)))
 	}
-	c, err := testcontainers.GenericContainer(m.t.Context(), testcontainers.GenericContainerRequest{ContainerRequest: r})
-	must(m.t, "create "+name, err)
-	return &service{t: m.t, name: name, id: c.GetContainerID(), port: port}
+	c, err := testcontainers.Run(l.t.Context(), image, options...)
+	l.removeLater(c)
+	s := &service{t: l.t, name: name, container: c, port: port}
+	if err != nil && c != nil {
+		l.t.Logf("the log of %s:\n%s", name, s.logs())
+	}
+	must(l.t, "start "+name, err)
+	s.locate()
+	return s
 }
 
-// start starts the service, for the first time or again, and waits until it answers.
-func (s *service) start() {
+// locate finds the published port, which changes with each start.
+func (s *service) locate() {
 	s.t.Helper()
-	command{}.must(s.t, "docker", "start", s.id)
 	if s.port == "" {
 		return
 	}
-	out, err := command{}.run(s.t.Context(), "docker", "port", s.id, s.port)
-	if err != nil {
-		s.t.Fatalf("%s ended as soon as it was started: %v\n%s", s.name, err, s.logs())
-	}
-	s.url = "http://" + strings.TrimSpace(out)
-	eventually(s.t, patience, s.name+" answers", s.answers)
+	var err error
+	s.url, err = s.container.PortEndpoint(s.t.Context(), s.port, "http")
+	must(s.t, "find the port of "+s.name, err)
 }
 
-func (s *service) answers() error {
-	resp, err := http.Get(s.url)
-	if err != nil {
-		return err
-	}
-	resp.Body.Close()
-	if resp.StatusCode != http.StatusOK {
-		return errors.New(resp.Status)
-	}
-	return nil
+// start starts a killed service again, and waits until it answers.
+func (s *service) start() {
+	s.t.Helper()
+	must(s.t, "start "+s.name+" again", s.container.Start(s.t.Context()))
+	s.locate()
 }
 
 // kill kills the service, and proves that it does not answer.
 func (s *service) kill() {
 	s.t.Helper()
-	command{}.must(s.t, "docker", "kill", s.id)
+	must(s.t, "kill "+s.name, s.container.Stop(s.t.Context(), nil)) // its stop signal is SIGKILL
 	eventually(s.t, patience, s.name+" is gone", func() error {
-		if s.answers() == nil {
-			return errors.New("it still answers")
+		response, err := http.Get(s.url)
+		if err != nil {
+			return nil
 		}
-		return nil
+		return errors.Join(errors.New("it still answers"), response.Body.Close())
 	})
 }
 
-// logs is all that the service wrote to its standard output.
+// logs is all that the service has written.
 func (s *service) logs() string {
-	out, err := command{}.run(s.t.Context(), "docker", "logs", s.id)
-	if err != nil {
-		return err.Error()
-	}
-	return out
+	s.t.Helper()
+	logs, err := s.container.Logs(s.t.Context())
+	must(s.t, "open the log of "+s.name, err)
+	out, err := io.ReadAll(logs)
+	must(s.t, "read the log of "+s.name, errors.Join(err, logs.Close()))
+	return string(out)
 }
-
-// withDefault matches ${NAME:-default} in compose.yaml.
-var withDefault = regexp.MustCompile(`\$\{\w+:-([^}]*)\}`)
 
 // traced is six peers that report to a collector, and that to Jaeger: with the images, the commands and the configuration
 // that compose.yaml gives them.
 func traced(t *testing.T, flags ...string) (m *mesh, collector, jaeger *service) {
 	t.Helper()
-	m = start(t, 0, withFlags(flags))
-	m.docker().Environ("OTEL_EXPORTER_OTLP_ENDPOINT=http://otel-collector:4317", "OTEL_BSP_SCHEDULE_DELAY=200")
-	var compose struct {
-		Services map[string]struct {
-			Image   string
-			Command []string
-			Configs []struct{ Source, Target string }
-		}
-		Configs map[string]struct{ File string }
-	}
-	body, err := os.ReadFile(filepath.Join(repo, "compose.yaml"))
+	needTracingImages(t)
+	project, err := readCompose()
 	must(t, "read compose.yaml", err)
-	body = withDefault.ReplaceAll(body, []byte("$1"))
-	must(t, "read compose.yaml", yaml.Unmarshal(body, &compose))
-	create := func(name, port string) *service {
-		from := compose.Services[name]
-		r := testcontainers.ContainerRequest{Image: from.Image, Cmd: from.Command}
+	l := newLAN(t)
+	run := func(name, port string) *service {
+		from := project.Services[name]
+		options := []testcontainers.ContainerCustomizer{testcontainers.WithCmd(from.Command...)}
 		for _, c := range from.Configs {
-			body, err := os.ReadFile(filepath.Join(repo, compose.Configs[c.Source].File))
-			must(t, "read a configuration", err)
-			r.Files = append(r.Files, testcontainers.ContainerFile{Reader: bytes.NewReader(body), ContainerFilePath: c.Target, FileMode: 0o644})
+			path := filepath.Join(repo, project.Configs[c.Source].File)
+			file := testcontainers.ContainerFile{HostFilePath: path, ContainerFilePath: c.Target, FileMode: 0o644}
+			options = append(options, testcontainers.WithFiles(file))
 		}
-		s := m.beside(name, port, r)
-		s.start()
-		return s
+		return l.run(name, from.Image, port, options...)
 	}
-	jaeger = create("jaeger", "16686")
-	collector = create("otel-collector", "13133")
-	m.Add(6)
-	m.WaitMeshed(patience)
-	return m, collector, jaeger
+	jaeger = run("jaeger", "16686")
+	collector = run("otel-collector", "13133")
+	tracing := map[string]string{"OTEL_EXPORTER_OTLP_ENDPOINT": "http://otel-collector:4317", "OTEL_BSP_SCHEDULE_DELAY": "200"}
+	return l.mesh(6, withFlags(flags), testcontainers.WithEnv(tracing)), collector, jaeger
 }

@@ -26,8 +26,7 @@ func TestSiphoners(t *testing.T) {
 	var all []*service
 	var ids []string
 	for i, kind := range []string{"absent", "absent", "stingy", "stingy"} {
-		s := m.beside(fmt.Sprintf("siphoner-%d", i+1), "", testcontainers.ContainerRequest{Image: image, Entrypoint: []string{"/siphoner"}, Cmd: []string{kind}})
-		s.start()
+		s := m.lan.run(fmt.Sprintf("siphoner-%d", i+1), image, "", testcontainers.WithEntrypoint("/siphoner", kind))
 		eventually(t, patience, s.name+" tries to take links", func() error {
 			if whom := tried(s.logs()); len(whom) < 6 {
 				return fmt.Errorf("it has dialled %v alone", whom)

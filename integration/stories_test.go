@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
-	"hearsay/lab/labtest"
 )
 
 // The first peer has nobody to talk to, and neither has the last. Both are in good health.
@@ -57,8 +56,7 @@ func TestFaults(t *testing.T) {
 //	peer-1 … peer-5   peer-6
 //	──┴────────┴──────  ╳        eth0 gone, later another with another address
 func (m *mesh) reconnect() {
-	network, _ := m.docker().Beside()
-	command{}.must(m.t, "docker", "network", "disconnect", network, m.container(6))
+	m.disconnect(6)
 	m.chatter(100*time.Millisecond, 1, 2, 3, 4, 5)
 	for range 5 {
 		m.Say(6, "said on the train")
@@ -70,7 +68,7 @@ func (m *mesh) reconnect() {
 		}
 		return nil
 	})
-	command{}.must(m.t, "docker", "network", "connect", "--alias", "peer-6", "--alias", "peer", network, m.container(6))
+	m.connect(6)
 	m.t.Logf("six are one mesh %v after it was connected again", m.WaitMeshed(healTime))
 	m.hush()
 	m.waitAllHeard(healTime)
@@ -142,7 +140,7 @@ func TestPartition(t *testing.T) { partition(t, 6, 0) }
 // The same where multicast does not pass at all: no one hears the other side's announcements when the cable is back.
 func TestPartitionByName(t *testing.T) {
 	nightly.Only(t)
-	partition(t, 6, 0, byName)
+	partition(t, 6, 0, byName...)
 }
 
 // The same with no free slot anywhere: six peers of one link out and one in are a ring, and so is each side. Two full rings
@@ -151,12 +149,12 @@ func TestPartitionByName(t *testing.T) {
 //	1 ─► 2 ─► 3         1 ─► 2 ─► 3 ─► 1
 //	▲         ▼   ─►    ┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄   ─►  one ring of six
 //	6 ◄─ 5 ◄─ 4         4 ─► 5 ─► 6 ─► 4
-func TestPartitionFull(t *testing.T) { partition(t, 6, 1, byName) }
+func TestPartitionFull(t *testing.T) { partition(t, 6, 1, byName...) }
 
 // The same with twice the links: five peers of two links out and two in are full when each is linked to each.
 func TestPartitionFullFives(t *testing.T) {
 	nightly.Only(t)
-	partition(t, 10, 2, byName)
+	partition(t, 10, 2, byName...)
 }
 
 // partitionTime is how long the cable is out.
@@ -203,12 +201,12 @@ func (m *mesh) everyoneTalks() {
 }
 
 // partition plays the story with n peers. Slots are the links that each wants and serves; zero is the usual ones.
-func partition(t *testing.T, n, slots int, options ...labtest.Option) {
+func partition(t *testing.T, n, slots int, flags ...string) {
 	t.Parallel()
 	if slots > 0 {
-		options = append(options, labtest.Flag("links", fmt.Sprint(slots)), labtest.Flag("serve", fmt.Sprint(slots)))
+		flags = append(slices.Clone(flags), fmt.Sprint("links=", slots), fmt.Sprint("serve=", slots))
 	}
-	m := start(t, n, options...)
+	m := start(t, n, flags...)
 	if slots == 0 {
 		m.everyoneTalks()
 	}

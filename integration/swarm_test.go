@@ -23,6 +23,7 @@ func TestSwarm(t *testing.T) {
 	if os.Getenv("CI") == "" && os.Getenv("HEARSAY_SWARM") != "1" {
 		t.Skip("it makes a Swarm of this Docker engine and leaves it again; HEARSAY_SWARM=1 allows it")
 	}
+	needCommand(t, "install the docker command", "docker", "--version")
 	image := peer.image(t)
 	if state := strings.TrimSpace(command{}.must(t, "docker", "info", "--format", "{{.Swarm.LocalNodeState}}")); state != "inactive" {
 		t.Skipf("this Docker engine is in a Swarm already (%s), and that is left alone", state)

@@ -77,7 +77,7 @@ func (m *mesh) services(j jaeger) map[int]string {
 func (m *mesh) awaitMessageTree(j jaeger, by int, caller string) {
 	m.t.Helper()
 	services := m.services(j)
-	out := command{}.must(m.t, "docker", "exec", "--env", "TRACEPARENT="+caller, m.container(by), "/peer", "send", "--json", "who told you?")
+	out := m.exec(by, []string{"TRACEPARENT=" + caller}, "/peer", "send", "--json", "who told you?")
 	var sent struct {
 		ID      string `json:"id"`
 		TraceID string `json:"trace_id"`
