@@ -83,10 +83,17 @@ func (m *Model) started(p *place, number int, at time.Time) {
 
 // identify records the peer ID of the process that currently runs as peer p.
 func (m *Model) identify(p *place, id string) {
-	if m.roster.identify(p, id) {
-		m.topology.identified(p)
-		m.checkWhole()
+	before := m.roster.known(m.roster.numberOf(id))
+	if !m.roster.identify(p, id) {
+		return
 	}
+	if before != nil && before.Visitor && !p.Visitor && before.ID == id {
+		// The lab has attached late to a peer that it took for a visitor. The visitor's links are this peer's.
+		m.roster.forgetID(before)
+		m.topology.relinkTo(before)
+	}
+	m.topology.identified(p)
+	m.checkWhole()
 }
 
 // endRun records that the current process of peer p has ended, and removes its links.

@@ -105,6 +105,9 @@ func (ros *roster) identify(p *place, id string) bool {
 	return true
 }
 
+// forgetID takes the ID from a visitor that has turned out to be one of the fleet's peers.
+func (ros *roster) forgetID(visitor *place) { visitor.ID = "" }
+
 // describeEnd records two facts about a run that is about to end: whether it is only unreachable and may still be running, and
 // whether it has left permanently.
 func (ros *roster) describeEnd(p *place, how fleet.FaultKind, left bool) {
