@@ -194,6 +194,7 @@ func (fl *faultLog) noticed(p *place, link lostLink) {
 		if e := (lostEnd{p.Number, link.far}); f.unnoticed[e] {
 			delete(f.unnoticed, e)
 			f.take(notice{p.Number, link})
+			fl.backdate(f, notice{p.Number, link})
 			fl.allNoticed(f)
 		}
 	})
@@ -215,7 +216,7 @@ func (fl *faultLog) recovering() bool {
 func (fl *faultLog) noteWhole(at time.Time) {
 	fl.openFaults(func(f *Fault) {
 		if f.Healed < 0 && f.changesLinks() && f.done(fl.roster) {
-			f.Healed = sinceMS(f.at, at)
+			f.Healed = sinceMS(f.at, fl.wholeAt(f, at))
 			// Zero says that nothing had to heal, or that the lab learned of the fault when it was over.
 			if f.Number == fl.newest && f.Healed > 0 && f.dated() {
 				fl.healedMS = f.Healed

@@ -73,6 +73,32 @@ func (fl *faultLog) noticedEarly(f *Fault, notices []notice) {
 	fl.findEarlyHeals(f)
 }
 
+// backdate moves an observed crash back to the moment at which a neighbor saw its link break. A lab that polls may get that
+// report only after it has noticed the crash itself.
+func (fl *faultLog) backdate(f *Fault, n notice) {
+	early := f.at.Sub(n.at)
+	if !f.Observed || !f.deadly() || early <= 0 || early >= announcedFor || !endedAbruptly([]notice{n}) {
+		return
+	}
+	f.at = n.at
+	f.At = millis(f.at)
+	for _, since := range []*float64{&f.Slots, &f.Healed, &f.Flowed} {
+		if *since >= 0 {
+			*since += quantity.MS(early)
+		}
+	}
+	fl.findEarlyHeals(f)
+}
+
+// wholeAt returns when the mesh was whole again after f, given the topology's last change. After an observed crash, that change
+// may be just the lab's own late discovery of it, so only the peers' reports count.
+func (fl *faultLog) wholeAt(f *Fault, lastChange time.Time) time.Time {
+	if f.Observed && f.deadly() && len(f.notices) > 0 {
+		return fl.topology.lastLinkChange()
+	}
+	return lastChange
+}
+
 // findEarlyHeals attaches to f the link repairs that it caused, but that ended before the lab knew of the fault.
 func (fl *faultLog) findEarlyHeals(f *Fault) {
 	for i := range slices.Backward(fl.heals.list) {

@@ -137,7 +137,7 @@ func (m *Model) linkUp(p *place, far string, out bool, at time.Time) {
 	if dialled {
 		m.tracer.addMove(move{kind: stepDial, peer: p.Number, far: far, start: at, end: at, outcome: dialLinked})
 	}
-	m.topology.relink(p.Number, m.roster.numberOf(far))
+	m.topology.linkChanged(p, far, at)
 	m.topologyChanged(at)
 }
 
@@ -147,7 +147,7 @@ func (m *Model) linkDown(p *place, far, reason string, at time.Time) {
 		return
 	}
 	m.faults.noticed(p, lost)
-	m.topology.relink(p.Number, m.roster.numberOf(far))
+	m.topology.linkChanged(p, far, at)
 	m.topologyChanged(at)
 }
 

@@ -23,6 +23,7 @@ type topology struct {
 	current        componentTable          // the components, as last computed
 	componentsPast timeline[map[int]int]   // the history of each running peer's component
 	changedAt      time.Time               // the latest change of a peer, a link or the network
+	linkChangedAt  time.Time               // the latest time at which a peer gained or lost a link
 	// formedMS is the time in milliseconds from the last peer's start until the mesh was first fully connected and
 	// healthy. It is negative until then.
 	formedMS float64
@@ -71,6 +72,14 @@ func (topo *topology) lastChange() time.Time { return topo.changedAt }
 func (topo *topology) changed(at time.Time) {
 	topo.current.dirty = true
 	topo.changedAt = later(topo.changedAt, at)
+}
+
+func (topo *topology) lastLinkChange() time.Time { return topo.linkChangedAt }
+
+// linkChanged notes that a peer has gained or lost its link with the peer far.
+func (topo *topology) linkChanged(p *place, far string, at time.Time) {
+	topo.linkChangedAt = later(topo.linkChangedAt, at)
+	topo.relink(p.Number, topo.roster.numberOf(far))
 }
 
 // identified recomputes the links of a peer whose ID has just become known. Its neighbors may have reported those links

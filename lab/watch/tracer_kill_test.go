@@ -84,6 +84,28 @@ lab: fault crash 0.0-205.0
 	}
 }
 
+func TestLossesThatArePolledAfterTheCrashStillDateIt(t *testing.T) {
+	x := circle(t, 6)
+	x.event(130, fleet.Ended, 6, "", fleet.Gone)
+	x.unlink(104, 4, 6, "eof")
+	x.unlink(100, 5, 6, "eof")
+	x.unlink(102, 1, 6, "reset")
+	x.dial(101, 110, 5, 2, "linked", false)
+	x.link(110, 5, 2)
+	x.unlink(106, 2, 6, "eof")
+	const want = `
+lab: fault crash 0.0-10.0
+  peer-5: peer-5 lost peer-6 0.0-10.0
+    peer-5: peer-5 dialled peer-2: linked 1.0-10.0
+  peer-1: peer-1 lost peer-6 0.0-2.0
+  peer-4: peer-4 lost peer-6 0.0-4.0
+  peer-2: peer-2 lost peer-6 0.0-6.0
+  lab: the mesh is whole 6.0-10.0`
+	if got := outline(x.m.tracer.finishTraces(true)); got != want {
+		t.Errorf("the trace is%s\nand should be%s", got, want)
+	}
+}
+
 func TestTheSpanOfAHealCorrectsTheTimeOfThePoll(t *testing.T) {
 	x := circle(t, 6)
 	x.kill(100, 6)
