@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"hearsay/lab/fleet"
-	"hearsay/lab/internal/jaeger"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/watch"
 )
@@ -71,7 +70,7 @@ func (s *Server) addTrace(ctx context.Context, a *action, o *Outcome) {
 		o.Trace = f.Trace
 		return f.Traced || s.cfg.Jaeger == ""
 	})
-	o.TraceURL = jaeger.TraceURL(s.cfg.Jaeger, o.Trace)
+	o.TraceURL = s.traceURL(o.Trace)
 }
 
 // awaitRecovery waits until the recovery is complete and returns it. After recoveryTimeout, it returns the incomplete recovery.

@@ -41,17 +41,8 @@ func (s *Server) routes() {
 	Handle(s.mux, "GET /api/status", func(*http.Request) (any, error) { return s.status(), nil })
 	Handle(s.mux, "GET /api/explain", func(r *http.Request) (any, error) { return s.account(r.Context(), r.URL.Query().Get("message")) })
 	Handle(s.mux, "POST /api/send", taking(s.Send))
-	Handle(s.mux, "POST /api/fault", taking(s.faultWithLink))
+	Handle(s.mux, "POST /api/fault", taking(s.Fault))
 	s.mux.HandleFunc("POST /api/down", s.end)
-}
-
-// faultWithLink is Fault, with a link to the fault's trace even if the lab has no Jaeger.
-func (s *Server) faultWithLink(ctx context.Context, q FaultRequest) (*Outcome, error) {
-	o, err := s.Fault(ctx, q)
-	if err == nil {
-		o.TraceURL = s.traceURL(o.Trace)
-	}
-	return o, err
 }
 
 // traceURL returns the address of a trace in Jaeger's page, or "" if the lab knows no such page.

@@ -18,12 +18,13 @@ type Aftermath struct {
 	WasCut bool // the network was partitioned before the fault
 	Paused bool // a peer stayed paused throughout the fault
 	Recovery
-	Severed   int  // how many links ended with the affected peers, including links between those peers
-	Relinking bool // a peer is still looking for a new link
-	relinkers int  // how many peers replaced all the outgoing links that they lost
-	Saturated int  // how many peers found too few peers to fill their outgoing slots
-	Alone     int  // how many peers found no peer to dial, and had no link left
-	late      bool // The lab did not inject the fault, and learned of it too late to measure the recovery.
+	Severed      int  // how many links ended with the affected peers, including links between those peers
+	Relinking    bool // a peer is still looking for a new link
+	onlyIncoming bool // the affected peers had opened all the links that were lost
+	relinkers    int  // how many peers replaced all the outgoing links that they lost
+	Saturated    int  // how many peers found too few peers to fill their outgoing slots
+	Alone        int  // how many peers found no peer to dial, and had no link left
+	late         bool // The lab did not inject the fault, and learned of it too late to measure the recovery.
 
 	// A caller that waited for the recovery sets the remaining fields.
 	Waited   time.Duration // the timeout of the wait; if zero, String omits steps that have not happened yet
@@ -142,6 +143,8 @@ func (a Aftermath) relinked() string {
 		return quantity.Count(a.relinkers, "peer") + " opened new links"
 	case a.Saturated > 0:
 		return "no further link was possible"
+	case a.onlyIncoming && a.Noticed >= 0:
+		return "they had opened none of the lost links, so they replace none"
 	}
 	return ""
 }

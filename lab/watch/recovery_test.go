@@ -25,6 +25,10 @@ func TestAftermathIsDescribedTruly(t *testing.T) {
 			Aftermath{Kind: fleet.Kill, Peers: 2, Recovery: done, Saturated: 1, Waited: waited},
 			"healed in 8.0 ms; their 3 neighbors noticed; no further link was possible", true,
 		},
+		"the newest peer is killed, which no other had dialled": {
+			Aftermath{Kind: fleet.Kill, Peers: 1, Recovery: done, onlyIncoming: true},
+			"healed in 8.0 ms; its 3 neighbors noticed; they had opened none of the lost links, so they replace none", true,
+		},
 		"an isolated peer gets no link back": {
 			Aftermath{Kind: fleet.Isolate, Peers: 1, Cut: true, Recovery: done, Alone: 1},
 			"each side healed in 8.0 ms; the 3 links across were closed at both ends; 1 peer had no link left", true,
