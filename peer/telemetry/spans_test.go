@@ -106,7 +106,7 @@ func TestSpans(t *testing.T) {
 		"messaging.message.id": string(origin) + ".5", "messaging.message.body.size": 100,
 		"network.peer.address": "172.18.0.3", "network.peer.port": 49153,
 		"hearsay.from": "peer-2-7777", "hearsay.peer": "peer-2-7777", "hearsay.peer.id": string(theirID), "hearsay.delay_ms": 0.0,
-		"hearsay.transit_ms": 0.0,
+		"hearsay.transit_ms":       0.0,
 		"messaging.operation.name": "process", "messaging.operation.type": "process",
 	}
 	with := func(base attrs, more attrs) attrs {
