@@ -716,7 +716,7 @@ components:
         version: {type: string, description: "Of a kept message. Of two with one topic, the greater text wins"}
         current: {type: boolean, description: It is a value from the peer's table}
         alone: {type: boolean, description: It is a current value of a peer that has no neighbor}
-        late: {type: boolean, description: "It was held back while its publisher was off or alone, so its time is a guess"}
+        late: {type: boolean, description: "It was held back while its publisher was off or alone, so its time is a guess. Or a resumed reader may have had it before"}
         transient: {type: boolean, description: "It is on no disk, and does not move the position"}
         transient_missed: {type: integer, format: int64, description: How many transient messages before this one are gone}
         ttl_ms: {type: integer, format: int64, description: What is left of its time to live}

@@ -129,6 +129,8 @@ func withLettersAndHolds(t *testing.T, old, current build) {
 	bothWays(t, "dead letters of a shared subscription", old, current, shareLettersOpen)
 	bothWays(t, "segments with holds", old, current, holdsOpen)
 	bothWays(t, "an added filter of a group", old, current, anAddedFilterContinues)
+	beside(t, "a folded position", func(t *testing.T) { aFoldedPositionCrossesReleases(t, old, current) })
+	beside(t, "positions in a mixed mesh", func(t *testing.T) { positionsStayPlainBesideAnOldPeer(t, old, current) })
 }
 
 func withValueFiles(t *testing.T, old, current build) {

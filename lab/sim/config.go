@@ -39,6 +39,9 @@ type Config struct {
 	// Limits, from 2 to 16, takes the place of each limit on the evidence of loss, and of a position's room for publishers. So a
 	// short run crosses them. Zero leaves them as they are.
 	Limits int
+	// Scale divides the limits of the tables that grow with the number of publishers. So fewer publishers make a site old. Zero
+	// leaves the limits as they are.
+	Scale int
 	// Flood has peers pass every message to every neighbor, always, as before Plumtree.
 	Flood bool
 	// Sampled has messages and discoveries leave spans. The same seed without it is another run, since frames are longer with

@@ -3,6 +3,11 @@ package sim
 import (
 	"testing"
 	"time"
+
+	"hearsay/internal/core/kv/values"
+	"hearsay/internal/core/log/bundle"
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/log/position"
 )
 
 // readingMesh is three peers that have run for ten seconds, and a reader at the last.
@@ -135,20 +140,30 @@ func TestACountBeyondWhatTheReaderLacksIsInvented(t *testing.T) {
 	}
 }
 
-func TestOnlyAFullPositionMayRepeatAMessage(t *testing.T) {
-	for limits, want := range map[int]bool{2: true, 8: false} {
-		w, hosts, r := readingMeshWith(Config{Seed: 1, Limits: limits})
-		for _, h := range hosts {
-			publishTwo(t, h)
-		}
-		r.Read(hosts[0])
-		m := &w.Ledger.Speakers[0].Messages[0]
-		if r.mayRepeat(m) {
-			t.Errorf("with room for %d, a duplicate is excused without a gap or a fault", limits)
-		}
-		r.gapAt = w.Now()
-		if r.mayRepeat(m) != want {
-			t.Errorf("with room for %d and after a gap, a duplicate is excused: %v", limits, !want)
+func TestOnlyALateMessageWhoseMarkIsLackingMayBeRepeated(t *testing.T) {
+	w, hosts, r := readingMeshWith(Config{Seed: 1})
+	publishTwo(t, hosts[0])
+	r.Read(hosts[1])
+	m := journal.Message{Origin: w.Ledger.Speakers[0].Origin, Seq: 1, Late: true}
+	text := bundle.Format(0, []bundle.Entry{{Publisher: journal.Publisher(m.Origin), Seq: 2}})
+	w.judge.bundles.notePublished(values.BundleTopics+"lost", text)
+	sent := &w.Ledger.Speakers[0].Messages[0]
+	plain := position.Mark{Publisher: journal.Publisher(m.Origin), Seq: 1}
+	citation := position.Mark{Publisher: bundle.Parse(text).ID, Seq: position.CitationSeq}
+	for _, c := range []struct {
+		why   string
+		facts positionFacts
+		want  bool
+	}{
+		{"the position was never full", positionFacts{}, false},
+		{"a full position has the mark", positionFacts{marks: []position.Mark{plain}, overflowed: true}, false},
+		{"a full position lacks the mark", positionFacts{overflowed: true}, true},
+		{"the peer lacks the bundle", positionFacts{marks: []position.Mark{citation}}, true},
+	} {
+		r.position = c.facts
+		unmarked := journal.Message{Origin: m.Origin, Seq: 1}
+		if r.mayRepeat(&m, sent) != c.want || r.mayRepeat(&unmarked, sent) {
+			t.Errorf("%s: a late repeat is allowed: %t, and an unmarked one: %t", c.why, r.mayRepeat(&m, sent), r.mayRepeat(&unmarked, sent))
 		}
 	}
 }

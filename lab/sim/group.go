@@ -93,6 +93,7 @@ func (h *Host) setRecord(_ time.Time, post *outbox.Post) error {
 	}
 	if err == nil && h.w.judge.crew != nil {
 		h.w.judge.crew.noteRecord(h, post)
+		h.w.judge.crew.notePosition(post.Text)
 	}
 	return err
 }

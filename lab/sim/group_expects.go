@@ -8,8 +8,8 @@ import (
 	"hearsay/internal/core/read/group"
 )
 
-// This file holds the part of the consumer group checker that decides three things: whether a group's starting point
-// must survive a crash, which duplicates the size limits allow, and which jobs may wait behind a slow job.
+// This file holds the part of the consumer group checker that decides two things: whether a group's starting point
+// must survive a crash, and which jobs may wait behind a slow job.
 
 // unblockedWithin is the longest that a job may wait while workers are idle and one worker is busy with a slow job of
 // another shard.
@@ -29,12 +29,6 @@ func (c *crew) isSaved(s *groupStart) bool {
 	}
 	hadTime := s.writer.End > s.written+savedWithin+2*w.cfg.SyncEvery
 	return hadTime && h.disk.outage.lasted(w.Now()) == 0 && !c.reach.paused(h, s.written)
-}
-
-// isFullFor reports whether job x may be delivered again because of a size limit. A group saves its progress in
-// positions (resume cursors), which list a limited number of publishers. A position at that limit may repeat messages.
-func (c *crew) isFullFor(x sentMessage) bool {
-	return fullPositionRepeats.grants(c.w.judge.mayFillPosition(c.reportedAt >= 0) && c.w.judge.mayLookNew(c.w.judge.message(x), c.reportedAt))
 }
 
 // judgeBlocked checks for head-of-line blocking when worker k ends a slow job. Only jobs in the shards of which k holds

@@ -54,6 +54,7 @@ type Host struct {
 	laneReader *journal.Reader // of transient messages, for those that watch; nil until there are any
 	attendance *attendance     // nil without presence
 	roster     roster          // nil unless the World keeps rosters
+	bundler    *mesh.Bundler   // nil while the peer does not run
 	workplace  *workplace      // nil until a worker joins at this run
 
 	site       *Host    // whose place in the network it has: itself, unless it is a sender's machine
@@ -237,6 +238,9 @@ func (h *Host) Start() {
 	if h.needsRoomForGroup() {
 		h.mesh.Log().ValueTable().SetLimits(leastBytes, 0)
 	}
+	if w.cfg.Scale > 0 {
+		mesh.ScaleTables(h.mesh, w.cfg.Scale)
+	}
 	if w.cfg.Limits > 0 {
 		h.mesh.ShrinkLimits(w.cfg.Limits)
 	}
@@ -255,6 +259,7 @@ func (h *Host) Start() {
 	}
 	h.publisher.openOutbox(keys)
 	h.startRoster()
+	h.startBundler()
 	w.judge.disks.notePower(h)
 	w.note(h, "start")
 	h.perform()
@@ -266,6 +271,7 @@ func (h *Host) free() {
 	h.mesh = nil
 	h.publisher.out = nil
 	h.roster = nil
+	h.bundler = nil
 	h.judge.reader = journal.Reader{}
 	h.laneReader = nil
 }

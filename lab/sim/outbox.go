@@ -202,7 +202,8 @@ func (o *outgoing) note(lane outbox.Lane, seq uint64, body []byte, refusal error
 		h.publisher.notePublished(m.Key)
 		h.w.Ledger.publish(h.w, h, seq, m)
 	}
-	if m.Keep && !isRecordOfMachine(m.Topic) {
+	h.w.judge.bundles.notePublished(m.Topic, m.Text)
+	if m.Keep && !isRecordOfMachine(m.Topic) && !isBundle(m.Topic) {
 		head, _ := wire.ParseHead(body[:wire.NewSealer(origin).HeadLen(body, seq)])
 		h.w.judge.noteWrite(h, &head, origin, seq, m.Text, m.at)
 	}

@@ -340,7 +340,9 @@ func (j *hostJudge) roomFor(m *Message) bool {
 func (w *World) Overflown() bool { return w.Ledger.bytes > w.cfg.RetainBytes || w.judge.tableFull() }
 
 // tableFull reports whether peers may have forgotten publishers to make room. Each has an entry for itself, too.
-func (j *worldJudge) tableFull() bool { return len(j.w.Ledger.Speakers) >= tableOrigins }
+func (j *worldJudge) tableFull() bool {
+	return len(j.w.Ledger.Speakers) >= tableOrigins/max(j.w.cfg.Scale, 1)
+}
 
 // Through says that all messages so far have arrived. Later ones are owed even if all together are more than peers keep.
 func (l *Ledger) Through() { l.through = l.bytes }

@@ -31,6 +31,7 @@ type worldJudge struct {
 	ages      ageJudge
 	disks     diskJudge
 	transient transientJudge
+	bundles   bundleJudge
 }
 
 // linkJudge checks the peers' links, the connectivity of the mesh, and the bounds on each peer's state.

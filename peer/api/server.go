@@ -116,6 +116,7 @@ type Message struct {
 	// Gap says that messages before this one may be missing, and that their number is unknown.
 	Gap bool `json:"gap,omitempty"`
 	// Late says that the message was held back while its publisher was off or alone. Time is then the best guess.
+	// It also marks a message that a resumed reader may have had before.
 	Late   bool   `json:"late,omitempty"`
 	Base64 string `json:"base64,omitempty"` // the text's bytes, if it is not UTF-8
 	// Traceparent names the span that published it, as W3C Trace Context does. Peers before 0.4.0 leave it out.

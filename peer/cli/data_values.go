@@ -62,8 +62,10 @@ func (c *valueContent) offer(_ string, r *segment.Record) {
 	size := wire.NewSealer(r.Origin).HeadLen(r.Body, r.Seq)
 	head, ok := wire.ParseHead(r.Body[:size])
 	// Skip records that are not values. Also skip the mesh's internal list of machines
-	// (RosterTopics): if a dump with that list were imported, removed machines would reappear.
-	if !ok || head.Version == 0 || strings.HasPrefix(head.Topic, values.RosterTopics) {
+	// (RosterTopics): if a dump with that list were imported, removed machines would reappear. Bundles
+	// are of no use in a dump either, because imported messages get new publishers.
+	internal := strings.HasPrefix(head.Topic, values.RosterTopics) || strings.HasPrefix(head.Topic, values.BundleTopics)
+	if !ok || head.Version == 0 || internal {
 		return
 	}
 	v := filedValue{Record: *r, stamp: values.StampOf(&head, r.Origin, r.Seq), deleted: size == len(r.Body)}

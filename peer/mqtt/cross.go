@@ -17,7 +17,7 @@ import (
 // Both ends use it: the Bridge that dials, and the Server that accepts its connection. Package bridging has the rules.
 
 // These are the names of the MQTT user properties that bridges use.
-// A message for a third-party broker gets only fromProperty and missedProperty.
+// A message for a third-party broker gets only fromProperty, missedProperty and lateProperty.
 const (
 	siteProperty    = "hearsay-site"    // In CONNECT and CONNACK: the name of the sender's site. If the site has several names, CONNECT lists them all.
 	sessionProperty = "hearsay-session" // In CONNACK: a number that changes when the session is new, or another site has used it.
@@ -102,6 +102,9 @@ func (s *gate) appendCrossing(list packet.Properties, m *node.Message, r route) 
 		list = append(list, userProperty(traceProperty, m.Traceparent()))
 	default:
 		list, _ = tracedProperties(list, m)
+	}
+	if m.Late && r.far == "" { // A hearsay site discards repeats itself.
+		list = append(list, lateMark(m))
 	}
 	if m.Current && r.far != "" {
 		list = append(list, userProperty(currentProperty, "1"))

@@ -23,8 +23,8 @@ const missedProperty = "hearsay-missed"
 // keyProperty is the user property that carries the idempotency key which the publisher gave a message.
 const keyProperty = "hearsay-key"
 
-// lateProperty is the user property that marks a message which was delayed while its publishing peer was off or isolated. Its value is
-// the estimated time of publication.
+// lateProperty is the user property that marks a message which was delayed while its publishing peer was off or isolated, or which
+// the client may have received before. Its value is the estimated time of publication.
 const lateProperty = "hearsay-late"
 
 // sender is the state of one goroutine that delivers messages to a client.
@@ -259,13 +259,17 @@ func (s *sender) propertiesOf(m *node.Message, ids []uint32) packet.Properties {
 		list = append(list, packet.Property{ID: packet.UserProperty, Key: keyProperty, Text: wire.KeyText(key)})
 	}
 	if m.Late && f == nil {
-		list = append(list, packet.Property{ID: packet.UserProperty, Key: lateProperty, Text: m.Published.UTC().Format(time.RFC3339Nano)})
+		list = append(list, lateMark(m))
 	}
 	if s.gap || s.missed > 0 {
 		list = append(list, packet.Property{ID: packet.UserProperty, Key: missedProperty, Text: missedText(s.missed, s.gap)})
 	}
 	s.properties = list
 	return list
+}
+
+func lateMark(m *node.Message) packet.Property {
+	return userProperty(lateProperty, m.Published.UTC().Format(time.RFC3339Nano))
 }
 
 // appendExpiry appends the Message Expiry Interval, which is the remaining lifetime of m.

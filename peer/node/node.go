@@ -38,16 +38,17 @@ type Node struct {
 	sender  *sending.Sender    // the one way in for messages
 
 	// These parts are in this package, beside the exported types that they serve.
-	reading    *reading     // subscriptions, feeds and snapshots
-	services   *services    // requests, members and presence
-	roster     *roll.Roster // the machines of the mesh, and which are missing
-	shortfalls *shortfalls  // senders that have got too few copies
-	lags       *lags        // how far the named readers are behind
-	waits      *waits       // WaitCaughtUp and WaitHandedOver
-	states     *stateWatch  // WatchState
-	watch      *watch       // Config.Watch
-	heap       *heap        // garbage and huge pages
-	traceState *traceState  // tracestate and baggage
+	reading    *reading      // subscriptions, feeds and snapshots
+	services   *services     // requests, members and presence
+	roster     *roll.Roster  // the machines of the mesh, and which are missing
+	bundler    *mesh.Bundler // writes the bundles that keep readers' positions short
+	shortfalls *shortfalls   // senders that have got too few copies
+	lags       *lags         // how far the named readers are behind
+	waits      *waits        // WaitCaughtUp and WaitHandedOver
+	states     *stateWatch   // WatchState
+	watch      *watch        // Config.Watch
+	heap       *heap         // garbage and huge pages
+	traceState *traceState   // tracestate and baggage
 
 	unseenKeys atomic.Uint64 // messages that had no room for their key
 
@@ -133,6 +134,7 @@ func (n *Node) makeCore(now time.Time) {
 func (n *Node) makeReaders(now time.Time) {
 	sh, cfg := n.shell, &n.cfg
 	n.roster = n.startRoster()
+	n.bundler = mesh.StartBundler(n.shell.Mesh, n.sender.SetOwn)
 	n.monitor.WatchRoster(n.roster)
 	n.reading = &reading{shell: sh, sender: n.sender, folder: n.folder, monitor: n.monitor, retain: cfg.Retain, sendOnly: cfg.SendOnly}
 	n.services = &services{

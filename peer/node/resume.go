@@ -10,7 +10,8 @@ import (
 
 // Position says how far the subscription has been read: behind the last message that All or Next has given. Resume goes
 // on from there. It is an opaque text that is safe in a URL, and grows with the number of publishers that spoke lately:
-// about 15 bytes for each, and 12 KiB at most. One goroutine at a time may call it, or Next.
+// about 15 bytes for each of the first 62. Further ones are compressed, and the text has 12 KiB at most.
+// One goroutine at a time may call it, or Next.
 func (s *Subscription) Position() string {
 	if !s.reader.Located() {
 		s.locate()

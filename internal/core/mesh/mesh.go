@@ -82,6 +82,9 @@ type Mesh struct {
 
 	roster *roll.Roster // nil unless the shell has started it
 	hasMet bool         // this run has had a neighbor that stays
+
+	bundler          *Bundler      // nil unless the shell has started it
+	longestRetention time.Duration // the longest retention time that another peer has reported in this run
 }
 
 // Effects is what the shell must do: the overlay's effects first, in order, then the datagrams, then
@@ -122,6 +125,7 @@ func New(cfg Config, now time.Time, rng *rand.Rand) *Mesh {
 		Admit: cfg.Admit, SendOnly: cfg.SendOnly, Clock: cfg.Clock,
 	}, rng)
 	m.Log().Join(m.Self())
+	journal.JoinSite(m.Log(), (*site)(m))
 	m.catchUp = catchUp{savedAsOf: loss.LongAgo, hasAsOf: loss.LongAgo}
 	m.rounds = rounds.New(m.Log().ValueTable(), (*trees)(m), cfg.ShortLived)
 	m.keeper = newKeeper(m.Self())
@@ -389,7 +393,7 @@ func (m *Mesh) wake(now time.Time) {
 func (m *Mesh) Deadline() time.Time {
 	broadcast := earliest(m.tree.Deadline(), m.Log().Deadline())
 	broadcast = earliest(broadcast, m.lane.deadline())
-	broadcast = earliest(broadcast, m.rosterDeadline())
+	broadcast = earliest(broadcast, earliest(m.rosterDeadline(), m.bundlerDeadline()))
 	broadcast = earliest(broadcast, earliest(m.keeper.deadline, m.values.deadline))
 	return earliest(m.overlay.Deadline(), earliest(broadcast, m.announce.deadline()))
 }

@@ -139,7 +139,7 @@ var infos = [...]Info{
 	{TrustWallClock, "trust-wall-clock", "a position is placed by the wall clock alone, however wrong that is"},
 	{IgnoreGone, "ignore-gone", "a reader is not told of messages that are gone unless a later one of their publisher comes"},
 	{SilentForgetting, "silent-forgetting", "a reader is not told of messages that leave with a forgotten publisher"},
-	{SilentCrowding, "silent-crowding", "a position without room for all publishers hides messages without a gap"},
+	{SilentCrowding, "silent-crowding", "a position with many publishers moves its start, and so hides messages"},
 	{ForgetAnnounced, "forget-announced", "messages that were announced and died with their holders are not reported"},
 	{HistoryFromNow, "history-from-now", "a reader of history gets only what comes after it began"},
 	{AckBeforeSync, "acknowledge-before-sync", "a message is acknowledged when it is written, and not when it is synced"},
@@ -192,7 +192,7 @@ var infos = [...]Info{
 	{UnsavedStart, "unsaved-start", "the start of a consumer group is a transient value, which a power cut can take"},
 	{NeverPause, "never-pause", "a member with a slow job keeps its other shards, beside idle members"},
 	{IgnoreFilters, "ignore-filters", "a member continues from the record of one that lacks some of its filters"},
-	{JoinDroppedMarks, "join-dropped-marks", "an older record brings back a publisher that a full position has dropped"},
+	{JoinDroppedMarks, "join-dropped-marks", "a merged position forgets that it lacks marks, so its repeats are not marked"},
 	{AgeUnshared, "age-unshared", "an outage counts toward the age of messages that no other peer has"},
 }
 

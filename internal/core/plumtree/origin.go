@@ -13,7 +13,9 @@ import (
 //
 //   - The table holds 4,096 origins, or 10,000 at a peer with a disk. A full table evicts an origin, which is counted in
 //     Stats.Limits["origins"]. The first 512 origins that each link names get a reserved entry, called a seat, up to 2,048
-//     in all. An origin with a seat is never evicted to make room, even after its link has closed.
+//     in all. An origin with a seat is not evicted to make room, even after its link has closed.
+//   - At a peer with a disk, a week of short-lived senders can fill the table. Such a peer first evicts the origin whose
+//     messages are oldest, with or without a seat, if they have expired or are about to.
 //   - An origin is forgotten after three retention windows of silence. Only its high-water mark is kept, to reject
 //     duplicates. Three windows are needed because a neighbor may receive the last message one window after us, and announce
 //     it for a second one. The third allows for slow clocks.
@@ -53,6 +55,7 @@ type table struct {
 	byName  map[wire.Origin]*origin
 	room    int     // the maximum number of origins
 	seated  int     // the number of origins with a reserved entry
+	scale   int     // divides the limits; 1 except in simulations
 	sweepAt instant // when to scan next for expired messages and silent origins
 }
 
@@ -66,7 +69,7 @@ func (t *Tree) originOf(l *link, number int) *origin {
 	if n.origin == nil {
 		n.origin = t.meet(n.name, n.publisher)
 	}
-	if n.origin.seats == nil && *l.seats < maxShare && t.seated < maxSeated {
+	if n.origin.seats == nil && *l.seats < maxShare/t.scale && t.seated < maxSeated/t.scale {
 		n.origin.seats = l.seats
 		*l.seats++
 		t.seated++
@@ -94,11 +97,52 @@ func (t *Tree) meet(name wire.Origin, publisher string) *origin {
 	return o
 }
 
-// makeRoom evicts one origin that has no reserved entry. It draws a few origins at random, and evicts the one with the
-// fewest messages. In a tie it evicts the one that has been silent longest. It avoids this peer's own earlier origins if it
-// can.
+// ScaleOrigins divides the limits of the origin table. It is for simulators, and must be called before t is used.
+func ScaleOrigins(t *Tree, divisor int) {
+	t.scale = divisor
+	t.room = maxOrigins / divisor
+}
+
+// makeRoom evicts one origin. It counts that as a limit, unless the origin's messages have all expired.
 func (t *Tree) makeRoom() {
-	var least *origin
+	o := t.nearlyExpired()
+	if o == nil {
+		o = t.drawLeast()
+	}
+	if o.Upto == 0 || !t.policy().keepsForDays || !t.expired(o.lastPublished()) {
+		t.stats.Limits["origins"]++
+	}
+	t.forget(o)
+}
+
+// nearlyExpired returns the origin with the oldest last message, at a peer with a disk. It returns nil unless that message is in
+// the last eighth of the retention time or beyond. Readers of old messages do not rely on that eighth.
+func (t *Tree) nearlyExpired() (oldest *origin) {
+	if !t.policy().keepsForDays {
+		return nil
+	}
+	before := t.now - t.cfg.Retain + t.cfg.Retain/8
+	for _, o := range t.origins {
+		if o.Upto > 0 && o != t.self && o.lastPublished() < before {
+			oldest = o
+			before = o.lastPublished()
+		}
+	}
+	return oldest
+}
+
+// lastPublished returns when the origin's last known message was published.
+func (o *origin) lastPublished() instant {
+	if o.Rumor > o.Upto {
+		return max(o.Published, o.RumorAt)
+	}
+	return o.Published
+}
+
+// drawLeast chooses an origin that has no reserved entry. It draws a few origins at random, and returns the one with the
+// fewest messages. In a tie it returns the one that has been silent longest. It avoids this peer's own earlier origins if it
+// can.
+func (t *Tree) drawLeast() (least *origin) {
 	for i := 0; i < roomDraws || least == nil; i++ {
 		o := t.origins[t.rng.IntN(len(t.origins))]
 		if o == t.self || o.seats != nil || i < roomDraws && o.Own {
@@ -108,8 +152,7 @@ func (t *Tree) makeRoom() {
 			least = o
 		}
 	}
-	t.stats.Limits["origins"]++
-	t.forget(least)
+	return least
 }
 
 // mattersLess reports whether to evict o rather than other. At a peer with a disk the table fills over weeks, so many

@@ -43,7 +43,7 @@ func (t *Tree) Restore(now time.Time, s *journal.Saved) journal.Restored {
 		}
 		return &o.Origin
 	}
-	t.room = maxSavedOrigins
+	t.room = maxSavedOrigins / t.scale
 	t.word.startedAt = t.now
 	damaged := s.Damaged
 	did := t.log.Restore(s, journal.Table{Room: t.room - len(t.origins), Meet: meet, Clock: t.clock})

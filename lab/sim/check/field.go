@@ -50,6 +50,7 @@ func (s *Schedule) fields() []field {
 		{"retain-bytes", &s.RetainBytes, 1, 1 << 50},
 		{"memory", &s.Memory, leastMemory, 1 << 50},
 		{"limits", &s.Limits, 2, 16},
+		{"scale", &s.Scale, 2, 256},
 		{"siphoners", &s.Siphoners, 1, peers},
 		{"history", &s.History, 1, peers},
 		{"older", &s.Older, 1, peers},

@@ -130,7 +130,7 @@ func TestPlantedBugsInKeptSchedules(t *testing.T) {
 		{planted.TrustWallClock, "resumed_with_the_clock_behind", "silent"},
 		{planted.TrustWallClock, "position_from_a_clock_ahead", "silent"},
 		{planted.IgnoreGone, "resumed_after_the_retention", "silent"},
-		{planted.SilentCrowding, "more_publishers_than_a_position_names", "silent"},
+		{planted.SilentCrowding, "more_publishers_than_a_position_names", "hidden"},
 		{planted.SilentForgetting, "more_publishers_than_the_table_holds", "silent"},
 		{planted.NeverMix, "halves_with_one_link", "thin"},
 		{planted.ForgetAnnounced, "announced_and_dead", "silent"},

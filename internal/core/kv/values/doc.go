@@ -19,6 +19,7 @@
 //	expiry.go     values with a time to live
 //	records.go    the reserve for gateways' records, and values that are saved without delay
 //	roster.go     the records of machines, which are counted separately
+//	bundles.go    the bundles of readers' marks, which are counted separately too
 //	displaced.go  writes that have lost to an earlier write of the same writer
 //	overruled.go  values of this peer that lost to older values because a clock was wrong
 //	republish.go  which values must be published again for a neighbor of an earlier release

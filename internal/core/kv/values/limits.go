@@ -69,7 +69,9 @@ func (t *Table) sizeWith(topic string, weight int) (count, size int) {
 // If the age is uncertain, NextVersion uses the lowest estimate. Otherwise versions would run ahead of correct clocks.
 func (t *Table) NextVersion(now time.Duration, wall time.Time, h *wire.Head, text int) (uint64, error) {
 	if err := t.checkRoom(h, text); err != nil {
-		t.stats.Refused++
+		if !isBundle(h.Topic, text) {
+			t.stats.Refused++
+		}
 		return 0, err
 	}
 	version := max(uint64(max(wall.UnixMilli(), 0)), t.floor+1)
@@ -87,9 +89,11 @@ func (t *Table) checkRoom(h *wire.Head, text int) error {
 		return nil
 	case isRoster(h.Topic, text):
 		return t.checkRosterRoom(h.Topic)
-	case count > t.stats.Count && count-t.roster.count > MaxValues:
+	case isBundle(h.Topic, text):
+		return t.checkBundleRoom()
+	case count > t.stats.Count && count-t.exempt().count > MaxValues:
 		return fmt.Errorf("%w: the limit is %d topics: delete values", ErrFull, MaxValues)
-	case size > t.stats.Bytes && size-t.roster.bytes > t.limit:
+	case size > t.stats.Bytes && size-t.exempt().bytes > t.limit:
 		return t.errNoBytes()
 	}
 	return nil

@@ -18,10 +18,10 @@ type Overruled struct {
 // noteOverruled is called before v replaces old. If this peer set old, and v wins although it was set earlier, some clock is
 // wrong. noteOverruled counts that case in Stats.Overruled.
 //
-// The membership records under RosterTopics are not counted. A record that marks a machine as missing has a special version,
+// Bundles and the membership records are not counted. A record that marks a machine as missing has a special version,
 // and a peer repairs its own record automatically.
 func (t *Table) noteOverruled(v, old *Value) {
-	if old == nil || !old.Own || old.follows || v.Own || v.Published >= old.Published-ageError || v.isRoster() {
+	if old == nil || !old.Own || old.follows || v.Own || v.Published >= old.Published-ageError || v.isExempt() {
 		return
 	}
 	t.stats.Overruled++

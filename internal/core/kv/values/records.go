@@ -37,8 +37,8 @@ func (t *Table) Urgent() uint64 { return max(t.urgent, t.unlogged) }
 // reserveShare). It returns an error if the value does not fit even then. text is the payload's size.
 func (t *Table) CheckReserve(h *wire.Head, text int) error {
 	count, size := t.sizeWith(h.Topic, weigh(h, text))
-	tooMany := count > t.stats.Count && count > MaxValues+MaxValues/reserveShare
-	tooLarge := size > t.stats.Bytes && size > min(t.Limit()+max(t.Limit()/reserveShare, minReserve), cmp.Or(t.smallest, t.acceptLimit))
+	tooMany := count > t.stats.Count && count-t.bundles.count > MaxValues+MaxValues/reserveShare
+	tooLarge := size > t.stats.Bytes && size > min(t.Limit()+t.bundles.bytes+max(t.Limit()/reserveShare, minReserve), cmp.Or(t.smallest, t.acceptLimit))
 	if text == 0 || !tooMany && !tooLarge {
 		return nil
 	}

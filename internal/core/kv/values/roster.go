@@ -20,9 +20,13 @@ const (
 )
 
 // tally counts a subset of a table's values.
-type tally struct{ count, deletions, bytes int }
+type tally struct {
+	count, deletions, bytes int
+	changes                 uint64 // how often a value has entered or left the subset
+}
 
 func (c *tally) add(v *Value, sign int) {
+	c.changes++
 	if v.Deleted() {
 		c.deletions += sign
 		return
@@ -36,6 +40,9 @@ func isRoster(topic string, text int) bool {
 }
 
 func (v *Value) isRoster() bool { return isRoster(v.Topic, len(v.Text)) }
+
+// RosterRevision returns a number that increases whenever a machine's record or its deletion enters or leaves the table.
+func (t *Table) RosterRevision() uint64 { return t.roster.changes }
 
 func (t *Table) checkRosterRoom(topic string) error {
 	if old := t.byTopic[topic]; t.roster.count < MaxRoster || old != nil && !old.Deleted() {

@@ -36,6 +36,7 @@ type Table struct {
 
 	hidden    int   // how many of the values in stats.Count are hidden
 	roster    tally // the part of stats that counts the membership records under RosterTopics
+	bundles   tally // the part of stats that counts the bundles under BundleTopics
 	stats     Stats
 	overruled Overruled
 	outdated  map[*Value]struct{} // the current values that won over a later write of this peer
@@ -97,7 +98,7 @@ func (t *Table) Offer(now time.Duration, a *Arrival) *Value {
 		// transient update, such as a sensor reading, would be republished into the main log.
 		v.carried = old.carried
 	}
-	t.republish.transient = t.republish.transient || a.Transient && !v.isRoster()
+	t.republish.transient = t.republish.transient || a.Transient && !v.isExempt()
 	t.noteWinner(v, old)
 	t.set(v)
 	if a.Head.Hidden && Header(a.Head.Headers, UrgentHeader) != "" {
@@ -158,9 +159,12 @@ func (t *Table) count(v *Value, sign int) {
 	hash := v.hash()
 	t.digest ^= hash
 	t.sums[v.Bucket] ^= hash
-	if v.isRoster() {
+	switch {
+	case v.isRoster():
 		t.roster.add(v, sign)
-	} else {
+	case v.IsBundle():
+		t.bundles.add(v, sign)
+	default:
 		t.republish.count(v)
 	}
 	if v.Deleted() {
@@ -209,11 +213,12 @@ func (t *Table) Sums() (sums wire.Sums) {
 	return sums
 }
 
-// Stats returns a copy of the counters. They exclude the membership records under RosterTopics.
+// Stats returns a copy of the counters. They exclude the membership records and the bundles.
 func (t *Table) Stats() Stats {
 	s := t.stats
-	s.Count -= t.roster.count
-	s.Deletions -= t.roster.deletions
-	s.Bytes -= t.roster.bytes
+	exempt := t.exempt()
+	s.Count -= exempt.count
+	s.Deletions -= exempt.deletions
+	s.Bytes -= exempt.bytes
 	return s
 }

@@ -145,22 +145,44 @@ func TestAReaderThatOnlySkipsRemembersTheLastMessageOfEachPublisherInBoundedMemo
 	}
 	p.resume(c.save()).want("")
 
-	for i := range 5 * uint64(position.MaxMarks) {
+	const many = 5 * maxMarksInMemory
+	for i := range uint64(many) {
 		c.reader.pass(i, 1, 0)
 	}
-	last := c.reader.tracking.passed[len(c.reader.tracking.passed)-position.MaxMarks:]
-	if len(c.reader.tracking.passed) > 2*position.MaxMarks || !slices.ContainsFunc(last, func(m position.Mark) bool { return m.Publisher == 4*position.MaxMarks }) {
-		t.Errorf("of many publishers it holds %d marks", len(c.reader.tracking.passed))
+	passed := c.reader.tracking.passed
+	if len(passed) > 2*maxMarksInMemory || !slices.ContainsFunc(passed, func(m position.Mark) bool { return m.Publisher == many-maxMarksInMemory }) {
+		t.Errorf("of many publishers it holds %d marks", len(passed))
 	}
 }
 
-func TestAFullPositionDropsTheQuietestPublisherAndSaysSo(t *testing.T) {
+func TestAReaderFreesTheMarksThatItsPositionHasApplied(t *testing.T) {
+	p := firstPeer(t)
+	c := p.tail().narrow(false, "mine")
+	p.send(anna, wire.Head{}, "first")
+	c.want("")
+	applied := c.reader.Checkpoint()
+	c.position.Apply(applied)
+	p.send(ben, wire.Head{}, "second")
+	c.want("")
+	c.reader.Checkpoint()
+	for range 2 {
+		if Applied(&c.reader, applied); len(c.reader.tracking.passed) != 1 {
+			t.Errorf("it holds the marks %v", c.reader.tracking.passed)
+		}
+	}
+	if c.save(); !c.position.Has(anna) || !c.position.Has(ben) {
+		t.Errorf("the position has %s", c.times())
+	}
+}
+
+func TestAFullTextLeavesOutTheQuietestPublisherAndSaysSo(t *testing.T) {
 	p := firstPeer(t)
 	p.ShrinkLimits(2)
 	c := p.tail()
+	since := c.position.since
 	for _, id := range []wire.Origin{anna, ben, anna, self} {
-		if c.position.crowded {
-			t.Error("it is crowded too early")
+		if f := fieldsOf(t, c.save()); f.HasLeftOut() {
+			t.Error("it leaves out a mark too early")
 		}
 		p.wait(10 * time.Second)
 		p.send(id, wire.Head{}, "text")
@@ -168,13 +190,14 @@ func TestAFullPositionDropsTheQuietestPublisherAndSaysSo(t *testing.T) {
 	}
 	late := &cursor{at: p, reader: c.reader, position: p.Position(&c.reader)}
 	for _, c := range []*cursor{c, late} {
-		if got := &c.position; !got.crowded || got.Has(ben) || !got.Has(anna) || !got.Has(self) || p.wall().Sub(got.since) != 18*time.Second {
-			t.Errorf("the position has %s", c.times())
+		got := &p.resume(c.save()).position
+		if got.crowded || got.Has(ben) || !got.Has(anna) || !got.Has(self) || !got.since.Equal(since) || p.wall().Sub(got.leftOut) != 18*time.Second {
+			t.Errorf("the position is %+v", got)
 		}
 	}
 }
 
-func TestAPositionForgetsNoPublisherByAgeOnceTheMeshHasAFolder(t *testing.T) {
+func TestAPositionForgetsNoPublisherByAgeAloneOnceTheMeshHasAFolder(t *testing.T) {
 	for _, learned := range []string{"never", "before", "later"} {
 		p := firstPeer(t)
 		p.ShrinkLimits(8)

@@ -9,7 +9,7 @@ import (
 
 // A hold moves the messages of a lone peer beyond the start of a reader that began after them.
 func TestAReaderDoesNotGetWhatAHoldMovesBeyondItsStart(t *testing.T) {
-	for name, room := range map[string]int{"its position has marks for them": 16, "its position is full": 2} {
+	for name, room := range map[string]int{"its position has marks for them": 16, "its position is crowded": 2} {
 		t.Run(name, func(t *testing.T) {
 			peer := pagedPeer()
 			restart := func(after time.Duration) {
@@ -35,7 +35,7 @@ func TestAReaderDoesNotGetWhatAHoldMovesBeyondItsStart(t *testing.T) {
 			receive(5)
 			restart(time.Hour)
 
-			saved, err := journal.ParsePosition(position.String())
+			saved, err := journal.ParsePosition(journal.AsCrowded(t, position.String()))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -40,6 +40,7 @@
 //	  walker       finds a reader's next message                 walker.go, walker_files.go, order.go, unread.go
 //	  presenter    decides what the reader is shown of it        presenter.go, earlier.go
 //	  tracker      connects readers with positions               tracker.go
+//	  surveyor     tells positions of bundles and of the mesh    site.go
 //
 // The log has no list of its readers. So any number of readers, however slow, cost no copies. A [Reader] (reader.go) has the
 // number of the last message that it has read of each origin, and these:
@@ -52,7 +53,7 @@
 //	routing       the messages that a Router found for it   router.go
 //
 // Neighbors exchange the evidence as notes ([Log.AllNotes], [Log.Learn], [Log.News]). Package position has the form of a
-// position's text.
+// position's text, and package bundle the dictionary that keeps it short (position_compact.go).
 //
 // # Rules
 //

@@ -66,6 +66,9 @@ func (g *Log) ShrinkLimits(entries int) {
 	g.reading.tracker.limitMarks(entries)
 }
 
+// ScaleEvidence divides the limits of the loss-tracking tables that grow with the number of publishers. It is for simulators.
+func ScaleEvidence(g *Log, divisor int) { g.evidence.Scale(divisor) }
+
 // Learn processes a neighbor's note, which arrived at the given time.
 func (g *Log) Learn(note wire.Note, arrived time.Time) {
 	before := g.AmongDisks()

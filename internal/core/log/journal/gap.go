@@ -22,8 +22,8 @@ const (
 	// GapGone means that messages of a publisher are gone. They cannot be counted, because the reader has no sequence number for
 	// that publisher.
 	GapGone = GapCause(loss.Gone)
-	// GapCrowded means that the reader's position had no room for the sequence numbers of all publishers. So it is unknown
-	// whether the reader has read some messages.
+	// GapCrowded means that a release up to 0.7.0 wrote the reader's position, and had no room for all publishers. So it is
+	// unknown whether the reader has read some messages.
 	GapCrowded = GapCause(loss.Crowded)
 	// GapEarlier means that the position was saved after a gap occurred, but before a message had reported that gap.
 	GapEarlier = GapCause(loss.Earlier)

@@ -260,7 +260,7 @@ func TestCrowdedPosition(t *testing.T) {
 			p.receive(run("a", i), "hello", *p.now)
 		}
 		c.read(read)
-		again := p.resume(c.save())
+		again := p.resume(asCrowded(t, c.save()))
 		got := strings.Count(again.read(count), "hello")
 		if again.reader.Gaps != test.gaps || got > count-read || got < count-read && test.gaps == 0 {
 			t.Errorf("%v apart: %d of the %d unread messages, and %d gaps", test.apart, got, count-read, again.reader.Gaps)
@@ -268,7 +268,7 @@ func TestCrowdedPosition(t *testing.T) {
 
 		c.read(count)
 		p.wait(loss.Slack + time.Second)
-		again = p.resume(c.save())
+		again = p.resume(asCrowded(t, c.save()))
 		p.receive(run("b", 1), "next", *p.now)
 		again.want("next")
 	}
@@ -277,12 +277,13 @@ func TestCrowdedPosition(t *testing.T) {
 // A reader that runs only for moments, as from cron, works off a long backlog of publishers. Each run adds a mark of its own.
 func TestManyShortRuns(t *testing.T) {
 	const count = 1500
-	p := firstPeer(t)
+	p := inSite(firstPeer(t))
 	position := p.tail().save()
 	for i := range count {
 		*p.now = p.now.Add(100 * time.Millisecond)
 		p.receive(run("a", i), fmt.Sprint(i), *p.now)
 	}
+	p.tend()
 	for i := 0; i < count; i += 5 {
 		c := p.resume(position)
 		c.position.Pass(run("b", i))
@@ -321,7 +322,7 @@ func TestStalledReaderWithACrowdedPosition(t *testing.T) {
 	p.receive(run("b", 1), "unread", *p.now)
 	p.wait(time.Second)
 	c.read(0)
-	again := p.resume(c.save())
+	again := p.resume(asCrowded(t, c.save()))
 	p.receive(run("c", 1), "next", *p.now)
 	again.want("GAP, next")
 }
@@ -337,7 +338,7 @@ func TestLateMessageBehindACrowdedPosition(t *testing.T) {
 		p.receive(run("a", i), "hello", *p.now)
 	}
 	c.read(1000)
-	position := c.save()
+	position := asCrowded(t, c.save())
 	p.wait(time.Second)
 	p.receive(run("b", 1), "late", published)
 	newcomer := p.another(0)

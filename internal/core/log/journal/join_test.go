@@ -49,7 +49,7 @@ func TestAJoinedPositionCoversWhatEitherHasRead(t *testing.T) {
 	})
 }
 
-func TestAnOlderPositionBringsNoDroppedPublisherBackToAFullOne(t *testing.T) {
+func TestAnOlderPositionBringsNoDroppedPublisherBackToACrowdedOne(t *testing.T) {
 	start := time.Unix(1e9, 0)
 	begin := func(skew time.Duration) Position {
 		p := NewPosition(start.Add(skew), testRetain)
@@ -63,7 +63,8 @@ func TestAnOlderPositionBringsNoDroppedPublisherBackToAFullOne(t *testing.T) {
 	full.Read(anna, 5, start.Add(5*time.Second))
 	full.Read(ben, 1, start.Add(20*time.Second))
 	full.Read(self, 1, start.Add(30*time.Second))
-	want := full.String()
+	want := asCrowded(t, full.String())
+	full, _ = ParsePosition(want) // A position that was just formatted always parses.
 	full.JoinWritten(&older, start.Add(2*time.Second))
 	if full.String() != want {
 		t.Errorf("the marks have become %v", full.marks)
@@ -71,6 +72,20 @@ func TestAnOlderPositionBringsNoDroppedPublisherBackToAFullOne(t *testing.T) {
 	full.JoinWritten(&older, start.Add(time.Minute))
 	if !full.Covers(&Message{Origin: anna, Seq: 1}) {
 		t.Error("a recent mark of the other position is not taken")
+	}
+}
+
+func TestAJoinedPositionLacksTheMarksThatEitherLacks(t *testing.T) {
+	p, other := NewPosition(savedDay, testRetain), NewPosition(savedDay, testRetain)
+	other.room = 1
+	other.Read(anna, 1, savedDayAt(1))
+	other.Read(ben, 1, savedDayAt(2))
+	other.Stamp(savedDayAt(5))
+	other, _ = ParsePosition(other.String()) // A position that was just formatted always parses.
+	p.Stamp(savedDayAt(9))
+	p.JoinWritten(&other, savedDayAt(5))
+	if f := fieldsOf(t, p.String()); !f.HasLeftOut() || !f.Since.Equal(savedDay) {
+		t.Errorf("the joined position is %+v", f)
 	}
 }
 

@@ -1,14 +1,13 @@
 package journal
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"slices"
 	"time"
 
-	"hearsay/internal/core/log/loss"
 	"hearsay/internal/core/log/position"
+	"hearsay/internal/core/planted"
 	"hearsay/internal/core/wire"
 )
 
@@ -26,11 +25,17 @@ type Position struct {
 	room   int // for how many marks; 0 is position.MaxPublishers
 	index  map[wire.Origin]int
 
+	byPublisher map[uint64]int // the index of each mark; nil if it must be made again
+	view        *siteView      // what the position knows of its peer; nil until it is used at one
+	mayFold     bool           // the marks or the view have changed since the position was last folded
+	cutoff      time.Time      // see position.Fields.Cutoff
+	leftOut     time.Time      // see position.Fields.LeftOut
+
 	clock uint64    // a clock of the mesh, by which any peer can place these times; 0 if there is none
 	zero  time.Time // when that began
 	start time.Time // the reader is not told of absent messages that were published before
 
-	crowded  bool      // since was moved to make room, so it may lie behind messages that were not read
+	crowded  bool      // an earlier release moved since to make room, so it may lie behind messages that were not read
 	complete time.Time // the reader has read all that was published before, but for late arrivals
 
 	missed uint64 // messages that the reader missed, and that no message has shown it yet
@@ -60,10 +65,7 @@ func NewPosition(since time.Time, kept time.Duration) Position {
 }
 
 // Has reports whether something of an origin was read.
-func (p *Position) Has(o wire.Origin) bool {
-	publisher := Publisher(o)
-	return slices.ContainsFunc(p.marks, func(m position.Mark) bool { return m.Publisher == publisher })
-}
+func (p *Position) Has(o wire.Origin) bool { return p.has(Publisher(o), 1) }
 
 // IsNew reports whether nothing was read.
 func (p *Position) IsNew() bool { return len(p.marks) == 0 }
@@ -109,28 +111,41 @@ func (p *Position) find(o wire.Origin) int {
 
 // findPublisher is find for a publisher's short name.
 func (p *Position) findPublisher(publisher uint64) int {
-	if i := slices.IndexFunc(p.marks, func(m position.Mark) bool { return m.Publisher == publisher }); i >= 0 {
+	if i, ok := p.lookUp(publisher); ok {
 		return i
 	}
-	p.trim(p.maxMarks() - 1)
-	p.marks = append(p.marks, position.Mark{Publisher: publisher})
+	if len(p.marks) >= maxMarksInMemory {
+		p.makeRoom()
+	}
+	p.mayFold = true
+	return p.addMark(position.Mark{Publisher: publisher})
+}
+
+// lookUp returns the index of a publisher's own mark.
+func (p *Position) lookUp(publisher uint64) (index int, ok bool) {
+	if p.byPublisher == nil {
+		p.byPublisher = make(map[uint64]int, len(p.marks))
+		for i, m := range p.marks {
+			p.byPublisher[m.Publisher] = i
+		}
+	}
+	index, ok = p.byPublisher[publisher]
+	return index, ok
+}
+
+// addMark appends the mark of a publisher that has none, and returns its index.
+func (p *Position) addMark(m position.Mark) int {
+	if p.byPublisher != nil {
+		p.byPublisher[m.Publisher] = len(p.marks)
+	}
+	p.marks = append(p.marks, m)
 	return len(p.marks) - 1
 }
 
-func (p *Position) maxMarks() int { return cmp.Or(p.room, position.MaxPublishers) }
-
-// trim drops the publishers that have been silent for the longest time, until so many are left. The position takes all
-// that was published until then for read. Where that may be wrong, its reader is told of a gap.
-func (p *Position) trim(most int) {
-	extra := len(p.marks) - most
-	if extra <= 0 {
-		return
-	}
-	p.sort()
-	if p.moveSince(p.marks[extra-1].Published.Add(loss.Slack)) {
-		p.crowded = true
-	}
-	p.marks = slices.Delete(p.marks, 0, extra)
+// setMarks replaces the marks. It must be called whenever their order changes.
+func (p *Position) setMarks(marks []position.Mark) {
+	p.marks = marks
+	p.byPublisher = nil
 	clear(p.index)
 }
 
@@ -139,60 +154,21 @@ func (p *Position) sort() {
 	byAge := func(a, b position.Mark) int { return a.Published.Compare(b.Published) }
 	if !slices.IsSortedFunc(p.marks, byAge) {
 		slices.SortStableFunc(p.marks, byAge)
-		clear(p.index)
-	}
-}
-
-// oldest is the index of the publisher that has been silent for the longest time.
-func (p *Position) oldest() (oldest int) {
-	for i := range p.marks {
-		if p.marks[i].Published.Before(p.marks[oldest].Published) {
-			oldest = i
-		}
-	}
-	return oldest
-}
-
-// moveSince takes what was published before a time for read. It reports whether that is news.
-func (p *Position) moveSince(since time.Time) bool {
-	later := since.After(p.since)
-	if later {
-		p.since = since
-	}
-	return later
-}
-
-// markSpareShare of a position's room is never freed. A mark is exact, and the time that takes its place is an estimate.
-const markSpareShare = 8
-
-// expire forgets publishers of which nothing was kept any more when the newest message was published, as long as the position is
-// large. Otherwise each short run of a program would make it longer, until it is full.
-//
-// It forgets none in a mesh with data folders. A folder may keep messages for longer, and after a restart their age comes from
-// a wall clock, which may be wrong. The reader would then get them again.
-func (p *Position) expire() {
-	for !p.amongDisks && len(p.marks) > p.maxMarks()/markSpareShare {
-		i := p.oldest()
-		if p.newest.Sub(p.marks[i].Published) <= 2*p.kept {
-			return
-		}
-		// Far beyond the mark, so that it stays behind however the peers' clocks drift. All in between has expired.
-		if p.moveSince(p.marks[i].Published.Add(max(loss.Slack, p.kept/2))) {
-			p.crowded = false
-		}
-		p.marks = slices.Delete(p.marks, i, i+1)
-		clear(p.index)
+		p.setMarks(p.marks)
 	}
 }
 
 // String is the position's text: opaque, and safe in a URL and an HTTP header.
 func (p *Position) String() string {
-	p.expire()
-	p.trim(p.maxMarks())
-	if len(p.marks) >= position.GroupSize {
-		p.sort()
-	}
+	p.compact()
 	fields := p.fields()
+	if fields.HasDates() || len(p.marks) > p.maxMarks() {
+		p.sort() // This sorts fields.Marks too.
+	}
+	p.leaveOut(&fields, p.maxMarks())
+	if planted.On(planted.SilentCrowding) {
+		fields.Since = later(fields.Since, fields.Cutoff)
+	}
 	return position.Format(&fields)
 }
 
@@ -200,6 +176,7 @@ func (p *Position) fields() position.Fields {
 	return position.Fields{
 		Made: p.Made, Since: p.since, Marks: p.marks,
 		Clock: p.clock, ClockZero: p.zero, ReportFrom: p.start, Complete: p.complete,
+		Cutoff: p.cutoff, LeftOut: p.leftOut, Grain: p.retention() / 2,
 		Crowded: p.crowded, Missed: p.missed, Gap: p.gaps > 0,
 	}
 }
@@ -213,7 +190,7 @@ func ParsePosition(text string) (p Position, err error) {
 	p = Position{
 		Made: f.Made, since: f.Since, marks: f.Marks,
 		clock: f.Clock, zero: f.ClockZero, start: f.ReportFrom, complete: f.Complete,
-		crowded: f.Crowded, missed: f.Missed,
+		cutoff: f.Cutoff, leftOut: f.LeftOut, crowded: f.Crowded, missed: f.Missed,
 	}
 	if f.Gap {
 		p.gaps = 1

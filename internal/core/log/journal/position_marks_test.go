@@ -46,7 +46,8 @@ func TestDroppingAMarkFromBeforeThePositionsStartChangesNothingElse(t *testing.T
 	for i, id := range []wire.Origin{anna, ben, self} {
 		p.Read(id, uint64(i+1), savedDayAt(time.Duration(i)))
 	}
-	if p.crowded || !p.since.Equal(savedDayAt(100)) || readOf(&p, anna) != 0 || readOf(&p, ben) != 2 || readOf(&p, self) != 3 {
+	p, _ = ParsePosition(p.String()) // A position that was just formatted always parses.
+	if p.crowded || !p.leftOut.IsZero() || !p.since.Equal(savedDayAt(100)) || readOf(&p, anna) != 0 || readOf(&p, ben) != 2 || readOf(&p, self) != 3 {
 		t.Errorf("the position is %+v", p)
 	}
 }
@@ -66,7 +67,7 @@ func TestAMarkExpiresAfterTwiceTheRetentionAndLeavesANewerDoubtInPlace(t *testin
 }
 
 func TestTheTextOfAPositionSortsItsMarksOnlyIfItStoresTheirTimes(t *testing.T) {
-	for count, sorts := range map[int]bool{position.GroupSize - 1: false, position.GroupSize: true} {
+	for count, sorts := range map[int]bool{position.DatedFrom - 1: false, position.DatedFrom: true} {
 		p := NewPosition(savedDay, testRetain)
 		for i := range count {
 			p.Read(run("a", i), uint64(i+1), savedDayAt(time.Duration(count-i)))
@@ -88,7 +89,7 @@ func TestTheTextOfAPositionHasNoMoreMarksThanItsRoom(t *testing.T) {
 	}
 	p.room = 2
 	parsed, err := ParsePosition(p.String())
-	if err != nil || len(parsed.marks) != 2 || !parsed.crowded || !parsed.since.Equal(savedDay.Add(loss.Slack)) {
+	if err != nil || len(parsed.marks) != 2 || parsed.crowded || !parsed.since.Equal(savedDay) || !parsed.leftOut.Equal(savedDay.Add(loss.Slack)) {
 		t.Errorf("the text gives %+v: %v", parsed, err)
 	}
 }

@@ -22,7 +22,6 @@ func TestPositionForgets(t *testing.T) {
 	p := NewPosition(now, kept)
 	p.Pass(run("c", 1))
 	p.Read(run("a", 1), 1, now)
-	const spared = position.MaxPublishers / markSpareShare
 	for i := range 200 {
 		p.Read(run("b", i), 1, now)
 		now = now.Add(time.Minute)

@@ -56,6 +56,15 @@ func (r *Reader) upTo(o *Origin) *readUpTo {
 	return m
 }
 
+// raiseMark makes r continue after message seq of o, unless it is further already. A seq of 0 changes nothing.
+func (r *Reader) raiseMark(o *Origin, seq uint64) {
+	if seq > 0 {
+		m := r.upTo(o)
+		m.seq = max(m.seq, seq)
+		m.marked = true
+	}
+}
+
 // owed reports whether r is owed a message that it has not read, and that was published at the given time.
 func (r *Reader) owed(m *readUpTo, published time.Duration) bool {
 	return m.marked || published >= r.sinceFor(m.origin)

@@ -86,9 +86,6 @@ func (r *Reader) skipTo(o *Origin, seq uint64, published time.Duration) {
 func (r *Reader) passSkipped() {
 	s := &r.selection
 	for _, k := range s.skipped {
-		if len(r.tracking.passed) >= 2*position.MaxMarks {
-			r.tracking.passed = lastOfEach(r.tracking.passed)
-		}
 		r.pass(k.origin.publisher, k.seq, k.published)
 		if published := r.started.Add(k.published); published.After(s.newest) {
 			s.newest = published

@@ -239,7 +239,9 @@ func (e *Evidence) expect(log Log, a absence) {
 		return
 	}
 	dropped, full := all.expected.add(a, e.limits.absences)
-	if !full || dropped != a {
+	// The full list of gone messages may already have dropped this one. Peers would then pass the note around for ever.
+	belowWatermark := e.HasExpired(a.published) && a.published <= e.watermark.at+timeError
+	if (!full || dropped != a) && !belowWatermark {
 		e.share(a.fact(wire.NoteLacks))
 	}
 	if full && e.isAbsent(log, dropped) && !isClaimed(log, dropped) {

@@ -94,9 +94,6 @@ func (c *Cursor) Predates(published time.Duration) bool {
 	return c.FromPast && published < c.ReportFrom-c.margin
 }
 
-// Mark returns the publisher's sequence number in the position from which the reader resumed, or 0 if there was none.
-func (c *Cursor) Mark(publisher uint64) uint64 { return c.marks[publisher] }
-
 // HasMarks reports whether the reader has resumed from a position that has a sequence number for at least one publisher.
 func (c *Cursor) HasMarks() bool { return len(c.marks) > 0 }
 

@@ -66,9 +66,12 @@
 //   - The clock has ended, or the wall clock is wrong. The reader gets a gap, and then every retained message that its marks do
 //     not cover.
 //
-// A crowded position has dropped the marks of some publishers for lack of room. It treats all their messages before a certain
-// time as read. Its reader gets a gap if it skips a message that it may not have read, or if a late arrival may have been
-// published before that time.
+// A position may cite bundles in place of marks, and the cursor looks those marks up (bundles.go). If a bundle is missing, or the
+// position had no room for some marks, the reader gets those messages again.
+//
+// A crowded position comes from a release up to 0.7.0, which dropped marks for lack of room. It treats all messages of the
+// unlisted publishers before a certain time as read. Its reader gets a gap if it skips a message that it may not have read, or if
+// a late arrival may have been published before that time.
 //
 // A reader also gets a gap if the disks are older than its position, for example after a restore from backups (rollback.go).
 // The peer detects this case when only disks lead back to the position, and the position names messages that no peer knows.

@@ -45,6 +45,13 @@ var defaultLimits = limits{maxAbsences, maxLosses, maxForgotten, maxClocks, maxL
 // 16.
 func (e *Evidence) Shrink(n int) { e.limits = limits{n, n, n, n, n, n, n, n, n} }
 
+// Scale divides the limits of the tables that grow with the number of publishers. Call it before any other method.
+func (e *Evidence) Scale(divisor int) {
+	for _, limit := range []*int{&e.limits.absences, &e.limits.losses, &e.limits.forgotten, &e.limits.reported} {
+		*limit = max(*limit/divisor, 2)
+	}
+}
+
 // These are the keys of the map that Overflows returns.
 const (
 	limitAbsences  = "absences"

@@ -129,7 +129,7 @@ func (s situation) shifted(p *position.Fields, m method, shift, timeError time.D
 	since := s.instant(p.Since.Add(shift))
 	w := Window{Since: since - Slack/2, ReportFrom: s.instant(p.ReportFrom.Add(shift)), unmarkedFrom: since}
 	uncertainFrom := never
-	if p.Crowded && !planted.On(planted.SilentCrowding) {
+	if p.Crowded {
 		w.Since = since - Slack + timeError
 		uncertainFrom = s.instant(p.Complete.Add(shift)) - Slack // two readings of one clock may differ by Slack
 		w.unmarkedFrom = min(w.Since, uncertainFrom)

@@ -58,7 +58,7 @@ func (c *Cursor) ReportLosses(e *Evidence, log Log, r Reader) {
 // reportPast reports the losses that the peer detected before the reader connected. It is for readers that start in the past.
 func (c *Cursor) reportPast(e *Evidence, log Log, r Reader) {
 	for _, a := range e.forgotten.since(c.ReportFrom-c.margin, r.ReadsOwn()) {
-		c.report(e, r, lossEvent{absence: a}, c.marks[a.publisher])
+		c.report(e, r, lossEvent{absence: a}, c.Mark(a.publisher))
 	}
 	for _, a := range e.absences.gone {
 		c.reportAbsent(e, log, r, lossEvent{absence: a})
@@ -81,7 +81,7 @@ func (c *Cursor) reportForgotten(e *Evidence, r Reader, handle Forgotten) {
 // arrive. The reader counts earlier missing messages itself when it skips them.
 func (c *Cursor) reportAbsent(e *Evidence, log Log, r Reader, a lossEvent) {
 	if last := e.lastHere(log, a.publisher); a.seq > last {
-		c.report(e, r, a, max(last, c.marks[a.publisher]))
+		c.report(e, r, a, max(last, c.Mark(a.publisher)))
 	}
 }
 
@@ -149,7 +149,7 @@ func (c *Cursor) expects(a lossEvent) bool {
 	takenForRead := a.published < c.unmarkedFrom && (!a.late || a.published < c.ReportFrom)
 	// Check whether the position lists the publisher, not whether this peer knows it. If the position has dropped the
 	// publisher, it may also have dropped the entry which says that this loss was already reported.
-	return a.published >= from && (c.marks[a.publisher] > 0 || !takenForRead)
+	return a.published >= from && (!takenForRead || c.Mark(a.publisher) > 0)
 }
 
 // reportKey returns the key under which a position records that a publisher's losses up to some sequence number were reported.

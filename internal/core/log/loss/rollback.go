@@ -47,7 +47,7 @@ func (c *Cursor) marksAhead(e *Evidence, log Log, made time.Duration) (ahead []p
 	// the list did. Count unknown publishers only if the last one is unknown, or if a later entry has already shown a rollback.
 	isLast := e.watermark.at < made-e.retain
 	for _, m := range slices.Backward(c.resumed.position.Marks) {
-		if m.Seq == wire.MaxSeq || c.isReport(e, log, m.Publisher) {
+		if m.Seq == wire.MaxSeq || m.IsCitation() || c.isReport(e, log, m.Publisher) {
 			continue
 		}
 		known := e.lastKnown(log, m.Publisher)

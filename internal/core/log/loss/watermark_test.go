@@ -193,3 +193,41 @@ func TestAReaderThatKnowsMoreThanTheDisksGetsOneGap(t *testing.T) {
 		})
 	}
 }
+
+func TestANoteOfAnExpiredMessageComesToRestAtAFullTable(t *testing.T) {
+	p := smallPeer(1)
+	lostBehindOthers(p, 8)
+	lacks := wire.Note{Kind: wire.NoteLacks, Subject: 7, Count: 1, Age: 2 * p.retain}
+	for range 2 { // A neighbor returns the note that the peer has forwarded.
+		p.wait(time.Second)
+		p.hear(lacks)
+	}
+	if news := p.wait(time.Second); slices.ContainsFunc(news, func(n wire.Note) bool { return n.Kind == wire.NoteLacks }) {
+		t.Errorf("the peer forwards %v", news)
+	}
+}
+
+// The peer can no longer name the publishers that a folded position has read.
+func TestAFoldedPositionIsWarnedOfTheWatermarkOnlyIfItsReaderMayBeBehind(t *testing.T) {
+	for why, c := range map[string]struct {
+		change func(p *peer, from *position.Fields)
+		gaps   uint64
+	}{
+		"the reader had caught up":    {func(*peer, *position.Fields) {}, 0},
+		"the reader was still behind": {func(_ *peer, from *position.Fields) { from.Complete = from.Since }, 1},
+		"an old message came late":    {func(p *peer, _ *position.Fields) { p.Arrived(0, p.now) }, 1},
+	} {
+		p := smallPeer(1)
+		from := lostBehindOthers(p, 8)
+		p.wait(time.Minute)
+		from.Marks = append(from.Marks, position.Mark{Publisher: 100, Seq: 1})
+		from.Cutoff = p.wall()
+		from.Complete = p.wall()
+		from.Made = p.wall()
+		c.change(p, &from)
+		r := p.resume(from)
+		if r.update(); r.Gaps != c.gaps {
+			t.Errorf("%s: it gets %d gaps, want %d", why, r.Gaps, c.gaps)
+		}
+	}
+}

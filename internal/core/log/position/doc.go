@@ -25,11 +25,22 @@
 //	missed    uvarint
 //	times     ClockZero, ReportFrom and Complete: varints, milliseconds after since
 //	groups    pairs of a count of marks and a time at which the newest of them was published
+//	extension only if the position needs bundles; see below
 //
 // The trailer is split into pieces of eight bytes. Each piece is written as a mark with the sequence number 1. A final mark,
 // the seal, contains a tag, a checksum and the number of pieces. An older peer that does not know trailers treats these marks
 // as publishers that it never sees. When that peer writes the position again, the seal no longer matches, so the pieces remain
 // ordinary marks.
+//
+// # Citations and the extension
+//
+// A mark with the number [CitationSeq] cites a bundle, which lists many marks (package bundle). The releases up to 0.7.0 know no
+// bundles, and must not take the cited messages for unread. So the text of such a position has Cutoff as its "since", and the
+// flag Crowded. The true values follow the groups, after a zero byte that those releases take for padding:
+//
+//	zero      one byte, always 0
+//	flags     one byte: 1 is always set, 2 is Crowded, 4 means that the last field is present
+//	times     Since, and perhaps LeftOut: varints, milliseconds after since
 //
 // # What the text does not keep
 //

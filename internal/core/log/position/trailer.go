@@ -10,12 +10,15 @@ import (
 )
 
 const (
-	// GroupSize is the number of marks that share one timestamp in an encoded position. A full position uses the timestamps to
-	// drop its oldest publishers first, and one timestamp per group is precise enough for that.
-	//
-	// A group is larger only if its marks all have the same time. A position with fewer than GroupSize marks is far from full,
-	// so it stores no such timestamps.
+	// GroupSize is the number of marks that share one timestamp in an encoded position. A position uses the timestamps to drop its
+	// oldest marks, and one timestamp per group is precise enough for that. A group is larger only if its marks all have the
+	// same time, or if there would be more than maxGroups.
 	GroupSize = 128
+	// maxGroups is the number of groups for which the trailer has room.
+	maxGroups = 7
+	// DatedFrom is the number of marks from which a position stores timestamps. A position never expires marks down to this
+	// number, so it keeps its timestamps from then on.
+	DatedFrom = 16
 
 	// trailerTag is the magic number that identifies a trailer. It fills the upper 32 bits of the result of Fields.seal.
 	trailerTag = 0x74726c31
@@ -24,6 +27,11 @@ const (
 
 	flagGap     = 1
 	flagCrowded = 2
+
+	// These flags begin the trailer's extension.
+	extensionPresent = 1
+	extensionCrowded = 2
+	extensionLeftOut = 4
 )
 
 // group is a run of consecutive marks that share one time in the trailer.
@@ -32,11 +40,16 @@ type group struct {
 	published time.Time // the latest publication time of any mark in the group
 }
 
+// HasDates reports whether the text stores the times of the marks. The marks must then be sorted by time.
+func (f *Fields) HasDates() bool {
+	return len(f.Marks) >= DatedFrom || slices.ContainsFunc(f.Marks, Mark.IsCitation)
+}
+
 // groups divides the marks into groups, each of which is encoded with the time of its newest mark. Marks with equal times stay
 // in one group. If they were split, some could join a newer group, and their times would creep forward each time the position
-// is decoded and encoded again.
+// is decoded and encoded again. For the same reason, no group crosses a multiple of Grain on the mesh clock.
 func (f *Fields) groups() []group {
-	if len(f.Marks) < GroupSize {
+	if !f.HasDates() {
 		return nil
 	}
 	var groups []group
@@ -46,26 +59,41 @@ func (f *Fields) groups() []group {
 			same.marks++
 		}
 		rest = rest[same.marks:]
-		if last := len(groups) - 1; last >= 0 && groups[last].marks+same.marks <= GroupSize {
+		if last := len(groups) - 1; last >= 0 && f.mayMerge(groups[last], same) {
 			groups[last] = group{groups[last].marks + same.marks, same.published}
 		} else {
 			groups = append(groups, same)
 		}
 	}
+	for len(groups) > maxGroups {
+		groups[1].marks += groups[0].marks
+		groups = groups[1:]
+	}
 	return groups
+}
+
+func (f *Fields) mayMerge(older, newer group) bool {
+	sameGrain := f.Grain <= 0 || f.grainOf(older.published) == f.grainOf(newer.published)
+	return sameGrain && older.marks+newer.marks <= GroupSize
+}
+
+// grainOf returns the start of the period of length Grain that contains t, as a time on the mesh clock.
+func (f *Fields) grainOf(t time.Time) int64 {
+	ms, grain := t.UnixMilli()-f.ClockZero.UnixMilli(), max(f.Grain.Milliseconds(), 1)
+	return ms - (ms%grain+grain)%grain
 }
 
 // trailer encodes the fields that release 0.2 does not know, such as Clock and Missed. It disguises them as extra marks, so
 // that release 0.2 can still parse the position. It returns nil if those fields are not needed.
 func (f *Fields) trailer() []Mark {
-	if f.Clock == 0 && !f.Gap && f.Missed == 0 && !f.Crowded {
+	if f.Clock == 0 && !f.Gap && f.Missed == 0 && !f.Crowded && !f.NeedsBundles() {
 		return nil
 	}
 	var flags uint64
 	if f.Gap {
 		flags |= flagGap
 	}
-	if f.Crowded {
+	if f.Crowded || f.NeedsBundles() {
 		flags |= flagCrowded
 	}
 	b := binary.BigEndian.AppendUint64(nil, f.Clock)
@@ -78,7 +106,52 @@ func (f *Fields) trailer() []Mark {
 		b = binary.AppendUvarint(b, uint64(g.marks))
 		b = f.appendTime(b, g.published)
 	}
-	return f.asMarks(b)
+	return f.asMarks(f.appendExtension(b))
+}
+
+// writtenSince returns the time that the text has as its field "since". If the position needs bundles, that is Cutoff, so that a
+// release without bundles sees an ordinary crowded position.
+func (f *Fields) writtenSince() time.Time {
+	if f.NeedsBundles() {
+		return f.Cutoff
+	}
+	return f.Since
+}
+
+// appendExtension appends the true Since and Crowded of a position that needs bundles. A release without bundles takes the
+// extension's first byte for padding, and reads no further.
+func (f *Fields) appendExtension(b []byte) []byte {
+	if !f.NeedsBundles() {
+		return b
+	}
+	flags := byte(extensionPresent)
+	if f.Crowded {
+		flags |= extensionCrowded
+	}
+	if f.HasLeftOut() {
+		flags |= extensionLeftOut
+	}
+	b = f.appendTime(append(b, 0, flags), f.Since)
+	if f.HasLeftOut() {
+		b = f.appendTime(b, f.LeftOut)
+	}
+	return b
+}
+
+// readExtension decodes what follows the groups, which is either padding or an extension.
+func (f *Fields) readExtension(d *decoder) {
+	if len(d.rest) < 2 || d.rest[1]&extensionPresent == 0 {
+		return
+	}
+	flags := d.rest[1]
+	d.skip(2)
+	since := f.readTime(d)
+	if flags&extensionLeftOut != 0 {
+		f.LeftOut = f.readTime(d)
+	}
+	f.Crowded = flags&extensionCrowded != 0
+	f.Cutoff = f.Since
+	f.Since = since
 }
 
 // asMarks splits b into pieces of eight bytes, and stores each piece as the Publisher of a mark. The last piece is padded with
@@ -93,7 +166,7 @@ func (f *Fields) asMarks(b []byte) []Mark {
 }
 
 func (f *Fields) appendTime(b []byte, t time.Time) []byte {
-	return binary.AppendVarint(b, boundedMillis(t.UnixMilli()-f.Since.UnixMilli()))
+	return binary.AppendVarint(b, boundedMillis(t.UnixMilli()-f.writtenSince().UnixMilli()))
 }
 
 func (f *Fields) readTime(d *decoder) time.Time {
@@ -107,7 +180,7 @@ func boundedMillis(ms int64) int64 {
 // seal returns the checksum that binds a trailer to a position with the given number of marks. The checksum remains valid if
 // Since and Made shift by the same amount.
 func (f *Fields) seal(marks int, trailer []byte) uint64 {
-	b := binary.AppendVarint(nil, f.Made.UnixMilli()-f.Since.UnixMilli())
+	b := binary.AppendVarint(nil, f.Made.UnixMilli()-f.writtenSince().UnixMilli())
 	b = binary.AppendUvarint(b, uint64(marks))
 	return trailerTag<<32 | uint64(crc32.Update(crc32.ChecksumIEEE(b), crc32.IEEETable, trailer))
 }
@@ -153,5 +226,6 @@ func (f *Fields) readTrailer() bool {
 		}
 		undated = undated[marks:]
 	}
+	f.readExtension(&d)
 	return !d.short
 }

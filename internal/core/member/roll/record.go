@@ -39,6 +39,8 @@ type Record struct {
 	// Dated is true if the machine is known to have been present until the absence in AwayMS started. Otherwise it may have
 	// been missing for longer, for example if the marking peer had only just started. Release 0.6.0 does not set this field.
 	Dated bool `json:"dated,omitempty"`
+	// Bundles is true if the machine can resolve the bundles that a position cites. The releases up to 0.7.0 cannot.
+	Bundles bool `json:"bundles,omitempty"`
 }
 
 // Topic returns the topic of a machine's record.

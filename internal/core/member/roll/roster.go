@@ -68,6 +68,7 @@ type Roster struct {
 	call      Call
 	neighbors neighbors
 	check     check
+	survey    survey
 
 	// seen holds the machines that this peer has had contact with since it last started or woke from suspension. Only for these
 	// machines can it tell when an absence started.
@@ -82,7 +83,7 @@ type Roster struct {
 func New(cfg Config, peer Peer, now time.Time) *Roster {
 	return &Roster{
 		cfg: cfg, peer: peer, started: now, topic: Topic(peer.Name), tendedAt: now,
-		own:       Record{Release: cfg.Release, RetainMS: peer.Retain.Milliseconds()},
+		own:       Record{Release: cfg.Release, RetainMS: peer.Retain.Milliseconds(), Bundles: true},
 		neighbors: neighbors{linked: map[wire.Conn]string{}, unlinkedAt: now},
 		check:     check{answers: map[string]*answered{}},
 		seen:      map[string]bool{},
@@ -141,7 +142,9 @@ func (r *Roster) Leave() {
 	if !wasListed {
 		return
 	}
-	if err := r.cfg.Set(RecordPost(r.peer.Name, nil), nil); err != nil {
+	post := RecordPost(r.peer.Name, nil)
+	post.Headers = append(post.Headers, wire.Header{Key: bundlesHeader, Value: "1"})
+	if err := r.cfg.Set(post, nil); err != nil {
 		r.cfg.Warn("this peer cannot take itself off the roster, so `hearsay members` will list it as missing", err)
 	}
 }

@@ -176,9 +176,9 @@ func (p partials) add(e *entry, filters []string) {
 }
 
 // covers reports whether a member with other filters has already handled m.
-func (p partials) covers(m *journal.Message) bool {
+func (p partials) covers(log *journal.Log, m *journal.Message) bool {
 	for _, other := range p {
-		if other.position.Covers(m) && slices.ContainsFunc(other.filters, func(f wire.Filter) bool { return f.Match(m.Topic) }) {
+		if journal.HasRead(log, other.position, m) && slices.ContainsFunc(other.filters, func(f wire.Filter) bool { return f.Match(m.Topic) }) {
 			return true
 		}
 	}

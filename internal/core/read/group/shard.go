@@ -80,6 +80,8 @@ type shard struct {
 	// if no message is waiting in that way.
 	waitingSince time.Time
 
+	mayRepeatBefore time.Time // see noteLackingMarks; zero if no record has lacked marks
+
 	transients transients
 	saving     saving
 }
@@ -115,6 +117,7 @@ func (s *shard) open(now time.Time) {
 	for _, e := range g.board {
 		if e.Shard == s.index && e.follows(s.start) && !includes(s.reading.shares(e), s.reading.filters) {
 			s.partials.add(e, s.reading.shares(e))
+			s.noteLackingMarks(e)
 		}
 	}
 	s.untold = base.Loss
@@ -160,6 +163,7 @@ func (s *shard) withOwnAttempts(others []attempt) []attempt {
 func (s *shard) join(e *entry) {
 	switch {
 	case s.cursor == nil || !e.follows(s.start) || e.value.Topic == s.topic:
+		return
 	case !includes(s.reading.shares(e), s.reading.filters):
 		s.partials.add(e, s.reading.shares(e))
 	default:
@@ -168,6 +172,7 @@ func (s *shard) join(e *entry) {
 		s.adoptGivenUp(now)
 		s.saving.progressed = true
 	}
+	s.noteLackingMarks(e)
 }
 
 func (s *shard) fill() {
@@ -219,8 +224,8 @@ func (s *shard) ready(now time.Time) bool {
 		}
 		m := &s.cursor.Rest()[0]
 		expired := m.TTL > 0 && m.TimeLeft(now) <= 0
-		if ShardOf(m, s.holder.token.Shards) == s.index && !s.position.Covers(m) && !expired && !s.transients.covers(m) {
-			if !s.partials.covers(m) {
+		if ShardOf(m, s.holder.token.Shards) == s.index && !journal.HasRead(peer.cfg.Log, s.position, m) && !expired && !s.transients.covers(m) {
+			if !s.partials.covers(peer.cfg.Log, m) {
 				return true
 			}
 			s.saving.progressed = true // Save soon, because the message counts as backlog until our record covers it.
@@ -269,6 +274,7 @@ func (s *shard) take() journal.Message {
 	own := s.lossOf(read)
 	m.Missed = own.Missed
 	m.Gap = own.Gap
+	m.Late = m.Late || s.mayRepeat(read)
 	s.pending = append(s.pending, pending{message: *read, taken: true, shown: s.untold.show(&m)})
 	return m
 }

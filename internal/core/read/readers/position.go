@@ -46,6 +46,7 @@ func (r *Reader) Settle() (done bool) {
 	}
 	if done && r.Located() {
 		r.position.Apply(r.checkpoint)
+		r.applied = r.checkpoint
 	}
 	return done
 }

@@ -56,8 +56,9 @@ type Reader struct {
 	perishes    bool // The queue has held a message with a TTL.
 	losses      Losses
 	checkpoint  *journal.Checkpoint
-	opening     bool // More current values will follow the messages in queue.
-	unconfirmed int  // unconfirmed counts the events that were taken and still await Confirm.
+	applied     *journal.Checkpoint // applied is the checkpoint that Settle has applied since the last Fill, or nil.
+	opening     bool                // More current values will follow the messages in queue.
+	unconfirmed int                 // unconfirmed counts the events that were taken and still await Confirm.
 	amender     Amender
 
 	// Only the program accesses these fields. With manual acknowledgement, the event loop also accesses position.
@@ -127,6 +128,8 @@ func start(log *journal.Log, now time.Time, self wire.Origin, o *Options) journa
 func (r *Reader) Fill(log *journal.Log) (first bool, lost Losses) {
 	wasEmpty := len(r.queue) == 0
 	queued := len(r.queue)
+	journal.Applied(&r.cursor, r.applied)
+	r.applied = nil
 	log.Read(&r.cursor, nil, 0) // This counts missed messages even if the queue is full.
 	for !r.full {
 		had := len(r.queue)

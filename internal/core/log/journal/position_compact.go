@@ -1,0 +1,263 @@
+package journal
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"hearsay/internal/core/log/bundle"
+	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/position"
+)
+
+// This file keeps a position short. It has three means, and none of them makes the reader skip a message:
+//
+//   - Folding replaces marks with the citation of a bundle that lists them.
+//   - Expiry drops the marks of publishers whose messages are long gone.
+//   - If the text still has no room, it leaves out marks. A reader that resumes from it gets those messages again.
+
+const (
+	// markSpareShare of a position's room is never freed. So a small position has only plain marks, which every release knows.
+	markSpareShare = 8
+	// maxMarksInMemory limits the marks that wait to be folded. It exceeds the table of origins, so that the marks of a whole
+	// backlog fit. At the limit, a quarter of them is left out.
+	maxMarksInMemory = 16 << 10
+	// ownMarksKept is for how many of its latest peers a large position keeps the mark All.
+	ownMarksKept = 16
+)
+
+func (p *Position) maxMarks() int   { return cmp.Or(p.room, position.MaxPublishers) }
+func (p *Position) spareMarks() int { return p.maxMarks() / markSpareShare }
+func (p *Position) site() *siteView { return cmp.Or(p.view, noSite) }
+
+// retention is the longest time for which a peer of the mesh is known to keep messages.
+func (p *Position) retention() time.Duration { return max(p.kept, p.site().retain) }
+
+// see gives the position a snapshot of its peer.
+func (p *Position) see(view *siteView) {
+	p.mayFold = p.mayFold || p.view != view
+	p.view = view
+}
+
+// compact shortens the position without losing anything that a reader needs.
+func (p *Position) compact() {
+	if p.mayFold && !p.resumed {
+		p.mayFold = false
+		p.settleOwnMarks()
+		p.fold()
+	}
+	p.expire()
+}
+
+// cites implements bundle.Citations.
+func (p *Position) cites(id uint64) bool {
+	i, ok := p.lookUp(id)
+	return ok && p.marks[i].IsCitation()
+}
+
+// citationFor returns the index of a citation that stands for a publisher's messages up to seq.
+func (p *Position) citationFor(publisher, seq uint64) (index int, ok bool) {
+	highest, id := p.site().bundles.Highest(publisher, p.cites)
+	if highest == 0 || highest < seq {
+		return 0, false
+	}
+	return p.lookUp(id)
+}
+
+// markFor returns the index of a mark that is at or past a publisher's message seq: the publisher's own mark, or a citation.
+func (p *Position) markFor(publisher, seq uint64) (index int, ok bool) {
+	if i, ok := p.lookUp(publisher); ok && p.marks[i].Seq >= seq {
+		return i, true
+	}
+	return p.citationFor(publisher, seq)
+}
+
+// has reports whether the position is at or past a publisher's message seq.
+func (p *Position) has(publisher, seq uint64) bool {
+	_, ok := p.markFor(publisher, seq)
+	return ok
+}
+
+// fold cites bundles, the oldest first, until the position is small. A release without bundles takes a folded position for a full
+// one. So while the mesh has such a peer, fold only makes the marks fit into the text.
+func (p *Position) fold() {
+	target := p.spareMarks()
+	if p.site().older {
+		target = p.maxMarks()
+	}
+	excess := len(p.marks) - target
+	if excess <= 0 || p.site().bundles == nil {
+		return
+	}
+	now := later(p.Made, p.newest)
+	for _, b := range p.site().bundles.Bundles() {
+		age := now.Sub(b.Written)
+		if b.Level == 0 && excess <= 0 || age > bundle.CitedFor*p.retention() || p.has(b.ID, position.CitationSeq) {
+			continue
+		}
+		date, replaced, ok := p.match(b)
+		if ok && age < bundle.RipeAfter {
+			p.mayFold = true
+		} else if ok {
+			p.addMark(position.Mark{Publisher: b.ID, Seq: position.CitationSeq, Published: date})
+			excess -= replaced - 1
+		}
+	}
+	p.dropCited()
+}
+
+// match reports whether the position has all entries of b. It returns the date for a citation of b, and how many marks that
+// citation would replace.
+func (p *Position) match(b *bundle.Bundle) (date time.Time, replaced int, ok bool) {
+	for _, e := range b.Entries {
+		i, ok := p.markFor(e.Publisher, e.Seq)
+		if !ok {
+			return time.Time{}, 0, false
+		}
+		m := p.marks[i]
+		if m.Publisher == e.Publisher && m.Seq == e.Seq {
+			replaced++
+		} else if m.Publisher == e.Publisher { // The publisher has spoken since, so its mark stays.
+			m.Published = b.Written
+		}
+		date = later(date, m.Published)
+	}
+	return date, replaced, true
+}
+
+// dropCited removes the marks for which a citation stands.
+func (p *Position) dropCited() {
+	var kept []position.Mark
+	for _, m := range p.marks {
+		if _, cited := p.citationFor(m.Publisher, m.Seq); !cited {
+			kept = append(kept, m)
+		} else if !m.IsCitation() {
+			p.cutoff = later(p.cutoff, m.Published.Add(loss.Slack))
+		}
+	}
+	p.setMarks(kept)
+}
+
+// settleOwnMarks is for a reader that starts a peer of its own each time. Each of those peers leaves the mark All, which no bundle
+// can list. In a large position, all but the latest become ordinary marks, or are dropped if the peer never published.
+func (p *Position) settleOwnMarks() {
+	census := p.site().census
+	if census == nil || len(p.marks) <= p.spareMarks() {
+		return
+	}
+	p.sort()
+	own := 0
+	for i, m := range slices.Backward(p.marks) {
+		if m.Seq != All {
+			continue
+		}
+		if own++; own > ownMarksKept {
+			p.marks[i].Seq = census.last[m.Publisher].seq
+		}
+	}
+	if own > ownMarksKept {
+		p.setMarks(slices.DeleteFunc(p.marks, func(m position.Mark) bool { return m.Seq == 0 }))
+	}
+}
+
+// expire drops the marks whose messages had long expired when the newest message was published. It drops plain marks only while the
+// position is large. It drops citations in any case, because their bundles will be deleted.
+//
+// In a mesh with data folders, a mark's date may come from a wrong wall clock. So there the peer must also be in sync with its
+// neighbors, and have no message of that publisher.
+func (p *Position) expire() {
+	if p.amongDisks && (p.site().census == nil || p.resumed) {
+		return
+	}
+	expiredBefore := p.newest.Add(-bundle.CitedFor * p.retention())
+	excess := len(p.marks) - p.spareMarks()
+	isDue := func(m position.Mark) bool { return (excess > 0 || m.IsCitation()) && m.Published.Before(expiredBefore) }
+	if !slices.ContainsFunc(p.marks, isDue) {
+		return
+	}
+	p.sort()
+	kept := p.marks[:0]
+	for _, m := range p.marks {
+		switch {
+		case !isDue(m):
+			kept = append(kept, m)
+		case p.amongDisks && p.isRetained(m):
+			m.Published = p.newest // Its date was wrong.
+			kept = append(kept, m)
+		default:
+			excess--
+			p.passExpired(m)
+		}
+	}
+	p.setMarks(kept)
+}
+
+// passExpired moves the position's start past the expired messages of a dropped mark. It moves far beyond the mark, so that those
+// messages stay behind it however the peers' clocks drift. All messages in between have expired too.
+func (p *Position) passExpired(m position.Mark) {
+	if since := m.Published.Add(max(loss.Slack, p.retention()/2)); since.After(p.since) {
+		p.since = since
+		p.crowded = false
+	}
+}
+
+// isRetained reports whether the peer has a message for which m stands. Without a census, it assumes so.
+func (p *Position) isRetained(m position.Mark) bool {
+	site := p.site()
+	switch {
+	case site.census == nil:
+		return true
+	case m.IsCitation():
+		return site.bundles.HasAny(m.Publisher, site.census.retains)
+	}
+	return site.census.retains(m.Publisher)
+}
+
+// leaveOut limits the marks of f to the given number, and records that in f. The start does not move, so a reader that resumes
+// without those marks gets their messages again.
+//
+// It first leaves out the marks that are unlikely to cause repeats: reports of losses, the reader's earlier peers, and publishers
+// of which the peer has no message. Then follow the oldest plain marks, and last the citations and the reader's current peer.
+func (p *Position) leaveOut(f *position.Fields, most int) {
+	excess := len(f.Marks) - most
+	if excess <= 0 {
+		return
+	}
+	f.Marks = slices.Clone(f.Marks)
+	isPlain := func(m position.Mark) bool { return !m.IsCitation() && m.Published.Before(position.Forever) }
+	for _, mayGo := range []func(position.Mark) bool{
+		func(m position.Mark) bool { return isPlain(m) && (m.Seq == All || !p.isRetained(m)) },
+		isPlain,
+		func(position.Mark) bool { return true },
+	} {
+		f.Marks = slices.DeleteFunc(f.Marks, func(m position.Mark) bool {
+			if excess == 0 || !mayGo(m) {
+				return false
+			}
+			excess--
+			if m.Published.Before(position.Forever) {
+				f.LeftOut = later(f.LeftOut, m.Published.Add(loss.Slack))
+			}
+			return true
+		})
+	}
+	f.Cutoff = later(f.Cutoff, f.LeftOut)
+}
+
+// makeRoom is called when the position has maxMarksInMemory marks.
+func (p *Position) makeRoom() {
+	p.compact()
+	p.sort()
+	f := p.fields()
+	p.leaveOut(&f, maxMarksInMemory*3/4)
+	p.cutoff = f.Cutoff
+	p.leftOut = f.LeftOut
+	p.setMarks(f.Marks)
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}

@@ -1,0 +1,155 @@
+package journal
+
+import (
+	"time"
+
+	"hearsay/internal/core/log/bundle"
+	"hearsay/internal/core/log/position"
+)
+
+// A position stays short because it cites bundles and drops expired marks (position_compact.go). Both depend on the state of the
+// peer and its mesh, but a position may live on another goroutine. So the log gives its positions immutable snapshots.
+
+// surveyEvery is the minimum interval at which a log asks its Site for news, unless the bundles have changed. It is short, because
+// a reader that a cron job starts may run for less than a second.
+const surveyEvery = 100 * time.Millisecond
+
+// Site is what a log needs to know of the other peers to keep positions short.
+type Site interface {
+	// LoadsValues reports whether the peer is still fetching the mesh's values, so that a missing bundle may arrive soon.
+	LoadsValues() bool
+	// HasOlder reports whether some peer may run a release that knows no bundles.
+	HasOlder() bool
+	// LongestRetention returns the longest retention time that another peer has reported, or 0.
+	LongestRetention() time.Duration
+	// IsInSync reports whether the peer has all that its neighbors have, or is the only machine of its site.
+	IsInSync() bool
+}
+
+// siteView is a snapshot of what a position needs to know of its peer. It is immutable.
+type siteView struct {
+	bundles *bundle.Dictionary
+	older   bool          // see Site.HasOlder
+	retain  time.Duration // see Site.LongestRetention
+	census  *census       // nil if other peers may have publishers that this peer does not know
+}
+
+// noSite is the view of a position that has not been used at a peer.
+var noSite = &siteView{}
+
+// census lists the publishers that a peer knew at one moment.
+type census struct {
+	last    map[uint64]lastMessage
+	met     uint32        // originTable.met at that moment
+	takenAt time.Duration // that moment, in log time
+}
+
+// lastMessage describes a publisher's last message at one peer.
+type lastMessage struct {
+	seq      uint64
+	retained bool // the message has not expired
+}
+
+func (c *census) retains(publisher uint64) bool { return c.last[publisher].retained }
+
+// surveyor makes the snapshots for a log's positions. It also implements bundle.Log.
+type surveyor struct {
+	store *store
+	clock *logClock
+
+	site       Site // nil unless the log is part of a mesh
+	catalog    bundle.Catalog
+	bundleSize int // how many entries a new bundle has
+
+	current  *siteView
+	surveyAt time.Duration // the earliest time at which the site is asked again
+}
+
+// JoinSite connects the positions of a log with its mesh.
+func JoinSite(g *Log, site Site) { g.reading.tracker.surveyor.site = site }
+
+// NewBundleWriter returns the writer of bundles for the peer with this log and name.
+func NewBundleWriter(g *Log, name string, store bundle.Store) *bundle.Writer {
+	s := g.reading.tracker.surveyor
+	return bundle.NewWriter(bundle.WriterConfig{Name: name, Retain: s.clock.retain, Size: s.bundleSize, Catalog: &s.catalog, Log: s, Store: store})
+}
+
+// view returns the current snapshot. The result stays the same until something has changed.
+func (s *surveyor) view() *siteView {
+	next := *s.current
+	next.bundles = s.catalog.Dictionary()
+	if now := s.clock.now(); s.site != nil && (now >= s.surveyAt || next.bundles != s.current.bundles) {
+		s.surveyAt = now + surveyEvery
+		next.older = s.site.HasOlder()
+		next.retain = s.site.LongestRetention()
+		next.census = s.renew(next.census)
+	}
+	if next != *s.current {
+		s.current = new(next)
+	}
+	return s.current
+}
+
+// renew returns c if it is still up to date, and otherwise a new census or nil.
+func (s *surveyor) renew(c *census) *census {
+	origins := &s.store.origins
+	if c != nil && c.met == origins.met && s.clock.now()-c.takenAt < s.clock.retain/8 {
+		return c
+	}
+	if _, sure := s.LongestRetention(); !sure || !s.site.IsInSync() {
+		return nil
+	}
+	c = &census{last: make(map[uint64]lastMessage, len(origins.byPublisher)), met: origins.met, takenAt: s.clock.now()}
+	for o := range origins.all {
+		c.last[o.publisher] = lastMessage{o.Upto, s.retains(o)}
+	}
+	return c
+}
+
+func (s *surveyor) loadsValues() bool { return s.site != nil && s.site.LoadsValues() }
+
+func (s *surveyor) retains(o *Origin) bool {
+	return o.Upto > 0 && !s.clock.evidence.HasExpired(o.Published)
+}
+
+func (s *surveyor) Retains(publisher uint64) bool {
+	o := s.store.origins.byPublisher[publisher]
+	return o != nil && s.retains(o)
+}
+
+func (s *surveyor) Publishers(yield func(position.Mark) bool) {
+	for o := range s.store.origins.all {
+		if o.Upto > 0 && !yield(position.Mark{Publisher: o.publisher, Seq: o.Upto, Published: s.clock.started.Add(o.Published)}) {
+			return
+		}
+	}
+}
+
+func (s *surveyor) CountPublishers() (known int, met uint32) {
+	return len(s.store.origins.byPublisher), s.store.origins.met
+}
+
+// LongestRetention is not sure at a peer without a data folder that knows of folders, but of no longer retention than its own.
+// Folders usually keep messages for days, and such a peer for minutes.
+func (s *surveyor) LongestRetention() (retain time.Duration, sure bool) {
+	retain = s.clock.retain
+	if s.site != nil {
+		retain = max(retain, s.site.LongestRetention())
+	}
+	evidence := s.clock.evidence
+	return retain, retain > s.clock.retain || evidence.Saves() || !evidence.AmongDisks()
+}
+
+// HasRead is like [Position.Covers], but resolves the citations of p with the bundles that the log has now. It is for positions
+// that have been merged with others, or that have no reader.
+func HasRead(g *Log, p *Position, m *Message) bool {
+	p.see(g.reading.tracker.surveyor.view())
+	return p.Covers(m)
+}
+
+// LacksMarks reports whether a reader may have read more than p can show at this peer. That is so if p had no room for some marks,
+// or cites a bundle that the log lacks.
+func LacksMarks(g *Log, p *Position) bool {
+	fields := p.fields()
+	return fields.HasLeftOut() || fields.NeedsBundles() && g.reading.tracker.surveyor.catalog.Dictionary().Lacks(p.marks)
+}

@@ -1,0 +1,58 @@
+package roll
+
+import (
+	"strings"
+	"time"
+
+	"hearsay/internal/core/kv/values"
+)
+
+// bundlesHeader is a header of the deletion with which a machine leaves the roster. It has the meaning of Record.Bundles.
+const bundlesHeader = "bundles"
+
+// Survey summarizes the other machines of the site: those with a record, and those that were stopped within the retention time.
+type Survey struct {
+	Others bool          // the site has another machine
+	Older  bool          // one of them runs a release that knows no bundles
+	Retain time.Duration // the longest retention time in their records
+}
+
+// survey caches the result of Roster.Survey, which reads the whole table of values.
+type survey struct {
+	Survey
+	revision uint64    // the table's RosterRevision when the result was computed
+	until    time.Time // when the first stopped machine stops counting; zero if there is none
+}
+
+// Survey returns what the roster says of the other machines.
+func (r *Roster) Survey(now time.Time) Survey {
+	table, s := r.peer.Log.ValueTable(), &r.survey
+	if s.revision == table.RosterRevision() && (s.until.IsZero() || now.Before(s.until)) {
+		return s.Survey
+	}
+	*s = survey{revision: table.RosterRevision()}
+	for _, v := range table.Since(0) {
+		if v.Topic == r.topic || !strings.HasPrefix(v.Topic, values.RosterTopics) {
+			continue
+		}
+		if record, ok := Parse(v.Text); ok {
+			s.add(record.Bundles)
+			s.Retain = max(s.Retain, time.Duration(record.RetainMS)*time.Millisecond)
+		} else if away, stopped := r.stoppedFor(now, v); stopped {
+			s.add(values.Header(v.Headers, bundlesHeader) != "")
+			s.expireAt(now.Add(r.peer.Retain - away))
+		}
+	}
+	return s.Survey
+}
+
+func (s *survey) add(knowsBundles bool) {
+	s.Others = true
+	s.Older = s.Older || !knowsBundles
+}
+
+func (s *survey) expireAt(t time.Time) {
+	if s.until.IsZero() || t.Before(s.until) {
+		s.until = t
+	}
+}

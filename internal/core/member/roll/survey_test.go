@@ -1,0 +1,41 @@
+package roll
+
+import (
+	"testing"
+	"time"
+
+	"hearsay/internal/core/kv/values"
+	"hearsay/internal/core/send/outbox"
+	"hearsay/internal/core/wire"
+)
+
+func TestASurveyKnowsOfOlderReleasesAlsoWhileTheirMachinesAreOff(t *testing.T) {
+	r, log := newRoster()
+	var version uint64
+	set := func(name string, post outbox.Post) {
+		version++
+		head := &wire.Head{Topic: post.Topic, Headers: post.Headers, Version: version}
+		log.ValueTable().Offer(0, &values.Arrival{Head: head, Text: post.Text, Seq: version, Name: name})
+	}
+	want := func(why string, after time.Duration, survey Survey) {
+		t.Helper()
+		if got := r.Survey(start.Add(after)); got != survey {
+			t.Errorf("%s: got %+v, want %+v", why, got, survey)
+		}
+	}
+	set("self", RecordPost("self", r.own.Text()))
+	want("a peer's own record does not count", 0, Survey{})
+
+	till := New(Config{Set: func(post outbox.Post, _ outbox.Dater) error { set("till", post); return nil }}, Peer{Name: "till", Retain: 9 * time.Hour}, start)
+	set("till", RecordPost("till", till.own.Text()))
+	want("a machine of this release runs", 0, Survey{Others: true, Retain: 9 * time.Hour})
+	till.begun = true
+	till.Leave()
+	want("it is stopped", 0, Survey{Others: true})
+
+	set("old", RecordPost("old", []byte(`{"release":"v0.7.0","retain_ms":1000}`)))
+	want("an older release runs", 0, Survey{Others: true, Older: true, Retain: time.Second})
+	set("old", RecordPost("old", nil))
+	want("it is stopped", time.Hour-1, Survey{Others: true, Older: true})
+	want("both have been off for the retention time", time.Hour, Survey{})
+}

@@ -1,0 +1,41 @@
+package plumtree
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/wire"
+)
+
+// A cron job makes slightly more publishers in a retention time than the table holds. Each comes over a link of its own, so the
+// first ones get seats.
+func TestAFullTableAtADiskEvictsTheOldestOrigin(t *testing.T) {
+	const scale, retain = 100, 7 * 24 * time.Hour
+	const room = maxSavedOrigins / scale
+	now := time.Unix(1e9, 0)
+	tree := New(Config{Self: letter('s'), Started: now, Retain: retain, RetainBytes: 1 << 20}, rand.New(rand.NewPCG(1, 1)))
+	ScaleOrigins(tree, scale)
+	tree.Restore(now, &journal.Saved{})
+	name := func(run int) wire.Origin { return wire.NewOrigin(wire.ID(fmt.Sprintf("%032x", run+1)), 1) }
+	for run := range 4 * room {
+		now = now.Add(retain / (room + 5))
+		tree.Advance(now)
+		o := tree.meet(name(run), "cron")
+		tree.log.Append(&o.Origin, journal.Entry{Published: tree.now}, &wire.Msg{Hops: 1, Number: o.Slot, Seq: 1}, tree.now)
+		if tree.seated < maxSeated/scale {
+			o.seats = new(1)
+			tree.seated++
+		}
+		for kept := max(run-room+2, 0); kept <= run; kept++ { // The peer has an entry for itself.
+			if tree.byName[name(kept)] == nil {
+				t.Fatalf("after run %d the table lacks run %d", run, kept)
+			}
+		}
+	}
+	if got := tree.Stats().Limits["origins"]; got != 3*room+1 {
+		t.Errorf("%d evictions are counted", got)
+	}
+}
