@@ -64,7 +64,7 @@ var floors = map[string]int{
 	"direct": 55, "endless": 90, "forgotten": 90, "lost": 90, "loud": 90, "newcomer": 90, "rmr": 90, "thin": 15,
 	"uncounted": 75, "unkept": 80, "unsettled": 55, "whole": 90,
 	// Rules about senders and readers.
-	"alarm": 45, "hidden": 90, "invented": 60, "silent": 90, "twice": 75, "unsent": 20,
+	"alarm": 40, "hidden": 90, "invented": 60, "silent": 90, "twice": 75, "unsent": 20,
 	"copies": 65, "doubled": 60, "redelivery": 85,
 	// Rules about disks, kept values and presence.
 	"paged": 90, "indexed": 40, "durable": 75, "unsaved": 75, "disagree": 90, "overruled": 75, "partial": 60, "restless": 60, "presence": 90,

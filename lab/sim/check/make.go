@@ -50,6 +50,7 @@ func Make(seed uint64, least, most int) *Schedule {
 	m.scarcity()
 	m.batches()
 	m.workers()
+	m.aged()
 	m.sort()
 	return m.Schedule
 }
