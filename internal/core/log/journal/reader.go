@@ -38,6 +38,10 @@ type readUpTo struct {
 	marked  bool    // it is owed all that comes behind seq
 	stopped bool    // the next message is later than the reader's end
 
+	// waitsFor is the last message of the hole before which walker.tryAdvance last refused a message. The hole's own date may
+	// not show that the reader is owed it, because a hold moves only the dates of messages.
+	waitsFor uint64
+
 	skippedAt int // the origin's index in selection.skipped, if it is there
 }
 
@@ -83,7 +87,7 @@ func (r *Reader) sinceFor(o *Origin) time.Duration {
 // readableUpTo is how far r may read o. Beyond that lies history that r is owed, and that may still come.
 func (r *Reader) readableUpTo(o *Origin) uint64 {
 	for h := range o.Awaited {
-		if m := r.upTo(o); o.holdsUp(*h) && m.seq < h.High && r.owed(m, h.At) {
+		if m := r.upTo(o); o.holdsUp(*h) && m.seq < h.High && (r.owed(m, h.At) || m.waitsFor == h.High) {
 			return h.Low
 		}
 	}

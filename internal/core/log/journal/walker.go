@@ -82,7 +82,11 @@ func (w *walker) tryAdvance(r *Reader, o *Origin, e *Entry) bool {
 		}
 	}
 	if e.Seq != m.seq+1 && r.owed(m, e.Before) {
-		if after, since := r.need(o); w.store.keepsBefore(o, e, after, since) || o.holdsUp(o.Hole(e.Seq-1)) {
+		hole := o.Hole(e.Seq - 1)
+		if o.holdsUp(hole) {
+			m.waitsFor = hole.High // Otherwise walker.plan could offer e again and again.
+		}
+		if after, since := r.need(o); w.store.keepsBefore(o, e, after, since) || o.holdsUp(hole) {
 			r.memory.blocked = true
 			return false
 		}
