@@ -47,5 +47,12 @@ func TestAloneInTheLog(t *testing.T) {
 		l.start(2, 1, nil)
 		time.Sleep(time.Second)
 		says("found another peer", 1)
+
+		// A neighbor that has said goodbye is no reason to suspect the firewall.
+		if err := l.nodes[1].Close(); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Hour)
+		says(alone, 1)
 	})
 }

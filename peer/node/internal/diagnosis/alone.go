@@ -68,7 +68,11 @@ func (m *Monitor) explainSoon(since time.Time) {
 		if i.since != since {
 			return
 		}
-		for _, f := range m.whyAlone() {
+		found := m.whyAlone()
+		if found[0].Cause == doctor.NobodyHeard && m.changes.lastLeft() {
+			found = nil // The network has worked, and the goodbye explains why the peer is alone.
+		}
+		for _, f := range found {
 			if slices.Contains(i.logged, f.Cause) {
 				continue
 			}

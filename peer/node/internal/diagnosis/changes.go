@@ -37,6 +37,11 @@ func (c *lastChanges) linkEnded(now time.Time, e *overlay.Effect) {
 	c.ended = append(c.ended, EndedLink{ID: e.Link.ID, Name: e.Link.Name, Addr: e.Link.Addr.Addr().Unmap(), Reason: e.Reason, At: now})
 }
 
+// lastLeft reports whether the most recent link ended because the neighbor said goodbye.
+func (c *lastChanges) lastLeft() bool {
+	return len(c.ended) > 0 && c.ended[len(c.ended)-1].Reason == wire.ReasonGoodbye
+}
+
 func (c *lastChanges) observe(events []overlay.Event) {
 	for i := range events {
 		if events[i].Kind == overlay.Rooted {
