@@ -140,7 +140,7 @@ func TestASessionWithFaults(t *testing.T) {
 	}
 	by := quantity.Spread{Mean: 20 * time.Millisecond, By: 5 * time.Millisecond}
 	o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "delay", By: &by, Peers: "1, 2"}})
-	want(t, o, err, "What peer-1, peer-2 send arrives 20ms±5ms late. The first peer received a message of peer-1 after ")
+	want(t, o, err, "What peer-1, peer-2 send arrives 20ms±5ms late. A message of peer-1 reached its nearest receiver after ")
 	share := quantity.Share(0.05)
 	o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "loss", Share: &share, Peers: "3"}})
 	want(t, o, err, "5% of what peer-3 sends is lost.")

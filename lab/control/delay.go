@@ -63,5 +63,5 @@ func (d delay) String() string {
 	case d.firstMS < 0:
 		return fmt.Sprintf("no peer had received a message of %s %v later", d.sender, d.limit())
 	}
-	return fmt.Sprintf("the first peer received a message of %s after %s", d.sender, quantity.Millis(d.firstMS))
+	return fmt.Sprintf("a message of %s reached its nearest receiver after %s", d.sender, quantity.Millis(d.firstMS))
 }

@@ -17,6 +17,8 @@ const (
 	recoveryTimeout = 15 * time.Second
 	// slotsWithin is how long the lab waits for peers to replace lost links. A dial to a silent peer can take longer.
 	slotsWithin = time.Second
+	// rootWithin is how long the lab waits for a temporary root to give way to the peer with the lowest ID.
+	rootWithin = 3 * time.Second
 	// probeText is the text of the probe message that a peer publishes after a fault. The time until it reaches all peers shows
 	// how soon messages flow again.
 	probeText = "are you there?"
@@ -118,7 +120,9 @@ func (r recovery) complete(waited time.Duration) bool {
 		return false
 	case r.Breaks() && r.Relinking && waited < slotsWithin:
 		return false
-	case r.needsRoot && (r.root == 0 || r.NewRoot == ""):
+	case r.needsRoot && r.root == 0:
+		return false
+	case r.needsRoot && r.NewRoot == "" && waited < rootWithin:
 		return false
 	}
 	return r.Recovered()

@@ -55,7 +55,7 @@ func Run(ctx context.Context, img string, opts ...testcontainers.ContainerCustom
 		c = &Container{Container: ctr, host: host}
 	}
 	if err != nil {
-		return c, fmt.Errorf("run hearsay: %w", err)
+		return c, fmt.Errorf("run hearsay from the image %q: %w", img, err)
 	}
 	return c, nil
 }

@@ -108,14 +108,17 @@ func (fl *faultLog) hitsRoot(f *Fault) bool {
 	})
 }
 
-// noteRoot records that some peer follows the root with the given ID, after the newest fault has removed the old root. Of
-// several such roots, the one with the lowest ID prevails.
+// noteRoot records that some peer follows the root with the given ID, after the newest fault has removed the old root. It ignores
+// a root that is only temporary, because a running peer has a lower ID.
 func (fl *faultLog) noteRoot(id string) {
 	f := fl.faults.at(fl.newest)
 	if f == nil || !f.hitRoot || id == "" || slices.Contains(f.Peers, fl.roster.numberOf(id)) {
 		return
 	}
-	if f.newRoot == "" || id < f.newRoot {
+	temporary := slices.ContainsFunc(fl.roster.all(), func(p *place) bool {
+		return p.running() && !slices.Contains(f.Peers, p.Number) && p.ID != "" && p.ID < id
+	})
+	if !temporary && f.newRoot == "" {
 		f.newRoot = id
 		fl.faults.touch(f.Number)
 	}

@@ -67,7 +67,7 @@ func (led *ledger) spanProcessed(by runRef, a attrs, s *tracepb.Span, arrival, e
 			return
 		}
 		// An exporter resends spans that were not acknowledged, so ignore repeats.
-		if c := (duplicate{from: from, at: arrival}); len(h.duplicates) < MaxCopies && !slices.Contains(h.duplicates, c) {
+		if c := (duplicate{from: from, at: end}); len(h.duplicates) < MaxCopies && !slices.Contains(h.duplicates, c) {
 			h.duplicates = append(h.duplicates, c)
 		}
 	case "dropped":

@@ -127,6 +127,9 @@ func (a Aftermath) noticed() string {
 	case a.cuts():
 		return fmt.Sprintf("the %s across were closed at both ends", links)
 	}
+	if a.Kind == fleet.Pause && a.Probed && a.Noticed > a.Flowed {
+		return neighbors + " noticed only later, by timeout"
+	}
 	return neighbors + " noticed"
 }
 

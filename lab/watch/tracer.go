@@ -95,9 +95,9 @@ func (tr *faultTracer) traceDue(f *Fault) bool {
 // faultRef returns the IDs of a fault's span. They are deterministic: the same fault at the same time gets the same IDs.
 func faultRef(f *Fault) (ref SpanRef) {
 	at := uint64(f.at.UnixNano())
-	copy(ref.Trace[:], "fault")
-	binary.BigEndian.PutUint64(ref.Trace[8:], at)
-	ref.Trace[7] = byte(f.Number)
+	binary.LittleEndian.PutUint64(ref.Trace[:8], at) // Jaeger shows the first digits, so those must differ between faults.
+	copy(ref.Trace[8:], "fault")
+	ref.Trace[15] = byte(f.Number)
 	binary.BigEndian.PutUint64(ref.Span[:], at+uint64(f.Number))
 	return ref
 }

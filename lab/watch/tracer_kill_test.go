@@ -58,6 +58,10 @@ func TestAKillThatTheLabOnlyObservesReadsFromCauseToEffect(t *testing.T) {
 	x.dial(100.4, 1100.4, 4, 6, "failed", false)
 	x.dial(101, 101.5, 1, 6, "failed", true)
 	x.event(200, fleet.Ended, 6, "", fleet.Gone)
+	x.event(250, fleet.Rooted, 3, x.id(3), "")
+	if text := x.m.State().Faults[0].Text; strings.Contains(text, "is root") {
+		t.Errorf("peer-1 has a lower ID than peer-3, but the sentence is %q", text)
+	}
 	for n := 1; n <= 5; n++ {
 		x.event(300+float64(n), fleet.Rooted, n, x.id(1), "")
 	}
