@@ -345,17 +345,22 @@ func TestMorePublishersThanAPeerRemembers(t *testing.T) {
 	withReaderLAN(t, 2, 2*time.Hour, func(l *readerLAN) {
 		position := l.leave()
 		live := l.nodes[1].Subscribe()
+		live.Position() // From now on it keeps a position.
+		unplaced := l.nodes[1].Subscribe()
 		done := make(chan int)
-		go func() {
-			read := 0
-			for range live.All(l.t.Context()) {
-				if read++; read == count {
-					break
+		for _, sub := range []*Subscription{live, unplaced} {
+			go func() {
+				read := 0
+				for range sub.All(l.t.Context()) {
+					if read++; read == count {
+						break
+					}
 				}
-			}
-			done <- read
-		}()
+				done <- read
+			}()
+		}
 		l.publishAsMany(l.nodes[0], count)
+		<-done
 		<-done
 		l.wantTold(live, 0, 0)
 
@@ -373,6 +378,20 @@ func TestMorePublishersThanAPeerRemembers(t *testing.T) {
 		caughtUp := l.resume(n, live.Position())
 		l.publish(l.nodes[0], "next")
 		l.want(caughtUp, "next")
+
+		// A first position cannot name the publishers that its peer has evicted, so it lacks marks.
+		ctx, cancel := context.WithTimeout(l.t.Context(), 10*time.Second)
+		defer cancel()
+		var last string
+		for m := range l.resume(n, unplaced.Position()).All(ctx) {
+			last = string(m.Text)
+			if last != "next" && !m.Late {
+				l.t.Fatalf("the repeat %s is not marked late", m.ID())
+			}
+		}
+		if last != "next" {
+			l.t.Errorf("the reader's last message is %q", last)
+		}
 	})
 }
 
