@@ -21,7 +21,7 @@ bash_completions = $(root)/share/bash-completion/completions
 zsh_completions = $(root)/share/zsh/site-functions
 fish_completions = $(root)/share/fish/vendor_completions.d
 
-.PHONY: all build install uninstall deb dist images test race speed search mutants nemesis lint cross compat install-check check nightly clean help need-go
+.PHONY: all build install uninstall deb dist images test race cost speed search mutants nemesis lint cross compat install-check check nightly clean help need-go
 
 all: build
 
@@ -58,6 +58,9 @@ test: ## Run all tests but the nightly ones, with a fixed seed; those in contain
 
 race: ## Run the tests of the packages where goroutines meet under the race detector
 	@.ci/race $(TESTFLAGS)
+
+cost: ## Hold a delivery to its budget of instructions and allocations
+	@.ci/cost
 
 speed: ## Compare the speed of the working tree with the last release; ROUNDS is the number of runs of each
 	@.ci/speed $(ROUNDS)

@@ -1,0 +1,101 @@
+// Deliver does a fixed amount of work for each case, between calls of beginCount and endCount, so that callgrind can count its
+// instructions. For each case it prints the name, the number of deliveries and the number of allocations. Its arguments name
+// the cases to run, and without arguments it runs all.
+//
+// The load of the machine must not change the counts. So time is virtual, the network is in memory, and the peers have fixed
+// seeds. .ci/cost also builds this program against the source of an earlier commit, so it may use only that commit's API.
+package main
+
+import (
+	"flag"
+	"fmt"
+	"log"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"hearsay/peer/node"
+)
+
+// settle is how long the peers run before the first message. By then their links are up and their start-up timers have fired.
+const settle = 12 * time.Second
+
+// marks gives beginCount and endCount different code, so that the linker cannot merge them.
+var marks int
+
+//go:noinline
+func beginCount() { marks++ }
+
+//go:noinline
+func endCount() { marks-- }
+
+func main() {
+	results := flag.String("o", "/dev/stdout", "the file for the results")
+	flag.Parse()
+	out := must(os.Create(*results))
+	// Only a test can have a synctest bubble.
+	all := testing.InternalTest{Name: "deliver", F: func(t *testing.T) {
+		for _, w := range workloads {
+			if flag.NArg() > 0 && !slices.Contains(flag.Args(), w.name) {
+				continue
+			}
+			synctest.Test(t, func(*testing.T) { must(fmt.Fprintln(out, w.name, w.count, measure(w))) })
+		}
+	}}
+	testing.Main(func(_, _ string) (bool, error) { return true, nil }, []testing.InternalTest{all}, nil, nil)
+}
+
+// measure runs a workload on new peers, and returns the number of its allocations.
+func measure(w workload) uint64 {
+	data := must(os.MkdirTemp("", "deliver"))
+	defer func() { check(os.RemoveAll(data)) }()
+	network := newNetwork()
+	peers := make([]*node.Node, w.peers)
+	for i := range peers {
+		config := node.Config{
+			Name:        fmt.Sprint("p", i),
+			Listen:      fmt.Sprint("127.0.0.1:", 57000+i),
+			NoMulticast: true,
+			Network:     network,
+			Seed:        uint64(i + 1),
+			Log:         slog.New(slog.DiscardHandler),
+		}
+		if i > 0 {
+			config.Join = []string{peers[0].Addr().String()}
+		}
+		if w.saves {
+			config.Data = filepath.Join(data, config.Name)
+		}
+		peers[i] = must(node.Start(config))
+		defer func() { check(peers[i].Close()) }()
+	}
+	time.Sleep(settle)
+
+	run := w.prepare(peers)
+	run(w.count * 2 / 5) // buffers reach their sizes, and the tree takes its shape
+	runtime.GC()
+	synctest.Wait()
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	beginCount()
+	run(w.count)
+	endCount()
+	runtime.ReadMemStats(&after)
+	return after.Mallocs - before.Mallocs
+}
+
+func must[T any](value T, err error) T {
+	check(err)
+	return value
+}
+
+func check(err error) {
+	if err != nil {
+		log.Fatal("deliver: ", err)
+	}
+}
