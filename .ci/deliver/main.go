@@ -25,14 +25,13 @@ import (
 // settle is how long the peers run before the first message. By then their links are up and their start-up timers have fired.
 const settle = 12 * time.Second
 
-// marks gives beginCount and endCount different code, so that the linker cannot merge them.
-var marks int
+// Callgrind writes a profile at each call of beginCount and of endCount.
 
 //go:noinline
-func beginCount() { marks++ }
+func beginCount() {}
 
 //go:noinline
-func endCount() { marks-- }
+func endCount() {}
 
 func main() {
 	results := flag.String("o", "/dev/stdout", "the file for the results")
