@@ -1,6 +1,6 @@
 //go:build unix
 
-// Stream sends plain messages from one node to a reader at another node, on loopback. It prints four figures: messages per
+// Stream sends messages from one node to a reader at another node, on loopback. It prints four figures: messages per
 // second, nanoseconds of processor time per message, allocations per message, and allocated bytes per message. The last three
 // cover both nodes together.
 //
@@ -38,13 +38,18 @@ func main() {
 	log.SetFlags(0)
 	log.SetPrefix("stream: ")
 	data := flag.String("data", "", "a folder in which both nodes make their data folders")
+	count := flag.Int("topics", 0, "how many topics to use in turn, with Send and a reader's filter; 0 uses Publish")
 	flag.Parse()
-	if err := measure(*data); err != nil {
+	var topics []string
+	for i := range *count {
+		topics = append(topics, fmt.Sprintf("prices/%d/milk", i))
+	}
+	if err := measure(*data, topics); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func measure(data string) error {
+func measure(data string, topics []string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	publisher, err := start("publisher", data)
@@ -62,7 +67,7 @@ func measure(data string) error {
 	}
 
 	before := readUsage()
-	if err := stream(ctx, publisher, receiver); err != nil {
+	if err := stream(ctx, publisher, receiver, topics); err != nil {
 		return err
 	}
 	after := readUsage()
@@ -89,13 +94,20 @@ func start(name, data string, join ...string) (*node.Node, error) {
 }
 
 // stream sends the messages. It returns when the reader has received all of them, and both nodes have synced them to disk.
-func stream(ctx context.Context, publisher, receiver *node.Node) error {
+func stream(ctx context.Context, publisher, receiver *node.Node, topics []string) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	reader := receiver.Subscribe()
+	var options node.ListenOptions
+	if topics != nil {
+		options.Topics = []string{"prices/#"}
+	}
+	reader, err := receiver.Listen(options)
+	if err != nil {
+		return err
+	}
 	var received atomic.Int64
 	go func() {
-		if err := publish(ctx, publisher, &received); err != nil {
+		if err := publish(ctx, publisher, topics, &received); err != nil {
 			cancel(err)
 		}
 	}()
@@ -112,13 +124,19 @@ func stream(ctx context.Context, publisher, receiver *node.Node) error {
 	return errors.Join(awaitDisk(ctx, publisher), awaitDisk(ctx, receiver))
 }
 
-func publish(ctx context.Context, n *node.Node, received *atomic.Int64) error {
+func publish(ctx context.Context, n *node.Node, topics []string, received *atomic.Int64) error {
 	text := make([]byte, size)
 	for published := range int64(messages) {
 		for published-received.Load() > maxLead && ctx.Err() == nil {
 			time.Sleep(time.Millisecond)
 		}
-		if _, err := n.Publish(ctx, text); err != nil {
+		var err error
+		if topics == nil {
+			_, err = n.Publish(ctx, text)
+		} else {
+			_, err = n.Send(ctx, node.Post{Topic: topics[published%int64(len(topics))], Text: text})
+		}
+		if err != nil {
 			return err
 		}
 	}
