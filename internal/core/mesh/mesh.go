@@ -178,8 +178,9 @@ func (m *Mesh) Receive(now time.Time, conn wire.Conn, b []byte, at time.Time) (u
 	linked := m.overlay.Alive(now, conn)
 	lane := m.lane.link(conn)
 	f := &m.frame
+	var decoder wire.Decoder
 	for used < len(b) {
-		n, err := wire.Decode(b[used:], f)
+		n, err := decoder.Decode(b[used:], f)
 		if err != nil {
 			m.Break(now, conn, err.(*wire.Error).Reason)
 			return used, err

@@ -140,9 +140,3 @@ func (t TraceID) String() string { return hex.EncodeToString(t[:]) }
 
 // String is the ID as 16 hex digits.
 func (s SpanID) String() string { return hex.EncodeToString(s[:]) }
-
-func appendHex64(b []byte, n uint64) []byte {
-	var raw [8]byte
-	binary.BigEndian.PutUint64(raw[:], n)
-	return hex.AppendEncode(b, raw[:])
-}

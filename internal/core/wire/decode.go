@@ -17,12 +17,12 @@ const MaxFrame = MaxLine + MaxBody + 1
 //
 // A MSG allocates nothing: the slices of f.Msg are parts of buf. So is the text of a VALUE. Other frames have no part in buf.
 // Their IDs, Origins and Names share one copy of the line; to keep few of many for long, clone them.
-func Decode(buf []byte, f *Frame) (n int, err error) {
-	isMsg := len(buf) > 4 && string(buf[:4]) == "MSG "
-	if isMsg {
-		if n = f.quickMsg(buf); n > 0 {
-			return n, nil
-		}
+func Decode(buf []byte, f *Frame) (n int, err error) { return new(Decoder).Decode(buf, f) }
+
+// Decode has the same results as the function Decode.
+func (d *Decoder) Decode(buf []byte, f *Frame) (n int, err error) {
+	if n = d.quickMsg(buf, f); n > 0 {
+		return n, nil
 	}
 	head := bytes.IndexByte(buf[:min(len(buf), MaxLine)], '\n')
 	if head < 0 {
@@ -34,7 +34,7 @@ func Decode(buf []byte, f *Frame) (n int, err error) {
 	}
 	var e *Error
 	switch {
-	case isMsg:
+	case isMsg(buf):
 		n, e = f.decodeMsg(buf, head)
 	case hasRoundBody(buf[:head]):
 		n, e = f.decodeRound(buf, head)

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"math"
 	"math/bits"
-	"strconv"
+	"slices"
 	"time"
 )
 
@@ -45,25 +45,34 @@ func parseNumber(b []byte) (n uint64, ok bool) {
 	return n, true
 }
 
-// appendNumber writes the digits in their place: there are six numbers in every message.
+// appendNumber writes the digits in their place, two at a time: there are five numbers in every message.
 func appendNumber(b []byte, n uint64) []byte {
 	if n < 10 {
 		return append(b, '0'+byte(n))
 	}
-	digits := 2
-	for x := n / 100; x > 0; x /= 10 {
-		digits++
+	count := 2
+	for limit := uint64(100); n >= limit && count < 20; limit *= 10 {
+		count++
 	}
-	if cap(b)-len(b) < digits {
-		return strconv.AppendUint(b, n, 10)
+	b = slices.Grow(b, count)[:len(b)+count]
+	rest := b[len(b)-count:]
+	for ; len(rest) >= 2; rest = rest[:len(rest)-2] {
+		*(*[2]byte)(rest[len(rest)-2:]) = digitPairs[n%100]
+		n /= 100
 	}
-	b = b[:len(b)+digits]
-	for i := len(b) - 1; digits > 0; i, digits = i-1, digits-1 {
-		b[i] = '0' + byte(n%10)
-		n /= 10
+	if len(rest) > 0 {
+		rest[0] = '0' + byte(n)
 	}
 	return b
 }
+
+// digitPairs has the two digits of each number below 100.
+var digitPairs = func() (pairs [100][2]byte) {
+	for n := range byte(len(pairs)) {
+		pairs[n] = [2]byte{'0' + n/10, '0' + n%10}
+	}
+	return pairs
+}()
 
 // appendTime writes whole milliseconds.
 func appendTime(b []byte, d time.Duration) []byte {
@@ -92,6 +101,22 @@ func fromHex(x uint64) uint64 {
 	x = (x | x>>4) & 0x00ff00ff00ff00ff
 	x = (x | x>>8) & 0x0000ffff0000ffff
 	return (x | x>>16) & 0xffffffff
+}
+
+// toHex is the reverse of fromHex. It returns the eight hex digits of n, the first in the highest byte.
+func toHex(n uint32) uint64 {
+	x := uint64(n)
+	x = (x | x<<16) & 0x0000ffff0000ffff
+	x = (x | x<<8) & 0x00ff00ff00ff00ff
+	x = (x | x<<4) & (0x0f * ones)
+	letters := (x + 6*ones) >> 4 & ones // a byte of ten or more carries into its upper half
+	return x + '0'*ones + letters*('a'-'0'-10)
+}
+
+// appendHex64 appends n as sixteen lower-case hex digits.
+func appendHex64(b []byte, n uint64) []byte {
+	b = binary.BigEndian.AppendUint64(b, toHex(uint32(n>>32)))
+	return binary.BigEndian.AppendUint64(b, toHex(uint32(n)))
 }
 
 // parseHex16 reads sixteen lower-case hex digits; b must be that long.

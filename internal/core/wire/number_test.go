@@ -70,3 +70,21 @@ func TestHex(t *testing.T) {
 		}
 	}
 }
+
+func TestNumbersOfEveryLengthAreWrittenAsStrconvWritesThem(t *testing.T) {
+	numbers := []uint64{math.MaxUint64}
+	for n := range uint64(1000) {
+		numbers = append(numbers, n)
+	}
+	for power, digits := uint64(1000), 4; digits <= 20; power, digits = power*10, digits+1 {
+		numbers = append(numbers, power-1, power, power+power/81)
+	}
+	for _, n := range numbers {
+		want := "x" + strconv.FormatUint(n, 10)
+		for _, room := range []int{1, 32} {
+			if got := appendNumber(append(make([]byte, 0, room), 'x'), n); string(got) != want {
+				t.Fatalf("%s is written as %s", want, got)
+			}
+		}
+	}
+}

@@ -47,14 +47,19 @@ func (s Sealer) HeadLen(body []byte, seq uint64) int {
 	if len(body) == 0 || body[0] != '@' {
 		return 0
 	}
+	return s.sealedLen(body, seq)
+}
+
+// sealedLen is the part of HeadLen that is too large to inline.
+func (s Sealer) sealedLen(body []byte, seq uint64) int {
 	body = body[:min(len(body), maxWireHead)]
 	tilde := bytes.IndexByte(body, '~')
 	end := tilde + 1 + sealLen
 	if tilde < 0 || end >= len(body) || body[tilde-1] != ' ' || body[end] != ' ' {
 		return 0
 	}
-	var want [sealLen]byte
-	if !bytes.Equal(body[tilde+1:end], appendHex64(want[:0], s.seal(seq))) {
+	want, got := s.seal(seq), body[tilde+1:end]
+	if binary.BigEndian.Uint64(got) != toHex(uint32(want>>32)) || binary.BigEndian.Uint64(got[8:]) != toHex(uint32(want)) {
 		return 0
 	}
 	return end + 1
