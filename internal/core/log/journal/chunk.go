@@ -72,6 +72,21 @@ func (c *Chunk) entry(p Place) *Entry {
 	return &c.entries[p.Index]
 }
 
+// EntriesFrom returns the entries of c from the place p on, which must be within the chunk's bounds
+// or at their end. For a backfill chunk it returns none, because those are stored in reverse.
+func EntriesFrom(c *Chunk, p Place) []Entry {
+	if c.number < middle {
+		return nil
+	}
+	return c.entries[p.Index:]
+}
+
+// SameBurst reports whether next is the successor of e at its origin, with the same date and flags.
+func SameBurst(e, next *Entry) bool {
+	return next.Seq == e.Seq+1 && next.Slot == e.Slot && next.serial == e.serial &&
+		next.Published == e.Published && next.Held == e.Held && next.Flags == e.Flags
+}
+
 // Text returns the body of the message e.
 func (c *Chunk) Text(e *Entry) []byte {
 	end := e.off + e.size - 1

@@ -13,6 +13,27 @@ type logClock struct {
 	retain    time.Duration  // the retention time of messages
 	wallAhead time.Duration  // how far the wall clock has been set forward since the peer started
 	evidence  *loss.Evidence // stores the current time
+	lastEntry lastDate       // for dateEntry
+}
+
+// lastDate remembers the last conversion of a log time. The messages of a burst have the same
+// times, so those are converted once. The zero value is ready to use.
+type lastDate struct {
+	at   time.Duration
+	date time.Time
+	set  bool
+}
+
+// of returns started.Add(at). started must be the same in all calls.
+func (d *lastDate) of(started *time.Time, at time.Duration) time.Time {
+	if at != d.at || !d.set {
+		d.convert(started, at)
+	}
+	return d.date
+}
+
+func (d *lastDate) convert(started *time.Time, at time.Duration) {
+	*d = lastDate{at, started.Add(at), true}
 }
 
 // now returns the time that was last passed to Log.Advance, as a duration since the peer started.
@@ -34,7 +55,8 @@ func (c *logClock) oldestExpected() time.Duration { return c.now() - c.retain + 
 
 // dateEntry sets m.Published to the estimated publication time of e, and sets m.Late.
 func (c *logClock) dateEntry(m *Message, e *Entry) {
-	c.dateMessage(m, e.estimatedPublished())
+	m.Published = c.lastEntry.of(&c.started, e.estimatedPublished())
+	c.followWall(m)
 	m.ahead -= e.Held
 	m.Late = e.Flags&HeldBack != 0
 }
@@ -42,6 +64,11 @@ func (c *logClock) dateEntry(m *Message, e *Entry) {
 // dateMessage sets m.Published to the wall-clock time that corresponds to published, a duration since the peer started.
 func (c *logClock) dateMessage(m *Message, published time.Duration) {
 	m.Published = c.started.Add(published)
+	c.followWall(m)
+}
+
+// followWall moves m.Published as far as the wall clock has been set forward.
+func (c *logClock) followWall(m *Message) {
 	if c.wallAhead != 0 {
 		m.Published = m.Published.Round(0).Add(c.wallAhead) // setting the wall clock did not move the monotonic one
 		m.ahead = c.wallAhead

@@ -45,7 +45,7 @@ func (g *Log) NextUnsaved(u *Unsaved, r *Record) bool {
 		*r = Record{Note: true, Published: g.Now(), Unshared: g.Unshared(), Body: body}
 		return true
 	}
-	return u.nextMessage(g.store, g.clock.started, r)
+	return u.nextMessage(g.store, &g.clock.started, r)
 }
 
 // UnsavedBytes returns the size of the new messages that u has not yet yielded. It does not include backfill.

@@ -21,7 +21,10 @@ type memory struct {
 	chunks []*Chunk      // sorted by their numbers
 	front  uint32        // the number of the chunk that receives backfill
 	back   uint32        // the number of the chunk that receives new messages
+	newest *Chunk        // the chunk with the number back, where most cursors are; nil if it is not in memory
 	span   time.Duration // how long a chunk accepts messages; this makes them expire at about the same time
+
+	encoder wire.MsgEncoder // writes the frames
 
 	bytes    int // the sum of Chunk.weight over all chunks
 	messages int // the number of entries in all chunks
@@ -51,12 +54,13 @@ func newMemory(retain time.Duration) memory {
 // chunkAtEnd returns the chunk for the new message m, and creates a chunk if necessary. limit is the log's size limit in bytes.
 // tail is the number of bytes that are guaranteed to stay in memory.
 func (mem *memory) chunkAtEnd(m *wire.Msg, delayed bool, now time.Duration, limit, tail int) *Chunk {
-	c := mem.chunk(mem.back)
+	c := mem.newest
 	if !mem.hasRoomIn(c, m, now) || c.closeIfKindChanges(delayed, limit) {
 		mem.back++
 		c = mem.open(mem.back, c, m, now, tail)
 		c.before = mem.appended
 		mem.chunks = append(mem.chunks, c)
+		mem.newest = c
 	}
 	c.timely = c.timely || !delayed
 	return c
@@ -108,7 +112,7 @@ func (mem *memory) write(o *Origin, c *Chunk, e *Entry, m *wire.Msg) {
 	e.serial = o.serial
 	e.off = uint32(len(c.buf))
 	e.body = uint32(len(m.Body))
-	c.buf = wire.AppendMsg(c.buf, m)
+	c.buf = mem.encoder.Append(c.buf, m)
 	e.size = uint32(len(c.buf)) - e.off
 	c.newest = max(c.newest, e.Published)
 	if e.Flags&Own != 0 {
@@ -131,6 +135,9 @@ func (mem *memory) remove(i int) {
 	mem.bytes -= c.weight()
 	mem.messages -= len(c.entries)
 	mem.chunks = slices.Delete(mem.chunks, i, i+1)
+	if c == mem.newest {
+		mem.newest = nil
+	}
 }
 
 // hasRoomIn reports whether a message may be added to c.
@@ -188,7 +195,7 @@ func (mem *memory) chunk(number uint32) *Chunk {
 
 // end returns the place just after the last message.
 func (mem *memory) end() Place {
-	if c := mem.chunk(mem.back); c != nil {
+	if c := mem.newest; c != nil {
 		return Place{mem.back, uint32(len(c.entries))}
 	}
 	return Place{mem.back + 1, 0}
@@ -206,6 +213,14 @@ func (mem *memory) at(p Place) (*Chunk, *Entry) {
 
 // next moves p to the first message at or after p, and returns that message. It returns nil at the end of the log.
 func (mem *memory) next(p *Place) (*Chunk, *Entry) {
+	if c := mem.newest; c != nil && c.number == p.chunk && int(p.Index) < len(c.entries) {
+		return c, &c.entries[p.Index]
+	}
+	return mem.seek(p)
+}
+
+// seek is next for a place that may be in any chunk, or in none.
+func (mem *memory) seek(p *Place) (*Chunk, *Entry) {
 	for _, c := range mem.chunks[mem.find(p.chunk):] {
 		first, end := c.bounds()
 		if p.Before(first) {

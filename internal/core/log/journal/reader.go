@@ -47,17 +47,22 @@ type readUpTo struct {
 
 // upTo is how far r has read an origin.
 func (r *Reader) upTo(o *Origin) *readUpTo {
+	if o.Slot >= len(r.progress) || r.progress[o.Slot].origin != o {
+		r.meet(o)
+	}
+	return &r.progress[o.Slot]
+}
+
+// meet sets where r starts in an origin that is new to it.
+func (r *Reader) meet(o *Origin) {
 	for o.Slot >= len(r.progress) {
 		r.progress = append(r.progress, readUpTo{})
 	}
 	m := &r.progress[o.Slot]
-	if m.origin != o {
-		*m = readUpTo{origin: o, seq: o.known}
-		if read := r.loss.Mark(o.publisher); read > 0 {
-			m.seq, m.marked = max(read, o.known), true
-		}
+	*m = readUpTo{origin: o, seq: o.known}
+	if read := r.loss.Mark(o.publisher); read > 0 {
+		m.seq, m.marked = max(read, o.known), true
 	}
-	return m
 }
 
 // raiseMark makes r continue after message seq of o, unless it is further already. A seq of 0 changes nothing.

@@ -21,10 +21,12 @@ type Unsaved struct {
 	prepended uint64 // how many backfilled messages the cursor has passed
 
 	notes loss.Recorder
+
+	published, before, unshared lastDate // for the fields of Record with these names
 }
 
 // nextMessage fills r with the next message to save, and reports whether there is one. started is when the peer started.
-func (u *Unsaved) nextMessage(s *store, started time.Time, r *Record) bool {
+func (u *Unsaved) nextMessage(s *store, started *time.Time, r *Record) bool {
 	for {
 		c, e := u.nextAppended(&s.memory)
 		if e == nil {
@@ -41,12 +43,18 @@ func (u *Unsaved) nextMessage(s *store, started time.Time, r *Record) bool {
 			}
 			continue
 		}
-		*r = Record{
-			Origin: o.ID, Name: o.Name, Seq: e.Seq, Published: started.Add(e.Published), Before: started.Add(loss.Bounded(e.Before)),
-			Body: c.Text(e), Late: e.Flags&HeldBack != 0, Held: e.Held, Local: o.Local,
-		}
+		*r = Record{} // written in place, since it is large
+		r.Origin = o.ID
+		r.Name = o.Name
+		r.Seq = e.Seq
+		r.Published = u.published.of(started, e.Published)
+		r.Before = u.before.of(started, loss.Bounded(e.Before))
+		r.Body = c.Text(e)
+		r.Late = e.Flags&HeldBack != 0
+		r.Held = e.Held
+		r.Local = o.Local
 		if r.Local {
-			r.Unshared = started.Add(s.custody.unshared)
+			r.Unshared = u.unshared.of(started, s.custody.unshared)
 		}
 		if e.Flags&Traced != 0 {
 			r.Context = wire.MsgContext(c.Frame(e))

@@ -75,6 +75,10 @@ func (w *walker) tryAdvance(r *Reader, o *Origin, e *Entry) bool {
 	if e.Seq <= m.seq || o.Own && !r.Own || m.stopped {
 		return false
 	}
+	if m.marked && e.Seq == m.seq+1 && e.Flags&Late == 0 && !r.bounds.hasEnd {
+		m.seq = e.Seq // the usual case, to which none of the rules below applies
+		return true
+	}
 	if !m.marked {
 		r.loss.PassOver(e.Published)
 		if e.Seq > m.seq+1 {
