@@ -54,12 +54,15 @@ func (s *shared) tellClock(l *link) {
 // mark returns the wire mark for message seq of o. It first sends an ORIGIN frame if the neighbor does not know our number
 // for o.
 func (s *shared) mark(l *link, o *journal.Origin, seq uint64) wire.Mark {
-	v := &l.views[o.Slot]
-	if !v.named {
-		v.named = true
-		s.send(l, wire.AppendNamed(nil, wire.Named{Number: o.Slot, Origin: o.ID, Name: o.Name}))
+	if !l.views[o.Slot].named {
+		s.sendOrigin(l, o)
 	}
 	return wire.Mark{Number: o.Slot, Seq: seq}
+}
+
+func (s *shared) sendOrigin(l *link, o *journal.Origin) {
+	l.views[o.Slot].named = true
+	s.send(l, wire.AppendNamed(nil, wire.Named{Number: o.Slot, Origin: o.ID, Name: o.Name}))
 }
 
 // send sends a control frame on l. It flushes buffered messages first, to preserve the order.

@@ -39,7 +39,7 @@ type epoch struct {
 // Publish never drops a message silently. It returns ErrTooLong if body is too large. It returns ErrBusy while a slow peer
 // applies backpressure, and during the pause after Renew.
 func (t *Tree) Publish(now time.Time, body []byte, parent wire.Context) error {
-	return t.PublishSince(now, now, body, parent)
+	return t.publish(now, 0, body, &parent)
 }
 
 // PublishSince is like Publish, but the message's age counts from the time accepted instead of from now.
@@ -48,15 +48,16 @@ func (t *Tree) PublishSince(now, accepted time.Time, body []byte, parent wire.Co
 	if accepted != now { // only a message with a time to live costs the subtraction
 		waited = max(now.Sub(accepted), 0)
 	}
-	return t.publish(now, waited, body, parent, t.cfg.Sample != nil || parent.Valid())
+	return t.publish(now, waited, body, &parent)
 }
 
 // PublishUntraced is Publish for a message that is never traced.
 func (t *Tree) PublishUntraced(now time.Time, body []byte) error {
-	return t.publish(now, 0, body, wire.Context{}, false)
+	return t.publish(now, 0, body, nil)
 }
 
-func (t *Tree) publish(now time.Time, waited time.Duration, body []byte, parent wire.Context, mayTrace bool) error {
+// publish never traces the message if parent is nil.
+func (t *Tree) publish(now time.Time, waited time.Duration, body []byte, parent *wire.Context) error {
 	t.Advance(now)
 	if len(body) > wire.MaxBody {
 		return ErrTooLong
@@ -73,32 +74,38 @@ func (t *Tree) publish(now time.Time, waited time.Duration, body []byte, parent 
 	if planted.On(planted.ReuseSequence) && o.Upto%50 == 49 {
 		m.Seq--
 	}
-	var ctx wire.Context
-	if mayTrace {
-		ctx = wire.MessageContext(o.ID, m.Seq, parent)
-		ctx.Sampled = t.cfg.Sample != nil && t.cfg.Sample(parent, ctx.Trace)
-		if ctx.Sampled && t.cfg.Admit != nil {
-			ctx.Sampled = t.cfg.Admit(now)
-		}
-	}
-	if ctx.Sampled {
-		ctx.Span = t.stamp(o, m.Seq)
-	}
-	if ctx.Sampled || parent.Valid() {
-		m.Context = ctx // the publish span also serves as the span of the first hop
+	if parent != nil && (t.cfg.Sample != nil || parent.Valid()) {
+		m.Context = t.contextOf(now, m.Seq, parent)
 	}
 	t.log.Append(&o.Origin, journal.Entry{Published: published, Before: min(o.Published, published), Flags: journal.Own}, &m, t.now)
 	t.repair.announce.onMessage(o, true)
 	o.movedAt = t.now
 	t.handoff.takeResponsibility()
 	t.stats.Published++
-	if ctx.Sampled {
+	if m.Context.Sampled {
 		t.out.Events = append(t.out.Events, t.describe(Event{
-			Kind: Published, Start: t.when(t.now), End: t.when(t.now), Context: ctx, Parent: parent,
+			Kind: Published, Start: t.when(t.now), End: t.when(t.now), Context: m.Context, Parent: *parent,
 			Origin: o.ID, From: o.Upto, Seq: o.Upto, Links: t.push.relays(o, o.Upto),
 		}, body))
 	}
 	return nil
+}
+
+// contextOf decides whether our message seq is traced, and returns the context that travels with
+// it. The publish span also serves as the span of the first hop.
+func (t *Tree) contextOf(now time.Time, seq uint64, parent *wire.Context) wire.Context {
+	ctx := wire.MessageContext(t.self.ID, seq, *parent)
+	ctx.Sampled = t.cfg.Sample != nil && t.cfg.Sample(*parent, ctx.Trace)
+	if ctx.Sampled && t.cfg.Admit != nil {
+		ctx.Sampled = t.cfg.Admit(now)
+	}
+	switch {
+	case ctx.Sampled:
+		ctx.Span = t.stamp(t.self, seq)
+	case !parent.Valid():
+		return wire.Context{}
+	}
+	return ctx
 }
 
 // Self is the origin of what is published here, and Next the number of the next message.

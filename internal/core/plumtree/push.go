@@ -271,8 +271,46 @@ func (p *push) sendSlice(l *link) {
 			break
 		}
 		c.at.Index++
+		had := l.views[e.Slot].sent
 		left -= p.offer(l, chunk, e)
+		switch rest := journal.EntriesFrom(chunk, c.at); {
+		case e.Seq <= had:
+			left -= p.skipKnown(l, e.Slot, rest, left)
+		case e.Seq == l.views[e.Slot].sent:
+			left -= p.sendAlike(l, chunk, e, rest, left)
+		}
 	}
+}
+
+// skipKnown moves the cursor of l past the first of the entries next, as long as they are of the
+// origin in slot and the neighbor has them. It returns their cost, and stops once that reaches limit.
+func (p *push) skipKnown(l *link, slot uint16, next []journal.Entry, limit int) (cost int) {
+	sent := l.views[slot].sent
+	for i := 0; i < len(next) && cost < limit && next[i].Slot == slot && next[i].Seq <= sent; i++ {
+		l.push.at.Index++
+		cost += skipCost
+	}
+	return cost
+}
+
+// sendAlike is called after offer has sent e. It sends the first of the entries next, as long as
+// they are of the same burst as e, because offer would decide the same for them. It returns their
+// cost, and stops once that reaches limit.
+func (p *push) sendAlike(l *link, chunk *journal.Chunk, e *journal.Entry, next []journal.Entry, limit int) (cost int) {
+	if e.Flags&journal.Detour != 0 || e.Held != 0 || p.inDoubt(l, e) {
+		return 0 // each of these needs an announcement, another frame, or room in the send window
+	}
+	for i := 0; i < len(next) && cost < limit && journal.SameBurst(e, &next[i]); i++ {
+		e = &next[i]
+		l.out.messages.Add(chunk, e) // it cannot fail, since the frame follows the last one
+		l.push.at.Index++
+		p.stats.Relayed++
+		cost += len(chunk.Frame(e))
+	}
+	v := &l.views[e.Slot]
+	v.sent = e.Seq
+	v.told = max(v.told, e.Seq)
+	return cost
 }
 
 // reachEnd is called when a link's cursor reaches the end of the log. That ends a graft, unless graftUntil extends it. If
@@ -309,7 +347,9 @@ func (p *push) offer(l *link, chunk *journal.Chunk, e *journal.Entry) (cost int)
 	v.sent = e.Seq
 	v.told = max(v.told, e.Seq)
 	p.tellClock(l)
-	p.mark(l, o, e.Seq)
+	if !v.named {
+		p.sendOrigin(l, o)
+	}
 	p.sendMessage(l, o, chunk, e)
 	p.stats.Relayed++
 	return len(chunk.Frame(e))

@@ -36,7 +36,11 @@ func (t *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Tim
 	case wire.VerbClock:
 		l.onClock(f.Time, min(t.at(at), t.now))
 	case wire.VerbMsg:
-		t.onMsg(l, &f.Msg, min(t.at(at), t.now))
+		if at != t.arrived {
+			t.arrived = at
+			t.arrivedAt = t.at(at)
+		}
+		t.onMsg(l, &f.Msg, min(t.arrivedAt, t.now))
 	case wire.VerbIHave:
 		t.onIHave(l, f.Marks)
 	case wire.VerbGraft:
@@ -270,7 +274,11 @@ func (t *Tree) accept(o *origin, a *arrival) {
 	if planted.On(planted.CorruptResent) && t.now > a.published+time.Second && len(a.Body) > 0 {
 		a.Body[0] ^= 1
 	}
-	relayed := wire.Msg{Time: t.clock(a.published), Hops: a.Hops + 1, Span: a.span.Span, Number: o.Slot, Seq: a.Seq, Context: a.Context, Body: a.Body, Tail: a.Tail}
+	relayed := *a.Msg
+	relayed.Time = t.clock(a.published)
+	relayed.Hops++
+	relayed.Span = a.span.Span
+	relayed.Number = o.Slot
 	switch {
 	case a.old:
 		t.log.Prepend(&o.Origin, e, &relayed, t.now)

@@ -45,6 +45,11 @@ type Tree struct {
 	handoff  handoff
 	word     word
 
+	// All messages of a batch come with the same times, so those are converted once.
+	advancedTo time.Time // what Advance got last
+	arrived    time.Time // the arrival time of the last MSG frame
+	arrivedAt  instant   // arrived, converted
+
 	given Effects // what the last call of Effects returned
 }
 
@@ -60,6 +65,9 @@ func New(cfg Config, rng *rand.Rand) *Tree {
 		},
 		table: table{byName: map[wire.Origin]*origin{}, room: maxOrigins, scale: 1},
 		epoch: epoch{beginsAt: -renewEvery},
+
+		advancedTo: cfg.Started,
+		arrived:    cfg.Started,
 	}
 	s := &t.shared
 	t.push = push{shared: s}
@@ -83,7 +91,17 @@ func (t *Tree) Log() *journal.Log { return &t.log }
 
 // Advance moves the Tree's clock to now. The next call of Effects does the work that has become due. Methods that take the
 // current time call Advance themselves.
-func (t *Tree) Advance(now time.Time) { t.now = max(t.now, t.at(now)) }
+func (t *Tree) Advance(now time.Time) {
+	if now != t.advancedTo {
+		t.advanceTo(now)
+	}
+}
+
+// advanceTo is the part of Advance that is too large to inline.
+func (t *Tree) advanceTo(now time.Time) {
+	t.advancedTo = now
+	t.now = max(t.now, t.at(now))
+}
 
 // LinkUp adds conn as a link to a neighbor. uptime is the neighbor's uptime, from its handshake. Both ends begin by sending
 // their high-water marks.
