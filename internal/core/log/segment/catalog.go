@@ -159,14 +159,14 @@ func (s *Saver) indexPending() {
 	}
 	segment := s.last()
 	d := shifted(-s.skew)
-	var r Record
+	var m indexedMessage
 	grown := false
 	for rest := s.pending; len(rest) > 0; {
 		e := firstRecord(rest)
 		from := segment.Size - int64(len(rest))
 		rest = rest[len(e):]
-		if e.kind() == kindMessage && c.decoder.message(e, time.Unix(0, d.of(e)), &r) {
-			grown = c.open.add(&r, block{from, from + int64(len(e))}) || grown
+		if e.kind() == kindMessage && c.decoder.indexed(e, d.of(e), &m) {
+			grown = c.open.addMessage(&m, block{from, from + int64(len(e))}) || grown
 		}
 	}
 	// If compaction has copied messages, update the catalog without waiting for a full block. The segment with the originals is

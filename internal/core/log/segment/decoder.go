@@ -23,35 +23,80 @@ type savedPublisher struct {
 	name   string
 }
 
-// message decodes e into r, using published as the record's time. It returns false if the record is invalid. It ignores fields
-// that a later release has added.
-func (d *decoder) message(e encoded, published time.Time, r *Record) bool {
+// messageFields is a message record that has been checked and split, but not converted to a Record.
+type messageFields struct {
+	publisher *savedPublisher
+	seq       uint64
+	interval  time.Duration // Record.Published minus Record.Before
+
+	all                         []byte // the record's fields, to which the offsets refer
+	contextAt, keyAt, custodyAt int
+}
+
+func (m *messageFields) context() []byte { return m.all[m.contextAt+1 : m.keyAt] }
+func (m *messageFields) key() []byte     { return m.all[m.keyAt+1 : m.custodyAt] }
+func (m *messageFields) custody() []byte { return m.all[m.custodyAt:] }
+
+// split finds the fields of e. It returns false if the record is invalid. It ignores fields that a later release has added.
+func (d *decoder) split(e encoded, m *messageFields) bool {
 	f := e.fields()
-	if len(f) <= originSize {
+	seqAt := fieldEnd(f, originSize)
+	if seqAt > len(f) {
 		return false
 	}
-	_, rest, ok := cutField(f[originSize:])
-	if !ok {
+	m.publisher = d.publisher(f[:seqAt])
+	seq, seqLen := binary.Uvarint(f[seqAt:])
+	if m.publisher == nil || seqLen <= 0 || seq == 0 || seq > wire.MaxSeq {
 		return false
 	}
-	p := d.publisher(f[:len(f)-len(rest)])
-	seq, n := binary.Uvarint(rest)
-	if p == nil || n <= 0 || seq == 0 || seq > wire.MaxSeq {
+	interval, intervalLen := binary.Varint(f[seqAt+seqLen:])
+	if intervalLen <= 0 {
 		return false
 	}
-	interval, m := binary.Varint(rest[n:])
-	if m <= 0 {
+	m.seq = seq
+	m.interval = bounded(time.Duration(interval))
+	m.all = f
+	m.contextAt = seqAt + seqLen + intervalLen
+	m.keyAt = fieldEnd(f, m.contextAt)
+	m.custodyAt = fieldEnd(f, m.keyAt)
+	return m.custodyAt <= len(f) && len(e)-fieldsAt-len(f) <= wire.MaxBody
+}
+
+// fieldEnd returns the end of the length-prefixed field at b[at]. That is beyond len(b) if b has no whole field there.
+func fieldEnd(b []byte, at int) int {
+	if at >= len(b) {
+		return len(b) + 1
+	}
+	return at + 1 + int(b[at])
+}
+
+// message decodes e into r, using published as the record's time. It returns false if the record is invalid.
+func (d *decoder) message(e encoded, published time.Time, r *Record) bool {
+	var m messageFields
+	if !d.split(e, &m) {
 		return false
 	}
-	context, rest, _ := cutField(rest[n+m:])
-	key, rest, ok := cutField(rest)
-	if !ok || len(e.body()) > wire.MaxBody {
+	*r = Record{Origin: m.publisher.origin, Name: m.publisher.name, Seq: m.seq, Published: published, Key: string(m.key()), Body: e.body()}
+	r.Before = published.Add(-m.interval)
+	r.Context = parseContext(m.context())
+	readCustody(m.custody(), r)
+	return true
+}
+
+// indexed decodes only what the index needs of e, using at as the record's time. It returns false if the record is invalid.
+func (d *decoder) indexed(e encoded, at int64, to *indexedMessage) bool {
+	var m messageFields
+	if !d.split(e, &m) {
 		return false
 	}
-	*r = Record{Origin: p.origin, Name: p.name, Seq: seq, Published: published, Key: string(key), Body: e.body()}
-	r.Before = published.Add(-bounded(time.Duration(interval)))
-	r.Context = parseContext(context)
-	readCustody(rest, r)
+	flags, held, _ := cutHeld(m.custody())
+	to.origin = m.publisher.origin
+	to.name = m.publisher.name
+	to.run = Run{First: m.seq, Last: m.seq, Before: min(at-int64(m.interval), at), Oldest: at, Newest: at}
+	to.key = string(m.key())
+	to.local = flags&flagLocal != 0
+	to.held = held
+	to.body = e.body()
 	return true
 }
 

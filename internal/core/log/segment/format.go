@@ -79,13 +79,29 @@ func AppendRecord(b []byte, r *Record) []byte { return new(Encoder).Append(b, r)
 type Encoder struct {
 	origin wire.Origin
 	bytes  [originSize]byte // the encoding of origin
+
+	sinceBefore, sinceUnshared lastInterval
+}
+
+// lastInterval remembers the last difference of two times. The records of a burst have the same times.
+type lastInterval struct {
+	from, to time.Time
+	length   time.Duration
+}
+
+// between returns how much later to is than from, within the bounds of a saved duration.
+func (i *lastInterval) between(from, to *time.Time) time.Duration {
+	if *from != i.from || *to != i.to {
+		*i = lastInterval{*from, *to, bounded(to.Sub(*from))}
+	}
+	return i.length
 }
 
 // Append appends a record.
 func (e *Encoder) Append(b []byte, r *Record) []byte {
 	start := len(b)
 	if r.Note {
-		return endRecord(appendCustody(beginRecord(b, kindNote, r.Published), r), start, r.Body)
+		return endRecord(e.appendCustody(beginRecord(b, kindNote, r.Published), r), start, r.Body)
 	}
 	b = beginRecord(b, kindMessage, r.Published)
 	if r.Origin != e.origin {
@@ -95,10 +111,10 @@ func (e *Encoder) Append(b []byte, r *Record) []byte {
 	b = append(b, e.bytes[:]...)
 	b = appendField(b, r.Name)
 	b = binary.AppendUvarint(b, r.Seq)
-	b = binary.AppendVarint(b, int64(bounded(r.Published.Sub(r.Before))))
+	b = binary.AppendVarint(b, int64(e.sinceBefore.between(&r.Before, &r.Published)))
 	b = AppendContext(b, &r.Context)
 	b = appendField(b, r.Key)
-	return endRecord(appendCustody(b, r), start, r.Body)
+	return endRecord(e.appendCustody(b, r), start, r.Body)
 }
 
 // A record may end with optional fields, which most records omit. Their first byte holds these flags.
@@ -109,7 +125,7 @@ const (
 )
 
 // appendCustody appends the optional fields that encode r.Local, r.Late, r.Held and r.Unshared.
-func appendCustody(b []byte, r *Record) []byte {
+func (e *Encoder) appendCustody(b []byte, r *Record) []byte {
 	var flags byte
 	if r.Local {
 		flags |= flagLocal
@@ -128,29 +144,33 @@ func appendCustody(b []byte, r *Record) []byte {
 		b = binary.AppendVarint(b, int64(r.Held))
 	}
 	if flags&flagUnshared != 0 {
-		b = binary.AppendVarint(b, int64(bounded(r.Published.Sub(r.Unshared))))
+		b = binary.AppendVarint(b, int64(e.sinceUnshared.between(&r.Unshared, &r.Published)))
 	}
 	return b
 }
 
 // readCustody decodes the fields that appendCustody wrote, if there are any. r.Published must already be set.
 func readCustody(b []byte, r *Record) {
-	if len(b) == 0 {
-		return
-	}
-	flags := b[0]
-	b = b[1:]
+	flags, held, rest := cutHeld(b)
 	r.Local = flags&flagLocal != 0
 	r.Late = flags&flagLate != 0
-	if r.Late {
-		held, n := binary.Varint(b)
-		r.Held = max(bounded(time.Duration(held)), 0)
-		b = b[max(n, 0):]
-	}
+	r.Held = held
 	if flags&flagUnshared != 0 {
-		since, _ := binary.Varint(b)
+		since, _ := binary.Varint(rest)
 		r.Unshared = r.Published.Add(-bounded(time.Duration(since)))
 	}
+}
+
+// cutHeld splits the flags and Record.Held from the start of the optional fields b.
+func cutHeld(b []byte) (flags byte, held time.Duration, rest []byte) {
+	switch {
+	case len(b) == 0:
+		return 0, 0, nil
+	case b[0]&flagLate == 0:
+		return b[0], 0, b[1:]
+	}
+	value, n := binary.Varint(b[1:])
+	return b[0], max(bounded(time.Duration(value)), 0), b[1+max(n, 0):]
 }
 
 func beginRecord(b []byte, kind byte, at time.Time) []byte {

@@ -32,8 +32,24 @@ func newIndexer(blockBytes int) *indexer {
 	return &indexer{blockBytes: int64(blockBytes), topics: newBloom(blockBytes), origins: map[wire.Origin]*indexedOrigin{}}
 }
 
+// indexedMessage is what the index needs of a Record.
+type indexedMessage struct {
+	origin wire.Origin
+	name   string
+	run    Run // contains only this message
+	key    string
+	local  bool
+	held   time.Duration
+	body   []byte
+}
+
 // add indexes the message r, whose record is in the byte range at. It reports whether the message completed a block.
 func (x *indexer) add(r *Record, at block) bool {
+	return x.addMessage(&indexedMessage{r.Origin, r.Name, runOf(r), r.Key, r.Local, r.Held, r.Body}, at)
+}
+
+// addMessage is add for a caller that has no whole Record.
+func (x *indexer) addMessage(m *indexedMessage, at block) bool {
 	// Start a new block after a long stretch of damage, so that readers do not have to read that stretch.
 	if x.open.to > 0 && at.from-x.open.to > x.blockBytes {
 		x.endBlock()
@@ -42,17 +58,17 @@ func (x *indexer) add(r *Record, at block) bool {
 		x.open.from = at.from
 	}
 	x.open.to = at.to
-	x.topics.addTopicOf(r.Body)
-	if r.Key != "" {
-		x.table.keyed = append(x.table.keyed, keyedRecord{at, keyKind(r.Key)})
+	x.topics.addTopicOf(m.body)
+	if m.key != "" {
+		x.table.keyed = append(x.table.keyed, keyedRecord{at, keyKind(m.key)})
 	}
 
-	o := x.originOf(r)
-	o.local = o.local || r.Local
-	o.held = max(o.held, r.Held)
-	run := blockRun{runOf(r), len(x.table.blocks)}
-	if last := len(o.runs) - 1; last < 0 || o.runs[last].block != run.block || !o.runs[last].join(run.Run) {
-		o.runs = append(o.runs, run)
+	o := x.originOf(m)
+	o.local = o.local || m.local
+	o.held = max(o.held, m.held)
+	open := len(x.table.blocks)
+	if last := len(o.runs) - 1; last < 0 || o.runs[last].block != open || !o.runs[last].join(m.run) {
+		o.runs = append(o.runs, blockRun{m.run, open})
 	}
 	if x.open.to-x.open.from < x.blockBytes {
 		return false
@@ -74,13 +90,13 @@ func runOf(r *Record) Run {
 	return Run{First: r.Seq, Last: r.Seq, Before: min(r.Before.UnixNano(), at), Oldest: at, Newest: at}
 }
 
-func (x *indexer) originOf(r *Record) *indexedOrigin {
-	if x.latest == nil || x.latest.origin != r.Origin {
-		x.latest = x.origins[r.Origin]
+func (x *indexer) originOf(m *indexedMessage) *indexedOrigin {
+	if x.latest == nil || x.latest.origin != m.origin {
+		x.latest = x.origins[m.origin]
 	}
 	if x.latest == nil {
-		x.latest = &indexedOrigin{origin: r.Origin, name: r.Name}
-		x.origins[r.Origin] = x.latest
+		x.latest = &indexedOrigin{origin: m.origin, name: m.name}
+		x.origins[m.origin] = x.latest
 	}
 	return x.latest
 }
