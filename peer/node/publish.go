@@ -10,7 +10,6 @@ import (
 	"hearsay/internal/core/plumtree"
 	"hearsay/internal/core/send/outbox"
 	"hearsay/internal/core/wire"
-	"hearsay/peer/internal/shell/sending"
 )
 
 // ErrTooLong is returned for a message longer than wire.MaxBody bytes.
@@ -33,11 +32,20 @@ type Receipt struct {
 	keyed  bool
 }
 
-func receiptOf(r outbox.Receipt) Receipt {
-	return Receipt{
-		Origin: r.Origin, Seq: r.Seq, Transient: r.Lane == outbox.Transient, Repeated: r.Repeated, NotSampled: r.NotSampled,
-		parent: r.Parent, copies: int8(r.Copies), keyed: r.Keyed,
-	}
+func receiptOf(accepted outbox.Receipt) (r Receipt) {
+	r.set(&accepted)
+	return r
+}
+
+func (r *Receipt) set(accepted *outbox.Receipt) {
+	r.Origin = accepted.Origin
+	r.Seq = accepted.Seq
+	r.Transient = accepted.Lane == outbox.Transient
+	r.Repeated = accepted.Repeated
+	r.NotSampled = accepted.NotSampled
+	r.parent = accepted.Parent
+	r.copies = int8(accepted.Copies)
+	r.keyed = accepted.Keyed
 }
 
 // inOutbox yields receipts as the outbox knows them.
@@ -68,31 +76,40 @@ func (r *Receipt) TraceID() string {
 // more is on its way than other peers can take. An error means that the message was not accepted: ErrTooLong,
 // ErrClosed, or the context's. The span in ctx, if there is one, becomes the parent of the message's. Publish
 // copies text, so the caller may use it again at once. With Config.Copies it then waits as [Node.Send] does.
-func (n *Node) Publish(ctx context.Context, text []byte) (Receipt, error) {
+func (n *Node) Publish(ctx context.Context, text []byte) (receipt Receipt, err error) {
 	if len(text) > wire.MaxBody {
 		return Receipt{}, fmt.Errorf("%w: %d bytes, the limit is %d", ErrTooLong, len(text), wire.MaxBody)
 	}
 	if n.cfg.Copies > 0 {
 		return n.Send(ctx, Post{Text: text})
 	}
-	return postText(ctx, n.sender, text)
+	err = n.postText(ctx, text, &receipt)
+	return receipt, err
 }
 
-// postText is Publish without its checks, and without the wait for copies.
-func postText(ctx context.Context, sender *sending.Sender, text []byte) (Receipt, error) {
+// postText is Publish without its checks, and without the wait for copies. It fills in the receipt
+// only if the message is accepted.
+func (n *Node) postText(ctx context.Context, text []byte, receipt *Receipt) error {
 	parent := parentOf(ctx)
-	id, err := sender.PostText(ctx, text, parent)
-	if err != nil {
-		return Receipt{}, err
+	id, err := n.sender.PostText(ctx, text, parent)
+	if err == nil {
+		receipt.Origin = id.Origin
+		receipt.Seq = id.Seq
+		receipt.parent = parent
 	}
-	return Receipt{Origin: id.Origin, Seq: id.Seq, parent: parent}, nil
+	return err
 }
 
 // parentOf is the span in ctx, if there is one.
 func parentOf(ctx context.Context) wire.Context {
-	c := trace.SpanContextFromContext(ctx)
-	if !c.IsValid() {
+	span := trace.SpanFromContext(ctx).SpanContext()
+	if !span.IsValid() {
 		return wire.Context{}
 	}
-	return wire.Context{Trace: wire.TraceID(c.TraceID()), Span: wire.SpanID(c.SpanID()), Sampled: c.IsSampled()}
+	return contextOf(&span)
+}
+
+// contextOf converts the context of a valid span.
+func contextOf(span *trace.SpanContext) wire.Context {
+	return wire.Context{Trace: wire.TraceID(span.TraceID()), Span: wire.SpanID(span.SpanID()), Sampled: span.IsSampled()}
 }

@@ -28,8 +28,8 @@ func (n *Node) PublishAll(ctx context.Context, texts [][]byte) ([]Receipt, error
 	}
 	receipts := make([]Receipt, 0, len(texts))
 	for _, text := range texts {
-		receipt, err := postText(ctx, n.sender, text)
-		if err != nil {
+		var receipt Receipt
+		if err := n.postText(ctx, text, &receipt); err != nil {
 			return receipts, err
 		}
 		receipts = append(receipts, receipt)

@@ -5,6 +5,8 @@ import (
 	"math/bits"
 	"time"
 
+	"go.opentelemetry.io/otel/trace"
+
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/send/outbox"
 	"hearsay/internal/core/wire"
@@ -97,25 +99,35 @@ func (p *Post) CheckKey() error { return (*outbox.Post)(p).CheckKey() }
 //
 // If Send returns both a receipt and an error, the error is from [Node.Await]: the message was published, but has too few
 // copies.
-func (n *Node) Send(ctx context.Context, p Post) (Receipt, error) {
-	receipt, err := n.post(ctx, &p)
+func (n *Node) Send(ctx context.Context, p Post) (receipt Receipt, err error) {
+	err = n.post(ctx, &p, &receipt)
 	if err == nil && n.sendWaits(&p) {
 		err = n.Await(ctx, receipt)
 	}
 	return receipt, err
 }
 
-// post is like Send, but does not wait until the message is on disk or replicated.
-func (n *Node) post(ctx context.Context, p *Post) (Receipt, error) {
+// post is like Send, but does not wait until the message is on disk or replicated. It fills in
+// the receipt only if the message is accepted.
+func (n *Node) post(ctx context.Context, p *Post, receipt *Receipt) error {
 	if p.Copies > 1 && n.cfg.SendOnly {
-		return Receipt{}, errOneLink
+		return errOneLink
 	}
-	n.traceState.add(p, tracing.StateOf(ctx))
-	accepted, err := n.sender.Post(ctx, (*outbox.Post)(p), sending.Options{Parent: parentOf(ctx)})
-	if err == nil && p.Key != "" {
+	var options sending.Options
+	span := trace.SpanFromContext(ctx).SpanContext()
+	if span.IsValid() {
+		options.Parent = contextOf(&span)
+	}
+	n.traceState.add(p, tracing.StateWith(ctx, &span))
+	var accepted outbox.Receipt
+	if err := n.sender.PostInto(ctx, (*outbox.Post)(p), &options, &accepted); err != nil {
+		return err
+	}
+	if p.Key != "" {
 		n.warnOfUnseenKey(p)
 	}
-	return receiptOf(accepted), err
+	receipt.set(&accepted)
+	return nil
 }
 
 // warnOfUnseenKey logs a warning if the message has no room for its idempotency key. It logs only the 1st, 2nd, 4th, 8th and so

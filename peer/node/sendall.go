@@ -38,7 +38,8 @@ func (n *Node) postAll(ctx context.Context, posts []Post) ([]Receipt, error) {
 		// Send the first post in the normal way, which waits until the node has loaded its values and has room.
 		// The retained values that follow it can then be set in one batch, without waiting.
 		first := posts[len(receipts)]
-		receipt, err := n.post(ctx, &first)
+		var receipt Receipt
+		err := n.post(ctx, &first, &receipt)
 		if err != nil {
 			return receipts, err
 		}

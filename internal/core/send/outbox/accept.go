@@ -42,22 +42,38 @@ type Receipt struct {
 // AcceptText is like Accept, for a message without a topic, of at most wire.MaxBody bytes. The caller must hold the node's
 // lock.
 func (o *Outbox) AcceptText(text []byte, parent wire.Context) (ID, error) {
-	return o.addPlain(Events, text, parent, "")
+	return o.addPlain(Events, text, &parent, "")
 }
 
 // Accept copies a prepared post into the queue, and assigns its ID. now is used only if the post has a time to live, a key,
 // or Single set. The caller must hold the node's lock.
-func (o *Outbox) Accept(now time.Time, p *Post, parent wire.Context) (Receipt, error) {
+func (o *Outbox) Accept(now time.Time, p *Post, parent wire.Context) (r Receipt, err error) {
+	r.Parent = parent
+	err = o.AcceptInto(now, p, &r)
+	return r, err
+}
+
+// AcceptInto is Accept without the copies of the large receipt, which every Send would pay for.
+// The caller sets r.Parent, and AcceptInto sets the other fields. After an error, r is zero.
+func (o *Outbox) AcceptInto(now time.Time, p *Post, r *Receipt) (err error) {
 	if p.Key != "" {
-		return o.AcceptOnce(now, p, parent)
+		*r, err = o.AcceptOnce(now, p, r.Parent)
+	} else if err = o.accept(now, p, r); err != nil {
+		*r = Receipt{}
 	}
-	return o.accept(now, p, parent)
+	return err
 }
 
 // AcceptOnce is like Accept, but deduplicates by the post's key even if the key is empty. The caller must hold the node's
 // lock.
 func (o *Outbox) AcceptOnce(now time.Time, p *Post, parent wire.Context) (Receipt, error) {
-	return o.acceptUnlessRetry(now, p, func() (Receipt, error) { return o.accept(now, p, parent) })
+	return o.acceptUnlessRetry(now, p, func() (Receipt, error) {
+		r := Receipt{Parent: parent}
+		if err := o.accept(now, p, &r); err != nil {
+			return Receipt{}, err
+		}
+		return r, nil
+	})
 }
 
 // AcceptOwn accepts a transient message that the peer sends for itself. The message must have a topic. Flush does not wait
@@ -70,31 +86,32 @@ func (o *Outbox) AcceptOwn(now time.Time, p Post, parent wire.Context, mayTrace 
 	if err := o.admit(Transient); err != nil {
 		return Receipt{}, err
 	}
-	id := o.addHeaded(now, &p, p.head(), parent)
+	id := o.addHeaded(now, &p, p.head(), &parent)
 	if !mayTrace {
 		o.lanes[Transient].Untrace()
 	}
-	return Receipt{ID: id, Lane: Transient, Parent: parent, NotSampled: o.noteTracing(now, &p, id, parent)}, nil
+	return Receipt{ID: id, Lane: Transient, Parent: parent, NotSampled: o.noteTracing(now, &p, id, &parent)}, nil
 }
 
 // UntraceOwn turns tracing off for the transient message that was just accepted. The caller must hold the node's lock.
 func (o *Outbox) UntraceOwn() { o.lanes[Transient].Untrace() }
 
-func (o *Outbox) accept(now time.Time, p *Post, parent wire.Context) (Receipt, error) {
-	if p.Keep {
-		return Receipt{}, ErrValue
-	}
-	if p.Topic == "" {
-		id, err := o.addPlain(p.Lane(), p.Text, parent, o.keyToSave(p))
-		if err != nil {
-			return Receipt{}, err
+// accept queues a post whose parent is r.Parent, and completes r.
+func (o *Outbox) accept(now time.Time, p *Post, r *Receipt) (err error) {
+	switch {
+	case p.Keep:
+		return ErrValue
+	case p.Topic == "":
+		r.ID, err = o.addPlain(p.Lane(), p.Text, &r.Parent, o.keyToSave(p))
+	default:
+		if err = o.admit(p.Lane()); err == nil {
+			r.ID = o.addHeaded(now, p, p.head(), &r.Parent)
 		}
-		return o.newReceipt(now, p, id, parent), nil
 	}
-	if err := o.admit(p.Lane()); err != nil {
-		return Receipt{}, err
+	if err == nil {
+		o.completeNew(now, p, r)
 	}
-	return o.newReceipt(now, p, o.addHeaded(now, p, p.head(), parent), parent), nil
+	return err
 }
 
 // admit returns an error if the lane cannot accept a message now.
@@ -108,7 +125,7 @@ func (o *Outbox) admit(lane Lane) error {
 	return nil
 }
 
-func (o *Outbox) addPlain(lane Lane, text []byte, parent wire.Context, key string) (ID, error) {
+func (o *Outbox) addPlain(lane Lane, text []byte, parent *wire.Context, key string) (ID, error) {
 	if err := o.admit(lane); err != nil {
 		return ID{}, err
 	}
@@ -125,7 +142,7 @@ func (o *Outbox) addPlain(lane Lane, text []byte, parent wire.Context, key strin
 	return q.Add(head, text, parent, key), nil
 }
 
-func (o *Outbox) addHeaded(now time.Time, p *Post, head *wire.Head, parent wire.Context) ID {
+func (o *Outbox) addHeaded(now time.Time, p *Post, head *wire.Head, parent *wire.Context) ID {
 	q := &o.lanes[p.Lane()]
 	id := q.Add(head, p.Text, parent, o.keyToSave(p))
 	if head.TTL > 0 {
@@ -134,18 +151,26 @@ func (o *Outbox) addHeaded(now time.Time, p *Post, head *wire.Head, parent wire.
 	return id
 }
 
-// newReceipt returns the receipt for a newly queued post, and records how it is traced. It is not called for a retry.
-func (o *Outbox) newReceipt(now time.Time, p *Post, id ID, parent wire.Context) Receipt {
-	r := o.receiptForCaller(p, id, parent)
-	r.NotSampled = o.noteTracing(now, p, id, parent)
+// addValue queues a post that sets a value, and returns its receipt.
+func (o *Outbox) addValue(now time.Time, p *Post, head *wire.Head, parent wire.Context) Receipt {
+	r := Receipt{ID: o.addHeaded(now, p, head, &parent), Parent: parent}
+	o.completeNew(now, p, &r)
 	return r
 }
 
-// receiptForCaller records that the most recently queued message comes from a caller, so that Flush waits for it. It returns the
-// receipt.
-func (o *Outbox) receiptForCaller(p *Post, id ID, parent wire.Context) Receipt {
+// completeNew is like complete for a newly queued post, and records how it is traced. It is not called for a retry.
+func (o *Outbox) completeNew(now time.Time, p *Post, r *Receipt) {
+	o.complete(p, r)
+	r.NotSampled = o.noteTracing(now, p, r.ID, &r.Parent)
+}
+
+// complete fills in a receipt that has its ID and its parent. It also records that the most recently
+// queued message comes from a caller, so that Flush waits for it.
+func (o *Outbox) complete(p *Post, r *Receipt) {
 	if p.Transient {
 		o.sentTransient = o.lanes[Transient].Accepted()
 	}
-	return Receipt{ID: id, Lane: p.Lane(), Parent: parent, Copies: p.Copies, Keyed: p.Key != ""}
+	r.Lane = p.Lane()
+	r.Copies = p.Copies
+	r.Keyed = p.Key != ""
 }

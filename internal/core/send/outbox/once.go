@@ -19,8 +19,8 @@ func (o *Outbox) acceptUnlessRetry(now time.Time, p *Post, accept func() (Receip
 		return Receipt{}, ErrKeyUsed
 	case known:
 		o.saveAgain(now, retry.Resave)
-		r := o.receiptForCaller(p, retry.ID, retry.Parent)
-		r.Repeated = p.Bulk
+		r := Receipt{ID: retry.ID, Parent: retry.Parent, Repeated: p.Bulk}
+		o.complete(p, &r)
 		return r, nil
 	}
 	if err := o.diskErr(); err != nil {

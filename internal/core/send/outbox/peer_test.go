@@ -116,7 +116,7 @@ func newTestPeer(t *testing.T) *testPeer {
 // accept accepts a message for each key, and has the loop take them.
 func (p *testPeer) accept(keys ...string) {
 	for _, key := range keys {
-		p.queue.Add(nil, []byte("text"), wire.Context{}, key)
+		p.queue.Add(nil, []byte("text"), &wire.Context{}, key)
 	}
 	p.queue.Take()
 }

@@ -77,13 +77,13 @@ func (q *Queue) LooksSealed(text []byte) bool { return q.sealer.HeadLen(text, q.
 
 // Add copies a message into the queue, and returns its ID. head is nil for a plain message. A message with an idempotency
 // key will be synced to disk before it is published.
-func (q *Queue) Add(head *wire.Head, text []byte, parent wire.Context, key string) ID {
+func (q *Queue) Add(head *wire.Head, text []byte, parent *wire.Context, key string) ID {
 	id := q.next
 	b := &q.waiting
 	b.makeRoom(len(text))
-	m := Message{from: len(b.bodies), Parent: parent}
+	from, kind := len(b.bodies), Plain
 	if head != nil {
-		m.Kind = Headed
+		kind = Headed
 		b.bodies = wire.AppendHead(b.bodies, head)
 		if head.Version > 0 {
 			q.lastValue = q.accepted + 1
@@ -93,7 +93,7 @@ func (q *Queue) Add(head *wire.Head, text []byte, parent wire.Context, key strin
 		b.keys = append(b.keys, queuedKey{b.Len(), key})
 	}
 	b.bodies = append(b.bodies, text...)
-	q.push(m)
+	q.push(from, kind).Parent = *parent
 	return id
 }
 
@@ -112,21 +112,22 @@ func (q *Queue) AddCopy(appendCopy func([]byte) ([]byte, bool)) (added bool) {
 	if q.bytes >= q.maxBytes+q.maxBytes/2 {
 		return false
 	}
-	m := Message{from: len(q.waiting.bodies), Kind: Copy}
+	from := len(q.waiting.bodies)
 	q.waiting.bodies, added = appendCopy(q.waiting.bodies)
 	if added {
-		q.push(m)
+		q.push(from, Copy)
 	}
 	return added
 }
 
-// push numbers the message whose body was appended last.
-func (q *Queue) push(m Message) {
+// push numbers the message whose body was appended last, at the offset from, and returns it.
+func (q *Queue) push(from int, kind Kind) *Message {
 	q.next.Seq++
 	q.accepted++
-	m.to = len(q.waiting.bodies)
-	q.waiting.messages = append(q.waiting.messages, m)
-	q.bytes += m.to - m.from + segment.Overhead
+	to := len(q.waiting.bodies)
+	q.bytes += to - from + segment.Overhead
+	q.waiting.messages = append(q.waiting.messages, Message{from: from, to: to, Kind: kind})
+	return q.last()
 }
 
 // Take moves the waiting messages to Taken, if Taken is empty. It reports whether it has moved any.

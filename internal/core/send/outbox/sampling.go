@@ -37,14 +37,14 @@ const (
 
 // noteTracing stores the tracing options of the most recently added message. For a single send it decides immediately, so that
 // the receipt can include the decision. It returns why the single send is not traced, or the empty string.
-func (o *Outbox) noteTracing(now time.Time, p *Post, id ID, parent wire.Context) (notSampled string) {
+func (o *Outbox) noteTracing(now time.Time, p *Post, id ID, parent *wire.Context) (notSampled string) {
 	m := o.lanes[p.Lane()].last()
 	m.copies = int8(p.Copies)
 	m.async = p.Async
 	switch {
 	case p.Single && o.cfg.Tracer.AdmitSingle != nil:
 		m.sampling = chosen
-		notSampled = o.cfg.Tracer.AdmitSingle(now, parent, wire.MessageContext(id.Origin, id.Seq, parent).Trace)
+		notSampled = o.cfg.Tracer.AdmitSingle(now, *parent, wire.MessageContext(id.Origin, id.Seq, *parent).Trace)
 		if notSampled != "" {
 			m.sampling = refused
 		}
@@ -57,7 +57,7 @@ func (o *Outbox) noteTracing(now time.Time, p *Post, id ID, parent wire.Context)
 // isRecord reports whether a message is internal bookkeeping of the peer, and is not part of a sampled trace. Replies use
 // internal topics too. A reply without a parent span comes from an MQTT client, and so is not internal. The peer's own
 // replies always have the request as their parent.
-func isRecord(topic string, parent wire.Context) bool {
+func isRecord(topic string, parent *wire.Context) bool {
 	if !strings.HasPrefix(topic, OwnTopics) || parent.Sampled {
 		return false
 	}

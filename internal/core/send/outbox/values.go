@@ -20,7 +20,7 @@ func (o *Outbox) AcceptValue(now time.Time, p *Post, parent wire.Context) (Recei
 		if o.closed {
 			return Receipt{}, ErrClosed
 		}
-		return o.newReceipt(now, p, o.addHeaded(now, p, head, parent), parent), nil
+		return o.addValue(now, p, head, parent), nil
 	}
 	if p.Key != "" {
 		return o.acceptUnlessRetry(now, p, accept)
@@ -57,7 +57,7 @@ func (o *Outbox) AcceptDated(now time.Time, p *Post, parent wire.Context, date D
 		return Receipt{}, err
 	}
 	head.Version = min(version, wire.MaxVersion)
-	return o.newReceipt(now, p, o.addHeaded(now, p, head, parent), parent), nil
+	return o.addValue(now, p, head, parent), nil
 }
 
 func (o *Outbox) valueMustWait(p *Post) bool {

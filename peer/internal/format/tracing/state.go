@@ -25,8 +25,13 @@ type State struct {
 
 // StateOf returns the tracestate of the span in ctx, and the baggage of ctx.
 func StateOf(ctx context.Context) State {
+	return StateWith(ctx, new(trace.SpanContextFromContext(ctx)))
+}
+
+// StateWith is StateOf for a caller that has already looked up the span in ctx.
+func StateWith(ctx context.Context, span *trace.SpanContext) State {
 	var s State
-	if span := trace.SpanContextFromContext(ctx); span.IsValid() {
+	if span.IsValid() {
 		s.Tracestate = span.TraceState().String()
 	}
 	if bag := baggage.FromContext(ctx); bag.Len() > 0 {

@@ -32,31 +32,34 @@ func (s *Sender) Prepare(p *outbox.Post) error { return s.outbox.Prepare(p) }
 
 // Post returns once a copy of p is accepted. It waits for room in the queue. For a kept value, it also waits until the node has
 // loaded its neighbors' values. It does not wait for replication.
-func (s *Sender) Post(ctx context.Context, p *outbox.Post, o Options) (outbox.Receipt, error) {
-	if err := s.outbox.Prepare(p); err != nil {
-		return outbox.Receipt{}, err
-	}
-	if p.Keep && p.Key == "" {
-		return s.postValue(ctx, *p, o)
-	}
-	receipt, err := s.postMessage(ctx, p, &o)
-	// The post sets a value and its idempotency key is new, so it is not a retry and must be
-	// accepted on the event loop.
-	if errors.Is(err, outbox.ErrValue) {
-		return s.postValue(ctx, *p, o)
-	}
+func (s *Sender) Post(ctx context.Context, p *outbox.Post, o Options) (receipt outbox.Receipt, err error) {
+	err = s.PostInto(ctx, p, &o, &receipt)
 	return receipt, err
 }
 
-// postMessage implements Post for messages that can be accepted outside the event loop.
-func (s *Sender) postMessage(ctx context.Context, p *outbox.Post, o *Options) (receipt outbox.Receipt, err error) {
-	inTurn := func(now time.Time) {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		receipt, err = s.accept(now, p, o)
+// PostInto is Post without the copies of the large options and receipt. r must be zero, and stays so after an error.
+func (s *Sender) PostInto(ctx context.Context, p *outbox.Post, o *Options, r *outbox.Receipt) error {
+	if err := s.outbox.Prepare(p); err != nil {
+		return err
 	}
-	if o.TryTurn && s.loop.Try(inTurn) && !errors.Is(err, outbox.ErrBusy) {
-		return receipt, WithRemedy(err)
+	if !p.Keep || p.Key != "" {
+		// After ErrValue, the post sets a value and its idempotency key is new. So it is not a
+		// retry, and must be accepted on the event loop.
+		if err := s.postMessage(ctx, p, o, r); err == nil || !errors.Is(err, outbox.ErrValue) {
+			return err
+		}
+	}
+	var err error
+	*r, err = s.postValue(ctx, *p, *o)
+	return err
+}
+
+// postMessage implements Post for messages that can be accepted outside the event loop.
+func (s *Sender) postMessage(ctx context.Context, p *outbox.Post, o *Options, r *outbox.Receipt) error {
+	if o.TryTurn {
+		if ran, err := s.tryTurn(p, o, r); ran && !errors.Is(err, outbox.ErrBusy) {
+			return WithRemedy(err)
+		}
 	}
 	for {
 		var now time.Time
@@ -64,29 +67,40 @@ func (s *Sender) postMessage(ctx context.Context, p *outbox.Post, o *Options) (r
 			now = s.loop.Now()
 		}
 		s.mu.Lock()
-		receipt, err = s.accept(now, p, o)
+		err := s.accept(now, p, o, r)
 		if err == nil {
-			s.wakeLoopIfFirst(receipt.Lane)
+			s.wakeLoopIfFirst(r.Lane)
 			s.mu.Unlock()
-			return receipt, nil
+			return nil
 		}
 		if err := s.unlockAndWaitForRoom(ctx, p.Lane(), err); err != nil {
-			return outbox.Receipt{}, err
+			return err
 		}
 	}
 }
 
+// tryTurn accepts a post in a turn on the caller's goroutine, if the event loop is idle.
+func (s *Sender) tryTurn(p *outbox.Post, o *Options, r *outbox.Receipt) (ran bool, err error) {
+	ran = s.loop.Try(func(now time.Time) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		err = s.accept(now, p, o, r)
+	})
+	return ran, err
+}
+
 // accept passes a post to the outbox. The caller must hold s.mu.
-func (s *Sender) accept(now time.Time, p *outbox.Post, o *Options) (receipt outbox.Receipt, err error) {
+func (s *Sender) accept(now time.Time, p *outbox.Post, o *Options, r *outbox.Receipt) (err error) {
 	if o.Once {
-		receipt, err = s.outbox.AcceptOnce(now, p, o.Parent)
+		*r, err = s.outbox.AcceptOnce(now, p, o.Parent)
 	} else {
-		receipt, err = s.outbox.Accept(now, p, o.Parent)
+		r.Parent = o.Parent
+		err = s.outbox.AcceptInto(now, p, r)
 	}
 	if err == nil && o.Accepted != nil {
-		o.Accepted(receipt)
+		o.Accepted(*r)
 	}
-	return receipt, err
+	return err
 }
 
 // PostText is a faster variant of Post for a message that has only a text: no topic, headers or
