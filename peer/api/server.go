@@ -336,6 +336,9 @@ func answer(w http.ResponseWriter, code int, v any) {
 // neverHidden are the causes that health names also if they are not the first warning.
 var neverHidden = []string{"disk-failing", "disk-damaged", "retention-short", "filter-unread", string(doctor.LockedOut), string(doctor.Overruled)}
 
+// withCause returns a warning as text. It ends with the code by which the troubleshooting page is ordered.
+func withCause(w node.Warning) string { return fmt.Sprintf("%s; %s [%s]", w.Text, w.Remedy, w.Cause) }
+
 func (s *Server) health(w http.ResponseWriter, r *http.Request) {
 	// Asking the loop is what makes this a health check: a stuck loop does not answer.
 	st, err := s.node.Status(r.Context())
@@ -346,18 +349,22 @@ func (s *Server) health(w http.ResponseWriter, r *http.Request) {
 	health := map[string]any{"status": "ok", "alone_since_ms": st.AloneMS}
 	// No warning fails the probe: a restart does not mend a network, and would lose what the peer retains.
 	if len(st.Warnings) > 0 {
-		health["warning"] = st.Warnings[0].Text + "; " + st.Warnings[0].Remedy
+		health["warning"] = withCause(st.Warnings[0])
 		health["warnings"] = st.Warnings
 	}
 	// It is well all the same: a restart would not give it the others' key, and two meshes may share a network for good.
 	otherCause := len(st.Warnings) > 0 && st.Warnings[0].Cause != string(doctor.OtherKey)
 	if st.AloneMS > 0 && !otherCause && st.Announce.OtherKey+st.Faults.Turned[wire.ReasonKey] > 0 {
-		health["warning"] = "it is alone, and shares no key with other peers here; if they belong to its mesh, give it their key file"
+		health["warning"] = withCause(node.Warning{
+			Cause:  string(doctor.OtherKey),
+			Text:   "it is alone, and shares no key with other peers here",
+			Remedy: "if they belong to its mesh, give it their key file",
+		})
 	}
 	// A trouble of the network, which comes first, must not hide one of the log.
 	for i, other := range st.Warnings {
 		if i > 0 && (slices.Contains(neverHidden, other.Cause) || strings.HasPrefix(other.Cause, "bridge-")) {
-			health["warning"] = fmt.Sprintf("%s. Also, %s; %s", health["warning"], other.Text, other.Remedy)
+			health["warning"] = fmt.Sprintf("%s. Also, %s", health["warning"], withCause(other))
 		}
 	}
 	w.Header().Set(timeHeader, time.Now().UTC().Format(time.RFC3339Nano))

@@ -45,7 +45,8 @@ func TestABridgeShowsThatItIsDownAndThenBringsMessagesWithTheirOrigin(t *testing
 	t.Parallel()
 	shop, office := newShell(t), newShell(t).with("HEARSAY_FROM_ID=inherited")
 	far := freeAddr(t)
-	shop.startPeer("till", "--bridge", far, "--bridge-id", "shop7", "--bridge-out", "sales/#=shops/7/").waitFor("the bridge is down")
+	shop.startPeer("till", "--bridge", far, "--bridge-id", "shop7", "--bridge-out", "sales/#=shops/7/").waitFor("cause=bridge-down")
+	shop.want("[bridge-down]\n", "health")
 	shop.send("--topic", "sales/1", "--id", "receipt 17", "tea")
 	for _, command := range [][]string{{"health"}, {"readers"}, {"doctor", "--interface", "lo", "--group", "none"}} {
 		until(t, time.Minute, command[0]+" has the error", func() bool {

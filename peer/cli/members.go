@@ -57,7 +57,7 @@ func (c *membersCmd) Run(s *streams) error {
 		s.sayf("note: %s was stopped %s ago, and has not returned", appendEscaped(nil, []byte(m.Name)), uptimeText(time.Duration(m.AwayMS)*time.Millisecond))
 	}
 	for _, warning := range append(list.Warnings, lockedOut(list.Members)...) {
-		s.sayf("warning: %s; %s", appendEscaped(nil, []byte(warning.Text)), withName(warning.Remedy, s.program))
+		s.sayf("warning: %s; %s [%s]", appendEscaped(nil, []byte(warning.Text)), withName(warning.Remedy, s.program), appendEscaped(nil, []byte(warning.Cause)))
 	}
 	warnIfAlone(client, s, "it lists only itself")
 	return err

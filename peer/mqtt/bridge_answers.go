@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"hearsay/internal/core/doctor"
 	"hearsay/internal/core/mqtt/bridging"
 	"hearsay/internal/core/mqtt/packet"
 )
@@ -65,7 +66,7 @@ func (c *bridgeConnection) onPuback(p *packet.Packet) {
 func (c *bridgeConnection) noteFailure(l *outgoing, why string) {
 	l.failure = why
 	c.heldUntil = c.bridge.gate.core.Now()
-	c.bridge.report.warn(causeRetried, failureText(l)+"; it is sent again")
+	c.bridge.report.warn(causeRetried, doctor.BridgeStuck, failureText(l)+"; it is sent again")
 }
 
 func failureText(l *outgoing) string {

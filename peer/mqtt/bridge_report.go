@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -46,6 +47,9 @@ type bridgeReport struct {
 	lastRefusal, lastLoss recentWarning
 	logged                refusals
 
+	loggedError   string         // The last cause of an outage that was logged. Only the goroutine that dials accesses it.
+	loggedLasting []node.Warning // What the last call of logLasting has found. Only its goroutine accesses it.
+
 	mu            sync.Mutex
 	member        *node.Worker // nil while the bridge is not in its consumer group
 	state         string
@@ -80,17 +84,15 @@ func (r *bridgeReport) enter(state, addr string) bool {
 	return isNew
 }
 
-// noteError stores the last error, which the status and Node.Readers show. It reports whether the error differs from the previous one.
-func (r *bridgeReport) noteError(text string) bool {
+// noteError stores the last error, which the status and Node.Readers show.
+func (r *bridgeReport) noteError(text string) {
 	r.mu.Lock()
-	isNew := text != r.lastError
 	r.lastError = text
 	member := r.member
 	r.mu.Unlock()
 	if member != nil {
 		member.NoteError(text)
 	}
-	return isNew
 }
 
 func (r *bridgeReport) standBy() {
@@ -105,8 +107,16 @@ func (r *bridgeReport) standBy() {
 // down records that the bridge is not connected. err is the cause, or nil before the first attempt.
 func (r *bridgeReport) down(err error) {
 	fell := r.enter(bridgeDown, "")
-	if err != nil && (r.noteError(err.Error()) || fell) {
-		r.warn(causeUnavailable, "the bridge is down, and messages wait "+r.waitAt+": "+err.Error())
+	if err == nil {
+		return
+	}
+	r.noteError(err.Error())
+	// If the rate limit suppresses the line, the next attempt that fails in the same way logs it.
+	if fell {
+		r.loggedError = ""
+	}
+	if err.Error() != r.loggedError && r.warn(causeUnavailable, doctor.BridgeDown, "the bridge is down, and messages wait "+r.waitAt+": "+err.Error()) {
+		r.loggedError = err.Error()
 	}
 }
 
@@ -162,9 +172,9 @@ func (r *bridgeReport) refuse(who, topic, why, letters string) {
 	r.mu.Unlock()
 	switch {
 	case named < maxNamed:
-		r.log.Warn("bridge: " + text)
+		r.log.Warn("bridge: "+text, "cause", string(doctor.BridgeRefused))
 	case named == maxNamed:
-		r.log.Warn("bridge: "+text, "further", fmt.Sprintf("only counted, for up to %v", logEvery))
+		r.log.Warn("bridge: "+text, "cause", string(doctor.BridgeRefused), "further", fmt.Sprintf("only counted, for up to %v", logEvery))
 	}
 }
 
@@ -178,7 +188,7 @@ func (r *bridgeReport) noteFilterProblem(text string) {
 	r.filterProblem = text
 	r.mu.Unlock()
 	if isNew {
-		r.warn(causeForbidden, text)
+		r.warn(causeForbidden, doctor.BridgeRefused, text)
 	}
 }
 
@@ -196,13 +206,16 @@ func (r *bridgeReport) miss(direction string, loss bridging.Loss, remedy string)
 	text := fmt.Sprintf("messages %s the far end of the bridge have not crossed (%v, of any topic)", direction, loss)
 	r.missed.Add(loss.Count())
 	r.lastLoss.set(text, remedy)
-	r.warn(causeMissed, text+": "+remedy)
+	r.warn(causeMissed, doctor.BridgeMissed, text+": "+remedy)
 }
 
-func (r *bridgeReport) warn(c cause, text string) {
-	if due := r.logged.note(c); due > 0 {
-		r.log.Warn("bridge: "+text, "times", due)
+// warn logs a problem with its code, unless one of that kind was logged recently. It reports whether it has logged.
+func (r *bridgeReport) warn(kind cause, code doctor.Cause, text string) bool {
+	due := r.logged.note(kind)
+	if due > 0 {
+		r.log.Warn("bridge: "+text, "cause", string(code), "times", due)
 	}
+	return due > 0
 }
 
 // addTo adds the bridge's state and warnings to the node's status. It runs on the node's loop.
@@ -215,30 +228,65 @@ func (r *bridgeReport) addTo(status *node.Status) {
 		Refused: r.refused.Load(), Missed: r.missed.Load(), DeadLetters: r.deadLetters.Load(),
 	}
 	status.Bridge = s
+	if behind, waits := r.behind(); waits {
+		s.BehindMS = max(behind.Milliseconds(), 1)
+	}
+	for _, o := range r.obstacles.lasting() {
+		s.StuckMS = max(s.StuckMS, time.Since(o.since).Milliseconds())
+	}
+	if r.state == bridgeDown {
+		s.DownMS = max(time.Since(r.since).Milliseconds(), 1)
+		text := "the bridge is down: " + cmp.Or(r.lastError, dialing)
+		status.Warnings = append(status.Warnings, warningOf(doctor.BridgeDown, text, "fix that before the retention time ends; until then messages wait "+r.waitAt))
+	}
+	status.Warnings = append(status.Warnings, r.lasting()...)
+	if r.filterProblem != "" {
+		const remedy = "correct the far end's ACL or --bridge-in; the bridge subscribes again each minute"
+		status.Warnings = append(status.Warnings, warningOf(doctor.BridgeRefused, r.filterProblem, remedy))
+	}
+	r.lastRefusal.addTo(status, doctor.BridgeRefused)
+	r.lastLoss.addTo(status, doctor.BridgeMissed)
+}
+
+func warningOf(cause doctor.Cause, text, remedy string) node.Warning {
+	return node.Warning{Cause: string(cause), Text: text, Remedy: remedy}
+}
+
+// behind returns the age of the oldest message that waits, and whether there is one. The caller must hold r.mu.
+func (r *bridgeReport) behind() (age time.Duration, waits bool) {
 	since := r.waitsSince
 	if since.IsZero() && r.state == bridgeDown {
 		since = r.heldSince
 	}
-	if !since.IsZero() {
-		s.BehindMS = max(time.Since(since).Milliseconds(), 1)
-	}
-	warn := func(cause doctor.Cause, text, remedy string) {
-		status.Warnings = append(status.Warnings, node.Warning{Cause: string(cause), Text: text, Remedy: remedy})
-	}
-	switch behind := time.Duration(s.BehindMS) * time.Millisecond; {
-	case r.state == bridgeDown:
-		s.DownMS = max(time.Since(r.since).Milliseconds(), 1)
-		warn(doctor.BridgeDown, "the bridge is down: "+cmp.Or(r.lastError, dialing), "fix that before the retention time ends; until then messages wait "+r.waitAt)
-	case behind >= behindAfter:
-		warn(doctor.BridgeBehind, fmt.Sprintf("the bridge is %v behind", behind.Round(time.Second)), "if that does not shrink, send less across it, or give it a faster connection")
+	return time.Since(since), !since.IsZero()
+}
+
+// lasting returns the warnings about problems that begin with no event, but only as time passes. The caller must hold r.mu.
+func (r *bridgeReport) lasting() (list []node.Warning) {
+	if behind, waits := r.behind(); waits && behind >= behindAfter && r.state != bridgeDown {
+		text := fmt.Sprintf("the bridge is %v behind", behind.Round(time.Second))
+		list = append(list, warningOf(doctor.BridgeBehind, text, "if that does not shrink, send less across it, or give it a faster connection"))
 	}
 	for _, o := range r.obstacles.lasting() {
-		s.StuckMS = max(s.StuckMS, time.Since(o.since).Milliseconds())
-		status.Warnings = append(status.Warnings, o.warning())
+		list = append(list, o.warning())
 	}
-	if r.filterProblem != "" {
-		warn(doctor.BridgeRefused, r.filterProblem, "correct the far end's ACL or --bridge-in; the bridge subscribes again each minute")
+	return list
+}
+
+// logLasting logs each lasting warning when it begins. Call it on each tick.
+func (r *bridgeReport) logLasting() {
+	r.mu.Lock()
+	present := r.lasting()
+	r.mu.Unlock()
+	for _, w := range present {
+		// The remedy identifies a problem, whose text changes while it lasts.
+		if !slices.ContainsFunc(r.loggedLasting, func(old node.Warning) bool { return old.Remedy == w.Remedy }) {
+			r.logWarning(w)
+		}
 	}
-	r.lastRefusal.addTo(status, doctor.BridgeRefused)
-	r.lastLoss.addTo(status, doctor.BridgeMissed)
+	r.loggedLasting = present
+}
+
+func (r *bridgeReport) logWarning(w node.Warning) {
+	r.log.Warn("bridge: "+w.Text, "cause", w.Cause, "remedy", w.Remedy)
 }

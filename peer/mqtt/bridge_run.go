@@ -87,6 +87,7 @@ func startBridge(n *node.Node, cfg BridgeConfig, dial func(context.Context, stri
 		for sleep(ctx, tick) {
 			r.restore(ctx)
 			b.gate.repairOutdated(b.log)
+			b.report.logLasting()
 		}
 	})
 	b.wg.Go(func() {

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"hearsay/internal/core/doctor"
 	"hearsay/internal/core/mqtt/bridging"
 	"hearsay/internal/core/mqtt/lineage"
 	"hearsay/internal/core/mqtt/packet"
@@ -80,7 +81,8 @@ func (c *client) openFarEnd(connect, connack *packet.Packet) error {
 	}
 	if s.hasOtherSite(c, f.names) {
 		s.bridgeRefusal.set(fmt.Sprintf("two sites have the bridge ID %.64q, and the second, at %v, is refused", c.id, c.socket.raw.RemoteAddr()), sharedIDRemedy)
-		return refuse(causeTakenOver, packet.BadClientID, "another site is connected with the same client ID: %s. If this site has lost its data, that ends within a minute", sharedIDRemedy)
+		return refuse(causeTakenOver, packet.BadClientID, "another site is connected with the same client ID: %s. If this site has lost its data, that ends within a minute", sharedIDRemedy).
+			warnedAs(doctor.BridgeRefused)
 	}
 	c.connection.Site = far
 	connack.Properties = append(connack.Properties, userProperty(siteProperty, here))
@@ -126,7 +128,7 @@ func (c *client) bridgeMissed(direction string, loss bridging.Loss) {
 	text := fmt.Sprintf("messages %s the site of the bridge %.64q have not crossed (%v, of any topic)", direction, c.id, loss)
 	c.server.counts.missed.Add(loss.Count())
 	c.server.bridgeLoss.set(text, missedRemedy)
-	c.refused(refuse(causeMissed, 0, "%s: %s", text, missedRemedy))
+	c.refused(refuse(causeMissed, 0, "%s: %s", text, missedRemedy).warnedAs(doctor.BridgeMissed))
 }
 
 // onCrossing handles a PUBLISH from the Bridge of another site.
@@ -146,7 +148,7 @@ func (c *client) checkReadable(wanted []*subscription) *refusal {
 	}
 	for _, s := range wanted {
 		if !rules.AllowAll(access.Read, s.filter) {
-			r := refuse(causeForbidden, 0, "the ACL does not let this bridge read all of %.64q, and what it denies is skipped", s)
+			r := refuse(causeForbidden, 0, "the ACL does not let this bridge read all of %.64q, and what it denies is skipped", s).warnedAs(doctor.BridgeRefused)
 			c.refused(r)
 			return r
 		}
@@ -163,12 +165,12 @@ func (s *sender) withhold(m *node.Message) {
 	s.missed++
 	text := fmt.Sprintf("the ACL denies the bridge %.64q an event on %.64q, which is skipped", s.id, m.Topic)
 	s.server.bridgeRefusal.set(text, "correct the ACL, or narrow that site's --bridge-in; skipped events are not sent again")
-	s.refused(refuse(causeForbidden, 0, "%s", text))
+	s.refused(refuse(causeForbidden, 0, "%s", text).warnedAs(doctor.BridgeRefused))
 }
 
 // errNewRules makes another site's bridge reconnect after the ACL has changed.
 // The bridge then subscribes again, and gets all retained messages that the new rules allow.
-var errNewRules = &refusal{"", bridging.ConnectAgain, "the ACL has changed for this bridge"}
+var errNewRules = &refusal{reason: bridging.ConnectAgain, text: "the ACL has changed for this bridge"}
 
 // mayCross reports whether m may be sent to the other site.
 // It must not if that would create a loop, or if this peer made m up for its own subscribers.

@@ -134,7 +134,7 @@ func (s *Server) rereadFiles() {
 		}
 		if err := w.load(); err != nil {
 			if before := w.trouble.Swap(&err); before == nil || (*before).Error() != err.Error() {
-				s.log.Error("a file of the MQTT server cannot be used, and its earlier content stays in force", "err", err)
+				s.log.Error("a file of the MQTT server cannot be used, and its earlier content stays in force", "cause", "mqtt-file", "err", err)
 			}
 			continue
 		}

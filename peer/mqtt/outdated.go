@@ -23,7 +23,7 @@ import (
 //     The next connection resends all values and deletions. This also works if peer A or the other site runs release 0.6.0.
 
 // errOutdated ends a connection between two sites, so that the bridge reconnects and all retained messages are sent again.
-var errOutdated = &refusal{"", bridging.ConnectAgain, "an outdated value has arrived from a peer that was paused or partitioned, so the bridge connects again to compare values"}
+var errOutdated = &refusal{reason: bridging.ConnectAgain, text: "an outdated value has arrived from a peer that was paused or partitioned, so the bridge connects again to compare values"}
 
 // valueOrder is the state that prevents an older retained message from a bridge from overwriting a newer one.
 type valueOrder struct {

@@ -1,6 +1,7 @@
 package mqtt
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"hearsay/internal/core/doctor"
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/peer/node"
 )
@@ -51,9 +53,25 @@ type refusal struct {
 	cause  cause
 	reason packet.Reason // the MQTT reason code; 0 if none is sent to the client
 	text   string
+
+	warning doctor.Cause // the cause of the status's warning about the refusal, if it has one
 }
 
 func (r *refusal) Error() string { return r.text }
+
+// warningCause returns the code under which the troubleshooting page lists the refusal.
+func (r *refusal) warningCause() doctor.Cause {
+	if r.cause == causeMissed {
+		return cmp.Or(r.warning, doctor.MQTTMissed)
+	}
+	return cmp.Or(r.warning, doctor.MQTTRefused)
+}
+
+// warnedAs returns r, and notes that the status has a warning about it with the given cause.
+func (r *refusal) warnedAs(c doctor.Cause) *refusal {
+	r.warning = c
+	return r
+}
 
 // isPermanent reports whether the same message would be refused again.
 func (r *refusal) isPermanent() bool {
@@ -70,16 +88,16 @@ func (r *refusal) properties() packet.Properties {
 }
 
 func refuse(c cause, reason packet.Reason, format string, args ...any) *refusal {
-	return &refusal{c, reason, fmt.Sprintf(format, args...)}
+	return &refusal{cause: c, reason: reason, text: fmt.Sprintf(format, args...)}
 }
 
 // These errors are reasons why a connection ends.
 var (
 	errGoodbye    = errors.New("the client has disconnected")
-	errStopping   = &refusal{"", packet.ShuttingDown, "this peer is shutting down: connect to another"}
-	errTakenOver  = &refusal{causeTakenOver, packet.TakenOver, "a later connection has the same client ID: if both are meant to run, give each its own"}
-	errUnanswered = &refusal{causeUnavailable, 0, "the disk works again, and the client must connect again to repeat what was not acknowledged"}
-	errDeclared   = &refusal{causeDeclared, packet.Administrative, "this peer was partitioned for a day, and another has published the client's will: connect again"}
+	errStopping   = &refusal{reason: packet.ShuttingDown, text: "this peer is shutting down: connect to another"}
+	errTakenOver  = &refusal{cause: causeTakenOver, reason: packet.TakenOver, text: "a later connection has the same client ID: if both are meant to run, give each its own"}
+	errUnanswered = &refusal{cause: causeUnavailable, text: "the disk works again, and the client must connect again to repeat what was not acknowledged"}
+	errDeclared   = &refusal{cause: causeDeclared, reason: packet.Administrative, text: "this peer was partitioned for a day, and another has published the client's will: connect again"}
 )
 
 // refusalOf converts an error of the packet decoder or the node into a refusal for the client.
@@ -90,9 +108,9 @@ func refusalOf(err error) *refusal {
 	if bad, ok := errors.AsType[*packet.Error](err); ok {
 		causes := map[packet.Reason]cause{packet.TooLarge: causeTooLarge, packet.QuotaExceeded: causeQuota, packet.BadVersion: causeUnsupported}
 		if c, special := causes[bad.Reason]; special {
-			return &refusal{c, bad.Reason, bad.Text}
+			return &refusal{cause: c, reason: bad.Reason, text: bad.Text}
 		}
-		return &refusal{causeMalformed, bad.Reason, bad.Text}
+		return &refusal{cause: causeMalformed, reason: bad.Reason, text: bad.Text}
 	}
 	if _, short := errors.AsType[*node.CopiesError](err); short {
 		return refuse(causeCopies, packet.Unacceptable, "%v", err)
@@ -156,7 +174,7 @@ func (s *Server) refused(r *refusal, pairs ...string) {
 	if due == 0 {
 		return
 	}
-	log := s.log.With("reason", string(r.cause), "times", due)
+	log := s.log.With("cause", string(r.warningCause()), "reason", string(r.cause), "times", due)
 	for i := 0; i+1 < len(pairs); i += 2 {
 		log = log.With(pairs[i], pairs[i+1])
 	}

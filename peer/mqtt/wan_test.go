@@ -198,6 +198,13 @@ func (p *peer) wantWarning(cause string, words ...string) {
 	if cause == "" && len(warnings) > 0 || cause != "" && !slices.ContainsFunc(warnings, fits) {
 		p.lan.t.Fatalf("want the warning %q with %q, got %+v", cause, words, warnings)
 	}
+	if cause == "" || p.lan.lines("cause="+cause) > 0 {
+		return
+	}
+	time.Sleep(tick) // Some warnings are logged on the next tick.
+	if p.lan.lines("cause="+cause) == 0 {
+		p.lan.t.Fatalf("the log lacks the cause %s:\n%s", cause, p.lan.log())
+	}
 }
 
 func (l *lan) log() string {

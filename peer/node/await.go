@@ -124,7 +124,7 @@ func (s *shortfalls) explain(ctx context.Context, want int, err error) error {
 	if !errors.Is(ctx.Err(), context.Canceled) && !s.visitor {
 		// A SendOnly or ShortLived node only returns the error, and does not warn.
 		s.add(e, s.shell.Now())
-		s.shell.Warn("a sender's message has too few copies, so it is not acknowledged", "have", e.Have, "want", e.Want, "remedy", e.remedy())
+		s.shell.Warn("a sender's message has too few copies, so it is not acknowledged", "cause", "too-few-copies", "have", e.Have, "want", e.Want, "remedy", e.remedy())
 	}
 	return &e
 }

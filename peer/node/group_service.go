@@ -46,7 +46,9 @@ func (v *services) reportGroup(report group.Report) {
 	if report.Missed > 0 {
 		v.shell.Warn("a consumer group has missed messages that are no longer kept; it continues with the remaining ones", "group", report.Group, "missed", report.Missed)
 	}
-	if report.Err != nil {
+	if report.Unread {
+		v.shell.Warn("a consumer group needs attention", "cause", "filter-unread", "group", report.Group, "err", report.Err)
+	} else if report.Err != nil {
 		v.shell.Warn("a consumer group needs attention", "group", report.Group, "err", report.Err)
 	}
 }

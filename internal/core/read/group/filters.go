@@ -123,7 +123,7 @@ func (m *Member) reportDroppedFilters() {
 	}
 	if dropped := without(g.board.newest().Filters, m.options.Topics); len(dropped) > 0 {
 		err := fmt.Errorf("it no longer reads %s; those messages wait if a member with that filter joins within the retention time", inWords(dropped))
-		g.peer.cfg.Report(Report{Group: g.name, Err: err})
+		g.peer.cfg.Report(Report{Group: g.name, Err: err, Unread: true})
 	}
 }
 

@@ -47,6 +47,8 @@ type Report struct {
 	readers.Losses
 	Cause journal.GapCause // the cause of the last gap
 	Err   error
+
+	Unread bool // Err says that no member reads some of the group's filters any more.
 }
 
 // Peer manages the members of all consumer groups at one peer.

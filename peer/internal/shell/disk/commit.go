@@ -77,7 +77,7 @@ func (w *Writer) report(now time.Time, before, err error) {
 	switch {
 	case err != nil && (before == nil || now.Sub(w.logged) >= remindEvery):
 		w.logged = now
-		w.log.Error("messages cannot be saved, so senders get errors unless a neighbor's disk has theirs; relaying continues, and saving resumes automatically", "err", err, "remedy", Remedy(err))
+		w.log.Error("messages cannot be saved, so senders get errors unless a neighbor's disk has theirs; relaying continues, and saving resumes automatically", "cause", "disk-failing", "err", err, "remedy", Remedy(err))
 	case err == nil && before != nil:
 		w.log.Info("messages are being saved again")
 	}

@@ -73,7 +73,7 @@ func (w *Writer) commitValues(now time.Time) error {
 	}
 	switch {
 	case err != nil && before.status.Err == nil:
-		w.log.Error("kept values cannot be saved in their files, so old messages that have values stay on the disk; saving resumes automatically", "err", err, "remedy", Remedy(err))
+		w.log.Error("kept values cannot be saved in their files, so old messages that have values stay on the disk; saving resumes automatically", "cause", "disk-failing", "err", err, "remedy", Remedy(err))
 	case err == nil && before.status.Err != nil:
 		w.log.Info("kept values are being saved again")
 	}

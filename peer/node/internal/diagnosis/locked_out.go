@@ -23,9 +23,19 @@ func (m *Monitor) noteStrangerAt(addr netip.Addr) {
 	}
 	for _, link := range slices.Backward(m.changes.ended) {
 		if link.Addr == addr && m.roster.NoteStranger(m.shell.Now(), link.Name, addr) {
+			m.logLockedOut(m.shell.Now())
 			return
 		}
 	}
+}
+
+// logLockedOut logs the warning about a machine with a different key, unless it is the one that was logged last.
+func (m *Monitor) logLockedOut(now time.Time) {
+	w, found := m.lockedOutWarning(now)
+	if found && w != m.loggedLockedOut {
+		m.shell.Log.Warn(w.Text, "cause", w.Cause, "remedy", w.Remedy)
+	}
+	m.loggedLockedOut = w
 }
 
 // lockedOutWarning returns a warning about a machine that has left the mesh and now runs with a different key. A peer without

@@ -56,6 +56,8 @@ type Monitor struct {
 	flapLines     shell.RateLimit  // rate limit for warnings about flapping links
 	evictionLines shell.RateLimit  // rate limit for warnings about evictions
 
+	loggedLockedOut Warning // the last warning that logLockedOut has seen
+
 	retention retentionWatch // schedules the checks of the effective retention time
 	values    valueWatch     // state for warnings about kept values and neighbors of earlier releases
 

@@ -23,7 +23,10 @@ func (m *Monitor) HeardOtherKey(from netip.AddrPort, a *wire.Announcement) {
 	if a.Slots != (wire.Slots{}) { // Skip publish-only peers and `hearsay doctor`, which never accept links.
 		stranger := doctor.Stranger{Name: a.Name, Addr: netip.AddrPortFrom(from.Addr(), a.Port), Reason: wire.ReasonKey}
 		m.otherKey.Store(&heardStranger{stranger, time.Now()})
-		m.shell.Tell(func(now time.Time) { m.roster.NoteStranger(now, stranger.Name, from.Addr().Unmap()) })
+		m.shell.Tell(func(now time.Time) {
+			m.roster.NoteStranger(now, stranger.Name, from.Addr().Unmap())
+			m.logLockedOut(now)
+		})
 	}
 	m.nameStranger(from, false)
 }

@@ -54,7 +54,8 @@ func (v *valueWatch) warnOfValues(before, now *table.Stats) {
 	if now.Overruled > before.Overruled {
 		v.overruledAt = v.shell.Now()
 		lost := v.shell.Mesh.Log().ValueTable().LastOverruled()
-		v.shell.Warn("a value that was set here has lost to one that was set earlier: the clock of this machine or of that one is wrong; correct it, and set the value again", "topic", lost.Topic, "by", lost.By)
+		v.shell.Warn("a value that was set here has lost to one that was set earlier: the clock of this machine or of that one is wrong; correct it, and set the value again",
+			"cause", string(doctor.Overruled), "topic", lost.Topic, "by", lost.By)
 	}
 	conn, window := v.shell.Mesh.Older()
 	if name, open := v.links.Name(conn); open && now.Copied > before.Copied {

@@ -44,7 +44,7 @@ func (f *Folder) TakeStored(now time.Time) (changed bool) {
 	if w := f.writer.Status(); w.DamagedBytes+int64(w.MissingSegments) > f.warnedDamage {
 		f.warnedDamage = w.DamagedBytes + int64(w.MissingSegments)
 		f.shell.Warn("the data folder is damaged: the intact messages stay, and neighbors are asked for the rest. Readers wait for that, up to ten minutes if the neighbors are away; "+
-			"check the disk (`hearsay data check` has details)", "folder", f.cfg.Path, "damaged_bytes", w.DamagedBytes, "missing_segments", w.MissingSegments)
+			"check the disk (`hearsay data check` has details)", "cause", "disk-damaged", "folder", f.cfg.Path, "damaged_bytes", w.DamagedBytes, "missing_segments", w.MissingSegments)
 	}
 	return true
 }

@@ -43,7 +43,7 @@ func (f *Folder) logValues(now time.Time, r *contents) {
 	f.valuesDamaged = bytes > 0 || missing > 0
 	if f.valuesDamaged {
 		f.shell.Log.Warn("the files of kept values are damaged: the intact values are restored, and neighbors are asked for the rest; until one answers, values may be missing or old. Check the disk",
-			"folder", filepath.Join(f.cfg.Path, valuefile.Folder), "damaged_bytes", bytes, "missing_segments", missing)
+			"cause", "disk-damaged", "folder", filepath.Join(f.cfg.Path, valuefile.Folder), "damaged_bytes", bytes, "missing_segments", missing)
 	}
 	stats := f.shell.Mesh.ValueStats()
 	if stats.Count == 0 {

@@ -46,7 +46,7 @@ func (l *Links) renewKeys() {
 			trouble, told = err.Error(), false // do not log it yet: the file may be in the middle of being written
 		case !told:
 			told = true
-			l.shell.Log.Error("the key file cannot be used; this peer keeps the keys that it has", "err", err)
+			l.shell.Log.Error("the key file cannot be used; this peer keeps the keys that it has", "cause", "key-file", "err", err)
 		}
 		if changed {
 			l.observer.KeysChanged()

@@ -53,7 +53,7 @@ func (r *resolver) resolve() {
 				r.truncated++
 			}
 			if err != nil {
-				r.shell.Warn("--join: not all names can be resolved; will keep trying", "err", err)
+				r.shell.Warn("--join: not all names can be resolved; will keep trying", "cause", "name-unresolved", "err", err)
 			}
 			r.observer.Resolved(err)
 			r.shell.Mesh.Joined(now, addrs)
