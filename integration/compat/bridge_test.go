@@ -3,6 +3,7 @@
 package compat_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -58,6 +59,42 @@ func bridgeRecordsOpen(t *testing.T, writer, reader build) {
 	wantAtBoth()
 	if got := shop.siteNames(t); len(names) == 0 || !slices.Equal(got, names) {
 		t.Errorf("the shop has the names %q, and had %q", got, names)
+	}
+}
+
+// aBridgeMovesWithItsPosition has an old release write a bridge's position. This release continues from it at a new address, and
+// both releases then do at the first. Each run must send only its own sale: the office would hide duplicates.
+func aBridgeMovesWithItsPosition(t *testing.T, old, current build) {
+	first, second := nodetest.Addr(t), nodetest.Addr(t)
+	office := newSaver(t, "office")
+	office.flags = append(office.flags, "--mqtt", first, "--mqtt", second)
+	office.start(t, current.peer)
+	values{}.await(t, office) // until its peer answers
+	shop := newSaver(t, "shop")
+	common := append(shop.flags, "--bridge-id", "shop7", "--bridge-out", "sales/#")
+	name := "bridge/shop7@" + first
+	var want []string
+	for i, run := range []struct {
+		build
+		flags []string
+	}{
+		{old, []string{"--bridge", first}},
+		{current, []string{"--bridge", second, "--bridge-name", name}},
+		{old, []string{"--bridge", first}},
+		{current, []string{"--bridge", first}},
+	} {
+		shop.flags = slices.Concat(common, run.flags)
+		shop.start(t, run.peer)
+		want = append(want, fmt.Sprint("sales/", i))
+		shop.post(t, node.Post{Topic: want[i], Text: []byte("text")})
+		office.wantTopics(t, want)
+		eventually(t, "the bridge has sent one sale", func() error {
+			if b := shop.status(t).Bridge; b.Sent != 1 || b.BehindMS != 0 || b.Name != name {
+				return fmt.Errorf("in run %d it says %+v", i, b)
+			}
+			return nil
+		})
+		shop.stop(t)
 	}
 }
 

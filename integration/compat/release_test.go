@@ -118,6 +118,7 @@ func withGroupsAndBridges(t *testing.T, old, current build) {
 	bothWays(t, "the records of a group", old, current, groupRecordsOpen)
 	beside(t, "members of two releases in one group", func(t *testing.T) { membersOfTwoReleasesShareAGroup(t, old, current) })
 	bothWays(t, "the records of a bridge", old, current, bridgeRecordsOpen)
+	beside(t, "a bridge moves", func(t *testing.T) { aBridgeMovesWithItsPosition(t, old, current) })
 	bothWays(t, "the records of machines", old, current, machineRecordsOpen)
 	beside(t, "a read by time hears from a distant peer", func(t *testing.T) { aDistantMachineAnswers(t, old, current) })
 	beside(t, "a replay of nodes", func(t *testing.T) { aReplayOpens(t, old, current) })

@@ -149,6 +149,7 @@ func (m *machine) deleteLog(t *testing.T) {
 type peerStatus struct {
 	Messages struct{ Retained int }
 	Values   node.ValueStatus
+	Bridge   node.BridgeStatus
 }
 
 func (m *machine) status(t *testing.T) (status peerStatus) {

@@ -21,6 +21,7 @@ type bridgeFlags struct {
 	BridgeUser         string   `help:"The user name with which the bridge logs in to the remote broker." placeholder:"NAME"`
 	BridgePasswordFile string   `help:"File that contains the password of --bridge-user." placeholder:"FILE"`
 	BridgeID           string   `name:"bridge-id" help:"The bridge's MQTT client ID at the remote broker. Each site needs a different ID. Default: the value of --bridge-user." placeholder:"ID"`
+	BridgeName         string   `help:"The name under which the bridge stores its position. To keep the position when you change --bridge, give the name that the readers command shows. A bridge with a new name sends the whole log. Default: the address that sorts first." placeholder:"NAME"`
 	BridgeCA           string   `name:"bridge-ca" help:"Certificates to trust for tls:// and wss://, in PEM. Default: the system's." placeholder:"FILE"`
 	BridgeCert         string   `help:"The bridge's TLS client certificate, in PEM." placeholder:"FILE"`
 	BridgeKey          string   `help:"Private key of --bridge-cert, in PEM." placeholder:"FILE"`
@@ -30,7 +31,7 @@ type bridgeFlags struct {
 // bridgeFlagOf tells which flag sets a field of mqtt.BridgeConfig.
 var bridgeFlagOf = map[string]string{
 	"Addrs": "bridge", "Out": "bridge-out", "In": "bridge-in", "User": "bridge-user", "PasswordFile": "bridge-password-file",
-	"ID": "bridge-id", "CA": "bridge-ca", "Cert": "bridge-cert", "ALPN": "bridge-alpn",
+	"ID": "bridge-id", "Name": "bridge-name", "CA": "bridge-ca", "Cert": "bridge-cert", "ALPN": "bridge-alpn",
 }
 
 func bridgeError(err error) error {
@@ -42,12 +43,12 @@ func bridgeError(err error) error {
 
 // bridgeConfig returns nil if no flag asks for a bridge. With --bridge none, the other bridge flags are ignored.
 func (f *bridgeFlags) bridgeConfig() *mqtt.BridgeConfig {
-	texts := f.BridgeUser + f.BridgePasswordFile + f.BridgeID + f.BridgeCA + f.BridgeCert + f.BridgeKey + f.BridgeALPN
+	texts := f.BridgeUser + f.BridgePasswordFile + f.BridgeID + f.BridgeName + f.BridgeCA + f.BridgeCert + f.BridgeKey + f.BridgeALPN
 	if len(f.Bridge)+len(f.BridgeOut)+len(f.BridgeIn)+len(texts) == 0 || slices.Equal(f.Bridge, []string{"none"}) {
 		return nil
 	}
 	return &mqtt.BridgeConfig{
-		Addrs: f.Bridge, Out: f.BridgeOut, In: f.BridgeIn, User: f.BridgeUser, ID: f.BridgeID,
+		Addrs: f.Bridge, Out: f.BridgeOut, In: f.BridgeIn, User: f.BridgeUser, ID: f.BridgeID, Name: f.BridgeName,
 		PasswordFile: f.BridgePasswordFile, CA: f.BridgeCA, Cert: f.BridgeCert, Key: f.BridgeKey, ALPN: f.BridgeALPN,
 	}
 }

@@ -23,6 +23,8 @@ func (c *bridgeConnection) onAnswer(a answer) {
 	case packet.Puback:
 		c.onPuback(a.Packet)
 	case packet.Pingresp:
+		c.subscription.requests.Pong(time.Now(), a.pingedAt)
+		c.reportSubscriptions()
 		c.checkDeadlines(a.pingedAt)
 	default:
 		c.onSuback(a.Packet)

@@ -13,7 +13,6 @@ import (
 
 	"hearsay/internal/core/mqtt/bridging"
 	"hearsay/internal/core/mqtt/packet"
-	"hearsay/internal/core/read/lag"
 	"hearsay/peer/node"
 )
 
@@ -35,8 +34,12 @@ type BridgeConfig struct {
 	// FILTER, or FILTER=PREFIX to add a prefix to the matching topics.
 	Out, In []string
 	// User is the bridge's user name at the remote broker. ID is its client ID, which defaults to User.
-	// If several peers of a mesh have the same ID and the same Addrs, in any order, only one connects. The others stand by.
+	// If several peers of a mesh have the same ID and the same Name, only one connects. The others stand by.
 	User, ID string
+	// Name identifies the far end, and so the position up to which the bridge has sent it the log. It defaults to the HOST:PORT of Addrs
+	// that sorts first. To keep the position when Addrs change, set it to the bridge's present [node.BridgeStatus.Name], or to the part
+	// of that after the @. A bridge with a new name sends the whole log.
+	Name string
 	// PasswordFile names a file whose first line is the password. CA names a file of certificates to trust instead of the system's.
 	// Cert and Key name the bridge's client certificate and its key. CA, Cert and Key are PEM files. The bridge reads all these files
 	// again for each connection.
@@ -56,7 +59,7 @@ type bridgeSettings struct {
 	BridgeConfig
 	addresses []address
 	out, in   bridging.Routes
-	group     string
+	group     string // the name of the bridge's consumer group, which ends with Name
 }
 
 // Check returns the error with which StartBridge would reject c. It reads the files, but makes no connection.
@@ -98,8 +101,9 @@ func (c *BridgeConfig) settings() (*bridgeSettings, error) {
 	case len(s.ID) > maxBridgeID || strings.ContainsFunc(s.ID, func(r rune) bool { return r <= ' ' || r > '~' || r == '+' || r == '#' }):
 		return nil, fieldError("ID", fmt.Errorf("%.64q cannot be the ID: give up to %d ASCII characters without spaces, + and #", s.ID, maxBridgeID))
 	}
-	lowest := slices.MinFunc(s.addresses, func(a, b address) int { return strings.Compare(a.hostPort, b.hostPort) })
-	s.group = lag.BridgePrefix + s.ID + "@" + lowest.hostPort
+	if err := s.chooseName(); err != nil {
+		return nil, fieldError("Name", err)
+	}
 	if _, err = c.readSecrets(); err == nil && c.PasswordFile != "" && c.User == "" {
 		err = fieldError("User", errors.New("there is a password but no user: give the user name too"))
 	}

@@ -94,6 +94,7 @@ func (c *bridgeConnection) run(ctx context.Context) error {
 	c.line.reader.Lenient = true
 	c.line.reader.Skips = true
 	b.report.connected(c.line.target.address)
+	c.recordFarEnd()
 
 	var wg sync.WaitGroup
 	wg.Go(func() {
@@ -127,16 +128,22 @@ func (c *bridgeConnection) explainEnd(err error) error {
 	} else {
 		err = errors.New(inWords(err))
 	}
-	if suspect := c.window.Disconnect(time.Now(), end); suspect != nil {
+	requests := c.subscription.requests
+	forMessages := end
+	if requests.Disconnect(time.Now(), end, c.window.Busy(), err.Error()) {
+		forMessages = bridging.Ending{}
+	}
+	if suspect := c.window.Disconnect(time.Now(), forMessages); suspect != nil {
 		c.noteFailure(suspect, err.Error())
 	}
 	if c.far.Hearsay && (end.Unanswered || end.Closed && bridging.Shuns(end.Reason)) {
 		c.bridge.report.obstacles.set(interrupted, time.Now(), err.Error())
 	}
 	c.confirm()
-	if !c.subscription.requests.Answered() {
-		c.bridge.report.obstacles.set(unsubscribed, time.Now(), "a connection has ended before its filters were subscribed: "+err.Error())
+	if filters := requests.Unanswered(); filters != "" {
+		c.bridge.report.obstacles.set(unsubscribed, time.Now(), fmt.Sprintf("a connection has ended before the bridge could subscribe to %s: %v", filters, err))
 	}
+	c.reportSubscriptions()
 	unfinished := !c.comparison.done() || c.compared > 0
 	// Another peer of this site has connected in our place, and may overwrite what we sent.
 	// So the next connection must resend all retained messages from the start.

@@ -3,10 +3,8 @@ package mqtt
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"net"
 	"os"
@@ -68,6 +66,8 @@ type dialer struct {
 	shunned bool   // The last target has disconnected the bridge, so the other targets are tried first.
 
 	lastHandshake time.Time // when the last handshake ended, whether or not it succeeded
+
+	speaks311 map[address]bool // the addresses that have hung up on CONNECT, and have answered MQTT 3.1.1 since
 }
 
 // dialedConn is a connection that the far end has accepted.
@@ -220,13 +220,17 @@ func (d *dialer) open(ctx context.Context, t target, s secrets, here string) (*d
 	if refusal, ok := errors.AsType[*connectRefusal](err); ok && refusal.mayBlameUserProperties() {
 		return d.handshake(ctx, t, s, here, nil)
 	}
+	if errors.Is(err, errNoConnack) {
+		return d.afterHangUp(ctx, t, s, here)
+	}
+	delete(d.speaks311, t.address)
 	return l, err
 }
 
 // introduction returns the user properties for CONNECT that identify this bridge to a hearsay peer.
 // They carry the names of this site, starting with here, and the lineage of this peer's data folder.
 func (d *dialer) introduction(here string) packet.Properties {
-	list := packet.Properties{userProperty(siteProperty, here)}
+	list := packet.Properties{userProperty(siteProperty, here), userProperty(repairsProperty, "1")}
 	for _, name := range d.aliases[:min(len(d.aliases), maxAliases)] {
 		list = append(list, userProperty(siteProperty, name))
 	}
@@ -238,6 +242,11 @@ func (d *dialer) introduction(here string) packet.Properties {
 
 // handshake makes one connection, up to the far end's CONNACK.
 func (d *dialer) handshake(ctx context.Context, t target, s secrets, here string, introduction packet.Properties) (*dialedConn, error) {
+	return d.exchange(ctx, t, s, func(l *dialedConn) error { return d.greet(l, s.password, here, introduction) })
+}
+
+// exchange makes one connection, and calls greet to exchange its first packets.
+func (d *dialer) exchange(ctx context.Context, t target, s secrets, greet func(*dialedConn) error) (*dialedConn, error) {
 	sleep(ctx, time.Until(d.lastHandshake.Add(connectInterval)))
 	l, err := d.socket(ctx, t, s)
 	if err != nil {
@@ -250,7 +259,7 @@ func (d *dialer) handshake(ctx context.Context, t target, s secrets, here string
 	keep := context.AfterFunc(ctx, func() { _ = raw.Close() })
 	err = l.openTransport(ctx, s)
 	if err == nil {
-		err = d.greet(l, s.password, here, introduction)
+		err = greet(l)
 	}
 	if err == nil && keep() {
 		return l, nil
@@ -275,14 +284,13 @@ func (l *dialedConn) openTransport(ctx context.Context, s secrets) error {
 	switch {
 	case isHangUp(err):
 		return errNoAnswer
+	case refusesALPN(err):
+		return alpnRefusal(config.NextProtos, l.target.transport)
 	case err != nil || l.target.transport != overWSS:
 		return err
 	}
 	return l.openWebSocket(ctx)
 }
-
-var errNoAnswer = errors.New("the far end hangs up without an answer: check the port, and whether it needs tls:// or wss://, " +
-	"a client certificate (--bridge-cert), or ALPN (--bridge-alpn)")
 
 // connectRefusal is a CONNACK whose reason code is an error.
 type connectRefusal struct {
@@ -331,11 +339,11 @@ func (d *dialer) greet(l *dialedConn, password, here string, introduction packet
 	_, unreadable := errors.AsType[*packet.Error](err)
 	switch {
 	case unreadable && p.Type == packet.Connack:
-		return errors.New("the far end does not speak MQTT 5")
+		return errors.New("the far end does not speak MQTT 5: " + bridging.NeedsMQTT5)
 	case unreadable || err == nil && p.Type != packet.Connack:
 		return errors.New("the far end does not answer in MQTT: check the port, and whether it needs tls://, wss:// or ALPN (--bridge-alpn)")
 	case isHangUp(err):
-		return errNoAnswer
+		return errNoConnack
 	case err != nil:
 		return err
 	case p.Reason.Failed():
@@ -345,39 +353,4 @@ func (d *dialer) greet(l *dialedConn, password, here string, introduction packet
 	}
 	l.route = route{here, userText(p.Properties, siteProperty)}
 	return nil
-}
-
-// noApplicationProtocol is the TLS alert for a wrong ALPN name (RFC 7301, section 3.2).
-// crypto/tls does not export the type of a received alert, so callers must compare the error text.
-const noApplicationProtocol = tls.AlertError(120)
-
-// inWords turns a network error into an explanation for the bridge's operator.
-func inWords(err error) string {
-	op, _ := errors.AsType[*net.OpError](err)
-	timeout, _ := errors.AsType[net.Error](err)
-	_, unknown := errors.AsType[x509.UnknownAuthorityError](err)
-	_, misnamed := errors.AsType[x509.HostnameError](err)
-	_, invalid := errors.AsType[*tls.CertificateVerificationError](err)
-	_, plain := errors.AsType[tls.RecordHeaderError](err)
-	switch {
-	case unknown:
-		return "the far end's certificate is signed by an authority that is not trusted: name that with --bridge-ca"
-	case misnamed:
-		return fmt.Sprintf("the far end's certificate is for another name (%v): dial it by that name", err)
-	case invalid:
-		return fmt.Sprintf("the far end's certificate is not valid (%v): renew it, or correct this machine's clock", err)
-	case plain:
-		return "the far end does not speak TLS at this port"
-	case op != nil && op.Op == "remote error" && op.Err.Error() == noApplicationProtocol.Error():
-		return "the far end refuses the handshake, because it wants another protocol name: set --bridge-alpn as its manual says"
-	case op != nil && op.Op == "remote error":
-		return fmt.Sprintf("the far end refuses the handshake (%v): it may want a client certificate, or another one (--bridge-cert)", op.Err)
-	case timeout != nil && timeout.Timeout():
-		return "the far end does not answer: check the network, and its firewall"
-	case errors.Is(err, io.EOF):
-		return "the far end has hung up"
-	case op != nil:
-		return op.Err.Error()
-	}
-	return err.Error()
 }

@@ -40,6 +40,9 @@ func (c *bridgeConnection) openIngress(wg *sync.WaitGroup) {
 	if c.line.far == "" {
 		remedy = foreignMissedRemedy
 	}
+	if limit := c.sessionLimit(); limit != nil {
+		remedy = "rebuild what depends on those messages; the far end keeps the bridge's session for only " + limit.String() + ": " + shortSessionRemedy
+	}
 	c.ingress = siteIngress{
 		gate: b.gate, bridge: b.dialer.group, client: b.dialer.ID, out: &c.out, counts: &b.report.crossings, postOf: postOf,
 		missed:       func(loss bridging.Loss) { b.report.miss("from", loss, remedy) },
@@ -62,12 +65,12 @@ func (c *bridgeConnection) openIngress(wg *sync.WaitGroup) {
 		}
 	})
 	if len(s.wanted) == 0 { // The connection uses Clean Start, so no filter remains at the far end.
-		s.requests = bridging.NewSubscriptions(c.far, nil, nil)
+		s.requests = bridging.NewSubscriptions(time.Now(), c.far, b.rounds, nil)
 		c.saveFilters(nil)
 		return
 	}
 	earlier := strings.FieldsFunc(s.saved, func(r rune) bool { return r == '\n' })
-	s.requests = bridging.NewSubscriptions(c.far, s.wanted, earlier)
+	s.requests = bridging.NewSubscriptions(time.Now(), c.far, b.rounds, earlier)
 	switch {
 	case s.saved != "" && !c.line.connack.Present: // the session has expired, or the far end has lost it
 		c.ingress.unreported.Gap = true
@@ -78,10 +81,14 @@ func (c *bridgeConnection) openIngress(wg *sync.WaitGroup) {
 	}
 }
 
-// subscribe sends the next SUBSCRIBE or UNSUBSCRIBE, if one is due.
-func (c *bridgeConnection) subscribe() {
-	if request := c.subscription.requests.Next(time.Now()); request != nil {
+// subscribe sends the next SUBSCRIBE or UNSUBSCRIBE, or the PINGREQ that follows them, if one is due.
+func (c *bridgeConnection) subscribe(now time.Time) {
+	requests := c.subscription.requests
+	if request := requests.Next(now, c.window.Busy()); request != nil {
 		c.write(request)
+	}
+	if requests.NeedsPing(now) {
+		c.ping()
 	}
 }
 
@@ -90,10 +97,20 @@ func (c *bridgeConnection) onSuback(p *packet.Packet) {
 	s := &c.subscription
 	s.requests.Answer(time.Now(), p)
 	c.bridge.report.noteFilterProblem(s.requests.Problem())
+	c.reportSubscriptions()
 	if s.requests.Answered() && !s.recorded {
 		s.recorded = true
-		c.bridge.report.obstacles.clear(unsubscribed)
 		c.saveFilters(s.wanted)
+	}
+}
+
+// reportSubscriptions warns while the far end closes the connection over a filter. It ends the warning once all filters are answered.
+func (c *bridgeConnection) reportSubscriptions() {
+	obstacles := &c.bridge.report.obstacles
+	if blame := c.bridge.rounds.Blame(); blame != "" {
+		obstacles.set(unsubscribed, time.Now(), blame)
+	} else if c.subscription.requests.Answered() {
+		obstacles.clear(unsubscribed)
 	}
 }
 

@@ -47,11 +47,11 @@ func (c *bridgeConnection) send() error {
 	ticker := time.NewTicker(tick)
 	defer ticker.Stop()
 	for c.ctx.Err() == nil {
-		c.subscribe()
 		// Read the clock before pump.
 		// If the window's retry pause ends while pump runs, Deadline must still report it, or the loop would not wake up for it.
 		now := time.Now()
-		c.pump()
+		c.subscribe(now)
+		c.pump(c.subscription.requests.HoldsOutgoing(now))
 		var pauseEnds <-chan time.Time
 		if deadline := c.window.Deadline(now); !deadline.IsZero() {
 			pauseEnds = time.After(time.Until(deadline))
@@ -141,14 +141,16 @@ func (c *bridgeConnection) noteLosses() {
 	}
 }
 
-// pump sends as many messages as the send window allows.
-func (c *bridgeConnection) pump() {
+// pump sends as many messages as the send window allows, or none if they are on hold.
+func (c *bridgeConnection) pump(onHold bool) {
 	crosses := func(topic string) bool {
 		_, routed := c.bridge.dialer.out.Map(topic)
 		return routed
 	}
 	for c.ctx.Err() == nil {
-		c.transmitAll()
+		if !onHold {
+			c.transmitAll()
+		}
 		// Remove the finished messages from the window. If there were any, later messages may now be sent, so loop again.
 		held := c.window.Len()
 		c.confirm()

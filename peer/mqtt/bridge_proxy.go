@@ -104,7 +104,7 @@ func (p proxy) tunnel(ctx context.Context, raw net.Conn, hostPort, extraCA strin
 	switch {
 	case err != nil:
 		return nil, proxyFailure(err)
-	case answer.StatusCode == http.StatusProxyAuthRequired:
+	case answer.StatusCode == http.StatusProxyAuthRequired, answer.StatusCode == http.StatusUnauthorized: // Tinyproxy sends the second.
 		return nil, fmt.Errorf("the proxy answers %s: write a valid user and password into HTTPS_PROXY, as in http://USER:PASSWORD@%v", statusOf(answer), p)
 	case answer.StatusCode >= http.StatusInternalServerError:
 		return nil, fmt.Errorf("the proxy answers %s: check that it can reach the far end, or add the far end to NO_PROXY", statusOf(answer))

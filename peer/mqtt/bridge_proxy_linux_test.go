@@ -163,7 +163,9 @@ func TestAFailureOfTheProxyIsExplainedWithoutItsPassword(t *testing.T) {
 	endless := serveHTTP(t, "", "", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Filler", strings.Repeat("x", maxProxyAnswer))
 	})
+	tiny := serveHTTP(t, "", "", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) })
 	for _, c := range []struct{ proxy, port, want string }{
+		{withPassword(tiny), "443", "401 Unauthorized: write a valid user"},
 		{strings.Replace(withPassword(plain), "%2F", "", 1), "443", "407 Proxy Authentication Required: write a valid user"},
 		{withPassword(plain), "8884", "403 Forbidden: have it allow"},
 		{withPassword(plain), "443", "502 Bad Gateway: check that it can reach"},
@@ -202,12 +204,17 @@ func TestAServerThatOpensNoWebSocketIsExplainedWithoutTheQuery(t *testing.T) {
 			http.Redirect(w, r, "https://127.0.0.1:1/mqtt?token=hunter2", http.StatusTemporaryRedirect)
 		case "/broken?token=hunter2":
 			panic(http.ErrAbortHandler)
+		case "/plain?token=hunter2":
+			w.WriteHeader(http.StatusUpgradeRequired)
+		case "/orphan?token=hunter2":
+			w.WriteHeader(http.StatusBadGateway)
 		default:
 			http.NotFound(w, r)
 		}
 	}))
 	for path, want := range map[string]string{
 		"/moved": `redirects to "https://127.0.0.1:1/mqtt"`, "/broken": "hung up", "/other": "404 Not Found, and opens no WebSocket",
+		"/plain": "pass on the headers Upgrade", "/orphan": "502 Bad Gateway: check that the broker behind",
 	} {
 		_, err := connectOnce(t, BridgeConfig{Addrs: []string{"wss://" + addr + path + "?token=hunter2"}, CA: cert}, "")
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
@@ -258,6 +265,12 @@ func TestABrokerThatWantsALPNGetsItOrTheWarningNamesTheFlag(t *testing.T) {
 		_, err := connectOnce(t, BridgeConfig{Addrs: []string{"tls://" + listener.Addr().String()}, CA: cert, ALPN: offered}, "")
 		if (err == nil) != (offered == protocol) || err != nil && !strings.Contains(err.Error(), "--bridge-alpn") {
 			t.Errorf("with %q: got %v", offered, err)
+		}
+	}
+	for _, scheme := range []string{"tls://", "wss://"} {
+		_, err := connectOnce(t, BridgeConfig{Addrs: []string{scheme + listener.Addr().String()}, CA: cert, ALPN: "mqtt"}, "")
+		if err == nil || !strings.Contains(err.Error(), `refuses the protocol name "mqtt": remove --bridge-alpn`) {
+			t.Errorf("with %s: got %v", scheme, err)
 		}
 	}
 }

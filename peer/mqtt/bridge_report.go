@@ -36,18 +36,21 @@ type crossings struct{ received, duplicates, looped atomic.Uint64 }
 // bridgeReport collects what a bridge reports in the status and in the log.
 // The node's event loop locks mu to build the status, so code that holds mu would deadlock if it called the node.
 type bridgeReport struct {
-	name   string
-	log    *slog.Logger
-	waitAt string // where messages are queued while the bridge is down, such as "in the log"
+	name            string
+	log             *slog.Logger
+	sends, receives bool // which directions have topics
 
 	crossings
 	sent, refused, missed atomic.Uint64
 	deadLetters           atomic.Uint64
+	bytes                 byteCounts
 	obstacles             obstacles
 	lastRefusal, lastLoss recentWarning
+	moved, shortSession   recentWarning
 	logged                refusals
 
 	loggedError   string         // The last cause of an outage that was logged. Only the goroutine that dials accesses it.
+	warnedLimit   string         // The last warning about the session's limit. Only the goroutine that dials accesses it.
 	loggedLasting []node.Warning // What the last call of logLasting has found. Only its goroutine accesses it.
 
 	mu            sync.Mutex
@@ -59,6 +62,9 @@ type bridgeReport struct {
 	filterProblem string    // why a subscription of this connection receives no messages, or only some
 	waitsSince    time.Time // when the oldest message in the send window was published; zero if there is none
 	heldSince     time.Time // when the oldest message that waits for a connection was published; zero if there is none
+
+	sessionLimit *time.Duration // how long the far end keeps the session after a connection; nil if for as long as the bridge asks
+	elsewhere    []string       // the addresses of the bridge's last connection, if this peer has none of them
 
 	named       int // the number of refusals since namingSince
 	namingSince time.Time
@@ -82,6 +88,12 @@ func (r *bridgeReport) enter(state, addr string) bool {
 	r.addr = addr
 	r.filterProblem = ""
 	return isNew
+}
+
+func (r *bridgeReport) isConnected() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.state == bridgeConnected
 }
 
 // noteError stores the last error, which the status and Node.Readers show.
@@ -115,7 +127,7 @@ func (r *bridgeReport) down(err error) {
 	if fell {
 		r.loggedError = ""
 	}
-	if err.Error() != r.loggedError && r.warn(causeUnavailable, doctor.BridgeDown, "the bridge is down, and messages wait "+r.waitAt+": "+err.Error()) {
+	if err.Error() != r.loggedError && r.warn(causeUnavailable, doctor.BridgeDown, "the bridge is down, and "+r.outlookNow()+": "+err.Error()) {
 		r.loggedError = err.Error()
 	}
 }
@@ -136,17 +148,6 @@ func (r *bridgeReport) holds(since time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.heldSince = since
-}
-
-// whereMessagesWait returns a phrase that says where messages are queued while the bridge is down.
-func whereMessagesWait(cfg *BridgeConfig) string {
-	switch {
-	case len(cfg.In) == 0:
-		return "in the log"
-	case len(cfg.Out) == 0:
-		return "at the far end"
-	}
-	return "in the log and at the far end"
 }
 
 // refuse logs and counts a message that was refused, and sets a warning in the status. who is the side that refused it.
@@ -226,6 +227,7 @@ func (r *bridgeReport) addTo(status *node.Status) {
 		Name: r.name, State: r.state, Addr: r.addr, LastError: r.lastError,
 		Sent: r.sent.Load(), Received: r.received.Load(), Duplicates: r.duplicates.Load(), Looped: r.looped.Load(),
 		Refused: r.refused.Load(), Missed: r.missed.Load(), DeadLetters: r.deadLetters.Load(),
+		SentBytes: r.bytes.sent.Load(), ReceivedBytes: r.bytes.received.Load(),
 	}
 	status.Bridge = s
 	if behind, waits := r.behind(); waits {
@@ -236,8 +238,7 @@ func (r *bridgeReport) addTo(status *node.Status) {
 	}
 	if r.state == bridgeDown {
 		s.DownMS = max(time.Since(r.since).Milliseconds(), 1)
-		text := "the bridge is down: " + cmp.Or(r.lastError, dialing)
-		status.Warnings = append(status.Warnings, warningOf(doctor.BridgeDown, text, "fix that before the retention time ends; until then messages wait "+r.waitAt))
+		status.Warnings = append(status.Warnings, warningOf(doctor.BridgeDown, "the bridge is down: "+cmp.Or(r.lastError, dialing), r.outageRemedy()))
 	}
 	status.Warnings = append(status.Warnings, r.lasting()...)
 	if r.filterProblem != "" {
@@ -246,6 +247,10 @@ func (r *bridgeReport) addTo(status *node.Status) {
 	}
 	r.lastRefusal.addTo(status, doctor.BridgeRefused)
 	r.lastLoss.addTo(status, doctor.BridgeMissed)
+	r.moved.addTo(status, doctor.BridgeMoved)
+	if r.state != bridgeDown { // During an outage, the warning about that has the limit.
+		r.shortSession.addTo(status, doctor.BridgeSession)
+	}
 }
 
 func warningOf(cause doctor.Cause, text, remedy string) node.Warning {
@@ -269,6 +274,12 @@ func (r *bridgeReport) lasting() (list []node.Warning) {
 	}
 	for _, o := range r.obstacles.lasting() {
 		list = append(list, o.warning())
+	}
+	if r.sessionIsOver() {
+		list = append(list, warningOf(doctor.BridgeSession, "the outage has outlasted the bridge's session at the far end", shortSessionRemedy))
+	}
+	if r.state == bridgeStandby && len(r.elsewhere) > 0 {
+		list = append(list, elsewhereWarning(r.elsewhere))
 	}
 	return list
 }

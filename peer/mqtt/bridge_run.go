@@ -39,7 +39,8 @@ type Bridge struct {
 	dialer dialer
 	log    *slog.Logger
 	report bridgeReport
-	gaveUp bool // This peer could not connect and handed the bridge over, and has not seen another peer connect since.
+	rounds *bridging.Rounds // Only the goroutine that dials accesses it.
+	gaveUp bool             // This peer could not connect and handed the bridge over, and has not seen another peer connect since.
 
 	// reportedClone identifies the last copy of a data folder that was reported, so that each copy is reported once.
 	// It needs no lock, because the bridge has one connection at a time.
@@ -64,8 +65,9 @@ func startBridge(n *node.Node, cfg BridgeConfig, dial func(context.Context, stri
 		return nil, err
 	}
 	b := &Bridge{gate: openGate(n, cfg.Telemetry), log: cmp.Or(cfg.Log, slog.New(slog.DiscardHandler)).With("bridge", settings.group)}
-	b.dialer = dialer{bridgeSettings: settings, maxPacket: b.gate.maxPacket, dial: dial}
-	b.report = bridgeReport{name: settings.group, log: b.log, state: bridgeStandby, waitAt: whereMessagesWait(&cfg)}
+	b.dialer = dialer{bridgeSettings: settings, maxPacket: b.gate.maxPacket, dial: countBytes(dial, &b.report.bytes)}
+	b.report = bridgeReport{name: settings.group, log: b.log, state: bridgeStandby, sends: len(cfg.Out) > 0, receives: len(cfg.In) > 0}
+	b.rounds = bridging.NewRounds(settings.in.Filters())
 	ctx, stop := context.WithCancel(context.Background())
 	b.stop = stop
 	n.ExtendStatus(func(status *node.Status) {
@@ -156,6 +158,7 @@ func (l *outgoing) ofGroup() bool { return !l.compared && l.notice == bridging.L
 // serve joins the bridge's consumer group, and connects once the group makes this peer the active member. It returns the reason why
 // the membership has ended.
 func (b *Bridge) serve(ctx context.Context) error {
+	earlier := b.prepareGroup(ctx)
 	topics := append(b.dialer.out.Filters(), lag.NoTopic)
 	member, err := b.gate.node.Join(ctx, node.GroupOptions{
 		Name: b.dialer.group, Topics: topics, History: true, Window: bridging.MaxHeld, SaveEvery: savePositionEvery,
@@ -164,6 +167,7 @@ func (b *Bridge) serve(ctx context.Context) error {
 		return err
 	}
 	defer member.Close()
+	b.warnOfNewName(earlier)
 	b.report.setMember(member)
 	defer b.report.setMember(nil)
 	o := &siteEgress{member: member, batches: make(chan []node.Message)}
@@ -176,6 +180,7 @@ func (b *Bridge) serve(ctx context.Context) error {
 		for sleep(ctx, tick) {
 			member.Alive() // A bridge that waits for the network is not hung, so the group must not remove it.
 			b.gate.followSiteNames()
+			b.recallFarEnd()
 		}
 	})
 	for ctx.Err() == nil {
@@ -252,6 +257,7 @@ func (b *Bridge) hasStandby(ctx context.Context) bool {
 func (b *Bridge) hold(ctx context.Context, o *siteEgress) error {
 	b.gaveUp = false
 	b.report.down(nil)
+	b.recallFarEnd()
 	o.member.NoteError(dialing)
 	downSince := time.Now()
 	for retry := firstRetry; ; retry = min(2*retry, lastRetry) {

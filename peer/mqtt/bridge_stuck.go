@@ -19,7 +19,7 @@ const (
 	untaken      obstacleKind = iota // the remote broker keeps failing the oldest outgoing message
 	interrupted                      // a remote peer has timed out or disconnected, and has acknowledged no message since
 	unlettered                       // this site cannot store the dead letter for a refused outgoing message
-	unsubscribed                     // the far end has not acknowledged every SUBSCRIBE and UNSUBSCRIBE
+	unsubscribed                     // the far end has not acknowledged every SUBSCRIBE, or closes the connection over one
 	unstored                         // this site cannot read or store an incoming message
 	obstacleKinds
 )
@@ -30,7 +30,7 @@ var obstacleRemedies = [obstacleKinds]string{
 	untaken:      "check the far end's load, quotas and limits before the retention is over; if later messages pass, this one is set aside",
 	interrupted:  "run `hearsay health` at the far end, and check its disks and that enough peers run for its --copies",
 	unlettered:   "check this site's disks, and that enough peers run for --copies",
-	unsubscribed: "check the far end's limits and ACL for the filters of --bridge-in",
+	unsubscribed: "check the far end's ACL and limits for --bridge-in: its queue for a client must hold all retained messages that match",
 	unstored:     "check this site's disks, that enough peers run for --copies, and that the far end speaks MQTT 5 correctly",
 }
 

@@ -69,6 +69,12 @@ func upgradeFailure(answer *http.Response, err error) error {
 	case answer.StatusCode/100 == 3:
 		return fmt.Errorf("the far end answers %s, and redirects to %.200q: if you trust that server, name it in --bridge",
 			statusOf(answer), withoutQuery(answer.Header.Get("Location")))
+	case answer.StatusCode == http.StatusUpgradeRequired:
+		return fmt.Errorf("the far end answers %s: have the web server in front of the broker use HTTP/1.1, and pass on the headers Upgrade and Connection",
+			statusOf(answer))
+	case answer.StatusCode >= http.StatusInternalServerError:
+		return fmt.Errorf("the far end answers %s: check that the broker behind that web server runs, and that the server forwards to its WebSocket port",
+			statusOf(answer))
 	case answer.StatusCode != http.StatusSwitchingProtocols:
 		return fmt.Errorf("the far end answers %s, and opens no WebSocket: check the path in --bridge, and which clients the server admits", statusOf(answer))
 	}

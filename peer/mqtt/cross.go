@@ -21,6 +21,7 @@ import (
 const (
 	siteProperty    = "hearsay-site"    // In CONNECT and CONNACK: the name of the sender's site. If the site has several names, CONNECT lists them all.
 	sessionProperty = "hearsay-session" // In CONNACK: a number that changes when the session is new, or another site has used it.
+	repairsProperty = "hearsay-repairs" // In CONNECT: the bridge's site repairs outdated values itself; see outdated.go.
 	fromProperty    = "hearsay-from"    // The message's original publisher, and the sites that it has passed through.
 	traceProperty   = "hearsay-trace"   // The span that published the message at the previous site.
 	currentProperty = "hearsay-current" // Marks a retained message that is resent after connecting, and is not a new write.

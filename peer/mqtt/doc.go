@@ -45,6 +45,7 @@
 //	foreign_bridge.go          another broker's bridge, which connects to this server
 //	older.go                   compatibility with servers of release 0.4.0
 //	bridge_*.go                this peer's own Bridge to another site; far_end.go is the server's side
+//	bridge_name.go             which far end a Bridge's position belongs to
 //	cross.go, site_ingress.go  messages that leave a site, and messages that enter one; site.go has the site's names
 //	outdated.go                repairing a bridged value that an older one has replaced; bridge_late.go does that at a foreign broker
 //	clones.go                  warning that a clone of a data folder has received a site's events

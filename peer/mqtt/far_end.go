@@ -37,6 +37,9 @@ type farEnd struct {
 	// Only the sender goroutine accesses it.
 	waiting comparison
 
+	// resends schedules further resyncs for a site that may not repair outdated values. Only the sender goroutine accesses it.
+	resends resends
+
 	atEnd bool // The feed had reached the end of the log when the sender last checked.
 }
 
@@ -78,6 +81,9 @@ func (c *client) openFarEnd(connect, connack *packet.Packet) error {
 	}
 	if runs, ok := lineage.Parse(userText(connect.Properties, lineageProperty)); ok {
 		f.reader.own = runs.String()
+	}
+	if f.reader.own == "" && userText(connect.Properties, repairsProperty) == "" {
+		f.resends.begin(time.Now())
 	}
 	if s.hasOtherSite(c, f.names) {
 		s.bridgeRefusal.set(fmt.Sprintf("two sites have the bridge ID %.64q, and the second, at %v, is refused", c.id, c.socket.raw.RemoteAddr()), sharedIDRemedy)
@@ -193,7 +199,7 @@ func (s *sender) tendFarEnd() {
 	o := &s.outbound
 	f := o.farEnd
 	o.mu.Lock()
-	due := f.due
+	due := f.resends.take(time.Now(), &f.waiting) || f.due
 	f.due = false
 	o.mu.Unlock()
 	unreported := s.missed > 0 || s.gap

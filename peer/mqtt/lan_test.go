@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -27,6 +28,8 @@ type lan struct {
 	healed chan struct{} // is closed and replaced when the partition changes
 	cutOff map[*peer]bool
 	logged strings.Builder
+
+	carried atomic.Int64 // the bytes on all links
 }
 
 // peer is one machine, and the Network of its node.
@@ -212,6 +215,7 @@ func (l *lan) carry(from, to net.Conn, a, b *peer) {
 		if !l.await(a, b, l.t.Context().Done()) || err != nil {
 			return
 		}
+		l.carried.Add(int64(n))
 		if _, err := to.Write(buffer[:n]); err != nil {
 			_, _ = io.Copy(io.Discard, from)
 			return

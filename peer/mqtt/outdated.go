@@ -21,9 +21,41 @@ import (
 //     so the bridge numbers its connections and their messages instead.
 //  2. If an outdated value from another site remains anyway, peer B ends the bridge's connection.
 //     The next connection resends all values and deletions. This also works if peer A or the other site runs release 0.6.0.
+//
+// Both need peer B to be of release 0.7.0 or later. A bridge that may be older is sent all values again now and then; see resends.
 
 // errOutdated ends a connection between two sites, so that the bridge reconnects and all retained messages are sent again.
 var errOutdated = &refusal{reason: bridging.ConnectAgain, text: "an outdated value has arrived from a peer that was paused or partitioned, so the bridge connects again to compare values"}
+
+// firstResend is the pause before the first of the resends. Each pause is resendFactor times the previous one, up to lastResend.
+// So an idle connection costs six resyncs on its first day, and then one a day.
+const (
+	firstResend  = time.Minute
+	resendFactor = 4
+	lastResend   = 24 * time.Hour
+)
+
+// resends schedules the resyncs for a bridge of release 0.6.0, whose site cannot repair an outdated value.
+// Such a value comes from a peer that had an earlier connection, and most pauses are short. So the resyncs become rarer.
+//
+// A bridge of release 0.7.0 is recognized only by its lineage, so it gets them too if it has no data folder.
+// The zero value schedules none.
+type resends struct {
+	at    time.Time
+	pause time.Duration
+}
+
+func (r *resends) begin(now time.Time) { *r = resends{at: now.Add(firstResend), pause: firstResend} }
+
+// take reports whether a resync is due, and then schedules the next. None is due until the previous one, last, is done.
+func (r *resends) take(now time.Time, last *comparison) bool {
+	if r.at.IsZero() || now.Before(r.at) || !last.done() {
+		return false
+	}
+	r.pause = min(resendFactor*r.pause, lastResend)
+	r.at = now.Add(r.pause)
+	return true
+}
 
 // valueOrder is the state that prevents an older retained message from a bridge from overwriting a newer one.
 type valueOrder struct {

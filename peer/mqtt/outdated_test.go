@@ -66,8 +66,6 @@ func TestAValueThatAPausedPeerSetsLateIsRepaired(t *testing.T) {
 					late := d.setAndHold("v", c.held)
 					d.from.connect("device").retain(d.topic+"v", c.newer)
 					time.Sleep(time.Minute)
-					// A far end also compares values with each report of $SYS. This test wants the repair before the next one.
-					time.Sleep(time.Until(time.Now().Truncate(sysEvery).Add(sysEvery + time.Second)))
 					d.to.lan.peers[1].send(late)
 					time.Sleep(8 * time.Second)
 					for _, p := range d.to.lan.peers {

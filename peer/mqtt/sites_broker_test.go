@@ -31,6 +31,7 @@ var temporaryFailures = map[string]response{
 type faultyBroker struct {
 	onPublish   func(*packet.Packet) response
 	onSubscribe func([]packet.Filter) response
+	offers      packet.Properties // further properties of CONNACK
 
 	mu       sync.Mutex
 	conn     net.Conn
@@ -70,7 +71,7 @@ func (b *faultyBroker) handle(conn net.Conn, p *packet.Packet) bool {
 	b.conn = conn
 	switch p.Type {
 	case packet.Connect:
-		offers := packet.Properties{{ID: packet.ReceiveMaximum, Number: 100}}
+		offers := append(packet.Properties{{ID: packet.ReceiveMaximum, Number: 100}}, b.offers...)
 		b.write(packet.Packet{Type: packet.Connack, Present: len(b.connects) > 0, Properties: offers})
 		b.write(b.queue...)
 		b.connects = append(b.connects, time.Now())

@@ -97,6 +97,9 @@ func (s *Server) reportSys() {
 func (o *outbound) addFigures(figures []node.Message) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	if o.farEnd != nil { // These values stay at their site, and addRetained would send the other site all values.
+		return
+	}
 	if o.sys.fresh || o.paused || len(o.retained) > 0 {
 		return
 	}

@@ -12,7 +12,7 @@ type From = crossing.From
 
 // BridgeStatus is the status of a node's bridge to another site. The counters are totals since the bridge started.
 type BridgeStatus struct {
-	Name       string `json:"name"`                 // The name of the consumer group in which the bridge stores its position
+	Name       string `json:"name"`                 // The name of the consumer group in which the bridge stores its position. It is a valid value for --bridge-name
 	State      string `json:"state"`                // The bridge's state: "connected", "down", or "standby" while another peer runs the bridge
 	Addr       string `json:"addr,omitempty"`       // The remote broker's address, while the bridge is connected
 	DownMS     int64  `json:"down_ms"`              // How long the bridge has been down, or 0
@@ -27,4 +27,7 @@ type BridgeStatus struct {
 	Missed     uint64 `json:"missed"`               // Messages that were lost before the bridge could forward them, in either direction. A gap of unknown size counts as one
 
 	DeadLetters uint64 `json:"dead_letters"` // Refused messages that were published to a dead-letter topic
+
+	SentBytes     uint64 `json:"sent_bytes"`     // Bytes that the bridge has written to its sockets, including TLS and WebSocket, but without the headers of TCP and IP
+	ReceivedBytes uint64 `json:"received_bytes"` // Bytes that the bridge has read from its sockets, counted in the same way
 }

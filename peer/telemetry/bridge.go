@@ -13,6 +13,8 @@ type bridgeMetrics struct {
 
 	stuck       metric.Int64ObservableUpDownCounter
 	deadLetters metric.Int64ObservableCounter
+
+	sentBytes, receivedBytes metric.Int64ObservableCounter
 }
 
 func newBridgeMetrics(
@@ -32,6 +34,9 @@ func newBridgeMetrics(
 
 		stuck:       level("hearsay.bridge.stuck", "s", "How long a direction has made no progress although the far end accepts connections."),
 		deadLetters: counter("hearsay.bridge.dead_letters", "{message}", "Refused events that were stored as dead letters."),
+
+		sentBytes:     counter("hearsay.bridge.io.sent", "By", "Bytes that the bridge has sent, without the headers of TCP and IP."),
+		receivedBytes: counter("hearsay.bridge.io.received", "By", "Bytes that the bridge has received, without the headers of TCP and IP."),
 	}
 }
 
@@ -54,4 +59,6 @@ func (m *bridgeMetrics) observe(o metric.Observer, s *node.BridgeStatus) {
 	o.ObserveInt64(m.missed, int64(s.Missed))
 	o.ObserveInt64(m.stuck, s.StuckMS/1000)
 	o.ObserveInt64(m.deadLetters, int64(s.DeadLetters))
+	o.ObserveInt64(m.sentBytes, int64(s.SentBytes))
+	o.ObserveInt64(m.receivedBytes, int64(s.ReceivedBytes))
 }

@@ -8,6 +8,8 @@ const (
 	BridgeStuck    Cause = "bridge-stuck"
 	BridgeRefused  Cause = "bridge-refused"
 	BridgeMissed   Cause = "bridge-missed"
+	BridgeMoved    Cause = "bridge-moved"
+	BridgeSession  Cause = "bridge-session"
 )
 
 // Bridge is what the doctor has observed about bridges. It is zero if the peer has no bridge and is not the remote end of one.

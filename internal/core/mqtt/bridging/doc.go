@@ -44,6 +44,10 @@
 //
 // 10. The content of an incoming message never ends the connection. An event that this site refuses becomes a dead letter.
 //
+// 11. A SUBSCRIBE never stops the outgoing messages. If a foreign broker closes the connection soon after one, the bridge
+// repeats it with no message in flight. If the broker closes again, the bridge finds the filter at fault, warns, and tries
+// that filter only now and then (rounds.go).
+//
 // # A trial
 //
 // In this example the far end always fails message 1. If message 1 passed in any round, the trial would end and its strikes

@@ -65,10 +65,13 @@ func (e Ending) mayConcernMessage(far FarEnd) bool {
 	return e.Closed || e.Unanswered
 }
 
+// NeedsMQTT5 is the remedy for a broker that speaks only an earlier version of MQTT.
+const NeedsMQTT5 = "the bridge needs MQTT 5, so upgrade that broker or use another"
+
 var meanings = map[packet.Reason]string{
 	packet.Success:          "it gives no reason",
 	packet.Malformed:        "it cannot read the packet",
-	packet.BadVersion:       "it does not speak MQTT 5",
+	packet.BadVersion:       "it does not speak MQTT 5: " + NeedsMQTT5,
 	packet.BadClientID:      "it does not accept the client ID (--bridge-id)",
 	packet.BadPassword:      "the user or the password is wrong (--bridge-user, --bridge-password-file)",
 	packet.NotAuthorized:    "the far end's ACL does not allow that",
@@ -77,7 +80,7 @@ var meanings = map[packet.Reason]string{
 	banned:                  "it has banned this client",
 	packet.ShuttingDown:     "it is stopping",
 	packet.KeepAliveTimeout: "its keep-alive timeout has expired",
-	packet.TakenOver:        "another connection has the same client ID: give each site its own --bridge-id, give all peers of a site the same addresses, or repair this site's partition",
+	packet.TakenOver:        "another connection has the same client ID: give each site its own --bridge-id, give all peers of a site the same addresses or --bridge-name, or repair this site's partition",
 	ConnectAgain:            "it wants a new connection",
 	packet.BadFilter:        "it does not accept the filter",
 	packet.BadTopic:         "it does not accept the topic",

@@ -21,10 +21,15 @@ const (
 // Subscriptions updates the bridge's session at the remote broker to the configured topic filters. Each connection has its
 // own Subscriptions.
 type Subscriptions struct {
-	far      FarEnd
-	wanted   []string
+	far    FarEnd
+	rounds *Rounds
+
+	waiting  []*round  // the rounds that have not begun on this connection
+	attempt  *attempt  // the current round, or nil
+	turnEnds time.Time // Only trusted rounds begin before this time.
+
 	obsolete []string // filters that are still to be unsubscribed
-	due      []string // filters that are still to be subscribed
+	due      []string // filters of the current round that are still to be subscribed
 	refused  []string // filters that are subscribed again at retryAt
 	retryAt  time.Time
 
@@ -33,26 +38,37 @@ type Subscriptions struct {
 	problems map[string]string // problems says for each filter why it delivers no messages, or not all of them.
 }
 
-// NewSubscriptions returns the state for a new connection. wanted lists the configured filters, and earlier lists the
-// filters that previous connections left in the session.
-func NewSubscriptions(far FarEnd, wanted, earlier []string) *Subscriptions {
-	obsolete := slices.DeleteFunc(slices.Clone(earlier), func(filter string) bool { return slices.Contains(wanted, filter) })
-	return &Subscriptions{far: far, wanted: wanted, obsolete: obsolete, due: wanted, problems: map[string]string{}}
+// NewSubscriptions returns the state for a connection that begins now. earlier lists the filters that previous connections left in the
+// session.
+func NewSubscriptions(now time.Time, far FarEnd, rounds *Rounds, earlier []string) *Subscriptions {
+	if far.Hearsay { // A peer closes no connection over a filter.
+		*rounds = *NewRounds(rounds.wanted)
+	}
+	s := &Subscriptions{far: far, rounds: rounds, waiting: slices.Clone(rounds.list), problems: map[string]string{}}
+	s.obsolete = slices.DeleteFunc(slices.Clone(earlier), func(filter string) bool { return slices.Contains(rounds.wanted, filter) })
+	if rounds.failed {
+		s.turnEnds = now.Add(outgoingTurn)
+	}
+	return s
 }
 
-// Next returns the request to send now, or nil.
-func (s *Subscriptions) Next(now time.Time) *packet.Packet {
+// Next returns the request to send now, or nil. busy says that outgoing messages are in flight.
+func (s *Subscriptions) Next(now time.Time, busy bool) *packet.Packet {
 	if s.request != nil {
 		return nil
+	}
+	if s.attempt == nil && len(s.due) == 0 {
+		s.beginRound(now, busy)
 	}
 	if len(s.due) == 0 && !now.Before(s.retryAt) {
 		s.due = s.refused
 		s.refused = nil
 	}
 	switch {
+	case len(s.due) == 0:
 	case len(s.obsolete) > 0:
 		s.request = s.takeRequest(packet.Unsubscribe, &s.obsolete)
-	case len(s.due) > 0:
+	default:
 		s.request = s.takeRequest(packet.Subscribe, &s.due)
 	}
 	s.timer.start(now)
@@ -96,6 +112,13 @@ func (s *Subscriptions) Answer(now time.Time, p *packet.Packet) {
 		}
 		s.problems[filter.Text] = s.problemOf(filter.Text, reason, p.Properties)
 	}
+	switch {
+	case s.attempt == nil || len(s.due) > 0:
+	case s.far.Hearsay:
+		s.attempt = nil
+	case s.attempt.settlesAt.IsZero():
+		s.attempt.settlesAt = now.Add(settleFor)
+	}
 }
 
 func (s *Subscriptions) problemOf(filter string, reason packet.Reason, properties packet.Properties) string {
@@ -117,12 +140,32 @@ func (s *Subscriptions) Overdue(now, pingedAt time.Time) bool {
 	return s.request != nil && s.timer.expired(now, pingedAt, s.far)
 }
 
-// Answered reports whether the remote broker has granted or refused every configured filter.
-func (s *Subscriptions) Answered() bool { return len(s.problems) == len(s.wanted) }
+// Answered reports whether the remote broker has granted or refused every configured filter, except for the blamed ones.
+func (s *Subscriptions) Answered() bool { return len(s.unanswered()) == 0 && len(s.obsolete) == 0 }
+
+// Unanswered names the filters that the remote broker has neither granted nor refused, except for the blamed ones. It is empty if
+// there is none.
+func (s *Subscriptions) Unanswered() string {
+	if filters := s.unanswered(); len(filters) > 0 {
+		return nameFilters(filters)
+	}
+	return ""
+}
+
+func (s *Subscriptions) unanswered() (filters []string) {
+	for _, r := range s.rounds.list {
+		for _, filter := range r.filters {
+			if _, answered := s.problems[filter]; !answered && r.standing != blamed {
+				filters = append(filters, filter)
+			}
+		}
+	}
+	return filters
+}
 
 // Problem says why a filter brings no messages, or not all. It is empty if no filter has a problem.
 func (s *Subscriptions) Problem() string {
-	for _, filter := range slices.Concat(s.refused, s.wanted) {
+	for _, filter := range slices.Concat(s.refused, s.rounds.wanted) {
 		// Refused filters come first, because a refusal is the worst problem.
 		if s.problems[filter] != "" {
 			return s.problems[filter]

@@ -29,14 +29,14 @@ func TestTheSessionEndsWithExactlyTheWantedFilters(t *testing.T) {
 		for _, filter := range earlier {
 			session[filter] = true
 		}
-		s := NewSubscriptions(foreign, wanted, earlier)
+		s := NewSubscriptions(epoch, foreign, NewRounds(wanted), earlier)
 		for second := range 480 {
 			now := epoch.Add(time.Duration(second) * time.Second)
 			fails := func() bool { return second < 300 && rng.IntN(3) == 0 }
 			if s.Overdue(now, now) {
-				s = NewSubscriptions(foreign, wanted, earlier)
+				s = NewSubscriptions(epoch, foreign, NewRounds(wanted), earlier)
 			}
-			request := s.Next(now)
+			request := s.Next(now, false)
 			if request == nil || fails() {
 				continue
 			}
@@ -69,31 +69,31 @@ func TestTheSessionEndsWithExactlyTheWantedFilters(t *testing.T) {
 }
 
 func TestARefusedFilterIsSubscribedAgainAfterAMinute(t *testing.T) {
-	s := NewSubscriptions(foreign, []string{"a", "b", "c"}, nil)
-	request := s.Next(epoch)
+	s := NewSubscriptions(epoch, foreign, NewRounds([]string{"a", "b", "c"}), nil)
+	request := s.Next(epoch, false)
 	s.Answer(epoch, &packet.Packet{ID: request.ID + 1, Reasons: []packet.Reason{1, 1, 1}})
-	if s.Answered() || s.Next(epoch) != nil {
+	if s.Answered() || s.Next(epoch, false) != nil {
 		t.Fatal("an answer with another ID counts")
 	}
 	s.Answer(epoch, &packet.Packet{ID: request.ID, Reasons: []packet.Reason{0, 1}})
 	s.Answer(epoch, &packet.Packet{ID: request.ID, Reasons: []packet.Reason{1, 1, 1}})
-	if !strings.Contains(s.Problem(), `refuses the filter "c"`) || s.Next(epoch.Add(59*time.Second)) != nil {
+	if !strings.Contains(s.Problem(), `refuses the filter "c"`) || s.Next(epoch.Add(59*time.Second), false) != nil {
 		t.Fatalf("the problem is %q", s.Problem())
 	}
-	request = s.Next(epoch.Add(time.Minute))
+	request = s.Next(epoch.Add(time.Minute), false)
 	if want := []packet.Filter{{Text: "c", Options: 1 | packet.RetainAsPublished}}; !slices.Equal(request.Filters, want) {
 		t.Fatalf("the request is %+v", request)
 	}
 	s.Answer(epoch, &packet.Packet{ID: request.ID, Reasons: []packet.Reason{1}})
-	if !strings.Contains(s.Problem(), `"a" only QoS 0`) || s.Next(epoch.Add(time.Hour)) != nil {
+	if !strings.Contains(s.Problem(), `"a" only QoS 0`) || s.Next(epoch.Add(time.Hour), false) != nil {
 		t.Errorf("the problem is %q", s.Problem())
 	}
 }
 
 func TestOnlyAPeerGetsAllFiltersAtOnceAndMayWarnInItsAnswer(t *testing.T) {
 	for far, want := range map[FarEnd]int{hearsay: 20, foreign: 8} {
-		s := NewSubscriptions(far, filtersFrom(0, 20), nil)
-		request := s.Next(epoch)
+		s := NewSubscriptions(epoch, far, NewRounds(filtersFrom(0, 20)), nil)
+		request := s.Next(epoch, false)
 		warning := packet.Properties{{ID: packet.ReasonString, Text: "see the ACL"}}
 		s.Answer(epoch, &packet.Packet{ID: request.ID, Reasons: slices.Repeat([]packet.Reason{1}, want), Properties: warning})
 		if len(request.Filters) != want || strings.Contains(s.Problem(), "see the ACL") != far.Hearsay {
@@ -103,8 +103,8 @@ func TestOnlyAPeerGetsAllFiltersAtOnceAndMayWarnInItsAnswer(t *testing.T) {
 }
 
 func TestEachRequestHasItsOwnDeadline(t *testing.T) {
-	s := NewSubscriptions(foreign, filtersFrom(0, 9), nil)
-	request := s.Next(epoch)
+	s := NewSubscriptions(epoch, foreign, NewRounds(filtersFrom(0, 9)), nil)
+	request := s.Next(epoch, false)
 	var overdue []int
 	for second := 5; second <= 40; second += 5 {
 		now := epoch.Add(time.Duration(second) * time.Second)
@@ -113,7 +113,7 @@ func TestEachRequestHasItsOwnDeadline(t *testing.T) {
 		}
 		if second == 15 || second == 35 {
 			s.Answer(now, &packet.Packet{ID: request.ID, Reasons: slices.Repeat([]packet.Reason{1}, 8)})
-			request = s.Next(now)
+			request = s.Next(now, false)
 		}
 	}
 	if !slices.Equal(overdue, []int{35}) {

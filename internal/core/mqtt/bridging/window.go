@@ -79,6 +79,9 @@ func (w *Window[M]) Add(m M, valueTopic string) {
 // Len is how many messages the window holds.
 func (w *Window[M]) Len() int { return len(w.flights) }
 
+// Busy reports whether a message awaits its PUBACK.
+func (w *Window[M]) Busy() bool { return w.awaited > 0 }
+
 // At returns the message at index i. Index 0 is the oldest message.
 func (w *Window[M]) At(i int) *M { return &w.flights[i].Message }
 
