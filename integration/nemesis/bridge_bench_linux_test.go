@@ -75,6 +75,41 @@ func BenchmarkBridgeLine(b *testing.B) {
 	}
 }
 
+// BenchmarkBridgeIdle reports the bytes of all IP packets in both directions while nothing is published. The shop holds 5,000 prices
+// of the head office. Each broker takes over a minute.
+func BenchmarkBridgeIdle(b *testing.B) {
+	const prices, idleFor = 5000, time.Minute
+	for _, broker := range benchBrokers {
+		b.Run(broker, func(b *testing.B) {
+			needHosts(b)
+			w := newWorkspace(b)
+			shop, hq := newBenchSite(w, broker, "shop"), newBenchSite(w, broker, "hq")
+			line := newWAN(w, shop.peers, hq.peers, fastLine)
+			if broker == "mosquitto" {
+				shop.mosquitto += "connection hq\ntopic prices/# in 1\naddress " + hq.peers[0].mqttAddr() + "\n"
+			} else {
+				shop.bridgeTo(hq, "--bridge-in", "prices/#")
+			}
+			hq.start(hq.peers...)
+			shop.start(shop.peers...)
+			arrived := shop.count("prices/#")
+			conn := dialMQTTWith(patience, hq.peers[0], "pricer", nil)
+			defer conn.drop()
+			for i := range prices {
+				conn.publish(mqttRetain, fmt.Sprint("prices/", i), "4.50")
+			}
+			w.await("the shop has all prices", func() bool { return arrived.Load() >= prices })
+			time.Sleep(5 * time.Second) // for the last acknowledgements
+			before := line.carried()
+			for b.Loop() {
+				time.Sleep(idleFor)
+			}
+			b.ReportMetric(0, "ns/op")
+			b.ReportMetric(float64(line.carried()-before)/1000/b.Elapsed().Hours(), "kB/h")
+		})
+	}
+}
+
 // BenchmarkBridgeShops has 200 shops send to one head office, and get its prices. The shops are nodes in this process, on the head
 // office's LAN. It reports the most memory that the head office's process has had.
 func BenchmarkBridgeShops(b *testing.B) {

@@ -37,8 +37,8 @@ type BridgeConfig struct {
 	// If several peers of a mesh have the same ID and the same Name, only one connects. The others stand by.
 	User, ID string
 	// Name identifies the far end, and so the position up to which the bridge has sent it the log. It defaults to the HOST:PORT of Addrs
-	// that sorts first. To keep the position when Addrs change, set it to the bridge's present [node.BridgeStatus.Name], or to the part
-	// of that after the @. A bridge with a new name sends the whole log.
+	// that sorts first. To keep the position when Addrs change, set it to the bridge's present [node.BridgeStatus.Name], with or
+	// without its prefix bridge/ID@. A bridge with a new name sends the whole log.
 	Name string
 	// PasswordFile names a file whose first line is the password. CA names a file of certificates to trust instead of the system's.
 	// Cert and Key name the bridge's client certificate and its key. CA, Cert and Key are PEM files. The bridge reads all these files

@@ -111,6 +111,7 @@ func (c *bridgeConnection) run(ctx context.Context) error {
 	c.end(c.send())
 	wg.Wait()
 
+	c.endedAt = time.Now()
 	c.drainAnswers()
 	return c.explainEnd(context.Cause(c.ctx))
 }
@@ -122,15 +123,18 @@ func (c *bridgeConnection) explainEnd(err error) error {
 	}
 	_, isRead := errors.AsType[readError](err)
 	end := bridging.Ending{Closed: isRead && !isDeadLine(err), Unanswered: errors.Is(err, errNoPuback)}
+	var why string
 	if away, ok := errors.AsType[*disconnectError](err); ok {
 		end.Closed = true
 		end.Reason = away.reason
+		why = away.words
 	} else {
-		err = errors.New(inWords(err))
+		why = inWords(err)
+		err = errors.New(why)
 	}
 	requests := c.subscription.requests
 	forMessages := end
-	if requests.Disconnect(time.Now(), end, c.window.Busy(), err.Error()) {
+	if requests.Disconnect(time.Now(), end, c.window.Busy(), why) {
 		forMessages = bridging.Ending{}
 	}
 	if suspect := c.window.Disconnect(time.Now(), forMessages); suspect != nil {

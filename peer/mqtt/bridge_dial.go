@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/coder/websocket"
+
 	"hearsay/internal/core/mqtt/bridging"
 	"hearsay/internal/core/mqtt/lineage"
 	"hearsay/internal/core/mqtt/packet"
@@ -342,7 +344,7 @@ func (d *dialer) greet(l *dialedConn, password, here string, introduction packet
 		return errors.New("the far end does not speak MQTT 5: " + bridging.NeedsMQTT5)
 	case unreadable || err == nil && p.Type != packet.Connack:
 		return errors.New("the far end does not answer in MQTT: check the port, and whether it needs tls://, wss:// or ALPN (--bridge-alpn)")
-	case isHangUp(err):
+	case isHangUp(err) || websocket.CloseStatus(err) >= 0:
 		return errNoConnack
 	case err != nil:
 		return err

@@ -40,7 +40,7 @@ func (c *bridgeConnection) openIngress(wg *sync.WaitGroup) {
 	if c.line.far == "" {
 		remedy = foreignMissedRemedy
 	}
-	if limit := c.sessionLimit(); limit != nil {
+	if limit := c.sessionLimit(); limit != nil && c.mayHaveOutlasted(*limit) {
 		remedy = "rebuild what depends on those messages; the far end keeps the bridge's session for only " + limit.String() + ": " + shortSessionRemedy
 	}
 	c.ingress = siteIngress{

@@ -142,19 +142,28 @@ func (c *bridgeConnection) recordFarEnd() {
 	b := c.bridge
 	last, stored := b.loadFarEnd()
 	now := farRecord{Addrs: b.dialer.hostPorts(), Site: c.line.far, SessionLimit: c.sessionLimit()}
+	moved := last.isElsewhere(now.Addrs)
+	replaced := stored != "" && len(last.Addrs) > 0 && now.Site != last.Site
+	before, at := strings.Join(last.Addrs, ","), c.line.target.hostPort
 	switch {
-	case !last.isElsewhere(now.Addrs) || len(b.dialer.out) == 0:
-	case now.Site != "" && now.Site == last.Site:
-		b.log.Info("bridge: the same site answers at the new address, and the bridge continues from its position", "before", strings.Join(last.Addrs, ","))
-	default:
-		w := warningOf(doctor.BridgeMoved,
-			fmt.Sprintf("the bridge has moved from %s to %s, and does not send again what it has sent before", strings.Join(last.Addrs, ","), c.line.target.hostPort),
-			"if that is the same broker, nothing needs doing; if it is another, give the bridge a new --bridge-name, so that it sends the whole log")
-		b.report.moved.set(w.Text, w.Remedy)
-		b.report.logWarning(w)
+	case len(b.dialer.out) == 0: // The position is not used.
+	case moved && now.Site != "" && now.Site == last.Site:
+		b.log.Info("bridge: the same site answers at the new address, and the bridge continues from its position", "before", before)
+	case moved:
+		b.report.warnOfMove(fmt.Sprintf("the bridge has moved from %s to %s", before, at))
+	case replaced:
+		b.report.warnOfMove(fmt.Sprintf("the far end at %s seems to be another broker than before, or to have lost its data", at))
 	}
 	b.report.limitSession(now.SessionLimit)
 	b.saveFarEnd(c.ctx, now, stored)
+}
+
+// warnOfMove warns that the bridge uses its position for a far end that may lack the earlier events.
+func (r *bridgeReport) warnOfMove(what string) {
+	w := warningOf(doctor.BridgeMoved, what+"; the bridge does not send again what it has sent before",
+		"if that broker has those events, nothing needs doing; otherwise give the bridge a new --bridge-name, so that it sends the whole log")
+	r.moved.set(w.Text, w.Remedy)
+	r.logWarning(w)
 }
 
 // recallFarEnd passes the record to the report of a bridge that is not connected. Another peer, or

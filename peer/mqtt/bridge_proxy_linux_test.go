@@ -17,6 +17,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coder/websocket"
+
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/nightly"
 	"hearsay/peer/node"
@@ -220,6 +222,25 @@ func TestAServerThatOpensNoWebSocketIsExplainedWithoutTheQuery(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("want %q, got %v", want, err)
 		}
+	}
+}
+
+func TestAWebSocketThatClosesOnMQTT5IsAskedForMQTT311(t *testing.T) {
+	cert, key := selfSigned(t, farName)
+	addr := withoutScheme(serveHTTP(t, cert, key, func(w http.ResponseWriter, r *http.Request) {
+		ws, err := websocket.Accept(w, r, &websocket.AcceptOptions{Subprotocols: []string{"mqtt"}})
+		if err != nil {
+			return
+		}
+		var p packet.Packet
+		stream := websocket.NetConn(t.Context(), ws, websocket.MessageBinary)
+		if (&packet.Reader{From: stream, Limit: 1 << 20}).Read(&p) == nil && p.Login.Version == packet.V311 {
+			_, _ = stream.Write(packet.Append(nil, &packet.Packet{Type: packet.Connack, Reason: packet.BadClientID}, packet.V311))
+		}
+		_ = ws.Close(websocket.StatusProtocolError, "")
+	}))
+	if _, err := connectOnce(t, BridgeConfig{Addrs: []string{"wss://" + addr}, CA: cert}, ""); err == nil || !strings.Contains(err.Error(), "needs MQTT 5") {
+		t.Errorf("got %v", err)
 	}
 }
 

@@ -138,6 +138,8 @@ type siteEgress struct {
 	// The cause may be the broker's rate limit, and then a resync that always restarted would never finish.
 	resumesComparison bool
 
+	endedAt time.Time // when the last connection ended; zero before the first
+
 	missed, gaps uint64 // the results of member.Lost when noteLosses last ran
 }
 

@@ -23,6 +23,13 @@ func (c *bridgeConnection) sessionLimit() *time.Duration {
 	return new(time.Duration(seconds) * time.Second)
 }
 
+// mayHaveOutlasted reports whether the outage before this connection may have been longer than limit.
+// Its length is unknown if this peer has not had the previous connection.
+func (c *bridgeConnection) mayHaveOutlasted(limit time.Duration) bool {
+	// The far end may have noticed the outage earlier than the bridge, by up to its keep-alive timeout.
+	return c.endedAt.IsZero() || time.Since(c.endedAt)+bridgeKeepAlive*3/2 >= limit
+}
+
 // limitSession notes the limit of a new connection. It warns at the first one, and if the limit changes.
 func (r *bridgeReport) limitSession(limit *time.Duration) {
 	r.mu.Lock()

@@ -32,6 +32,7 @@ type faultyBroker struct {
 	onPublish   func(*packet.Packet) response
 	onSubscribe func([]packet.Filter) response
 	offers      packet.Properties // further properties of CONNACK
+	forgets     bool              // CONNACK never reports a session.
 
 	mu       sync.Mutex
 	conn     net.Conn
@@ -72,7 +73,7 @@ func (b *faultyBroker) handle(conn net.Conn, p *packet.Packet) bool {
 	switch p.Type {
 	case packet.Connect:
 		offers := append(packet.Properties{{ID: packet.ReceiveMaximum, Number: 100}}, b.offers...)
-		b.write(packet.Packet{Type: packet.Connack, Present: len(b.connects) > 0, Properties: offers})
+		b.write(packet.Packet{Type: packet.Connack, Present: len(b.connects) > 0 && !b.forgets, Properties: offers})
 		b.write(b.queue...)
 		b.connects = append(b.connects, time.Now())
 	case packet.Pingreq:

@@ -94,6 +94,23 @@ func TestABrokerThatCutsTheSessionShortIsReportedBeforeAndDuringAnOutage(t *test
 	})
 }
 
+func TestALostSessionIsBlamedOnItsLimitOnlyAfterALongOutage(t *testing.T) {
+	withWAN(t, func(w *wan) {
+		broker := brokerWithSessionsOf(300)
+		broker.forgets = true
+		shop, cfg := w.shopWith(broker)
+		w.bridge(shop, cfg)
+		for outage, remedy := range map[time.Duration]string{0: "have that broker keep its sessions", 6 * time.Minute: "session for only 5m0s"} {
+			w.setDown(true)
+			time.Sleep(outage)
+			w.setDown(false)
+			time.Sleep(time.Minute)
+			shop.wantWarning("bridge-missed")
+			shop.wantRemedy(remedy)
+		}
+	})
+}
+
 func TestASessionThatIsLongEnoughOrNotNeededCausesNoWarning(t *testing.T) {
 	for seconds, in := range map[uint32][]string{maxExpiry: {"prices/#"}, 0: nil} {
 		withWAN(t, func(w *wan) {

@@ -117,16 +117,18 @@ func TestABridgeThatKeepsItsNameAtAnotherBrokerWarnsAndANewNameSendsEverything(t
 	}
 }
 
-func TestABridgeThatKeepsItsNameAtAnotherSiteWarns(t *testing.T) {
-	withWAN(t, func(w *wan) {
-		shop := w.site(1, node.Config{}, Config{}).peers[0]
-		for i := range 2 {
-			office := w.site(1, node.Config{}, Config{}).peers[0]
-			b := w.bridge(shop, salesTo(w.at(i, office), "hq"))
-			shop.wantWarning([]string{"", "bridge-moved"}[i])
+func TestABridgeThatKeepsItsNameAtAnotherSiteWarnsAlsoAtTheSameAddress(t *testing.T) {
+	for second, words := range map[int]string{1: "another broker than before", 2: "has moved"} {
+		withWAN(t, func(w *wan) {
+			shop := w.site(1, node.Config{}, Config{}).peers[0]
+			newOffice := func() *peer { return w.site(1, node.Config{}, Config{}).peers[0] }
+			b := w.bridge(shop, salesTo(w.at(1, newOffice()), "hq"))
+			shop.wantWarning("")
 			b.Close()
-		}
-	})
+			w.bridge(shop, salesTo(w.at(second, newOffice()), "hq"))
+			shop.wantWarning("bridge-moved", words)
+		})
+	}
 }
 
 func TestABridgeWithoutANameSendsANewAddressEverythingAndSaysHowToAvoidThat(t *testing.T) {
