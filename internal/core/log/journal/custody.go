@@ -108,6 +108,12 @@ func (g *Log) Dated(o *Origin, seq uint64, date, moved time.Duration) {
 	if moved > 0 || date < 0 {
 		g.evidence.Dated(&o.claim, seq, date, moved)
 	}
+	if seq > o.Upto {
+		return
+	}
+	if h := o.Hole(seq); h.High > 0 {
+		g.evidence.Redated(h.At-h.moved, date)
+	}
 }
 
 // followStep notifies loss.Evidence that the wall clock was set forward by ahead, which means that the last downtime was longer

@@ -15,6 +15,7 @@ type Hole struct {
 	GivenUp   bool          // they were counted as lost. They are awaited again once one of them comes
 	Opened    time.Duration // when the caller began to wait for them; it is the caller's to set
 	next      Place         // of the message after it
+	moved     time.Duration // by how much At is later than the date that readers go by, which is Entry.Before of that message
 }
 
 // maxSplits is how often the holes of one origin may be split. Each split may cost a cursor one more pass through the log.

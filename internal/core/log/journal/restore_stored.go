@@ -141,11 +141,12 @@ func (fs *fileStore) restoreOrigin(o, found *Origin) (between int) {
 			heldFromHere := at+o.held <= fs.instant(run.Oldest)
 			// The missing messages may only seem expired because a wrong clock overstated the downtime. Neighbors would then
 			// still have them. So move their time forward by o.held, as was done for the saved messages that follow them.
+			var moved time.Duration
 			if heldFromHere && fs.evidence.HasExpired(at) {
-				at += o.held
+				moved = o.held
 			}
-			if !fs.evidence.HasExpired(at) {
-				o.holes = append(o.holes, Hole{Low: low, High: run.First - 1, At: at, Awaited: true})
+			if !fs.evidence.HasExpired(at + moved) {
+				o.holes = append(o.holes, Hole{Low: low, High: run.First - 1, At: at + moved, Awaited: true, moved: moved})
 				between += int(min(low, 1))
 			}
 		}

@@ -181,7 +181,11 @@ func (e *Evidence) isAbsent(log Log, a absence) bool {
 // learnGone records that a message will never arrive, and forwards that fact to the neighbors.
 func (e *Evidence) learnGone(log Log, a absence) {
 	all := &e.absences
-	if !e.isAbsent(log, a) || all.gone.has(a) {
+	if !e.isAbsent(log, a) {
+		return
+	}
+	a = e.reopenMisdated(a)
+	if all.gone.has(a) {
 		return
 	}
 	// A neighbor whose clock runs fast or has jumped reports the message as older than it is. The message could then seem to
@@ -211,6 +215,28 @@ func (e *Evidence) learnGone(log Log, a absence) {
 	if late {
 		e.arrivedLate(lateArrival{a.published, e.now})
 	}
+}
+
+// reopenMisdated is called with a message that is gone. The list may have that message, or a later
+// one, with a clearly earlier date. Some data folder has then overestimated its downtime. In that
+// case reopenMisdated removes the entry, and returns it with the later date, to be learned again.
+// Otherwise it returns a.
+//
+// Only a date from before the peer's start is corrected. Dates grow with each hop, so without that
+// bound the notes could go round for ever.
+func (e *Evidence) reopenMisdated(a absence) absence {
+	gone := &e.absences.gone
+	i := slices.IndexFunc(*gone, func(known absence) bool { return known.publisher == a.publisher })
+	if i < 0 || !e.disks.inMesh {
+		return a
+	}
+	known := (*gone)[i]
+	if known.seq < a.seq || known.published >= min(a.published-Slack, 0) {
+		return a
+	}
+	*gone = slices.Delete(*gone, i, i+1)
+	known.published = a.published
+	return known
 }
 
 // keepGone adds a to the list of messages that will never arrive. If the list is full, it drops the oldest entry and raises

@@ -371,6 +371,28 @@ func TestAGoneMessageIsNoOlderThanTheOneBeforeIt(t *testing.T) {
 	}
 }
 
+func TestANeighborCorrectsTheDateOfAGoneMessageOnlyIfItPrecedesTheStart(t *testing.T) {
+	before := newPeer(1)
+	before.hear(gone(7, 5, time.Hour))
+	p := before.restart(false)
+	p.wait(time.Minute)
+	date := p.absences.gone[0].published
+
+	p.hear(gone(7, 5, p.now-date-Slack/2))
+	if got := p.absences.gone[0].published; got != date {
+		t.Errorf("a delay in transit moved the date from %v to %v", date, got)
+	}
+	p.hear(gone(7, 3, 30*time.Second))
+	want := absenceList{{publisher: 7, seq: 5, published: p.now - 30*time.Second}}
+	if !slices.Equal(p.absences.gone, want) {
+		t.Errorf("the gone messages are %v, want %v", p.absences.gone, want)
+	}
+	p.hear(gone(7, 5, 0))
+	if !slices.Equal(p.absences.gone, want) {
+		t.Errorf("a date of this run has moved: %v, want %v", p.absences.gone, want)
+	}
+}
+
 func TestExpectedMessagesAreThoseThatMayStillCome(t *testing.T) {
 	p := newPeer(1)
 	p.wait(testRetain)

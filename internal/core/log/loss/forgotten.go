@@ -89,7 +89,7 @@ func (e *Evidence) Forget(log Log, handle Forgotten) {
 	}
 	if p.Last > 0 {
 		e.addLoss(lossEvent{absence: p.last(), forgotten: handle})
-		e.keepGone(p.last())
+		e.keepGone(e.reopenMisdated(p.last()))
 	}
 	a, pending := p.claimed()
 	switch {

@@ -127,7 +127,12 @@ func (e *Evidence) Restore(log Log, s Saved) {
 	}
 	e.exposure.endedAt = e.exposure.until
 	if s.Returns {
-		e.addDoubt(&e.doubts, doubt{until: s.Guessed, latest: s.Guessed}.after(s.Outage))
+		// The dates of gone messages depend on the estimate too, even if no neighbor ever had them.
+		guessed := s.Guessed
+		for _, a := range e.absences.gone {
+			guessed = max(guessed, a.published)
+		}
+		e.addDoubt(&e.doubts, doubt{until: guessed, latest: guessed}.after(s.Outage))
 	}
 	d.stop.clock = e.clocks.oldest
 	d.stop.outages = min(d.stop.outages, e.outages())

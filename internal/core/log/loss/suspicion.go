@@ -151,6 +151,15 @@ func (e *Evidence) Dated(claim *Claim, seq uint64, date, moved time.Duration) {
 	}
 }
 
+// Redated records that a neighbor dates a missing message, which this peer took to be no newer than
+// assumed. If the date is clearly later, a downtime was overestimated. Readers that started in
+// between may have passed over the message, so they are warned.
+func (e *Evidence) Redated(assumed, date time.Duration) {
+	if e.disks.inMesh && assumed < 0 && date > assumed+Slack {
+		e.suspect(suspicion{from: assumed, until: date, arrived: e.now})
+	}
+}
+
 // maySkip reports whether a resumed reader may overlook the message that s describes, because the message's timestamp is too
 // early. There are two ways. The message may seem older than c.Since, so that it is not delivered. Or it may be lost and seem
 // older than c.ReportFrom, so that the loss is not reported.
