@@ -140,7 +140,7 @@ func (o *origin) lastPublished() instant {
 }
 
 // drawLeast chooses an origin that has no reserved entry. It draws a few origins at random, and returns the one with the
-// fewest messages. In a tie it returns the one that has been silent longest. It avoids this peer's own earlier origins if it
+// fewest messages. In a tie it returns the one whose last message is oldest. It avoids this peer's own earlier origins if it
 // can.
 func (t *Tree) drawLeast() (least *origin) {
 	for i := 0; i < roomDraws || least == nil; i++ {
@@ -158,10 +158,16 @@ func (t *Tree) drawLeast() (least *origin) {
 // mattersLess reports whether to evict o rather than other. At a peer with a disk the table fills over weeks, so many
 // origins have only expired messages. Those are evicted first.
 func (t *Tree) mattersLess(o, other *origin) bool {
-	if t.policy().keepsForDays && t.expired(o.movedAt) != t.expired(other.movedAt) {
+	switch {
+	case t.policy().keepsForDays && t.expired(o.movedAt) != t.expired(other.movedAt):
 		return t.expired(o.movedAt)
+	case o.taken != other.taken:
+		return o.taken < other.taken
+	case o.Published != other.Published:
+		// A peer that joins gets the history of all origins at once, so arrival says nothing of age.
+		return o.Published < other.Published
 	}
-	return o.taken < other.taken || o.taken == other.taken && o.movedAt < other.movedAt
+	return o.movedAt < other.movedAt
 }
 
 // forget drops what we know of an origin, its messages too.
