@@ -69,6 +69,21 @@ func (j *worldJudge) beyondSome(m *Message) bool {
 	return slices.ContainsFunc(j.lesser, func(h *Host) bool { return h.judge.drops(m) })
 }
 
+// outlastsNeighbors reports whether the peer would still retain x, which has expired at peers with
+// the World's retention time, and which no neighbor has.
+func (j *hostJudge) outlastsNeighbors(x sentMessage, holds func(*Host) holdings) bool {
+	h := j.host
+	w := h.w
+	age := w.Now() - w.judge.message(x).At
+	if h.retain() <= w.cfg.Retain || age <= w.judge.window() || age > h.retain() {
+		return false
+	}
+	return !slices.ContainsFunc(h.links, func(l linked) bool {
+		far := j.neighbor(l)
+		return far != nil && holds(far)[x]
+	})
+}
+
 // canFetch reports whether this host has a path to a peer that retains x. Every peer on the path must have limits that
 // let it retain x too.
 func (j *hostJudge) canFetch(x sentMessage, holds func(*Host) holdings) bool {

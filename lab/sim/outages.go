@@ -103,6 +103,13 @@ func (j *ageJudge) mayExpireEarly(x sentMessage) bool {
 	return clockExpiresEarly.grants(j.isMisjudged(x) && j.mayHaveExpired(j.w.judge.message(x)))
 }
 
+// mayExpireEarly is like ageJudge.mayExpireEarly, but goes by this peer's own retention time.
+func (j *hostJudge) mayExpireEarly(x sentMessage) bool {
+	w := j.host.w
+	apparentAge := w.Now() - w.judge.message(x).At + w.judge.disks.power.ahead
+	return clockExpiresEarly.grants(w.judge.ages.isMisjudged(x) && apparentAge > j.window())
+}
+
 // mayTakeAgain reports whether this peer may deliver m a second time. Two things must coincide: the peer has evicted
 // the last sequence numbers of some publishers, and a restart has made m look newer than it is.
 func (j *hostDiskJudge) mayTakeAgain(m *Message) bool {
@@ -130,7 +137,7 @@ func (j *hostDiskJudge) judgeFolder(found holdings) {
 			m := &s.Messages[i]
 			x := sentMessage{k, uint64(i + 1)}
 			switch {
-			case notYetSynced.grants(!m.Acknowledged), retentionEnds.grants(w.Now()-m.At >= h.judge.window()), w.judge.ages.mayExpireEarly(x):
+			case notYetSynced.grants(!m.Acknowledged), retentionEnds.grants(w.Now()-m.At >= h.judge.window()), h.judge.mayExpireEarly(x):
 			case !found[x]:
 				w.judge.violateAt(h, s, x.seq, "unsaved", fmt.Sprintf("%s acknowledged number %d, which is not in its folder", h.Name, x.seq))
 				return

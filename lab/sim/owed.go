@@ -42,8 +42,8 @@ func (w *World) Missing(most int) (count int, list []Missing) {
 	return w.judge.missing(most, w.Now(), true)
 }
 
-// missing is Missing for the messages that were accepted up to a time. It lists the deliveries that wait behind a destroyed message
-// only if it is asked to.
+// missing is Missing for the messages that were accepted up to a time. Deliveries may wait behind a message that is destroyed, or
+// that has expired at all neighbors. It lists those only if it is asked to.
 func (j *worldJudge) missing(most int, until time.Duration, behindRuined bool) (count int, list []Missing) {
 	holds := cachedHolds()
 	for k, s := range j.w.Ledger.Speakers {
@@ -57,7 +57,8 @@ func (j *worldJudge) missing(most int, until time.Duration, behindRuined bool) (
 				last = min(last, r.last)
 			}
 			for seq := r.last + 1; !behindRuined && seq <= last; seq++ {
-				if j.disks.ruined(k, seq) && h.judge.mayAwait(&s.Messages[seq-1]) {
+				unoffered := j.disks.ruined(k, seq) || neighborsKeepLess.grants(h.judge.outlastsNeighbors(sentMessage{k, seq}, holds))
+				if unoffered && h.judge.mayAwait(&s.Messages[seq-1]) {
 					last = seq - 1
 				}
 			}

@@ -66,7 +66,7 @@ func (r *Reader) judgePassed(speaker int, passed gap) {
 	for seq := passed.first; seq <= passed.last; seq++ {
 		x := sentMessage{speaker, seq}
 		m := w.judge.message(x)
-		if !r.after(m) || !w.judge.beyondSome(m) || r.passable[x] && r.stay().began > r.countedAt || w.Now()-m.At > r.at.judge.window() {
+		if !r.after(m) || !w.judge.beyondSome(m) || r.passable[x] && len(r.stays) > r.countedIn || w.Now()-m.At > r.at.judge.window() {
 			continue
 		}
 		if w.judge.ages.mayExpireEarly(x) || r.hasGapForClock(x) {

@@ -220,11 +220,28 @@ func (j *hostWaitJudge) judgeHandover(answer lack.Handover, began time.Duration)
 			lacking = append(lacking, x)
 		}
 	}
+	if holderEvicts.grants(holder.judge.waits.hasEvictedPublishers(lacking)) {
+		return
+	}
 	if w.judge.sizeOf(lacking) > holder.judge.waits.mayHaveEvicted(h, has, began) {
 		x := lacking[0]
 		what := fmt.Sprintf("%s has handed over to %s, which lacks %d of its %d messages, such as %s", h.Name, holder.Name, len(lacking), len(handed), w.judge.nameOfMessage(x))
 		w.judge.violateAt(holder, w.Ledger.Speakers[x.speaker], x.seq, "stranded", what)
 	}
+}
+
+// hasEvictedPublishers reports whether the peer's table of origins is full, and the peer has counted
+// at least as many evictions as the list has publishers.
+func (j *hostWaitJudge) hasEvictedPublishers(list []sentMessage) bool {
+	h := j.host
+	if !h.alive || !h.w.judge.tableFull() {
+		return false
+	}
+	publishers := map[int]bool{}
+	for _, x := range list {
+		publishers[x.speaker] = true
+	}
+	return uint64(len(publishers)) <= h.Status().Tree.Limits["origins"]
 }
 
 // mayHaveEvicted returns how many bytes of other's messages this peer may have evicted from its full log, after other
