@@ -48,6 +48,7 @@ func TestAFailingDiskAcknowledgesNothingAndRecovers(t *testing.T) {
 					t.Errorf("status: %+v, %+v", s.Disk, s.Warnings)
 				}
 				m.wantLogged(1, "level=ERROR")
+				m.wantLogged(1, "cause=disk-failing")
 
 				m.fail(nil, nil)
 				time.Sleep(segment.RetryInterval + time.Millisecond)
@@ -145,7 +146,7 @@ func TestNeighborsRepairADamagedFolder(t *testing.T) {
 			must(t, errors.Join(os.Remove(segments[0]), os.Remove(segments[1]), os.Remove(segments[2])))
 		}, "missing_segments=3"},
 		"newest cut short":  {func(t *testing.T, segments []string) { must(t, os.Truncate(segments[2], 1000)) }, "the data folder is damaged"},
-		"segment cut short": {func(t *testing.T, segments []string) { must(t, os.Truncate(segments[1], 1000)) }, "the data folder is damaged"},
+		"segment cut short": {func(t *testing.T, segments []string) { must(t, os.Truncate(segments[1], 1000)) }, "has details)\" cause=disk-damaged"},
 		"torn tail": {func(t *testing.T, segments []string) {
 			edit(t, segments[2], func(data []byte) []byte { return data[:bytes.LastIndex(data, []byte("message"))] })
 			markers, err := filepath.Glob(filepath.Join(filepath.Dir(segments[2]), "segments-*"))

@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"log/slog"
 	"net/netip"
 	"slices"
 	"strings"
@@ -63,7 +64,11 @@ func TestAMachineThatReturnsWithAnotherKeyIsLockedOut(t *testing.T) {
 	}{{name: "stopped"}, {name: "crashed", crashes: true}, {name: "without multicast", dials: true}} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l := meshOf(t, 3, onRoster)
+				m := newMachine(t)
+				l := meshOf(t, 3, func(i int, c *Config) {
+					onRoster(i, c)
+					c.Log = slog.New(slog.NewTextHandler(m, nil))
+				})
 				first := l.nodes[0]
 				stranger := func(host int) {
 					from := netip.MustParseAddrPort(fmt.Sprintf("10.0.0.%d:49152", host))
@@ -89,6 +94,8 @@ func TestAMachineThatReturnsWithAnotherKeyIsLockedOut(t *testing.T) {
 				want(time.Second, "")
 				stranger(3)
 				want(time.Second, "the machine peer-3 has left this mesh, and seems to run at 10.0.0.3 with another key;")
+				stranger(3)
+				m.wantLogged(1, "cause=locked-out")
 				want(4*time.Minute, "`hearsay members --forget peer-3`")
 				want(2*time.Minute, "")
 
