@@ -11,6 +11,7 @@ import (
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/internal/nodefleet"
+	"hearsay/lab/scenario"
 )
 
 // nodeFlags make the lab run a user's own program instead of hearsay peers.
@@ -66,6 +67,18 @@ func printStderr(f fleet.Fleet, failure error, con *console) {
 			}
 		}
 	}
+}
+
+// missedAim returns the note that a run's nemesis could not aim all its faults, or "".
+func missedAim(v *scenario.Verdict) string {
+	if v.Nodes != nil {
+		for _, p := range v.Nodes.Problems {
+			if p.Kind == maelstrom.KindNemesis {
+				return p.Text
+			}
+		}
+	}
+	return ""
 }
 
 // withTraceback returns a problem's description, followed by the node's standard error.

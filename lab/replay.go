@@ -66,25 +66,32 @@ func (c *replayCmd) Run(ctx context.Context, s streams) error {
 	return err
 }
 
-// recording records the messages of a run of nodes. For a run of peers it does nothing.
-type recording struct{ recorder *replay.Recorder }
+// recording records the messages and the operations of a run of nodes. For a run of peers it does nothing.
+type recording struct {
+	recorder *replay.Recorder
+	nodes    *nodefleet.Fleet
+	dir      string
+}
 
 func record(f fleet.Fleet, dir string) recording {
 	nodes, ok := f.(*nodefleet.Fleet)
 	if !ok {
 		return recording{}
 	}
-	return recording{replay.Record(nodes.Frames(), dir)}
+	return recording{replay.Record(nodes.Frames(), dir), nodes, dir}
 }
 
-// end saves the messages if the run failed. The argument res is nil if the run could not be carried out.
+// end saves the operations, and the messages too if the run failed. The argument res is nil if the run could not be carried out.
 func (r recording) end(res *scenario.Result) error {
 	if r.recorder == nil {
 		return nil
 	}
 	defer r.recorder.Close()
-	if res == nil || !res.Verdict.Failed() {
+	if res == nil {
 		return nil
+	}
+	if err := r.nodes.Log().Write(r.dir, res.Began); err != nil || !res.Verdict.Failed() {
+		return err
 	}
 	at, _ := replay.FirstFailure(res)
 	return r.recorder.Keep(at)

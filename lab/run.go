@@ -26,6 +26,7 @@ type runCmd struct {
 	Seed   uint64         `default:"1" help:"Seed for random choices, such as which peers a step selects. With --engine sim, the seed determines the whole run."`
 	Seeds  *quantity.Span `help:"With --engine sim: run once for each seed in this range, such as 1..100. Only the folders of failed runs are kept." placeholder:"A..B"`
 	Out    string         `help:"The folder for the results. An earlier run in it is replaced. Default: a temporary folder." placeholder:"DIR"`
+	repeatFlags
 	nodeFlags
 	openFlag
 	dataFlag
@@ -40,9 +41,18 @@ type job struct {
 	quiet    bool   // only the outcome is told
 }
 
+// evidence is what a job leaves. The folder is nil if it was discarded.
+type evidence struct {
+	verdict *scenario.Verdict
+	folder  *report.Folder
+}
+
 // Run reads all the files before anything starts.
 func (c *runCmd) Run(ctx context.Context, s streams) error {
 	if err := c.checkNode(c.Engine); err != nil {
+		return misused(err)
+	}
+	if err := c.checkRepeat(); err != nil {
 		return misused(err)
 	}
 	all, err := c.load(s)
@@ -58,14 +68,21 @@ func (c *runCmd) Run(ctx context.Context, s streams) error {
 	if c.Image != docker.DefaultImage && c.Engine != "docker" {
 		return misused(errors.New("--image is for --engine docker: without it the peers are hearsay's own"))
 	}
+	if c.Repeat != nil {
+		return c.repeat(ctx, s, all)
+	}
 	jobs := c.jobs(all)
 	var bad []string
 	ran := 0 // to their end, or until they had failed
 	for _, j := range jobs {
-		v, err := c.carryOut(ctx, s, j)
+		e, err := c.carryOut(ctx, s, j)
 		if err != nil {
 			return err
 		}
+		if err := c.tell(s, e, j); err != nil {
+			return err
+		}
+		v := e.verdict
 		if !v.Interrupted || v.Failed() {
 			ran++
 		}
@@ -132,15 +149,7 @@ func (c *runCmd) jobs(all []*scenario.Scenario) (jobs []job) {
 	several := len(all) > 1 || seeds.First != seeds.Last
 	for _, sc := range all {
 		for seed := seeds.First; ; seed++ {
-			j := job{scenario: sc, seed: seed, out: c.Out, quiet: several || c.JSON}
-			if several && c.Out != "" {
-				name := folderName(sc)
-				if seeds.First != seeds.Last {
-					name += fmt.Sprintf("-%d", seed)
-				}
-				j.out = filepath.Join(c.Out, name)
-			}
-			jobs = append(jobs, j)
+			jobs = append(jobs, c.jobOf(sc, seed, several, seeds.First != seeds.Last))
 			if seed == seeds.Last {
 				break
 			}
@@ -149,22 +158,35 @@ func (c *runCmd) jobs(all []*scenario.Scenario) (jobs []job) {
 	return jobs
 }
 
-func (c *runCmd) carryOut(ctx context.Context, s streams, j job) (*scenario.Verdict, error) {
+// jobOf returns one run. If it is one of several, it gets a folder of its own under --out, whose name may need the seed.
+func (c *runCmd) jobOf(sc *scenario.Scenario, seed uint64, several, severalSeeds bool) job {
+	j := job{scenario: sc, seed: seed, out: c.Out, quiet: several || c.JSON}
+	if several && c.Out != "" {
+		name := folderName(sc)
+		if severalSeeds {
+			name += fmt.Sprintf("-%d", seed)
+		}
+		j.out = filepath.Join(c.Out, name)
+	}
+	return j
+}
+
+func (c *runCmd) carryOut(ctx context.Context, s streams, j job) (evidence, error) {
 	started := time.Now()
 	cfg := j.scenario.Engine(c.Engine, j.seed)
 	cfg.Image, cfg.Open = c.Image, c.Open
 	e, err := engine.New(ctx, c.withNode(cfg))
 	if err != nil {
-		return nil, misused(err)
+		return evidence{}, misused(err)
 	}
 	defer e.Close()
 	f := e.Fleet
 	if err := j.scenario.Can(f); err != nil {
-		return nil, misused(err)
+		return evidence{}, misused(err)
 	}
 	folder, err := j.folder()
 	if err != nil {
-		return nil, misused(fmt.Errorf("--out: %w", err))
+		return evidence{}, misused(fmt.Errorf("--out: %w", err))
 	}
 	how := scenario.Config{Seed: j.seed, Version: peer.Version(), Began: f.Now()}
 	if c.Engine == "docker" {
@@ -182,16 +204,16 @@ func (c *runCmd) carryOut(ctx context.Context, s streams, j job) (*scenario.Verd
 	unkept := messages.end(res)
 	if err != nil {
 		folder.Discard()
-		return nil, misused(err)
+		return evidence{}, misused(err)
 	}
-	if c.Seeds != nil && res.Verdict.OK {
+	if c.Seeds != nil && res.Verdict.OK || c.Repeat != nil && !res.Verdict.Failed() {
 		folder.Discard()
-		return &res.Verdict, c.tell(s, &res.Verdict, j, "")
+		return evidence{verdict: &res.Verdict}, nil
 	}
 	if err := errors.Join(unkept, folder.Save(res, c.command(j), started)); err != nil {
-		return nil, fmt.Errorf("the evidence: %w", err)
+		return evidence{}, fmt.Errorf("the evidence: %w", err)
 	}
-	return &res.Verdict, c.tell(s, &res.Verdict, j, folder.Dir)
+	return evidence{&res.Verdict, folder}, nil
 }
 
 func (j *job) folder() (*report.Folder, error) {
@@ -216,7 +238,11 @@ func (c *runCmd) command(j job) []string {
 	return append(command, c.nodeArgs()...)
 }
 
-func (c *runCmd) tell(s streams, v *scenario.Verdict, j job, dir string) error {
+func (c *runCmd) tell(s streams, e evidence, j job) error {
+	v, dir := e.verdict, ""
+	if e.folder != nil {
+		dir = e.folder.Dir
+	}
 	switch {
 	case c.JSON:
 		return json.NewEncoder(s.out).Encode(v)
@@ -227,6 +253,9 @@ func (c *runCmd) tell(s streams, v *scenario.Verdict, j job, dir string) error {
 		}
 		if died := v.Died(); died != "" {
 			_, _ = fmt.Fprintf(s.out, "      %s\n", died)
+		}
+		if missed := missedAim(v); missed != "" {
+			_, _ = fmt.Fprintf(s.out, "      %s\n", missed)
 		}
 	case j.quiet && v.Failed():
 		fmt.Fprintf(s.out, "FAIL  %s, seed %d: %s\n", v.Scenario, v.Seed, strings.Join(c.command(j), " "))

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"os"
 	"runtime"
+	"strings"
+	"unicode/utf16"
 	"unsafe"
 
 	"golang.org/x/sys/windows"
@@ -14,8 +16,8 @@ const attributeJobList = 0x0002000d
 
 // Start starts a program that is in the job from the moment it is created, which package exec cannot do. So no process escapes
 // the job, even if this process is killed during the call. The program does not receive Ctrl+C. The handles of its three
-// standard streams must be inheritable, as those from os.Pipe are.
-func (j *Job) Start(program, commandLine string, stdin, stdout, stderr *os.File) (*os.Process, error) {
+// standard streams must be inheritable, as those from os.Pipe are. env is its whole environment.
+func (j *Job) Start(program, commandLine string, env []string, stdin, stdout, stderr *os.File) (*os.Process, error) {
 	name, errName := windows.UTF16PtrFromString(program)
 	line, errLine := windows.UTF16PtrFromString(commandLine)
 	if err := errors.Join(errName, errLine); err != nil {
@@ -40,9 +42,10 @@ func (j *Job) Start(program, commandLine string, stdin, stdout, stderr *os.File)
 		ProcThreadAttributeList: attributes.List(),
 	}
 	startup.Cb = uint32(unsafe.Sizeof(*startup))
-	const flags = windows.EXTENDED_STARTUPINFO_PRESENT | windows.CREATE_NEW_PROCESS_GROUP
+	const flags = windows.EXTENDED_STARTUPINFO_PRESENT | windows.CREATE_NEW_PROCESS_GROUP | windows.CREATE_UNICODE_ENVIRONMENT
+	block := utf16.Encode([]rune(strings.Join(env, "\x00") + "\x00\x00"))
 	var created windows.ProcessInformation
-	if err := windows.CreateProcess(name, line, nil, nil, true, flags, nil, nil, &startup.StartupInfo, &created); err != nil {
+	if err := windows.CreateProcess(name, line, nil, nil, true, flags, &block[0], nil, &startup.StartupInfo, &created); err != nil {
 		return nil, &os.PathError{Op: "start", Path: program, Err: err}
 	}
 	defer closeHandles(created.Thread, created.Process) // the open handle prevents reuse of the process ID

@@ -86,6 +86,9 @@ func (s *Server) do(ctx context.Context, q FaultRequest) (*action, error) {
 	if err := f.Can(fleet.FaultKind(o.Fault)); err != nil {
 		return nil, err
 	}
+	if nodes, ok := f.(interface{ Aim(fleet.Order) fleet.Order }); ok {
+		o = nodes.Aim(o)
+	}
 	faults, err := o.Faults(fleet.All(f), rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())))
 	if err != nil {
 		return nil, Misused(err)

@@ -12,6 +12,14 @@ type NodeExample struct {
 	BeyondMaelstrom bool `json:"beyond_maelstrom,omitempty"`
 	// Operations are in the order in which they began.
 	Operations []NodeOperation `json:"operations"`
+	// Faults lists the faults that led to the anomaly, in the order in which they happened. Only lin-kv has them.
+	Faults []NodeFault `json:"faults,omitempty"`
+}
+
+// NodeFault is a change to the nodes or to their network.
+type NodeFault struct {
+	At   time.Time `json:"at"` // It is on the clock of Fleet.Now.
+	Text string    `json:"text"`
 }
 
 // NodeOperation is one request of a client, and its result.
@@ -26,7 +34,7 @@ type NodeOperation struct {
 	Began   time.Time   `json:"began"`
 	Ended   time.Time   `json:"ended"`
 	Outcome NodeOutcome `json:"outcome"`
-	// Culprit marks the operation that reveals the anomaly. A replay of the run opens at this operation.
+	// Culprit marks the operation that reveals the anomaly.
 	Culprit bool `json:"culprit,omitempty"`
 }
 

@@ -20,6 +20,9 @@ var colours = []color.Color{
 	color.RGBA{0xCC, 0x79, 0xA7, 255}, color.RGBA{0xE6, 0x9F, 0x00, 255}, color.RGBA{0x56, 0xB4, 0xE9, 255},
 }
 
+// dotColours are for scatter plots. They go from good to bad.
+var dotColours = []color.Color{colours[0], colours[4], colours[1]}
+
 // dashes and glyphs tell curves apart without colours.
 var (
 	dashes = [][]vg.Length{nil, {7, 3}, {2, 2.5}, {9, 3, 2, 3}}
@@ -31,6 +34,7 @@ var (
 	soft  = color.Gray{0x60}
 	grid  = color.Gray{0xE2}
 	band  = color.Gray{0xEF}
+	bad   = color.RGBA{0xC0, 0x1C, 0x28, 255}
 	faint = color.Gray{0x9A}
 )
 
@@ -45,13 +49,18 @@ func letters(size float64, colour color.Color) text.Style {
 	return text.Style{Color: colour, Font: font.From(font.Font{Typeface: "Liberation", Variant: "Sans"}, vg.Length(size)), Handler: plot.DefaultTextHandler}
 }
 
+func newLegend() plot.Legend {
+	legend := plot.NewLegend()
+	legend.Top, legend.Left, legend.TextStyle, legend.ThumbnailWidth, legend.Padding = true, true, letters(9.5, ink), 24, 2
+	return legend
+}
+
 // draw draws the picture, or reports that there is nothing to draw. From the top: title, subtitle, legend, what the upright axis
 // means, the names of the marks, the curves.
 func (c Chart) draw(to draw.Canvas) bool {
 	p := plot.New()
 	p.BackgroundColor = nil
-	legend := plot.NewLegend()
-	legend.Top, legend.Left, legend.TextStyle, legend.ThumbnailWidth, legend.Padding = true, true, letters(9.5, ink), 24, 2
+	legend := newLegend()
 	if !c.curves(p, &legend) {
 		return false
 	}
@@ -77,7 +86,9 @@ func (c Chart) draw(to draw.Canvas) bool {
 	down(title, c.Title)
 	down(letters(9.5, soft), c.Subtitle)
 	legend.Draw(to)
-	to.Max.Y -= legend.Rectangle(to).Size().Y + skip
+	shades := c.shadeLegend()
+	shades.Draw(draw.Crop(to, to.Size().X/2, 0, 0, 0))
+	to.Max.Y -= max(legend.Rectangle(to).Size().Y, shades.Rectangle(to).Size().Y) + skip
 	down(letters(9.5, ink), c.Y.Label)
 	c.finish(p, to)
 	return true
@@ -94,6 +105,14 @@ func (c Chart) curves(p *plot.Plot, legend *plot.Legend) (any bool) {
 			continue
 		}
 		any = true
+		if l.Scatter {
+			dots := &plotter.Scatter{XYs: xys, GlyphStyle: draw.GlyphStyle{Color: dotColours[i%len(dotColours)], Radius: 1.7, Shape: glyphs[i%len(glyphs)]}}
+			p.Add(dots)
+			large := *dots
+			large.Radius *= 2
+			legend.Add(l.Name, &large)
+			continue
+		}
 		line := &plotter.Line{XYs: xys, LineStyle: draw.LineStyle{Color: colours[i%len(colours)], Width: 1.8, Dashes: dashes[i%len(dashes)]}}
 		if l.Faint {
 			line.LineStyle = draw.LineStyle{Color: faint, Width: 1.3, Dashes: dashes[2]}
@@ -144,6 +163,7 @@ func (c Chart) finish(p *plot.Plot, to draw.Canvas) {
 			inside.Fill(vg.Rectangle{Min: vg.Point{X: max(x(m.At), inside.Min.X), Y: inside.Min.Y}, Max: vg.Point{X: min(x(m.Until), inside.Max.X), Y: inside.Max.Y}}.Path())
 		}
 	}
+	c.drawShades(&inside, x)
 	for _, t := range p.Y.Tick.Marker.Ticks(p.Y.Min, p.Y.Max) {
 		if at := y(t.Value); t.Label != "" && inside.ContainsY(at) {
 			inside.StrokeLine2(draw.LineStyle{Color: grid, Width: 0.6}, inside.Min.X, at, inside.Max.X, at)
@@ -151,9 +171,15 @@ func (c Chart) finish(p *plot.Plot, to draw.Canvas) {
 	}
 	p.Draw(to)
 	for i, m := range c.Marks {
+		stroke := draw.LineStyle{Color: soft, Width: 0.9, Dashes: []vg.Length{3, 3}}
+		s.Color = ink
+		if m.Bad {
+			stroke = draw.LineStyle{Color: bad, Width: 1.5}
+			s.Color = bad
+		}
 		for _, at := range []float64{m.At, max(m.At, m.Until)} {
 			if inside.ContainsX(x(at)) {
-				inside.StrokeLine2(draw.LineStyle{Color: soft, Width: 0.9, Dashes: []vg.Length{3, 3}}, x(at), inside.Min.Y, x(at), inside.Max.Y+2)
+				inside.StrokeLine2(stroke, x(at), inside.Min.Y, x(at), inside.Max.Y+2)
 			}
 		}
 		to.FillText(s, vg.Point{X: lefts[i], Y: inside.Max.Y + 4 + vg.Length(len(ends)-1-rows[i])*row}, m.Name)

@@ -28,12 +28,15 @@ type Line struct {
 	Step   bool // each value holds until the next
 	Dots   bool // mark each point: few were measured
 	Faint  bool // for what is there to compare with
+	// Scatter draws small dots and no line, for many points without an order.
+	Scatter bool
 }
 
 // Mark is something that happened: a line across the picture, or a band if it lasted.
 type Mark struct {
 	At, Until float64 // Until 0 is none
 	Name      string
+	Bad       bool // It is drawn in red.
 }
 
 type Axis struct {
@@ -58,6 +61,15 @@ type Chart struct {
 	X, Y     Axis
 	Lines    []Line
 	Marks    []Mark
+	Shades   []Shade
+	Wide     bool // It takes the whole width of a page.
+}
+
+func (c Chart) size() (w, h vg.Length) {
+	if c.Wide {
+		return 1.5 * width, 1.25 * height
+	}
+	return width, height
 }
 
 // The size of pictures: as wide as a page's text, with letters that can be read there.
@@ -80,7 +92,7 @@ func Write(dir string, charts ...Chart) (names []string, err error) {
 		if svg == nil {
 			continue
 		}
-		pixels := vgimg.NewWith(vgimg.UseWH(width, height), vgimg.UseDPI(dpi))
+		pixels := vgimg.NewWith(vgimg.UseWH(c.size()), vgimg.UseDPI(dpi))
 		var png bytes.Buffer
 		c.draw(draw.New(pixels))
 		if _, err := (vgimg.PngCanvas{Canvas: pixels}).WriteTo(&png); err != nil {
@@ -98,7 +110,7 @@ func Write(dir string, charts ...Chart) (names []string, err error) {
 
 // SVG is a picture as shapes, or nil if there is nothing to draw.
 func SVG(c Chart) ([]byte, error) {
-	shapes := vgsvg.New(width, height)
+	shapes := vgsvg.New(c.size())
 	if !c.draw(draw.New(shapes)) {
 		return nil, nil
 	}

@@ -21,6 +21,7 @@ type example struct {
 type exampleRow struct {
 	Client, Node, Began, Ended, Outcome, Text string
 	Culprit                                   bool
+	Fault                                     bool // The row is a fault, and has only Began and Text.
 }
 
 // examples returns the smallest examples of a failed run of nodes.
@@ -43,7 +44,14 @@ func describeExample(v *scenario.Verdict, e fleet.NodeExample) example {
 		words.Text = quantity.Plain(e.Text) + "."
 	}
 	seconds := func(at time.Time) string { return fmt.Sprintf("%.4f s", at.Sub(v.Nodes.Began).Seconds()) }
+	faultRow := func(f fleet.NodeFault) exampleRow {
+		return exampleRow{Began: seconds(f.At), Outcome: "fault", Text: quantity.Plain(f.Text), Fault: true}
+	}
+	faults := e.Faults
 	for _, op := range e.Operations {
+		for ; len(faults) > 0 && !faults[0].At.After(op.Began); faults = faults[1:] {
+			words.Rows = append(words.Rows, faultRow(faults[0]))
+		}
 		words.Rows = append(words.Rows, exampleRow{
 			Client:  quantity.Plain(op.Client),
 			Node:    quantity.Plain(op.Name),
@@ -53,6 +61,9 @@ func describeExample(v *scenario.Verdict, e fleet.NodeExample) example {
 			Text:    quantity.Plain(op.Text),
 			Culprit: op.Culprit,
 		})
+	}
+	for _, f := range faults {
+		words.Rows = append(words.Rows, faultRow(f))
 	}
 	return words
 }

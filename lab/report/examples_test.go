@@ -16,6 +16,7 @@ func runWithExample() *Data {
 	d.Verdict.Nodes.Began = began
 	d.Verdict.Nodes.Examples = []fleet.NodeExample{{
 		Anomaly: "stale-read", Text: "the read missed the write", BeyondMaelstrom: true,
+		Faults: []fleet.NodeFault{{At: at(5000), Text: "isolate n1"}},
 		Operations: []fleet.NodeOperation{
 			{Client: "c1", Name: "n0", Text: "write <b>", Began: at(1000), Ended: at(1002), Outcome: fleet.OutcomeUnknown},
 			{Client: "c12", Name: "n1", Text: "read\x1b[2J", Began: at(12003), Ended: at(12004), Outcome: fleet.OutcomeOK, Culprit: true},
@@ -30,7 +31,8 @@ func TestAFailedVerdictPrintsItsExamples(t *testing.T) {
 		"The smallest example of stale-read (Maelstrom lacks this rule, and may pass the node): the read missed the write.\n",
 		"  client node      began      ended  outcome  operation\n",
 		"  c1     n0     1.0000 s   1.0020 s  unknown  write <b>\n",
-		"> c12    n1    12.0030 s  12.0040 s  ok       read",
+		"                5.0000 s             fault    isolate n1\n" +
+			"> c12    n1    12.0030 s  12.0040 s  ok       read",
 	} {
 		if !strings.Contains(text, want) || strings.Contains(text, "\x1b") {
 			t.Errorf("want %q, and no escape, in\n%s", want, text)

@@ -104,7 +104,7 @@ func clean(dir string) error {
 		}
 	}
 	for _, name := range strings.Fields(`report.html verdict.json junit.xml scenario.yaml events.jsonl messages.csv deliveries.csv links.csv samples.csv
-		spans.json statuses.json run.json frames.jsonl frames.spool peers plots topology-before.svg topology-during.svg topology-after.svg`) {
+		operations.csv faults.csv spans.json statuses.json run.json frames.jsonl frames.spool peers plots topology-before.svg topology-during.svg topology-after.svg`) {
 		err = errors.Join(err, os.RemoveAll(filepath.Join(dir, name)))
 	}
 	return err

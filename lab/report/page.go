@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/lab/internal/oplog"
 	"hearsay/lab/plots"
 	"hearsay/lab/quantity"
 )
@@ -51,7 +52,11 @@ func Build(dir string) (*Data, error) {
 	if err != nil {
 		return nil, err
 	}
-	charts := pictures(d)
+	log, err := oplog.Read(dir, d.Began)
+	if err != nil {
+		return nil, err
+	}
+	charts := append(pictures(d), d.operationsPicture(log))
 	drawn, err := plots.Write(filepath.Join(dir, dirPlots), charts...)
 	if err != nil {
 		return nil, err
@@ -78,6 +83,7 @@ func (d *Data) page(w io.Writer, charts []plots.Chart) error {
 		Traffic         []bar
 		Figures         []quantity.Figure
 		Pictures        []template.HTML
+		Operations      []template.HTML
 		Views           []pair
 		Missed, Slowest []Message
 		AllMissed       int
@@ -105,8 +111,23 @@ func (d *Data) page(w io.Writer, charts []plots.Chart) error {
 		}
 	}
 	var err error
-	if v.Pictures, err = inlineAll(charts); err != nil {
+	wide, narrow := splitWide(charts)
+	if v.Operations, err = inlineAll(wide); err != nil {
+		return err
+	}
+	if v.Pictures, err = inlineAll(narrow); err != nil {
 		return err
 	}
 	return page.Execute(w, v)
+}
+
+func splitWide(charts []plots.Chart) (wide, narrow []plots.Chart) {
+	for _, c := range charts {
+		if c.Wide {
+			wide = append(wide, c)
+		} else {
+			narrow = append(narrow, c)
+		}
+	}
+	return wide, narrow
 }

@@ -133,7 +133,8 @@ func (d *Data) downUntil(m scenario.Mark) (until time.Duration) {
 	hit := strings.Split(strings.TrimPrefix(m.Text, m.Kind+" "), ",")
 	for _, number := range hit {
 		back := slices.IndexFunc(d.Peers, func(l watch.Life) bool {
-			return strconv.Itoa(l.Peer) == number && l.Run > 1 && d.Since(l.Started) >= m.At
+			named := strconv.Itoa(l.Peer) == number || d.Verdict.Nodes != nil && nodeWords{d.Verdict.Nodes}.Name(l.Peer) == number
+			return named && l.Run > 1 && d.Since(l.Started) >= m.At
 		})
 		if back < 0 {
 			return d.Lasted

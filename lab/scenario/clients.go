@@ -57,6 +57,12 @@ func (s *Scenario) checkWorkload(r *reader) {
 		if st.Kind == "send" && (!broadcast || s.hasClients()) {
 			r.fail(st.Line, "a send step needs the workload broadcast and a scenario without a clients step", "replace it with clients: {rate: 10/s, for: 20s}")
 		}
+		if clients, ok := st.action.(*clientsStep); ok && clients.burst > 0 && s.workload() != maelstrom.TxnRWRegister {
+			r.fail(st.Line, "only the workload txn-rw-register has bursts", "leave burst out")
+		}
+		if st.Kind == nemesisKind && (s.workload() != maelstrom.LinKV || s.Peers != maelstrom.NemesisNodes) {
+			r.fail(st.Line, "the nemesis aims at Raft on three nodes", "write peers: 3 and workload: lin-kv, or use isolate: busiest")
+		}
 	}
 	for _, e := range s.Expect {
 		ofClients := slices.Contains(clientClaims, e.Kind)
@@ -78,11 +84,15 @@ type clientsStep struct {
 	rate    quantity.Rate // the combined rate of all clients
 	lasts   time.Duration
 	perNode int // Zero selects the workload's default.
+	burst   int // Zero means no bursts.
 }
 
 func readClients(r *reader, n *yaml.Node, kind string) action {
 	s := &clientsStep{}
-	had := r.mapping(n, kind, fields{"rate": &s.rate, "for": &s.lasts, "per-node": whole{&s.perNode, 1, maelstrom.MaxClientsPerNode}})
+	had := r.mapping(n, kind, fields{
+		"rate": &s.rate, "for": &s.lasts,
+		"per-node": whole{&s.perNode, 1, maelstrom.MaxClientsPerNode}, "burst": whole{&s.burst, 2, maelstrom.MaxClientsPerNode},
+	})
 	switch {
 	case n.Kind != yaml.MappingNode:
 	case !had["rate"] || !had["for"]:
@@ -110,6 +120,7 @@ func (s *clientsStep) do(_ context.Context, r *run) error {
 	r.say("%s", s)
 	r.nodes.SetConsistency(r.sc.consistency)
 	r.nodes.RequireProgress(r.sc.progressWithin())
+	r.nodes.SetBurst(s.burst)
 	r.nodes.StartClients(s.rate.Gap(), s.lasts, s.perNode)
 	return nil
 }

@@ -3,6 +3,7 @@ package scenario
 import (
 	"fmt"
 	"io/fs"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -55,29 +56,47 @@ func TestChallengesFiveAndSixHaveTheNodesAndClientsOfFlyIO(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := fmt.Sprintf("%d %s %s", sc.Peers, sc.Workload, sc.consistency)
-		if clients := *sc.Steps[0].action.(*clientsStep); got != want || clients != (clientsStep{rate: 1000, lasts: 20 * time.Second, perNode: 2}) {
+		wantClients := clientsStep{rate: 1000, lasts: 20 * time.Second, perNode: 2}
+		if sc.Workload == "txn-rw-register" {
+			wantClients.burst = 16
+		}
+		if clients := *sc.Steps[0].action.(*clientsStep); got != want || clients != wantClients {
 			t.Errorf("%s has %s and %+v", name, got, clients)
 		}
 	}
 }
 
-func TestRaftCutsOffEachOfItsNodes(t *testing.T) {
-	source, err := fs.ReadFile(scenarios.Exercises, "exercises/raft.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	sc, err := Parse("raft", source)
-	if err != nil {
-		t.Fatal(err)
-	}
-	cuts := map[string]bool{}
-	for _, step := range sc.Steps {
-		if step.Kind == "isolate" {
-			cuts[step.String()] = true
+func TestOnlyRaftCrashRestartsNodes(t *testing.T) {
+	for name, wantCrashes := range map[string]bool{"raft": false, "raft-crash": true} {
+		source, err := fs.ReadFile(scenarios.Exercises, "exercises/"+name+".yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		sc, err := Parse(name, source)
+		if err != nil {
+			t.Fatal(err)
+		}
+		crashes := slices.ContainsFunc(sc.Steps, func(s Step) bool { return s.Kind == "kill" || strings.Contains(s.String(), "restart") })
+		if sc.Workload != "lin-kv" || crashes != wantCrashes || sc.progressWithin() == 0 {
+			t.Errorf("%s has the workload %s, crashes: %t, and %v for progress", name, sc.Workload, crashes, sc.progressWithin())
 		}
 	}
-	if sc.Workload != "lin-kv" || len(cuts) != sc.Peers || sc.progressWithin() == 0 {
-		t.Errorf("it has the workload %s, %d nodes, the cuts %v, and %v for progress", sc.Workload, sc.Peers, cuts, sc.progressWithin())
+}
+
+func TestAimedFaultsAreRefusedWhereTheyCannotWork(t *testing.T) {
+	const clients = "clients: {rate: 5/s, for: 1s}"
+	for _, c := range []struct{ head, steps, want string }{
+		{"peers: 3, workload: lin-kv", clients + ", nemesis: figure-9", "write it as one of stale-leader, "},
+		{"peers: 3, workload: lin-kv", "nemesis: figure-8, " + clients, "the nemesis needs clients"},
+		{"peers: 5, workload: lin-kv", clients + ", nemesis: figure-8", "on three nodes"},
+		{"peers: 3, workload: echo", clients + ", nemesis: figure-8", "workload: lin-kv"},
+		{"peers: 3, workload: echo", "clients: {rate: 5/s, for: 1s, burst: 4}", "only the workload txn-rw-register has bursts"},
+		{"peers: 3", "kill: busiest", "busiest is for nodes of your own"},
+	} {
+		_, err := Parse("s", []byte("{name: S, "+c.head+", steps: ["+c.steps+"], expect: [wrong: 0]}"))
+		if err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s, %s: want %q, got %v", c.head, c.steps, c.want, err)
+		}
 	}
 }
 

@@ -41,7 +41,10 @@ type nodeFleet interface {
 	StopPolling()
 	SetConsistency(maelstrom.Consistency)
 	RequireProgress(within time.Duration)
+	SetBurst(size int)
 	StartClients(gap, lasts time.Duration, perNode int)
+	Nemesis(context.Context, maelstrom.NemesisFault) error
+	Aim(fleet.Order) fleet.Order
 	AwaitClients(context.Context) error
 	ReadAll(context.Context) error
 	Conclude(context.Context)

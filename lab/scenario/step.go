@@ -21,7 +21,7 @@ var stepReaders = map[string]func(r *reader, n *yaml.Node, kind string) action{
 	"restart": readRestart, "scale": readScale, "churn": readChurn,
 	"partition": readPartition, "isolate": ofPeers(""), "delay": readDelay, "loss": readLoss, "heal": readHeal,
 	broadcastKind: readBroadcast, readKind: readRead, fleet.Blackout: readBlackout, clientsKind: readClients,
-	workKind: readWork,
+	workKind: readWork, nemesisKind: readNemesis,
 }
 
 type sleepStep struct{ d time.Duration }

@@ -162,7 +162,7 @@ func (s *faultStep) check(c *checker) {
 }
 
 func (s *faultStep) do(ctx context.Context, r *run) error {
-	faults, err := s.Faults(r.fleet.Peers(), r.rng)
+	faults, err := r.aim(s.Order).Faults(r.fleet.Peers(), r.rng)
 	if err != nil {
 		return err
 	}
@@ -190,6 +190,14 @@ func (s *faultStep) do(ctx context.Context, r *run) error {
 		}
 		return nil
 	})
+}
+
+// aim resolves the selector busiest, which only a user's own nodes have.
+func (r *run) aim(o fleet.Order) fleet.Order {
+	if r.nodes == nil {
+		return o
+	}
+	return r.nodes.Aim(o)
 }
 
 // roll restarts peers one after another. Its mark ends before the last wait, or the mesh would always be whole at that end.
@@ -248,7 +256,7 @@ func (s *churnStep) needs() []fleet.FaultKind { return []fleet.FaultKind{fleet.K
 func (s *churnStep) check(c *checker)         { c.exist(string(s.peers)) }
 
 func (s *churnStep) do(ctx context.Context, r *run) error {
-	picked, err := fleet.Select(string(fleet.Kill), r.fleet.Peers(), string(s.peers), r.rng)
+	picked, err := fleet.Select(string(fleet.Kill), r.fleet.Peers(), r.aim(fleet.Order{Peers: string(s.peers)}).Peers, r.rng)
 	if err != nil {
 		return err
 	}
@@ -285,6 +293,12 @@ func (r *reader) peers(n *yaml.Node, what string) peers {
 		known := rest == "" && (slices.Contains([]string{"root", "any", "half", "all", "dead"}, first) || numberOf(first) > 0)
 		if maelstrom.Number(first) > 0 && !r.nodes {
 			known = false
+		}
+		if first == maelstrom.Busiest && rest == "" {
+			if !r.nodes {
+				r.fail(n.Line, "busiest is for nodes of your own", "name their workload, or write root")
+			}
+			continue
 		}
 		if !known && (first != "random" || numberOf(rest) == 0) {
 			r.fail(n.Line, fmt.Sprintf("%q is no peer", word), "%s", peersHelp)

@@ -4,6 +4,7 @@
 //	model.go    the register as Porcupine sees it
 //	search.go   the search for an order of one history, and its bounds
 //	shrink.go   the smallest set of operations that no order explains
+//	context.go  the writes that a reader needs beside that set
 package linear
 
 import (
@@ -76,6 +77,10 @@ type Result struct {
 	// Core is a counterexample: the ascending indexes of operations that have no valid order, whatever the other
 	// operations did. It is nil unless Verdict is NotLinearizable.
 	Core []int
+	// Culprit is the index of the operation in Core that reveals the violation.
+	Culprit int
+	// Example lists Core, and the writes that make each of its operations but Culprit lawful.
+	Example []int
 	// NeedsMissing is true if the history would be linearizable without the reads that found no key. It is set only
 	// together with Core.
 	NeedsMissing bool
@@ -93,6 +98,8 @@ func Check(ctx context.Context, histories [][]Op, limit time.Duration) []Result 
 		result.Verdict = search(ctx, histories[i], keepAll(histories[i]))
 		if result.Verdict == NotLinearizable {
 			result.Core, result.NeedsMissing = shrink(ctx, histories[i])
+			result.Culprit = culpritOf(histories[i], result.Core)
+			result.Example = exampleOf(ctx, histories[i], result.Core, result.Culprit)
 			wrong++
 		}
 	}

@@ -63,6 +63,7 @@ type request struct {
 	call      call       // It is zero unless the workload has a history.
 	id        int        // increases with each request, across all clients
 	operation bool       // false for init, topology and the lab's own reads
+	rejected  bool       // It was answered with a definite error.
 	at        time.Time
 	since     time.Time                      // When the request was sent, by Cluster.awake, a clock that excludes stalls of the host.
 	lines     int                            // how many lines the node had written when the request was sent
@@ -229,6 +230,7 @@ func (c *Cluster) answered(from *node, l *Line) bool {
 		c.abandon(n, notFlushed(r.Type))
 	case l.kind == "error":
 		code, _ := integer(l.body["code"]) // the default code 0 is an indefinite error
+		r.rejected = definite(code)
 		if r.value != nil {
 			r.value.void = definite(code)
 			c.report.Refused++
@@ -253,6 +255,7 @@ func (c *Cluster) answered(from *node, l *Line) bool {
 
 func (c *Cluster) succeed(n *node, r *request, l *Line) {
 	c.tally(r.Type).succeeded = true
+	c.logRequest(r, fleet.OutcomeOK)
 	if r.operation {
 		c.report.Succeeded++
 	}
@@ -310,6 +313,11 @@ func (c *Cluster) retryRead(n *node, p problem) {
 
 // refuse ends a request without an acknowledgement.
 func (c *Cluster) refuse(n *node, r *request, why error) {
+	outcome := fleet.OutcomeUnknown
+	if r.rejected {
+		outcome = fleet.OutcomeFailed
+	}
+	c.logRequest(r, outcome)
 	switch {
 	case r.op != nil:
 		r.op.completed = c.Now()
@@ -371,11 +379,11 @@ func (c *Cluster) expire(n *node) {
 
 // ReadAll requests a new read of each node. Busy returns false once the reads have finished.
 func (c *Cluster) ReadAll() {
-	if !c.spec.finalReads {
-		return
-	}
 	if c.driver != nil {
 		_, c.finishing = c.driver.(finisher)
+		return
+	}
+	if !c.spec.finalReads {
 		return
 	}
 	c.finalAfter = c.lastID

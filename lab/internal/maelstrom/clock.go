@@ -26,6 +26,7 @@ func (c *Cluster) Advance(wall time.Time) {
 		return
 	}
 	c.clock.now = c.clock.now.Add(time.Duration(float64(passed) * c.clock.pace.Speed))
+	c.act()
 	for len(c.network.flying) > 0 && !c.network.flying[0].due.After(c.Now()) {
 		c.Step()
 	}

@@ -13,7 +13,9 @@
 //	answers.go, counter.go               the judges of echo, unique-ids and g-counter
 //	kafka*.go, txn*.go, cycle.go         the clients and judges of kafka and txn-rw-register
 //	gset.go, pncounter.go                the clients and judges of g-set and pn-counter
-//	linkv.go, linkv_judge.go             the clients and the judge of lin-kv
+//	linkv*.go, progress.go               the clients and the judge of lin-kv
+//	nemesis*.go, gates.go, traffic.go    faults that aim at Raft's leaders and elections
+//	chronicle.go                         the record of all operations and faults
 //	keys.go, final.go, findings.go       code that workloads share: key selection, final reads and anomaly counts
 //	problems.go, crash.go                the messages about misbehaving nodes
 //	loss.go, silence.go                  examples for a lost broadcast, and for a node that stops responding
@@ -82,6 +84,9 @@ type Cluster struct {
 	services  []*service
 	envelopes int // the number of messages that the lab has written
 	report    fleet.NodeReport
+	chronicle chronicle
+	roles     roles
+	nemesis   nemesis
 
 	// These fields hold the clients' state.
 	polling          bool // the lab sends reads of its own
@@ -113,6 +118,7 @@ type node struct {
 	fleet.Peer
 	client
 	port
+	sender   sender
 	holdings []holding           // The state of each broadcast value at this node. It is indexed like Cluster.values, but may be shorter.
 	links    map[int]string      // the IDs of the reachable neighbors, by node number
 	spans    *tracepb.ScopeSpans // this node's entry in Cluster.spans, or nil
@@ -129,6 +135,7 @@ func New(now time.Time, workload Workload, topology Topology, seed uint64, shell
 		spec:  workload.spec(),
 		shell: shell, tap: tap, workload: workload, topology: topology, rng: rand.New(rand.NewPCG(seed, 0)),
 		clock:     clock{wall: now, now: now, pace: fleet.Pace{Speed: 1}},
+		network:   network{gates: map[link]gate{}, held: map[link][]*flight{}},
 		services:  newServices(seed),
 		report:    fleet.NodeReport{Workload: string(workload), Topology: string(topology), Types: map[string]int{}},
 		polling:   true,
@@ -206,7 +213,8 @@ func (c *Cluster) Do(f fleet.Fault) {
 	c.shell.Queue(did)
 	c.network.faults = c.network.faults.With(f)
 	c.restartProgress()
-	if len(c.nodes) == 0 {
+	isFirstStart := len(c.nodes) == 0
+	if isFirstStart {
 		c.nodes = make([]*node, len(f.Peers))
 		c.addSessions(1)
 	}
@@ -227,6 +235,13 @@ func (c *Cluster) Do(f fleet.Fault) {
 			c.release(n)
 		}
 	}
+	switch {
+	case isFirstStart:
+	case f.Kind == fleet.Start:
+		c.logFault(did.Reason, f.Peers)
+	default:
+		c.logFault(did.Reason, nil)
+	}
 	c.relink()
 }
 
@@ -237,7 +252,7 @@ func (c *Cluster) start(number int) {
 		c.counter.restarted = c.counter.sum > 0
 	}
 	id := fmt.Sprintf("%04x%0*x", number, wire.IDLen-4, run)
-	n := &node{links: map[int]string{}, glimpses: map[string]glimpse{}}
+	n := &node{sender: newSender(), links: map[int]string{}, glimpses: map[string]glimpse{}}
 	n.Peer = fleet.Peer{Number: number, Name: Name(number), ID: id, Run: run, Alive: true, Started: c.Now(), Rootless: true}
 	c.nodes[number-1] = n
 	c.emit(n, fleet.Event{Kind: fleet.Started, Far: id})
@@ -310,7 +325,7 @@ func (c *Cluster) relink() {
 	for _, n := range c.nodes {
 		for _, number := range c.topology.neighbors(n.Number, len(c.nodes)) {
 			far := c.nodes[number-1]
-			passable := far.Alive && !c.network.faults.Apart(n.Number, number)
+			passable := far.Alive && c.connected(n.Number, number)
 			id, linked := n.links[number]
 			switch {
 			case !n.Alive:

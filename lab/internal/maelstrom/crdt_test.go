@@ -213,12 +213,16 @@ func TestARunEndsAlthoughANodeIsDownOrPaused(t *testing.T) {
 			s := newStage(t, w)
 			correct := correctNodes(w)
 			due := every(400)
+			var notes []string
+			if w == TxnRWRegister {
+				notes = []string{"isolation"}
+			}
 			s.play(func(requests []*asked) {
 				if s.nodes[1].running() && due() {
 					s.Do(fleet.Of(kind, 2))
 				}
 				correct(slices.DeleteFunc(requests, func(q *asked) bool { return !s.nodes[q.node-1].running() }))
-			}).wantPass()
+			}).wantPass(notes...)
 		}
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"hearsay/lab/fleet"
 )
 
 // Some workloads are checked against their history, as in Jepsen: the list of all client operations with their times
@@ -121,6 +123,7 @@ func (c *Cluster) callAnswered(n *node, r *request, l *Line) {
 		return
 	}
 	c.tally(r.Type).succeeded = true
+	c.logRequest(r, fleet.OutcomeOK)
 	calls := r.op.calls
 	if r.call.then != nil {
 		r.call.then()
@@ -135,7 +138,8 @@ func (c *Cluster) callAnswered(n *node, r *request, l *Line) {
 func (c *Cluster) callRejected(n *node, r *request, l *Line) {
 	code, _ := integer(l.body["code"]) // The default code 0 is an indefinite error.
 	r.op.code = code
-	if definite(code) {
+	r.rejected = definite(code)
+	if r.rejected {
 		r.op.outcome = outcomeFailed
 	}
 	p := rejected(r.Type, code, l.body.text("text"), c.chooseWorkload())
@@ -147,6 +151,7 @@ func (c *Cluster) callRejected(n *node, r *request, l *Line) {
 		return
 	}
 	p.at = r.at
+	c.logRequest(r, fleet.OutcomeOK)
 	c.tally(r.Type).noteFailure(n, p)
 	c.tally(r.Type).normalError = true
 	c.complete(r.op)

@@ -27,6 +27,11 @@ type linKVStore struct {
 	c       *Cluster
 	keys    []*register
 	current map[int]*register // The key that each group of clients uses now.
+	// lastChange is when the newest acknowledged write or cas began.
+	lastChange time.Time
+
+	finals     []*sweep
+	finalUntil time.Time // The deadline of the final reads, by the clock Cluster.awake. It is zero until they begin.
 }
 
 // register is one key and its history.
@@ -36,11 +41,13 @@ type register struct {
 	// checked lists the operations that Cluster.Histories has passed to the linearizability checker, in the same order.
 	// The checker's results are indexes into this list.
 	checked []*registerOp
+	readAt  []*node // The runs of nodes at which a sweep has read the key.
 }
 
 // registerOp is a read, a write or a cas. The fields from and to are those of linear.Op.
 type registerOp struct {
 	*operation
+	register *register
 	kind     linear.Kind
 	from, to int
 	foreign  string // The JSON that a read returned, if that is not a value which any client writes.
@@ -69,13 +76,28 @@ func (k *linKVStore) operate(s *session) {
 		op.from = rng.IntN(linear.Values)
 		op.to = rng.IntN(linear.Values)
 	}
+	k.send(r, op)
+}
+
+// send adds an operation to a key's history, and sends its request.
+func (k *linKVStore) send(r *register, op *registerOp) *registerOp {
+	op.register = r
 	r.ops = append(r.ops, op)
 	request := op.request(r.key)
 	if op.changes() {
-		request.then = func() { k.c.noteProgress(op.operation) }
+		request.then = func() {
+			k.lastChange = later(k.lastChange, op.invoked)
+			k.c.noteProgress(op.operation)
+		}
 	}
 	k.c.call(op.operation, request)
+	return op
 }
+
+func (op *registerOp) underWay() bool { return op.completed.IsZero() }
+
+// changed reports whether the operation is a write or a cas that was acknowledged.
+func (op *registerOp) changed() bool { return op.changes() && op.outcome == outcomeOK }
 
 // changes reports whether the operation is a write or a cas.
 func (op *registerOp) changes() bool { return op.kind != linear.Read }
@@ -85,9 +107,13 @@ func (k *linKVStore) registerOf(group int) *register {
 	if r := k.current[group]; r != nil && !r.isFull() {
 		return r
 	}
+	k.current[group] = k.newRegister()
+	return k.current[group]
+}
+
+func (k *linKVStore) newRegister() *register {
 	r := &register{key: len(k.keys)}
 	k.keys = append(k.keys, r)
-	k.current[group] = r
 	return r
 }
 

@@ -172,7 +172,11 @@ func TestAWrongStoreFailsWithItsAnomaly(t *testing.T) {
 // seconds of its request and its answer.
 func judgeRegister(t *testing.T, lines ...string) fleet.NodeExample {
 	t.Helper()
-	r := runningFor(t, LinKV)
+	return judgeRegisterAt(t, runningFor(t, LinKV), lines...)
+}
+
+func judgeRegisterAt(t *testing.T, r *rig, lines ...string) fleet.NodeExample {
+	t.Helper()
 	r.countOperation()
 	key := r.driver.(*linKVStore).registerOf(0)
 	for _, line := range lines {
@@ -216,6 +220,11 @@ func TestAnExampleHasTheCoreAndTheWriteThatItsCulpritSaw(t *testing.T) {
 			anomalyStaleRead, "answer with error 22", "write 3, write 1, >cas 3 to 2",
 		},
 		{
+			// Without the writes of 0 and of 3, both cas operations would look wrong too.
+			[]string{"c1 write 0 0 0 1", "c1 write 0 4 2 3", "c1 write 0 0 4 5", "c1 cas 0 1 6 7", "c1 write 0 3 8 9", "c1 cas 3 2 10 11", "c2 read 1 0 12 13"},
+			anomalyStaleRead, `got the answer to "cas 3 to 2"`, "write 0, cas 0 to 1, write 3, cas 3 to 2, >read → 1",
+		},
+		{
 			[]string{"c1 write 0 1 0 9", "c2 write 0 2 0 9", "c3 read 1 0 1 2", "c3 read 2 0 3 4", "c3 read 1 0 5 6"},
 			anomalyNotLinearizable, "c3 read 1 for key 0, and no order", "write 1, write 2, read → 1, read → 2, >read → 1",
 		},
@@ -224,6 +233,28 @@ func TestAnExampleHasTheCoreAndTheWriteThatItsCulpritSaw(t *testing.T) {
 		operations := quantity.Join(e.Operations, ", ", func(op fleet.NodeOperation) string { return map[bool]string{true: ">"}[op.Culprit] + op.Text })
 		if e.Anomaly != c.anomaly || !strings.Contains(e.Text, c.text) || operations != c.operations {
 			t.Errorf("%s: %s: %s", e.Anomaly, e.Text, operations)
+		}
+	}
+}
+
+func TestAnOldValueIsExplainedByTheFaultsAndTheLaterOperations(t *testing.T) {
+	twoWrites := []string{"c1 write 0 1 0 1", "c1 write 0 2 2 3"}
+	for _, c := range []struct {
+		isolated        int // All operations are at node 1.
+		history         []string
+		anomaly, advice string
+	}{
+		{1, append(twoWrites, "c2 read 1 0 6 7"), anomalyStaleRead, "could not reach a majority; " + adviceReads},
+		{2, append(twoWrites, "c2 read 1 0 6 7", "c2 read 2 0 8 9"), anomalyStaleRead, "after a partition; " + adviceReads},
+		{2, append(twoWrites, "c2 read 1 0 6 7", "c2 read 1 0 8 9"), anomalyLostWrite, "the write of 2 was lost; this came after a partition; " + adviceGeneral},
+		{2, []string{"c1 write 0 1 0 1", "c1 write 0 2 2 20", "c2 read 2 0 3 4", "c2 read 1 0 6 7"}, anomalyRevivedWrite, "an older write came back"},
+	} {
+		r := runningFor(t, LinKV)
+		r.Do(fleet.Of(fleet.Isolate, c.isolated))
+		r.chronicle.faults[0].At = r.Now().Add(5 * time.Second)
+		e := judgeRegisterAt(t, r, c.history...)
+		if e.Anomaly != c.anomaly || !strings.Contains(e.Text, c.advice) || len(e.Faults) != 1 {
+			t.Errorf("%q: %+v", c.history, e)
 		}
 	}
 }

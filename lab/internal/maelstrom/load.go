@@ -26,7 +26,8 @@ type load struct {
 	rng       *rand.Rand
 	gap       time.Duration // the mean time between operations
 	next, end time.Time
-	turn      int // The index of the client whose turn is next.
+	paused    bool // The nemesis keeps the clients from starting operations.
+	turn      int  // The index of the client whose turn is next.
 }
 
 // StopPolling stops the lab's periodic reads of the nodes. Such reads would cause extra messages between nodes. They
@@ -43,11 +44,13 @@ func (c *Cluster) StartClients(gap, lasts time.Duration, perNode int) {
 	c.load.end = c.Now().Add(lasts)
 }
 
-func (c *Cluster) loading() bool { return c.Now().Before(c.load.end) || c.awaitsProgress() }
+func (c *Cluster) loading() bool {
+	return c.Now().Before(c.load.end) || c.awaitsProgress() || c.nemesis.round != nil
+}
 
 // freeSession is the next client that can start an operation, or nil.
 func (c *Cluster) freeSession() *session {
-	if !c.loading() {
+	if !c.loading() || c.load.paused {
 		return nil
 	}
 	for i := range c.sessions {

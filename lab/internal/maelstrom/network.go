@@ -55,6 +55,8 @@ type network struct {
 
 	faults fleet.Network
 	flying flights
+	gates  map[link]gate      // The links that the nemesis has cut or holds.
+	held   map[link][]*flight // The messages that wait at those links.
 	// The arrival time, before any injected delay, of the last message sent while the network was paused or slowed.
 	lastSlow  time.Time
 	stormedAt time.Time // when a storm was last seen, by the wall clock
@@ -128,7 +130,7 @@ func (c *Cluster) route(n *node, l *Line) {
 func (c *Cluster) admit(n *node, l *Line) bool {
 	n.lines++
 	// Retries across a partition reach no node, so they cannot cause a storm at any rate.
-	if to := c.named(l.dest); to != nil && l.flaw == nil && c.network.faults.Apart(n.Number, to.Number) {
+	if to := c.named(l.dest); to != nil && l.flaw == nil && c.drops(link{n.Number, to.Number}) {
 		return true
 	}
 	n.debt = max(0, n.debt-stormRate*c.clock.wall.Sub(n.debtAt).Seconds())
@@ -209,6 +211,9 @@ func (c *Cluster) send(from *node, to int, l *Line) {
 		m.carries = from.load(c.valuesIn(m.kind, l.found))
 		c.countFruitless(from, l)
 	}
+	if !m.ofService() && m.src != m.to {
+		c.observe(m, l)
+	}
 	c.launch(m, l.rawBody)
 	// The sender may wait for a reply before it answers init or topology, so let it receive messages now.
 	if !from.open {
@@ -276,19 +281,27 @@ func (c *Cluster) Step() bool {
 	m := heap.Pop(&c.network.flying).(*flight)
 	m.from.flyingBytes -= m.size()
 	c.clock.now = later(c.Now(), m.due)
+	c.arrive(m)
+	return true
+}
+
+// arrive handles a message that has reached the end of its link.
+func (c *Cluster) arrive(m *flight) {
 	switch {
 	case m.lost:
 		c.drop(m, "the lab injected message loss")
 	case m.request != nil:
 		c.tap.Arrived(m.number, m.to, c.Now())
 		c.serve(m)
-	case !m.ofService() && c.network.faults.Apart(m.src, m.to):
+	case !m.ofService() && c.drops(m.link()):
 		c.nodes[m.to-1].cutOff = true
 		c.drop(m, "the network is cut")
+	case c.network.gates[m.link()] == gateHeld:
+		m.from.flyingBytes += m.size()
+		c.network.held[m.link()] = append(c.network.held[m.link()], m)
 	default:
 		c.deliver(m)
 	}
-	return true
 }
 
 func (c *Cluster) deliver(m *flight) {

@@ -15,10 +15,11 @@ import (
 
 // problem describes a node's misbehavior. Its text is a sentence without a subject, and the node's name is put in front.
 type problem struct {
-	kind string
-	text string
-	note bool      // the problem is only a note: the run continues and may pass
-	at   time.Time // when it began; the zero time is now
+	kind  string
+	text  string
+	note  bool      // the problem is only a note: the run continues and may pass
+	ofRun bool      // The problem concerns no single node, and its text has a subject.
+	at    time.Time // when it began; the zero time is now
 
 	stderr []string // the last lines of a node that has ended
 }
@@ -42,7 +43,17 @@ const (
 	againstStorms = "pass on only new values, do not answer replies, and wait between retries"
 )
 
-func (p problem) of(n *node) error { return errors.New(n.Name + " " + p.text) }
+func (p problem) of(n *node) error {
+	if p.ofRun {
+		return errors.New(p.text)
+	}
+	return errors.New(n.Name + " " + p.text)
+}
+
+// noteRun adds a note about the whole run. Its text is a whole sentence. The report files it under the first node.
+func (c *Cluster) noteRun(kind, text string) {
+	c.complain(c.nodes[0], problem{kind: kind, note: true, ofRun: true, text: text})
+}
 
 // complain records that node n has misbehaved. It counts every occurrence, but emits an event only for the first
 // problem of each kind since the node's last start.

@@ -89,7 +89,9 @@ type registers struct {
 	history  []*txn
 	writes   int      // How many writes there have been.
 	writers  [][]*txn // The transaction that writes the value v to the key k is writers[k][v-1].
+	bursts   bursts
 	findings findings
+	onlyNull bool // No read has returned a value. The judge sets it.
 
 	finals     finalReads
 	finalUntil time.Time     // The deadline of the final reads, by the clock Cluster.awake. It is zero until they begin.
@@ -109,6 +111,7 @@ func (r *registers) operate(s *session) {
 		steps[i] = r.nextWrite()
 	}
 	r.run(r.c.begin(s), steps, nil)
+	r.burstIfDue()
 }
 
 func (r *registers) nextWrite() step {
@@ -193,12 +196,21 @@ func (t *txn) valueText(s step) string {
 
 func (t *txn) describe() fleet.NodeOperation {
 	var parts []string
-	for _, s := range t.steps {
-		if s.write {
-			parts = append(parts, fmt.Sprintf("write key %d = %d", s.key, s.value))
-		} else {
-			parts = append(parts, fmt.Sprintf("read key %d → %s", s.key, t.valueText(s)))
+	for rest := t.steps; len(rest) > 0; {
+		s := rest[0]
+		same := 1
+		for same < len(rest) && rest[same] == s {
+			same++
 		}
+		rest = rest[same:]
+		part := fmt.Sprintf("read key %d → %s", s.key, t.valueText(s))
+		if s.write {
+			part = fmt.Sprintf("write key %d = %d", s.key, s.value)
+		}
+		if same > 1 {
+			part += fmt.Sprintf(" (%d times)", same)
+		}
+		parts = append(parts, part)
 	}
 	text := strings.Join(parts, ", ")
 	if t.final {

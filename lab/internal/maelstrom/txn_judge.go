@@ -50,15 +50,22 @@ func (r *registers) judge() {
 	if !r.judgeCycle(anomalyG0, dependencies) && committed {
 		r.judgeCycle(anomalyG1c, dependencies)
 	}
+	r.onlyNull = r.readsOnlyNull()
 	r.judgeFinalReads()
+	r.noteIsolation()
+	if !r.onlyNull {
+		r.noteOwnWrites()
+	}
 	r.c.reportFindings(r.findings)
 }
 
 func (s step) hasSameKey(other step) bool { return s.key == other.key }
 
 // lastWrite is the value that a transaction leaves in a key, or nullValue if it does not write the key.
-func (t *txn) lastWrite(key int) int {
-	for _, s := range slices.Backward(t.steps) {
+func (t *txn) lastWrite(key int) int { return lastWrite(t.steps, key) }
+
+func lastWrite(steps []step, key int) int {
+	for _, s := range slices.Backward(steps) {
 		if s.write && s.key == key {
 			return s.value
 		}
@@ -181,6 +188,12 @@ func (r *registers) judgeNull(read *txn, key int) {
 	anomaly, why := anomalyUnreplicated, r.c.whyNotShared(n, "write")
 	if proof.node == n.Number {
 		anomaly, why = anomalyLostWrite, whyForgotten(n, "write")
+	}
+	if r.onlyNull {
+		if proof.node != n.Number {
+			return // Replication is not the cause, and the node that took the write shows that better.
+		}
+		why = "every read of the run returned null; store each write, and put the values into the read steps of the answer"
 	}
 	r.findings.add(anomaly, func() fleet.NodeExample {
 		text := fmt.Sprintf("%s reads null from key %d in the end, although %s had acknowledged a write of it: %s", n.Name, key, Name(proof.node), why)

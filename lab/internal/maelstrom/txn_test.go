@@ -3,8 +3,10 @@ package maelstrom
 import (
 	"encoding/json"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"testing"
+	"time"
 
 	"hearsay/lab/fleet"
 )
@@ -39,7 +41,7 @@ func (db table) handle(q *asked) {
 
 // interleave runs transactions without isolation: each makes its first step, then each its second, and so on.
 func (db table) interleave(requests []*asked) {
-	for i := range maxSteps {
+	for i := range burstReads + 3 {
 		for _, q := range requests {
 			if i < len(q.Body.Txn) {
 				db.step(q, i)
@@ -105,7 +107,7 @@ func TestSerialTransactionsPass(t *testing.T) {
 	db := table{}
 	s := newStage(t, TxnRWRegister).load(1000, oneByOne(db.handle))
 	operations := s.Report().Operations
-	s.conclude(oneByOne(db.handle)).wantPass()
+	s.conclude(oneByOne(db.handle)).wantPass("isolation")
 	if r := s.Report(); r.Operations != operations || r.Succeeded != operations || len(db) < 50 {
 		t.Errorf("the final reads must not count among the %d operations: %+v", operations, r)
 	}
@@ -122,17 +124,17 @@ func TestStaleReadsAndLostUpdatesPassAndDivergenceIsNoted(t *testing.T) {
 			}
 		}
 	}
-	s.conclude(p).wantPass("diverged")
+	s.conclude(p).wantPass("diverged", "isolation")
 }
 
 func TestATransactionWithAnUnknownResultMayBeRead(t *testing.T) {
-	newStage(t, TxnRWRegister).play(table{}.abortSome(13)).wantPass("txn-error")
+	newStage(t, TxnRWRegister).play(table{}.abortSome(13)).wantPass("txn-error", "isolation")
 }
 
 func TestAWriteNeedNotCrossACutThatRemains(t *testing.T) {
 	s := newStage(t, TxnRWRegister)
 	s.Do(fleet.Of(fleet.Isolate, 2))
-	s.play(eachOnItsOwn()).wantPass()
+	s.play(eachOnItsOwn()).wantPass("isolation")
 }
 
 func TestANodeThatNeverReplicatesFailsARunOfAnyLength(t *testing.T) {
@@ -279,5 +281,55 @@ func TestKeysFollowMaelstromsDistribution(t *testing.T) {
 	}
 	if slots[0] == 0 || slots[0] > 30 || slots[8] < 2400 || slots[9] < 4900 || slots[9] > 5350 {
 		t.Errorf("each slot must be twice as likely as the one before: %v", slots)
+	}
+}
+
+// inBursts plays a run at so low a rate that only the transactions of a burst overlap.
+func inBursts(t *testing.T, size int, p program) *stage {
+	s := newStage(t, TxnRWRegister)
+	s.SetBurst(size)
+	s.StartClients(5*time.Millisecond, 15*time.Second, 1)
+	s.work(p)
+	return s.conclude(p)
+}
+
+func TestBurstsTestIsolationAndKeepTheRate(t *testing.T) {
+	serial := inBursts(t, 16, oneByOne(table{}.handle))
+	serial.wantPass()
+	if r := serial.Report(); r.Operations < r.Planned*9/10 || r.Operations > r.Planned*11/10 {
+		t.Errorf("%d operations, and %d were planned", r.Operations, r.Planned)
+	}
+	inBursts(t, 0, oneByOne(table{}.handle)).wantPass("isolation")
+	if r := inBursts(t, 16, table{}.interleave).Report(); r.Wrong == 0 || r.Examples[0].Anomaly != anomalyG1b {
+		t.Errorf("want G1b, got %+v", r.Examples)
+	}
+}
+
+func TestATransactionThatMissesItsOwnWritePassesWithANote(t *testing.T) {
+	db := table{}
+	s := newStage(t, TxnRWRegister).play(oneByOne(func(q *asked) {
+		for _, writes := range []bool{false, true} {
+			for i, step := range q.Body.Txn {
+				if isWrite(step) == writes {
+					db.step(q, i)
+				}
+			}
+		}
+		q.answerTxn()
+	}))
+	s.wantPass("isolation", "own-write")
+	if text := s.Report().Problems[1].Text; !regexp.MustCompile(`"write key \d+ = \d+, read key \d+ → \w+"`).MatchString(text) {
+		t.Errorf("the note lacks a short example: %s", text)
+	}
+}
+
+func TestReadsThatAreAllNullAreNotBlamedOnAPartition(t *testing.T) {
+	s := newStage(t, TxnRWRegister)
+	s.report.Messages = 1
+	s.nodes[0].cutOff = true
+	s.play(oneByOne((*asked).answerTxn))
+	s.wantAnomaly(wanted{anomaly: anomalyLostWrite, operations: 2, beyond: true, text: "every read of the run returned null"})
+	if examples := s.Report().Examples; len(examples) != 1 {
+		t.Errorf("want only one anomaly, got %+v", examples)
 	}
 }

@@ -63,6 +63,9 @@ func (f *Fleet) SetConsistency(m maelstrom.Consistency) {
 	f.locked(func() { f.cluster.SetConsistency(m) })
 }
 
+// SetBurst makes some of the transactions arrive in bursts of this size.
+func (f *Fleet) SetBurst(size int) { f.locked(func() { f.cluster.SetBurst(size) }) }
+
 // StartClients generates operations for the duration lasts, with a mean interval of gap. Each node gets perNode clients, or
 // the workload's default if perNode is zero.
 func (f *Fleet) StartClients(gap, lasts time.Duration, perNode int) {

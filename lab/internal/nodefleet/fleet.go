@@ -6,6 +6,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"os"
 	"sync"
 	"time"
 
@@ -42,6 +44,7 @@ type Config struct {
 type Fleet struct {
 	fleet.Hub // events are queued while mu is held, and delivered after it is released
 	cfg       Config
+	data      string // The temporary folder that holds each node's own folder.
 	frames    framelog.Log
 	life      context.Context
 	end       context.CancelFunc
@@ -63,7 +66,11 @@ func New(c Config) (*Fleet, error) {
 	if err := supported(); err != nil {
 		return nil, err
 	}
-	f := &Fleet{cfg: c, processes: map[int]*process{}, stderr: map[int]*tail{}, due: time.NewTimer(0), polled: time.Now()}
+	data, err := os.MkdirTemp("", "hearsay-nodes-")
+	if err != nil {
+		return nil, fmt.Errorf("the folder for the nodes' data: %w", err)
+	}
+	f := &Fleet{cfg: c, data: data, processes: map[int]*process{}, stderr: map[int]*tail{}, due: time.NewTimer(0), polled: time.Now()}
 	f.life, f.end = context.WithCancel(context.Background())
 	f.cluster = maelstrom.New(time.Now(), f.Workload(), cmp.Or(c.Topology, maelstrom.Grid), c.Seed, (*shell)(f), &f.frames)
 	if c.Live {
@@ -198,12 +205,12 @@ func (f *Fleet) Broken() bool {
 	return f.cluster.Broken()
 }
 
-// Close ends all nodes and their descendants, and waits for them.
+// Close ends all nodes and their descendants, waits for them, and deletes their folders.
 func (f *Fleet) Close() error {
 	f.end()
 	f.doing.Lock()
 	defer f.doing.Unlock()
 	f.work.Wait()
 	f.flush()
-	return nil
+	return os.RemoveAll(f.data)
 }

@@ -91,7 +91,8 @@ type kept struct {
 	started  chan struct{} // closed when group was reported
 }
 
-func spawn(command string) (k *kept, err error) {
+// spawn starts a command. variable is an addition to its environment, as NAME=VALUE.
+func spawn(command, variable string) (k *kept, err error) {
 	program, env, err := role.Program(keeperRole)
 	if err != nil {
 		return nil, err
@@ -114,7 +115,7 @@ func spawn(command string) (k *kept, err error) {
 		}
 	}
 	cmd := exec.Command(program, command)
-	cmd.Env = append(os.Environ(), env)
+	cmd.Env = append(os.Environ(), env, variable)
 	cmd.Stdin = theirs[0]
 	cmd.Stdout = theirs[1]
 	cmd.Stderr = theirs[2]

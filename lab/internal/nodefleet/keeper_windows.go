@@ -42,7 +42,7 @@ type kept struct {
 	used     time.Duration // the CPU time used up to lookedAt
 }
 
-func spawn(command string) (k *kept, err error) {
+func spawn(command, variable string) (k *kept, err error) {
 	system, err := windows.GetSystemDirectory()
 	if err != nil {
 		return nil, err
@@ -67,7 +67,8 @@ func spawn(command string) (k *kept, err error) {
 	}
 	// With /s, cmd.exe removes the outer quotes and takes the rest as it is.
 	line := `cmd.exe /d /s /c "` + withBackslashes(command) + `"`
-	if k.shell, err = k.job.Start(filepath.Join(system, "cmd.exe"), line, theirs.stdin, theirs.stdout, theirs.stderr); err != nil {
+	env := (&exec.Cmd{Env: append(os.Environ(), variable)}).Environ() // This drops an inherited value of the variable.
+	if k.shell, err = k.job.Start(filepath.Join(system, "cmd.exe"), line, env, theirs.stdin, theirs.stdout, theirs.stderr); err != nil {
 		k.job.Close()
 		return nil, err
 	}

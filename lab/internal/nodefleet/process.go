@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"path/filepath"
 	"sync"
 	"time"
 
@@ -53,7 +54,7 @@ func (f *Fleet) prepare(number int) {
 
 // run starts a process, and serves it until it has ended.
 func (f *Fleet) run(p *process) {
-	kept, err := spawn(f.cfg.Command)
+	kept, err := f.spawn(p.number)
 	if err != nil {
 		f.ended(p, "it could not be started: "+err.Error())
 		return
@@ -73,6 +74,18 @@ func (f *Fleet) run(p *process) {
 		kept.close()
 		f.ended(p, status)
 	})
+}
+
+// spawn starts a node's command. All runs of one node get the same folder.
+func (f *Fleet) spawn(number int) (*kept, error) {
+	folder, err := filepath.Abs(filepath.Join(f.data, maelstrom.Name(number)))
+	if err != nil {
+		return nil, err
+	}
+	if err := os.MkdirAll(folder, 0o700); err != nil {
+		return nil, err
+	}
+	return spawn(f.cfg.Command, maelstrom.DataVariable+"="+folder)
 }
 
 func (p pipes) close() { closeAll(p.stdin, p.stdout, p.stderr) }

@@ -18,6 +18,7 @@ import (
 	"hearsay/lab/internal/framelog"
 	"hearsay/lab/internal/lesson"
 	"hearsay/lab/internal/nodefleet"
+	"hearsay/lab/internal/oplog"
 	"hearsay/lab/scenario"
 )
 
@@ -42,6 +43,8 @@ type Failure struct {
 	At   float64 `json:"at"`
 	Node int     `json:"node"` // 0 if the failure belongs to no single node
 	Text string  `json:"text"`
+	// FaultAt is the time of the fault that led to the failure, at which the page opens. It is 0 if no fault is known.
+	FaultAt float64 `json:"fault_at,omitempty"`
 }
 
 // FirstFailure returns the time and the description of the first failure in a run of nodes. A failure of the whole run, such
@@ -76,7 +79,13 @@ func Open(ctx context.Context, dir string, res *scenario.Result) (*Run, error) {
 		return nil, damaged(dir, fileFrames, err)
 	}
 	failedAt, text := FirstFailure(res)
-	if err := r.play(ctx, failedAt, res.Began.Add(res.Lasted)); err != nil {
+	examples := examplesOf(r.report.Examples, text)
+	faultAt := failedAt
+	hasFault := len(examples) > 0 && len(examples[0].Faults) > 0 && strings.Contains(text, examples[0].Text)
+	if hasFault {
+		faultAt = examples[0].Faults[0].At
+	}
+	if err := r.play(ctx, faultAt, failedAt, res.Began.Add(res.Lasted)); err != nil {
 		return nil, err
 	}
 	rec := &r.Recording
@@ -84,7 +93,7 @@ func Open(ctx context.Context, dir string, res *scenario.Result) (*Run, error) {
 	if first := r.report.FirstFailure; first != nil {
 		rec.Failure.Node = first.Node
 	}
-	rec.Examples = examplesOf(r.report.Examples, text)
+	rec.Examples = examples
 	rec.Title = res.Verdict.Scenario
 	rec.Seed = res.Verdict.Seed
 	rec.Began = framelog.Millis(res.Began)
@@ -92,7 +101,33 @@ func Open(ctx context.Context, dir string, res *scenario.Result) (*Run, error) {
 	caption := fmt.Sprintf("Failure at %.3f s: %s", failedAt.Sub(res.Began).Seconds(), text)
 	rec.Steps = []lesson.Step{{At: rec.Began, Text: caption}}
 	rec.State = rec.Watch.State()
+	if hasFault {
+		rec.Failure.FaultAt = framelog.Millis(faultAt)
+		if err := r.narrate(faultAt, failedAt); err != nil {
+			r.Recording.Watch.Close()
+			return nil, err
+		}
+	}
 	return r, nil
+}
+
+// narrate adds a caption for each fault that led to the failure, and repeats the failure's caption at its time.
+func (r *Run) narrate(faultAt, failedAt time.Time) error {
+	log, err := oplog.Read(r.dir, r.began)
+	rec := &r.Recording
+	for _, f := range log.Faults {
+		// The file's times are rounded, so the first fault may seem slightly earlier or later than it was.
+		at := f.At
+		if at.Sub(faultAt).Abs() <= time.Microsecond {
+			at = faultAt
+		}
+		if !at.Before(faultAt) && at.Before(failedAt) {
+			text := fmt.Sprintf("Fault at %.3f s, before the failure at %.3f s: %s", at.Sub(r.began).Seconds(), failedAt.Sub(r.began).Seconds(), f.Text)
+			rec.Steps = append(rec.Steps, lesson.Step{At: framelog.Millis(at), Text: text})
+		}
+	}
+	rec.Steps = append(rec.Steps, lesson.Step{At: rec.Failure.At, Text: rec.Steps[0].Text})
+	return err
 }
 
 func damaged(dir, name string, err error) error {

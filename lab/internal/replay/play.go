@@ -22,7 +22,7 @@ const (
 	fileEvents = "events.jsonl"
 	fileSpans  = "spans.json"
 
-	// exactAround is the number of events and spans on each side of the failure for which every state is recorded. Outside
+	// exactAround is the number of events and spans on each side of the failure, and of its fault, for which every state is recorded. Outside
 	// that range, one state is recorded per coarseEvery.
 	exactAround = 4000
 	coarseEvery = 100 * time.Millisecond
@@ -55,7 +55,7 @@ type happening struct {
 }
 
 // play feeds the recorded events and spans to a new watch. The watch keeps a history for the page, as it does in a live lab.
-func (r *Run) play(ctx context.Context, failedAt, ended time.Time) error {
+func (r *Run) play(ctx context.Context, faultAt, failedAt, ended time.Time) error {
 	all, err := r.happenings()
 	if err != nil {
 		return err
@@ -71,6 +71,7 @@ func (r *Run) play(ctx context.Context, failedAt, ended time.Time) error {
 		ended = limit
 		all = all[:indexAt(all, limit)]
 	}
+	fault := indexAt(all, faultAt)
 	failure := indexAt(all, failedAt)
 	var recorded time.Time
 	for i, h := range all {
@@ -79,7 +80,7 @@ func (r *Run) play(ctx context.Context, failedAt, ended time.Time) error {
 			return context.Cause(ctx)
 		}
 		next := h.at.UnixMicro() > r.now.UnixMicro() // the page has a resolution of one microsecond
-		near := i > failure-exactAround && i < failure+exactAround
+		near := max(i-failure, failure-i) < exactAround || max(i-fault, fault-i) < exactAround
 		if next && (near || h.at.Sub(recorded) >= coarseEvery) {
 			w.Refresh(ctx)
 			recorded = r.now

@@ -11,6 +11,7 @@ import (
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/framelog"
 	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/oplog"
 	"hearsay/lab/report"
 	"hearsay/lab/scenario"
 	"hearsay/lab/watch"
@@ -93,6 +94,22 @@ func TestMessagesAroundAnEarlyFailureOutliveTheLog(t *testing.T) {
 	}
 	if _, err := os.Stat(filepath.Join(dir, fileSpool)); err == nil {
 		t.Error("the spool is left")
+	}
+}
+
+func TestAReplayOpensAtTheFaultBeforeTheAnomaly(t *testing.T) {
+	dir := failedRun(t)
+	example := fleet.NodeExample{Text: "a write was lost", Operations: []fleet.NodeOperation{{}}, Faults: []fleet.NodeFault{{At: at(20)}}}
+	writeLines(t, filepath.Join(dir, "verdict.json"), scenario.Verdict{
+		Expectations: []scenario.Outcome{{Name: "wrong"}},
+		Nodes:        &fleet.NodeReport{FirstFailure: &fleet.NodeFailure{At: at(50), Text: example.Text}, Examples: []fleet.NodeExample{example}},
+	})
+	faults := []oplog.Fault{{At: at(10), Text: "heal"}, {At: at(20), Text: "isolate n1"}, {At: at(60), Text: "heal"}}
+	must(t, oplog.Log{Operations: []oplog.Operation{{Began: began}}, Faults: faults}.Write(dir, began))
+	must(t, Record(&framelog.Log{}, dir).Keep(at(50)))
+	rec := open(t, dir).Recording
+	if rec.Failure.FaultAt != framelog.Millis(at(20)) || len(rec.Steps) != 3 || rec.Steps[1].At != rec.Failure.FaultAt || !strings.HasSuffix(rec.Steps[1].Text, "isolate n1") {
+		t.Errorf("the failure is %+v, and the captions are %+v", rec.Failure, rec.Steps)
 	}
 }
 

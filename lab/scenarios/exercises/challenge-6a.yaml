@@ -4,7 +4,7 @@ peers: 1
 workload: txn-rw-register
 consistency: read-uncommitted
 steps:
-  - clients: {rate: 1000/s, for: 20s, per-node: 2}
+  - clients: {rate: 1000/s, for: 20s, per-node: 2, burst: 16}
 expect:
   - wrong: 0
   - availability: {at-least: 100%}

@@ -4,7 +4,7 @@ peers: 2
 workload: txn-rw-register
 consistency: read-uncommitted
 steps:
-  - clients: {rate: 1000/s, for: 20s, per-node: 2}
+  - clients: {rate: 1000/s, for: 20s, per-node: 2, burst: 16}
   - sleep: 6s
   - isolate: any
   - sleep: 6s

@@ -1,4 +1,4 @@
-// A failed run of a user's own nodes (lab replay). It is shown as a lesson is, from its first failure on.
+// A failed run of a user's own nodes (lab replay). It is shown as a lesson is, from its first failure on, or from the fault that led to it.
 
 import { $, set } from "./dom.js";
 import { Example, momentOf } from "./example.js";
@@ -23,7 +23,9 @@ export class Run {
       if (omitted) set($("run-omitted"), `Only the messages from ${clock(kept_from)} to ${clock(kept_until)} are kept, and ${count(omitted, "other")} are not.`);
       kinds.show({ client: true });
       example.offer(examples, failure.text);
-      if (!opensElsewhere) this.#toFailure();
+      if (opensElsewhere) return;
+      if (failure.fault_at) this.#toMoment(failure.fault_at, 0);
+      else this.#toFailure();
     });
     $("run-failure").addEventListener("click", () => {
       example.show(0);

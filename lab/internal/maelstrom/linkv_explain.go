@@ -1,0 +1,257 @@
+package maelstrom
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/internal/linear"
+	"hearsay/lab/quantity"
+)
+
+// This file explains a key of lin-kv that is not linearizable. The violation is certain, but its name and the advice are
+// inferred from the faults and from the key's later operations.
+
+// The anomalies of lin-kv, besides anomalyLostWrite. All are violations of linearizability.
+const (
+	anomalyStaleRead       = "stale-read"
+	anomalyRevivedWrite    = "revived-write"
+	anomalyLostUpdate      = "lost-update"
+	anomalyUnwrittenValue  = "unwritten-value"
+	anomalyMissingKey      = "missing-key"
+	anomalyNotLinearizable = "not-linearizable"
+)
+
+const (
+	adviceOrder = "answer only after a majority of the nodes has agreed on the order, for reads too"
+	adviceReads = "a node cannot know that its own state is current, even as the leader: " +
+		"put reads into the log, or let a majority confirm the leadership for each read"
+	adviceGeneral = adviceMajority + ", and check the rules for votes, for conflicting entries and for commits in figure 2 of the Raft paper"
+	adviceApply   = "the nodes may have applied different entries at the same index"
+)
+
+// maxExampleFaults limits the faults in an example. It shows the first ones and the last one.
+const maxExampleFaults = 10
+
+// violation is a key's history that is not linearizable.
+type violation struct {
+	*register
+	chronicle *chronicle
+	core      []*registerOp // A minimal set of operations that has no valid order, sorted by invocation time.
+	culprit   *registerOp   // The read or cas of the core that completed last.
+	witness   *registerOp   // The operation that the culprit contradicts: the last other one of the core, or else the culprit.
+	origin    *registerOp   // The write of the witness's value, if that is known, or else the witness.
+	faults    []pastFault   // The faults that lead from the origin to the culprit.
+}
+
+func (k *linKVStore) violationOf(r *register, result linear.Result) *violation {
+	v := &violation{register: r, chronicle: &k.c.chronicle, culprit: r.checked[result.Culprit]}
+	v.witness = v.culprit
+	for _, i := range result.Core {
+		op := r.checked[i]
+		v.core = append(v.core, op)
+		if op != v.culprit && op.outcome != outcomeUnknown {
+			v.witness = op
+		}
+	}
+	v.origin = v.originOf(v.witness)
+	v.faults = v.chronicle.leadingTo(v.origin.invoked, v.culprit.completed)
+	return v
+}
+
+// originOf returns the last acknowledged write of the value that a read saw. It returns any other operation as it is.
+func (v *violation) originOf(read *registerOp) *registerOp {
+	if read.changes() || read == v.culprit {
+		return read
+	}
+	for _, op := range slices.Backward(v.checked) {
+		if op.changed() && op.to == read.from && op.completed.Before(v.culprit.invoked) && op.invoked.Before(read.completed) {
+			return op
+		}
+	}
+	return read
+}
+
+// example builds the counterexample for a violation.
+func (k *linKVStore) example(v *violation, result linear.Result) fleet.NodeExample {
+	e := fleet.NodeExample{Faults: v.exampleFaults()}
+	e.Anomaly, e.Text = v.explain()
+	// Maelstrom ignores reads that find no key, but it does look for the stale reads and lost writes that faults cause.
+	e.BeyondMaelstrom = result.NeedsMissing && len(v.faults) == 0
+	var shown []*registerOp
+	for _, i := range result.Example {
+		shown = append(shown, v.checked[i])
+	}
+	if refused := v.refusedSource(); refused != nil && !slices.ContainsFunc(shown, v.storesSeenValue) {
+		shown = append(shown, refused)
+	}
+	for _, op := range shown {
+		row := op.row(op.text())
+		row.Culprit = op == v.culprit
+		if op.foundNoKey() {
+			row.Outcome = fleet.OutcomeOK
+		}
+		if row.Ended.IsZero() {
+			row.Ended = k.c.Now() // The operation is still open, because its node is paused.
+		}
+		e.Operations = append(e.Operations, row)
+	}
+	return e
+}
+
+func (v *violation) exampleFaults() (list []fleet.NodeFault) {
+	for i, f := range v.faults {
+		switch omitted := len(v.faults) - maxExampleFaults; {
+		case omitted <= 0 || i < maxExampleFaults-2 || i == len(v.faults)-1:
+			list = append(list, fleet.NodeFault{At: f.At, Text: f.Text})
+		case i == maxExampleFaults-2:
+			list = append(list, fleet.NodeFault{At: f.At, Text: quantity.Count(omitted+1, "further change") + " of the network or the nodes"})
+		}
+	}
+	return list
+}
+
+// storesSeenValue reports whether an operation tried in time to store the value that the culprit saw.
+func (v *violation) storesSeenValue(op *registerOp) bool {
+	return op != v.culprit && op.changes() && op.to == v.culprit.from && !op.invoked.After(v.culprit.completed)
+}
+
+// refusedSource returns the last operation that tried to store the culprit's value and got a definite error, or nil.
+func (v *violation) refusedSource() *registerOp {
+	for _, op := range slices.Backward(v.ops) {
+		if op.outcome == outcomeFailed && v.storesSeenValue(op) {
+			return op
+		}
+	}
+	return nil
+}
+
+// explain names the violation, and describes it for the user.
+func (v *violation) explain() (anomaly, text string) {
+	culprit, witness := v.culprit, v.witness
+	found := fmt.Sprintf("%s read %s for key %d", culprit.client, culprit.observed(), v.key)
+	if culprit.foundNoKey() {
+		found = fmt.Sprintf("%s found no key %d", culprit.client, v.key)
+	}
+	if culprit.kind == linear.CAS {
+		found = fmt.Sprintf("a cas of %s succeeded as if it had found %d in key %d", culprit.client, culprit.from, v.key)
+	}
+	isPair := len(v.core) == 2 && witness != culprit
+	switch {
+	case len(v.core) == 1:
+		return anomalyUnwrittenValue, found + ", but no write or cas can have stored that" +
+			v.advise("keep each value as it came, and answer with a definite error only if the request can never take effect")
+	case isPair && witness.kind == linear.CAS && culprit.kind == linear.CAS && witness.from == culprit.from && witness.to != witness.from:
+		return anomalyLostUpdate, fmt.Sprintf("the cas of %s and of %s both replaced %d in key %d, and nothing can have stored %[3]d again between them%[5]s",
+			v.core[0].client, v.core[1].client, witness.from, v.key, v.advise(v.ruleAtStake()))
+	case witness == culprit || !witness.completed.Before(culprit.invoked) || !isPair && len(v.faults) == 0:
+		return anomalyNotLinearizable, found + ", and no order of the example's operations fits their times and answers, whatever other operations did" +
+			v.advise(v.ruleAtStake())
+	}
+	found += fmt.Sprintf(", although it began %s after %s got the answer to %q",
+		quantity.Time(culprit.invoked.Sub(witness.completed)), witness.client, witness.text())
+	return v.explainOldValue(found)
+}
+
+// explainOldValue tells apart the causes of an operation that saw an outdated value.
+func (v *violation) explainOldValue(found string) (anomaly, text string) {
+	switch {
+	case v.culprit.kind == linear.Read && v.wasInMinority(v.culprit):
+		return anomalyStaleRead, found + "; " + Name(v.culprit.node) + " answered although it could not reach a majority; " + adviceReads
+	case len(v.faults) == 0 && v.culprit.from == linear.Missing:
+		return anomalyMissingKey, found + ", and no other operation can explain the change" + v.advise(adviceOrder)
+	case len(v.faults) == 0:
+		return anomalyStaleRead, found + ", and no other operation can explain the change" + v.advise(adviceOrder)
+	case v.culprit.kind == linear.Read && v.caughtUp():
+		return anomalyStaleRead, found + "; the newer value was visible again soon" + v.advise(adviceReads)
+	case v.isRevived():
+		return anomalyRevivedWrite, found + ", so an older write came back; " + adviceApply + v.advise(v.ruleAtStake())
+	}
+	return anomalyLostWrite, found + fmt.Sprintf(", so the write of %d was lost", v.newer()) + v.advise(v.ruleAtStake())
+}
+
+func (v *violation) wasInMinority(op *registerOp) bool {
+	inMinority := func(at time.Time) bool { return slices.Contains(v.chronicle.stateAt(at).minority, op.node) }
+	return inMinority(op.invoked) && inMinority(op.completed)
+}
+
+// newer returns the value that the witness left in the key.
+func (v *violation) newer() int {
+	if v.witness.changes() {
+		return v.witness.to
+	}
+	return v.witness.from
+}
+
+// caughtUp reports whether the next operation after the culprit saw the newer value, with no fault since the culprit began. During a
+// partition only the same node counts, because another one may be a second leader. A round of the nemesis with a restart can
+// leave two leaders even after it has healed, so it gives no evidence.
+func (v *violation) caughtUp() bool {
+	cut := v.chronicle.stateAt(v.culprit.completed).Cut
+	if v.faults[0].round != nil && len(v.restarted()) > 0 {
+		return false
+	}
+	for _, op := range v.checked {
+		if op.outcome == outcomeUnknown || !op.invoked.After(v.culprit.completed) {
+			continue
+		}
+		if op.changes() || !cut || op.node == v.culprit.node {
+			return op.kind != linear.Write && op.from == v.newer() && len(v.chronicle.between(v.culprit.invoked, op.invoked)) == 0
+		}
+	}
+	return false
+}
+
+// isRevived reports whether the culprit saw a value that only a read had ruled out. No acknowledged write of the newer value
+// is known then, which could have been lost instead.
+func (v *violation) isRevived() bool {
+	return v.culprit.from != linear.Missing && !v.origin.changes() || v.newer() >= linear.Missing
+}
+
+// restarted returns the names of the nodes that restarted during the faults.
+func (v *violation) restarted() (names []string) {
+	for _, f := range v.faults {
+		for _, number := range f.restart {
+			names = append(names, Name(number))
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// ruleAtStake returns the advice that fits the first of the faults.
+func (v *violation) ruleAtStake() string {
+	switch {
+	case len(v.faults) == 0:
+		return adviceOrder
+	case v.faults[0].round != nil:
+		return v.faults[0].round.fault.advice
+	case len(v.restarted()) > 0:
+		return adviceStorage
+	}
+	return adviceGeneral
+}
+
+// advise returns the end of an explanation: the faults in a few words, and the advice.
+func (v *violation) advise(advice string) string {
+	if v.culprit.kind == linear.CAS && len(v.faults) == 0 {
+		advice = "compare the field from with the key's value, and answer with error 22 if they differ; if the node does that, " + advice
+	}
+	var causes []string
+	switch {
+	case len(v.faults) == 0:
+		return "; " + advice
+	case v.faults[0].round != nil:
+		causes = append(causes, "the fault "+string(v.faults[0].round.fault.name))
+	case slices.ContainsFunc(v.faults, func(f pastFault) bool { return f.Cut }):
+		causes = append(causes, "a partition")
+	case len(v.restarted()) == 0:
+		causes = append(causes, v.faults[0].Text)
+	}
+	if names := v.restarted(); len(names) > 0 {
+		causes = append(causes, "a restart of "+strings.Join(names, ", "))
+	}
+	return "; this came after " + strings.Join(causes, " and ") + "; " + advice
+}

@@ -1,0 +1,125 @@
+package maelstrom
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+)
+
+// This file has what the nemesis's scripts can do to the network, to the nodes and to the store.
+
+// wiring gives each link's gate. Links that it omits are open.
+type wiring map[link]gate
+
+func isolated(n int) wiring {
+	a := 1 + n%NemesisNodes
+	return apart(n, a).and(apart(n, third(n, a)))
+}
+
+func apart(a, b int) wiring { return wiring{{a, b}: gateCut, {b, a}: gateCut} }
+
+func (w wiring) and(more wiring) wiring {
+	maps.Copy(w, more)
+	return w
+}
+
+// wire sets all links, and records the change. The arguments of the text are the numbers of nodes.
+func (s *script) wire(w wiring, text string, nodes ...int) {
+	if !s.over() {
+		s.rewire(w, text, nodes...)
+	}
+}
+
+func (s *script) rewire(w wiring, text string, nodes ...int) {
+	c := s.c
+	for from := 1; from <= NemesisNodes; from++ {
+		for to := 1; to <= NemesisNodes; to++ {
+			c.setGate(link{from, to}, w[link{from, to}])
+		}
+	}
+	var names []any
+	for _, n := range nodes {
+		names = append(names, Name(n))
+	}
+	c.logFault(fmt.Sprintf(text, names...), nil)
+	c.restartProgress()
+	c.relink()
+}
+
+func (s *script) isolate(n int, role string) {
+	s.wire(isolated(n), "%s, "+role+", is cut off from the other two", n)
+}
+
+// heal opens all links, even if the round is over.
+func (s *script) heal() {
+	if len(s.c.network.gates) > 0 {
+		s.rewire(nil, "the network heals")
+	}
+}
+
+// restart kills a node, and waits until it runs again.
+func (s *script) restart(number int) {
+	if s.over() {
+		return
+	}
+	run := s.c.nodes[number-1].Run
+	s.c.nemesis.restart = number
+	// The shell limits the time for a start, and stops the round if the start fails.
+	s.require("a restart", time.Hour, func() bool {
+		n := s.c.nodes[number-1]
+		return n.Run > run && n.ready
+	})
+}
+
+// promote lets a node campaign first, while the leader's heartbeats keep the third node from campaigning. It then
+// isolates the leader, and returns the winner.
+func (s *script) promote(candidate, leader int, role string) (winner int) {
+	s.wire(apart(candidate, leader), "%s, "+role+", reaches %s but not the leader %s", candidate, third(candidate, leader), leader)
+	s.awaitCampaign(candidate)
+	s.wire(isolated(leader), "an election has begun, and the leader %s is cut off", leader)
+	return s.awaitElection()
+}
+
+// write asks a node to write count new keys. No client writes them again, so a later read shows whether a write was lost.
+func (s *script) write(number, count int) (writes []*registerOp) {
+	for range count {
+		writes = append(writes, s.writeKey(number, nil)...)
+	}
+	return writes
+}
+
+// writeKey asks a node to change a key, or to write a new key if r is nil. The result has at most one operation.
+func (s *script) writeKey(number int, r *register) []*registerOp {
+	if s.over() || !s.c.nodes[number-1].running() {
+		return nil
+	}
+	if r == nil {
+		r = s.store.newRegister()
+	}
+	return []*registerOp{s.store.writeAt(number, r)}
+}
+
+// read asks a node for a key, and does not wait for the answer.
+func (s *script) read(number int, r *register) {
+	if !s.over() && s.c.nodes[number-1].running() {
+		s.store.readAt(number, r)
+	}
+}
+
+// awaitAnswers waits until the operations have been answered or have timed out.
+func (s *script) awaitAnswers(ops []*registerOp) {
+	s.await(2*linKVTimeout, func() bool { return !slices.ContainsFunc(ops, (*registerOp).underWay) })
+}
+
+// commit writes new keys at a leader, and waits for the answers.
+func (s *script) commit(leader, count int) { s.awaitAnswers(s.write(leader, count)) }
+
+// reread asks a leader for the retired keys that it has not been asked for. Each node has its own copy of the store, and
+// only the leader's copy is visible.
+func (s *script) reread(leader int) {
+	if !s.over() {
+		sweep := s.store.rereadAt(s.c.nodes[leader-1])
+		s.await(catchUpWithin, sweep.advance)
+	}
+}

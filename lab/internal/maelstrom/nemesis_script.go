@@ -1,0 +1,264 @@
+package maelstrom
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// This file has the frame of a round of the nemesis, and what its scripts can wait for.
+
+const (
+	// workFor is how long the clients work in a healed network at the end of a round.
+	workFor = 500 * time.Millisecond
+	// catchUpWithin is how long the nemesis waits for a follower to get the leader's log.
+	catchUpWithin = 5 * time.Second
+	// heartbeatWithin exceeds the usual intervals between heartbeats.
+	heartbeatWithin = 3 * time.Second
+	// sizeSlack is how many bytes two heartbeats without entries may differ by, since their numbers vary in length.
+	sizeSlack = 12
+	// reactWithin is how long a node gets to handle a message that needs no answer from others.
+	reactWithin = 100 * time.Millisecond
+)
+
+// script is the state of one round. Once it is over, its moves do nothing and its waits return immediately. So a script
+// reads from top to bottom, without error handling.
+type script struct {
+	c     *Cluster
+	store *linKVStore
+	yield func(wait) bool
+
+	elections int    // How many elections the script knows of.
+	stopped   bool   // The run was interrupted.
+	missed    string // What the script has waited for in vain, if anything.
+}
+
+func (s *script) over() bool { return s.stopped || s.missed != "" }
+
+// play runs a fault between two calm periods. The round's time does not count toward the clients' duration.
+func (s *script) play(fault *aimedFault) {
+	c := s.c
+	began := c.Now()
+	if s.isBlind() {
+		s.isolateBlindly()
+	} else {
+		s.prepare()
+		fault.script(s)
+		s.heal()
+		s.runClients(workFor)
+		s.settle()
+		c.nemesis.settled = s.calmNow()
+	}
+	s.heal()
+	s.countMiss()
+	c.load.paused = false
+	c.load.end = c.load.end.Add(c.Now().Sub(began))
+}
+
+// isBlind reports whether the round should not try to aim. If the nodes have ever shown an election, a busy machine may have
+// caused the misses, so every second round tries again.
+func (s *script) isBlind() bool {
+	beyond := s.c.nemesis.missedInARow - maxMisses
+	return beyond >= 0 && (s.c.roles.elections == 0 || beyond%2 == 0)
+}
+
+func (s *script) countMiss() {
+	n := &s.c.nemesis
+	if s.missed == "" {
+		n.missedInARow = 0
+		return
+	}
+	n.missed++
+	n.missedInARow++
+	n.firstMiss = cmp.Or(n.firstMiss, s.missed)
+}
+
+func (s *script) isolateBlindly() {
+	if n := s.c.busiest(); n != nil {
+		s.isolate(n.Number, "the busiest node")
+	}
+	s.runClients(blindCut)
+	s.heal()
+	s.runClients(workFor)
+	s.missed = s.c.nemesis.firstMiss
+}
+
+// await waits until a condition holds, and reports whether that happened in time.
+func (s *script) await(within time.Duration, holds func() bool) bool {
+	if s.over() {
+		return false
+	}
+	s.stopped = !s.yield(wait{holds: holds, until: s.c.awake().Add(within)})
+	return !s.stopped && holds()
+}
+
+// require is like await, but ends the round if the condition does not hold in time.
+func (s *script) require(what string, within time.Duration, holds func() bool) {
+	if !s.await(within, holds) && !s.over() {
+		s.missed = what
+	}
+}
+
+func (s *script) sleep(d time.Duration) { s.await(d, func() bool { return false }) }
+
+// runClients lets the scenario's clients work for a time, and leaves them working.
+func (s *script) runClients(d time.Duration) {
+	s.c.load.paused = false
+	s.sleep(d)
+}
+
+func (s *script) sender(number int) *sender { return &s.c.nodes[number-1].sender }
+
+// calm identifies a moment at which the nodes were settled. The zero value matches no moment.
+type calm struct {
+	at                time.Time
+	faults, elections int
+}
+
+func (s *script) calmNow() calm {
+	if s.over() {
+		return calm{}
+	}
+	return calm{at: s.c.Now(), faults: len(s.c.chronicle.faults), elections: s.c.roles.elections}
+}
+
+// prepare is like settle, but it saves several heartbeats' time if the previous round has only just settled the nodes.
+func (s *script) prepare() {
+	last, now := s.c.nemesis.settled, s.calmNow()
+	if now.at.Sub(last.at) > reactWithin || now.faults != last.faults || now.elections != last.elections {
+		s.settle()
+		return
+	}
+	s.c.load.paused = true
+	s.sleep(2 * reactWithin)
+	s.store.retireKeys()
+	s.elections = s.c.roles.elections
+}
+
+// settle waits until the store works, and pauses the clients. It then finds the leader, waits until all logs seem equal, and
+// reads the keys that this leader has not been asked for.
+func (s *script) settle() {
+	c := s.c
+	since := c.Now()
+	s.runClients(0)
+	s.require("a write to succeed", electionWithin, func() bool { return !s.store.lastChange.Before(since) })
+	c.load.paused = true
+	s.sleep(reactWithin)
+	s.findLeader()
+	s.tryCAS()
+	s.store.retireKeys()
+	s.reread(c.roles.leader)
+	s.awaitEqualLogs()
+	s.elections = c.roles.elections
+}
+
+// tryCAS sends the leader a cas that should succeed, unless one has succeeded before. A run needs one, and the clients of a
+// slow node are paused for so long that they may not guess a value.
+func (s *script) tryCAS() {
+	if s.c.tally(typeCAS).succeeded {
+		return
+	}
+	writes := s.write(s.c.roles.leader, 1)
+	s.awaitAnswers(writes)
+	for _, write := range writes {
+		if !s.over() && s.c.nodes[write.node-1].running() {
+			s.awaitAnswers([]*registerOp{s.store.swapAfter(write)})
+		}
+	}
+}
+
+// findLeader takes the node for the leader that broadcasts while no client asks anything. It keeps the type of heartbeat
+// that it has learned, once an election has confirmed it.
+func (s *script) findLeader() {
+	c := s.c
+	var before [NemesisNodes]int
+	for i, n := range c.nodes {
+		before[i] = n.sender.broadcasts
+	}
+	var leader *node
+	s.require("a leader's heartbeat", heartbeatWithin, func() bool {
+		leader = c.busiest()
+		if leader == nil || leader.sender.broadcasts == before[leader.Number-1] {
+			return false
+		}
+		return c.roles.elections == 0 || leader.sender.last.kind == c.roles.heartbeat
+	})
+	if s.over() {
+		return
+	}
+	c.roles.leader = leader.Number
+	c.roles.heartbeat = leader.sender.last.kind
+	for _, n := range c.nodes {
+		n.sender.campaigning = false
+	}
+}
+
+// awaitEqualLogs waits for two broadcasts in a row whose messages all have about the same size. A follower that lags would
+// get a longer message.
+func (s *script) awaitEqualLogs() {
+	var previous broadcast
+	if !s.over() {
+		previous = s.sender(s.c.roles.leader).last
+	}
+	for end := s.c.awake().Add(catchUpWithin); !s.over() && s.c.awake().Before(end); {
+		leader := s.sender(s.c.roles.leader)
+		count := leader.broadcasts
+		s.await(heartbeatWithin, func() bool { return leader.broadcasts > count })
+		s.c.roles.idleSize = leader.last.smallest
+		if max(leader.last.largest, previous.largest)-min(leader.last.smallest, previous.smallest) <= sizeSlack {
+			break
+		}
+		previous = leader.last
+	}
+	s.sleep(reactWithin / 4) // The followers' acknowledgements are under way.
+}
+
+// cast returns the leader, and the two followers in a random order.
+func (s *script) cast() (leader, b, c int) {
+	leader = max(1, s.c.roles.leader)
+	b = 1 + (leader+s.c.rng.IntN(2))%NemesisNodes
+	return leader, b, third(leader, b)
+}
+
+// third returns the number of the node that is neither a nor b.
+func third(a, b int) int { return 1 + 2 + 3 - a - b }
+
+// awaitElection returns the next node that wins an election, before its first heartbeat is delivered. It does not wait if a
+// node has won while the script was doing something else.
+func (s *script) awaitElection() (leader int) {
+	s.require("an election", electionWithin, s.hasNewLeader)
+	s.elections = s.c.roles.elections
+	return max(1, s.c.roles.leader)
+}
+
+func (s *script) hasNewLeader() bool { return s.c.roles.elections > s.elections }
+
+// awaitCampaign waits until one of the nodes asks for votes, and returns it. It also returns if another node wins first.
+func (s *script) awaitCampaign(nodes ...int) (candidate int) {
+	before := map[int]int{}
+	for _, n := range nodes {
+		before[n] = s.sender(n).campaigns
+	}
+	first := 0
+	s.require("a request for votes", electionWithin, func() bool {
+		first = slices.IndexFunc(nodes, func(n int) bool { return s.sender(n).campaigns > before[n] })
+		return first >= 0 || s.hasNewLeader()
+	})
+	return nodes[max(0, first)]
+}
+
+// awaitHeartbeat waits until a leader sends a follower a heartbeat whose size matches.
+func (s *script) awaitHeartbeat(within time.Duration, leader, follower int, matches func(size int) bool) {
+	from := s.sender(leader)
+	count := from.heartbeats[follower]
+	s.await(within, func() bool { return from.heartbeats[follower] > count && matches(from.sizes[follower]) })
+}
+
+func anySize(int) bool { return true }
+
+// awaitReplication waits until a leader has sent a follower entries, and then has none left for it.
+func (s *script) awaitReplication(leader, follower int) {
+	idle := func(size int) bool { return size <= s.c.roles.idleSize+sizeSlack }
+	s.awaitHeartbeat(heartbeatWithin, leader, follower, func(size int) bool { return !idle(size) })
+	s.awaitHeartbeat(catchUpWithin, leader, follower, idle)
+}

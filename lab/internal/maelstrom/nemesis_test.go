@@ -1,0 +1,250 @@
+package maelstrom
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/internal/linear"
+	"hearsay/lab/internal/plantedraft"
+)
+
+// rafts runs three nodes of package plantedraft in virtual time.
+type rafts struct {
+	*Cluster
+	t      *testing.T
+	config plantedraft.Config
+	nodes  [NemesisNodes]*plantedraft.Node
+	disks  [NemesisNodes][]plantedraft.Record
+	inputs []input
+}
+
+type input struct {
+	node int
+	line []byte
+}
+
+func (r *rafts) Queue(...fleet.Event) {}
+
+func (r *rafts) Write(node int, line []byte) bool {
+	r.inputs = append(r.inputs, input{node, line})
+	return true
+}
+
+func startRafts(t *testing.T, config plantedraft.Config, seed uint64) *rafts {
+	config.Timeout = cmp.Or(config.Timeout, 500*time.Millisecond)
+	config.Rand = rand.New(rand.NewPCG(seed, 2))
+	r := &rafts{t: t, config: config}
+	r.Cluster = New(time.Unix(1e9, 0), LinKV, "", seed, r, noTap{})
+	r.start(1, 2, 3)
+	r.StopPolling()
+	r.RequireProgress(30 * time.Second)
+	r.StartClients(time.Second/30, time.Second, 4)
+	return r
+}
+
+func (r *rafts) start(numbers ...int) {
+	for _, number := range numbers {
+		c := r.config
+		c.Send = func(line []byte) { r.Receive(number, Parse(line)) }
+		c.Saved = r.disks[number-1]
+		c.Save = func(record plantedraft.Record) { r.disks[number-1] = append(r.disks[number-1], record) }
+		r.nodes[number-1] = plantedraft.New(c)
+	}
+	r.Do(fleet.Of(fleet.Start, numbers...))
+	r.tick()
+}
+
+func (r *rafts) restart(numbers ...int) {
+	r.Do(fleet.Of(fleet.Kill, numbers...))
+	r.inputs = nil
+	r.start(numbers...)
+}
+
+// tick lets a few milliseconds pass. Each hop takes one tick.
+func (r *rafts) tick() {
+	r.Advance(r.clock.wall.Add(2 * time.Millisecond))
+	r.Poll()
+	inputs := r.inputs
+	r.inputs = nil
+	for _, in := range inputs {
+		if err := r.nodes[in.node-1].Receive(r.Now(), in.line); err != nil {
+			r.t.Fatal(err)
+		}
+	}
+	for _, n := range r.nodes {
+		n.Advance(r.Now())
+	}
+}
+
+func (r *rafts) pass(d time.Duration) {
+	for end := r.Now().Add(d); r.Now().Before(end); {
+		r.tick()
+	}
+}
+
+func (r *rafts) round(fault NemesisFault) {
+	if err := r.StartNemesis(fault); err != nil {
+		r.t.Fatal(err)
+	}
+	defer r.StopNemesis()
+	for active := true; active; r.tick() {
+		var restart int
+		if active, restart = r.Nemesis(); restart != 0 {
+			r.restart(restart)
+		}
+	}
+}
+
+func (r *rafts) verdict() fleet.NodeReport {
+	for r.Busy() {
+		r.tick()
+	}
+	r.ReadAll()
+	for r.Busy() {
+		r.tick()
+	}
+	r.Conclude()
+	r.TakeResults(linear.Check(r.t.Context(), r.Histories(), time.Hour))
+	return r.Report()
+}
+
+// habits are lawful ways to write Raft. The second resembles Maelstrom's tutorial.
+var habits = map[string]plantedraft.Config{
+	"eager": {},
+	"slow":  {Timeout: 2 * time.Second, Lazy: true},
+	"quick": {Timeout: 150 * time.Millisecond, NoOp: true},
+}
+
+func TestEachFaultOfTheNemesisExposesItsBugs(t *testing.T) {
+	const seeds = 4
+	for _, c := range []struct {
+		fault           NemesisFault
+		bug             plantedraft.Bug
+		anomaly, advice string
+	}{
+		{"stale-leader", plantedraft.LocalRead, anomalyStaleRead, adviceReads},
+		{"stale-leader", plantedraft.NoTruncate, anomalyLostWrite, adviceTruncate},
+		{"stale-leader", plantedraft.AckCoverAll, anomalyLostWrite, adviceMajority},
+		{"stale-candidate", plantedraft.NoLogCheck, anomalyLostWrite, adviceLogCheck},
+		{"stale-candidate", plantedraft.LongerLog, anomalyLostWrite, adviceLogCheck},
+		{"stale-candidate", plantedraft.KeepTail, anomalyLostWrite, adviceTruncate},
+		{"two-candidates", plantedraft.DoubleVote, anomalyLostWrite, adviceOneVote},
+		{"figure-8", plantedraft.OldTerm, anomalyLostWrite, adviceOwnTerm},
+		{"restart-voter", plantedraft.ForgetVote, anomalyLostWrite, "whom it voted for"},
+		{"restart-follower", plantedraft.ForgetLog, anomalyLostWrite, adviceStorage},
+		{"restart-follower", plantedraft.ForgetTerm, anomalyLostWrite, adviceStorage},
+	} {
+		for name, config := range habits {
+			if c.bug == plantedraft.OldTerm && config.NoOp {
+				continue // The empty entry travels with the old ones, so this bug has no effect.
+			}
+			config.Bug = c.bug
+			caught, fit := 0, 0
+			other := ""
+			for seed := range uint64(seeds) {
+				r := startRafts(t, config, seed)
+				r.round(c.fault)
+				if got := r.verdict(); got.Wrong > 0 {
+					caught++
+					if e := got.Examples[0]; e.Anomaly == c.anomaly && strings.Contains(e.Text, c.advice) {
+						fit++
+					} else {
+						other = e.Anomaly + ": " + e.Text
+					}
+				}
+			}
+			// A lazy leader steps down when it is cut off, often before it can do harm.
+			least := seeds - 1
+			if config.Lazy {
+				least = 1
+			}
+			if fit < least {
+				t.Errorf("%s, %s node with %s: %d of %d rounds caught it, and %d with the right advice; %s", c.fault, name, c.bug, caught, seeds, fit, other)
+			}
+		}
+	}
+}
+
+func TestACorrectRaftPassesAllFaultsOfTheNemesis(t *testing.T) {
+	for name, config := range habits {
+		for seed := range uint64(3) {
+			r := startRafts(t, config, seed)
+			for _, fault := range aimedFaults() {
+				r.round(fault.name)
+			}
+			if got := r.verdict(); got.Wrong > 0 || r.Broken() || r.progress.missed() || r.nemesis.missed > 0 {
+				t.Errorf("%s, seed %d: %+v", name, seed, got.Problems)
+			}
+		}
+	}
+}
+
+func TestTheBusiestNodeIsTheLeaderEvenAfterACut(t *testing.T) {
+	for name, config := range habits {
+		r := startRafts(t, config, 1)
+		r.round("stale-candidate") // From now on the lab knows the heartbeats, and sees each election.
+		r.StartClients(time.Second/30, time.Minute, 4)
+		for range 3 {
+			r.pass(10 * time.Second)
+			leader := Name(r.roles.leader)
+			if got := r.Aim(fleet.Order{Peers: Busiest, Groups: Busiest}); got.Peers != leader || got.Groups != leader {
+				t.Errorf("%s: the leader is %s, and the order is %+v", name, leader, got)
+			}
+			r.Do(fleet.Of(fleet.Heal))
+			r.Do(fleet.Of(fleet.Isolate, r.roles.leader))
+		}
+	}
+}
+
+func TestAnInterruptedRoundLeavesNoFault(t *testing.T) {
+	r := startRafts(t, plantedraft.Config{}, 1)
+	if err := r.StartNemesis("figure-8"); err != nil {
+		t.Fatal(err)
+	}
+	for len(r.network.gates) == 0 {
+		r.tick()
+	}
+	r.StopNemesis()
+	if got := r.verdict(); len(r.network.gates) > 0 || got.Wrong > 0 || r.progress.missed() {
+		t.Errorf("the gates are %v, and the problems %+v", r.network.gates, got.Problems)
+	}
+	r.Do(fleet.Of(fleet.Isolate, 1))
+	if err := r.StartNemesis("figure-8"); err == nil || !strings.Contains(err.Error(), "heal") {
+		t.Errorf("a round must not begin in a partition: %v", err)
+	}
+}
+
+func TestNodesThatNeverElectAreIsolatedBlindlyAndTheVerdictSaysSo(t *testing.T) {
+	r := startRafts(t, plantedraft.Config{Timeout: time.Hour}, 1)
+	began := r.Now()
+	for range 5 {
+		r.round("figure-8")
+	}
+	if took := r.Now().Sub(began); took > maxMisses*electionWithin+4*blindCut || len(r.chronicle.faults) != 6 {
+		t.Errorf("five rounds took %v, and made %+v", took, r.Log().Faults)
+	}
+	problems := r.verdict().Problems
+	if !slices.ContainsFunc(problems, func(p fleet.NodeProblem) bool { return strings.Contains(p.Text, "5 of the 5 rounds") }) {
+		t.Errorf("%+v", problems)
+	}
+}
+
+func TestTheFinalReadsFindARetiredKeyThatARestartHasLost(t *testing.T) {
+	r := startRafts(t, plantedraft.Config{Bug: plantedraft.ForgetLog}, 1)
+	r.pass(5 * time.Second)
+	r.driver.(*linKVStore).retireKeys()
+	r.restart(1, 2, 3)
+	got := r.verdict()
+	if got.Wrong == 0 {
+		t.Fatalf("%+v", got.Problems)
+	}
+	e := got.Examples[0]
+	if e.Anomaly != anomalyLostWrite || !strings.Contains(e.Text, "a restart of n0, n1, n2; "+adviceStorage) || e.Faults[0].Text != "kill n0,n1,n2" {
+		t.Errorf("%+v", e)
+	}
+}
