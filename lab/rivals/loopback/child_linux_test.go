@@ -60,6 +60,7 @@ type report struct {
 	LastAt    int64   // when the last message came, in Unix nanoseconds
 	Latencies []int64 // of timed messages
 	CPU       time.Duration
+	Faults    int64  // page faults
 	Chatter   int64  // transient messages that came beside those of the round
 	Links     string // see linker
 	Ready     bool
@@ -128,7 +129,7 @@ func runChild(system string, upstream []string) {
 			continue
 		}
 		done := heard.begin(o)
-		began := cpuTime()
+		cpuBefore, faultsBefore := usage()
 		must(out.Encode(report{}))
 		if o.Publish > 0 {
 			must(in.Decode(&order{}))
@@ -141,7 +142,8 @@ func runChild(system string, upstream []string) {
 		}
 		must(out.Encode(heard.report))
 		must(in.Decode(&order{})) // all others are done, too
-		must(out.Encode(report{CPU: cpuTime() - began, Chatter: heard.chatter.Swap(0)}))
+		cpu, faults := usage()
+		must(out.Encode(report{CPU: cpu - cpuBefore, Faults: faults - faultsBefore, Chatter: heard.chatter.Swap(0)}))
 	}
 }
 
@@ -169,10 +171,11 @@ func publish(m member, o order) {
 	m.flush()
 }
 
-func cpuTime() time.Duration {
-	var usage syscall.Rusage
-	must(syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+// usage returns the CPU time and the page faults of this process so far.
+func usage() (cpu time.Duration, faults int64) {
+	var u syscall.Rusage
+	must(syscall.Getrusage(syscall.RUSAGE_SELF, &u))
+	return time.Duration(u.Utime.Nano() + u.Stime.Nano()), int64(u.Minflt + u.Majflt) //nolint:unconvert // they are int32 on arm
 }
 
 // profile profiles the child if envProfile asks for it, and returns what ends that.

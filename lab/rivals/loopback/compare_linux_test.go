@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // envWithout names the systems that a comparison leaves out, with commas between them.
@@ -86,8 +87,10 @@ func (f figures) addRates(results map[string]result) {
 	for system, got := range results {
 		f.add(system+"-deliveries/s", got.rate())
 		f.add(system+"-cpu-ns", got.cpuPerDelivery())
+		f.add(system+"-faults", float64(got.faults))
 	}
 	f.addRatios(results, "", result.rate)
+	f.addRatios(results, "-cpu", result.cpuPerDelivery)
 }
 
 func (f figures) addLatencies(results map[string]result) {
@@ -118,5 +121,24 @@ func BenchmarkFresh(b *testing.B) {
 				f.report(b)
 			})
 		}
+	}
+}
+
+// BenchmarkShortBurst is like BenchmarkFresh with a tenth of the messages, so that it shows the
+// fixed costs of a burst. Light traffic comes first, which settles the mesh and takes almost no memory.
+func BenchmarkShortBurst(b *testing.B) {
+	light := round{messages: 100, size: 100, publishers: 1, every: 30 * time.Millisecond}
+	short := round{messages: 8000, size: 100, publishers: 1}
+	for _, peers := range meshSizes {
+		b.Run(fmt.Sprintf("peers=%d", peers), func(b *testing.B) {
+			f := figures{}
+			for b.Loop() {
+				c := startComparison(b, peers)
+				c.run(b, light)
+				f.addRates(c.run(b, short))
+				c.stop()
+			}
+			f.report(b)
+		})
 	}
 }

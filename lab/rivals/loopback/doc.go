@@ -6,7 +6,7 @@
 // The relay tree is a baseline that does the minimum work of any broadcast. It reads, writes and counts. It does not handle
 // duplicates, ordering, loss or healing. "nats" is core NATS with one server, and a client in each process. "nats-cluster" has
 // both a server and a client in each process. Set LOOPBACK_WITHOUT=tree,nats-cluster to omit those systems from
-// BenchmarkFresh, BenchmarkRate and BenchmarkLatency.
+// BenchmarkFresh, BenchmarkShortBurst, BenchmarkRate and BenchmarkLatency.
 //
 // BenchmarkAcknowledged compares JetStream with peers that have a data folder. BenchmarkRequest compares the round-trip time
 // of a request.

@@ -118,6 +118,7 @@ type result struct {
 	deliveries int
 	took       time.Duration // until the last process had everything
 	cpu        time.Duration // of all processes
+	faults     int64         // the page faults of all processes
 	latency    time.Duration // to the last process, the median of the timed messages
 	p99        time.Duration // likewise, the 99th percentile
 	chatter    int64         // transient messages that all processes got beside
@@ -179,6 +180,7 @@ func (g *group) run(r round) (res result) {
 		g.tell(p, order{})
 		report := g.hear(p)
 		res.cpu += report.CPU
+		res.faults += report.Faults
 		res.chatter += report.Chatter
 	}
 	res.took = time.Duration(lastAt - began.UnixNano())
