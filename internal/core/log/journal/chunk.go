@@ -146,9 +146,16 @@ const (
 	// chunkShare limits a chunk to a sixteenth of the log, in both time and size. A chunk accepts messages for 1/chunkShare of
 	// the retention time, and may take 1/chunkShare of the log's size limit.
 	chunkShare = 16
-	// burstChunk defines a burst: traffic is a burst if it fills a chunk of the maximum size within this time.
-	burstChunk = 100 * time.Millisecond
+	// Traffic is a burst if it has put at least burstBytes into a chunk, at a rate of burstRate bytes
+	// a second. The first messages of a short burst cost the most, so burstBytes is small.
+	burstBytes = 16 << 10
+	burstRate  = 1 << 20
 )
+
+// filledInBurst reports whether the messages of c, which ends now, were a burst.
+func (c *Chunk) filledInBurst(now time.Duration) bool {
+	return len(c.buf) >= burstBytes && now-c.opened < time.Duration(len(c.buf))*time.Second/burstRate
+}
 
 // Frames collects frames that are contiguous in a chunk, so that they can be sent as one slice.
 type Frames struct {
