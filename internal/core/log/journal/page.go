@@ -208,6 +208,7 @@ func (f *pageSink) Pass(want int, r segment.Run) {
 		if e := &f.chunk.entries[o.passing-1]; int64(e.Published)+f.zero >= since || r.Newest < since {
 			e.Seq = max(e.Seq, r.Last)
 			e.Published = max(e.Published, f.instant(r.Newest))
+			f.keepBeforeEnd(e, since)
 			f.spans[o.passing-1].first = min(f.spans[o.passing-1].first, r.First)
 			return
 		}
@@ -216,8 +217,17 @@ func (f *pageSink) Pass(want int, r segment.Run) {
 	e.Seq = r.Last
 	e.Published = f.instant(r.Newest)
 	e.Before = f.instant(r.Before)
+	f.keepBeforeEnd(&e, since)
 	f.add(&e, span{r.First, spanPassed})
 	o.passing = len(f.spans)
+}
+
+// keepBeforeEnd corrects the estimated publication time of e, a range of skipped messages, if
+// restarts have moved its date beyond the query's end. Otherwise the reader would stop there.
+func (f *pageSink) keepBeforeEnd(e *Entry, since int64) {
+	if date := int64(e.Published) + f.zero; date >= since && date > f.query.Until {
+		e.Held = time.Duration(date - f.query.Until)
+	}
 }
 
 func (f *pageSink) Stop(want int, seq uint64, before int64) {

@@ -81,6 +81,10 @@ func (w *walker) fetchFor(r *Reader, ready []*Origin) (f *Fetch, inMemory []*Ori
 	if r.bounds.hasEnd {
 		f.query.Until = s.date(r.bounds.end)
 	}
+	if r.bounds.hasStart {
+		f.query.Start = s.date(r.bounds.start)
+		f.query.AskedAt = s.date(r.bounds.askedAt)
+	}
 	if r.selection.filters != nil && !r.selection.raw {
 		f.query.Filters = slices.AppendSeq([]wire.Filter{}, r.selection.eachFilter)
 	}

@@ -34,6 +34,15 @@ type Query struct {
 	Filters  []wire.Filter // if not nil, blocks that cannot have a matching topic are skipped
 	Horizon  int64         // messages published after this time are left for a later page
 	Until    int64         // each origin stops before its first message with a later estimated publication time
+
+	// Start and AskedAt skip the messages that were published before Start, and that restarts have
+	// dated after it (hold.go). A message that is dated at AskedAt or later is not skipped.
+	Start, AskedAt int64
+}
+
+// skipsHeld reports whether Start skips all messages of a range. held is the range with its present dates.
+func (q *Query) skipsHeld(saved, held Run) bool {
+	return saved.Newest < min(q.Start, q.Until) && held.Oldest >= q.Start && held.Newest < q.AskedAt
 }
 
 // Sink receives the contents of a page. The argument want is an index in Query.Wants. For each want, the calls cover the
@@ -44,8 +53,8 @@ type Sink interface {
 	// Message receives a record, which is valid only during the call. early means that older messages of other origins will
 	// follow.
 	Message(want int, r *Record, early bool)
-	// Pass receives a range of skipped messages. Either all of them are older than Want.Since, or none is older and none matches
-	// the filters.
+	// Pass receives a range of skipped messages. Either all of them are older than Want.Since, or none is older. Then the filters or
+	// Query.Start exclude them, and none was published after Query.Until, although its date may be later.
 	Pass(want int, r Run)
 	// Stop reports that the origin's next message, seq, was published after Query.Until. before is Run.Before of the range that
 	// contains seq. It is meaningful only if seq is the first message of that range.
@@ -253,6 +262,10 @@ func (p *Pager) step(c *cursor) bool {
 		return true
 	}
 	part, began := c.part, c.at
+	if c.run.Oldest >= c.Since && p.query.skipsHeld(runsFrom(part.saved, c.From)[0], c.run) {
+		p.pass(c, c.run)
+		return true
+	}
 	t := p.table(part.In)
 	if t == nil {
 		return false
@@ -264,7 +277,8 @@ func (p *Pager) step(c *cursor) bool {
 			return false
 		}
 		r := blockRun{part.holdRun(runs[i].Run), runs[i].block}
-		if r.Newest < c.Since || r.Oldest >= c.Since && r.Newest <= p.query.Until && !p.mayMatch(t, r.block) {
+		excluded := p.query.skipsHeld(runs[i].Run, r.Run) || runs[i].Newest <= p.query.Until && !p.mayMatch(t, r.block)
+		if r.Newest < c.Since || r.Oldest >= c.Since && excluded {
 			p.pass(c, r.Run)
 			continue
 		}
