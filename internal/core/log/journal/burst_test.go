@@ -24,3 +24,19 @@ func TestOnlyABurstHasItsMemoryPrepared(t *testing.T) {
 		}
 	}
 }
+
+func TestAShortBurstHasMostOfItsMemoryPrepared(t *testing.T) {
+	const messages, size = 1000, 100
+	log := New(time.Time{}, 64<<20, time.Hour)
+	o := &Origin{ID: "a"}
+	log.Meet(o)
+	firstAt := messages
+	log.OnBurst(func([]byte) { firstAt = min(firstAt, log.Messages) })
+	for i := range messages {
+		now := time.Duration(i) * 10 * time.Microsecond
+		log.Append(o, Entry{Published: now}, &wire.Msg{Time: time.Hour + now, Hops: 1, Seq: uint64(i + 1), Body: make([]byte, size)}, now)
+	}
+	if firstAt > messages/2 {
+		t.Errorf("the first %d of %d messages got unprepared memory", firstAt, messages)
+	}
+}
