@@ -57,6 +57,9 @@ func (c *Cluster) Now() time.Time { return c.clock.now }
 func (c *Cluster) Stalled(d time.Duration) {
 	if !c.clock.pace.Slowed() && !c.clock.concluded {
 		c.clock.stalled += d
+		if d >= longStall {
+			c.progress.stallAwake = c.awake()
+		}
 	}
 }
 

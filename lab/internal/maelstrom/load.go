@@ -73,7 +73,7 @@ func (c *Cluster) operate() {
 		if s == nil {
 			return
 		}
-		gap := time.Duration(c.load.rng.Int64N(int64(2*c.load.gap) + 1))
+		gap := time.Duration(c.load.rng.Int64N(int64(2*c.meanGap()) + 1))
 		c.load.next = later(c.load.next, c.Now().Add(-catchUp)).Add(gap)
 		c.load.turn = s.index + 1
 		if err := c.operateAt(s); err != nil {
@@ -81,6 +81,16 @@ func (c *Cluster) operate() {
 			c.progress = progress{}
 		}
 	}
+}
+
+// meanGap returns the mean time between operations. It is longer while the clients only wait for a lin-kv store to recover.
+func (c *Cluster) meanGap() time.Duration {
+	store, isStore := c.driver.(*linKVStore)
+	onlyWaiting := c.nemesis.round != nil || !c.Now().Before(c.load.end)
+	if isStore && onlyWaiting && c.Now().Sub(store.lastChange) > answerWithin && !store.lastChange.IsZero() {
+		return max(c.load.gap, trickleGap)
+	}
+	return c.load.gap
 }
 
 // operateAt chooses an operation. Maelstrom draws a counter's deltas from -5 to 4 and skips the negative ones, so only a third

@@ -6,6 +6,8 @@ import (
 	"iter"
 	"slices"
 	"time"
+
+	"hearsay/lab/fleet"
 )
 
 // The nemesis, in Jepsen's term, injects faults that react to what the nodes do. It works in rounds. Each round is a
@@ -36,8 +38,8 @@ type nemesis struct {
 	resume  func() (wait, bool)
 	stop    func()
 	waiting wait
-	acting  bool // The script is running, further up the call stack.
-	restart int  // The node that the shell must restart, or 0.
+	acting  bool         // The script is running, further up the call stack.
+	order   *fleet.Fault // The kill or start that the shell must carry out, or nil.
 
 	settled calm // When the last round left the nodes settled.
 
@@ -80,11 +82,11 @@ func (c *Cluster) StartNemesis(name NemesisFault) error {
 	return nil
 }
 
-// Nemesis reports whether a round is under way. If restart is not 0, the caller must kill that node and start it again.
-func (c *Cluster) Nemesis() (active bool, restart int) {
-	restart = c.nemesis.restart
-	c.nemesis.restart = 0
-	return c.nemesis.round != nil, restart
+// Nemesis reports whether a round is under way. If order is not nil, the caller must carry it out.
+func (c *Cluster) Nemesis() (active bool, order *fleet.Fault) {
+	order = c.nemesis.order
+	c.nemesis.order = nil
+	return c.nemesis.round != nil, order
 }
 
 // StopNemesis ends the round, if one is under way, and undoes its faults.

@@ -29,6 +29,7 @@ const (
 	adviceOneVote  = "grant only one vote in each term, and count only the votes of the current term"
 	adviceOwnTerm  = "a leader may commit by counting replicas only for an entry of its own term (figure 8 of the Raft paper)"
 	adviceStorage  = "save the term, the vote and the log in the folder $" + DataVariable + " before you answer any message, and load them at init"
+	adviceKeepVote = "a node that restarts must remember whom it voted for in its term: " + adviceStorage
 )
 
 // DataVariable is the environment variable that names a node's folder, which survives the node's restarts.
@@ -41,7 +42,8 @@ func aimedFaults() []aimedFault {
 		{"two-candidates", (*script).twoCandidates, adviceOneVote},
 		{"figure-8", (*script).figure8, adviceOwnTerm},
 		{"new-leaders", (*script).newLeaders, adviceGeneral},
-		{"restart-voter", (*script).restartVoter, "a node that restarts must remember whom it voted for in its term: " + adviceStorage},
+		{"restart-voter", (*script).restartVoter, adviceKeepVote},
+		{"late-candidate", (*script).lateCandidate, adviceKeepVote},
 		{"restart-follower", (*script).restartFollower, "a node that restarts must still reject the leader of an older term: " + adviceStorage},
 	}
 }
@@ -157,10 +159,32 @@ func (s *script) tieElection(restart bool) {
 		s.awaitCampaign(second)
 	}
 	s.wire(apart(b, c).and(wiring{{first, voter}: gateHeld}), "%s asks %s for its vote too", second, voter)
+	s.testBothLeaders(first, second)
+}
+
+// lateCandidate is like restartVoter, for nodes whose start takes longer than an election timeout. The second candidate is
+// down until the voter is back, so it stays in the old term. The first one's heartbeats keep the voter in the new term.
+func (s *script) lateCandidate() {
+	voter, first, second := s.cast()
+	s.kill(second)
+	s.wire(isolated(second).and(wiring{{voter, first}: gateCut}), "the messages from the leader %s are dropped", voter)
+	s.awaitCampaign(first)
+	s.wire(isolated(second), "%s asks %s for its vote", first, voter)
+	s.awaitElection()
+	s.restart(voter)
+	s.wire(apart(first, second), "%s can reach only %s", second, voter)
+	s.start(second)
+	s.awaitCampaign(second)
+	s.testBothLeaders(first, second)
+}
+
+// testBothLeaders writes at two leaders that share their only follower, if the second candidate wins too.
+func (s *script) testBothLeaders(first, second int) {
+	voter := third(first, second)
 	if !s.await(3*reactWithin, func() bool { return s.c.roles.leader == second }) {
 		return
 	}
-	s.wire(apart(b, c), "%s has won too, and both leaders reach %s", second, voter)
+	s.wire(apart(first, second), "%s has won too, and both leaders reach %s", second, voter)
 	s.awaitAnswers(append(s.write(first, 2), s.write(second, 2)...))
 	s.reread(first)
 	s.reread(second)

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"hearsay/lab/fleet"
 )
 
 // This file has what the nemesis's scripts can do to the network, to the nodes and to the store.
@@ -60,16 +62,29 @@ func (s *script) heal() {
 
 // restart kills a node, and waits until it runs again.
 func (s *script) restart(number int) {
-	if s.over() {
-		return
+	s.kill(number)
+	s.start(number)
+}
+
+func (s *script) kill(number int) {
+	if !s.over() {
+		s.order(fleet.Of(fleet.Kill, number), func() bool { return !s.c.nodes[number-1].Alive })
 	}
-	run := s.c.nodes[number-1].Run
-	s.c.nemesis.restart = number
-	// The shell limits the time for a start, and stops the round if the start fails.
-	s.require("a restart", time.Hour, func() bool {
-		n := s.c.nodes[number-1]
-		return n.Run > run && n.ready
-	})
+}
+
+// start starts a node that the script has killed, even if the round has missed its aim since.
+func (s *script) start(number int) {
+	if !s.c.nodes[number-1].Alive {
+		s.order(fleet.Of(fleet.Start, number), func() bool { return s.c.nodes[number-1].running() })
+	}
+}
+
+// order has the shell carry out a fault. The shell limits the time for that, and stops the round if it fails.
+func (s *script) order(f fleet.Fault, done func() bool) {
+	if !s.stopped {
+		s.c.nemesis.order = &f
+		s.stopped = !s.yield(wait{holds: done, until: s.c.awake().Add(time.Hour)})
+	}
 }
 
 // promote lets a node campaign first, while the leader's heartbeats keep the third node from campaigning. It then

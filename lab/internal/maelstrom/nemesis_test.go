@@ -21,6 +21,8 @@ type rafts struct {
 	nodes  [NemesisNodes]*plantedraft.Node
 	disks  [NemesisNodes][]plantedraft.Record
 	inputs []input
+
+	startTakes time.Duration // How long the nemesis waits for a start.
 }
 
 type input struct {
@@ -59,10 +61,12 @@ func (r *rafts) start(numbers ...int) {
 	r.tick()
 }
 
-func (r *rafts) restart(numbers ...int) {
+func (r *rafts) kill(numbers ...int) {
 	r.Do(fleet.Of(fleet.Kill, numbers...))
-	r.inputs = nil
-	r.start(numbers...)
+	r.inputs = slices.DeleteFunc(r.inputs, func(in input) bool { return slices.Contains(numbers, in.node) })
+	for _, number := range numbers {
+		r.nodes[number-1] = plantedraft.New(r.config) // A node does nothing before init.
+	}
 }
 
 // tick lets a few milliseconds pass. Each hop takes one tick.
@@ -93,9 +97,14 @@ func (r *rafts) round(fault NemesisFault) {
 	}
 	defer r.StopNemesis()
 	for active := true; active; r.tick() {
-		var restart int
-		if active, restart = r.Nemesis(); restart != 0 {
-			r.restart(restart)
+		var order *fleet.Fault
+		switch active, order = r.Nemesis(); {
+		case order == nil:
+		case order.Kind == fleet.Kill:
+			r.kill(order.Peers...)
+		default:
+			r.pass(r.startTakes)
+			r.start(order.Peers...)
 		}
 	}
 }
@@ -184,6 +193,29 @@ func TestACorrectRaftPassesAllFaultsOfTheNemesis(t *testing.T) {
 	}
 }
 
+func TestAForgottenVoteIsExposedAlthoughANodeStartsSlowly(t *testing.T) {
+	for seed := range uint64(4) {
+		r := startRafts(t, plantedraft.Config{Bug: plantedraft.ForgetVote}, seed)
+		r.startTakes = 5 * time.Second
+		r.round("late-candidate")
+		if got := r.verdict(); got.Wrong == 0 || !strings.Contains(got.Examples[0].Text, adviceKeepVote) {
+			t.Errorf("seed %d: %+v", seed, got.Problems)
+		}
+	}
+}
+
+func TestALongStallRestartsTheTimeForProgressButNotForEver(t *testing.T) {
+	r := startRafts(t, plantedraft.Config{Timeout: time.Hour}, 1)
+	began := r.awake()
+	for r.Busy() {
+		r.pass(10 * time.Second)
+		r.Stalled(longStall)
+	}
+	if waited := r.awake().Sub(began); waited < 2*time.Minute || waited > 3*time.Minute || !r.progress.missed() {
+		t.Errorf("the clients have waited for %v", waited)
+	}
+}
+
 func TestTheBusiestNodeIsTheLeaderEvenAfterACut(t *testing.T) {
 	for name, config := range habits {
 		r := startRafts(t, config, 1)
@@ -238,7 +270,8 @@ func TestTheFinalReadsFindARetiredKeyThatARestartHasLost(t *testing.T) {
 	r := startRafts(t, plantedraft.Config{Bug: plantedraft.ForgetLog}, 1)
 	r.pass(5 * time.Second)
 	r.driver.(*linKVStore).retireKeys()
-	r.restart(1, 2, 3)
+	r.kill(1, 2, 3)
+	r.start(1, 2, 3)
 	got := r.verdict()
 	if got.Wrong == 0 {
 		t.Fatalf("%+v", got.Problems)

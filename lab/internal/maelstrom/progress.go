@@ -16,6 +16,16 @@ import (
 // used both as a problem's kind and as an anomaly's name. It fails the scenario's expectation "progress".
 const KindNoProgress = "no-progress"
 
+const (
+	// longStall is the shortest stall of the lab that counts as a fault. It delays all heartbeats, so it can depose a leader.
+	longStall = 200 * time.Millisecond
+	// maxProgressWaits limits the wait on a host that keeps stalling, as a multiple of the time that a scenario allows.
+	maxProgressWaits = 5
+	// trickleGap is the mean time between operations while the clients only wait for the store to recover. At the full
+	// rate, each new leader would collect unanswered entries faster than some can search a follower's log.
+	trickleGap = 250 * time.Millisecond
+)
+
 // progress tracks whether a store has changed a value since the last fault. The zero value requires nothing.
 type progress struct {
 	within time.Duration
@@ -24,6 +34,7 @@ type progress struct {
 	// faultAwake is faultAt on the clock Cluster.awake, which stops while the host stalls the lab. Such a stall
 	// therefore does not use up the nodes' time.
 	faultAwake time.Time
+	stallAwake time.Time // When the last long stall ended, on the same clock.
 	made       bool
 }
 
@@ -44,7 +55,9 @@ func (c *Cluster) restartProgress() {
 }
 
 func (c *Cluster) awaitsProgress() bool {
-	return !c.progress.made && c.awake().Sub(c.progress.faultAwake) < c.progress.within
+	p := c.progress
+	undisturbed := c.awake().Sub(later(p.faultAwake, p.stallAwake))
+	return !p.made && undisturbed < p.within && c.awake().Sub(p.faultAwake) < maxProgressWaits*p.within
 }
 
 // noteProgress is called for each acknowledged write or compare-and-set. The operation counts as progress if it began

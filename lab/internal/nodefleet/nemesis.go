@@ -8,24 +8,22 @@ import (
 	"hearsay/lab/internal/oplog"
 )
 
-// Nemesis runs one round of a fault that aims at the nodes' leader, and restarts the nodes that the round asks for. It
+// Nemesis runs one round of a fault that aims at the nodes' leader, and kills and starts nodes as the round asks. It
 // returns early if a node has violated Maelstrom's protocol.
 func (f *Fleet) Nemesis(ctx context.Context, fault maelstrom.NemesisFault) (err error) {
 	f.locked(func() { err = f.cluster.StartNemesis(fault) })
 	defer f.locked(f.cluster.StopNemesis)
 	for err == nil {
-		restart := 0
+		var order *fleet.Fault
 		err = f.until(ctx, func() bool {
 			var active bool
-			active, restart = f.cluster.Nemesis()
-			return !active || restart != 0 || f.cluster.Broken()
+			active, order = f.cluster.Nemesis()
+			return !active || order != nil || f.cluster.Broken()
 		})
-		if restart == 0 {
+		if order == nil {
 			break
 		}
-		if err = f.Do(ctx, fleet.Of(fleet.Kill, restart)); err == nil {
-			err = f.Do(ctx, fleet.Of(fleet.Start, restart))
-		}
+		err = f.Do(ctx, *order)
 	}
 	return err
 }

@@ -10,7 +10,7 @@ steps:
   - start: dead
   - nemesis: restart-follower
   - nemesis: restart-voter
-  - nemesis: restart-voter
+  - nemesis: late-candidate
   - nemesis: restart-voter
   # A crash while entries are being replaced and replicated.
   - delay: 60ms±55ms
