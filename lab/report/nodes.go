@@ -178,6 +178,8 @@ func stallWarning(v *scenario.Verdict) string {
 	switch {
 	case !v.Failed():
 		text += "Times and message counts may be too high. "
+	case nodes.Workload == string(maelstrom.LinKV) && nodes.Wrong > 0:
+		return text + "That cannot cause an anomaly, so the node has a bug."
 	case nodes.SlowMachine:
 		text += "That can explain all that failed, so the node may be correct. "
 	default:
