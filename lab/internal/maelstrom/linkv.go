@@ -30,8 +30,7 @@ type linKVStore struct {
 	// lastChange is when the newest acknowledged write or cas began.
 	lastChange time.Time
 
-	finals     []*sweep
-	finalUntil time.Time // The deadline of the final reads, by the clock Cluster.awake. It is zero until they begin.
+	finals []*sweep // The final reads at each node. It is nil until they begin.
 }
 
 // register is one key and its history.

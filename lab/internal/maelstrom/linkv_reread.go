@@ -15,6 +15,10 @@ import (
 const (
 	// sweepWidth is how many reads of a sweep are under way at a time.
 	sweepWidth = 8
+	// A sweep waits for sweepRetry after a failed read. It gives up once its reads have only failed for sweepGivesUp, because a
+	// correct follower may refuse all reads.
+	sweepRetry   = 250 * time.Millisecond
+	sweepGivesUp = 4 * time.Second
 	// maxRereads limits the keys that the nemesis reads at one leader in one go. It takes the newest ones, and leaves the
 	// others to the final reads.
 	maxRereads = 48
@@ -22,37 +26,50 @@ const (
 	finalSweepsFor = 20 * time.Second
 )
 
-// sweep reads keys at one node. It gives up after sweepWidth failures in a row, because a correct node may refuse reads.
+// sweep reads keys at one node. Its times are by the clock Cluster.awake.
 type sweep struct {
 	store    *linKVStore
 	node     *node
-	keys     []*register // The keys that it has not asked for yet.
+	keys     []*register // The keys that it still has to ask for.
 	underWay []*registerOp
-	failures int
+
+	until    time.Time // It starts no read after this.
+	answered time.Time // When a read last succeeded, or else when the sweep began.
+	retryAt  time.Time
+}
+
+func (k *linKVStore) newSweep(n *node, keys []*register, within time.Duration) *sweep {
+	now := k.c.awake()
+	return &sweep{store: k, node: n, keys: slices.Clone(keys), until: now.Add(within), answered: now}
 }
 
 // advance starts the reads that are due, and reports whether the sweep has ended.
 func (w *sweep) advance() (done bool) {
+	now := w.store.c.awake()
 	w.underWay = slices.DeleteFunc(w.underWay, func(op *registerOp) bool {
 		switch {
 		case op.underWay():
 			return false
 		case op.counts():
 			op.register.readAt = append(op.register.readAt, w.node)
-			w.failures = 0
+			w.answered = now
 		default:
-			w.failures++
+			w.keys = append(w.keys, op.register)
+			w.retryAt = now.Add(sweepRetry)
 		}
 		return true
 	})
 	if !w.node.running() {
 		return true
 	}
-	for len(w.keys) > 0 && len(w.underWay) < sweepWidth && w.failures < sweepWidth {
+	if now.After(w.until) || now.Sub(w.answered) > sweepGivesUp {
+		w.keys = nil
+	}
+	for len(w.keys) > 0 && len(w.underWay) < sweepWidth && !now.Before(w.retryAt) {
 		w.underWay = append(w.underWay, w.store.readAt(w.node.Number, w.keys[0]))
 		w.keys = w.keys[1:]
 	}
-	return len(w.underWay) == 0
+	return len(w.underWay)+len(w.keys) == 0
 }
 
 // retireKeys gives all clients new keys.
@@ -60,13 +77,13 @@ func (k *linKVStore) retireKeys() { clear(k.current) }
 
 // rereadAt returns a sweep of the keys with an acknowledged change that no sweep has read at this run of a node.
 func (k *linKVStore) rereadAt(n *node) *sweep {
-	w := &sweep{store: k, node: n}
+	var keys []*register
 	for _, r := range slices.Backward(k.keys) {
-		if len(w.keys) < maxRereads && !slices.Contains(r.readAt, n) && slices.ContainsFunc(r.ops, (*registerOp).changed) {
-			w.keys = append(w.keys, r)
+		if len(keys) < maxRereads && !slices.Contains(r.readAt, n) && slices.ContainsFunc(r.ops, (*registerOp).changed) {
+			keys = append(keys, r)
 		}
 	}
-	return w
+	return k.newSweep(n, keys, catchUpWithin)
 }
 
 // finish reads every key at every running node. Maelstrom makes no such reads.
@@ -74,20 +91,16 @@ func (k *linKVStore) finish() (done bool) {
 	if k.c.progress.missed() {
 		return true
 	}
-	if k.finalUntil.IsZero() {
-		k.finalUntil = k.c.awake().Add(finalSweepsFor)
+	if k.finals == nil {
 		for _, r := range k.keys {
 			r.readAt = nil
 		}
 		for _, n := range k.c.nodes {
-			k.finals = append(k.finals, &sweep{store: k, node: n, keys: k.keys})
+			k.finals = append(k.finals, k.newSweep(n, k.keys, finalSweepsFor))
 		}
 	}
 	done = true
 	for _, w := range k.finals {
-		if k.c.awake().After(k.finalUntil) {
-			w.keys = nil
-		}
 		done = w.advance() && done
 	}
 	if done {

@@ -272,6 +272,7 @@ func TestTheFinalReadsFindARetiredKeyThatARestartHasLost(t *testing.T) {
 	r.driver.(*linKVStore).retireKeys()
 	r.kill(1, 2, 3)
 	r.start(1, 2, 3)
+	r.RequireProgress(0) // So the final reads begin before there is a leader, and must be tried again.
 	got := r.verdict()
 	if got.Wrong == 0 {
 		t.Fatalf("%+v", got.Problems)
