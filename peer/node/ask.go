@@ -53,6 +53,7 @@ type Answers struct {
 	notices  string // the topic on which responders report failures
 	failures unanswered.Failures
 	answered bool
+	loopErr  error // the error that ended the last loop over All
 }
 
 // CheckRequest returns an error if p is not a valid request for Ask. The check does not depend on the state of any node.
@@ -163,7 +164,7 @@ func (a *Answers) Next() (Message, error) {
 	for m := range a.All() {
 		return m, nil
 	}
-	return Message{}, cmp.Or(unanswered.Explain(a.ctx, a.whyNone), ErrClosed)
+	return Message{}, a.loopErr
 }
 
 // whyNone returns the likely reason why no answer has arrived. It returns "" if an answer has arrived, or if no reason is
@@ -179,8 +180,10 @@ func (a *Answers) whyNone() string {
 }
 
 // All iterates over the answers until the request times out. You can break out of the loop and call All again to continue.
+// Check [Answers.Err] after the loop.
 func (a *Answers) All() iter.Seq[Message] {
 	return func(yield func(Message) bool) {
+		a.loopErr = nil
 		for m := range a.sub.All(a.ctx) {
 			if m.Topic == a.notices {
 				a.failures.Add(m.Name, m.Text)
@@ -191,7 +194,19 @@ func (a *Answers) All() iter.Seq[Message] {
 				return
 			}
 		}
+		a.loopErr = cmp.Or(unanswered.Explain(a.ctx, a.whyNone), ErrClosed)
 	}
+}
+
+// Err returns the error that ended the last loop over [Answers.All], as [Answers.Next] would. It
+// returns nil if the caller left the loop. It also returns nil if the request timed out after at
+// least one answer, because that is how a loop over all answers normally ends.
+func (a *Answers) Err() error {
+	timedOut := a.ctx.Err() == context.DeadlineExceeded && a.loopErr != ErrClosed
+	if timedOut && a.answered {
+		return nil
+	}
+	return a.loopErr
 }
 
 // Close stops waiting for answers. It does not cancel the request, so responders may still process it.

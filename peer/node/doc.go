@@ -11,6 +11,7 @@
 //		_, err := n.Send(ctx, node.Post{Topic: "invoices/new", Text: m.Text})
 //		if err != nil { … }
 //	}
+//	if err := orders.Err(); err != nil { … }
 //
 // All methods of Node are safe for concurrent use. Only one goroutine at a time may read from a [Subscription].
 //

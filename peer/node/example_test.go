@@ -2,6 +2,7 @@ package node_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log"
 
@@ -41,75 +42,84 @@ func Example() {
 		fmt.Printf("%s on %s: %s\n", m.Name, m.Topic, m.Text)
 		break
 	}
+	if err := orders.Err(); err != nil {
+		log.Fatal(err)
+	}
 	// Output: ann on orders/new: 2 milk
 }
 
-// A short program waits for another peer, publishes and closes. Close returns an error if nobody heard it.
-func ExampleNode_Publish() {
+// A short program waits for another peer, sends and closes. Close returns an error if no other peer has the message.
+func ExampleNode_Send() {
 	ann, bob := pair()
 	defer ann.Close()
 	ctx := context.Background()
 	if err := bob.WaitForPeer(ctx); err != nil {
 		log.Fatal(err)
 	}
-	if _, err := bob.Publish(ctx, []byte("the backup is done")); err != nil {
+	if _, err := bob.Send(ctx, node.Post{Topic: "backups/db", Text: []byte("done")}); err != nil {
 		log.Fatal(err)
 	}
 	fmt.Println(bob.Close())
 	// Output: <nil>
 }
 
-// A subscription has what is said from its beginning on. A reader may be slow: messages wait for it as long as they are
-// kept, and Message.Missed says where some are gone.
-func ExampleNode_Subscribe() {
-	ann, bob := pair()
-	defer bob.Close()
-	messages := bob.Subscribe()
-	defer messages.Close()
-	for i := range 3 {
-		ann.Publish(context.Background(), fmt.Append(nil, i))
-	}
-	ann.Close()
-	for m := range messages.All(context.Background()) {
-		fmt.Println(m.Seq, string(m.Text), m.Missed)
-		if m.Seq == 3 {
-			break
-		}
-	}
-	// Output:
-	// 1 0 0
-	// 2 1 0
-	// 3 2 0
-}
-
-// A service that stores its position together with its results misses nothing while it is down, and does nothing twice.
-func ExampleNode_Resume() {
+// After a loop over All, Err reports why it ended.
+func ExampleSubscription_Err() {
 	ann, bob := pair()
 	defer ann.Close()
-	ctx := context.Background()
-	var position string // in a file, or in the transaction of the result
-	messages := bob.Subscribe()
-	ann.Publish(ctx, []byte("one"))
-	for m := range messages.All(ctx) {
-		fmt.Println(string(m.Text))
-		position = messages.Position()
-		break
-	}
-	bob.Close()
-	ann.Publish(ctx, []byte("two"))
-
-	again, err := node.Start(node.Config{Name: "bob", Listen: "127.0.0.1:0", NoMulticast: true, Join: []string{ann.Addr().String()}})
+	messages, err := bob.Listen(node.ListenOptions{})
 	if err != nil {
 		log.Fatal(err)
 	}
-	defer again.Close()
-	if messages, err = again.Resume(position); err != nil {
-		log.Fatal(err) // it is damaged; Subscribe begins anew
+	bob.Close()
+	for m := range messages.All(context.Background()) {
+		fmt.Printf("%s\n", m.Text)
 	}
-	for m := range messages.All(ctx) {
-		fmt.Println(string(m.Text))
-		break
+	fmt.Println(errors.Is(messages.Err(), node.ErrClosed))
+	// Output: true
+}
+
+// A service that stores its position together with its results misses nothing while it is down, and does nothing twice.
+func ExampleSubscription_Position() {
+	ann, bob := pair()
+	defer ann.Close()
+	ctx := context.Background()
+	send := func(text string) {
+		if _, err := ann.Send(ctx, node.Post{Topic: "orders/new", Text: []byte(text)}); err != nil {
+			log.Fatal(err)
+		}
 	}
+	var position string // in a file, or in the transaction of the result
+	readOne := func(orders *node.Subscription) {
+		for m := range orders.All(ctx) {
+			fmt.Printf("%s\n", m.Text)
+			position = orders.Position()
+			break
+		}
+		if err := orders.Err(); err != nil {
+			log.Fatal(err)
+		}
+	}
+
+	orders, err := bob.Listen(node.ListenOptions{Topics: []string{"orders/#"}})
+	if err != nil {
+		log.Fatal(err)
+	}
+	send("one")
+	readOne(orders)
+	bob.Close()
+	send("two")
+
+	bob, err = node.Start(node.Config{Name: "bob", Listen: "127.0.0.1:0", NoMulticast: true, Join: []string{ann.Addr().String()}})
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer bob.Close()
+	orders, err = bob.Listen(node.ListenOptions{Topics: []string{"orders/#"}, Position: position})
+	if err != nil {
+		log.Fatal(err)
+	}
+	readOne(orders)
 	// Output:
 	// one
 	// two

@@ -31,6 +31,9 @@ func ExampleNode_Listen() {
 			break
 		}
 	}
+	if err := prices.Err(); err != nil {
+		log.Fatal(err)
+	}
 	if err := errors.Join(office.Close(), till.Close()); err != nil {
 		log.Fatal(err)
 	}

@@ -5,6 +5,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"log"
@@ -57,9 +58,13 @@ func (c *cache) drop(key string) {
 	delete(c.copies, key)
 }
 
+// follow drops the copies that other instances invalidate, until the node is closed.
 func (c *cache) follow(ctx context.Context, changes *node.Subscription) {
 	for m := range changes.All(ctx) {
 		c.drop(strings.TrimPrefix(m.Topic, prefix))
+	}
+	if err := changes.Err(); !errors.Is(err, node.ErrClosed) {
+		log.Fatalf("the cache gets no more invalidations: %v", err)
 	}
 }
 
