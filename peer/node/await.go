@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/send/outbox"
 	"hearsay/peer/internal/shell/sending"
 	"hearsay/peer/node/internal/diagnosis"
@@ -34,6 +35,8 @@ type CopiesError struct {
 	slow     bool   // the copies were still in flight when the wait ended
 	cause    error  // the error of the node's own disk, or of the context
 	obstacle string // why the node has no link, if known
+
+	oldNeighbor bool // a neighbor may be of a release that holds no copies
 }
 
 func (e *CopiesError) Error() string {
@@ -54,10 +57,15 @@ func (e *CopiesError) remedy() string {
 		return fmt.Sprintf("the neighbors are still behind after %v: send less, or give them a faster network or disk", outbox.CopiesLimit)
 	case e.obstacle != "":
 		return e.obstacle
-	case e.disks:
-		return "check that enough neighbors are linked (`hearsay status`), with a working --data folder and release 0.5 or later"
 	}
-	return "check that enough neighbors are linked (`hearsay status`), with release 0.5 or later"
+	remedy := "check that enough neighbors are linked (`hearsay status`)"
+	if e.disks {
+		remedy += ", with a working --data folder"
+	}
+	if e.oldNeighbor {
+		remedy += "; upgrade neighbors of a release before 0.5, which do not count"
+	}
+	return remedy
 }
 
 // Copies returns how many peers must have a message before Await returns, if the message does not set Post.Copies.
@@ -118,6 +126,7 @@ func (s *shortfalls) explain(ctx context.Context, want int, err error) error {
 		return sending.WithRemedy(err)
 	}
 	e := CopiesError{Have: short.Have, Want: short.Want, Gone: short.Gone, slow: short.Slow, disks: s.saves, cause: context.Cause(ctx), obstacle: s.monitor.Obstacle()}
+	e.oldNeighbor = mesh.HasOldNeighbor(s.shell.Mesh)
 	if e.cause == nil && short.Disk != nil {
 		e.cause = sending.NotSaved(short.Disk)
 	}

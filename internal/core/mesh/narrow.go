@@ -44,6 +44,12 @@ func (m *Mesh) Older() (conn wire.Conn, least Window) {
 	return conn, least
 }
 
+// HasOldNeighbor reports whether a neighbor runs a release before 0.6.0. It is not a method, because
+// the methods of Mesh are public.
+func HasOldNeighbor(m *Mesh) bool {
+	return slices.ContainsFunc(m.noteLinks, func(l *noteLink) bool { return l.ready && l.can&canTell == 0 })
+}
+
 func (l *noteLink) window() Window {
 	return Window{Retain: cmp.Or(l.retain, assumedRetain), Bytes: cmp.Or(l.retainBytes, assumedBytes), Told: l.retain > 0}
 }

@@ -1,0 +1,94 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestASubscriptionReportsWhyItsLoopEnded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := meshOf(t, 2, nil)
+		n := l.nodes[0]
+		sub := l.listenTo(n, "a")
+		want := func(sub *Subscription, when string, err error) {
+			t.Helper()
+			if got := sub.Err(); !errors.Is(got, err) {
+				t.Errorf("%s, Err is %v, want %v", when, got, err)
+			}
+		}
+		want(sub, "before any loop", nil)
+
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		for range sub.All(ctx) {
+		}
+		want(sub, "after the context's deadline", context.DeadlineExceeded)
+
+		_, err := n.Send(t.Context(), Post{Topic: "a"})
+		must(t, err)
+		for range sub.All(t.Context()) {
+			break
+		}
+		want(sub, "after the caller has left a later loop", nil)
+
+		bounded, err := n.Listen(ListenOptions{Own: true, History: true, ToEnd: true})
+		must(t, err)
+		defer bounded.Close()
+		for range bounded.All(t.Context()) {
+		}
+		want(bounded, "at the end of the log", nil)
+
+		must(t, n.Close())
+		for range sub.All(t.Context()) {
+		}
+		want(sub, "after the node was closed", ErrClosed)
+	})
+}
+
+func TestAnswersReportWhyTheirLoopEnded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := meshOf(t, 2, nil)
+		asker := l.nodes[0]
+		l.respond(l.nodes[1], "served")
+		// collect reads all answers, and calls then after each.
+		collect := func(topic string, then func(*Answers)) error {
+			answers := l.ask(t.Context(), asker, Post{Topic: topic})
+			defer answers.Close()
+			for range answers.All() {
+				then(answers)
+			}
+			time.Sleep(time.Minute) // A timeout after the loop's end does not change the result.
+			return answers.Err()
+		}
+		if err := collect("served", func(*Answers) {}); err != nil {
+			t.Errorf("a timeout after an answer gives %v, want nil", err)
+		}
+		if err := collect("unserved", func(*Answers) {}); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("a timeout without an answer gives %v", err)
+		}
+		if err := collect("served", (*Answers).Close); !errors.Is(err, context.Canceled) {
+			t.Errorf("closing the answers gives %v", err)
+		}
+		if err := collect("served", func(*Answers) { must(t, asker.Close()) }); !errors.Is(err, ErrClosed) {
+			t.Errorf("closing the node gives %v", err)
+		}
+	})
+}
+
+func TestTooFewCopiesNameOldReleasesOnlyBesideOne(t *testing.T) {
+	withMachines(t, 2, 1, func(t *testing.T, l *lan, _ []*machine) {
+		_, err := l.nodes[0].Send(t.Context(), Post{Text: []byte("a sale"), Copies: 2})
+		short, ok := errors.AsType[*CopiesError](err)
+		if !ok || strings.Contains(err.Error(), "release") || !strings.Contains(err.Error(), "--data") {
+			t.Fatalf("in a mesh of this release, the error is %v", err)
+		}
+		short.oldNeighbor = true
+		if !strings.Contains(short.Error(), "release before 0.5") {
+			t.Errorf("beside an old neighbor, the error is %v", short)
+		}
+	})
+}
