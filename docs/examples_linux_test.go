@@ -96,6 +96,7 @@ func TestExamples(t *testing.T) {
 	}
 	t.Parallel()
 	peer := build(t, "peer")
+	t.Run("minimal", func(t *testing.T) { testMinimal(t, peer) })
 	t.Run("cache", testCache)
 	t.Run("prices", func(t *testing.T) { testPrices(t, peer) })
 	t.Run("deploy", func(t *testing.T) { testDeployHook(t, peer) })

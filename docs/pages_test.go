@@ -159,6 +159,18 @@ func TestTheDesignListsEveryPageAmongTheCode(t *testing.T) {
 	}
 }
 
+func TestTheRulesOfTheDesignNameTestsThatExist(t *testing.T) {
+	links := regexp.MustCompile(`\[(Test\w+)\]\(\.\./(\S+)\)`).FindAllStringSubmatch(read(t, "docs/design.md"), -1)
+	if len(links) == 0 {
+		t.Error("docs/design.md links to no test")
+	}
+	for _, link := range links {
+		if !strings.Contains(read(t, link[2]), "\nfunc "+link[1]+"(") {
+			t.Errorf("docs/design.md names %s, which %s does not have", link[1], link[2])
+		}
+	}
+}
+
 // Programs and alerts of earlier releases name these pages.
 func TestPrintedAddressesKeepWorking(t *testing.T) {
 	for name, heading := range map[string]string{

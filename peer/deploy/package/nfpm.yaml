@@ -45,6 +45,7 @@ contents:
   - {src: docs/reference/*.md, dst: /usr/share/doc/hearsay/docs/reference/, file_info: *text}
   - {src: docs/reference/openapi.yaml, dst: /usr/share/doc/hearsay/docs/reference/openapi.yaml, file_info: *text}
   - {src: docs/examples/*.*, dst: /usr/share/doc/hearsay/docs/examples/, file_info: *text}
+  - {src: docs/examples/minimal/main.go, dst: /usr/share/doc/hearsay/docs/examples/minimal/main.go, file_info: *text}
   - {src: docs/examples/cache/main.go, dst: /usr/share/doc/hearsay/docs/examples/cache/main.go, file_info: *text}
   - {src: lab/scenarios/*.yaml, dst: /usr/share/hearsay/scenarios/, file_info: *text}
   - {src: lab/scenarios/sim/flooding.yaml, dst: /usr/share/hearsay/scenarios/sim/flooding.yaml, file_info: *text}

@@ -1,0 +1,59 @@
+// Minimal is a whole peer. It publishes each line of its input, prints what other peers publish,
+// and exports traces to OTEL_EXPORTER_OTLP_ENDPOINT. It finds the mesh by multicast, or at the
+// addresses in its arguments. Ctrl+C stops it.
+package main
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"log/slog"
+	"os"
+	"os/signal"
+	"time"
+
+	"hearsay/peer/node"
+	"hearsay/peer/telemetry"
+)
+
+func main() {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	defer stop()
+	id := node.NewID()
+	name := "minimal-" + id.Short()
+	tel := telemetry.Start(telemetry.Resource{ID: id, Name: name}, slog.Default())
+	seeds := os.Args[1:]
+	n, err := node.Start(node.Config{ID: id, Name: name, Telemetry: tel, Join: seeds, NoMulticast: len(seeds) > 0})
+	check(err)
+
+	messages, err := n.Listen(node.ListenOptions{})
+	check(err)
+	go publishInput(ctx, n)
+	for m := range messages.All(ctx) {
+		fmt.Printf("%s: %q\n", m.Name, m.Text)
+	}
+	log.Print("leaving: ", messages.Err())
+
+	// Close hands the last messages to a neighbor, and Shutdown exports the last spans.
+	flush, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	defer cancel()
+	check(errors.Join(n.Close(), tel.Shutdown(flush)))
+}
+
+func publishInput(ctx context.Context, n *node.Node) {
+	lines := bufio.NewScanner(os.Stdin)
+	for lines.Scan() {
+		if _, err := n.Send(ctx, node.Post{Text: []byte(lines.Text())}); err != nil {
+			log.Print("not sent: ", err)
+		}
+	}
+	check(lines.Err())
+}
+
+func check(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}
