@@ -71,13 +71,20 @@ type command struct {
 	variables []string
 }
 
-func commandsOf(t *testing.T, program string) []command {
+// listedCommand matches a command in a help's list. An example does not match, because it has no second column.
+var listedCommand = regexp.MustCompile(`(?m)^  ([a-z][a-z-]*) {2,}\S`)
+
+// commandsOf returns the commands beneath the given one, in the order of the help.
+func commandsOf(t *testing.T, program string, path ...string) []command {
 	t.Helper()
-	_, list, _ := strings.Cut(output(t, program, "--help"), "Commands:\n")
+	help := output(t, program, slices.Concat(path, []string{"--help"})...)
+	children := listedCommand.FindAllStringSubmatch(help, -1)
+	if len(children) == 0 {
+		return []command{{name: strings.Join(path, " "), help: help, variables: matches(`\$([A-Z][A-Z_]+)`, help)}}
+	}
 	var all []command
-	for _, m := range regexp.MustCompile(`(?m)^  ([a-z][a-z-]*(?: [a-z][a-z-]*)*)`).FindAllStringSubmatch(list, -1) {
-		help := output(t, program, append(strings.Fields(m[1]), "--help")...)
-		all = append(all, command{name: m[1], help: help, variables: matches(`\$([A-Z][A-Z_]+)`, help)})
+	for _, child := range children {
+		all = append(all, commandsOf(t, program, slices.Concat(path, child[1:])...)...)
 	}
 	return all
 }

@@ -62,7 +62,7 @@ func TestReferenceOfLab(t *testing.T) {
 func checkCommands(t *testing.T, name, program string, code source) {
 	t.Helper()
 	if runtime.GOOS == "windows" {
-		t.Log("the flags are not checked: here --help has a fixed width")
+		t.Log("the flags are not checked: the pages describe the programs on Unix")
 		return
 	}
 	page := "docs/reference/" + name + ".md"
@@ -103,7 +103,7 @@ func TestReferenceOfSpans(t *testing.T) {
 }
 
 func TestReferenceOfVariables(t *testing.T) {
-	code := sourceOf(t, "peer", "lab", "internal/core")
+	code := sourceOf(t, "peer", "lab", "internal/core", "internal/usage")
 	variables := code.arguments("Getenv", "LookupEnv")
 	variables = append(variables, code.literals(`(?:OTEL|PEER|LAB)_[A-Z_]*[A-Z]`)...)
 	variables = append(variables, matches(`\$\{([A-Z_]+)`, read(t, "compose.yaml"))...)

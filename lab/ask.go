@@ -169,7 +169,7 @@ func (c *downCmd) Run(ctx context.Context, s streams) error {
 type sendCmd struct {
 	remote
 	From      string   `help:"The peer that sends the message. Default: peer-1, or the next peer that is able to send." placeholder:"PEER"`
-	Topic     string   `help:"The message's topic, such as prices/eu." placeholder:"TOPIC"`
+	Topic     string   `short:"t" help:"The message's topic, such as prices/eu." placeholder:"TOPIC"`
 	Header    []string `sep:"none" help:"A header; repeat the flag for several. It needs --topic." placeholder:"KEY=VALUE"`
 	Keep      bool     `help:"Make the text the topic's current value. An empty text deletes the value."`
 	Transient bool     `help:"Send a transient message: it is not stored on disk, and does not push ordinary messages out of the log."`

@@ -23,10 +23,10 @@ type faultCmds struct {
 	Blackout  blackoutCmd  `cmd:"" help:"Simulate a power failure: kill peers simultaneously, and restart them from their data folders."`
 	Pause     peersCmd     `cmd:"" help:"Freeze peers (SIGSTOP), as if they hang."`
 	Resume    peersCmd     `cmd:"" help:"Let paused peers continue."`
-	Partition partitionCmd `cmd:"" help:"Block TCP and multicast between groups of peers: 1,2,3/4,5,6."`
+	Partition partitionCmd `cmd:"" help:"Block TCP and multicast between groups of peers."`
 	Isolate   peersCmd     `cmd:"" help:"Partition peers from all others."`
-	Delay     delayCmd     `cmd:"" help:"Delay the packets that these peers send. Example: delay 50ms±10ms 1,2."`
-	Loss      lossCmd      `cmd:"" help:"Drop a percentage of the packets that these peers send. Example: loss 5% 1,2."`
+	Delay     delayCmd     `cmd:"" help:"Delay the packets that these peers send."`
+	Loss      lossCmd      `cmd:"" help:"Drop a percentage of the packets that these peers send."`
 	Heal      healCmd      `cmd:"" help:"Remove all network faults, and stop a running churn command."`
 	Churn     churnCmd     `cmd:"" help:"Keep killing and restarting random peers, at a rate such as 1/s."`
 	Scale     scaleCmd     `cmd:"" help:"Set the number of running peers."`

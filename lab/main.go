@@ -40,7 +40,7 @@ import (
 
 // cli is the command line. Each command is in a file of its own.
 type cli struct {
-	Up     upCmd     `cmd:"" default:"withargs" help:"Start a lab: peers that find each other, and a page that shows them. This is the default."`
+	Up     upCmd     `cmd:"" default:"withargs" help:"Start a lab: peers that find each other, and a page that shows them. This is the default command."`
 	Status statusCmd `cmd:"" help:"Show the status of the lab and its peers."`
 	Send   sendCmd   `cmd:"" help:"Send a message from a peer, and show which peers received it."`
 	faultCmds
@@ -105,17 +105,16 @@ func main() {
 	os.Exit(run(ctx, os.Args[1:], streams{os.Stdin, os.Stdout, os.Stderr}))
 }
 
-func run(ctx context.Context, args []string, s streams) int {
-	var c cli
-	code := -1
-	parser, err := kong.New(&c,
-		kong.Name(programName),
-		kong.PostBuild(func(k *kong.Kong) error { return helpWithName(programName, k.Model) }),
-		kong.Description("Start a mesh of peers, break it, watch it heal."),
-		kong.UsageOnError(),
+// newParser returns the parser of the command line. It calls exit after --help and --version.
+func newParser(ctx context.Context, name string, s streams, exit func(int)) *kong.Kong {
+	parser, err := kong.New(new(cli),
+		kong.Name(name),
+		kong.PostBuild(func(k *kong.Kong) error { return helpWithName(name, k.Model) }),
+		kong.Description(description),
+		manual,
 		peer.Units(),
 		kong.Writers(s.out, s.err),
-		kong.Exit(func(n int) { code = n }),
+		kong.Exit(exit),
 		kong.BindTo(ctx, (*context.Context)(nil)),
 		kong.Bind(s),
 		kong.Vars{"version": peer.VersionLine(), "port": strconv.Itoa(control.DefaultPort), "image": docker.DefaultImage, "blackout": fleet.BlackoutFor.String(), "cpus": strconv.Itoa(runtime.NumCPU())},
@@ -123,6 +122,12 @@ func run(ctx context.Context, args []string, s streams) int {
 	if err != nil {
 		panic(err) // the command line's description is wrong
 	}
+	return parser
+}
+
+func run(ctx context.Context, args []string, s streams) int {
+	code := -1
+	parser := newParser(ctx, programName, s, func(n int) { code = n })
 	if peer.Complete(parser.Model, args, s.out) {
 		return 0
 	}

@@ -48,7 +48,7 @@ func (u *unacknowledged) add(post *node.Post, receipt node.Receipt) error {
 }
 
 func (u *unacknowledged) await() error {
-	ctx, cancel := context.WithTimeoutCause(context.Background(), u.within, fmt.Errorf("--within %v is over", u.within))
+	ctx, cancel := context.WithTimeoutCause(context.Background(), u.within, fmt.Errorf("--timeout %v is over", u.within))
 	defer cancel()
 	err := u.node.Await(ctx, u.receipts...)
 	for errors.As(err, new(*node.CopiesError)) && ctx.Err() == nil {

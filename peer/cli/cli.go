@@ -37,7 +37,7 @@ func envOf(flag string) string {
 
 // commands is the command line.
 type commands struct {
-	Run    runCmd    `cmd:"" default:"withargs" help:"Run a peer: publish the lines of standard input, and print other peers' messages. This is the default."`
+	Run    runCmd    `cmd:"" default:"withargs" help:"Run a peer: publish the lines of standard input, and print other peers' messages. This is the default command."`
 	Send   sendCmd   `cmd:"" help:"Publish a text at a running peer, and print the message's id and trace."`
 	Listen listenCmd `cmd:"" help:"Print the messages that a running peer gets, or run a command for each."`
 	Get    getCmd    `cmd:"" help:"Print the kept values of a running peer. Exit 1 if none matches."`
@@ -54,7 +54,7 @@ type commands struct {
 	Wait   waitCmd   `cmd:"" help:"Wait until a running peer has caught up, or has handed its data over."`
 	Doctor doctorCmd `cmd:"" help:"Check this machine and its network path to the other peers. Pass the same flags as to the peer. Exit 1 if something is wrong."`
 	Data   dataCmd   `cmd:"" help:"Look into a data folder, without starting a peer."`
-	Keygen keygenCmd `cmd:"" help:"Print a new key, for a key file: ${name} keygen > mesh.key"`
+	Keygen keygenCmd `cmd:"" help:"Print a new key. Peers that get it with --key-file encrypt their links, and admit only peers that have it too."`
 	Passwd passwdCmd `cmd:"" help:"Set or remove the password of an MQTT user, in a file for --mqtt-passwords."`
 	Hand   handCmd   `cmd:"" hidden:"" help:"Serve a lab beside a running peer, on standard input and output: see package hook."`
 
@@ -75,21 +75,7 @@ func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Write
 	var c commands
 	defer c.settings.unload()
 	exited := -1
-	parser, err := kong.New(&c,
-		kong.Name(name),
-		kong.Description("One peer of a self-healing mesh on a LAN."),
-		kong.DefaultEnvars("PEER"),
-		kong.Writers(stdout, stderr),
-		kong.Exit(func(code int) { exited = code }),
-		kong.Help(help),
-		Units(),
-		doctorHelp(),
-		ignoreEmptyAddresses(),
-		kong.Vars{"version": VersionLine(), "name": name},
-	)
-	if err != nil {
-		panic(err) // the struct tags above are wrong
-	}
+	parser := newParser(&c, name, stdout, stderr, func(code int) { exited = code })
 	if Complete(parser.Model, args, stdout) {
 		return exitOK
 	}
@@ -125,17 +111,24 @@ func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Write
 	return exitFailed
 }
 
-// help prints the commands, and for the program as a whole also the flags of its default command.
-func help(options kong.HelpOptions, ctx *kong.Context) error {
-	if err := kong.DefaultHelpPrinter(options, ctx); err != nil || ctx.Selected() != nil {
-		return err
-	}
-	run, err := kong.Trace(ctx.Kong, []string{"run"})
+// newParser returns a parser that fills c. It calls exit after --help and --version.
+func newParser(c *commands, name string, stdout, stderr io.Writer, exit func(int)) *kong.Kong {
+	parser, err := kong.New(c,
+		kong.Name(name),
+		kong.Description(description),
+		kong.DefaultEnvars("PEER"),
+		kong.Writers(stdout, stderr),
+		kong.Exit(exit),
+		manual,
+		Units(),
+		doctorHelp(),
+		ignoreEmptyAddresses(),
+		kong.Vars{"version": VersionLine()},
+	)
 	if err != nil {
-		return err
+		panic(err) // the struct tags of commands are wrong
 	}
-	fmt.Fprintln(ctx.Stdout)
-	return kong.DefaultHelpPrinter(options, run)
+	return parser
 }
 
 // streams are a command's standard streams.

@@ -358,7 +358,7 @@ func TestBadUsage(t *testing.T) {
 
 func TestHelp(t *testing.T) {
 	var out, errs bytes.Buffer
-	if code := Main([]string{"--help"}, nil, &out, &errs); code != 0 || !strings.Contains(out.String(), "PEER_LINKS") {
+	if code := Main([]string{"run", "--help"}, nil, &out, &errs); code != 0 || !strings.Contains(out.String(), "PEER_LINKS") {
 		t.Errorf("exit %d, %q, %q", code, out.String(), errs.String())
 	}
 }

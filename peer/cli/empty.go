@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"os"
+	"reflect"
 	"slices"
 
 	"github.com/alecthomas/kong"
@@ -36,7 +37,7 @@ var emptyTakers = []string{"run", "send", "status", "health", "doctor"}
 func checkEmptyFlags(k *kong.Context, s *streams) error {
 	for _, step := range k.Path {
 		flag := step.Flag
-		if flag == nil || !isEmpty(flag) {
+		if flag == nil || !isEmpty(flag.Name, k.Value(step)) {
 			continue
 		}
 		effect, taken := emptyMeans[flag.Name]
@@ -48,12 +49,14 @@ func checkEmptyFlags(k *kong.Context, s *streams) error {
 	return nil
 }
 
-// isEmpty reports whether a flag's value is an empty string or list. Flags of other types already reject an empty value.
-func isEmpty(flag *kong.Flag) bool {
-	if list, ok := flag.Target.Interface().([]string); ok {
+// isEmpty reports whether a flag was typed with an empty string or list. Flags of other types
+// already reject an empty value. It takes the typed value, because a command may have cleared the
+// flag's field since, as run does for --data none.
+func isEmpty(name string, typed reflect.Value) bool {
+	if list, ok := typed.Interface().([]string); ok {
 		return len(list) == 0
 	}
-	return flag.Target.Interface() == "" || flag.Name == "allow-host" && flag.Target.Len() == 0
+	return typed.Interface() == "" || name == "allow-host" && typed.Len() == 0
 }
 
 // ignoreEmptyAddresses treats an empty PEER_HTTP or PEER_METRICS as unset. An empty address would listen on all interfaces.

@@ -30,12 +30,13 @@ func TestHelpAndErrorsUseTheNameOfTheCall(t *testing.T) {
 		want string
 	}{
 		{[]string{"--help"}, "Usage: hearsay <command>"},
-		{[]string{"--help"}, "hearsay keygen > mesh.key"},
+		{[]string{"keygen", "--help"}, "hearsay keygen > mesh.key"},
 		{[]string{"send", "--help"}, "Usage: hearsay send"},
-		{[]string{"--nonsense"}, "hearsay: unknown flag --nonsense (hearsay --help lists"},
+		{[]string{"--nonsense"}, "hearsay: unknown flag --nonsense (hearsay run --help lists the flags)"},
+		{[]string{"nonsense"}, "(hearsay --help lists the commands)"},
 		{[]string{"data", "check", "--nonsense"}, "(hearsay data check --help lists"},
 		{[]string{"send", "--retain", "x"}, `unknown flag --retain, did you mean "--keep"? (hearsay send --help lists`},
-		{[]string{"listen", "-t", "a"}, `unknown flag -t, did you mean "--topic"? (hearsay listen --help lists`},
+		{[]string{"listen", "--subject", "a"}, `unknown flag --subject, did you mean "--topic"? (hearsay listen --help lists`},
 		{[]string{"status", "--queue", "a"}, "unknown flag --queue (hearsay status --help lists"},
 		{[]string{"--key-file", missing}, "`hearsay keygen > "},
 	} {

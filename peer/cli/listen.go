@@ -25,8 +25,8 @@ import (
 // Its flags have no environment variables, because PEER_RESUME and similar variables are often set for the peer itself.
 type listenCmd struct {
 	target
-	Topic   exactTexts `env:"-" help:"Read only messages whose topic matches: + matches one level, and # matches all remaining levels. May be repeated. Default: all messages." placeholder:"FILTER"`
-	JSON    bool       `env:"-" name:"json" help:"Print messages as JSON lines."`
+	Topic   exactTexts `short:"t" env:"-" help:"Read only messages whose topic matches: + matches one level, and # matches all remaining levels. May be repeated. Default: all messages." placeholder:"FILTER"`
+	JSON    bool       `env:"-" name:"json" help:"Print messages as JSON lines. This command ignores PEER_JSON, which is often set for the peer itself."`
 	Resume  string     `env:"-" help:"File that keeps the position (offset), so that the next run continues from there." placeholder:"FILE"`
 	History bool       `env:"-" help:"Begin with all retained messages, unless --resume has a position."`
 	Current bool       `env:"-" help:"First read the current kept value of each matching topic. Values that an earlier run with the same --resume file has read are skipped."`

@@ -22,7 +22,7 @@ type membersCmd struct {
 	target
 	Timeout time.Duration `env:"-" default:"1s" help:"How long to wait for answers, at most 30s. Default: ${default}." placeholder:"DURATION"`
 	JSON    bool          `name:"json" help:"Print the list as JSON."`
-	Forget  *string       `env:"-" help:"Remove this missing or stopped machine from the list. Use it for a machine that will not return." placeholder:"NAME"`
+	Forget  *string       `name:"remove" aliases:"forget" env:"-" help:"Remove this missing or stopped machine from the list. Use it for a machine that will not return." placeholder:"NAME"`
 }
 
 func (c *membersCmd) Run(s *streams) error {
@@ -44,13 +44,13 @@ func (c *membersCmd) Run(s *streams) error {
 		err = api.NewEncoder(s.out).Encode(list)
 	} else {
 		err = writeLines(s.out, membersTable(list.Members))
-		s.sayf("%d answered within %v; peers that are paused, partitioned or of a release before 0.4.0 do not answer", len(list.Members), c.Timeout)
+		s.sayf("%d answered within %v; peers that are paused or partitioned do not answer", len(list.Members), c.Timeout)
 	}
 	for _, m := range list.Missing {
 		s.sayf("missing: %s", appendEscaped(nil, []byte(missingText(m, time.Now()))))
 	}
 	if len(list.Missing) > 0 {
-		s.sayf("check the power, the service and the network of each missing machine; `%s members --forget %s` is for a machine that is permanently gone",
+		s.sayf("check the power, the service and the network of each missing machine; `%s members --remove %s` is for a machine that is permanently gone",
 			s.program, paste.Word(list.Missing[0].Name, "NAME"))
 	}
 	for _, m := range list.Stopped {
@@ -85,7 +85,7 @@ func (c *membersCmd) forget(client *api.Client, s *streams) error {
 	return nil
 }
 
-// leftBehind returns a hint for `members --forget`: the disconnected named readers that last used
+// leftBehind returns a hint for `members --remove`: the disconnected named readers that last used
 // the forgotten machine stay in the list of readers. It returns "" if there are none.
 func leftBehind(readers []node.Reader, machine string) string {
 	var names []string

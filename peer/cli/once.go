@@ -20,9 +20,9 @@ import (
 type joining struct {
 	Name      string        `help:"With --once: the publisher's name. Default: the host's name." placeholder:"NAME"`
 	Group     string        `default:"239.255.77.77:49152" help:"With --once: the multicast group, or none. Default: ${default}." placeholder:"ADDR"`
-	Interface []string      `help:"Network interfaces for multicast (lo for this machine only). Default: all." placeholder:"NAME"`
+	Interface []string      `help:"With --once: network interfaces for multicast (lo for this machine only). Default: all." placeholder:"NAME"`
 	Join      []string      `help:"With --once: addresses or DNS names of peers." placeholder:"HOST"`
-	Within    time.Duration `default:"10s" help:"With --once: how long to look for a running peer, and then to wait until it has the messages."`
+	Within    time.Duration `name:"timeout" aliases:"within" env:"PEER_WITHIN" default:"10s" help:"With --once: how long to look for a running peer, and then to wait until it has the messages. Default: ${default}." placeholder:"DURATION"`
 }
 
 // join joins the mesh and returns what sends to it. To leave is an error if no long-running peer is

@@ -21,7 +21,7 @@ const maxPassword = 32 << 10
 type passwdCmd struct {
 	File   string `arg:"" help:"The file. If it does not exist, it is created with mode 600." placeholder:"FILE"`
 	User   string `arg:"" help:"The user name. The command prompts for the password, or reads it from the first line of standard input."`
-	Delete bool   `env:"-" help:"Remove the user."`
+	Delete bool   `name:"remove" aliases:"delete" env:"-" help:"Remove the user."`
 }
 
 func (c *passwdCmd) Run(s *streams) error {

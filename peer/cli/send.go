@@ -7,8 +7,11 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
+
+	"github.com/alecthomas/kong"
 
 	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
@@ -40,7 +43,7 @@ type sendCmd struct {
 	TTL       *time.Duration `env:"-" name:"ttl" help:"Time to live, such as 30s. After that time the message is no longer delivered, and a kept value is deleted. The message must have a topic." placeholder:"DURATION"`
 	Copies    copiesFlag     `env:"-" help:"When to acknowledge the message. 0: once the peer has it in memory. 1: once it is on the peer's disk. 2 or 3: once that many peers have it, on disk if the peer has --data. Default: the peer's --copies." placeholder:"N"`
 
-	joining `group:"With --once:"`
+	joining
 }
 
 // errNoBatches makes the caller send a line individually. The first line is always sent that way, and the response shows
@@ -59,9 +62,13 @@ type sender struct {
 	leave   func() error // called after the last message
 }
 
-func (c *sendCmd) Run(s *streams) error {
+func (c *sendCmd) Run(k *kong.Context, s *streams) error {
 	if err := c.checkFlags(s); err != nil {
 		return usageError{err}
+	}
+	isTimeout := func(step *kong.Path) bool { return step.Flag != nil && step.Flag.Name == "timeout" }
+	if !c.Once && slices.ContainsFunc(k.Path, isTimeout) {
+		s.sayf("warning: --timeout has no effect without --once")
 	}
 	post, err := c.post()
 	if err != nil {

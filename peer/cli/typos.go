@@ -97,7 +97,7 @@ func closest(word string, known []string, prefix string) (meant string, found bo
 }
 
 // otherFlags maps flags of NATS and MQTT clients to the flags that do the same here.
-var otherFlags = map[string]string{"-t": "topic", "--subject": "topic", "--retain": "keep", "-r": "keep", "--group": "consumer-group", "--queue": "consumer-group"}
+var otherFlags = map[string]string{"--subject": "topic", "--retain": "keep", "-r": "keep", "--group": "consumer-group", "--queue": "consumer-group"}
 
 var unknownFlag = regexp.MustCompile(`^unknown flag ([^\s,]+)`)
 
@@ -105,6 +105,12 @@ var unknownFlag = regexp.MustCompile(`^unknown flag ([^\s,]+)`)
 func explainUsage(app *kong.Application, args []string, err error) string {
 	text := err.Error() + commandHint(app, args, err)
 	command := namedCommand(app.Node, args)
+	if command == app.Node && len(args) > 0 && !strings.HasPrefix(args[0], "-") {
+		return fmt.Sprintf("%s (%s --help lists the commands)", text, app.Name)
+	}
+	if command == app.Node {
+		command = app.DefaultCmd
+	}
 	if m := unknownFlag.FindStringSubmatch(text); m != nil {
 		meant := otherFlags[m[1]]
 		if slices.ContainsFunc(command.Flags, func(f *kong.Flag) bool { return f.Name == meant }) {

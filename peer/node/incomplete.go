@@ -69,7 +69,7 @@ func explainUnreached(absent lack.Absent) (text, remedy string) {
 	if absent.Machines != "" {
 		text += " (missing: " + absent.Machines + ")"
 		first, _, _ := strings.Cut(absent.Machines, ", ")
-		remedy += "; if it is gone permanently, run `hearsay members --forget " + paste.Word(first, "NAME") + "`"
+		remedy += "; if it is gone permanently, run `hearsay members --remove " + paste.Word(first, "NAME") + "`"
 	}
 	if absent.Unlisted != "" {
 		text += " (vanished: " + absent.Unlisted + ")"

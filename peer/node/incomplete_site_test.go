@@ -73,7 +73,7 @@ func TestAReadIsUnreachedFromAMachinesCutUntilItsReturn(t *testing.T) {
 		till.sendSome(t, 5)
 		wantReads(t, others, ListenOptions{}, "unreached: a peer that may have some of the messages is unreachable (missing: peer-1)")
 		time.Sleep(20 * time.Second)
-		wantReads(t, others, ListenOptions{}, "hearsay members --forget")
+		wantReads(t, others, ListenOptions{}, "hearsay members --remove")
 		till.wantRead(t, ListenOptions{}, "(missing: peer-10, peer-2, peer-3, peer-4, peer-5, and 4 more)")
 
 		l.endPartition()

@@ -96,7 +96,7 @@ func TestAMachineThatReturnsWithAnotherKeyIsLockedOut(t *testing.T) {
 				want(time.Second, "the machine peer-3 has left this mesh, and seems to run at 10.0.0.3 with another key;")
 				stranger(3)
 				m.wantLogged(1, "cause=locked-out")
-				want(4*time.Minute, "`hearsay members --forget peer-3`")
+				want(4*time.Minute, "`hearsay members --remove peer-3`")
 				want(2*time.Minute, "")
 
 				stranger(3)

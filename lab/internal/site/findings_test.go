@@ -63,7 +63,7 @@ func TestFindingsOfMachines(t *testing.T) {
 		}},
 		{"missing together", func(l *look) {
 			l.Missing = []node.MissingMember{gone("x", time.Hour), gone("y", time.Hour-5*time.Second), gone("z", 2*time.Hour)}
-		}, []string{"split: The mesh may be split: x and y disappeared together, and have been missing since 02:30 UTC (1 h ago).", "--forget z"}},
+		}, []string{"split: The mesh may be split: x and y disappeared together, and have been missing since 02:30 UTC (1 h ago).", "--remove z"}},
 		{"cut off", func(l *look) {
 			l.self.AloneMS = 90_000
 			l.Missing = []node.MissingMember{gone("x", time.Minute)}
@@ -208,7 +208,7 @@ func TestAStoppedMachineIsANote(t *testing.T) {
 	l := wellSite(2)
 	l.Stopped = []node.StoppedMember{{Name: "till 3", AwayMS: 600_000}}
 	mesh := meshOf(l, nil)
-	wantFindings(t, mesh.Findings, "stopped: till 3 was stopped cleanly, and has been away since 03:20 UTC (10 min ago). If till 3 will not return: hearsay members --forget='till 3'")
+	wantFindings(t, mesh.Findings, "stopped: till 3 was stopped cleanly, and has been away since 03:20 UTC (10 min ago). If till 3 will not return: hearsay members --remove='till 3'")
 	if m := mesh.Machines[2]; !mesh.Findings[0].Note || !m.Stopped || m.Missing || m.Troubles != nil || m.State != "stopped for 10 min" {
 		t.Errorf("the note is %+v, and the machine %+v", mesh.Findings[0], m)
 	}

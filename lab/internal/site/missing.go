@@ -89,7 +89,7 @@ func stopped(l *look) []Finding {
 	return []Finding{note}
 }
 
-func forget(machine string) string { return "hearsay members " + paste.Option("--forget", machine) }
+func forget(machine string) string { return "hearsay members " + paste.Option("--remove", machine) }
 
 func namesOf(machines []node.MissingMember) []string {
 	list := make([]string, len(machines))

@@ -26,7 +26,7 @@ func TestAPeerThatHangsIsAFinding(t *testing.T) {
 func TestCommandsForThisMachineNameItsPeer(t *testing.T) {
 	list := []Finding{{Command: forget("till")}, {Command: "systemctl status hearsay"}}
 	New(nil, "/run/a b.sock").addVia(list)
-	if list[0].Command != "hearsay members --forget till --via='/run/a b.sock'" || list[1].Command != "systemctl status hearsay" {
+	if list[0].Command != "hearsay members --remove till --via='/run/a b.sock'" || list[1].Command != "systemctl status hearsay" {
 		t.Errorf("the findings are %+v", list)
 	}
 }

@@ -122,7 +122,7 @@ func TestWatchASite(t *testing.T) {
 
 func siteMissesMachines(s *plant, p *page) {
 	s.peers["till-2"].end(syscall.SIGKILL)
-	p.finds("missing", `(?s)till-2 has been missing since \d\d:\d\d.*10\.9\.0\.5:49152.*hearsay members --forget till-2`)
+	p.finds("missing", `(?s)till-2 has been missing since \d\d:\d\d.*10\.9\.0\.5:49152.*hearsay members --remove till-2`)
 	p.drawn(4)
 	p.snap("missing")
 	s.start(s.peer, "till-2")

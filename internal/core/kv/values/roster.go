@@ -48,5 +48,5 @@ func (t *Table) checkRosterRoom(topic string) error {
 	if old := t.byTopic[topic]; t.roster.count < MaxRoster || old != nil && !old.Deleted() {
 		return nil
 	}
-	return fmt.Errorf("%w: the roster has %d machines: forget those that are gone, with `hearsay members --forget`", ErrFull, MaxRoster)
+	return fmt.Errorf("%w: the roster has %d machines: forget those that are gone, with `hearsay members --remove`", ErrFull, MaxRoster)
 }

@@ -43,7 +43,7 @@ func TestTheRosterAndTheUsersHaveRoomOfTheirOwn(t *testing.T) {
 	if err := room(RosterTopics+"0", maxRosterText); err != nil {
 		t.Errorf("a listed machine, in a full table: %v", err)
 	}
-	if err := room(RosterTopics+"new", 2); !errors.Is(err, ErrFull) || !strings.Contains(err.Error(), "--forget") {
+	if err := room(RosterTopics+"new", 2); !errors.Is(err, ErrFull) || !strings.Contains(err.Error(), "--remove") {
 		t.Errorf("one machine too many: %v", err)
 	}
 	if err := room(RosterTopics+"0", maxRosterText+1); !errors.Is(err, ErrFull) {

@@ -50,6 +50,6 @@ func (m *Monitor) lockedOutWarning(now time.Time) (w Warning, found bool) {
 	if len(list) > 1 {
 		text += fmt.Sprintf(" (%d machines do)", len(list))
 	}
-	remedy := fmt.Sprintf("give it this mesh's key file; if it was shut out on purpose, run `hearsay members --forget %s`", paste.Word(first.Name, "NAME"))
+	remedy := fmt.Sprintf("give it this mesh's key file; if it was shut out on purpose, run `hearsay members --remove %s`", paste.Word(first.Name, "NAME"))
 	return Warning{Cause: string(doctor.LockedOut), Text: text, Remedy: remedy}, true
 }

@@ -1,0 +1,83 @@
+package cli
+
+import (
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/alecthomas/kong"
+
+	"hearsay/internal/usage/usagetest"
+)
+
+func quietParser(c *commands, out io.Writer) *kong.Kong {
+	return newParser(c, installedName, out, out, func(int) {})
+}
+
+func TestEveryHelpFitsATerminalAndItsExamplesParse(t *testing.T) {
+	t.Setenv("PEER_ENV_FILE", "none") // Otherwise doctor reads the settings of this machine's service.
+	usagetest.Program{
+		Manual:    manual,
+		NewParser: func(out io.Writer) *kong.Kong { return quietParser(new(commands), out) },
+		Validate: func(k *kong.Context) error {
+			switch command := k.Selected().Target.Addr().Interface().(type) {
+			case *sendCmd:
+				return command.checkFlags(&streams{err: io.Discard})
+			case *listenCmd:
+				return command.checkFlags()
+			}
+			return nil
+		},
+	}.Check(t)
+}
+
+func TestEveryFlagOfTheLongHelpsHasASubject(t *testing.T) {
+	for _, command := range []string{"run", "send", "listen"} {
+		if _, help := callAs(installedName, command, "--help"); strings.Contains(help, "Other flags:") {
+			t.Errorf("add the other flags of %s to a group in help.go:\n%s", command, help)
+		}
+	}
+}
+
+func TestOldAndCommonSpellingsSetTheSameFlag(t *testing.T) {
+	timeout := func(c *commands) bool { return c.Send.Within == 3*time.Second }
+	member := func(c *commands) bool { return c.Members.Forget != nil && *c.Members.Forget == "till" }
+	user := func(c *commands) bool { return c.Passwd.Delete }
+	topic := func(c *commands) bool { return len(c.Listen.Topic) == 1 && c.Listen.Topic[0] == "a" }
+	for line, isSet := range map[string]func(*commands) bool{
+		"send --once --timeout 3s x": timeout,
+		"send --once --within 3s x":  timeout,
+		"send --once --within=3s x":  timeout,
+		"members --remove till":      member,
+		"members --forget till":      member,
+		"passwd file ann --remove":   user,
+		"passwd file ann --delete":   user,
+		"listen --topic a":           topic,
+		"listen -t a":                topic,
+	} {
+		var c commands
+		if _, err := quietParser(&c, io.Discard).Parse(strings.Fields(line)); err != nil || !isSet(&c) {
+			t.Errorf("%s does not set its flag (%v)", line, err)
+		}
+	}
+}
+
+func TestTheNewSpellingsReadOnlyTheOldVariables(t *testing.T) {
+	t.Setenv("PEER_WITHIN", "3s")
+	t.Setenv("PEER_TIMEOUT", "1h")
+	t.Setenv("PEER_REMOVE", "true")
+	t.Setenv("PEER_JSON", "true")
+	var c commands
+	for _, line := range []string{"send x", "members", "passwd file ann", "listen"} {
+		if _, err := quietParser(&c, io.Discard).Parse(strings.Fields(line)); err != nil {
+			t.Fatal(err)
+		}
+		if c.Send.Within != 3*time.Second || c.Members.Forget != nil || c.Passwd.Delete || c.Listen.JSON {
+			t.Errorf("%s: the variables give %v, %v, %v and %v", line, c.Send.Within, c.Members.Forget, c.Passwd.Delete, c.Listen.JSON)
+		}
+	}
+	if _, help := callAs(installedName, "listen", "--help"); !strings.Contains(help, "PEER_JSON") {
+		t.Errorf("the help of listen does not say that it ignores PEER_JSON:\n%s", help)
+	}
+}
