@@ -103,6 +103,8 @@ func inWords(err error) string {
 		return "the far end does not answer: check the network, and its firewall"
 	case errors.Is(err, io.EOF):
 		return "the far end has hung up"
+	case op != nil && op.Op == "dial":
+		return op.Err.Error() + ": check the host and the port in --bridge, and that a broker listens there"
 	case op != nil:
 		return op.Err.Error()
 	}

@@ -131,10 +131,15 @@ func (b *Bridge) warnOfNewName(others []string) {
 	if len(others) == 0 || len(b.dialer.out) == 0 {
 		return
 	}
-	name := paste.Word(others[0], "NAME")
+	// Going back to an old name would send again what this bridge sends now.
+	obsolete := "NAME"
+	if len(others) == 1 {
+		obsolete = paste.Word(others[0], obsolete)
+	}
 	b.report.logWarning(warningOf(doctor.BridgeMoved,
 		fmt.Sprintf("this bridge has a new name, so it sends the whole log, although the site has a position for %s", strings.Join(others, " and ")),
-		fmt.Sprintf("if the far end is the same, set --bridge-name %s; if that bridge is obsolete, run `hearsay readers --remove %[1]s`", name)))
+		fmt.Sprintf("set --bridge-name %s now, so that the next change of address keeps the position; "+
+			"remove an obsolete position with `hearsay readers --remove %s`", paste.Word(b.dialer.group, "NAME"), obsolete)))
 }
 
 // recordFarEnd compares the far end of a new connection with that of the last one, and records it.

@@ -143,6 +143,10 @@ func TestABridgeWithoutANameSendsANewAddressEverythingAndSaysHowToAvoidThat(t *t
 		if shop.lan.lines("cause=bridge-moved") != 1 || !strings.Contains(shop.lan.log(), "bridge/shop@192.0.2.1:1883`") {
 			w.t.Error(shop.lan.log())
 		}
+		// The old name would send "2" again.
+		if !strings.Contains(shop.lan.log(), "--bridge-name "+shop.status().Bridge.Name) {
+			w.t.Errorf("the remedy should keep the new name:\n%s", shop.lan.log())
+		}
 	})
 }
 

@@ -461,7 +461,7 @@ func TestPasswordsAndRulesOfTheFarEndAreExplained(t *testing.T) {
 		cfg.User = "shop7"
 		cfg.PasswordFile = writeFile(w.t, filepath.Join(dir, "password"), "hunter2\n")
 		w.bridge(shop, cfg)
-		shop.wantWarning("bridge-down", "password is wrong", "connection refused")
+		shop.wantWarning("bridge-down", "password is wrong", "connection refused: check the host")
 		shop.sendEach("sales/x", "1")
 		shop.sendEach("sales/secret", "denied")
 		shop.sendEach("sales/"+strings.Repeat("x", 245), "too long with its prefix")

@@ -29,7 +29,7 @@ func (v *view) bridge() (found []Finding) {
 	case b.Err != "":
 		found = append(found, problem(BridgeSettings, "%s", b.Err).withRemedy("correct that, or the peer will not start"))
 	case b.Addr != "":
-		found = append(found, good("the bridge is connected to %s", b.Addr))
+		found = append(found, good("the bridge is connected to %s; only the running peer's settings are tried", b.Addr))
 	case b.State == "standby":
 		found = append(found, good("this peer is on standby, and another holds the bridge"))
 	case b.Wanted && b.State == "":
