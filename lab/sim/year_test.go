@@ -66,7 +66,7 @@ func TestAShopKeepsItsPromisesForAYear(t *testing.T) {
 	t.Logf("%d messages; the reader had %d alarms, and the group %d", len(s.sales), s.file.alarms, s.group.alarms)
 	if weeks >= 3*fullAfter {
 		settled := sizes[fullAfter:]
-		largestOf(settled[len(settled)/2:]).checkWithin(t, largestOf(settled[:len(settled)/2]))
+		levelOf(settled[len(settled)/2:]).checkWithin(t, levelOf(settled[:len(settled)/2]))
 	}
 }
 
@@ -360,14 +360,20 @@ func (d *disk) usedBytes() (sum int) {
 	return sum
 }
 
-func largestOf(list []shopSizes) (most shopSizes) {
+// levelOf returns the largest sizes of some weeks, but the median for the position. A position swells
+// for some weeks after a wrong clock, and longestText limits those peaks.
+func levelOf(list []shopSizes) (level shopSizes) {
+	var positions []int
 	for _, s := range list {
-		most = shopSizes{
-			Memory: max(most.Memory, s.Memory), Disk: max(most.Disk, s.Disk), Position: max(most.Position, s.Position),
-			Values: max(most.Values, s.Values), IdleBytes: max(most.IdleBytes, s.IdleBytes),
+		level = shopSizes{
+			Memory: max(level.Memory, s.Memory), Disk: max(level.Disk, s.Disk),
+			Values: max(level.Values, s.Values), IdleBytes: max(level.IdleBytes, s.IdleBytes),
 		}
+		positions = append(positions, s.Position)
 	}
-	return most
+	slices.Sort(positions)
+	level.Position = positions[len(positions)/2]
+	return level
 }
 
 // checkWithin fails if a size has grown since an earlier period.

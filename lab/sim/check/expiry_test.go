@@ -3,7 +3,6 @@ package check
 import (
 	"fmt"
 	"math/rand/v2"
-	"strings"
 	"testing"
 
 	"hearsay/internal/nightly"
@@ -31,7 +30,7 @@ func TestAReaderIsToldOfExpiredMessagesWhateverTheClocksSay(t *testing.T) {
 
 // absence writes a schedule of three peers with data folders.
 type absence struct {
-	strings.Builder
+	text    string
 	rng     *rand.Rand
 	second  int
 	stopped [4]bool // by the peer's number
@@ -40,8 +39,8 @@ type absence struct {
 // longAbsence returns a schedule in which a reader leaves, and resumes after sends and restarts.
 func longAbsence(seed uint64) string {
 	a := &absence{rng: rand.New(rand.NewPCG(seed, 0)), second: 2}
-	fmt.Fprintf(a, "seed %d\npeers 3\nretain 20s\ndata 1,2,3\n", seed)
-	a.WriteString("0s start 1,2,3\n1s read 1 reader 1\n2s unread 1\n")
+	a.text = fmt.Sprintf("seed %d\npeers 3\nretain 20s\ndata 1,2,3\n", seed)
+	a.text += "0s start 1,2,3\n1s read 1 reader 1\n2s unread 1\n"
 	for range 4 + a.rng.IntN(7) {
 		a.second += oneOf(a.rng, 1, 2, 4, 4, 25, 70)
 		a.disturb(1 + a.rng.IntN(3))
@@ -57,7 +56,7 @@ func longAbsence(seed uint64) string {
 	a.second += oneOf(a.rng, 0, 1, 10)
 	a.step(fmt.Sprintf("read %d reader 1", last))
 	a.step("end")
-	return a.String()
+	return a.text
 }
 
 func (a *absence) disturb(peer int) {
@@ -82,6 +81,6 @@ func (a *absence) start(peer int) {
 	a.stopped[peer] = false
 }
 
-func (a *absence) step(text string) { fmt.Fprintf(a, "%ds %s\n", a.second, text) }
+func (a *absence) step(text string) { a.text += fmt.Sprintf("%ds %s\n", a.second, text) }
 
 func oneOf[T int | string](rng *rand.Rand, choices ...T) T { return choices[rng.IntN(len(choices))] }
