@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"runtime"
 	"time"
 
@@ -87,7 +86,7 @@ func (c *runCmd) repeat(ctx context.Context, s streams, all []*scenario.Scenario
 
 // say prints a line for people, which must not be among the verdicts of --json.
 func (r *repetition) say(format string, args ...any) {
-	var to io.Writer = r.s.out
+	to := r.s.out
 	if r.cmd.JSON {
 		to = r.s.err
 	}
