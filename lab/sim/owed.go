@@ -180,7 +180,11 @@ func (j *worldJudge) owedLast(k int) uint64 {
 		return 0
 	}
 	if s.End < 0 {
-		return uint64(len(s.Messages))
+		last := uint64(len(s.Messages))
+		for last > 0 && guestHasNoSlot.grants(s.Host.firewalled && len(s.Host.links) == 0) && !j.somebodyHas(k, last) {
+			last--
+		}
+		return last
 	}
 	for i := range s.Messages {
 		m, seq := &s.Messages[i], uint64(i+1)
