@@ -72,6 +72,13 @@ func (c *Cursor) MayRepeat(published time.Duration) bool {
 	return c.LacksMarks() && published < c.resumed.at+Slack
 }
 
+// MayHaveDropped reports whether the position may have dropped the mark of a message with that date. It
+// drops the marks of expired messages, but a wrong clock can make a message seem expired too soon.
+// If such a message has no mark, it is either a repeat or a late arrival.
+func (c *Cursor) MayHaveDropped(published time.Duration) bool {
+	return c.DroppedOld() && published < c.resumed.readUntil
+}
+
 // hadReadAll reports whether the reader's position shows that it had read every message up to a time before the position's cutoff.
 // A peer can name only its latest expired messages. So it cannot look the older ones up in a position with many publishers.
 func (c *Cursor) hadReadAll(e *Evidence, published time.Duration) bool {
