@@ -76,7 +76,9 @@ func TestOnlyRaftCrashRestartsNodes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		crashes := slices.ContainsFunc(sc.Steps, func(s Step) bool { return s.Kind == "kill" || strings.Contains(s.String(), "restart") || strings.HasSuffix(s.String(), "late-candidate") })
+		crashes := slices.ContainsFunc(sc.Steps, func(s Step) bool {
+			return s.Kind == "kill" || strings.Contains(s.String(), "restart") || strings.HasSuffix(s.String(), "late-candidate")
+		})
 		if sc.Workload != "lin-kv" || crashes != wantCrashes || sc.progressWithin() == 0 {
 			t.Errorf("%s has the workload %s, crashes: %t, and %v for progress", name, sc.Workload, crashes, sc.progressWithin())
 		}
