@@ -59,6 +59,15 @@ func (v *readerView) MissRest(forgotten loss.Forgotten) {
 	r.miss(r.upTo(o), o.Upto, o.Published)
 }
 
+func (v *readerView) Progress(publisher uint64) uint64 {
+	for _, m := range v.progress {
+		if m.origin != nil && m.origin.publisher == publisher {
+			return m.seq
+		}
+	}
+	return 0
+}
+
 func (v *readerView) Mark(key, seq uint64, published time.Duration) {
 	(*Reader)(v).pass(key, seq, published)
 }

@@ -38,6 +38,8 @@ type Reader interface {
 	ReadsOwn() bool
 	// MissRest makes the reader count its unread messages of a forgotten publisher, by calling Cursor.Miss.
 	MissRest(Forgotten)
+	// Progress returns the publisher's last message that the reader has read or missed at this peer, or 0.
+	Progress(publisher uint64) uint64
 	// Mark stores a sequence number under a key in the reader's position, so that the same loss is not reported twice.
 	Mark(key, seq uint64, published time.Duration)
 }

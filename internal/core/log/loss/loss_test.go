@@ -70,6 +70,7 @@ type reader struct {
 	Cursor
 	at    *peer
 	marks []position.Mark
+	read  map[uint64]uint64 // the last message that it has read, by publisher
 }
 
 func (p *peer) tail() *reader { return &reader{Cursor: p.Tail(0, p.now), at: p} }
@@ -83,6 +84,8 @@ func (p *peer) resume(from position.Fields) *reader {
 func (r *reader) ReadsOwn() bool { return true }
 
 func (r *reader) MissRest(f Forgotten) { r.Miss(f.Final().ID, 0, f.Final().Last) }
+
+func (r *reader) Progress(publisher uint64) uint64 { return r.read[publisher] }
 
 func (r *reader) Mark(key, seq uint64, published time.Duration) {
 	r.marks = append(r.marks, position.Mark{Publisher: key, Seq: seq, Published: testStart.Add(published)})
@@ -126,6 +129,39 @@ func TestAResumedReaderIsNotToldTwice(t *testing.T) {
 	r.want(t, 0, 1)
 	from.Marks = r.marks
 	p.resume(from).want(t, 0, 0)
+}
+
+func TestAReportDoesNotCoverTheMessagesBeforeIt(t *testing.T) {
+	p := newPeer(1)
+	from := p.position()
+	from.Marks = []position.Mark{{Publisher: 7, Seq: 4}, {Publisher: reportKey(7), Seq: 1}}
+	p.wait(time.Minute)
+	p.receive(7, 9)
+	p.hear(gone(7, 11, 0))
+	r := p.resume(from)
+	r.want(t, 2, 0)
+	r.Miss(7, 4, 6)
+	r.want(t, 4, 0)
+
+	from.Marks = append(from.Marks[:1], r.marks...)
+	r = p.resume(from)
+	r.Miss(7, 4, 11)
+	r.want(t, 5, 0)
+}
+
+func TestTwoReportsAheadOfAReaderEndItsExactCount(t *testing.T) {
+	for read, gaps := range map[uint64]uint64{2: 1, 6: 0} {
+		p := newPeer(1)
+		p.wait(time.Minute)
+		r := p.tail()
+		p.receive(7, 2)
+		p.hear(gone(7, 4, 0))
+		r.want(t, 2, 0)
+		r.read = map[uint64]uint64{7: read}
+		p.publishers[0].Last = 6
+		p.hear(gone(7, 9, 0))
+		r.want(t, 5, gaps)
+	}
 }
 
 func TestAnAnnouncedMessageIsSharedAndThenGivenUp(t *testing.T) {

@@ -18,6 +18,7 @@ type reported struct {
 	// position drops its oldest entries first, so it keeps the report for longer than the publisher's own entry.
 	at      time.Duration
 	counted bool // the messages were added to Missed; if false, they were reported as a gap
+	ahead   bool // the reader had yet to reach low, so its position must store low too
 }
 
 // FlagGone records a gap with the cause Gone: messages are lost, and their number is unknown. It does nothing if such a gap was
@@ -103,11 +104,31 @@ func (c *Cursor) report(e *Evidence, r Reader, a lossEvent, low uint64) {
 	} else {
 		c.FlagGone(e)
 	}
-	if before.counted {
+	switch {
+	case !before.counted:
+	case low <= before.high:
 		now.low = before.low
+	case c.isBefore(r, a.publisher, before.high):
+		// One range must stand for both reports, so a loss in between would go uncounted.
+		now.low = before.low
+		c.FlagGone(e)
 	}
+	now.ahead = now.counted && c.isBefore(r, a.publisher, now.low)
 	c.remember(e, a.publisher, now)
-	r.Mark(reportKey(a.publisher), a.seq, now.at)
+	now.mark(a.publisher, r.Mark)
+}
+
+// isBefore reports whether the reader has yet to read or miss a publisher's message seq.
+func (c *Cursor) isBefore(r Reader, publisher, seq uint64) bool {
+	return c.Mark(publisher) < seq && r.Progress(publisher) < seq
+}
+
+// mark passes the report to a position.
+func (told reported) mark(publisher uint64, store func(key, seq uint64, published time.Duration)) {
+	if told.ahead {
+		store(reportStartKey(publisher), told.low, told.at)
+	}
+	store(reportKey(publisher), told.high, told.at)
 }
 
 func (c *Cursor) remember(e *Evidence, publisher uint64, told reported) {
@@ -157,20 +178,23 @@ func (c *Cursor) expects(a lossEvent) bool {
 // reader still gets it.
 func reportKey(publisher uint64) uint64 { return ^publisher }
 
+// reportStartKey returns the key under which a position records where a report begins. Without it, a report covers all that
+// follows the reader's progress.
+func reportStartKey(publisher uint64) uint64 { return reportKey(publisher) ^ 1 }
+
 func (c *Cursor) reportedOf(publisher uint64) reported {
 	if before, ok := c.reported[publisher]; ok {
 		return before
 	}
 	high := c.marks[reportKey(publisher)]
-	return reported{high: high, counted: high > 0 && publisher != outagePublisher}
+	return reported{low: c.marks[reportStartKey(publisher)], high: high, counted: high > 0 && publisher != outagePublisher}
 }
 
 // EachReport calls mark for each report that the cursor has passed to Reader.Mark and still remembers. The caller uses it to
 // build a new position.
 func (c *Cursor) EachReport(mark func(key, seq uint64, published time.Duration)) {
 	for _, publisher := range slices.Sorted(maps.Keys(c.reported)) {
-		told := c.reported[publisher]
-		mark(reportKey(publisher), told.high, told.at)
+		c.reported[publisher].mark(publisher, mark)
 	}
 }
 

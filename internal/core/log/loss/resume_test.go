@@ -213,6 +213,7 @@ func TestEachMissingMessageOfAKnownPublisherIsCountedOnce(t *testing.T) {
 		p.receive(7, 1)
 		publisher := &p.publishers[0]
 		r := p.tail()
+		r.read = map[uint64]uint64{7: 1}
 		var missing, highest, earlier uint64 = 0, 1, 0
 		t.Repeat(map[string]func(*rapid.T){
 			"gone": func(t *rapid.T) {
@@ -226,6 +227,7 @@ func TestEachMissingMessageOfAKnownPublisherIsCountedOnce(t *testing.T) {
 				r.Miss(7, publisher.Last, seq-1)
 				missing += seq - 1 - highest
 				publisher.Last = seq
+				r.read = map[uint64]uint64{7: seq}
 				highest = seq
 			},
 			"resume": func(*rapid.T) {
