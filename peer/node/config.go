@@ -112,7 +112,7 @@ type Config struct {
 	// They are for senders that cannot say so themselves, and concern no other node.
 	TransientTopics []string
 	// HugePages lets the node tune the heap of the whole program, so it is for one whose heap is mostly the node's, as that of the peer
-	// program is. A log that grows by megabytes a second asks Linux for huge pages, which speeds up a first burst. And the node calls
+	// program is. A log that grows quickly asks Linux for huge pages, which speeds up a first burst. And the node calls
 	// runtime.GC as messages leave the log, unless GOGC is set: otherwise a full log takes over twice its size.
 	HugePages bool
 	// Release is what the node gives as its release when Members asks. Empty is that of this library.

@@ -149,7 +149,7 @@ const (
 	// Traffic is a burst if it has put at least burstBytes into a chunk, at a rate of burstRate bytes
 	// a second. The first messages of a short burst cost the most, so burstBytes is small.
 	burstBytes = 16 << 10
-	burstRate  = 1 << 20
+	burstRate  = 256 << 10
 )
 
 // filledInBurst reports whether the messages of c, which ends now, were a burst.
