@@ -40,3 +40,19 @@ func TestAShortBurstHasMostOfItsMemoryPrepared(t *testing.T) {
 		t.Errorf("the first %d of %d messages got unprepared memory", firstAt, messages)
 	}
 }
+
+func TestModerateTrafficHasItsMemoryPreparedOnlyWhileTheLogIsSmall(t *testing.T) {
+	const size, pause = 5000, 10 * time.Millisecond // 500 kB a second
+	log := New(time.Time{}, 64<<20, time.Hour)
+	o := &Origin{ID: "a"}
+	log.Meet(o)
+	lastAt := 0
+	log.OnBurst(func([]byte) { lastAt = log.Bytes })
+	for i := range 2 * youngLogBytes / size {
+		now := time.Duration(i) * pause
+		log.Append(o, Entry{Published: now}, &wire.Msg{Time: time.Hour + now, Hops: 1, Seq: uint64(i + 1), Body: make([]byte, size)}, now)
+	}
+	if lastAt < youngLogBytes/2 || lastAt > youngLogBytes {
+		t.Errorf("the last memory was prepared for a log of %d bytes", lastAt)
+	}
+}

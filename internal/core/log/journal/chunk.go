@@ -149,12 +149,20 @@ const (
 	// Traffic is a burst if it has put at least burstBytes into a chunk, at a rate of burstRate bytes
 	// a second. The first messages of a short burst cost the most, so burstBytes is small.
 	burstBytes = 16 << 10
-	burstRate  = 256 << 10
+	burstRate  = 1 << 20
+	// While the log has less than youngLogBytes, slowBurstRate is enough, because page faults slow a
+	// busy machine's first burst down. In a full log, that rate would only cost memory.
+	youngLogBytes = 4 << 20
+	slowBurstRate = burstRate / 4
 )
 
-// filledInBurst reports whether the messages of c, which ends now, were a burst.
-func (c *Chunk) filledInBurst(now time.Duration) bool {
-	return len(c.buf) >= burstBytes && now-c.opened < time.Duration(len(c.buf))*time.Second/burstRate
+// filledInBurst reports whether the messages of c, which ends now, were a burst in a log of logBytes.
+func (c *Chunk) filledInBurst(now time.Duration, logBytes int) bool {
+	rate := time.Duration(burstRate)
+	if logBytes < youngLogBytes {
+		rate = slowBurstRate
+	}
+	return len(c.buf) >= burstBytes && now-c.opened < time.Duration(len(c.buf))*time.Second/rate
 }
 
 // Frames collects frames that are contiguous in a chunk, so that they can be sent as one slice.

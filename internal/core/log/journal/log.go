@@ -169,7 +169,7 @@ func (g *Log) evict(i int) {
 	g.export()
 }
 
-// OnBurst has prepare called with the empty buffer of each new chunk, while the log or its lane grows by 256 KiB a second or more.
+// OnBurst has prepare called with the empty buffer of each new chunk, while the log or its lane grows quickly.
 func (g *Log) OnBurst(prepare func(buf []byte)) { g.store.memory.setOnBurst(prepare) }
 
 // Expire evicts chunks that hold nothing published since then.

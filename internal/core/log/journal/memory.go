@@ -155,7 +155,7 @@ func (mem *memory) open(number uint32, before *Chunk, m *wire.Msg, now time.Dura
 	}
 	size = max(min(size, chunkMax, tail/chunkShare), min(chunkMin, tail), headMax+len(m.Body))
 	buf := mem.memoryFor(size)
-	if mem.onBurst != nil && before != nil && before.filledInBurst(now) {
+	if mem.onBurst != nil && before != nil && before.filledInBurst(now, mem.bytes) {
 		mem.onBurst(buf)
 	}
 	return &Chunk{
