@@ -38,7 +38,7 @@ var manual = &usage.Manual{
 			{Name: "loss", Summary: "Drop a share of the packets"},
 		}},
 		{Title: "Scenarios and simulation", Commands: []usage.Command{
-			{Name: "run", Summary: "Run scenarios, and check their expectations"},
+			{Name: "run", Summary: "Run scenarios, also on your own Raft or Maelstrom node"},
 			{Name: "report", Summary: "Build the report of a run again"},
 			{Name: "compare", Summary: "Compare two runs"},
 			{Name: "replay", Summary: "Replay a failed run of your own nodes"},
@@ -97,6 +97,7 @@ var manual = &usage.Manual{
 			{Purpose: "Run a built-in scenario, and save its report in the folder run-1.", Line: "lab run partition --out run-1"},
 			{Purpose: "Simulate it with twenty seeds.", Line: "lab run partition --engine sim --seeds 1..20"},
 			{Purpose: "Test your own node for Maelstrom.", Line: "lab run challenge-1 --node 'python3 node.py'"},
+			{Purpose: "Test your own Raft up to five times. The scenario raft-crash adds crashes.", Line: "lab run raft --node 'python3 raft.py' --repeat 5"},
 		}},
 		"report":  example("Build the report of a run that was saved with --out run-1.", "lab report run-1"),
 		"compare": example("Compare the folders of two runs, and draw their plots on one page.", "lab compare run-1 run-2 --out both.html"),

@@ -158,8 +158,11 @@ func (r *repetition) conclude() error {
 		return errTold
 	case r.err != nil:
 		return r.err
+	case r.passed == 0:
+		r.say("Interrupted before any run had ended, so there is no verdict.\n")
+		return errTold
 	case r.passed < planned:
-		r.say("Interrupted: %d of %s passed, and none failed.\n", r.passed, quantity.Count(planned, "run"))
+		r.say("Interrupted: %d of %s ended, and passed. The rest did not end.\n", r.passed, quantity.Count(planned, "run"))
 		return errTold
 	}
 	r.say("%d of %s passed.\n", r.passed, quantity.Count(planned, "run"))

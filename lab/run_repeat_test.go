@@ -63,3 +63,17 @@ func TestRepeatRunsMoreAtOnceOnlyWhileTheMachineIsIdle(t *testing.T) {
 		}
 	}
 }
+
+func TestAnInterruptedRepeatSaysHowManyRunsEnded(t *testing.T) {
+	for passed, want := range map[int]string{
+		0: "Interrupted before any run had ended, so there is no verdict.\n",
+		2: "Interrupted: 2 of 5 runs ended, and passed. The rest did not end.\n",
+	} {
+		var out strings.Builder
+		r := repetition{cmd: &runCmd{}, s: streams{out: &out}, passed: passed}
+		r.cmd.Repeat = new(5)
+		if err := r.conclude(); err == nil || out.String() != want {
+			t.Errorf("%v: %s", err, &out)
+		}
+	}
+}
