@@ -16,7 +16,7 @@ type NodeReport struct {
 	Operations int `json:"operations" says:"requests of the clients, without the lab's own reads"`
 	Succeeded  int `json:"succeeded" says:"operations that got a valid answer"`
 	Unanswered int `json:"unanswered" says:"requests that got no answer in time"`
-	Wrong      int `json:"wrong" says:"echoes, IDs or final sums that are wrong"`
+	Wrong      int `json:"wrong" says:"wrong answers, or anomalies in the clients' history"`
 	// Planned is the expected number of client operations, given the scenario's rate and duration. Operations is lower
 	// if the nodes or the host cannot keep up.
 	Planned int `json:"planned,omitempty"`

@@ -1,11 +1,14 @@
 package report
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"hearsay/lab/fleet"
+	"hearsay/lab/internal/oplog"
 	"hearsay/lab/scenario"
 )
 
@@ -47,5 +50,53 @@ func TestTheReportShowsAnExampleAsText(t *testing.T) {
 	}
 	if !strings.Contains(page.String(), "<td>write &lt;b&gt;</td>") {
 		t.Error(page.String())
+	}
+}
+
+func TestTheReportOfAStoreLeadsWithTheExampleAndWarnsOnlyOfTheUnusual(t *testing.T) {
+	d := runWithExample()
+	d.Dir = t.TempDir()
+	d.Command = []string{"hearsay-lab", "run", "raft"}
+	if err := os.WriteFile(filepath.Join(d.Dir, "frames.jsonl"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	nodes := d.Verdict.Nodes
+	nodes.Workload = "lin-kv"
+	nodes.Operations = 1000
+	nodes.PerOperation = 0.015
+	nodes.Problems = []fleet.NodeProblem{{Kind: "no-answer", Text: "n0 was silent"}, {Kind: "nemesis", Text: "a round missed"}}
+	var page strings.Builder
+	if err := d.page(&page, nil); err != nil {
+		t.Fatal(err)
+	}
+	rest := page.String()
+	for _, want := range []string{
+		`<p class="banner warn">⚠ Note: a round missed.`,
+		"The smallest example",
+		"<code>hearsay-lab replay DIR</code>",
+		`<p class="sub below">Note: n0 was silent.`,
+		"<h3>Messages</h3><b>0.015</b>",
+		"keys that are not linearizable",
+	} {
+		var found bool
+		if _, rest, found = strings.Cut(rest, want); !found {
+			t.Fatalf("%q is missing, or too early, in %s", want, &page)
+		}
+	}
+	if strings.Contains(page.String(), "⚠ Note: n0") {
+		t.Error("a normal note is a warning")
+	}
+}
+
+func TestThePlotCountsOperationsAsTheVerdictDoes(t *testing.T) {
+	d := runWithExample()
+	d.Lasted = time.Minute
+	answered := oplog.Operation{Outcome: fleet.OutcomeOK}
+	log := oplog.Log{Operations: []oplog.Operation{answered, answered, answered, answered, answered}}
+	for succeeded, want := range map[int]string{5: "answered (5)", 3: "answered (3 operations + 2 extra, such as final reads)"} {
+		d.Verdict.Nodes.Succeeded = succeeded
+		if got := d.operationsPicture(log).Lines[0].Name; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }

@@ -167,9 +167,9 @@ func (c Comparison) summary() string {
 		parts = append(parts, fmt.Sprintf("median latency %s against %s", quantity.Millis(b.LatencyP50), quantity.Millis(a.LatencyP50)))
 	}
 	if x, y := c.A.Verdict.Nodes, c.B.Verdict.Nodes; x != nil && y != nil && hadClients(x) && hadClients(y) {
-		parts = append(parts, fmt.Sprintf("msgs-per-op %s against %s", decimals(y.PerOperation, 1), decimals(x.PerOperation, 1)))
+		parts = append(parts, fmt.Sprintf("msgs-per-op %s against %s", messageRate(y.PerOperation), messageRate(x.PerOperation)))
 	} else if x != nil && y != nil && min(x.Broadcasts, y.Broadcasts) > 0 {
-		parts = append(parts, fmt.Sprintf("messages for each broadcast %s against %s", decimals(y.PerBroadcast, 1), decimals(x.PerBroadcast, 1)))
+		parts = append(parts, fmt.Sprintf("messages for each broadcast %s against %s", messageRate(y.PerBroadcast), messageRate(x.PerBroadcast)))
 	}
 	costA, costB := c.A.cost(), c.B.cost()
 	if costA.Copies >= 0 && costB.Copies >= 0 {

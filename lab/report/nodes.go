@@ -86,6 +86,11 @@ func (d *Data) nodeFigures(all []quantity.Figure) []quantity.Figure {
 	nodes := d.Verdict.Nodes
 	all = slices.DeleteFunc(all, func(f quantity.Figure) bool { return slices.Contains(unknownOfNodes, f.Name) })
 	all = append(all, quantity.Figures(nodes)...)
+	for i, f := range all {
+		if f.Name == "wrong" && nodes.Workload == string(maelstrom.LinKV) {
+			all[i].Says = "keys that are not linearizable"
+		}
+	}
 	if nodes.Stable != nil {
 		for _, f := range quantity.Figures(nodes.Stable) {
 			f.Name = "stable_" + f.Name
@@ -131,12 +136,20 @@ func (d *Data) nodeMessages() headline {
 	const name = "Messages"
 	nodes := d.Verdict.Nodes
 	if hadClients(nodes) {
-		return headline{Name: name, Value: decimals(nodes.PerOperation, 1), Text: "Between nodes, for each operation" + byType(nodes) + "."}
+		return headline{Name: name, Value: messageRate(nodes.PerOperation), Text: "Between nodes, for each operation" + byType(nodes) + "."}
 	}
 	if nodes.Broadcasts == 0 {
 		return unmeasured(name, "Nothing was broadcast.")
 	}
-	return headline{Name: name, Value: decimals(nodes.PerBroadcast, 1), Text: "Between nodes, for each broadcast" + byType(nodes) + "."}
+	return headline{Name: name, Value: messageRate(nodes.PerBroadcast), Text: "Between nodes, for each broadcast" + byType(nodes) + "."}
+}
+
+// messageRate formats the messages for each operation. A node that batches sends far fewer than one.
+func messageRate(v float64) string {
+	if v < 1 {
+		return decimals(v, 3)
+	}
+	return decimals(v, 1)
 }
 
 // byType returns the message counts by type, the highest first, as in " (in all 40 gossip, 38 gossip_ok)".
@@ -198,7 +211,7 @@ func nodeSummary(v *scenario.Verdict) []string {
 		return nodeNotes(v)
 	}
 	list := []string{fmt.Sprintf("%s, with %s messages between nodes for each%s.",
-		quantity.Count(nodes.Broadcasts, "broadcast"), decimals(nodes.PerBroadcast, 1), byType(nodes))}
+		quantity.Count(nodes.Broadcasts, "broadcast"), messageRate(nodes.PerBroadcast), byType(nodes))}
 	if f := &v.Figures; f.LatencyP50 >= 0 {
 		list = append(list, fmt.Sprintf("Of the values that reached all nodes, half did so within %s, and 95 %% within %s.",
 			quantity.Millis(f.LatencyP50), quantity.Millis(f.LatencyP95)))
@@ -235,7 +248,7 @@ func nodeNotes(v *scenario.Verdict) (list []string) {
 	}
 	for _, p := range maelstrom.Grouped(v.Nodes.Problems) {
 		if !p.Fails && !slices.Contains(told, p.Kind) {
-			list = append(list, "Note: "+p.Text+".")
+			list = append(list, noteOf(p))
 		}
 	}
 	if nodes := v.Nodes; 2*nodes.Operations < nodes.Planned && len(v.Unjudged) == 0 {
@@ -244,6 +257,22 @@ func nodeNotes(v *scenario.Verdict) (list []string) {
 			quantity.Number(nodes.Operations), quantity.Number(nodes.Planned), quantity.Millis(nodes.StalledMS), quantity.Millis(nodes.ElapsedMS)))
 	}
 	return list
+}
+
+func noteOf(p fleet.NodeProblem) string { return "Note: " + p.Text + "." }
+
+// splitWarnings separates the notes that a correct node gets too from the real warnings.
+func (d *Data) splitWarnings() (warnings, normal []string) {
+	nodes := d.Verdict.Nodes
+	for _, text := range d.Warnings() {
+		isNormal := func(p fleet.NodeProblem) bool { return maelstrom.Normal(nodes.Workload, p) && noteOf(p) == text }
+		if nodes != nil && slices.ContainsFunc(maelstrom.Grouped(nodes.Problems), isNormal) {
+			normal = append(normal, text)
+		} else {
+			warnings = append(warnings, text)
+		}
+	}
+	return warnings, normal
 }
 
 // nodeLines returns the comparison lines that describe the nodes of two runs.

@@ -75,6 +75,11 @@ func (d *Data) operationDots(log oplog.Log, outcome fleet.NodeOutcome, name stri
 		}
 	}
 	line.Name = fmt.Sprintf("%s (%s)", name, quantity.Number(count))
+	if nodes := d.Verdict.Nodes; outcome == fleet.OutcomeOK && nodes != nil && count > nodes.Succeeded {
+		// The verdict counts operations. It omits the final reads, and an operation may make several requests.
+		line.Name = fmt.Sprintf("%s (%s + %s extra, such as final reads)",
+			name, quantity.Count(nodes.Succeeded, "operation"), quantity.Number(count-nodes.Succeeded))
+	}
 	return line
 }
 

@@ -91,7 +91,13 @@ func (d *Data) page(w io.Writer, charts []plots.Chart) error {
 		Foreign         bool
 		Node            nodeWords
 		Examples        []example
+		Warnings, Notes []string
+		Replay          string
 	}{Data: d, Examples: examples(&d.Verdict), Node: nodeWords{d.Verdict.Nodes}, Foreign: d.foreign, Headlines: d.headlines(), Steps: d.steps(), Traffic: d.traffic(), Figures: d.figures(), Files: d.files()}
+	v.Warnings, v.Notes = d.splitWarnings()
+	if slices.Contains(v.Files, "frames.jsonl") {
+		v.Replay = d.program() + " replay DIR"
+	}
 	for _, m := range d.Messages {
 		if m.Reached() < m.Peers() {
 			v.Missed = append(v.Missed, m)
@@ -119,6 +125,14 @@ func (d *Data) page(w io.Writer, charts []plots.Chart) error {
 		return err
 	}
 	return page.Execute(w, v)
+}
+
+// program returns the name by which the lab was called for the run.
+func (d *Data) program() string {
+	if len(d.Command) == 0 {
+		return "lab"
+	}
+	return d.Command[0]
 }
 
 func splitWide(charts []plots.Chart) (wide, narrow []plots.Chart) {

@@ -39,6 +39,8 @@ type Packet struct {
 	Arrivals []Arrival `json:"arrivals"`
 	Frames   []Frames  `json:"frames"`
 	Lost     string    `json:"lost,omitempty"` // why the packet will never arrive, if that is known
+	// Client names the client at one end of the packet, such as c7. Older recordings lack it.
+	Client string `json:"client,omitempty"`
 
 	joined int // how many of the writes that were merged into the packet have not arrived yet
 }

@@ -14,16 +14,25 @@ const maxBodyBytes = 16 << 20
 
 // Message is like Sent, but for one Maelstrom message with a type and a body.
 func (l *Log) Message(from, to int, kind, body string, now, due time.Time) uint64 {
+	return l.add(Packet{From: from, To: to, Sent: Millis(now), Due: Millis(due)}, kind, body)
+}
+
+// ClientMessage is like Message, for a message from or to the named client. No fault delays it.
+func (l *Log) ClientMessage(client string, from, to int, kind, body string, now time.Time) uint64 {
+	return l.add(Packet{Client: client, From: from, To: to, Sent: Millis(now), Due: Millis(now)}, kind, body)
+}
+
+func (l *Log) add(p Packet, kind, body string) uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for len(l.packets) == maxPackets || len(l.packets) > 0 && l.bodyBytes+len(body) > maxBodyBytes {
 		l.dropOldestQuarter()
 	}
 	l.bodyBytes += len(body)
-	number := l.dropped + uint64(len(l.packets)) + 1
-	frames := []Frames{{Verb: kind, Count: 1, Text: body}}
-	l.packets = append(l.packets, Packet{Number: number, From: from, To: to, Sent: Millis(now), Due: Millis(due), Frames: frames})
-	return number
+	p.Number = l.dropped + uint64(len(l.packets)) + 1
+	p.Frames = []Frames{{Verb: kind, Count: 1, Text: body}}
+	l.packets = append(l.packets, p)
+	return p.Number
 }
 
 // dropOldestQuarter drops a quarter of the packets that Message has added, and at least one. The log must not be empty.

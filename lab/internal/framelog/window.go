@@ -14,12 +14,16 @@ type Filter struct {
 	Client bool `json:"client"` // include the client's requests and their answers, except for reads
 	Reads  bool `json:"reads"`  // include the client's reads, which are numerous
 	// Text, if set, selects only the packets that contain it in one of their frames.
+	// A client's name selects all of that client's messages.
 	Text string `json:"text"`
 }
 
 func (f *Filter) selects(p *Packet) bool {
 	if len(f.Peers) > 0 && p.To != 0 && !slices.Contains(f.Peers, p.From) && !slices.Contains(f.Peers, p.To) {
 		return false
+	}
+	if f.Text != "" && f.Text == p.Client {
+		return true
 	}
 	if f.Text != "" && !slices.ContainsFunc(p.Frames, func(x Frames) bool { return strings.Contains(x.Text, f.Text) }) {
 		return false

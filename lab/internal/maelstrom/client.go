@@ -115,7 +115,7 @@ func (c *Cluster) submit(s *session, body labBody) *request {
 	r := &request{labBody: body, session: s, client: client, id: c.lastID, at: c.Now(), since: c.awake(), lines: n.lines}
 	n.pending = append(n.pending, r)
 	text := body.encode()
-	number := c.tap.Message(Client, n.Number, body.Type, shown(text), c.Now(), c.Now())
+	number := c.tap.ClientMessage(client, Client, n.Number, body.Type, shown(text), c.Now())
 	if c.write(n, c.envelop(client, n.Name, text)) {
 		c.tap.Arrived(number, n.Number, c.Now())
 	} else {

@@ -64,6 +64,7 @@ type Shell interface {
 // such a number to a name such as n0.
 type Tap interface {
 	Message(from, to int, kind, body string, now, due time.Time) (number uint64)
+	ClientMessage(client string, from, to int, kind, body string, now time.Time) (number uint64)
 	Arrived(number uint64, to int, now time.Time)
 	Lost(number uint64, why string)
 }

@@ -3,7 +3,6 @@ package maelstrom
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"hearsay/lab/fleet"
@@ -22,14 +21,6 @@ const (
 	anomalyUnwrittenValue  = "unwritten-value"
 	anomalyMissingKey      = "missing-key"
 	anomalyNotLinearizable = "not-linearizable"
-)
-
-const (
-	adviceOrder = "answer only after a majority of the nodes has agreed on the order, for reads too"
-	adviceReads = "a node cannot know that its own state is current, even as the leader: " +
-		"put reads into the log, or let a majority confirm the leadership for each read"
-	adviceGeneral = adviceMajority + ", and check the rules for votes, for conflicting entries and for commits in figure 2 of the Raft paper"
-	adviceApply   = "the nodes may have applied different entries at the same index"
 )
 
 // maxExampleFaults limits the faults in an example. It shows the first ones and the last one.
@@ -141,35 +132,43 @@ func (v *violation) explain() (anomaly, text string) {
 	isPair := len(v.core) == 2 && witness != culprit
 	switch {
 	case len(v.core) == 1:
-		return anomalyUnwrittenValue, found + ", but no write or cas can have stored that" +
-			v.advise("keep each value as it came, and answer with a definite error only if the request can never take effect")
+		return anomalyUnwrittenValue, found + ", but no write or cas can have stored that" + v.advise(adviceValues)
 	case isPair && witness.kind == linear.CAS && culprit.kind == linear.CAS && witness.from == culprit.from && witness.to != witness.from:
 		return anomalyLostUpdate, fmt.Sprintf("the cas of %s and of %s both replaced %d in key %d, and nothing can have stored %[3]d again between them%[5]s",
-			v.core[0].client, v.core[1].client, witness.from, v.key, v.advise(v.ruleAtStake()))
+			v.core[0].client, v.core[1].client, witness.from, v.key, v.adviseByFaults())
 	case witness == culprit || !witness.completed.Before(culprit.invoked) || !isPair && len(v.faults) == 0:
 		return anomalyNotLinearizable, found + ", and no order of the example's operations fits their times and answers, whatever other operations did" +
-			v.advise(v.ruleAtStake())
+			v.adviseByFaults()
 	}
 	found += fmt.Sprintf(", although it began %s after %s got the answer to %q",
-		quantity.Time(culprit.invoked.Sub(witness.completed)), witness.client, witness.text())
+		howLong(culprit.invoked.Sub(witness.completed)), witness.client, witness.text())
 	return v.explainOldValue(found)
+}
+
+// howLong formats the gap between two operations. A tiny figure would make them look concurrent.
+func howLong(gap time.Duration) string {
+	if gap < time.Millisecond {
+		return "only"
+	}
+	return quantity.Time(gap)
 }
 
 // explainOldValue tells apart the causes of an operation that saw an outdated value.
 func (v *violation) explainOldValue(found string) (anomaly, text string) {
 	switch {
 	case v.culprit.kind == linear.Read && v.wasInMinority(v.culprit):
-		return anomalyStaleRead, found + "; " + Name(v.culprit.node) + " answered although it could not reach a majority; " + adviceReads
+		return anomalyStaleRead, found + ". " + Name(v.culprit.node) + " answered although it could not reach a majority. " + adviceReads
 	case len(v.faults) == 0 && v.culprit.from == linear.Missing:
 		return anomalyMissingKey, found + ", and no other operation can explain the change" + v.advise(adviceOrder)
 	case len(v.faults) == 0:
 		return anomalyStaleRead, found + ", and no other operation can explain the change" + v.advise(adviceOrder)
 	case v.culprit.kind == linear.Read && v.caughtUp():
-		return anomalyStaleRead, found + "; the newer value was visible again soon" + v.advise(adviceReads)
+		return anomalyStaleRead, found + ". The newer value was visible again soon" + v.advise(adviceReads)
 	case v.isRevived():
-		return anomalyRevivedWrite, found + ", so an older write came back; " + adviceApply + v.advise(v.ruleAtStake())
+		return anomalyRevivedWrite, found + ", so an older write came back. The nodes may have applied different entries at the same index" +
+			v.adviseByFaults()
 	}
-	return anomalyLostWrite, found + fmt.Sprintf(", so the write of %d was lost", v.newer()) + v.advise(v.ruleAtStake())
+	return anomalyLostWrite, found + fmt.Sprintf(", so the write of %d was lost", v.newer()) + v.adviseByFaults()
 }
 
 func (v *violation) wasInMinority(op *registerOp) bool {
@@ -219,39 +218,4 @@ func (v *violation) restarted() (names []string) {
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
-}
-
-// ruleAtStake returns the advice that fits the first of the faults.
-func (v *violation) ruleAtStake() string {
-	switch {
-	case len(v.faults) == 0:
-		return adviceOrder
-	case v.faults[0].round != nil:
-		return v.faults[0].round.fault.advice
-	case len(v.restarted()) > 0:
-		return adviceStorage
-	}
-	return adviceGeneral
-}
-
-// advise returns the end of an explanation: the faults in a few words, and the advice.
-func (v *violation) advise(advice string) string {
-	if v.culprit.kind == linear.CAS && len(v.faults) == 0 {
-		advice = "compare the field from with the key's value, and answer with error 22 if they differ; if the node does that, " + advice
-	}
-	var causes []string
-	switch {
-	case len(v.faults) == 0:
-		return "; " + advice
-	case v.faults[0].round != nil:
-		causes = append(causes, "the fault "+string(v.faults[0].round.fault.name))
-	case slices.ContainsFunc(v.faults, func(f pastFault) bool { return f.Cut }):
-		causes = append(causes, "a partition")
-	case len(v.restarted()) == 0:
-		causes = append(causes, v.faults[0].Text)
-	}
-	if names := v.restarted(); len(names) > 0 {
-		causes = append(causes, "a restart of "+strings.Join(names, ", "))
-	}
-	return "; this came after " + strings.Join(causes, " and ") + "; " + advice
 }

@@ -79,7 +79,8 @@ func (c *Cluster) TakeResults(results []linear.Result) {
 		first := undecided[0].ops[0]
 		p := undecidedKeys(first.invoked, undecided[0].key, len(undecided))
 		if len(examples) == linear.MaxWrong {
-			p.text = fmt.Sprintf("has %s that the check skipped, since it stops after %d wrong ones", quantity.Count(len(undecided), "key"), linear.MaxWrong)
+			p.ofRun = true
+			p.text = fmt.Sprintf("the check stopped after %d wrong keys, and skipped %s", linear.MaxWrong, quantity.Count(len(undecided), "other key"))
 		}
 		c.complain(c.nodes[first.node-1], p)
 	}

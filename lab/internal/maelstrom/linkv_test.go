@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"hearsay/lab/fleet"
+	"hearsay/lab/internal/framelog"
 	"hearsay/lab/internal/linear"
 	"hearsay/lab/quantity"
 )
@@ -213,7 +214,7 @@ func TestAnExampleHasTheCoreAndTheWriteThatItsCulpritSaw(t *testing.T) {
 		},
 		{
 			[]string{"c1 write 0 1 0 1", "c1 cas 3 2 2 3"},
-			anomalyUnwrittenValue, "compare the field from with the key's value, and answer with error 22", ">cas 3 to 2",
+			anomalyUnwrittenValue, "(1) Compare the field from with the key's value, and answer with error 22", ">cas 3 to 2",
 		},
 		{
 			[]string{"c1 write 0 3 0 1", "c1 write 0 1 2 3", "c1 cas 3 2 4 5"},
@@ -244,9 +245,9 @@ func TestAnOldValueIsExplainedByTheFaultsAndTheLaterOperations(t *testing.T) {
 		history         []string
 		anomaly, advice string
 	}{
-		{1, append(twoWrites, "c2 read 1 0 6 7"), anomalyStaleRead, "could not reach a majority; " + adviceReads},
-		{2, append(twoWrites, "c2 read 1 0 6 7", "c2 read 2 0 8 9"), anomalyStaleRead, "after a partition; " + adviceReads},
-		{2, append(twoWrites, "c2 read 1 0 6 7", "c2 read 1 0 8 9"), anomalyLostWrite, "the write of 2 was lost; this came after a partition; " + adviceGeneral},
+		{1, append(twoWrites, "c2 read 1 0 6 7"), anomalyStaleRead, "could not reach a majority. " + adviceReads},
+		{2, append(twoWrites, "c2 read 1 0 6 7", "c2 read 2 0 8 9"), anomalyStaleRead, "after a partition. " + adviceReads},
+		{2, append(twoWrites, "c2 read 1 0 6 7", "c2 read 1 0 8 9"), anomalyLostWrite, "the write of 2 was lost. This came after a partition. Check these rules in order. (1) " + adviceMajority},
 		{2, []string{"c1 write 0 1 0 1", "c1 write 0 2 2 20", "c2 read 2 0 3 4", "c2 read 1 0 6 7"}, anomalyRevivedWrite, "an older write came back"},
 	} {
 		r := runningFor(t, LinKV)
@@ -284,4 +285,44 @@ func TestAStoreThatStopsAnsweringGetsANote(t *testing.T) {
 	r.timeOut()
 	r.Conclude()
 	r.wantText("stopped-answering", "n0 stopped answering 10", "deadlock")
+}
+
+func TestTheMessagesOfAnExampleAreFoundByItsClients(t *testing.T) {
+	stores := [4]kvMap{{}, {}, {}, {}}
+	r := runLinKV(t, 2, time.Hour, func(_ *rig, node int, q labBody) string { return stores[node].apply(q) })
+	for _, op := range r.Report().Examples[0].Operations {
+		packets := r.tap.(*framelog.Log).Window(framelog.Millis(op.Ended), 1000, 1, framelog.Filter{Text: op.Client}).Packets
+		has := func(from, to int, at time.Time) bool {
+			return slices.ContainsFunc(packets, func(p framelog.Packet) bool {
+				return p.Client == op.Client && p.From == from && p.To == to && p.Sent == framelog.Millis(at)
+			})
+		}
+		if !has(Client, op.Node, op.Began) || !has(op.Node, Client, op.Ended) {
+			t.Errorf("the request or the answer of %+v is not among %+v", op, packets)
+		}
+	}
+}
+
+func TestSkippedKeysAreNotBlamedOnANode(t *testing.T) {
+	r := runningFor(t, LinKV)
+	r.countOperation()
+	store := r.driver.(*linKVStore)
+	for range linear.MaxWrong + 20 {
+		read := &operation{node: 1, outcome: outcomeOK, invoked: r.Now(), completed: r.Now()}
+		store.newRegister().ops = []*registerOp{{operation: read, kind: linear.Read, from: 1}}
+	}
+	results := linear.Check(t.Context(), r.Histories(), time.Hour)
+	r.TakeResults(results)
+	problems := r.Report().Problems
+	if text := problems[len(problems)-1].Text; text != "the check stopped after 8 wrong keys, and skipped 20 other keys" {
+		t.Error(text)
+	}
+}
+
+func TestATinyGapDoesNotLookConcurrent(t *testing.T) {
+	for gap, want := range map[time.Duration]string{11 * time.Microsecond: "only", 2 * time.Millisecond: "2.0 ms"} {
+		if got := howLong(gap); got != want {
+			t.Errorf("after %v, it began %s after", gap, got)
+		}
+	}
 }

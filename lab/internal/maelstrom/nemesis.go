@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
 )
 
 // The nemesis, in Jepsen's term, injects faults that react to what the nodes do. It works in rounds. Each round is a
@@ -46,12 +47,15 @@ type nemesis struct {
 	rounds, missed int
 	missedInARow   int
 	firstMiss      string // What the first round that missed had waited for.
+	firstMissed    *round // That round, or nil.
 }
 
 // round is one run of a script.
 type round struct {
 	fault  *aimedFault
 	number int // The first round has the number 1.
+
+	stranded []*registerOp // The writes that a leader got while its messages were dropped.
 }
 
 // wait is what a script waits for.
@@ -118,8 +122,10 @@ func (c *Cluster) act() {
 // noteMisses tells the user if a pass says less than it seems to.
 func (c *Cluster) noteMisses() {
 	if n := c.nemesis; n.missed > 0 {
-		text := fmt.Sprintf("the nodes were tested less than planned: %d of the %d rounds of the nemesis missed their aim, "+
-			"first when it waited in vain for %s", n.missed, n.rounds, n.firstMiss)
+		text := fmt.Sprintf("the nodes were tested less than planned: the nemesis could not finish %d of its %s, "+
+			"first round %d (%s), which waited in vain for %s. Run the scenario again on an idle machine. "+
+			"If this note stays, look in the nodes' logs for what they did in that round",
+			n.missed, quantity.Count(n.rounds, "round"), n.firstMissed.number, n.firstMissed.fault.name, n.firstMiss)
 		c.noteRun(KindNemesis, text)
 	}
 }

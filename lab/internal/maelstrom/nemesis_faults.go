@@ -17,34 +17,23 @@ type NemesisFault string
 type aimedFault struct {
 	name   NemesisFault
 	script func(*script)
-	// advice names the rules of Raft that protect a write during this fault.
-	advice string
+	// advice names the rules of Raft that protect a write during this fault, the likeliest first.
+	advice []string
 }
-
-const (
-	adviceMajority = "answer only once a majority has stored the entry"
-	adviceLogCheck = "vote only for a candidate whose log is at least as up to date as your own: compare the terms of the last entries first, " +
-		"and then the lengths"
-	adviceTruncate = "a follower must delete an entry that conflicts with the leader's, and all that follow it, but no other entry"
-	adviceOneVote  = "grant only one vote in each term, and count only the votes of the current term"
-	adviceOwnTerm  = "a leader may commit by counting replicas only for an entry of its own term (figure 8 of the Raft paper)"
-	adviceStorage  = "save the term, the vote and the log in the folder $" + DataVariable + " before you answer any message, and load them at init"
-	adviceKeepVote = "a node that restarts must remember whom it voted for in its term: " + adviceStorage
-)
 
 // DataVariable is the environment variable that names a node's folder, which survives the node's restarts.
 const DataVariable = "HEARSAY_NODE_DATA"
 
 func aimedFaults() []aimedFault {
 	return []aimedFault{
-		{"stale-leader", (*script).staleLeader, adviceMajority + ", by the index that each follower has acknowledged; also, " + adviceTruncate},
-		{"stale-candidate", (*script).staleCandidate, adviceLogCheck + "; also, " + adviceTruncate},
-		{"two-candidates", (*script).twoCandidates, adviceOneVote},
-		{"figure-8", (*script).figure8, adviceOwnTerm},
-		{"new-leaders", (*script).newLeaders, adviceGeneral},
-		{"restart-voter", (*script).restartVoter, adviceKeepVote},
-		{"late-candidate", (*script).lateCandidate, adviceKeepVote},
-		{"restart-follower", (*script).restartFollower, "a node that restarts must still reject the leader of an older term: " + adviceStorage},
+		{"stale-leader", (*script).staleLeader, []string{adviceTruncate, adviceMajority}},
+		{"stale-candidate", (*script).staleCandidate, []string{adviceLogCheck, adviceTruncate}},
+		{"two-candidates", (*script).twoCandidates, []string{adviceOneVote}},
+		{"figure-8", (*script).figure8, []string{adviceOwnTerm}},
+		{"new-leaders", (*script).newLeaders, afterPartition()},
+		{"restart-voter", (*script).restartVoter, []string{adviceKeepVote}},
+		{"late-candidate", (*script).lateCandidate, []string{adviceKeepVote}},
+		{"restart-follower", (*script).restartFollower, []string{adviceKeepTerm}},
 	}
 }
 
@@ -97,7 +86,7 @@ func (s *script) isolateWithLateAcks(leader, entries int) {
 	s.awaitHeartbeat(heartbeatWithin, leader, b, anySize)
 	s.sleep(reactWithin / 4)
 	s.wire(isolated(leader).and(held), "the messages from the leader %s are dropped", leader)
-	s.write(leader, entries)
+	s.strand(leader, entries)
 	s.sleep(reactWithin / 4)
 	s.wire(wiring{{leader, b}: gateCut, {leader, c}: gateCut}, "the held acknowledgements reach %s", leader)
 	s.isolate(leader, "the leader")
@@ -120,7 +109,7 @@ func (s *script) staleCandidate() {
 	s.wire(apart(stale, first), "%s, which lacks the last writes, reaches %s but not the leader %s", stale, third(stale, first), first)
 	s.awaitCampaign(stale)
 	s.isolate(first, "the leader")
-	s.write(first, 8)
+	s.strand(first, 8)
 	second := s.awaitElection()
 	if second == first {
 		return

@@ -104,6 +104,10 @@ func (s *script) write(number, count int) (writes []*registerOp) {
 	return writes
 }
 
+// strand is like write, at a leader whose messages are dropped. The round remembers the writes,
+// because their outcomes show which rule a node has broken.
+func (s *script) strand(leader, count int) { s.c.nemesis.round.stranded = s.write(leader, count) }
+
 // writeKey asks a node to change a key, or to write a new key if r is nil. The result has at most one operation.
 func (s *script) writeKey(number int, r *register) []*registerOp {
 	if s.over() || !s.c.nodes[number-1].running() {

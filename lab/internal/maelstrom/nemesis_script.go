@@ -71,6 +71,7 @@ func (s *script) countMiss() {
 	n.missed++
 	n.missedInARow++
 	n.firstMiss = cmp.Or(n.firstMiss, s.missed)
+	n.firstMissed = cmp.Or(n.firstMissed, n.round)
 }
 
 func (s *script) isolateBlindly() {
@@ -95,7 +96,7 @@ func (s *script) await(within time.Duration, holds func() bool) bool {
 // require is like await, but ends the round if the condition does not hold in time.
 func (s *script) require(what string, within time.Duration, holds func() bool) {
 	if !s.await(within, holds) && !s.over() {
-		s.missed = what
+		s.missed = what + " within " + within.String()
 	}
 }
 

@@ -137,8 +137,8 @@ func TestEachFaultOfTheNemesisExposesItsBugs(t *testing.T) {
 		anomaly, advice string
 	}{
 		{"stale-leader", plantedraft.LocalRead, anomalyStaleRead, adviceReads},
-		{"stale-leader", plantedraft.NoTruncate, anomalyLostWrite, adviceTruncate},
-		{"stale-leader", plantedraft.AckCoverAll, anomalyLostWrite, adviceMajority},
+		{"stale-leader", plantedraft.NoTruncate, anomalyLostWrite, "may conflict with the next leader's. Check these rules in order. (1) " + adviceTruncate},
+		{"stale-leader", plantedraft.AckCoverAll, anomalyLostWrite, "could not reach a majority. Check these rules in order. (1) " + adviceMajority},
 		{"stale-candidate", plantedraft.NoLogCheck, anomalyLostWrite, adviceLogCheck},
 		{"stale-candidate", plantedraft.LongerLog, anomalyLostWrite, adviceLogCheck},
 		{"stale-candidate", plantedraft.KeepTail, anomalyLostWrite, adviceTruncate},
@@ -260,8 +260,9 @@ func TestNodesThatNeverElectAreIsolatedBlindlyAndTheVerdictSaysSo(t *testing.T) 
 	if took := r.Now().Sub(began); took > maxMisses*electionWithin+4*blindCut || len(r.chronicle.faults) != 6 {
 		t.Errorf("five rounds took %v, and made %+v", took, r.Log().Faults)
 	}
+	const want = "5 of its 5 rounds, first round 1 (figure-8), which waited in vain for a write to succeed within 15s. Run the scenario again"
 	problems := r.verdict().Problems
-	if !slices.ContainsFunc(problems, func(p fleet.NodeProblem) bool { return strings.Contains(p.Text, "5 of the 5 rounds") }) {
+	if !slices.ContainsFunc(problems, func(p fleet.NodeProblem) bool { return strings.Contains(p.Text, want) }) {
 		t.Errorf("%+v", problems)
 	}
 }
@@ -278,7 +279,7 @@ func TestTheFinalReadsFindARetiredKeyThatARestartHasLost(t *testing.T) {
 		t.Fatalf("%+v", got.Problems)
 	}
 	e := got.Examples[0]
-	if e.Anomaly != anomalyLostWrite || !strings.Contains(e.Text, "a restart of n0, n1, n2; "+adviceStorage) || e.Faults[0].Text != "kill n0,n1,n2" {
+	if e.Anomaly != anomalyLostWrite || !strings.Contains(e.Text, "a restart of n0, n1, n2. "+adviceStorage) || e.Faults[0].Text != "kill n0,n1,n2" {
 		t.Errorf("%+v", e)
 	}
 }

@@ -179,6 +179,10 @@ func (c *Cluster) bounce(n *node, l *Line) {
 
 // tapLine reports a line to the Tap that does not travel through the simulated network.
 func (c *Cluster) tapLine(from *node, to int, l *Line) uint64 {
+	if to == Client {
+		dest := strings.Clone(quantity.Cut(l.dest, maxTypeLength))
+		return c.tap.ClientMessage(dest, from.Number, to, typeName(l.kind), shown(l.rawBody), c.Now())
+	}
 	return c.tap.Message(from.Number, to, typeName(l.kind), shown(l.rawBody), c.Now(), c.Now())
 }
 

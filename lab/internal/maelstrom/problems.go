@@ -35,6 +35,8 @@ const (
 	kindEndless   = "endless-line"
 	kindSilent    = "no-answer"
 	kindStorm     = "storm"
+
+	kindUnavailable = "unavailable-error"
 )
 
 const (

@@ -75,8 +75,13 @@ func withoutQuorum(request string, timeout time.Duration) problem {
 }
 
 func unavailable(request, text string) problem {
-	return problem{kind: "unavailable-error", note: true, text: fmt.Sprintf("rejected %s with error %d, %s: that is normal while it has no leader or no majority",
+	return problem{kind: kindUnavailable, note: true, text: fmt.Sprintf("rejected %s with error %d, %s: that is normal while it has no leader or no majority",
 		request, codeUnavailable, quote(text))}
+}
+
+// Normal reports whether a problem is a note that a correct node gets too, whenever it has no majority.
+func Normal(workload string, p fleet.NodeProblem) bool {
+	return Workload(workload) == LinKV && (p.Kind == kindSilent || p.Kind == kindUnavailable)
 }
 
 func stoppedAnswering(since time.Duration) problem {

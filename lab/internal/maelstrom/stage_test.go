@@ -50,6 +50,8 @@ func oneByOne(handle func(*asked)) program {
 
 type noTap struct{}
 
+func (noTap) ClientMessage(string, int, int, string, string, time.Time) uint64 { return 0 }
+
 func (noTap) Message(int, int, string, string, time.Time, time.Time) uint64 { return 0 }
 func (noTap) Arrived(uint64, int, time.Time)                                {}
 func (noTap) Lost(uint64, string)                                           {}

@@ -62,8 +62,9 @@ func (r *registers) noteOwnWrites() {
 	if cases == 0 {
 		return
 	}
-	text := fmt.Sprintf("did not show a transaction its own write, as in %q (%s in all); this fails no run, since Maelstrom allows it, "+
-		"but a read should return what its transaction last wrote to the key, so run each transaction under one lock and look in its own writes first",
+	text := fmt.Sprintf("did not show a transaction its own write, as in %q (%s in all). "+
+		"A read should look in its transaction's own writes first. If yours does, and the node has several threads, "+
+		"run each transaction under one lock. This fails no run, since Maelstrom allows it",
 		shortest.describe().Text, quantity.Count(cases, "transaction"))
 	r.c.complain(r.c.nodes[shortest.node-1], problem{kind: "own-write", note: true, at: shortest.invoked, text: text})
 }

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -320,6 +321,9 @@ func TestATransactionThatMissesItsOwnWritePassesWithANote(t *testing.T) {
 	s.wantPass("isolation", "own-write")
 	if text := s.Report().Problems[1].Text; !regexp.MustCompile(`"write key \d+ = \d+, read key \d+ → \w+"`).MatchString(text) {
 		t.Errorf("the note lacks a short example: %s", text)
+	}
+	if text := s.Report().Problems[1].Text; !strings.Contains(text, "in all). A read should look in its transaction's own writes first. If ") {
+		t.Errorf("the advice does not begin with the transaction's own writes: %s", text)
 	}
 }
 

@@ -148,11 +148,19 @@ func writeFrames(to io.Writer, h header, packets []framelog.Packet) error {
 		return err
 	}
 	for _, p := range packets {
-		if err := encoder.Encode(line{Src: maelstrom.Name(p.From), Dest: maelstrom.Name(p.To), Packet: p}); err != nil {
+		if err := encoder.Encode(line{Src: nameIn(p, p.From), Dest: nameIn(p, p.To), Packet: p}); err != nil {
 			return err
 		}
 	}
 	return w.Flush()
+}
+
+// nameIn returns the name of one end of a message, as the nodes saw it.
+func nameIn(p framelog.Packet, number int) string {
+	if number == framelog.Client && p.Client != "" {
+		return p.Client
+	}
+	return maelstrom.Name(number)
 }
 
 // Close ends the recording, and deletes the messages that Keep has not saved. Calling it more than once is safe.

@@ -188,3 +188,23 @@ func TestTheExampleOfTheFirstFailureComesFirst(t *testing.T) {
 		t.Errorf("%s", text)
 	}
 }
+
+func TestSavedMessagesHaveTheNamesThatTheNodesSaw(t *testing.T) {
+	dir := failedRun(t)
+	var log framelog.Log
+	recorder := Record(&log, dir)
+	log.ClientMessage("c26", framelog.Client, 2, "read", "{}", at(40))
+	log.ClientMessage("c26", 2, framelog.Client, "read_ok", "{}", at(41))
+	log.Message(framelog.Client, 1, "write", "{}", at(42), at(42)) // Older recordings name no client.
+	must(t, recorder.Keep(at(50)))
+	text, err := os.ReadFile(filepath.Join(dir, fileFrames))
+	must(t, err)
+	for _, want := range []string{`{"src":"c26","dest":"n1"`, `{"src":"n1","dest":"c26"`, `{"src":"c1","dest":"n0"`} {
+		if !strings.Contains(string(text), want) {
+			t.Errorf("want %s in %s", want, text)
+		}
+	}
+	if w := open(t, dir).Recording.Frames.Window(framelog.Millis(at(50)), 9, 1, framelog.Filter{Text: "c26"}); len(w.Packets) != 2 {
+		t.Errorf("a search for c26 finds %+v", w.Packets)
+	}
+}

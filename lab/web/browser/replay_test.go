@@ -68,7 +68,7 @@ func TestAFailedRunOpensAtItsFailureAndIsSteppedBothWays(t *testing.T) {
 	p.showsText("detail", "received by 0 of 3")
 	p.showsText("figure-lost", "3")
 	p.showsText("example", "final read lacks 7000002")
-	p.showsText("frames-box", "c→n0 broadcast")
+	p.showsText("frames-box", "c1→n0 broadcast")
 	rows := func(arrived, dropped int) {
 		t.Helper()
 		p.count(".packet.arrived", arrived)
@@ -105,7 +105,7 @@ expect:
 func TestACrashOpensAtTheLastMessageWithTheTraceback(t *testing.T) {
 	p := failedRun(t, oneValue, "Crashes").open(desk)
 	p.showsText("captions", "n0 ended by itself")
-	p.showsText("detail", "the client to n0")
+	p.showsText("detail", "the client c1 to n0")
 	p.showsText("detail", `"message":7000001`)
 	p.showsText("frames-box", "crash n0")
 	p.click(dot(1))
@@ -128,7 +128,7 @@ func TestAFailureIsDrawnOnATimelineForEachClient(t *testing.T) {
 	p.showsText("captions", "shows the anomaly")
 	p.showsText("example", "The smallest example of ")
 	p.count(`.operation.culprit[aria-current="true"]`, 1)
-	p.showsText("detail", "to the client")
+	p.showsText("detail", "to the client c")
 	p.look("replay-lin-kv")
 	const other = ".operation:not(.culprit)"
 	p.click(other)

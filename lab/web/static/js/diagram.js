@@ -69,6 +69,9 @@ export class Diagram extends EventTarget {
 
 const nameOf = (n) => (n === client ? "c" : label(n));
 
+/** endOf names one end of a packet. All clients share a line of the diagram, but each has its own name. */
+const endOf = (p, n) => (n === client && p.client ? plain(p.client) : nameOf(n));
+
 const widthOf = (text) => pen.measureText(text).width;
 
 function note(view, chosen) {
@@ -163,7 +166,7 @@ class Sheet {
     const waited = i > 0 && state !== "flying" && p.end - this.rows[i - 1].at >= gapFrom;
     // Where the label is too long, it counts the last names. Then it leaves out the peers, which the arrow shows too.
     const lists = listsOf(p);
-    const labels = [...lists.map((list) => `${nameOf(p.from)}→${p.to ? nameOf(p.to) : "all"} ${list}`), lists.at(-1)];
+    const labels = [...lists.map((list) => `${endOf(p, p.from)}→${p.to ? endOf(p, p.to) : "all"} ${list}`), lists.at(-1)];
     return svg(
       "g",
       { class: `packet kind-${p.kind} ${state}`, onclick: () => pick({ ...p, state }) },
@@ -194,10 +197,11 @@ const listsOf = ({ names }) => names.map((_, left) => names.slice(0, names.lengt
 
 /** aboutPacket is what the details say of a packet. */
 export function aboutPacket(p, name) {
+  const end = (n) => short(n === client && p.client ? `${name(n)} ${plain(p.client)}` : name(n), 30);
   const arrived = p.to && p.end === p.sent ? "arrived at once" : p.to ? `arrived after ${span(p.end - p.sent)}` : `received by ${count(p.arrivals.length, "peer")}`;
   const how = { arrived, flying: "in flight", stuck: "has not arrived: a fault holds it up, or the connection has ended" }[p.state];
   return [
-    el("h2", {}, `${short(name(p.from), 30)} to ${p.to ? short(name(p.to), 30) : "all, by multicast"}`),
+    el("h2", {}, `${end(p.from)} to ${p.to ? end(p.to) : "all, by multicast"}`),
     el("p", {}, `sent at ${clock(p.sent, 6)}; ${p.lost ? "dropped: " + plain(p.lost) : how}`),
     el("ul.frames", {}, p.frames.map((f) => el("li", {}, el("code", {}, plain(f.text || f.verb)), f.count > 1 ? ` and ${f.count - 1} more` : null))),
   ];

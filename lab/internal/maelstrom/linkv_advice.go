@@ -1,0 +1,110 @@
+package maelstrom
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"hearsay/lab/internal/linear"
+	"hearsay/lab/quantity"
+)
+
+// This file chooses the advice for a key of lin-kv that is not linearizable.
+
+// Each piece of advice is one rule, in whole sentences without the last period.
+const (
+	adviceOrder = "Answer only after a majority of the nodes has agreed on the order, for reads too"
+	adviceReads = "A node cannot know that its own state is current, even as the leader. " +
+		"Put reads into the log, or let a majority confirm the leadership for each read"
+	adviceValues   = "Keep each value as it came, and answer with a definite error only if the request can never take effect"
+	adviceCompare  = "Compare the field from with the key's value, and answer with error 22 if they differ"
+	adviceMajority = "Answer only once a majority has stored the entry. Count a follower only up to the index that it has acknowledged"
+	adviceLogCheck = "Vote only for a candidate whose log is at least as up to date as your own. " +
+		"Compare the terms of the last entries first, and then the lengths"
+	adviceTruncate = "A follower must delete an entry that conflicts with the leader's, and all that follow it. It must delete no other entry"
+	adviceOneVote  = "Grant only one vote in each term, and count only the votes of the current term"
+	adviceOwnTerm  = "A leader may commit by counting replicas only for an entry of its own term (figure 8 of the Raft paper)"
+	adviceFigure2  = "Follow the rules for votes and for commits in figure 2 of the Raft paper"
+	adviceStorage  = "Save the term, the vote and the log in the folder $" + DataVariable + " before you answer any message. Load them at init"
+	adviceKeepVote = "A node that restarts must remember whom it voted for in its term. " + adviceStorage
+	adviceKeepTerm = "A node that restarts must still reject the leader of an older term. " + adviceStorage
+)
+
+// afterPartition returns the rules for a partition that aims at no single one.
+func afterPartition() []string { return []string{adviceMajority, adviceTruncate, adviceFigure2} }
+
+// adviseByFaults is like advise, with the rules that the first of the faults points to.
+func (v *violation) adviseByFaults() string {
+	switch {
+	case len(v.faults) == 0:
+		return v.advise(adviceOrder)
+	case v.faults[0].round != nil:
+		return v.adviseByRound(v.faults[0].round)
+	case len(v.restarted()) > 0:
+		return v.advise(adviceStorage)
+	}
+	return v.advise(afterPartition()...)
+}
+
+// adviseByRound also says what became of the writes that the round gave to a leader which was cut
+// off. They have other keys, so the example does not show them.
+func (v *violation) adviseByRound(r *round) string {
+	var unanswered []*registerOp
+	for _, op := range r.stranded {
+		switch {
+		case op.invoked.After(v.culprit.completed):
+		case op.changed() && v.wasInMinority(op):
+			clue := fmt.Sprintf(". %s acknowledged the write of %s although it could not reach a majority", Name(op.node), op.client)
+			others := slices.DeleteFunc(slices.Clone(r.fault.advice), func(rule string) bool { return rule == adviceMajority })
+			return v.cause() + clue + listRules(slices.Insert(others, 0, adviceMajority))
+		case op.outcome == outcomeUnknown:
+			unanswered = append(unanswered, op)
+		}
+	}
+	if len(unanswered) == 0 {
+		return v.advise(r.fault.advice...)
+	}
+	clue := fmt.Sprintf(". The deposed leader %s had %s (from %s), so its log may conflict with the next leader's",
+		Name(unanswered[0].node), quantity.Count(len(unanswered), "unanswered write"),
+		quantity.Join(unanswered, ", ", func(op *registerOp) string { return op.client }))
+	return v.cause() + clue + listRules(r.fault.advice)
+}
+
+// advise returns the last sentences of an explanation: the faults in a few words, and the rules.
+func (v *violation) advise(rules ...string) string {
+	if v.culprit.kind == linear.CAS && len(v.faults) == 0 {
+		rules = append([]string{adviceCompare}, rules...)
+	}
+	return v.cause() + listRules(rules)
+}
+
+// listRules numbers the rules, unless there is only one. The likeliest must come first.
+func listRules(rules []string) string {
+	if len(rules) == 1 {
+		return ". " + rules[0]
+	}
+	sentences := []string{". Check these rules in order"}
+	for i, rule := range rules {
+		sentences = append(sentences, fmt.Sprintf("(%d) %s", i+1, rule))
+	}
+	return strings.Join(sentences, ". ")
+}
+
+// cause returns a sentence on the faults before the violation, or "" if there were none.
+func (v *violation) cause() string {
+	var causes []string
+	switch {
+	case len(v.faults) == 0:
+		return ""
+	case v.faults[0].round != nil:
+		causes = append(causes, "the fault "+string(v.faults[0].round.fault.name))
+	case slices.ContainsFunc(v.faults, func(f pastFault) bool { return f.Cut }):
+		causes = append(causes, "a partition")
+	case len(v.restarted()) == 0:
+		causes = append(causes, v.faults[0].Text)
+	}
+	if names := v.restarted(); len(names) > 0 {
+		causes = append(causes, "a restart of "+strings.Join(names, ", "))
+	}
+	return ". This came after " + strings.Join(causes, " and ")
+}
