@@ -11,13 +11,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
 
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/wire"
 	"hearsay/internal/nightly"
-	"hearsay/peer/node"
 )
 
 // nginxPatience limits a test that fails. It is less than nginx's own 60 seconds, after which it would flush what it holds back.
@@ -80,7 +80,12 @@ func behindNginx(t *testing.T, s *Server, directives string) *nginx {
 // stream opens GET /messages through nginx.
 func (p *nginx) stream(accept string) *bufio.Scanner {
 	p.t.Helper()
-	request, err := http.NewRequestWithContext(p.t.Context(), "GET", "http://localhost/messages", nil)
+	return p.streamWith(accept, "")
+}
+
+func (p *nginx) streamWith(accept, query string) *bufio.Scanner {
+	p.t.Helper()
+	request, err := http.NewRequestWithContext(p.t.Context(), "GET", "http://localhost/messages"+query, nil)
 	if err != nil {
 		p.t.Fatal(err)
 	}
@@ -143,61 +148,22 @@ func TestNginxKeepsAQuietEventStream(t *testing.T) {
 
 func TestNginxTakesThePositionOfManyPublishers(t *testing.T) {
 	t.Parallel()
-	const publishers, atOnce, nginxHeaders = 400, 8, 4 << 10
+	const publishers, nginxHeaders = 400, 4 << 10
 	n, s := serve(t)
 	proxy := behindNginx(t, s, "")
-	cfg := node.Config{SendOnly: true, NoMulticast: true, Network: dialOnly{node.SystemNetwork()}, Join: []string{n.Addr().String()}}
-	var sending sync.WaitGroup
-	for range atOnce {
-		sending.Go(func() {
-			for range publishers / atOnce {
-				if err := publishAndLeave(t.Context(), cfg); err != nil {
-					t.Error(err)
-					return
-				}
-			}
-		})
+	// The peer does not know these publishers, so it cannot compress their marks.
+	position := journal.NewPosition(time.Now(), time.Hour)
+	for i := range publishers {
+		position.Read(wire.Origin(fmt.Sprintf("%032x.1", i)), 1, time.Now())
 	}
-	sending.Wait()
+	position.Made = time.Now()
+	query := "?after=" + position.String()
 
-	events, lines := proxy.stream("text/event-stream"), proxy.stream("*/*")
+	events, lines := proxy.streamWith("text/event-stream", query), proxy.streamWith("*/*", query)
+	say(t, n, "still there")
 	if id := lineWith(t, events, "id: "); len(id) <= nginxHeaders {
 		t.Fatalf("the position has only %d bytes, which nginx would take in a header", len(id))
 	}
-	say(t, n, "still there")
 	lineWith(t, events, "still there")
 	lineWith(t, lines, "still there")
 }
-
-func publishAndLeave(ctx context.Context, cfg node.Config) error {
-	ctx, cancel := context.WithTimeout(ctx, nginxPatience)
-	defer cancel()
-	sender, err := node.Start(cfg)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = sender.Close() }() // Flush has said all
-	if _, err := sender.Publish(ctx, []byte("hello")); err != nil {
-		return err
-	}
-	return sender.Flush(ctx)
-}
-
-// dialOnly is a network for senders that takes no port: hundreds of them would get in each other's way.
-type dialOnly struct{ node.Network }
-
-func (dialOnly) Listen(string) (net.Listener, error) { return make(idleListener), nil }
-
-type idleListener chan struct{}
-
-func (l idleListener) Accept() (net.Conn, error) {
-	<-l
-	return nil, net.ErrClosed
-}
-
-func (l idleListener) Close() error {
-	close(l)
-	return nil
-}
-
-func (idleListener) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 65535} }
