@@ -88,7 +88,7 @@ with_race() {
 	if nightly; then
 		go list ./... | grep -vE '/(integration|internal/core|lab/(internal/lesson|plots|quantity|report|sim|scenario|scenarios|graph))(/|$)'
 	else
-		go list ./peer/{node,api,mqtt,cli/internal/consumer,internal/shell/disk}   # fails if one of them has moved
+		go list ./peer/{node,api,mqtt,mqtt/internal/bridge,cli/internal/consumer,internal/shell/disk}   # fails if one of them has moved
 	fi
 }
 without_race() { go list ./... | grep -vFx "$(with_race)"; }

@@ -7,6 +7,10 @@ import (
 
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/send/outbox"
+	"hearsay/peer/mqtt/internal/gate"
+	"hearsay/peer/mqtt/internal/refusal"
+	"hearsay/peer/mqtt/internal/transport"
+	"hearsay/peer/mqtt/internal/wait"
 	"hearsay/peer/node"
 )
 
@@ -15,22 +19,14 @@ import (
 // If the wait is for a failed disk, the server keeps reading instead, and drops the further acknowledgements.
 const maxUnsynced = 4096
 
-// acknowledgement is a PUBACK or PUBREC.
-type acknowledgement struct {
-	kind    packet.Type
-	id      uint16
-	refusal *refusal
-	receipt sent // zero if nothing was published
-}
-
 // acknowledger sends PUBACK and PUBREC for a client's messages, and remembers its QoS 2 messages until PUBREL.
 type acknowledger struct {
 	client *client
 
 	mu       sync.Mutex
 	synced   sync.Cond
-	unsynced []acknowledgement // These wait until their messages are on disk or replicated.
-	syncing  bool              // A goroutine is running acknowledgeSynced.
+	unsynced []gate.Acknowledgement // These wait until their messages are on disk or replicated.
+	syncing  bool                   // A goroutine is running acknowledgeSynced.
 
 	diskFails  bool // The acknowledgements wait for a disk that works.
 	unanswered bool // Some acknowledgements were dropped while no disk worked.
@@ -45,10 +41,10 @@ func (k *acknowledger) init(c *client) {
 
 // acknowledge sends a PUBACK or PUBREC once its message is stored as durably as node.Config.Copies requires.
 // Acknowledgements are sent in the order of their messages.
-func (k *acknowledger) acknowledge(a *acknowledgement) {
+func (k *acknowledger) acknowledge(a *gate.Acknowledgement) {
 	c := k.client
-	if n := c.server.node; n.Copies() == node.Unsynced || n.Copies() == 1 && !n.Saves() {
-		c.answer(&packet.Packet{Type: a.kind, ID: a.id}, a.refusal)
+	if n := c.server.gate.Node; n.Copies() == node.Unsynced || n.Copies() == 1 && !n.Saves() {
+		c.answer(&packet.Packet{Type: a.Kind, ID: a.Id}, a.Refusal)
 		return
 	}
 	k.mu.Lock()
@@ -73,26 +69,26 @@ func (k *acknowledger) acknowledgeSynced() {
 	for batch := k.takeUnsynced(); len(batch) > 0; batch = k.takeUnsynced() {
 		var receipts []node.Receipt
 		for i := range batch {
-			receipts = batch[i].receipt.appendTo(receipts)
+			receipts = batch[i].Receipt.AppendTo(receipts)
 		}
 		shortfall, final := k.awaitCopies(receipts)
 		if final {
 			for i := range batch {
-				k.settle(batch[i].id, batch[i].receipt.head, false) // Forget the packet ID, so that a retransmission is published.
+				k.settle(batch[i].Id, batch[i].Receipt.Head, false) // Forget the packet ID, so that a retransmission is published.
 			}
 			c.end(shortfall)
 		}
 		for i := 0; i < len(batch) && c.ctx.Err() == nil; i++ {
 			a := &batch[i]
-			if head := &a.receipt.head; head.Seq > 0 && !head.Transient {
-				a.refusal = cmp.Or(shortfall, a.refusal)
+			if head := &a.Receipt.Head; head.Seq > 0 && !head.Transient {
+				a.Refusal = cmp.Or(shortfall, a.Refusal)
 			}
-			if a.kind == packet.Pubrec && a.receipt.head.Seq > 0 {
-				k.settle(a.id, a.receipt.head, a.refusal == nil)
+			if a.Kind == packet.Pubrec && a.Receipt.Head.Seq > 0 {
+				k.settle(a.Id, a.Receipt.Head, a.Refusal == nil)
 			}
-			c.answer(&packet.Packet{Type: a.kind, ID: a.id}, a.refusal)
+			c.answer(&packet.Packet{Type: a.Kind, ID: a.Id}, a.Refusal)
 		}
-		c.out.flush(writeSize)
+		c.out.Flush(transport.WriteSize)
 	}
 }
 
@@ -100,10 +96,10 @@ func (k *acknowledger) acknowledgeSynced() {
 // If that fails, an MQTT 5 client gets the returned refusal as a reason code.
 // Earlier MQTT versions have no reason codes, so for them awaitCopies keeps waiting while success is still possible.
 // If final is true, the caller must end the connection, because a client retransmits only after it reconnects.
-func (k *acknowledger) awaitCopies(receipts []node.Receipt) (_ *refusal, final bool) {
+func (k *acknowledger) awaitCopies(receipts []node.Receipt) (_ *refusal.Error, final bool) {
 	c := k.client
 	for c.ctx.Err() == nil {
-		err := c.server.node.Await(c.ctx, receipts...)
+		err := c.server.gate.Node.Await(c.ctx, receipts...)
 		short, isShort := errors.AsType[*node.CopiesError](err)
 		unsaved := errors.Is(err, node.ErrNotSaved)
 		diskFails := unsaved && !errors.Is(err, outbox.ErrEvicted) && c.version != packet.V5
@@ -114,14 +110,14 @@ func (k *acknowledger) awaitCopies(receipts []node.Receipt) (_ *refusal, final b
 		case err == nil || c.ctx.Err() != nil:
 			return nil, false
 		case (isShort || unsaved) && c.version == packet.V5:
-			r := refusalOf(err)
+			r := refusal.Of(err)
 			c.refused(r)
 			return r, false
 		case diskFails:
-			c.refused(refuse(causeUnavailable, 0, "messages are delivered, and their acknowledgements wait for a disk: %v", err))
-			sleep(c.ctx, tick)
+			c.refused(refusal.New(refusal.CauseUnavailable, 0, "messages are delivered, and their acknowledgements wait for a disk: %v", err))
+			wait.Sleep(c.ctx, wait.Tick)
 		case !isShort || short.Gone || k.full(): // With a full queue the server stops reading, and would not notice a dead client.
-			return refusalOf(err), true
+			return refusal.Of(err), true
 		}
 	}
 	return nil, false
@@ -136,7 +132,7 @@ func (k *acknowledger) noteDisk(fails bool) (unanswered bool) {
 	return k.unanswered
 }
 
-func (k *acknowledger) takeUnsynced() []acknowledgement {
+func (k *acknowledger) takeUnsynced() []gate.Acknowledgement {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	batch := k.unsynced

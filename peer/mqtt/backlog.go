@@ -9,6 +9,7 @@ import (
 	"hearsay/internal/core/log/topic"
 	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/internal/core/mqtt/wills"
+	"hearsay/peer/mqtt/internal/transport"
 	"hearsay/peer/node"
 )
 
@@ -142,7 +143,7 @@ func (s *sender) deliverBacklog(b *backlog) {
 			}
 		}
 		s.restate(last)
-		s.out.flush(writeSize)
+		s.out.Flush(transport.WriteSize)
 	}
 }
 
@@ -153,9 +154,9 @@ func (s *sender) deliverBacklog(b *backlog) {
 // The correction goes to the client's main subscription, which skips messages from before it began.
 func (s *sender) noteMarked(m *node.Message) {
 	if mark, marked := wills.MarkIn(m.Headers); marked {
-		s.server.onLoop(func(now time.Time) {
+		s.server.gate.OnLoop(func(now time.Time) {
 			s.view.viewer.GotMarked(m.Topic, m.ID(), m.Text, mark, now)
-			s.server.core.FillAll()
+			s.server.gate.Core.FillAll()
 		})
 	}
 }
@@ -202,7 +203,7 @@ func (s *sender) restate(last map[string]*node.Message) {
 		return
 	}
 	r := &retained{filters: &s.outbound.filters}
-	s.server.onLoop(func(time.Time) {
+	s.server.gate.OnLoop(func(time.Time) {
 		for topic, m := range last {
 			if present := s.server.presentValue(topic, shownAsValue); present.ID() != m.ID() && len(present.Text)+len(m.Text) > 0 {
 				r.values = append(r.values, present)

@@ -13,16 +13,9 @@ import (
 	"hearsay/internal/core/mqtt/roster"
 	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/peer/internal/format/access"
+	"hearsay/peer/mqtt/internal/refusal"
+	"hearsay/peer/mqtt/internal/transport"
 	"hearsay/peer/node"
-)
-
-const (
-	// lastPacketWithin is how long the server waits for a client to read the last packet before it closes the socket.
-	lastPacketWithin = time.Second
-	// finishWithin is the timeout for each final write to the node when a connection ends, such as the session record or the will.
-	finishWithin = 5 * time.Second
-	// maxReasonText limits the length of a Reason String, because small devices have small buffers.
-	maxReasonText = 200
 )
 
 // errBroken means that a connection ended without DISCONNECT.
@@ -35,7 +28,7 @@ type client struct {
 	began  time.Time
 	ctx    context.Context // The context's cause says why the connection ends.
 	end    context.CancelCauseFunc
-	out    output
+	out    transport.Output
 
 	// These fields are set from CONNECT, before any other goroutine can see the client.
 	id            string
@@ -82,13 +75,10 @@ type client struct {
 func (s *Server) serve(k socket) {
 	c := &client{server: s, socket: k, began: time.Now(), version: packet.V311, maxPacket: math.MaxUint32, done: make(chan struct{})}
 	c.ctx, c.end = context.WithCancelCause(s.ctx)
-	c.out.conn = k.Conn
-	c.out.counts = &s.counts.out
-	c.out.quick.Attach(k.Conn)
-	c.out.written.L = &c.out.mu
-	c.out.stalled = func() {
-		c.end(refuse(causeStalled, 0, "the client has not read its messages for %v", stallFor))
-	}
+	c.out.Open(k.Conn, &s.counts.out, func() {
+		c.end(refusal.New(refusal.CauseStalled, 0, "the client has not read its messages for %v", transport.StallFor))
+	})
+	c.out.WriteDirectly()
 	c.input.init(c)
 	c.acks.init(c)
 	c.outbound.init(c.ctx)
@@ -108,7 +98,7 @@ func (s *Server) serve(k socket) {
 	}
 	c.input.ended.Store(true)
 	c.end(err)
-	if r, ok := errors.AsType[*refusal](context.Cause(c.ctx)); ok {
+	if r, ok := errors.AsType[*refusal.Error](context.Cause(c.ctx)); ok {
 		c.refused(r)
 	}
 	if c.isDisplacedByTwin() {
@@ -131,16 +121,16 @@ func (c *client) hangUp() (halfClosed bool) {
 	if watch {
 		c.input.interrupt() // Otherwise the reader goroutine would consume the client's reaction.
 	}
-	r, refused := errors.AsType[*refusal](context.Cause(c.ctx))
-	if r == errStopping {
+	r, refused := errors.AsType[*refusal.Error](context.Cause(c.ctx))
+	if r == refusal.ErrStopping {
 		c.will.publish() // Publish the will first. Otherwise it could arrive after the messages that the client publishes at its next peer.
 	}
-	abort := time.AfterFunc(lastPacketWithin, func() { _ = c.socket.raw.Close() })
+	abort := time.AfterFunc(transport.LastPacketWithin, func() { _ = c.socket.raw.Close() })
 	defer abort.Stop()
-	if refused && r.reason.Failed() && c.accepted.Load() && c.version == packet.V5 {
+	if refused && r.Reason.Failed() && c.accepted.Load() && c.version == packet.V5 {
 		c.answer(&packet.Packet{Type: packet.Disconnect}, r)
 	}
-	c.out.flush(0)
+	c.out.Flush(0)
 	if watch && half.CloseWrite() == nil {
 		return true
 	}
@@ -180,7 +170,7 @@ func (c *client) finish() {
 }
 
 // dismiss ends the connection without publishing its will.
-func (c *client) dismiss(why *refusal) {
+func (c *client) dismiss(why *refusal.Error) {
 	c.will.supersede(nil)
 	c.end(why)
 }
@@ -189,27 +179,27 @@ func (c *client) dismiss(why *refusal) {
 // will with a Will Delay is cancelled, unless Clean Start ends the session (section 3.1.4).
 func (c *client) yield(cleanStart bool) {
 	if c.will.delay() == 0 || cleanStart {
-		c.will.supersede(errTakenOver)
+		c.will.supersede(refusal.ErrTakenOver)
 	}
-	c.dismiss(errTakenOver)
+	c.dismiss(refusal.ErrTakenOver)
 	<-c.done
 }
 
 // answer buffers a control packet other than PUBLISH for sending. If r is not nil, the packet carries its reason code. The packet also
 // carries the text of r as a Reason String if the client accepts that.
-func (c *client) answer(p *packet.Packet, r *refusal) {
+func (c *client) answer(p *packet.Packet, r *refusal.Error) {
 	if r != nil {
-		p.Reason = r.reason
+		p.Reason = r.Reason
 	}
 	mayExplain := !c.noProblemInfo || p.Type == packet.Connack || p.Type == packet.Disconnect
 	if r != nil && mayExplain {
 		explained := *p
-		explained.Properties = r.properties()
-		if fits, _ := c.out.add(&explained, c.version, c.maxPacket); fits {
+		explained.Properties = r.Properties()
+		if fits, _ := c.out.Add(&explained, c.version, c.maxPacket); fits {
 			return
 		}
 	}
-	c.out.add(p, c.version, c.maxPacket)
+	c.out.Add(p, c.version, c.maxPacket)
 }
 
 // may reports whether the ACL grants the client a right to a topic.
@@ -230,6 +220,6 @@ func (c *client) applyAccess() {
 		c.will.unsaved.CompareAndSwap(false, c.accepted.Load())
 	}
 	if c.user != "" && files.passwords.Load().Hash(c.user) != c.password {
-		c.end(refuse(causePassword, packet.NotAuthorized, "the user %.64q was removed, or has a new password", c.user))
+		c.end(refusal.New(refusal.CausePassword, packet.NotAuthorized, "the user %.64q was removed, or has a new password", c.user))
 	}
 }

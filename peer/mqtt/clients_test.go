@@ -22,6 +22,7 @@ import (
 	"github.com/coder/websocket"
 
 	"hearsay/internal/nightly"
+	"hearsay/peer/mqtt/internal/transport"
 	"hearsay/peer/node"
 )
 
@@ -95,7 +96,7 @@ func TestMosquittosClients(t *testing.T) {
 	for _, u := range s.urls[:2] { // they do not speak WebSocket
 		for qos, version := range map[string]string{"0": "mqttv31", "1": "mqttv311", "2": "mqttv5"} {
 			args := []string{"-h", u.Hostname(), "-p", u.Port(), "-V", version, "-q", qos, "-t", u.Scheme + "/" + version, "-u", "anna"}
-			if u.Scheme == overTLS {
+			if u.Scheme == transport.OverTLS {
 				args = append(args, "--cafile", s.cert)
 			}
 			client := func(program string, more ...string) []string {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
+	"hearsay/peer/mqtt/internal/convert"
+	"hearsay/peer/mqtt/internal/gate"
 	"hearsay/peer/node"
 )
 
@@ -30,12 +32,12 @@ func (p *peer) wantMarked(want ...string) {
 	p.lan.t.Helper()
 	var got []string
 	for _, m := range p.logged("prices/#") {
-		if header(&m, missedProperty) != "" {
+		if convert.Header(&m, convert.MissedProperty) != "" {
 			got = append(got, string(m.Text))
 		}
 	}
 	if !slices.Equal(got, want) {
-		p.lan.t.Errorf("%q have the header %s, want %q", got, missedProperty, want)
+		p.lan.t.Errorf("%q have the header %s, want %q", got, convert.MissedProperty, want)
 	}
 }
 
@@ -137,7 +139,7 @@ func TestAFailoverBetweenClonesInOneSiteIsNoLoss(t *testing.T) {
 		}
 		shop.peers[0].wantLogged("prices/x", numbered(0, 3)...)
 		shop.peers[0].wantMarked()
-		if records, err := shop.peers[0].Values(w.t.Context(), lineageTopics+"#"); len(records) != 2 {
+		if records, err := shop.peers[0].Values(w.t.Context(), gate.BridgeTopics+"lineage/#"); len(records) != 2 {
 			w.t.Errorf("the site has %d records of runs (%v), want one for each peer", len(records), err)
 		}
 	})

@@ -4,12 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
-	"net/netip"
 	"slices"
-	"strconv"
-	"strings"
 
+	"hearsay/peer/mqtt/internal/transport"
 	"hearsay/peer/node"
 )
 
@@ -38,43 +35,6 @@ type Config struct {
 	Telemetry node.Telemetry
 }
 
-// These are the values of address.transport.
-const (
-	overTCP = "tcp"
-	overTLS = "tls"
-	overWS  = "ws"
-	overWSS = "wss"
-)
-
-var schemes = map[string]string{"tcp": overTCP, "mqtt": overTCP, "tls": overTLS, "mqtts": overTLS, "ws": overWS, "wss": overWSS}
-
-// address is an entry of Config.Listen or of BridgeConfig.Addrs.
-type address struct {
-	transport string
-	hostPort  string
-	loopback  bool
-	resource  string // The path and the query with which a bridge opens a WebSocket. The query may hold a secret.
-}
-
-func (a address) encrypted() bool { return a.transport == overTLS || a.transport == overWSS }
-
-func parseAddress(text string) (address, error) {
-	scheme, hostPort, found := strings.Cut(text, "://")
-	if !found {
-		scheme = overTCP
-		hostPort = text
-	}
-	host, port, err := net.SplitHostPort(hostPort)
-	if err == nil {
-		_, err = strconv.ParseUint(port, 10, 16)
-	}
-	if err != nil || schemes[scheme] == "" {
-		return address{}, fmt.Errorf("%q is not an address such as 127.0.0.1:1883, tls://:8883, ws://127.0.0.1:9001 or wss://:8884", text)
-	}
-	ip, _ := netip.ParseAddr(host) // A host name does not parse, and so does not count as a loopback address.
-	return address{transport: schemes[scheme], hostPort: hostPort, loopback: host == "localhost" || ip.IsLoopback()}, nil
-}
-
 func fieldError(field string, err error) error { return &node.ConfigError{Field: field, Err: err} }
 
 // Check returns the error with which Start would reject c. keyed says whether the node's mesh has a key. Check reads the files, but
@@ -87,7 +47,7 @@ func (c *Config) Check(keyed bool) error {
 	return err
 }
 
-func (c *Config) addresses(keyed bool) (list []address, err error) {
+func (c *Config) addresses(keyed bool) (list []transport.Address, err error) {
 	if len(c.Listen) == 0 {
 		return nil, fieldError("Listen", errors.New("MQTT has no address: give one such as 127.0.0.1:1883"))
 	}
@@ -97,18 +57,18 @@ func (c *Config) addresses(keyed bool) (list []address, err error) {
 	const remedy = "give a password file (--mqtt-passwords), or allow that (--mqtt-anonymous)"
 	unguarded := c.Passwords == "" && !c.Anonymous
 	for _, text := range c.Listen {
-		a, err := parseAddress(text)
+		a, err := transport.ParseAddress(text)
 		switch {
 		case err != nil:
 			return nil, fieldError("Listen", err)
 		case unguarded && keyed:
 			return nil, fieldError("Listen", fmt.Errorf("anyone who can reach %s could read and send without the key of the mesh: %s", text, remedy))
-		case unguarded && !a.loopback:
+		case unguarded && !a.Loopback:
 			return nil, fieldError("Listen", fmt.Errorf("anyone who can reach %s from another machine could read and send: %s", text, remedy))
 		}
 		list = append(list, a)
 	}
-	encrypted := slices.ContainsFunc(list, address.encrypted)
+	encrypted := slices.ContainsFunc(list, transport.Address.Encrypted)
 	switch {
 	case encrypted && c.Cert == "":
 		return nil, fieldError("Cert", errors.New("tls:// and wss:// need a certificate: name its file"))

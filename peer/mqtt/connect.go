@@ -12,20 +12,15 @@ import (
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/mqtt/roster"
 	"hearsay/internal/core/mqtt/sessions"
-)
-
-const (
-	// connectWithin limits the time until a new client's CONNECT has arrived, and maxConnect limits the size of that packet. A client
-	// that exceeds either limit is disconnected.
-	connectWithin = 10 * time.Second
-	maxConnect    = 64 << 10
-	// maxClientID limits the length of a client ID, because IDs are stored in records and shown in the status. A longer ID is refused.
-	maxClientID = 256
+	"hearsay/peer/mqtt/internal/convert"
+	"hearsay/peer/mqtt/internal/refusal"
+	"hearsay/peer/mqtt/internal/transport"
+	"hearsay/peer/mqtt/internal/wait"
 )
 
 // connect reads CONNECT, and sends CONNACK.
 func (c *client) connect() error {
-	c.input.deadline = c.began.Add(connectWithin)
+	c.input.deadline = c.began.Add(transport.ConnectWithin)
 	if err := c.socket.handshake(c.ctx, c.input.deadline); err != nil {
 		return err
 	}
@@ -37,7 +32,7 @@ func (c *client) connect() error {
 	}
 	switch {
 	case err == nil && p.Type != packet.Connect:
-		return refuse(causeMalformed, 0, "the first packet is not CONNECT: is this an MQTT client, and does it use the right transport?")
+		return refusal.New(refusal.CauseMalformed, 0, "the first packet is not CONNECT: is this an MQTT client, and does it use the right transport?")
 	case err != nil && p.Type != packet.Connect:
 		return err
 	case c.input.isAbandoned():
@@ -48,8 +43,8 @@ func (c *client) connect() error {
 		err = c.open(&p, &connack)
 	}
 	if err != nil {
-		r := refusalOf(err)
-		if r.cause != causeMalformed || c.version == packet.V5 { // Before MQTT 5, CONNACK has no code for a malformed packet.
+		r := refusal.Of(err)
+		if r.Cause != refusal.CauseMalformed || c.version == packet.V5 { // Before MQTT 5, CONNACK has no code for a malformed packet.
 			c.answer(&packet.Packet{Type: packet.Connack}, r)
 		}
 		return r
@@ -76,7 +71,7 @@ func (c *client) open(p, connack *packet.Packet) error {
 		return err
 	}
 	if c.socket.needsPassword && c.user == "" {
-		return refuse(causeOrigin, packet.NotAuthorized, "a client that calls this peer by a name needs a password: give it one, or add the name to --allow-host")
+		return refusal.New(refusal.CauseOrigin, packet.NotAuthorized, "a client that calls this peer by a name needs a password: give it one, or add the name to --allow-host")
 	}
 	if err := c.describeServer(p, connack); err != nil {
 		return err
@@ -97,7 +92,7 @@ func (c *client) open(p, connack *packet.Packet) error {
 		s.awaitValues(c.ctx)
 	}
 	// Read the stored sessions and wills first, so that this connection gets a higher number than the client's earlier ones.
-	s.onLoop(s.followRecords)
+	s.gate.OnLoop(s.followRecords)
 	c.hasReturned = s.displaced.takeReturn(c.id)
 	previous, err := s.admit(c)
 	if err != nil {
@@ -121,19 +116,19 @@ func (c *client) open(p, connack *packet.Packet) error {
 		return unavailable(err)
 	}
 	if c.outbound.farEnd != nil {
-		connack.Properties = append(connack.Properties, userProperty(sessionProperty, strconv.FormatUint(c.session.siteSince, 10)))
+		connack.Properties = append(connack.Properties, convert.UserProperty(convert.SessionProperty, strconv.FormatUint(c.session.siteSince, 10)))
 	}
 	if reader := c.outbound.farEnd.lineage(); reader != "" {
-		connack.Properties = append(connack.Properties, userProperty(lineageProperty, reader))
+		connack.Properties = append(connack.Properties, convert.UserProperty(convert.LineageProperty, reader))
 	}
 	return nil
 }
 
 // unavailable turns an error of the node into a refusal of CONNECT that makes the client try another peer.
-func unavailable(err error) *refusal {
-	r := *refusalOf(err)
-	if r.cause == causeUnavailable || r.cause == "" {
-		r.reason = packet.Unavailable
+func unavailable(err error) *refusal.Error {
+	r := *refusal.Of(err)
+	if r.Cause == refusal.CauseUnavailable || r.Cause == "" {
+		r.Reason = packet.Unavailable
 	}
 	return &r
 }
@@ -151,18 +146,18 @@ func (c *client) takeLogin(p *packet.Packet) error {
 	_, enhanced := p.Properties.Find(packet.AuthMethod)
 	switch {
 	case enhanced:
-		return refuse(causeUnsupported, packet.BadAuthMethod, "enhanced authentication is not offered: use a user name and a password")
-	case len(l.ClientID) > maxClientID:
-		return refuse(causeTooLarge, packet.BadClientID, "the client ID has %d bytes, the limit is %d", len(l.ClientID), maxClientID)
+		return refusal.New(refusal.CauseUnsupported, packet.BadAuthMethod, "enhanced authentication is not offered: use a user name and a password")
+	case len(l.ClientID) > transport.MaxClientID:
+		return refusal.New(refusal.CauseTooLarge, packet.BadClientID, "the client ID has %d bytes, the limit is %d", len(l.ClientID), transport.MaxClientID)
 	case l.ClientID == "" && (l.Version == packet.V31 || l.Version == packet.V311 && !l.Clean):
-		return refuse(causeUnsupported, packet.BadClientID, "MQTT 3.1 and a persistent session of 3.1.1 need a client ID: give one")
+		return refusal.New(refusal.CauseUnsupported, packet.BadClientID, "MQTT 3.1 and a persistent session of 3.1.1 need a client ID: give one")
 	}
 	c.id = l.ClientID
 	if c.id == "" {
 		c.id = "auto-" + rand.Text()
 	}
 	c.hash = sessions.Hash(c.id)
-	c.connection = roster.Connection{Name: sessions.TokenName(c.id), Peer: c.server.node.ID()}
+	c.connection = roster.Connection{Name: sessions.TokenName(c.id), Peer: c.server.gate.Node.ID()}
 	return nil
 }
 
@@ -175,16 +170,16 @@ func (c *client) authenticate(l *packet.Login) error {
 	case passwords == nil, l.User == "" && s.cfg.Anonymous:
 		return nil
 	case l.User == "":
-		return refuse(causePassword, packet.NotAuthorized, "the client has no user name: give it one from the password file")
+		return refusal.New(refusal.CausePassword, packet.NotAuthorized, "the client has no user name: give it one from the password file")
 	}
-	ctx, cancel := context.WithTimeout(c.ctx, connectWithin)
+	ctx, cancel := context.WithTimeout(c.ctx, transport.ConnectWithin)
 	defer cancel()
-	if acquire(ctx, s.hashing) != nil {
-		return refuse(causeBusy, packet.Unavailable, "too many passwords wait to be checked: try again")
+	if wait.Acquire(ctx, s.hashing) != nil {
+		return refusal.New(refusal.CauseBusy, packet.Unavailable, "too many passwords wait to be checked: try again")
 	}
 	defer func() { <-s.hashing }()
 	if !passwords.Check(l.User, l.Password) {
-		return refuse(causePassword, packet.BadPassword, "the user %.64q is unknown, or has another password", l.User)
+		return refusal.New(refusal.CausePassword, packet.BadPassword, "the user %.64q is unknown, or has another password", l.User)
 	}
 	c.user = l.User
 	c.password = passwords.Hash(l.User)
@@ -199,17 +194,17 @@ func (c *client) describeServer(connect, connack *packet.Packet) error {
 		list = append(list, packet.Property{ID: packet.AssignedClientID, Text: c.id})
 	}
 	needed := len(list)
-	if connect.Properties.Number(packet.SessionExpiry, 0) > maxExpiry {
-		list = append(list, packet.Property{ID: packet.SessionExpiry, Number: maxExpiry})
+	if connect.Properties.Number(packet.SessionExpiry, 0) > transport.MaxExpiry {
+		list = append(list, packet.Property{ID: packet.SessionExpiry, Number: transport.MaxExpiry})
 	}
-	list = append(list, packet.Property{ID: packet.MaximumPacketSize, Number: uint32(c.server.maxPacket)})
+	list = append(list, packet.Property{ID: packet.MaximumPacketSize, Number: uint32(c.server.gate.MaxPacket)})
 	for count := len(list); count >= needed; count-- {
 		connack.Properties = list[:count]
 		if uint32(len(packet.Append(nil, connack, c.version))) <= c.maxPacket {
 			return nil
 		}
 	}
-	return refuse(causeTooLarge, packet.TooLarge, "CONNACK does not fit the client's maximum packet size of %d bytes: raise that, or give a client ID", c.maxPacket)
+	return refusal.New(refusal.CauseTooLarge, packet.TooLarge, "CONNACK does not fit the client's maximum packet size of %d bytes: raise that, or give a client ID", c.maxPacket)
 }
 
 // admit numbers the connection c, and registers it as the latest connection of its client ID. It returns the previous connection at
@@ -219,12 +214,12 @@ func (s *Server) admit(c *client) (previous *client, err error) {
 	defer s.mu.Unlock()
 	previous = s.clients[c.connection.Name]
 	if previous == nil && len(s.clients)-s.delayedWills >= maxClients {
-		return nil, refuse(causeBusy, packet.QuotaExceeded, "this peer has %d clients, which is the limit: connect to another", maxClients)
+		return nil, refusal.New(refusal.CauseBusy, packet.QuotaExceeded, "this peer has %d clients, which is the limit: connect to another", maxClients)
 	}
-	c.opened = s.core.Now()
+	c.opened = s.gate.Core.Now()
 	s.clock.Observe(c.opened, uint64(max(s.wall().UnixMicro(), 0)), 0)
 	c.connection.Since = s.clock.Next(c.opened)
-	c.writer = dating.Writer{Client: c.connection.Client(), Since: c.connection.Since, Began: s.core.Log.Instant(c.opened)}
+	c.writer = dating.Writer{Client: c.connection.Client(), Since: c.connection.Since, Began: s.gate.Core.Log.Instant(c.opened)}
 	if previous != nil {
 		s.takeCounts(previous)
 	}

@@ -1,9 +1,7 @@
 package mqtt
 
 import (
-	"cmp"
 	"errors"
-	"math"
 	"strconv"
 	"time"
 
@@ -13,19 +11,15 @@ import (
 	"hearsay/peer/internal/diag/attempt"
 	"hearsay/peer/internal/format/access"
 	"hearsay/peer/internal/format/parts"
+	"hearsay/peer/mqtt/internal/convert"
+	"hearsay/peer/mqtt/internal/refusal"
+	"hearsay/peer/mqtt/internal/transport"
+	"hearsay/peer/mqtt/internal/wait"
 	"hearsay/peer/node"
 )
 
-// missedProperty is the user property that tells an MQTT 5 client how many messages it has missed. Its value is a number, or
-// "unknown".
-const missedProperty = "hearsay-missed"
-
 // keyProperty is the user property that carries the idempotency key which the publisher gave a message.
 const keyProperty = "hearsay-key"
-
-// lateProperty is the user property that marks a message which was delayed while its publishing peer was off or isolated, or which
-// the client may have received before. Its value is the estimated time of publication.
-const lateProperty = "hearsay-late"
 
 // sender is the state of one goroutine that delivers messages to a client.
 // A client has one sender for its ordinary subscriptions, one for each shared subscription, and one for each backlog.
@@ -48,10 +42,10 @@ func (c *client) deliver() {
 		if c.outbound.farEnd != nil {
 			s.tendFarEnd()
 		}
-		c.out.flush(writeSize)
+		c.out.Flush(transport.WriteSize)
 		batch, err := c.feed.Next(wait)
 		if errors.Is(err, node.ErrClosed) {
-			c.end(errStopping)
+			c.end(refusal.ErrStopping)
 		}
 		s.catchUp()
 		s.sendBatch(batch)
@@ -124,7 +118,7 @@ func (s *sender) sendNext(m *node.Message) {
 
 // isPresent reports whether the retained message m is still current, so that a new subscription would receive it.
 func (s *sender) isPresent(m *node.Message) (present bool) {
-	s.server.onLoop(func(time.Time) { present = m.Current || s.server.isValue(m) })
+	s.server.gate.OnLoop(func(time.Time) { present = m.Current || s.server.isValue(m) })
 	return present
 }
 
@@ -135,7 +129,7 @@ func (s *sender) send(m *node.Message, g grant, from *node.Feed) {
 	atStart := from == nil && s.job == nil
 	o := &s.outbound
 	var began time.Time
-	if s.server.tracer != nil && m.Context.Sampled && !atStart {
+	if s.server.gate.Tracer != nil && m.Context.Sampled && !atStart {
 		began = time.Now()
 	}
 	p := packet.Packet{Type: packet.Publish, Topic: m.Topic}
@@ -153,7 +147,7 @@ func (s *sender) send(m *node.Message, g grant, from *node.Feed) {
 		o.mu.Unlock()
 		return
 	}
-	wanted = wanted && (m.TTL == 0 || s.server.node.TimeLeft(m) > 0)
+	wanted = wanted && (m.TTL == 0 || s.server.gate.Node.TimeLeft(m) > 0)
 	var sent, full bool
 	if wanted {
 		sent, full = s.emit(&p, m, g.ids)
@@ -172,10 +166,10 @@ func (s *sender) send(m *node.Message, g grant, from *node.Feed) {
 	case sent && !began.IsZero():
 		s.trace(m, &p, began)
 	case wanted && !sent:
-		s.refused(refuse(causeSkipped, 0, "a message on %.64q is larger than the client's maximum packet size, and is skipped: raise that", m.Topic))
+		s.refused(refusal.New(refusal.CauseSkipped, 0, "a message on %.64q is larger than the client's maximum packet size, and is skipped: raise that", m.Topic))
 	}
 	if full {
-		s.out.flush(writeSize)
+		s.out.Flush(transport.WriteSize)
 	}
 }
 
@@ -192,22 +186,22 @@ func (s *sender) accepts(m *node.Message) bool {
 		return false
 	}
 	if !packet.ValidText(m.Topic) {
-		s.refused(refuse(causeSkipped, 0, "the topic %.64q has a character that MQTT forbids, so its messages are skipped: rename it", m.Topic))
+		s.refused(refusal.New(refusal.CauseSkipped, 0, "the topic %.64q has a character that MQTT forbids, so its messages are skipped: rename it", m.Topic))
 		return false
 	}
 	return true
 }
 
 func (s *sender) payloadOf(m *node.Message, atStart bool) ([]byte, bool) {
-	if header(m, parts.Header) == "" {
+	if convert.Header(m, parts.Header) == "" {
 		return m.Text, true
 	}
-	s.out.flush(writeSize) // Flush first, because collecting the parts may take a while.
-	payload, whole := s.server.payload(s.ctx, m, atStart)
+	s.out.Flush(transport.WriteSize) // Flush first, because collecting the parts may take a while.
+	payload, whole := s.server.gate.Payload(s.ctx, m, atStart)
 	if !whole && s.ctx.Err() == nil {
 		s.missed++
 		s.server.counts.missed.Add(1)
-		s.refused(refuse(causeMissed, 0, "parts of a large message on %.64q are missing, so the client does not get it: publish it again", m.Topic))
+		s.refused(refusal.New(refusal.CauseMissed, 0, "parts of a large message on %.64q are missing, so the client does not get it: publish it again", m.Topic))
 	}
 	return payload, whole
 }
@@ -224,14 +218,14 @@ func (s *sender) emit(p *packet.Packet, m *node.Message, ids []uint32) (sent, fu
 		p.Properties = s.propertiesOf(m, ids)
 	}
 	if s.version == packet.V5 && s.outbound.farEnd == nil {
-		if list, changed := tracedProperties(p.Properties, m); changed {
+		if list, changed := convert.TracedProperties(p.Properties, m); changed {
 			traced := *p
 			traced.Properties = list
-			sent, full = s.out.add(&traced, s.version, s.maxPacket)
+			sent, full = s.out.Add(&traced, s.version, s.maxPacket)
 		}
 	}
 	if !sent {
-		sent, full = s.out.add(p, s.version, s.maxPacket)
+		sent, full = s.out.Add(p, s.version, s.maxPacket)
 	}
 	if !sent {
 		p.ID = 0
@@ -248,9 +242,9 @@ func (s *sender) propertiesOf(m *node.Message, ids []uint32) packet.Properties {
 	list := s.properties[:0]
 	f := s.outbound.farEnd
 	if f != nil {
-		list = s.server.appendCrossing(list, m, f.route)
+		list = s.server.gate.AppendCrossing(list, m, f.Route)
 	} else {
-		list = s.server.appendExpiry(appendProperties(list, m.Headers), m)
+		list = s.server.gate.AppendExpiry(convert.AppendProperties(list, m.Headers), m)
 	}
 	for _, id := range ids {
 		list = append(list, packet.Property{ID: packet.SubscriptionID, Number: id})
@@ -259,27 +253,13 @@ func (s *sender) propertiesOf(m *node.Message, ids []uint32) packet.Properties {
 		list = append(list, packet.Property{ID: packet.UserProperty, Key: keyProperty, Text: wire.KeyText(key)})
 	}
 	if m.Late && f == nil {
-		list = append(list, lateMark(m))
+		list = append(list, convert.LateMark(m))
 	}
 	if s.gap || s.missed > 0 {
-		list = append(list, packet.Property{ID: packet.UserProperty, Key: missedProperty, Text: missedText(s.missed, s.gap)})
+		list = append(list, packet.Property{ID: packet.UserProperty, Key: convert.MissedProperty, Text: missedText(s.missed, s.gap)})
 	}
 	s.properties = list
 	return list
-}
-
-func lateMark(m *node.Message) packet.Property {
-	return userProperty(lateProperty, m.Published.UTC().Format(time.RFC3339Nano))
-}
-
-// appendExpiry appends the Message Expiry Interval, which is the remaining lifetime of m.
-func (s *gate) appendExpiry(list packet.Properties, m *node.Message) packet.Properties {
-	if m.TTL == 0 {
-		return list
-	}
-	beyond, _ := strconv.ParseUint(cmp.Or(header(m, headerExpiry), "0"), 10, 32)
-	seconds := min(max(math.Ceil(s.node.TimeLeft(m).Seconds()), 1)+float64(beyond), math.MaxUint32)
-	return append(list, packet.Property{ID: packet.MessageExpiry, Number: uint32(seconds)})
 }
 
 func missedText(missed uint64, gap bool) string {
@@ -290,7 +270,7 @@ func missedText(missed uint64, gap bool) string {
 }
 
 func (s *sender) trace(m *node.Message, p *packet.Packet, began time.Time) {
-	s.server.tracer.Delivered(&attempt.Delivery{
+	s.server.gate.Tracer.Delivered(&attempt.Delivery{
 		Parent: m.Context, Start: began, End: time.Now(),
 		MessageID: m.ID(), Topic: m.Topic, Size: len(p.Payload), ClientID: s.id, QoS: int(p.QoS),
 	})
@@ -316,12 +296,12 @@ func (s *sender) noteLosses() {
 		return
 	}
 	s.reportLosses(newlyMissed, newGaps)
-	if newGaps == 0 || acquire(s.ctx, s.session.lock) != nil {
+	if newGaps == 0 || wait.Acquire(s.ctx, s.session.lock) != nil {
 		return
 	}
 	defer func() { <-s.session.lock }()
 	if err := s.resendRetained(); err != nil {
-		s.end(refusalOf(err))
+		s.end(refusal.Of(err))
 	}
 }
 
@@ -333,7 +313,7 @@ func (s *sender) reportLosses(newlyMissed, newGaps uint64) {
 		return
 	}
 	s.server.counts.missed.Add(newlyMissed + newGaps)
-	s.refused(refuse(causeMissed, 0, "a client was away or behind for longer than messages are kept, and may have missed some (%s, of any topic): raise --retain or --retain-bytes",
+	s.refused(refusal.New(refusal.CauseMissed, 0, "a client was away or behind for longer than messages are kept, and may have missed some (%s, of any topic): raise --retain or --retain-bytes",
 		missedText(newlyMissed, newGaps > 0)))
 }
 

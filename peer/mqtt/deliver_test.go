@@ -19,6 +19,8 @@ import (
 	"hearsay/internal/nightly"
 	"hearsay/peer/internal/diag/attempt"
 	"hearsay/peer/internal/format/parts"
+	"hearsay/peer/mqtt/internal/convert"
+	"hearsay/peer/mqtt/internal/transport"
 	"hearsay/peer/node"
 )
 
@@ -71,7 +73,7 @@ func TestPropertiesAreHeadersInBothDirections(t *testing.T) {
 		}
 		batch, err := native.Next(l.t.Context())
 		must(l.t, err)
-		if m := &batch[0]; header(m, "reply-to") != "back" || header(m, "a") != "1" || m.TTL != time.Minute {
+		if m := &batch[0]; convert.Header(m, "reply-to") != "back" || convert.Header(m, "a") != "1" || m.TTL != time.Minute {
 			l.t.Errorf("a native reader gets %+v", m)
 		}
 
@@ -239,12 +241,12 @@ func TestAPayloadThatWasHalfReplacedCountsAsMissedAndOrphansAreSwept(t *testing.
 		d := p.connect("d")
 		d.retain("big", noise(200_000))
 		// As a peer leaves it that dies between two parts.
-		p.send(node.Post{Topic: parts.Of("big") + "3", Keep: true, Hidden: true, Text: []byte("new"), Headers: []node.Header{{Key: headerTopic, Value: "big"}}})
+		p.send(node.Post{Topic: parts.Of("big") + "3", Keep: true, Hidden: true, Text: []byte("new"), Headers: []node.Header{{Key: convert.HeaderTopic, Value: "big"}}})
 		time.Sleep(20 * time.Minute) // until the log no longer has the earlier parts
 		d.subscribe(1, "big")
 		time.Sleep(time.Minute)
 		p.send(node.Post{Topic: "big", Keep: true, Text: []byte("native")})
-		if got := d.want("native")[0].Properties; len(got) != 1 || got[0].Key != missedProperty || got[0].Text != "1" {
+		if got := d.want("native")[0].Properties; len(got) != 1 || got[0].Key != convert.MissedProperty || got[0].Text != "1" {
 			l.t.Errorf("the client is told %+v", got)
 		}
 		time.Sleep(2*sweepEvery + time.Minute)
@@ -294,7 +296,7 @@ func TestAStalledSubscriberHoldsUpNobodyAndIsDisconnected(t *testing.T) {
 		texts := numbered(1, 2000)
 		p.connect("pub").say("t", texts...)
 		quick.want(texts...)
-		time.Sleep(2 * stallFor)
+		time.Sleep(2 * transport.StallFor)
 		if s := p.status().MQTT; s.Refused["stalled"] != 1 || s.Connections != 2 {
 			l.t.Errorf("got %+v", s)
 		}

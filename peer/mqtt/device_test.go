@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/mqtt/packet"
+	"hearsay/peer/mqtt/internal/transport"
 )
 
 // device is a client that says what a test tells it to.
@@ -60,7 +61,7 @@ func as(user, password string) option {
 func (p *peer) socket() net.Conn {
 	ours, theirs := net.Pipe()
 	p.server.addPendingLogin(theirs)
-	p.server.wg.Go(func() { p.server.serve(socket{Conn: theirs, raw: theirs, transport: overTCP}) })
+	p.server.wg.Go(func() { p.server.serve(socket{Conn: theirs, raw: theirs, transport: transport.OverTCP}) })
 	p.lan.t.Cleanup(func() { _ = ours.Close() })
 	return ours
 }

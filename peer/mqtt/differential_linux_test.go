@@ -14,6 +14,7 @@ import (
 
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/nightly"
+	"hearsay/peer/mqtt/internal/mqtttest"
 	"hearsay/peer/node"
 )
 
@@ -112,7 +113,7 @@ func rightsAt(t *testing.T, conn net.Conn, id string, login option, topics []str
 
 func TestCopiedFilesAllowAndRefuseWhatMosquittoDoes(t *testing.T) {
 	need(t, "mosquitto", "which", mosquittoProgram, "mosquitto_passwd")
-	n := loneNode(t)
+	n := mqtttest.LoneNode(t)
 	var topics []string
 	for random := rand.New(rand.NewPCG(0, 0)); len(topics) < 30; {
 		if topic := generatePath(random, levels); !slices.Contains(topics, topic) {

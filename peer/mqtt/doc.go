@@ -32,23 +32,28 @@
 //
 //	listen.go, connect.go      accepting a socket, and handling CONNECT
 //	client.go                  one connection, and the parts that it consists of
-//	input.go, output.go        reading and writing a connection's packets
-//	receive.go, write.go       handling a client's packets, and publishing its messages to the node
+//	input.go                   reading a connection's packets
+//	receive.go                 handling a client's packets, and publishing its messages to the node
 //	acknowledge.go             PUBACK and PUBREC; received.go has the state for QoS 2
-//	retain.go, parts.go        retained messages, and payloads that are too large for one message
 //	subscribe.go, deliver.go   a client's subscriptions, and the delivery of its feed
 //	shared.go, member.go       shared subscriptions, each of which is a member of a consumer group
-//	poison.go, letter.go       shared messages that crash their clients, and dead letters
+//	poison.go                  shared messages that crash their clients
 //	session.go, save.go        a persistent session, and its record
 //	will.go, show.go           the wills of this peer's clients, and the wills of other peers' clients
 //	records.go, upkeep.go      the index of all records, periodic saves, and the removal of abandoned values
 //	foreign_bridge.go          another broker's bridge, which connects to this server
 //	older.go                   compatibility with servers of release 0.4.0
-//	bridge_*.go                this peer's own Bridge to another site; far_end.go is the server's side
-//	bridge_name.go             which far end a Bridge's position belongs to
-//	cross.go, site_ingress.go  messages that leave a site, and messages that enter one; site.go has the site's names
-//	outdated.go                repairing a bridged value that an older one has replaced; bridge_late.go does that at a foreign broker
-//	clones.go                  warning that a clone of a data folder has received a site's events
+//	far_end.go                 another site's Bridge, which connects to this server; resends.go and last_reader.go belong to it
+//	bridge.go                  the exported names of this peer's own Bridge
+//
+// The bridge is the package internal/bridge, which knows nothing of the server. Both use the other packages in that folder:
+//
+//	gate       publishing to the node, retained messages, large payloads, dead letters, and messages that cross between sites
+//	convert    MQTT packets as messages of the node, and the reverse
+//	transport  a connection's address, limits and output
+//	refusal    why something is refused
+//	wait       waits that end with a context
+//	textfile   small files
 //
 // The pure packages wills, sessions, dating and incoming make the decisions that the rules below describe. The server accesses the node
 // through its public methods and through package gateway. It publishes only through the node's own sender.

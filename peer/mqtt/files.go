@@ -3,18 +3,15 @@ package mqtt
 import (
 	"crypto/tls"
 	"fmt"
-	"io"
 	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
 
 	"hearsay/peer/internal/format/access"
+	"hearsay/peer/mqtt/internal/textfile"
 	"hearsay/peer/node"
 )
-
-// maxFile limits the size of a password, ACL or certificate file. It is enough for 100,000 users. A larger file is refused.
-const maxFile = 16 << 20
 
 // files holds the last valid contents of the files that the Config names. A pointer is nil if the Config names no such file.
 type files struct {
@@ -89,7 +86,7 @@ func (w *watchedFile) state() (state string) {
 func (w *watchedFile) load() error {
 	var contents []string
 	for _, path := range w.paths {
-		text, err := readFile(path)
+		text, err := textfile.Read(path)
 		if err != nil {
 			return err
 		}
@@ -99,19 +96,6 @@ func (w *watchedFile) load() error {
 		return fmt.Errorf("%s: %w", w.paths[0], err)
 	}
 	return nil
-}
-
-func readFile(path string) (string, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return "", err
-	}
-	defer func() { _ = f.Close() }()
-	data, err := io.ReadAll(io.LimitReader(f, maxFile+1))
-	if len(data) > maxFile {
-		return "", fmt.Errorf("%s has more than %d bytes: name another file", path, maxFile)
-	}
-	return string(data), err
 }
 
 // changed reports whether the files must be reloaded. It returns true only after two calls have seen the same state, so that a file is

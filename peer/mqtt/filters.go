@@ -9,6 +9,8 @@ import (
 	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/internal/core/read/readers"
 	"hearsay/internal/core/wire"
+	"hearsay/peer/mqtt/internal/convert"
+	"hearsay/peer/mqtt/internal/refusal"
 	"hearsay/peer/node"
 )
 
@@ -19,7 +21,7 @@ const (
 	filterBytes    = 256
 )
 
-var errFilterMemory = refuse(causeQuota, packet.QuotaExceeded,
+var errFilterMemory = refusal.New(refusal.CauseQuota, packet.QuotaExceeded,
 	"the filters of this peer's clients take %d MiB, which is the limit: use wildcards, or connect to another peer", maxFilterBytes>>20)
 
 // subscription is one filter of a client.
@@ -96,8 +98,8 @@ func (c *client) countFilter(s *subscription, sign int64) {
 
 // refilter adds and removes topic filters on the client's feed, which reads its messages from the node.
 func (c *client) refilter(add, remove []wire.Filter) {
-	c.server.onLoop(func(time.Time) {
-		c.server.core.WithReader(c.feed, func(r *readers.Reader) { r.Refilter(add, remove) })
+	c.server.gate.OnLoop(func(time.Time) {
+		c.server.gate.Core.WithReader(c.feed, func(r *readers.Reader) { r.Refilter(add, remove) })
 	})
 }
 
@@ -111,7 +113,7 @@ type grant struct {
 
 func (g *grant) add(s *subscription, m *node.Message) {
 	g.matches = true
-	g.qos = max(g.qos, min(s.options.QoS(), qosOf(m)))
+	g.qos = max(g.qos, min(s.options.QoS(), convert.QosOf(m)))
 	g.retain = g.retain || m.Kept && s.options&packet.RetainAsPublished != 0
 	if s.id > 0 && !slices.Contains(g.ids, s.id) {
 		g.ids = append(g.ids, s.id)
@@ -126,7 +128,7 @@ func (c *client) match(m *node.Message) (g, late grant) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	sent := c.sentAt(m)
-	shownAs := header(m, headerShown)
+	shownAs := convert.Header(m, convert.HeaderShown)
 	logged := shownAs == ""
 	missed := false
 	o.filters.matching(m.Topic, func(s *subscription) {
@@ -159,5 +161,5 @@ func (c *client) match(m *node.Message) (g, late grant) {
 }
 
 func (c *client) isEcho(s *subscription, m *node.Message) bool {
-	return s.options&packet.NoLocal != 0 && header(m, headerClient) == c.hash
+	return s.options&packet.NoLocal != 0 && convert.Header(m, convert.HeaderClient) == c.hash
 }

@@ -16,6 +16,11 @@ import (
 	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/internal/format/parts"
+	"hearsay/peer/mqtt/internal/convert"
+	"hearsay/peer/mqtt/internal/gate"
+	"hearsay/peer/mqtt/internal/refusal"
+	"hearsay/peer/mqtt/internal/transport"
+	"hearsay/peer/mqtt/internal/wait"
 	"hearsay/peer/node"
 )
 
@@ -27,13 +32,13 @@ import (
 const (
 	// ledgerTopics is the prefix of the internal topics that store the pages of an incoming.Ledger.
 	// A whole topic is ledgerTopics + HASH/INDEX, with the hash of the bridge's client ID and the index of the page.
-	ledgerTopics = ownLevel + "/crossed/"
+	ledgerTopics = convert.OwnLevel + "/crossed/"
 	// ledgerRate limits how many bytes per second are written to save one bridge's ledger.
 	// Each saved page counts as its size plus ledgerOverhead. Changes that arrive faster are combined into a later write.
 	ledgerRate     = 32 << 10
 	ledgerOverhead = 256
 	// renewAfter is how often the stored pages of a connected bridge's ledger are rewritten even if they have not changed.
-	// That keeps them from expiring, which they do after maxExpiry, like a session.
+	// That keeps them from expiring, which they do after transport.MaxExpiry, like a session.
 	renewAfter = 24 * time.Hour
 	// circleWarnsFor is how long the status warns of a message loop after the loop was last seen.
 	circleWarnsFor = time.Minute
@@ -109,7 +114,7 @@ func (b *foreignBridge) noteSent(p *packet.Packet, m *node.Message, live bool) {
 		if p.Retain {
 			l.Sent(p.Topic, incoming.SumOf(p.Payload), p.ID)
 		}
-		if from := header(m, headerClient); from != "" && live {
+		if from := convert.Header(m, convert.HeaderClient); from != "" && live {
 			b.circle.Sent(p.Topic, p.Payload, from)
 		}
 	})
@@ -130,20 +135,20 @@ func (b *foreignBridge) openLedger() {
 	b.saved = make(chan struct{})
 	var oldest time.Duration
 	var unread error
-	s.onLoop(func(now time.Time) {
+	s.gate.OnLoop(func(now time.Time) {
 		for index := range incoming.Pages {
-			v := s.table.Get(b.pageTopic(index))
+			v := s.gate.Table.Get(b.pageTopic(index))
 			if v == nil || v.Deleted() {
 				b.ledger.Touch(index)
 			} else if err := b.ledger.Load(index, v.Text); err != nil {
 				unread = err
 			} else {
-				oldest = max(oldest, s.core.Log.Instant(now)-v.Published)
+				oldest = max(oldest, s.gate.Core.Log.Instant(now)-v.Published)
 			}
 		}
 	})
 	if unread != nil {
-		c.refused(refuse(causeUnavailable, 0, "a record of what has crossed a bridge cannot be read, so the wrong retained message may win once: %v", unread))
+		c.refused(refusal.New(refusal.CauseUnavailable, 0, "a record of what has crossed a bridge cannot be read, so the wrong retained message may win once: %v", unread))
 	}
 	b.urgent = true
 	s.wg.Go(func() { b.keepLedger(renewAfter - oldest) })
@@ -155,7 +160,7 @@ func (b *foreignBridge) keepLedger(renewIn time.Duration) {
 	defer close(b.saved)
 	renew := time.NewTimer(renewIn)
 	defer renew.Stop()
-	for sleep(c.ctx, b.saveLedger(c.ctx)) {
+	for wait.Sleep(c.ctx, b.saveLedger(c.ctx)) {
 		select {
 		case <-c.ctx.Done():
 		case <-b.changed:
@@ -173,7 +178,7 @@ func (b *foreignBridge) keepLedger(renewIn time.Duration) {
 // closeLedger saves the last changes, for the bridge's next connection.
 func (b *foreignBridge) closeLedger() {
 	<-b.saved
-	ctx, cancel := context.WithTimeout(context.Background(), finishWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), gate.FinishWithin)
 	defer cancel()
 	b.saveLedger(ctx)
 }
@@ -187,22 +192,22 @@ func (b *foreignBridge) saveLedger(ctx context.Context) (rest time.Duration) {
 	b.urgent = false
 	b.mu.Unlock()
 	for index, text := range pages {
-		w := c.server.recordOf(b.pageTopic(index), text)
-		w.TTL = maxExpiry * time.Second
+		w := c.server.gate.RecordOf(b.pageTopic(index), text)
+		w.TTL = transport.MaxExpiry * time.Second
 		if !urgent {
 			// Drop the header that requests an early disk sync.
 			// The changes concern only QoS 0 messages, which are not synced early either.
 			w.Headers = nil
 		}
 		rest += time.Duration(len(text)+ledgerOverhead) * time.Second / ledgerRate
-		if _, err := c.server.post(ctx, w); err != nil {
-			rest = max(rest, tick)
+		if _, err := c.server.gate.Post(ctx, w); err != nil {
+			rest = max(rest, wait.Tick)
 			b.note(func(l *incoming.Ledger) {
 				l.Touch(index)
 				b.urgent = b.urgent || urgent
 			})
 			if c.ctx.Err() == nil {
-				c.refused(refuse(refusalOf(err).cause, 0, "what has crossed a bridge is not saved, so the wrong retained message may win when it connects again: %v", err))
+				c.refused(refusal.New(refusal.Of(err).Cause, 0, "what has crossed a bridge is not saved, so the wrong retained message may win when it connects again: %v", err))
 			}
 		}
 	}
@@ -220,7 +225,7 @@ func (b *foreignBridge) judge(p *packet.Packet) (incoming.Verdict, error) {
 		return incoming.Take, nil
 	}
 	var value *incoming.Value
-	s.onLoopInline(func(time.Time) { value = b.valueOf(s.table.Get(p.Topic)) })
+	s.gate.OnLoopInline(func(time.Time) { value = b.valueOf(s.gate.Table.Get(p.Topic)) })
 	sum := incoming.SumOf(p.Payload)
 	var verdict incoming.Verdict
 	b.note(func(l *incoming.Ledger) { verdict = l.Judge(p.Topic, sum, value) })
@@ -240,7 +245,7 @@ func (b *foreignBridge) valueOf(v *values.Value) *incoming.Value {
 	if f := parts.ManifestIn(v.Headers); f.Count > 0 && !v.Deleted() {
 		sum = incoming.Sum(f.Checksum)
 	}
-	withheld := values.Header(v.Headers, headerClient) == c.hash
+	withheld := values.Header(v.Headers, convert.HeaderClient) == c.hash
 	writer, _ := dating.WriterOf(v)
 	c.outbound.mu.Lock()
 	defer c.outbound.mu.Unlock()
@@ -251,7 +256,7 @@ func (b *foreignBridge) valueOf(v *values.Value) *incoming.Value {
 
 // resendValue queues the current retained message of a topic for the client. If the topic has none, it queues a deletion.
 func (c *client) resendValue(topic string) error {
-	if err := acquire(c.ctx, c.session.lock); err != nil {
+	if err := wait.Acquire(c.ctx, c.session.lock); err != nil {
 		return err
 	}
 	defer func() { <-c.session.lock }()
@@ -259,7 +264,7 @@ func (c *client) resendValue(topic string) error {
 	o.pause(true) // Pause delivery. Otherwise a newer retained message could be sent before this one.
 	defer o.pause(false)
 	r := &retained{filters: &o.filters}
-	c.server.onLoopInline(func(time.Time) { r.values = append(r.values, c.server.presentValue(topic, shownAsValue)) })
+	c.server.gate.OnLoopInline(func(time.Time) { r.values = append(r.values, c.server.presentValue(topic, shownAsValue)) })
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.addRetained(r)

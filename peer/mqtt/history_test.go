@@ -8,14 +8,15 @@ import (
 	"time"
 
 	"hearsay/internal/core/mqtt/packet"
+	"hearsay/peer/mqtt/internal/gate"
 	"hearsay/peer/node"
 )
 
 func TestASessionIsListedAndGetsLargePayloadsFromTheFiles(t *testing.T) {
 	withLAN(t, 0, func(l *lan) {
 		p := l.add(node.Config{Data: l.t.TempDir()}, Config{})
-		if p.server.maxPacket != 4<<20+packetRoom {
-			l.t.Errorf("a packet may have %d bytes", p.server.maxPacket)
+		if p.server.gate.MaxPacket != 4<<20+gate.PacketRoom {
+			l.t.Errorf("a packet may have %d bytes", p.server.gate.MaxPacket)
 		}
 		wantListed := func(connected bool, waiting uint64) {
 			l.t.Helper()

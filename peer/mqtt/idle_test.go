@@ -10,9 +10,13 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/core/mqtt/lineage"
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/nightly"
 	"hearsay/peer/api"
+	"hearsay/peer/mqtt/internal/convert"
+	"hearsay/peer/mqtt/internal/gate"
+	"hearsay/peer/mqtt/internal/transport"
 	"hearsay/peer/node"
 )
 
@@ -53,8 +57,8 @@ func (l *lan) fill(prefix string, s stored) {
 
 // idleClient subscribes, and acknowledges all that arrives. It returns the bytes of its connection.
 func (p *peer) idleClient(id, filter string) func() int64 {
-	counts := new(byteCounts)
-	d := try(p.lan.t, countedConn{p.socket(), counts}, id, persistent)
+	counts := new(transport.ByteCounts)
+	d := try(p.lan.t, counts.Watch(p.socket()), id, persistent)
 	go func() {
 		for {
 			select {
@@ -68,10 +72,12 @@ func (p *peer) idleClient(id, filter string) func() int64 {
 		}
 	}()
 	d.subscribe(1, filter)
-	return counts.total
+	return totalOf(counts)
 }
 
-func (c *byteCounts) total() int64 { return int64(c.sent.Load() + c.received.Load()) }
+func totalOf(c *transport.ByteCounts) func() int64 {
+	return func() int64 { return int64(c.Sent.Load() + c.Received.Load()) }
+}
 
 // idleStream reads a stream of the peer's HTTP API. It returns the bytes of its connection.
 func (p *peer) idleStream(target, accept string) func() int64 {
@@ -79,8 +85,8 @@ func (p *peer) idleStream(target, accept string) func() int64 {
 	port := &peer{lan: p.lan, addr: p.addr, calls: make(chan net.Conn, 1), closed: make(chan struct{})}
 	server := api.Serve(p.Node, listener{port}, slog.New(slog.DiscardHandler))
 	t.Cleanup(server.Close)
-	counts := new(byteCounts)
-	client := http.Client{Transport: &http.Transport{DialContext: countBytes(func(context.Context, string, string) (net.Conn, error) {
+	counts := new(transport.ByteCounts)
+	client := http.Client{Transport: &http.Transport{DialContext: transport.CountBytes(func(context.Context, string, string) (net.Conn, error) {
 		ours, theirs := net.Pipe()
 		port.calls <- theirs
 		return ours, nil
@@ -100,7 +106,7 @@ func (p *peer) idleStream(target, accept string) func() int64 {
 			t.Errorf("the stream %s has ended", target)
 		}
 	}()
-	return counts.total
+	return totalOf(counts)
 }
 
 // idleShop starts a site with a bridge to the office. It returns the bytes of that bridge.
@@ -161,14 +167,14 @@ func TestAnIdleConnectionKeepsItsBudgetHoweverMuchIsStored(t *testing.T) {
 }
 
 func TestOnlyABridgeThatMayNotRepairValuesGetsThemAgainAndSeldom(t *testing.T) {
-	site := userProperty(siteProperty, "AAAAAAAA")
+	site := convert.UserProperty(convert.SiteProperty, "AAAAAAAA")
 	for release, c := range map[string]struct {
 		introduction packet.Properties
 		want         string
 	}{
 		"0.6.0":    {packet.Properties{site}, "[0 1 5 21]"},
-		"0.7.0":    {packet.Properties{site, userProperty(lineageProperty, "AAAAAAAA 0 AAAAAAAA")}, "[0]"},
-		"this one": {new(dialer).introduction("AAAAAAAA"), "[0]"},
+		"0.7.0":    {packet.Properties{site, convert.UserProperty(convert.LineageProperty, "AAAAAAAA 0 AAAAAAAA")}, "[0]"},
+		"this one": {gate.Introduction("AAAAAAAA", nil, lineage.Lineage{}), "[0]"},
 	} {
 		withLAN(t, 1, func(l *lan) {
 			office := l.peers[0]

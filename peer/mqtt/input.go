@@ -8,6 +8,8 @@ import (
 
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/peer/internal/sys/quickio"
+	"hearsay/peer/mqtt/internal/refusal"
+	"hearsay/peer/mqtt/internal/transport"
 )
 
 // input reads a client's packets from the socket, and enforces the keep-alive. It belongs to the client's reader goroutine.
@@ -22,14 +24,14 @@ type input struct {
 func (in *input) init(c *client) {
 	in.client = c
 	in.socket = quickio.ReaderOf(c.socket.Conn)
-	in.reader = packet.Reader{From: in, Limit: maxConnect}
+	in.reader = packet.Reader{From: in, Limit: transport.MaxConnect}
 }
 
 // open replaces the size and time limits for CONNECT with those for an accepted connection.
 func (in *input) open() {
 	c := in.client
 	in.reader.Version = c.version
-	in.reader.Limit = c.server.maxPacket
+	in.reader.Limit = c.server.gate.MaxPacket
 	in.reader.Skips = c.foreignBridge.detected
 	in.deadline = time.Time{}
 	_ = c.socket.SetReadDeadline(in.deadline) // If this fails, Read fails too.
@@ -40,9 +42,9 @@ func (in *input) open() {
 func (in *input) Read(b []byte) (int, error) {
 	c := in.client
 	if c.filterCount.Load() > 0 {
-		c.out.flushAside()
+		c.out.FlushAside()
 	} else {
-		c.out.flush(writeSize)
+		c.out.Flush(transport.WriteSize)
 	}
 	if c.keepAlive > 0 {
 		in.deadline = time.Now().Add(c.keepAlive)
@@ -52,7 +54,7 @@ func (in *input) Read(b []byte) (int, error) {
 		return 0, errBroken
 	}
 	n, err := in.socket.Read(b)
-	c.server.counts.in.bytes.Add(uint64(n))
+	c.server.counts.in.Bytes.Add(uint64(n))
 	return n, err
 }
 
@@ -66,20 +68,20 @@ func (in *input) read(p *packet.Packet) error {
 	c := in.client
 	err := in.reader.Read(p)
 	if err == nil {
-		c.server.counts.in.packets.Add(1)
+		c.server.counts.in.Packets.Add(1)
 		return nil
 	}
 	if bad, ok := errors.AsType[*packet.Error](err); ok {
 		if bad.Reason == packet.TooLarge && c.accepted.Load() {
 			return tooLarge(bad.Text)
 		}
-		return refusalOf(err)
+		return refusal.Of(err)
 	}
 	switch deadline := in.deadline; {
 	case deadline.IsZero() || time.Now().Before(deadline):
 		return errBroken
 	case c.accepted.Load():
-		return refuse(causeKeepAlive, packet.KeepAliveTimeout, "the client has been silent for %v, one and a half times its keep-alive", c.keepAlive)
+		return refusal.New(refusal.CauseKeepAlive, packet.KeepAliveTimeout, "the client has been silent for %v, one and a half times its keep-alive", c.keepAlive)
 	}
-	return refuse(causeSlowConnect, 0, "CONNECT has not arrived within %v: is this an MQTT client, and does it use the right transport?", connectWithin)
+	return refusal.New(refusal.CauseSlowConnect, 0, "CONNECT has not arrived within %v: is this an MQTT client, and does it use the right transport?", transport.ConnectWithin)
 }

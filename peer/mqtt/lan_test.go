@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
+	"hearsay/peer/mqtt/internal/wait"
 	"hearsay/peer/node"
 )
 
@@ -176,7 +177,7 @@ func (p *peer) Resolve(context.Context, []string) (all []netip.AddrPort, _ error
 func (p *peer) Dial(ctx context.Context, to netip.AddrPort) (net.Conn, error) {
 	l := p.lan
 	refused := &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
-	sleep(ctx, time.Millisecond)
+	wait.Sleep(ctx, time.Millisecond)
 	l.mu.Lock()
 	peers := l.peers
 	l.mu.Unlock()

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/peer/mqtt/internal/convert"
+	"hearsay/peer/mqtt/internal/gate"
 	"hearsay/peer/node"
 )
 
@@ -15,12 +17,12 @@ func TestALateMessageIsMarkedForClientsAndForeignBrokers(t *testing.T) {
 		want string
 	}{
 		{"a client", nil, "2001-09-09T01:46:40Z"},
-		{"a foreign broker", &farEnd{route: route{here: "shop"}}, "2001-09-09T01:46:40Z"},
-		{"a hearsay site", &farEnd{route: route{here: "shop", far: "office"}}, ""},
+		{"a foreign broker", &farEnd{Route: gate.Route{Here: "shop"}}, "2001-09-09T01:46:40Z"},
+		{"a hearsay site", &farEnd{Route: gate.Route{Here: "shop", Far: "office"}}, ""},
 	} {
-		s := sender{client: &client{server: &Server{gate: &gate{}}}}
+		s := sender{client: &client{server: &Server{gate: &gate.Gate{}}}}
 		s.outbound.farEnd = c.far
-		if got := userText(s.propertiesOf(m, nil), lateProperty); got != c.want {
+		if got := convert.UserText(s.propertiesOf(m, nil), convert.LateProperty); got != c.want {
 			t.Errorf("%s gets %q, want %q", c.to, got, c.want)
 		}
 	}

@@ -9,6 +9,10 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"hearsay/peer/mqtt/internal/refusal"
+	"hearsay/peer/mqtt/internal/transport"
+	"hearsay/peer/mqtt/internal/wait"
 )
 
 const (
@@ -28,38 +32,38 @@ type socket struct {
 	needsPassword bool // The client used a host name that is not in --allow-host, so it must log in.
 }
 
-func (s *Server) listen(addresses []address) error {
+func (s *Server) listen(addresses []transport.Address) error {
 	for _, a := range addresses {
-		l, err := net.Listen("tcp", a.hostPort)
+		l, err := net.Listen("tcp", a.HostPort)
 		if err != nil {
 			return fieldError("Listen", fmt.Errorf("%w; stop the broker that has this port, or choose another address", err))
 		}
 		s.listeners = append(s.listeners, l)
-		s.urls = append(s.urls, a.transport+"://"+l.Addr().String())
+		s.urls = append(s.urls, a.Transport+"://"+l.Addr().String())
 	}
 	return nil
 }
 
 // acceptOn begins to serve a listener.
-func (s *Server) acceptOn(l net.Listener, a address) {
-	url := a.transport + "://" + l.Addr().String()
+func (s *Server) acceptOn(l net.Listener, a transport.Address) {
+	url := a.Transport + "://" + l.Addr().String()
 	s.log.Info("MQTT", "addr", url)
 	switch {
-	case a.loopback:
+	case a.Loopback:
 	case s.cfg.Anonymous && s.cfg.ACL == "":
 		s.log.Warn("MQTT is open: anyone who can reach it can read and send all messages (--mqtt-passwords or --mqtt-acl closes it)", "addr", url)
-	case !a.encrypted() && s.node.Keys() != nil:
+	case !a.Encrypted() && s.gate.Node.Keys() != nil:
 		s.log.Warn("MQTT is not encrypted, so the network can read passwords and messages of this keyed mesh: use tls:// or wss://", "addr", url)
 	}
-	if a.encrypted() {
+	if a.Encrypted() {
 		certificate := func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return s.files.certificate.Load(), nil }
 		l = tls.NewListener(l, &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: certificate})
 	}
-	if a.transport == overWS || a.transport == overWSS {
+	if a.Transport == transport.OverWS || a.Transport == transport.OverWSS {
 		s.wg.Go(func() { s.serveWebSockets(l, a) })
 		return
 	}
-	s.wg.Go(func() { s.accept(l, a.transport) })
+	s.wg.Go(func() { s.accept(l, a.Transport) })
 }
 
 func (s *Server) accept(l net.Listener, transport string) {
@@ -69,8 +73,8 @@ func (s *Server) accept(l net.Listener, transport string) {
 			return
 		}
 		if err != nil {
-			s.refused(refuse(causeBusy, 0, "no connection can be accepted: %v; raise the limit of open files", err))
-			sleep(s.ctx, acceptRetry)
+			s.refused(refusal.New(refusal.CauseBusy, 0, "no connection can be accepted: %v; raise the limit of open files", err))
+			wait.Sleep(s.ctx, acceptRetry)
 			continue
 		}
 		s.addPendingLogin(rawOf(conn))
@@ -95,10 +99,10 @@ func (k socket) handshake(ctx context.Context, by time.Time) error {
 	ctx, cancel := context.WithDeadline(ctx, by)
 	defer cancel()
 	err := encrypted.HandshakeContext(ctx)
-	if err == nil || isHangUp(err) {
+	if err == nil || transport.IsHangUp(err) {
 		return err
 	}
-	return refuse(causeTLS, 0, "%v; the client must speak TLS 1.2 or later, and trust the certificate", err)
+	return refusal.New(refusal.CauseTLS, 0, "%v; the client must speak TLS 1.2 or later, and trust the certificate", err)
 }
 
 // pendingLogins lists the connections that have not logged in, oldest first.
@@ -112,7 +116,7 @@ func (s *Server) addPendingLogin(raw net.Conn) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if len(g.conns) >= maxPendingLogins {
-		s.refused(refuse(causeBusy, 0, "%d connections have not logged in, so the oldest is closed", maxPendingLogins), "addr", g.conns[0].RemoteAddr().String())
+		s.refused(refusal.New(refusal.CauseBusy, 0, "%d connections have not logged in, so the oldest is closed", maxPendingLogins), "addr", g.conns[0].RemoteAddr().String())
 		_ = g.conns[0].Close() // Closing the socket also ends its goroutine.
 		g.conns = slices.Delete(g.conns, 0, 1)
 	}

@@ -12,6 +12,8 @@ import (
 	"hearsay/internal/core/read/group"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/internal/format/access"
+	"hearsay/peer/mqtt/internal/refusal"
+	"hearsay/peer/mqtt/internal/transport"
 	"hearsay/peer/node"
 )
 
@@ -30,7 +32,7 @@ const (
 	shardWithin = time.Second
 )
 
-var errMembers = refuse(causeQuota, packet.QuotaExceeded,
+var errMembers = refusal.New(refusal.CauseQuota, packet.QuotaExceeded,
 	"this peer's clients have %d shared subscriptions, which is the limit: use wildcards, or connect to another peer", maxMembers)
 
 // member is a client's membership in the consumer group of one shared subscription. Each member delivers on its own goroutine.
@@ -40,9 +42,9 @@ type member struct {
 	topics wire.Filter
 	leave  context.CancelFunc
 
-	asked   bool          // A SUBACK waits for this member. outbound.mu guards this field.
-	joined  chan struct{} // closed once the member is active, is a standby, or has ended
-	refusal *refusal      // why the member could not join, for the SUBACK; set before joined is closed
+	asked   bool           // A SUBACK waits for this member. outbound.mu guards this field.
+	joined  chan struct{}  // closed once the member is active, is a standby, or has ended
+	refusal *refusal.Error // why the member could not join, for the SUBACK; set before joined is closed
 	worker  atomic.Pointer[node.Worker]
 
 	// Code that holds mu may block on the node's event loop. To avoid a deadlock, it must hold no other lock.
@@ -77,7 +79,7 @@ func (m *member) run(ctx context.Context) {
 	defer c.server.members.Add(-1)
 	w, err := m.join(ctx, c.server.members.Add(1))
 	if err != nil {
-		c.shares.refuseMember(ctx, m, refusalOf(err))
+		c.shares.refuseMember(ctx, m, refusal.Of(err))
 		close(m.joined)
 		return
 	}
@@ -91,10 +93,10 @@ func (m *member) run(ctx context.Context) {
 	close(m.joined)
 	switch err := m.deliver(ctx, w); {
 	case errors.Is(err, node.ErrMemberSilent):
-		c.end(refuse(causeStalled, packet.Administrative,
+		c.end(refusal.New(refusal.CauseStalled, packet.Administrative,
 			"the client has acknowledged no message of %.64q for %v, so other members get them: for longer jobs, raise its keep-alive", m.group, c.shares.ackTimeout()))
 	case err != nil && ctx.Err() == nil:
-		c.end(refusalOf(err))
+		c.end(refusal.Of(err))
 	default:
 		m.drain()
 	}
@@ -106,7 +108,7 @@ func (m *member) join(ctx context.Context, count int64) (*node.Worker, error) {
 		return nil, errMembers
 	}
 	c := m.client
-	w, err := c.server.node.Join(ctx, node.GroupOptions{
+	w, err := c.server.gate.Node.Join(ctx, node.GroupOptions{
 		Name: m.group, Topics: []string{m.topics.String()}, Share: true, Temporary: !c.session.persistent,
 		Window: c.shares.window, Patience: c.shares.ackTimeout(), Label: c.id,
 	})
@@ -137,7 +139,7 @@ func (m *member) deliver(ctx context.Context, w *node.Worker) error {
 			toldMissed = missed
 			toldGaps = gaps
 		}
-		if whole, err := m.sendBatch(ctx, &s, batch, s.server.core.Crashes(w)); !whole || err != nil {
+		if whole, err := m.sendBatch(ctx, &s, batch, s.server.gate.Core.Crashes(w)); !whole || err != nil {
 			return err
 		}
 	}
@@ -182,8 +184,8 @@ func (m *member) sendJobs(ctx context.Context, s *sender, batch []node.Message) 
 	whole = len(jobs) == len(batch)
 	jobs = slices.DeleteFunc(jobs, func(j *job) bool { return !j.needsNoPuback })
 	if len(jobs) == 0 {
-		s.out.flush(writeSize)
-	} else if s.out.flushAll() {
+		s.out.Flush(transport.WriteSize)
+	} else if s.out.FlushAll() {
 		m.finish(jobs...)
 	}
 	return whole

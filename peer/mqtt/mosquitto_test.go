@@ -2,7 +2,6 @@ package mqtt
 
 import (
 	"errors"
-	"log/slog"
 	"net/http"
 	"path/filepath"
 	"slices"
@@ -15,6 +14,8 @@ import (
 	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/internal/core/mqtt/wills"
 	"hearsay/internal/core/wire"
+	"hearsay/peer/mqtt/internal/convert"
+	"hearsay/peer/mqtt/internal/mqtttest"
 	"hearsay/peer/node"
 )
 
@@ -182,7 +183,7 @@ func TestASubscriberCanContinueANativeTrace(t *testing.T) {
 		_, err := p.Send(node.InTrace(l.t.Context(), parent), node.Post{Topic: "state/x"})
 		must(l.t, err)
 		got, _ := d.want("")[0].Properties.Find(packet.UserProperty)
-		if span, _ := wire.ParseContext(got.Text); got.Key != traceparent || span.Trace != parent.Trace || !span.Sampled {
+		if span, _ := wire.ParseContext(got.Text); got.Key != convert.Traceparent || span.Trace != parent.Trace || !span.Sampled {
 			l.t.Errorf("got %+v", got)
 		}
 	})
@@ -191,7 +192,7 @@ func TestASubscriberCanContinueANativeTrace(t *testing.T) {
 func TestAProgramMayCallAWebSocketByNameOnlyWithAPassword(t *testing.T) {
 	t.Parallel()
 	passwords := writeFile(t, filepath.Join(t.TempDir(), "passwords"), passwordsOf(t, "anna"))
-	server, err := Start(loneNode(t), Config{Listen: []string{"ws://127.0.0.1:0"}, Passwords: passwords, Anonymous: true})
+	server, err := Start(mqtttest.LoneNode(t), Config{Listen: []string{"ws://127.0.0.1:0"}, Passwords: passwords, Anonymous: true})
 	must(t, err)
 	defer server.Close()
 	for want, options := range map[packet.Reason][]option{packet.Success: {as("anna", "secret")}, packet.NotAuthorized: nil} {
@@ -204,11 +205,4 @@ func TestAProgramMayCallAWebSocketByNameOnlyWithAPassword(t *testing.T) {
 		}
 		_ = ws.CloseNow()
 	}
-}
-
-func loneNode(t *testing.T) *node.Node {
-	n, err := node.Start(node.Config{Listen: "127.0.0.1:0", NoMulticast: true, Log: slog.New(slog.DiscardHandler)})
-	must(t, err)
-	t.Cleanup(func() { _ = n.Close() })
-	return n
 }

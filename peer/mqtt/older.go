@@ -15,6 +15,9 @@ import (
 	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/internal/core/mqtt/wills"
 	"hearsay/internal/core/wire"
+	"hearsay/peer/mqtt/internal/convert"
+	"hearsay/peer/mqtt/internal/gate"
+	"hearsay/peer/mqtt/internal/refusal"
 	"hearsay/peer/node"
 )
 
@@ -40,19 +43,19 @@ func (s *Server) seesOlder() bool {
 // mirror writes a copy of the session r where servers of release 0.4.0 look for it. It does not overwrite a newer copy.
 // Nor does it overwrite a record that such a server has written, which must be merged into the session first.
 func (s *Server) mirror(ctx context.Context, r *sessions.Record, ttl time.Duration) {
-	w := s.recordOf(sessions.OldTopics+sessions.Hash(r.ClientID), r.Mirrored().Encode())
+	w := s.gate.RecordOf(sessions.OldTopics+sessions.Hash(r.ClientID), r.Mirrored().Encode())
 	place := fmt.Sprintf("%016x %016x", r.Since, r.Written)
 	w.Headers = []node.Header{{Key: headerMirror, Value: place}}
 	w.TTL = ttl
-	date := w.date
-	w.date = func(now time.Time, head *wire.Head) (uint64, error) {
-		if v := s.table.Get(head.Topic); v != nil && !v.Deleted() && cmp.Or(values.Header(v.Headers, headerMirror), place) >= place {
-			return 0, errChanged
+	date := w.Date
+	w.Date = func(now time.Time, head *wire.Head) (uint64, error) {
+		if v := s.gate.Table.Get(head.Topic); v != nil && !v.Deleted() && cmp.Or(values.Header(v.Headers, headerMirror), place) >= place {
+			return 0, gate.ErrChanged
 		}
 		return date(now, head)
 	}
-	if _, err := s.post(ctx, w); errors.Is(err, node.ErrTooManyValues) {
-		s.refused(refuse(causeQuota, 0, "a session is not copied for peers of release 0.4.0: %v", err), "client", r.ClientID)
+	if _, err := s.gate.Post(ctx, w); errors.Is(err, node.ErrTooManyValues) {
+		s.refused(refusal.New(refusal.CauseQuota, 0, "a session is not copied for peers of release 0.4.0: %v", err), "client", r.ClientID)
 	}
 }
 
@@ -68,7 +71,7 @@ func (s *Server) mirrorAll(ctx context.Context) {
 				end = max(end, k.written+k.ttl)
 			}
 		}
-		left := end - s.core.Log.Instant(s.core.Now())
+		left := end - s.gate.Core.Log.Instant(s.gate.Core.Now())
 		if r := sessions.Merge(records, 0); r != nil && left >= time.Millisecond {
 			s.mirror(ctx, r, min(left, wire.MaxTTL))
 		}
@@ -81,7 +84,7 @@ func (s *Server) followOlderWills(changes []node.PresenceChange) {
 	if !slices.ContainsFunc(changes, func(c node.PresenceChange) bool { return len(willIn(&c.Token)) > 0 }) {
 		return
 	}
-	s.onLoop(func(now time.Time) {
+	s.gate.OnLoop(func(now time.Time) {
 		board := s.records.board
 		count := 0
 		for e := range board.Entries() {
@@ -95,7 +98,7 @@ func (s *Server) followOlderWills(changes []node.PresenceChange) {
 			case changes[i].Kind != node.TokenSilent:
 				board.Remove(now, e.Key)
 			case count >= maxOlderWills:
-				s.refused(refuse(causeQuota, 0, "more than %d wills of dead peers of release 0.4.0 wait, so one is dropped: upgrade those", maxOlderWills))
+				s.refused(refusal.New(refusal.CauseQuota, 0, "more than %d wills of dead peers of release 0.4.0 wait, so one is dropped: upgrade those", maxOlderWills))
 			default:
 				count++
 				board.Set(now, e)
@@ -115,7 +118,7 @@ func (s *Server) olderWill(now time.Time, t *node.Token) (wills.Entry, bool) {
 	if data.Since == 0 || packet.Decode(&p, willIn(t), packet.V5) != nil || wire.CheckTopic(p.Topic) != nil {
 		return wills.Entry{}, false
 	}
-	r := wills.Record{Connection: connection, Delay: time.Duration(data.Delay) * time.Second, Version: data.Since / 1000, Will: recorded(new(postOf(&p)))}
+	r := wills.Record{Connection: connection, Delay: time.Duration(data.Delay) * time.Second, Version: data.Since / 1000, Will: recorded(new(convert.PostOf(&p)))}
 	stamp := values.Stamp{Origin: t.Origin, Seq: t.Serial}
-	return wills.Entry{Record: r, Key: stamp.String(), Stamp: stamp, PeerName: t.PeerName, Began: s.core.Log.Instant(now)}, true
+	return wills.Entry{Record: r, Key: stamp.String(), Stamp: stamp, PeerName: t.PeerName, Began: s.gate.Core.Log.Instant(now)}, true
 }

@@ -7,6 +7,9 @@ import (
 
 	"hearsay/internal/core/read/readers"
 	"hearsay/internal/core/wire"
+	"hearsay/peer/mqtt/internal/convert"
+	"hearsay/peer/mqtt/internal/transport"
+	"hearsay/peer/mqtt/internal/wait"
 	"hearsay/peer/node"
 )
 
@@ -30,7 +33,7 @@ const (
 func (s *sender) sendBatch(batch []node.Message) {
 	var patience time.Time // All wills of the batch share one deadline, because one loss may affect many of them.
 	for ; len(batch) > 0 && s.ctx.Err() == nil; batch = batch[1:] {
-		if header(&batch[0], headerAfter) != "" && !batch[0].Current {
+		if convert.Header(&batch[0], convert.HeaderAfter) != "" && !batch[0].Current {
 			patience = cmp.Or(patience, time.Now().Add(overtakeAfter))
 			batch = s.sendEarlier(slices.Clone(batch), patience)
 		}
@@ -41,8 +44,8 @@ func (s *sender) sendBatch(batch []node.Message) {
 // sendEarlier sends the messages that must precede the will held[0]. It may read more messages from the feed. It returns the messages
 // that are still unsent, starting with the will.
 func (s *sender) sendEarlier(held []node.Message, patience time.Time) []node.Message {
-	origin, seq, _ := wire.ParseMessageID(header(&held[0], headerAfter)) // With an invalid ID, the will waits for no message.
-	expired := !held[0].Transient && ageOf(&held[0], s.server.core.Now()) > node.MaxAskFor
+	origin, seq, _ := wire.ParseMessageID(convert.Header(&held[0], convert.HeaderAfter)) // With an invalid ID, the will waits for no message.
+	expired := !held[0].Transient && convert.AgeOf(&held[0], s.server.gate.Core.Now()) > node.MaxAskFor
 	for complete := false; ; {
 		before := len(held)
 		if held = s.sendUpTo(held, origin, seq); len(held) < before {
@@ -52,9 +55,9 @@ func (s *sender) sendEarlier(held []node.Message, patience time.Time) []node.Mes
 			return held
 		}
 		queued := 0
-		s.server.onLoop(func(time.Time) {
-			arrived := expired || s.server.core.Log.Ends()[origin] >= seq
-			s.server.core.WithReader(s.feed, func(r *readers.Reader) {
+		s.server.gate.OnLoop(func(time.Time) {
+			arrived := expired || s.server.gate.Core.Log.Ends()[origin] >= seq
+			s.server.gate.Core.WithReader(s.feed, func(r *readers.Reader) {
 				complete = arrived && r.AtEnd()
 				queued = r.Queued()
 			})
@@ -67,8 +70,8 @@ func (s *sender) sendEarlier(held []node.Message, patience time.Time) []node.Mes
 		case complete || time.Now().After(patience):
 			return held
 		default:
-			s.out.flush(writeSize)
-			sleep(s.ctx, earlierPoll)
+			s.out.Flush(transport.WriteSize)
+			wait.Sleep(s.ctx, earlierPoll)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/internal/core/wire"
+	"hearsay/peer/mqtt/internal/transport"
 	"hearsay/peer/node"
 )
 
@@ -151,7 +152,7 @@ func (c *client) awaitRoom(qos byte) bool {
 		return true
 	}
 	o.mu.Unlock()
-	c.out.flush(writeSize)
+	c.out.Flush(transport.WriteSize)
 	o.mu.Lock()
 	for isFull() && c.ctx.Err() == nil {
 		o.changed.Wait()

@@ -17,6 +17,8 @@ import (
 	"hearsay/internal/core/log/crossing"
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/nightly"
+	"hearsay/peer/mqtt/internal/convert"
+	"hearsay/peer/mqtt/internal/gate"
 	"hearsay/peer/node"
 )
 
@@ -25,8 +27,8 @@ import (
 func (d direction) setAndHold(name, text string) node.Post {
 	d.from.keep(d.topic+name, text)
 	changes := d.from.logged(d.topic + name)
-	d.from.server.readSiteNames()
-	trail := trailOf(&changes[len(changes)-1], d.from.server.site.all()[0])
+	d.from.server.gate.ReadSiteNames()
+	trail := gate.TrailOf(&changes[len(changes)-1], d.from.server.gate.Site.All()[0])
 	return node.Post{Topic: d.there + name, Text: []byte(text), Keep: true, Headers: []node.Header{{Key: crossing.Header, Value: trail.String()}}}
 }
 
@@ -38,7 +40,7 @@ func (p *peer) wantValues(prefix string, want map[string]string) {
 		list, err := p.Values(p.lan.t.Context(), prefix+name)
 		must(p.lan.t, err)
 		if len(list) > 0 {
-			got, _ = p.server.payload(p.lan.t.Context(), &list[0], true)
+			got, _ = p.server.gate.Payload(p.lan.t.Context(), &list[0], true)
 		}
 		if string(got) != text {
 			p.lan.t.Errorf("%s has %.20q on %s, want %.20q", p.Name(), got, prefix+name, text)
@@ -87,9 +89,11 @@ func TestALateValueFromAnotherSiteIsRepairedWithoutAConnection(t *testing.T) {
 	withLAN(t, 2, func(l *lan) {
 		l.cut(l.peers[0])
 		bring := func(p *peer, version int, texts map[string]string) {
-			bridge := p.connect("shop", func(p *packet.Packet) { p.Properties = packet.Properties{userProperty(siteProperty, "AAAAAAAA")} })
+			bridge := p.connect("shop", func(p *packet.Packet) {
+				p.Properties = packet.Properties{convert.UserProperty(convert.SiteProperty, "AAAAAAAA")}
+			})
 			defer bridge.leave()
-			trail := userProperty(fromProperty, fmt.Sprintf("0123456789abcdef0123456789abcdef.1.%d 0 till AAAAAAAA %[1]d", version))
+			trail := convert.UserProperty(convert.FromProperty, fmt.Sprintf("0123456789abcdef0123456789abcdef.1.%d 0 till AAAAAAAA %[1]d", version))
 			for name, text := range texts {
 				bridge.publish(packet.Packet{Topic: "sales/" + name, Payload: []byte(text), QoS: 1, Retain: true, Properties: packet.Properties{trail}})
 			}
@@ -140,14 +144,14 @@ func TestAWriteThatTwoRestorersFindIsSetAgainOnce(t *testing.T) {
 	withLAN(t, 1, func(l *lan) {
 		p := l.peers[0]
 		p.connect("device").retain("t", "1")
-		var w write
-		p.server.onLoop(func(now time.Time) {
-			v := p.server.table.Get("t")
-			w = p.server.restoring(now, v, v.Version+1)
+		var w gate.Write
+		p.server.gate.OnLoop(func(now time.Time) {
+			v := p.server.gate.Table.Get("t")
+			w = p.server.gate.Restoring(now, v, v.Version+1)
 		})
-		_, first := p.server.post(l.t.Context(), w)
-		_, second := p.server.post(l.t.Context(), w)
-		if first != nil || !errors.Is(second, errChanged) {
+		_, first := p.server.gate.Post(l.t.Context(), w)
+		_, second := p.server.gate.Post(l.t.Context(), w)
+		if first != nil || !errors.Is(second, gate.ErrChanged) {
 			l.t.Errorf("got %v, and then %v", first, second)
 		}
 	})

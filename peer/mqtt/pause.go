@@ -3,6 +3,9 @@ package mqtt
 import (
 	"sync"
 	"time"
+
+	"hearsay/peer/mqtt/internal/transport"
+	"hearsay/peer/mqtt/internal/wait"
 )
 
 // While a peer is paused, its kernel still accepts connections. Those clients time out, and connect to another peer. When the paused
@@ -11,7 +14,7 @@ import (
 const (
 	// pausedAfter is the gap between two ticks from which the server concludes that its process was paused.
 	// After it resumes, the server counts as recently paused for the same duration.
-	pausedAfter = tick * 3 / 2
+	pausedAfter = wait.Tick * 3 / 2
 	// hangUpWithin is how long a recently paused server waits after CONNECT to see whether the client has closed the connection.
 	hangUpWithin = 100 * time.Millisecond
 )
@@ -38,9 +41,9 @@ func (p *pauseDetector) beat() (paused bool) {
 // needs this check. With TLS or WebSocket, a client cannot send CONNECT before the server has answered the handshake.
 func (in *input) isAbandoned() bool {
 	c := in.client
-	if c.socket.transport != overTCP || !c.server.pauseDetector.beat() {
+	if c.socket.transport != transport.OverTCP || !c.server.pauseDetector.beat() {
 		return false
 	}
 	_ = c.socket.SetReadDeadline(time.Now().Add(hangUpWithin)) // If this fails, Read fails too.
-	return isHangUp(in.reader.Peek())
+	return transport.IsHangUp(in.reader.Peek())
 }

@@ -13,6 +13,9 @@ import (
 	"hearsay/internal/core/send/outbox"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/internal/format/deadletter"
+	"hearsay/peer/mqtt/internal/gate"
+	"hearsay/peer/mqtt/internal/refusal"
+	"hearsay/peer/mqtt/internal/wait"
 	"hearsay/peer/node"
 )
 
@@ -25,8 +28,6 @@ const (
 	// defaultMaxAttempts is how often clients may crash while they hold a message, before that message becomes a dead letter.
 	// Fewer would not do: the first crash may be another message's fault, and the second a coincidence.
 	defaultMaxAttempts = 3
-	// shareLetterTopics is the topic prefix for the dead letters of shared subscriptions. The share name follows.
-	shareLetterTopics = "$dead/share/"
 )
 
 // maxAttempts returns how many deliveries of a message may end in a crash. A negative number means no limit.
@@ -37,16 +38,16 @@ func (s *Server) maxAttempts() int { return cmp.Or(s.cfg.MaxAttempts, defaultMax
 // That is what the server sees if a client crashes and restarts before its Keep Alive expires. The exception is in twins.go.
 func (c *client) hasCrashed() bool {
 	why := context.Cause(c.ctx)
-	if r, refused := errors.AsType[*refusal](why); refused {
-		return r.cause == causeKeepAlive || r.cause == causeStalled || r.cause == causeTakenOver && !c.isDisplacedByTwin()
+	if r, refused := errors.AsType[*refusal.Error](why); refused {
+		return r.Cause == refusal.CauseKeepAlive || r.Cause == refusal.CauseStalled || r.Cause == refusal.CauseTakenOver && !c.isDisplacedByTwin()
 	}
 	return errors.Is(why, errBroken)
 }
 
-// onLoop calls use with the member's group state, on the node's loop.
+// OnLoop calls use with the member's group state, on the node's loop.
 func (m *member) onLoop(use func(*group.Member)) {
 	s := m.client.server
-	s.onLoop(func(time.Time) { s.core.WithMember(m.worker.Load(), use) })
+	s.gate.OnLoop(func(time.Time) { s.gate.Core.WithMember(m.worker.Load(), use) })
 }
 
 // countCrash counts a crash against each unacknowledged job, if the client has crashed. It is called after the member has stopped
@@ -83,7 +84,7 @@ func (m *member) sendSuspect(ctx context.Context, s *sender, suspect []node.Mess
 		select {
 		case s.shares.suspect <- struct{}{}:
 			taken = true
-		case <-time.After(tick):
+		case <-time.After(wait.Tick):
 			m.worker.Load().Alive()
 		case <-ctx.Done():
 			return false, ctx.Err()
@@ -104,7 +105,7 @@ func (m *member) sendSuspect(ctx context.Context, s *sender, suspect []node.Mess
 		// This was the last attempt, so write the dead letter now.
 		// If all sessions of the group are clean, the group may be deleted when this member leaves.
 		// If the write fails, the crash is still counted, and the next member writes the dead letter.
-		last, cancel := context.WithTimeout(s.server.ctx, finishWithin)
+		last, cancel := context.WithTimeout(s.server.ctx, gate.FinishWithin)
 		defer cancel()
 		_ = m.deadLetter(last, s.job, &suspect[0], crashes+1)
 	}
@@ -116,7 +117,7 @@ func (m *member) awaitJobs(ctx context.Context) (err error) {
 	for err == nil && m.hasJobs() {
 		select {
 		case <-m.confirmed:
-		case <-time.After(tick):
+		case <-time.After(wait.Tick):
 			m.onLoop(func(member *group.Member) { err = member.State().Err })
 		case <-ctx.Done():
 			err = ctx.Err()
@@ -129,7 +130,7 @@ func (m *member) awaitJobs(ctx context.Context) (err error) {
 func (m *member) deadLetter(ctx context.Context, j *job, message *node.Message, crashes int) error {
 	c, w := m.client, m.worker.Load()
 	failure := deadletter.Failure{
-		Message: c.server.postFrom(message), ID: message.ID(), Attempts: crashes,
+		Message: c.server.gate.PostFrom(message), ID: message.ID(), Attempts: crashes,
 		Cause: fmt.Sprintf("its client crashed or hung in %d of %d deliveries", crashes, crashes),
 	}
 	what := fmt.Sprintf("%s, for %s %s", failure.Cause, message.Topic, failure.ID)
@@ -144,23 +145,23 @@ func (m *member) deadLetter(ctx context.Context, j *job, message *node.Message, 
 	}
 	m.finish(j)
 	w.NoteError(group.GivenUpPrefix + what)
-	c.server.refused(refuse(causePoison, 0, "a message of %.64q is discarded: %s", m.group, what))
+	c.server.refused(refusal.New(refusal.CausePoison, 0, "a message of %.64q is discarded: %s", m.group, what))
 	return nil
 }
 
 // storeLetter publishes a dead letter. It retries until the letter is on disk or replicated as the node requires, or ctx ends.
 func (m *member) storeLetter(ctx context.Context, failure deadletter.Failure) error {
 	s, w := m.client.server, m.worker.Load()
-	var receipt sent
+	var receipt gate.Sent
 	for {
 		w.Alive()
-		try, cancel := context.WithTimeout(ctx, finishWithin)
+		try, cancel := context.WithTimeout(ctx, gate.FinishWithin)
 		var err error
-		if receipt.head.Seq == 0 {
-			receipt, err = s.postLetter(try, m.letterTopic(), failure)
+		if receipt.Head.Seq == 0 {
+			receipt, err = s.gate.PostLetter(try, m.letterTopic(), failure)
 		}
 		if err == nil {
-			err = s.node.Await(try, receipt.appendTo(nil)...)
+			err = s.gate.Node.Await(try, receipt.AppendTo(nil)...)
 		}
 		cancel()
 		// ErrEvicted means that the dead letter has already been dropped from the log, so waiting longer cannot help.
@@ -168,11 +169,11 @@ func (m *member) storeLetter(ctx context.Context, failure deadletter.Failure) er
 		if err == nil || errors.Is(err, outbox.ErrEvicted) {
 			return nil
 		}
-		if !sleep(ctx, tick) {
+		if !wait.Sleep(ctx, wait.Tick) {
 			return ctx.Err()
 		}
-		r := refuse(causeUnavailable, 0, "the dead letter of %s cannot be stored, so later messages wait: %v", failure.ID, err)
-		w.NoteError(r.text)
+		r := refusal.New(refusal.CauseUnavailable, 0, "the dead letter of %s cannot be stored, so later messages wait: %v", failure.ID, err)
+		w.NoteError(r.Text)
 		s.refused(r, "group", m.group)
 	}
 }
@@ -180,6 +181,6 @@ func (m *member) storeLetter(ctx context.Context, failure deadletter.Failure) er
 // letterTopic returns the topic for the member's dead letters. A share name that makes the topic too long is truncated.
 func (m *member) letterTopic() string {
 	name, _, _ := strings.Cut(strings.TrimPrefix(m.group, sessions.SharePrefix), "/")
-	topic := shareLetterTopics + name
+	topic := gate.ShareLetterTopics + name
 	return strings.ToValidUTF8(topic[:min(len(topic), wire.MaxTopic)], "")
 }

@@ -12,6 +12,8 @@ import (
 
 	"hearsay/internal/core/mqtt/roster"
 	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/peer/mqtt/internal/refusal"
+	"hearsay/peer/mqtt/internal/wait"
 	"hearsay/peer/node"
 )
 
@@ -46,11 +48,11 @@ func (c *client) announce() error {
 	line, _ := json.Marshal(tokenData{Since: c.connection.Since, Site: c.connection.Site}) // Numbers and strings always marshal.
 	var held context.Context
 	held, c.release = context.WithCancel(context.Background())
-	if err := s.node.Announce(held, c.connection.Name, append(line, '\n')); err != nil {
+	if err := s.gate.Node.Announce(held, c.connection.Name, append(line, '\n')); err != nil {
 		return unavailable(err)
 	}
 	for end := time.Now().Add(handOverWithin); s.isElsewhere(c) && time.Now().Before(end); {
-		if !sleep(c.ctx, handOverPoll) {
+		if !wait.Sleep(c.ctx, handOverPoll) {
 			return context.Cause(c.ctx)
 		}
 	}
@@ -76,7 +78,7 @@ func connectionOf(t *node.Token) (roster.Connection, tokenData) {
 // joinServers announces this server to the mesh with a presence token, which lasts until the context held ends.
 // It also starts to watch the tokens of the other servers and their clients.
 func (s *Server) joinServers(held context.Context) error {
-	if err := s.node.Announce(held, serverToken, []byte(serverData)); err != nil {
+	if err := s.gate.Node.Announce(held, serverToken, []byte(serverData)); err != nil {
 		return fmt.Errorf("announce the MQTT server: %w", err)
 	}
 	s.wg.Go(s.followPresence)
@@ -87,7 +89,7 @@ func (s *Server) followPresence() {
 	markReady := sync.OnceFunc(func() { close(s.ready) })
 	defer time.AfterFunc(sightWithin, markReady).Stop()
 	for {
-		watch, err := s.node.Presence(s.ctx, sessions.Tokens+"#")
+		watch, err := s.gate.Node.Presence(s.ctx, sessions.Tokens+"#")
 		if err == nil {
 			s.takePresent(watch.Present)
 		}
@@ -101,8 +103,8 @@ func (s *Server) followPresence() {
 		if s.ctx.Err() != nil || errors.Is(err, node.ErrClosed) {
 			return
 		}
-		s.refused(refuse(causeUnavailable, 0, "the clients of other peers are not known, so takeovers and their wills may be late: %v", err))
-		sleep(s.ctx, tick)
+		s.refused(refusal.New(refusal.CauseUnavailable, 0, "the clients of other peers are not known, so takeovers and their wills may be late: %v", err))
+		wait.Sleep(s.ctx, wait.Tick)
 	}
 }
 
@@ -137,9 +139,9 @@ func (s *Server) takeChange(change *node.PresenceChange) {
 	case connection.Since == 0:
 	case arrived:
 		s.roster.Arrived(connection)
-		s.clock.Observe(s.core.Now(), connection.Since, 0)
+		s.clock.Observe(s.gate.Core.Now(), connection.Since, 0)
 		if c := s.clients[connection.Name]; c != nil && connection.Supersedes(c.connection) {
-			c.dismiss(errTakenOver)
+			c.dismiss(refusal.ErrTakenOver)
 		}
 	default:
 		s.roster.Left(connection)

@@ -8,6 +8,7 @@ import (
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/internal/core/wire"
+	"hearsay/peer/mqtt/internal/gate"
 	"hearsay/peer/node"
 )
 
@@ -18,20 +19,20 @@ const secureWithin = 750 * time.Millisecond
 // unreleased is a QoS 2 message that has been published, and whose PUBREL has not arrived.
 type unreleased struct {
 	sum       uint32
-	unsafe    sent // the message's receipts; zero once the message is on disk or replicated as required
-	inherited bool // An earlier connection received the message.
+	unsafe    gate.Sent // the message's receipts; zero once the message is on disk or replicated as required
+	inherited bool      // An earlier connection received the message.
 }
 
 // repeats reports whether p retransmits a QoS 2 message that is already published.
 // It returns the receipts of the original, so that the new PUBREC also waits until the original is stored.
-func (k *acknowledger) repeats(p *packet.Packet) (sent, bool) {
+func (k *acknowledger) repeats(p *packet.Packet) (gate.Sent, bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	u, held := k.unreleased[p.ID]
 	earlier := sessions.Received{Sum: u.sum}
 	if u.inherited && !earlier.Repeats(p.Dup, sessions.Checksum(p.Topic, p.Payload)) {
 		delete(k.unreleased, p.ID)
-		return sent{}, false
+		return gate.Sent{}, false
 	}
 	return u.unsafe, held
 }
@@ -51,9 +52,9 @@ func (k *acknowledger) settle(id uint16, message node.Receipt, safe bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	switch u, held := k.unreleased[id]; {
-	case !held || u.unsafe.head != message:
+	case !held || u.unsafe.Head != message:
 	case safe:
-		u.unsafe = sent{}
+		u.unsafe = gate.Sent{}
 		k.unreleased[id] = u
 	default:
 		delete(k.unreleased, id)
@@ -77,17 +78,17 @@ func (k *acknowledger) secureReceived() {
 	k.mu.Unlock()
 	var receipts []node.Receipt
 	for _, u := range held {
-		receipts = u.unsafe.appendTo(receipts)
+		receipts = u.unsafe.AppendTo(receipts)
 	}
 	// Use cancellation instead of a deadline. Await would count an expired deadline as a replication failure, and warn of it.
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	defer time.AfterFunc(secureWithin, cancel).Stop()
-	if k.client.server.node.Await(ctx, receipts...) != nil {
+	if k.client.server.gate.Node.Await(ctx, receipts...) != nil {
 		return
 	}
 	for id, u := range held {
-		k.settle(id, u.unsafe.head, true)
+		k.settle(id, u.unsafe.Head, true)
 	}
 }
 
@@ -96,7 +97,7 @@ func (k *acknowledger) savedReceived() (list []sessions.Received) {
 	defer k.mu.Unlock()
 	for id, u := range k.unreleased {
 		saved := sessions.Received{ID: id, Sum: u.sum}
-		for _, r := range u.unsafe.appendTo(nil) {
+		for _, r := range u.unsafe.AppendTo(nil) {
 			saved.Unsafe = append(saved.Unsafe, r.ID())
 		}
 		list = append(list, saved)
@@ -112,9 +113,9 @@ func (k *acknowledger) inherit(list []sessions.Received, self wire.ID) {
 		u := unreleased{sum: saved.Sum, inherited: true}
 		for _, id := range saved.Unsafe {
 			origin, seq, _ := wire.ParseMessageID(id) // With an invalid ID, the message counts as published by another peer.
-			u.unsafe = sent{node.Receipt{Origin: origin, Seq: seq}, u.unsafe.appendTo(nil)}
+			u.unsafe = gate.Sent{Head: node.Receipt{Origin: origin, Seq: seq}, Parts: u.unsafe.AppendTo(nil)}
 		}
-		if len(saved.Unsafe) == 0 || u.unsafe.head.Origin.ID() == self {
+		if len(saved.Unsafe) == 0 || u.unsafe.Head.Origin.ID() == self {
 			k.hold(saved.ID, u)
 		}
 	}

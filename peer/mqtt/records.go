@@ -14,6 +14,7 @@ import (
 	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/internal/core/mqtt/wills"
 	"hearsay/internal/core/wire"
+	"hearsay/peer/mqtt/internal/convert"
 )
 
 // records is an index of the sessions and wills that are stored in the node's table of retained messages.
@@ -43,12 +44,12 @@ const headerClock = "mqtt-clock"
 // openRecords sets up the index of stored sessions and wills.
 // It also hooks into the node, so that subscribers that do not use MQTT get the wills of unreachable peers' clients too.
 func (s *Server) openRecords() {
-	earlier, err := recordRun(s.core.Folder, s.node.ID())
+	earlier, err := recordRun(s.gate.Core.Folder, s.gate.Node.ID())
 	if err != nil {
 		s.log.Warn("MQTT: this run is not noted in the data folder, so after a crash its clients' wills are only shown for the first day: check the disk", "err", err)
 	}
-	s.records = records{sessions: map[string][]string{}, published: map[string]bool{}, board: wills.NewBoard(s.node.ID(), earlier, s.table)}
-	s.onLoop(func(time.Time) { s.core.SetOverlay(nativeViews{s}) })
+	s.records = records{sessions: map[string][]string{}, published: map[string]bool{}, board: wills.NewBoard(s.gate.Node.ID(), earlier, s.gate.Table)}
+	s.gate.OnLoop(func(time.Time) { s.gate.Core.SetOverlay(nativeViews{s}) })
 }
 
 // followRecords updates the index with the changes in the table. It must run on the node's loop.
@@ -56,7 +57,7 @@ func (s *Server) followRecords(now time.Time) {
 	r := &s.records
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, v := range s.table.Since(r.revision) {
+	for _, v := range s.gate.Table.Since(r.revision) {
 		switch {
 		case v.Replaced:
 		case strings.HasPrefix(v.Topic, wills.Topics):
@@ -67,18 +68,18 @@ func (s *Server) followRecords(now time.Time) {
 			s.takeRetained(now, v)
 		}
 	}
-	r.revision = s.table.Revision()
-	if r.erased == s.table.Erased() {
+	r.revision = s.gate.Table.Revision()
+	if r.erased == s.gate.Table.Erased() {
 		return
 	}
 	// Some topics were removed from the table without a tombstone, so the loop above has missed them. Check every indexed topic.
-	r.erased = s.table.Erased()
+	r.erased = s.gate.Table.Erased()
 	for e := range r.board.Entries() {
-		if strings.HasPrefix(e.Key, wills.Topics) && s.table.Get(e.Key) == nil {
+		if strings.HasPrefix(e.Key, wills.Topics) && s.gate.Table.Get(e.Key) == nil {
 			r.board.Remove(now, e.Key)
 		}
 	}
-	maps.DeleteFunc(r.published, func(topic string, _ bool) bool { return s.table.Get(topic) == nil })
+	maps.DeleteFunc(r.published, func(topic string, _ bool) bool { return s.gate.Table.Get(topic) == nil })
 	for hash := range r.sessions {
 		s.storedSessions(hash)
 	}
@@ -94,7 +95,7 @@ func (s *Server) takeWillRecord(now time.Time, v *values.Value) {
 		return
 	}
 	e.Began = v.Published - e.Age
-	s.clock.Observe(now, e.Since, s.core.Log.Instant(now)-e.Began)
+	s.clock.Observe(now, e.Since, s.gate.Core.Log.Instant(now)-e.Began)
 	s.records.board.Set(now, e)
 }
 
@@ -108,7 +109,7 @@ func (s *Server) takeSessionRecord(now time.Time, v *values.Value) {
 		return
 	}
 	if reading, err := strconv.ParseUint(values.Header(v.Headers, headerClock), 10, 63); err == nil {
-		s.clock.Observe(now, reading, s.core.Log.Instant(now)-v.Published)
+		s.clock.Observe(now, reading, s.gate.Core.Log.Instant(now)-v.Published)
 	}
 	if c := s.clientsByHash[hash]; c != nil {
 		c.session.unmerged.Store(true)
@@ -129,7 +130,7 @@ func (s *Server) takeRetained(now time.Time, v *values.Value) {
 	if !ok {
 		return
 	}
-	s.clock.Observe(now, w.Since, s.core.Log.Instant(now)-v.Published)
+	s.clock.Observe(now, w.Since, s.gate.Core.Log.Instant(now)-v.Published)
 	if w.Count != dating.Last {
 		return
 	}
@@ -146,11 +147,11 @@ func (s *Server) takeRetained(now time.Time, v *values.Value) {
 func (s *Server) storedSessions(hash string) (list []storedSession) {
 	index := s.records.sessions
 	index[hash] = slices.DeleteFunc(index[hash], func(topic string) bool {
-		v := s.table.Get(topic)
+		v := s.gate.Table.Get(topic)
 		return v == nil || v.Deleted()
 	})
 	for _, topic := range index[hash] {
-		v := s.table.Get(topic)
+		v := s.gate.Table.Get(topic)
 		list = append(list, storedSession{topic, v.Stamp, v.Text, v.Published, v.TTL})
 	}
 	if len(list) == 0 {
@@ -161,7 +162,7 @@ func (s *Server) storedSessions(hash string) (list []storedSession) {
 
 // allSessions returns all session records, grouped by client.
 func (s *Server) allSessions() (all [][]storedSession) {
-	s.onLoop(func(now time.Time) {
+	s.gate.OnLoop(func(now time.Time) {
 		s.followRecords(now)
 		for hash := range s.records.sessions {
 			all = append(all, s.storedSessions(hash))
@@ -174,7 +175,7 @@ func (s *Server) allSessions() (all [][]storedSession) {
 // It ignores errors, such as a full table, because messages that arrive later are still delivered to subscribers.
 func (s *Server) awaitValues(ctx context.Context) {
 	if !s.loaded.Load() {
-		_, _ = s.node.Values(ctx, ownLevel)
+		_, _ = s.gate.Node.Values(ctx, convert.OwnLevel)
 		s.loaded.CompareAndSwap(false, ctx.Err() == nil)
 	}
 }

@@ -13,6 +13,8 @@ import (
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/peer/internal/format/access"
+	"hearsay/peer/mqtt/internal/gate"
+	"hearsay/peer/mqtt/internal/transport"
 	"hearsay/peer/node"
 )
 
@@ -48,7 +50,7 @@ func TestWhatIsNotOfferedIsAnnouncedAndRefused(t *testing.T) {
 		d := p.connect("", persistent)
 		announced := d.connack.Properties
 		if _, named := announced.Find(packet.AssignedClientID); !named || announced.Number(packet.SharedAvailable, 1) != 1 ||
-			announced.Number(packet.MaximumPacketSize, 0) != 4<<20+packetRoom || announced.Number(packet.SessionExpiry, 0) != maxExpiry {
+			announced.Number(packet.MaximumPacketSize, 0) != 4<<20+gate.PacketRoom || announced.Number(packet.SessionExpiry, 0) != transport.MaxExpiry {
 			l.t.Errorf("CONNACK has %+v", announced)
 		}
 		got := d.subscribe(1, "$share/g", "a/#/b", "$hearsay/#", strings.Repeat("x", 256), "$SYS/#")
@@ -79,7 +81,7 @@ func TestWhatIsNotOfferedIsAnnouncedAndRefused(t *testing.T) {
 
 		for want, change := range map[packet.Reason]option{
 			packet.BadAuthMethod: func(p *packet.Packet) { p.Properties = packet.Properties{{ID: packet.AuthMethod, Text: "SCRAM"}} },
-			packet.BadClientID:   func(p *packet.Packet) { p.Login.ClientID = strings.Repeat("x", maxClientID+1) },
+			packet.BadClientID:   func(p *packet.Packet) { p.Login.ClientID = strings.Repeat("x", transport.MaxClientID+1) },
 			packet.BadTopic:      withWill("a/+"),
 			packet.TooLarge:      withWill("t", packet.Property{ID: packet.ContentType, Text: strings.Repeat("x", maxWill)}),
 			2:                    func(p *packet.Packet) { *p.Login = packet.Login{Version: packet.V311} },

@@ -2,14 +2,12 @@ package mqtt
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
 	"hearsay/internal/core/wire"
-	"hearsay/peer/internal/shell/disk"
+	"hearsay/peer/mqtt/internal/textfile"
 )
 
 const (
@@ -31,7 +29,7 @@ func recordRun(folder string, self wire.ID) (earlier []wire.ID, err error) {
 		return nil, nil
 	}
 	path := filepath.Join(folder, runsFile)
-	text, err := readFile(path)
+	text, err := textfile.Read(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -40,18 +38,5 @@ func recordRun(folder string, self wire.ID) (earlier []wire.ID, err error) {
 	for _, id := range runs {
 		earlier = append(earlier, wire.ID(id))
 	}
-	return earlier, replaceFile(path, strings.Join(append(runs, string(self)), "\n"))
-}
-
-// replaceFile stores a text and a newline. After a power cut, the file has either its old or its new content.
-func replaceFile(path, text string) error {
-	file, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = fmt.Fprintln(file, text)
-	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return err
-	}
-	return errors.Join(disk.Rename(file.Name(), path), disk.SyncFolder(filepath.Dir(path)))
+	return earlier, textfile.Replace(path, strings.Join(append(runs, string(self)), "\n"))
 }

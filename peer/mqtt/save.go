@@ -12,6 +12,9 @@ import (
 	"hearsay/internal/core/mqtt/wills"
 	"hearsay/internal/core/read/readers"
 	"hearsay/internal/core/wire"
+	"hearsay/peer/mqtt/internal/gate"
+	"hearsay/peer/mqtt/internal/refusal"
+	"hearsay/peer/mqtt/internal/wait"
 	"hearsay/peer/node"
 )
 
@@ -63,9 +66,9 @@ func (s *session) record() *sessions.Record {
 func (s *session) savedView() (text []byte, had *sessions.Watermarks) {
 	c := s.client
 	var shown []wills.Shown
-	c.server.onLoop(func(now time.Time) {
+	c.server.gate.OnLoop(func(now time.Time) {
 		c.server.followRecords(now)
-		c.server.core.WithReader(c.feed, func(r *readers.Reader) {
+		c.server.gate.Core.WithReader(c.feed, func(r *readers.Reader) {
 			if r.Settle() {
 				c.view.viewer.Confirm()
 			}
@@ -112,17 +115,17 @@ func (s *session) saveFilters() {
 	switch {
 	case !s.persistent || s.saveDue:
 	case c.outbound.filters.Len() <= fewFilters:
-		s.save(c.ctx, urgently)
+		s.save(c.ctx, gate.Urgently)
 	default:
 		s.saveDue = true
 		c.server.wg.Go(func() {
-			if !sleep(c.ctx, gatherFor) || acquire(c.ctx, s.lock) != nil {
+			if !wait.Sleep(c.ctx, gatherFor) || wait.Acquire(c.ctx, s.lock) != nil {
 				return // The connection has ended, and close saves the filters.
 			}
 			defer func() { <-s.lock }()
 			s.saveDue = false
 			if !s.closed {
-				s.save(c.ctx, urgently)
+				s.save(c.ctx, gate.Urgently)
 			}
 		})
 	}
@@ -139,7 +142,7 @@ func (s *session) save(ctx context.Context, headers []node.Header) (size int) {
 		return 0
 	}
 	r := s.record()
-	w := c.server.recordOf(s.topic(), r.Encode())
+	w := c.server.gate.RecordOf(s.topic(), r.Encode())
 	w.Headers = append(slices.Clip(headers), node.Header{Key: headerClock, Value: strconv.FormatUint(r.Written, 10)})
 	// Set a TTL although the record should not expire.
 	// Peers need the record's exact age, and they count the time spent on a stalled link only for a message with a TTL.
@@ -147,10 +150,10 @@ func (s *session) save(ctx context.Context, headers []node.Header) (size int) {
 	if r.Closed {
 		w.TTL = time.Duration(r.Expiry) * time.Second
 	}
-	if _, err := c.server.post(ctx, w); err != nil {
+	if _, err := c.server.gate.Post(ctx, w); err != nil {
 		s.unsaved.Store(true)
 		if c.ctx.Err() == nil || r.Closed {
-			c.refused(refuse(refusalOf(err).cause, 0, "a session is not saved, so its client may lose filters, or get messages again: %v", err))
+			c.refused(refusal.New(refusal.Of(err).Cause, 0, "a session is not saved, so its client may lose filters, or get messages again: %v", err))
 		}
 		return 0
 	}
@@ -165,7 +168,7 @@ func (s *session) save(ctx context.Context, headers []node.Header) (size int) {
 
 func (s *session) deleteAbsorbed(ctx context.Context) {
 	for _, k := range s.absorbed {
-		s.client.server.deleteValue(ctx, k.topic, k.stamp)
+		s.client.server.gate.DeleteValue(ctx, k.topic, k.stamp)
 	}
 	s.absorbed = nil
 }
@@ -182,7 +185,7 @@ func (s *session) close() {
 		s.absorbed = s.stored()
 	}
 	s.client.acks.secureReceived()
-	ctx, cancel := context.WithTimeout(context.Background(), finishWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), gate.FinishWithin)
 	defer cancel()
-	s.save(ctx, urgently)
+	s.save(ctx, gate.Urgently)
 }

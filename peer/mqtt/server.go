@@ -15,7 +15,10 @@ import (
 	"hearsay/internal/core/mqtt/dating"
 	"hearsay/internal/core/mqtt/roster"
 	"hearsay/internal/core/wire"
-	"hearsay/peer/internal/diag/attempt"
+	"hearsay/peer/mqtt/internal/gate"
+	"hearsay/peer/mqtt/internal/refusal"
+	"hearsay/peer/mqtt/internal/transport"
+	"hearsay/peer/mqtt/internal/wait"
 	"hearsay/peer/node"
 )
 
@@ -23,21 +26,13 @@ const (
 	// maxClients limits the connected clients. A further client is refused as busy.
 	// Each client and each delayed will uses a presence token, so maxClients + maxDelayedWills stays below node.MaxTokens.
 	maxClients = 1500
-	// The largest payload is the log's size limit divided by payloadShare, but at most maxPayload. A larger payload is refused.
-	payloadShare = 16
-	maxPayload   = 64 << 20
-	// packetRoom is how many bytes a packet may have in addition to the largest payload.
-	// It is twice the node's limit for the topic and headers of a message.
-	packetRoom = 8 << 10
-	// tick is how often the server checks files, sessions, losses and wills.
-	tick = time.Second
 	// sweepEvery is how often the server looks for sessions and payload parts that a dead peer has left behind.
 	sweepEvery = time.Hour
 )
 
 // Server is the MQTT server of one node.
 type Server struct {
-	*gate
+	gate    *gate.Gate
 	records records
 	cfg     Config
 	log     *slog.Logger
@@ -57,15 +52,15 @@ type Server struct {
 	hashing chan struct{} // a semaphore that limits concurrent password checks
 
 	counts      counts
-	refusals    refusals
-	crossings   crossings // counts the messages of clients that are bridges of other sites
+	refusals    refusal.Counter
+	crossings   gate.Crossings // counts the messages of clients that are bridges of other sites
 	filterBytes atomic.Int64
 	members     atomic.Int64 // the number of group members for shared subscriptions
 	circle      atomic.Pointer[circleWarning]
 	loaded      atomic.Bool // awaitValues has completed once.
 	mirrorsDue  atomic.Bool // A server of release 0.4.0 has appeared, and needs copies of the sessions.
 
-	bridgeLoss, bridgeRefusal recentWarning
+	bridgeLoss, bridgeRefusal gate.RecentWarning
 
 	// The node's event loop locks mu to build the status, so code that holds mu would deadlock if it called the node.
 	mu            sync.Mutex
@@ -81,12 +76,6 @@ type Server struct {
 	wall          func() time.Time
 }
 
-// tracer records a span for each delivery to a client. Package telemetry implements it.
-type tracer interface{ Delivered(*attempt.Delivery) }
-
-// publishers records which MQTT client published a message, for that message's span. Package telemetry implements it.
-type publishers interface{ Accepted(attempt.Publication) }
-
 // Start opens the listeners, and serves clients until Close. A node can have one server.
 func Start(n *node.Node, cfg Config) (*Server, error) {
 	addresses, err := cfg.addresses(n.Keys() != nil)
@@ -96,7 +85,7 @@ func Start(n *node.Node, cfg Config) (*Server, error) {
 	return start(n, cfg, addresses)
 }
 
-func start(n *node.Node, cfg Config, addresses []address) (*Server, error) {
+func start(n *node.Node, cfg Config, addresses []transport.Address) (*Server, error) {
 	files, err := openFiles(&cfg)
 	if err != nil {
 		return nil, err
@@ -105,7 +94,7 @@ func start(n *node.Node, cfg Config, addresses []address) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{
-		gate: openGate(n, cfg.Telemetry), cfg: cfg, log: cmp.Or(cfg.Log, slog.New(slog.DiscardHandler)), files: files,
+		gate: gate.Open(n, cfg.Telemetry), cfg: cfg, log: cmp.Or(cfg.Log, slog.New(slog.DiscardHandler)), files: files,
 		ready:   make(chan struct{}),
 		hashing: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)), // Password checks use at most half of the CPUs.
 		clients: map[string]*client{}, clientsByHash: map[string]*client{}, willSlots: map[string]*client{},
@@ -128,16 +117,16 @@ func start(n *node.Node, cfg Config, addresses []address) (*Server, error) {
 	}
 	s.logWarnings()
 	s.every(warnEvery, s.logWarnings)
-	s.every(tick, func() { s.pauseDetector.beat() })
-	s.every(tick, s.rereadFiles)
-	s.every(tick, s.watchLosses)
-	s.every(tick, s.tendWills)
-	s.every(tick, s.followSiteNames)
-	r := restorer{gate: s.gate}
-	s.every(tick, func() { r.restore(s.ctx) })
-	s.every(tick, func() { s.repairOutdated(s.log) })
+	s.every(wait.Tick, func() { s.pauseDetector.beat() })
+	s.every(wait.Tick, s.rereadFiles)
+	s.every(wait.Tick, s.watchLosses)
+	s.every(wait.Tick, s.tendWills)
+	s.every(wait.Tick, s.gate.FollowSiteNames)
+	r := gate.Restorer{Gate: s.gate}
+	s.every(wait.Tick, func() { r.Restore(s.ctx) })
+	s.every(wait.Tick, func() { s.gate.RepairOutdated(s.log) })
 	s.every(sysEvery, s.reportSys)
-	s.every(tick, (&saver{server: s}).save)
+	s.every(wait.Tick, (&saver{server: s}).save)
 	s.every(sweepEvery, (&sweeper{server: s}).sweep)
 	return s, nil
 }
@@ -145,43 +134,10 @@ func start(n *node.Node, cfg Config, addresses []address) (*Server, error) {
 // every starts a goroutine that calls do once per period, until the server stops.
 func (s *Server) every(period time.Duration, do func()) {
 	s.wg.Go(func() {
-		for sleep(s.ctx, period) {
+		for wait.Sleep(s.ctx, period) {
 			do()
 		}
 	})
-}
-
-// sleep waits for d. It returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
-// acquire takes a slot in a channel that is used as a lock or semaphore. Unlike a mutex, it stops waiting when ctx ends. That matters
-// because the holder may block for a long time.
-func acquire(ctx context.Context, lock chan struct{}) error {
-	select {
-	case lock <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-}
-
-// tryAcquire is like acquire, but returns false instead of waiting.
-func tryAcquire(lock chan struct{}) bool {
-	select {
-	case lock <- struct{}{}:
-		return true
-	default:
-		return false
-	}
 }
 
 // Addrs returns the listeners' addresses, such as tcp://127.0.0.1:1883, in the order of Config.Listen.
@@ -192,16 +148,16 @@ func (s *Server) Addrs() []string { return slices.Clone(s.urls) }
 // Call Close before you close the node.
 func (s *Server) Close() {
 	s.mu.Lock()
-	s.stop(errStopping)
+	s.stop(refusal.ErrStopping)
 	s.mu.Unlock()
 	for _, l := range s.listeners {
 		_ = l.Close() // A WebSocket listener may already have been closed by its HTTP server.
 	}
 	s.wg.Wait()
-	ctx, cancel := context.WithTimeout(context.Background(), finishWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), gate.FinishWithin)
 	defer cancel()
 	s.mirrorAll(ctx)
-	s.onLoop(func(time.Time) { s.core.SetOverlay(nil) })
+	s.gate.OnLoop(func(time.Time) { s.gate.Core.SetOverlay(nil) })
 	s.release()
 }
 

@@ -8,6 +8,10 @@ import (
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/internal/core/wire"
+	"hearsay/peer/mqtt/internal/convert"
+	"hearsay/peer/mqtt/internal/gate"
+	"hearsay/peer/mqtt/internal/refusal"
+	"hearsay/peer/mqtt/internal/transport"
 	"hearsay/peer/node"
 )
 
@@ -15,11 +19,6 @@ import (
 // The record has the filters, and the log position before the oldest unacknowledged message.
 // It has no message queue, because every peer has all messages in its log.
 // This file opens and merges sessions, by the rules of package sessions.
-
-// maxExpiry is the largest Session Expiry Interval, in seconds.
-// It is 90 days, which is less than the time for which peers remember a deletion.
-// So a session does not outlive the memory that it was deleted.
-const maxExpiry = 90 * 24 * 60 * 60
 
 // session is the state with which one connection loads, merges and saves its client's session.
 type session struct {
@@ -49,9 +48,9 @@ func (s *session) init(c *client) {
 }
 
 func (s *session) setExpiry(connect *packet.Packet) {
-	expiry := min(connect.Properties.Number(packet.SessionExpiry, 0), maxExpiry)
+	expiry := min(connect.Properties.Number(packet.SessionExpiry, 0), transport.MaxExpiry)
 	if connect.Login.Version != packet.V5 && !connect.Login.Clean {
-		expiry = maxExpiry
+		expiry = transport.MaxExpiry
 	}
 	s.expiry.Store(expiry)
 	s.persistent = expiry > 0
@@ -65,20 +64,17 @@ func (s *session) topic() string {
 // That clock starts at connection.Since, which is both a timestamp and the connection's number.
 // It advances with elapsed time, so changes of the wall clock do not affect it.
 func (c *client) now() uint64 {
-	return c.connection.Since + uint64(c.server.core.Now().Sub(c.opened).Microseconds())
+	return c.connection.Since + uint64(c.server.gate.Core.Now().Sub(c.opened).Microseconds())
 }
 
 // sentAt returns when m was published, on the connection's clock.
 func (c *client) sentAt(m *node.Message) sessions.Second {
-	return sessions.Second((int64(c.connection.Since) - ageOf(m, c.opened).Microseconds()) / 1e6)
+	return sessions.Second((int64(c.connection.Since) - convert.AgeOf(m, c.opened).Microseconds()) / 1e6)
 }
-
-// ageOf returns the age of m at the given time of the node's clock.
-func ageOf(m *node.Message, at time.Time) time.Duration { return m.TTL - m.TimeLeft(at) }
 
 func (s *session) stored() (list []storedSession) {
 	c := s.client
-	c.server.onLoop(func(now time.Time) {
+	c.server.gate.OnLoop(func(now time.Time) {
 		c.server.followRecords(now)
 		s.unmerged.Store(false)
 		list = c.server.storedSessions(c.hash)
@@ -91,7 +87,7 @@ func (s *session) decode(k storedSession) *sessions.Record {
 	c := s.client
 	r, err := sessions.Decode(k.text)
 	if err != nil {
-		c.refused(refuse(causeUnavailable, 0, "a stored session cannot be read, and is dropped: %v; are all peers of one release?", err))
+		c.refused(refusal.New(refusal.CauseUnavailable, 0, "a stored session cannot be read, and is dropped: %v; are all peers of one release?", err))
 		return nil
 	}
 	r.Rebase(int64(c.connection.Since)+(k.written-c.writer.Began).Microseconds(), k.written >= 0)
@@ -116,7 +112,7 @@ func (s *session) open(l *packet.Login) (present bool, err error) {
 	if err := c.openFeed(r); err != nil {
 		return false, err
 	}
-	s.save(c.ctx, urgently)
+	s.save(c.ctx, gate.Urgently)
 	return r != nil, nil
 }
 
@@ -141,10 +137,10 @@ func (c *client) openFeed(r *sessions.Record) (err error) {
 	if c.feed, err = s.openFeed(options); err != nil {
 		return err
 	}
-	err = s.core.Call(c.ctx, func(time.Time) {
+	err = s.gate.Core.Call(c.ctx, func(time.Time) {
 		c.openView(r)
 		if r != nil {
-			o.endsAtConnect = s.core.Log.Ends()
+			o.endsAtConnect = s.gate.Core.Log.Ends()
 		}
 	})
 	if err != nil || r == nil {
@@ -155,12 +151,12 @@ func (c *client) openFeed(r *sessions.Record) (err error) {
 
 // openFeed opens a feed of the node. If the position is invalid, the feed starts at the end of the log and reports a gap.
 func (s *Server) openFeed(options node.FeedOptions) (*node.Feed, error) {
-	if feed, err := s.node.Feed(options); err == nil {
+	if feed, err := s.gate.Node.Feed(options); err == nil {
 		return feed, nil
 	}
 	options.Position = ""
 	options.Gap = true
-	return s.node.Feed(options)
+	return s.gate.Node.Feed(options)
 }
 
 // takeFilters replaces the client's subscriptions with the ones in a session record. It returns the filters that were added and
@@ -205,7 +201,7 @@ func (c *client) takeFilters(r *sessions.Record) (added, removed []wire.Filter) 
 func (c *client) takeDue(r *sessions.Record) error {
 	if r.Gap {
 		c.server.counts.missed.Add(1)
-		c.refused(refuse(causeMissed, 0, "a session was merged too often while its messages waited, and may have missed some: repair the network"))
+		c.refused(refusal.New(refusal.CauseMissed, 0, "a session was merged too often while its messages waited, and may have missed some: repair the network"))
 	}
 	if err := c.takeBacklogs(r.Backlogs); err != nil || !r.Resend {
 		return err
@@ -229,7 +225,7 @@ func (s *session) merge() error {
 		case r == nil || r.Mirror:
 			continue
 		case r.Since > c.connection.Since && k.written > c.writer.Began:
-			return errTakenOver
+			return refusal.ErrTakenOver
 		case s.floor != c.connection.Since:
 			others = append(others, r)
 		}
@@ -253,7 +249,7 @@ func (s *session) absorb(others []*sessions.Record) error {
 		own.Absorb(r, c.now())
 	}
 	c.refilter(c.takeFilters(own))
-	c.server.onLoop(func(time.Time) { c.recallShown(own) })
+	c.server.gate.OnLoop(func(time.Time) { c.recallShown(own) })
 	defer c.startBacklogs()
 	c.shares.update()
 	return c.takeDue(own)

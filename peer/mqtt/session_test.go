@@ -9,6 +9,7 @@ import (
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/internal/nightly"
+	"hearsay/peer/mqtt/internal/convert"
 	"hearsay/peer/node"
 )
 
@@ -182,7 +183,7 @@ func TestAClientThatOutstaysTheRetentionIsToldAndGetsThePresentValues(t *testing
 		pub.retain("t/state", "changed")
 		time.Sleep(10 * time.Minute)
 		got := p.resume("till").take()
-		if len(got) == 0 || string(got[len(got)-1].Payload) != "changed" || len(got[0].Properties) != 1 || got[0].Properties[0].Key != missedProperty {
+		if len(got) == 0 || string(got[len(got)-1].Payload) != "changed" || len(got[0].Properties) != 1 || got[0].Properties[0].Key != convert.MissedProperty {
 			l.t.Errorf("got %+v", got)
 		}
 		if p.status().MQTT.Missed == 0 || l.lines("reason=missed") != 1 {

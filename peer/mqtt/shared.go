@@ -11,6 +11,10 @@ import (
 	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/internal/format/access"
+	"hearsay/peer/mqtt/internal/convert"
+	"hearsay/peer/mqtt/internal/refusal"
+	"hearsay/peer/mqtt/internal/transport"
+	"hearsay/peer/mqtt/internal/wait"
 )
 
 // The session stores a shared subscription like any other, under its whole filter $share/NAME/FILTER.
@@ -47,25 +51,25 @@ func (sh *shares) init(c *client) {
 func (s *subscription) isShared() bool { return strings.HasPrefix(s.String(), sessions.SharePrefix) }
 
 // topicsOf parses the topic filter of a subscription. For a shared subscription, that is the part after $share/NAME/.
-func topicsOf(text string) (wire.Filter, *refusal) {
+func topicsOf(text string) (wire.Filter, *refusal.Error) {
 	inner := text
 	if first, rest, _ := strings.Cut(text, "/"); first+"/" == sessions.SharePrefix {
 		var name string
 		name, inner, _ = strings.Cut(rest, "/")
-		if !isTopicName(name) || inner == "" {
-			return wire.Filter{}, refuse(causeTopic, packet.BadFilter, "%.64q is not a valid shared subscription: write $share/NAME/FILTER, without a wildcard in the name", text)
+		if !convert.IsTopicName(name) || inner == "" {
+			return wire.Filter{}, refusal.New(refusal.CauseTopic, packet.BadFilter, "%.64q is not a valid shared subscription: write $share/NAME/FILTER, without a wildcard in the name", text)
 		}
 	}
 	filter, err := wire.ParseFilter(inner)
 	if err != nil {
-		return wire.Filter{}, refuse(causeTopic, packet.BadFilter, "%v", err)
+		return wire.Filter{}, refusal.New(refusal.CauseTopic, packet.BadFilter, "%v", err)
 	}
 	return filter, nil
 }
 
 // check returns a refusal if s is a shared subscription and the ACL does not let the client read all of its topics.
 // Each message of a shared subscription goes to only one client, so a message that this client may not read would be lost.
-func (sh *shares) check(s *subscription) *refusal {
+func (sh *shares) check(s *subscription) *refusal.Error {
 	rules := sh.client.rules.Load()
 	if rules == nil || !s.isShared() {
 		return nil
@@ -73,7 +77,7 @@ func (sh *shares) check(s *subscription) *refusal {
 	if topics, _ := topicsOf(s.String()); rules.AllowAll(access.Read, topics) {
 		return nil
 	}
-	return refuse(causeForbidden, packet.NotAuthorized, "the client gets nothing of %.64q: one line of the ACL must let it read all topics of that filter, and none may deny any", s.String())
+	return refusal.New(refusal.CauseForbidden, packet.NotAuthorized, "the client gets nothing of %.64q: one line of the ACL must let it read all topics of that filter, and none may deny any", s.String())
 }
 
 // update calls updateLocked with outbound.mu held. It is called after CONNACK, and after the filters or the ACL have changed.
@@ -126,12 +130,12 @@ func (sh *shares) reserveSuback(p *packet.Packet) error {
 		return nil
 	}
 	if slices.ContainsFunc(p.Filters, func(f packet.Filter) bool { return isSharedFilter(f) && f.Options&packet.NoLocal != 0 }) {
-		return refuse(causeMalformed, packet.ProtocolError, "a shared subscription cannot have No Local: leave that out") // section 3.8.3.1
+		return refusal.New(refusal.CauseMalformed, packet.ProtocolError, "a shared subscription cannot have No Local: leave that out") // section 3.8.3.1
 	}
 	if sh.lateSubacks == nil {
 		sh.lateSubacks = make(chan struct{}, maxLateSubacks)
 	}
-	return acquire(sh.client.ctx, sh.lateSubacks)
+	return wait.Acquire(sh.client.ctx, sh.lateSubacks)
 }
 
 // answerOnceJoined sends SUBACK once the client has joined the consumer group of each shared subscription in p.
@@ -145,12 +149,12 @@ func (sh *shares) answerOnceJoined(p, suback *packet.Packet) {
 		for i, m := range members {
 			<-m.joined
 			if m.refusal != nil {
-				suback.Reasons[i] = m.refusal.reason
+				suback.Reasons[i] = m.refusal.Reason
 			}
 		}
 		if c.ctx.Err() == nil {
 			c.answer(suback, nil)
-			c.out.flush(writeSize)
+			c.out.Flush(transport.WriteSize)
 		}
 	})
 }
@@ -199,7 +203,7 @@ func (sh *shares) allMembers() []*member {
 // All groups get the heartbeat, because their messages may just be waiting behind that one in the client.
 // PINGREQ is no heartbeat, because an MQTT library sends it even while the application hangs.
 func (sh *shares) reportAlive() {
-	if sh.client.sharedCount.Load() == 0 || time.Since(sh.reportedAliveAt) < tick {
+	if sh.client.sharedCount.Load() == 0 || time.Since(sh.reportedAliveAt) < wait.Tick {
 		return
 	}
 	sh.reportedAliveAt = time.Now()
@@ -212,9 +216,9 @@ func (sh *shares) reportAlive() {
 
 // refuseMember removes a shared subscription whose consumer group cannot be joined, and lets SUBACK report the refusal r.
 // If no SUBACK is pending, as for a resumed session, it ends the connection instead.
-func (sh *shares) refuseMember(ctx context.Context, m *member, r *refusal) {
+func (sh *shares) refuseMember(ctx context.Context, m *member, r *refusal.Error) {
 	c := sh.client
-	if acquire(ctx, c.session.lock) != nil {
+	if wait.Acquire(ctx, c.session.lock) != nil {
 		return
 	}
 	defer func() { <-c.session.lock }()
@@ -223,7 +227,7 @@ func (sh *shares) refuseMember(ctx context.Context, m *member, r *refusal) {
 	c.outbound.mu.Unlock()
 	switch {
 	case ctx.Err() != nil:
-	case !asked || r == errStopping:
+	case !asked || r == refusal.ErrStopping:
 		c.end(r)
 	default:
 		m.refusal = r

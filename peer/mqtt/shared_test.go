@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/mqtt/packet"
+	"hearsay/peer/mqtt/internal/convert"
 	"hearsay/peer/node"
 )
 
@@ -309,7 +310,7 @@ func TestAGroupThatWasAwayForTooLongIsTold(t *testing.T) {
 		time.Sleep(5 * time.Minute)
 		pub.say("jobs", "kept")
 		got := p.resume("a").want("kept")[0]
-		if told := fmt.Sprint(got.Properties); !strings.Contains(told, missedProperty) || p.status().MQTT.Missed == 0 {
+		if told := fmt.Sprint(got.Properties); !strings.Contains(told, convert.MissedProperty) || p.status().MQTT.Missed == 0 {
 			l.t.Errorf("the loss is not told: %s", told)
 		}
 	})

@@ -14,6 +14,7 @@ import (
 	"hearsay/internal/core/mqtt/wills"
 	"hearsay/internal/core/read/readers"
 	"hearsay/internal/core/wire"
+	"hearsay/peer/mqtt/internal/convert"
 	"hearsay/peer/node"
 )
 
@@ -44,7 +45,7 @@ func (o nativeViews) Reader(options *readers.Options) readers.Amender {
 	if !options.Until.IsZero() && options.Until.Before(time.Now()) {
 		return nil
 	}
-	v := &view{server: o.Server, since: o.core.Now(), getsState: options.Current || options.From != nil}
+	v := &view{server: o.Server, since: o.gate.Core.Now(), getsState: options.Current || options.From != nil}
 	var shown []wills.Shown
 	switch {
 	case options.From != nil:
@@ -79,7 +80,7 @@ func (s *Server) cover(list []node.Message, covering []*wills.Entry) []node.Mess
 	}
 	list = slices.DeleteFunc(list, func(m node.Message) bool { return s.records.board.Cover(m.Topic) != nil })
 	for _, e := range covering {
-		if m := shownWill(e); len(m.Text) > 0 && s.node.TimeLeft(&m) > 0 {
+		if m := shownWill(e); len(m.Text) > 0 && s.gate.Node.TimeLeft(&m) > 0 {
 			list = append(list, m)
 		}
 	}
@@ -88,7 +89,7 @@ func (s *Server) cover(list []node.Message, covering []*wills.Entry) []node.Mess
 
 func (v *view) amend(cursor *journal.Reader, queue []node.Message, first int) []node.Message {
 	if v.client != nil {
-		queue = v.present.amend(v.server.core.Log, cursor, queue, first)
+		queue = v.present.amend(v.server.gate.Core.Log, cursor, queue, first)
 	}
 	for i := first; i < len(queue); i++ {
 		m := &queue[i]
@@ -107,7 +108,7 @@ func (v *view) amend(cursor *journal.Reader, queue []node.Message, first int) []
 	if v.client == nil {
 		return queue
 	}
-	v.server.core.Log.FollowValues(cursor)
+	v.server.gate.Core.Log.FollowValues(cursor)
 	if v.viewer.Changed {
 		v.client.session.unsaved.Store(true)
 	}
@@ -133,13 +134,13 @@ func (v *view) observe(m *node.Message) (stale bool) {
 			v.viewer.Show(e)
 			return false
 		}
-		stale = dating.Displaced(s.table, m.Topic) != nil && s.isValue(m)
+		stale = dating.Displaced(s.gate.Table, m.Topic) != nil && s.isValue(m)
 	}
 	if !marked || m.Kept && mark.Kind == wills.Will {
 		return stale
 	}
 	outdated := v.client != nil && s.isOutdatedWill(m)
-	return outdated || v.viewer.GotMarked(m.Topic, m.ID(), m.Text, mark, s.core.Now().Add(-ageOf(m, s.core.Now()))) || stale
+	return outdated || v.viewer.GotMarked(m.Topic, m.ID(), m.Text, mark, s.gate.Core.Now().Add(-convert.AgeOf(m, s.gate.Core.Now()))) || stale
 }
 
 // isOutdatedWill reports whether m is the will of a client that is connected to another peer by now.
@@ -155,7 +156,7 @@ func (s *Server) isOutdatedWill(m *node.Message) bool {
 
 // isValue reports whether the retained message m is still the current value of its topic.
 func (s *Server) isValue(m *node.Message) bool {
-	v := s.table.Get(m.Topic)
+	v := s.gate.Table.Get(m.Topic)
 	return v != nil && v.Origin == m.Origin && v.Seq == m.Seq
 }
 
@@ -165,41 +166,41 @@ func (v *view) appendNotice(queue []node.Message, n wills.Notice) []node.Message
 	case n.Again != nil:
 		var e wills.Entry
 		e.Stamp.Origin, e.Stamp.Seq, _ = wire.ParseMessageID(n.Again.ID) // The ID came from a message, so it is valid.
-		return append(queue, shown(&e, &wills.Message{Topic: n.Topic, Text: n.Again.Text}, shownAsWill, cmp.Or(n.At, s.core.Now())))
+		return append(queue, shown(&e, &wills.Message{Topic: n.Topic, Text: n.Again.Text}, shownAsWill, cmp.Or(n.At, s.gate.Core.Now())))
 	case n.Entry == nil && n.At.IsZero():
 		return append(queue, s.presentValue(n.Topic, shownAsValue))
 	case n.Entry == nil:
 		return append(queue, s.presentValue(n.Topic, shownAsRetraction))
 	case n.Birth:
-		m := shown(n.Entry, n.Entry.Birth, shownAsRetraction, cmp.Or(n.At, s.core.Now()))
+		m := shown(n.Entry, n.Entry.Birth, shownAsRetraction, cmp.Or(n.At, s.gate.Core.Now()))
 		m.Kept = false
 		m.TTL = 0
 		return append(queue, m)
 	}
 	m := shownWill(n.Entry)
 	wanted := !n.At.Before(v.since) || m.Kept && v.getsState
-	if !wanted || s.node.TimeLeft(&m) <= 0 {
+	if !wanted || s.gate.Node.TimeLeft(&m) <= 0 {
 		return queue
 	}
 	return append(queue, m)
 }
 
 // presentValue returns the current retained message of a topic. That may be the will of a client whose peer is unreachable.
-// If the topic has no retained message, presentValue returns one with an empty payload. The parameter as is the value for headerShown.
+// If the topic has no retained message, presentValue returns one with an empty payload. The parameter as is the value for convert.HeaderShown.
 func (s *Server) presentValue(topic, as string) node.Message {
 	if e := s.records.board.Cover(topic); e != nil {
 		return shownWill(e)
 	}
-	m := node.Message{Name: s.node.Name(), Topic: topic, Kept: true, Current: true, Published: s.core.Now()}
+	m := node.Message{Name: s.gate.Node.Name(), Topic: topic, Kept: true, Current: true, Published: s.gate.Core.Now()}
 	filter, _ := wire.ParseFilter(topic) // An invalid filter matches nothing.
-	if list := s.core.Log.ValuesOfMany([]wire.Filter{filter}); len(list) > 0 {
+	if list := s.gate.Core.Log.ValuesOfMany([]wire.Filter{filter}); len(list) > 0 {
 		m = list[0]
 	}
-	m.Headers = append(slices.Clip(m.Headers), node.Header{Key: headerShown, Value: as})
+	m.Headers = append(slices.Clip(m.Headers), node.Header{Key: convert.HeaderShown, Value: as})
 	return m
 }
 
-// These values of headerShown say why this peer has made up a message for its own subscribers.
+// These values of convert.HeaderShown say why this peer has made up a message for its own subscribers.
 const (
 	shownAsWill       = "will"
 	shownAsRetraction = "retraction"
@@ -212,9 +213,9 @@ func shownWill(e *wills.Entry) node.Message { return shown(e, &e.Will, shownAsWi
 // It borrows the ID of the stored will record, and does not advance a reader's position.
 // It has no version, so any published retained message replaces it.
 func shown(e *wills.Entry, m *wills.Message, as string, at time.Time) node.Message {
-	headers := append(slices.Clip(m.Headers), node.Header{Key: headerShown, Value: as})
+	headers := append(slices.Clip(m.Headers), node.Header{Key: convert.HeaderShown, Value: as})
 	if m.Transient && !m.Keep {
-		headers = append(headers, node.Header{Key: headerQoS, Value: "0"})
+		headers = append(headers, node.Header{Key: convert.HeaderQoS, Value: "0"})
 	}
 	return node.Message{
 		Origin: e.Stamp.Origin, Seq: e.Stamp.Seq, Name: e.PeerName, Hops: 1, Published: at,
@@ -232,7 +233,7 @@ func (c *client) openView(r *sessions.Record) {
 		c.recallShown(r)
 		c.view.viewer.Recall(c.doubtfulValues(!r.Closed))
 	}
-	s.core.WithReader(c.feed, func(reader *readers.Reader) { reader.Amend(c.view.amend) })
+	s.gate.Core.WithReader(c.feed, func(reader *readers.Reader) { reader.Amend(c.view.amend) })
 }
 
 func shownIn(text []byte) (list []wills.Shown) {
@@ -247,7 +248,7 @@ func (c *client) recallShown(r *sessions.Record) {
 	for _, text := range r.ShownElsewhere {
 		c.view.viewer.Recall(shownIn(text))
 	}
-	c.server.core.FillAll()
+	c.server.gate.Core.FillAll()
 }
 
 // doubtfulValues lists the topics of retained wills on which a resumed session may have missed the current retained message.
@@ -256,8 +257,8 @@ func (c *client) recallShown(r *sessions.Record) {
 func (c *client) doubtfulValues(all bool) (list []wills.Shown) {
 	s := c.server
 	add := func(topic string) {
-		v := s.table.Get(topic)
-		if v != nil && !v.Deleted() && (all || values.Header(v.Headers, headerQoS) == "0") && c.outbound.filters.selects(topic) {
+		v := s.gate.Table.Get(topic)
+		if v != nil && !v.Deleted() && (all || values.Header(v.Headers, convert.HeaderQoS) == "0") && c.outbound.filters.selects(topic) {
 			list = append(list, wills.Shown{Topic: topic, Retained: true})
 		}
 	}

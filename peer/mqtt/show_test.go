@@ -10,6 +10,7 @@ import (
 
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/mqtt/wills"
+	"hearsay/peer/mqtt/internal/convert"
 	"hearsay/peer/node"
 )
 
@@ -24,7 +25,7 @@ func unretained(qos byte) option {
 func (p *peer) crash() node.Config {
 	synctest.Wait()
 	folder := p.lan.t.TempDir()
-	must(p.lan.t, os.CopyFS(folder, os.DirFS(p.server.core.Folder)))
+	must(p.lan.t, os.CopyFS(folder, os.DirFS(p.server.gate.Core.Folder)))
 	p.kill()
 	return node.Config{Data: folder}
 }
@@ -145,7 +146,7 @@ func TestAfterADayAnotherPeerPublishesAWillAndItsClientConnectsAgain(t *testing.
 		if got := b.value("state/plug"); got != "offline" || b.status().MQTT.Wills != 0 {
 			l.t.Errorf("the value is %q, and %d wills are published", got, b.status().MQTT.Wills)
 		}
-		b.server.onLoop(func(time.Time) {
+		b.server.gate.OnLoop(func(time.Time) {
 			for e := range b.server.records.board.Entries() {
 				e.DueAt = e.DueAt.Add(-wills.AbandonAfter)
 			}
@@ -184,7 +185,7 @@ func TestAWillGoesOnWaitingWhileItsReaderSubscribes(t *testing.T) {
 		l.cut(a)
 		last, err := a.Send(l.t.Context(), node.Post{Topic: "state/data", Text: []byte("last")})
 		must(l.t, err)
-		b.send(node.Post{Topic: "state/death", Transient: true, Text: []byte("offline"), Headers: []node.Header{{Key: headerAfter, Value: last.ID()}}})
+		b.send(node.Post{Topic: "state/death", Transient: true, Text: []byte("offline"), Headers: []node.Header{{Key: convert.HeaderAfter, Value: last.ID()}}})
 		time.Sleep(overtakeAfter / 4)
 		watcher.subscribe(1, "other")
 		time.Sleep(overtakeAfter / 4)

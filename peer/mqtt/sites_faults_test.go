@@ -13,6 +13,7 @@ import (
 	"hearsay/internal/core/mqtt/bridging"
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/nightly"
+	"hearsay/peer/mqtt/internal/gate"
 	"hearsay/peer/node"
 )
 
@@ -39,7 +40,7 @@ func TestWhileABrokerTakesNothingTheBridgeWaitsAndWarns(t *testing.T) {
 		b.locked(func() { b.onPublish = nil })
 		time.Sleep(time.Minute)
 		b.wantEvents(shop, numbered(1, 200)...)
-		shop.wantLogged(letterTopics + "#")
+		shop.wantLogged(gate.LetterTopics + "#")
 		shop.wantWarning("")
 	})
 }
@@ -259,7 +260,7 @@ func TestTheBridgeWarnsWhileTheOtherSiteCannotStoreItsMessages(t *testing.T) {
 		office.add(node.Config{Data: w.t.TempDir()}, Config{})
 		time.Sleep(30 * time.Second)
 		shop.wantWarning("")
-		shop.wantLogged(letterTopics + "#")
+		shop.wantLogged(gate.LetterTopics + "#")
 		office.peers[1].wantLogged("shops/#", "1")
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/mqtt/packet"
+	"hearsay/peer/mqtt/internal/transport"
 	"hearsay/peer/node"
 )
 
@@ -112,7 +113,7 @@ func TestALostSessionIsBlamedOnItsLimitOnlyAfterALongOutage(t *testing.T) {
 }
 
 func TestASessionThatIsLongEnoughOrNotNeededCausesNoWarning(t *testing.T) {
-	for seconds, in := range map[uint32][]string{maxExpiry: {"prices/#"}, 0: nil} {
+	for seconds, in := range map[uint32][]string{transport.MaxExpiry: {"prices/#"}, 0: nil} {
 		withWAN(t, func(w *wan) {
 			shop, cfg := w.shopWith(brokerWithSessionsOf(seconds))
 			cfg.In = in

@@ -9,6 +9,7 @@ import (
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/internal/format/deadletter"
+	"hearsay/peer/mqtt/internal/convert"
 	"hearsay/peer/node"
 )
 
@@ -18,7 +19,7 @@ func denyAll(*packet.Packet) response { return response{reason: packet.NotAuthor
 func (p *peer) replay(letter node.Message) {
 	p.lan.t.Helper()
 	headers := slices.DeleteFunc(slices.Clone(letter.Headers), func(h node.Header) bool { return strings.HasPrefix(h.Key, "dead-") })
-	p.send(node.Post{Topic: header(&letter, deadletter.HeaderTopic), Headers: headers, Text: letter.Text})
+	p.send(node.Post{Topic: convert.Header(&letter, deadletter.HeaderTopic), Headers: headers, Text: letter.Text})
 }
 
 func TestARefusedEventOfAnySizeCanBeReplayedFromItsLetter(t *testing.T) {
@@ -90,7 +91,7 @@ func TestTheLetterOfATooLargeEventHasItsSize(t *testing.T) {
 		shop.sendEach("sales/1", photo)
 		time.Sleep(5 * time.Second)
 		shop.wantLogged("$dead/#", photo)
-		if cause := header(&shop.logged("$dead/#")[0], deadletter.HeaderError); !strings.Contains(cause, "too large; its payload has 3000 bytes") {
+		if cause := convert.Header(&shop.logged("$dead/#")[0], deadletter.HeaderError); !strings.Contains(cause, "too large; its payload has 3000 bytes") {
 			w.t.Errorf("the cause is %q", cause)
 		}
 	})
@@ -129,7 +130,7 @@ func TestNoIncomingMessageBlocksTheBridgeAndRefusedEventsBecomeLetters(t *testin
 		b := new(faultyBroker)
 		shop, cfg := w.shopWith(b)
 		w.bridge(shop, cfg)
-		note := func(text string) packet.Properties { return packet.Properties{userProperty("note", text)} }
+		note := func(text string) packet.Properties { return packet.Properties{convert.UserProperty("note", text)} }
 		for _, p := range []packet.Packet{
 			{Topic: "prices/x", Payload: []byte("tab"), Properties: note("a\tb")},
 			{Topic: "prices/a\tb", Payload: []byte("topic")},
@@ -144,12 +145,12 @@ func TestNoIncomingMessageBlocksTheBridgeAndRefusedEventsBecomeLetters(t *testin
 		}
 		time.Sleep(5 * time.Second)
 		shop.wantLogged("prices/#", "tab", "last")
-		if got := header(&shop.logged("prices/#")[0], "note"); got != "a\tb" {
+		if got := convert.Header(&shop.logged("prices/#")[0], "note"); got != "a\tb" {
 			w.t.Errorf("the header is %q", got)
 		}
 		var got []string
 		for _, m := range shop.logged("$dead/bridge/shop/in") {
-			got = append(got, header(&m, deadletter.HeaderTopic)+" "+string(m.Text)+" "+header(&m, deadletter.HeaderCut))
+			got = append(got, convert.Header(&m, deadletter.HeaderTopic)+" "+string(m.Text)+" "+convert.Header(&m, deadletter.HeaderCut))
 		}
 		want := []string{"prices/a\tb topic ", "prices/x long headers", "prices/x binary headers", "prices/x many headers", "prices/x  both"}
 		if !slices.Equal(got, want) {
@@ -177,7 +178,7 @@ func TestBetweenTwoSitesTheBridgeKeepsTheLettersOfBothDirections(t *testing.T) {
 		office.wantLogged("$dead/#")
 		shop.wantRemedy("listen '$dead/bridge/shop/#'")
 		letter := shop.logged("$dead/bridge/shop/in")[0]
-		if id := office.logged("prices/#")[0].ID(); header(&letter, deadletter.HeaderID) != id || letter.From().ID != id {
+		if id := office.logged("prices/#")[0].ID(); convert.Header(&letter, deadletter.HeaderID) != id || letter.From().ID != id {
 			w.t.Errorf("the letter is %+v", letter)
 		}
 	})

@@ -2,15 +2,9 @@ package mqtt
 
 import (
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"crypto/x509/pkix"
-	"encoding/pem"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -20,27 +14,12 @@ import (
 
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/nightly"
+	"hearsay/peer/mqtt/internal/convert"
+	"hearsay/peer/mqtt/internal/gate"
+	"hearsay/peer/mqtt/internal/mqtttest"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
 )
-
-// selfSigned writes a certificate for 127.0.0.1 and a name that is its own authority, and its key.
-func selfSigned(t *testing.T, name string) (cert, key string) {
-	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	must(t, err)
-	template := &x509.Certificate{
-		Subject: pkix.Name{CommonName: name}, NotAfter: time.Now().Add(time.Hour), IsCA: true, BasicConstraintsValid: true,
-		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, DNSNames: []string{name},
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, private.Public(), private)
-	must(t, err)
-	secret, err := x509.MarshalPKCS8PrivateKey(private)
-	must(t, err)
-	write := func(kind string, der []byte) string {
-		return writeFile(t, filepath.Join(t.TempDir(), "pem"), string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})))
-	}
-	return write("CERTIFICATE", der), write("PRIVATE KEY", secret)
-}
 
 // cloudOfMosquitto is a Mosquitto that wants TLS, a client certificate and a password. It returns a bridge's settings for it.
 func cloudOfMosquitto(t *testing.T) BridgeConfig {
@@ -51,9 +30,9 @@ func cloudOfMosquitto(t *testing.T) BridgeConfig {
 	cfg := shopTo("tls://" + addr)
 	cfg.User = "shop7"
 	cfg.PasswordFile = writeFile(t, filepath.Join(dir, "password"), "secret\n")
-	cfg.Cert, cfg.Key = selfSigned(t, "shop7")
+	cfg.Cert, cfg.Key = mqtttest.SelfSigned(t, "shop7")
 	var key string
-	cfg.CA, key = selfSigned(t, "cloud")
+	cfg.CA, key = mqtttest.SelfSigned(t, "cloud")
 	settings := fmt.Sprintf("user root\nmax_packet_size 200000\npassword_file %s\nacl_file %s\nlistener %s 127.0.0.1\ncertfile %s\nkeyfile %s\ncafile %s\nrequire_certificate true\n",
 		writeFile(t, filepath.Join(dir, "passwords"), passwordsOf(t, "shop7", "office")),
 		writeFile(t, filepath.Join(dir, "acl"), "user office\ntopic #\nuser shop7\ntopic read prices/#\ntopic write shops/7/#\ntopic deny shops/7/sales/secret\n"),
@@ -81,9 +60,13 @@ func awaitBridge(t *testing.T, n *node.Node, reached func(*node.BridgeStatus) bo
 
 func TestABridgeToMosquitto(t *testing.T) {
 	cfg := cloudOfMosquitto(t)
-	secrets, err := cfg.readSecrets()
+	pair, err := tls.LoadX509KeyPair(cfg.Cert, cfg.Key)
 	must(t, err)
-	conn, err := tls.Dial("tcp", strings.TrimPrefix(cfg.Addrs[0], "tls://"), secrets.tls)
+	authority, err := os.ReadFile(cfg.CA)
+	must(t, err)
+	trusted := x509.NewCertPool()
+	trusted.AppendCertsFromPEM(authority)
+	conn, err := tls.Dial("tcp", strings.TrimPrefix(cfg.Addrs[0], "tls://"), &tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: trusted})
 	must(t, err)
 	defer func() { _ = conn.Close() }()
 	office := try(t, conn, "office", as("office", "secret"))
@@ -106,16 +89,16 @@ func TestABridgeToMosquitto(t *testing.T) {
 		return packet.Packet{}
 	}
 
-	n := loneNode(t)
+	n := mqtttest.LoneNode(t)
 	send := func(post node.Post) node.Receipt {
 		receipt, err := n.Send(t.Context(), post)
 		must(t, err)
 		return receipt
 	}
 	large := strings.Repeat("x", 150_000)
-	parting := openGate(n, nil)
+	parting := gate.Open(n, nil)
 	for _, text := range []string{large + large, large} {
-		_, err = parting.send(t.Context(), write{Post: node.Post{Topic: "sales/large", Text: []byte(text)}}, nil)
+		_, err = parting.Send(t.Context(), gate.Write{Post: node.Post{Topic: "sales/large", Text: []byte(text)}}, nil)
 		must(t, err)
 	}
 	send(node.Post{Topic: "sales/secret", Text: []byte("denied")})
@@ -124,7 +107,7 @@ func TestABridgeToMosquitto(t *testing.T) {
 	must(t, err)
 	defer func() { bridge.Close() }()
 	next("shops/7/sales/large", large)
-	if p := next("shops/7/sales/1", "tea"); !strings.HasPrefix(userText(p.Properties, fromProperty), first.ID()) {
+	if p := next("shops/7/sales/1", "tea"); !strings.HasPrefix(convert.UserText(p.Properties, convert.FromProperty), first.ID()) {
 		t.Errorf("got %+v", p)
 	}
 	status := awaitBridge(t, n, func(s *node.BridgeStatus) bool { return s.Received == prices && s.Sent == 2 })
@@ -172,11 +155,17 @@ func TestABridgeSaysWhyMosquittoDoesNotTakeIt(t *testing.T) {
 	} {
 		cfg := good
 		spoil(&cfg)
-		settings, err := cfg.settings()
-		must(t, err)
-		d := dialer{bridgeSettings: settings, maxPacket: 1 << 20, dial: new(net.Dialer).DialContext}
-		if _, err := d.connect(t.Context(), "AAAAAAAA"); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("want %q, got %v", want, err)
+		if got := firstError(t, cfg); !strings.Contains(got, want) {
+			t.Errorf("want %q, got %q", want, got)
 		}
 	}
+}
+
+// firstError runs a bridge until it reports an error, and returns that.
+func firstError(t *testing.T, cfg BridgeConfig) string {
+	n := mqtttest.LoneNode(t)
+	b, err := StartBridge(n, cfg)
+	must(t, err)
+	defer b.Close()
+	return awaitBridge(t, n, func(s *node.BridgeStatus) bool { return s.LastError != "" }).LastError
 }

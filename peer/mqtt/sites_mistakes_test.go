@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"hearsay/internal/core/mqtt/packet"
+	"hearsay/peer/mqtt/internal/gate"
+	"hearsay/peer/mqtt/internal/refusal"
 	"hearsay/peer/node"
 )
 
@@ -106,7 +108,7 @@ func TestASiteThatGainsANameKeepsItsSession(t *testing.T) {
 	withWAN(t, func(w *wan) {
 		shop, _ := w.shopAndOffice(node.Config{})
 		s := shop.server
-		_, err := s.post(w.t.Context(), s.recordOf(siteTopics+"00000000", []byte("1"))) // as after a merge
+		_, err := s.gate.Post(w.t.Context(), s.gate.RecordOf(gate.SiteTopics+"00000000", []byte("1"))) // as after a merge
 		must(w.t, err)
 		w.setDown(true)
 		w.setDown(false)
@@ -136,10 +138,11 @@ func TestTheLogNamesEachRefusalOfABurstWithinItsBound(t *testing.T) {
 		c := &cloud{answer: func(*packet.Packet) (packet.Type, packet.Reason) { return packet.Puback, packet.NotAuthorized }}
 		w.bridge(shop, BridgeConfig{Addrs: []string{w.serve(1, c.open)}, Out: []string{"sales/#"}})
 		for round := 1; round <= 2; round++ {
+			const maxNamed = 50 // A bridge logs this many refusals in one period.
 			for i := range 2 * maxNamed {
 				shop.sendEach(fmt.Sprint("sales/", i), "x")
 			}
-			time.Sleep(2 * logEvery)
+			time.Sleep(2 * refusal.LogEvery)
 			log := shop.lan.log()
 			if refused := int(shop.status().Bridge.Refused); refused != round*2*maxNamed || strings.Count(log, "has refused") != round*maxNamed || !strings.Contains(log, `sales/2\"`) {
 				w.t.Fatalf("%d are counted: %s", refused, log)

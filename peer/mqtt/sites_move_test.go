@@ -1,13 +1,14 @@
 package mqtt
 
 import (
-	"errors"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/peer/mqtt/internal/gate"
 	"hearsay/peer/node"
 )
 
@@ -26,32 +27,6 @@ func (c *cloud) want(t *testing.T, want ...string) {
 
 func salesTo(addr, name string) BridgeConfig {
 	return BridgeConfig{Addrs: []string{addr}, Name: name, Out: []string{"sales/#"}}
-}
-
-// The first name is that of releases 0.6.0 and 0.7.0, whose positions are stored under it.
-func TestABridgeIsNamedAfterItsFirstAddressUnlessItHasAName(t *testing.T) {
-	const refused = ""
-	for name, want := range map[string]string{
-		"":                          "bridge/shop7@hq1:443",
-		"hq":                        "bridge/shop7@hq",
-		"old:8883":                  "bridge/shop7@old:8883",
-		"bridge/shop7@old:8883":     "bridge/shop7@old:8883",
-		"bridge/shop7@[::1]:1883":   "bridge/shop7@[::1]:1883",
-		"bridge/shop8@old:8883":     refused,
-		"shop7@old:8883":            refused,
-		"bridge/shop7@":             refused,
-		"tls://old:8883":            refused,
-		"old:8883,other:8883":       refused,
-		"two\nlines":                refused,
-		strings.Repeat("long", 100): refused,
-	} {
-		cfg := BridgeConfig{Addrs: []string{"tls://hq2:8883", "hq1:8883", "wss://hq1/mqtt"}, User: "shop7", Name: name, Out: []string{"sales/#"}}
-		s, err := cfg.settings()
-		bad, _ := errors.AsType[*node.ConfigError](err)
-		if want == refused && (bad == nil || bad.Field != "Name") || want != refused && (err != nil || s.group != want) {
-			t.Errorf("%q: got %+v and %v, want %q", name, s, err, want)
-		}
-	}
 }
 
 func TestABridgeMovesToANewAddressOfItsSiteWithoutRepeatingAnything(t *testing.T) {
@@ -93,9 +68,10 @@ func TestABridgeThatKeepsItsNameAtAnotherBrokerWarnsAndANewNameSendsEverything(t
 				old, next := w.serve(1, first.open), w.serve(2, second.open)
 				shop.sendEach("sales/x", "1")
 				b := w.bridge(shop, salesTo(old, ""))
+				farTopic := gate.BridgeTopics + sessions.Hash(shop.status().Bridge.Name) + "/far"
 				b.Close()
 				if !recorded {
-					shop.send(node.Post{Topic: b.farTopic(), Keep: true, Hidden: true})
+					shop.send(node.Post{Topic: farTopic, Keep: true, Hidden: true})
 				}
 				shop.sendEach("sales/x", "2")
 

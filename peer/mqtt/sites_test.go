@@ -20,6 +20,7 @@ import (
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/wire"
 	"hearsay/internal/nightly"
+	"hearsay/peer/mqtt/internal/convert"
 	"hearsay/peer/node"
 )
 
@@ -70,7 +71,7 @@ func TestAMessageCrossesWithItsOriginHeadersAndTrace(t *testing.T) {
 			if m.TraceID() != parent.Trace.String() {
 				w.t.Errorf("its trace is %s, want %s", m.TraceID(), parent.Trace)
 			}
-			if got := userText(watcher.want("\xfftea")[0].Properties, fromProperty); !strings.HasPrefix(got, first.ID()) {
+			if got := convert.UserText(watcher.want("\xfftea")[0].Properties, convert.FromProperty); !strings.HasPrefix(got, first.ID()) {
 				w.t.Errorf("a client of MQTT is told %q", got)
 			}
 			d.from.wantLogged("private", "stays")
@@ -289,7 +290,7 @@ func TestAfterAnOutageBeyondTheRetentionValuesConvergeAndBothSitesReportTheLoss(
 			d.from.sendEach(d.topic+"y", "first", "second")
 			told := 0
 			for _, m := range d.to.logged(d.there + "#") {
-				if header(&m, missedProperty) != "" {
+				if convert.Header(&m, convert.MissedProperty) != "" {
 					told++
 				}
 			}
@@ -413,13 +414,15 @@ func TestAMessageThatAClientBringsBackLeavesNoMore(t *testing.T) {
 func TestAMessageEntersNoSiteThatItHasLeftNorTooMany(t *testing.T) {
 	withLAN(t, 1, func(l *lan) {
 		office := l.peers[0]
-		bridge := office.connect("shop", func(p *packet.Packet) { p.Properties = packet.Properties{userProperty(siteProperty, "AAAAAAAA")} })
+		bridge := office.connect("shop", func(p *packet.Packet) {
+			p.Properties = packet.Properties{convert.UserProperty(convert.SiteProperty, "AAAAAAAA")}
+		})
 		for sites, want := range map[string]packet.Reason{
 			"AAAAAAAA": packet.Success,
-			userText(bridge.connack.Properties, siteProperty) + ",AAAAAAAA": packet.Success,
-			strings.Repeat("BBBBBBBB,", crossing.MaxSites) + "AAAAAAAA":     packet.Unacceptable,
+			convert.UserText(bridge.connack.Properties, convert.SiteProperty) + ",AAAAAAAA": packet.Success,
+			strings.Repeat("BBBBBBBB,", crossing.MaxSites) + "AAAAAAAA":                     packet.Unacceptable,
 		} {
-			trail := userProperty(fromProperty, "0123456789abcdef0123456789abcdef.1.1 0 till "+sites+" 0")
+			trail := convert.UserProperty(convert.FromProperty, "0123456789abcdef0123456789abcdef.1.1 0 till "+sites+" 0")
 			if got := bridge.publish(packet.Packet{Topic: "t", QoS: 1, Payload: []byte(sites), Properties: packet.Properties{trail}}); got != want {
 				l.t.Errorf("%s: the reason is %#x", sites, got)
 			}
@@ -613,3 +616,9 @@ func TestAMessageTakesFewBytesOnTheLine(t *testing.T) {
 		}
 	})
 }
+
+// These are values of node.BridgeStatus.State.
+const (
+	bridgeStandby   = "standby"
+	bridgeConnected = "connected"
+)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/doctor"
+	"hearsay/peer/mqtt/internal/transport"
 	"hearsay/peer/node"
 )
 
@@ -17,12 +18,10 @@ const listedClients = 100
 // client leaves.
 type counts struct {
 	accepted, missed, wills atomic.Uint64
-	in, out                 traffic
+	in, out                 transport.Traffic
 
 	received, delivered uint64 // guarded by Server.mu
 }
-
-type traffic struct{ packets, bytes atomic.Uint64 }
 
 // addStatus adds the server's counters, clients and warnings to the node's status. It runs on the node's loop.
 func (s *Server) addStatus(status *node.Status) {
@@ -31,8 +30,8 @@ func (s *Server) addStatus(status *node.Status) {
 	}
 	m := &node.MQTTStatus{
 		Listeners: s.Addrs(), Accepted: s.counts.accepted.Load(), Missed: s.counts.missed.Load(), Wills: s.counts.wills.Load(),
-		Duplicates: s.crossings.duplicates.Load(), Looped: s.crossings.looped.Load(),
-		Refused: s.refusals.counts(), Clients: []node.MQTTClient{},
+		Duplicates: s.crossings.Duplicates.Load(), Looped: s.crossings.Looped.Load(),
+		Refused: s.refusals.Counts(), Clients: []node.MQTTClient{},
 	}
 	online := s.countMessages(m)
 	m.Connections = len(online)
@@ -46,8 +45,8 @@ func (s *Server) addStatus(status *node.Status) {
 	}
 	status.MQTT = m
 	status.Warnings = append(status.Warnings, s.circleWarnings()...)
-	s.bridgeLoss.addTo(status, doctor.BridgeMissed)
-	s.bridgeRefusal.addTo(status, doctor.BridgeRefused)
+	s.bridgeLoss.AddTo(status, doctor.BridgeMissed)
+	s.bridgeRefusal.AddTo(status, doctor.BridgeRefused)
 	for _, w := range s.files.watched {
 		if err := w.trouble.Load(); err != nil {
 			status.Warnings = append(status.Warnings, node.Warning{
@@ -78,16 +77,4 @@ func (s *Server) countMessages(m *node.MQTTStatus) (online []*client) {
 func (s *Server) takeCounts(c *client) {
 	s.counts.received += c.received.Swap(0)
 	s.counts.delivered += c.delivered.Swap(0)
-}
-
-func (r *refusals) counts() map[string]uint64 {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	counts := map[string]uint64{}
-	for c, t := range r.byCause {
-		if c != causeMissed {
-			counts[string(c)] = t.count
-		}
-	}
-	return counts
 }

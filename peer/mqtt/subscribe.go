@@ -10,6 +10,9 @@ import (
 	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/internal/core/read/readers"
 	"hearsay/internal/core/wire"
+	"hearsay/peer/mqtt/internal/convert"
+	"hearsay/peer/mqtt/internal/refusal"
+	"hearsay/peer/mqtt/internal/wait"
 	"hearsay/peer/node"
 )
 
@@ -37,7 +40,7 @@ func (c *client) onSubscribe(p *packet.Packet) error {
 	if err := c.shares.reserveSuback(p); err != nil {
 		return err
 	}
-	if err := acquire(c.ctx, c.session.lock); err != nil {
+	if err := wait.Acquire(c.ctx, c.session.lock); err != nil {
 		return err
 	}
 	defer func() { <-c.session.lock }()
@@ -50,7 +53,7 @@ func (c *client) onSubscribe(p *packet.Packet) error {
 	full := c.checkRoom(p.Filters)
 	for i, f := range p.Filters {
 		s, r := subscriptionOf(f, p.Properties.Number(packet.SubscriptionID, 0))
-		if r != nil && r.reason == packet.BadFilter && c.version != packet.V5 && len(f.Text) <= wire.MaxTopic {
+		if r != nil && r.Reason == packet.BadFilter && c.version != packet.V5 && len(f.Text) <= wire.MaxTopic {
 			return r // Before MQTT 5, an invalid filter is a protocol violation that ends the connection (MQTT 3.1.1, section 4.8).
 		}
 		if r == nil {
@@ -61,7 +64,7 @@ func (c *client) onSubscribe(p *packet.Packet) error {
 		}
 		if r != nil {
 			c.refused(r)
-			suback.Reasons[i] = r.reason
+			suback.Reasons[i] = r.Reason
 			continue
 		}
 		suback.Reasons[i] = packet.Reason(s.options.QoS())
@@ -72,7 +75,7 @@ func (c *client) onSubscribe(p *packet.Packet) error {
 	}
 	if len(wanted) > 0 {
 		if err := c.subscribe(wanted); err != nil {
-			return refusalOf(err)
+			return refusal.Of(err)
 		}
 		c.session.saveFilters()
 	}
@@ -84,7 +87,7 @@ func (c *client) onSubscribe(p *packet.Packet) error {
 	return nil
 }
 
-func subscriptionOf(f packet.Filter, id uint32) (*subscription, *refusal) {
+func subscriptionOf(f packet.Filter, id uint32) (*subscription, *refusal.Error) {
 	filter, err := wire.ParseFilter(f.Text)
 	topics, r := topicsOf(f.Text)
 	first, _, _ := strings.Cut(topics.String(), "/")
@@ -92,16 +95,16 @@ func subscriptionOf(f packet.Filter, id uint32) (*subscription, *refusal) {
 	case r != nil:
 		return nil, r
 	case err != nil:
-		return nil, refuse(causeTopic, packet.BadFilter, "%v", err)
-	case first == ownLevel:
-		return nil, refuse(causeForbidden, packet.NotAuthorized, "the filter %.64q is for the peers' own topics, which clients do not get", f.Text)
+		return nil, refusal.New(refusal.CauseTopic, packet.BadFilter, "%v", err)
+	case first == convert.OwnLevel:
+		return nil, refusal.New(refusal.CauseForbidden, packet.NotAuthorized, "the filter %.64q is for the peers' own topics, which clients do not get", f.Text)
 	}
 	options := f.Options&^3 | packet.Options(min(f.Options.QoS(), 1))
 	return &subscription{filter: filter, options: options, id: id}, nil
 }
 
 // checkRoom returns a refusal if adding the new filters among asked would exceed a limit.
-func (c *client) checkRoom(asked []packet.Filter) *refusal {
+func (c *client) checkRoom(asked []packet.Filter) *refusal.Error {
 	have := &c.outbound.filters
 	added := slices.DeleteFunc(slices.Clone(asked), func(f packet.Filter) bool { return have.Get(f.Text) != nil })
 	size := 0
@@ -112,9 +115,9 @@ func (c *client) checkRoom(asked []packet.Filter) *refusal {
 	case c.server.filterBytes.Load()+int64(size) > maxFilterBytes:
 		return errFilterMemory
 	case have.Len()+len(added) > maxFilters:
-		return refuse(causeQuota, packet.QuotaExceeded, "the client would have more than %d filters: use wildcards", maxFilters)
+		return refusal.New(refusal.CauseQuota, packet.QuotaExceeded, "the client would have more than %d filters: use wildcards", maxFilters)
 	case c.session.persistent && len(added) > 0 && !c.session.hasRoom(added):
-		return refuse(causeQuota, packet.QuotaExceeded, "the filters of a persistent session must fit one message: use wildcards, or a clean session")
+		return refusal.New(refusal.CauseQuota, packet.QuotaExceeded, "the filters of a persistent session must fit one message: use wildcards, or a clean session")
 	}
 	return nil
 }
@@ -158,10 +161,10 @@ func (c *client) addToFeed(list []*subscription) (kept []node.Message, ends map[
 		set.Add(sub)
 		added[i] = sub.filter
 	}
-	s.onLoopInline(func(now time.Time) {
-		s.core.WithReader(c.feed, func(r *readers.Reader) {
+	s.gate.OnLoopInline(func(now time.Time) {
+		s.gate.Core.WithReader(c.feed, func(r *readers.Reader) {
 			if !r.Settle() || !r.AtEnd() {
-				ends = s.core.Log.Ends()
+				ends = s.gate.Core.Log.Ends()
 			}
 			r.Refilter(added, nil)
 		})
@@ -169,7 +172,7 @@ func (c *client) addToFeed(list []*subscription) (kept []node.Message, ends map[
 		for _, e := range covering {
 			c.view.viewer.Show(e)
 		}
-		kept = s.cover(s.core.Log.ValuesOfMany(added), covering)
+		kept = s.cover(s.gate.Core.Log.ValuesOfMany(added), covering)
 		if slices.ContainsFunc(list, isSys) {
 			kept = append(s.sysValues(now), kept...)
 		}
@@ -212,7 +215,7 @@ func (o *outbound) addRetained(r *retained) error {
 		return nil
 	}
 	if o.retainedCount+len(r.values) > maxRetainedWaiting {
-		return refuse(causeQuota, packet.QuotaExceeded, "more than %d retained messages wait for the client: read them before subscribing again", maxRetainedWaiting)
+		return refusal.New(refusal.CauseQuota, packet.QuotaExceeded, "more than %d retained messages wait for the client: read them before subscribing again", maxRetainedWaiting)
 	}
 	o.retained = append(o.retained, r)
 	o.retainedCount += len(r.values)
@@ -240,7 +243,7 @@ func (c *client) resendRetained() error {
 }
 
 func (c *client) onUnsubscribe(p *packet.Packet) error {
-	if err := acquire(c.ctx, c.session.lock); err != nil {
+	if err := wait.Acquire(c.ctx, c.session.lock); err != nil {
 		return err
 	}
 	defer func() { <-c.session.lock }()

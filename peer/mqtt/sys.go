@@ -30,17 +30,17 @@ func (s *Server) sysValues(now time.Time) (list []node.Message) {
 	}
 	for _, figure := range [][2]string{
 		{"version", "hearsay version " + release.Number},
-		{"uptime", fmt.Sprintf("%d seconds", s.core.Log.Instant(now)/time.Second)},
+		{"uptime", fmt.Sprintf("%d seconds", s.gate.Core.Log.Instant(now)/time.Second)},
 		{"clients/connected", fmt.Sprint(len(online))},
 		{"clients/active", fmt.Sprint(len(online))},
 		{"clients/disconnected", fmt.Sprint(offline)},
 		{"clients/total", fmt.Sprint(len(online) + offline)},
 		{"subscriptions/count", fmt.Sprint(filters)},
-		{"retained messages/count", fmt.Sprint(s.table.Visible())},
-		{"messages/received", fmt.Sprint(s.counts.in.packets.Load())},
-		{"messages/sent", fmt.Sprint(s.counts.out.packets.Load())},
-		{"bytes/received", fmt.Sprint(s.counts.in.bytes.Load())},
-		{"bytes/sent", fmt.Sprint(s.counts.out.bytes.Load())},
+		{"retained messages/count", fmt.Sprint(s.gate.Table.Visible())},
+		{"messages/received", fmt.Sprint(s.counts.in.Packets.Load())},
+		{"messages/sent", fmt.Sprint(s.counts.out.Packets.Load())},
+		{"bytes/received", fmt.Sprint(s.counts.in.Bytes.Load())},
+		{"bytes/sent", fmt.Sprint(s.counts.out.Bytes.Load())},
 		{"publish/messages/received", fmt.Sprint(status.Received)},
 		{"publish/messages/sent", fmt.Sprint(status.Delivered)},
 		{"publish/messages/dropped", fmt.Sprint(s.counts.missed.Load())},
@@ -85,7 +85,7 @@ func (s *Server) reportSys() {
 		c.outbound.mu.Unlock()
 	}
 	var figures []node.Message
-	s.onLoop(func(now time.Time) { figures = s.sysValues(now) })
+	s.gate.OnLoop(func(now time.Time) { figures = s.sysValues(now) })
 	for _, c := range clients {
 		c.outbound.addFigures(figures)
 	}

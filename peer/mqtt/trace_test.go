@@ -6,6 +6,7 @@ import (
 
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/wire"
+	"hearsay/peer/mqtt/internal/convert"
 	"hearsay/peer/node"
 )
 
@@ -28,9 +29,9 @@ func TestASubscribersParentIsTheLastRecordedSpan(t *testing.T) {
 	} {
 		var list packet.Properties
 		for _, text := range c.own {
-			list = append(list, userProperty(traceparent, text))
+			list = append(list, convert.UserProperty(convert.Traceparent, text))
 		}
-		traced, _ := tracedProperties(list, &node.Message{Context: c.span})
+		traced, _ := convert.TracedProperties(list, &node.Message{Context: c.span})
 		var got []string
 		for _, p := range traced {
 			got = append(got, p.Text)

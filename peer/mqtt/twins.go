@@ -6,6 +6,9 @@ import (
 	"io"
 	"sync"
 	"time"
+
+	"hearsay/peer/mqtt/internal/refusal"
+	"hearsay/peer/mqtt/internal/wait"
 )
 
 // A takeover normally means that a client has crashed, and has returned before its old connection timed out. But two healthy
@@ -82,7 +85,7 @@ func (d *displaced) takeReturn(id string) bool {
 
 // isDisplacedWorker reports whether a takeover has ended a connection that had a shared subscription.
 func (c *client) isDisplacedWorker() bool {
-	return c.shares.hasJoined.Load() && errors.Is(context.Cause(c.ctx), errTakenOver)
+	return c.shares.hasJoined.Load() && errors.Is(context.Cause(c.ctx), refusal.ErrTakenOver)
 }
 
 // isDisplacedByTwin reports whether the connection has ended because two live workers keep taking over from each other.
@@ -92,7 +95,7 @@ func (c *client) isDisplacedByTwin() bool {
 
 // warnOfTwin logs and counts that two workers share the client ID.
 func (c *client) warnOfTwin() {
-	c.refused(refuse(causeSharedID, 0,
+	c.refused(refusal.New(refusal.CauseSharedID, 0,
 		"two running clients have the client ID %.64q and keep disconnecting each other, so their jobs are repeated: give each its own ID", c.id))
 }
 
@@ -106,7 +109,7 @@ func (c *client) watchDisplaced() {
 	context.AfterFunc(ctx, closeSocket)
 	x := &displacement{forget: forget}
 	if !s.displaced.add(c.id, x) {
-		c.refused(refuse(causeQuota, 0, "%d workers were taken over within %v, so a shared client ID may go unnoticed", maxDisplaced, twinJobWithin))
+		c.refused(refusal.New(refusal.CauseQuota, 0, "%d workers were taken over within %v, so a shared client ID may go unnoticed", maxDisplaced, twinJobWithin))
 		return
 	}
 	defer s.displaced.remove(c.id, x)
@@ -122,5 +125,5 @@ func (c *client) watchDisplaced() {
 	if n > 0 { // The client may work through more jobs that it has received before it notices the end.
 		returnsWithin = twinJobWithin
 	}
-	sleep(ctx, returnsWithin)
+	wait.Sleep(ctx, returnsWithin)
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"hearsay/internal/core/mqtt/packet"
+	"hearsay/peer/mqtt/internal/refusal"
+	"hearsay/peer/mqtt/internal/transport"
 	"hearsay/peer/node"
 )
 
@@ -30,7 +32,7 @@ func (p *peer) twin() *device {
 	ours := duplex{Conn: ourIn, out: ourOut}
 	theirs := duplex{Conn: theirIn, out: theirOut}
 	p.server.addPendingLogin(theirs)
-	p.server.wg.Go(func() { p.server.serve(socket{Conn: theirs, raw: theirs, transport: overTCP}) })
+	p.server.wg.Go(func() { p.server.serve(socket{Conn: theirs, raw: theirs, transport: transport.OverTCP}) })
 	p.lan.t.Cleanup(func() { _ = ours.Close() })
 	d := try(p.lan.t, ours, "worker", persistent)
 	d.subscribe(1, printJobs)
@@ -80,7 +82,7 @@ func TestOnlyLiveClientsWithOneIDSpareTheirJob(t *testing.T) {
 					} else {
 						letters.want("job")
 					}
-					if warned := l.peers[0].refusalsOf(causeSharedID) > 0; warned != c.areTwins {
+					if warned := l.peers[0].refusalsOf(refusal.CauseSharedID) > 0; warned != c.areTwins {
 						l.t.Errorf("a warning of the shared ID: %v, want %v", warned, c.areTwins)
 					}
 				})
@@ -113,12 +115,6 @@ func TestAPoisonJobIsFoundAfterOneTwinHasGone(t *testing.T) {
 	})
 }
 
-func (p *peer) refusalsOf(c cause) uint64 {
-	r := &p.server.refusals
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if t := r.byCause[c]; t != nil {
-		return t.count
-	}
-	return 0
+func (p *peer) refusalsOf(c refusal.Cause) uint64 {
+	return p.server.refusals.Counts()[string(c)]
 }

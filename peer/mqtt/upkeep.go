@@ -12,6 +12,11 @@ import (
 	"hearsay/internal/core/mqtt/dating"
 	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/peer/internal/format/parts"
+	"hearsay/peer/mqtt/internal/convert"
+	"hearsay/peer/mqtt/internal/gate"
+	"hearsay/peer/mqtt/internal/refusal"
+	"hearsay/peer/mqtt/internal/transport"
+	"hearsay/peer/mqtt/internal/wait"
 )
 
 const (
@@ -71,7 +76,7 @@ func (v *saver) save() {
 }
 
 func (v *saver) passEvery() (period time.Duration) {
-	v.server.onLoop(func(now time.Time) { period = v.server.core.Log.Reach(now).Expected / passShare })
+	v.server.gate.OnLoop(func(now time.Time) { period = v.server.gate.Core.Log.Reach(now).Expected / passShare })
 	return period
 }
 
@@ -93,19 +98,19 @@ func (s *session) hasPassed() bool {
 // If progress is true, a new log position counts as a change. It returns the number of bytes written.
 func (s *session) refresh(progress bool) int {
 	c := s.client
-	if !tryAcquire(s.lock) {
+	if !wait.TryAcquire(s.lock) {
 		return 0
 	}
 	defer func() { <-s.lock }()
 	if c.ctx.Err() == nil && s.unmerged.Load() {
 		if err := s.merge(); err != nil {
-			c.end(refusalOf(err))
+			c.end(refusal.Of(err))
 		}
 	}
 	switch {
 	case c.ctx.Err() != nil:
 	case s.unsaved.Load():
-		return s.save(c.ctx, urgently)
+		return s.save(c.ctx, gate.Urgently)
 	case progress && (c.hasProgress() || s.hasPassed()):
 		return s.save(c.ctx, nil)
 	case progress:
@@ -130,7 +135,7 @@ type abandoned struct {
 
 func (w *sweeper) sweep() {
 	s := w.server
-	if _, err := s.node.Values(s.ctx, ownLevel); err != nil {
+	if _, err := s.gate.Node.Values(s.ctx, convert.OwnLevel); err != nil {
 		return // Skip this sweep, because the retained messages have not all loaded. The node reports that itself.
 	}
 	suspects := map[values.Stamp]time.Time{}
@@ -141,7 +146,7 @@ func (w *sweeper) sweep() {
 		}
 		suspects[a.stamp] = since
 		if known && time.Since(since) >= a.grace {
-			s.deleteValue(s.ctx, a.topic, a.stamp)
+			s.gate.DeleteValue(s.ctx, a.topic, a.stamp)
 		}
 	}
 	w.suspects = suspects
@@ -149,12 +154,12 @@ func (w *sweeper) sweep() {
 
 // abandonedParts returns the retained parts of large payloads that no current retained message refers to.
 func (s *Server) abandonedParts() (list []abandoned) {
-	s.onLoop(func(time.Time) {
-		for _, v := range s.table.Since(0) {
+	s.gate.OnLoop(func(time.Time) {
+		for _, v := range s.gate.Table.Since(0) {
 			if v.Deleted() || !strings.HasPrefix(v.Topic, parts.Topics) {
 				continue
 			}
-			head := s.table.Get(values.Header(v.Headers, headerTopic))
+			head := s.gate.Table.Get(values.Header(v.Headers, convert.HeaderTopic))
 			if head == nil || head.Deleted() || parts.Index(v.Topic) >= parts.ManifestIn(head.Headers).Count {
 				list = append(list, abandoned{topic: v.Topic, stamp: v.Stamp})
 			}
@@ -166,7 +171,7 @@ func (s *Server) abandonedParts() (list []abandoned) {
 // abandonedSessions returns the session records that would never expire on their own.
 // A record gets its expiry time when the client disconnects, so it has none if its peer died first.
 func (s *Server) abandonedSessions() (list []abandoned) {
-	const longest = maxExpiry * time.Second
+	const longest = transport.MaxExpiry * time.Second
 	for _, k := range slices.Concat(s.allSessions()...) {
 		if k.ttl > 0 && k.ttl <= longest {
 			continue
@@ -176,9 +181,9 @@ func (s *Server) abandonedSessions() (list []abandoned) {
 			continue
 		}
 		a := abandoned{topic: k.topic, stamp: k.stamp}
-		// Wait for the Session Expiry Interval before deleting the record, unless the record is already older than maxExpiry.
+		// Wait for the Session Expiry Interval before deleting the record, unless the record is already older than transport.MaxExpiry.
 		// That wait starts again when a peer restarts, so frequent restarts could otherwise keep the record forever.
-		if s.core.Log.Instant(s.core.Now())-k.written < longest {
+		if s.gate.Core.Log.Instant(s.gate.Core.Now())-k.written < longest {
 			a.grace = time.Duration(r.Expiry) * time.Second
 		}
 		list = append(list, a)

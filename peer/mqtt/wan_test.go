@@ -14,6 +14,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hearsay/peer/mqtt/internal/transport"
+	"hearsay/peer/mqtt/internal/wait"
 	"hearsay/peer/node"
 )
 
@@ -67,7 +69,7 @@ func (w *wan) at(n int, p *peer) string {
 		defer p.server.wg.Done()
 		ours, theirs := net.Pipe()
 		p.server.addPendingLogin(theirs)
-		p.server.wg.Go(func() { p.server.serve(socket{Conn: theirs, raw: theirs, transport: overTCP}) })
+		p.server.wg.Go(func() { p.server.serve(socket{Conn: theirs, raw: theirs, transport: transport.OverTCP}) })
 		return ours
 	})
 }
@@ -95,7 +97,7 @@ func (w *wan) setDown(down bool) {
 }
 
 func (w *wan) dial(ctx context.Context, _, addr string) (net.Conn, error) {
-	sleep(ctx, 2*oneWay)
+	wait.Sleep(ctx, 2*oneWay)
 	w.mu.Lock()
 	down, era, open := w.down, w.era, w.ends[addr]
 	w.mu.Unlock()
@@ -201,7 +203,7 @@ func (p *peer) wantWarning(cause string, words ...string) {
 	if cause == "" || p.lan.lines("cause="+cause) > 0 {
 		return
 	}
-	time.Sleep(tick) // Some warnings are logged on the next tick.
+	time.Sleep(wait.Tick) // Some warnings are logged on the next tick.
 	if p.lan.lines("cause="+cause) == 0 {
 		p.lan.t.Fatalf("the log lacks the cause %s:\n%s", cause, p.lan.log())
 	}

@@ -11,6 +11,9 @@ import (
 	"strings"
 
 	"github.com/coder/websocket"
+
+	"hearsay/peer/mqtt/internal/refusal"
+	"hearsay/peer/mqtt/internal/transport"
 )
 
 // maxRequest limits the size of the headers of a WebSocket upgrade request. A larger request gets HTTP status 431.
@@ -20,10 +23,10 @@ const maxRequest = 16 << 10
 type rawKey struct{}
 
 // serveWebSockets serves a listener until the server stops. It accepts any path, because clients have different default paths.
-func (s *Server) serveWebSockets(l net.Listener, a address) {
+func (s *Server) serveWebSockets(l net.Listener, a transport.Address) {
 	web := &http.Server{
 		Handler:     http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.upgrade(w, r, a) }),
-		ReadTimeout: connectWithin, MaxHeaderBytes: maxRequest,
+		ReadTimeout: transport.ConnectWithin, MaxHeaderBytes: maxRequest,
 		ErrorLog: log.New(handshakeErrors{s}, "", 0),
 		ConnContext: func(ctx context.Context, conn net.Conn) context.Context {
 			s.addPendingLogin(rawOf(conn))
@@ -43,11 +46,11 @@ func (s *Server) serveWebSockets(l net.Listener, a address) {
 type handshakeErrors struct{ server *Server }
 
 func (h handshakeErrors) Write(line []byte) (int, error) {
-	h.server.refused(refuse(causeTLS, 0, "%s", strings.TrimSpace(string(line))))
+	h.server.refused(refusal.New(refusal.CauseTLS, 0, "%s", strings.TrimSpace(string(line))))
 	return len(line), nil
 }
 
-func (s *Server) upgrade(w http.ResponseWriter, r *http.Request, a address) {
+func (s *Server) upgrade(w http.ResponseWriter, r *http.Request, a transport.Address) {
 	// checkPage blocks the pages of other websites, but may also reject the Paho library, which sends an Origin header too.
 	// So a rejected client without a User-Agent may continue, but must log in with a password.
 	// That is safe: every browser sends a User-Agent, and another website's page has no password.
@@ -55,45 +58,45 @@ func (s *Server) upgrade(w http.ResponseWriter, r *http.Request, a address) {
 	mayLogIn := r.UserAgent() == "" && s.cfg.Passwords != "" && callsItself(r)
 	if foreign != nil && !mayLogIn {
 		s.refused(foreign)
-		http.Error(w, foreign.text, http.StatusForbidden)
+		http.Error(w, foreign.Text, http.StatusForbidden)
 		return
 	}
 	if !s.enter() {
-		http.Error(w, errStopping.text, http.StatusServiceUnavailable)
+		http.Error(w, refusal.ErrStopping.Text, http.StatusServiceUnavailable)
 		return
 	}
 	// Skip the library's origin check, which knows nothing of AllowHosts or DNS rebinding. checkPage has done the check.
 	ws, err := websocket.Accept(w, r, &websocket.AcceptOptions{Subprotocols: []string{"mqtt", "mqttv3.1"}, InsecureSkipVerify: true})
 	if err != nil {
-		s.refused(refuse(causeMalformed, 0, "this address is for MQTT over WebSocket: %.200v", err), "addr", r.RemoteAddr)
+		s.refused(refusal.New(refusal.CauseMalformed, 0, "this address is for MQTT over WebSocket: %.200v", err), "addr", r.RemoteAddr)
 		s.wg.Done()
 		return
 	}
 	raw := r.Context().Value(rawKey{}).(net.Conn)
 	go func() { // Let the handler return, so that the HTTP server frees its buffers.
 		defer s.wg.Done()
-		s.serve(socket{websocket.NetConn(context.Background(), ws, websocket.MessageBinary), raw, a.transport, foreign != nil})
+		s.serve(socket{websocket.NetConn(context.Background(), ws, websocket.MessageBinary), raw, a.Transport, foreign != nil})
 	}()
 }
 
 // checkPage rejects requests from the pages of other websites. It also rejects host names that an attacker may have pointed at this
 // machine (DNS rebinding). The HTTP API does the same.
-func (s *Server) checkPage(r *http.Request, a address) *refusal {
+func (s *Server) checkPage(r *http.Request, a transport.Address) *refusal.Error {
 	const remedy = "if that name is yours, add it to the peer's --allow-host"
 	origin := r.Header.Get("Origin")
 	if origin != "" {
 		page, err := url.Parse(origin)
 		isPage := func(host string) bool { return strings.EqualFold(host, page.Host) }
 		if err != nil || !isPage(r.Host) && !slices.ContainsFunc(s.cfg.AllowHosts, isPage) {
-			return refuse(causeOrigin, 0, "a page of %.100q may not connect; %s, with its port", origin, remedy)
+			return refusal.New(refusal.CauseOrigin, 0, "a page of %.100q may not connect; %s, with its port", origin, remedy)
 		}
 	}
-	name := hostName(r.Host)
+	name := transport.HostName(r.Host)
 	_, notAddress := netip.ParseAddr(name)
-	isName := func(host string) bool { return strings.EqualFold(hostName(host), name) }
+	isName := func(host string) bool { return strings.EqualFold(transport.HostName(host), name) }
 	trusted := name == "localhost" || notAddress == nil || slices.ContainsFunc(s.cfg.AllowHosts, isName)
-	if !trusted && (a.loopback || origin != "") {
-		return refuse(causeOrigin, 0, "this peer is not known as %.100q: call it by its address; %s", name, remedy)
+	if !trusted && (a.Loopback || origin != "") {
+		return refusal.New(refusal.CauseOrigin, 0, "this peer is not known as %.100q: call it by its address; %s", name, remedy)
 	}
 	return nil
 }
@@ -102,9 +105,5 @@ func (s *Server) checkPage(r *http.Request, a address) *refusal {
 func callsItself(r *http.Request) bool {
 	origin := r.Header.Get("Origin")
 	page, err := url.Parse(origin)
-	return origin == "" || err == nil && strings.EqualFold(hostName(page.Host), hostName(r.Host))
-}
-
-func hostName(hostPort string) string {
-	return strings.TrimSuffix((&url.URL{Host: hostPort}).Hostname(), ".")
+	return origin == "" || err == nil && strings.EqualFold(transport.HostName(page.Host), transport.HostName(r.Host))
 }

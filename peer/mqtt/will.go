@@ -17,6 +17,10 @@ import (
 	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/internal/core/mqtt/wills"
 	"hearsay/internal/core/send/outbox"
+	"hearsay/peer/mqtt/internal/convert"
+	"hearsay/peer/mqtt/internal/gate"
+	"hearsay/peer/mqtt/internal/refusal"
+	"hearsay/peer/mqtt/internal/wait"
 	"hearsay/peer/node"
 )
 
@@ -66,13 +70,13 @@ func (w *will) accept(p *packet.Packet) error {
 	if err := checkProperties(p); err != nil {
 		return err
 	}
-	if r := w.client.checkTopic(p.Topic); r != nil && r.cause != causeForbidden {
+	if r := w.client.checkTopic(p.Topic); r != nil && r.Cause != refusal.CauseForbidden {
 		return r
 	}
 	delay := time.Duration(p.Properties.Number(packet.WillDelay, 0)) * time.Second
 	p.Properties = slices.DeleteFunc(p.Properties, func(p packet.Property) bool { return p.ID == packet.WillDelay })
 	if size := len(packet.Append(nil, p, packet.V5)); size > maxWill {
-		return refuse(causeTooLarge, packet.TooLarge, "the will has %d bytes with its topic, the limit is %d", size, maxWill)
+		return refusal.New(refusal.CauseTooLarge, packet.TooLarge, "the will has %d bytes with its topic, the limit is %d", size, maxWill)
 	}
 	post := w.client.postOf(p)
 	if err := post.Check(); err != nil {
@@ -88,7 +92,7 @@ func (w *will) accept(p *packet.Packet) error {
 func (w *will) allowed(topic string) bool {
 	r := w.client.checkTopic(topic)
 	if r != nil {
-		w.client.refused(refuse(r.cause, 0, "a will is dropped: %s", r.text))
+		w.client.refused(refusal.New(r.Cause, 0, "a will is dropped: %s", r.Text))
 	}
 	return r == nil
 }
@@ -106,16 +110,16 @@ func (w *will) open() {
 		return
 	}
 	r.Connection = c.connection
-	s.onLoop(func(now time.Time) { r.Version = s.nextVersion(now, r.Will.Topic) })
+	s.gate.OnLoop(func(now time.Time) { r.Version = s.gate.NextVersion(now, r.Will.Topic) })
 	s.mu.Lock()
-	w.slot = fmt.Sprintf("%s%s/%d", wills.Topics, s.node.ID(), len(s.willSlots))
+	w.slot = fmt.Sprintf("%s%s/%d", wills.Topics, s.gate.Node.ID(), len(s.willSlots))
 	if last := len(s.freeSlots) - 1; last >= 0 {
 		w.slot = s.freeSlots[last]
 		s.freeSlots = s.freeSlots[:last]
 	}
 	s.willSlots[w.slot] = c
 	s.mu.Unlock()
-	w.save(urgently)
+	w.save(gate.Urgently)
 }
 
 // save writes the will's record. The caller must hold w.lock, except while it handles CONNECT.
@@ -123,23 +127,23 @@ func (w *will) save(headers []node.Header) {
 	s := w.client.server
 	if err := w.write(s.ctx, *w.record, headers); err != nil && s.ctx.Err() == nil {
 		w.unsaved.Store(true)
-		w.client.refused(refuse(refusalOf(err).cause, 0, "a will is not recorded, and would be lost with this peer: %v", err))
+		w.client.refused(refusal.New(refusal.Of(err).Cause, 0, "a will is not recorded, and would be lost with this peer: %v", err))
 	}
 }
 
 func (w *will) write(ctx context.Context, r wills.Record, headers []node.Header) error {
 	s := w.client.server
-	r.Age = s.core.Now().Sub(w.client.opened)
+	r.Age = s.gate.Core.Now().Sub(w.client.opened)
 	text, _ := json.Marshal(r) // Numbers and strings always marshal.
-	post := s.recordOf(w.slot, text)
+	post := s.gate.RecordOf(w.slot, text)
 	post.Headers = headers
-	_, err := s.post(ctx, post)
+	_, err := s.gate.Post(ctx, post)
 	return err
 }
 
 // refresh brings the record up to date, or drops a will that the ACL no longer allows.
 func (w *will) refresh() {
-	if w.record == nil || !w.unsaved.Load() || !tryAcquire(w.lock) {
+	if w.record == nil || !w.unsaved.Load() || !wait.TryAcquire(w.lock) {
 		return
 	}
 	defer func() { <-w.lock }()
@@ -168,7 +172,7 @@ func (w *will) noteBirth(post *node.Post) {
 	}
 	w.record.Birth = new(recorded(post))
 	w.unsaved.CompareAndSwap(false, before == nil || !bytes.Equal(before.Text, post.Text))
-	addHeader(post, wills.MarkHeader, wills.Mark{Kind: wills.Birth, Source: w.record.Source()}.String())
+	gate.AddHeader(post, wills.MarkHeader, wills.Mark{Kind: wills.Birth, Source: w.record.Source()}.String())
 }
 
 // delay returns the Will Delay Interval, limited to the Session Expiry Interval (section 3.1.3.2.2).
@@ -204,7 +208,7 @@ func (s *Server) countDelayed(change int) (ok bool) {
 	}
 	s.mu.Unlock()
 	if !ok {
-		s.refused(refuse(causeQuota, 0, "%d wills wait for their delay, so the next one is published immediately: spread the clients over more peers", maxDelayedWills))
+		s.refused(refusal.New(refusal.CauseQuota, 0, "%d wills wait for their delay, so the next one is published immediately: spread the clients over more peers", maxDelayedWills))
 	}
 	return ok
 }
@@ -222,7 +226,7 @@ func (w *will) publish() {
 		return
 	}
 	s := c.server
-	ctx, cancel := context.WithTimeout(context.Background(), finishWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), gate.FinishWithin)
 	defer cancel()
 	cancelled := errors.Is(context.Cause(w.superseded), context.Canceled)
 	if !cancelled && w.allowed(w.record.Will.Topic) {
@@ -230,7 +234,7 @@ func (w *will) publish() {
 			w.ended = true
 			return
 		}
-		s.onLoop(func(time.Time) {}) // Wait for the event loop, so that the client's queued messages are published before the will.
+		s.gate.OnLoop(func(time.Time) {}) // Wait for the event loop, so that the client's queued messages are published before the will.
 		s.sendWill(ctx, w.record, c.writer.Began, c.id, w.last)
 	}
 	w.close(ctx)
@@ -253,7 +257,7 @@ func (w *will) handOver(ctx context.Context) bool {
 func (w *will) close(ctx context.Context) {
 	s := w.client.server
 	w.ended = true
-	_, _ = s.post(ctx, s.recordOf(w.slot, nil)) // After an error, the record stays until another will reuses its topic.
+	_, _ = s.gate.Post(ctx, s.gate.RecordOf(w.slot, nil)) // After an error, the record stays until another will reuses its topic.
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.willSlots, w.slot)
@@ -263,27 +267,27 @@ func (w *will) close(ctx context.Context) {
 // sendWill publishes a will, ordered after the last messages of its client. It returns false if it failed and a retry may succeed.
 func (s *Server) sendWill(ctx context.Context, r *wills.Record, began time.Duration, client string, last [outbox.Lanes]node.Receipt) (done bool) {
 	m := &r.Will
-	w := write{client: client, parent: parentIn(m.Headers)}
+	w := gate.Write{Client: client, Parent: convert.ParentIn(m.Headers)}
 	w.Post = node.Post{Topic: m.Topic, Headers: m.Headers, Text: m.Text, Keep: m.Keep, Transient: m.Transient, TTL: m.TTL}
 	// Prepare may make the post transient, which the code below must know.
-	invalid := s.core.Sender.Prepare((*outbox.Post)(&w.Post))
-	addHeader(&w.Post, wills.MarkHeader, r.WillMark().String())
+	invalid := s.gate.Core.Sender.Prepare((*outbox.Post)(&w.Post))
+	gate.AddHeader(&w.Post, wills.MarkHeader, r.WillMark().String())
 	if before := last[laneOf(!w.Transient)]; before.Seq > 0 {
-		addHeader(&w.Post, headerAfter, before.ID())
+		gate.AddHeader(&w.Post, convert.HeaderAfter, before.ID())
 	}
 	writer := dating.Writer{Client: r.Client(), Since: r.Since, Count: dating.Last, Began: began}
-	receipt, err := s.publish(ctx, w, retention{writer: writer, reserve: true, will: r})
-	if errors.Is(err, errTakenOver) {
+	receipt, err := s.gate.Publish(ctx, w, gate.Retention{Writer: writer, Reserve: true, Will: r})
+	if errors.Is(err, refusal.ErrTakenOver) {
 		return true
 	}
 	if err != nil {
-		why := refusalOf(err)
-		s.refused(refuse(why.cause, 0, "a will: %s", why.text), "client", client)
+		why := refusal.Of(err)
+		s.refused(refusal.New(why.Cause, 0, "a will: %s", why.Text), "client", client)
 	}
-	if receipt.head.Seq > 0 {
+	if receipt.Head.Seq > 0 {
 		s.counts.wills.Add(1)
 	}
-	return receipt.head.Seq > 0 || invalid != nil
+	return receipt.Head.Seq > 0 || invalid != nil
 }
 
 func laneOf(transient bool) outbox.Lane {
@@ -297,7 +301,7 @@ func laneOf(transient bool) outbox.Lane {
 // They belong to clients of other peers, or of this peer before a restart. wills.Board decides what to do with each.
 func (s *Server) tendWills() {
 	var actions []wills.Action
-	s.onLoop(func(now time.Time) {
+	s.gate.OnLoop(func(now time.Time) {
 		s.followRecords(now)
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -306,7 +310,7 @@ func (s *Server) tendWills() {
 		}
 		var changed bool
 		if actions, changed = s.records.board.Advance(now, s.roster); changed {
-			s.core.FillAll()
+			s.gate.Core.FillAll()
 		}
 	})
 	for i := range actions {
@@ -316,9 +320,9 @@ func (s *Server) tendWills() {
 		switch {
 		case a.Publish && !s.sendWill(s.ctx, &a.Record, a.Began, client, [outbox.Lanes]node.Receipt{}):
 		case strings.HasPrefix(a.Key, wills.Topics):
-			s.deleteValue(s.ctx, a.Key, a.Stamp)
+			s.gate.DeleteValue(s.ctx, a.Key, a.Stamp)
 		default:
-			s.onLoop(func(now time.Time) { s.records.board.Remove(now, a.Key) })
+			s.gate.OnLoop(func(now time.Time) { s.records.board.Remove(now, a.Key) })
 		}
 	}
 }

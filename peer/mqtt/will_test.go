@@ -71,7 +71,7 @@ func TestAnAbandonedWillSparesAValueThatComesJustBeforeItIsPublished(t *testing.
 		time.Sleep(time.Second)
 		l.settle(a)
 		var abandoned []wills.Entry
-		b.server.onLoop(func(time.Time) {
+		b.server.gate.OnLoop(func(time.Time) {
 			for e := range b.server.records.board.Entries() {
 				abandoned = append(abandoned, *e)
 			}

@@ -1,8 +1,0 @@
-//go:build !linux
-
-package mqtt
-
-import "syscall"
-
-// limitSilence does nothing, since only Linux has TCP_USER_TIMEOUT.
-func limitSilence(string, string, syscall.RawConn) error { return nil }

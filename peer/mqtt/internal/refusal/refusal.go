@@ -1,0 +1,173 @@
+// Package refusal says why a connection, a message or a subscription is refused, and counts the refusals.
+package refusal
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/peer/node"
+)
+
+// Cause is the category of a refusal, as it appears in the status and the metrics.
+type Cause string
+
+const (
+	CauseMalformed   Cause = "malformed"
+	CauseTooLarge    Cause = "too-large"
+	CauseUnsupported Cause = "unsupported"
+	CauseTopic       Cause = "topic"
+	CausePassword    Cause = "password"
+	CauseForbidden   Cause = "forbidden"
+	CauseOrigin      Cause = "origin"
+	CauseTLS         Cause = "tls"
+	CauseSlowConnect Cause = "slow-connect"
+	CauseKeepAlive   Cause = "keep-alive"
+	CauseStalled     Cause = "stalled"
+	CauseBusy        Cause = "busy"
+	CauseQuota       Cause = "quota"
+	CauseUnavailable Cause = "unavailable"
+	causeCopies      Cause = "copies"
+	CauseTakenOver   Cause = "taken-over"
+	CauseSharedID    Cause = "shared-id"
+	CauseDeclared    Cause = "declared-dead"
+	CauseUnretained  Cause = "unretained"
+	CauseSkipped     Cause = "skipped"
+	CausePoison      Cause = "poison"
+	CauseRetried     Cause = "retried" // appears only in a bridge's log, and not in the status
+	CauseMissed      Cause = "missed"  // appears only in the log, because the status counts missed messages separately
+)
+
+// LogEvery is the minimum interval between two log lines for one cause. Refusals in between are only counted.
+const LogEvery = 10 * time.Second
+
+// Error is the reason why a server or a bridge rejects a connection, a message or a subscription.
+type Error struct {
+	Cause  Cause
+	Reason packet.Reason // the MQTT reason code; 0 if none is sent to the client
+	Text   string
+
+	warning doctor.Cause // the cause of the status's warning about the refusal, if it has one
+}
+
+func (r *Error) Error() string { return r.Text }
+
+// WarningCause returns the code under which the troubleshooting page lists the refusal.
+func (r *Error) WarningCause() doctor.Cause {
+	if r.Cause == CauseMissed {
+		return cmp.Or(r.warning, doctor.MQTTMissed)
+	}
+	return cmp.Or(r.warning, doctor.MQTTRefused)
+}
+
+// WarnedAs returns r, and notes that the status has a warning about it with the given cause.
+func (r *Error) WarnedAs(c doctor.Cause) *Error {
+	r.warning = c
+	return r
+}
+
+// IsPermanent reports whether the same message would be refused again.
+func (r *Error) IsPermanent() bool {
+	return r.Cause == CauseTopic || r.Cause == CauseTooLarge || r.Cause == CauseMalformed || r.Cause == CauseUnsupported
+}
+
+// Properties returns the refusal's text as a Reason String, or nil if the text is not valid in MQTT.
+func (r *Error) Properties() packet.Properties {
+	text := strings.ToValidUTF8(r.Text[:min(len(r.Text), maxReasonText)], "")
+	if !packet.ValidText(text) {
+		return nil
+	}
+	return packet.Properties{{ID: packet.ReasonString, Text: text}}
+}
+
+// New returns a refusal with a formatted text.
+func New(c Cause, reason packet.Reason, format string, args ...any) *Error {
+	return &Error{Cause: c, Reason: reason, Text: fmt.Sprintf(format, args...)}
+}
+
+// These errors are reasons why a connection ends.
+var (
+	ErrStopping  = &Error{Reason: packet.ShuttingDown, Text: "this peer is shutting down: connect to another"}
+	ErrTakenOver = &Error{Cause: CauseTakenOver, Reason: packet.TakenOver, Text: "a later connection has the same client ID: if both are meant to run, give each its own"}
+)
+
+// Of converts an error of the packet decoder or the node into a refusal for the client.
+func Of(err error) *Error {
+	if r, ok := errors.AsType[*Error](err); ok {
+		return r
+	}
+	if bad, ok := errors.AsType[*packet.Error](err); ok {
+		causes := map[packet.Reason]Cause{packet.TooLarge: CauseTooLarge, packet.QuotaExceeded: CauseQuota, packet.BadVersion: CauseUnsupported}
+		if c, special := causes[bad.Reason]; special {
+			return &Error{Cause: c, Reason: bad.Reason, Text: bad.Text}
+		}
+		return &Error{Cause: CauseMalformed, Reason: bad.Reason, Text: bad.Text}
+	}
+	if _, short := errors.AsType[*node.CopiesError](err); short {
+		return New(causeCopies, packet.Unacceptable, "%v", err)
+	}
+	switch {
+	case errors.Is(err, node.ErrClosed):
+		return ErrStopping
+	case errors.Is(err, node.ErrTooManyValues), errors.Is(err, node.ErrTooManyTokens):
+		return New(CauseQuota, packet.QuotaExceeded, "%v", err)
+	case errors.Is(err, node.ErrBadTopic):
+		return New(CauseTopic, packet.Unacceptable, "%v", err)
+	}
+	return New(CauseUnavailable, packet.Unspecified, "%v", err)
+}
+
+// Counter counts refusals by cause, and limits how often they are logged.
+type Counter struct {
+	mu      sync.Mutex
+	byCause map[Cause]*tally
+}
+
+type tally struct {
+	count    uint64
+	logged   uint64 // the value of count when the last line was logged
+	loggedAt time.Time
+}
+
+// Note counts one refusal. If a log line is due, it returns the number of refusals since the last line. Otherwise it returns 0.
+func (r *Counter) Note(c Cause) (due uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.byCause == nil {
+		r.byCause = map[Cause]*tally{}
+	}
+	t := r.byCause[c]
+	if t == nil {
+		t = new(tally)
+		r.byCause[c] = t
+	}
+	t.count++
+	if t.logged > 0 && time.Since(t.loggedAt) < LogEvery {
+		return 0
+	}
+	due = t.count - t.logged
+	t.logged = t.count
+	t.loggedAt = time.Now()
+	return due
+}
+
+// maxReasonText limits the length of a Reason String, because small devices have small buffers.
+const maxReasonText = 200
+
+// Counts returns the number of refusals for each cause that the status lists.
+func (r *Counter) Counts() map[string]uint64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	counts := map[string]uint64{}
+	for c, t := range r.byCause {
+		if c != CauseMissed {
+			counts[string(c)] = t.count
+		}
+	}
+	return counts
+}

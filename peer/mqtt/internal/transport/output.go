@@ -1,0 +1,190 @@
+package transport
+
+import (
+	"net"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/peer/internal/sys/quickio"
+)
+
+const (
+	// WriteSize is the most bytes that one write to the socket sends. It also limits the buffered bytes of messages. At that limit,
+	// the sender blocks.
+	WriteSize = 64 << 10
+	// StallFor is how long a client may take to read WriteSize bytes. A slower client is disconnected.
+	StallFor = time.Minute
+	// maxUnsentAnswers limits the buffered control packets for a client that does not read. At the limit, the server stops reading
+	// from that client.
+	maxUnsentAnswers = 1 << 16
+)
+
+// buffers is a pool of output buffers, so that an idle client holds none.
+var buffers = sync.Pool{New: func() any { return new([]byte) }}
+
+// Output buffers the packets for one connection. The goroutine that calls Flush writes them, unless another goroutine is already
+// writing.
+type Output struct {
+	conn    net.Conn
+	quick   quickio.Writer // writes as much as conn accepts without blocking
+	counts  *Traffic
+	stalled func() // is called when the client has not read for StallFor
+
+	mu      sync.Mutex
+	written sync.Cond
+	pending *[]byte // the buffered packets; nil if there are none
+	packets int     // the number of pending packets
+	answers int     // the number of pending packets other than PUBLISH
+	writing bool
+	broken  bool  // A write has failed. The reader is not stopped: it reads the remaining input, and then gets its own error.
+	Failure error // the error of the failed write
+	ended   bool  // DISCONNECT has been buffered, so further packets are dropped.
+}
+
+// Open prepares o to write to conn. It calls stalled when the other side has not read for StallFor.
+func (o *Output) Open(conn net.Conn, counts *Traffic, stalled func()) {
+	o.conn = conn
+	o.counts = counts
+	o.stalled = stalled
+	o.written.L = &o.mu
+}
+
+// WriteDirectly makes o begin each write with what the socket accepts without blocking. Call it after Open.
+func (o *Output) WriteDirectly() { o.quick.Attach(o.conn) }
+
+// Add buffers a packet, and never waits for the socket. If the packet is larger than limit, Add drops it and fits is false. full
+// reports that the caller should flush.
+func (o *Output) Add(p *packet.Packet, v packet.Version, limit uint32) (fits, full bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.broken || o.ended {
+		return true, false
+	}
+	if o.pending == nil {
+		o.pending = buffers.Get().(*[]byte)
+	}
+	before := len(*o.pending)
+	*o.pending = packet.Append(*o.pending, p, v)
+	if uint32(len(*o.pending)-before) > limit {
+		*o.pending = (*o.pending)[:before]
+		return false, false
+	}
+	o.packets++
+	if p.Type != packet.Publish {
+		o.answers++
+	}
+	o.ended = p.Type == packet.Disconnect
+	return true, len(*o.pending) >= WriteSize
+}
+
+// Flush writes the buffered packets. If another goroutine is already writing, Flush leaves the packets to it.
+// It then waits only until the buffer holds no more than `most` bytes, or, if most is 0, until that goroutine has finished.
+func (o *Output) Flush(most int) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for o.writing && (most == 0 || o.pending != nil && len(*o.pending) > most) {
+		o.written.Wait()
+	}
+	if !o.writing {
+		o.writing = true
+		o.write()
+	}
+}
+
+// FlushAll flushes, and reports whether all buffered packets were written to the socket.
+func (o *Output) FlushAll() bool {
+	o.Flush(0)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return !o.broken && !o.ended
+}
+
+// FlushAside is like Flush, but if the write would block, it continues on a new goroutine.
+// The goroutine that reads from a subscribing client uses it to avoid a deadlock.
+// Messages may have filled that client's socket, while the client itself is blocked in a write until we read again.
+func (o *Output) FlushAside() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for o.writing && o.answers > maxUnsentAnswers {
+		o.written.Wait()
+	}
+	if o.writing || o.pending == nil {
+		return
+	}
+	b := o.pending
+	n := o.quick.Write(*b)
+	o.counts.Bytes.Add(uint64(n))
+	*b = slices.Delete(*b, 0, n)
+	if len(*b) == 0 {
+		recycle(o.take())
+		return
+	}
+	o.writing = true
+	go func() {
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		o.write()
+	}()
+}
+
+// write writes until nothing is pending. The caller must hold o.mu, and must have set o.writing.
+func (o *Output) write() {
+	for o.pending != nil {
+		b := o.take()
+		o.mu.Unlock()
+		err := o.writeAll(*b)
+		recycle(b)
+		o.mu.Lock()
+		if err != nil {
+			o.Failure = err
+			o.broken = true
+			o.pending = nil
+		}
+	}
+	o.writing = false
+	o.written.Broadcast()
+}
+
+// take removes and returns the pending bytes, and counts them as sent.
+func (o *Output) take() *[]byte {
+	b := o.pending
+	o.pending = nil
+	o.counts.Packets.Add(uint64(o.packets))
+	o.counts.Bytes.Add(uint64(len(*b)))
+	o.packets = 0
+	o.answers = 0
+	o.written.Broadcast()
+	return b
+}
+
+func recycle(b *[]byte) {
+	if *b = (*b)[:0]; cap(*b) <= 4*WriteSize {
+		buffers.Put(b)
+	}
+}
+
+func (o *Output) writeAll(b []byte) error {
+	if b = b[o.quick.Write(b):]; len(b) == 0 {
+		return nil
+	}
+	defer func() { _ = o.conn.SetWriteDeadline(time.Time{}) }()
+	for len(b) > 0 {
+		by := time.Now().Add(StallFor)
+		_ = o.conn.SetWriteDeadline(by) // If this fails, Write fails too.
+		n, err := o.conn.Write(b[:min(len(b), WriteSize)])
+		if err != nil && !time.Now().Before(by) {
+			o.stalled()
+		}
+		if err != nil {
+			return err
+		}
+		b = b[n:]
+	}
+	return nil
+}
+
+// Traffic counts the packets and the bytes of one direction.
+type Traffic struct{ Packets, Bytes atomic.Uint64 }
