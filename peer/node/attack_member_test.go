@@ -315,7 +315,7 @@ func keepOldKey(t *testing.T, v *victim) {
 // invent speaks for more publishers than a peer remembers. One that is new is heard all the same, within a second.
 func invent(t *testing.T, v *victim) {
 	const publishers = 5000
-	v.keeps = 4 * publishers << 10 // four peers take them for real, and need about a kilobyte for each
+	v.keeps = 4 * publishers << 11 // four peers take them for real, and need about two kilobytes for each
 	c := v.link(t)
 	frames := []byte("CLOCK 5000000\n")
 	for i := range publishers {

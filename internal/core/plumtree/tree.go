@@ -221,6 +221,13 @@ func (t *Tree) Effects() *Effects {
 	clear(t.out.Sends)
 	clear(t.out.Events)
 	t.out.Sends = t.out.Sends[:0]
+	if room := cap(t.out.Events); room > maxSpareEvents && len(t.out.Events) < room/4 {
+		t.out.Events = nil
+	}
 	t.out.Events = t.out.Events[:0]
 	return &t.given
 }
+
+// maxSpareEvents limits the room for events that a turn keeps although it has hardly used it. A graft
+// reports an event for each origin, so a few grafts among thousands of origins take megabytes.
+const maxSpareEvents = 4096
