@@ -321,8 +321,8 @@ func invent(t *testing.T, v *victim) {
 	for i := range publishers {
 		frames = fmt.Appendf(frames, "ORIGIN %d %032x.1 nobody\nMSG 5000000 1 - %d 1 - 2\nhi\n", i, i+1, i)
 		// These messages are valid, so honest ones queue behind a burst of them for as long as this machine needs for it.
-		// The whole burst comes under the race detector, which judges no delay.
-		if !raced && i%250 == 0 {
+		// The whole burst comes at once where no delay is judged.
+		if judgesDelays() && i%250 == 0 {
 			c.Write(frames)
 			frames = nil
 			time.Sleep(25 * time.Millisecond)

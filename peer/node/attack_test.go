@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/nightly"
 	"hearsay/peer/discovery"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
@@ -44,6 +45,10 @@ type victim struct {
 // unnoticed is what an attack may cost beside twice the usual: the attacker is in the same process as its victim.
 const unnoticed = 50 * time.Millisecond
 
+// judgesDelays reports whether an attack may fail for the delay that it causes. A delay in real time also depends on the
+// machine, so only the nightly tier judges it, in a stage that runs no other test.
+func judgesDelays() bool { return nightly.On() && !raced }
+
 // run fails unless the victim lives, every honest message arrives in time, the attack is counted, and what it took of the
 // victim is soon free again. In time means that 99 of 100 take at most twice as long as in another mesh of this process, which
 // nobody attacks; and the attack must not slow down both.
@@ -67,7 +72,7 @@ func (a attack) runOn(t *testing.T, v *victim) {
 	idle, lasted := waited()-idle, time.Since(began)
 	t.Logf("99 of 100 messages took up to %v, and in the mesh beside it %v; in %v this process waited %v for processors", took, usual, lasted, idle)
 	crowded := max(0, idle-lasted) // only other programs can make it wait for so long
-	if !raced && (took > 2*usual+unnoticed+crowded || took > 2*unnoticed+idle) {
+	if judgesDelays() && (took > 2*usual+unnoticed+crowded || took > 2*unnoticed+idle) {
 		t.Error("honest peers notice the attack")
 	}
 	before.bytes += v.keeps
