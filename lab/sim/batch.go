@@ -98,6 +98,7 @@ func (b *batch) draw(most bool) *order {
 		b.keyed = append(b.keyed, o)
 		h.publisher.orders = append(h.publisher.orders, o)
 	}
+	o.judge = h.judge.NewOrder(o.post)
 	return o
 }
 
@@ -128,7 +129,7 @@ func (a *attempt) send() {
 	case len(a.unsent) > 0:
 		h.after(pause, a.send)
 	case h.running():
-		h.publisher.awaitAll(a.receipts, a.judge)
+		h.publisher.awaitAll(a.receipts, a.report)
 	}
 }
 
@@ -154,18 +155,12 @@ func (a *attempt) offerNext() time.Duration {
 	return a.every
 }
 
-// judge checks that, after an acknowledgement, each message has the number of copies that it requested.
-func (a *attempt) judge(err error) {
+// report tells the judge that the messages are acknowledged, unless the wait has failed.
+func (a *attempt) report(err error) {
 	if err != nil {
 		return
 	}
-	h := a.host
 	for i, o := range a.accepted {
-		// A retry is deduplicated against the original message. If the publisher's log may have dropped the original by
-		// now, no copies are required.
-		mayBeGone := a.receipts[i].Repeated && h.disk != nil && !h.judge.disk.mustStillHave(o.at)
-		if o.post.Copies != outbox.Unsynced && !mayBeGone {
-			h.judge.waits.judgeCopies(o)
-		}
+		o.judge.NoteBatchAcknowledged(a.receipts[i].Repeated)
 	}
 }

@@ -39,6 +39,7 @@ func TestABatchGetsItsCopiesInTheNextRun(t *testing.T) {
 	for seed := uint64(1); seed <= 5; seed++ {
 		w := New(Config{Seed: seed, Retain: week, SyncEvery: time.Hour})
 		hosts := startAll(w, Options{Data: true}, Options{Data: true}, Options{Data: true})
+		firstRun := hosts[0].origin
 		w.Blackout(hosts[1:]...)
 		hosts[0].Batch(12, 0, 3, never)
 		w.Run(time.Second)
@@ -52,11 +53,11 @@ func TestABatchGetsItsCopiesInTheNextRun(t *testing.T) {
 		}
 		earlier := 0
 		for _, o := range hosts[0].publisher.orders {
-			if o.run == 1 {
-				earlier++
-			}
 			if got := syncedCopies(hosts, o.post.Text); got < o.post.Copies {
 				t.Errorf("seed %d: %.12q has %d of %d copies", seed, o.post.Text, got, o.post.Copies)
+			}
+			if retry, err := hosts[0].publisher.offer(o, true); err == nil && retry.Origin == firstRun {
+				earlier++
 			}
 		}
 		if earlier == 0 {

@@ -33,7 +33,7 @@ func (r *Run) breakIt() bool {
 	if p.For > 0 && !r.endure(a, b) {
 		return false
 	}
-	r.Figures.Parts, r.Figures.Largest = w.judge.links.parts()
+	r.Figures.Parts, r.Figures.Largest = w.judge.Parts()
 	if p.Partition {
 		w.Heal()
 	}
@@ -148,5 +148,5 @@ func (r *Run) speakFirst() {
 	if err != nil {
 		return // it is busy: there is no first message to follow
 	}
-	r.first.from, r.first.origin, r.first.seq = w.Now(), w.Ledger.runs[h.judge.origin].Origin, seq
+	r.first.from, r.first.origin, r.first.seq = w.Now(), h.origin, seq
 }

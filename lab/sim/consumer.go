@@ -1,24 +1,20 @@
 package sim
 
 import (
-	"fmt"
-	"slices"
 	"time"
 
-	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/read/readers"
-	"hearsay/internal/core/send/outbox"
 	"hearsay/internal/core/wire"
+	"hearsay/lab/sim/internal/judge"
 )
 
 // consumer simulates a client like a persistent MQTT session: it reads the messages that Host.Order sends, and
-// acknowledges them explicitly. It checks its own deliveries.
+// acknowledges them explicitly.
 type consumer struct {
-	host        *Host
-	options     readers.Options
-	sub         *Subscription
-	confirmed   map[wire.Origin]uint64 // The last acknowledged sequence number of each publisher.
-	unconfirmed []outbox.ID            // The messages received but not acknowledged before the last reconnect.
+	host    *Host
+	options readers.Options
+	sub     *Subscription
+	judge   *judge.Consumer
 }
 
 // Consume runs a program that reads the messages which Order sends. The program repeats one step the given number of
@@ -29,7 +25,7 @@ func (h *Host) Consume(times int, every time.Duration) {
 		return
 	}
 	filter, _ := wire.ParseFilter(orderTopic) // The topic is a valid filter.
-	c := &consumer{host: h, options: readers.Options{Feed: true, Filters: []wire.Filter{filter}}, confirmed: map[wire.Origin]uint64{}}
+	c := &consumer{host: h, options: readers.Options{Feed: true, Filters: []wire.Filter{filter}}, judge: h.judge.NewConsumer()}
 	c.sub = h.subscribe(c.options)
 	var next func()
 	next = func() {
@@ -50,37 +46,18 @@ func (c *consumer) reconnect() bool {
 	if c.sub.Missed()+c.sub.Gaps() > 0 {
 		return false
 	}
-	c.judge(got)
-	for i := range got {
-		if m := &got[i]; i < len(got)/2 {
-			c.sub.reader.Confirm(m)
-			c.confirmed[m.Origin] = m.Seq
-		} else {
-			c.unconfirmed = append(c.unconfirmed, outbox.ID{Origin: m.Origin, Seq: m.Seq})
-		}
+	half := len(got) / 2
+	c.judge.NoteReceived(got, c.sub.reader.AtEnd(), half)
+	for i := range half {
+		c.sub.reader.Confirm(&got[i])
 	}
 	position := c.sub.Position()
 	c.sub.Close()
 	sub, err := h.resume(position, c.options)
 	if err != nil {
-		h.w.judge.violateAt(h, nil, 0, "position", fmt.Sprintf("a consumer at %s cannot resume: %v", h.Name, err))
+		c.judge.NoteRefusal(err)
 		return false
 	}
 	c.sub = sub
 	return true
-}
-
-func (c *consumer) judge(got []journal.Message) {
-	h := c.host
-	armed := len(c.unconfirmed) > 0 && h.w.Armed.Note("redelivery", c.sub.reader.AtEnd())
-	for _, m := range got {
-		if m.Seq <= c.confirmed[m.Origin] {
-			h.w.judge.violateAt(h, nil, 0, "twice", fmt.Sprintf("a consumer at %s gets number %d of %s, which it has confirmed", h.Name, m.Seq, m.Name))
-		}
-		c.unconfirmed = slices.DeleteFunc(c.unconfirmed, func(id outbox.ID) bool { return id.Origin == m.Origin && id.Seq == m.Seq })
-	}
-	if armed && len(c.unconfirmed) > 0 {
-		id := c.unconfirmed[0]
-		h.w.judge.violateAt(h, nil, 0, "redelivery", fmt.Sprintf("a consumer at %s has not confirmed number %d of %s, and does not get it again", h.Name, id.Seq, h.w.nameOf(id.Origin.ID())))
-	}
 }

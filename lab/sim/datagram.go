@@ -26,7 +26,7 @@ func (w *World) send(h *Host, d *mesh.Datagram) {
 	w.digestFrame(h, d.Data)
 	a, err := wire.ParseAnnouncement(d.Data)
 	if err != nil {
-		w.judge.violate("frame", fmt.Sprintf("%s announced what cannot be read: %v", h.Name, err))
+		w.violate("frame", fmt.Sprintf("%s announced what cannot be read: %v", h.Name, err))
 		return
 	}
 	g := &datagram{from: h, source: netip.AddrPortFrom(h.Addr().Addr(), 49152), announcement: a}
@@ -90,7 +90,7 @@ func (g *datagram) arrive(w *World, first, last int) {
 			w.tapIgnored(g, i)
 			continue
 		}
-		if g.heard(w, w.hosts[i]); w.judge.failure != nil {
+		if g.heard(w, w.hosts[i]); w.failure != nil {
 			return
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"math/rand/v2"
 	"slices"
-	"time"
 
 	"hearsay/internal/core/log/journal"
 	files "hearsay/internal/core/log/segment"
@@ -33,10 +32,8 @@ type disk struct {
 	stepping bool // The saver is performing a step.
 	appends  int  // The number of appends in the current step.
 
-	outage      outage
-	unstalledAt time.Duration // When the last stall ended, or 0 if none has.
-
 	damaged   bool // Synced bytes were changed or deleted.
+	erased    bool // EraseSegment was called.
 	scrambled bool // A power cut has kept later bytes and lost earlier ones, which looks like damage.
 	failed    bool // A write has failed.
 }

@@ -1,13 +1,13 @@
 package sim
 
 import (
-	"math"
 	"slices"
 	"time"
 
 	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/wire"
 	"hearsay/lab/quantity"
+	"hearsay/lab/sim/internal/judge"
 )
 
 // pair is two hosts by number, in the direction in which something travels.
@@ -47,7 +47,7 @@ func (h *Host) Kill() {
 		return
 	}
 	w := h.w
-	h.judge.disk.noteEnd()
+	h.judge.NoteEnding()
 	w.note(h, "kill")
 	h.finish()
 	for _, e := range h.ends {
@@ -68,7 +68,7 @@ func (h *Host) Crash() {
 	if !h.alive {
 		return
 	}
-	h.judge.disk.noteEnd()
+	h.judge.NoteEnding()
 	h.w.note(h, "crash")
 	h.finish()
 	h.gone = true
@@ -90,12 +90,10 @@ func (h *Host) Stop() {
 	if h.attendance != nil {
 		h.Release(len(h.attendance.held))
 	}
-	h.judge.disk.noteEnd()
+	h.judge.NoteEnding()
 	h.w.note(h, "stop")
 	h.stopping = true
-	if h.sender != nil {
-		h.sender.stayed = !h.sender.SendOnly && h.w.Now()-h.judge.begun() >= longRunning
-	}
+	h.judge.NoteStopping()
 	h.publisher.out.box.Close()
 	h.mesh.Leaving(h.local())
 	run := h.run
@@ -109,10 +107,11 @@ func (h *Host) Stop() {
 
 func (h *Host) leave() {
 	h.stopping = false
+	h.judge.NoteLeaving()
 	h.mesh.Leave(h.local())
 	h.perform()
 	h.storage.saveAll()
-	h.judge.judgeClose()
+	h.reportClose()
 	h.finish()
 	for _, e := range h.ends {
 		e.out.push(h.w, nil, wire.ReasonEOF)
@@ -121,25 +120,14 @@ func (h *Host) leave() {
 }
 
 func (h *Host) finish() {
-	h.judge.noteUnpublished()
+	h.publisher.reportUnpublished()
 	h.Unsubscribe()
 	h.endWorkers()
-	if h.paused {
-		h.w.judge.calm.paused--
-	}
 	h.alive, h.paused, h.stopping, h.down = false, false, false, true
 	h.w.ignores[h.Number-1] = 0
-	life := h.w.Ledger.runs[h.judge.origin]
-	life.End, life.Linked = h.w.Now(), h.judge.linkedUntil
-	if len(h.links) > 0 {
-		life.Linked = life.End
-	}
 	h.links = nil
-	if (len(h.w.readers) > 0 || h.w.judge.crew != nil) && h.sender == nil {
-		life.heard = new(h.judge.heard)
-	}
-	h.w.judge.disks.notePower(h)
-	h.w.judge.judgeCustody(h)
+	h.judge.NoteEnd()
+	h.w.Ledger.copyRun(h)
 }
 
 // Pause stops the process as SIGSTOP does. Its kernel still acknowledges, accepts and keeps what comes.
@@ -147,7 +135,7 @@ func (h *Host) Pause() {
 	if h.running() {
 		h.paused = true
 		h.w.ignores[h.Number-1] = 0
-		h.w.judge.calm.paused++
+		h.judge.NotePause()
 		h.w.note(h, "pause")
 	}
 }
@@ -160,7 +148,7 @@ func (h *Host) Resume() {
 	w := h.w
 	h.paused = false
 	h.w.ignores[h.Number-1] = 0
-	w.judge.calm.paused--
+	h.judge.NoteResume()
 	w.note(h, "resume")
 	wet, calls, grams, answers, lookups := h.wet, h.backlog, h.inbox, h.answers, h.lookups
 	h.wet, h.backlog, h.inbox, h.answers, h.lookups = nil, nil, nil, nil, 0
@@ -207,7 +195,7 @@ func (h *Host) Skew(speed float64) {
 	gained := h.local().Sub(epoch) - time.Duration(h.w.now)
 	h.skew, h.skewAt, h.speed = gained, h.w.now, speed
 	h.w.ignores[h.Number-1] = 0
-	h.w.judge.ages.drift = max(h.w.judge.ages.drift, math.Abs(speed-1))
+	h.w.judge.NoteClockSpeed(speed)
 	if h.running() {
 		h.wakeAt = 0
 		h.arm()
@@ -215,7 +203,10 @@ func (h *Host) Skew(speed float64) {
 }
 
 // Firewall has nobody dial the host, or ends that. A peer that cannot be dialled is a siphoner.
-func (h *Host) Firewall(on bool) { h.firewalled = on }
+func (h *Host) Firewall(on bool) {
+	h.firewalled = on
+	h.judge.NoteFirewall(on)
+}
 
 // Partition cuts the network into groups of hosts, by number; whoever is in none is with the first. An empty call makes it
 // whole.
@@ -276,9 +267,7 @@ func (w *World) hasten(a, b *Host) {
 
 // changed lets pass what may pass now. What must not any more is held when it is next looked at.
 func (w *World) changed() {
-	w.judge.disks.power.split = w.judge.disks.power.split || w.groups || w.ruled
-	w.judge.disturb()
-	w.judge.noteFault()
+	w.reportNetwork()
 	w.held = slices.DeleteFunc(w.held, func(p *pipe) bool {
 		if !p.dead && w.stopped(p.from, p.to) {
 			return false
@@ -288,59 +277,6 @@ func (w *World) changed() {
 	})
 }
 
-// unrest is how long after a fault something may still be wrong: silence is noticed after three seconds, and then mended.
-const unrest = 6 * time.Second
-
-// calm remembers when faults were in effect. Some promises hold only while there is none.
-type calm struct {
-	wrong  []stretch     // in order, apart from one another
-	active bool          // the last of them has no end yet
-	paused int           // processes
-	slow   time.Duration // for how long in all something was wrong, up to since
-	since  time.Duration // when that began; negative if nothing is
-}
-
-// stalled is how long messages may have waited on their way in all: while something was wrong, and until TCP tried again.
-func (c *calm) stalled(now time.Duration) time.Duration {
-	if c.since >= 0 {
-		return c.slow + now - c.since
-	}
-	return c.slow
-}
-
-type stretch struct{ from, to time.Duration }
-
-// disturb notes that a fault began, changed or ended.
-func (j *worldJudge) disturb() {
-	w := j.w
-	c, now := &j.calm, w.Now()
-	if n := len(c.wrong); n == 0 || !c.active && c.wrong[n-1].to+unrest < now {
-		c.wrong = append(c.wrong, stretch{now, now})
-	} else {
-		c.wrong[n-1].to = now
-	}
-	c.active = w.groups || len(w.rules) > 0 || w.narrowed || c.paused > 0
-	switch wrong := c.active; {
-	case wrong && c.since < 0:
-		c.since = now
-	case !wrong && c.since >= 0:
-		c.slow, c.since = c.slow+now-c.since+time.Duration(rtoMax), -1
-	}
-}
-
-// calmAround reports whether no fault was in effect around the time of a publication. Where packets are lost, that is never
-// certain.
-func (j *worldJudge) calmAround(at time.Duration) bool {
-	if j.w.cfg.Loss > 0 || j.w.cfg.Bandwidth > 0 {
-		return false
-	}
-	c := &j.calm
-	for i := len(c.wrong) - 1; i >= 0; i-- {
-		s := c.wrong[i]
-		if s.from > at+settled {
-			continue
-		}
-		return !(c.active && i == len(c.wrong)-1) && s.to+unrest < at
-	}
-	return true
+func (w *World) reportNetwork() {
+	w.judge.NoteNetwork(judge.Network{Partitioned: w.groups, Spoiled: w.ruled, Narrowed: w.narrowed})
 }

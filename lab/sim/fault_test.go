@@ -41,6 +41,6 @@ func TestAConnectionIsNoSlowerThanItsNetwork(t *testing.T) {
 
 // Meshed says why the mesh is not whole, or nothing.
 func (w *World) Meshed() string {
-	why, _ := w.judge.links.topology().Flaw()
+	why, _ := w.judge.Topology().Flaw()
 	return why
 }

@@ -3,12 +3,14 @@ package sim
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/read/group"
 	"hearsay/internal/core/send/outbox"
+	"hearsay/lab/sim/internal/judge"
 )
 
 // A host runs the real consumer group logic, as package node does. The member programs for the fault search are in
@@ -18,9 +20,28 @@ import (
 type workplace struct {
 	*group.Peer
 	workers []*Worker // The workers that have not ended, oldest first.
-	// The topic of the start record (the group's starting point) that this peer last had as its only one. Only the
-	// checker uses it.
-	start string
+}
+
+// JudgeGroup enables the checks of the Workers' work. All Workers must belong to one group, which reads the events of
+// the given topic.
+func (w *World) JudgeGroup(topic string) {
+	w.hasGroup = true
+	w.judge.JudgeGroup(topic)
+}
+
+// watchReach has the judge sample the links from now on, for as long as any peer runs.
+func (w *World) watchReach() {
+	if w.samplesReach {
+		return
+	}
+	w.samplesReach = true
+	w.After(judge.ReachEvery, func() {
+		w.samplesReach = false
+		w.judge.SampleReach()
+		if slices.ContainsFunc(w.hosts, (*Host).Alive) {
+			w.watchReach()
+		}
+	})
 }
 
 // Member is a consumer group member whose program polls for work. The member ends when its peer's run ends.
@@ -64,7 +85,7 @@ const leastBytes = 256 << 10
 // peer can have. The table of values and the log of transient messages normally shrink with the log. Here they must
 // stay at leastBytes, or the group's state for its twelve shards would not fit.
 func (h *Host) needsRoomForGroup() bool {
-	return h.w.judge.crew != nil && h.memory()/mesh.TransientShare < leastBytes
+	return h.w.hasGroup && h.memory()/mesh.TransientShare < leastBytes
 }
 
 // join adds a member to a consumer group. The caller must call h.perform afterward.
@@ -78,10 +99,10 @@ func (h *Host) join(options group.Options, changed func()) (*group.Member, error
 	if h.workplace == nil {
 		h.workplace = &workplace{Peer: group.NewPeer(group.Config{
 			Self: h.mesh.TransientSelf(), Name: h.Name, Log: h.mesh.Log(), Presence: h.attendance.State, Retain: h.retain(),
-			HasValues: h.judge.values.readable, Set: h.setRecord, Report: h.reportGroup,
+			HasValues: h.valuesReadable, Set: h.setRecord, Report: h.reportGroup,
 		})}
 	}
-	h.attendance.hasHeld = true
+	h.judge.NoteJoining()
 	h.publisher.publishIfQueued() // A new group must start after the messages that were already sent.
 	return h.workplace.Join(h.local(), options, changed)
 }
@@ -91,9 +112,10 @@ func (h *Host) setRecord(_ time.Time, post *outbox.Post) error {
 	if errors.Is(err, ErrValuesUnknown) {
 		return outbox.ErrBusy
 	}
-	if err == nil && h.w.judge.crew != nil {
-		h.w.judge.crew.noteRecord(h, post)
-		h.w.judge.crew.notePosition(post.Text)
+	if err == nil && h.w.hasGroup {
+		if start := h.judge.NoteGroupRecord(post); start > 0 && len(h.w.watch) > 0 {
+			h.w.observe(h, &Observation{Worked: fmt.Sprintf("sets start %d to %d bytes", start, len(post.Text))})
+		}
 	}
 	return err
 }
@@ -102,8 +124,8 @@ func (h *Host) reportGroup(report group.Report) {
 	if len(h.w.watch) > 0 {
 		h.w.observe(h, &Observation{Worked: fmt.Sprintf("reports of its group: %d missed, %d gaps, error %v", report.Missed, report.Gaps, report.Err)})
 	}
-	if h.w.judge.crew != nil {
-		h.w.judge.crew.noteReport(&report)
+	if h.w.hasGroup {
+		h.w.judge.NoteGroupLosses(report.Missed, report.Gaps)
 	}
 }
 
@@ -119,7 +141,7 @@ func (h *Host) stopGroups() {
 		h.workplace.Stop(h.local(), group.ErrLeft)
 		h.attendance.ReleaseAll()
 		for _, k := range h.workplace.workers {
-			k.stoppedAt = h.w.Now()
+			k.judge.NotePeerStopping()
 		}
 		h.endWorkers()
 	}

@@ -3,6 +3,7 @@ package sim
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -14,7 +15,7 @@ func beyondShare(w *World) (slots int) {
 	for _, h := range w.hosts {
 		guests := 0
 		for _, l := range h.links {
-			if !l.out && w.byID[l.id].firewalled {
+			if !l.out && slices.ContainsFunc(w.hosts, func(far *Host) bool { return far.id == l.id && far.firewalled }) {
 				guests++
 			}
 		}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -15,6 +16,7 @@ import (
 	"hearsay/internal/core/send/outbox"
 	"hearsay/internal/core/wire"
 	"hearsay/lab/quantity"
+	"hearsay/lab/sim/internal/judge"
 )
 
 // Host is a machine with one peer, which may be started many times. Each run has an ID of its own.
@@ -34,11 +36,11 @@ type Host struct {
 	skew       time.Duration // what its clock had gained by skewAt
 	skewAt     int64         // when speed began
 
-	Name string
-	id   wire.ID
+	Name   string
+	id     wire.ID
+	origin wire.Origin // of this run's messages
 
 	options Options
-	started int64 // of this run
 	wakeAt  int64 // of the earliest evWake in the queue; 0 is none
 	ends    []end
 	dials   []*dial
@@ -50,6 +52,11 @@ type Host struct {
 	lookups int         // of the join list, while paused
 	links   []linked    // as the core's Up and Down have it
 	met     []wire.ID   // former neighbors, each once
+
+	deliveries   journal.Reader  // reads what the peer delivers, for the judge
+	valueReaders []*valueReader  // of this run; nil unless values are judged
+	chatReader   *journal.Reader // of transient messages, for the judge; nil unless they are judged
+	subscribed   bool            // a Reader has subscribed during this run
 
 	laneReader *journal.Reader // of transient messages, for those that watch; nil until there are any
 	attendance *attendance     // nil without presence
@@ -70,7 +77,7 @@ type Host struct {
 
 	storage   hostStorage
 	publisher hostPublisher
-	judge     hostJudge
+	judge     *judge.Host
 }
 
 // Options are what one peer differs in from the others.
@@ -95,10 +102,9 @@ type end struct {
 
 // linked is a link that the core has told us of.
 type linked struct {
-	conn  wire.Conn
-	id    wire.ID
-	out   bool
-	since time.Duration
+	conn wire.Conn
+	id   wire.ID
+	out  bool
 }
 
 // ID is the peer's, of its present run.
@@ -131,11 +137,14 @@ func (h *Host) Degree() (out, in int) {
 	return out, in
 }
 
-func (w *World) nameOf(id wire.ID) string {
-	if h := w.byID[id]; h != nil {
-		return h.Name
-	}
-	return id.Short()
+// LinkedTo reports whether the host's peer has a link to another's.
+func (h *Host) LinkedTo(far *Host) bool {
+	return slices.ContainsFunc(h.links, func(l linked) bool { return l.id == far.id })
+}
+
+// slots are how many links a peer opens and serves.
+func (w *World) slots(h *Host) (links, serve int) {
+	return cmp.Or(h.options.Links, w.cfg.Links), cmp.Or(h.options.Serve, w.cfg.Serve)
 }
 
 func addrOf(number int) netip.AddrPort {
@@ -162,13 +171,10 @@ func (w *World) Add(o Options) *Host {
 	h.site = h
 	h.storage.host = h
 	h.publisher.host = h
-	h.judge = newHostJudge(h)
 	if o.Data {
 		h.addDisk()
 	}
-	if h.judge.keepsLess() {
-		w.judge.lesser = append(w.judge.lesser, h)
-	}
+	h.introduce()
 	w.hosts, w.ignores = append(w.hosts, h), append(w.ignores, 0)
 	return h
 }
@@ -200,16 +206,13 @@ func (h *Host) Start() {
 	h.run++
 	h.alive, h.paused, h.gone, h.down = true, false, false, false
 	h.wakeAt = 0
-	h.ends, h.dials, h.slow, h.links, h.met, h.judge.heard = nil, nil, nil, nil, nil, nil
+	h.ends, h.dials, h.slow, h.links, h.met = nil, nil, nil, nil, nil
 	h.wet, h.backlog, h.inbox, h.answers, h.lookups = nil, nil, nil, nil, 0
-	h.started, h.judge.linkedUntil = w.now, -1
-	h.judge.subscribed = false
-	w.judge.guesses.noteStart(h)
+	h.subscribed = false
 	h.skew += h.clockError - h.startError
 	h.startError = h.clockError
 	rng := rand.New(rand.NewPCG(w.cfg.Seed+uint64(h.run)<<32, uint64(h.Number)))
 	h.id = wire.NewID(rng)
-	w.byID[h.id] = h
 	c := mesh.Config{
 		ID: h.id, Epoch: uint64(h.run), Name: h.Name, Port: h.Addr().Port(),
 		Join:   w.cfg.Join || h.options.Join != nil,
@@ -222,18 +225,15 @@ func (h *Host) Start() {
 	if h.outgrowsMemory() {
 		c.DiskBytes = int64(h.retainBytes())
 	}
-	if w.judge.notesArrivals {
-		h.judge.arrivals = map[sentMessage]time.Duration{}
-		h.judge.toldBy = map[wire.Conn]bool{}
-	}
 	c.Links, c.Serve = w.slots(h)
 	if w.cfg.Sampled {
 		c.Clock = fmt.Sprint(h.skew, h.speed)
 		c.Sample = func(wire.Context, wire.TraceID) bool { return true }
 	}
-	earlier := h.judge.origin
-	h.judge.origin = w.Ledger.begin(h)
-	h.reuseEpoch(&c, earlier)
+	h.reuseEpoch(&c)
+	h.origin = wire.NewOrigin(c.ID, c.Epoch)
+	h.judge.NoteStart(judge.Start{Name: h.Name, Origin: h.origin, ClockError: h.clockError, HasRoster: h.keepsRoster()}, peerAnswers{h})
+	w.Ledger.copyRun(h)
 	h.mesh = mesh.New(c, h.local(), rng)
 	if h.needsRoomForGroup() {
 		h.mesh.Log().ValueTable().SetLimits(leastBytes, 0)
@@ -244,23 +244,22 @@ func (h *Host) Start() {
 	if w.cfg.Limits > 0 {
 		h.mesh.ShrinkLimits(w.cfg.Limits)
 	}
-	h.judge.reader = h.mesh.Log().Tail(false)
-	h.judge.reader.Raw()
-	h.judge.values.valueReaders = nil
-	h.judge.transient.chatReader = nil
+	h.deliveries = h.mesh.Log().Tail(false)
+	h.deliveries.Raw()
+	h.valueReaders = nil
+	h.chatReader = nil
 	h.laneReader = nil
 	h.startPresence()
-	if w.judge.crew != nil {
-		w.judge.crew.reach.watch()
+	if w.hasGroup {
+		w.watchReach()
 	}
-	keys := outbox.NewKeys(w.Ledger.seed)
+	keys := outbox.NewKeys(w.keySeed)
 	if h.disk != nil {
 		h.storage.restore(&keys)
 	}
 	h.publisher.openOutbox(keys)
 	h.startRoster()
 	h.startBundler()
-	w.judge.disks.notePower(h)
 	w.note(h, "start")
 	h.perform()
 	h.publisher.retryOrders()
@@ -272,18 +271,18 @@ func (h *Host) free() {
 	h.publisher.out = nil
 	h.roster = nil
 	h.bundler = nil
-	h.judge.reader = journal.Reader{}
+	h.judge.NoteFreed()
+	h.deliveries = journal.Reader{}
 	h.laneReader = nil
 }
 
-// readMessages hands the ledger what the peer has delivered.
-func (j *hostJudge) readMessages() {
-	h := j.host
+// readMessages hands the judge what the peer has delivered.
+func (h *Host) readMessages() {
 	w := h.w
-	read := h.mesh.Log().Read(&j.reader, w.read[:0], math.MaxInt)
+	read := h.mesh.Log().Read(&h.deliveries, w.read[:0], math.MaxInt)
 	w.read = nil // a watcher may have a peer publish
 	for i := range read {
-		w.judge.deliver(h, &read[i])
+		h.reportDelivery(&read[i])
 	}
 	w.read = read
 }
@@ -327,13 +326,11 @@ func (h *Host) performOverlay(o *overlay.Effect) {
 	case overlay.Hangup:
 		h.end(o.Conn, wire.ReasonEOF)
 	case overlay.Up:
-		h.links = append(h.links, linked{o.Conn, o.Link.ID, o.Link.Out, h.w.Now()})
-		h.judge.linksChanged = true
-		h.w.judge.disks.noteLink()
+		h.links = append(h.links, linked{o.Conn, o.Link.ID, o.Link.Out})
+		h.judge.NoteLinkUp(o.Conn, o.Link.ID, o.Link.Out)
 	case overlay.Down:
 		h.links = slices.DeleteFunc(h.links, func(l linked) bool { return l.conn == o.Conn })
-		h.judge.linksChanged = true
-		h.judge.linkedUntil = h.w.Now()
+		h.judge.NoteLinkDown(o.Conn)
 		if o.Link.Out && h.local().Sub(o.Link.Since) >= time.Second && !h.Met(o.Link.ID) {
 			h.met = append(h.met, o.Link.ID)
 		}
@@ -416,13 +413,13 @@ func (h *Host) receive(p *pipe, b []byte) {
 	before, now := h.mesh.Received(), h.local()
 	used, err := h.mesh.Receive(now, p.toConn, b, now)
 	if err != nil {
-		w.judge.violate("frame", fmt.Sprintf("%s got from %s what it cannot read: %v", h.Name, p.from.Name, err))
+		w.violate("frame", fmt.Sprintf("%s got from %s what it cannot read: %v", h.Name, p.from.Name, err))
 		return
 	}
-	if len(w.readers) > 0 || w.judge.notesArrivals {
-		w.judge.overhear(p, b[:used])
+	p.countTraffic(h.judge.NoteFrames(&p.stream, p.toConn, b[:used]))
+	for _, r := range h.valueReaders {
+		r.judge.NoteServer(p.from.judge, h.mesh.ValueStats().Received)
 	}
-	h.judge.values.noteServer(p.from)
 	got := h.mesh.Received()
 	w.Counts.Events += got.Frames - before.Frames
 	w.Counts.Frames += got.Frames - before.Frames

@@ -11,6 +11,7 @@ import (
 	"hearsay/internal/core/send/outbox"
 	"hearsay/internal/core/wire"
 	"hearsay/lab/quantity"
+	"hearsay/lab/sim/internal/judge"
 )
 
 // A simulated host sends through the real outbox (the queue of messages to publish), as package node does. The checkers
@@ -197,24 +198,24 @@ func (o *outgoing) note(lane outbox.Lane, seq uint64, body []byte, refusal error
 	origin := o.Self()
 	if lane == outbox.Transient {
 		origin = o.TransientSelf()
-		h.judge.transient.noteChat(chat{m.at, m.TTL, string(m.Text), m.Keep}, len(body))
+		h.judge.NoteTransientPublished(origin, &m.Post, m.at, len(body))
 	} else {
 		h.publisher.notePublished(m.Key)
-		h.w.Ledger.publish(h.w, h, seq, m)
+		h.reportPublished(seq, m)
 	}
-	h.w.judge.bundles.notePublished(m.Topic, m.Text)
-	if m.Keep && !isRecordOfMachine(m.Topic) && !isBundle(m.Topic) {
+	h.w.judge.NoteBundle(m.Topic, m.Text)
+	if m.Keep && judge.IsProgramTopic(m.Topic) {
 		head, _ := wire.ParseHead(body[:wire.NewSealer(origin).HeadLen(body, seq)])
-		h.w.judge.noteWrite(h, &head, origin, seq, m.Text, m.at)
+		h.judge.NoteWrite(&head, origin, seq, m.Text, m.at)
 	}
 	return nil
 }
 
-// noteUnpublished is called when a peer ends. It records the messages still in the outbox as published. The disk may
+// reportUnpublished is called when a peer ends. It records the messages still in the outbox as published. The disk may
 // already have saved them, and the peer then sends them after its restart.
-func (j *hostJudge) noteUnpublished() {
-	h := j.host
-	queued := h.publisher.out.queued[outbox.Events]
+func (pub *hostPublisher) reportUnpublished() {
+	h := pub.host
+	queued := pub.out.queued[outbox.Events]
 	if h.disk == nil || len(queued) == 0 {
 		return
 	}
@@ -224,7 +225,7 @@ func (j *hostJudge) noteUnpublished() {
 		return
 	}
 	for i, m := range queued {
-		h.w.Ledger.publish(h.w, h, h.mesh.Next()+uint64(i), &m)
+		h.reportPublished(h.mesh.Next()+uint64(i), &m)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
+	"hearsay/lab/sim/internal/judge"
 )
 
 // pipe is one direction of a connection, and what is under way in it. Bytes never overtake one another.
@@ -27,13 +28,12 @@ type pipe struct {
 	full     bool  // the writer was told to wait
 	dead     bool  // nothing comes out of it any more
 	slow     bool  // it is in the World's list
-	inLane   bool  // its frames are those of transient messages; known only where there are readers
 	inLine   bool  // it waits for its turn on a narrow line
 	joinedAt int64 // since when
 	carried  int   // bytes that have crossed that line, and are not read yet
 	busy     bool  // its last read was large
 	partial  []byte
-	names    map[int]wire.Origin // by the numbers that its writer gave them; kept only where there are readers
+	stream   judge.Stream // what the judge remembers of its frames
 }
 
 // segment is what one write handed over: a frame, a piece of one, or an end.
@@ -207,9 +207,9 @@ func (p *pipe) arrive(w *World) {
 			break
 		}
 		w.Counts.Bytes += uint64(len(s.frame))
-		h.judge.longestTransit = max(h.judge.longestTransit, time.Duration(w.now-s.sent))
+		h.judge.NoteTransit(time.Duration(w.now - s.sent))
 		h.receive(p, s.frame)
-		if w.judge.failure != nil {
+		if w.failure != nil {
 			return
 		}
 	}

@@ -3,7 +3,6 @@ package sim
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"time"
 
@@ -69,25 +68,18 @@ func (h *Host) HasDisk() bool { return h.disk != nil }
 func (h *Host) addDisk() {
 	h.disk = &disk{rng: rand.New(rand.NewPCG(h.w.cfg.Seed, 0x6469736b<<32|uint64(h.Number)))}
 	h.disk.ordered = h.w.cfg.Seed%3 > 0 // All hosts of one World have the same file system.
-	h.w.judge.disks.power.disks++
+	h.w.hasDisks = true
 }
 
 // reuseEpoch implements ReuseEpoch, a deliberate bug that tests enable to prove that the checker finds it. The
 // restarted peer keeps its previous publisher identity instead of getting a new one.
-func (h *Host) reuseEpoch(c *mesh.Config, earlier int) {
+func (h *Host) reuseEpoch(c *mesh.Config) {
 	if !planted.On(planted.ReuseEpoch) || h.disk == nil || h.run == 1 {
 		return
 	}
-	l := &h.w.Ledger
-	last, life := l.runs[earlier], l.runs[h.judge.origin]
-	h.id = last.Origin.ID()
+	h.id = h.origin.ID()
 	c.ID = h.id
 	c.Epoch = 1
-	life.Origin = last.Origin
-	life.speaker = last.speaker
-	if life.speaker >= 0 {
-		l.Speakers[life.speaker].Life = life
-	}
 }
 
 // restore loads the log of a starting peer from its disk.
@@ -108,7 +100,7 @@ func (st *hostStorage) restore(keys *outbox.Keys) {
 		files.SyncEvery(saver, h.w.cfg.SyncEvery)
 	}
 	contents := saver.Found()
-	if _, missing := contents.Damage(); missing > 0 && !h.judge.disk.erased {
+	if _, missing := contents.Damage(); missing > 0 && !h.disk.erased {
 		panic(fmt.Sprintf("%s misses %d segments, and none was erased", h.Name, missing))
 	}
 	saved.Damaged = contents.NewDamage
@@ -116,19 +108,12 @@ func (st *hostStorage) restore(keys *outbox.Keys) {
 	st.restored = h.mesh.Restore(h.local(), &saved)
 	st.saving = &saving{saver: saver, values: values, acks: outbox.NewAcks(h.memory()), pager: files.NewPager(h.disk, h.disk.indexes)}
 	if h.options.History {
-		h.judge.reader = h.mesh.Log().History(false)
+		h.deliveries = h.mesh.Log().History(false)
 	} else {
-		h.judge.reader = h.mesh.Log().Tail(false)
+		h.deliveries = h.mesh.Log().Tail(false)
 	}
-	h.judge.reader.Raw()
-	own := h.judge.disk.onDisk()
-	h.judge.disk.noteStored(own)
-	h.judge.disk.noteReturn(own)
-	if h.run > 1 {
-		h.judge.disk.noteComeback(own)
-	}
-	maps.DeleteFunc(own, func(m sentMessage, _ bool) bool { return h.w.Ledger.Speakers[m.speaker].Host != h })
-	h.judge.disk.judgeRestore(own)
+	h.deliveries.Raw()
+	h.judge.NoteRestored()
 }
 
 // Restored returns what the peer's current run has found on its disk.
@@ -182,7 +167,7 @@ func (st *hostStorage) feed() (fed bool) {
 		s.saver.Add(records)
 		fed = true
 	}
-	h.judge.disk.reportSynced()
+	st.reportSynced()
 	return fed
 }
 
@@ -191,19 +176,20 @@ func (st *hostStorage) feed() (fed bool) {
 func (st *hostStorage) stepSaver(sync bool) {
 	s := st.saving
 	s.acks.Settle(s.saver, st.boundedStep(sync))
-	st.host.judge.disk.reportSynced()
+	st.reportSynced()
 	st.host.publisher.callBack()
 }
 
 // reportSynced marks in the ledger each published message that the peer would now acknowledge as synced.
-func (j *hostDiskJudge) reportSynced() {
-	h := j.host
-	s := h.storage.saving
+func (st *hostStorage) reportSynced() {
+	h := st.host
+	s := st.saving
 	for s.reported < min(s.acks.Synced(), h.mesh.Published()) {
 		s.reported++
 		if s.acks.Acknowledged(s.reported) {
 			later := h.mesh.Published() - s.reported
-			j.acknowledge(h.mesh.Next() - 1 - later)
+			h.judge.NoteAcknowledged(h.mesh.Next() - 1 - later)
+			h.w.Ledger.copyCounters()
 		}
 	}
 }
@@ -244,15 +230,6 @@ func (st *hostStorage) step() {
 	st.save()
 }
 
-// acknowledge records that the outbox considers a message saved.
-func (j *hostDiskJudge) acknowledge(seq uint64) {
-	l := &j.host.w.Ledger
-	if k := l.runs[j.host.judge.origin].speaker; k >= 0 && seq <= uint64(len(l.Speakers[k].Messages)) {
-		l.Speakers[k].Messages[seq-1].Acknowledged = true
-		l.Acknowledged++
-	}
-}
-
 // saveAll syncs all data of a peer that shuts down gracefully. It does not wait for a stalled disk.
 func (st *hostStorage) saveAll() {
 	if st.host.disk != nil && st.host.disk.stalled {
@@ -276,7 +253,7 @@ func (w *World) Blackout(hosts ...*Host) {
 	}
 	for _, h := range hosts { // Record each peer's end while all peers still have their links.
 		h.Unsubscribe()
-		h.judge.disk.noteEnd()
+		h.judge.NoteEnding()
 	}
 	for _, h := range hosts {
 		for _, x := range h.beside {
@@ -289,16 +266,23 @@ func (w *World) Blackout(hosts ...*Host) {
 // FlipBits inverts count random bits on the host's disk, if it has one.
 func (h *Host) FlipBits(count int) {
 	for i := 0; h.disk != nil && i < count; i++ {
-		h.judge.disk.damage(h.disk.flip)
+		h.damage(h.disk.flip)
 	}
 }
 
 // EraseSegment deletes a random file from the host's disk, if it has one.
 func (h *Host) EraseSegment() {
 	if h.disk != nil {
-		h.judge.disk.damage(h.disk.erase)
-		h.judge.disk.erased = true
+		h.damage(h.disk.erase)
+		h.disk.erased = true
 	}
+}
+
+// damage applies a fault to the host's disk.
+func (h *Host) damage(fault func()) {
+	before := h.disk.messages()
+	fault()
+	h.judge.NoteDamage(before)
 }
 
 // FillDisk limits the free space on the host's disk to room, if the host has a disk.
@@ -306,7 +290,7 @@ func (h *Host) FillDisk(room quantity.Bytes) {
 	if h.disk != nil {
 		h.disk.limited = true
 		h.disk.room = int(min(room, 1<<30))
-		h.judge.disk.noteOutage()
+		h.reportOutage()
 	}
 }
 
@@ -314,6 +298,6 @@ func (h *Host) FillDisk(room quantity.Bytes) {
 func (h *Host) FreeDisk() {
 	if h.disk != nil {
 		h.disk.limited = false
-		h.judge.disk.noteOutage()
+		h.reportOutage()
 	}
 }

@@ -200,7 +200,7 @@ func TestAPublishersRunsAreReadInOrder(t *testing.T) {
 		for _, s := range readers {
 			wantRead(t, s, 30, 0, 0)
 			for i := 1; i < len(s.taken); i++ {
-				if s.taken[i-1].Published.Sub(s.taken[i].Published) > clockSlack/10 {
+				if s.taken[i-1].Published.Sub(s.taken[i].Published) > 300*time.Millisecond {
 					t.Errorf("%v late, the reader gets %s before %s", late, s.taken[i-1].ID(), s.taken[i].ID())
 				}
 			}

@@ -80,7 +80,7 @@ func (st *hostStorage) saveAllValues() {
 // ValueWork counts the work that values have caused so far: anti-entropy rounds, and copies of values in the log.
 func (w *World) ValueWork() (work uint64) {
 	for _, h := range w.hosts {
-		if !h.judge.values.holdsValues() {
+		if !h.judge.HoldsValues() {
 			continue
 		}
 		stats := h.mesh.ValueStats()

@@ -1,79 +1,57 @@
 package sim
 
 import (
-	"bytes"
 	"fmt"
 	"math"
-	"slices"
 	"time"
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/member/presence"
-	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/send/outbox"
 	"hearsay/internal/core/wire"
 )
 
-// This file simulates and judges presence: programs announce names, and other programs watch those names.
+// This file simulates presence: programs announce names, and other programs watch those names.
 
 // PresenceWithin is how soon after the last fault each peer must list exactly the tokens of the peers that it can
 // reach.
 const PresenceWithin = 15 * time.Second
-
-// tokenID identifies a token, which is one announcement of a name.
-type tokenID struct {
-	origin wire.Origin
-	serial uint64
-}
-
-// heldToken is the judge's record of a token's real state.
-type heldToken struct {
-	id       tokenID
-	name     string
-	data     []byte
-	host     *Host
-	run      uint32
-	released bool
-}
 
 // attendance holds the presence state of one run of a peer, and the state of the program that may watch presence there.
 type attendance struct {
 	*presence.State
 	reader  *journal.Reader // It is nil until the lane for transient messages opens.
 	linked  bool
-	held    []*heldToken // The tokens that this peer holds, oldest first.
-	hasHeld bool
+	held    []uint64 // The serial numbers of the tokens that this peer holds, oldest first.
 	watched bool
-	listed  map[tokenID]bool // The tokens that are present according to the reported changes.
-	wakeAt  int64            // The time of the earliest presence timer, or 0 if there is none.
+	wakeAt  int64 // The time of the earliest presence timer, or 0 if there is none.
 }
 
 // JudgePresence enables presence at every upgraded peer that starts from now on. At peers with an odd number, a program
 // watches presence.
-func (w *World) JudgePresence() { w.judge.tokens = map[tokenID]*heldToken{} }
+func (w *World) JudgePresence() { w.hasPresence = true }
 
 func (h *Host) startPresence() {
 	h.attendance = nil
-	if h.w.judge.tokens == nil && h.w.judge.crew == nil || h.options.Older || h.sender != nil {
+	if !h.w.hasPresence && !h.w.hasGroup || h.options.Older || h.sender != nil {
 		return
 	}
 	h.attend()
-	if h.Number%2 == 1 && h.w.judge.tokens != nil {
+	if h.Number%2 == 1 && h.w.hasPresence {
 		h.beginWatch()
 	}
 }
 
 func (h *Host) attend() {
-	h.attendance = &attendance{State: presence.New(h.mesh.TransientSelf(), h.Name, h.local()), listed: map[tokenID]bool{}}
+	h.attendance = &attendance{State: presence.New(h.mesh.TransientSelf(), h.Name, h.local())}
+	h.judge.NotePresence()
 }
 
 func (h *Host) beginWatch() {
 	a := h.attendance
 	a.watched = true
 	a.Want(h.local(), true)
-	for _, t := range a.Tokens() {
-		a.listed[tokenID{t.Origin, t.Serial}] = true
-	}
+	h.judge.NoteWatching(a.Tokens())
 }
 
 // WatchPresence starts a program that watches presence at every running peer that has no such program yet.
@@ -98,11 +76,9 @@ func (h *Host) Announce(name string, data []byte) error {
 	if err != nil {
 		return err
 	}
-	t := &heldToken{id: tokenID{h.mesh.TransientSelf(), serial}, name: name, data: data, host: h, run: h.run}
-	h.w.judge.tokens[t.id] = t
+	h.judge.NoteAnnounced(h.mesh.TransientSelf(), serial, name, data)
 	h.w.Counts.Events++
-	a.held = append(a.held, t)
-	a.hasHeld = true
+	a.held = append(a.held, serial)
 	h.perform()
 	return nil
 }
@@ -114,9 +90,9 @@ func (h *Host) Release(count int) {
 	}
 	a := h.attendance
 	count = min(count, len(a.held))
-	for _, t := range a.held[:count] {
-		t.released = true
-		a.Release(t.id.serial)
+	h.judge.NoteReleased(count)
+	for _, serial := range a.held[:count] {
+		a.Release(serial)
 	}
 	a.held = a.held[count:]
 	h.perform()
@@ -142,14 +118,12 @@ func (h *Host) tendPresence() (published bool) {
 		}
 		h.publisher.out.expect(post)
 		published = h.publisher.publishQueued() || published
-		if !a.hasHeld && !a.watched {
-			h.w.judge.violateAt(h, nil, 0, "idle", fmt.Sprintf("%s has never held a presence name and has no presence reader, but published %.20q", h.Name, m.Text))
-		}
+		h.judge.NotePresenceMessage(m.Text)
 		return true
 	})
 	changes := a.Changes()
 	for i := 0; a.watched && i < len(changes); i++ {
-		h.judge.judgeChange(&changes[i])
+		h.judge.NotePresenceChange(&changes[i])
 	}
 	if h.workplace != nil {
 		h.workplace.See(changes)
@@ -189,86 +163,4 @@ func (h *Host) armPresence() {
 			h.perform()
 		}
 	})
-}
-
-// judgeChange checks one presence change. The token must match its announcement, arrivals and departures must
-// alternate, and a reported release must have happened.
-func (j *hostJudge) judgeChange(c *mesh.TokenChange) {
-	h := j.host
-	id := tokenID{c.Origin, c.Serial}
-	t := h.w.judge.tokens[id]
-	listed := h.attendance.listed
-	arrives := c.Kind == "arrived"
-	var wrong string
-	switch {
-	case t == nil || t.name != c.Name || !bytes.Equal(t.data, c.Data) || t.host.Name != c.PeerName:
-		wrong = "that does not match what any program announced"
-	case arrives == listed[id]:
-		wrong = "arrivals and departures must alternate"
-	case c.Kind == "released" && !t.released:
-		wrong = "its program never released it"
-	}
-	if wrong != "" {
-		h.w.judge.violateAt(h, nil, 0, "presence", fmt.Sprintf("%s shows %q of %s as %s, but %s", h.Name, c.Name, c.PeerName, c.Kind, wrong))
-	}
-	listed[id] = true
-	if !arrives {
-		delete(listed, id)
-	}
-}
-
-// Mislisted returns a violation while a peer that watches presence has a wrong list of tokens (announced names). The
-// list must have the tokens of all peers that are reachable without passing a peer of an older release. It must not
-// have a released token, or a token of a dead or unreachable peer. The tokens of peers that cannot be dialled are
-// optional.
-func (w *World) Mislisted() *Violation {
-	for _, h := range w.hosts {
-		if !h.attends() || !h.attendance.watched || h.firewalled {
-			continue
-		}
-		if wrong := h.judge.mislisted(); wrong != "" {
-			return &Violation{Rule: "presence", Host: h, What: h.Name + " " + wrong}
-		}
-	}
-	return nil
-}
-
-func (j *hostJudge) mislisted() string {
-	h := j.host
-	listed := h.attendance.listed
-	for _, holder := range h.w.judge.transient.upgradedReach(h) {
-		if !holder.attends() {
-			continue
-		}
-		for _, t := range holder.attendance.held {
-			if !listed[t.id] {
-				return fmt.Sprintf("does not list %q of %s", t.name, holder.Name)
-			}
-		}
-	}
-	reach := j.attendingReach()
-	tokens := h.attendance.Tokens()
-	for _, shown := range tokens {
-		t := h.w.judge.tokens[tokenID{shown.Origin, shown.Serial}]
-		if t == nil || t.released || t.run != t.host.run || !slices.Contains(reach, t.host) || !listed[t.id] {
-			return fmt.Sprintf("still lists %q of %s", shown.Name, shown.PeerName)
-		}
-	}
-	if len(tokens) != len(listed) {
-		return fmt.Sprintf("lists %d names, but the arrivals and departures that it reported add up to %d", len(tokens), len(listed))
-	}
-	return ""
-}
-
-// attendingReach lists this host, and the peers with presence that it can reach through peers with presence.
-func (j *hostJudge) attendingReach() []*Host {
-	reach := []*Host{j.host}
-	for i := 0; i < len(reach); i++ {
-		for _, l := range reach[i].links {
-			if far := j.host.w.byID[l.id]; far.id == l.id && far.attends() && !slices.Contains(reach, far) {
-				reach = append(reach, far)
-			}
-		}
-	}
-	return reach
 }

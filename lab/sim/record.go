@@ -1,8 +1,9 @@
 package sim
 
 import (
-	"hearsay/internal/core/log/journal"
 	"time"
+
+	"hearsay/internal/core/log/journal"
 )
 
 // Recording is what pictures of a run are drawn from.
@@ -73,14 +74,10 @@ func (x *Recording) begin(r *Run) {
 // heard takes in a delivery, if it is of a steady message.
 func (x *Recording) heard(r *Run, d *journal.Message) {
 	l, s := &r.World.Ledger, &r.steady
-	if r.Times.Said >= 0 || r.speaker == nil || d.Seq <= uint64(s.first) {
+	if r.Times.Said >= 0 || r.speaker == nil || d.Seq <= uint64(s.first) || d.Origin != s.origin {
 		return
 	}
-	life := l.runs[s.life]
-	if life.speaker < 0 || life.Origin != d.Origin {
-		return
-	}
-	x.Steady = append(x.Steady, r.World.Now()-l.Speakers[life.speaker].Messages[d.Seq-1].At)
+	x.Steady = append(x.Steady, r.World.Now()-l.speakerOf(s.origin).Messages[d.Seq-1].At)
 	x.Hops = tally(x.Hops, d.Hops)
 }
 
@@ -91,7 +88,7 @@ func (x *Recording) mend(r *Run) {
 	var sample func()
 	sample = func() {
 		s := MendSample{After: w.Now() - ended, Living: w.living()}
-		s.Parts, s.Largest = w.judge.links.parts()
+		s.Parts, s.Largest = w.judge.Parts()
 		x.Mend = append(x.Mend, s)
 		if next := max(mendFirst, time.Duration(float64(s.After)*(mendGrowth-1))); r.Times.Healed < 0 && s.After < mendMost {
 			w.After(next, sample)

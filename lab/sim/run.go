@@ -244,7 +244,7 @@ func (r *Run) through(most time.Duration) bool {
 	if !r.wait(most, w.Undelivered) {
 		return false
 	}
-	if w.Ledger.unsettled() > w.cfg.RetainBytes {
+	if w.judge.Ledger.Unsettled() > w.cfg.RetainBytes {
 		copies, since := w.Counts.Copies, w.Now()
 		r.wait(most, func() *Violation {
 			if w.Counts.Copies != copies {
@@ -252,7 +252,7 @@ func (r *Run) through(most time.Duration) bool {
 			}
 			return unless(w.Now()-since >= stillFor || w.GivenUp() <= r.gone)
 		})
-		if r.Stopped || w.judge.failure != nil {
+		if r.Stopped || w.failure != nil {
 			return false
 		}
 		r.gone = w.GivenUp()
@@ -264,7 +264,7 @@ func (r *Run) through(most time.Duration) bool {
 // settle notes that all messages so far have arrived, if so. It is called before there are more than peers keep.
 func (r *Run) settle() {
 	w := r.World
-	if n := w.Ledger.unsettled(); n < w.cfg.RetainBytes/2 || n > w.cfg.RetainBytes {
+	if n := w.judge.Ledger.Unsettled(); n < w.cfg.RetainBytes/2 || n > w.cfg.RetainBytes {
 		return
 	}
 	if n, _ := w.Missing(0); n == 0 {

@@ -284,7 +284,7 @@ func TestSiphonersAreNotWaitedFor(t *testing.T) {
 	r := do(t, p)
 	late := false
 	for _, h := range r.World.hosts[p.Peers:] {
-		late = late || len(h.judge.heard) > 0
+		late = late || h.Status().Tree.Delivered > 0
 	}
 	slowest := time.Duration(-1) // before the fault
 	for _, m := range r.steady.messages(r) {

@@ -35,7 +35,7 @@ func (st *hostStorage) bounded(step func() error) (err error) {
 		h.disk.stepping = false
 		h.disk.appends = 0
 		if ranAway && recover() != nil {
-			h.w.judge.violate("hang", fmt.Sprintf("one step of the saver of %s has made over %d writes", h.Name, maxAppends))
+			h.w.violate("hang", fmt.Sprintf("one step of the saver of %s has made over %d writes", h.Name, maxAppends))
 			err = errRunaway
 		}
 	}()

@@ -70,7 +70,7 @@ func (r *Run) beginSpread(from *Host) {
 	s.pace(p, &s.transient, s.sendTransient)
 }
 
-func (s *spread) isDue(h *Host) bool { return h != s.from && h.judge.values.holdsValues() }
+func (s *spread) isDue(h *Host) bool { return h != s.from && h.judge.HoldsValues() }
 
 // pace publishes the next message of a series, and schedules the following one.
 func (s *spread) pace(p *Plan, of *series, publish func(text []byte) error) {
@@ -186,7 +186,7 @@ func (r *Run) endSpread(values, transient *Spread) (at time.Duration, ok bool) {
 	w.spread = nil
 	*values = s.figures(&s.values)
 	*transient = s.figures(&s.transient)
-	if r.Stopped || w.judge.failure != nil || !r.through(saidWithin) {
+	if r.Stopped || w.failure != nil || !r.through(saidWithin) {
 		return -1, false
 	}
 	return w.Now(), true

@@ -45,12 +45,12 @@ func TestValuesAndTransientMessagesReachAllPeers(t *testing.T) {
 		}
 		// The tables themselves say the same: the survivor's values have replaced the first ones.
 		for _, h := range r.World.hosts {
-			if !h.judge.values.holdsValues() {
+			if !h.judge.HoldsValues() {
 				continue
 			}
 			values := h.Values()
 			for _, v := range values {
-				if published := h.w.Ledger.Speakers[h.w.Ledger.byName[v.Origin]].Messages[v.Seq-1].At; published < r.Times.Ended {
+				if published := h.w.Ledger.speakerOf(v.Origin).Messages[v.Seq-1].At; published < r.Times.Ended {
 					t.Errorf("%s: %s still has the value of %s from before the fault", name, h.Name, v.Topic)
 				}
 			}

@@ -12,9 +12,9 @@ import (
 
 // steady is messages of one peer at an even pace. The first of them let the tree form, and are not counted.
 type steady struct {
-	life   int // of the speaker, in the ledger
-	first  int // the place of the first that counts among all of that life's messages
-	count  int // those that count
+	origin wire.Origin // of the speaker's run
+	first  int         // the place of the first that counts among all of that run's messages
+	count  int         // those that count
 	copies uint64
 }
 
@@ -29,7 +29,7 @@ func (s *steady) speak(r *Run, h *Host, n, warm int) bool {
 		return false
 	}
 	copies := w.Counts.Copies
-	s.life, s.first = h.judge.origin, int(h.mesh.Next())-1
+	s.origin, s.first = h.origin, int(h.mesh.Next())-1
 	if !r.talk(h, warm, n) {
 		return false
 	}
@@ -55,8 +55,7 @@ func (s *steady) messages(r *Run) []Message {
 	if s.count == 0 {
 		return nil
 	}
-	l := &r.World.Ledger
-	return l.Speakers[l.runs[s.life].speaker].Messages[s.first : s.first+s.count]
+	return r.World.Ledger.speakerOf(s.origin).Messages[s.first : s.first+s.count]
 }
 
 // First is how the first message after a fault fared: by a survivor, published at the instant at which the

@@ -5,8 +5,24 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/core/wire"
 	"hearsay/internal/nightly"
 )
+
+type delivery struct {
+	at     *Host
+	origin wire.Origin
+	seq    uint64
+}
+
+// deliveries records which peer has delivered which message.
+type deliveries map[delivery]bool
+
+func (d deliveries) Observe(_ *World, h *Host, o *Observation) {
+	if m := o.Delivery; m != nil {
+		d[delivery{h, m.Origin, m.Seq}] = true
+	}
+}
 
 // Nine peers of twelve stop within half a millisecond, in the middle of what all say. The others get everything that was
 // accepted.
@@ -19,13 +35,15 @@ func TestManyStopAtOnce(t *testing.T) {
 	}
 	for seed := range seeds {
 		w := New(Config{Seed: seed, Links: 1 + int(seed%3), Serve: 1 + int(seed%3)})
+		got := deliveries{}
+		w.Watch(got)
 		var hosts []*Host
 		for range 12 {
 			h := w.Add(Options{})
 			h.Start()
 			hosts = append(hosts, h)
 		}
-		if w.Until(time.Minute, 100*time.Millisecond, func() bool { n, _ := w.judge.links.parts(); return n == 1 }) < 0 {
+		if w.Until(time.Minute, 100*time.Millisecond, func() bool { n, _ := w.judge.Parts(); return n == 1 }) < 0 {
 			t.Fatalf("seed %d: not one mesh after a minute", seed)
 		}
 		for i := range 100 {
@@ -53,7 +71,7 @@ func TestManyStopAtOnce(t *testing.T) {
 					want--
 				}
 				for _, h := range hosts[:3] {
-					if h != s.Host && h.judge.heard[w.Ledger.byName[s.Origin]].has(uint64(i+1)) {
+					if h != s.Host && got[delivery{h, s.Origin, uint64(i + 1)}] {
 						want--
 					}
 				}

@@ -16,14 +16,11 @@ type Traffic struct {
 func (h *Host) Traffic() Traffic       { return h.downlink.traffic }
 func (h *Host) UplinkTraffic() Traffic { return h.uplink.traffic }
 
-func (p *pipe) countTraffic(size int, wasted bool) {
+func (p *pipe) countTraffic(size, wasted quantity.Bytes) {
 	for _, l := range []*line{&p.from.uplink, &p.to.downlink} {
-		if l.rate == 0 {
-			continue
-		}
-		l.traffic.Bytes += quantity.Bytes(size)
-		if wasted {
-			l.traffic.Wasted += quantity.Bytes(size)
+		if l.rate > 0 {
+			l.traffic.Bytes += size
+			l.traffic.Wasted += wasted
 		}
 	}
 }

@@ -30,7 +30,7 @@ func (x *whole) observe(h *Host, o *Observation) {
 }
 
 func (x *whole) look() {
-	why, inTheWay := x.w.judge.links.topology().Flaw()
+	why, inTheWay := x.w.judge.Topology().Flaw()
 	if x.inTheWay = inTheWay; why == "" {
 		x.at = x.w.Now()
 	}

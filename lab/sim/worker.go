@@ -7,26 +7,23 @@ import (
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/read/group"
+	"hearsay/lab/sim/internal/judge"
 )
 
 // pausedPoll is the interval at which a worker on a paused machine checks whether it may continue.
 const pausedPoll = 50 * time.Millisecond
 
 // Worker is a program that is a member of a consumer group. It processes one message (a job) at a time, and
-// acknowledges each. If its window is one, it counts its attempts, as `listen --exec` does. group_judge.go checks its
+// acknowledges each. If its window is one, it counts its attempts, as `listen --exec` does. The judge checks its
 // work.
 type Worker struct {
 	name    string
 	host    *Host
-	run     uint32
 	member  *group.Member
 	options group.Options
 	takes   time.Duration // The duration of each job.
 
 	nextTakes time.Duration // If it is positive, it replaces takes for the next job.
-
-	joined    time.Duration
-	stoppedAt time.Duration // When the worker's peer began a graceful stop, or 0.
 
 	jobs     []journal.Message // The jobs that are taken and not acknowledged.
 	busy     bool              // The worker is processing the first of jobs.
@@ -35,20 +32,23 @@ type Worker struct {
 	hung     bool
 	broken   bool // Every attempt of the worker fails.
 	ended    bool
+
+	judge *judge.Worker
 }
 
 // Hire starts a worker at a running peer. The worker joins the group of World.JudgeGroup, and needs the time takes for
 // each job. The options must name the judge's topic. They may add a second topic, which must be the same for all
 // workers.
 func (h *Host) Hire(options group.Options, takes time.Duration) (*Worker, error) {
-	k := &Worker{host: h, run: h.run, options: options, takes: takes, joined: h.w.Now()}
+	k := &Worker{host: h, options: options, takes: takes}
 	member, err := h.join(options, func() { k.after(0, k.look) })
 	if err != nil {
 		return nil, err
 	}
-	h.w.judge.crew.noteHired(k)
-	k.name = fmt.Sprint("worker-", h.w.judge.crew.hired)
+	h.w.workers++
+	k.name = fmt.Sprint("worker-", h.w.workers)
 	k.member = member
+	k.judge = h.judge.NewWorker(k.name, options, takes, member)
 	h.workplace.workers = append(h.workplace.workers, k)
 	k.tell("joins")
 	h.perform()
@@ -91,17 +91,19 @@ func (k *Worker) look() {
 	if state.Admitted && !k.admitted {
 		k.admitted = true
 		k.tell("is admitted")
-		h.w.judge.crew.noteAdmitted(k)
+		k.judge.NoteAdmitted()
 	}
 	if state.Err != nil {
 		k.tell("ends: %v", state.Err)
-		h.w.judge.crew.judgeEnd(k, state.Err)
+		k.judge.NoteDismissed(state.Err)
 		k.end()
 		return
 	}
 	if state.Ready && !k.busy && !k.quitting {
 		k.jobs = k.member.Take(h.local(), k.jobs)
-		h.w.judge.crew.noteTaken(k)
+		for _, job := range k.judge.NoteTaken(k.jobs) {
+			k.tell("takes %s", job)
+		}
 		k.begin()
 		h.perform()
 	}
@@ -114,7 +116,7 @@ func (k *Worker) begin() {
 		return
 	}
 	if k.options.Window == 1 {
-		k.host.w.judge.crew.judgeAttempt(k, k.member.Attempt(k.host.local()))
+		k.judge.NoteAttempt(&k.jobs[0], k.member.Attempt(k.host.local()))
 	}
 	slow := k.nextTakes
 	k.nextTakes = 0
@@ -123,7 +125,7 @@ func (k *Worker) begin() {
 		k.after(failsAfter, k.finish)
 	case slow > 0:
 		k.tell("begins a job of %v", slow)
-		k.host.w.judge.crew.troubledAt = k.host.w.Now()
+		k.judge.NoteTrouble()
 		k.plod(k.host.w.Now(), slow)
 	default:
 		k.after(k.takes, k.finish)
@@ -132,7 +134,8 @@ func (k *Worker) begin() {
 
 func (k *Worker) finish() {
 	if k.hung {
-		k.host.w.judge.crew.demandEnd(k)
+		later := k.judge.NoteStuck()
+		k.after(later.After, later.Check)
 		return
 	}
 	if k.member.Unconfirmed() == 0 { // The group has evicted the worker, which has not learned that yet.
@@ -142,7 +145,7 @@ func (k *Worker) finish() {
 		k.fail()
 		return
 	}
-	k.host.w.judge.crew.noteConfirmed(k)
+	k.judge.NoteConfirmed(&k.jobs[0])
 	k.member.Confirm(k.host.local(), 1)
 	k.jobs = k.jobs[1:]
 	if k.quitting {
@@ -157,6 +160,7 @@ func (k *Worker) finish() {
 // Quit makes the worker finish its current job and then leave the group.
 func (k *Worker) Quit() {
 	k.quitting = true
+	k.judge.NoteQuitting()
 	if !k.busy {
 		k.Kill()
 	}
@@ -174,14 +178,17 @@ func (k *Worker) Kill() {
 }
 
 // Hang makes the worker never finish its current job, or its next job if it is idle.
-func (k *Worker) Hang() { k.hung = true }
+func (k *Worker) Hang() {
+	k.hung = true
+	k.judge.NoteHung()
+}
 
 // State returns the state of the worker's group membership.
 func (k *Worker) State() group.State { return k.member.State() }
 
 func (k *Worker) end() {
 	k.ended = true
-	k.host.w.judge.crew.troubledAt = k.host.w.Now()
+	k.judge.NoteEnd()
 	place := k.host.workplace
 	place.workers = slices.DeleteFunc(place.workers, func(other *Worker) bool { return other == k })
 }

@@ -1,9 +1,6 @@
 package sim
 
-import (
-	"slices"
-	"time"
-)
+import "time"
 
 // This file simulates consumer group workers that have a slow job, and workers on which every job fails.
 
@@ -25,6 +22,7 @@ func (k *Worker) Prolong(takes time.Duration) { k.nextTakes = takes }
 // Break makes every job of the worker fail from now on, even after the worker has rejoined the group.
 func (k *Worker) Break() {
 	k.broken = true
+	k.judge.NoteBroken()
 	k.tell("is broken")
 }
 
@@ -32,7 +30,7 @@ func (k *Worker) Break() {
 // to finish.
 func (k *Worker) plod(began, left time.Duration) {
 	if k.hung || left <= 0 {
-		k.host.w.judge.crew.judgeBlocked(k, began)
+		k.judge.NoteSlowJob(began, k.jobs)
 		k.finish()
 		return
 	}
@@ -44,7 +42,7 @@ func (k *Worker) plod(began, left time.Duration) {
 // that the other member gets the job. Otherwise the worker retries the job.
 func (k *Worker) fail() {
 	h := k.host
-	h.w.judge.crew.troubledAt = h.w.Now()
+	k.judge.NoteTrouble()
 	k.member.NoteError("the job has failed")
 	k.member.Alive(h.local())
 	switch {
@@ -61,19 +59,4 @@ func (k *Worker) fail() {
 			next.Break()
 		}
 	}
-}
-
-// isQuick reports whether the worker is a healthy member of the group and needs at most 20 ms for a job.
-func (k *Worker) isQuick() bool {
-	return k.admitted && !k.hung && !k.broken && !k.quitting && k.takes <= 20*time.Millisecond
-}
-
-// allWorkers lists the running workers of all peers.
-func (w *World) allWorkers() (all []*Worker) {
-	for _, h := range w.hosts {
-		if h.workplace != nil {
-			all = slices.Concat(all, h.workplace.workers)
-		}
-	}
-	return all
 }

@@ -22,9 +22,9 @@ import (
 	"hearsay/internal/core/member/overlay"
 	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/plumtree"
-	"hearsay/internal/core/wire"
 	"hearsay/lab/internal/armed"
 	"hearsay/lab/quantity"
+	"hearsay/lab/sim/internal/judge"
 )
 
 // epoch is when virtual time begins; any instant does.
@@ -44,8 +44,6 @@ type World struct {
 	drained [][]segment
 	read    []journal.Message // nil while a host uses it
 
-	byID map[wire.ID]*Host // of every run
-
 	groups bool // the network is cut into the hosts' groups
 	ruled  bool // there are rules
 	rules  map[pair]Spoiling
@@ -55,9 +53,18 @@ type World struct {
 	narrowed  bool // a host is behind a narrow line
 	processor line // that all peers share; see ShareProcessor
 
-	keepsRosters bool
+	hasDisks       bool
+	keepsRosters   bool
+	hasPresence    bool    // JudgePresence was called
+	readsTransient bool    // JudgeTransient was called
+	hasGroup       bool    // JudgeGroup was called
+	samplesReach   bool    // the judge's next look at the links is in the queue
+	mirror         *mirror // nil unless JudgeValues was called
+
+	keySeed maphash.Seed // for the ids of messages; it decides nothing
 
 	senders int // that were started
+	workers int // that were hired
 	readers []*Reader
 
 	spread *spread // nil unless a run follows values or transient messages
@@ -71,7 +78,8 @@ type World struct {
 	still  int // events at this very instant
 	digest digest
 
-	judge worldJudge
+	judge   *judge.World
+	failure *Violation // the first violation, or nil
 }
 
 type Counts struct {
@@ -104,19 +112,22 @@ type Watcher interface {
 func New(cfg Config) *World {
 	cfg.setDefaults()
 	w := &World{
-		cfg:    cfg,
-		rng:    rand.New(rand.NewPCG(cfg.Seed, 0x6865617273617921)),
-		byID:   map[wire.ID]*Host{},
-		rules:  map[pair]Spoiling{},
-		digest: emptyDigest,
-		// The seed compares texts within one run only: it decides nothing.
-		Ledger: Ledger{byName: map[wire.Origin]int{}, seed: maphash.MakeSeed()},
+		cfg:     cfg,
+		rng:     rand.New(rand.NewPCG(cfg.Seed, 0x6865617273617921)),
+		rules:   map[pair]Spoiling{},
+		digest:  emptyDigest,
+		keySeed: maphash.MakeSeed(),
 	}
-	w.judge = newWorldJudge(w)
+	w.startJudge()
 	return w
 }
 
 func (w *World) Now() time.Duration { return time.Duration(w.now) }
+
+func (w *World) setNow(now int64) {
+	w.now = now
+	w.judge.NoteTime(time.Duration(now))
+}
 
 // Time is Now as the World's own clock shows it; a peer's may run fast or slow.
 func (w *World) Time() time.Time { return epoch.Add(time.Duration(w.now)) }
@@ -125,7 +136,7 @@ func (w *World) Time() time.Time { return epoch.Add(time.Duration(w.now)) }
 func (w *World) Rand() *rand.Rand { return w.rng }
 
 // Failed is the first promise that was broken, or nil.
-func (w *World) Failed() *Violation { return w.judge.failure }
+func (w *World) Failed() *Violation { return w.failure }
 
 // Watch has o told of all that happens from now on.
 func (w *World) Watch(o Watcher) { w.watch = append(w.watch, o) }
@@ -138,23 +149,23 @@ func (w *World) After(d time.Duration, f func()) {
 func (w *World) Run(d time.Duration) bool { return w.RunTo(time.Duration(w.now) + d) }
 
 func (w *World) RunTo(at time.Duration) bool {
-	for w.judge.failure == nil {
+	for w.failure == nil {
 		if next, ok := w.queue.next(); !ok || next > int64(at) {
 			break
 		}
 		w.step()
 	}
-	if w.judge.failure == nil {
-		w.now = max(w.now, int64(at))
+	if w.failure == nil {
+		w.setNow(max(w.now, int64(at)))
 	}
-	return w.judge.failure == nil
+	return w.failure == nil
 }
 
 // Pass is RunTo, unless stop ends it, which is asked now and then and may be nil.
 func (w *World) Pass(at time.Duration, stop func() bool) bool {
 	for {
 		next := min(w.Now()+look, at)
-		if w.judge.disks.power.disks > 0 && !slices.ContainsFunc(w.hosts, (*Host).Alive) { // days may pass in a blackout
+		if w.hasDisks && !slices.ContainsFunc(w.hosts, (*Host).Alive) { // days may pass in a blackout
 			event, ok := w.queue.next()
 			if !ok {
 				event = int64(at)
@@ -207,9 +218,10 @@ const stillMost = 10_000_000
 func (w *World) step() {
 	e := w.queue.pop()
 	if w.still++; e.at != w.now {
-		w.now, w.still = e.at, 0
+		w.setNow(e.at)
+		w.still = 0
 	} else if w.still == stillMost {
-		w.judge.violate("hang", fmt.Sprintf("%d events at one instant: a peer wants to be woken for ever", stillMost))
+		w.violate("hang", fmt.Sprintf("%d events at one instant: a peer wants to be woken for ever", stillMost))
 	}
 	if e.host != nil && e.run != e.host.run {
 		w.queue.release(e)
@@ -241,18 +253,13 @@ func (w *World) step() {
 
 // Violate notes that a promise was broken, now. The first counts.
 func (w *World) Violate(v Violation) {
-	if w.judge.failure == nil {
+	if w.failure == nil {
 		v.At = w.Now()
-		w.judge.failure = &v
+		w.failure = &v
 	}
 }
 
-func (j *worldJudge) violate(rule, what string) { j.w.Violate(Violation{Rule: rule, What: what}) }
-
-// violateAt notes that a promise was broken at a host, about a message.
-func (j *worldJudge) violateAt(h *Host, s *Speaker, seq uint64, rule, what string) {
-	j.w.Violate(Violation{Rule: rule, What: what, Host: h, From: s, Seq: seq})
-}
+func (w *World) violate(rule, what string) { w.Violate(Violation{Rule: rule, What: what}) }
 
 func (w *World) between(least, most time.Duration) time.Duration {
 	if most <= least {
@@ -288,9 +295,10 @@ func (w *World) observe(h *Host, o *Observation) {
 }
 
 func (w *World) note(h *Host, fault string) {
-	w.judge.disturb()
-	if h == nil || h.sender == nil {
-		w.judge.noteFault()
+	if h == nil {
+		w.reportNetwork()
+	} else {
+		h.judge.NoteFault()
 	}
 	if len(w.watch) > 0 {
 		w.observe(h, &Observation{Fault: fault})

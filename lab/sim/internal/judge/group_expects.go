@@ -1,0 +1,63 @@
+package judge
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/read/group"
+)
+
+// This file holds the part of the consumer group checker that decides two things: whether a group's starting point
+// must survive a crash, and which jobs may wait behind a slow job.
+
+// unblockedWithin is the longest that a job may wait while workers are idle and one worker is busy with a slow job of
+// another shard.
+const unblockedWithin = 5 * time.Second
+
+// isSaved reports whether s, the record of a consumer group's starting point, must be on the disk of the peer that
+// wrote it. That peer must be running, with a healthy disk. It must also have had time to sync, or have acknowledged a
+// later message as synced.
+func (c *crew) isSaved(s *groupStart) bool {
+	w, h := c.w, s.writer.Host
+	if h.folder == nil || !h.longRunning() || h.firewalled || diskFails.grants(h.folder.Faults().Damaged || h.folder.Faults().Erased || h.folder.Faults().Failed) {
+		return false
+	}
+	later := func(m Message) bool { return m.Acknowledged && m.accepted() > s.written }
+	if s.writer.speaker >= 0 && slices.ContainsFunc(w.Ledger.Speakers[s.writer.speaker].Messages, later) {
+		return true
+	}
+	hadTime := s.writer.End > s.written+savedWithin+2*w.cfg.SyncEvery
+	return hadTime && h.disk.outage.lasted(w.now) == 0 && !c.reach.paused(h, s.written)
+}
+
+// NoteSlowJob checks for head-of-line blocking when worker k ends a slow job. The argument held lists the jobs that k
+// holds. Only jobs in their shards may have waited for k. The check applies only if all other workers were fast and
+// connected to k, and nothing else disturbed the group.
+func (k *Worker) NoteSlowJob(began time.Duration, held []journal.Message) {
+	c := k.crew()
+	if !k.options.Share || k.hung || k.member.Unconfirmed() == 0 {
+		return
+	}
+	others := slices.DeleteFunc(slices.Clone(c.workers), func(other *Worker) bool { return other == k })
+	canHelp := func(other *Worker) bool {
+		return other.isQuick() && other.joined < began && len(other.options.Topics) == len(k.options.Topics) && c.reach.together(k, other, began)
+	}
+	calm := c.troubledAt <= began && len(c.starts) == 1 && c.reportedAt < 0 && !c.reach.lostARun(began-forgottenWithin)
+	if !c.w.armed.Note("blocked", calm && len(others) > 0 && !slices.ContainsFunc(others, func(other *Worker) bool { return !canHelp(other) })) {
+		return
+	}
+	for speaker, s := range c.w.Ledger.Speakers {
+		for i := range s.Messages {
+			x := sentMessage{speaker, uint64(i + 1)}
+			shard := group.ShardOf(&journal.Message{Origin: s.Origin, Seq: x.seq}, group.SharedShards)
+			inShard := func(m journal.Message) bool { return group.ShardOf(&m, group.SharedShards) == shard }
+			came, received := k.host.arrivals[x]
+			waited := received && came > began && c.w.now-came > unblockedWithin && c.w.message(x).At > began
+			if waited && c.w.message(x).topic == c.topic && len(c.work[x]) == 0 && !slices.ContainsFunc(held, inShard) {
+				c.violate(k, x, "blocked", "has had a slow job of another shard since %v, and %s still waits beside idle workers", began, c.name(x))
+				return
+			}
+		}
+	}
+}
