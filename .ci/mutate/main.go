@@ -17,7 +17,7 @@ import (
 
 // measured lists the folders of the packages that are mutated.
 var measured = []string{
-	"internal/core/log/journal", "internal/core/log/loss", "internal/core/log/segment",
+	"internal/core/log/journal", "internal/core/log/loss", "internal/core/log/segment", "internal/core/log/timing",
 	"internal/core/send/outbox", "internal/core/send/replica",
 	"internal/core/read/group", "internal/core/read/lag", "internal/core/read/readers",
 	"internal/core/mqtt/bridging", "internal/core/mqtt/sessions", "internal/core/mqtt/wills",

@@ -7,7 +7,7 @@ import (
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/log/lack"
-	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/member/gauge"
 	"hearsay/internal/core/planted"
 	"hearsay/internal/core/wire"
@@ -69,7 +69,7 @@ func (m *Mesh) CaughtUp(now, since time.Time) bool {
 func (m *Mesh) caughtUp(asOf time.Duration) (done, waitsForDisk bool) {
 	c := &m.catchUp
 	log := m.Log()
-	verdict := m.tree.Judge(lack.Query{Since: loss.LongAgo, Until: asOf, AsOf: asOf})
+	verdict := m.tree.Judge(lack.Query{Since: timing.LongAgo, Until: asOf, AsOf: asOf})
 	hasValues := m.rounds.Level(asOf) && (m.ValueState() != journal.ValuesLoading || m.rounds.HasLostSource())
 	// An unreachable peer is no reason to wait. It is enough to have caught up with the reachable peers.
 	if verdict.Wait || verdict.Cause == lack.DiskStalled || !hasValues || !slices.ContainsFunc(m.noteLinks, (*noteLink).isLongLived) {
@@ -82,8 +82,8 @@ func (m *Mesh) caughtUp(asOf time.Duration) (done, waitsForDisk bool) {
 		return false, log.DiskBehind()
 	}
 	if c.backfilled != log.Backfilled() { // messages backfilled since then, as after disk damage, must be saved too
-		c.savedAsOf = loss.LongAgo
-		c.hasAsOf = loss.LongAgo
+		c.savedAsOf = timing.LongAgo
+		c.hasAsOf = timing.LongAgo
 	}
 	if c.savedAsOf < asOf && c.hasAsOf == c.savedAsOf {
 		c.hasAsOf = asOf

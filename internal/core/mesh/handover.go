@@ -7,7 +7,7 @@ import (
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/log/lack"
-	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/planted"
 	"hearsay/internal/core/wire"
 )
@@ -168,7 +168,7 @@ func (m *Mesh) hasRoomFor(l *noteLink, question wire.Note) bool {
 	_, limit := m.Log().Size()
 	oldest := m.tree.Dated(l.conn, question.Age)
 	if limit < l.logBytes() { // allow for timestamp errors; with equal limits, takeoverNote leaves enough margin
-		oldest -= loss.Slack
+		oldest -= timing.Slack
 	}
 	fits := question.Count <= uint64(limit) && m.cfg.Retain >= l.retain && m.Log().Horizon() < oldest
 	return fits && m.ValueState() != journal.ValuesOverflowed

@@ -7,7 +7,7 @@ import (
 
 	"hearsay/internal/core/kv/rounds"
 	"hearsay/internal/core/log/journal"
-	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/member/gauge"
 	"hearsay/internal/core/member/overlay"
 	"hearsay/internal/core/member/roll"
@@ -126,7 +126,7 @@ func New(cfg Config, now time.Time, rng *rand.Rand) *Mesh {
 	}, rng)
 	m.Log().Join(m.Self())
 	journal.JoinSite(m.Log(), (*site)(m))
-	m.catchUp = catchUp{savedAsOf: loss.LongAgo, hasAsOf: loss.LongAgo}
+	m.catchUp = catchUp{savedAsOf: timing.LongAgo, hasAsOf: timing.LongAgo}
 	m.rounds = rounds.New(m.Log().ValueTable(), (*trees)(m), cfg.ShortLived)
 	m.keeper = newKeeper(m.Self())
 	m.sealer = wire.NewSealer(m.Self())

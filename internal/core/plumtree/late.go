@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/journal"
-	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -19,7 +19,7 @@ import (
 //     It applies until the next such note.
 //   - A neighbor of an earlier release does not get that note. We shorten the message's TTL instead, so that it still expires
 //     on time there.
-//   - Every timestamp from a neighbor is adjusted by the clock uncertainty that the neighbor has reported (loss.Doubts).
+//   - Every timestamp from a neighbor is adjusted by the clock uncertainty that the neighbor has reported (timing.Doubts).
 
 const (
 	// noteHeld is a control frame that says whether the following messages on the link are late. Its Count is 1 if they are,
@@ -38,9 +38,9 @@ type lateness struct {
 
 // lateLink is one link's state for late messages.
 type lateLink struct {
-	in, out  lateness    // in and out are the lateness of the next MSG received and sent.
-	doubts   loss.Doubts // doubts records how uncertain the neighbor's timestamps are.
-	unshared instant     // When the link came up, no neighbor had confirmed our local messages from this time on.
+	in, out  lateness      // in and out are the lateness of the next MSG received and sent.
+	doubts   timing.Doubts // doubts records how uncertain the neighbor's timestamps are.
+	unshared instant       // When the link came up, no neighbor had confirmed our local messages from this time on.
 }
 
 // LearnDoubt handles a loss.NoteDoubt, in which the neighbor on conn reports how uncertain some of its timestamps are.
@@ -69,7 +69,7 @@ func (s *shared) noteLateness(o *origin, a *arrival, e *journal.Entry) {
 	s.log.Dated(&o.Origin, a.Seq, a.published, a.moved)
 	if said := a.link.late.in; said.late || a.moved > 0 {
 		e.Flags |= journal.HeldBack
-		e.Held = loss.Bounded(said.held + a.moved)
+		e.Held = timing.Bounded(said.held + a.moved)
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -195,7 +195,7 @@ func TestReachSaysForHowLongTheTrafficLeavesAMessage(t *testing.T) {
 		if got.Oldest != now-oldest.Published || c.expected == 0 && got.Expected != time.Hour || c.expected > 0 && !near {
 			t.Errorf("%s: it reaches %+v, want about %v", name, got, c.expected)
 		}
-		if evicted := g.Evicted() > 0; evicted && (g.Horizon() < 0 || g.Horizon() > oldest.Published) || !evicted && g.Horizon() != loss.LongAgo {
+		if evicted := g.Evicted() > 0; evicted && (g.Horizon() < 0 || g.Horizon() > oldest.Published) || !evicted && g.Horizon() != timing.LongAgo {
 			t.Errorf("%s: the horizon is %v", name, g.Horizon())
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/internal/core/log/loss"
 	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -405,7 +405,7 @@ func TestAFullFolderExceedsItsLimitByThreeQuartersForAwaitedBackfill(t *testing.
 		full.Horizon = p.onDisk(inLastRun(3) + c.beyondHorizon)
 		p.Stored(full)
 		if c.awaited {
-			p.demand.await(p.origin(anna), 0, loss.LongAgo)
+			p.demand.await(p.origin(anna), 0, timing.LongAgo)
 		}
 		wanted, refused := p.Wants(p.origin(anna), 9), p.Limits()[limitNoRoom]
 		if c.wants && (wanted != 3 || refused != 0) || !c.wants && (wanted != 0 || refused != 2) {
@@ -427,16 +427,16 @@ func TestTheLogFindsRetainedMessagesWhetherTheyAreOnDiskOrInMemory(t *testing.T)
 		pageBeginsAt  uint64 // 0 if a cursor must not ask for a page yet
 		firstRetained uint64
 	}{
-		{0, loss.LongAgo, true, true, 1, 1},
-		{1, loss.LongAgo, true, true, 2, 2},
-		{2, loss.LongAgo, true, true, 0, 4},
+		{0, timing.LongAgo, true, true, 1, 1},
+		{1, timing.LongAgo, true, true, 2, 2},
+		{2, timing.LongAgo, true, true, 0, 4},
 		{0, inLastRun(2), true, true, 1, 1},
 		{0, inLastRun(4), true, true, 6, 1}, // A cursor with a start time skips backfill.
 		{0, inLastRun(4) + 1, true, false, 6, 1},
-		{4, loss.LongAgo, true, false, 6, 6},
+		{4, timing.LongAgo, true, false, 6, 6},
 		{6, inLastRun(7), true, false, 7, 7},
 		{6, inLastRun(7) + 1, false, false, 0, 7},
-		{7, loss.LongAgo, false, false, 0, 8},
+		{7, timing.LongAgo, false, false, 0, 8},
 	} {
 		if got := p.InFiles(o, c.after, c.since); got != c.inFiles {
 			t.Errorf("%+v: InFiles is %t", c, got)
@@ -464,7 +464,7 @@ func TestTheLogFindsRetainedMessagesWhetherTheyAreOnDiskOrInMemory(t *testing.T)
 func TestAPageEndsAtTheLastPublishedMessageEvenIfTheDiskIsAhead(t *testing.T) {
 	p, _ := peerWithFiles(t, 1, 2)
 	p.Stored(p.catalogOf(p.part(anna, 1, 3)))
-	new(Pages).AskForward(&p.Log, func(*Origin) (uint64, time.Duration) { return 0, loss.LongAgo })
+	new(Pages).AskForward(&p.Log, func(*Origin) (uint64, time.Duration) { return 0, timing.LongAgo })
 	if want := p.Fetches()[0].query.Wants[0]; want.To != 2 {
 		t.Errorf("a cursor asks for the messages up to %d", want.To)
 	}
@@ -493,7 +493,7 @@ func TestTheStartVerifiesOnlyTheSegmentsThatItHasNotRead(t *testing.T) {
 
 func TestTimesBeyondTheRangeOfTheDiskAreClamped(t *testing.T) {
 	p, _ := peerWithFiles(t)
-	for at, want := range map[time.Duration]int64{loss.LongAgo: math.MinInt64, time.Second: p.onDisk(time.Second), math.MaxInt64: math.MaxInt64} {
+	for at, want := range map[time.Duration]int64{timing.LongAgo: math.MinInt64, time.Second: p.onDisk(time.Second), math.MaxInt64: math.MaxInt64} {
 		if got := p.store.files.date(at); got != want {
 			t.Errorf("the log time %v is the timestamp %d, want %d", at, got, want)
 		}

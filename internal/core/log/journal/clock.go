@@ -3,17 +3,17 @@ package journal
 import (
 	"time"
 
-	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 )
 
 // logClock converts between log time, which is the duration since the peer started, and wall-clock time. It never reads a real
 // clock. Its current time is the last time that was passed to Log.Advance.
 type logClock struct {
-	started   time.Time      // when the peer started, which is log time zero
-	retain    time.Duration  // the retention time of messages
-	wallAhead time.Duration  // how far the wall clock has been set forward since the peer started
-	evidence  *loss.Evidence // stores the current time
-	lastEntry lastDate       // for dateEntry
+	started   time.Time        // when the peer started, which is log time zero
+	retain    time.Duration    // the retention time of messages
+	wallAhead time.Duration    // how far the wall clock has been set forward since the peer started
+	timeline  *timing.Timeline // stores the current time
+	lastEntry lastDate         // for dateEntry
 }
 
 // lastDate remembers the last conversion of a log time. The messages of a burst have the same
@@ -37,13 +37,13 @@ func (d *lastDate) convert(started *time.Time, at time.Duration) {
 }
 
 // now returns the time that was last passed to Log.Advance, as a duration since the peer started.
-func (c *logClock) now() time.Duration { return c.evidence.Now() }
+func (c *logClock) now() time.Duration { return c.timeline.Now() }
 
 // setWallAhead records how far the wall clock has been set forward since the peer started.
 func (c *logClock) setWallAhead(ahead time.Duration) { c.wallAhead = ahead }
 
 // instant converts t to a duration since the peer started.
-func (c *logClock) instant(t time.Time) time.Duration { return loss.Bounded(t.Sub(c.started)) }
+func (c *logClock) instant(t time.Time) time.Duration { return timing.Bounded(t.Sub(c.started)) }
 
 // byWall converts a wall-clock time that a user has given to a duration since the peer started. It compensates for any setting
 // of the wall clock since then.

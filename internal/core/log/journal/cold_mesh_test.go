@@ -10,7 +10,7 @@ import (
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/log/journaltest"
-	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -187,7 +187,7 @@ func (m *mesh) restart(t *rapid.T) {
 	for _, peer := range m.peers() {
 		peer.Save()
 	}
-	now := m.now().Add(2 * loss.Slack)
+	now := m.now().Add(2 * timing.Slack)
 	if got, want := m.files.Restart(now), m.memory.Restart(now); got != want {
 		t.Fatalf("the log with files restores %+v, want %+v", got, want)
 	}

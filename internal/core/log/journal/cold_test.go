@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"hearsay/internal/core/log/journaltest"
-	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 )
 
 // maxPairs is how many pairs of subscribers read at a time.
@@ -92,7 +92,7 @@ func (r *coldRun) read(t *rapid.T) {
 func (r *coldRun) passSlack(t *rapid.T) {
 	for _, p := range r.pairs {
 		since := p.memory.Since
-		if slices.ContainsFunc(r.times, func(at time.Time) bool { return at.Before(since) && since.Sub(at) <= loss.Slack }) {
+		if slices.ContainsFunc(r.times, func(at time.Time) bool { return at.Before(since) && since.Sub(at) <= timing.Slack }) {
 			r.settle()
 			p.wantSame(t, r.mesh)
 		}

@@ -3,8 +3,8 @@ package journal
 import (
 	"time"
 
-	"hearsay/internal/core/log/loss"
 	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -77,13 +77,13 @@ func (g *Log) HasNeighbors(linked bool) { g.evidence.HasNeighbors(linked) }
 
 // LearnDoubt processes a loss.NoteDoubt, in which a neighbor reports that some of its message timestamps are only estimates. It
 // adds the report to theirs, the list of such reports from that neighbor.
-func (g *Log) LearnDoubt(theirs *loss.Doubts, note wire.Note, arrived time.Time) {
+func (g *Log) LearnDoubt(theirs *timing.Doubts, note wire.Note, arrived time.Time) {
 	g.evidence.LearnDoubt(theirs, note, arrived)
 }
 
 // Date returns the timestamp under which this log stores message seq of o. published is the timestamp that a neighbor reports.
 // If theirs says that published is only an estimate, the result may be later, so that no reader skips the message as too old.
-func (g *Log) Date(theirs *loss.Doubts, o *Origin, seq uint64, published time.Duration) time.Duration {
+func (g *Log) Date(theirs *timing.Doubts, o *Origin, seq uint64, published time.Duration) time.Duration {
 	if o.Own || published > 0 && !theirs.Concern(published) {
 		return published
 	}
@@ -92,11 +92,11 @@ func (g *Log) Date(theirs *loss.Doubts, o *Origin, seq uint64, published time.Du
 
 // DateNote corrects the age in a neighbor's note about a missing message, in the same way as [Log.Date] corrects the timestamp
 // of a message. It returns the corrected note.
-func (g *Log) DateNote(theirs *loss.Doubts, note wire.Note, arrived time.Time) wire.Note {
+func (g *Log) DateNote(theirs *timing.Doubts, note wire.Note, arrived time.Time) wire.Note {
 	return g.evidence.DateNote(g.store.view(), theirs, note, arrived)
 }
 
-// DateClock corrects a neighbor's reading of a shared clock (loss.Clock) for the time that the note spent in transit, which was
+// DateClock corrects a neighbor's reading of a shared clock (timing.Clock) for the time that the note spent in transit, which was
 // at most onItsWay. It changes the note only if this peer does not know that clock yet.
 func (g *Log) DateClock(note wire.Note, onItsWay time.Duration) wire.Note {
 	return g.evidence.DateClock(note, onItsWay)

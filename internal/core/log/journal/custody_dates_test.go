@@ -8,6 +8,7 @@ import (
 
 	"hearsay/internal/core/log/loss"
 	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -110,7 +111,7 @@ func TestTheFolderRecordsThatItsPeerIsAloneUntilItHasANeighborOrAReader(t *testi
 func TestANeighborsEstimateBecomesTheLatestPossibleDate(t *testing.T) {
 	const s = time.Second
 	p := firstPeer(t)
-	var theirs, none loss.Doubts
+	var theirs, none timing.Doubts
 	// The dates up to 10 s may be too early by 20 s.
 	p.LearnDoubt(&theirs, wire.Note{Kind: loss.NoteDoubt, Age: 50 * s, Count: 20_000, Subject: 20_000}, p.wall())
 	for i, c := range []struct {
@@ -237,7 +238,7 @@ func TestANewPositionHasARecentMarkOnlyForOlderMessagesThatARestartMayHold(t *te
 		if r.position.Covers(&Message{Origin: anna, Seq: 1}) != c.marked {
 			t.Fatalf("%+v: the position has %s", c, r.times())
 		}
-		if c.marked && !r.position.marks[0].Published.Equal(p.at(since-loss.Slack+time.Millisecond)) {
+		if c.marked && !r.position.marks[0].Published.Equal(p.at(since-timing.Slack+time.Millisecond)) {
 			t.Errorf("%+v: the position has %s", c, r.times())
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -204,7 +204,7 @@ func TestAnEvictionOfAPublishersLastMessageIsSavedAsALoss(t *testing.T) {
 	add(anna)
 	p.savedNotes(&u)
 	p.Limit = p.Bytes
-	if p.Horizon() > loss.LongAgo {
+	if p.Horizon() > timing.LongAgo {
 		t.Errorf("before an eviction, the horizon is %v", p.Horizon())
 	}
 	add(ben)

@@ -75,8 +75,8 @@
 //
 // A reader is told of what it is owed and does not get. If it has a number of the publisher, the messages are counted as missed.
 // Otherwise the next message shows a gap ([GapCause]). A position keeps what its reader was told, so nothing is told twice, and
-// what no message has shown yet, so nothing is forgotten. Package loss decides where a position lies at another peer, and what its
-// reader is told there.
+// what no message has shown yet, so nothing is forgotten. Package timing decides where a position lies at another peer, and
+// package loss what its reader is told there.
 //
 // A reader with an end stops each origin at its first message that was published later (walker.tryAdvance, and Reader.miss if that
 // message is gone). It need not meet the later ones: it does not go back for them, and fetches none from the files.

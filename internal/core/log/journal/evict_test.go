@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -16,7 +16,7 @@ const smallLog = 1 << 20
 func fullPeer(t *testing.T) (*peer, *cursor) {
 	p := firstPeer(t)
 	p.Limit = smallLog
-	p.Since = loss.LongAgo
+	p.Since = timing.LongAgo
 	c := p.tail()
 	for range 4000 {
 		*p.now = p.now.Add(time.Millisecond)

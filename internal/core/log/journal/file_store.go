@@ -7,6 +7,7 @@ import (
 
 	"hearsay/internal/core/log/loss"
 	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -52,15 +53,15 @@ type originInFiles struct {
 // instant converts a timestamp on disk (Unix nanoseconds) to a duration since the peer started.
 func (fs *fileStore) instant(at int64) time.Duration {
 	if at == math.MinInt64 {
-		return loss.LongAgo
+		return timing.LongAgo
 	}
-	return loss.Bounded(time.Duration(at - fs.zero))
+	return timing.Bounded(time.Duration(at - fs.zero))
 }
 
 // date converts a duration since the peer started to a timestamp on disk (Unix nanoseconds).
 func (fs *fileStore) date(at time.Duration) int64 {
 	switch {
-	case at <= loss.LongAgo:
+	case at <= timing.LongAgo:
 		return math.MinInt64
 	case at > math.MaxInt64-time.Duration(max(fs.zero, 0)):
 		return math.MaxInt64

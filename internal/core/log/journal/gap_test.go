@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/internal/core/log/loss"
 	"hearsay/internal/core/log/position"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -72,7 +72,7 @@ func (p *peer) learnFrom(neighbor *peer) {
 
 func (p *peer) origin(id wire.Origin) *Origin {
 	if p.known[id] == nil {
-		p.known[id] = &Origin{ID: id, Published: loss.LongAgo, RumorAt: loss.LongAgo}
+		p.known[id] = &Origin{ID: id, Published: timing.LongAgo, RumorAt: timing.LongAgo}
 		p.Meet(p.known[id])
 	}
 	return p.known[id]
@@ -267,7 +267,7 @@ func TestCrowdedPosition(t *testing.T) {
 		}
 
 		c.read(count)
-		p.wait(loss.Slack + time.Second)
+		p.wait(timing.Slack + time.Second)
 		again = p.resume(asCrowded(t, c.save()))
 		p.receive(run("b", 1), "next", *p.now)
 		again.want("next")

@@ -43,7 +43,7 @@ type Log struct {
 // New returns a log of so many bytes at most, for messages that are kept for so long. Its times count from when it started.
 func New(started time.Time, limit int, retain time.Duration) Log {
 	evidence := new(loss.New(started, retain))
-	clock := &logClock{started: started, retain: retain, evidence: evidence}
+	clock := &logClock{started: started, retain: retain, timeline: &evidence.Timeline}
 	store := &store{memory: newMemory(retain), origins: originTable{byPublisher: map[uint64]*Origin{}}}
 	demand := &demand{unreadFrom: endOfAll}
 	kept := &keptValues{table: values.NewTable(limit), clock: clock}

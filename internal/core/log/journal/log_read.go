@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/kv/values"
-	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/planted"
 	"hearsay/internal/core/wire"
 )
@@ -21,7 +21,7 @@ func (g *Log) History(own bool) Reader {
 	if planted.On(planted.HistoryFromNow) {
 		return g.Tail(own)
 	}
-	r := g.reading.history(own, loss.LongAgo)
+	r := g.reading.history(own, timing.LongAgo)
 	r.selection.recalls = true
 	return r
 }

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -48,7 +48,7 @@ type memory struct {
 type tally struct{ all, own uint64 }
 
 func newMemory(retain time.Duration) memory {
-	return memory{span: retain / chunkShare, front: middle - 1, back: middle, crowdedOut: loss.LongAgo, restoredEnd: Place{middle + 1, 0}}
+	return memory{span: retain / chunkShare, front: middle - 1, back: middle, crowdedOut: timing.LongAgo, restoredEnd: Place{middle + 1, 0}}
 }
 
 // chunkAtEnd returns the chunk for the new message m, and creates a chunk if necessary. limit is the log's size limit in bytes.
@@ -297,7 +297,7 @@ func (mem *memory) highestBelow(o *Origin, below uint64) *Entry {
 }
 
 func (mem *memory) oldest() time.Duration {
-	oldest := loss.Century
+	oldest := timing.Century
 	for _, c := range mem.chunks {
 		oldest = min(oldest, c.entries[0].Published, c.entries[len(c.entries)-1].Published)
 	}
@@ -307,7 +307,7 @@ func (mem *memory) oldest() time.Duration {
 // oldestHistory returns the publication time of the oldest backfilled message in memory. Backfill interleaves origins, so that
 // message may be anywhere in a chunk. The scan is usually short, because backfill chunks are dropped from memory first.
 func (mem *memory) oldestHistory() time.Duration {
-	oldest := loss.Century
+	oldest := timing.Century
 	for _, c := range mem.chunks[:mem.find(middle)] {
 		for i := range c.entries {
 			oldest = min(oldest, c.entries[i].Published)
@@ -320,7 +320,7 @@ func (mem *memory) oldestHistory() time.Duration {
 // chunks. If memory holds too few bytes, the result is far in the past.
 func (mem *memory) followedBy(size int) time.Duration {
 	if mem.bytes < size {
-		return loss.LongAgo - 1
+		return timing.LongAgo - 1
 	}
 	newestFirst := slices.SortedStableFunc(slices.Values(mem.chunks), func(a, b *Chunk) int { return cmp.Compare(b.newest, a.newest) })
 	for _, c := range newestFirst {
@@ -329,7 +329,7 @@ func (mem *memory) followedBy(size int) time.Duration {
 		}
 		size -= c.weight()
 	}
-	return loss.LongAgo - 1
+	return timing.LongAgo - 1
 }
 
 // recount computes the size and the message count from the chunks. It returns an error if a chunk should have expired more than

@@ -4,7 +4,7 @@ import (
 	"container/heap"
 	"time"
 
-	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 )
 
 // readableByTime lists the in-memory messages of the given origins that r may read next, sorted by publication time. At a peer
@@ -14,7 +14,7 @@ func (w *walker) readableByTime(r *Reader, origins []*Origin) []Place {
 	var queues byNextTime
 	total := 0
 	for i, o := range origins {
-		q := queue{places: w.readable(r, o), next: loss.LongAgo, rank: i}
+		q := queue{places: w.readable(r, o), next: timing.LongAgo, rank: i}
 		total += len(q.places)
 		if w.dateQueue(&q) {
 			queues = append(queues, q)

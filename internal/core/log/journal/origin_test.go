@@ -9,6 +9,7 @@ import (
 
 	"hearsay/internal/core/log/loss"
 	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -146,7 +147,7 @@ func TestHolesMayBeSplitMoreOftenAmongDisks(t *testing.T) {
 
 func TestWhatIsCountedAsLostIsNeitherLackedNorOwed(t *testing.T) {
 	g := New(time.Time{}, 1<<20, time.Hour)
-	o := &Origin{ID: anna, Published: -1, RumorAt: loss.LongAgo}
+	o := &Origin{ID: anna, Published: -1, RumorAt: timing.LongAgo}
 	g.Meet(o)
 	o.Hear(9, 50, false)
 	o.Hear(7, 30, true)

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/core/log/loss"
 	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -126,7 +126,7 @@ func (f *Fetch) want(o *Origin, from, to uint64) *segment.Want {
 // pageSink adapts a Fetch to the interface through which segment.Pager delivers its results.
 type pageSink Fetch
 
-func (f *pageSink) instant(at int64) time.Duration { return loss.Bounded(time.Duration(at - f.zero)) }
+func (f *pageSink) instant(at int64) time.Duration { return timing.Bounded(time.Duration(at - f.zero)) }
 
 func (f *pageSink) Full() bool { return len(f.chunk.buf) >= pageBytes }
 
@@ -233,7 +233,7 @@ func (f *pageSink) keepBeforeEnd(e *Entry, since int64) {
 func (f *pageSink) Stop(want int, seq uint64, before int64) {
 	e := f.origins[want].entry
 	e.Seq = seq
-	e.Published = loss.Century
+	e.Published = timing.Century
 	e.Before = f.instant(before)
 	f.add(&e, span{seq, spanStop})
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 )
 
 // Pages is the part of a cursor that reads from disk, one page at a time. The zero value has no page and no pending read.
@@ -95,7 +95,7 @@ func (p *Pages) askForward(s *store, need Need) bool {
 	for o := range s.origins.all {
 		after, since := need(o)
 		var skips Flags
-		if since > loss.LongAgo {
+		if since > timing.LongAgo {
 			skips = Old
 		}
 		if run, ok := s.nextInFiles(o, after, since, skips); ok {

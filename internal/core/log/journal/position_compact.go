@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/bundle"
-	"hearsay/internal/core/log/loss"
 	"hearsay/internal/core/log/position"
+	"hearsay/internal/core/log/timing"
 )
 
 // This file keeps a position short. It has three means, and none of them makes the reader skip a message:
@@ -132,7 +132,7 @@ func (p *Position) dropCited() {
 		if _, cited := p.citationFor(m.Publisher, m.Seq); !cited {
 			kept = append(kept, m)
 		} else if !m.IsCitation() {
-			p.cutoff = later(p.cutoff, m.Published.Add(loss.Slack))
+			p.cutoff = later(p.cutoff, m.Published.Add(timing.Slack))
 		}
 	}
 	p.setMarks(kept)
@@ -195,7 +195,7 @@ func (p *Position) expire() {
 // passExpired moves the position's start past the expired messages of a dropped mark. It moves far beyond the mark, so that those
 // messages stay behind it however the peers' clocks drift. All messages in between have expired too.
 func (p *Position) passExpired(m position.Mark) {
-	if since := m.Published.Add(max(loss.Slack, p.retention()/2)); since.After(p.since) {
+	if since := m.Published.Add(max(timing.Slack, p.retention()/2)); since.After(p.since) {
 		p.since = since
 		p.crowded = false
 	}
@@ -236,7 +236,7 @@ func (p *Position) leaveOut(f *position.Fields, most int) {
 			}
 			excess--
 			if m.Published.Before(position.Forever) {
-				f.LeftOut = later(f.LeftOut, m.Published.Add(loss.Slack))
+				f.LeftOut = later(f.LeftOut, m.Published.Add(timing.Slack))
 			}
 			return true
 		})

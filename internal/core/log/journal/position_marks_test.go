@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/internal/core/log/loss"
 	"hearsay/internal/core/log/position"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -89,7 +89,7 @@ func TestTheTextOfAPositionHasNoMoreMarksThanItsRoom(t *testing.T) {
 	}
 	p.room = 2
 	parsed, err := ParsePosition(p.String())
-	if err != nil || len(parsed.marks) != 2 || parsed.crowded || !parsed.since.Equal(savedDay) || !parsed.leftOut.Equal(savedDay.Add(loss.Slack)) {
+	if err != nil || len(parsed.marks) != 2 || parsed.crowded || !parsed.since.Equal(savedDay) || !parsed.leftOut.Equal(savedDay.Add(timing.Slack)) {
 		t.Errorf("the text gives %+v: %v", parsed, err)
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"hearsay/internal/core/log/lack"
 	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 )
 
 // Reader is a cursor for somebody on this machine who reads what is delivered here. It may be as slow as the log is long.
@@ -149,9 +150,9 @@ func (r *Reader) expectsHistoryOf(o *Origin) bool {
 func (r *Reader) need(o *Origin) (after uint64, since time.Duration) {
 	switch m := r.upTo(o); {
 	case o.Own && !r.Own, m.stopped:
-		return o.Upto, loss.LongAgo
+		return o.Upto, timing.LongAgo
 	case m.marked:
-		return m.seq, loss.LongAgo
+		return m.seq, timing.LongAgo
 	default:
 		return m.seq, r.sinceFor(o)
 	}

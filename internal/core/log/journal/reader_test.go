@@ -9,7 +9,7 @@ import (
 
 	"hearsay/internal/core/kv/values"
 	"hearsay/internal/core/log/lack"
-	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -24,7 +24,7 @@ func (s series) entry(seq uint64) (*Origin, Entry, *wire.Msg, time.Duration) {
 	at := s.from + time.Duration(seq)*time.Second
 	e := Entry{Published: at, Before: at - time.Second}
 	if seq == 1 {
-		e.Before = loss.LongAgo
+		e.Before = timing.LongAgo
 	}
 	return s.origin(s.id), e, &wire.Msg{Hops: 1, Seq: seq, Body: fmt.Append(nil, s.id[:1], seq)}, s.clock.now()
 }
@@ -101,7 +101,7 @@ func TestANewReaderIsToldOnlyOfMessagesFromAfterItsPeersStart(t *testing.T) {
 }
 
 func TestAPeerThatDeliversHistoryTellsItsReadersOfWhatIsGoneInItsWindow(t *testing.T) {
-	for since, gaps := range map[time.Duration]uint64{0: 0, loss.LongAgo: 1} {
+	for since, gaps := range map[time.Duration]uint64{0: 0, timing.LongAgo: 1} {
 		p := firstPeer(t)
 		p.Since = since
 		c := p.tail()
@@ -251,7 +251,7 @@ func TestAResumedReadByTimeAsksForAllBehindItsMarks(t *testing.T) {
 		return lack.Verdict{}
 	})
 	p.Until(&c.reader, time.Time{})
-	if p.Ended(&c.reader); asked != (lack.Query{Since: loss.LongAgo, Until: time.Minute, AsOf: time.Minute}) {
+	if p.Ended(&c.reader); asked != (lack.Query{Since: timing.LongAgo, Until: time.Minute, AsOf: time.Minute}) {
 		t.Errorf("it asks %+v", asked)
 	}
 }

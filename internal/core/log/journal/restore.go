@@ -8,6 +8,7 @@ import (
 
 	"hearsay/internal/core/kv/values"
 	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -47,7 +48,7 @@ func (g *Log) Restore(s *Saved, table Table) (did Restored) {
 
 func (g *Log) restoreAll(s *Saved, table Table) Restored {
 	var did Restored
-	newest := loss.LongAgo
+	newest := timing.LongAgo
 	for _, run := range s.runs {
 		run.order(g.clock.started)
 		newest = max(newest, run.last().published)

@@ -9,6 +9,7 @@ import (
 
 	"hearsay/internal/core/log/loss"
 	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -30,7 +31,7 @@ func (g *Log) restoreStored(saved *Saved, table Table) Restored {
 	g.store.attachFiles(s)
 	g.demand.extendWaits()
 	found := s.savedOrigins()
-	newest := loss.LongAgo
+	newest := timing.LongAgo
 	for _, o := range found {
 		newest = max(newest, o.Published)
 	}
@@ -71,7 +72,7 @@ func (fs *fileStore) savedOrigins() (found []*Origin) {
 		x.AddTo(parts)
 	}
 	for id, list := range parts {
-		o := &Origin{ID: id, Name: list[0].Name, Published: loss.LongAgo, allHeld: list[0].LeastHeld()}
+		o := &Origin{ID: id, Name: list[0].Name, Published: timing.LongAgo, allHeld: list[0].LeastHeld()}
 		o.stock = o.stock.Update(list, nil, math.MinInt64)
 		for _, part := range list {
 			o.lastHeld = max(o.lastHeld, part.Held)
@@ -133,7 +134,7 @@ func (fs *fileStore) restoreOrigin(o, found *Origin) (between int) {
 	o.claim.Restore(o.Upto)
 	o.lostBefore = o.Lost
 	o.originInFiles = originInFiles{stock: found.stock, droppedSeq: o.Upto, droppedPublished: o.Published, hadNoRoom: true}
-	previous := loss.LongAgo
+	previous := timing.LongAgo
 	for _, run := range o.stock.Runs {
 		if run.First > low+1 {
 			o.Changes++

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/journaltest"
-	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -26,7 +26,7 @@ func TestTheBrinkIsWhereTheLastEighthOfAFullLogBegins(t *testing.T) {
 	for name, cfg := range limitedLogs {
 		peer, p := journaltest.Start(cfg, firstStart), journaltest.NewPublisher(0)
 		fill(peer, p, 600, time.Second)
-		if peer.Brink() > loss.LongAgo || peer.Horizon() > loss.LongAgo {
+		if peer.Brink() > timing.LongAgo || peer.Horizon() > timing.LongAgo {
 			t.Errorf("%s: with room to spare the brink is %v, and the horizon %v", name, peer.Brink(), peer.Horizon())
 		}
 		fill(peer, p, 1400, time.Second)

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/core/log/loss"
 	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -171,9 +171,9 @@ func (s *Saved) release(m *runMessage) (free []byte) {
 func (run *savedRun) order(started time.Time) {
 	run.sort()
 	instant := func(d time.Duration) time.Duration {
-		return min(loss.Bounded(unixEpoch.Add(d).Sub(started)), -time.Millisecond)
+		return min(timing.Bounded(unixEpoch.Add(d).Sub(started)), -time.Millisecond)
 	}
-	previous := runMessage{published: loss.LongAgo}
+	previous := runMessage{published: timing.LongAgo}
 	for i := range run.messages {
 		m := &run.messages[i]
 		m.published = max(instant(m.published), previous.published)

@@ -8,8 +8,8 @@ import (
 
 	"hearsay/internal/core/kv/valuefile"
 	"hearsay/internal/core/kv/values"
-	"hearsay/internal/core/log/loss"
 	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -77,7 +77,7 @@ func (k *keptValues) offerSaved(saved *savedValues, ownFiles bool) {
 	for _, topic := range slices.Sorted(maps.Keys(saved.winners)) {
 		v := saved.winners[topic]
 		delete(saved.winners, topic)
-		published := min(loss.Bounded(v.Published.Sub(k.clock.started)), -time.Millisecond)
+		published := min(timing.Bounded(v.Published.Sub(k.clock.started)), -time.Millisecond)
 		a := values.Arrival{Origin: v.Origin, Seq: v.Seq, Name: v.Name, Published: published, Context: v.Context, Saved: ownFiles}
 		k.offerUnkept(&a, v.Body)
 	}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/bundle"
+	"hearsay/internal/core/log/loss"
 	"hearsay/internal/core/log/position"
 )
 
@@ -54,8 +55,9 @@ func (c *census) retains(publisher uint64) bool { return c.last[publisher].retai
 
 // surveyor makes the snapshots for a log's positions. It also implements bundle.Log.
 type surveyor struct {
-	store *store
-	clock *logClock
+	store    *store
+	clock    *logClock
+	evidence *loss.Evidence // tells which peers have a disk
 
 	site       Site // nil unless the log is part of a mesh
 	catalog    bundle.Catalog
@@ -109,7 +111,7 @@ func (s *surveyor) renew(c *census) *census {
 func (s *surveyor) loadsValues() bool { return s.site != nil && s.site.LoadsValues() }
 
 func (s *surveyor) retains(o *Origin) bool {
-	return o.Upto > 0 && !s.clock.evidence.HasExpired(o.Published)
+	return o.Upto > 0 && !s.clock.timeline.HasExpired(o.Published)
 }
 
 func (s *surveyor) Retains(publisher uint64) bool {
@@ -136,8 +138,7 @@ func (s *surveyor) LongestRetention() (retain time.Duration, sure bool) {
 	if s.site != nil {
 		retain = max(retain, s.site.LongestRetention())
 	}
-	evidence := s.clock.evidence
-	return retain, retain > s.clock.retain || evidence.Saves() || !evidence.AmongDisks()
+	return retain, retain > s.clock.retain || s.evidence.Saves() || !s.evidence.AmongDisks()
 }
 
 // HasRead is like [Position.Covers], but resolves the citations of p with the bundles that the log has now. It is for positions

@@ -7,6 +7,7 @@ import (
 
 	"hearsay/internal/core/log/loss"
 	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/log/timing"
 )
 
 // store holds the messages that a log retains, and their origins. A message is retained if it is in memory or on disk, and store
@@ -105,7 +106,7 @@ func (s *store) runs(o *Origin) (runs [][2]uint64) {
 // keptFrom implements [Log.KeptFrom].
 func (s *store) keptFrom(o *Origin, seq uint64) (first uint64, before time.Duration) {
 	first, before = o.Upto+1, o.Published
-	if run, ok := s.nextStored(o, max(seq, 1)-1, loss.LongAgo); ok {
+	if run, ok := s.nextStored(o, max(seq, 1)-1, timing.LongAgo); ok {
 		first, before = run.First, s.files.instant(run.Before)
 	}
 	for _, e := range s.memory.messagesOf(o) {

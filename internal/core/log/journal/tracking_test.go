@@ -9,6 +9,7 @@ import (
 	"hearsay/internal/core/log/lack"
 	"hearsay/internal/core/log/loss"
 	"hearsay/internal/core/log/position"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -132,7 +133,7 @@ func TestAResumedReaderIsPlacedImmediatelyAndKeepsTheLogsLimitOnMarks(t *testing
 		p.ShrinkLimits(entries)
 		c := p.resume(p.reading(p.HistorySince(true, p.at(time.Minute))).save())
 		_, _, placed := c.reader.Placement()
-		if !placed || (c.reader.Since-time.Minute).Abs() > loss.Slack || c.position.maxMarks() != room {
+		if !placed || (c.reader.Since-time.Minute).Abs() > timing.Slack || c.position.maxMarks() != room {
 			t.Errorf("the reader is placed: %t, since %v, with room for %d marks, want %d", placed, c.reader.Since, c.position.maxMarks(), room)
 		}
 	}

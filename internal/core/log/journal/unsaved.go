@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -48,7 +49,7 @@ func (u *Unsaved) nextMessage(s *store, started *time.Time, r *Record) bool {
 		r.Name = o.Name
 		r.Seq = e.Seq
 		r.Published = u.published.of(started, e.Published)
-		r.Before = u.before.of(started, loss.Bounded(e.Before))
+		r.Before = u.before.of(started, timing.Bounded(e.Before))
 		r.Body = c.Text(e)
 		r.Late = e.Flags&HeldBack != 0
 		r.Held = e.Held

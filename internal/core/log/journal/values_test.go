@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"hearsay/internal/core/kv/values"
-	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -39,7 +39,7 @@ func (p *peer) send(id wire.Origin, head wire.Head, text string) string {
 	p.Advance(p.wall())
 	o := g.OriginOf(Publisher(id))
 	if o == nil {
-		o = &Origin{ID: id, Name: string(id[:1]), Own: id == self, Published: loss.LongAgo, RumorAt: loss.LongAgo}
+		o = &Origin{ID: id, Name: string(id[:1]), Own: id == self, Published: timing.LongAgo, RumorAt: timing.LongAgo}
 		g.Meet(o)
 	}
 	e := Entry{Published: p.clock.now(), Before: o.Published, Hops: 2}

@@ -3,7 +3,7 @@ package journal
 import (
 	"slices"
 
-	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -59,7 +59,7 @@ func (w *walker) plan(r *Reader, ready []*Origin) []Place {
 // disk. For each origin with unread messages on disk, it drops the places that are newer than that origin's last message. It
 // always keeps the first place, so that r makes progress even if timestamps are slightly out of order.
 func (w *walker) beforeFiles(r *Reader, origins []*Origin, places []Place) []Place {
-	horizon := loss.Century
+	horizon := timing.Century
 	for _, o := range origins {
 		if w.hasInFiles(r, o) {
 			horizon = min(horizon, o.estimatedPublished())

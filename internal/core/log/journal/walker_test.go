@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -91,7 +91,7 @@ func TestAReaderOfThePastWaitsForAnnouncedMessagesFromBeforeThePeersStart(t *tes
 		waits     bool
 	}{{true, -1, true}, {true, 0, false}, {false, -1, false}} {
 		p := firstPeer(t)
-		p.Since = loss.LongAgo
+		p.Since = timing.LongAgo
 		r := p.tail()
 		if c.past {
 			r = p.reading(p.History(true))

@@ -6,6 +6,7 @@ import (
 	"sort"
 	"time"
 
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -106,7 +107,7 @@ func newestOf(all []absence, limit int) (kept absenceList, cutAt time.Duration) 
 	}
 	slices.SortStableFunc(all, byImportance)
 	if len(all) <= limit {
-		return all, LongAgo
+		return all, timing.LongAgo
 	}
 	return all[:limit], all[limit].published
 }
@@ -203,17 +204,17 @@ func (e *Evidence) learnGone(log Log, a absence) {
 			a.published = max(a.published, known.published)
 		}
 	}
-	late := a.publisher != outagePublisher && e.isLate(a.published, e.now)
+	late := a.publisher != outagePublisher && e.isLate(a.published, e.Now())
 	e.addLoss(lossEvent{absence: a, late: late})
 	if !e.keepGone(a) {
 		return
 	}
-	e.watermark.surprisedAt = e.now
+	e.watermark.surprisedAt = e.Now()
 	e.share(a.fact(wire.NoteGone))
 	// The peer learned of this message long after its publication, so no reader can have read it. Record that, because a
 	// position may otherwise assume that all messages of that age were read.
 	if late {
-		e.arrivedLate(lateArrival{a.published, e.now})
+		e.arrivedLate(timing.LateArrival{Published: a.published, Arrived: e.Now()})
 	}
 }
 
@@ -231,7 +232,7 @@ func (e *Evidence) reopenMisdated(a absence) absence {
 		return a
 	}
 	known := (*gone)[i]
-	if known.seq < a.seq || known.published >= min(a.published-Slack, 0) {
+	if known.seq < a.seq || known.published >= min(a.published-timing.Slack, 0) {
 		return a
 	}
 	*gone = slices.Delete(*gone, i, i+1)
@@ -250,7 +251,7 @@ func (e *Evidence) keepGone(a absence) bool {
 		return true
 	}
 	e.overflow(limitAbsences)
-	isNews := dropped != a || a.published > e.watermark.at+timeError
+	isNews := dropped != a || a.published > e.watermark.at+timing.DateError
 	e.watermark.raise(dropped.published)
 	return isNews
 }
@@ -260,13 +261,13 @@ func (e *Evidence) keepGone(a absence) bool {
 // that message.
 func (e *Evidence) expect(log Log, a absence) {
 	all := &e.absences
-	a.waitingSince = e.now
+	a.waitingSince = e.Now()
 	if !e.isAbsent(log, a) || all.gone.has(a) || all.expected.has(a) {
 		return
 	}
 	dropped, full := all.expected.add(a, e.limits.absences)
 	// The full list of gone messages may already have dropped this one. Peers would then pass the note around for ever.
-	belowWatermark := e.HasExpired(a.published) && a.published <= e.watermark.at+timeError
+	belowWatermark := e.HasExpired(a.published) && a.published <= e.watermark.at+timing.DateError
 	if (!full || dropped != a) && !belowWatermark {
 		e.share(a.fact(wire.NoteLacks))
 	}
@@ -289,7 +290,7 @@ func (e *Evidence) reviewAbsences(log Log) (unshared bool) {
 	for i, a := range all.expected {
 		if last := e.lastHere(log, a.publisher); a.goneAtNeighbor && a.lastHere != last {
 			all.expected[i].lastHere = last
-			all.expected[i].waitingSince = e.now
+			all.expected[i].waitingSince = e.Now()
 		}
 	}
 	all.expected = slices.DeleteFunc(all.expected, func(a absence) bool {
@@ -313,7 +314,7 @@ func (e *Evidence) redateGone(log Log) {
 	var misdated []absence
 	e.absences.gone = slices.DeleteFunc(e.absences.gone, func(a absence) bool {
 		p, ok := log.Publisher(a.publisher)
-		wrong := ok && p.Last > 0 && e.isAbsent(log, a) && p.Published > a.published+timeError
+		wrong := ok && p.Last > 0 && e.isAbsent(log, a) && p.Published > a.published+timing.DateError
 		if wrong {
 			misdated = append(misdated, a)
 		}
@@ -325,11 +326,11 @@ func (e *Evidence) redateGone(log Log) {
 }
 
 func (e *Evidence) isOverdue(a absence) bool {
-	waited := e.now - a.waitingSince
+	waited := e.Now() - a.waitingSince
 	// Backfill delivers the newest messages first, so a message from before the peer's start may arrive at the end of a long
 	// backfill.
 	if a.published < 0 {
-		waited = min(waited, e.now-e.absences.copiedAt)
+		waited = min(waited, e.Now()-e.absences.copiedAt)
 	}
 	return e.HasExpired(a.published) || waited > maxWait || a.goneAtNeighbor && waited > goneAtNeighborWait
 }

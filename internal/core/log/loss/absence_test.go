@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -47,7 +48,7 @@ func TestAMessageIsAwaitedForAsLongAsItMayCome(t *testing.T) {
 	goneThere := func(age time.Duration) func(*peer) {
 		return func(p *peer) { p.LearnGoneThere(p, gone(7, 5, age), p.wall()) }
 	}
-	copied := func(p *peer) { p.Copied(p.now) }
+	copied := func(p *peer) { p.Copied(p.Now()) }
 	comes := func(p *peer) { p.publishers[0].Last++ }
 	const progressAt = 2 * lackingEvery
 	for name, c := range map[string]struct {
@@ -66,9 +67,9 @@ func TestAMessageIsAwaitedForAsLongAsItMayCome(t *testing.T) {
 		p := &peer{Evidence: New(testStart, retain)}
 		p.Join(1)
 		p.idle(time.Minute)
-		p.Copied(p.now)
+		p.Copied(p.Now())
 		p.receive(7, 2)
-		r := &reader{Cursor: p.Tail(LongAgo, LongAgo), at: p}
+		r := &reader{Cursor: p.Tail(timing.LongAgo, timing.LongAgo), at: p}
 		c.begin(p)
 		p.Review()
 		var news []wire.Note
@@ -104,7 +105,7 @@ func TestAMessageThatComesIsNoLongerAwaitedOrGone(t *testing.T) {
 	p.receive(9, 2)
 	p.publishers[2].Own = true
 	p.hear(lacks(8, 5, 0), lacks(9, 5, 0), gone(9, 6, 0), gone(7, 2, 0))
-	want := []Expected{{Publisher: 8}, {Publisher: 7, Since: LongAgo}}
+	want := []Expected{{Publisher: 8}, {Publisher: 7, Since: timing.LongAgo}}
 	if got := slices.Collect(p.Expected(p)); !slices.Equal(got, want) {
 		t.Errorf("it expects %v, want %v", got, want)
 	}
@@ -137,7 +138,7 @@ func TestAClaimHasTheHighestNumberAndItsEarliestTime(t *testing.T) {
 	p := newPeer(1)
 	p.wait(time.Minute)
 	r := p.tail()
-	p.receive(7, 2).Announce(5, p.now)
+	p.receive(7, 2).Announce(5, p.Now())
 	p.hear(gone(7, 5, 30*time.Second)) // from a neighbor whose clock is fast
 	r.want(t, 3, 0)
 }
@@ -171,13 +172,13 @@ func TestAListKeepsTheOutagesAndTheNewestAbsences(t *testing.T) {
 			return map[bool]int{true: -100}[a.publisher == outagePublisher] - int(a.published)
 		}
 		want := slices.SortedFunc(slices.Values(all), func(a, b absence) int { return rank(a) - rank(b) })
-		wantCut := LongAgo
+		wantCut := timing.LongAgo
 		if len(want) > limit {
 			wantCut = want[limit].published
 			want = want[:limit]
 		}
 		var list absenceList
-		cut := LongAgo
+		cut := timing.LongAgo
 		for _, a := range all {
 			if dropped, full := list.add(a, limit); full {
 				cut = max(cut, dropped.published)
@@ -213,7 +214,7 @@ func TestAPublisherIsUncertainOnlyOnceNumbersWereDropped(t *testing.T) {
 	p := smallPeer(1)
 	for id := uint64(1); id <= 5; id++ {
 		p.wait(time.Second)
-		p.Forget(p, final{ID: id, Last: 10 + id, Published: p.now, Claim: new(Claim)})
+		p.Forget(p, final{ID: id, Last: 10 + id, Published: p.Now(), Claim: new(Claim)})
 		dropped := id == 5
 		first, last := p.Meet(1, new(Claim)), p.Meet(id, new(Claim))
 		if first.Uncertain != dropped || (first.Last == 11) == dropped || last.Uncertain || last.Last != 10+id {
@@ -225,56 +226,9 @@ func TestAPublisherIsUncertainOnlyOnceNumbersWereDropped(t *testing.T) {
 	}
 }
 
-func TestALateArrivalIsNeverForgottenAndOnlyALimitOrItsAgeWidensIt(t *testing.T) {
-	const s = time.Second
-	rapid.Check(t, func(t *rapid.T) {
-		limit := rapid.SampledFrom([]int{2, 3, 99}).Draw(t, "limit")
-		aged := rapid.SampledFrom([]time.Duration{0, 20 * s}).Draw(t, "aged")
-		all := lateArrivals{older: noLateArrival}
-		var added []lateArrival
-		for range rapid.IntRange(1, 8).Draw(t, "arrivals") {
-			l := lateArrival{published: time.Duration(rapid.IntRange(0, 30).Draw(t, "published")) * s}
-			l.arrived = l.published + time.Duration(rapid.IntRange(2, 9).Draw(t, "took"))*s
-			added = append(added, l)
-			all.add(l, limit)
-			if isNews, _ := all.add(l, limit); isNews || len(all.recent) > limit {
-				t.Fatalf("%v is news twice, or there are too many: %v", l, all.recent)
-			}
-			all.mergeOlderThan(aged)
-		}
-		for before := time.Duration(0); before <= 40*s; before += s {
-			for after := before; after <= 40*s; after += s {
-				within := func(slack time.Duration) bool {
-					return slices.ContainsFunc(added, func(l lateArrival) bool { return l.published-slack < before && l.arrived+slack >= after })
-				}
-				got := all.anyRecentSpans(before, after) || all.older.spans(before, after)
-				exact := limit > len(added) && aged == 0
-				if within(0) && !got || exact && got && !within(lateAfter) {
-					t.Fatalf("%+v has one from before %v to after %v: %t", all, before, after, got)
-				}
-			}
-		}
-		if len(all.recent) > 0 && all.recent[0].arrived < aged || all.older.arrived >= aged {
-			t.Fatalf("%+v is not divided at %v", all, aged)
-		}
-	})
-}
-
-func TestAtTheLimitTheClosestLateArrivalsBecomeOne(t *testing.T) {
-	const m = time.Minute
-	all := lateArrivals{older: noLateArrival}
-	for _, arrived := range []time.Duration{10 * m, 20 * m, 23 * m, 30 * m} {
-		all.add(lateArrival{arrived - m, arrived}, 3)
-	}
-	all.add(lateArrival{28 * m, 31 * m}, 3) // it covers the last
-	if want := []lateArrival{{9 * m, 10 * m}, {19 * m, 23 * m}, {28 * m, 31 * m}}; !slices.Equal(all.recent, want) {
-		t.Errorf("it has %v, want %v", all.recent, want)
-	}
-}
-
 func TestAMessageIsLateUnlessItsPeerIsCatchingUp(t *testing.T) {
 	const s = time.Second
-	arrived := func(p *peer, published time.Duration) { p.Arrived(published, p.now) }
+	arrived := func(p *peer, published time.Duration) { p.Arrived(published, p.Now()) }
 	isGone := func(p *peer, published time.Duration) { p.Gone(p, 7, 1, published) }
 	for i, c := range []struct {
 		event          func(*peer, time.Duration)
@@ -282,10 +236,10 @@ func TestAMessageIsLateUnlessItsPeerIsCatchingUp(t *testing.T) {
 		now, published time.Duration
 		late           bool
 	}{
-		{arrived, false, lateAfter, 0, false},
-		{arrived, false, lateAfter + 1, 0, true},
-		{isGone, false, lateAfter, 0, false},
-		{isGone, false, lateAfter + 1, 0, true},
+		{arrived, false, timing.LateAfter, 0, false},
+		{arrived, false, timing.LateAfter + 1, 0, true},
+		{isGone, false, timing.LateAfter, 0, false},
+		{isGone, false, timing.LateAfter + 1, 0, true},
 		{isGone, false, goneAtNeighborWait, -1, false},
 		{isGone, false, goneAtNeighborWait + 1, -1, true},
 		{arrived, false, 60 * s, 0, true},
@@ -315,7 +269,7 @@ func TestAFullTableOfGoneMessagesPassesOnOnlyWhatChangesIt(t *testing.T) {
 	for i, step := range []struct {
 		age  time.Duration
 		told bool
-	}{{0, true}, {0, true}, {0, true}, {0, true}, {time.Minute, true}, {time.Minute - timeError, false}, {time.Second, true}, {0, true}} {
+	}{{0, true}, {0, true}, {0, true}, {0, true}, {time.Minute, true}, {time.Minute - timing.DateError, false}, {time.Second, true}, {0, true}} {
 		p.hear(gone(uint64(10+i), 1, step.age))
 		if news := ofKind(wire.NoteGone, p.newsAtOnce()); (len(news) == 1) != step.told {
 			t.Errorf("step %d tells %v", i, news)
@@ -323,8 +277,8 @@ func TestAFullTableOfGoneMessagesPassesOnOnlyWhatChangesIt(t *testing.T) {
 	}
 	mark := p.watermark.at
 	p.idle(surpriseFor + 1)
-	for by, want := range []time.Duration{mark, mark + timeError + 1} {
-		p.hear(wire.Note{Kind: wire.NoteDropped, Age: p.now - mark - timeError - time.Duration(by)})
+	for by, want := range []time.Duration{mark, mark + timing.DateError + 1} {
+		p.hear(wire.Note{Kind: wire.NoteDropped, Age: p.Now() - mark - timing.DateError - time.Duration(by)})
 		if p.watermark.at != want || len(p.news) > 0 {
 			t.Errorf("a neighbor's watermark moves it from %v to %v, and is passed on: %t", mark, p.watermark.at, len(p.news) > 0)
 		}
@@ -351,7 +305,7 @@ func TestAnAwaitedMessageWithoutRoomIsNoGapWhileItsClaimRemembersIt(t *testing.T
 		t.Errorf("it tells %v, and counts %v", p.news, p.Overflows())
 	}
 	p.hear(lacks(7, 4, time.Second))
-	if r.want(t, 0, 1); p.watermark.at != p.now-time.Second || p.Overflows()[limitAbsences] != 1 {
+	if r.want(t, 0, 1); p.watermark.at != p.Now()-time.Second || p.Overflows()[limitAbsences] != 1 {
 		t.Errorf("the watermark is at %v, and it counts %v", p.watermark.at, p.Overflows())
 	}
 }
@@ -378,12 +332,12 @@ func TestANeighborCorrectsTheDateOfAGoneMessageOnlyIfItPrecedesTheStart(t *testi
 	p.wait(time.Minute)
 	date := p.absences.gone[0].published
 
-	p.hear(gone(7, 5, p.now-date-Slack/2))
+	p.hear(gone(7, 5, p.Now()-date-timing.Slack/2))
 	if got := p.absences.gone[0].published; got != date {
 		t.Errorf("a delay in transit moved the date from %v to %v", date, got)
 	}
 	p.hear(gone(7, 3, 30*time.Second))
-	want := absenceList{{publisher: 7, seq: 5, published: p.now - 30*time.Second}}
+	want := absenceList{{publisher: 7, seq: 5, published: p.Now() - 30*time.Second}}
 	if !slices.Equal(p.absences.gone, want) {
 		t.Errorf("the gone messages are %v, want %v", p.absences.gone, want)
 	}
@@ -396,17 +350,17 @@ func TestANeighborCorrectsTheDateOfAGoneMessageOnlyIfItPrecedesTheStart(t *testi
 func TestExpectedMessagesAreThoseThatMayStillCome(t *testing.T) {
 	p := newPeer(1)
 	p.wait(testRetain)
-	p.receive(1, 1).Announce(3, p.now)
-	p.receive(2, 3).Announce(3, p.now) // it has come
-	p.receive(3, 1).Announce(3, p.now-testRetain-1)
-	p.receive(4, 1).Announce(3, p.now)
+	p.receive(1, 1).Announce(3, p.Now())
+	p.receive(2, 3).Announce(3, p.Now()) // it has come
+	p.receive(3, 1).Announce(3, p.Now()-testRetain-1)
+	p.receive(4, 1).Announce(3, p.Now())
 	p.hear(gone(4, 3, 0), wire.Note{Kind: wire.NoteLacks, Subject: 5, Count: 1, Age: time.Second})
-	want := []Expected{{5, p.now - time.Second, p.now}, {1, p.now, LongAgo}}
+	want := []Expected{{5, p.Now() - time.Second, p.Now()}, {1, p.Now(), timing.LongAgo}}
 	if got := slices.Collect(p.Expected(p)); !slices.Equal(got, want) {
 		t.Errorf("it expects %v, want %v", got, want)
 	}
 	p.wait(0)
-	want[1].Since = p.now
+	want[1].Since = p.Now()
 	if got := slices.Collect(p.Expected(p)); !slices.Equal(got, want) {
 		t.Errorf("after a review it expects %v, want %v", got, want)
 	}
@@ -421,10 +375,10 @@ func TestExpectedMessagesAreThoseThatMayStillCome(t *testing.T) {
 func TestLateArrivalsOfLongAgoAreSummedUpByASweep(t *testing.T) {
 	p := newPeer(1)
 	p.wait(time.Minute)
-	p.Arrived(0, p.now)
+	p.Arrived(0, p.Now())
 	p.wait(2 * testRetain)
-	early := len(p.late.recent)
-	if p.wait(1); early != 1 || len(p.late.recent) > 0 || p.late.older != (lateArrival{0, time.Minute}) {
-		t.Errorf("%d are recent, and then there are %+v", early, p.late)
+	early := p.late.RecentSpans(1, 0)
+	if p.wait(1); !early || p.late.RecentSpans(1, 0) || !slices.Equal(p.lateFacts(), []fact{{kind: wire.NoteLate, second: time.Minute}}) {
+		t.Errorf("it is recent: %t, and then there are %+v", early, p.late)
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"hearsay/internal/core/log/bundle"
 	"hearsay/internal/core/log/position"
+	"hearsay/internal/core/log/timing"
 )
 
 // The position from which a reader resumes may cite bundles, which stand for many marks. A cursor looks those marks up in its
@@ -45,7 +46,7 @@ func (c *Cursor) LacksBundles() bool { return c.resumed != nil && c.resumed.cite
 // AwaitsNews reports whether the reader has resumed so recently that data from its previous peer may still be in flight. If so, it
 // makes sure that the reader is woken at the end of that time.
 func (c *Cursor) AwaitsNews(e *Evidence) bool {
-	if e.now >= holdFor && e.now >= c.resumed.at+newsFor {
+	if e.Now() >= holdFor && e.Now() >= c.resumed.at+newsFor {
 		return false
 	}
 	e.wakeReader(c.resumed.at)
@@ -66,10 +67,10 @@ func (c *Cursor) LacksMarks() bool {
 	return c.resumed != nil && (c.resumed.cited.missing || c.resumed.position.HasLeftOut())
 }
 
-// MayRepeat reports whether the reader may already have read a message, because its position lacks marks. That holds for every
+// MayRepeat reports whether the reader may already have read a message, because its position lacks marks. That is so for every
 // message from before the resume. The dates of the missing marks are of no use here, because another peer gave them.
 func (c *Cursor) MayRepeat(published time.Duration) bool {
-	return c.LacksMarks() && published < c.resumed.at+Slack
+	return c.LacksMarks() && published < c.resumed.at+timing.Slack
 }
 
 // MayHaveDropped reports whether the position may have dropped the mark of a message with that date. It
@@ -86,7 +87,7 @@ func (c *Cursor) hadReadAll(e *Evidence, published time.Duration) bool {
 		return false
 	}
 	until := c.ReadUntil(e)
-	cutoff := e.instant(c.resumed.position.Cutoff.Add(c.resumed.move.Shift))
-	arrivedSince := e.late.older.spans(published, until) || e.late.anyRecentSpans(published, until)
+	cutoff := e.Instant(c.resumed.position.Cutoff.Add(c.resumed.move.Shift))
+	arrivedSince := e.late.Spans(published, until)
 	return published < min(cutoff, until) && !arrivedSince
 }

@@ -63,7 +63,7 @@ func (e *Evidence) reviewClaim(log Log, p Publisher) (unshared bool) {
 	}
 	if !c.reviewed {
 		c.reviewed = true
-		c.waitingSince = e.now
+		c.waitingSince = e.Now()
 	}
 	a, pending := p.claimed()
 	if !pending {
@@ -75,7 +75,7 @@ func (e *Evidence) reviewClaim(log Log, p Publisher) (unshared bool) {
 		return false
 	}
 	e.absences.lacking = true
-	if !c.shared && e.now-a.waitingSince >= shareAfter {
+	if !c.shared && e.Now()-a.waitingSince >= shareAfter {
 		c.shared = true
 		e.expect(log, a)
 	}

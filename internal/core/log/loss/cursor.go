@@ -2,6 +2,8 @@ package loss
 
 import (
 	"time"
+
+	"hearsay/internal/core/log/timing"
 )
 
 // Cause is the reason why messages may be missing. Package journal describes each cause.
@@ -18,17 +20,9 @@ const (
 	Restored   Cause = "restored"
 )
 
-// Window defines which messages a reader expects, by publication time.
-type Window struct {
-	Since        time.Duration // the start time for publishers that are not in the reader's position
-	ReportFrom   time.Duration // absent messages that were published before this time are not reported
-	unmarkedFrom time.Duration // like ReportFrom, but only for publishers that are not in the reader's position
-	margin       time.Duration // the possible error of ReportFrom, which may come from another peer's clock
-}
-
 // Cursor is one reader's state for loss detection: which messages the reader expects, and which losses were reported to it.
 type Cursor struct {
-	Window
+	timing.Window
 	Missed   uint64 // the number of messages that the reader expected and did not get
 	Gaps     uint64 // how often the reader has learned that an unknown number of messages may be lost
 	Cause    Cause  // the cause of the last gap
@@ -52,11 +46,11 @@ type Cursor struct {
 // Tail returns the cursor for a new reader. The cursor reports only the losses that the peer detects from now on.
 func (e *Evidence) Tail(since, reportFrom time.Duration) Cursor {
 	c := Cursor{
-		Window:     Window{Since: since, ReportFrom: reportFrom, unmarkedFrom: LongAgo},
+		Window:     timing.Window{Since: since, ReportFrom: reportFrom, UnmarkedFrom: timing.LongAgo},
 		seen:       e.absences.losses.total(),
-		lastGoneAt: LongAgo,
-		cleared:    LongAgo,
-		toldUntil:  LongAgo,
+		lastGoneAt: timing.LongAgo,
+		cleared:    timing.LongAgo,
+		toldUntil:  timing.LongAgo,
 	}
 	if gone := e.absences.gone; len(gone) > 0 { // the entry of outagePublisher, if there is one, sorts first
 		c.skipOutage(e, gone[0])
@@ -81,7 +75,7 @@ func (c *Cursor) Update(e *Evidence, log Log, r Reader) (mayRead bool) {
 	if c.resumed == nil {
 		return true
 	}
-	if e.late.anyRecentSpans(c.Since, c.resumed.uncertainFrom) {
+	if e.late.RecentSpans(c.Since, c.resumed.uncertainFrom) {
 		c.flagCrowded()
 	}
 	c.reportSuspicions(e)
@@ -91,7 +85,7 @@ func (c *Cursor) Update(e *Evidence, log Log, r Reader) (mayRead bool) {
 // Predates reports whether a message was published before the time from which the reader is notified of losses. The eviction of
 // such a message is not reported to the reader.
 func (c *Cursor) Predates(published time.Duration) bool {
-	return c.FromPast && published < c.ReportFrom-c.margin
+	return c.FromPast && published < c.ReportFrom-c.Margin
 }
 
 // HasMarks reports whether the reader has resumed from a position that has a sequence number for at least one publisher.

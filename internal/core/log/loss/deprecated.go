@@ -1,6 +1,10 @@
 package loss
 
-import "time"
+import (
+	"time"
+
+	"hearsay/internal/core/log/timing"
+)
 
 // Company is the result of journal.Log.Company. It keeps the methods of release 0.6.0, and remembers no neighbor.
 //
@@ -17,7 +21,7 @@ func (*Company) Goodbye(name uint64) {}
 func (*Company) Misses() bool { return false }
 
 // MissedFrom always returns a time that is later than any real time.
-func (*Company) MissedFrom() time.Duration { return never }
+func (*Company) MissedFrom() time.Duration { return timing.Never }
 
 // Overdue is always false.
 func (*Company) Overdue() bool { return false }

@@ -10,8 +10,8 @@
 //   - A mark is a high-water mark: the sequence number of the last message that the reader has read from one publisher.
 //   - A gap is a report to a reader that an unknown number of messages may be missing.
 //   - A note is a control frame that carries one piece of evidence to a neighbor.
-//   - A message's date is its publication time, as one peer calculates it.
-//   - A mesh clock counts the time since some peer started. Peers share it, so their wall clocks need not agree.
+//
+// Package timing has the rules about time, and defines dates, mesh clocks, late messages, doubts and suspicions.
 //
 // # Evidence
 //
@@ -19,22 +19,21 @@
 // exchange evidence as notes (notes.go). A peer with a data folder saves its evidence as one record (record.go). The evidence
 // consists of:
 //
-//   - Mesh clocks (clock.go). Each peer starts its own clock, and adopts the oldest clock that it learns of. A clock ends only
-//     when all peers stop and none has a disk. So if a peer knows a position's clock, an unbroken chain of peers or disks leads
-//     back to that position.
 //   - Coverage: how far back an unbroken chain of running peers leads. An older neighbor that sends no notes contributes its
 //     uptime, up to the retention time.
 //   - Absences (absence.go). An absence is a publisher's last known message, which this peer lacks. The message is either gone
 //     or still expected. It is gone if it has expired or was evicted, or if a neighbor announced it (claim.go) and it has not
 //     arrived within ten minutes.
 //   - The last sequence numbers of the publishers that the log has forgotten (forgotten.go).
-//   - Late arrivals (late.go). A position that has dropped marks may wrongly treat a late message as already read.
-//   - Doubts (doubt.go). After a restart, a peer must estimate its downtime. A doubt says how wrong the log's dates can be as a
-//     result. A neighbor uses the doubts to date new messages.
-//   - Suspicions (suspicion.go). A suspicion is a time range. A resumed reader that started in that range may wrongly skip a
-//     message whose date is in doubt.
 //   - Outages (outage.go). An outage is a stop of all peers that may have lost messages, because some peers had no disk or
 //     because records were damaged.
+//
+// The Evidence also owns the tables of package timing, because they travel in the same notes and the same record:
+//
+//   - Mesh clocks (clock.go). If a peer does not know a position's clock, it cannot tell what was published since then.
+//   - Late arrivals (late.go). A position that has dropped marks may wrongly treat a late message as already read.
+//   - Doubts (doubt.go). A peer uses its neighbor's doubts to date new messages, so that no reader skips them.
+//   - Suspicions (suspicion.go). A resumed reader that may have skipped such a message is warned.
 //
 // # Invariant
 //
@@ -45,7 +44,7 @@
 //
 // # Cursors
 //
-// Each reader has one [Cursor]. The cursor's [Window] defines which messages the reader expects. If an expected message is
+// Each reader has one [Cursor]. The cursor's [timing.Window] defines which messages the reader expects. If an expected message is
 // gone, the reader gets one of two reports (report.go):
 //
 //   - A count, Missed, if the reader or its peer knows an earlier sequence number of the publisher.
@@ -53,18 +52,10 @@
 //
 // The reader's position records each report, so no loss is reported twice.
 //
-// # Placement
+// # Resuming
 //
-// The times in the position of a resuming reader come from another peer. To place a position is to convert those times into a
-// Window in this peer's time. One pure function, place, does that. It distinguishes four cases:
-//
-//   - The peer knows the position's clock. It converts the times with that clock, and reports no gap.
-//   - The peer does not know the clock, but may still find neighbors. The reader waits, at most until the peer has run for five
-//     seconds.
-//   - The position has no clock, or the mesh has had older peers that send no notes. The peer uses the wall clock. It reports a
-//     gap unless its coverage reaches back to the position.
-//   - The clock has ended, or the wall clock is wrong. The reader gets a gap, and then every retained message that its marks do
-//     not cover.
+// [timing.Place] converts the times in the position of a resuming reader (resume.go). If it is too early for that, the reader
+// waits, at most until the peer has run for five seconds. If the placement has a flaw, the reader gets a gap.
 //
 // A position may cite bundles in place of marks, and the cursor looks those marks up (bundles.go). If a bundle is missing, or the
 // position had no room for some marks, the reader gets those messages again.

@@ -4,8 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"pgregory.net/rapid"
-
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -16,15 +15,15 @@ func (p *peer) returnAfter(outage time.Duration) *peer {
 	record := new(Recorder).Next(&p.Evidence, p)
 	next := newPeer(p.OldestClock().ID + 1)
 	next.Restore(next, Saved{
-		Record: record, HasRecord: true, Written: testStart.Add(-outage), Newest: LongAgo,
+		Record: record, HasRecord: true, Written: testStart.Add(-outage), Newest: timing.LongAgo,
 		Returns: true, Outage: outage, Guessed: -outage,
 	})
 	return next
 }
 
 // doubtsOf returns what p learns of a neighbor's doubts on a new link.
-func (p *peer) doubtsOf(neighbor *peer) *Doubts {
-	theirs := new(Doubts)
+func (p *peer) doubtsOf(neighbor *peer) *timing.Doubts {
+	theirs := new(timing.Doubts)
 	for _, note := range neighbor.Notes(neighbor) {
 		if note.Kind == NoteDoubt {
 			p.LearnDoubt(theirs, note, p.wall())
@@ -39,7 +38,7 @@ func TestOnlyTheLastSecondsOfAReturningFolderAreDatedAnew(t *testing.T) {
 	screen := newPeer(1)
 	screen.wait(20 * time.Second)
 	theirs := screen.doubtsOf(newPeer(2).returnAfter(night))
-	stopped := screen.now - night
+	stopped := screen.Now() - night
 	p := stranger()
 	for _, c := range []struct {
 		seq             uint64
@@ -47,7 +46,7 @@ func TestOnlyTheLastSecondsOfAReturningFolderAreDatedAnew(t *testing.T) {
 	}{
 		{9, stopped + time.Minute, stopped + time.Minute}, // the folder has learned of it since, by a measured age
 		{9, stopped, stopped},                             // so no doubt concerns it, or those before it
-		{12, stopped, screen.now},
+		{12, stopped, screen.Now()},
 		{11, stopped - 19*time.Second, time.Second},
 		{10, stopped - 20*time.Second, stopped - 20*time.Second},
 	} {
@@ -64,13 +63,13 @@ func TestAPeerThatTakesOverAGuessedDatePassesTheDoubtOn(t *testing.T) {
 	known := stranger()
 	known.Claim.Restore(5)
 	relay.Date(theirs, known, 5, -night)
-	if len(office.doubtsOf(relay).list) > 0 {
+	if len(office.doubtsOf(relay).All()) > 0 {
 		t.Error("it doubts its dates, although it had the message")
 	}
 	if got := relay.Date(theirs, stranger(), 5, -night-time.Second); got != -night-time.Second {
 		t.Errorf("a message from before its start is dated %v", got)
 	}
-	if got := office.Date(office.doubtsOf(relay), stranger(), 5, office.now-night-time.Second); got != office.now-time.Second {
+	if got := office.Date(office.doubtsOf(relay), stranger(), 5, office.Now()-night-time.Second); got != office.Now()-time.Second {
 		t.Errorf("behind the relay it is dated %v", got)
 	}
 }
@@ -79,7 +78,7 @@ func TestAForgottenPublisherStaysOld(t *testing.T) {
 	screen := newPeer(1)
 	screen.hear(wire.Note{Kind: wire.NoteDisk})
 	p := stranger()
-	screen.Date(new(Doubts), p, 5, -night)
+	screen.Date(new(timing.Doubts), p, 5, -night)
 	screen.Forget(screen, final(p))
 	screen.wait(time.Hour)
 	p = stranger()
@@ -108,37 +107,12 @@ func TestDoubtsAddUpOverOutagesAndCorrectionsOfTheClock(t *testing.T) {
 	zero := p.OldestClock().Zero
 	p.OutageWasLonger(time.Hour)
 	p = p.returnAfter(time.Minute)
-	if got := p.doubts.latest(-2*time.Minute - time.Hour - time.Second); got != -time.Second {
+	if got := p.doubts.Latest(-2*time.Minute - time.Hour - time.Second); got != -time.Second {
 		t.Errorf("a message from a second before the first outage can be from %v", got)
 	}
 	if got := p.OldestClock().Zero; got != zero-time.Minute-time.Hour {
 		t.Errorf("the clock began at %v, and in the last run at %v", got, zero)
 	}
-}
-
-func TestMergedDoubtsCoverAllThatWereAdded(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		minutes := func(name string) time.Duration {
-			return time.Duration(rapid.IntRange(0, 50).Draw(t, name)) * time.Minute
-		}
-		p := newPeer(1)
-		p.Shrink(3)
-		p.wait(time.Hour)
-		var all Doubts
-		var added []doubt
-		for range rapid.IntRange(1, 12).Draw(t, "doubts") {
-			until := -minutes("until")
-			d := doubt{until: until, latest: until}.after(minutes("outage"))
-			added = append(added, d)
-			p.addDoubt(&all, d)
-		}
-		published := -minutes("published")
-		for _, d := range added {
-			if alone := (&Doubts{[]doubt{d}}).latest(published); all.latest(published) < alone || len(all.list) > 3 {
-				t.Fatalf("%+v gives %v, and %+v gives %v", d, alone, all.list, all.latest(published))
-			}
-		}
-	})
 }
 
 func TestAFullTableKeepsTheDoubtsOfThisMorningApart(t *testing.T) {
@@ -148,7 +122,7 @@ func TestAFullTableKeepsTheDoubtsOfThisMorningApart(t *testing.T) {
 		p.wait(night)
 	}
 	p = p.returnAfter(night)
-	if got := p.doubts.latest(-night - time.Minute); got != -time.Minute {
+	if got := p.doubts.Latest(-night - time.Minute); got != -time.Minute {
 		t.Errorf("a message from a minute before the last stop can be from %v", got)
 	}
 }

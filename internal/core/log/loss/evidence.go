@@ -1,31 +1,35 @@
 package loss
 
-import "time"
+import (
+	"time"
+
+	"hearsay/internal/core/log/timing"
+)
 
 // Evidence is what a peer knows about the mesh's past, apart from the messages in its log. All times in it are durations since
 // the peer's start.
 type Evidence struct {
-	started    time.Time     // when the peer started, by its wall clock
-	retain     time.Duration // the peer's retention time
-	now        time.Duration // the latest time that was passed to Advance
+	timing.Timeline
+
 	informedAt time.Duration // when a neighbor first reported its coverage; equals never until then
 	joined     bool          // the peer is part of a mesh; if false, every position is trusted without checks
 
 	limits    limits            // the size limits of the tables in this struct
 	overflows map[string]uint64 // how often each limit was reached
 
-	clocks    clocks       // the mesh clocks, which convert the times in readers' positions
-	coverage  coverage     // since when every message is either available or known to be missing
-	absences  absences     // messages that exist but that this peer does not have
-	watermark watermark    // the newest publication time among the entries that full tables have dropped
-	forgotten lastNumbers  // the last sequence numbers of the publishers that the log has forgotten
-	late      lateArrivals // messages that arrived long after they were published
-	disks     disks        // which peers have a data folder, and whether this peer's last stop may have lost messages
+	coverage  coverage    // since when every message is either available or known to be missing
+	absences  absences    // messages that exist but that this peer does not have
+	watermark watermark   // the newest publication time among the entries that full tables have dropped
+	forgotten lastNumbers // the last sequence numbers of the publishers that the log has forgotten
+	disks     disks       // which peers have a data folder, and whether this peer's last stop may have lost messages
 
-	doubts     Doubts     // the uncertainty of the publication times in the log
-	correction correction // how much the peer underestimated its last downtime
-	suspicions suspicions // which resumed readers may have skipped a message because its date was wrong
-	exposure   exposure   // the latest time before this run at which a reader may have started here
+	clocks     timing.Clocks       // the mesh clocks, which convert the times in readers' positions
+	late       timing.LateArrivals // messages that arrived long after they were published
+	lateAt     time.Duration       // when a message last arrived late at this peer
+	doubts     timing.Doubts       // the uncertainty of the publication times in the log
+	correction timing.Correction   // how much the peer underestimated its last downtime
+	suspicions timing.Suspicions   // which resumed readers may have skipped a message because its date was wrong
+	exposure   exposure            // the latest time before this run at which a reader may have started here
 
 	news       []fact        // the updates that are queued for sending to the neighbors
 	mustResend bool          // the field news has overflowed, so the whole state must be sent again
@@ -48,15 +52,15 @@ type coverage struct {
 // New returns the evidence for a peer that has just started. retain is the peer's retention time.
 func New(started time.Time, retain time.Duration) Evidence {
 	return Evidence{
-		started:    started,
-		retain:     retain,
-		late:       lateArrivals{older: noLateArrival, hereAt: LongAgo},
+		Timeline:   timing.NewTimeline(started, retain),
+		late:       timing.NewLateArrivals(),
+		lateAt:     timing.LongAgo,
 		limits:     defaultLimits,
-		watermark:  watermark{at: LongAgo, surprisedAt: LongAgo},
-		informedAt: never,
-		exposure:   exposure{until: LongAgo, endedAt: LongAgo},
-		disks:      disks{disklessAt: LongAgo, lastSaved: LongAgo},
-		reviewAt:   never,
+		watermark:  watermark{at: timing.LongAgo, surprisedAt: timing.LongAgo},
+		informedAt: timing.Never,
+		exposure:   exposure{until: timing.LongAgo, endedAt: timing.LongAgo},
+		disks:      disks{disklessAt: timing.LongAgo, lastSaved: timing.LongAgo},
+		reviewAt:   timing.Never,
 		syncAt:     syncEvery,
 	}
 }
@@ -64,19 +68,8 @@ func New(started time.Time, retain time.Duration) Evidence {
 // Join records that the peer is part of a mesh, and starts the peer's own mesh clock.
 func (e *Evidence) Join(self uint64) {
 	e.joined = true
-	e.clocks.oldest = Clock{ID: self}
+	e.clocks.Start(self)
 }
-
-// Advance sets the current time. The time never moves backward.
-func (e *Evidence) Advance(now time.Time) { e.now = max(e.now, e.instant(now)) }
-
-// Now returns the latest time that was passed to Advance.
-func (e *Evidence) Now() time.Duration { return e.now }
-
-// HasExpired reports whether a message is older than the retention.
-func (e *Evidence) HasExpired(published time.Duration) bool { return e.now-published > e.retain }
-
-func (e *Evidence) instant(t time.Time) time.Duration { return sinceStart(e.started, t) }
 
 // Evicted records that the log has evicted messages.
 func (e *Evidence) Evicted() { e.revision++ }
@@ -85,43 +78,43 @@ func (e *Evidence) Evicted() { e.revision++ }
 // for, because those may have expired too.
 func (e *Evidence) Swept() {
 	e.revision++
-	e.late.mergeOlderThan(e.now - 2*e.retain)
+	e.late.MergeOlderThan(e.Now() - 2*e.Retention())
 	e.reviewIn(0)
 }
 
 // Review schedules a check for messages that were announced but have not arrived. News performs the check.
 func (e *Evidence) Review() { e.reviewIn(newsDelay) }
 
-func (e *Evidence) reviewIn(d time.Duration) { e.reviewAt = min(e.reviewAt, e.now+d) }
+func (e *Evidence) reviewIn(d time.Duration) { e.reviewAt = min(e.reviewAt, e.Now()+d) }
 
 // Deadline returns when the caller must next call News and let waiting readers try again. The zero time means never.
 func (e *Evidence) Deadline() time.Time {
 	next := e.reviewAt
 	if e.readerWaited {
 		for _, at := range []time.Duration{e.readerWaitsTill, holdFor, evidenceFor} {
-			if e.now < at {
+			if e.Now() < at {
 				next = min(next, at)
 			}
 		}
 	}
-	if next == never {
+	if next == timing.Never {
 		return time.Time{}
 	}
-	return e.started.Add(next)
+	return e.Started().Add(next)
 }
 
 // LearnUptime records the start time of a neighbor whose release is too old to report lost messages. This peer assumes that the
 // neighbor has all unexpired messages since that time.
 func (e *Evidence) LearnUptime(started time.Time) {
-	e.cover(coverage{since: max(e.instant(started), e.now-e.retain), mixed: true})
+	e.cover(coverage{since: max(e.Instant(started), e.Now()-e.Retention()), mixed: true})
 }
 
 // cover merges a neighbor's coverage into this peer's. If the neighbor can account for messages further back, then so can this
 // peer. cover notifies the other neighbors of any change.
 func (e *Evidence) cover(theirs coverage) {
-	e.informedAt = min(e.informedAt, e.now)
+	e.informedAt = min(e.informedAt, e.Now())
 	ours := &e.coverage
-	isNews := theirs.since < ours.since-clockTolerance || theirs.mixed && !ours.mixed
+	isNews := theirs.since < ours.since-timing.ClockTolerance || theirs.mixed && !ours.mixed
 	ours.since = min(ours.since, theirs.since)
 	ours.mixed = ours.mixed || theirs.mixed
 	if isNews {

@@ -3,6 +3,8 @@ package loss
 import (
 	"iter"
 	"time"
+
+	"hearsay/internal/core/log/timing"
 )
 
 // Expected is a publisher's last known message, which has not arrived and is not known to be gone.
@@ -26,7 +28,7 @@ func (e *Evidence) Expected(log Log) iter.Seq[Expected] {
 		for p := range log.Publishers {
 			a, pending := p.claimed()
 			if !p.Claim.reviewed {
-				a.waitingSince = LongAgo
+				a.waitingSince = timing.LongAgo
 			}
 			if pending && mayCome(a) && !yield(Expected{a.publisher, a.published, a.waitingSince}) {
 				return

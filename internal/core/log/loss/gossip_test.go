@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -19,7 +20,7 @@ func (p *peer) anyNote(t *rapid.T) wire.Note {
 	n := wire.Note{Kind: rapid.SampledFrom(kinds).Draw(t, "kind"), Subject: rapid.Uint64Range(10, 13).Draw(t, "subject"), Age: anyAge.Draw(t, "age")}
 	switch n.Kind {
 	case wire.NoteClock, wire.NoteUsed:
-		n.Age = p.now + time.Duration(n.Subject)*time.Hour
+		n.Age = p.Now() + time.Duration(n.Subject)*time.Hour
 	case wire.NoteCovers:
 		n.Count = rapid.Uint64Range(0, 1).Draw(t, "mixed")
 	case wire.NoteGone, wire.NoteLacks:
@@ -33,7 +34,7 @@ func (p *peer) anyNote(t *rapid.T) wire.Note {
 // knowledge is what a peer would tell a reader or a neighbor of the mesh.
 func (p *peer) knowledge() string {
 	var used []uint64
-	for _, c := range p.clocks.used {
+	for _, c := range p.clocks.Used() {
 		used = append(used, c.ID)
 	}
 	slices.Sort(used)
@@ -46,9 +47,9 @@ func (p *peer) knowledge() string {
 
 // knowsLateArrivalsOf reports whether a crowded position gets a gap at p wherever it must at the other peer.
 func (p *peer) knowsLateArrivalsOf(other *peer) bool {
-	return !slices.ContainsFunc(other.late.facts(), func(f fact) bool {
-		known := p.late.anyRecentSpans(f.at+1, f.second) || p.late.older.spans(f.at+1, f.second)
-		return !known && f.second >= p.now-2*testRetain
+	return !slices.ContainsFunc(other.lateFacts(), func(f fact) bool {
+		known := p.late.Spans(f.at+1, f.second)
+		return !known && f.second >= p.Now()-2*testRetain
 	})
 }
 
@@ -95,7 +96,7 @@ func TestTheRecordFollowsEveryChange(t *testing.T) {
 		var saved Saved
 		check := func(t *rapid.T) {
 			if body := recorder.Next(&p.Evidence, p); body != nil {
-				saved = Saved{Record: body, HasRecord: true, Written: p.wall(), Newest: LongAgo}
+				saved = Saved{Record: body, HasRecord: true, Written: p.wall(), Newest: timing.LongAgo}
 			}
 			if recorder.Next(&p.Evidence, p) != nil {
 				t.Fatal("the same record is saved twice")
@@ -137,7 +138,7 @@ func TestADriftingClockIsSavedAgainOnlyIfMessagesDependOnItOrItHasJumped(t *test
 	for _, c := range []struct {
 		drift           time.Duration
 		followed, saved bool
-	}{{recordTolerance, true, false}, {recordTolerance + 1, true, true}, {minJump - 1, false, false}, {minJump, false, true}} {
+	}{{recordTolerance, true, false}, {recordTolerance + 1, true, true}, {timing.MinJump - 1, false, false}, {timing.MinJump, false, true}} {
 		p := newPeer(1)
 		p.hear(wire.Note{Kind: wire.NoteDisk})
 		var recorder Recorder
@@ -157,14 +158,14 @@ func TestTheOldestClockAndItsHighestReadingWin(t *testing.T) {
 	for _, step := range []struct {
 		id   uint64
 		age  time.Duration
-		want Clock
+		want timing.Clock
 	}{
-		{0, time.Hour, Clock{ID: 1}},
-		{2, 0, Clock{ID: 1}},
-		{2, time.Second, Clock{ID: 2, Zero: -time.Second}},
-		{2, time.Second + clockTolerance, Clock{ID: 2, Zero: -time.Second}},
-		{2, time.Minute, Clock{ID: 2, Zero: -time.Minute}},
-		{2, time.Second, Clock{ID: 2, Zero: -time.Minute}},
+		{0, time.Hour, timing.Clock{ID: 1}},
+		{2, 0, timing.Clock{ID: 1}},
+		{2, time.Second, timing.Clock{ID: 2, Zero: -time.Second}},
+		{2, time.Second + timing.ClockTolerance, timing.Clock{ID: 2, Zero: -time.Second}},
+		{2, time.Minute, timing.Clock{ID: 2, Zero: -time.Minute}},
+		{2, time.Second, timing.Clock{ID: 2, Zero: -time.Minute}},
 	} {
 		p.hear(wire.Note{Kind: wire.NoteClock, Subject: step.id, Age: step.age})
 		if got := p.OldestClock(); got != step.want {
@@ -177,7 +178,7 @@ func TestTheOldestClockAndItsHighestReadingWin(t *testing.T) {
 		told  int
 	}{{syncEvery - 2*time.Second, 0}, {time.Second, 1}, {syncEvery - 1, 0}, {1, 1}} {
 		if told := ofKind(wire.NoteClock, p.wait(step.after)); len(told) != step.told {
-			t.Errorf("at %v it tells %v", p.now, told)
+			t.Errorf("at %v it tells %v", p.Now(), told)
 		}
 	}
 }
@@ -212,8 +213,8 @@ func TestAClockFromADiskThatWasOffForLongServesOnlyLocalReaders(t *testing.T) {
 		off, newest time.Duration
 		private     bool
 	}{
-		"a short stop":                      {testRetain, LongAgo, false},
-		"a long stop":                       {testRetain + time.Millisecond, LongAgo, true},
+		"a short stop":                      {testRetain, timing.LongAgo, false},
+		"a long stop":                       {testRetain + time.Millisecond, timing.LongAgo, true},
 		"messages followed the record":      {testRetain + time.Second, -time.Second, false},
 		"a record long before the messages": {time.Hour, -time.Second, true},
 	} {
@@ -227,7 +228,7 @@ func TestAClockFromADiskThatWasOffForLongServesOnlyLocalReaders(t *testing.T) {
 			if shared := p.OldestClock().ID == 1; shared == c.private || r.Waits() != c.private {
 				t.Errorf("%s: the clock is shared: %t, and the reader waits: %t", name, shared, r.Waits())
 			}
-			saved = Saved{Record: new(Recorder).Next(&p.Evidence, p), HasRecord: true, Written: testStart, Newest: LongAgo}
+			saved = Saved{Record: new(Recorder).Next(&p.Evidence, p), HasRecord: true, Written: testStart, Newest: timing.LongAgo}
 			p.idle(evidenceFor)
 			if r.want(t, 0, 0); r.Move() != (Move{Shift: -c.off, Fresh: c.private}) {
 				t.Errorf("%s: the position moves by %+v", name, r.Move())
@@ -269,7 +270,7 @@ func TestARecordWithTheNeighborsOfAnEarlierReleaseOpens(t *testing.T) {
 	record = append(record, new(Recorder).Next(&p.Evidence, p)...)
 	next := &peer{Evidence: New(p.wall(), testRetain)}
 	next.Join(2)
-	next.Restore(next, Saved{Record: record, HasRecord: true, Written: p.wall(), Newest: LongAgo})
+	next.Restore(next, Saved{Record: record, HasRecord: true, Written: p.wall(), Newest: timing.LongAgo})
 	if !next.WasLinked() {
 		t.Errorf("the notes after the neighbor's are lost: %q", record)
 	}
@@ -299,7 +300,7 @@ func TestAClaimIsSharedAfterASecondAlsoAtAQuietPeer(t *testing.T) {
 }
 
 // The first note lies in a stalled link for three seconds. Its repetition corrects the neighbor, and the peer behind that at once.
-func TestAClockThatWasReadLateIsCorrected(t *testing.T) {
+func TestAClockWhoseNoteWasDelayedIsCorrected(t *testing.T) {
 	const stall = 3 * time.Second
 	first, second, third := newPeer(1), newPeer(2), newPeer(3)
 	pass := func(d time.Duration) {
@@ -309,19 +310,19 @@ func TestAClockThatWasReadLateIsCorrected(t *testing.T) {
 		third.hear(fromSecond...)
 	}
 	from := first.position()
-	heldUp := first.wait(newsDelay)
+	delayed := first.wait(newsDelay)
 	pass(stall)
-	second.hear(heldUp...)
+	second.hear(delayed...)
 	pass(newsDelay)
-	if c, ok := third.clocks.find(from.Clock); !ok || c.Zero < Slack {
-		t.Fatalf("the third peer reads the clock as %+v, want it late", c)
+	if c, ok := third.clocks.Find(from.Clock); !ok || c.Zero < timing.Slack {
+		t.Fatalf("the third peer reads the clock as %+v, want it behind", c)
 	}
-	pass(repeatAfter - stall)
+	pass(timing.RepeatAfter - stall)
 	pass(newsDelay)
-	if c, _ := third.clocks.find(from.Clock); c.Zero.Abs() > newsDelay {
-		t.Errorf("the third peer reads the clock %v late", c.Zero)
+	if c, _ := third.clocks.Find(from.Clock); c.Zero.Abs() > newsDelay {
+		t.Errorf("the third peer reads the clock %v behind", c.Zero)
 	}
-	pass(repeatAfter)
+	pass(timing.RepeatAfter)
 	if news := slices.Concat(first.idle(time.Minute), second.idle(time.Minute), third.idle(time.Minute)); len(news) > 0 {
 		t.Errorf("the peers go on to tell %v", news)
 	}
@@ -337,9 +338,9 @@ func TestTwoClocksDoNotPushEachOtherOutOfAFullTable(t *testing.T) {
 		p.hear(used(100+id, 10*time.Second))
 	}
 	p.wait(0)
-	p.hear(used(2, 10*time.Second-timeError), used(3, 10*time.Second-timeError-time.Millisecond))
-	_, near := p.clocks.find(2)
-	if _, later := p.clocks.find(3); near || !later {
+	p.hear(used(2, 10*time.Second-timing.DateError), used(3, 10*time.Second-timing.DateError-time.Millisecond))
+	_, near := p.clocks.Find(2)
+	if _, later := p.clocks.Find(3); near || !later {
 		t.Errorf("it takes the clock that was used about as long ago: %t; and the later one: %t", near, later)
 	}
 }
@@ -361,7 +362,7 @@ func TestAUsedClockFollowsTheReadingsOfTheOldest(t *testing.T) {
 
 func TestAPeerThatIsAloneAfterAStartRemembersItsNeighborsForAWhile(t *testing.T) {
 	p := newPeer(1)
-	p.Restore(p, Saved{Record: wire.AppendNote(nil, wire.Note{Kind: noteLinked}), HasRecord: true, Written: testStart, Newest: LongAgo})
+	p.Restore(p, Saved{Record: wire.AppendNote(nil, wire.Note{Kind: noteLinked}), HasRecord: true, Written: testStart, Newest: timing.LongAgo})
 	saysLinked := func() bool {
 		return slices.ContainsFunc(p.savedFacts(p), func(f fact) bool { return f.kind == noteLinked })
 	}

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"testing"
 	"time"
+
+	"hearsay/internal/core/log/timing"
 )
 
 func TestLimitsThatCanCauseAGapAreCounted(t *testing.T) {
@@ -14,10 +16,10 @@ func TestLimitsThatCanCauseAGapAreCounted(t *testing.T) {
 	}{
 		{limitLate, maxLate, func(p *peer, _ *reader, _ uint64) {
 			p.wait(10 * time.Second)
-			p.Arrived(p.now-5*time.Second, p.now)
+			p.Arrived(p.Now()-5*time.Second, p.Now())
 		}},
 		{limitReported, maxReported, func(p *peer, r *reader, i uint64) { r.remember(&p.Evidence, i, reported{}) }},
-		{limitClocks, maxClocks, func(p *peer, _ *reader, i uint64) { p.restoreClock(Clock{ID: i}.fact(notePrivate), 0) }},
+		{limitClocks, maxClocks, func(p *peer, _ *reader, i uint64) { p.restoreClock(clockFact(notePrivate, timing.Clock{ID: i}), 0) }},
 	} {
 		p := newPeer(1)
 		r := p.tail()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/position"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -37,7 +38,7 @@ func (p *peer) Publishers(yield func(Publisher) bool) { slices.Values(p.publishe
 
 func (p *peer) HoldsLast(of Publisher) bool { return !slices.Contains(p.evicted, of.ID) }
 
-func (p *peer) wall() time.Time { return testStart.Add(p.now) }
+func (p *peer) wall() time.Time { return testStart.Add(p.Now()) }
 
 // wait lets time pass, and returns the news.
 func (p *peer) wait(d time.Duration) []wire.Note {
@@ -54,7 +55,7 @@ func (p *peer) hear(notes ...wire.Note) {
 
 // receive has the messages of a publisher up to seq come now.
 func (p *peer) receive(id, seq uint64) *Claim {
-	p.publishers = append(p.publishers, Publisher{ID: id, Last: seq, Published: p.now, Claim: &Claim{}})
+	p.publishers = append(p.publishers, Publisher{ID: id, Last: seq, Published: p.Now(), Claim: &Claim{}})
 	return p.publishers[len(p.publishers)-1].Claim
 }
 
@@ -73,7 +74,7 @@ type reader struct {
 	read  map[uint64]uint64 // the last message that it has read, by publisher
 }
 
-func (p *peer) tail() *reader { return &reader{Cursor: p.Tail(0, p.now), at: p} }
+func (p *peer) tail() *reader { return &reader{Cursor: p.Tail(0, p.Now()), at: p} }
 
 func (p *peer) resume(from position.Fields) *reader {
 	r := &reader{Cursor: p.Resume(from), at: p}
@@ -201,7 +202,7 @@ func TestEvidenceIsBounded(t *testing.T) {
 	if notes, news, losses := len(p.Notes(p)), len(p.News(p)), len(p.absences.losses.queue); notes > MaxNotes || news > maxNews+MaxNotes || losses > maxLosses {
 		t.Errorf("%d notes, %d of them news, and %d losses", notes, news, losses)
 	}
-	if p.resume(from).resumed.method != byClock {
+	if p.resume(from).resumed.method != timing.ByClock {
 		t.Error("the oldest clock is forgotten")
 	}
 	r.want(t, 0, 1)
@@ -226,33 +227,11 @@ func TestAJumpIsPassedOnOnce(t *testing.T) {
 	}
 }
 
-func TestLateArrivalsOfOtherDaysDoNotAddUp(t *testing.T) {
-	const day = 24 * time.Hour
-	all := newPeer(1).late
-	for d := range 3 * maxLate {
-		at := time.Duration(d) * day
-		late := lateArrival{at, at + time.Minute}
-		first, _ := all.add(late, maxLate)
-		second, _ := all.add(late, maxLate)
-		if !first || second {
-			t.Fatalf("the late arrival of day %d is not news exactly once", d)
-		}
-	}
-	for d := range 3 * maxLate {
-		if at := time.Duration(d) * day; !all.anyRecentSpans(at+time.Second, at+time.Second) {
-			t.Errorf("the late arrival of day %d is forgotten", d)
-		}
-	}
-	if last := (3*maxLate - 1) * day; len(all.recent) > maxLate || all.anyRecentSpans(last-time.Hour, last-time.Minute) {
-		t.Errorf("a message of an earlier day seems to have come on the last: %v", all.recent)
-	}
-}
-
 // restart saves the evidence, and restores it a minute later.
 func (p *peer) restart(damaged bool) *peer {
 	var recorder Recorder
-	saved := Saved{Record: recorder.Next(&p.Evidence, p), HasRecord: true, Written: testStart.Add(-time.Minute), Newest: LongAgo, Damaged: damaged}
-	next := newPeer(p.clocks.oldest.ID + 1)
+	saved := Saved{Record: recorder.Next(&p.Evidence, p), HasRecord: true, Written: testStart.Add(-time.Minute), Newest: timing.LongAgo, Damaged: damaged}
+	next := newPeer(p.OldestClock().ID + 1)
 	next.Restore(next, saved)
 	return next
 }
@@ -315,7 +294,7 @@ func TestAnOutageThatAPositionTakesForReadIsToldAtNoPeer(t *testing.T) {
 	first.wait(time.Minute)
 	r := first.tail()
 	r.ReportFrom = 0
-	r.unmarkedFrom = time.Minute
+	r.UnmarkedFrom = time.Minute
 	first.hear(gone(outagePublisher, 1, outageMargin))
 	r.want(t, 0, 0)
 	from.Marks = r.marks

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -55,33 +56,33 @@ func (e *Evidence) share(f fact) {
 
 // News runs the periodic checks if they are due, and returns the notes to send to all neighbors.
 func (e *Evidence) News(log Log) []wire.Note {
-	if e.now < e.reviewAt {
+	if e.Now() < e.reviewAt {
 		return nil
 	}
 	unshared := e.reviewAbsences(log)
 	undecided := e.reviewStop(log)
 	e.reviewSuspicions()
-	if e.now >= e.syncAt {
-		e.syncAt = e.now + syncEvery
-		e.share(e.clocks.oldest.fact(wire.NoteClock))
+	if e.Now() >= e.syncAt {
+		e.syncAt = e.Now() + syncEvery
+		e.share(clockFact(wire.NoteClock, e.clocks.Oldest()))
 	}
 	repeatAt := e.repeatClocks()
 	notes := e.asNotes(e.news)
 	e.news = nil
 	e.reviewAt = repeatAt
-	if e.mustResend && e.now >= e.resendAt {
+	if e.mustResend && e.Now() >= e.resendAt {
 		e.mustResend = false
-		e.resendAt = e.now + resendEvery
+		e.resendAt = e.Now() + resendEvery
 		notes = append(notes, e.Notes(log)...)
 	}
 	if e.mustResend {
-		e.reviewIn(e.resendAt - e.now)
+		e.reviewIn(e.resendAt - e.Now())
 	}
 	if unshared {
 		e.reviewIn(shareAfter)
 	}
 	if undecided {
-		e.reviewIn(evidenceFor - e.now)
+		e.reviewIn(evidenceFor - e.Now())
 	}
 	if e.absences.lacking {
 		e.reviewIn(lackingEvery)
@@ -99,7 +100,7 @@ func (e *Evidence) Notes(log Log) []wire.Note {
 	return e.asNotes(slices.Concat(
 		e.openingFacts(), gone[:goneFirst].facts(wire.NoteGone), lacking[:lackingFirst].facts(wire.NoteLacks),
 		gone[goneFirst:].facts(wire.NoteGone), lacking[lackingFirst:].facts(wire.NoteLacks), mark.facts(),
-		e.doubts.facts(0), e.suspicions.facts(),
+		e.doubtFacts(0), e.suspicionFacts(),
 	))
 }
 
@@ -114,8 +115,8 @@ func (e *Evidence) ShortNotes(log Log) []wire.Note {
 // openingFacts returns what a new neighbor is sent before the lists of missing messages: which peers have disks, the shared
 // clocks, e.coverage, and the late arrivals.
 func (e *Evidence) openingFacts() []fact {
-	single := []fact{e.clocks.oldest.fact(wire.NoteClock), e.coverage.fact()}
-	return slices.Concat(e.diskFacts(), single, e.late.facts(), e.clocks.usedFacts())
+	single := []fact{clockFact(wire.NoteClock, e.clocks.Oldest()), e.coverage.fact()}
+	return slices.Concat(e.diskFacts(), single, e.lateFacts(), e.usedClockFacts())
 }
 
 func (c coverage) fact() fact {
@@ -129,9 +130,9 @@ func (c coverage) fact() fact {
 func (e *Evidence) asNotes(facts []fact) []wire.Note {
 	var notes []wire.Note
 	for _, f := range facts {
-		note := wire.Note{Kind: f.kind, Subject: f.subject, Count: f.count, Age: e.now - f.at}
+		note := wire.Note{Kind: f.kind, Subject: f.subject, Count: f.count, Age: e.Now() - f.at}
 		if f.kind == wire.NoteUsed || f.kind == wire.NoteLate || f.kind == noteSuspect {
-			note.Count = uint64(max(e.now-f.second, 0).Milliseconds())
+			note.Count = uint64(max(e.Now()-f.second, 0).Milliseconds())
 		}
 		notes = append(notes, note)
 	}
@@ -144,19 +145,29 @@ func asFact(note wire.Note, made time.Duration) fact {
 	return fact{kind: note.Kind, subject: note.Subject, count: note.Count, at: made - note.Age, second: made - secondAge}
 }
 
+// inMillis converts a duration to milliseconds for a field of a wire.Note. It rounds up, and returns 0 for a negative duration.
+func inMillis(d time.Duration) uint64 {
+	return uint64((max(d, 0) + time.Millisecond - 1).Milliseconds())
+}
+
+// ofMillis converts the milliseconds in a field of a wire.Note to a duration of at most Century.
+func ofMillis(n uint64) time.Duration {
+	return time.Duration(min(n, uint64(timing.Century.Milliseconds()))) * time.Millisecond
+}
+
 // Learn processes a neighbor's note, which arrived at the given time.
 func (e *Evidence) Learn(log Log, note wire.Note, arrived time.Time) {
-	e.learn(log, asFact(note, min(e.instant(arrived), e.now)))
+	e.learn(log, asFact(note, min(e.Instant(arrived), e.Now())))
 }
 
 func (e *Evidence) learn(log Log, f fact) {
 	switch f.kind {
 	case wire.NoteClock:
-		c := Clock{ID: f.subject, Zero: f.at}
+		c := timing.Clock{ID: f.subject, Zero: f.at}
 		e.takeJump(f.kind, c)
 		e.learnClock(c)
 	case wire.NoteUsed:
-		c := Clock{ID: f.subject, Zero: f.at, lastUsed: f.second}
+		c := timing.Clock{ID: f.subject, Zero: f.at, LastUsed: f.second}
 		e.takeJump(f.kind, c)
 		e.keepClock(c)
 	case wire.NoteCovers:
@@ -168,7 +179,7 @@ func (e *Evidence) learn(log Log, f fact) {
 	case wire.NoteDropped:
 		e.learnWatermark(f.at)
 	case wire.NoteLate:
-		e.arrivedLate(lateArrival{published: f.at, arrived: f.second})
+		e.arrivedLate(timing.LateArrival{Published: f.at, Arrived: f.second})
 	case noteSuspect:
 		e.learnSuspicion(f.suspicion())
 	case wire.NoteDisk:
@@ -181,7 +192,7 @@ func (e *Evidence) learn(log Log, f fact) {
 // LearnGoneThere replaces Learn for a "gone" note from a neighbor with a shorter retention than this peer's. Another neighbor
 // may still have the message, so the loss is reported to readers only if the message does not arrive soon.
 func (e *Evidence) LearnGoneThere(log Log, note wire.Note, arrived time.Time) {
-	a := asFact(note, min(e.instant(arrived), e.now)).absence()
+	a := asFact(note, min(e.Instant(arrived), e.Now())).absence()
 	if a.publisher == outagePublisher || e.HasExpired(a.published) {
 		e.learnGone(log, a)
 		return

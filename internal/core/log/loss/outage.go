@@ -3,6 +3,7 @@ package loss
 import (
 	"time"
 
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/planted"
 	"hearsay/internal/core/wire"
 )
@@ -36,7 +37,7 @@ type suspectStop struct {
 	at       time.Duration // when this peer was last known to run
 	// clock is the oldest shared clock, as it was restored at startup. If a neighbor later corrects that clock, the field at
 	// needs the same correction.
-	clock   Clock
+	clock   timing.Clock
 	outages uint64 // how many outages were declared before the stop
 }
 
@@ -66,11 +67,11 @@ func (e *Evidence) Linked(hasDisk bool) {
 	d := &e.disks
 	if !d.linked {
 		d.linked = true
-		d.joinedAt = e.now
+		d.joinedAt = e.Now()
 		e.revision++
 	}
 	if !hasDisk && d.saves {
-		e.learnDiskless(e.now)
+		e.learnDiskless(e.Now())
 	}
 }
 
@@ -80,7 +81,7 @@ func (e *Evidence) learnDisks() {
 		return
 	}
 	e.disks.inMesh = true
-	e.disks.joinedAt = e.now
+	e.disks.joinedAt = e.Now()
 	e.share(e.diskFact())
 }
 
@@ -95,9 +96,9 @@ func (e *Evidence) learnDiskless(at time.Duration) {
 
 // diskFact says that the mesh has a data folder. It includes this peer's retention time, which peers of release 0.6.0 read.
 func (e *Evidence) diskFact() fact {
-	f := fact{kind: wire.NoteDisk, at: e.now}
+	f := fact{kind: wire.NoteDisk, at: e.Now()}
 	if e.disks.saves {
-		f.count = uint64(e.retain.Milliseconds())
+		f.count = uint64(e.Retention().Milliseconds())
 	}
 	return f
 }
@@ -112,7 +113,7 @@ func (e *Evidence) diskFacts() (facts []fact) {
 
 // disklessFacts returns one fact if a peer without a disk was in the mesh within disklessFor, and otherwise nil.
 func (e *Evidence) disklessFacts() []fact {
-	if e.now-e.disks.disklessAt >= disklessFor {
+	if e.Now()-e.disks.disklessAt >= disklessFor {
 		return nil
 	}
 	return []fact{{kind: wire.NoteDiskless, at: e.disks.disklessAt}}
@@ -131,7 +132,7 @@ func (s suspectStop) isSuspect() bool {
 func (e *Evidence) unclearedStop() suspectStop {
 	s := e.disks.stop
 	at := s.at
-	if c, ok := e.clocks.find(s.clock.ID); ok { // the downtime may have been longer than the wall clock showed
+	if c, ok := e.clocks.Find(s.clock.ID); ok { // the downtime may have been longer than the wall clock showed
 		at += c.Zero - s.clock.Zero
 	}
 	s.diskless = s.diskless && e.coverage.since > at && e.outages() <= s.outages
@@ -157,7 +158,7 @@ func (e *Evidence) reviewStop(log Log) (undecided bool) {
 	*s = e.unclearedStop()
 	switch {
 	case !s.isSuspect():
-	case e.now < evidenceFor:
+	case e.Now() < evidenceFor:
 		return true
 	default:
 		e.learnGone(log, absence{publisher: outagePublisher, seq: e.outages() + 1, published: max(e.coverage.since-outageMargin, s.at)})

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/planted"
 	"hearsay/internal/core/wire"
 )
@@ -14,7 +15,7 @@ import (
 // These kinds of note are only saved, and never sent.
 const (
 	noteLinked  wire.NoteKind = "linked"  // the peer has had a neighbor
-	notePrivate wire.NoteKind = "dormant" // like wire.NoteUsed, for a clock in clocks.private
+	notePrivate wire.NoteKind = "dormant" // like wire.NoteUsed, for a private clock (timing.Clocks.Private)
 	noteStopped wire.NoteKind = "stopped" // stores suspectStop.diskless; Age encodes at, and Count is outages
 	noteDamaged wire.NoteKind = "damaged" // stores suspectStop.damaged; Age encodes at, and Count is outages
 )
@@ -67,24 +68,24 @@ func (r *Recorder) same(a, b fact) bool {
 // be on the disk of another peer that can return at any time, so they must not count as lost after a restart.
 func (e *Evidence) savedFacts(log Log) []fact {
 	d := &e.disks
-	facts := []fact{e.correction.corrected(e.clocks.oldest).fact(wire.NoteClock)}
-	for _, c := range e.clocks.used {
-		facts = append(facts, e.correction.corrected(c).fact(wire.NoteUsed))
+	facts := []fact{clockFact(wire.NoteClock, e.correction.Apply(e.clocks.Oldest()))}
+	for _, c := range e.clocks.Used() {
+		facts = append(facts, clockFact(wire.NoteUsed, e.correction.Apply(c)))
 	}
-	for _, c := range e.clocks.private {
-		if _, better := e.clocks.findShared(c.ID); !better {
-			facts = append(facts, e.correction.corrected(c).fact(notePrivate))
+	for _, c := range e.clocks.Private() {
+		if _, better := e.clocks.FindShared(c.ID); !better {
+			facts = append(facts, clockFact(notePrivate, e.correction.Apply(c)))
 		}
 	}
-	facts = append(facts, e.late.facts()...)
-	facts = append(facts, e.doubts.facts(e.correction.longer)...)
-	facts = append(facts, e.suspicions.facts()...)
+	facts = append(facts, e.lateFacts()...)
+	facts = append(facts, e.doubtFacts(e.correction.Longer())...)
+	facts = append(facts, e.suspicionFacts()...)
 	facts = append(facts, e.exposure.facts()...)
 	gone, mark := e.goneHere(log, e.limits.absences)
 	facts = append(facts, gone.facts(wire.NoteGone)...)
 	facts = append(facts, mark.facts()...)
 	facts = append(facts, e.disklessFacts()...)
-	if d.linked || d.wasLinked && e.now < maxWait {
+	if d.linked || d.wasLinked && e.Now() < maxWait {
 		facts = append(facts, fact{kind: noteLinked})
 	}
 	if d.stop.diskless {
@@ -115,7 +116,7 @@ func (e *Evidence) Restore(log Log, s Saved) {
 	d := &e.disks
 	d.saves = true
 	e.learnDisks()
-	written := min(e.instant(s.Written), 0)
+	written := min(e.Instant(s.Written), 0)
 	d.lastSaved = s.Newest
 	if s.HasRecord {
 		d.lastSaved = max(s.Newest, written)
@@ -132,9 +133,9 @@ func (e *Evidence) Restore(log Log, s Saved) {
 		for _, a := range e.absences.gone {
 			guessed = max(guessed, a.published)
 		}
-		e.addDoubt(&e.doubts, doubt{until: guessed, latest: guessed}.after(s.Outage))
+		e.addDoubt(&e.doubts, timing.Doubt{Until: guessed, Latest: guessed}.After(s.Outage))
 	}
-	d.stop.clock = e.clocks.oldest
+	d.stop.clock = e.clocks.Oldest()
 	d.stop.outages = min(d.stop.outages, e.outages())
 	e.reviewIn(0)
 }
@@ -147,7 +148,7 @@ func (e *Evidence) restoreFact(log Log, f fact, written, outage time.Duration) {
 	case wire.NoteLate, wire.NoteGone, wire.NoteDropped, noteSuspect:
 		e.learn(log, f)
 	case NoteDoubt:
-		e.addDoubt(&e.doubts, f.doubt().after(outage))
+		e.addDoubt(&e.doubts, f.doubt().After(outage))
 	case noteAlone:
 		e.exposure.until = f.at
 	case wire.NoteDiskless:
@@ -173,13 +174,13 @@ func (e *Evidence) restoreClock(f fact, written time.Duration) {
 	if planted.On(planted.ForgetClocks) {
 		return
 	}
-	c := Clock{ID: f.subject, Zero: f.at, lastUsed: written}
+	c := timing.Clock{ID: f.subject, Zero: f.at, LastUsed: written}
 	if f.kind == wire.NoteUsed {
-		c.lastUsed = f.second
+		c.LastUsed = f.second
 	}
-	e.correction.clocks = append(e.correction.clocks, c)
+	e.correction.Restored(c)
 	lastSaved := e.disks.lastSaved
-	if f.kind == notePrivate || e.HasExpired(lastSaved) || lastSaved-written > e.retain {
+	if f.kind == notePrivate || e.HasExpired(lastSaved) || lastSaved-written > e.Retention() {
 		e.keepPrivate(c)
 		return
 	}

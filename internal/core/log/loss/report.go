@@ -24,9 +24,9 @@ type reported struct {
 // FlagGone records a gap with the cause Gone: messages are lost, and their number is unknown. It does nothing if such a gap was
 // recorded within the last second (oneGap) and has not been delivered to the reader yet.
 func (c *Cursor) FlagGone(e *Evidence) {
-	if !c.gapPending || e.now-c.lastGoneAt > oneGap {
+	if !c.gapPending || e.Now()-c.lastGoneAt > oneGap {
 		c.Flag(Gone)
-		c.lastGoneAt = e.now
+		c.lastGoneAt = e.Now()
 	}
 }
 
@@ -58,7 +58,7 @@ func (c *Cursor) ReportLosses(e *Evidence, log Log, r Reader) {
 
 // reportPast reports the losses that the peer detected before the reader connected. It is for readers that start in the past.
 func (c *Cursor) reportPast(e *Evidence, log Log, r Reader) {
-	for _, a := range e.forgotten.since(c.ReportFrom-c.margin, r.ReadsOwn()) {
+	for _, a := range e.forgotten.since(c.ReportFrom-c.Margin, r.ReadsOwn()) {
 		c.report(e, r, lossEvent{absence: a}, c.Mark(a.publisher))
 	}
 	for _, a := range e.absences.gone {
@@ -72,7 +72,7 @@ func (c *Cursor) reportPast(e *Evidence, log Log, r Reader) {
 // publisher as missed.
 func (c *Cursor) reportForgotten(e *Evidence, r Reader, handle Forgotten) {
 	p := handle.Final()
-	c.cleared = max(c.cleared, p.Published+e.retain/2)
+	c.cleared = max(c.cleared, p.Published+e.Retention()/2)
 	if (r.ReadsOwn() || !p.Own) && !planted.On(planted.SilentForgetting) {
 		r.MissRest(handle)
 	}
@@ -91,14 +91,14 @@ func (c *Cursor) reportAbsent(e *Evidence, log Log, r Reader, a lossEvent) {
 // a count.
 func (c *Cursor) report(e *Evidence, r Reader, a lossEvent, low uint64) {
 	if c.skipOutage(e, a.absence) {
-		r.Mark(reportKey(outagePublisher), a.seq, e.now)
+		r.Mark(reportKey(outagePublisher), a.seq, e.Now())
 	}
 	exact := low > 0
 	before := c.reportedOf(a.publisher)
 	if !c.expects(a) || a.seq <= max(low, before.high) || planted.On(planted.IgnoreGone) {
 		return
 	}
-	now := reported{low: low, high: a.seq, at: e.now, counted: (exact || before.counted) && !c.forgotReports}
+	now := reported{low: low, high: a.seq, at: e.Now(), counted: (exact || before.counted) && !c.forgotReports}
 	if now.counted {
 		c.Missed += a.seq - max(low, before.high)
 	} else {
@@ -154,20 +154,20 @@ func (c *Cursor) skipOutage(e *Evidence, a absence) bool {
 	if a.publisher != outagePublisher || !justBefore || a.seq <= c.reportedOf(outagePublisher).high {
 		return false
 	}
-	c.remember(e, outagePublisher, reported{high: a.seq, at: e.now})
+	c.remember(e, outagePublisher, reported{high: a.seq, at: e.Now()})
 	return true
 }
 
 // expects reports whether the loss of an absent message must be reported to the reader.
 func (c *Cursor) expects(a lossEvent) bool {
-	from := c.ReportFrom - c.margin
+	from := c.ReportFrom - c.Margin
 	// A reader may have started right after the outage, when the peers restarted. With the margin it would be warned falsely.
 	if a.publisher == outagePublisher {
 		from = c.ReportFrom
 	}
-	// For a publisher that it does not list, a position assumes that all messages before c.unmarkedFrom were read. That cannot
+	// For a publisher that it does not list, a position assumes that all messages before c.UnmarkedFrom were read. That cannot
 	// be true for a message that the mesh learned of late.
-	takenForRead := a.published < c.unmarkedFrom && (!a.late || a.published < c.ReportFrom)
+	takenForRead := a.published < c.UnmarkedFrom && (!a.late || a.published < c.ReportFrom)
 	// Check whether the position lists the publisher, not whether this peer knows it. If the position has dropped the
 	// publisher, it may also have dropped the entry which says that this loss was already reported.
 	return a.published >= from && (!takenForRead || c.Mark(a.publisher) > 0)

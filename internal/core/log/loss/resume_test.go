@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"hearsay/internal/core/log/position"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -22,11 +23,11 @@ func (r *reader) awaitPlacement(t *testing.T) {
 	t.Helper()
 	for p := r.at; !r.update(); {
 		if !r.Waits() || p.Deadline().IsZero() {
-			t.Fatalf("at %v the reader waits without a deadline", p.now)
+			t.Fatalf("at %v the reader waits without a deadline", p.Now())
 		}
 		p.idle(p.Deadline().Sub(p.wall()))
 		if !p.Deadline().IsZero() && !p.Deadline().After(p.wall()) {
-			t.Fatalf("the deadline stays at %v", p.now)
+			t.Fatalf("the deadline stays at %v", p.Now())
 		}
 	}
 }
@@ -47,62 +48,16 @@ func TestAReaderWithAnUnknownClockWaitsOnlyWhileNeighborsMayCome(t *testing.T) {
 		p.idle(c.comes)
 		r := p.resume(positionAt(-time.Minute, 99))
 		r.awaitPlacement(t)
-		if r.want(t, 0, 1); p.now != c.reads || r.Cause != Unknown || !r.Move().Reset || r.ReadUntil(&p.Evidence) != LongAgo {
-			t.Errorf("%s: it reads at %v, for the cause %s, and moves by %+v", name, p.now, r.Cause, r.Move())
+		if r.want(t, 0, 1); p.Now() != c.reads || r.Cause != Unknown || !r.Move().Reset || r.ReadUntil(&p.Evidence) != timing.LongAgo {
+			t.Errorf("%s: it reads at %v, for the cause %s, and moves by %+v", name, p.Now(), r.Cause, r.Move())
 		}
 		p.hear(gone(8, 1, 0)) // this is part of that gap
 		r.want(t, 0, 1)
 	}
 }
 
-func TestAPlacementMovesEveryTimeAndHidesNothingAfterTheReadersReturn(t *testing.T) {
-	const s, m = time.Second, time.Minute
-	for name, c := range map[string]struct {
-		late    time.Duration // how much later this peer dates the clock's zero
-		made    time.Duration
-		crowded bool
-		disks   bool
-		want    Window
-		shift   time.Duration
-	}{
-		"the same wall clock":      {made: -m, want: Window{-3*m - s, -4 * m, -3 * m, Slack}},
-		"another wall clock":       {late: -9 * m, made: -m, want: Window{-12*m - s, -13 * m, -12 * m, Slack}, shift: -9 * m},
-		"a reading was held up":    {late: 1500 * time.Millisecond, made: -m, want: Window{-3 * m, -4*m + 1500*time.Millisecond, -3 * m, Slack}, shift: 1500 * time.Millisecond},
-		"it was held up a little":  {late: reorder, made: -m, want: Window{-3*m - s + reorder, -4*m + reorder, -3 * m, Slack}, shift: reorder},
-		"the wall clock is wrong":  {late: Slack, made: -m, want: Window{-3*m + s, -4*m + Slack, -3*m + Slack, Slack}, shift: Slack},
-		"a crowded position":       {late: s, made: -m, crowded: true, want: Window{-3*m - s + timeError, -4*m + s, -3*m - s + timeError, Slack}, shift: s},
-		"a jump is yet to be told": {late: 2 * m, made: -m, disks: true, want: Window{-2*m - s, -3 * m, -2 * m, Slack}, shift: m},
-	} {
-		p := positionAt(c.made, 1)
-		p.Since = testStart.Add(-3 * m)
-		p.ReportFrom = testStart.Add(-4 * m)
-		p.Crowded = c.crowded
-		got := place(&p, situation{started: testStart, retain: testRetain, clock: Clock{ID: 1, Zero: c.late}, clockKnown: true, joined: true, amongDisks: c.disks})
-		uncertainFrom := map[bool]time.Duration{false: never, true: c.made + c.shift - Slack}[c.crowded]
-		if got != (placement{Window: c.want, method: byClock, shift: c.shift, ahead: c.late - c.shift, uncertainFrom: uncertainFrom}) {
-			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
-		}
-	}
-
-	future := positionAt(time.Hour, 0)
-	future.Made = testStart.Add(m + Slack)
-	at := situation{started: testStart, retain: testRetain, resumedAt: m, joined: true}
-	if got := place(&future, at); got.Window != (Window{m, m, m, 0}) || got.gap != "" {
-		t.Errorf("times in the future are placed %+v", got)
-	}
-	future.Made = future.Made.Add(1)
-	want := placement{Window: Window{m - 2*testRetain, m - 2*testRetain, m - testRetain, 0}, method: atStart, gap: WrongClock, shift: -Slack - 1, uncertainFrom: never}
-	if got := place(&future, at); got != want {
-		t.Errorf("a position from the future is placed %+v, want %+v", got, want)
-	}
-	at.joined = false
-	if got := place(new(positionAt(-m, 99)), at); got.method != byWallClock || got.gap != "" {
-		t.Errorf("a log without a mesh places %+v", got)
-	}
-}
-
 func TestAReaderThatWasPlacedByAWrongWallClockIsToldWhenItsClockIsLearned(t *testing.T) {
-	for wrongBy, gaps := range map[time.Duration]uint64{0: 0, Slack / 2: 0, time.Minute: 1} {
+	for wrongBy, gaps := range map[time.Duration]uint64{0: 0, timing.Slack / 2: 0, time.Minute: 1} {
 		p := newPeer(1)
 		p.idle(time.Hour)
 		p.LearnUptime(testStart)
@@ -110,7 +65,7 @@ func TestAReaderThatWasPlacedByAWrongWallClockIsToldWhenItsClockIsLearned(t *tes
 		r.want(t, 0, 0)
 		r.want(t, 0, 0)
 		p.hear(wire.Note{Kind: wire.NoteUsed, Subject: 99, Age: time.Hour + wrongBy})
-		if r.want(t, 0, gaps); r.Since != 55*time.Minute-wrongBy-Slack/2 || r.Move() != (Move{}) || gaps > 0 && r.Cause != WrongClock {
+		if r.want(t, 0, gaps); r.Since != 55*time.Minute-wrongBy-timing.Slack/2 || r.Move() != (Move{}) || gaps > 0 && r.Cause != WrongClock {
 			t.Errorf("wrong by %v, it reads since %v, for the cause %s", wrongBy, r.Since, r.Cause)
 		}
 	}
@@ -127,7 +82,7 @@ func TestAResumedReaderFollowsTheJumpsOfItsClockAlone(t *testing.T) {
 	}
 	r := p.resume(from)
 	before := r.Window
-	if got := r.ReadUntil(&p.Evidence); got != time.Minute-Slack || p.tail().ReadUntil(&p.Evidence) != LongAgo {
+	if got := r.ReadUntil(&p.Evidence); got != time.Minute-timing.Slack || p.tail().ReadUntil(&p.Evidence) != timing.LongAgo {
 		t.Errorf("it has read until %v", got)
 	}
 	for _, step := range []struct {
@@ -139,7 +94,7 @@ func TestAResumedReaderFollowsTheJumpsOfItsClockAlone(t *testing.T) {
 		want := before
 		want.Since -= step.jumped
 		want.ReportFrom -= step.jumped
-		want.unmarkedFrom -= step.jumped
+		want.UnmarkedFrom -= step.jumped
 		if r.Window != want || r.Move().Jumped != step.jumped {
 			t.Errorf("%+v: it has %+v and %+v", step, r.Window, r.Move())
 		}
@@ -160,7 +115,7 @@ func TestAmongDisksAClockThatOthersMayHaveDroppedPlacesNoPosition(t *testing.T) 
 	late := p.resume(positionAt(time.Second, 3))
 	late.awaitPlacement(t)
 	for _, r := range []*reader{early, late} {
-		if r.update(); r.Gaps != 1 || r.Since > -p.retain {
+		if r.update(); r.Gaps != 1 || r.Since > -p.Retention() {
 			t.Errorf("it has %d gaps, and reads since %v", r.Gaps, r.Since)
 		}
 	}
@@ -171,7 +126,7 @@ func TestAmongDisksAClockThatOthersMayHaveDroppedPlacesNoPosition(t *testing.T) 
 
 func TestACrowdedPositionGetsOneGapForWhatItMayNotHaveRead(t *testing.T) {
 	const complete, since = time.Minute, 2 * time.Minute
-	const from, until = complete - Slack, since - Slack + timeError
+	const from, until = complete - timing.Slack, since - timing.Slack + timing.DateError
 	for published, gaps := range map[time.Duration]uint64{from - 1: 0, from: 1, until - 1: 1, until: 0} {
 		p := newPeer(1)
 		p.idle(3 * time.Minute)
@@ -182,7 +137,7 @@ func TestACrowdedPositionGetsOneGapForWhatItMayNotHaveRead(t *testing.T) {
 		r.PassOver(published)
 		r.PassOver(published)
 		r.want(t, 0, gaps)
-		p.Arrived(0, p.now)
+		p.Arrived(0, p.Now())
 		if r.want(t, 0, 1); r.Cause != Crowded {
 			t.Errorf("the cause is %s", r.Cause)
 		}
@@ -336,15 +291,15 @@ func TestAStopIsAnOutageUnlessANeighborClearsIt(t *testing.T) {
 			from := p.position()
 			p = p.restart(c.damaged)
 			if again {
-				saved := Saved{Record: new(Recorder).Next(&p.Evidence, p), HasRecord: true, Written: testStart, Newest: LongAgo}
+				saved := Saved{Record: new(Recorder).Next(&p.Evidence, p), HasRecord: true, Written: testStart, Newest: timing.LongAgo}
 				p = newPeer(9)
 				p.Restore(p, saved)
 			}
 			r := p.resume(from)
 			c.then(p)
 			r.awaitPlacement(t)
-			if r.Gaps != c.gaps || (p.now == evidenceFor) != c.waits {
-				t.Errorf("%s, again %t: %d gaps at %v", name, again, r.Gaps, p.now)
+			if r.Gaps != c.gaps || (p.Now() == evidenceFor) != c.waits {
+				t.Errorf("%s, again %t: %d gaps at %v", name, again, r.Gaps, p.Now())
 			}
 			p.idle(time.Minute)
 			newcomer := p.resume(positionAt(0, 0))
@@ -384,8 +339,8 @@ func TestAPositionThatKnowsMoreThanTheDisksShowsARestore(t *testing.T) {
 		}
 		r := p.resume(from)
 		r.awaitPlacement(t)
-		if (r.Cause == Restored) != c.gap || (p.now == evidenceFor) != c.gap {
-			t.Errorf("%s: at %v the cause is %q", name, p.now, r.Cause)
+		if (r.Cause == Restored) != c.gap || (p.Now() == evidenceFor) != c.gap {
+			t.Errorf("%s: at %v the cause is %q", name, p.Now(), r.Cause)
 		}
 		from.Marks = slices.Concat(from.Marks, r.marks)
 		p.resume(from).want(t, 0, 0)
@@ -414,9 +369,9 @@ func TestAPositionThatHasDroppedMarksIsToldOfAGoneMessageOnlyIfItCameLate(t *tes
 		from := positionAt(time.Minute, 1)
 		from.Since = testStart.Add(3 * time.Minute)
 		r := p.resume(from)
-		r.unmarkedFrom = 3 * time.Minute
+		r.UnmarkedFrom = 3 * time.Minute
 		p.hear(gone(7, 1, c.learned-c.published))
-		if r.want(t, 0, c.gaps); !r.Predates(time.Minute-Slack-1) || r.Predates(time.Minute-Slack) || p.tail().Move() != (Move{}) {
+		if r.want(t, 0, c.gaps); !r.Predates(time.Minute-timing.Slack-1) || r.Predates(time.Minute-timing.Slack) || p.tail().Move() != (Move{}) {
 			t.Errorf("%+v: it has the window %+v", c, r.Window)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/position"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -19,18 +20,18 @@ const unsyncedFor = 2 * time.Second
 // backups. If so, the reader first waits for neighbors that may have those messages. If none has, the reader gets a gap with
 // the cause Restored.
 func (c *Cursor) allowForRollback(e *Evidence, log Log, r Reader, p placement) placement {
-	made := e.instant(c.resumed.position.Made.Add(p.shift))
+	made := e.Instant(c.resumed.position.Made.Add(p.Shift))
 	ahead := c.marksAhead(e, log, made)
 	if len(ahead) > 0 && !e.stoppedNear(log, made) {
-		if e.now < evidenceFor {
-			return placement{method: wait}
+		if e.Now() < evidenceFor {
+			return placementOf(timing.Placement{Method: timing.Wait})
 		}
 		p.gap = Restored
 	}
 	// Record in the position that these unknown messages were dealt with. Otherwise the reader would get the same warning after
 	// the next restart of all peers.
 	for _, m := range ahead {
-		r.Mark(reportKey(m.Publisher), m.Seq, e.now)
+		r.Mark(reportKey(m.Publisher), m.Seq, e.Now())
 	}
 	return p
 }
@@ -45,7 +46,7 @@ func (c *Cursor) marksAhead(e *Evidence, log Log, made time.Duration) (ahead []p
 	// An unknown publisher does not prove a rollback, because a full table may have dropped it. But the position lists
 	// publishers in the order in which the reader first saw them. So if any publisher started after the backup, the last one in
 	// the list did. Count unknown publishers only if the last one is unknown, or if a later entry has already shown a rollback.
-	isLast := e.watermark.at < made-e.retain
+	isLast := e.watermark.at < made-e.Retention()
 	for _, m := range slices.Backward(c.resumed.position.Marks) {
 		if m.Seq == wire.MaxSeq || m.IsCitation() || c.isReport(e, log, m.Publisher) {
 			continue

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/position"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -51,7 +52,7 @@ func TestAReaderThatBeganBetweenTheTwoDatesOfAMessageGetsOneGapElsewhere(t *test
 func TestAPositionFromAWrongClockDoesNotShowThatItsReaderWasTold(t *testing.T) {
 	till := newPeer(1)
 	till.wait(time.Hour)
-	till.learnSuspicion(suspicion{from: 20 * time.Minute, until: 40 * time.Minute, arrived: time.Hour})
+	till.learnSuspicion(timing.Suspicion{From: 20 * time.Minute, Until: 40 * time.Minute, Arrived: time.Hour})
 	till.wait(time.Hour)
 	from := till.positionAt(30*time.Minute, time.Hour+10*time.Minute)
 	till.resume(from).want(t, 0, 0)
@@ -84,7 +85,7 @@ func TestAStrangersOldMessageIsSuspectOnlyWhereAReaderMayHaveBegunBeforeTheOutag
 		p.wait(time.Minute)
 		p = p.returnAfter(0)
 		p.hear(wire.Note{Kind: wire.NoteCovers, Age: 2 * night})
-		if got := p.suspicions.list; (len(got) > 0) != c.suspect {
+		if got := p.suspicions.All(); (len(got) > 0) != c.suspect {
 			t.Errorf("%s: after a further restart it suspects %+v", name, got)
 		}
 	}
@@ -95,12 +96,12 @@ func TestAFullTableOfSuspicionsForgetsNone(t *testing.T) {
 	p.Shrink(2)
 	for i := range time.Duration(5) {
 		p.wait(time.Hour)
-		p.learnSuspicion(suspicion{from: i * time.Hour, until: i*time.Hour + time.Minute, arrived: p.now})
+		p.learnSuspicion(timing.Suspicion{From: i * time.Hour, Until: i*time.Hour + time.Minute, Arrived: p.Now()})
 	}
 	for i := range time.Duration(5) {
 		p.resume(p.positionAt(i*time.Hour+30*time.Second, (i+1)*time.Hour)).want(t, 0, 1)
 	}
-	if got := p.suspicions.list; len(got) != 2 || p.Overflows()[limitSuspicions] != 3 {
+	if got := p.suspicions.All(); len(got) != 2 || p.Overflows()[limitSuspicions] != 3 {
 		t.Errorf("it has %+v, and counts %v", got, p.Overflows())
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -12,50 +13,29 @@ func countOf(notes []wire.Note, kind wire.NoteKind) int {
 	return len(slices.DeleteFunc(slices.Clone(notes), func(n wire.Note) bool { return n.Kind != kind }))
 }
 
-func TestADoubtIsNewsOnlyBeyondTheToleranceOfAKnownOne(t *testing.T) {
-	const m = time.Minute
-	known := doubt{until: m, by: m, latest: 2 * m}
-	for other, want := range map[doubt]int{ // The number of doubts afterward, or 0 if the doubt is not news.
-		{m + timeError, m, 2*m + timeError}: 0,
-		{m + timeError + 1, m, 2 * m}:       1,
-		{m, m, 2*m + timeError + 1}:         1,
-		{m, m + 1, 2 * m}:                   1,
-		{0, m + 1, 2 * m}:                   2,
-		{m, m + 1, m}:                       2,
-	} {
-		all := Doubts{[]doubt{known}}
-		isNews := newPeer(1).addDoubt(&all, other)
-		if isNews != (want > 0) || len(all.list) != max(want, 1) || all.list[0].until > all.list[len(all.list)-1].until {
-			t.Errorf("%+v is news: %t, and leaves %+v", other, isNews, all.list)
-		}
-	}
-	all := Doubts{[]doubt{known}}
-	if !all.Concern(m+Slack) || all.Concern(m+Slack+1) || all.latest(m+Slack) != 2*m || new(Doubts).Concern(0) {
-		t.Error("a doubt does not apply exactly up to the slack after its time")
-	}
+// oneDoubt returns the doubts of a peer that stopped at the given time, and has estimated its downtime.
+func oneDoubt(stopped, outage time.Duration) *timing.Doubts {
+	all := new(timing.Doubts)
+	all.Add(timing.Doubt{Until: stopped, Latest: stopped}.After(outage), 0, maxDoubts)
+	return all
 }
 
-func TestAFullListMergesTheTwoDoubtsThatDifferLeastForTheirAge(t *testing.T) {
-	const m = time.Minute
+func TestAFullListOfDoubtsIsCounted(t *testing.T) {
 	p := newPeer(1)
 	p.Shrink(3)
-	p.wait(time.Hour)
-	var all Doubts
-	for i, d := range []doubt{{-9 * m, 40 * m, 31 * m}, {-8 * m, 20 * m, 12 * m}, {-7 * m, 18 * m, 11 * m}, {50 * m, m, 51 * m}} {
-		p.addDoubt(&all, d)
+	for i := range 4 {
+		at := time.Duration(i) * time.Minute
+		p.addDoubt(&p.doubts, timing.Doubt{Until: at, By: time.Hour - at, Latest: time.Hour})
 		if got := p.Overflows()[limitDoubts]; got != uint64(i/3) {
 			t.Errorf("after %d doubts, the limit was reached %d times", i+1, got)
 		}
-	}
-	if want := []doubt{{-9 * m, 40 * m, 31 * m}, {-7 * m, 20 * m, 12 * m}, {50 * m, m, 51 * m}}; !slices.Equal(all.list, want) {
-		t.Errorf("the doubts are %+v, want %+v", all.list, want)
 	}
 }
 
 func TestADoubtIsAdoptedAndSharedOnceAndOnlyForAnEstimatedDate(t *testing.T) {
 	p := newPeer(1)
 	p.wait(time.Second)
-	theirs := &Doubts{[]doubt{{-night, time.Minute, time.Minute - night}}}
+	theirs := oneDoubt(-night, time.Minute)
 	for i, step := range []struct {
 		published time.Duration
 		shared    int
@@ -70,7 +50,7 @@ func TestADoubtIsAdoptedAndSharedOnceAndOnlyForAnEstimatedDate(t *testing.T) {
 func TestABackfilledMessageIsDatedNoLaterThanItsPublishersLastOne(t *testing.T) {
 	p := newPeer(1)
 	p.wait(time.Minute)
-	theirs := &Doubts{[]doubt{{-night, 2 * night, night}}}
+	theirs := oneDoubt(-night, 2*night)
 	for seq, want := range map[uint64]time.Duration{5: time.Second, 6: time.Minute} {
 		if got := p.Date(theirs, Publisher{Last: 5, Published: time.Second, Claim: new(Claim)}, seq, -night); got != want {
 			t.Errorf("message %d is dated %v, want %v", seq, got, want)
@@ -103,28 +83,13 @@ func TestOnlyANoteOfAnUnknownAbsentMessageIsDatedAgain(t *testing.T) {
 		p := newPeer(1)
 		p.wait(time.Minute)
 		p.receive(7, 2)
-		got := p.DateNote(p, &Doubts{[]doubt{{0, 2 * night, night}}}, c.note, p.wall())
-		suspected := p.suspicions.pending != nil && p.suspicions.pending.from == time.Minute-night
+		theirs := new(timing.Doubts)
+		p.addDoubt(theirs, timing.Doubt{By: 2 * night, Latest: night})
+		got := p.DateNote(p, theirs, c.note, p.wall())
+		pending, has := p.suspicions.TakePending()
+		suspected := has && pending.From == time.Minute-night
 		if (got.Age == 0) != c.moved || suspected != c.moved {
-			t.Errorf("%+v becomes %+v, with the suspicion %+v", c.note, got, p.suspicions.pending)
-		}
-	}
-}
-
-func TestASuspicionIsNewsOnlyBeyondTheToleranceOfAKnownOne(t *testing.T) {
-	const m = time.Minute
-	known := suspicion{from: m, until: 2 * m, arrived: 3 * m}
-	for other, want := range map[suspicion]int{
-		{from: m - clockTolerance, until: 2*m + timeError, arrived: 3*m + lateAfter}: 1,
-		{from: m - clockTolerance - 1, until: 2 * m, arrived: 2 * m}:                 2,
-		{from: m, until: 2*m + timeError + 1, arrived: 3 * m}:                        2,
-		{from: m, until: 2 * m, arrived: 3*m + lateAfter + 1}:                        2,
-	} {
-		p := newPeer(1)
-		p.learnSuspicion(known)
-		p.learnSuspicion(other)
-		if list := p.suspicions.list; len(list) != want || list[0].arrived > list[want-1].arrived {
-			t.Errorf("%+v leaves %+v", other, list)
+			t.Errorf("%+v becomes %+v, with the suspicion %+v", c.note, got, pending)
 		}
 	}
 }
@@ -136,9 +101,9 @@ func TestAPeersOwnSuspicionsAreSharedAsOneAtTheNextReview(t *testing.T) {
 	p.Dated(new(Claim), 1, time.Second, time.Hour)
 	p.Advance(p.wall().Add(newsDelay))
 	shared := countOf(p.News(p), noteSuspect)
-	want := []suspicion{{from: time.Second - time.Hour, until: time.Second, arrived: time.Second}}
-	if shared != 1 || !slices.Equal(p.suspicions.list, want) || p.suspicions.pending != nil {
-		t.Errorf("%d notes are shared for %+v", shared, p.suspicions.list)
+	want := []timing.Suspicion{{From: time.Second - time.Hour, Until: time.Second, Arrived: time.Second}}
+	if _, pending := p.suspicions.TakePending(); shared != 1 || !slices.Equal(p.suspicions.All(), want) || pending {
+		t.Errorf("%d notes are shared for %+v", shared, p.suspicions.All())
 	}
 }
 
@@ -151,8 +116,8 @@ func TestAReaderMaySkipASuspectMessageBeforeItsStartOrAnUnreportedLossBeforeItsW
 	}{
 		"before the start":             {from: 2*m - 1, until: 9 * m, want: true},
 		"at the start":                 {from: 2 * m, until: 9 * m},
-		"a loss at the range's start":  {3 * m, 4 * m, absence{publisher: 7, published: 3*m - timeError}, true},
-		"a loss before the range":      {3 * m, 4 * m, absence{publisher: 7, published: 3*m - timeError - 1}, false},
+		"a loss at the range's start":  {3 * m, 4 * m, absence{publisher: 7, published: 3*m - timing.DateError}, true},
+		"a loss before the range":      {3 * m, 4 * m, absence{publisher: 7, published: 3*m - timing.DateError - 1}, false},
 		"a loss at the range's end":    {3 * m, 4 * m, absence{publisher: 7, published: 4 * m}, true},
 		"a loss after the range":       {3 * m, 4 * m, absence{publisher: 7, published: 4*m + 1}, false},
 		"an outage":                    {3 * m, 4 * m, absence{publisher: outagePublisher, published: 4 * m}, false},
@@ -161,8 +126,8 @@ func TestAReaderMaySkipASuspectMessageBeforeItsStartOrAnUnreportedLossBeforeItsW
 	} {
 		p := newPeer(1)
 		p.absences.gone = append(p.absences.gone, c.lost)
-		cursor := Cursor{Window: Window{Since: m, ReportFrom: 5 * m, margin: m}, resumed: &resumption{ahead: m}}
-		if got := cursor.maySkip(&p.Evidence, suspicion{from: c.from, until: c.until}); got != c.want {
+		cursor := Cursor{Window: timing.Window{Since: m, ReportFrom: 5 * m, Margin: m}, resumed: &resumption{ahead: m}}
+		if got := cursor.maySkip(&p.Evidence, timing.Suspicion{From: c.from, Until: c.until}); got != c.want {
 			t.Errorf("%s: the reader may skip it: %t", name, got)
 		}
 	}
@@ -199,18 +164,18 @@ func TestARestartKeepsUsedClocksLateArrivalsAndTheEndOfTheExposure(t *testing.T)
 	p.HasNeighbors(true)
 	p.wait(time.Minute)
 	p.HasNeighbors(false)
-	p.keepClock(Clock{ID: 9, Zero: time.Second, lastUsed: 30 * time.Second})
-	p.Arrived(time.Second, p.now)
+	p.keepClock(timing.Clock{ID: 9, Zero: time.Second, LastUsed: 30 * time.Second})
+	p.Arrived(time.Second, p.Now())
 	p.wait(time.Minute)
 	if p.LateAt() != time.Minute {
 		t.Errorf("a message last arrived late at %v", p.LateAt())
 	}
 	next := p.returnAfter(time.Minute)
-	used, _ := next.clocks.find(9)
-	if used.lastUsed != 30*time.Second-3*time.Minute || len(next.late.recent) != 1 || next.exposure.endedAt != -2*time.Minute {
+	used, _ := next.clocks.Find(9)
+	if used.LastUsed != 30*time.Second-3*time.Minute || len(next.lateFacts()) != 1 || next.exposure.endedAt != -2*time.Minute {
 		t.Errorf("the peer restores %+v, %+v and %+v", used, next.late, next.exposure)
 	}
-	if _, has := next.clocks.findShared(1); !has || indexOfClock(next.clocks.used, 1) < 0 || !next.AmongDisks() || next.Deadline().After(testStart) {
+	if _, has := next.clocks.FindShared(1); !has || !next.clocks.IsUsed(1) || !next.AmongDisks() || next.Deadline().After(testStart) {
 		t.Errorf("the peer has the clocks %+v, and the deadline %v", next.clocks, next.Deadline())
 	}
 }
@@ -244,7 +209,7 @@ func TestAResumedCursorSaysWhyItsPositionHasDroppedMarks(t *testing.T) {
 	for _, c := range []struct {
 		moved        time.Duration
 		crowded, old bool
-	}{{Slack, false, false}, {Slack + 1, false, true}, {Slack + 1, true, false}} {
+	}{{timing.Slack, false, false}, {timing.Slack + 1, false, true}, {timing.Slack + 1, true, false}} {
 		from := p.position()
 		from.Since = from.Since.Add(c.moved)
 		from.Crowded = c.crowded

@@ -28,7 +28,7 @@ func lostBehindOthers(p *peer, others uint64) position.Fields {
 	from := p.position()
 	for id := range others + 1 {
 		p.wait(time.Second)
-		p.Forget(p, final{ID: 100 + id, Last: 1, Published: p.now, Claim: &Claim{}})
+		p.Forget(p, final{ID: 100 + id, Last: 1, Published: p.Now(), Claim: &Claim{}})
 		if id > 0 {
 			from.Marks = append(from.Marks, position.Mark{Publisher: 100 + id, Seq: 1})
 		}
@@ -141,8 +141,8 @@ func TestTheCountOfOutagesIsNeverDropped(t *testing.T) {
 // A message from the other side of a partition lies before the time that a position takes for read.
 func TestALateMessageIsAGapForAPositionThatHasDroppedMarks(t *testing.T) {
 	for name, comes := range map[string]func(*peer){
-		"it arrives": func(p *peer) { p.Arrived(time.Second, p.now) },
-		"it is gone": func(p *peer) { p.hear(gone(7, 1, p.now-time.Second)) },
+		"it arrives": func(p *peer) { p.Arrived(time.Second, p.Now()) },
+		"it is gone": func(p *peer) { p.hear(gone(7, 1, p.Now()-time.Second)) },
 	} {
 		for _, crowded := range []bool{true, false} {
 			p := smallPeer(1)
@@ -197,7 +197,7 @@ func TestAReaderThatKnowsMoreThanTheDisksGetsOneGap(t *testing.T) {
 func TestANoteOfAnExpiredMessageComesToRestAtAFullTable(t *testing.T) {
 	p := smallPeer(1)
 	lostBehindOthers(p, 8)
-	lacks := wire.Note{Kind: wire.NoteLacks, Subject: 7, Count: 1, Age: 2 * p.retain}
+	lacks := wire.Note{Kind: wire.NoteLacks, Subject: 7, Count: 1, Age: 2 * p.Retention()}
 	for range 2 { // A neighbor returns the note that the peer has forwarded.
 		p.wait(time.Second)
 		p.hear(lacks)
@@ -215,7 +215,7 @@ func TestAFoldedPositionIsWarnedOfTheWatermarkOnlyIfItsReaderMayBeBehind(t *test
 	}{
 		"the reader had caught up":    {func(*peer, *position.Fields) {}, 0},
 		"the reader was still behind": {func(_ *peer, from *position.Fields) { from.Complete = from.Since }, 1},
-		"an old message came late":    {func(p *peer, _ *position.Fields) { p.Arrived(0, p.now) }, 1},
+		"an old message came late":    {func(p *peer, _ *position.Fields) { p.Arrived(0, p.Now()) }, 1},
 	} {
 		p := smallPeer(1)
 		from := lostBehindOthers(p, 8)

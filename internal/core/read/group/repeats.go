@@ -2,7 +2,7 @@ package group
 
 import (
 	"hearsay/internal/core/log/journal"
-	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/timing"
 )
 
 // A record's position may lack marks: it had no room for them, or it cites a bundle that has not reached this peer. The shard then
@@ -11,7 +11,7 @@ import (
 // noteLackingMarks is called for each record whose progress the shard takes into account.
 func (s *shard) noteLackingMarks(e *entry) {
 	if log := s.group.peer.cfg.Log; journal.LacksMarks(log, e.position()) {
-		s.mayRepeatBefore = log.Now().Add(loss.Slack)
+		s.mayRepeatBefore = log.Now().Add(timing.Slack)
 	}
 }
 
