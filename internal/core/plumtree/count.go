@@ -32,7 +32,7 @@ func (t *Tree) count(o *origin, a *arrival) journal.Flags {
 		t.traceHistory(a)
 	case t.expired(a.published): // We may have received the message before, and have since forgotten its origin.
 		t.drop(a, reasonExpired)
-		return journal.Late
+		return journal.Expired
 	default:
 		t.stats.Delivered++
 		if o.firstDelivered == 0 || a.Seq < o.firstDelivered {

@@ -55,7 +55,7 @@
 // Does the receiver have the bandwidth for duplicates? It measures its bandwidth, and tells its neighbors (package gauge).
 // Until it has reported a fast connection, a send window limits the messages that it may also be getting on another link.
 // The window is 8 KiB for each origin, and each GRAFT doubles it. A lazy link always has a window. All other messages are
-// pushed immediately (doubt.go).
+// pushed immediately (speculative.go).
 //
 // Is a missing message lost, or only queued? The age of the messages that the tree still delivers shows how long its queues
 // are, whether the bottleneck is the network or a CPU. A graft waits for four times that lag, and also while a link is in

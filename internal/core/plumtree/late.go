@@ -68,7 +68,7 @@ func (s *shared) date(l *link, o *origin, seq uint64, published instant) instant
 func (s *shared) noteLateness(o *origin, a *arrival, e *journal.Entry) {
 	s.log.Dated(&o.Origin, a.Seq, a.published, a.moved)
 	if said := a.link.late.in; said.late || a.moved > 0 {
-		e.Flags |= journal.HeldBack
+		e.Flags |= journal.Delayed
 		e.Held = timing.Bounded(said.held + a.moved)
 	}
 }
@@ -76,7 +76,7 @@ func (s *shared) noteLateness(o *origin, a *arrival, e *journal.Entry) {
 // latenessOf returns the lateness to report when message e is sent on l.
 func (l *link) latenessOf(o *journal.Origin, e *journal.Entry) lateness {
 	waited := o.Local && e.Published >= l.late.unshared && e.Published < l.transit.linkedAt-aloneFor
-	return lateness{late: waited || e.Flags&journal.HeldBack != 0, held: e.Held}
+	return lateness{late: waited || e.Flags&journal.Delayed != 0, held: e.Held}
 }
 
 // appendHeld appends a "held" note if the lateness of e differs from that of the previous message on l.

@@ -25,7 +25,7 @@ import (
 //   - A message is a detour if it is less than 500 ms old, and either was announced before it arrived or arrived on a lazy
 //     link. We announce a detour before we push it. Otherwise the neighbor would conclude that the tree works.
 //   - A send window limits the messages that the neighbor may also be getting on another link. Messages beyond the window
-//     are only announced (doubt.go).
+//     are only announced (speculative.go).
 //   - A link gets 64 KiB in each turn of the event loop. While its send queue is full, its cursor does not move.
 //   - When we are about to stop, every link is pushed everything.
 type push struct {
@@ -49,7 +49,7 @@ type pushLink struct {
 	rewindAt instant // the earliest time at which to reposition the cursor
 	passed   bool    // the cursor skipped an out-of-order message, and must rewind at the end of the log
 
-	withholds bool // the cursor may have skipped messages because a send window was full (doubt.go)
+	withholds bool // the cursor may have skipped messages because a send window was full (speculative.go)
 
 	withheldAt journal.Place // see firstWithheld
 	withheldOf int           // the slot of the origin that has been withheld since withheldAt
@@ -151,7 +151,7 @@ func (p *push) linkDown(l *link) {
 func (p *push) setParent(l *link) (former *link) {
 	former = p.parent
 	if l != nil {
-		p.doubtBacklog(l)
+		p.limitBacklog(l)
 	}
 	p.parent = l
 	for _, l := range p.links {
@@ -183,7 +183,7 @@ func (p *push) drain() {
 }
 
 func (p *push) onFollow(l *link) {
-	p.doubtBacklog(l)
+	p.limitBacklog(l)
 	l.push.child = true
 	l.push.rewind = true
 }
@@ -297,7 +297,7 @@ func (p *push) skipKnown(l *link, slot uint16, next []journal.Entry, limit int) 
 // they are of the same burst as e, because offer would decide the same for them. It returns their
 // cost, and stops once that reaches limit.
 func (p *push) sendAlike(l *link, chunk *journal.Chunk, e *journal.Entry, next []journal.Entry, limit int) (cost int) {
-	if e.Flags&journal.Detour != 0 || e.Held != 0 || p.inDoubt(l, e) {
+	if e.Flags&journal.Detour != 0 || e.Held != 0 || p.isSpeculative(l, e) {
 		return 0 // each of these needs an announcement, another frame, or room in the send window
 	}
 	for i := 0; i < len(next) && cost < limit && journal.SameBurst(e, &next[i]); i++ {

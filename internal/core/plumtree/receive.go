@@ -269,7 +269,7 @@ func (t *Tree) accept(o *origin, a *arrival) {
 	t.noteLateness(o, a, &e)
 	t.dateAsCounted(o, a, &e)
 	if planted.On(planted.DropMessage) && t.rng.IntN(1000) == 0 {
-		e.Flags |= journal.Late
+		e.Flags |= journal.Expired
 	}
 	if planted.On(planted.CorruptResent) && t.now > a.published+time.Second && len(a.Body) > 0 {
 		a.Body[0] ^= 1

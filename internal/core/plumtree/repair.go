@@ -21,7 +21,7 @@ import (
 //   - In a slow tree the missing messages are only queued. So we postpone a graft by four times the age of the messages that
 //     the tree still delivers. We also postpone it while an eager or the grafted link is in the middle of a frame (slow.go).
 //     A peer whose own connection is saturated waits longer, and has its own rule for skipping messages (congestion.go).
-//   - If the link that was delivering an origin announces more of it, its send window is used up (doubt.go). We graft after
+//   - If the link that was delivering an origin announces more of it, its send window is used up (speculative.go). We graft after
 //     the graft delay.
 //   - We graft a new parent immediately, before the FOLLOW, if it has messages that we lack and no slow link is delivering
 //     them.

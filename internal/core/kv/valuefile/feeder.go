@@ -27,7 +27,7 @@ const (
 
 // Demand is the state of the disk from which the Feeder decides when to save values, and whether to rewrite the whole table.
 type Demand struct {
-	Held    uint64 // the last log segment that cannot be deleted until its values are saved; 0 if there is none
+	Pinned  uint64 // the last log segment that cannot be deleted until its values are saved; 0 if there is none
 	Weight  int64  // the total size of the value files
 	Damaged bool   // damage was found at startup
 	Lost    bool   // a file was deleted while the peer ran
@@ -103,7 +103,7 @@ func (f *Feeder) Next(now time.Time, d Demand, complete bool) *Batch {
 
 func (f *Feeder) isDue(now time.Time, d Demand) bool {
 	if f.revision == f.table.Revision() && f.floor == f.table.Floor() && !f.stale {
-		return d.Held > f.released
+		return d.Pinned > f.released
 	}
 	wait := saveAfter
 	if f.table.Urgent() > f.revision {
@@ -112,7 +112,7 @@ func (f *Feeder) isDue(now time.Time, d Demand) bool {
 	if due := now.Add(max(wait, d.SyncEvery)); f.due.IsZero() || due.Before(f.due) {
 		f.due = due
 	}
-	return d.All || d.Held > f.released || f.wanted > f.revision || !now.Before(f.due)
+	return d.All || d.Pinned > f.released || f.wanted > f.revision || !now.Before(f.due)
 }
 
 func (f *Feeder) cut(now time.Time, d Demand, b Batch) *Batch {
@@ -147,7 +147,7 @@ func (f *Feeder) cut(now time.Time, d Demand, b Batch) *Batch {
 	}
 	// Stale files still have a deleted value, and only the log has the deletion. The log's segments must then stay.
 	if !f.stale {
-		f.released = max(f.released, d.Held)
+		f.released = max(f.released, d.Pinned)
 	}
 	b.last = true
 	b.releases = f.released

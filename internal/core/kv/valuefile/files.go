@@ -31,7 +31,7 @@ func Open(disk segment.Disk, log *segment.Saver, now time.Time, rng *rand.Rand, 
 	if err != nil {
 		return nil, err
 	}
-	segment.HoldValues(log)
+	segment.PinValues(log)
 	found := saver.Found()
 	bytes, missing := found.Damage()
 	return &Files{saver: saver, log: log, damaged: bytes > 0 || missing > 0}, nil
@@ -45,7 +45,7 @@ func (f *Files) Status() segment.SaverStatus { return f.saver.Status() }
 
 // Demand returns what the Feeder needs to know to build the next batch.
 func (f *Files) Demand() Demand {
-	return Demand{Held: segment.Held(f.log), Weight: segment.Weight(f.saver), Damaged: f.damaged, Lost: f.lost}
+	return Demand{Pinned: segment.Pinned(f.log), Weight: segment.Weight(f.saver), Damaged: f.damaged, Lost: f.lost}
 }
 
 // Takes reports whether Add may be called. It is false while the saver's buffer is full. It is also false after a batch for

@@ -14,7 +14,7 @@ const (
 	// Size is how many entries a new bundle has. With 32, a position has at most about 30 plain marks and 50 citations, even if
 	// the table of origins is full.
 	Size = 32
-	// maxLevel is the highest level. One such bundle covers more publishers than the table of origins holds.
+	// maxLevel is the highest level. One such bundle covers more publishers than the table of origins contains.
 	maxLevel = 2
 
 	// CitedFor is the age, in retention times, up to which a position cites a bundle. It is also the age at which a position

@@ -16,7 +16,7 @@ type Catalog struct {
 	dictionary *Dictionary
 }
 
-// stored is a bundle together with the value that holds it.
+// stored is a bundle together with the value that contains it.
 type stored struct {
 	*Bundle
 	topic    string

@@ -8,7 +8,7 @@ import (
 	"hearsay/internal/core/log/position"
 )
 
-// Dictionary holds the bundles that a peer had at one moment. It is immutable, so positions may use it on any goroutine. A nil
+// Dictionary contains the bundles that a peer had at one moment. It is immutable, so positions may use it on any goroutine. A nil
 // Dictionary is empty.
 type Dictionary struct {
 	bundles  []*Bundle // sorted by level, then by age, the oldest first

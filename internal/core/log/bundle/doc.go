@@ -7,7 +7,7 @@
 // Bundles are hidden kept values, so they replicate and reach the disks like any other value. A citation names the hash of a
 // bundle's text, so the meaning of a citation never changes.
 //
-// Invariant: citing a bundle adds nothing to what a position has read. So a bundle that is late, lost or written twice can
+// Invariant: citing a bundle adds nothing to what a position has read. So a bundle that is delayed, lost or written twice can
 // cause a repeat, but never a skip.
 //
 // # The text

@@ -42,7 +42,7 @@ type Log interface {
 	LongestRetention() (retain time.Duration, sure bool)
 }
 
-// Store publishes the values that hold bundles.
+// Store publishes the values that contain bundles.
 type Store interface {
 	Write(topic string, text []byte) error
 	// Delete deletes exactly this version of a value. It must lose to any later write of the topic.
@@ -145,7 +145,7 @@ func (w *Writer) search(now time.Time) (again bool) {
 
 func (w *Writer) topic(number int) string { return w.prefix + strconv.Itoa(number) }
 
-// freeNumber returns the lowest number, from the given one on, whose topic holds no value.
+// freeNumber returns the lowest number, from the given one on, whose topic contains no value.
 func (w *Writer) freeNumber(number int) int {
 	for {
 		if v := w.cfg.Catalog.table.Get(w.topic(number)); v == nil || v.Deleted() {

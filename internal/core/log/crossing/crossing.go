@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// Header is the header that holds a message's trail. MQTT clients cannot set it.
+	// Header is the header that contains a message's trail. MQTT clients cannot set it.
 	Header = "mqtt-from"
 	// MaxSites is how many sites a message may pass through before a bridge rejects it. Bridges normally detect a forwarding
 	// loop by the site names in the message's Trail. This hop limit ends the loop if sites have lost their names and picked new

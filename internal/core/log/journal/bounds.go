@@ -6,7 +6,7 @@ import (
 	"hearsay/internal/core/log/lack"
 )
 
-// timeBounds holds the time range that a reader has asked for, and records whether the reader received all messages in that
+// timeBounds contains the time range that a reader has asked for, and records whether the reader received all messages in that
 // range. The zero value is a range without limits.
 type timeBounds struct {
 	hasEnd bool // the reader has an end time

@@ -339,7 +339,7 @@ func TestAnUnsavedMessageLeavesAHoleOnlyIfTheFolderWouldRetainIt(t *testing.T) {
 	}{
 		{Entry{Seq: 2, Published: -testRetain}, "2-2"},
 		{Entry{Seq: 2, Published: -testRetain - 1}, ""},
-		{Entry{Seq: 2, Flags: Late}, ""},
+		{Entry{Seq: 2, Flags: Expired}, ""},
 	} {
 		p, _ := peerWithFiles(t)
 		p.store.files.leaveUnsaved(p.origin(anna), &c.entry)

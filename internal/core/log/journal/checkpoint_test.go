@@ -246,7 +246,7 @@ func TestEachMessageTakesWhatItShowsOffThePositionAndAValueOfTheTableMovesNoMark
 	}
 }
 
-func TestMarksMoveWithTheirClockOrCountAsNewIfThatIsInDoubt(t *testing.T) {
+func TestMarksMoveWithTheirClockOrCountAsNewIfThatIsUnreliable(t *testing.T) {
 	for fresh, age := range map[bool]time.Duration{false: time.Minute, true: 0} {
 		p := firstPeer(t)
 		position := NewPosition(p.wall(), testRetain)
@@ -267,7 +267,7 @@ func TestMarksMoveWithTheirClockOrCountAsNewIfThatIsInDoubt(t *testing.T) {
 	}
 }
 
-func TestAPositionCountsAgesFromItsNewestMessageAndIsNotCrowdedOnceThatDoubtHasExpired(t *testing.T) {
+func TestAPositionCountsAgesFromItsNewestMessageAndIsNotCrowdedOnceThatUncertaintyHasExpired(t *testing.T) {
 	start := time.Unix(1e9, 0)
 	p := NewPosition(start, testRetain)
 	p.room = 2 * markSpareShare

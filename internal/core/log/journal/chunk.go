@@ -41,16 +41,19 @@ type Entry struct {
 type Flags uint8
 
 const (
-	Own    Flags = 1 << iota // this peer published the message
-	Late                     // the message had expired when it arrived, so local readers do not get it
-	Traced                   // the message carries its publisher's trace context
-	Old                      // the message arrived by backfill
-	Detour                   // the message arrived live, but part of its path was outside the broadcast tree
-	parsed                   // the message's head has more than a simple topic, so it needs wire.ParseHead
-	paged                    // the entry belongs to a page read from disk, so its Prev is not set
+	Own     Flags = 1 << iota // this peer published the message
+	Expired                   // the message had expired when it arrived, so local readers do not get it
+	Traced                    // the message carries its publisher's trace context
+	Old                       // the message arrived by backfill
+	Detour                    // the message arrived live, but part of its path was outside the broadcast tree
+	parsed                    // the message's head has more than a simple topic, so it needs wire.ParseHead
+	paged                     // the entry belongs to a page read from disk, so its Prev is not set
 
-	HeldBack // the message was delayed while its publisher was down or isolated
+	Delayed // the message was delayed while its publisher was down or isolated, so readers get it with Message.Late
 )
+
+// Late is the name under which package peer/journal exports Expired. Everywhere else, a late message is one that was delayed.
+const Late = Expired
 
 // weight returns the number of bytes that the chunk counts toward the log's size limit.
 func (c *Chunk) weight() int { return len(c.buf) + len(c.entries)*EntryBytes }

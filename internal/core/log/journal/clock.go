@@ -58,7 +58,7 @@ func (c *logClock) dateEntry(m *Message, e *Entry) {
 	m.Published = c.lastEntry.of(&c.started, e.estimatedPublished())
 	c.followWall(m)
 	m.ahead -= e.Held
-	m.Late = e.Flags&HeldBack != 0
+	m.Late = e.Flags&Delayed != 0
 }
 
 // dateMessage sets m.Published to the wall-clock time that corresponds to published, a duration since the peer started.

@@ -14,7 +14,7 @@ import (
 //
 //   - A peer restarts from its data folder. It moves the dates of the local messages that no neighbor had acknowledged forward
 //     by the downtime. This is called a hold (package segment).
-//   - A neighbor's date for a message is only an estimate. The peer then uses the latest possible date (package loss).
+//   - A neighbor's date for a message is only an estimate. The peer then uses the latest possible date (timing.Doubts).
 //
 // Readers see the estimated publication time, not the date. The order of delivery, reads by time, TTLs and the table of values
 // also use the estimate.

@@ -44,7 +44,7 @@ func noteOf(notes []wire.Note, kind wire.NoteKind) (wire.Note, bool) {
 // receiveHeld appends a message whose date is later than its estimated publication time.
 func (p *peer) receiveHeld(id wire.Origin, text string, date, held time.Duration) {
 	o := p.origin(id)
-	p.Append(o, Entry{Published: date, Before: o.Published, Held: held, Flags: HeldBack}, &wire.Msg{Hops: 1, Seq: o.Upto + 1, Body: []byte(text)}, p.clock.now())
+	p.Append(o, Entry{Published: date, Before: o.Published, Held: held, Flags: Delayed}, &wire.Msg{Hops: 1, Seq: o.Upto + 1, Body: []byte(text)}, p.clock.now())
 }
 
 func TestAnAcknowledgementGetsItsOwnRecordOnlyAfterALongStepOrAtShutdown(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 // Package segment implements the files of a data folder, but it is internal. The aliases in this file remain for programs that
 // cannot import it. They are deprecated, except for those needed by a program that provides its own Disk, such as the simulator.
 
-// Record is a message in the form in which it is saved. It is self-contained, and holds no state of the process that saved it.
+// Record is a message in the form in which it is saved. It is self-contained, and has no state of the process that saved it.
 type Record = segment.Record
 
 // Disk is a folder of files.
@@ -40,7 +40,7 @@ type Saver = segment.Saver
 // SaverConfig says how much a Saver keeps.
 type SaverConfig = segment.SaverConfig
 
-// SaverStatus holds the counters and the state of a Saver.
+// SaverStatus contains the counters and the state of a Saver.
 //
 // Deprecated: Set node.Config.Data, and the node saves its log.
 type SaverStatus = segment.SaverStatus

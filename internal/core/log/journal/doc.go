@@ -17,6 +17,8 @@
 //	end        the time that [Log.Until] gives a reader. "At the end", as in atEnd, is about the end of the log instead
 //	stopped    a reader has met a message of the origin that was published after its end, and reads no more of that origin
 //	date       the time by which a message is owed and expires. It may be later than the best guess of its publication (custody.go)
+//	hold       the amount by which a date is later than that guess
+//	late       a message was delayed on its way. It need not have expired
 //	position   how far a reader has read, as a text with which it goes on at any peer
 //	page       messages that were read from the files for one cursor
 //	lane       a second Log for transient messages, which a reader reads in turn with the first
@@ -24,7 +26,7 @@
 //
 // # Parts
 //
-// A Log has these. Each holds the parts that it needs, and none holds the Log. The Log itself has only the order in which a
+// A Log has these. Each has the parts that it needs, and none has the Log. The Log itself has only the order in which a
 // message is added, a chunk evicted (log.go) and a disk restored (restore.go). Its other methods forward to a part. Those for readers
 // are in log_read.go. Only a part's own methods write its fields.
 //
@@ -83,7 +85,7 @@
 //
 // A reader may select topics, and gets from the table the values whose messages it has not got.
 //
-// A message is marked [Late] if it had expired when it came. No reader gets it, since it may have been read before: it counts
+// A message is marked [Expired] if it had expired when it came. No reader gets it, since it may have been read before: it counts
 // as missed. It is kept so that the run has no hole. An origin that was forgotten, and speaks again, goes on where it was: the log
 // remembers the last number of the 32,768 to 65,536 origins that were forgotten last.
 //
@@ -102,5 +104,5 @@
 //   - The pointers of an origin lead through its messages in the order of their numbers. They lie in the log in that order, too,
 //     except for those that have filled a hole above other messages.
 //   - A frame in the log is never changed, so that all links send the same bytes.
-//   - The log never holds more than its limit, unless one chunk alone is larger.
+//   - The log never contains more than its limit, unless one chunk alone is larger.
 package journal

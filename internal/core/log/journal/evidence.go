@@ -119,5 +119,5 @@ func (o *Origin) progress() loss.Publisher {
 }
 
 // HeldUp records that a message has arrived after a delay in transit. published is the earliest time at which it may have been
-// published. The timestamp under which the log stores it is later.
+// published. The timestamp under which the log stores it is later. Despite its name, HeldUp has nothing to do with a hold.
 func (g *Log) HeldUp(published, now time.Duration) { g.evidence.Arrived(published, now) }

@@ -11,7 +11,7 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// If the peer has a data folder, memory holds only the tail of the log. A chunk can be dropped from memory once all its messages
+// If the peer has a data folder, memory has only the tail of the log. A chunk can be dropped from memory once all its messages
 // are on disk. Cursors that are further behind read those messages in pages (page.go). A message counts as retained if it is in
 // memory or on disk.
 
@@ -46,7 +46,7 @@ type originInFiles struct {
 	stock            segment.Stock // the origin's runs of consecutive messages on disk
 	droppedSeq       uint64        // the highest sequence number that has been dropped from memory
 	droppedPublished time.Duration // the latest publication time among the messages dropped from memory
-	lateUpto         uint64        // the highest sequence number of a message with the flag Late
+	expiredUpto      uint64        // the highest sequence number of a message with the flag Expired
 	hadNoRoom        bool          // demand.noRoom already includes the refused backfill of this origin
 }
 

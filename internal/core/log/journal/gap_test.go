@@ -16,9 +16,9 @@ const (
 	testRetain = 10 * time.Minute
 
 	// How long a resumed reader waits for evidence: after it came, after its peer's start, and if no message comes.
-	newsFor     = 200 * time.Millisecond
-	holdFor     = time.Second
-	evidenceFor = 5 * time.Second
+	newsFor      = 200 * time.Millisecond
+	discoveryFor = time.Second
+	evidenceFor  = 5 * time.Second
 )
 
 // peer is a log with a wall clock, which may be wrong.
@@ -200,7 +200,7 @@ func TestPositionWithoutTrailer(t *testing.T) {
 			c = second.resume(position)
 			second.receive(run("a", 1), "read", read)
 			second.receive(run("b", 1), "away", first.now.Add(-time.Second))
-			second.wait(holdFor)
+			second.wait(discoveryFor)
 			c.want(test.want)
 		})
 	}
@@ -222,7 +222,7 @@ func TestNeighborWithoutNotes(t *testing.T) {
 		second := first.another(0)
 		c := second.resume(position)
 		second.LearnUptime(second.wall().Add(-test.uptime))
-		second.wait(holdFor)
+		second.wait(discoveryFor)
 		second.receive(run("a", 1), "next", *first.now)
 		c.want(test.want)
 	}
@@ -235,7 +235,7 @@ func TestGapOutlivesAShortRun(t *testing.T) {
 	for _, position := range []string{c.save(), c.withoutTrailer()} {
 		first.wait(time.Minute)
 		second := first.another(0)
-		second.wait(holdFor / 2)
+		second.wait(discoveryFor / 2)
 		position = second.resume(position).save()
 		second.wait(evidenceFor)
 		again := second.resume(position)

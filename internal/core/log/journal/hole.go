@@ -75,8 +75,8 @@ func (o *Origin) Awaited(yield func(*Hole) bool) {
 	}
 }
 
-// holdsUp reports whether readers wait for a hole.
-func (o *Origin) holdsUp(h Hole) bool { return h.Awaited && !o.Stalled }
+// blocksReaders reports whether readers wait for a hole.
+func (o *Origin) blocksReaders(h Hole) bool { return h.Awaited && !o.Stalled }
 
 // GiveUp no longer awaits a hole. It returns how many of its messages were Owed.
 func (o *Origin) GiveUp(h *Hole) (lost uint64) {

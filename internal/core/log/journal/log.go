@@ -12,7 +12,7 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Log holds messages as frames for other peers. New messages are added at its end, and history at its start. They lie in
+// Log contains messages as frames for other peers. New messages are added at its end, and history at its start. They lie in
 // chunks of memory: a frame is written once and never changed, so that every link sends the same bytes, and frames that follow
 // each other are sent as one piece.
 //
@@ -21,16 +21,16 @@ import (
 //
 // A Log comes from [New], and is not copied once it is in use.
 type Log struct {
-	Limit    int           // how many bytes memory may hold
+	Limit    int           // how many bytes memory may contain
 	Bytes    int           // how many bytes the messages in memory count
-	Messages int           // how many messages memory holds
+	Messages int           // how many messages memory contains
 	Since    time.Duration // readers are owed what was published since then
 
 	Splintered uint64 // origins whose holes have been split as often as they may be
 
 	// New returns a Log by value, so the parts that others point to lie outside it.
 	store    *store         // the messages and their origins
-	evidence *loss.Evidence // what the peer knows of messages that the store does not hold
+	evidence *loss.Evidence // what the peer knows of messages that the store does not have
 	clock    *logClock      // converts the log's times
 	demand   *demand        // what readers have yet to get, which eviction spares
 	values   *keptValues    // the table of values, and what feeds it
@@ -138,7 +138,7 @@ func (g *Log) tailBytes() int {
 	return g.Limit
 }
 
-// shed drops chunks that the files have, until memory holds so many bytes. History goes first.
+// shed drops chunks that the files have, until memory contains so many bytes. History goes first.
 func (g *Log) shed(bytes int) {
 	for i := 0; g.Bytes > bytes && i < len(g.store.memory.chunks)-1; {
 		if g.store.files.isStored(g.store.memory.chunks[i]) {
@@ -172,7 +172,7 @@ func (g *Log) evict(i int) {
 // OnBurst has prepare called with the empty buffer of each new chunk, while the log or its lane grows quickly.
 func (g *Log) OnBurst(prepare func(buf []byte)) { g.store.memory.setOnBurst(prepare) }
 
-// Expire evicts chunks that hold nothing published since then.
+// Expire evicts chunks that contain nothing published since then.
 func (g *Log) Expire(then time.Duration) {
 	g.store.memory.countSweep()
 	g.evidence.Swept()
@@ -204,7 +204,7 @@ func (g *Log) Forget(o *Origin) {
 // Settle says that history has stopped coming for now, or is no longer awaited. Readers then read what they are owed of it.
 func (g *Log) Settle() { g.demand.settle() }
 
-// Check looks at what must hold between any two calls. What has expired may be kept for as long as the grace says.
+// Check looks at what must be true between any two calls. What has expired may be kept for as long as the grace says.
 func (g *Log) Check(now, retain, grace time.Duration) error {
 	bytes, messages, err := g.store.memory.recount(now, retain, grace)
 	switch {

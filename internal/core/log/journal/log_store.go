@@ -61,7 +61,7 @@ func (g *Log) KeepsBefore(o *Origin, e *Entry, after uint64, since time.Duration
 }
 
 // Runs returns the ranges of sequence numbers of o that the log retains, as sorted pairs of first and last. It omits messages
-// with the flag Late.
+// with the flag Expired.
 func (g *Log) Runs(o *Origin) (runs [][2]uint64) { return g.store.runs(o) }
 
 // KeptFrom returns the lowest retained sequence number of o that is at least seq, and the publication time of the message before

@@ -13,7 +13,7 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// memory holds the chunks of a log, sorted by place. It adds messages at both ends, looks them up by place or through
+// memory contains the chunks of a log, sorted by place. It adds messages at both ends, looks them up by place or through
 // Entry.Prev, and counts them. It does not decide which chunk to evict.
 //
 // Invariants: no chunk is empty between two calls of Log methods, and no chunk number is reused.
@@ -317,7 +317,7 @@ func (mem *memory) oldestHistory() time.Duration {
 }
 
 // followedBy returns the publication time that separates the newest size bytes of the log from the rest, rounded to whole
-// chunks. If memory holds too few bytes, the result is far in the past.
+// chunks. If memory contains too few bytes, the result is far in the past.
 func (mem *memory) followedBy(size int) time.Duration {
 	if mem.bytes < size {
 		return timing.LongAgo - 1

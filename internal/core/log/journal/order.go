@@ -35,7 +35,7 @@ func (w *walker) readableByTime(r *Reader, origins []*Origin) []Place {
 	return places
 }
 
-// queue holds the messages of one origin that readableByTime has yet to merge.
+// queue contains the messages of one origin that readableByTime has yet to merge.
 type queue struct {
 	places []Place       // sorted by sequence number
 	next   time.Duration // the publication time of the message at places[0]

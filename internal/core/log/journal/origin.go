@@ -51,7 +51,7 @@ type Origin struct {
 	allHeld  time.Duration // the least by which it has held one
 	lastHeld time.Duration // Entry.Held of its last message
 
-	heldBack *blockedCount // the last such count; nil until there is one
+	blocked *blockedCount // the last such count; nil until there is one
 
 	originInFiles
 }
@@ -79,8 +79,8 @@ func (o *Origin) add(e *Entry, p Place) {
 		o.holes, o.Changes, o.lostBefore = []Hole{{High: e.Seq - 1, At: e.Before, Awaited: true, next: p}}, 1, o.Lost
 	}
 	o.Upto = max(o.Upto, e.Seq)
-	if e.Flags&Late != 0 {
-		o.lateUpto = max(o.lateUpto, e.Seq)
+	if e.Flags&Expired != 0 {
+		o.expiredUpto = max(o.expiredUpto, e.Seq)
 	} else {
 		o.sureFrom = min(o.sureFrom, e.Seq)
 	}
@@ -91,7 +91,7 @@ func (o *Origin) add(e *Entry, p Place) {
 	}
 }
 
-// Hear notes a rumor. A time that is not exact may be too late, and make history count as lost. So Hear uses it only if
+// Hear notes a rumor. A time that is not exact may be too recent, and make history count as lost. So Hear uses it only if
 // the last message here was published after this peer started.
 func (o *Origin) Hear(seq uint64, published time.Duration, exact bool) {
 	o.Announced(seq, published)

@@ -2,7 +2,7 @@ package journal
 
 import "hearsay/internal/core/kv/values"
 
-// originTable holds the origins that a log knows. Each origin has a slot, which is the index by which entries and cursors refer
+// originTable has the origins that a log knows. Each origin has a slot, which is the index by which entries and cursors refer
 // to it.
 //
 // Invariant: slots are reused, but serial numbers are not. So a message of a forgotten origin is never attributed to the next

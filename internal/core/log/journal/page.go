@@ -11,7 +11,7 @@ import (
 )
 
 // pageBytes is the target size of a page. Once its frames reach this size, the page ends with the current block of the segment.
-// A cursor holds one page at a time.
+// A cursor has one page at a time.
 const pageBytes = 128 << 10
 
 // Fetch is one read from the data folder. The caller gets it from [Log.Fetches], calls Run outside the event loop, and then
@@ -34,10 +34,10 @@ type Fetch struct {
 
 // pagedOrigin is a copy of the fields of an Origin that Fetch.Run needs outside the event loop.
 type pagedOrigin struct {
-	entry    Entry // the template for the origin's entries in the page
-	sealer   wire.Sealer
-	lateUpto uint64
-	passing  int // if the origin's last entry in the page is a spanPassed, its index plus 1; otherwise 0
+	entry       Entry // the template for the origin's entries in the page
+	sealer      wire.Sealer
+	expiredUpto uint64
+	passing     int // if the origin's last entry in the page is a spanPassed, its index plus 1; otherwise 0
 }
 
 // span describes one entry of a page that was read from disk. An entry is usually one message, but it can also stand for a
@@ -118,7 +118,7 @@ func (f *Fetch) want(o *Origin, from, to uint64) *segment.Want {
 		e.Hops = 0
 		e.Flags |= Own
 	}
-	f.origins = append(f.origins, pagedOrigin{entry: e, sealer: o.sealer, lateUpto: o.lateUpto})
+	f.origins = append(f.origins, pagedOrigin{entry: e, sealer: o.sealer, expiredUpto: o.expiredUpto})
 	f.query.Wants = append(f.query.Wants, segment.Want{Stock: o.stock, From: from, To: to, Since: math.MinInt64, Ends: math.MaxInt64})
 	return &f.query.Wants[len(f.query.Wants)-1]
 }
@@ -157,11 +157,11 @@ func (f *pageSink) Message(want int, r *Record, early bool) {
 		e.Flags |= Traced
 	}
 	if r.Late {
-		e.Flags |= HeldBack
+		e.Flags |= Delayed
 		e.Held = r.Held
 	}
-	if r.Seq <= o.lateUpto {
-		e.Flags |= Late
+	if r.Seq <= o.expiredUpto {
+		e.Flags |= Expired
 	}
 	c := &f.chunk
 	e.off = uint32(len(c.buf))

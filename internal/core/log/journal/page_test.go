@@ -101,7 +101,7 @@ func TestAMessageInAPageKeepsItsHoldAndWhetherItIsThePeersOwn(t *testing.T) {
 		held  time.Duration
 		flags Flags
 		hops  uint16
-	}{{false, 0, 0, restoredHops}, {true, 0, Own, 0}, {false, time.Minute, HeldBack, restoredHops}} {
+	}{{false, 0, 0, restoredHops}, {true, 0, Own, 0}, {false, time.Minute, Delayed, restoredHops}} {
 		p, _ := peerWithFiles(t)
 		p.origin(anna).Own = c.own
 		page := p.emptyPage()

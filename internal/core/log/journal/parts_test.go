@@ -10,7 +10,7 @@ import (
 )
 
 // Whatever has a Log can reach the state of every part. Only the Log itself and the exported functions may name that type.
-func TestNoPartHoldsOrTakesALog(t *testing.T) {
+func TestNoPartContainsOrTakesALog(t *testing.T) {
 	names, err := filepath.Glob("*.go")
 	if err != nil || len(names) == 0 {
 		t.Fatalf("no source files: %v", err)

@@ -52,7 +52,7 @@ func TestDroppingAMarkFromBeforeThePositionsStartChangesNothingElse(t *testing.T
 	}
 }
 
-func TestAMarkExpiresAfterTwiceTheRetentionAndLeavesANewerDoubtInPlace(t *testing.T) {
+func TestAMarkExpiresAfterTwiceTheRetentionAndLeavesANewerUncertaintyInPlace(t *testing.T) {
 	for age, stays := range map[time.Duration]bool{2 * testRetain: true, 2*testRetain + 1: false} {
 		p := NewPosition(savedDay.Add(testRetain), testRetain)
 		p.room = markSpareShare

@@ -21,7 +21,7 @@ type Reader struct {
 	progress []readUpTo  // how far it has read each origin, by Origin.Slot
 	loss     loss.Cursor // what it expects, and what it was told of losses
 
-	// These are held by value, so that a Reader can be returned and stored by value.
+	// These are not pointers, so that a Reader can be returned and stored by value.
 	memory    memoryCursor // where it is among the chunks
 	files     fileCursor   // where it is in the files
 	bounds    timeBounds   // where it ends
@@ -93,7 +93,7 @@ func (r *Reader) sinceFor(o *Origin) time.Duration {
 // readableUpTo is how far r may read o. Beyond that lies history that r is owed, and that may still come.
 func (r *Reader) readableUpTo(o *Origin) uint64 {
 	for h := range o.Awaited {
-		if m := r.upTo(o); o.holdsUp(*h) && m.seq < h.High && (r.owed(m, h.At) || m.waitsFor == h.High) {
+		if m := r.upTo(o); o.blocksReaders(*h) && m.seq < h.High && (r.owed(m, h.At) || m.waitsFor == h.High) {
 			return h.Low
 		}
 	}

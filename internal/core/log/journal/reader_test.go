@@ -217,7 +217,7 @@ func TestAPublisherThatMayHaveBeenForgottenGivesNoCountBeforeAMessage(t *testing
 	expired := func(seqs ...uint64) {
 		for _, seq := range seqs {
 			o, e, m, now := a.entry(seq)
-			e.Flags = Late
+			e.Flags = Expired
 			p.Append(o, e, m, now)
 		}
 	}
@@ -315,10 +315,10 @@ func TestACrowdedPositionGetsAGapForAnyMessageThatItPassesByItsTime(t *testing.T
 		come func(*peer)
 		gaps uint64
 	}{
-		"from before its doubt": {func(p *peer) { series{p, anna, 0}.comes(1) }, 0},
-		"a new message":         {func(p *peer) { series{p, anna, 30 * s}.comes(1) }, 1},
-		"a missing one":         {func(p *peer) { series{p, anna, 45 * s}.comes(4) }, 1},
-		"history":               {func(p *peer) { series{p, anna, 30 * s}.backfills(1) }, 1},
+		"from before its uncertain range": {func(p *peer) { series{p, anna, 0}.comes(1) }, 0},
+		"a new message":                   {func(p *peer) { series{p, anna, 30 * s}.comes(1) }, 1},
+		"a missing one":                   {func(p *peer) { series{p, anna, 45 * s}.comes(4) }, 1},
+		"history":                         {func(p *peer) { series{p, anna, 30 * s}.backfills(1) }, 1},
 	} {
 		p := firstPeer(t)
 		crowded := p.tail()

@@ -7,7 +7,7 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// filterSet holds the filters of a reader that uses Refilter. There may be thousands. The reader's cursors in the main log and
+// filterSet contains the filters of a reader that uses Refilter. There may be thousands. The reader's cursors in the main log and
 // in the transient log share one filterSet.
 type filterSet struct{ topic.Set[wire.Filter] }
 

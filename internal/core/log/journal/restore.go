@@ -24,7 +24,7 @@ type Restored struct {
 
 // Table gives [Log.Restore] access to the caller's table of origins.
 type Table struct {
-	Room  int                                         // how many more origins the table can hold
+	Room  int                                         // how many more origins the table can contain
 	Meet  func(id wire.Origin, name string) *Origin   // creates an origin, and passes it to Log.Meet
 	Clock func(published time.Duration) time.Duration // converts a time since the start to a frame's TIME field
 }
@@ -65,7 +65,7 @@ func (g *Log) restoreAll(s *Saved, table Table) Restored {
 		run.origin = table.Meet(run.id, run.name)
 		run.origin.restored = true
 		total += len(run.messages)
-		s.hold(run.messages)
+		s.acquire(run.messages)
 	}
 	for h := newByNextMessage(runs); len(h) > 0; {
 		run, m := h.take()

@@ -151,7 +151,7 @@ func restoreAlone(saved *journal.Saved) (*journal.Log, journal.Restored) {
 	return g, g.Restore(saved, journal.Table{Room: 9, Meet: meet, Clock: func(at time.Duration) time.Duration { return at + time.Hour }})
 }
 
-func TestARestoredMessageIsYoungerWhenInDoubtAndABadRecordIsLeftOut(t *testing.T) {
+func TestARestoredMessageIsYoungerWhenItsDateIsUncertainAndABadRecordIsLeftOut(t *testing.T) {
 	id := journaltest.NewPublisher(0).ID
 	var saved journal.Saved
 	for _, r := range []struct {
@@ -404,12 +404,12 @@ func TestTheFilesAreCheckedEachDayWhileNothingWaitsForThat(t *testing.T) {
 	}
 }
 
-func TestALateMessageIsCountedAsMissedWhereverItLies(t *testing.T) {
+func TestAnExpiredMessageIsCountedAsMissedWhereverItLies(t *testing.T) {
 	for _, block := range []int{0, 16} {
 		peer, p := journaltest.Start(journaltest.Config{Block: block, Tail: 256}, firstStart), journaltest.NewPublisher(0)
 		s := subscribe(peer, query{Start: "tail"})
 		for i := range 20 {
-			peer.Receive(p, p.Publish(journaltest.Message{Published: peer.Now(), Late: i < 3}))
+			peer.Receive(p, p.Publish(journaltest.Message{Published: peer.Now(), Expired: i < 3}))
 			peer.Save()
 		}
 		if s.readAll(); len(s.got) != 17 || s.got[0].Missed != 3 || !slices.Equal(peer.Runs(peer.Origin(p)), [][2]uint64{{4, 20}}) {

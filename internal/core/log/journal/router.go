@@ -25,7 +25,7 @@ type Router struct {
 	from, to Place       // the bounds of the current batch; Route starts a batch, and Extend moves its end
 	runs     []originRun // one for each origin in the batch
 	runOf    []int       // maps Origin.Slot to an index in runs; valid only if that run has the same origin
-	usable   bool        // all messages of the batch are in memory, are not Late, and are consecutive for each origin
+	usable   bool        // all messages of the batch are in memory, are not Expired, and are consecutive for each origin
 	done     bool        // Done was called, so the log may have changed since usable was computed
 }
 
@@ -203,7 +203,7 @@ func (t *Router) isWhole(s *store) bool {
 // extend updates t.runs with the message e. It returns false if readers can no longer use the batch: the origin is unknown, e
 // has expired, or e does not directly follow the origin's previous message.
 func (t *Router) extend(o *Origin, e *Entry) bool {
-	if o == nil || e.Flags&Late != 0 {
+	if o == nil || e.Flags&Expired != 0 {
 		return false
 	}
 	for len(t.runOf) <= o.Slot {

@@ -79,7 +79,7 @@ func TestARouterChangesOnlyTheCost(t *testing.T) {
 				case 20:
 					m.Seq++
 				case 21:
-					e.Flags = Late
+					e.Flags = Expired
 				}
 				if topic != "" {
 					m.Body = append(wire.AppendHead(nil, &wire.Head{Topic: topic}), m.Body...)

@@ -35,7 +35,7 @@ type Saved struct {
 	logged  savedValues // the values found in message records, as opposed to the files of values
 }
 
-// savedRun holds the saved messages of one origin.
+// savedRun contains the saved messages of one origin.
 type savedRun struct {
 	id       wire.Origin
 	name     string
@@ -148,8 +148,8 @@ func (s *Saved) context(m *runMessage) wire.Context {
 	return segment.ReadContext(s.blocks[m.block].bytes[m.at+m.size:])
 }
 
-// hold increments the reference count of each message's block. release decrements it.
-func (s *Saved) hold(messages []runMessage) {
+// acquire increments the reference count of each message's block. release decrements it.
+func (s *Saved) acquire(messages []runMessage) {
 	for i := range messages {
 		s.blocks[messages[i].block].left++
 	}

@@ -49,7 +49,7 @@ func TestSmallBodiesShareABlockThatIsFreedWithItsLastMessage(t *testing.T) {
 		t.Fatalf("three bodies of 100 bytes take %d blocks, and %d bytes of the first", len(saved.blocks), len(saved.blocks[0].bytes))
 	}
 	messages := saved.runs[0].messages
-	saved.hold(messages)
+	saved.acquire(messages)
 	for i := range messages {
 		free := saved.release(&messages[i])
 		if last := i == 2; (cap(free) > 0) != last || (saved.blocks[0].bytes == nil) != last {

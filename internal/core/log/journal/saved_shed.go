@@ -7,7 +7,7 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// A data folder may hold much more than fits in the log, for example after the size limit was lowered. So Saved drops (sheds)
+// A data folder may contain much more than fits in the log, for example after the size limit was lowered. So Saved drops (sheds)
 // the oldest messages while records are being added. It spares two kinds of old messages, which Restore adds to the log and then
 // evicts in the normal way:
 //

@@ -9,7 +9,7 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// selection holds a reader's filters and options, and tracks which kept values the reader has received.
+// selection contains a reader's filters and options, and tracks which kept values the reader has received.
 type selection struct {
 	filters    []wire.Filter // the reader's topic filters; nil selects all messages
 	changing   *filterSet    // replaces filters after the first call of Refilter; nil until then

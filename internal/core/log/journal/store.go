@@ -10,7 +10,7 @@ import (
 	"hearsay/internal/core/log/timing"
 )
 
-// store holds the messages that a log retains, and their origins. A message is retained if it is in memory or on disk, and store
+// store has the messages that a log retains, and their origins. A message is retained if it is in memory or on disk, and store
 // answers the queries that involve both. It has no knowledge of readers.
 type store struct {
 	memory  memory      // the in-memory chunks
@@ -79,15 +79,15 @@ func (s *store) keepsLast(o *Origin) bool {
 func (s *store) runs(o *Origin) (runs [][2]uint64) {
 	for _, e := range s.memory.messagesOf(o) {
 		switch last := len(runs) - 1; {
-		case e.Flags&Late != 0:
+		case e.Flags&Expired != 0:
 		case last >= 0 && runs[last][0] == e.Seq+1:
 			runs[last][0] = e.Seq
 		default:
 			runs = append(runs, [2]uint64{e.Seq, e.Seq})
 		}
 	}
-	for _, r := range o.stock.From(o.lateUpto + 1) {
-		if first := max(r.First, o.lateUpto+1); first <= o.droppedSeq {
+	for _, r := range o.stock.From(o.expiredUpto + 1) {
+		if first := max(r.First, o.expiredUpto+1); first <= o.droppedSeq {
 			runs = append(runs, [2]uint64{first, min(r.Last, o.droppedSeq)})
 		}
 	}
@@ -168,7 +168,7 @@ func (v *storeView) Publishers(yield func(loss.Publisher) bool) {
 	}
 }
 
-func (v *storeView) HoldsLast(p loss.Publisher) bool {
+func (v *storeView) HasLast(p loss.Publisher) bool {
 	o := v.origins.slots[p.Slot]
 	return (*store)(v).keepsLast(o) || o.Hole(o.Upto).Awaited
 }

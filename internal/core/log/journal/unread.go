@@ -42,8 +42,8 @@ type blockedQuery struct {
 // countBlocked returns the number of messages of o that lie before cursor and have a sequence number above limit.
 func (mem *memory) countBlocked(o *Origin, limit uint64, cursor Place) uint64 {
 	query := blockedQuery{limit, cursor, mem.appended.all + uint64(mem.prepended), mem.evictedBytes}
-	if o.heldBack != nil && o.heldBack.query == query {
-		return o.heldBack.count
+	if o.blocked != nil && o.blocked.query == query {
+		return o.blocked.count
 	}
 	var count uint64
 	for p, e := range mem.messagesOf(o) {
@@ -54,7 +54,7 @@ func (mem *memory) countBlocked(o *Origin, limit uint64, cursor Place) uint64 {
 			count++
 		}
 	}
-	o.heldBack = &blockedCount{query, count}
+	o.blocked = &blockedCount{query, count}
 	return count
 }
 

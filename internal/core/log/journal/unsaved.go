@@ -51,7 +51,7 @@ func (u *Unsaved) nextMessage(s *store, started *time.Time, r *Record) bool {
 		r.Published = u.published.of(started, e.Published)
 		r.Before = u.before.of(started, timing.Bounded(e.Before))
 		r.Body = c.Text(e)
-		r.Late = e.Flags&HeldBack != 0
+		r.Late = e.Flags&Delayed != 0
 		r.Held = e.Held
 		r.Local = o.Local
 		if r.Local {

@@ -13,7 +13,7 @@ import (
 // leaveUnsaved is called when a message that is not on disk is dropped from memory. It records the message as missing (a Hole),
 // so that backfill fetches it again. It does nothing if the data folder would not retain the message anyway.
 func (fs *fileStore) leaveUnsaved(o *Origin, e *Entry) {
-	if e.Flags&Late != 0 || fs.evidence.HasExpired(e.Published) || fs.date(e.Published) < fs.catalog.Horizon {
+	if e.Flags&Expired != 0 || fs.evidence.HasExpired(e.Published) || fs.date(e.Published) < fs.catalog.Horizon {
 		return
 	}
 	if o.widenHole(e) {

@@ -12,7 +12,7 @@ import (
 	"hearsay/internal/core/log/segment"
 )
 
-// smallMemory holds about 15 messages.
+// smallMemory contains about 15 messages.
 const smallMemory = 2 << 10
 
 // overflowRun is a mesh whose peer with files has little memory, and a disk that fails or hangs at times.

@@ -127,7 +127,7 @@ func (k *keptValues) admit(o *Origin, e *Entry, p Place, m *wire.Msg) {
 	if k.table.Carried(v, values.Carrier{Slot: uint32(o.Slot), Serial: o.serial}, e.Published) {
 		o.carries = true
 	}
-	if v.ShownAt == 0 && e.Flags&Late == 0 {
+	if v.ShownAt == 0 && e.Flags&Expired == 0 {
 		v.ShownAt = uint64(p.chunk)<<32 | uint64(p.Index)
 	}
 }

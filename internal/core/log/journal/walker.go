@@ -75,7 +75,7 @@ func (w *walker) tryAdvance(r *Reader, o *Origin, e *Entry) bool {
 	if e.Seq <= m.seq || o.Own && !r.Own || m.stopped {
 		return false
 	}
-	if m.marked && e.Seq == m.seq+1 && e.Flags&Late == 0 && !r.bounds.hasEnd {
+	if m.marked && e.Seq == m.seq+1 && e.Flags&Expired == 0 && !r.bounds.hasEnd {
 		m.seq = e.Seq // the usual case, to which none of the rules below applies
 		return true
 	}
@@ -87,10 +87,10 @@ func (w *walker) tryAdvance(r *Reader, o *Origin, e *Entry) bool {
 	}
 	if e.Seq != m.seq+1 && r.owed(m, e.Before) {
 		hole := o.Hole(e.Seq - 1)
-		if o.holdsUp(hole) {
+		if o.blocksReaders(hole) {
 			m.waitsFor = hole.High // Otherwise walker.plan could offer e again and again.
 		}
-		if after, since := r.need(o); w.store.keepsBefore(o, e, after, since) || o.holdsUp(hole) {
+		if after, since := r.need(o); w.store.keepsBefore(o, e, after, since) || o.blocksReaders(hole) {
 			r.memory.blocked = true
 			return false
 		}
@@ -104,11 +104,11 @@ func (w *walker) tryAdvance(r *Reader, o *Origin, e *Entry) bool {
 		r.miss(m, e.Seq-1, e.Before)
 		m.marked = true
 	}
-	if m.marked && e.Flags&Late != 0 && !planted.On(planted.DropMessage) {
+	if m.marked && e.Flags&Expired != 0 && !planted.On(planted.DropMessage) {
 		r.miss(m, e.Seq, e.Published)
 	}
 	m.seq = e.Seq
-	return m.marked && e.Flags&Late == 0
+	return m.marked && e.Flags&Expired == 0
 }
 
 // countMissed finds the publishers whose last message the log no longer retains, and counts their unread messages as missed by
@@ -121,7 +121,7 @@ func (w *walker) countMissed(r *Reader) {
 		}
 		m := r.upTo(o)
 		after, since := r.need(o)
-		filesHave := w.store.inFiles(o, after, since) || r.files.pages.Open() || o.holdsUp(o.Hole(o.Upto))
+		filesHave := w.store.inFiles(o, after, since) || r.files.pages.Open() || o.blocksReaders(o.Hole(o.Upto))
 		if _, e := w.store.memory.at(o.newest); filesHave || e != nil && e.Seq > m.seq && r.owed(m, e.Published) {
 			r.memory.uncounted = true
 			continue

@@ -152,7 +152,7 @@ func TestOnlyAReaderOfOwnMessagesStopsWaitingForEvidenceAtOne(t *testing.T) {
 		next := first.another(0)
 		r := next.Resume(next.wall(), &saved.position, own)
 		next.send(self, wire.Head{}, "own")
-		next.wait(holdFor)
+		next.wait(discoveryFor)
 		next.Read(&r, nil, 1)
 		if _, _, placed := r.Placement(); placed != own {
 			t.Errorf("own %t: the position is placed: %t", own, placed)

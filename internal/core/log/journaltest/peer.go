@@ -141,8 +141,8 @@ func (p *Peer) take(add func(*journal.Origin, journal.Entry, *wire.Msg, time.Dur
 		e.Hops = 0
 		e.Flags |= journal.Own
 	}
-	if m.Late {
-		e.Flags |= journal.Late
+	if m.Expired {
+		e.Flags |= journal.Expired
 	}
 	frame := wire.Msg{Time: frameTime(e.Published), Hops: int(e.Hops) + 1, Number: o.Slot, Seq: seq, Context: m.Context, Body: from.body(seq)}
 	add(o, e, &frame, p.Now().Sub(p.started))

@@ -7,7 +7,7 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Publisher is a simulated origin. It holds all messages that it has published, whether or not a log has received them.
+// Publisher is a simulated origin. It has all messages that it has published, whether or not a log has received them.
 type Publisher struct {
 	ID       wire.Origin
 	Name     string
@@ -21,7 +21,7 @@ type Message struct {
 	Head      wire.Head // zero for a message without a topic
 	Text      string    // the payload; Publish makes it unique
 	Context   wire.Context
-	Late      bool // the log treats the message as having expired before it arrived
+	Expired   bool // the log treats the message as having expired before it arrived
 }
 
 // NewPublisher returns a publisher whose ID and name are derived from number.

@@ -90,7 +90,7 @@ func (v Verdict) And(other Verdict) Verdict {
 	return v
 }
 
-// Neighbor holds what the remote peer of a link has reported about itself.
+// Neighbor contains what the remote peer of a link has reported about itself.
 type Neighbor struct {
 	Answers bool // the neighbor reports all its high-water marks on request
 	// Windowed means that this peer uses a send window toward the neighbor, even if the link is part of the broadcast tree. It
@@ -102,12 +102,12 @@ type Neighbor struct {
 	LessRoom  bool // the neighbor's size limit is clearly lower than this peer's
 	MoreRoom  bool // the neighbor's size limit is clearly higher than this peer's
 
-	TakesHeld bool // the neighbor understands the note that marks messages as late
+	TakesHeld bool // the neighbor understands the note that marks messages as late, and gives their hold
 
 	Retain time.Duration // the neighbor's retention time; 0 if it is unknown
 }
 
-// Limits holds the retention time and the size limit of a peer's log.
+// Limits contains the retention time and the size limit of a peer's log.
 type Limits struct {
 	Retain time.Duration
 	Bytes  int64
@@ -122,14 +122,16 @@ type Shortfall struct {
 	BySize bool // the peer's size limit is a cause
 
 	// Held is the number of messages that the neighbor has. Messages is Held minus the number that this peer has. Both are 0 if
-	// the neighbor's release does not report its count. In that case ByAge and BySize are only likely causes.
+	// the neighbor's release does not report its count. In that case ByAge and BySize are only likely causes. The name Held is public,
+	// and has nothing to do with the hold of a date.
 	Held, Messages uint64
 }
 
 // Any reports whether at least one of the peer's limits causes a shortfall.
 func (s Shortfall) Any() bool { return s.ByAge || s.BySize }
 
-// Handover describes a neighbor's progress in copying all data of this peer.
+// Handover describes a neighbor's progress in copying all data of this peer. The name Holder is public, and has nothing to do
+// with the hold of a date.
 type Handover struct {
 	Done     bool
 	Holder   wire.Conn // the neighbor that has all the data, or is closest to having it; 0 if there is none

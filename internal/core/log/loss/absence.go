@@ -345,7 +345,7 @@ func (e *Evidence) goneHere(log Log, limit int) (absenceList, watermark) {
 		}
 	}
 	for p := range log.Publishers {
-		if p.Last > 0 && (!log.HoldsLast(p) || e.HasExpired(p.Published)) {
+		if p.Last > 0 && (!log.HasLast(p) || e.HasExpired(p.Published)) {
 			all = append(all, p.last())
 		}
 	}

@@ -46,7 +46,7 @@ func (c *Cursor) LacksBundles() bool { return c.resumed != nil && c.resumed.cite
 // AwaitsNews reports whether the reader has resumed so recently that data from its previous peer may still be in flight. If so, it
 // makes sure that the reader is woken at the end of that time.
 func (c *Cursor) AwaitsNews(e *Evidence) bool {
-	if e.Now() >= holdFor && e.Now() >= c.resumed.at+newsFor {
+	if e.Now() >= discoveryFor && e.Now() >= c.resumed.at+newsFor {
 		return false
 	}
 	e.wakeReader(c.resumed.at)

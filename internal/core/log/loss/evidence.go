@@ -11,7 +11,7 @@ import (
 type Evidence struct {
 	timing.Timeline
 
-	informedAt time.Duration // when a neighbor first reported its coverage; equals never until then
+	informedAt time.Duration // when a neighbor first reported its coverage; timing.Never until then
 	joined     bool          // the peer is part of a mesh; if false, every position is trusted without checks
 
 	limits    limits            // the size limits of the tables in this struct
@@ -91,7 +91,7 @@ func (e *Evidence) reviewIn(d time.Duration) { e.reviewAt = min(e.reviewAt, e.No
 func (e *Evidence) Deadline() time.Time {
 	next := e.reviewAt
 	if e.readerWaited {
-		for _, at := range []time.Duration{e.readerWaitsTill, holdFor, evidenceFor} {
+		for _, at := range []time.Duration{e.readerWaitsTill, discoveryFor, evidenceFor} {
 			if e.Now() < at {
 				next = min(next, at)
 			}

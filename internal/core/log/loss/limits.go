@@ -36,7 +36,7 @@ const (
 	maxReported = 4096
 )
 
-// limits holds the size limits of one peer. Each field defaults to the matching constant, such as maxAbsences.
+// limits contains the size limits of one peer. Each field defaults to the matching constant, such as maxAbsences.
 type limits struct{ absences, losses, forgotten, clocks, late, doubts, suspicions, news, reported int }
 
 var defaultLimits = limits{maxAbsences, maxLosses, maxForgotten, maxClocks, maxLate, maxDoubts, maxSuspicions, maxNews, maxReported}

@@ -9,8 +9,8 @@ type Log interface {
 	Publisher(id uint64) (Publisher, bool)
 	// Publishers yields all publishers that the log has not forgotten. The order is deterministic.
 	Publishers(yield func(Publisher) bool)
-	// HoldsLast reports whether the log still holds the last message that arrived from p.
-	HoldsLast(p Publisher) bool
+	// HasLast reports whether the log still has the last message that arrived from p.
+	HasLast(p Publisher) bool
 }
 
 // Publisher is a snapshot of what the log knows about one run of a publisher.

@@ -14,7 +14,7 @@ const testRetain = 10 * time.Minute
 
 var testStart = time.Unix(1e9, 0)
 
-// peer is evidence with a log that holds no messages, and knows only how far some publishers have come.
+// peer is evidence with a log that contains no messages, and knows only how far some publishers have come.
 type peer struct {
 	Evidence
 	publishers []Publisher
@@ -36,7 +36,7 @@ func (p *peer) Publisher(id uint64) (Publisher, bool) {
 
 func (p *peer) Publishers(yield func(Publisher) bool) { slices.Values(p.publishers)(yield) }
 
-func (p *peer) HoldsLast(of Publisher) bool { return !slices.Contains(p.evicted, of.ID) }
+func (p *peer) HasLast(of Publisher) bool { return !slices.Contains(p.evicted, of.ID) }
 
 func (p *peer) wall() time.Time { return testStart.Add(p.Now()) }
 

@@ -13,7 +13,7 @@ import (
 type fact struct {
 	kind    wire.NoteKind
 	subject uint64        // the ID of a clock or of a publisher
-	count   uint64        // the note's Count, unless Count holds a second age
+	count   uint64        // the note's Count, unless Count contains a second age
 	at      time.Duration // the note's Age, converted to a time
 	second  time.Duration // the note's Count, converted to a time; only for the kinds "used", "late" and "suspect"
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // After all peers have stopped, a shared clock that was restored from disk still lets a reader resume from its position. But
-// the disks may not hold every message since that position. Messages may have been lost with peers that have no disk, or in
+// the disks may not have every message since that position. Messages may have been lost with peers that have no disk, or in
 // damaged records.
 //
 // In that case the peer declares an outage. It records the outage as a lost message of the fictitious outagePublisher, so the

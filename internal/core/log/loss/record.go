@@ -97,7 +97,7 @@ func (e *Evidence) savedFacts(log Log) []fact {
 	return facts
 }
 
-// Saved is what a data folder holds when its peer starts.
+// Saved is what a data folder contains when its peer starts.
 type Saved struct {
 	Record    []byte        // the body of the newest record of notes
 	HasRecord bool          // there is such a record

@@ -38,7 +38,7 @@ func TestAReaderWithAnUnknownClockWaitsOnlyWhileNeighborsMayCome(t *testing.T) {
 		messages uint64
 		reads    time.Duration
 	}{
-		"at the start, with messages": {0, 1, holdFor},
+		"at the start, with messages": {0, 1, discoveryFor},
 		"at the start, without":       {0, 0, evidenceFor},
 		"later, with messages":        {2 * time.Second, 1, 2*time.Second + newsFor},
 		"much later":                  {time.Minute, 0, time.Minute + newsFor},

@@ -155,7 +155,7 @@ func (f *Fields) readExtension(d *decoder) {
 }
 
 // asMarks splits b into pieces of eight bytes, and stores each piece as the Publisher of a mark. The last piece is padded with
-// zeros. One more mark holds a checksum and the number of pieces.
+// zeros. One more mark contains a checksum and the number of pieces.
 func (f *Fields) asMarks(b []byte) []Mark {
 	b = append(b, make([]byte, -len(b)&7)...)
 	var marks []Mark

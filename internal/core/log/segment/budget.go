@@ -22,7 +22,7 @@ import (
 //     toward crowding, and are not copied.
 
 const (
-	// crowdedAt is the threshold for compaction: the saver compacts when the folder holds this many times its size limit. A new
+	// crowdedAt is the threshold for compaction: the saver compacts when the folder has this many times its size limit. A new
 	// peer first fills the limit with backfill, and then once more with the live messages that replace it. Both just fit, so
 	// such a peer copies almost nothing.
 	crowdedAt = 2
@@ -142,7 +142,7 @@ func filledAt(parts []dated, room int64) int64 {
 	return math.MinInt64
 }
 
-// crowded reports whether the folder needs compaction: the closed segments after the first one hold at least crowdedAt times
+// crowded reports whether the folder needs compaction: the closed segments after the first one contain at least crowdedAt times
 // the size limit.
 func (s *Saver) crowded() bool {
 	closed := len(s.segments)

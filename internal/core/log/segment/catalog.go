@@ -31,7 +31,7 @@ type Catalog struct {
 }
 
 // FilledSince estimates the time, in Unix nanoseconds, after which the given number of bytes was saved. The real amount may be
-// less by one segment. It returns math.MinInt64 if the folder holds fewer bytes.
+// less by one segment. It returns math.MinInt64 if the folder contains fewer bytes.
 func (c *Catalog) FilledSince(bytes int64) int64 {
 	for _, x := range slices.Backward(c.Extents) {
 		if bytes -= x.Weight; bytes <= 0 && len(x.Parts) > 0 {

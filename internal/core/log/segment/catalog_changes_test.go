@@ -127,7 +127,7 @@ func TestAReleaseLastsThroughRestartsAndTheNextValueBecomesDue(t *testing.T) {
 	}
 	wantHeld := func(why string, want uint64) {
 		t.Helper()
-		if got := Held(l.Saver); got != want {
+		if got := Pinned(l.Saver); got != want {
 			t.Errorf("%s: segment %d is held, want %d", why, got, want)
 		}
 	}

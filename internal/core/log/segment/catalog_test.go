@@ -286,8 +286,8 @@ func TestAStartReadsTheNewestSegmentsAndThoseWhoseValuesAreNotReleased(t *testin
 		for _, x := range CatalogOf(l.Saver).Extents {
 			got += map[bool]string{false: "r", true: "-"}[x.Unread]
 		}
-		if got != pattern || Held(l.Saver) != held {
-			t.Errorf("%s: it reads %s, want %s; segment %d is held, want %d", why, got, pattern, Held(l.Saver), held)
+		if got != pattern || Pinned(l.Saver) != held {
+			t.Errorf("%s: it reads %s, want %s; segment %d is held, want %d", why, got, pattern, Pinned(l.Saver), held)
 		}
 	}
 	for _, body := range []string{"text", "@a $keep=1 ~", "text", "@b $keep=1 ~", "text", "@c $keep=1 ~"} {
@@ -302,8 +302,8 @@ func TestAStartReadsTheNewestSegmentsAndThoseWhoseValuesAreNotReleased(t *testin
 	want("after the release", "----rr", 0)
 	restored := 0
 	RestoreValues(l.Saver, func(*Record) { restored++ })
-	if restored != 2 || Held(l.Saver) != 4 {
-		t.Errorf("without the files of values it restores %d, and holds segment %d", restored, Held(l.Saver))
+	if restored != 2 || Pinned(l.Saver) != 4 {
+		t.Errorf("without the files of values it restores %d, and holds segment %d", restored, Pinned(l.Saver))
 	}
 	want("after their loss", "-r-rrr", 4)
 }

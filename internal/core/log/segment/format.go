@@ -48,7 +48,7 @@ const Overhead = 64
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// segmentID holds the parts of a segment's file name.
+// segmentID contains the parts of a segment's file name.
 type segmentID struct {
 	number  uint64
 	salt    [saltSize]byte
@@ -117,7 +117,7 @@ func (e *Encoder) Append(b []byte, r *Record) []byte {
 	return endRecord(e.appendCustody(b, r), start, r.Body)
 }
 
-// A record may end with optional fields, which most records omit. Their first byte holds these flags.
+// A record may end with optional fields, which most records omit. Their first byte contains these flags.
 const (
 	flagLocal    = 1 << iota // Record.Local
 	flagLate                 // Record.Late; Record.Held follows

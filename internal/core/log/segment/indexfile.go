@@ -25,7 +25,7 @@ import (
 // without corrections.
 
 const (
-	// IndexFolder is the name of the subfolder of a data folder that holds the index files.
+	// IndexFolder is the name of the subfolder of a data folder that contains the index files.
 	IndexFolder = "index"
 	// indexSuffix includes the version of the index format. Index files of other versions are deleted.
 	indexSuffix = ".idx1"
@@ -33,7 +33,7 @@ const (
 	sectionHead = 8
 )
 
-// sections holds the offsets of the sections after the head in an index file, and the size of that file.
+// sections contains the offsets of the sections after the head in an index file, and the size of that file.
 type sections struct{ blocks, topics, keys, end int64 }
 
 var errBadIndex = errors.New("the index is damaged")

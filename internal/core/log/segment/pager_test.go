@@ -88,7 +88,7 @@ func (l *pagedLog) start() {
 
 // release does what the files of values do, and starts again.
 func (l *pagedLog) release() {
-	Release(l.Saver, Held(l.Saver))
+	Release(l.Saver, Pinned(l.Saver))
 	l.step()
 	l.files.read = 0
 	l.start()

@@ -6,7 +6,7 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Record is a message in the form in which it is saved. It is self-contained, and holds no state of the process that saved it.
+// Record is a message in the form in which it is saved. It is self-contained, and has no state of the process that saved it.
 type Record struct {
 	Origin    wire.Origin
 	Name      string // the publisher's name
@@ -30,7 +30,7 @@ type Record struct {
 	// with this timestamp or a later one. It is zero unless Local or Note is set.
 	Unshared time.Time
 
-	// Note means that the record holds a snapshot of the peer's other state instead of a message. Each such record replaces all
+	// Note means that the record has a snapshot of the peer's other state instead of a message. Each such record replaces all
 	// earlier ones, and uses only Published, Unshared and Body. If the wall clock turns out to be wrong, the saver corrects
 	// Published but not Body. So Body should store times relative to Published.
 	Note bool

@@ -59,7 +59,7 @@ func (s *Saver) settled() bool {
 func (s *Saver) retireOld(now time.Time) {
 	before := len(s.retention.retired)
 	for s.firstIsDue(now) {
-		if s.holdsNote() {
+		if s.hasNote() {
 			s.rollDue = true
 			break
 		}
@@ -148,9 +148,9 @@ func (s *Saver) remove(name string) error {
 	return nil
 }
 
-// holdsNote reports whether the first segment has the only synced copy of the newest note record, which stores the peer's state
+// hasNote reports whether the first segment has the only synced copy of the newest note record, which stores the peer's state
 // other than messages.
-func (s *Saver) holdsNote() bool { return s.note != nil && s.segments[0].id.number == s.noteIn }
+func (s *Saver) hasNote() bool { return s.note != nil && s.segments[0].id.number == s.noteIn }
 
 // inUse reports whether the first segment must stay regardless of its age. It must while it is still being written.
 //
@@ -161,7 +161,7 @@ func (s *Saver) inUse() bool {
 		return true
 	}
 	busy := s.rollDue || len(s.pending) > 0 || s.writing && !s.syncedOnce
-	return s.holdsNote() && (busy || s.segments[0].newest.IsZero())
+	return s.hasNote() && (busy || s.segments[0].newest.IsZero())
 }
 
 // expiry returns when the first segment may be deleted because of its age.

@@ -80,7 +80,7 @@ type Saver struct {
 	catalog   *catalog // nil unless the saver was opened with OpenLog
 }
 
-// SaverStatus holds the counters and the current errors of a Saver.
+// SaverStatus contains the counters and the current errors of a Saver.
 type SaverStatus struct {
 	Segments  int
 	Bytes     int64  // the total size of all segments

@@ -55,13 +55,13 @@ func Supersede(s *Saver, number uint64) { s.retention.supersededBelow = number }
 // Weight returns the approximate size in bytes of all segments, except those that are scheduled for deletion.
 func Weight(s *Saver) int64 { return s.weight() }
 
-// HoldValues stops the saver from deleting a segment that contains a kept (retained) value, until [Release] has been called for
+// PinValues stops the saver from deleting a segment that contains a kept (retained) value, until [Release] has been called for
 // that segment. Call it before the first Step.
-func HoldValues(s *Saver) { s.retention.keepsUntilRelease = true }
+func PinValues(s *Saver) { s.retention.keepsUntilRelease = true }
 
-// Held returns the number of the last segment whose kept values must now be saved elsewhere, or 0 if there is none. The caller
+// Pinned returns the number of the last segment whose kept values must now be saved elsewhere, or 0 if there is none. The caller
 // should save them, and then pass the number to [Release].
-func Held(s *Saver) (number uint64) {
+func Pinned(s *Saver) (number uint64) {
 	for i := range s.retention.retired {
 		if segment := &s.retention.retired[i]; s.retention.awaitsRelease(segment) {
 			number = segment.id.number

@@ -40,7 +40,7 @@ func TestASeriesKeepsItsSegmentsUntilTheyAreSuperseded(t *testing.T) {
 func TestASegmentWithAValueStaysUntilItIsReleased(t *testing.T) {
 	disk := newFakeDisk()
 	r := startSaver(t, disk, savedDay)
-	HoldValues(r.Saver)
+	PinValues(r.Saver)
 	for i, body := range []string{"@a $keep=1 ~ on", "@a ~ $keep=1", "@b $keep=2 ~ on", "a $keep=1 ~", ""} {
 		record := savedMessage(uint64(i+1), r.now)
 		record.Body = []byte(body)
@@ -49,8 +49,8 @@ func TestASegmentWithAValueStaysUntilItIsReleased(t *testing.T) {
 		r.wait(24 * time.Hour)
 	}
 	all := disk.names()
-	if Held(r.Saver) != 0 {
-		t.Errorf("segment %d is held before it expires", Held(r.Saver))
+	if Pinned(r.Saver) != 0 {
+		t.Errorf("segment %d is held before it expires", Pinned(r.Saver))
 	}
 	for _, step := range []struct {
 		release, held uint64
@@ -58,8 +58,8 @@ func TestASegmentWithAValueStaysUntilItIsReleased(t *testing.T) {
 	}{{0, 3, []string{all[0], all[2]}}, {1, 3, all[2:3]}, {3, 0, nil}} {
 		Release(r.Saver, step.release)
 		r.wait(savedWeek)
-		if !slices.Equal(disk.names(), step.left) || Held(r.Saver) != step.held || r.Status().Segments != len(step.left) {
-			t.Errorf("after the release of %d, %v are left, and %d is held", step.release, disk.names(), Held(r.Saver))
+		if !slices.Equal(disk.names(), step.left) || Pinned(r.Saver) != step.held || r.Status().Segments != len(step.left) {
+			t.Errorf("after the release of %d, %v are left, and %d is held", step.release, disk.names(), Pinned(r.Saver))
 		}
 	}
 }

@@ -129,7 +129,7 @@ func (s Situation) onClock(p *position.Fields) Placement {
 	result := s.shifted(p, ByClock, shift, DateError)
 	result.Ahead = ahead
 	// This peer's reading of the clock lags by the transit time of the note that brought it, so the converted times are
-	// slightly too late. To compensate, report losses from a margin earlier.
+	// slightly too recent. To compensate, report losses from a margin earlier.
 	//
 	// Cap the margin at a sixteenth of the retention time. Readers of old messages ignore losses in the oldest eighth, where
 	// messages expire during backfill. A larger margin would report those as lost.

@@ -2,7 +2,7 @@
 // filters, not on their depth.
 //
 // Topics and filters follow MQTT's syntax, which package wire validates: / separates levels, + matches one level, and # matches
-// all remaining levels. A [Set] holds the filters of one subscriber. A [Tree] holds the filters of all subscribers.
+// all remaining levels. A [Set] contains the filters of one subscriber. A [Tree] contains the filters of all subscribers.
 //
 // Both may return false matches, because they ignore the rule that wildcards do not match topics that start with $. A Tree also
 // returns a subscriber once for each of its filters. So they only narrow the search, and the caller must confirm each match

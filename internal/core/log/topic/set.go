@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Set holds entries, keyed by filter. An entry's String method returns its filter, which must be valid. The zero value is
+// Set contains entries, keyed by filter. An entry's String method returns its filter, which must be valid. The zero value is
 // empty.
 //
 // A Set is a sorted list. Filters with a common prefix are adjacent, so binary search replaces the nodes of a trie.
@@ -55,7 +55,7 @@ func (s *Set[E]) Match(topic string, visit func(E)) { match(s.sorted, 0, topic, 
 const fewFilters = 4
 
 // match implements Match for filters that share their first skip bytes. Those bytes have matched the topic's earlier levels,
-// and topic holds the remaining levels.
+// and topic contains the remaining levels.
 func match[E fmt.Stringer](list []E, skip int, topic string, visit func(E)) {
 	if len(list) <= fewFilters {
 		for _, entry := range list {

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Tree holds subscribers by their filters. The zero value is empty.
+// Tree contains subscribers by their filters. The zero value is empty.
 type Tree[S comparable] struct {
 	byStem map[string]Set[*group[S]]
 }

@@ -15,7 +15,7 @@ import (
 // lose publishes jobs that no reader can get.
 func (m *machine) lose(count int) {
 	for range count {
-		m.log.Receive(m.self, m.self.Publish(journaltest.Message{Published: m.site.now, Head: wire.Head{Topic: "jobs"}, Late: true}))
+		m.log.Receive(m.self, m.self.Publish(journaltest.Message{Published: m.site.now, Head: wire.Head{Topic: "jobs"}, Expired: true}))
 	}
 }
 

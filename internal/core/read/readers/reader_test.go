@@ -327,7 +327,7 @@ func TestEachLossIsReportedOnce(t *testing.T) {
 	}
 	p.transient(0, wire.Head{Topic: "a"})
 	for round := uint64(1); round <= 2; round++ {
-		p.publish(journaltest.Message{Late: true})
+		p.publish(journaltest.Message{Expired: true})
 		p.transient(2, wire.Head{Topic: "a"})
 		_, lost := r.Fill(p.Log)
 		if lost != (readers.Losses{Missed: 1, Transient: 2}) || r.Losses() != (readers.Losses{Missed: round, Gaps: 1, Transient: 2 * round}) {

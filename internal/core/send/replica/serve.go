@@ -83,7 +83,7 @@ func (s *State) Serve(now time.Time, log *journal.Log) (answers []Answer) {
 	return answers
 }
 
-// Keeps reports whether every message of a range is in the log, and none arrived too late to be retained.
+// Keeps reports whether every message of a range is in the log, and none had expired when it arrived.
 func Keeps(log *journal.Log, r Range) bool {
 	o := log.OriginOf(r.Publisher)
 	if o == nil {
@@ -97,7 +97,7 @@ func Keeps(log *journal.Log, r Range) bool {
 		switch {
 		case e.Seq > next:
 			continue
-		case e.Seq < next || e.Flags&journal.Late != 0:
+		case e.Seq < next || e.Flags&journal.Expired != 0:
 			return false
 		case next == r.First:
 			return true

@@ -26,9 +26,9 @@ func newHolder(t *rapid.T) *holder {
 	now := time.Unix(1e9, 0)
 	cfg := journaltest.Config{Block: rapid.SampledFrom([]int{16, 256}).Draw(t, "block"), Tail: 256}
 	h := &holder{Peer: journaltest.Start(cfg, now), from: journaltest.NewPublisher(0), taken: map[uint64]bool{}}
-	late := rapid.IntRange(0, 3).Draw(t, "late")
+	expired := rapid.IntRange(0, 3).Draw(t, "expired")
 	for i := range rapid.IntRange(0, 10).Draw(t, "history") {
-		h.from.Publish(journaltest.Message{Published: now.Add(-time.Minute), Late: i < late})
+		h.from.Publish(journaltest.Message{Published: now.Add(-time.Minute), Expired: i < expired})
 	}
 	return h
 }
@@ -59,13 +59,13 @@ func (h *holder) restart(*rapid.T) {
 	h.Save()
 	h.Restart(h.Now().Add(time.Second))
 	for i := range h.from.Messages {
-		h.from.Messages[i].Late = false // no record says that
+		h.from.Messages[i].Expired = false // no record says that
 	}
 }
 
 func (h *holder) holds(r replica.Range) bool {
 	for seq := r.First; seq <= r.Last; seq++ {
-		if !h.taken[seq] || h.from.Message(seq).Late {
+		if !h.taken[seq] || h.from.Message(seq).Expired {
 			return false
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// perWindow is how many messages of bulk fit into doubtBytes.
+// perWindow is how many messages of bulk fit into speculativeBytes.
 const perWindow = 4
 
 // These are neighbors of this release: one whose line is not known, and one whose line is wide.
@@ -28,7 +28,7 @@ func newUpgradedLeaf(t *testing.T) *talk {
 // bulk sends messages of an origin on a link, from first to last.
 func (c *talk) bulk(link int, origin byte, first, last uint64) {
 	c.t.Helper()
-	body := make([]byte, doubtBytes/perWindow-headerBytes)
+	body := make([]byte, speculativeBytes/perWindow-headerBytes)
 	for seq := first; seq <= last; seq++ {
 		c.bytes(link, wire.AppendMsg(nil, &wire.Msg{Time: c.clock(0), Hops: 1, Number: int(origin - 'a'), Seq: seq, Body: body}))
 	}

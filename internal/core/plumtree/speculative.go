@@ -7,16 +7,16 @@ import (
 	"hearsay/internal/core/planted"
 )
 
-// A message is "in doubt" if the neighbor may also be receiving it on another link. Such messages are limited by a send
+// A message is speculative if the neighbor may also be receiving it on another link. Such messages are limited by a send
 // window with slow start. Other messages have no window.
 //
-//   - A message is in doubt in four cases. It left the tree somewhere on its path (a detour). The link is lazy. We already
+//   - A message is speculative in four cases. It left the tree somewhere on its path (a detour). The link is lazy. We already
 //     had the message when the link became eager or was grafted. Or the neighbor itself pushes that origin's messages to us.
-//   - For each origin, we push up to 8 KiB of messages in doubt. We withhold further messages and only announce them, until
+//   - For each origin, we push up to 8 KiB of speculative messages. We withhold further messages and only announce them, until
 //     the neighbor grafts or gets them elsewhere.
 //   - A GRAFT opens a window of 16 KiB, or at least one message, for each origin that it names. It doubles the window if the
 //     last one was used up and fully received. The window closes when the graft ends.
-//   - A message that is not in doubt resets the window.
+//   - A message that is not speculative resets the window.
 //   - Messages withheld on an eager link count as its backlog, so they can throttle publishers (flow.go).
 //   - An eager link has no window once the neighbor has measured that its connection is fast. Duplicates cost little there,
 //     and a graft for each window would turn all later messages into detours. A lazy link keeps its window, since the tree
@@ -25,10 +25,10 @@ import (
 //     earlier release has no window, because it does not graft again immediately.
 
 const (
-	// doubtBytes is the initial send window for messages that the neighbor may also be receiving on another link. It holds
+	// speculativeBytes is the initial send window for messages that the neighbor may also be receiving on another link. It holds
 	// dozens of short messages, which can then cross a broken tree without a graft at each hop. Sending it takes 30 ms at 2
 	// Mbit/s. Stats.Limits["withheld"] counts how often a window was used up.
-	doubtBytes = 8 << 10
+	speculativeBytes = 8 << 10
 	// maxDoublings limits the window to 128 MiB. At that size, the round trip of a graft is negligible.
 	maxDoublings = 14
 	// headerBytes is the approximate size of a MSG frame without its body.
@@ -46,10 +46,10 @@ func (p *push) onDescribed(l *link) {
 
 // pushView is the send window of one origin at one neighbor.
 type pushView struct {
-	doubtful  uint64 // The neighbor may also be receiving the messages up to this one on another link.
-	withheld  uint64 // withheld is the last message that we announced instead of pushing it.
-	spent     int32  // spent is the number of bytes of the window that are used.
-	doublings uint8  // doublings is how often the window has doubled. It is 0 until a GRAFT opens it.
+	speculative uint64 // The neighbor may also be receiving the messages up to this one on another link.
+	withheld    uint64 // withheld is the last message that we announced instead of pushing it.
+	spent       int32  // spent is the number of bytes of the window that are used.
+	doublings   uint8  // doublings is how often the window has doubled. It is 0 until a GRAFT opens it.
 }
 
 // passed returns the highest sequence number that we have pushed or withheld, or that the neighbor already has.
@@ -57,17 +57,17 @@ func (v *view) passed() uint64 { return max(v.sent, v.push.withheld) }
 
 // onPushed is called when the neighbor has pushed us a message of this origin. The neighbor evidently gets that origin from
 // another peer. So the send window applies to all of the origin's messages, until the neighbor grafts.
-func (v *pushView) onPushed() { v.doubtful = math.MaxUint64 }
+func (v *pushView) onPushed() { v.speculative = math.MaxUint64 }
 
-// doubtBacklog applies the send window to all messages that are now in the log. It is called just before l becomes eager,
+// limitBacklog applies the send window to all messages that are now in the log. It is called just before l becomes eager,
 // because the neighbor's previous links may already have queued those messages for it.
-func (p *push) doubtBacklog(l *link) {
+func (p *push) limitBacklog(l *link) {
 	if p.eager(l) {
 		return
 	}
 	for _, o := range p.origins {
 		v := &l.view(o).push
-		v.doubtful = o.Upto
+		v.speculative = o.Upto
 		v.withheld = 0 // A neighbor of an earlier release must get the withheld messages now.
 	}
 }
@@ -80,18 +80,18 @@ func (p *push) openWindow(l *link, o *origin, mark uint64) {
 		doublings = min(v.push.doublings+1, maxDoublings)
 		l.push.rewindAt = min(l.push.rewindAt, p.now) // Otherwise each window of a long backlog would wait for rewindEvery.
 	}
-	v.push = pushView{doubtful: o.Upto, doublings: doublings}
+	v.push = pushView{speculative: o.Upto, doublings: doublings}
 }
 
-// inDoubt reports whether a message counts against the window of l.
-func (p *push) inDoubt(l *link, e *journal.Entry) bool {
+// isSpeculative reports whether a message counts against the window of l.
+func (p *push) isSpeculative(l *link, e *journal.Entry) bool {
 	switch {
 	case p.toAll || p.cfg.Flood || planted.On(planted.IgnoreFullLine):
 		return false
 	case !p.eager(l):
 		return l.far.Answers
 	}
-	return l.far.Windowed && (e.Flags&journal.Detour != 0 || e.Seq <= l.views[e.Slot].push.doubtful)
+	return l.far.Windowed && (e.Flags&journal.Detour != 0 || e.Seq <= l.views[e.Slot].push.speculative)
 }
 
 // admit charges a message to the send window of l, and reports whether it may be pushed. The charge is the payload size plus
@@ -102,14 +102,14 @@ func (p *push) admit(l *link, chunk *journal.Chunk, e *journal.Entry) bool {
 	if w.withheld > v.sent {
 		return false
 	}
-	if !p.inDoubt(l, e) {
+	if !p.isSpeculative(l, e) {
 		w.spent = 0
 		w.doublings = 0
 		return true
 	}
 	spent := w.spent + int32(len(chunk.Text(e))+headerBytes)
 	asked := l.push.grafted && w.doublings > 0
-	fits := spent <= doubtBytes || asked && (spent <= doubtBytes<<w.doublings || w.spent == 0)
+	fits := spent <= speculativeBytes || asked && (spent <= speculativeBytes<<w.doublings || w.spent == 0)
 	if !fits {
 		return false
 	}
