@@ -1,6 +1,5 @@
-// Minimal is a whole peer. It publishes each line of its input, prints what other peers publish,
-// and exports traces to OTEL_EXPORTER_OTLP_ENDPOINT. It finds the mesh by multicast, or at the
-// addresses in its arguments. Ctrl+C stops it.
+// Minimal is a whole peer. It publishes its input lines, prints what it receives, and exports traces
+// to OTEL_EXPORTER_OTLP_ENDPOINT. It finds the mesh by multicast, or at the addresses in its arguments.
 package main
 
 import (
@@ -34,8 +33,9 @@ func main() {
 	for m := range messages.All(ctx) {
 		fmt.Printf("%s: %q\n", m.Name, m.Text)
 	}
-	log.Print("leaving: ", messages.Err())
-
+	if ctx.Err() == nil { // Ctrl+C ends the loop too, and is no error.
+		check(messages.Err())
+	}
 	// Close hands the last messages to a neighbor, and Shutdown exports the last spans.
 	flush, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
