@@ -47,6 +47,7 @@ func wantGenerated(t *testing.T, page, text string) {
 var (
 	helpEntry    = regexp.MustCompile(`(?m)^ +([-<\[]\S*(?: \S+)*) {2,}(.+)$`)
 	helpVariable = regexp.MustCompile(` \(\$(\w+)\)`)
+	onlyNamed    = regexp.MustCompile(` for these flags: .*`)
 	flagInText   = regexp.MustCompile(`--[a-z\[][a-z\]-]*`)
 )
 
@@ -68,6 +69,9 @@ func commandSections(program string, commands []command) string {
 		fmt.Fprintf(&page, "\n## %s %s\n\n`%s`: %s\n", program, c.name, usage, markdown(summary))
 
 		var rows, shared []string
+		for _, name := range flagInText.FindAllString(onlyNamed.FindString(c.help), -1) {
+			shared = append(shared, "`"+name+"`")
+		}
 		for _, entry := range helpEntry.FindAllStringSubmatch(c.help, -1) {
 			form, meaning := entry[1], entry[2]
 			name := flagInText.FindString(form)

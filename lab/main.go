@@ -30,6 +30,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"hearsay/internal/usage"
 	"hearsay/lab/control"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/docker"
@@ -138,7 +139,7 @@ func run(ctx context.Context, args []string, s streams) int {
 	i := slices.IndexFunc(args, func(a string) bool { return !utf8.ValidString(a) })
 	switch {
 	case err != nil:
-		err = misused(plain(err, args))
+		err = misused(plain(parser.Model, err, args))
 	case i >= 0: // of which the parser makes something else
 		err = misused(fmt.Errorf("%q is not UTF-8", args[i]))
 	default:
@@ -164,7 +165,7 @@ var (
 )
 
 // plain puts the parser's words into ours.
-func plain(err error, args []string) error {
+func plain(app *kong.Application, err error, args []string) error {
 	if hint := unquotedNode(err, args); hint != nil {
 		return hint
 	}
@@ -178,10 +179,20 @@ func plain(err error, args []string) error {
 		}
 		return fmt.Errorf("%s is negative, which no option allows (put -- before a text that begins with a dash)", args[i])
 	}
+	if text := usage.MisplacedFlag(app, args, err); text != "" {
+		return errors.New(text)
+	}
+	command, rest := usage.NamedCommand(app.Node, args)
+	if typed := usage.UnknownFlag(err); typed != "" {
+		return errors.New("unknown flag " + typed + usage.SuggestFlag(usage.OrDefault(command), typed))
+	}
 	if what, ok := strings.CutPrefix(err.Error(), `expected "<`); ok {
 		return fmt.Errorf("something is missing: <%s (lab %s --help says more)", strings.TrimRight(what, `" .`), args[0])
 	}
 	if what, ok := strings.CutPrefix(err.Error(), "unexpected argument "); ok {
+		if question := usage.SuggestCommand(command, what); question != "" && slices.Index(rest, what) == 0 {
+			return fmt.Errorf("there is no command %q%s (%s --help lists them)", what, question, command.FullPath())
+		}
 		if len(args) > 0 && what == args[0] {
 			return fmt.Errorf("there is no command %q: lab --help lists them", what)
 		}

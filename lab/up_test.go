@@ -283,6 +283,11 @@ func TestCommandsWithoutALab(t *testing.T) {
 		wantBad(t, 2, "no lab is running here", strings.Fields(args)...)
 	}
 	wantBad(t, 2, `there is no command "frobnicate": lab --help lists them`, "frobnicate")
+	wantBad(t, 2, `there is no command "kil", did you mean "kill"? (lab --help`, "kil", "1")
+	wantBad(t, 2, `there is no command "chek", did you mean "check"? (lab sim --help`, "sim", "chek")
+	wantBad(t, 2, `unknown flag --peer, did you mean "--peers"?`, "sim", "--peer", "3")
+	wantBad(t, 2, "unknown flag -v\n", "-v")
+	wantBad(t, 2, "put --json after the command, as in `lab status --json`", "--json", "status")
 	wantBad(t, 2, `"3" is one argument too many (lab heal --help says more)`, "heal", "3")
 	wantBad(t, 2, "simulate it with lab run FILE --engine sim", "sim", "first.yaml")
 	wantBad(t, 2, `"3.5" is not a whole number`, "scale", "3.5")

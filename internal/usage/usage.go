@@ -43,6 +43,9 @@ type Page struct {
 	Examples []Example
 	// Groups orders the flags by subject. Flags that it does not name follow under "Other flags".
 	Groups []Group
+	// FlagsFrom is the name of a sibling command. The help only names the flags that the sibling's
+	// help describes in the same words.
+	FlagsFrom string
 }
 
 // Example is a command line for a POSIX shell, with a sentence on what it does.
@@ -109,7 +112,28 @@ func (m *Manual) writeCommand(t *text, program string, command *kong.Node) {
 		t.paragraph(`Learn more with "` + command.FullPath() + ` <command> --help".`)
 		return
 	}
-	t.tables(m.flagTables(command, page.Groups)...)
+	flags := slices.DeleteFunc(slices.Clone(command.Flags), func(f *kong.Flag) bool { return f.Hidden })
+	if page.FlagsFrom != "" {
+		sibling, _ := NamedCommand(command.Parent, []string{page.FlagsFrom})
+		names := takeDescribed(&flags, sibling)
+		t.paragraph(`See "` + sibling.FullPath() + ` --help" for these flags: ` + strings.Join(names, ", ") + ".")
+	}
+	t.tables(m.flagTables(command, flags, page.Groups)...)
+}
+
+// takeDescribed removes from the list the flags that other has with the same description, and
+// returns their names.
+func takeDescribed(flags *[]*kong.Flag, other *kong.Node) (names []string) {
+	var left []*kong.Flag
+	for _, flag := range *flags {
+		if slices.ContainsFunc(other.Flags, func(f *kong.Flag) bool { return f.Name == flag.Name && f.Help == flag.Help }) {
+			names = append(names, "--"+flag.Name)
+		} else {
+			left = append(left, flag)
+		}
+	}
+	*flags = left
+	return names
 }
 
 // writeExamples does not wrap the command lines, so that they can be pasted.
@@ -131,9 +155,8 @@ func (m *Manual) writeExamples(t *text, program string, examples []Example) {
 	}
 }
 
-// flagTables puts each visible flag of the command in the first group that names it.
-func (m *Manual) flagTables(command *kong.Node, groups []Group) []table {
-	left := slices.DeleteFunc(slices.Clone(command.Flags), func(f *kong.Flag) bool { return f.Hidden })
+// flagTables puts each of the command's flags that are left in the first group that names it.
+func (m *Manual) flagTables(command *kong.Node, left []*kong.Flag, groups []Group) []table {
 	var tables []table
 	for _, group := range groups {
 		tables = append(tables, flagTable(group.Title, group.take(&left)))

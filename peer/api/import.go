@@ -74,9 +74,13 @@ func (s *Server) importLines(w http.ResponseWriter, r *http.Request) {
 	body := importBody{in: r.Body, conn: http.NewResponseController(w), buffer: buffer[:]}
 	done := importline.Progress{Defaults: importline.Defaults{Transient: kind.Transient, TTL: kind.TTL, Copies: kind.Copies}, Keyed: int(keyed)}
 	var accepted []node.Receipt
+	onlyValues := true
 	send := func(ctx context.Context, posts []node.Post) ([]node.Receipt, error) {
 		receipts, err := s.node.SendAll(ctx, posts)
 		accepted = append(accepted, receipts...)
+		for i := range posts {
+			onlyValues = onlyValues && posts[i].Keep
+		}
 		return receipts, err
 	}
 	var err, unsaved error
@@ -102,7 +106,10 @@ func (s *Server) importLines(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case unsaved != nil:
 		result.Line = done.Lines + 1
-		advice := someLines(len(accepted)) + "; a retry does no harm to values, and repeats other messages unless they have an idempotency_key"
+		advice := someLines(len(accepted)) + "; a retry does no harm to values"
+		if !onlyValues {
+			advice += ", and repeats other messages unless they have an idempotency_key"
+		}
 		unacknowledged{Imported: &result, Messages: len(accepted)}.fail(w, unsaved, advice)
 	case err != nil:
 		result.Line = done.Lines + 1

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"hearsay/peer/internal/format/copies"
 	"hearsay/peer/node"
 )
 
@@ -24,7 +25,7 @@ func (u unacknowledged) fail(w http.ResponseWriter, err error, advice string) {
 		answer(w, http.StatusInternalServerError, u)
 		return
 	}
-	u.Error = err.Error() + "; what was published stays published: " + advice
+	u.Error = err.Error() + copies.BeforeAdvice + advice
 	u.Copies = &short.Have
 	answer(w, http.StatusGatewayTimeout, u)
 }

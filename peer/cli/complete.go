@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/alecthomas/kong"
+
+	"hearsay/internal/usage"
 )
 
 // completeWord is the hidden first argument that asks the program for shell completions. The
@@ -79,10 +81,7 @@ func subcommand(command *kong.Node, word string) *kong.Node {
 
 // visibleFlags returns the visible flags of the command, its parents and its default subcommand.
 func visibleFlags(command *kong.Node) []*kong.Flag {
-	if command.DefaultCmd != nil {
-		command = command.DefaultCmd
-	}
-	return slices.Concat(command.AllFlags(true)...)
+	return slices.Concat(usage.OrDefault(command).AllFlags(true)...)
 }
 
 // flagWithValue returns the flag that word names, if the next word is its value.

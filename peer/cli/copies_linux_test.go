@@ -46,3 +46,29 @@ func TestSendWaitsForCopies(t *testing.T) {
 	till.send("--copies", "2", "--id", "17", "paid")
 	till.send("--once", "--group", "none", "--interface", "lo", "--join", seed, "--copies", "2", "paid")
 }
+
+func TestADeletionWithTooFewCopiesSaysTheCauseFirst(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.startPeer("ann")
+	sh.send("--topic", "v", "--keep", "1")
+	values := sh.prepare("send", "--import", "--copies", "2")
+	values.cmd.Stdin = strings.NewReader(`{"topic":"w","text":"1","keep":true}`)
+	values.start()
+	events := sh.prepare("send", "--import", "--copies", "2")
+	events.cmd.Stdin = strings.NewReader(`{"text":"1"}`)
+	events.start()
+
+	j, code := sh.pipe("", "delete", "v", "--copies", "2")
+	_, failure, _ := strings.Cut(j.errs.String(), "\n") // The first line is the warning that every read at a lone peer gets.
+	_, said, _ := strings.Cut(failure, ": ")
+	if code != exitFailed || !strings.HasPrefix(said, "published with 1 of 2 copies: this peer has no neighbor") || len(said) > 160 {
+		t.Errorf("exit %d, %s", code, said)
+	}
+	sh.refuses(exitFailed, "no kept value", "get", "v")
+	for j, needsKeys := range map[*job]bool{values: false, events: true} {
+		if j.wait() != exitFailed || strings.Contains(j.errs.String(), "idempotency_key") != needsKeys {
+			t.Errorf("an import that needs keys (%t) says %s", needsKeys, j.errs.String())
+		}
+	}
+}

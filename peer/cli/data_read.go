@@ -23,6 +23,9 @@ type dataFolder struct {
 	Dir string `arg:"" optional:"" env:"PEER_DATA" placeholder:"DIR" help:"The data folder, as given to the peer with --data."`
 }
 
+// nameTheFolder is the remedy for an argument that is no data folder.
+const nameTheFolder = "name the folder that the peer has as --data"
+
 // folderContent is what a data folder holds.
 type folderContent struct {
 	*segment.Survey
@@ -34,6 +37,12 @@ type folderContent struct {
 func (f *dataFolder) read(indexes segment.Disk) (*folderContent, error) {
 	if f.Dir == "" {
 		return nil, usageError{errors.New("name the data folder, or set PEER_DATA")}
+	}
+	switch info, err := os.Stat(f.Dir); {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, usageError{fmt.Errorf("the folder %q does not exist; %s", f.Dir, nameTheFolder)}
+	case err == nil && !info.IsDir():
+		return nil, usageError{fmt.Errorf("%q is not a folder; %s", f.Dir, nameTheFolder)}
 	}
 	var c folderContent
 	var err error
@@ -48,7 +57,7 @@ func (f *dataFolder) read(indexes segment.Disk) (*folderContent, error) {
 		return nil, usageError{err}
 	}
 	if _, err := os.Stat(filepath.Join(f.Dir, disk.LockName)); err != nil && len(c.Segments)+c.MissingAtEnd+len(c.values.Segments) == 0 {
-		return nil, usageError{fmt.Errorf("no peer has used the folder %q; name the folder that the peer has as --data", f.Dir)}
+		return nil, usageError{fmt.Errorf("no peer has used the folder %q; %s", f.Dir, nameTheFolder)}
 	}
 	return &c, nil
 }

@@ -96,7 +96,8 @@ func TestBadUsesOfData(t *testing.T) {
 		want string
 	}{
 		{[]string{"data", "check"}, "name the data folder"},
-		{[]string{"data", "check", filepath.Join(later, "none")}, "none"},
+		{[]string{"data", "check", filepath.Join(later, "none")}, `none" does not exist; name the folder`},
+		{[]string{"data", "dump", os.Args[0]}, "is not a folder"},
 		{[]string{"data", "dump", t.TempDir()}, "no peer has used"},
 		{[]string{"data", "check", later}, "a later release"},
 		{[]string{"send", "--once", "--group", "none", "--data", later, "text"}, "--data is for a peer that keeps running"},

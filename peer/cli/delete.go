@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"hearsay/peer/api"
+	"hearsay/peer/internal/format/copies"
 )
 
 const (
@@ -23,10 +24,10 @@ const (
 // deleteCmd deletes kept values.
 type deleteCmd struct {
 	target
+	valueFilters
 	Yes    bool       `env:"-" help:"Do not ask for confirmation, even if a filter has a wildcard."`
 	JSON   bool       `name:"json" help:"Print the result as JSON."`
 	Copies copiesFlag `env:"-" help:"When to acknowledge the deletion. The values are the same as for send --copies." placeholder:"N"`
-	Filter []string   `arg:"" help:"Topics, or filters in which + matches one level and # matches all remaining levels."`
 }
 
 // deletion is a JSON line for POST /import that deletes a topic's kept value: Keep is true, and
@@ -41,18 +42,19 @@ type deletion struct {
 // and deletes exactly those values. A topic that gets its first value after the listing is not
 // deleted.
 func (c *deleteCmd) Run(s *streams) error {
-	if err := checkFilters(c.Filter); err != nil {
+	filters, err := c.filters("as in `hearsay delete prices/milk`")
+	if err != nil {
 		return err
 	}
 	client, err := c.client()
 	if err != nil {
 		return err
 	}
-	values, err := readValues(client, c.Filter, s)
+	values, err := readValues(client, filters, s)
 	if err != nil {
 		return err
 	}
-	if len(values) > 0 && !c.Yes && slices.ContainsFunc(c.Filter, hasWildcard) {
+	if len(values) > 0 && !c.Yes && slices.ContainsFunc(filters, hasWildcard) {
 		if err := confirmDeletion(values, s); err != nil {
 			return err
 		}
@@ -66,13 +68,26 @@ func (c *deleteCmd) Run(s *streams) error {
 			_ = enc.Encode(deletion{Topic: value.Topic, Keep: true}) // encoding into a buffer cannot fail
 		}
 		if err := im.add(lines.Bytes()); err != nil {
-			return fmt.Errorf("stopped with %d of %d known to be deleted; run it again for the rest: %w", im.done.Deleted, len(values), err)
+			return deletionStopped(err, im.done.Deleted, len(values))
 		}
 	}
 	if c.JSON {
 		return json.NewEncoder(s.out).Encode(api.Imported{Count: im.done.Count, Deleted: im.done.Deleted})
 	}
 	return writeLines(s.out, fmt.Appendf(nil, "%d deleted\n", im.done.Deleted))
+}
+
+// deletionStopped explains a failure after which only some of the total deletions are acknowledged.
+func deletionStopped(err error, acknowledged, total int) error {
+	// The peer's advice is on repeating an import. A repeated delete finds only the values that remain.
+	cause, _, tooFewCopies := strings.Cut(err.Error(), copies.BeforeAdvice)
+	switch {
+	case tooFewCopies && total == 1:
+		return fmt.Errorf("%s; the value stays deleted", cause)
+	case tooFewCopies:
+		return fmt.Errorf("%s; what was deleted stays deleted, so run this again only if values remain", cause)
+	}
+	return fmt.Errorf("%w; %d of %d are known to be deleted, so run this again for the rest", err, acknowledged, total)
 }
 
 func hasWildcard(filter string) bool { return strings.ContainsAny(filter, "+#") }

@@ -13,14 +13,14 @@ import (
 // getCmd prints kept values.
 type getCmd struct {
 	target
-	JSON   bool     `name:"json" help:"Print each value as a line of JSON."`
-	Raw    bool     `env:"-" help:"Print the one value that matches, byte for byte and without its topic."`
-	Filter []string `arg:"" help:"Topics, or filters in which + matches one level and # matches all remaining levels."`
+	valueFilters
+	JSON bool `name:"json" help:"Print each value as a line of JSON."`
+	Raw  bool `env:"-" help:"Print the one value that matches, byte for byte and without its topic."`
 }
 
 func (c *getCmd) Run(s *streams) error {
-	filters := c.Filter
-	if err := checkFilters(filters); err != nil {
+	filters, err := c.filters("as in `hearsay get prices/milk`; `hearsay get '#'` prints all values")
+	if err != nil {
 		return err
 	}
 	if c.Raw && c.JSON {
@@ -36,7 +36,7 @@ func (c *getCmd) Run(s *streams) error {
 	}
 	switch {
 	case len(values) == 0:
-		return fmt.Errorf("no kept value matches %q", filters)
+		return fmt.Errorf("no kept value matches %s", anyOf(filters))
 	case c.Raw && len(values) > 1:
 		return fmt.Errorf("--raw prints one value, and %d match: name one topic", len(values))
 	case c.Raw:

@@ -49,7 +49,7 @@ var manual = &usage.Manual{
 			{Purpose: "List the peers.", Line: "hearsay members"},
 			{Purpose: "Remove a missing machine that will not return.", Line: "hearsay members --remove till-3"},
 		}},
-		"doctor": {Groups: runPage.Groups, Examples: []usage.Example{
+		"doctor": {FlagsFrom: "run", Examples: []usage.Example{
 			{Purpose: "Check this machine and its network.", Line: "hearsay doctor"},
 			{Purpose: "Check the path to one peer of a mesh that has a key.", Line: "hearsay doctor --key-file mesh.key --join 192.168.1.10"},
 		}},
@@ -136,7 +136,7 @@ var sendPage = usage.Page{
 		{Title: "Standard input", Flags: "lines raw import"},
 		{Title: "Delivery", Flags: "copies id transient"},
 		{Title: "Output", Flags: "json jaeger"},
-		{Title: "Without a running peer", Flags: "once timeout name join interface group"},
+		{Title: "Without a peer on this machine", Flags: "once timeout name join interface group"},
 	},
 }
 

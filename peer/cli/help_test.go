@@ -81,3 +81,28 @@ func TestTheNewSpellingsReadOnlyTheOldVariables(t *testing.T) {
 		t.Errorf("the help of listen does not say that it ignores PEER_JSON:\n%s", help)
 	}
 }
+
+func TestTheHelpExplainsItsTerms(t *testing.T) {
+	for command, texts := range map[string][]string{
+		"members": {"BEHIND is", "STATE is"},
+		"health":  {"healthy, which means"},
+		"run":     {"without --data 1 acts like 0"},
+		"send":    {"without --data 1 acts like 0", "look for a peer on the network"},
+	} {
+		_, help := callAs(installedName, command, "--help")
+		for _, text := range texts {
+			if !strings.Contains(strings.Join(strings.Fields(help), " "), text) {
+				t.Errorf("the help of %s lacks %q", command, text)
+			}
+		}
+	}
+}
+
+func TestTheHelpOfDoctorOnlyNamesTheFlagsOfRun(t *testing.T) {
+	t.Setenv("PEER_ENV_FILE", "none")
+	t.Setenv("COLUMNS", "80")
+	_, help := callAs(installedName, "doctor", "--help")
+	if !strings.Contains(help, `"hearsay run --help"`) || strings.Count(help, "\n") > 40 {
+		t.Errorf("want a short help that refers to that of run:\n%s", help)
+	}
+}

@@ -139,3 +139,35 @@ func TestATildeIsTheHomeFolder(t *testing.T) {
 	sh.with("PEER_KEY_FILE=~/no.key").refuses(exitBadUsage, filepath.Join(home, "no.key"), "--interface", "lo")
 	sh.refuses(exitBadUsage, filepath.Join(home, "nothing"), "data", "check", "~/nothing")
 }
+
+func TestGetDeleteAndWhoTakeTheTopicFlag(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.startPeer("ann")
+	for _, topic := range []string{"a", "b", "c"} {
+		sh.send("-t", topic, "--keep", "1")
+	}
+	sh.start("get", "-t", "a").wantOutput("a: 1\n")
+	sh.start("get", "--topic", "a", "b").wantOutput("a: 1\nb: 1\n")
+	sh.refuses(exitBadUsage, "name a topic", "delete", "--yes")
+	sh.refuses(exitBadUsage, "filter", "delete", "--topic", "")
+	sh.refuses(exitBadUsage, "needs --yes", "delete", "-t", "#")
+	sh.start("delete", "-t", "a", "b").wantOutput("2 deleted\n")
+	sh.start("get", "-t", "#").wantOutput("c: 1\n")
+	sh.refuses(exitFailed, `no kept value matches "a" or "b"`, "get", "a", "b")
+
+	sh.start("announce", "till/1")
+	sh.start("who", "--watch", "-t", "till/+").waitFor("till/1 at ann")
+	sh.start("who", "-t", "till/+").wantOutput("till/1 at ann\n")
+	sh.refuses(exitOK, "no announced name matches", "who", "--topic", "office")
+}
+
+func TestSendSaysWhenOnceHelpsAndWhatForbidsIt(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.refuses(exitBadUsage, "add --once", "send", "hi")
+	once := []string{"send", "--once", "--group", "none", "--interface", "lo", "--timeout", "100ms", "hi"}
+	sh.with("PEER_VIA=ann").refuses(exitBadUsage, "PEER_VIA is set", once...)
+	sh.refuses(exitBadUsage, "--via names a running peer", append(once, "--via", "ann")...)
+	sh.refuses(exitFailed, "start a peer with", once...)
+}

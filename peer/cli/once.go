@@ -9,6 +9,7 @@ import (
 	"os"
 	"time"
 
+	"hearsay/internal/core/doctor"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
 	"hearsay/peer/internal/diag/unanswered"
@@ -22,7 +23,7 @@ type joining struct {
 	Group     string        `default:"239.255.77.77:49152" help:"With --once: the multicast group, or none. Default: ${default}." placeholder:"ADDR"`
 	Interface []string      `help:"With --once: network interfaces for multicast (lo for this machine only). Default: all." placeholder:"NAME"`
 	Join      []string      `help:"With --once: addresses or DNS names of peers." placeholder:"HOST"`
-	Within    time.Duration `name:"timeout" aliases:"within" env:"PEER_WITHIN" default:"10s" help:"With --once: how long to look for a running peer, and then to wait until it has the messages. Default: ${default}." placeholder:"DURATION"`
+	Within    time.Duration `name:"timeout" aliases:"within" env:"PEER_WITHIN" default:"10s" help:"With --once: how long to look for a peer on the network, and then to wait until it has the messages. Default: ${default}." placeholder:"DURATION"`
 }
 
 // join joins the mesh and returns what sends to it. To leave is an error if no long-running peer is
@@ -53,7 +54,7 @@ func (j *joining) join(keyFile *string, keep bool, s *streams) (send sender, err
 		n.Close()
 		shutdown(tel, log)
 		if !errors.As(err, new(*unanswered.Error)) { // the node does not know the cause
-			err = fmt.Errorf("%w; name one with --join, or run `hearsay doctor`", err)
+			err = fmt.Errorf("%w; %s", err, doctor.StartAPeer)
 		}
 		return send, fmt.Errorf("not sent: %w", err)
 	}
@@ -78,16 +79,21 @@ func (j *joining) join(keyFile *string, keep bool, s *streams) (send sender, err
 		ctx, cancel := context.WithTimeout(context.Background(), j.Within)
 		defer cancel()
 		_ = n.Flush(ctx) // Close says how many messages are left
-		err := n.Close()
-		if err != nil && transient {
-			return fmt.Errorf("%w; a peer of an earlier release takes no transient message: upgrade such peers, or leave --transient out", err)
-		}
-		if err != nil {
-			return fmt.Errorf("%w; it may still arrive, if a long-running peer has it", err)
+		if err := n.Close(); err != nil {
+			return notHandedOver(err, transient)
 		}
 		return nil
 	}
 	return send, nil
+}
+
+// notHandedOver adds advice to the error of a sender that leaves before a peer has confirmed its messages.
+func notHandedOver(err error, transient bool) error {
+	err = fmt.Errorf("%w; it may still arrive, if a long-running peer has it", err)
+	if transient {
+		return fmt.Errorf("%w; if the peers are of an earlier release that takes no transient messages, upgrade them, or leave --transient out", err)
+	}
+	return err
 }
 
 // startTraces has the node's spans sent to the collector, if the environment names one.

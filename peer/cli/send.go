@@ -35,13 +35,13 @@ type sendCmd struct {
 	Lines  bool       `help:"Send each line of standard input as a message."`
 	Raw    bool       `help:"Send standard input as one message, byte for byte."`
 	Import bool       `env:"-" help:"Read JSON lines from standard input, and send each as a message. A line can have its own topic, headers, keep and idempotency_key. The output of get --json and listen --json is valid input."`
-	Once   bool       `help:"Send without a running peer: join the mesh, send the text and leave."`
+	Once   bool       `help:"Send without a peer on this machine: join the mesh, hand the text to another peer, and leave."`
 	Data   string     `hidden:"" env:"-" help:"Refused: a sender has no data folder."`
 	Text   []string   `arg:"" optional:"" help:"The message's text. Write - to read the text from standard input, without its last newline."`
 
 	Transient bool           `env:"-" help:"Send a transient message: it is not stored on disk, and does not push ordinary messages out of the log. A disconnected reader misses it."`
 	TTL       *time.Duration `env:"-" name:"ttl" help:"Time to live, such as 30s. After that time the message is no longer delivered, and a kept value is deleted. The message must have a topic." placeholder:"DURATION"`
-	Copies    copiesFlag     `env:"-" help:"When to acknowledge the message. 0: once the peer has it in memory. 1: once it is on the peer's disk. 2 or 3: once that many peers have it, on disk if the peer has --data. Default: the peer's --copies." placeholder:"N"`
+	Copies    copiesFlag     `env:"-" help:"When to acknowledge the message. 0: once the peer has it in memory. 1: once it is on the peer's disk, but without --data 1 acts like 0. 2 or 3: once that many peers have it, on disk if the peer has --data. Default: the peer's --copies." placeholder:"N"`
 
 	joining
 }
@@ -124,6 +124,8 @@ func (c *sendCmd) checkFlags(s *streams) error {
 		return fmt.Errorf("--id %q has a control character, as a line of a file with CRLF does: take it out", c.ID)
 	case c.Data != "":
 		return errSendData
+	case c.Once && c.Via != "" && c.Via == os.Getenv(envOf("via")):
+		return fmt.Errorf("%s is set, and names a running peer as --via does, but --once needs none: unset it, or leave --once out", envOf("via"))
 	case c.Once && c.Via != "":
 		return errors.New("--via names a running peer, and --once needs none: leave one of them out")
 	case len(c.Topic) > 1:
@@ -241,6 +243,9 @@ func (c *sendCmd) open(s *streams) (sender, error) {
 		return c.join(c.KeyFile, c.Keep || c.Import || c.Copies > 1, s)
 	}
 	client, err := c.client()
+	if errors.Is(err, api.ErrNoPeer) && c.Via == "" && c.ID == "" { // --once takes neither of these flags
+		return sender{}, fmt.Errorf("%w; to send without a peer on this machine, add --once", err)
+	}
 	if err != nil {
 		return sender{}, err
 	}

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"hearsay/internal/spelling"
+	"hearsay/internal/usage"
 )
 
 const variablePrefix = "PEER_"
@@ -55,31 +55,6 @@ func variablesOf(command *kong.Node) (names []string) {
 	return names
 }
 
-// commandHint returns advice to append to a parse error if args[0] is not a command. Kong's own
-// error is misleading then, because it treats the unknown word as an argument of the default
-// command, run.
-func commandHint(app *kong.Application, args []string, err error) string {
-	if len(args) > 0 && otherWords[strings.ToLower(args[0])] != "" {
-		return unknownCommand(app.Name, args[0], nil)
-	}
-	if strings.Contains(err.Error(), "did you mean") {
-		return ""
-	}
-	var commands []string
-	for _, child := range app.Children {
-		if !child.Hidden {
-			commands = append(commands, child.Name)
-		}
-	}
-	if len(args) == 0 || strings.HasPrefix(args[0], "-") || slices.Contains(commands, args[0]) {
-		return ""
-	}
-	if meant, found := closest(strings.ToLower(args[0]), commands, ""); found {
-		return fmt.Sprintf(", did you mean %q?", meant)
-	}
-	return unknownCommand(app.Name, args[0], commands)
-}
-
 // closest returns the known name of which word is probably a misspelling. It ignores the prefix, underscores and hyphens.
 func closest(word string, known []string, prefix string) (meant string, found bool) {
 	bare := func(name string) string {
@@ -99,33 +74,45 @@ func closest(word string, known []string, prefix string) (meant string, found bo
 // otherFlags maps flags of NATS and MQTT clients to the flags that do the same here.
 var otherFlags = map[string]string{"--subject": "topic", "--retain": "keep", "-r": "keep", "--group": "consumer-group", "--queue": "consumer-group"}
 
-var unknownFlag = regexp.MustCompile(`^unknown flag ([^\s,]+)`)
-
 // explainUsage returns the message for a command line that the parser has refused. It names the help of the command in question.
 func explainUsage(app *kong.Application, args []string, err error) string {
-	text := err.Error() + commandHint(app, args, err)
-	command := namedCommand(app.Node, args)
+	command, _ := usage.NamedCommand(app.Node, args)
 	if command == app.Node && len(args) > 0 && !strings.HasPrefix(args[0], "-") {
-		return fmt.Sprintf("%s (%s --help lists the commands)", text, app.Name)
+		// Kong's own error is misleading, because it takes the word for an argument of the default command, run.
+		return fmt.Sprintf("%s (%s --help lists the commands)", unknownCommand(app, args[0]), app.Name)
 	}
-	if command == app.Node {
-		command = app.DefaultCmd
+	if text := usage.MisplacedFlag(app, args, err); text != "" {
+		return text
 	}
-	if m := unknownFlag.FindStringSubmatch(text); m != nil {
-		meant := otherFlags[m[1]]
-		if slices.ContainsFunc(command.Flags, func(f *kong.Flag) bool { return f.Name == meant }) {
-			text = fmt.Sprintf(`%s, did you mean "--%s"?`, m[0], meant)
-		}
+	command = usage.OrDefault(command)
+	text := strings.ReplaceAll(err.Error(), textMark, "")
+	if typed := usage.UnknownFlag(err); typed != "" {
+		text = "unknown flag " + typed + flagHint(command, typed)
+	}
+	if strings.HasPrefix(text, "unexpected argument ") {
+		text += argumentHint(command)
 	}
 	return fmt.Sprintf("%s (%s --help lists the flags)", text, command.FullPath())
 }
 
-// namedCommand returns the command that the first arguments name, or parent if they name none of its subcommands.
-func namedCommand(parent *kong.Node, args []string) *kong.Node {
-	for _, child := range parent.Children {
-		if len(args) > 0 && child.Name == args[0] {
-			return namedCommand(child, args[1:])
-		}
+// flagHint returns a suggestion to append to the error about an unknown flag, or "".
+func flagHint(command *kong.Node, typed string) string {
+	meant := otherFlags[typed]
+	if slices.ContainsFunc(command.Flags, func(f *kong.Flag) bool { return f.Name == meant }) {
+		return fmt.Sprintf(`, did you mean "--%s"?`, meant)
 	}
-	return parent
+	return usage.SuggestFlag(command, typed)
+}
+
+// argumentHint returns advice to append to the error about an unexpected argument, or "". A command
+// that takes any number of arguments refuses one only if a flag separates it from the others.
+func argumentHint(command *kong.Node) string {
+	i := slices.IndexFunc(command.Positional, (*kong.Value).IsCumulative)
+	switch {
+	case i < 0:
+		return ""
+	case command.Name == "send" || command.Name == "ask":
+		return fmt.Sprintf(": give a topic with --topic, and put the whole text last, as in `%s --topic TOPIC TEXT`", command.FullPath())
+	}
+	return ": put all arguments together, after the flags"
 }

@@ -41,3 +41,42 @@ func TestAMistypedCommandGetsASuggestion(t *testing.T) {
 		}
 	}
 }
+
+func TestARefusedCommandLineGetsOnlyUsefulAdvice(t *testing.T) {
+	for typed, want := range map[string]string{
+		"send --qos 1 hi":   "unknown flag --qos (",
+		"send --topc a hi":  `unknown flag --topc, did you mean "--topic"? (`,
+		"send --withn 1s a": "unknown flag --withn (",
+		"members --forgt a": "unknown flag --forgt (",
+		"--lap":             "unknown flag --lap (",
+		"listen --exe a":    `unknown flag --exe, did you mean "--exec" or "--exec-timeout"? (`,
+		"send -H a=b hi":    "unknown flag -H (",
+		"send -m hi":        "unknown flag -m (",
+		"-v":                "unknown flag -v (",
+		"send -r hi":        `unknown flag -r, did you mean "--keep"? (`,
+
+		"sned":   `there is no command "sned", did you mean "send"? (`,
+		"hnad":   `there is no command "hnad"; the commands are run,`,
+		"pub hi": `there is no command "pub": use `,
+
+		"send prices/milk --keep 1.09": "unexpected argument 1.09: give a topic with --topic, and put the whole text last",
+		"send temp --keep -5":          "unexpected argument -5: give a topic with --topic",
+		"ask uptime --all now":         "unexpected argument now: give a topic with --topic",
+		"get a --json b":               "unexpected argument b: put all arguments together",
+		"status now":                   "unexpected argument now (",
+
+		"--via ann members":        "put --via after the command, as in `hearsay members --via ann`",
+		"--json members":           "put --json after the command, as in `hearsay members --json`",
+		"-t a send hi":             "put -t after the command, as in `hearsay send -t a`",
+		"--via ann wait caught-up": "put --via after the command, as in `hearsay wait caught-up --via ann`",
+		"--via ann keygen":         "unknown flag --via (",
+
+		"get":        "name a topic or a filter, as in `hearsay get prices/milk`; `hearsay get '#'`",
+		"delete":     "name a topic or a filter",
+		"who -t a b": "who takes one filter",
+	} {
+		if code, said := callAs("hearsay", strings.Fields(typed)...); code != exitBadUsage || !strings.HasPrefix(said, "hearsay: "+want) {
+			t.Errorf("%s: exit %d, %q, want it to begin with %q", typed, code, said, want)
+		}
+	}
+}

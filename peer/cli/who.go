@@ -15,21 +15,19 @@ import (
 // `hearsay announce`.
 type whoCmd struct {
 	target
-	Watch  bool   `env:"-" help:"Keep running, and print names as they appear and disappear."`
-	Wait   bool   `env:"-" help:"If no peer answers yet, wait for one. With --watch, also continue after the peer has restarted."`
-	JSON   bool   `name:"json" help:"Print each name or change as a line of JSON."`
-	Filter string `arg:"" optional:"" help:"A name, or a filter in which + matches one level and # matches all remaining levels. Default: all names."`
+	Topic  exactTexts `short:"t" env:"-" help:"A name, or a filter in which + matches one level and # matches all remaining levels. Default: all names." placeholder:"FILTER"`
+	Watch  bool       `env:"-" help:"Keep running, and print names as they appear and disappear."`
+	Wait   bool       `env:"-" help:"If no peer answers yet, wait for one. With --watch, also continue after the peer has restarted."`
+	JSON   bool       `name:"json" help:"Print each name or change as a line of JSON."`
+	Filter string     `arg:"" optional:"" help:"The same as --topic."`
 
 	view presenceView
 	away bool // the user has been warned that the peer is unreachable
 }
 
 func (c *whoCmd) Run(s *streams) error {
-	if c.Filter != "" {
-		if err := checkFilters([]string{c.Filter}); err != nil {
-			return err
-		}
-		hintAtWildcards(c.Filter, s)
+	if err := c.chooseFilter(s); err != nil {
+		return err
 	}
 	if !c.Watch {
 		return c.untilDone(context.Background(), s)
@@ -40,6 +38,26 @@ func (c *whoCmd) Run(s *streams) error {
 	defer end()
 	go whenClosed(ctx, s.out, end)
 	return c.untilDone(ctx, s)
+}
+
+// chooseFilter checks the filter from --topic or from the argument, and leaves it in c.Filter.
+func (c *whoCmd) chooseFilter(s *streams) error {
+	filters := c.Topic
+	if c.Filter != "" {
+		filters = append(filters, c.Filter)
+	}
+	if len(filters) == 0 {
+		return nil
+	}
+	if len(filters) > 1 {
+		return usageError{errors.New("who takes one filter: give either --topic or the argument, and only once")}
+	}
+	if err := checkFilters(filters); err != nil {
+		return err
+	}
+	c.Filter = filters[0]
+	hintAtWildcards(c.Filter, s)
+	return nil
 }
 
 // An outputError is a failed write to standard output. Retrying the request to the peer cannot fix it.

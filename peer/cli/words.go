@@ -4,6 +4,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/alecthomas/kong"
+
+	"hearsay/internal/usage"
 )
 
 // otherWords maps the commands of similar tools to the equivalent hearsay command. They are not aliases, because their
@@ -46,10 +50,14 @@ func wordsAsFlags(args []string) []string {
 	return args
 }
 
-// unknownCommand returns advice to append to the error when the first word is not a command.
-func unknownCommand(program, word string, commands []string) string {
+// unknownCommand returns the message for a first word that is not a command.
+func unknownCommand(app *kong.Application, word string) string {
+	text := fmt.Sprintf("there is no command %q", word)
 	if form, known := otherWords[strings.ToLower(word)]; known {
-		return fmt.Sprintf("; there is no such command: use `%s %s`", program, form)
+		return fmt.Sprintf("%s: use `%s %s`", text, app.Name, form)
 	}
-	return "; the commands are " + strings.Join(commands, ", ")
+	if question := usage.SuggestCommand(app.Node, word); question != "" {
+		return text + question
+	}
+	return text + "; the commands are " + strings.Join(usage.CommandNames(app.Node), ", ")
 }

@@ -36,6 +36,8 @@ type CopiesError struct {
 	cause    error  // the error of the node's own disk, or of the context
 	obstacle string // why the node has no link, if known
 
+	alone       bool // the node has no link
+	visitor     bool // the node is SendOnly or ShortLived, so no command can show its status
 	oldNeighbor bool // a neighbor may be of a release that holds no copies
 }
 
@@ -57,8 +59,13 @@ func (e *CopiesError) remedy() string {
 		return fmt.Sprintf("the neighbors are still behind after %v: send less, or give them a faster network or disk", outbox.CopiesLimit)
 	case e.obstacle != "":
 		return e.obstacle
+	case e.alone:
+		return "this peer has no neighbor; " + findNeighbor
 	}
 	remedy := "check that enough neighbors are linked (`hearsay status`)"
+	if e.visitor {
+		remedy = "ask for fewer copies, or start more peers"
+	}
 	if e.disks {
 		remedy += ", with a working --data folder"
 	}
@@ -106,10 +113,11 @@ type shortfalls struct {
 	saves   bool // the node has a data folder, so a copy counts only once it is on disk
 	visitor bool // the node is SendOnly or ShortLived
 
-	count  uint64      // the number of calls that ended with too few copies
-	slow   uint64      // how many of those calls waited for the maximum time
-	last   CopiesError // the error of the most recent such call
-	lastAt time.Time   // when that call ended; reset to zero when a later call gets last.Want copies
+	count     uint64      // the number of calls that ended with too few copies
+	slow      uint64      // how many of those calls waited for the maximum time
+	last      CopiesError // the error of the most recent such call
+	lastAt    time.Time   // when that call ended; reset to zero when a later call gets last.Want copies
+	lastLinks int         // how many links the node had when that call ended
 }
 
 // explain converts err, the outcome of a wait for want copies of a message, into the error that Await returns.
@@ -126,6 +134,8 @@ func (s *shortfalls) explain(ctx context.Context, want int, err error) error {
 		return sending.WithRemedy(err)
 	}
 	e := CopiesError{Have: short.Have, Want: short.Want, Gone: short.Gone, slow: short.Slow, disks: s.saves, cause: context.Cause(ctx), obstacle: s.monitor.Obstacle()}
+	e.alone = s.monitor.Alone()
+	e.visitor = s.visitor
 	e.oldNeighbor = mesh.HasOldNeighbor(s.shell.Mesh)
 	if e.cause == nil && short.Disk != nil {
 		e.cause = sending.NotSaved(short.Disk)
@@ -145,14 +155,31 @@ func (s *shortfalls) add(e CopiesError, now time.Time) {
 	}
 	s.last = e
 	s.lastAt = now
+	s.lastLinks = s.monitor.LinkCount()
 }
 
 func (s *shortfalls) addTo(status *Status, now time.Time) {
 	addCounts(status.Faults.Limits, map[string]uint64{"copies": s.count, "slow-copies": s.slow})
 	if !s.lastAt.IsZero() && now.Sub(s.lastAt) < shortfallShownFor {
-		text := fmt.Sprintf("a sender's message has got %d of %d copies, and is not acknowledged", s.last.Have, s.last.Want)
-		status.Warnings = append(status.Warnings, Warning{Cause: "too-few-copies", Text: text, Remedy: s.last.remedy()})
+		text := fmt.Sprintf("in the last minute, a sender's message got only %d of %d copies, and was not acknowledged", s.last.Have, s.last.Want)
+		status.Warnings = append(status.Warnings, Warning{Cause: "too-few-copies", Text: text, Remedy: s.currentRemedy()})
 	}
+}
+
+// currentRemedy is the remedy for the last shortfall, given the links that the node has now.
+func (s *shortfalls) currentRemedy() string {
+	e := s.last
+	e.alone = s.monitor.Alone()
+	e.obstacle = s.monitor.Obstacle()
+	newLinks := s.monitor.LinkCount() - s.lastLinks
+	if e.Gone || e.slow || newLinks < e.Want-e.Have {
+		return e.remedy()
+	}
+	remedy := "more neighbors have linked since then, so the sender can retry"
+	if e.disks {
+		remedy += ", if they have a working --data folder"
+	}
+	return remedy
 }
 
 // Flush waits until a long-running peer has received every message that this node has accepted so far. A long-running peer is

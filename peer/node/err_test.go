@@ -1,8 +1,10 @@
 package node
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"log/slog"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -89,6 +91,51 @@ func TestTooFewCopiesNameOldReleasesOnlyBesideOne(t *testing.T) {
 		short.oldNeighbor = true
 		if !strings.Contains(short.Error(), "release before 0.5") {
 			t.Errorf("beside an old neighbor, the error is %v", short)
+		}
+	})
+}
+
+func TestTheRemedyForTooFewCopiesFollowsTheLinks(t *testing.T) {
+	withMachines(t, 1, 0, func(t *testing.T, l *lan, _ []*machine) {
+		n := l.nodes[0]
+		wantRemedy := func(want string) {
+			t.Helper()
+			if warnings := n.mustStatus().Warnings; len(warnings) != 1 || !strings.Contains(warnings[0].Remedy, want) {
+				t.Errorf("the warnings are %v, want the remedy %q", warnings, want)
+			}
+		}
+		_, err := n.Send(t.Context(), Post{Copies: 3})
+		if err == nil || !strings.Contains(err.Error(), "1 of 3 copies: this peer has no neighbor") {
+			t.Errorf("a lone peer gives %v", err)
+		}
+		wantRemedy("has no neighbor")
+		l.start(2, 1, nil)
+		time.Sleep(10 * time.Second)
+		wantRemedy("check that enough neighbors are linked")
+		l.start(3, 1, nil)
+		time.Sleep(10 * time.Second)
+		wantRemedy("the sender can retry")
+	})
+}
+
+func TestAShortLivedSenderIsToldToStartPeers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log bytes.Buffer
+		l := newLAN(t, 1, 1, func(_ int, c *Config) {
+			c.ShortLived = true
+			c.Log = slog.New(slog.NewTextHandler(&log, nil))
+		})
+		sender := l.nodes[0]
+		time.Sleep(10 * time.Second)
+		l.start(2, 1, nil)
+		time.Sleep(20 * time.Second)
+		_, err := sender.Send(t.Context(), Post{Copies: 3})
+		if err == nil || !strings.Contains(err.Error(), "start more peers") || strings.Contains(err.Error(), "status") {
+			t.Errorf("with too few peers, the error is %v", err)
+		}
+		l.close()
+		if said := log.String(); !strings.Contains(said, `remedy="start a peer`) || strings.Contains(said, "first peer") {
+			t.Errorf("without any peer, it logs:\n%s", said)
 		}
 	})
 }

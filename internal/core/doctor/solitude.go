@@ -21,6 +21,9 @@ const (
 // NoLink is the prefix of the warning in which a running peer explains why it has no link.
 const NoLink = "this peer has no link: "
 
+// StartAPeer is the remedy for a short-lived peer that finds no other. It cannot be the first peer of a mesh.
+const StartAPeer = "start a peer with `hearsay run`; if one is running, name it with --join, or run `hearsay doctor`"
+
 // Setting describes how a running peer discovers other peers.
 type Setting struct {
 	Keyed      bool

@@ -102,6 +102,12 @@ func (p Program) checkFlags(t *testing.T, command *kong.Node, help string) {
 	for _, m := range regexp.MustCompile(`(?m)^  (?:-\w, )?--(?:\[no-\])?([a-z-]+)`).FindAllStringSubmatch(help, -1) {
 		listed = append(listed, m[1])
 	}
+	if _, named, found := strings.Cut(help, " for these flags:"); found {
+		named, _, _ = strings.Cut(named, ".")
+		for name := range strings.FieldsSeq(named) {
+			listed = append(listed, strings.Trim(name, "-,"))
+		}
+	}
 	for _, flag := range slices.Concat(command.AllFlags(true)...) {
 		existing = append(existing, flag.Name)
 	}

@@ -30,3 +30,7 @@ func Format(count int) string {
 	}
 	return strconv.Itoa(count)
 }
+
+// BeforeAdvice is in the API's error for too few copies. The cause and its remedy come before it,
+// and the advice on a retry follows it.
+const BeforeAdvice = "; what was published stays published: "

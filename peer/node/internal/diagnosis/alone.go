@@ -51,6 +51,9 @@ func (m *Monitor) unlinked() (last bool) {
 // Alone reports whether the peer has no link.
 func (m *Monitor) Alone() bool { return m.isolation.links == 0 }
 
+// LinkCount returns how many links the peer has.
+func (m *Monitor) LinkCount() int { return m.isolation.links }
+
 // AloneSince returns when the peer started or lost its last link. It returns the zero time while the peer has a link.
 func (m *Monitor) AloneSince() time.Time { return m.isolation.since }
 
@@ -132,8 +135,12 @@ func (m *Monitor) sightings() []doctor.Finding {
 func (m *Monitor) whyAlone() []doctor.Finding {
 	found := m.sightings()
 	for i := range found {
-		if f := &found[i]; f.Cause != doctor.PortMoved && !strings.HasPrefix(f.Text, "no other peer found") {
+		f := &found[i]
+		if f.Cause != doctor.PortMoved && !strings.HasPrefix(f.Text, "no other peer found") {
 			f.Text = doctor.NoLink + f.Text
+		}
+		if f.Cause == doctor.NobodyHeard && (m.cfg.SendOnly || m.cfg.ShortLived) {
+			f.Remedy = doctor.StartAPeer // The usual remedy allows for the first peer of a mesh.
 		}
 	}
 	return found
