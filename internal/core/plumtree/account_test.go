@@ -85,6 +85,37 @@ func TestALossBesideSmallNeighborsIsToldLater(t *testing.T) {
 	}
 }
 
+func TestANewLinkRestartsTheWaitUnlessItsNeighborHasEvictedTheHole(t *testing.T) {
+	for name, test := range map[string]struct {
+		answer string
+		alone  bool
+		wait   time.Duration
+	}{
+		"it has evicted the messages": {answer: "GAP 30s a.5", wait: briefPatience},
+		"it awaits them too":          {answer: "FLOOR 30s a.5", wait: unclaimedPatience},
+		"it is the only neighbor":     {answer: "GAP 30s a.5", alone: true, wait: unclaimedPatience},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := smallNeighborLacks(t)
+			c.wait(unclaimedPatience - 4*time.Second)
+			if test.alone {
+				c.down(1)
+			}
+			c.up(2, time.Hour)
+			c.tree.Describe(2, lack.Neighbor{LessRoom: true})
+			c.say(2, "IHAVE a.6")
+			c.say(2, "IHAVE")
+			c.wait(liveFirst)
+			c.say(2, test.answer)
+			c.more(2, false)
+			c.wait(test.wait - time.Second)
+			c.wantState("the wait goes on", lack.Loading)
+			c.wait(2 * time.Second)
+			c.wantState("the wait is over", lack.Complete)
+		})
+	}
+}
+
 func TestAHoleThatWasGivenUpIsLoadedFromALateNeighbor(t *testing.T) {
 	c := smallNeighborLacks(t)
 	c.wait(unclaimedPatience + time.Second)

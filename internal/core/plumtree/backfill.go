@@ -1,6 +1,7 @@
 package plumtree
 
 import (
+	"slices"
 	"time"
 
 	"hearsay/internal/core/log/journal"
@@ -60,6 +61,7 @@ type backfill struct {
 	cameAt   instant // cameAt is when we last accepted a backfilled message, or a first message that left a hole below it.
 	due      instant // due is when to ask the next neighbor, or to review the awaited holes.
 	linkedAt instant // linkedAt is when a neighbor last sent its initial marks on a new link.
+	hopedAt  instant // hopedAt is the latest readyAt of a link that has ended, or that was our only link when it came up.
 	pausedAt instant // pausedAt is when backfill paused because the disk is behind. It is never if backfill is not paused.
 
 	mayHaveLinked bool // mayHaveLinked is true if the data folder is newly damaged and holds messages of other peers.
@@ -67,6 +69,7 @@ type backfill struct {
 
 // backfillLink is the backfill state of one link.
 type backfillLink struct {
+	readyAt    instant // readyAt is when the neighbor sent its initial marks. It is 0 for a send-only peer.
 	restsUntil instant // We request no history from the neighbor before this time.
 	unfinished bool    // The neighbor has not fully answered our last request.
 	toldDone   bool    // We have told the neighbor that we await no history.
@@ -166,7 +169,18 @@ func (b *backfill) pending(o *origin) uint64 {
 
 func (b *backfill) linkUp(l *link) { l.backfill.restsUntil = b.now + liveFirst }
 
+// onReady is called when the neighbor on l has sent its initial marks.
+func (b *backfill) onReady(l *link) {
+	b.linkedAt = b.now
+	l.backfill.readyAt = b.now
+	if !slices.ContainsFunc(b.links, func(other *link) bool { return other != l && other.counts() }) {
+		b.hopedAt = b.now
+	}
+	b.askIn(0)
+}
+
 func (b *backfill) linkDown(l *link) {
+	b.hopedAt = max(b.hopedAt, l.backfill.readyAt)
 	if l == b.from {
 		b.endTurn()
 	}

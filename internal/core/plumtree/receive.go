@@ -138,8 +138,7 @@ func (t *Tree) onReady(l *link) {
 	if l == t.push.parent {
 		t.repair.follow(l)
 	}
-	t.backfill.linkedAt = t.now
-	t.backfill.askIn(0)
+	t.backfill.onReady(l)
 }
 
 // onUpTo handles a GAP, FLOOR or SKIP frame. The frame does not say whether it answers a GRAFT or a HISTORY request, so both

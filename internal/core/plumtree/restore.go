@@ -86,6 +86,14 @@ func (b *backfill) unclaimedTooLong(o *origin, h *journal.Hole) bool {
 	case !linked && !lone:
 		return false
 	}
-	// New links cannot extend the wait forever, because maxWait counts from the last progress.
-	return b.now-max(o.waitsSince(h), b.linkedAt) >= patience && !b.claimed(o, h)
+	// A new link restarts the wait, because its neighbor may yet get the messages. A neighbor that has evicted them never will.
+	// Its link only shows that the mesh is changing, so it leaves just the time to find the other running peers. New links
+	// cannot extend the wait forever, because maxWait counts from the last progress.
+	since := max(o.waitsSince(h), b.hopedAt)
+	for _, l := range b.links {
+		if !goneThere(l.view(o)) {
+			since = max(since, l.backfill.readyAt)
+		}
+	}
+	return b.now-since >= patience && b.now-b.linkedAt >= briefPatience && !b.claimed(o, h)
 }
