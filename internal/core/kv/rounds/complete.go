@@ -12,6 +12,10 @@ import (
 // When a mesh starts, no table is complete yet, so one peer must declare its own table complete. A peer does so if it has
 // synced with each neighbor and has not recently learned of a complete table. A peer that has values waits less than an empty
 // one. After a power cut, the peers that loaded values from disk therefore become complete first.
+//
+// A peer that loses its path to a complete table waits for that table. If a link of the path has failed, the table may be behind
+// a partition, so the wait is long. If the links were closed on purpose, the table's peer has stopped or is still in this mesh.
+// The wait then lasts only until the mesh has repaired its links, because a table does not stay complete across a restart.
 
 // State says whether a table may be read.
 type State string
@@ -28,11 +32,14 @@ const (
 	// unreachable is the hop count that means "no peer with a complete table is reachable". As in distance-vector routing, this
 	// maximum stops the count to infinity after peers have lost their path to such a peer.
 	unreachable = 32
-	// waiting is a special hop count. A peer advertises it after losing its path to a peer with a complete table, while it
-	// waits for that peer to return. Neighbors that receive it do not declare their own tables complete.
+	// waiting is a special hop count. A peer advertises it after a failure has cut it off from a complete table, while it waits
+	// for that table to return. Neighbors that receive it do not declare their own tables complete. Those that have just lost
+	// their own path learn from it that they are cut off too.
 	waiting = unreachable - 1
-	// sourceMemory is how long a peer that is still loading values waits for a peer with a complete table to become reachable
-	// again. The value is a guess: it equals the default retention time.
+	// pausing is like waiting, but the neighbors do not learn from it that they are cut off. No path is this long.
+	pausing = waiting - 1
+	// sourceMemory is how long a peer that is still loading values waits for a complete table that may return. The value is a
+	// guess: it equals the default retention time.
 	sourceMemory = 10 * time.Minute
 	// sourceLostAfter is how long a complete table must be unreachable to count as lost. The mesh repairs a link within that
 	// time.
@@ -56,6 +63,12 @@ type Older struct {
 	Drained bool // this peer has every message that is in the older neighbors' logs
 }
 
+// Ending describes how a link has ended.
+type Ending struct {
+	Broke      bool // the link has failed; if false, one end has closed it on purpose
+	AmongDisks bool // some peer of the mesh has a data folder
+}
+
 // completion is the state by which a peer decides whether it has all values.
 type completion struct {
 	visitor    bool
@@ -64,6 +77,10 @@ type completion struct {
 	overflowed bool
 	distance   int
 	dropped    uint64 // the table's count of dropped values at the last check
+
+	leaving    bool // the peer is about to stop
+	cutOff     bool // a link has failed on this peer's path to a complete table
+	lacksSaved bool // a complete neighbor has left with values that this peer lacks, and its disk may bring them back
 
 	began    time.Duration // when the search for neighbors started; that is after the restore from disk, which can be slow
 	linkedAt time.Duration // when the first neighbor connected
@@ -81,6 +98,19 @@ func (c *completion) onSource() {
 	c.complete = true
 	c.overflowed = false
 }
+
+// onLinkDown records whether the end of a link is a reason to wait long for a complete table.
+func (c *completion) onLinkDown(l *link, how Ending) {
+	if c.complete || !l.leadsToSource() {
+		return
+	}
+	c.cutOff = c.cutOff || how.Broke
+	c.lacksSaved = c.lacksSaved || how.AmongDisks && l.received.distance == 0 && l.hasNews()
+}
+
+// Leaving records that this peer is about to stop. Its path to a complete table and its wait for one end with it, so it passes
+// neither on to its neighbors.
+func (r *Rounds) Leaving() { r.completion.leaving = true }
 
 // State returns the table's state as of the last call of Advance.
 func (r *Rounds) State() State { return r.completion.state }
@@ -134,12 +164,15 @@ func (r *Rounds) updateDistance(older Older, linked bool) {
 	wasNear := c.distance < unreachable
 	c.distance = unreachable
 	for _, l := range r.links {
-		if l.capable && l.received.distance+1 < waiting {
+		if l.leadsToSource() {
 			c.distance = min(c.distance, l.received.distance+1)
 		}
 	}
 	if wasNear || c.distance < unreachable {
 		c.nearAt = r.now
+	}
+	if r.now < c.nearAt+sourceLostAfter && slices.ContainsFunc(r.links, (*link).isCutOff) {
+		c.cutOff = true
 	}
 	if older.Differs || slices.ContainsFunc(r.links, (*link).hasNews) {
 		c.lackedAt = r.now
@@ -150,6 +183,12 @@ func (r *Rounds) updateDistance(older Older, linked bool) {
 		c.complete = true
 	}
 }
+
+// leadsToSource reports whether the neighbor has a complete table, or a path to one.
+func (l *link) leadsToSource() bool { return l.capable && l.received.distance < pausing }
+
+// isCutOff reports whether the neighbor waits for a complete table from which a failure has cut it off.
+func (l *link) isCutOff() bool { return l.capable && l.received.distance == waiting }
 
 // hasNews reports whether the neighbor may have values that this peer has not received yet.
 func (l *link) hasNews() bool {
@@ -162,8 +201,12 @@ func (r *Rounds) mayBeFirst(older Older) bool {
 	if r.table.Len() > 0 {
 		wait = firstWithValues
 	}
+	memory := sourceLostAfter
+	if c.cutOff || c.lacksSaved {
+		memory = sourceMemory
+	}
 	unsynced := func(l *link) bool { return l.capable && (!l.ask.synced || l.received.distance < unreachable) }
-	return r.reached(c.nearAt+sourceMemory) && r.reached(c.linkedAt+wait) &&
+	return r.reached(c.nearAt+memory) && r.reached(c.linkedAt+wait) &&
 		!slices.ContainsFunc(r.links, unsynced) && (!older.Linked || older.Drained)
 }
 
@@ -178,11 +221,17 @@ func (r *Rounds) searched() bool {
 	return r.reached(max(c.began+search, c.nearAt+sourceMemory, c.lackedAt+sourceMemory))
 }
 
-// advertisedDistance returns the distance that this peer advertises to its neighbors.
+// advertisedDistance returns the distance that this peer advertises to its neighbors. A peer that only lacks saved values does
+// not hold its neighbors back for long, because one of them may be the restarted peer that has those values.
 func (r *Rounds) advertisedDistance() int {
 	c := &r.completion
-	if c.distance == unreachable && !r.reached(c.nearAt+sourceMemory) {
+	switch {
+	case c.complete, c.distance < unreachable && !c.leaving:
+		return c.distance
+	case c.cutOff && !c.leaving && !r.reached(c.nearAt+sourceMemory):
 		return waiting
+	case c.distance < unreachable, !r.reached(c.nearAt + sourceLostAfter):
+		return pausing
 	}
-	return c.distance
+	return unreachable
 }

@@ -27,5 +27,6 @@
 //   - Neighbors send each other nothing while their tables are equal and unchanged.
 //   - A round does not overtake the log. A value waits while its own message is in flight, so readers get every update of a
 //     series.
-//   - While a complete table is reachable, a peer's table becomes complete only through a complete neighbor.
+//   - While a complete table is reachable, a peer's table becomes complete only through a complete neighbor. A path that leads
+//     through a short-lived or stopping peer does not count.
 package rounds

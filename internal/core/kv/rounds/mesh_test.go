@@ -88,9 +88,11 @@ func (m *testMesh) link(a, b *testPeer) {
 	}
 }
 
-func (m *testMesh) cut(a, b *testPeer) {
-	a.LinkDown(b.conn)
-	b.LinkDown(a.conn)
+func (m *testMesh) cut(a, b *testPeer) { m.unlink(a, b, Ending{Broke: true}) }
+
+func (m *testMesh) unlink(a, b *testPeer, how Ending) {
+	a.LinkDown(b.conn, how)
+	b.LinkDown(a.conn, how)
 	m.transit = slices.DeleteFunc(m.transit, func(p parcel) bool { return p.from == a && p.to == b || p.from == b && p.to == a })
 }
 

@@ -121,7 +121,10 @@ func (r *Rounds) Visits(conn wire.Conn) {
 }
 
 // LinkDown ends all rounds with a neighbor. The values that the neighbor has already sent are kept.
-func (r *Rounds) LinkDown(conn wire.Conn) {
+func (r *Rounds) LinkDown(conn wire.Conn, how Ending) {
+	if l := r.link(conn); l != nil {
+		r.completion.onLinkDown(l, how)
+	}
 	r.links = slices.DeleteFunc(r.links, func(l *link) bool { return l.conn == conn })
 }
 

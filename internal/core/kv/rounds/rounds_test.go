@@ -133,6 +133,84 @@ func TestNewcomersThatLostTheirSourceWaitForIt(t *testing.T) {
 	m.want(other, Complete, 1)
 }
 
+// interruptedChain is like interrupted, but the newcomer n has a chain of two more newcomers behind it.
+func interruptedChain(t *testing.T) (m *testMesh, source, n, last *testPeer) {
+	m = &testMesh{t: t}
+	source, n = m.addComplete("a", "x", "y", "z"), m.add("n")
+	middle := m.add("middle")
+	last = m.add("last")
+	m.link(source, n)
+	m.link(n, middle)
+	m.link(middle, last)
+	m.runUntil(time.Minute, func() bool { return n.table.Len() == 1 && last.Awaits() })
+	m.want(n, Loading, 1)
+	return m, source, n, last
+}
+
+func TestAllNewcomersBehindAFailedLinkWait(t *testing.T) {
+	m, a, n, last := interruptedChain(t)
+	m.cut(a, n)
+	m.run(sourceMemory - time.Second)
+	m.want(n, Loading, 1)
+	m.want(last, Loading, 1)
+}
+
+func TestASourceThatHasStoppedIsAwaitedOnlyWhileTheMeshMends(t *testing.T) {
+	m, a, n, last := interruptedChain(t)
+	m.unlink(a, n, Ending{})
+	m.run(sourceLostAfter - time.Second)
+	m.want(n, Loading, 1)
+	m.want(last, Loading, 1)
+	m.run(2 * time.Second)
+	m.want(n, Complete, 1)
+	m.want(last, Complete, 1)
+}
+
+func TestAPeerThatStopsDoesNotPassItsWaitOn(t *testing.T) {
+	m, a, n, last := interruptedChain(t)
+	n.Leaving()
+	m.cut(a, n)
+	m.run(time.Second)
+	m.unlink(n, m.peers[2], Ending{})
+	m.run(sourceLostAfter + time.Second)
+	m.want(last, Complete, 1)
+}
+
+func TestAPeerThatStopsIsNoPathToACompleteTable(t *testing.T) {
+	m, a, n := interrupted(t)
+	a.frozen = true
+	n.Leaving()
+	next := m.add("next")
+	m.link(n, next)
+	m.run(firstWithout + time.Second)
+	m.want(next, Loading, 1)
+	m.cut(n, next)
+	m.link(next, m.add("other"))
+	m.run(time.Second)
+	m.want(next, Complete, 1)
+}
+
+func TestSavedValuesAreAwaitedUntilTheirPeerHasRestarted(t *testing.T) {
+	m, a, n := interrupted(t)
+	other := m.add("other")
+	m.link(a, other)
+	m.link(n, other)
+	a.frozen = true
+	m.unlink(a, n, Ending{AmongDisks: true})
+	m.runUntil(time.Second, other.Awaits)
+	m.unlink(a, other, Ending{AmongDisks: true})
+	m.run(sourceMemory / 2)
+	m.want(n, Loading, 1)
+
+	restarted := m.add("restarted")
+	for _, topic := range []string{"x", "y", "z"} {
+		m.write(topic, "x", restarted)
+	}
+	m.link(restarted, n)
+	m.run(time.Second)
+	m.want(n, Complete, 3)
+}
+
 func TestASourceIsLostOnceTheMeshHasHadTimeToMend(t *testing.T) {
 	m, a, n := interrupted(t)
 	m.cut(a, n)
