@@ -51,6 +51,34 @@ func TestAReaderBehindTheWatermarkGetsOneGap(t *testing.T) {
 	}
 }
 
+// A reader has read eight publishers, and had caught up long after them. On the other side of a partition, a ninth may have
+// published before them. A newcomer hears the same notes in both cases, so it must warn the reader in both.
+func TestAWatermarkHidesWhetherAReaderHasReadAll(t *testing.T) {
+	run := func(hasNinth bool) ([]wire.Note, position.Fields) {
+		p := smallPeer(1)
+		from := p.position()
+		p.wait(time.Second)
+		if hasNinth {
+			p.receive(99, 1)
+		}
+		for id := range uint64(8) {
+			p.wait(time.Second)
+			p.receive(100+id, 1)
+			from.Marks = append(from.Marks, position.Mark{Publisher: 100 + id, Seq: 1})
+		}
+		p.wait(2 * testRetain)
+		from.Made = p.wall()
+		from.Complete = from.Made
+		return p.Notes(p), from
+	}
+	whole, _ := run(false)
+	lost, from := run(true)
+	if !slices.Equal(whole, lost) {
+		t.Errorf("the notes are %v without a loss, and %v with one", whole, lost)
+	}
+	newcomer(lost).resume(from).want(t, 0, 1)
+}
+
 func TestAReaderAheadOfTheWatermarkGetsNoGap(t *testing.T) {
 	p := smallPeer(1)
 	lostBehindOthers(p, 8)

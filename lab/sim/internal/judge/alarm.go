@@ -16,6 +16,9 @@ import (
 // peer that ran during the reader's whole absence.
 const clockSlack = 3 * time.Second
 
+// tableAbsences is for how many publishers a peer remembers that their last message is gone.
+const tableAbsences = 512
+
 // stay is the period from a reader's connection to one peer until it disconnects. The checker decides separately for
 // each stay whether a gap (a notice of possible message loss) is allowed.
 type stay struct {
@@ -130,7 +133,7 @@ func (w *World) noteFault() {
 // noteGap records that the reader has got a new gap.
 func (r *Reader) noteGap(cause journal.GapCause) {
 	s := r.stay()
-	if s.gapAt < 0 && !r.mayBeSuspected(s, cause) {
+	if s.gapAt < 0 && !r.mayBeSuspected(s, cause) && !r.isBehindWatermark(s, cause) {
 		s.gapAt = r.w.now
 	}
 	r.rewound = r.rewound || len(r.stays) > 1
@@ -145,6 +148,29 @@ func (r *Reader) mayBeSuspected(s *stay, cause journal.GapCause) bool {
 		return false
 	}
 	return gapAfterSplit.grants(power.split) || gapRepeats.grants(s.rewound)
+}
+
+// isBehindWatermark reports whether the reader's latest gap is allowed because a scaled table of absences has no room for
+// all publishers whose messages have expired since the reader's start. A peer then has only a time in place of the
+// oldest ones, and cannot tell whether the reader has read them.
+//
+// A table of the real size gets no such allowance. It has room for more publishers than a position can list.
+func (r *Reader) isBehindWatermark(in *stay, cause journal.GapCause) bool {
+	w := r.w
+	if w.cfg.Scale == 0 || cause != journal.GapGone {
+		return false
+	}
+	publishers := 0
+	for k, s := range w.Ledger.Speakers {
+		for i := range s.Messages {
+			expected := in.rewound || r.mayExpectFromStart(sentMessage{k, uint64(i + 1)})
+			if expected && w.ages.mayHaveExpired(&s.Messages[i]) {
+				publishers++
+				break
+			}
+		}
+	}
+	return gapAtLimit.grants(publishers > tableAbsences/w.cfg.Scale)
 }
 
 // FalseAlarm returns a violation if a reader got a gap although it missed nothing and the peers could know that.
