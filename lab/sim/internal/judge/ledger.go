@@ -203,9 +203,12 @@ func (h *Host) NoteDelivery(d *journal.Message) bool {
 		r.forgone = append(r.forgone, givenUp...)
 		r.forgone = append(r.forgone, w.disks.forgone(h, k, r.last+1, d.Seq-1)...)
 	}
+	// A message cannot seem older than its publisher's previous one. If the peer was allowed to take that one for new, it
+	// must deliver this one too.
+	follows := lateMessageLooksNew.grants(r.last > 0 && d.Seq == r.last+1)
 	r.last = d.Seq
 	m.lodged = m.lodged || h.sender == nil
-	if before := h.begun() - m.At; before > w.ages.mistaken() && !h.mayAwait(m) {
+	if before := h.begun() - m.At; before > w.ages.mistaken() && !follows && !h.mayAwait(m) {
 		w.violateAt(h, s, d.Seq, "history", fmt.Sprintf("%s delivered %s, which was published %v before it started", h.Name, name(), before))
 		return false
 	}
