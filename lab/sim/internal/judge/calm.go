@@ -76,7 +76,8 @@ func (w *World) calmAround(at time.Duration) bool {
 		if s.from > at+settled {
 			continue
 		}
-		return !(c.active && i == len(c.wrong)-1) && s.to+unrest < at
+		ongoing := c.active && i == len(c.wrong)-1
+		return !ongoing && s.to+unrest < at
 	}
 	return true
 }
