@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"hearsay/internal/core/wire"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
 )
@@ -34,7 +35,9 @@ func transientBesideAnOldPeer(t *testing.T, old, current build) {
 	var broken atomic.Int64
 	join := func(name string, others ...string) *node.Node {
 		n, err := node.Start(node.Config{Name: name, Listen: nodetest.Addr(t), NoMulticast: true, Join: others, Watch: func(e node.Event) {
-			if e.Kind == node.LinkDown && e.Name == "elder" {
+			// Peers that dial each other at once close one of the two connections. That may happen after both have a link.
+			raced := e.Reason == wire.ReasonDuplicate || e.Reason == wire.ReasonReplaced
+			if e.Kind == node.LinkDown && e.Name == "elder" && !raced {
 				broken.Add(1)
 			}
 		}})
@@ -46,7 +49,6 @@ func transientBesideAnOldPeer(t *testing.T, old, current build) {
 	bert := join("bert", addr, anna.Addr().String())
 	awaitLinks(t, anna, 2)
 	awaitLinks(t, bert, 2)
-	before := broken.Load() // peers that dial each other at once close one link
 
 	sub := bert.Subscribe()
 	for i := range count {
@@ -82,7 +84,7 @@ func transientBesideAnOldPeer(t *testing.T, old, current build) {
 	must(t, err)
 	var status node.Status
 	must(t, json.Unmarshal(raw, &status))
-	if lost := broken.Load() - before; lost > 0 || len(status.Links) != 2 {
+	if lost := broken.Load(); lost > 0 || len(status.Links) != 2 {
 		t.Errorf("the old peer lost %d links, and has %d; want 0 and 2", lost, len(status.Links))
 	}
 }
