@@ -113,11 +113,22 @@ func (r *pageRun) do(t *testing.T, where string, step manualStep) {
 	}
 	t.Logf("%s, %.1f s\n%s\n%s", where, time.Since(begun).Seconds(), step.script, out)
 	for _, m := range traceAddress.FindAllStringSubmatch(out, -1) {
-		r.follow(t, m[1])
+		r.follow(t, m[1], missedBy(out))
 	}
 }
 
 var traceAddress = regexp.MustCompile(`http://127\.0\.0\.1:16686/trace/(\w+)`)
+
+var missedPeers = regexp.MustCompile(`missed by (peer-\d+(?:, peer-\d+)*)`)
+
+// missedBy returns the peers that a message has not reached, according to the output of `lab send`.
+func missedBy(out string) []string {
+	m := missedPeers.FindStringSubmatch(out)
+	if m == nil {
+		return nil
+	}
+	return strings.Split(m[1], ", ")
+}
 
 func (r *pageRun) jaeger(t *testing.T) jaeger {
 	t.Helper()
@@ -125,11 +136,12 @@ func (r *pageRun) jaeger(t *testing.T) jaeger {
 	return jaeger{"http://" + strings.TrimSpace(address)}
 }
 
-// follow checks that an address which a command printed leads to a message's tree over all peers, or to a fault and its recovery.
-func (r *pageRun) follow(t *testing.T, id string) {
+// follow checks that an address which a command printed leads to a fault and its recovery, or to a message's tree. That tree
+// must have all peers but those that have missed the message.
+func (r *pageRun) follow(t *testing.T, id string, missed []string) {
 	t.Helper()
 	j := r.jaeger(t)
-	peers := len(runningReplicas(t, r.project))
+	peers := len(runningReplicas(t, r.project)) - len(missed)
 	var trace Trace
 	eventually(t, patience, "the trace whose address was printed", func() (err error) {
 		trace, err = j.trace(id)
