@@ -5,6 +5,7 @@ package testimage
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
@@ -26,15 +28,41 @@ import (
 // removeWithin is how long the engine may take to remove an image.
 const removeWithin = 10 * time.Second
 
+// sharedTag names the variable by which test processes that run one after another share their images. Its value is the images'
+// tag. Whoever sets it must remove the images at the end.
+const sharedTag = "HEARSAY_TEST_IMAGE_TAG"
+
 // Build builds a program of this module, such as peer, and makes an image of it under a name of this process's own, by the
 // stage `prebuilt` of its Dockerfile. Call remove when the test is over.
 func Build(ctx context.Context, program string) (name string, remove func(), err error) {
+	tag := os.Getenv(sharedTag)
+	name = fmt.Sprintf("hearsay-test-%s:%s", path.Base(program), cmp.Or(tag, strconv.Itoa(os.Getpid())))
+	remove = func() { Remove(name) }
+	if tag != "" {
+		remove = func() {}
+		if exists(ctx, name) {
+			return name, remove, nil
+		}
+	}
 	files, err := fileSystem(ctx, program)
 	if err != nil {
 		return "", nil, err
 	}
-	name = fmt.Sprintf("hearsay-test-%s:%d", path.Base(program), os.Getpid())
-	return name, func() { Remove(name) }, Make(ctx, name, "prebuilt", files)
+	return name, remove, Make(ctx, name, "prebuilt", files)
+}
+
+// exists reports whether the engine has the image. If the engine does not answer, building the image says why.
+func exists(ctx context.Context, name string) bool {
+	c, err := docker.NewClient()
+	if err != nil {
+		return false
+	}
+	defer c.Close()
+	if _, err := c.Ping(ctx, client.PingOptions{NegotiateAPIVersion: true}); err != nil {
+		return false
+	}
+	_, err = c.ImageInspect(ctx, name)
+	return err == nil
 }
 
 // File is one of a Dockerfile's context. A folder's name ends with a slash.
