@@ -82,6 +82,9 @@ as_images_are_built() {
 	export CGO_ENABLED=0 GOFLAGS
 }
 
+# These packages start many containers, and need the machine to themselves.
+containers='/(integration|lab/fleet/docker|lab/scenarios)$'
+
 # with_race prints the packages that .ci/race runs, and without_race the others. In a landing those are the ones whose
 # goroutines share most. Nightly they are all but the pure ones, which have no races, and those that only watch other processes.
 with_race() {
