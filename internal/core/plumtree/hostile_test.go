@@ -196,7 +196,7 @@ func TestEachLinkHasAShareOfOrigins(t *testing.T) {
 	}
 }
 
-// Announcements of invented origins push out no origin that has spoken, whether it has a seat or not.
+// Announcements of invented origins push out no origin that has sent two messages, whether it has a seat or not.
 func TestAnnouncedOriginsGoFirst(t *testing.T) {
 	nightly.Long(t)
 	c := newTalk(t, 2)

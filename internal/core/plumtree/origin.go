@@ -158,16 +158,39 @@ func (t *Tree) drawLeast() (least *origin) {
 // mattersLess reports whether to evict o rather than other. At a peer with a disk the table fills over weeks, so many
 // origins have only expired messages. Those are evicted first.
 func (t *Tree) mattersLess(o, other *origin) bool {
+	messages, published := t.atStake(o)
+	otherMessages, otherPublished := t.atStake(other)
 	switch {
 	case t.policy().keepsForDays && t.expired(o.movedAt) != t.expired(other.movedAt):
 		return t.expired(o.movedAt)
-	case o.taken != other.taken:
-		return o.taken < other.taken
-	case o.Published != other.Published:
+	case messages != otherMessages:
+		return messages < otherMessages
+	case published != otherPublished:
 		// A peer that joins gets the history of all origins at once, so arrival says nothing of age.
-		return o.Published < other.Published
+		return published < otherPublished
 	}
 	return o.movedAt < other.movedAt
+}
+
+// atStake returns how many messages the eviction of o would discard, and when the last of them was published.
+//
+// That includes what neighbors offer. Otherwise a peer that returns with a full table would evict the publishers that it
+// has missed before it can fetch their messages. An offer counts as one message at most, because it may be a lie.
+func (t *Tree) atStake(o *origin) (messages int, published instant) {
+	messages = o.taken
+	published = o.Published
+	for _, l := range t.links {
+		v := l.view(o)
+		if max(v.has, v.skip) <= o.Upto {
+			continue
+		}
+		messages = max(messages, 1)
+		if v.has > v.skip { // No SKIP has dated the message, so it may be new.
+			return messages, t.now
+		}
+		published = max(published, v.skipAt)
+	}
+	return messages, published
 }
 
 // forget drops what we know of an origin, its messages too.

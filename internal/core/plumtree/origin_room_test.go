@@ -39,3 +39,23 @@ func TestAFullTableAtADiskEvictsTheOldestOrigin(t *testing.T) {
 		t.Errorf("%d evictions are counted", got)
 	}
 }
+
+// An origin that a neighbor offers counts as one message with the date of the offer, although nothing of it has arrived.
+func TestAnOfferedOriginOutranksOnlyAnOlderSingleMessage(t *testing.T) {
+	c := newTalk(t, 2)
+	c.msg(1, 'a', 1, 0)
+	c.msg(1, 'b', 1, 0)
+	c.msg(1, 'b', 2, 0)
+	c.wait(10 * time.Second)
+	c.say(2, "SKIP 5s c.9")
+	c.say(2, "SKIP 30s d.9")
+	c.say(2, "IHAVE e.9")
+	const evictionOrder = "daceb"
+	for i := range len(evictionOrder) - 1 {
+		first := c.tree.byName[letter(evictionOrder[i])]
+		second := c.tree.byName[letter(evictionOrder[i+1])]
+		if !c.tree.mattersLess(first, second) || c.tree.mattersLess(second, first) {
+			t.Errorf("%s is not evicted before %s", first.Name, second.Name)
+		}
+	}
+}
