@@ -152,7 +152,8 @@ func (r *Reader) mayBeSuspected(s *stay, cause journal.GapCause) bool {
 
 // isBehindWatermark reports whether the reader's latest gap is allowed because a scaled table of absences has no room for
 // all publishers whose messages have expired since the reader's start. A peer then has only a time in place of the
-// oldest ones, and cannot tell whether the reader has read them.
+// oldest ones, and cannot tell whether the reader has read them. Peers pass that time on, so the peer with the shortest
+// retention decides.
 //
 // A table of the real size gets no such allowance. It has room for more publishers than a position can list.
 func (r *Reader) isBehindWatermark(in *stay, cause journal.GapCause) bool {
@@ -164,13 +165,19 @@ func (r *Reader) isBehindWatermark(in *stay, cause journal.GapCause) bool {
 	for k, s := range w.Ledger.Speakers {
 		for i := range s.Messages {
 			expected := in.rewound || r.mayExpectFromStart(sentMessage{k, uint64(i + 1)})
-			if expected && w.ages.mayHaveExpired(&s.Messages[i]) {
+			if expected && w.mayHaveExpiredAnywhere(&s.Messages[i]) {
 				publishers++
 				break
 			}
 		}
 	}
 	return gapAtLimit.grants(publishers > tableAbsences/w.cfg.Scale)
+}
+
+// mayHaveExpiredAnywhere is like ageJudge.mayHaveExpired, but includes the peers that have run with a shorter retention.
+func (w *World) mayHaveExpiredAnywhere(m *Message) bool {
+	expiredAt := func(h *Host) bool { return h.run > 0 && w.now-m.At > h.window() }
+	return w.ages.mayHaveExpired(m) || slices.ContainsFunc(w.lesser, expiredAt)
 }
 
 // FalseAlarm returns a violation if a reader got a gap although it missed nothing and the peers could know that.
