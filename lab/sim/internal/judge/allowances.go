@@ -104,6 +104,15 @@ var (
 		told: told,
 	})
 
+	// A reader may miss a message whose publisher was evicted from the full table of the reader's peer, if that peer has
+	// no disk. The peer must have counted the eviction.
+	publisherEvicted = declare(allowance{
+		name: "publisherEvicted",
+		page: lossesPage,
+		row:  "A peer without a data folder gets messages from more publishers than it can hold",
+		told: told,
+	})
+
 	// A restarted peer estimates from its wall clock how long it was down. If the clock has jumped forward, stored
 	// messages may expire early. This is not allowed if the publisher has had no neighbor since it published the
 	// message.

@@ -260,9 +260,8 @@ func (j *hostDiskJudge) remembers(acquainted []wire.ID) bool {
 }
 
 // Forgotten returns a check for durability. The check returns a violation while a reader lacks an acknowledged message
-// that it expects, and that a peer in the healed mesh retains. There are two exceptions. The wait for the message may
-// have timed out, with a notice to the reader. Or the reader's saved position may have skipped the message because it
-// had no room for all publishers.
+// that it expects, and that a peer in the healed mesh retains. There are two exceptions, and both need a notice to the
+// reader. The wait for the message may have timed out. Or the reader's peer may have had no room for the message.
 func (w *World) Forgotten() func() *Violation {
 	if w.disks.power.disks == 0 {
 		return func() *Violation { return nil }
@@ -290,7 +289,7 @@ func (w *World) Forgotten() func() *Violation {
 			due[i] = slices.DeleteFunc(due[i], func(x sentMessage) bool {
 				return neighborsKeepLess.grants(w.beyondSome(w.message(x)) && r.wasToldOf(x))
 			})
-			if len(due[i]) == 0 || mayGiveUp && r.toldOf(due[i]) {
+			if len(due[i]) == 0 || mayGiveUp && r.toldOf(due[i]) || r.lostToFullTable(due[i]) {
 				continue
 			}
 			x := due[i][0]
@@ -300,6 +299,16 @@ func (w *World) Forgotten() func() *Violation {
 		}
 		return nil
 	}
+}
+
+// lostToFullTable reports whether the reader may miss all of the listed messages, because its peer has no disk and has
+// evicted their publishers. The peer must retain none of the messages, and the reader must have been told of each.
+func (r *Reader) lostToFullTable(list []sentMessage) bool {
+	if r.at.folder != nil || !r.at.waits.hasEvictedPublishers(list) {
+		return false
+	}
+	holds := r.at.holds()
+	return publisherEvicted.grants(!slices.ContainsFunc(list, func(x sentMessage) bool { return holds[x] || !r.wasToldOf(x) }))
 }
 
 // evictedBeforeStart reports whether the reader may miss x, a message from before its start, because x did not fit in
