@@ -219,9 +219,7 @@ func (h *Host) Start() {
 		Retain: h.retain(), RetainBytes: h.memory(), History: h.options.History, Flood: w.cfg.Flood,
 		SendOnly: h.sendOnly(), Older: h.options.Older,
 	}
-	if h.needsRoomForGroup() {
-		c.LaneBytes = leastBytes
-	}
+	c.LaneBytes = h.laneBytes()
 	if h.outgrowsMemory() {
 		c.DiskBytes = int64(h.retainBytes())
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"hearsay/internal/core/mesh"
 	"hearsay/lab/quantity"
 )
 
@@ -28,3 +29,14 @@ func (h *Host) memory() int {
 
 // outgrowsMemory reports whether the peer's disk keeps more than its memory.
 func (h *Host) outgrowsMemory() bool { return h.memory() < int(h.retainBytes()) }
+
+// laneBytes returns the size of the peer's log of transient messages, which normally shrinks with its memory. Consumer
+// groups and presence rely on the smallest size that a real peer can have: one part of a long list of names takes 32 KiB.
+// Presence needs no such minimum if the whole log is small, because such schedules have only short lists.
+func (h *Host) laneBytes() int {
+	share := h.memory() / mesh.TransientShare
+	if h.w.hasGroup || h.w.hasPresence && h.outgrowsMemory() {
+		return max(share, leastBytes)
+	}
+	return share
+}

@@ -65,11 +65,7 @@ func (pub *hostPublisher) callBack() {
 // openOutbox creates the outbox for a new run. It must be called after the restore from disk.
 func (pub *hostPublisher) openOutbox(keys outbox.Keys) {
 	h := pub.host
-	limit := h.memory()
-	cfg := outbox.Config{Name: h.Name, Keys: keys, Retain: h.retain(), LogBytes: [outbox.Lanes]int{limit, limit / mesh.TransientShare}}
-	if h.needsRoomForGroup() {
-		cfg.LogBytes[outbox.Transient] = leastBytes
-	}
+	cfg := outbox.Config{Name: h.Name, Keys: keys, Retain: h.retain(), LogBytes: [outbox.Lanes]int{h.memory(), h.laneBytes()}}
 	cfg.Visitor = h.sendOnly()
 	if h.disk != nil {
 		cfg.Disk = h.storage.saving
