@@ -82,7 +82,7 @@ func (w *World) UndeliveredUpTo(until time.Duration) *Violation {
 	return w.violation(w.judge.UndeliveredUpTo(until))
 }
 
-// Overdue is UndeliveredUpTo without the messages that wait behind one whose only copy damage has destroyed.
+// Overdue is UndeliveredUpTo without the messages that wait behind one whose only copy a disk fault has destroyed.
 func (w *World) Overdue(until time.Duration) *Violation { return w.violation(w.judge.Overdue(until)) }
 
 // Unkept is a violation if a peer does not keep a message that others keep, however young the peer is; or nil.

@@ -141,7 +141,7 @@ func (w *World) UndeliveredUpTo(until time.Duration) *Violation {
 	return lost(w.missing(1, until, true))
 }
 
-// Overdue is UndeliveredUpTo without the messages that wait behind one whose only copy damage has destroyed.
+// Overdue is UndeliveredUpTo without the messages that wait behind one whose only copy a disk fault has destroyed.
 func (w *World) Overdue(until time.Duration) *Violation {
 	return lost(w.missing(1, until, false))
 }

@@ -57,7 +57,9 @@ func (w *World) missing(most int, until time.Duration, behindRuined bool) (count
 				last = min(last, r.last)
 			}
 			for seq := r.last + 1; !behindRuined && seq <= last; seq++ {
-				unoffered := w.disks.ruined(k, seq) || neighborsKeepLess.grants(h.outlastsNeighbors(sentMessage{k, seq}, holds))
+				x := sentMessage{k, seq}
+				destroyed := w.disks.ruined(k, seq) || w.disks.evictedUnsaved(x, holds)
+				unoffered := destroyed || neighborsKeepLess.grants(h.outlastsNeighbors(x, holds))
 				if unoffered && h.mayAwait(&s.Messages[seq-1]) {
 					last = seq - 1
 				}

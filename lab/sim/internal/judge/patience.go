@@ -55,6 +55,18 @@ func (j *diskJudge) mayLeaveUnsaved() bool {
 	})
 }
 
+// evictedUnsaved reports whether the publisher has evicted the only copy of x from its memory, while its disk accepted no
+// writes. Peers cannot tell that from damage, so they wait for x in the same way.
+func (j *diskJudge) evictedUnsaved(x sentMessage, holds func(*Host) holdings) bool {
+	w := j.w
+	m := w.message(x)
+	publisher := w.Ledger.Speakers[x.speaker].Host
+	if m.Acknowledged || m.Heard > 0 || !publisher.options.OutgrowsMemory || publisher.disk.outage.lasted(w.now) == 0 {
+		return false
+	}
+	return diskStaysFull.grants(!w.anyLiving(func(h *Host) bool { return holds(h)[x] }))
+}
+
 // judgePassed is called when a reader skips a range of one publisher's messages. It checks that the reader's peer has
 // waited long enough for them.
 func (r *Reader) judgePassed(speaker int, passed gap) {
