@@ -13,6 +13,10 @@ const (
 	largeRead  = 2 << 10     // After a read of this size, the brake applies to the next read.
 )
 
+// scaledRead returns the maximum size of one read at h. It shrinks with the peer's memory, as the buffer of its disk writer does.
+// Each sync lets a link read once more, so the brake would not hold if one read were larger than that buffer.
+func (h *Host) scaledRead() int { return min(readSize, h.memory()/brakeShare) }
+
 // brake is the backpressure state of one run of a peer. The zero value is a released brake.
 type brake struct {
 	applied bool

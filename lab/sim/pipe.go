@@ -245,7 +245,7 @@ func (p *pipe) readable(w *World) int {
 		l.join(w, p)
 		return 0
 	case p.to.outgrowsMemory():
-		return readSize
+		return p.to.scaledRead()
 	}
 	return math.MaxInt
 }
