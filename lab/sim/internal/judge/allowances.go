@@ -27,6 +27,7 @@ const (
 	deliveryPage = "docs/delivery.md"
 	lossesPage   = "docs/reference/losses.md"
 	readersPage  = "docs/reference/readers.md"
+	upgradesPage = "docs/upgrades.md"
 )
 
 // allowances lists all allowances that this file declares. A test compares the list with the manual.
@@ -199,6 +200,15 @@ var (
 		page: lossesPage,
 		row:  "A message is published just after a new reader or consumer group starts, but reaches the reader's peer much later",
 		told: notTold,
+	})
+
+	// A publisher of release 0.3.0 does not tell its neighbors that its clock has jumped. If it restarts with its clock
+	// ahead, its saved messages seem older than they are. A neighbor does not deliver those that seem to predate its start.
+	olderPeerMisdates = declare(allowance{
+		name: "olderPeerMisdates",
+		page: upgradesPage,
+		row:  "Warnings of losses from wrong clocks",
+		told: noColumn,
 	})
 
 	// A consumer group's start record stores the point from which the group consumes. If all peers with that record
