@@ -16,6 +16,7 @@ import (
 // A peer that loses its path to a complete table waits for that table. If a link of the path has failed, the table may be behind
 // a partition, so the wait is long. If the links were closed on purpose, the table's peer has stopped or is still in this mesh.
 // The wait then lasts only until the mesh has repaired its links, because a table does not stay complete across a restart.
+// The wait also ends once the peer has the values that a lost complete neighbor last reported, which other peers may bring.
 
 // State says whether a table may be read.
 type State string
@@ -82,6 +83,8 @@ type completion struct {
 	cutOff     bool // a link has failed on this peer's path to a complete table
 	lacksSaved bool // a complete neighbor has left with values that this peer lacks, and its disk may bring them back
 
+	lostDigest uint64 // the last digest of the complete neighbor whose link ended most recently; 0 if there is none
+
 	began    time.Duration // when the search for neighbors started; that is after the restore from disk, which can be slow
 	linkedAt time.Duration // when the first neighbor connected
 	nearAt   time.Duration // when a complete table was last reachable
@@ -103,6 +106,9 @@ func (c *completion) onSource() {
 func (c *completion) onLinkDown(l *link, how Ending) {
 	if c.complete || !l.leadsToSource() {
 		return
+	}
+	if l.received.distance == 0 {
+		c.lostDigest = l.received.digest
 	}
 	c.cutOff = c.cutOff || how.Broke
 	c.lacksSaved = c.lacksSaved || how.AmongDisks && l.received.distance == 0 && l.hasNews()
@@ -133,6 +139,7 @@ func (r *Rounds) updateState(older Older) {
 		c.dropped = dropped
 		c.complete = false
 		c.overflowed = true
+		c.lostDigest = 0
 	}
 	linked := older.Linked || slices.ContainsFunc(r.links, func(l *link) bool { return l.capable && !l.visitor })
 	if linked {
@@ -157,8 +164,8 @@ func (r *Rounds) updateState(older Older) {
 }
 
 // updateDistance recomputes the number of hops to the nearest peer with a complete table. It also declares this peer's table
-// complete in two cases: the mesh has no complete table yet (see mayBeFirst), or a neighbor that runs an older release has the
-// same values.
+// complete in three cases: the mesh has no complete table yet (see mayBeFirst), the table equals that of a lost complete neighbor,
+// or a neighbor that runs an older release has the same values.
 func (r *Rounds) updateDistance(older Older, linked bool) {
 	c := &r.completion
 	wasNear := c.distance < unreachable
@@ -179,9 +186,15 @@ func (r *Rounds) updateDistance(older Older, linked bool) {
 	}
 	switch {
 	case c.overflowed:
-	case older.Equal, linked && c.distance == unreachable && r.mayBeFirst(older):
+	case older.Equal, r.equalsLostSource(), linked && c.distance == unreachable && r.mayBeFirst(older):
 		c.complete = true
 	}
+}
+
+// equalsLostSource reports whether the table has the values that a complete neighbor reported before its link ended.
+func (r *Rounds) equalsLostSource() bool {
+	lost := r.completion.lostDigest
+	return lost != 0 && lost == r.table.Digest()
 }
 
 // leadsToSource reports whether the neighbor has a complete table, or a path to one.

@@ -155,6 +155,24 @@ func TestAllNewcomersBehindAFailedLinkWait(t *testing.T) {
 	m.want(last, Loading, 1)
 }
 
+func TestTheWaitForALostSourceEndsOnceItsValuesHaveArrived(t *testing.T) {
+	m := &testMesh{t: t}
+	a, n, last := m.addComplete("a"), m.add("n"), m.add("last")
+	m.write("x", "x", a)
+	m.write("y", "x", a)
+	m.write("z", "x", a, last)
+	m.link(a, n)
+	m.runUntil(time.Minute, func() bool { return n.table.Len() == 2 })
+	m.cut(a, n)
+	m.run(time.Minute)
+	m.want(n, Loading, 2)
+
+	m.link(n, last)
+	m.run(5 * time.Second)
+	m.want(n, Complete, 3)
+	m.want(last, Complete, 3)
+}
+
 func TestASourceThatHasStoppedIsAwaitedOnlyWhileTheMeshMends(t *testing.T) {
 	m, a, n, last := interruptedChain(t)
 	m.unlink(a, n, Ending{})
