@@ -236,12 +236,23 @@ func (p *Position) leaveOut(f *position.Fields, most int) {
 			}
 			excess--
 			if m.Published.Before(position.Forever) {
-				f.LeftOut = later(f.LeftOut, m.Published.Add(timing.Slack))
+				f.LeftOut = later(f.LeftOut, p.repeatsUntil(m))
 			}
 			return true
 		})
 	}
 	f.Cutoff = later(f.Cutoff, f.LeftOut)
+}
+
+// repeatsUntil returns the time up to which a reader may get messages again if m is left out. A time before the position's start
+// means that none is repeated. In a mesh with data folders, a mark's date may come from a wrong wall clock, and the next peer may
+// date the same messages after the start. So there the result is after the start, as long as those messages are retained.
+func (p *Position) repeatsUntil(m position.Mark) time.Time {
+	date := m.Published
+	if p.amongDisks && p.isRetained(m) {
+		date = later(date, p.since)
+	}
+	return date.Add(timing.Slack)
 }
 
 // makeRoom is called when the position has maxMarksInMemory marks.

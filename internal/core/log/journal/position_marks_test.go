@@ -52,6 +52,19 @@ func TestDroppingAMarkFromBeforeThePositionsStartChangesNothingElse(t *testing.T
 	}
 }
 
+func TestAmongDisksAMarkFromBeforeThePositionsStartIsLeftOutWithAWarning(t *testing.T) {
+	p := NewPosition(savedDayAt(100), testRetain)
+	p.room = 2
+	p.amongDisks = true
+	for i, id := range []wire.Origin{anna, ben, self} {
+		p.Read(id, 1, savedDayAt(time.Duration(i)))
+	}
+	fields, err := position.Parse(p.String())
+	if err != nil || !fields.HasLeftOut() || !fields.Since.Equal(savedDayAt(100)) {
+		t.Errorf("the text gives %+v: %v", fields, err)
+	}
+}
+
 func TestAMarkExpiresAfterTwiceTheRetentionAndLeavesANewerUncertaintyInPlace(t *testing.T) {
 	for age, stays := range map[time.Duration]bool{2 * testRetain: true, 2*testRetain + 1: false} {
 		p := NewPosition(savedDay.Add(testRetain), testRetain)
