@@ -28,6 +28,9 @@ const (
 	// Who is heard by nobody is not told that others say the same, and says it once in a minute at rest.
 	quietDeaf = 1. / 40
 	quietFor  = 4 * time.Second
+	// Packet loss makes links time out now and then, and their peers announce that they seek new ones. quietLossy is the rate
+	// of those announcements for each peer, as a multiple of the share of lost packets.
+	quietLossy = 0.1
 )
 
 // frugal has one peer speak until hardly a copy is too many.
@@ -108,6 +111,7 @@ func (p *play) quiet() bool {
 
 func (p *play) quietMost() float64 {
 	most := quietMost + quietSiphoner*float64(len(p.s.Siphoners))
+	most += quietLossy * float64(p.s.Loss) * float64(len(p.hosts))
 	if p.single() {
 		most += quietLeaf * float64(len(p.hosts))
 	}
