@@ -38,6 +38,7 @@ func (b *Bundler) Tend(now time.Time) {
 		b.writer.Suspend()
 		return
 	}
+	b.writer.SetDistance(m.overlay.RootDistance())
 	b.writer.Tend(now)
 }
 

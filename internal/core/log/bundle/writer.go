@@ -20,8 +20,13 @@ const (
 	// relistShare applies to a publisher that has spoken since a bundle listed it, and so may speak again. It is listed again
 	// only after a silence of 1/relistShare of the retention time.
 	relistShare = 8
-	// maxDelay spreads the peers' searches over time. Each peer's delay follows from its name. So usually the same peer writes
-	// first, and the others find nothing left to list.
+	// hopDelay postpones a peer's search once for each link between it and the root of the broadcast tree. So usually the root
+	// writes, and its bundle reaches each other peer before that peer searches, however large the mesh is. Otherwise all peers
+	// of a large, slow mesh would write at once, and their bundles would congest it.
+	hopDelay = time.Second
+	// maxHops bounds that delay. A peer that has lost its path to the root reports a huge distance.
+	maxHops = 30
+	// maxDelay spreads the searches of peers at the same distance over time. Each peer's delay follows from its name.
 	maxDelay = time.Second
 	// maxWrites limits the bundles that one search writes, so that they do not crowd out other transient messages.
 	maxWrites = 32
@@ -66,7 +71,8 @@ type WriterConfig struct {
 type Writer struct {
 	cfg    WriterConfig
 	prefix string        // the peer's topics are this prefix and a number
-	delay  time.Duration // from a change until the search
+	delay  time.Duration // from a change until the search, if the peer is the root
+	hops   int           // the peer's distance from the root
 
 	met        uint32    // Log.CountPublishers when the last search was planned
 	waiting    int       // how many publishers the last search has left unlisted
@@ -86,6 +92,13 @@ func NewWriter(cfg WriterConfig) *Writer {
 	}
 }
 
+// SetDistance records how many links lie between the peer and the root. It applies to the searches that are planned later.
+func (w *Writer) SetDistance(hops int) { w.hops = min(hops, maxHops) }
+
+func (w *Writer) planSearch(now time.Time) {
+	w.searchAt = now.Add(w.delay + time.Duration(w.hops)*hopDelay)
+}
+
 // Deadline returns when Tend must be called next. The zero time means never.
 func (w *Writer) Deadline() time.Time { return w.searchAt }
 
@@ -101,7 +114,7 @@ func (w *Writer) Tend(now time.Time) {
 		w.searchAt = time.Time{}
 		w.searchedAt = now
 		if again := w.search(now); again {
-			w.searchAt = now.Add(w.delay)
+			w.planSearch(now)
 		}
 	}
 	known, met := w.cfg.Log.CountPublishers()
@@ -111,7 +124,7 @@ func (w *Writer) Tend(now time.Time) {
 	mayFill := met != w.met && w.waiting+int(met-w.met) > w.cfg.Size
 	if mayFill || now.Sub(w.searchedAt) > w.cfg.Retain/relistShare {
 		w.met = met
-		w.searchAt = now.Add(w.delay)
+		w.planSearch(now)
 	}
 }
 

@@ -101,6 +101,24 @@ func TestAWriterListsAllButTheNewestAtEachLevel(t *testing.T) {
 	}
 }
 
+func TestAPeerSearchesOnlyAfterThoseNearerToTheRoot(t *testing.T) {
+	wait := func(hops int) time.Duration {
+		p := newPeer()
+		p.meet(3)
+		p.writer.SetDistance(hops)
+		p.writer.Tend(p.now)
+		return p.writer.Deadline().Sub(p.now)
+	}
+	for hops := range 5 {
+		if step := wait(hops+1) - wait(hops); step < maxDelay {
+			t.Errorf("link %d adds %v, but names alone can differ by %v", hops+1, step, maxDelay)
+		}
+	}
+	if lost := wait(wire.MaxHops); lost > time.Minute {
+		t.Errorf("a peer without a path to the root waits %v", lost)
+	}
+}
+
 func TestAPeerWithFewPublishersNeedsNoTimer(t *testing.T) {
 	p := newPeer()
 	p.meet(2)

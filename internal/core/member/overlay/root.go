@@ -64,6 +64,9 @@ type sighting struct {
 // IsRoot reports whether this peer is the root of its part.
 func (o *Overlay) IsRoot() bool { return o.root.id == o.cfg.ID }
 
+// RootDistance returns the number of links between this peer and its root.
+func (o *Overlay) RootDistance() int { return o.root.hops }
+
 func (r *root) ring(o *Overlay) {
 	switch {
 	case r.id == o.cfg.ID:
