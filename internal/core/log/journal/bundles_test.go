@@ -251,6 +251,26 @@ func TestABundleThatArrivesLaterEndsTheRepeats(t *testing.T) {
 	c.want("")
 }
 
+func TestABundleThatIsDeletedAfterAResumeStillStandsForItsMarks(t *testing.T) {
+	s := inSite(firstPeer(t))
+	text := s.folded(200)
+	n := inSite(s.another(0))
+	n.learnFrom(s.peer)
+	n.copyBundlesFrom(s)
+	n.wait(evidenceFor)
+	c := n.resume(text)
+	n.pass(newsFor)
+	c.readAll()
+	for _, v := range n.ValueTable().Since(0) {
+		_ = n.Delete(v.Topic, 0) // It cannot fail.
+	}
+	c.readAll()
+	n.receive(run("a", 1), "1", *n.now)
+	if count, _ := c.readAll(); count != 0 {
+		t.Errorf("the reader gets %d messages again", count)
+	}
+}
+
 func TestAFullPositionRepeatsAndNeverSkips(t *testing.T) {
 	const count = 1000
 	s := inSite(firstPeer(t))

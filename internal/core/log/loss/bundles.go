@@ -34,6 +34,9 @@ func (c *Cursor) UseBundles(d *bundle.Dictionary) (risen bool) {
 		return false
 	}
 	cited := &c.resumed.cited
+	if cited.bundles != nil && !cited.missing && d.Lacks(cited.marks) {
+		return false // An old bundle was deleted after the reader resumed, but its marks still hold.
+	}
 	cited.bundles = d
 	risen = cited.missing
 	cited.missing = cited.missing && d.Lacks(cited.marks)
