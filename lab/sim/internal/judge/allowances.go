@@ -133,6 +133,15 @@ var (
 		row:  "A reader resumes after a machine has returned with a wrong clock",
 		told: told,
 	})
+
+	// If a consumer group has two starting points, the earlier one should win. A peer that has evicted the mesh clock of
+	// one of them cannot compare them, so the later one may win.
+	startsNotComparable = declare(allowance{
+		name: "startsNotComparable",
+		page: lossesPage,
+		row:  "Both sides of a partition create the same consumer group, and a peer's table of clocks is full when the partition heals",
+		told: told,
+	})
 )
 
 // These allowances permit losses that may go unreported. Each comment says why no surviving disk had the message, or

@@ -31,6 +31,15 @@ func (c *crew) isSaved(s *groupStart) bool {
 	return hadTime && h.disk.outage.lasted(w.now) == 0 && !c.reach.paused(h, s.written)
 }
 
+// hasGapForStart reports whether the group may skip job x because a later starting point has won. The job must predate that
+// point, a peer must have counted an overflow of its table of clocks, and the group must have reported a loss since.
+func (c *crew) hasGapForStart(x sentMessage) bool {
+	m := c.w.message(x)
+	skipsJob := func(s *groupStart) bool { return m.accepted() <= s.written && s.written <= c.reportedAt }
+	evictedClock := func(h *Host) bool { return h.peer.Limits()["clocks"] > 0 }
+	return startsNotComparable.grants(slices.ContainsFunc(c.starts, skipsJob) && c.w.anyLiving(evictedClock))
+}
+
 // NoteSlowJob checks for head-of-line blocking when worker k ends a slow job. The argument held lists the jobs that k
 // holds. Only jobs in their shards may have waited for k. The check applies only if all other workers were fast and
 // connected to k, and nothing else disturbed the group.

@@ -401,7 +401,7 @@ func (k *Worker) Undone() func() *Violation {
 	kept, gone := c.due(k.host)
 	c.w.armed.Note("undone", len(kept) > 0)
 	return func() *Violation {
-		kept = slices.DeleteFunc(kept, func(x sentMessage) bool { return c.done(x) || c.hasGapForClock(x) })
+		kept = slices.DeleteFunc(kept, func(x sentMessage) bool { return c.done(x) || c.hasGapForClock(x) || c.hasGapForStart(x) })
 		gone = slices.DeleteFunc(gone, func(x sentMessage) bool { return c.done(x) || c.reportedAt >= c.w.message(x).At })
 		lacking := gone
 		if uint64(len(kept)) > c.missed {
