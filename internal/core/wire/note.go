@@ -46,7 +46,9 @@ const (
 	NoteTable NoteKind = "table"
 	NoteFloor NoteKind = "floor" // the sender has discarded its deletion markers (tombstones) up to version Count
 
-	NoteDropped NoteKind = "dropped" // more messages are gone than the sender can list; the newest was published Age ago
+	// NoteDropped says that more messages are gone than the sender can list. The newest was published Age ago. Count is 1 if a
+	// peer has corrected that age for a jumped clock.
+	NoteDropped NoteKind = "dropped"
 
 	// NoteDisk says that some peer in the mesh has a disk. Count is the sender's own retention time on disk in milliseconds, or
 	// 0 if the sender has no disk.

@@ -94,8 +94,11 @@ func (e *Evidence) Date(theirs *timing.Doubts, p Publisher, seq uint64, publishe
 	return published
 }
 
-// DateNote applies Date to a note about a message that is gone or missing. It returns other notes unchanged.
+// DateNote applies Date to a note about messages that are gone or missing. It returns other notes unchanged.
 func (e *Evidence) DateNote(log Log, theirs *timing.Doubts, note wire.Note, arrived time.Time) wire.Note {
+	if note.Kind == wire.NoteDropped {
+		return e.dateWatermark(theirs, note, arrived)
+	}
 	if note.Kind != wire.NoteGone && note.Kind != wire.NoteLacks || note.Subject == outagePublisher {
 		return note
 	}

@@ -177,7 +177,7 @@ func (e *Evidence) learn(log Log, f fact) {
 	case wire.NoteLacks:
 		e.expect(log, f.absence())
 	case wire.NoteDropped:
-		e.learnWatermark(f.at)
+		e.learnWatermark(f)
 	case wire.NoteLate:
 		e.arrivedLate(timing.LateArrival{Published: f.at, Arrived: f.second})
 	case noteSuspect:

@@ -149,7 +149,7 @@ func TestARecordIsSavedOnceForEachChangeThatARestartNeeds(t *testing.T) {
 		{p.SaveAgain, true},
 		{func() { p.OutageWasLonger(time.Hour) }, true},
 		{func() { p.OutageWasLonger(time.Minute) }, false},
-		{func() { p.learnWatermark(0) }, true},
+		{func() { p.learnWatermark(fact{}) }, true},
 		{func() { p.HasNeighbors(false) }, false},
 	} {
 		step.event()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/position"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
 )
 
@@ -130,6 +131,25 @@ func TestALiveReaderGetsAGapFromAWatermarkOnlyIfItsPeerWasBehind(t *testing.T) {
 		p.wait(time.Minute)
 		p.hear(gone(7, 2, 0), mark)
 		r.want(t, 2-known, gaps)
+	}
+}
+
+// A neighbor returns after ten seconds. Its watermark is for a message that was published 20 seconds after the readers began.
+func TestAWatermarkThatAJumpedClockHasMisdatedWarnsAllLiveReaders(t *testing.T) {
+	for jump, gaps := range map[time.Duration]uint64{0: 0, 1000 * time.Hour: 1} {
+		near, far := smallPeer(1), smallPeer(2)
+		readers := []*reader{near.tail(), far.tail()}
+		near.wait(time.Minute)
+		far.wait(time.Minute)
+		guess := 20*time.Second - jump
+		var theirs timing.Doubts
+		theirs.Add(timing.Doubt{Until: guess, Latest: guess}.After(10*time.Second+jump), near.Now(), maxDoubts)
+		mark := wire.Note{Kind: wire.NoteDropped, Age: near.Now() - guess}
+		near.hear(near.DateNote(near, &theirs, mark, near.wall()))
+		far.hear(near.wait(newsDelay)...)
+		for _, r := range readers {
+			r.want(t, 0, gaps)
+		}
 	}
 }
 
