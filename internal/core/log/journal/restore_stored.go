@@ -41,6 +41,7 @@ func (g *Log) restoreStored(saved *Saved, table Table) Restored {
 	g.evidence.Restore(g.store.view(), loss.Saved{
 		Record: saved.note.Body, HasRecord: saved.note.Note, Written: saved.note.Published, Newest: newest, Damaged: saved.Damaged,
 		Returns: s.catalog.Return.Guessed > math.MinInt64, Outage: s.catalog.Return.Outage, Guessed: s.instant(s.catalog.Return.Guessed),
+		Stopped: s.instant(s.catalog.Return.Stopped),
 	})
 	g.store.custody.restore(s.instant(s.catalog.Return.Unshared), s.catalog.Return.Behind)
 	g.store.origins.allowSavedSplits()

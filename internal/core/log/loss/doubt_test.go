@@ -16,7 +16,7 @@ func (p *peer) returnAfter(outage time.Duration) *peer {
 	next := newPeer(p.OldestClock().ID + 1)
 	next.Restore(next, Saved{
 		Record: record, HasRecord: true, Written: testStart.Add(-outage), Newest: timing.LongAgo,
-		Returns: true, Outage: outage, Guessed: -outage,
+		Returns: true, Outage: outage, Guessed: -outage, Stopped: -outage,
 	})
 	return next
 }

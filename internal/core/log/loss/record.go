@@ -105,9 +105,10 @@ type Saved struct {
 	Newest    time.Duration // when the newest message was published; LongAgo if there is none
 	Damaged   bool          // some records that were readable at the previous start are now unreadable
 
-	Returns bool          // the folder is not new, so Outage and Guessed are valid
+	Returns bool          // the folder is not new, so the fields below are valid
 	Outage  time.Duration // how long the folder was off, according to the wall clock
 	Guessed time.Duration // the newest timestamp that depends on the estimate in Outage
+	Stopped time.Duration // when the downtime began
 }
 
 // Restore loads the evidence from a data folder, and records that this peer has a disk. Call it before the peer has readers or
@@ -122,6 +123,11 @@ func (e *Evidence) Restore(log Log, s Saved) {
 		d.lastSaved = max(s.Newest, written)
 	}
 	d.stop = suspectStop{damaged: s.Damaged, at: d.lastSaved, outages: wire.MaxSeq}
+	if s.Returns {
+		// A message that no neighbor had acknowledged is dated forward by the downtime. With its date, a peer that started during
+		// the downtime would seem to have kept running.
+		d.stop.at = min(d.stop.at, s.Stopped)
+	}
 	e.exposure.until = d.lastSaved
 	for _, note := range decodeNotes(s.Record) {
 		e.restoreFact(log, asFact(note, written), written, s.Outage)

@@ -26,17 +26,17 @@ func TestAStartDescribesTheDowntimeExactly(t *testing.T) {
 		now  int
 		want Return
 	}{
-		"a new folder":                     {nothing, 100, Return{0, 0, math.MinInt64, nanosAt(100)}},
-		"a foreign message":                {foreign, 100, Return{85 * time.Second, 0, nanosAt(15), nanosAt(100)}},
-		"a foreign message, clock behind":  {foreign, 4, Return{0, 11 * time.Second, nanosAt(4), nanosAt(4)}},
-		"local messages":                   {local, 100, Return{80 * time.Second, 0, nanosAt(10), nanosAt(90)}},
-		"local messages, clock behind":     {local, 17, Return{0, 3 * time.Second, nanosAt(7), nanosAt(7)}},
-		"a note reports acknowledgements":  {then(holding, laterNote), 100, Return{70 * time.Second, 0, nanosAt(20), nanosAt(90)}},
-		"the last run had a hold":          {then(holding, plainNote), 100, Return{70 * time.Second, 0, nanosAt(10), nanosAt(80)}},
-		"the last header is damaged":       {then(header{}, plainNote), 100, Return{70 * time.Second, 0, nanosAt(10), nanosAt(80)}},
-		"the last run had nothing to hold": {then(headerAt(25), plainNote), 100, Return{70 * time.Second, 0, nanosAt(30), nanosAt(100)}},
+		"a new folder":                     {nothing, 100, Return{0, 0, math.MinInt64, nanosAt(100), 0}},
+		"a foreign message":                {foreign, 100, Return{85 * time.Second, 0, nanosAt(15), nanosAt(100), nanosAt(15)}},
+		"a foreign message, clock behind":  {foreign, 4, Return{0, 11 * time.Second, nanosAt(4), nanosAt(4), nanosAt(4)}},
+		"local messages":                   {local, 100, Return{80 * time.Second, 0, nanosAt(10), nanosAt(90), nanosAt(20)}},
+		"local messages, clock behind":     {local, 17, Return{0, 3 * time.Second, nanosAt(7), nanosAt(7), nanosAt(17)}},
+		"a note reports acknowledgements":  {then(holding, laterNote), 100, Return{70 * time.Second, 0, nanosAt(20), nanosAt(90), nanosAt(30)}},
+		"the last run had a hold":          {then(holding, plainNote), 100, Return{70 * time.Second, 0, nanosAt(10), nanosAt(80), nanosAt(30)}},
+		"the last header is damaged":       {then(header{}, plainNote), 100, Return{70 * time.Second, 0, nanosAt(10), nanosAt(80), nanosAt(30)}},
+		"the last run had nothing to hold": {then(headerAt(25), plainNote), 100, Return{70 * time.Second, 0, nanosAt(30), nanosAt(100), nanosAt(30)}},
 		"a foreign message has expired": {
-			then(header{}, parseMessages("b1@20")...), fortnight + 20, Return{2 * savedWeek, 0, nanosAt(20), nanosAt(fortnight + 10)},
+			then(header{}, parseMessages("b1@20")...), fortnight + 20, Return{2 * savedWeek, 0, nanosAt(20), nanosAt(fortnight + 10), nanosAt(20)},
 		},
 	} {
 		l := newSmallLog(t)

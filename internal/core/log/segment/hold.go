@@ -143,6 +143,8 @@ type Return struct {
 	// Unshared is the time from which on no neighbor has acknowledged the messages that entered the mesh at this peer. Their
 	// timestamps, and Unshared itself, were moved forward by the downtime.
 	Unshared int64
+	// Stopped is the time of the last record of the previous run. No hold has moved it. It is zero for a new folder.
+	Stopped int64
 }
 
 // describeReturn describes the downtime before this run. Call it after all segments have been indexed. last is the time of the
@@ -153,7 +155,8 @@ func (s *Saver) describeReturn(last, now time.Time) Return {
 		return r
 	}
 	r.Outage = max(bounded(now.Sub(last)), 0)
-	r.Guessed = last.UnixNano() - int64(s.skew)
+	r.Stopped = last.UnixNano() - int64(s.skew)
+	r.Guessed = r.Stopped
 	if s.hold.from == 0 {
 		return r
 	}
