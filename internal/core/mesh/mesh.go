@@ -16,45 +16,6 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Config is what a peer is. Whoever fills it in checks it: overlay.Config and wire say what is possible.
-type Config struct {
-	ID          wire.ID
-	Epoch       uint64 // of the origin: another at each run under one ID
-	Name        string
-	Port        uint16 // where the shell listens
-	Links       int    // outgoing links wanted
-	Serve       int    // incoming links offered
-	Join        bool   // there is a join list: Resolve effects will be answered
-	Proven      bool   // the shell has the far side of each connection prove its ID
-	Retain      time.Duration
-	RetainBytes int
-	History     bool // owed all that is retained, not only what is said from now on
-	Flood       bool // pass every message on to every neighbor, always
-	SendOnly    bool // only publish: dial one peer, and neither receive, keep nor relay the messages of others
-	ShortLived  bool // it ends soon, so it lets no peer link to it
-	Saves       bool // the shell saves the log to a disk
-	// DiskBytes is what its folder keeps, where RetainBytes is only what memory holds. DiskChosen says that it is no default.
-	DiskBytes  int64
-	DiskChosen bool
-	// LaneBytes, if positive, is the size of the log of transient messages. Only the simulator sets it.
-	LaneBytes int
-
-	// Older has the peer offer and take nothing that release 0.3.0 lacks on the wire. It is for simulators.
-	Older bool
-	// Advertise is where others can dial this peer, and JoinPorts how many ports it tries at a host of the join list.
-	Advertise netip.AddrPort
-	JoinPorts int
-	// Sample decides on a trace that begins here, or (with a valid parent) goes on here. It must be a
-	// function of its arguments alone. Nil never samples.
-	Sample func(parent wire.Context, trace wire.TraceID) bool
-	// Admit has the last word on the trace of a message that is published here and that Sample chose. It may keep
-	// state, to limit the rate of traces. Nil admits all.
-	Admit func(now time.Time) bool
-	// Clock names the wall clock. A traced hop is measured between peers whose clocks have the same name, and is estimated
-	// otherwise. An empty name matches no other.
-	Clock string
-}
-
 // Mesh is one peer's protocol state.
 type Mesh struct {
 	overlay  *overlay.Overlay
@@ -85,30 +46,6 @@ type Mesh struct {
 
 	bundler          *Bundler      // nil unless the shell has started it
 	longestRetention time.Duration // the longest retention time that another peer has reported in this run
-}
-
-// Effects is what the shell must do: the overlay's effects first, in order, then the datagrams, then
-// the broadcast's sends. Its slices are reused after the next call of a method of Mesh.
-type Effects struct {
-	Overlay   []overlay.Effect // Dial, Send, Hangup, Up, Down and Resolve only
-	Datagrams []Datagram
-	Broadcast *plumtree.Effects
-	Events    []overlay.Event
-	Announced []Announced
-}
-
-// Datagram is an announcement to be sent by multicast, or to To alone if that is valid.
-type Datagram struct {
-	Data []byte
-	To   netip.AddrPort
-}
-
-// Announced tells of one announcement, for traces, metrics and logs.
-type Announced struct {
-	At      time.Time
-	Why     string // start, seeking, trickle, change, beacon, answer or goodbye
-	Context wire.Context
-	To      netip.AddrPort
 }
 
 // New returns the state of a peer that starts now, and asks to be found.
@@ -315,46 +252,6 @@ func (m *Mesh) Log() *journal.Log { return m.tree.Log() }
 // Replicas is what the peer's outbox counts copies with.
 func (m *Mesh) Replicas() *replica.State { return &m.replicas }
 
-// LeaveFor is how long a peer that stops tries to hand on what it has.
-const LeaveFor = 2 * time.Second
-
-// Leaving has the peer hand on all that it has. Leave should come as soon as HandedOn, and after LeaveFor in any case.
-func (m *Mesh) Leaving(now time.Time) {
-	m.keeper.leaving = true
-	m.rounds.Leaving()
-	m.overlay.Leaving()
-	m.fleeting = now.Sub(m.started) < shortLivedUptime
-	m.tree.Leaving(now)
-	if m.lane.tree != nil {
-		m.lane.tree.Leaving(now)
-	}
-}
-
-// HandedOn reports whether another peer has all that this one is answerable for, or nobody is left who could take it.
-func (m *Mesh) HandedOn() bool {
-	return m.tree.HandedOn() && m.rounds.HandedOn() && m.laneForwarded() || m.Unsent() == 0 && m.overlay.Forlorn()
-}
-
-// Unheard is how many of this peer's own messages no other peer is known to have.
-func (m *Mesh) Unheard() uint64 { return m.tree.Unheard() }
-
-// Unsent is how many of this peer's own messages do not count as sent, once it is Leaving. Those of a short-lived peer count
-// only when a long-running one has them.
-func (m *Mesh) Unsent() uint64 { return m.tree.Unsent() + m.unsentTransient() }
-
-// Flush has the peer find out soon when a long-running peer has its first n messages.
-func (m *Mesh) Flush(now time.Time, n uint64) { m.tree.Flush(now, n) }
-
-// Published is how many messages this peer has published, and Confirmed how many of those a long-running peer is known to have.
-func (m *Mesh) Published() uint64 { return m.tree.Published() }
-func (m *Mesh) Confirmed() uint64 { return m.tree.Confirmed() }
-
-// Leave says goodbye to everybody. What it asks for is the last that should be done.
-func (m *Mesh) Leave(now time.Time) {
-	m.overlay.Leave(now)
-	m.pump(now)
-}
-
 // Advance lets time pass.
 func (m *Mesh) Advance(now time.Time) {
 	m.wake(now)
@@ -400,29 +297,6 @@ func (m *Mesh) Deadline() time.Time {
 	return earliest(m.overlay.Deadline(), earliest(broadcast, m.announce.deadline()))
 }
 
-// Effects returns what is to be done since the last call.
-func (m *Mesh) Effects() *Effects {
-	m.tendValues()
-	m.out.Broadcast = m.tree.Effects()
-	m.lane.addEffects(m.Log().Now(), m.out.Broadcast)
-	m.timeHops(m.out.Broadcast.Events)
-	m.sendRounds(m.out.Broadcast)
-	m.shareNews()
-	m.replicas.Sends(m.sendNotes)
-	return &m.out
-}
-
-// Done empties Effects, once they are performed.
-func (m *Mesh) Done() {
-	clear(m.out.Overlay)
-	clear(m.out.Datagrams)
-	clear(m.out.Events)
-	m.out.Overlay = m.out.Overlay[:0]
-	m.out.Datagrams = m.out.Datagrams[:0]
-	m.out.Events = m.out.Events[:0]
-	m.out.Announced = m.out.Announced[:0]
-}
-
 // Check looks at everything that must hold at every moment between two calls: tables within their bounds,
 // no two links of one pair, no neighbor among the candidates. It is for simulators and tests; an error is a
 // bug of ours.
@@ -436,75 +310,6 @@ func (m *Mesh) Check() error {
 		}
 	}
 	return m.tree.Check()
-}
-
-// pump carries the overlay's word to the broadcast and the announcer, and the rest to the shell. It
-// runs after every call into the overlay, so that no message frame meets a link the broadcast does
-// not know.
-func (m *Mesh) pump(now time.Time) {
-	m.Log().Advance(now)
-	m.tree.Advance(now)
-	// The last call finds nothing, and gives the overlay its list back. So it needs only one.
-	for effects := m.overlay.Effects(); len(effects) > 0; effects = m.overlay.Effects() {
-		m.route(now, effects)
-	}
-	for events := m.overlay.Events(); len(events) > 0; events = m.overlay.Events() {
-		m.out.Events = append(m.out.Events, events...)
-	}
-}
-
-// route hands each of the overlay's effects to the part that it concerns.
-func (m *Mesh) route(now time.Time, effects []overlay.Effect) {
-	for _, e := range effects {
-		m.lane.follow(now, &e)
-		switch e.Action {
-		case overlay.Announce:
-			m.say(now, e.Why, e.Addr)
-			continue
-		case overlay.Inconsistent:
-			m.announce.reset(now)
-			continue
-		case overlay.Toward:
-			m.tree.Follow(now, e.Conn)
-			continue
-		case overlay.Congested:
-			if m.tree.Congested(now) {
-				m.overlay.Shed(now)
-			}
-			continue
-		case overlay.Asked:
-			m.tree.Asked(e.Conn)
-			m.notePing(now, &e)
-			continue
-		case overlay.Answered:
-			m.tree.Answered(e.Conn, !e.Leaves)
-			m.notePing(now, &e)
-			continue
-		case overlay.Answers:
-			m.tree.Answers(e.Conn, e.Leaves)
-			continue
-		case overlay.SenderUp:
-			m.tree.SenderUp(now, e.Conn)
-			m.replicas.LinkUp(e.Conn, netip.AddrPort{})
-			m.sendCan(e.Conn)
-			continue
-		case overlay.SenderDown:
-			m.tree.LinkDown(now, e.Conn)
-			m.replicas.LinkDown(e.Conn)
-			continue
-		case overlay.Up:
-			m.tree.LinkUp(now, e.Conn, e.Link.Uptime)
-			m.replicas.LinkUp(e.Conn, e.Link.Addr)
-			m.out.Overlay = append(m.out.Overlay, e)
-			m.notesUp(now, &e)
-			continue
-		case overlay.Down:
-			m.tree.LinkDown(now, e.Conn)
-			m.replicas.LinkDown(e.Conn)
-			m.notesDown(&e)
-		}
-		m.out.Overlay = append(m.out.Overlay, e)
-	}
 }
 
 func earliest(a, b time.Time) time.Time {

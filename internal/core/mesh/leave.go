@@ -1,0 +1,43 @@
+package mesh
+
+import "time"
+
+// LeaveFor is how long a peer that stops tries to hand on what it has.
+const LeaveFor = 2 * time.Second
+
+// Leaving has the peer hand on all that it has. Leave should come as soon as HandedOn, and after LeaveFor in any case.
+func (m *Mesh) Leaving(now time.Time) {
+	m.keeper.leaving = true
+	m.rounds.Leaving()
+	m.overlay.Leaving()
+	m.fleeting = now.Sub(m.started) < shortLivedUptime
+	m.tree.Leaving(now)
+	if m.lane.tree != nil {
+		m.lane.tree.Leaving(now)
+	}
+}
+
+// HandedOn reports whether another peer has all that this one is answerable for, or nobody is left who could take it.
+func (m *Mesh) HandedOn() bool {
+	return m.tree.HandedOn() && m.rounds.HandedOn() && m.laneForwarded() || m.Unsent() == 0 && m.overlay.Forlorn()
+}
+
+// Unheard is how many of this peer's own messages no other peer is known to have.
+func (m *Mesh) Unheard() uint64 { return m.tree.Unheard() }
+
+// Unsent is how many of this peer's own messages do not count as sent, once it is Leaving. Those of a short-lived peer count
+// only when a long-running one has them.
+func (m *Mesh) Unsent() uint64 { return m.tree.Unsent() + m.unsentTransient() }
+
+// Flush has the peer find out soon when a long-running peer has its first n messages.
+func (m *Mesh) Flush(now time.Time, n uint64) { m.tree.Flush(now, n) }
+
+// Published is how many messages this peer has published, and Confirmed how many of those a long-running peer is known to have.
+func (m *Mesh) Published() uint64 { return m.tree.Published() }
+func (m *Mesh) Confirmed() uint64 { return m.tree.Confirmed() }
+
+// Leave says goodbye to everybody. What it asks for is the last that should be done.
+func (m *Mesh) Leave(now time.Time) {
+	m.overlay.Leave(now)
+	m.pump(now)
+}
