@@ -226,6 +226,9 @@ func (m *Mesh) sendNotes(conn wire.Conn, notes []wire.Note) {
 // peer that stops within its first second has only begun to backfill, and cannot promise that. So it drops those notes, and
 // limits NoteCovers to its own uptime.
 func (m *Mesh) noteToSend(note wire.Note) (wire.Note, bool) {
+	if m.cfg.Older && note.Kind == wire.NoteCovers {
+		note.Subject = 0
+	}
 	if !m.fleeting {
 		return note, true
 	}

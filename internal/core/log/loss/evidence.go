@@ -43,12 +43,6 @@ type Evidence struct {
 	readerWaitsTill time.Duration // when to wake the waiting reader that resumed last
 }
 
-// coverage says since when the peer can account for every message of the mesh.
-type coverage struct {
-	since time.Duration // every message published since this time is either available or known to be absent
-	mixed bool          // the mesh has had a peer of an older release, which does not pass shared clocks on
-}
-
 // New returns the evidence for a peer that has just started. retain is the peer's retention time.
 func New(started time.Time, retain time.Duration) Evidence {
 	return Evidence{
@@ -56,6 +50,7 @@ func New(started time.Time, retain time.Duration) Evidence {
 		late:       timing.NewLateArrivals(),
 		lateAt:     timing.LongAgo,
 		limits:     defaultLimits,
+		coverage:   coverage{withDisks: timing.Never},
 		watermark:  watermark{at: timing.LongAgo, surprisedAt: timing.LongAgo},
 		informedAt: timing.Never,
 		exposure:   exposure{until: timing.LongAgo, endedAt: timing.LongAgo},
@@ -101,23 +96,4 @@ func (e *Evidence) Deadline() time.Time {
 		return time.Time{}
 	}
 	return e.Started().Add(next)
-}
-
-// LearnUptime records the start time of a neighbor whose release is too old to report lost messages. This peer assumes that the
-// neighbor has all unexpired messages since that time.
-func (e *Evidence) LearnUptime(started time.Time) {
-	e.cover(coverage{since: max(e.Instant(started), e.Now()-e.Retention()), mixed: true})
-}
-
-// cover merges a neighbor's coverage into this peer's. If the neighbor can account for messages further back, then so can this
-// peer. cover notifies the other neighbors of any change.
-func (e *Evidence) cover(theirs coverage) {
-	e.informedAt = min(e.informedAt, e.Now())
-	ours := &e.coverage
-	isNews := theirs.since < ours.since-timing.ClockTolerance || theirs.mixed && !ours.mixed
-	ours.since = min(ours.since, theirs.since)
-	ours.mixed = ours.mixed || theirs.mixed
-	if isNews {
-		e.share(ours.fact())
-	}
 }

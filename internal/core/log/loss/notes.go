@@ -119,14 +119,6 @@ func (e *Evidence) openingFacts() []fact {
 	return slices.Concat(e.diskFacts(), single, e.lateFacts(), e.usedClockFacts())
 }
 
-func (c coverage) fact() fact {
-	f := fact{kind: wire.NoteCovers, at: c.since}
-	if c.mixed {
-		f.count = 1
-	}
-	return f
-}
-
 func (e *Evidence) asNotes(facts []fact) []wire.Note {
 	var notes []wire.Note
 	for _, f := range facts {
@@ -171,7 +163,7 @@ func (e *Evidence) learn(log Log, f fact) {
 		e.takeJump(f.kind, c)
 		e.keepClock(c)
 	case wire.NoteCovers:
-		e.cover(coverage{since: f.at, mixed: f.count > 0})
+		e.cover(f.coverage())
 	case wire.NoteGone:
 		e.learnGone(log, f.absence())
 	case wire.NoteLacks:

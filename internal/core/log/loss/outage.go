@@ -135,7 +135,7 @@ func (e *Evidence) unclearedStop() suspectStop {
 	if c, ok := e.clocks.Find(s.clock.ID); ok { // the downtime may have been longer than the wall clock showed
 		at += c.Zero - s.clock.Zero
 	}
-	s.diskless = s.diskless && e.coverage.since > at && e.outages() <= s.outages
+	s.diskless = s.diskless && !e.coverage.keptRunning(at) && e.outages() <= s.outages
 	s.damaged = s.damaged && !e.disks.linked
 	return s
 }

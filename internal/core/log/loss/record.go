@@ -116,6 +116,7 @@ type Saved struct {
 func (e *Evidence) Restore(log Log, s Saved) {
 	d := &e.disks
 	d.saves = true
+	e.coverage.withDisks = 0
 	e.learnDisks()
 	written := min(e.Instant(s.Written), 0)
 	d.lastSaved = s.Newest
