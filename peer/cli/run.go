@@ -141,7 +141,7 @@ func (c *runCmd) Run(s *streams) error {
 	// A broken pipe is an error like others: the peer says goodbye first. And a peer that a shell runs in the background has no
 	// input from the terminal, but is not stopped for asking.
 	signal.Ignore(syscall.SIGPIPE, sigTTIN)
-	logs := startLogWriter(s.err)
+	logs := typist.logQueue(s.err)
 	defer logs.close(flushFor)
 	stderr := c.stderrHandler(logs, s.program, typist)
 	telemetry.Quiet(slog.New(stderr))

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"io"
 	"sync"
 	"sync/atomic"
 
@@ -32,12 +33,24 @@ func (c *runCmd) findTypist(s *streams) (*typist, *streams) {
 	if terminal == nil {
 		return nil, s
 	}
-	t := &typist{console: terminal, notices: startLogWriter(terminal), seesLog: console.IsTerminal(s.err), neighbors: map[wire.ID]bool{}}
+	t := &typist{console: terminal, seesLog: console.IsTerminal(s.err), neighbors: map[wire.ID]bool{}}
 	shared := &streams{in: terminal, out: terminal, err: s.err, program: s.program}
 	if t.seesLog {
 		shared.err = terminal.Beside(s.err)
+		t.notices = startLogWriter(shared.err)
+	} else {
+		t.notices = startLogWriter(terminal)
 	}
 	return t, shared
+}
+
+// logQueue returns the queue for the log. If the typist sees the log, the notices share its queue, so that all lines keep their
+// order.
+func (t *typist) logQueue(stderr io.Writer) *logWriter {
+	if t != nil && t.seesLog {
+		return t.notices
+	}
+	return startLogWriter(stderr)
 }
 
 // noticeLine returns the line of a notice. The text may have names that other peers have chosen.

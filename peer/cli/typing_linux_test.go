@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"hearsay/internal/core/wire"
 )
@@ -63,6 +65,23 @@ func TestOutputLeavesTheTypedLineIntact(t *testing.T) {
 	c.await(annGreets, "* ben is connected.", `ben: \x1b[2J\x1b]0;title\x07\u009b`, "> hello, ben", "* ben has left.", "> bye")
 	if rows := c.rows(); !strings.HasPrefix(rows[0], "* Warning: this mesh is open") || rows[1] != annGreets {
 		t.Errorf("the screen begins with %q", rows[:2])
+	}
+}
+
+func TestWarningsAndNoticesKeepTheirOrder(t *testing.T) {
+	var screen, want strings.Builder
+	person := &typist{seesLog: true, notices: startLogWriter(&screen)}
+	logs := person.logQueue(&screen)
+	log := slog.New(warningHandler{out: logs, program: "peer"})
+	for i := range 100 {
+		log.Warn(strconv.Itoa(i))
+		person.notify("noted")
+		fmt.Fprintf(&want, "* Warning: %d\n* noted\n", i)
+	}
+	logs.close(time.Minute)
+	person.notices.close(time.Minute)
+	if screen.String() != want.String() {
+		t.Errorf("the screen shows %q", screen.String())
 	}
 }
 
