@@ -14,8 +14,12 @@ func (r *Reader) Located() bool { return r.position != nil }
 // Locate starts tracking the reader's position. The position is that of the cursor, minus the messages not yet delivered to
 // the program. The program must wait during the call, and the caller must hold the reader's lock.
 func (r *Reader) Locate(log *journal.Log) {
-	r.position = new(log.Position(&r.cursor, slices.Concat(r.Rest(), r.queue)...))
+	unread := slices.Concat(r.Rest(), r.queue)
+	r.position = new(log.Position(&r.cursor, unread...))
 	r.noted = r.given
+	if len(unread) > 0 { // Settle needs a checkpoint to pass the messages that the cursor has skipped behind them.
+		r.checkpoint = r.cursor.Checkpoint()
+	}
 }
 
 // note advances the position past the messages delivered to the program, unless the program acknowledges messages manually.

@@ -223,6 +223,21 @@ func TestAPositionLeadsToExactlyWhatTheProgramIsNotDoneWith(t *testing.T) {
 	})
 }
 
+func TestAPositionThatIsLocatedLatePassesWhatTheReaderHasSkipped(t *testing.T) {
+	p := newPeer()
+	r := p.open(readers.Options{Filters: filters("mine")})
+	p.event("mine")
+	p.event("other")
+	r.Fill(p.Log)
+	r.Locate(p.Log)
+	r.Take()
+	r.Give(1)
+	r.Settle()
+	if got := p.drain(p.resume(r.Position(p.Now()), readers.Options{})); len(got) > 0 {
+		t.Errorf("its position lies before %v", got)
+	}
+}
+
 func TestOptionsSayWhatAReaderGets(t *testing.T) {
 	minute := func(n time.Duration) time.Time { return began.Add(n * time.Minute) }
 	for name, c := range map[string]struct {
