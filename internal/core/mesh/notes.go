@@ -229,11 +229,14 @@ func (m *Mesh) noteToSend(note wire.Note) (wire.Note, bool) {
 	if m.cfg.Older && note.Kind == wire.NoteCovers {
 		note.Subject = 0
 	}
+	if m.cfg.Older && note.Kind == loss.NoteNonce {
+		return note, false
+	}
 	if !m.fleeting {
 		return note, true
 	}
 	if note.Kind == wire.NoteCovers {
 		note.Age = min(note.Age, m.ran.Sub(m.started))
 	}
-	return note, note.Kind != wire.NoteClock && note.Kind != wire.NoteUsed
+	return note, note.Kind != wire.NoteClock && note.Kind != wire.NoteUsed && note.Kind != loss.NoteNonce
 }

@@ -32,9 +32,8 @@ const (
 	NoteClock NoteKind = "clock" // the oldest clock that the sender knows is Subject, which started Age ago
 	NoteUsed  NoteKind = "used"  // clock Subject started Age ago, and a reader's position used it Count milliseconds ago
 	// NoteCovers says that the sender can account for all messages of the period Age before now: each is either available or
-	// known to be missing. Count is 1 if a peer that does not support notes has been part of the mesh. Subject is 1 if no peer
-	// with a disk ran in that period. Otherwise it is 2 plus the milliseconds from the start of the period to the start of the
-	// first such peer. Older releases send 0, which counts as 2.
+	// known to be missing. Count is 1 if a peer that does not support notes has been part of the mesh. Subject is 1 if all peers
+	// of that period have passed nonces on. Older releases do not, and send 0.
 	NoteCovers NoteKind = "covers"
 	NoteGone   NoteKind = "gone"   // message Count of publisher Subject, published Age ago, is no longer available
 	NoteLacks  NoteKind = "lacks"  // message Count of publisher Subject exists, but has not arrived yet

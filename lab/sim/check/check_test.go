@@ -10,7 +10,7 @@ import (
 
 // The same seed is the same schedule and the same run, on any machine: these are the digests of all that was
 // sent, read and saved in three of them. A change of the protocol changes them, and they are taken down anew.
-var digests = map[uint64]uint64{1: 0x807b0dcec10af620, 2: 0xe860590d798af33b, 3: 0x6458d254571ab7f5}
+var digests = map[uint64]uint64{1: 0x807b0dcec10af620, 2: 0xf9eb98933db0fdd5, 3: 0xaa5869c05e992dd1}
 
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	for seed, want := range digests {

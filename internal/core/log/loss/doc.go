@@ -19,8 +19,9 @@
 // exchange evidence as notes (notes.go). A peer with a data folder saves its evidence as one record (record.go). The evidence
 // consists of:
 //
-//   - Coverage (coverage.go): how far back an unbroken chain of running peers leads, and since when it has included a disk. An
-//     older neighbor that sends no notes contributes its uptime, up to the retention time.
+//   - Coverage (coverage.go): how far back an unbroken chain of running peers leads. An older neighbor that sends no notes
+//     contributes its uptime, up to the retention time.
+//   - Nonces (continuity.go), which prove to a returning peer that this chain leads back to its own last run.
 //   - Absences (absence.go). An absence is a publisher's last known message, which this peer lacks. The message is either gone
 //     or still expected. It is gone if it has expired or was evicted, or if a neighbor announced it (claim.go) and it has not
 //     arrived within ten minutes.

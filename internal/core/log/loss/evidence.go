@@ -23,6 +23,8 @@ type Evidence struct {
 	forgotten lastNumbers // the last sequence numbers of the publishers that the log has forgotten
 	disks     disks       // which peers have a data folder, and whether this peer's last stop may have lost messages
 
+	continuity continuity // whether the mesh has kept running since that stop
+
 	clocks     timing.Clocks       // the mesh clocks, which convert the times in readers' positions
 	late       timing.LateArrivals // messages that arrived long after they were published
 	lateAt     time.Duration       // when a message last arrived late at this peer
@@ -50,7 +52,6 @@ func New(started time.Time, retain time.Duration) Evidence {
 		late:       timing.NewLateArrivals(),
 		lateAt:     timing.LongAgo,
 		limits:     defaultLimits,
-		coverage:   coverage{withDisks: timing.Never},
 		watermark:  watermark{at: timing.LongAgo, surprisedAt: timing.LongAgo},
 		informedAt: timing.Never,
 		exposure:   exposure{until: timing.LongAgo, endedAt: timing.LongAgo},
@@ -64,6 +65,7 @@ func New(started time.Time, retain time.Duration) Evidence {
 func (e *Evidence) Join(self uint64) {
 	e.joined = true
 	e.clocks.Start(self)
+	e.continuity.own = self
 }
 
 // Evicted records that the log has evicted messages.

@@ -59,6 +59,7 @@ const (
 	limitForgotten = "forgotten"
 	limitClocks    = "clocks"
 	limitNews      = "news"
+	limitNonces    = "nonces"
 
 	limitDoubts     = "doubts"
 	limitSuspicions = "suspicions"

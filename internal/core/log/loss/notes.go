@@ -21,7 +21,7 @@ type fact struct {
 const (
 	// MaxNotes is the maximum number of notes that Notes returns: one for each entry of each table, plus six notes that occur
 	// at most once.
-	MaxNotes = 6 + maxDoubts + maxSuspicions + maxLate + maxClocks + 2*maxAbsences
+	MaxNotes = 6 + maxNonces + maxDoubts + maxSuspicions + maxLate + maxClocks + 2*maxAbsences
 	// MaxShortNotes is the maximum number of notes that ShortNotes returns. A peer of release 0.3 accepts this many notes on a
 	// new link.
 	MaxShortNotes = 5 + maxLate + maxClocks + 2*shortAbsences
@@ -62,6 +62,7 @@ func (e *Evidence) News(log Log) []wire.Note {
 	unshared := e.reviewAbsences(log)
 	undecided := e.reviewStop(log)
 	e.reviewSuspicions()
+	e.reviewNonces()
 	if e.Now() >= e.syncAt {
 		e.syncAt = e.Now() + syncEvery
 		e.share(clockFact(wire.NoteClock, e.clocks.Oldest()))
@@ -100,7 +101,7 @@ func (e *Evidence) Notes(log Log) []wire.Note {
 	return e.asNotes(slices.Concat(
 		e.openingFacts(), gone[:goneFirst].facts(wire.NoteGone), lacking[:lackingFirst].facts(wire.NoteLacks),
 		gone[goneFirst:].facts(wire.NoteGone), lacking[lackingFirst:].facts(wire.NoteLacks), mark.facts(),
-		e.doubtFacts(0), e.suspicionFacts(),
+		e.doubtFacts(0), e.suspicionFacts(), e.continuity.live.facts(),
 	))
 }
 
@@ -158,12 +159,15 @@ func (e *Evidence) learn(log Log, f fact) {
 		c := timing.Clock{ID: f.subject, Zero: f.at}
 		e.takeJump(f.kind, c)
 		e.learnClock(c)
+		e.continuity.compareClock(c)
 	case wire.NoteUsed:
 		c := timing.Clock{ID: f.subject, Zero: f.at, LastUsed: f.second}
 		e.takeJump(f.kind, c)
 		e.keepClock(c)
 	case wire.NoteCovers:
 		e.cover(f.coverage())
+	case NoteNonce:
+		e.learnNonce(f.subject)
 	case wire.NoteGone:
 		e.learnGone(log, f.absence())
 	case wire.NoteLacks:

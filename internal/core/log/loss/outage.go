@@ -111,9 +111,12 @@ func (e *Evidence) diskFacts() (facts []fact) {
 	return append(facts, e.disklessFacts()...)
 }
 
-// disklessFacts returns one fact if a peer without a disk was in the mesh within disklessFor, and otherwise nil.
+// amongDiskless reports whether a peer without a disk was in the mesh within disklessFor.
+func (e *Evidence) amongDiskless() bool { return e.Now()-e.disks.disklessAt < disklessFor }
+
+// disklessFacts returns one fact if amongDiskless is true, and otherwise nil.
 func (e *Evidence) disklessFacts() []fact {
-	if e.Now()-e.disks.disklessAt >= disklessFor {
+	if !e.amongDiskless() {
 		return nil
 	}
 	return []fact{{kind: wire.NoteDiskless, at: e.disks.disklessAt}}
@@ -135,7 +138,7 @@ func (e *Evidence) unclearedStop() suspectStop {
 	if c, ok := e.clocks.Find(s.clock.ID); ok { // the downtime may have been longer than the wall clock showed
 		at += c.Zero - s.clock.Zero
 	}
-	s.diskless = s.diskless && !e.coverage.keptRunning(at) && e.outages() <= s.outages
+	s.diskless = s.diskless && !e.keptRunning(at) && e.outages() <= s.outages
 	s.damaged = s.damaged && !e.disks.linked
 	return s
 }

@@ -85,6 +85,7 @@ func (e *Evidence) savedFacts(log Log) []fact {
 	facts = append(facts, gone.facts(wire.NoteGone)...)
 	facts = append(facts, mark.facts()...)
 	facts = append(facts, e.disklessFacts()...)
+	facts = append(facts, e.noncesToSave().facts()...)
 	if d.linked || d.wasLinked && e.Now() < maxWait {
 		facts = append(facts, fact{kind: noteLinked})
 	}
@@ -116,7 +117,6 @@ type Saved struct {
 func (e *Evidence) Restore(log Log, s Saved) {
 	d := &e.disks
 	d.saves = true
-	e.coverage.withDisks = 0
 	e.learnDisks()
 	written := min(e.Instant(s.Written), 0)
 	d.lastSaved = s.Newest
@@ -160,6 +160,8 @@ func (e *Evidence) restoreFact(log Log, f fact, written, outage time.Duration) {
 		e.exposure.until = f.at
 	case wire.NoteDiskless:
 		d.stop.diskless = true
+	case NoteNonce:
+		e.continuity.saved.add(f.subject)
 	case noteLinked:
 		d.wasLinked = true
 	case noteStopped, noteDamaged: // the previous run ended before reviewStop had decided
@@ -184,6 +186,9 @@ func (e *Evidence) restoreClock(f fact, written time.Duration) {
 	c := timing.Clock{ID: f.subject, Zero: f.at, LastUsed: written}
 	if f.kind == wire.NoteUsed {
 		c.LastUsed = f.second
+	}
+	if f.kind == wire.NoteClock {
+		e.continuity.savedClock = c
 	}
 	e.correction.Restored(c)
 	lastSaved := e.disks.lastSaved
