@@ -41,6 +41,8 @@ type Position struct {
 	missed uint64 // messages that the reader missed, and that no message has shown it yet
 	gaps   int    // likewise
 
+	nextOutage uint64 // see position.Fields.NextOutage
+
 	resumed   bool        // a reader goes on from it, and its times are still those of the earlier peer
 	resumedAt time.Time   // by the clock of the later peer
 	caughtUp  bool        // the next Stamp moves complete
@@ -177,7 +179,7 @@ func (p *Position) fields() position.Fields {
 		Made: p.Made, Since: p.since, Marks: p.marks,
 		Clock: p.clock, ClockZero: p.zero, ReportFrom: p.start, Complete: p.complete,
 		Cutoff: p.cutoff, LeftOut: p.leftOut, Grain: p.retention() / 2,
-		Crowded: p.crowded, Missed: p.missed, Gap: p.gaps > 0,
+		Crowded: p.crowded, Missed: p.missed, Gap: p.gaps > 0, NextOutage: p.nextOutage,
 	}
 }
 
@@ -190,7 +192,7 @@ func ParsePosition(text string) (p Position, err error) {
 	p = Position{
 		Made: f.Made, since: f.Since, marks: f.Marks,
 		clock: f.Clock, zero: f.ClockZero, start: f.ReportFrom, complete: f.Complete,
-		cutoff: f.Cutoff, leftOut: f.LeftOut, crowded: f.Crowded, missed: f.Missed,
+		cutoff: f.Cutoff, leftOut: f.LeftOut, crowded: f.Crowded, missed: f.Missed, nextOutage: f.NextOutage,
 	}
 	if f.Gap {
 		p.gaps = 1

@@ -122,8 +122,32 @@ func (e *Evidence) disklessFacts() []fact {
 	return []fact{{kind: wire.NoteDiskless, at: e.disks.disklessAt}}
 }
 
-// outages returns the number of known outages.
-func (e *Evidence) outages() uint64 { return e.absences.gone.seq(outagePublisher) }
+// outages returns the number of known outages. Their entry is the first of the list: see byImportance.
+func (e *Evidence) outages() uint64 {
+	gone := e.absences.gone
+	return gone[:min(len(gone), 1)].seq(outagePublisher)
+}
+
+// NextOutage returns the number that the next outage will get, for a reader's position. It returns 0 if the mesh has no disks, or if
+// the peer may yet learn of an outage from before its start.
+func (e *Evidence) NextOutage() uint64 {
+	if !e.disks.inMesh || e.informedAt == timing.Never || e.mayDeclareOutage() {
+		return 0
+	}
+	return e.outages() + 1
+}
+
+// precedesOutage reports whether the reader has resumed from a position that was written before the outage with this number.
+//
+// Dates cannot always tell. If a peer's wall clock has lost the downtime, the mesh clock continues from that peer's last record. A
+// reader that started after that record then seems to have started after the outage.
+func (c *Cursor) precedesOutage(number uint64) bool {
+	if c.resumed == nil {
+		return false
+	}
+	next := c.resumed.position.NextOutage
+	return next > 0 && number >= next
+}
 
 func (s suspectStop) isSuspect() bool {
 	return (s.diskless || s.damaged) && !planted.On(planted.TrustDisks)

@@ -28,3 +28,23 @@ func TestAPeerThatStartedDuringTheDowntimeDoesNotRuleOutAnOutage(t *testing.T) {
 		}
 	}
 }
+
+// The disk stops first, and its wall clock loses the downtime. So the mesh clock shows the time of the reader's start a second time.
+func TestAReaderThatStartedAfterTheLastRecordIsToldOfTheOutage(t *testing.T) {
+	for _, resumesAfter := range []time.Duration{time.Second, 10 * time.Second, time.Hour} {
+		disk, diskless := newPeerWithDisk(100).after(time.Second), newPeer(200)
+		meet(disk, diskless)
+		before := diskless.after(20 * time.Minute).position()
+		before.NextOutage = diskless.NextOutage()
+
+		disk = disk.returnAfter(0)
+		meet(disk, newPeer(300))
+		after := disk.after(resumesAfter).position()
+		after.NextOutage = disk.NextOutage()
+
+		r := disk.resume(before)
+		r.awaitPlacement(t)
+		r.want(t, 0, 1)
+		disk.resume(after).want(t, 0, 0)
+	}
+}

@@ -160,6 +160,9 @@ func (c *Cursor) skipOutage(e *Evidence, a absence) bool {
 
 // expects reports whether the loss of an absent message must be reported to the reader.
 func (c *Cursor) expects(a lossEvent) bool {
+	if a.publisher == outagePublisher && c.precedesOutage(a.seq) {
+		return true
+	}
 	from := c.ReportFrom - c.Margin
 	// A reader may have started right after the outage, when the peers restarted. With the margin it would be warned falsely.
 	if a.publisher == outagePublisher {

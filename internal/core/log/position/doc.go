@@ -21,7 +21,7 @@
 // marks after the real marks:
 //
 //	clock     8 bytes
-//	flags     uvarint: 1 is Gap, 2 is Crowded
+//	flags     uvarint: 1 is Gap, 2 is Crowded, and the higher bits are NextOutage
 //	missed    uvarint
 //	times     ClockZero, ReportFrom and Complete: varints, milliseconds after since
 //	groups    pairs of a count of marks and a time at which the newest of them was published

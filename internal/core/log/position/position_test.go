@@ -21,7 +21,7 @@ func sample() Fields {
 	return Fields{
 		Made: made, Since: since, Marks: []Mark{{7, 1, made}, {math.MaxUint64, wire.MaxSeq, made}},
 		Clock: 9, ClockZero: after(-time.Hour), ReportFrom: after(time.Second), Complete: after(50 * time.Second),
-		Crowded: true, Missed: 3, Gap: true,
+		Crowded: true, Missed: 3, Gap: true, NextOutage: 5,
 	}
 }
 
@@ -65,6 +65,7 @@ func TestEveryChangedOrMissingCharacterIsRefused(t *testing.T) {
 // full has as many marks as a position may have, each a second after the one before.
 func full() Fields {
 	f := Fields{Since: time.Unix(1<<35, 0), Made: after(time.Hour), Clock: math.MaxUint64, Missed: wire.MaxSeq, Gap: true, Crowded: true}
+	f.NextOutage = maxOutage
 	for i := range MaxPublishers {
 		f.Marks = append(f.Marks, Mark{uint64(i), wire.MaxSeq - 1, after(time.Duration(i) * time.Second)})
 	}

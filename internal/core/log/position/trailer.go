@@ -27,6 +27,10 @@ const (
 
 	flagGap     = 1
 	flagCrowded = 2
+	// outageShift is the place of Fields.NextOutage in the flags. The releases up to 0.7.0 ignore those bits.
+	outageShift = 2
+	// maxOutage is the highest Fields.NextOutage for which the trailer has room. A higher one is written as unknown.
+	maxOutage = 1<<19 - 1
 
 	// These flags begin the trailer's extension.
 	extensionPresent = 1
@@ -90,6 +94,9 @@ func (f *Fields) trailer() []Mark {
 		return nil
 	}
 	var flags uint64
+	if f.NextOutage <= maxOutage {
+		flags = f.NextOutage << outageShift
+	}
 	if f.Gap {
 		flags |= flagGap
 	}
@@ -214,6 +221,9 @@ func (f *Fields) readTrailer() bool {
 	flags := d.unsigned()
 	f.Crowded = flags&flagCrowded != 0
 	f.Gap = flags&flagGap != 0
+	if next := flags >> outageShift; next <= maxOutage {
+		f.NextOutage = next
+	}
 	f.Missed = min(d.unsigned(), wire.MaxSeq)
 	f.ClockZero = f.readTime(&d)
 	f.ReportFrom = f.readTime(&d)
