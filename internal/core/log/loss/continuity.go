@@ -68,9 +68,9 @@ func (e *Evidence) learnNonce(nonce uint64) {
 }
 
 // reviewNonces creates a nonce if this peer would need one after a stop, and its first neighbor had none. Only a mesh of peers
-// with and without disks needs nonces.
+// with and without disks needs nonces. A peer that may yet declare an outage creates none: see NextOutage.
 func (e *Evidence) reviewNonces() {
-	needed := e.disks.saves && e.amongDiskless()
+	needed := e.disks.saves && e.amongDiskless() && !e.mayDeclareOutage()
 	if needed && e.informedAt != timing.Never && len(e.continuity.live) == 0 {
 		e.learnNonce(e.continuity.own)
 	}

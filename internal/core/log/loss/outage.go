@@ -128,10 +128,10 @@ func (e *Evidence) outages() uint64 {
 	return gone[:min(len(gone), 1)].seq(outagePublisher)
 }
 
-// NextOutage returns the number that the next outage will get, for a reader's position. It returns 0 if the mesh has no disks, or if
-// the peer may yet learn of an outage from before its start.
+// NextOutage returns the number that the next outage will get, for a reader's position. It returns 0 while the peer may yet learn
+// of an outage from before its start. A nonce rules that out, because its creator had decided about its own stop.
 func (e *Evidence) NextOutage() uint64 {
-	if !e.disks.inMesh || e.informedAt == timing.Never || e.mayDeclareOutage() {
+	if len(e.continuity.live) == 0 || e.mayDeclareOutage() {
 		return 0
 	}
 	return e.outages() + 1

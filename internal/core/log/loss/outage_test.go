@@ -38,9 +38,11 @@ func TestAReaderThatStartedAfterTheLastRecordIsToldOfTheOutage(t *testing.T) {
 		before.NextOutage = diskless.NextOutage()
 
 		disk = disk.returnAfter(0)
-		meet(disk, newPeer(300))
-		after := disk.after(resumesAfter).position()
-		after.NextOutage = disk.NextOutage()
+		neighbor := newPeer(300)
+		meet(disk, neighbor)
+		neighbor.after(resumesAfter).hear(disk.wait(resumesAfter)...)
+		after := neighbor.position()
+		after.NextOutage = neighbor.NextOutage()
 
 		r := disk.resume(before)
 		r.awaitPlacement(t)
