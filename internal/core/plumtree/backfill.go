@@ -392,7 +392,7 @@ func (b *backfill) wantedFrom(l *link, o *origin) uint64 {
 		return below
 	}
 	lacks := v.backfill.lack.upto
-	top := b.log.Wants(&o.Origin, o.Upto)
+	top := b.highestWanted(o)
 	if top > lacks {
 		return top
 	}

@@ -45,6 +45,19 @@ func (b *backfill) followDisk() {
 // isStalled reports whether a slow disk has paused backfill for so long that readers should stop waiting.
 func (b *backfill) isStalled() bool { return b.pausedAt <= b.now-unclaimedPatience }
 
+// highestWanted returns the message of o at which backfill continues, or 0. That is normally the top of the highest hole. But the
+// dates of holes are estimates, so a full log may refuse that hole as too old while it still awaits a lower one.
+func (b *backfill) highestWanted(o *origin) uint64 {
+	top := b.log.Wants(&o.Origin, o.Upto)
+	if top > 0 {
+		return top
+	}
+	for h := range o.Awaited {
+		top = max(top, b.log.Wants(&o.Origin, h.High))
+	}
+	return top
+}
+
 // mayRegain reports whether a neighbor that we have not asked yet may have messages of o that we have abandoned.
 func (b *backfill) mayRegain(o *origin) bool {
 	top := b.log.Wants(&o.Origin, o.Upto)
