@@ -150,10 +150,21 @@ func (r *Reader) mayBeSuspected(s *stay, cause journal.GapCause) bool {
 	return gapAfterSplit.grants(power.split) || gapRepeats.grants(s.rewound)
 }
 
+// noteLacks records the publisher of a note that says that a message has not arrived. It ignores other notes.
+func (w *World) noteLacks(note wire.Note) {
+	if note.Kind != wire.NoteLacks {
+		return
+	}
+	if w.lacked == nil {
+		w.lacked = map[uint64]bool{}
+	}
+	w.lacked[note.Subject] = true
+}
+
 // isBehindWatermark reports whether the reader's latest gap is allowed because a scaled table of absences has no room for
 // all publishers whose messages have expired since the reader's start. A peer then has only a time in place of the
 // oldest ones, and cannot tell whether the reader has read them. Peers pass that time on, so the peer with the shortest
-// retention decides.
+// retention decides. The table of messages that peers still lack has the same size, and the same effect.
 //
 // A table of the real size gets no such allowance. It has room for more publishers than a position can list.
 func (r *Reader) isBehindWatermark(in *stay, cause journal.GapCause) bool {
@@ -171,7 +182,7 @@ func (r *Reader) isBehindWatermark(in *stay, cause journal.GapCause) bool {
 			}
 		}
 	}
-	return gapAtLimit.grants(publishers > tableAbsences/w.cfg.Scale)
+	return gapAtLimit.grants(max(publishers, len(w.lacked)) > tableAbsences/w.cfg.Scale)
 }
 
 // mayHaveExpiredAnywhere is like ageJudge.mayHaveExpired, but includes the peers that have run with a shorter retention.

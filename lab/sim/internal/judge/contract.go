@@ -77,7 +77,8 @@ func (h *Host) NoteFrames(p *Stream, conn wire.Conn, frames []byte) (size, waste
 		if p.inLane {
 			continue // Transient messages have separate origins and sequence numbers.
 		}
-		if _, isNote := f.Note(); isNote {
+		if note, isNote := f.Note(); isNote {
+			w.noteLacks(note)
 			continue // A note is a protocol extension that reuses the ORIGIN frame type. It names no publisher.
 		}
 		switch f.Verb {

@@ -69,6 +69,8 @@ type World struct {
 	reckonedAt time.Duration // When the mesh was whole again after the last fault. It is 0 until then.
 	lesser     []*Host       // The hosts with a lower retention or size limit than the Config's.
 
+	lacked map[uint64]bool // The publishers of which a peer has told a neighbor that it lacks a message.
+
 	notesArrivals bool // Each host's judge records when messages arrive.
 	guesses       guesses
 	replays       []*Replay
