@@ -97,7 +97,7 @@ func (e *Evidence) Date(theirs *timing.Doubts, p Publisher, seq uint64, publishe
 // DateNote applies Date to a note about messages that are gone or missing. It returns other notes unchanged.
 func (e *Evidence) DateNote(log Log, theirs *timing.Doubts, note wire.Note, arrived time.Time) wire.Note {
 	if note.Kind == wire.NoteDropped {
-		return e.dateWatermark(theirs, note, arrived)
+		return e.dateWatermark(log, theirs, note, arrived)
 	}
 	if note.Kind != wire.NoteGone && note.Kind != wire.NoteLacks || note.Subject == outagePublisher {
 		return note

@@ -52,7 +52,7 @@ func New(started time.Time, retain time.Duration) Evidence {
 		late:       timing.NewLateArrivals(),
 		lateAt:     timing.LongAgo,
 		limits:     defaultLimits,
-		watermark:  watermark{at: timing.LongAgo, surprisedAt: timing.LongAgo},
+		watermark:  watermark{at: timing.LongAgo, surprisedAt: timing.LongAgo, redatedTo: timing.LongAgo},
 		informedAt: timing.Never,
 		exposure:   exposure{until: timing.LongAgo, endedAt: timing.LongAgo},
 		disks:      disks{disklessAt: timing.LongAgo, lastSaved: timing.LongAgo},

@@ -19,9 +19,9 @@ type fact struct {
 }
 
 const (
-	// MaxNotes is the maximum number of notes that Notes returns: one for each entry of each table, plus six notes that occur
+	// MaxNotes is the maximum number of notes that Notes returns: one for each entry of each table, plus seven notes that occur
 	// at most once.
-	MaxNotes = 6 + maxNonces + maxDoubts + maxSuspicions + maxLate + maxClocks + 2*maxAbsences
+	MaxNotes = 7 + maxNonces + maxDoubts + maxSuspicions + maxLate + maxClocks + 2*maxAbsences
 	// MaxShortNotes is the maximum number of notes that ShortNotes returns. A peer of release 0.3 accepts this many notes on a
 	// new link.
 	MaxShortNotes = 5 + maxLate + maxClocks + 2*shortAbsences
@@ -101,7 +101,7 @@ func (e *Evidence) Notes(log Log) []wire.Note {
 	return e.asNotes(slices.Concat(
 		e.openingFacts(), gone[:goneFirst].facts(wire.NoteGone), lacking[:lackingFirst].facts(wire.NoteLacks),
 		gone[goneFirst:].facts(wire.NoteGone), lacking[lackingFirst:].facts(wire.NoteLacks), mark.facts(),
-		e.doubtFacts(0), e.suspicionFacts(), e.continuity.live.facts(),
+		mark.redatedFacts(), e.doubtFacts(0), e.suspicionFacts(), e.continuity.live.facts(),
 	))
 }
 

@@ -137,8 +137,9 @@ func TestALiveReaderGetsAGapFromAWatermarkOnlyIfItsPeerWasBehind(t *testing.T) {
 // A neighbor returns after ten seconds. Its watermark is for a message that was published 20 seconds after the readers began.
 func TestAWatermarkThatAJumpedClockHasMisdatedWarnsAllLiveReaders(t *testing.T) {
 	for jump, gaps := range map[time.Duration]uint64{0: 0, 1000 * time.Hour: 1} {
-		near, far := smallPeer(1), smallPeer(2)
-		readers := []*reader{near.tail(), far.tail()}
+		near, far, linkedLater := smallPeer(1), smallPeer(2), smallPeer(3)
+		readers := []*reader{near.tail(), far.tail(), linkedLater.tail()}
+		linkedLater.wait(time.Minute)
 		near.wait(time.Minute)
 		far.wait(time.Minute)
 		guess := 20*time.Second - jump
@@ -147,9 +148,27 @@ func TestAWatermarkThatAJumpedClockHasMisdatedWarnsAllLiveReaders(t *testing.T) 
 		mark := wire.Note{Kind: wire.NoteDropped, Age: near.Now() - guess}
 		near.hear(near.DateNote(near, &theirs, mark, near.wall()))
 		far.hear(near.wait(newsDelay)...)
+		linkedLater.hear(near.Notes(near)...)
 		for _, r := range readers {
 			r.want(t, 0, gaps)
 		}
+	}
+}
+
+func TestAnEstimatedWatermarkWarnsReadersFromBeforeARestartUnlessAKnownMessageConfirmsIt(t *testing.T) {
+	const age = 1000 * time.Hour
+	for confirmed, gaps := range map[bool]uint64{false: 1, true: 0} {
+		p := newPeerWithDisk(1).after(time.Minute)
+		p.ReaderBegins()
+		from := p.position()
+		p = p.after(time.Minute).returnAfter(time.Minute)
+		if confirmed {
+			p.hear(gone(7, 1, age))
+		}
+		var theirs timing.Doubts
+		theirs.Add(timing.Doubt{Until: -age, Latest: -age}.After(age-time.Second), p.Now(), maxDoubts)
+		p.hear(p.DateNote(p, &theirs, wire.Note{Kind: wire.NoteDropped, Age: age}, p.wall()))
+		p.after(newsDelay).resume(from).want(t, 0, gaps)
 	}
 }
 
