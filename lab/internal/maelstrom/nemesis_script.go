@@ -221,8 +221,13 @@ func (s *script) cast() (leader, b, c int) {
 	return leader, b, third(leader, b)
 }
 
-// third returns the number of the node that is neither a nor b.
-func third(a, b int) int { return 1 + 2 + 3 - a - b }
+// third returns the number of a node that is neither a nor b. They are equal if a script has waited in vain for a new leader.
+func third(a, b int) int {
+	if a == b {
+		return 1 + a%NemesisNodes
+	}
+	return 1 + 2 + 3 - a - b
+}
 
 // awaitElection returns the next node that wins an election, before its first heartbeat is delivered. It does not wait if a
 // node has won while the script was doing something else.

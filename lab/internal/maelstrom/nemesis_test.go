@@ -283,3 +283,20 @@ func TestTheFinalReadsFindARetiredKeyThatARestartHasLost(t *testing.T) {
 		t.Errorf("%+v", e)
 	}
 }
+
+// An interrupted script runs to its end like one that has missed its aim, with the old leader in the place of a new one.
+func TestARoundCanEndAtAnyMoment(t *testing.T) {
+	for _, fault := range aimedFaults() {
+		for seed := range uint64(12) {
+			r := startRafts(t, plantedraft.Config{}, seed)
+			if err := r.StartNemesis(fault.name); err != nil {
+				t.Fatal(err)
+			}
+			r.pass(time.Duration(seed) * 300 * time.Millisecond)
+			r.StopNemesis()
+			if active, _ := r.Nemesis(); active || len(r.network.gates) > 0 {
+				t.Errorf("%s, seed %d: the round is active: %t, and the gates are %v", fault.name, seed, active, r.network.gates)
+			}
+		}
+	}
+}
