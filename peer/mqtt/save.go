@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// A session with up to fewFilters filters is saved after each change of its filters.
+	// The session of a bridge, and any with up to fewFilters filters, is saved after each change of its filters.
 	// For a larger session, the save is delayed by gatherFor to batch changes.
 	// Such a client may be subscribing to hundreds of devices, one SUBSCRIBE at a time.
 	fewFilters = 16
@@ -114,7 +114,7 @@ func (s *session) saveFilters() {
 	c := s.client
 	switch {
 	case !s.persistent || s.saveDue:
-	case c.outbound.filters.Len() <= fewFilters:
+	case c.outbound.filters.Len() <= fewFilters || c.outbound.farEnd != nil:
 		s.save(c.ctx, gate.Urgently)
 	default:
 		s.saveDue = true
@@ -128,6 +128,18 @@ func (s *session) saveFilters() {
 				s.save(c.ctx, gate.Urgently)
 			}
 		})
+	}
+}
+
+// syncFilters waits until the record that saveFilters has written is on disk. SUBACK promises a persistent session all later
+// messages, and those are synced before their PUBACK. The caller must hold s.lock.
+func (s *session) syncFilters() {
+	c := s.client
+	if !s.persistent || s.saveDue {
+		return
+	}
+	if err := c.server.gate.SyncRecords(c.ctx); err != nil && c.ctx.Err() == nil {
+		c.refused(refusal.New(refusal.CauseUnavailable, 0, "a subscription is not on disk yet, so a power cut can lose it: %v; check the disk", err))
 	}
 }
 

@@ -78,6 +78,7 @@ func (c *client) onSubscribe(p *packet.Packet) error {
 			return refusal.Of(err)
 		}
 		c.session.saveFilters()
+		c.session.syncFilters()
 	}
 	if slices.ContainsFunc(p.Filters, isSharedFilter) {
 		c.shares.answerOnceJoined(p, &suback)

@@ -14,7 +14,7 @@ func init() {
 
 func (n *Node) core() *gateway.Core {
 	return &gateway.Core{
-		Loop: n.shell.Loop, Sender: n.sender,
+		Loop: n.shell.Loop, Sender: n.sender, SyncValues: n.folder.SyncValues,
 		Folder: n.cfg.Data, SetBytes: cmp.Or(n.cfg.RetainBytes64, DefaultRetainBytes),
 		Log: n.shell.Mesh.Log(), WithReader: n.reading.withReader, FillAll: n.reading.subscriptions.StopSparing, SetOverlay: n.reading.setOverlay,
 		WithMember: withMember, Crashes: func(w gateway.Worker) map[int]int { return w.(*Worker).crashes },

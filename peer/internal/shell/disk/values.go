@@ -68,7 +68,7 @@ func (w *Writer) commitValues(now time.Time) error {
 	w.values.status = w.files.Status()
 	news := w.values.open && (!before.open || w.values.demand != before.demand)
 	w.mu.Unlock()
-	if news {
+	if news || err != nil && before.status.Err == nil {
 		w.wakeLoop()
 	}
 	switch {

@@ -86,6 +86,9 @@ func (s *Gate) SiteName(ctx context.Context) (string, error) {
 	if _, err := s.Post(ctx, s.RecordOf(SiteTopics+name, []byte("1"))); err != nil {
 		return "", fmt.Errorf("give this site a name: %w", err)
 	}
+	// If a power cut took the name, other sites would take this one for a stranger.
+	// A failing disk has its own warning, and must not stop the bridge.
+	_ = s.SyncRecords(ctx)
 	s.ReadSiteNames()
 	return name, nil
 }

@@ -3,6 +3,7 @@ package gate
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"hearsay/internal/core/kv/values"
@@ -120,6 +121,23 @@ func (s *Gate) RecordOf(topic string, text []byte) Write {
 		// Skip one version. Another peer may be deleting the previous record with that version, and the new record must win.
 		return s.NextVersion(now, topic) + 1, s.Table.CheckReserve(head, len(text))
 	}}
+}
+
+// syncWithin limits how long a client's answer waits for a slow disk. It is below the usual timeouts of clients.
+const syncWithin = 3 * time.Second
+
+var errSlowDisk = fmt.Errorf("the disk has not finished a sync within %v", syncWithin)
+
+// SyncRecords waits until the records that were posted so far are on this peer's disk.
+// It does not wait if the peer has no disk, or acknowledges messages without a sync.
+func (s *Gate) SyncRecords(ctx context.Context) error {
+	if !s.Node.Saves() || s.Node.Copies() == node.Unsynced {
+		return nil
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, syncWithin, errSlowDisk)
+	defer cancel()
+	s.OnLoop(func(time.Time) {}) // The posted records enter the table.
+	return s.Core.SyncValues(ctx)
 }
 
 // DeleteValue deletes the retained message on topic, unless it is no longer the message seen.

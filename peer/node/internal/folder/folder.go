@@ -63,6 +63,8 @@ type Folder struct {
 	// has warned.
 	valuesWritten time.Time
 	valuesDamaged bool // the files of kept values were damaged at startup
+
+	valueWaiters map[chan error]uint64 // the table revision for which each call of SyncValues waits
 }
 
 // findings counts what the node found in its data folder at startup.

@@ -51,6 +51,7 @@ func (f *Folder) Save() {
 	f.unsaved.Save()
 	f.setBrake()
 	f.saveValues(false)
+	f.answerValueWaiters()
 	if audit := &f.shell.Mesh.Log().Saving().Audit; audit.Due() {
 		f.writer.Audit(audit)
 	}
