@@ -68,7 +68,8 @@ type Overlay struct {
 	shuffleWait time.Duration // the pause after the next shuffle, while we need candidates
 	nonce       uint64        // of the last ping
 	bridgeAfter time.Time     // no bridge before
-	newsAfter   time.Time     // no reset of Trickle before
+	holdDown    holdDown
+	newsAfter   time.Time // no reset of Trickle before
 
 	counts   counts
 	effects  outbox[Effect]

@@ -60,6 +60,10 @@ func (o *Overlay) suspect(p *peer, urgent bool) {
 	if planted.On(planted.NeverBridge) || !o.isApart(p) {
 		return
 	}
+	o.holdDown.await(o, p.part)
+	if !o.holdDown.allows(o, p.part) {
+		return
+	}
 	wait := o.between(bridgeMin, bridgeMax)
 	if urgent || o.IsRoot() {
 		wait = o.between(bridgeRootMin, bridgeRootMax)
@@ -73,7 +77,7 @@ func (o *Overlay) bridge() {
 	n := 0
 	for _, p := range o.peers {
 		switch {
-		case !o.isApart(p) || o.dialed(p, wire.PurposeBridge):
+		case !o.isApart(p) || !o.holdDown.allows(o, p.part) || o.dialed(p, wire.PurposeBridge):
 		case o.present < p.resume:
 			o.hasten(bridgeTimer, -o.since(p.resume))
 		default:

@@ -64,7 +64,7 @@ func (o *Overlay) moveTo(p *peer) {
 // awaitBeacon is called when our parent link has made room for another. The move may fail, since others compete for the same slots.
 // So we give the root up as soon as its next beacon is late.
 func (r *root) awaitBeacon(o *Overlay, parent wire.ID) {
-	if r.id == "" || o.IsRoot() {
+	if r.id == "" || o.IsRoot() || o.holdDown.applies(o) {
 		return
 	}
 	r.former = parent

@@ -122,6 +122,7 @@ func (r *root) changed(o *Overlay) {
 			o.hint(p, hintWithin)
 		}
 	}
+	o.holdDown.cancel()
 	o.shuffleSoon(o.jitter(shuffleMin))
 	o.event(Event{Kind: Rooted, Start: o.now, End: o.now, Peer: r.id})
 	o.news()
