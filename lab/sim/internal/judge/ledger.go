@@ -208,6 +208,7 @@ func (h *Host) NoteDelivery(d *journal.Message) bool {
 	follows := lateMessageLooksNew.grants(r.last > 0 && d.Seq == r.last+1)
 	r.last = d.Seq
 	m.lodged = m.lodged || h.sender == nil
+	w.ages.hops = max(w.ages.hops, d.Hops)
 	if before := h.begun() - m.At; before > w.ages.mistaken() && !follows && !h.mayAwait(m) {
 		w.violateAt(h, s, d.Seq, "history", fmt.Sprintf("%s delivered %s, which was published %v before it started", h.Name, name(), before))
 		return false

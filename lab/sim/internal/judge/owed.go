@@ -23,6 +23,8 @@ const (
 	settled = time.Second
 	// keptBeside is more than what a log needs for a message beside its text.
 	keptBeside = 400
+	// usualHops is more links than a message passes in a mesh. Only rings and chains have longer paths.
+	usualHops = 20
 )
 
 // Missing is a delivery that is owed and was not made.
@@ -355,7 +357,7 @@ func (j *ageJudge) mistaken() time.Duration {
 	if w.cfg.Loss > 0 || w.cfg.Bandwidth > 0 {
 		return math.MaxInt64
 	}
-	return time.Second + 20*w.cfg.Latency.Max + w.calm.stalled(w.now) + j.drifted(w.now)
+	return time.Second + time.Duration(max(usualHops, j.hops))*w.cfg.Latency.Max + w.calm.stalled(w.now) + j.drifted(w.now)
 }
 
 // Uncounted returns a peer that has missed messages and does not say so, and how many more than it says, or nil.

@@ -98,6 +98,7 @@ type ageJudge struct {
 
 	drift        float64 // The largest difference from 1 that the speed of any clock has had.
 	copiesExpire bool    // Some value has a time to live, so events may have one too.
+	hops         int     // The most links that a delivered message has passed.
 }
 
 // diskJudge records power cuts and disk damage on all hosts, and decides which losses they excuse.
