@@ -18,6 +18,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -178,22 +179,48 @@ func forward(t *testing.T, published string) string {
 }
 
 // dialAsParent dials from the network namespace of the process that isolated the tests.
-func dialAsParent(ctx context.Context, network, address string) (conn net.Conn, err error) {
-	namespace, err := os.Open(fmt.Sprintf("/proc/%d/ns/net", os.Getppid()))
+//
+// The thread must return to its own namespace. It may be the main thread, which Go never ends, and whose sockets /proc/net shows.
+// The lab looks there for the owner of a connection, and would refuse every later action of a page.
+func dialAsParent(ctx context.Context, network, address string) (net.Conn, error) {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	own, err := os.Open("/proc/thread-self/ns/net")
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = namespace.Close() }()
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		runtime.LockOSThread() // never unlocked, so that the thread ends with this goroutine
-		if err = unix.Setns(int(namespace.Fd()), unix.CLONE_NEWNET); err == nil {
-			conn, err = new(net.Dialer).DialContext(ctx, network, address)
-		}
-	}()
-	<-done
+	defer func() { _ = own.Close() }()
+	parent, err := os.Open(fmt.Sprintf("/proc/%d/ns/net", os.Getppid()))
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = parent.Close() }()
+	if err := unix.Setns(int(parent.Fd()), unix.CLONE_NEWNET); err != nil {
+		return nil, err
+	}
+	conn, err := new(net.Dialer).DialContext(ctx, network, address)
+	if err := unix.Setns(int(own.Fd()), unix.CLONE_NEWNET); err != nil {
+		panic(fmt.Sprint("a thread cannot return to the tests' network namespace: ", err))
+	}
 	return conn, err
+}
+
+func TestDialsAsParentLeaveTheTestsIsolated(t *testing.T) {
+	if os.Getenv(isolatedVariable) == "" {
+		t.Skip("the tests have no network namespace of their own")
+	}
+	before, err := os.Readlink("/proc/self/ns/net")
+	must(t, err)
+	var dials sync.WaitGroup
+	for range 500 { // Of so many, one runs on the main thread.
+		dials.Go(func() { _, _ = dialAsParent(t.Context(), "tcp", "") }) // Without an address, it opens no socket.
+	}
+	dials.Wait()
+	after, err := os.Readlink("/proc/self/ns/net")
+	must(t, err)
+	if after != before {
+		t.Errorf("the main thread has moved from %s to %s", before, after)
+	}
 }
 
 // get returns the body of an answer, whatever its status.
