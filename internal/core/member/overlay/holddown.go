@@ -6,7 +6,7 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Peers that open one link each form rings and chains. A bridge joins two rings, but a bridge within one ring splits it.
+// Peers that open one link and serve one form rings and chains. A bridge joins two rings, but a bridge within one ring splits it.
 // A beacon takes seconds to pass along a long ring, while an announcement reaches all peers at once. Many peers would take that
 // delay for a split, and their bridges would split the ring again and again. So they hold a bridge back until the beacon is overdue,
 // as routers hold down a route.
@@ -36,9 +36,10 @@ type holdDown struct {
 	due  moment
 }
 
-// duration returns the hold time. It is zero unless we open one link, in a mesh that is large enough to fill the passive view.
+// duration returns the hold time. It is zero unless we serve one link, in a mesh that is large enough to fill the passive view.
+// Peers that serve more form trees. A bridge moves only one branch of a tree, so those need many bridges, and soon.
 func (h *holdDown) duration(o *Overlay) time.Duration {
-	if o.cfg.Links > 1 || len(o.peers) < maxPassive || o.since(h.last) >= calmFor {
+	if o.cfg.Serve != 1 || len(o.peers) < maxPassive || o.since(h.last) >= calmFor {
 		return 0
 	}
 	var roundTrip time.Duration
