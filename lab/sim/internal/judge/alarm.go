@@ -19,6 +19,9 @@ const clockSlack = 3 * time.Second
 // tableAbsences is for how many publishers a peer remembers that their last message is gone.
 const tableAbsences = 512
 
+// tableClocks is how many clocks of positions a peer remembers.
+const tableClocks = 64
+
 // stay is the period from a reader's connection to one peer until it disconnects. The checker decides separately for
 // each stay whether a gap (a notice of possible message loss) is allowed.
 type stay struct {
@@ -133,7 +136,7 @@ func (w *World) noteFault() {
 // noteGap records that the reader has got a new gap.
 func (r *Reader) noteGap(cause journal.GapCause) {
 	s := r.stay()
-	if s.gapAt < 0 && !r.mayBeSuspected(s, cause) && !r.isBehindWatermark(s, cause) {
+	if s.gapAt < 0 && !r.mayBeSuspected(s, cause) && !r.isBehindWatermark(s, cause) && !r.mayHaveLostClock(cause) {
 		s.gapAt = r.w.now
 	}
 	r.rewound = r.rewound || len(r.stays) > 1
@@ -148,6 +151,15 @@ func (r *Reader) mayBeSuspected(s *stay, cause journal.GapCause) bool {
 		return false
 	}
 	return gapAfterSplit.grants(power.split) || gapRepeats.grants(s.rewound)
+}
+
+// mayHaveLostClock reports whether the reader's latest gap is allowed because its peer's table of clocks has overflowed.
+// Peers that start within the network's latency of each other keep different clocks, and each restart from a disk adds one.
+func (r *Reader) mayHaveLostClock(cause journal.GapCause) bool {
+	if cause != journal.GapUnknown || len(r.w.disks.power.comebacks) < tableClocks {
+		return false
+	}
+	return gapAtLimit.grants(r.at.peer.Limits()["clocks"] > 0)
 }
 
 // noteLacks records the publisher of a note that says that a message has not arrived. It ignores other notes.
