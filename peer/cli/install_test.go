@@ -32,6 +32,7 @@ func TestHelpAndErrorsUseTheNameOfTheCall(t *testing.T) {
 		{[]string{"--help"}, "Usage: hearsay <command>"},
 		{[]string{"keygen", "--help"}, "hearsay keygen > mesh.key"},
 		{[]string{"send", "--help"}, "Usage: hearsay send"},
+		{[]string{"wait", "--socket", "x"}, "hearsay: name a subcommand before --socket (hearsay wait --help lists them)"},
 		{[]string{"--nonsense"}, "hearsay: unknown flag --nonsense (hearsay run --help lists the flags)"},
 		{[]string{"nonsense"}, "(hearsay --help lists the commands)"},
 		{[]string{"data", "check", "--nonsense"}, "(hearsay data check --help lists"},

@@ -19,7 +19,7 @@ const aloneAnswerWithin = 5 * time.Second
 // warningIfAlone returns a sender that warns after its first success if the peer has no neighbor. It does not wrap batch,
 // because the first send is never a batch.
 func (through sender) warningIfAlone(client *api.Client, s *streams) sender {
-	check := sync.OnceFunc(func() { warnIfAlone(client, s, "no other peer gets this until one links to it") })
+	check := sync.OnceFunc(func() { warnIfAlone(client, s, "no other peer of this site gets this until one links to it") })
 	warning := through
 	warning.one = func(post node.Post) (api.Published, error) {
 		sent, err := through.one(post)

@@ -87,6 +87,9 @@ func explainUsage(app *kong.Application, args []string, err error) string {
 	command = usage.OrDefault(command)
 	text := strings.ReplaceAll(err.Error(), textMark, "")
 	if typed := usage.UnknownFlag(err); typed != "" {
+		if len(command.Children) > 0 {
+			return fmt.Sprintf("name a subcommand before %s (%s --help lists them)", typed, command.FullPath())
+		}
 		text = "unknown flag " + typed + flagHint(command, typed)
 	}
 	if strings.HasPrefix(text, "unexpected argument ") {
