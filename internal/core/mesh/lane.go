@@ -133,7 +133,7 @@ func (m *Mesh) openLane(now time.Time) {
 		return
 	}
 	c := &m.cfg
-	a.tree = plumtree.New(plumtree.Config{
+	a.tree = plumtree.NewTransient(plumtree.Config{
 		Self: a.self, Name: c.Name, Started: m.started, Retain: TransientRetain, RetainBytes: c.laneBytes(),
 		Flood: c.Flood, Sample: c.Sample, Admit: c.Admit, SendOnly: c.SendOnly, Clock: c.Clock,
 	}, rand.New(rand.NewPCG(journal.Publisher(a.self), 1)))

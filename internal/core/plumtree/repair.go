@@ -34,7 +34,7 @@ import (
 //   - The neighbor sent FLOOR a second ago. We accept the later messages, and backfill awaits the missing ones as a hole. A
 //     damaged disk has many holes. So among disks we do not wait if we already await another hole between two messages.
 //   - The neighbor sent GAP a second ago, or a second neighbor sends GAP too. The missing messages are lost. Among disks,
-//     that one wait also covers the neighbor's further holes.
+//     that one wait also covers the neighbor's further holes. There is no wait for transient messages older than staleAfter.
 //   - The missing ones have expired, or we have waited ten minutes. They are lost.
 //
 // The wait of one second becomes 20 seconds while another neighbor claims to have the missing messages. After a GAP, the
@@ -49,6 +49,7 @@ type repair struct {
 	lag         lag       // lag estimates the queueing delay of the tree (slow.go).
 	congestedAt instant   // congestedAt is when our own connection was last found saturated (congestion.go).
 	duplicateAt instant   // duplicateAt is when the last duplicate arrived.
+	transient   bool      // The tree carries transient messages; see NewTransient.
 }
 
 // repairLink is the repair state of one link.
@@ -98,6 +99,9 @@ const (
 	// messages are blocked meanwhile. Each downstream peer waits this long again after our own report, so the delay adds up
 	// per hop.
 	gapPatience = time.Second
+	// staleAfter is the age from which we skip a transient message without gapPatience. It is the timeout of a dead link, so a
+	// neighbor that has the message has announced it by then.
+	staleAfter = 3 * time.Second
 	// claimPatience replaces gapPatience when another neighbor claims to have the message.
 	claimPatience = 20 * time.Second
 )
@@ -477,7 +481,8 @@ func (r *repair) givesUp(l *link, o *origin) bool {
 	}
 	agrees := func(other *view) bool { return other != v && other.repair.lack.gone && other.repair.lack.upto > o.Upto }
 	waitedBefore := r.policy().holesMayFill && said.upto <= v.repair.believed
-	return waited >= gapPatience || waitedBefore || r.anyView(o, agrees)
+	stale := r.transient && r.now-said.published >= staleAfter
+	return waited >= gapPatience || waitedBefore || stale || r.anyView(o, agrees)
 }
 
 // goesAhead reports whether we may skip messages of o that the neighbor on l lacks but still expects, and accept the later

@@ -86,6 +86,15 @@ func New(cfg Config, rng *rand.Rand) *Tree {
 	return t
 }
 
+// NewTransient is like New, for a tree that carries transient messages. Their log is small, so after a partition a neighbor's log
+// may have holes. A wait at each hole and each hop would delay the newest messages, which matter most. So this tree skips an old
+// hole at once, unless another neighbor may fill it.
+func NewTransient(cfg Config, rng *rand.Rand) *Tree {
+	t := New(cfg, rng)
+	t.repair.transient = true
+	return t
+}
+
 // Log returns the message log, from which local readers read.
 func (t *Tree) Log() *journal.Log { return &t.log }
 
