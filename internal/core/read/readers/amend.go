@@ -18,5 +18,6 @@ func (r *Reader) Amend(a Amender) {
 func (r *Reader) amend(first int) {
 	if r.amender != nil {
 		r.queue = r.amender(&r.cursor, r.queue, first)
+		r.full = r.full || len(r.queue) >= ReadAhead // An Amender may add any number of messages.
 	}
 }
