@@ -71,7 +71,14 @@ func New(steps Steps) *Loop {
 
 // Run runs turns until the loop ends. For each item from inbox, it runs a turn that calls take.
 func Run[Input any](l *Loop, inbox <-chan *Input, take func(*Input)) {
-	defer l.end()
+	runTurns(l, inbox, take)
+	// This must not be deferred. After a panic, the last turn could wait for a lock that the failed turn still holds. The peer
+	// would then hang without a word, instead of crashing.
+	l.end()
+}
+
+// runTurns returns when the loop must end. It then holds l.turn.
+func runTurns[Input any](l *Loop, inbox <-chan *Input, take func(*Input)) {
 	stopping := l.stopping
 	var patience <-chan time.Time
 	l.endTurn()

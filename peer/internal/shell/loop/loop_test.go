@@ -61,3 +61,16 @@ func TestAskEndsWithItsContextAndCallDoesNot(t *testing.T) {
 		}
 	})
 }
+
+func TestAPanicInATurnIsNotFollowedByALastTurn(t *testing.T) {
+	l := New(Steps{
+		EndTurn: func() time.Duration { panic("a bug") },
+		End:     func() { t.Error("the last turn has run after a panic") },
+	})
+	defer func() {
+		if got := recover(); got != "a bug" {
+			t.Errorf("Run has ended with %v, want the turn's panic", got)
+		}
+	}()
+	Run[int](l, nil, nil)
+}
