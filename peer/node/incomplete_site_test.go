@@ -163,6 +163,8 @@ func TestANeighborWithoutARecordIsMissedUntilItAnswersOrForTenMinutes(t *testing
 		time.Sleep(10 * time.Second)
 		n.wantRead(t, ListenOptions{}, "(vanished: ")
 		l.endPartition()
+		// A read waits only a second for a missing peer, so the new links must have settled.
+		time.Sleep(5 * time.Second)
 		wantReads(t, l.nodes, ListenOptions{}, "") // most former neighbors have other links now
 	})
 	synctest.Test(t, func(t *testing.T) {
