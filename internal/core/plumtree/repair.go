@@ -100,7 +100,7 @@ const (
 	// per hop.
 	gapPatience = time.Second
 	// staleAfter is the age from which we skip a transient message without gapPatience. It is the timeout of a dead link, so a
-	// neighbor that has the message has announced it by then.
+	// present neighbor has normally announced the message by then. A link that comes up later cannot fill the hole.
 	staleAfter = 3 * time.Second
 	// claimPatience replaces gapPatience when another neighbor claims to have the message.
 	claimPatience = 20 * time.Second

@@ -30,7 +30,7 @@ const (
 type holdDown struct {
 	first, last moment // when we saw the first and the latest split since the mesh was calm
 
-	// root and seq name a beacon that another peer has seen. It proves a split if it has not reached us by due.
+	// root and seq name a beacon that another peer has seen. We assume a split if it has not reached us by due.
 	root wire.ID
 	seq  uint64
 	due  moment
