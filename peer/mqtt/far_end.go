@@ -53,7 +53,7 @@ func (c *client) openFarEnd(connect, connack *packet.Packet) error {
 	if !gate.IsSiteName(far) {
 		return nil
 	}
-	here, err := s.gate.SiteName(c.ctx)
+	here, err := s.gate.SiteName(c.ctx, s.log)
 	if err != nil {
 		return unavailable(err)
 	}

@@ -63,3 +63,27 @@ func TestANewBridgeLosesNothingInAPowerCutAtTheFarEnd(t *testing.T) {
 		})
 	}
 }
+
+func TestASiteNameThatTheDiskRefusesWorksAndIsLogged(t *testing.T) {
+	withWAN(t, func(w *wan) {
+		shop := w.site(1, node.Config{}, Config{}).peers[0]
+		site := w.site(0, node.Config{}, Config{})
+		folder := w.t.TempDir()
+		office := site.add(node.Config{Data: folder}, Config{})
+		time.Sleep(10 * time.Second)
+		must(w.t, os.RemoveAll(folder))
+
+		w.bridge(shop, shopTo(w.at(1, office)))
+		office.send(node.Post{Topic: "prices/x", Text: []byte("1"), Copies: node.Unsynced})
+		time.Sleep(time.Minute)
+		shop.wantLogged("prices/#", "1")
+
+		const warning = "new name is not on disk yet"
+		if site.lines(warning) != 1 {
+			w.t.Errorf("the log does not say once that the name is at risk:\n%s", site.log())
+		}
+		if shop.lan.lines(warning) != 0 {
+			w.t.Errorf("a site with a healthy disk warns:\n%s", shop.lan.log())
+		}
+	})
+}

@@ -304,7 +304,7 @@ func (b *Bridge) hold(ctx context.Context, o *siteEgress) error {
 
 // connect dials the far end, and serves that connection until it ends.
 func (b *Bridge) connect(ctx context.Context, o *siteEgress) (connected bool, _ error) {
-	here, err := b.gate.SiteName(ctx)
+	here, err := b.gate.SiteName(ctx, b.log)
 	if err != nil {
 		return false, err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -74,7 +75,7 @@ func IsSiteName(name string) bool {
 }
 
 // SiteName returns the name that this site adds to outgoing messages. If the site has no name yet, SiteName creates one.
-func (s *Gate) SiteName(ctx context.Context) (string, error) {
+func (s *Gate) SiteName(ctx context.Context, log *slog.Logger) (string, error) {
 	_, _ = s.Node.Values(ctx, convert.OwnLevel) // Wait for the table to load. If it is incomplete, the only harm is that the site gets a second name.
 	s.Site.naming.Lock()
 	defer s.Site.naming.Unlock()
@@ -86,9 +87,10 @@ func (s *Gate) SiteName(ctx context.Context) (string, error) {
 	if _, err := s.Post(ctx, s.RecordOf(SiteTopics+name, []byte("1"))); err != nil {
 		return "", fmt.Errorf("give this site a name: %w", err)
 	}
-	// If a power cut took the name, other sites would take this one for a stranger.
-	// A failing disk has its own warning, and must not stop the bridge.
-	_ = s.SyncRecords(ctx)
+	// A slow or failing disk must not stop the bridge.
+	if err := s.SyncRecords(ctx); err != nil && ctx.Err() == nil {
+		log.Warn("bridge: this site's new name is not on disk yet, so after a power cut other sites may not recognize it; check the disk", "err", err)
+	}
 	s.ReadSiteNames()
 	return name, nil
 }
