@@ -156,12 +156,10 @@ func run(ctx context.Context, args []string, s streams) int {
 }
 
 // What the parser of the command line says of an argument that begins with a dash and a digit, which it takes for a flag of one
-// character, of a value that is no number, and of a flag without a value, or whose value begins as flags do. No flag takes such
-// a value.
+// character, and of a value that is no number.
 var (
 	noFlag   = regexp.MustCompile(`^unknown flag (-\d)`)
 	noNumber = regexp.MustCompile(`^(.*): expected a valid \d+ bit u?int but got (".*")$`)
-	noValue  = regexp.MustCompile(`^(.*): expected .* but got "(.*)" \((?:<EOL>|short flag|long flag)\)`)
 )
 
 // plain puts the parser's words into ours.
@@ -207,12 +205,8 @@ func plain(app *kong.Application, err error, args []string) error {
 	if m := noNumber.FindStringSubmatch(err.Error()); m != nil {
 		return fmt.Errorf("%s: %s is not a whole number", m[1], m[2])
 	}
-	switch m := noValue.FindStringSubmatch(err.Error()); {
-	case m == nil:
-		return err
-	case m[2] == "EOL":
-		return fmt.Errorf("%s: a value is missing", m[1])
-	default:
-		return fmt.Errorf("%s: a value is missing: %q begins with a dash, as flags do", m[1], m[2])
+	if text := usage.MissingValue(err); text != "" {
+		return errors.New(text)
 	}
+	return err
 }

@@ -19,6 +19,7 @@ import (
 var (
 	unknownFlag   = regexp.MustCompile(`^unknown flag ([^\s,]+)`)
 	flagOfDefault = regexp.MustCompile(`^flag (\S+) applies to the default command`)
+	missingValue  = regexp.MustCompile(`^(.*): expected .* but got "(.*)" \((?:<EOL>|short flag|long flag)\)`)
 )
 
 // NamedCommand returns the command that the first arguments name, and the remaining arguments. It
@@ -89,6 +90,21 @@ func MisplacedFlag(app *kong.Application, args []string, err error) string {
 		}
 	}
 	return ""
+}
+
+// MissingValue returns a whole message if err is about a flag that lacks its value. Otherwise it
+// returns "".
+func MissingValue(err error) string {
+	match := missingValue.FindStringSubmatch(err.Error())
+	if match == nil {
+		return ""
+	}
+	flag := match[1]
+	next := match[2]
+	if next == "EOL" {
+		return flag + ": a value is missing"
+	}
+	return fmt.Sprintf("%s: a value is missing: %q begins with a dash, as flags do; if it is the value, join both with =", flag, next)
 }
 
 // takes reports whether the command has the flag in any of its spellings.

@@ -211,6 +211,9 @@ func (c *Client) unanswered(err error) error {
 	if c.socket != "" && errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("this user may not use the socket %s: run as its owner or as a member of its group", c.socket)
 	}
+	if cause, ok := errors.AsType[*net.OpError](err); ok && cause.Op == "dial" && c.socket == "" {
+		return noAnswer{fmt.Errorf("no peer answers at %s: %w; check that the peer runs, and that its --http has this address", c.where(), err)}
+	}
 	return noAnswer{fmt.Errorf("no peer answers at %s: %w", c.where(), err)}
 }
 

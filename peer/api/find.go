@@ -49,6 +49,9 @@ func FindLocal(name string) (Local, error) {
 			if len(found) == 1 {
 				return found[0], nil
 			}
+			if len(found) > 1 && name != "" {
+				return Local{}, fmt.Errorf("%d peers called %s run here; give each its own --name, or choose one by address with --via: %s", len(found), name, list(found))
+			}
 			if len(found) > 1 {
 				return Local{}, fmt.Errorf("several peers run here; choose one by name or address with --via: %s", list(running))
 			}

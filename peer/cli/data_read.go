@@ -39,6 +39,8 @@ func (f *dataFolder) read(indexes segment.Disk) (*folderContent, error) {
 		return nil, usageError{errors.New("name the data folder, or set PEER_DATA")}
 	}
 	switch info, err := os.Stat(f.Dir); {
+	case errors.Is(err, fs.ErrNotExist) && noData(f.Dir):
+		return nil, usageError{errors.New(`"none" means that the peer saves nothing, so there is no data folder to read; name one`)}
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, usageError{fmt.Errorf("the folder %q does not exist; %s", f.Dir, nameTheFolder)}
 	case err == nil && !info.IsDir():

@@ -171,3 +171,36 @@ func TestSendSaysWhenOnceHelpsAndWhatForbidsIt(t *testing.T) {
 	sh.refuses(exitBadUsage, "--via names a running peer", append(once, "--via", "ann")...)
 	sh.refuses(exitFailed, "start a peer with", once...)
 }
+
+func TestARefusedCommandLineNamesItsRemedy(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	for line, want := range map[string]string{
+		"run --data":         "--data: a value is missing (",
+		"run --data --quiet": `--data: a value is missing: "--quiet" begins with a dash`,
+		"send --copies":      "--copies: a value is missing (",
+		"run ann":            "give the peer's name with --name",
+		"wait":               `name a subcommand, one of "caught-up", "handed-over"`,
+		"data":               `name a subcommand, one of "check", "dump"`,
+		"data check none":    "the peer saves nothing",
+		"members --delete x": `did you mean "--remove"?`,
+		"readers --forget x": `did you mean "--remove"?`,
+		"listen --within 1s": `did you mean "--timeout"?`,
+		"send --server x":    `did you mean "--via"?`,
+		"delete -y a":        `did you mean "--yes"?`,
+	} {
+		sh.refuses(exitBadUsage, want, strings.Fields(line)...)
+	}
+	sh.with("PEER_TIMEOUT=1s").refuses(exitBadUsage, "did you mean PEER_WITHIN?", "send", "x")
+	sh.refuses(exitBadUsage, "384 bytes that a kept or expiring message reserves", "send", "-t", "a", "--keep", strings.Repeat("x", 65200))
+}
+
+func TestAPeerThatCannotBeSelectedIsExplained(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.refuses(exitFailed, "check that the peer runs, and that its --http has this address", "status", "--via", freeAddr(t))
+	for _, name := range []string{"ben", "ben", "ann"} {
+		sh.startPeer(name)
+	}
+	sh.refuses(exitBadUsage, "2 peers called ben run here; give each its own --name", "health", "--via", "ben")
+}

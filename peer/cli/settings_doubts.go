@@ -138,8 +138,10 @@ func pathDoubt(flag, path string) string {
 		return "with a space at one end; remove that where it is set"
 	case pathVariable.MatchString(path):
 		return "with a variable that nothing has expanded; write the path in full"
+	case flag == "data" && path == "none":
+		return "a data folder that exists already; write ./none if that is meant, or leave --data out to save nothing"
 	case flag == "data" && slices.Contains(switchWords, strings.ToLower(path)):
-		return fmt.Sprintf("a folder of that name; write ./%s if that is meant, or leave --data out to save nothing", path)
+		return fmt.Sprintf("a folder of that name; write ./%s if that is meant, or --data none to save nothing", path)
 	}
 	return ""
 }

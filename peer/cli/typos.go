@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"runtime"
 	"slices"
@@ -18,7 +19,10 @@ const variablePrefix = "PEER_"
 var otherVariables = []string{"PEER_TRACE_LIMIT"}
 
 // mistakenFor maps common wrong names to the right ones, where they differ too much to be detected as typos.
-var mistakenFor = map[string]string{"PEER_KEY": "PEER_KEY_FILE", "PEER_KEYS": "PEER_KEY_FILE", "PEER_KEY_PATH": "PEER_KEY_FILE"}
+var mistakenFor = map[string]string{
+	"PEER_KEY": "PEER_KEY_FILE", "PEER_KEYS": "PEER_KEY_FILE", "PEER_KEY_PATH": "PEER_KEY_FILE",
+	"PEER_TIMEOUT": "PEER_WITHIN",
+}
 
 // mistypedVariables returns a sentence for each unknown variable that is close to a known one. Other unknown ones are common:
 // Kubernetes sets PEER_PORT and PEER_SERVICE_HOST for a service called peer.
@@ -71,8 +75,13 @@ func closest(word string, known []string, prefix string) (meant string, found bo
 	return meant, found
 }
 
-// otherFlags maps flags of NATS and MQTT clients to the flags that do the same here.
-var otherFlags = map[string]string{"--subject": "topic", "--retain": "keep", "-r": "keep", "--group": "consumer-group", "--queue": "consumer-group"}
+// otherFlags maps flags of other programs, such as NATS and MQTT clients, to the flags that do the same here.
+// It also has the hidden spellings that only some commands accept.
+var otherFlags = map[string]string{
+	"--subject": "topic", "--retain": "keep", "-r": "keep", "--group": "consumer-group", "--queue": "consumer-group",
+	"--server": "via", "-H": "header", "-y": "yes",
+	"--delete": "remove", "--forget": "remove", "--within": "timeout",
+}
 
 // explainUsage returns the message for a command line that the parser has refused. It names the help of the command in question.
 func explainUsage(app *kong.Application, args []string, err error) string {
@@ -85,7 +94,10 @@ func explainUsage(app *kong.Application, args []string, err error) string {
 		return text
 	}
 	command = usage.OrDefault(command)
-	text := strings.ReplaceAll(err.Error(), textMark, "")
+	text := strings.ReplaceAll(cmp.Or(usage.MissingValue(err), err.Error()), textMark, "")
+	if names, missing := strings.CutPrefix(text, "expected one of "); missing && len(command.Children) > 0 {
+		return fmt.Sprintf("name a subcommand, one of %s (%s --help describes them)", names, command.FullPath())
+	}
 	if typed := usage.UnknownFlag(err); typed != "" {
 		if len(command.Children) > 0 {
 			return fmt.Sprintf("name a subcommand before %s (%s --help lists them)", typed, command.FullPath())
@@ -112,6 +124,8 @@ func flagHint(command *kong.Node, typed string) string {
 func argumentHint(command *kong.Node) string {
 	i := slices.IndexFunc(command.Positional, (*kong.Value).IsCumulative)
 	switch {
+	case command.Name == "run":
+		return ": give the peer's name with --name, or another peer's address with --join"
 	case i < 0:
 		return ""
 	case command.Name == "send" || command.Name == "ask":

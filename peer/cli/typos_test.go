@@ -50,7 +50,7 @@ func TestARefusedCommandLineGetsOnlyUsefulAdvice(t *testing.T) {
 		"members --forgt a": "unknown flag --forgt (",
 		"--lap":             "unknown flag --lap (",
 		"listen --exe a":    `unknown flag --exe, did you mean "--exec" or "--exec-timeout"? (`,
-		"send -H a=b hi":    "unknown flag -H (",
+		"send -H a=b hi":    `unknown flag -H, did you mean "--header"? (`,
 		"send -m hi":        "unknown flag -m (",
 		"-v":                "unknown flag -v (",
 		"send -r hi":        `unknown flag -r, did you mean "--keep"? (`,
