@@ -112,6 +112,7 @@ func TestTheLogNamesAMissingNetworkAndAnotherKey(t *testing.T) {
 	t.Parallel()
 	laptop := newHost(t, "laptop")
 	p := laptop.peer("offline")
+	p.waitLog("no network that can multicast.*cause=no-network")
 	p.waitLog("has no network.*cause=no-network")
 	if strings.Contains(p.stderr.String(), "blocked") {
 		t.Error("it suspects a firewall")

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"hearsay/internal/core/doctor"
 )
 
 const (
@@ -148,7 +150,7 @@ func (m *Multicast) survey() ([]place, error) {
 	m.watcher.surplus = surplus
 	offline := len(m.choice.names) == 0 && !m.choice.source.IsLoopback() && slices.ContainsFunc(found, place.isLoopback)
 	if offline && !m.watcher.offline {
-		m.log.Warn("no network that can multicast is connected; until one is, announcements reach only the peers of this machine")
+		m.log.Warn("no network that can multicast is connected; until one is, announcements reach only the peers of this machine", "cause", string(doctor.NoNetwork))
 	}
 	m.watcher.offline = offline
 	return found[:len(found)-surplus], nil
