@@ -43,7 +43,7 @@ func (r *reading) explainIncomplete(cause lack.Cause, absent lack.Absent) Warnin
 	w := Warning{Cause: string(cause)}
 	switch cause {
 	case lack.Expired:
-		w.Text = fmt.Sprintf("the read begins before the retention of %s, so its oldest messages have expired", shell.Days(r.retain))
+		w.Text = fmt.Sprintf("the read begins before the retention of %s, so its oldest messages may have expired", shell.Days(r.retain))
 		w.Remedy = "begin at a later time, or raise --retain on all peers"
 	case lack.Lost:
 		w.Text = "messages were lost before they could be read, or no peer can rule that out"
