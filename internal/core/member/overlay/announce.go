@@ -128,8 +128,9 @@ func (o *Overlay) Heard(now time.Time, from netip.AddrPort, a *wire.Announcement
 // meet notes in the table of candidates what an announcement says.
 func (o *Overlay) meet(addr netip.AddrPort, a *wire.Announcement) {
 	p := o.at(addr)
+	stranger := p == nil
 	switch {
-	case p == nil:
+	case stranger:
 		p = o.addRumour(peer{addr: addr, id: a.ID, name: a.Name, free: a.Slots.Free(), by: "announcement", teller: addr.Addr()})
 		p.source = o.discovered(a, addr, "new-peer")
 	case p.id == a.ID:
@@ -151,6 +152,9 @@ func (o *Overlay) meet(addr netip.AddrPort, a *wire.Announcement) {
 	if o.isApart(p) {
 		if was.root != a.Root {
 			p.source, p.told = o.discovered(a, addr, "other-root"), o.present
+		}
+		if stranger {
+			o.mix.onStranger(o, p)
 		}
 		o.news() // the other part must hear of ours
 		o.suspect(p, false)

@@ -73,7 +73,8 @@
 // up to three seconds elsewhere. Then we dial that peer as a bridge. We learn of such peers by their announcements and,
 // where multicast does not pass, by probing candidates. The root probes every two seconds, the others after a loss and
 // then more and more rarely (parts.go). After a merge, each peer of the part whose root has lost exchanges one link for a
-// link to a peer that was out of its reach, so that the parts do not depend on the bridge (mix.go). Peers that serve one link
+// link to a peer that was out of its reach, so that the parts do not depend on the bridge (mix.go). So does a peer that has
+// just started, has filled its slots, and then hears of an unknown peer in another part. Peers that serve one link
 // form rings, which a needless bridge splits. On a long, slow ring they wait longer while splits keep appearing (holddown.go).
 //
 // Candidates. They come from announcements, referrals, the join list and shuffles, in which two neighbors exchange

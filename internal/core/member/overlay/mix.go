@@ -1,6 +1,7 @@
 package overlay
 
 import (
+	"net/netip"
 	"slices"
 	"time"
 
@@ -35,19 +36,18 @@ type mix struct {
 	far   []*peer // candidates that were unreachable; at most maxPassive
 	tries int     // the number of dials that remain
 	dial  *conn   // the most recent dial
+
+	stranger netip.AddrPort // the candidate that checkStranger will check
 }
 
 // beforeBeacon is called before we accept a new beacon from root id. If the root has changed, or its beacons were missing
 // for cutOffFor, a partition may have just healed. beforeBeacon then starts to look for a link to the other side.
 func (m *mix) beforeBeacon(o *Overlay, id wire.ID) {
 	r := &o.root
-	if id == r.id && o.now.Sub(r.heard) < cutOffFor || planted.On(planted.NeverMix) {
+	if id == r.id && o.now.Sub(r.heard) < cutOffFor || !o.mayMix() {
 		return
 	}
-	if o.cfg.Links < 2 || !o.takesLinks() {
-		return // replacing a peer's only outgoing link could split its side of the mesh
-	}
-	settled := o.now.Sub(o.cfg.Started) >= rootFor // peers that start together are already well mixed
+	settled := o.isSettled()
 	for _, p := range o.peers {
 		ago := o.since(p.part.at)
 		apart := settled && id != r.id && p.part.root == id && p.part.links > 0 && ago >= apartFor && ago < partFor
@@ -55,6 +55,46 @@ func (m *mix) beforeBeacon(o *Overlay, id wire.ID) {
 			m.add(o, p)
 		}
 	}
+	m.start(o)
+}
+
+// onStranger is called when p is in another part, and its announcement is the first that we know of it. If we have just started
+// and have already chosen our neighbors, a partition may have hidden its side from that choice. We look for a link to that side
+// whichever root wins, because the other side may get our beacon before it hears any announcement from ours.
+func (m *mix) onStranger(o *Overlay, p *peer) {
+	if o.isSettled() || o.out < o.cfg.Links || !o.mayMix() {
+		return
+	}
+	if len(o.peers) < maxPassive {
+		m.add(o, p)
+		m.start(o)
+		return
+	}
+	// A full table has dropped most peers of the mesh, so p may only be ahead of us in the election. Its beacon then follows shortly.
+	if o.timers[strangerTimer].IsZero() {
+		m.stranger = p.addr
+		o.set(strangerTimer, apartFor)
+	}
+}
+
+// checkStranger starts the search if the stranger is still in another part.
+func (m *mix) checkStranger(o *Overlay) {
+	if p := o.at(m.stranger); p != nil && o.isApart(p) {
+		m.add(o, p)
+		m.start(o)
+	}
+}
+
+// isSettled reports whether the election after our start is over. Before that, a change of the root is no sign of a partition.
+func (o *Overlay) isSettled() bool { return o.now.Sub(o.cfg.Started) >= rootFor }
+
+// mayMix reports whether we may replace a link. Replacing a peer's only outgoing link could split its side of the mesh.
+func (o *Overlay) mayMix() bool {
+	return o.cfg.Links >= 2 && o.takesLinks() && !planted.On(planted.NeverMix)
+}
+
+// start schedules the first dial, if there is a candidate.
+func (m *mix) start(o *Overlay) {
 	if len(m.far) > 0 {
 		m.tries = mixTries
 		o.hasten(mixTimer, o.between(mixMin, mixMax))

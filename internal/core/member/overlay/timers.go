@@ -6,13 +6,14 @@ import "time"
 type timer int
 
 const (
-	pingTimer    timer = iota // ping all links
-	rootTimer                 // send a beacon, give up a silent root, or become the root; see root.ring
-	bridgeTimer               // dial a peer in another part of the mesh
-	searchTimer               // look up the join list, and probe a candidate for another part
-	shuffleTimer              // exchange candidates with a neighbor
-	rotateTimer               // replace one link
-	mixTimer                  // dial a peer of the part that ours was joined with
+	pingTimer     timer = iota // ping all links
+	rootTimer                  // send a beacon, give up a silent root, or become the root; see root.ring
+	bridgeTimer                // dial a peer in another part of the mesh
+	searchTimer                // look up the join list, and probe a candidate for another part
+	shuffleTimer               // exchange candidates with a neighbor
+	rotateTimer                // replace one link
+	mixTimer                   // dial a peer of the part that ours was joined with
+	strangerTimer              // check whether a peer that we have just heard of is still in another part
 	timers
 )
 
@@ -38,6 +39,8 @@ func (o *Overlay) ring() {
 			o.rotate()
 		case mixTimer:
 			o.mix.onTimer(o)
+		case strangerTimer:
+			o.mix.checkStranger(o)
 		}
 	}
 }
