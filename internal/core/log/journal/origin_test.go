@@ -242,3 +242,15 @@ func TestHolesOfUnsavedMessagesAreAsFewAsPossibleAndShrinkToWhatTheFilesLack(t *
 		check(changes, changed)
 	})
 }
+
+// Only holes of damage stand for messages that the files should have. Other holes are closed by the messages themselves.
+func TestMendingDamageLeavesOtherHolesAlone(t *testing.T) {
+	awaited := Hole{Low: 1, High: 4, Awaited: true}
+	o := &Origin{ID: anna}
+	o.holes = []Hole{{Low: 6, High: 8, Awaited: true, Damage: true}, awaited}
+	o.stock = o.stock.Update([]*segment.Part{{Runs: []segment.Run{{First: 3, Last: 3}, {First: 7, Last: 8}}}}, nil, 0)
+	o.closeHoles()
+	if len(o.holes) != 1 || o.holes[0] != awaited {
+		t.Errorf("the holes are %+v, want only %+v", o.holes, awaited)
+	}
+}

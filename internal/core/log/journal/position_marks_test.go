@@ -155,3 +155,24 @@ func TestAFullPositionTakesAnOldMarkOnlyIfItCannotHaveDroppedAHigherOne(t *testi
 		}
 	}
 }
+
+func TestAFullPositionLeavesOutCitationsAndItsOwnPeerLast(t *testing.T) {
+	at := time.Unix(1_000_000, 0)
+	citation := position.Mark{Publisher: 1, Seq: position.CitationSeq, Published: at}
+	older := position.Mark{Publisher: 2, Seq: 7, Published: at.Add(time.Second)}
+	newer := position.Mark{Publisher: 3, Seq: 7, Published: at.Add(2 * time.Second)}
+	loss := position.Mark{Publisher: 4, Seq: All, Published: at.Add(3 * time.Second)}
+	ownPeer := position.Mark{Publisher: 5, Seq: All, Published: position.Forever}
+	for _, want := range [][]position.Mark{
+		{citation, older, newer, ownPeer},
+		{citation, newer, ownPeer},
+		{citation, ownPeer},
+		{ownPeer},
+	} {
+		f := position.Fields{Marks: []position.Mark{citation, older, newer, loss, ownPeer}}
+		new(Position).leaveOut(&f, len(want))
+		if !slices.Equal(f.Marks, want) {
+			t.Errorf("with room for %d marks, it keeps %v, want %v", len(want), f.Marks, want)
+		}
+	}
+}

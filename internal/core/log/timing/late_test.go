@@ -76,3 +76,25 @@ func TestLateArrivalsOfOtherDaysDoNotAddUp(t *testing.T) {
 		t.Errorf("a message of an earlier day seems to have come on the last: %v", all.recent)
 	}
 }
+
+// Peers save and send what All yields, so a table that is built from it must warn the same readers.
+func TestAllLateArrivalsIncludeTheSummaryOfOlderOnes(t *testing.T) {
+	const m = time.Minute
+	all := NewLateArrivals()
+	want := func(arrivals ...LateArrival) {
+		t.Helper()
+		if got := slices.Collect(all.All); !slices.Equal(got, arrivals) {
+			t.Errorf("it yields %v, want %v", got, arrivals)
+		}
+	}
+	want()
+	first := LateArrival{1 * m, 2 * m}
+	second := LateArrival{3 * m, 4 * m}
+	third := LateArrival{5 * m, 6 * m}
+	for _, l := range []LateArrival{first, second, third} {
+		all.Add(l, LongAgo, 9)
+	}
+	want(first, second, third)
+	all.MergeOlderThan(5 * m)
+	want(third, LateArrival{first.Published, second.Arrived})
+}

@@ -116,3 +116,21 @@ func TestTheLoopsTicketIsDoneAtOnceOnlyForWhatIsSynced(t *testing.T) {
 		}
 	}
 }
+
+func TestATicketForWrittenMessagesWakesTheSaver(t *testing.T) {
+	p := newTestPeer(t)
+	p.send(1)
+	p.save()
+	if p.acks.Pending() {
+		t.Fatal("the saver has work before any caller waits")
+	}
+	written := p.acks.ticket([]Span{{1, 1}})
+	p.acks.ticket([]Span{{2, 2}}) // This message is not published yet, and must not cancel the wake-up.
+	if !p.acks.Pending() {
+		t.Fatal("the ticket would wait for the next periodic sync")
+	}
+	p.step()
+	if !written.done || p.acks.Pending() {
+		t.Errorf("after the sync, the ticket is done: %t, and the saver has work: %t", written.done, p.acks.Pending())
+	}
+}
