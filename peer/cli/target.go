@@ -15,7 +15,7 @@ import (
 // target holds the flags with which client commands, such as send and status, select the peer to
 // talk to.
 type target struct {
-	Via     string  `aliases:"to" help:"The peer to use. Give the name of a peer on this machine, the address of a peer's HTTP API (port 7070 unless you give one), or the path of its socket. Default: --socket, then PEER_HTTP, then the only peer running on this machine, then the system service." placeholder:"NAME|ADDR"`
+	Via     string  `aliases:"to" help:"The peer to use. Give the name of a peer on this machine, the address of a peer's HTTP API, or the path of its socket. An IP address without a port means port 7070. Default: --socket, then PEER_HTTP, then the only peer running on this machine, then the system service." placeholder:"NAME|ADDR"`
 	Socket  string  `help:"Path of the peer's Unix socket, which needs no key." placeholder:"PATH"`
 	KeyFile *string `help:"The peer's key file. It is needed only if the peer has a key and you connect to it by its TCP address." placeholder:"FILE"`
 
