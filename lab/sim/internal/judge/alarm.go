@@ -36,7 +36,9 @@ type stay struct {
 	// moves the reader's start back, so the reader expects all retained messages. A gap during this stay does not set
 	// the field. Otherwise the older messages would count as missing, and would justify that same gap.
 	rewound bool
-	// gapAt is when the reader first got a new gap during this stay. It is negative if there was no gap.
+	// warned is true if the reader got a new gap during this stay.
+	warned bool
+	// gapAt is when the reader first got a new gap during this stay that may be false. It is negative if there was none.
 	gapAt time.Duration
 }
 
@@ -136,6 +138,7 @@ func (w *World) noteFault() {
 // noteGap records that the reader has got a new gap.
 func (r *Reader) noteGap(cause journal.GapCause) {
 	s := r.stay()
+	s.warned = true
 	if s.gapAt < 0 && !r.mayBeSuspected(s, cause) && !r.isBehindWatermark(s, cause) && !r.mayHaveLostClock(cause) {
 		s.gapAt = r.w.now
 	}

@@ -317,5 +317,5 @@ func (r *Reader) lostToFullTable(list []sentMessage) bool {
 func (r *Reader) evictedBeforeStart(x sentMessage) bool {
 	m := r.w.message(x)
 	noRoom := r.firstPeer.drops(m) || r.w.Overflown() && !r.keptAtStart[x]
-	return historyEvicted.grants(noRoom && !r.after(m) && r.stays[0].gapAt >= 0)
+	return historyEvicted.grants(noRoom && !r.after(m) && r.stays[0].warned)
 }
