@@ -20,6 +20,8 @@ import (
 //   - A neighbor of an earlier release does not get that note. We shorten the message's TTL instead, so that it still expires
 //     on time there.
 //   - Every timestamp from a neighbor is adjusted by the clock uncertainty that the neighbor has reported (timing.Doubts).
+//   - A stored message is sent as late if we could not measure our downtime. It then seems new, so a neighbor's reader could
+//     not tell that it may be a repeat.
 
 const (
 	// noteHeld is a control frame that says whether the following messages on the link are late. Its Count is 1 if they are,
@@ -76,7 +78,7 @@ func (s *shared) noteLateness(o *origin, a *arrival, e *journal.Entry) {
 // latenessOf returns the lateness to report when message e is sent on l.
 func (l *link) latenessOf(o *journal.Origin, e *journal.Entry) lateness {
 	waited := o.Local && e.Published >= l.late.unshared && e.Published < l.transit.linkedAt-aloneFor
-	return lateness{late: waited || e.Flags&journal.Delayed != 0, held: e.Held}
+	return lateness{late: waited || e.Flags&journal.Delayed != 0 || journal.HasUnknownAge(o, e), held: e.Held}
 }
 
 // appendHeld appends a "held" note if the lateness of e differs from that of the previous message on l.

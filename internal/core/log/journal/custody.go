@@ -37,6 +37,10 @@ func (e *Entry) estimatedPublished() time.Duration { return e.Published - e.Held
 // estimatedPublished returns the estimated publication time of the origin's last message.
 func (o *Origin) estimatedPublished() time.Duration { return o.Published - o.lastHeld }
 
+// HasUnknownAge reports whether message e of o was in the data folder when the peer started with its wall clock behind. That
+// downtime counts as zero, so the message may be much older than its date says.
+func HasUnknownAge(o *Origin, e *Entry) bool { return e.Seq <= o.undated }
+
 // Unshared returns the time up to which neighbors have acknowledged the messages that entered the mesh at this peer. Any such
 // message with this timestamp or a later one may exist only at this peer.
 func (g *Log) Unshared() time.Time { return g.clock.started.Add(g.store.custody.unshared) }

@@ -50,6 +50,7 @@ type Origin struct {
 	held     time.Duration // the most by which this peer's folder has held one of its messages
 	allHeld  time.Duration // the least by which it has held one
 	lastHeld time.Duration // Entry.Held of its last message
+	undated  uint64        // the messages up to this one were in the folder during a downtime of unknown length
 
 	blocked *blockedCount // the last such count; nil until there is one
 

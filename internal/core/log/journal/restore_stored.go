@@ -126,6 +126,9 @@ func (fs *fileStore) restoreOrigin(o, found *Origin) (between int) {
 	o.restored = true
 	o.Upto = max(o.Upto, found.Upto)
 	o.Early = o.Upto
+	if fs.catalog.Return.Behind > 0 {
+		o.undated = o.Upto
+	}
 	o.Published = found.Published
 	o.Last = Place{chunk: middle} // no chunk has that number
 	o.Local = found.Local
