@@ -76,11 +76,15 @@ func (c *Cursor) MayRepeat(published time.Duration) bool {
 	return c.LacksMarks() && published < c.resumed.at+timing.Slack
 }
 
+// IsAged reports whether the reader has resumed from a position that is old enough to have dropped marks. DroppedOld is not enough
+// to tell: it compares the position's start with the time from which losses are reported, and a gap moves that time forward.
+func (c *Cursor) IsAged() bool { return c.resumed != nil && c.resumed.aged }
+
 // MayHaveDropped reports whether the position may have dropped the mark of a message with that date. It
 // drops the marks of expired messages, but a wrong clock can make a message seem expired too soon.
 // If such a message has no mark, it is either a repeat or a late arrival.
 func (c *Cursor) MayHaveDropped(published time.Duration) bool {
-	return c.DroppedOld() && published < c.resumed.readUntil
+	return c.IsAged() && published < c.resumed.readUntil
 }
 
 // hadReadAll reports whether the reader's position shows that it had read every message up to a time before the position's cutoff.

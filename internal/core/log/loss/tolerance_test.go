@@ -221,3 +221,15 @@ func TestAResumedCursorSaysWhyItsPositionHasDroppedMarks(t *testing.T) {
 		t.Error("a new reader has dropped marks")
 	}
 }
+
+func TestAGapDoesNotHideThatAPositionMayHaveDroppedMarks(t *testing.T) {
+	p := newPeer(1)
+	for age, want := range map[time.Duration]bool{p.Retention(): false, p.Retention() + 1: true} {
+		from := p.position()
+		from.Since = from.Made.Add(-age)
+		from.ReportFrom = from.Made
+		if r := p.Resume(from); r.IsAged() != want {
+			t.Errorf("a position that began %v ago may have dropped marks: %t, want %t", age, r.IsAged(), want)
+		}
+	}
+}

@@ -56,13 +56,25 @@ type positionFacts struct {
 	marks      []position.Mark // The marks of the position from which the reader has resumed.
 	overflowed bool            // One of the positions from which the reader has resumed was full.
 	droppedOld bool            // The position has moved its start past the messages of dropped marks.
+	clock      uint64          // The mesh clock of the position.
+	since      time.Duration   // The start of the position, by that clock.
+}
+
+// noteStart records the start of a saved position. Only the expiry of marks moves a start forward: past the time from which
+// losses are reported, or past the start of the reader's previous position.
+func (p *positionFacts) noteStart(saved *position.Fields) {
+	since := saved.Since.Sub(saved.ClockZero)
+	moved := saved.Clock != 0 && saved.Clock == p.clock && since > p.since+clockSlack
+	p.droppedOld = p.droppedOld || moved || saved.Since.After(saved.ReportFrom)
+	p.clock = saved.Clock
+	p.since = since
 }
 
 // notePosition is called when a reader resumes at h from a saved position.
 func (r *Reader) notePosition(h *Host, text string) {
 	saved, _ := position.Parse(text) // If the text is damaged, the resume fails.
 	r.position.marks = saved.Marks
-	r.position.droppedOld = saved.Since.After(saved.ReportFrom)
+	r.position.noteStart(&saved)
 	r.position.overflowed = r.position.overflowed || r.w.isFull(&saved)
 	r.full = r.full || r.position.overflowed || h.peer.Bundles().Lacks(saved.Marks)
 	if fullPositionRecounts.grants(r.full) {
