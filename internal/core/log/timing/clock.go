@@ -34,6 +34,9 @@ const (
 	// RepeatAfter is the delay after which a peer sends its reading of a clock a second time, in case a stalled link delayed
 	// the first note. No note is delayed for longer, because the link would time out.
 	RepeatAfter = 4 * time.Second
+	// OrderError is by how much a peer may misjudge the interval between two times on different clocks. A reading that came over a
+	// stalled link may be too low by Slack/2, or too high by its TransitAllowance.
+	OrderError = RepeatAfter
 )
 
 // Start starts the peer's own clock.

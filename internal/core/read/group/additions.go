@@ -112,7 +112,7 @@ type rivals struct {
 	placing   []placing // one entry for each stamp, once they have settled
 	changedAt time.Time // when the field stamps last changed
 	pending   bool      // the stamps cannot be ordered yet
-	unsure    bool      // the time of a stamp is unknown, and no member has been told yet
+	unsure    bool      // the order of the stamps is in doubt, and no member has been told yet
 }
 
 // rivalStamps returns the stamps of each filter that has several in one shard, sorted by text.
@@ -169,7 +169,9 @@ func (g *group) placeRivals(now time.Time) (placed bool) {
 		return false
 	}
 	r.pending = false
-	r.unsure = slices.ContainsFunc(r.placing, func(p placing) bool { return p.made.IsZero() })
+	r.unsure = slices.ContainsFunc(r.placing, func(p placing) bool {
+		return p.made.IsZero() || slices.ContainsFunc(r.placing, func(other placing) bool { return p.isTooCloseTo(&other) })
+	})
 	return true
 }
 

@@ -18,7 +18,8 @@
 //     position before it is admitted (filters.go).
 //  5. A partitioned member may write a second start. The earlier start wins, because it includes all messages that the later
 //     one does. The mesh's clocks decide which is earlier, and wall clocks do not. The result is temporary only if both starts
-//     were temporary. Messages that were processed from the later start are redelivered (start.go).
+//     were temporary. Messages that were processed from the later start are redelivered. If the clocks cannot tell which start
+//     is earlier, a new start that precedes both replaces them (start.go).
 //  6. A member that has work and sends no acknowledgement or heartbeat within Options.Patience is evicted.
 //  7. A paused member is assigned no shards. A member pauses in three cases: while a member with more filters is present, when
 //     messages wait behind its slow job and another member is idle, and during its Options.StandBy. It resumes if no other

@@ -43,7 +43,7 @@ type record struct {
 	Group    string   `json:"group"`
 	Shards   int      `json:"shards"`
 	Shard    int      `json:"shard"` // the shard's index, or startShard
-	Start    string   `json:"start"` // the ID of the member that wrote the start record
+	Start    string   `json:"start"` // the ID of the start record, usually that of the member that wrote it
 	Filters  []string `json:"filters,omitempty"`
 	Peer     string   `json:"peer"` // the name of the peer that wrote it
 	Position string   `json:"position"`

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/planted"
 	"hearsay/internal/core/read/readers"
 	"hearsay/internal/core/send/outbox"
@@ -34,17 +35,24 @@ type starts struct {
 // placing is the state for converting the creation time of a position to this peer's clock, so that competing start records or
 // additions can be ordered.
 type placing struct {
-	start   *entry    // the start record that has the position; nil for an addition
-	written time.Time // the creation time by the clock of the position's writer
+	start   *entry           // the start record that has the position; nil for an addition
+	written journal.Position // the position, with the times of its writer
 	cursor  journal.Reader
 	made    time.Time // the result by this peer's clock; zero if the time cannot be converted
 }
 
 // newPlacing begins to convert the creation time of a valid position.
 func newPlacing(now time.Time, log *journal.Log, text string) placing {
-	position, _ := journal.ParsePosition(text)
-	written := position.Made // Resume changes the position.
-	return placing{written: written, cursor: log.Resume(now, &position, true)}
+	written, _ := journal.ParsePosition(text)
+	resumed, _ := journal.ParsePosition(text) // Resume changes the position.
+	return placing{written: written, cursor: log.Resume(now, &resumed, true)}
+}
+
+// isTooCloseTo reports whether two placed positions may have been made in either order. That needs two mesh clocks, because an
+// error in the reading of one clock moves both times alike.
+func (p *placing) isTooCloseTo(other *placing) bool {
+	known := !p.made.IsZero() && !other.made.IsZero()
+	return known && !journal.ShareClock(&p.written, &other.written) && p.made.Sub(other.made).Abs() < timing.OrderError
 }
 
 // temporary reports whether the group has at least one start record, and all are temporary.
@@ -91,8 +99,8 @@ func (g *group) tendStarts(now time.Time) {
 	g.peer.wakeAt(now.Add(settleFor))
 }
 
-// chooseStart removes all start records except the earliest. It reports false while it cannot yet determine which is
-// earliest.
+// chooseStart removes all start records except the earliest, or replaces them if their order is in doubt. It reports false
+// while it cannot yet convert their times.
 func (g *group) chooseStart(now time.Time) (chosen bool) {
 	if !g.starts.place(now, g.peer.cfg.Log) {
 		return false
@@ -113,10 +121,39 @@ func (g *group) chooseStart(now time.Time) (chosen bool) {
 		lost := readers.Losses{Gaps: 1}
 		g.member(g.active[0].ID).lose(lost, journal.GapUnknown)
 	}
-	for _, later := range list[1:] {
-		g.peer.remove(now, later.start)
+	losers := list[1:]
+	if wider := g.widen(list); wider != nil {
+		if g.setStart(now, wider) != nil { // A failure is already reported, and is retried later.
+			return true
+		}
+		losers = list
+	}
+	for _, lost := range losers {
+		g.peer.remove(now, lost.start)
 	}
 	return true
+}
+
+// widen returns a start record that replaces all of the sorted list, or nil if the first is certain to be the earliest. The
+// record needs a new ID, because the progress records of the first may be past messages that only another start includes.
+func (g *group) widen(list []placing) *record {
+	first := &list[0]
+	position := first.start.position()
+	var rivals []string
+	for _, other := range list[1:] {
+		if first.isTooCloseTo(&other) {
+			journal.Widen(position, &other.written)
+			rivals = append(rivals, other.start.Start)
+		}
+	}
+	if len(rivals) == 0 {
+		return nil
+	}
+	wider := first.start.record
+	wider.Start = digest(append(rivals, first.start.Start, g.active[0].ID))
+	wider.Peer = g.peer.cfg.Name
+	wider.Position = position.String()
+	return &wider
 }
 
 // place converts the times of all start records to this peer's clock. It reports false while a conversion still needs
@@ -143,7 +180,7 @@ func placeAll(list []placing, log *journal.Log) (done bool) {
 			shift = 0
 		}
 		if known {
-			p.made = p.written.Add(shift)
+			p.made = p.written.Made.Add(shift)
 		}
 	}
 	return true
