@@ -330,6 +330,9 @@ func invent(t *testing.T, v *victim) {
 	}
 	c.Write(frames)
 	waitFor(t, "the table is full", func() bool { return limit("origins")(status(t, v.Node)) > 0 })
+	// The mesh beside this one has no newcomer to compare with. One that becomes the root relays honest messages behind the
+	// history that it fetches.
+	v.untimed.Store(true)
 	heard, newcomer := read(v.listener), v.newcomer(t, "newcomer")
 	defer newcomer.Close()
 	publish(t, newcomer, "I am new")

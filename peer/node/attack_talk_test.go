@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 
 // talk is what an honest peer says to two others while something is done to one of them.
 type talk struct {
+	untimed *atomic.Bool
 	speaker *node.Node
 	stop    chan struct{}
 	said    chan int // how much, once it is over
@@ -21,14 +23,15 @@ type talk struct {
 
 // delays are how long the messages took that one peer heard.
 type delays struct {
-	all []time.Duration
-	err error
+	all   []time.Duration
+	timed int // how many of the first in all are judged
+	err   error
 }
 
 // talk has the speaker say something every five milliseconds, to the victim and the listener.
 func (v *victim) talk(t *testing.T) *talk {
 	t.Helper()
-	k := &talk{speaker: v.speaker, stop: make(chan struct{}), said: make(chan int, 1)}
+	k := &talk{speaker: v.speaker, untimed: &v.untimed, stop: make(chan struct{}), said: make(chan int, 1)}
 	for _, n := range []*node.Node{v.Node, v.listener} {
 		r, heard := read(n), make(chan delays, 1)
 		k.heard = append(k.heard, heard)
@@ -80,6 +83,9 @@ func (k *talk) hear(t *testing.T, r *reader) (d delays) {
 			return d
 		}
 		d.all = append(d.all, time.Since(time.Unix(0, at)))
+		if !k.untimed.Load() {
+			d.timed++
+		}
 	}
 }
 
@@ -96,7 +102,7 @@ func (k *talk) end(t *testing.T) (slowest time.Duration) {
 		if len(d.all) != said {
 			t.Errorf("%d of %d messages were heard", len(d.all), said)
 		}
-		slowest = max(slowest, p99(d.all))
+		slowest = max(slowest, p99(d.all[:max(d.timed, 1)]))
 	}
 	return slowest
 }

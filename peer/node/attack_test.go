@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -37,6 +38,8 @@ type victim struct {
 	key               keys.Key    // of a keyed mesh
 	ears              *ears
 	keeps             uint64 // bytes that the attack adds to the mesh for as long as messages are kept
+
+	untimed atomic.Bool // honest messages must still arrive, but their delays no longer count
 
 	mu    sync.Mutex
 	conns []net.Conn // the attacker's
