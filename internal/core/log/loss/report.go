@@ -87,13 +87,14 @@ func (c *Cursor) reportAbsent(e *Evidence, log Log, r Reader, a lossEvent) {
 }
 
 // report notifies the reader that a publisher's messages from low+1 to a.seq are lost, unless the loss is from before the
-// reader's start. If low is 0, it is unknown how many of them the reader should have got. The reader then gets a gap instead of
-// a count.
+// reader's start. The reader gets a gap instead of a count if it is unknown how many of them it lacks. That is so if low is 0, or
+// if the reader may have read them at another peer and its position has dropped the mark since.
 func (c *Cursor) report(e *Evidence, r Reader, a lossEvent, low uint64) {
 	if c.skipOutage(e, a.absence) {
 		r.Mark(reportKey(outagePublisher), a.seq, e.Now())
 	}
-	exact := low > 0
+	mayHaveRead := c.MayHaveDropped(a.published) && c.Mark(a.publisher) == 0
+	exact := low > 0 && !mayHaveRead
 	before := c.reportedOf(a.publisher)
 	if !c.expects(a) || a.seq <= max(low, before.high) || planted.On(planted.IgnoreGone) {
 		return
