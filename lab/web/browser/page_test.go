@@ -174,7 +174,7 @@ func TestCutAndHeal(t *testing.T) {
 	l.until("apart for good", func(s *watch.State) bool { return len(s.Links) > 0 && s.Faults[len(s.Faults)-1].Healed > 0 })
 	l.say(1, "only half hears this")
 	p.until("half of them", `document.getElementById("figure-last").textContent.startsWith("2/5")`)
-	p.click("#list .item")
+	p.pick("only half hears this")
 	p.until("why", `document.getElementById("detail").innerText.includes("the network between it and the peers that have it is cut")`)
 	p.click("#heal")
 	p.until("one part", `document.getElementById("figure-parts").textContent === "1"`)
