@@ -62,7 +62,11 @@ func (l *listener) resume(at *peer) {
 	l.promise.Visits = append(l.promise.Visits, visit{at.machine, l.now()})
 	l.process = l.spawn(name, l.outputs[len(l.outputs)-1], append(args, l.flags...)...)
 	l.await(name+" listens at peer "+at.name, func() bool {
-		return strings.Contains(l.read(name + ".log")[logged:], "msg=listening peer="+at.api())
+		log := l.read(name + ".log")[logged:]
+		// A peer that a partition has cut off while it loaded the values makes a mirror wait. Only a later step heals that
+		// partition, so the plan must go on. The checker still demands that the mirror ends with all values.
+		waits := l.promise.Mirrors && strings.Contains(log, "waiting until the peer has all kept values")
+		return waits || strings.Contains(log, "msg=listening peer="+at.api())
 	})
 }
 
