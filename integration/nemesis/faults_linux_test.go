@@ -17,14 +17,17 @@ func (c *cluster) perform(s step) {
 	chosen, others := c.split(s.peers)
 	switch s.action {
 	case partition:
+		c.partitioned = true
 		c.dropPackets(chosen, others)
 		c.dropPackets(others, chosen)
 		c.awaitCut(chosen, others)
 		c.awaitCut(others, chosen)
 	case deafen:
+		c.partitioned = true
 		c.dropPackets(chosen, others)
 		c.awaitCut(chosen, others)
 	case heal:
+		c.partitioned = false
 		for _, p := range c.peers {
 			p.run(p.onHost("nft", "flush ruleset")...)
 		}

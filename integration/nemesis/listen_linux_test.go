@@ -65,7 +65,7 @@ func (l *listener) resume(at *peer) {
 		log := l.read(name + ".log")[logged:]
 		// A peer that a partition has cut off while it loaded the values makes a mirror wait. Only a later step heals that
 		// partition, so the plan must go on. The checker still demands that the mirror ends with all values.
-		waits := l.promise.Mirrors && strings.Contains(log, "waiting until the peer has all kept values")
+		waits := l.partitioned && l.promise.Mirrors && strings.Contains(log, "waiting until the peer has all kept values")
 		return waits || strings.Contains(log, "msg=listening peer="+at.api())
 	})
 }

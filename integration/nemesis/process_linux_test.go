@@ -25,6 +25,8 @@ type workspace struct {
 	dir     string
 	begun   time.Time
 	outputs map[string]*output // by the name of the file
+
+	partitioned bool // a step of the plan has cut the network, and none has healed it yet
 }
 
 // newWorkspace makes a folder, which is kept if the test fails.
