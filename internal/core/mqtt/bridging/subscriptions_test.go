@@ -120,3 +120,58 @@ func TestEachRequestHasItsOwnDeadline(t *testing.T) {
 		t.Errorf("a request is overdue at the seconds %v", overdue)
 	}
 }
+
+// answerAll answers the next request, with the same reason for each of its filters.
+func answerAll(t *testing.T, s *Subscriptions, now time.Time, reason packet.Reason) {
+	t.Helper()
+	request := s.Next(now, false)
+	if request == nil {
+		t.Fatal("no request is due")
+	}
+	s.Answer(now, &packet.Packet{ID: request.ID, Reasons: slices.Repeat([]packet.Reason{reason}, len(request.Filters))})
+}
+
+func TestUnansweredFiltersAreNamedUntilTheLastAnswer(t *testing.T) {
+	s := NewSubscriptions(epoch, foreign, NewRounds(filtersFrom(0, 9)), nil)
+	for _, want := range []string{`"f/00" (the first of 9 such filters)`, `"f/08"`} {
+		if got := s.Unanswered(); got != want {
+			t.Errorf("unanswered are %s, want %s", got, want)
+		}
+		answerAll(t, s, epoch, 1)
+	}
+	if got := s.Unanswered(); got != "" {
+		t.Errorf("after the last answer, unanswered are %s", got)
+	}
+}
+
+func TestARoundSettlesOnlyAfterItsLastAnswer(t *testing.T) {
+	s := NewSubscriptions(epoch, foreign, NewRounds(filtersFrom(0, 9)), nil)
+	answerAll(t, s, epoch, 1)
+	last := epoch.Add(10 * time.Second)
+	if s.NeedsPing(last) {
+		t.Fatal("the round settles while a filter is still to be subscribed")
+	}
+	answerAll(t, s, last, 1)
+	if s.NeedsPing(last.Add(settleFor-1)) || !s.NeedsPing(last.Add(settleFor)) || s.NeedsPing(last.Add(time.Hour)) {
+		t.Errorf("the round does not ask for exactly one ping, %v after its last answer", settleFor)
+	}
+}
+
+func TestTheRetryOfARefusedFilterDoesNotDelayTheEndOfItsRound(t *testing.T) {
+	s := NewSubscriptions(epoch, foreign, NewRounds([]string{"a"}), nil)
+	answerAll(t, s, epoch, packet.QuotaExceeded)
+	retried := epoch.Add(resubscribeAfter)
+	answerAll(t, s, retried, 1)
+	if !s.NeedsPing(retried) {
+		t.Error("the round waits anew after the retry")
+	}
+}
+
+func TestARoundWithAPeerEndsWithItsAnswerAndARetryBeginsNone(t *testing.T) {
+	s := NewSubscriptions(epoch, hearsay, NewRounds([]string{"a"}), nil)
+	answerAll(t, s, epoch, packet.QuotaExceeded)
+	answerAll(t, s, epoch.Add(resubscribeAfter), 1)
+	if s.NeedsPing(epoch.Add(time.Hour)) || !s.Answered() || s.Problem() != "" {
+		t.Errorf("the round is not over, and the problem is %q", s.Problem())
+	}
+}
