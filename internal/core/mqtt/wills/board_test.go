@@ -91,6 +91,18 @@ func TestTheRecordOfAnEarlierConnectionIsDeletedByThePeerThatKnows(t *testing.T)
 	}
 }
 
+// A deletion names the stamp of the value that it removes. With an earlier stamp it would leave the record in place.
+func TestARecordThatWasWrittenAgainIsDeletedByItsNewStamp(t *testing.T) {
+	s := newScene(t)
+	rewritten := Entry{Record: s.record("a", 1, "there", nil), Key: "1", Stamp: values.Stamp{Version: 7}}
+	s.Set(s.now, rewritten)
+	s.sight.Arrived(s.record("a", 2, "here", nil).Connection)
+	s.Advance(s.now, s.sight)
+	if actions, _ := s.Advance(s.now.Add(Grace), s.sight); len(actions) != 1 || actions[0].Stamp != rewritten.Stamp {
+		t.Errorf("the actions are %+v", actions)
+	}
+}
+
 func TestAWillThatIsNotRetainedIsPublishedOnlyByItsOwnPeer(t *testing.T) {
 	s := newScene(t)
 	s.record("b", 2, "there", nil)

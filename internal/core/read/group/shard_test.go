@@ -245,4 +245,8 @@ func TestAStartThatCannotBeDatedIsChosenLateAndWithAGap(t *testing.T) {
 	if waiting != 2 || a.starts() != 1 || w.group.starts.current.Start != "foreign" || !slices.ContainsFunc(a.reports, func(r Report) bool { return r.Cause == journal.GapUnknown }) {
 		t.Errorf("there are %d starts and then %d, with the reports %+v", waiting, a.starts(), a.reports)
 	}
+	s.wait(5 * time.Second) // The shards wait for a neighbor that might know the start's clock.
+	if !w.firstGap(a, "jobs") || w.firstGap(a, "jobs") {
+		t.Error("the member is not told of the gap with exactly its next job")
+	}
 }

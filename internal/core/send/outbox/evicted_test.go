@@ -73,6 +73,17 @@ func TestNoCallerIsRefusedForTheCopyOfAValue(t *testing.T) {
 	p.want("only the copy is gone", c, nil)
 }
 
+func TestALossDoesNotReachUpToALaterCopyOfAValue(t *testing.T) {
+	p := newTestPeer(t)
+	p.send(4)
+	p.feeder.Copied(4)
+	p.evict(1, 1)
+	evicted, between := p.wait(1, 1), p.wait(2, 3)
+	p.save()
+	p.want("evicted", evicted, ErrEvicted)
+	p.want("between the loss and the copy", between, nil)
+}
+
 func TestTooManyLossesAcknowledgeNoneOfThem(t *testing.T) {
 	const messages = 2 * (maxSpans + 5)
 	p := newTestPeer(t)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"maps"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -67,6 +68,21 @@ func TestAnEarlierRunsMessageIsSavedAgainAtItsFirstRetry(t *testing.T) {
 	}
 	if second, _ := k.Retry("key", k.Fingerprint(head, text), text); second != (Retry{ID: first.ID}) {
 		t.Errorf("the second retry gets %+v", second)
+	}
+}
+
+func TestAMessageThatIsSavedAgainKeepsItsDatesAndItsHold(t *testing.T) {
+	for _, held := range []time.Duration{0, time.Hour} {
+		saved := segment.Record{
+			Origin: testOrigin, Name: "anna", Seq: 4, Published: time.Unix(20, 0), Before: time.Unix(10, 0),
+			Key: "key", Body: []byte("open"), Local: true, Late: held > 0, Held: held,
+		}
+		k := NewKeys(maphash.MakeSeed())
+		k.Restore(&saved)
+		retry, _ := k.Retry("key", k.Fingerprint(&wire.Head{}, saved.Body), saved.Body)
+		if !reflect.DeepEqual(retry.Resave, &saved) {
+			t.Errorf("%+v is saved again as %+v", saved, retry.Resave)
+		}
 	}
 }
 
