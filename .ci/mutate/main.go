@@ -1,6 +1,6 @@
 // Mutate measures the quality of the tests by mutation testing. It draws a seeded sample of small changes (mutants) to the
-// pure packages. For each mutant, it runs the short tests of the changed package and a short fault search. A mutant that
-// passes both survives. Run it with .ci/mutants.
+// pure packages. For each mutant, it runs the short tests of the changed package and of the measured packages that import
+// it, and then a short fault search. A mutant that passes all of them survives. Run it with .ci/mutants.
 //
 // Gremlins (github.com/go-gremlins/gremlins) is not used, because it cannot sample, runs no second check, has no memory limit,
 // and compiles each mutant separately. This program compiles the whole sample once, with each change behind a switch (mutant

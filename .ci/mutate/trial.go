@@ -40,7 +40,10 @@ func newTrial(work string, sample []*mutant) (*trial, error) {
 
 func (t *trial) run() ([]verdict, error) {
 	for _, folder := range measured {
-		ids := t.survivors(func(f string) bool { return f == folder })
+		ids, err := t.survivorsIn("./" + folder)
+		if err != nil {
+			return nil, err
+		}
 		if len(ids) == 0 {
 			continue
 		}
@@ -54,11 +57,10 @@ func (t *trial) run() ([]verdict, error) {
 		}
 	}
 
-	imports, err := goCommand("list", "-deps", runner)
+	ids, err := t.survivorsIn(runner)
 	if err != nil {
 		return nil, err
 	}
-	ids := t.survivors(func(folder string) bool { return slices.Contains(strings.Fields(string(imports)), module+folder) })
 	if len(ids) == 0 {
 		return t.verdicts, nil
 	}
@@ -70,14 +72,19 @@ func (t *trial) run() ([]verdict, error) {
 	return t.verdicts, t.judge(ids, schedules, maxSchedules, caughtBySearch)
 }
 
-// survivors returns the numbers of the mutants in the wanted folders that have not been caught yet.
-func (t *trial) survivors(wanted func(folder string) bool) (ids []int) {
+// survivorsIn returns the numbers of the mutants that have not been caught yet, in a package and in all that it imports.
+func (t *trial) survivorsIn(pkg string) (ids []int, err error) {
+	listed, err := goCommand("list", "-deps", pkg)
+	if err != nil {
+		return nil, err
+	}
+	imports := strings.Fields(string(listed))
 	for id, m := range t.sample {
-		if wanted(m.source.folder()) && !t.verdicts[id].caught() {
+		if slices.Contains(imports, module+m.source.folder()) && !t.verdicts[id].caught() {
 			ids = append(ids, id)
 		}
 	}
-	return ids
+	return ids, nil
 }
 
 // judge runs each mutant against the probes that reach it. It stops at the first probe that fails, or after limit probes.
