@@ -3,6 +3,7 @@ package group
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"hearsay/internal/core/member/presence"
 	"hearsay/internal/core/wire"
@@ -20,5 +21,24 @@ func TestAMemberIsListedOnceAfterItsPeerHasRestarted(t *testing.T) {
 				t.Errorf("beside a token of %q from the run %s the members are %+v", label, run, members)
 			}
 		}
+	}
+}
+
+// The groups come out of a map, so a few of them would often be in order by chance.
+func TestGroupsAreListedByName(t *testing.T) {
+	s, a, _ := newSite(t)
+	want := numbered(20)
+	for _, name := range slices.Backward(want) {
+		if _, err := a.Join(s.now, Options{Name: name}, func() {}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.wait(time.Second)
+	var got []string
+	for _, g := range List(a.values(), nil) {
+		got = append(got, g.Name)
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the groups are %q, want %q", got, want)
 	}
 }
