@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 )
 
@@ -78,6 +79,28 @@ func TestEachMutantMakesItsChange(t *testing.T) {
 		}
 		if want, ok := want[strings.TrimPrefix(m.name, "p/p.go:")]; err != nil || !ok || got != want {
 			t.Errorf("%s, %s: %q, want %q: %v", m.name, m.change, got, want, err)
+		}
+	}
+}
+
+func TestAPackageIsTriedAgainstTheSurvivorsInItselfAndInItsImports(t *testing.T) {
+	t.Chdir(t.TempDir())
+	files := fstest.MapFS{
+		"go.mod":       {Data: []byte("module hearsay\ngo 1.26\n")},
+		"low/low.go":   {Data: []byte("package low\nfunc Sum(a, b, c int) int { return a + b + c }\n")},
+		"high/high.go": {Data: []byte("package high\nimport \"hearsay/low\"\nfunc Less(a int) int { return low.Sum(a, a, a) - a }\n")},
+	}
+	if err := os.CopyFS(".", files); err != nil {
+		t.Fatal(err)
+	}
+	all, err := findMutants([]string{"low", "high"})
+	if err != nil || len(all) != 3 {
+		t.Fatalf("%d mutants, want 3: %v", len(all), err)
+	}
+	tried := &trial{sample: all, verdicts: []verdict{caughtByTest, survived, unreached}}
+	for pkg, want := range map[string][]int{"./low": {1}, "./high": {1, 2}} {
+		if got, err := tried.survivorsIn(pkg); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s is tried against the mutants %v, want %v: %v", pkg, got, want, err)
 		}
 	}
 }
