@@ -196,6 +196,9 @@ func (b *backfill) endTurn() {
 // onIHave handles one high-water mark of an IHAVE frame.
 func (b *backfill) onIHave(l *link, o *origin, seq uint64) {
 	v := l.view(o)
+	if 0 < seq && seq <= v.backfill.tooOld { // We would fetch this message and reject it, after every request for the hole above it.
+		return
+	}
 	b.searchFrom(&v.backfill, o, seq)
 	if l != b.from { // The IHAVE is not an answer to our request.
 		v.backfill.steps = 0
