@@ -187,3 +187,27 @@ func TestTheLaneFollowsTheClockAndTheBurstsOfItsLog(t *testing.T) {
 		t.Errorf("the message is from %v, and the lane's time is %v", list[0].Published, p.Lane().Now())
 	}
 }
+
+func TestAReaderThatWaitsForAHoleLearnsOfTheExpiryOfItsValue(t *testing.T) {
+	p := firstPeer(t)
+	c := p.tail()
+	p.send(anna, wire.Head{}, "first")
+	p.send(ben, wire.Head{Topic: "door", Version: 1, TTL: time.Second}, "open")
+	p.openHole(nil)
+	c.want("first, open")
+	p.syncValue(2, wire.Head{Topic: "lamp", Version: 1}, "on", p.clock.now())
+	p.wait(time.Second)
+	p.ValueTable().Expire(p.clock.now())
+	if list := p.Read(&c.reader, nil, math.MaxInt); len(list) != 1 || !list[0].Expired() || list[0].Topic != "door" {
+		t.Fatalf("while it waits, the reader gets %+v", list)
+	}
+	o := p.OriginOf(Publisher(anna))
+	for h := range o.Awaited {
+		o.GiveUp(h)
+	}
+	p.Settle()
+	list := p.Read(&c.reader, nil, math.MaxInt)
+	if len(list) != 2 || list[0].Seq != 3 || list[1].Topic != "lamp" {
+		t.Errorf("after the wait, the reader gets %+v", list)
+	}
+}

@@ -23,6 +23,7 @@ type selection struct {
 
 	seen     values.Seen // the last value that the reader received for each topic
 	revision uint64      // the reader has processed the table's changes up to this revision
+	expired  uint64      // the reader has received the expiries of its values up to this revision, which may be ahead of revision
 	opening  uint64      // the table revision up to which the reader gets values before any log message
 	closing  uint64      // like opening, but the values follow the log's messages; see Reader.CatchUp
 
