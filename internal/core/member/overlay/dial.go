@@ -38,6 +38,7 @@ func (o *Overlay) fill() {
 	if o.out >= o.cfg.Links {
 		for _, c := range o.conns {
 			if filling(c) && o.linkTo(c.peer) == nil {
+				o.noteSilence(c)
 				o.close(c, wire.ReasonFull)
 			}
 		}
@@ -58,6 +59,13 @@ func (o *Overlay) fill() {
 		}
 		o.dialing.take(o.now)
 		o.dialPeer(p, wire.PurposeLink)
+	}
+}
+
+// noteSilence records whether the candidate of a dial that we give up has been silent. It may be beyond a partition (mix.go).
+func (o *Overlay) noteSilence(c *conn) {
+	if p := o.at(c.addr); p != nil {
+		p.silent = c.state == dialling && !o.now.Before(c.hedge())
 	}
 }
 

@@ -153,6 +153,7 @@ func (o *Overlay) met(c *conn, expected wire.ID) {
 	}
 	p.answered, p.met, p.foreign, p.dead = true, true, foreign, false
 	p.vacant = c.peer == o.cfg.ID
+	p.silent = false
 	p.name, p.free, p.heard, p.part = c.name, c.hello.Slots.Free(), o.present, o.partOf(c.hello.Root, c.hello.RootSeq, c.hello.Slots)
 	switch {
 	case c.peer == o.cfg.ID:

@@ -113,6 +113,7 @@ func (o *Overlay) befriend(c *conn) {
 		if p.id == c.peer {
 			p.linked, p.foreign, p.name, p.heard = true, false, c.name, o.present
 			p.tries, p.dead, p.resume, p.hinted = 0, false, 0, 0
+			p.silent = false
 		}
 	}
 }

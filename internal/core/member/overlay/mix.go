@@ -37,6 +37,8 @@ type mix struct {
 	tries int     // the number of dials that remain
 	dial  *conn   // the most recent dial
 
+	lostTrack bool // the join list has dropped an address that we never reached, so far may lack the other side
+
 	stranger netip.AddrPort // the candidate that checkStranger will check
 }
 
@@ -51,11 +53,28 @@ func (m *mix) beforeBeacon(o *Overlay, id wire.ID) {
 	for _, p := range o.peers {
 		ago := o.since(p.part.at)
 		apart := settled && id != r.id && p.part.root == id && p.part.links > 0 && ago >= apartFor && ago < partFor
-		if apart || p.dead && p.known() {
+		if apart || p.unreached() && p.known() {
 			m.add(o, p)
 		}
 	}
 	m.start(o)
+}
+
+// beforeDropping is called before we drop the addresses that have left the join list. A name may stand for a different sample of
+// the peers at each look-up, and we may know the other side only by such addresses.
+func (m *mix) beforeDropping(o *Overlay) {
+	neverReached := func(p *peer) bool { return p.unlisted() && p.unreached() && !p.answered }
+	m.lostTrack = m.lostTrack || slices.ContainsFunc(o.peers, neverReached)
+}
+
+// addNameless adds the addresses of the join list at which we know no peer. They are more likely than others to be on the other
+// side.
+func (m *mix) addNameless(o *Overlay) {
+	for _, p := range o.peers {
+		if p.joined && p.id == "" {
+			m.add(o, p)
+		}
+	}
 }
 
 // onStranger is called when p is in another part, and its announcement is the first that we know of it. If we have just started
@@ -95,7 +114,7 @@ func (o *Overlay) mayMix() bool {
 
 // start schedules the first dial, if there is a candidate.
 func (m *mix) start(o *Overlay) {
-	if len(m.far) > 0 {
+	if len(m.far) > 0 || m.lostTrack {
 		m.tries = mixTries
 		o.hasten(mixTimer, o.between(mixMin, mixMax))
 	}
@@ -124,6 +143,9 @@ func (m *mix) referred(o *Overlay, c *conn, candidates []wire.Candidate) {
 func (m *mix) onTimer(o *Overlay) {
 	linked := m.dial != nil && m.dial.state == up
 	m.far = slices.DeleteFunc(m.far, func(p *peer) bool { return o.at(p.addr) != p || !o.possible(p) })
+	if len(m.far) == 0 && m.lostTrack {
+		m.addNameless(o)
+	}
 	if linked || m.tries == 0 || len(m.far) == 0 {
 		*m = mix{}
 		return

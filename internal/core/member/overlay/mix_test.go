@@ -49,3 +49,28 @@ func TestPeersThatStartInAPartitionAddLinksToTheOtherSide(t *testing.T) {
 		})
 	}
 }
+
+// Without multicast, only the dials to the join list show that there is another side. Most of them are given up before they time out.
+func TestPeersWithAJoinListThatStartInAPartitionAddLinksToTheOtherSide(t *testing.T) {
+	t.Parallel()
+	const side = 7
+	for _, lasts := range []time.Duration{1500 * time.Millisecond, 4 * time.Second} {
+		t.Run(fmt.Sprint(lasts), func(t *testing.T) {
+			seeds(t, 100, func(w *world) {
+				w.multicast = false
+				for range 2 * side {
+					w.addJoin(upTo(2 * side))
+				}
+				left := w.nodes[:side]
+				right := w.nodes[side:]
+				w.split(left, right)
+				w.run(lasts)
+				w.mend()
+				w.run(30 * time.Second)
+				if count := linksBetween(left, right); count < 3 {
+					w.fatalf("only %d links join the sides", count)
+				}
+			})
+		})
+	}
+}

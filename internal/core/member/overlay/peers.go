@@ -53,6 +53,7 @@ type peer struct {
 	foreign  bool  // another peer answered than we expected, which may belong to another mesh
 	vacant   bool  // its host answered our last dial, and no other peer of this mesh did
 	dead     bool  // the last dial did not even connect, or the link broke
+	silent   bool  // the last dial had not connected by its hedge, and we gave it up because the slots were full
 	visited  bool  // we have dialled it as a sender
 	tries    uint8 // dials in a row that did not become a link, up to maxTries
 
@@ -271,9 +272,16 @@ func (o *Overlay) Joined(now time.Time, addrs []netip.AddrPort) {
 		}
 		p.joined, p.foreign = true, false
 	}
-	o.peers = slices.DeleteFunc(o.peers, func(p *peer) bool { return !p.joined && p.id == "" })
+	o.mix.beforeDropping(o)
+	o.peers = slices.DeleteFunc(o.peers, (*peer).unlisted)
 	o.trim(nil)
 }
+
+// unlisted reports whether we knew p only from the join list, which no longer has its address.
+func (p *peer) unlisted() bool { return !p.joined && p.id == "" }
+
+// unreached reports whether our last attempt to reach p has failed, or was given up without an answer.
+func (p *peer) unreached() bool { return p.dead || p.silent }
 
 // Known returns all peers that we know, neighbors included, in the order of their IDs.
 func (o *Overlay) Known() []wire.Candidate {
