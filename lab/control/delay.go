@@ -37,10 +37,12 @@ func (s *Server) measureDelay(ctx context.Context, f fleet.Fault) delay {
 	_ = s.cfg.Watch.Until(ctx, func(m *watch.Model) bool {
 		alone = id == "" || m.Running() < 2
 		account, err := m.Account(id)
-		if err == nil && len(account.Tree) > 1 {
-			d.firstMS = account.Tree[1].AtMS
+		if err != nil || len(account.Tree) < 2 {
+			return alone
 		}
-		return alone || d.firstMS >= 0
+		d.firstMS = account.Tree[1].AtMS
+		// A receiver may report first. Its estimate of the publication time excludes the time on the wire, which is the delay.
+		return alone || d.firstMS >= 0 && !account.MissingSpans.Estimated
 	})
 	if !alone {
 		d.sender = peers[i].Name
