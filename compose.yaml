@@ -23,7 +23,7 @@ x-locked-down: &locked-down
 # Docker passes an office's HTTP proxy to every container, and that proxy cannot reach the other containers. Some programs
 # read only the lower-case variable.
 x-no-proxy: &no-proxy
-  NO_PROXY: &direct localhost,127.0.0.1,peer,otel-collector,jaeger,lab,prometheus${NO_PROXY:+,$NO_PROXY}
+  NO_PROXY: &direct localhost,127.0.0.1,peer,otel-collector,jaeger,lab,prometheus${NO_PROXY:+,}${NO_PROXY:-}
   no_proxy: *direct
 
 # Compose mounts a configuration file with the owner, the mode and the SELinux label that it has in the checkout. After a
@@ -93,7 +93,10 @@ services:
 
   jaeger:
     <<: *locked-down
-    image: jaegertracing/jaeger:2.13.0
+    # The page of 2.13.0 is unreadable in dark mode (jaeger-ui 3203, 3276). 2.14.0 and 2.15 have faults of their own
+    # (jaeger-ui 3282, jaeger 8066).
+    image: jaegertracing/jaeger:2.12.0
+    tmpfs: [/tmp]   # the image declares a volume there, which each `down` would leave behind
     attach: false
     # Not its own traces among ours, and no more of ours than fit into the memory below. It counts traces, and a message's
     # trace has a span for each peer: keep JAEGER_TRACES times the number of peers below 500,000.

@@ -36,7 +36,7 @@ func TestTheMeshHealsAfterTwoPeersAreKilled(t *testing.T) {
 	testcontainers.CleanupNetwork(t, lan)
 	require.NoError(t, err)
 
-	jaeger, err := testcontainers.Run(ctx, "jaegertracing/jaeger:2.13.0",
+	jaeger, err := testcontainers.Run(ctx, "jaegertracing/jaeger:2.12.0",
 		network.WithNetwork([]string{"jaeger"}, lan),
 		testcontainers.WithExposedPorts("16686"),
 		testcontainers.WithWaitStrategy(wait.ForHTTP("/")),
