@@ -23,18 +23,22 @@ type joining struct {
 	Group     string        `default:"239.255.77.77:49152" help:"With --once: the multicast group, or none. Default: ${default}." placeholder:"ADDR"`
 	Interface []string      `help:"With --once: network interfaces for multicast (lo for this machine only). Default: all." placeholder:"NAME"`
 	Join      []string      `help:"With --once: addresses or DNS names of peers." placeholder:"HOST"`
-	Within    time.Duration `name:"timeout" aliases:"within" env:"PEER_WITHIN" default:"10s" help:"With --once: how long to look for a peer on the network, and then to wait until it has the messages. Default: ${default}." placeholder:"DURATION"`
+	Within    time.Duration `name:"timeout" aliases:"within" env:"PEER_WITHIN" default:"10s" help:"With --once: how long to look for a peer on the network, and then to wait until it acknowledges the messages. Default: ${default}." placeholder:"DURATION"`
 }
 
 // join joins the mesh and returns what sends to it. To leave is an error if no long-running peer is
 // known to have everything. What may be wrong with the network or the key is said on standard error.
 //
 // A value must replace the one that the mesh has, so the node that keeps one receives too. So does one that needs several links.
-func (j *joining) join(keyFile *string, keep bool, s *streams) (send sender, err error) {
+func (j *joining) join(keyFile *string, keep bool, copies copiesFlag, s *streams) (send sender, err error) {
 	log := slog.New(slog.NewTextHandler(s.err, &slog.HandlerOptions{Level: slog.LevelWarn, ReplaceAttr: logWithName(s.program)}))
 	host, _ := os.Hostname() // without one it is called peer
 	name := cmp.Or(j.Name, wire.SanitizeName(host))
 	cfg := node.Config{Name: name, Interfaces: j.Interface, Join: j.Join, SendOnly: !keep, ShortLived: keep, Log: log}
+	if copies != 0 {
+		// Each message waits for its own number of copies, which overrides the other peer's default.
+		cfg.Copies = node.Unsynced
+	}
 	err = errors.Join(checkName(j.Name), setGroup(&cfg, j.Group))
 	if err == nil {
 		cfg.Keys, err = openKeys(keyFile)

@@ -240,7 +240,7 @@ func (c *sendCmd) sendText(s *streams, send sender, post node.Post, result *byte
 
 func (c *sendCmd) open(s *streams) (sender, error) {
 	if c.Once {
-		return c.join(c.KeyFile, c.Keep || c.Import || c.Copies > 1, s)
+		return c.join(c.KeyFile, c.Keep || c.Import || c.Copies > 1, c.Copies, s)
 	}
 	client, err := c.client()
 	if errors.Is(err, api.ErrNoPeer) && c.Via == "" && c.ID == "" { // --once takes neither of these flags

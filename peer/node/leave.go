@@ -1,8 +1,11 @@
 package node
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+
+	"hearsay/internal/core/mesh"
 )
 
 // UnsentError is returned by Close if no peer that stays is known to have the last messages that this node published.
@@ -21,15 +24,46 @@ func (e *UnsentError) Error() string {
 //
 // A node that has run for less than a second, or is SendOnly, relies only on a long-running peer, as Flush does. So programs
 // that start, publish and close at the same time do not take each other for the mesh.
+//
+// A SendOnly or ShortLived node also waits for that peer's disk, as Flush does. If only that wait
+// fails, the error names the peer and wraps the *UnsentError.
 func (n *Node) Close() error {
 	n.shell.Stop()
-	var left int
-	n.shell.AfterEnd(func() { left = n.sender.Unsent() })
-	if left > 0 {
-		if err := n.folder.LastSyncError(); err != nil {
-			return errors.Join(&UnsentError{left}, err)
-		}
-		return &UnsentError{left}
+	var unsent error
+	n.shell.AfterEnd(func() { unsent = n.unsent() })
+	unsaved := n.folder.LastSyncError()
+	if unsent != nil && unsaved != nil {
+		return errors.Join(unsent, unsaved)
 	}
-	return n.folder.LastSyncError()
+	return cmp.Or(unsent, unsaved)
+}
+
+// unsent returns an error if the node has ended with unacknowledged messages.
+func (n *Node) unsent() error {
+	left := n.sender.Unsent()
+	if left == 0 {
+		return nil
+	}
+	if peer := mesh.LeftUncommitted(n.shell.Mesh); peer.Disks > 0 {
+		return &uncommittedError{&UnsentError{left}, peer}
+	}
+	return &UnsentError{left}
+}
+
+// uncommittedError reports that a peer has received messages, and has not synced them in time.
+type uncommittedError struct {
+	unsent *UnsentError
+	peer   mesh.Uncommitted
+}
+
+func (e *uncommittedError) Unwrap() error { return e.unsent }
+
+func (e *uncommittedError) Error() string {
+	where := "a disk"
+	remedy := "check its disk with `hearsay health` on that machine"
+	if e.peer.Disks > 1 {
+		where = fmt.Sprintf("%d disks, as its --copies requires", e.peer.Disks)
+		remedy = "check its disk and its neighbors with `hearsay status` on that machine"
+	}
+	return fmt.Sprintf("messages published that peer %s has not synced to %s: %d; %s", e.peer.Name, where, e.unsent.Messages, remedy)
 }

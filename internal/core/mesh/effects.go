@@ -105,6 +105,7 @@ func (m *Mesh) route(now time.Time, effects []overlay.Effect) {
 			m.tree.SenderUp(now, e.Conn)
 			m.replicas.LinkUp(e.Conn, netip.AddrPort{})
 			m.sendCan(e.Conn)
+			m.offerCommits(e.Conn)
 			continue
 		case overlay.SenderDown:
 			m.tree.LinkDown(now, e.Conn)

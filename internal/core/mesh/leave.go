@@ -38,6 +38,7 @@ func (m *Mesh) Confirmed() uint64 { return m.tree.Confirmed() }
 
 // Leave says goodbye to everybody. What it asks for is the last that should be done.
 func (m *Mesh) Leave(now time.Time) {
+	m.leftUncommitted = m.uncommitted()
 	m.overlay.Leave(now)
 	m.pump(now)
 }

@@ -41,6 +41,8 @@ type Mesh struct {
 	catchUp      catchUp
 	handoverAsOf uint64 // the Subject of the note "takeover"
 
+	leftUncommitted Uncommitted // see LeftUncommitted
+
 	roster *roll.Roster // nil unless the shell has started it
 	hasMet bool         // this run has had a neighbor that stays
 

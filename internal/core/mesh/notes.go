@@ -134,7 +134,7 @@ func (m *Mesh) takeNote(conn wire.Conn, f *wire.Frame, at time.Time) bool {
 	if !isNote && !endsMarks {
 		return false
 	}
-	if isNote && !m.cfg.Older && m.replicas.TakeNote(m.ran, conn, note) {
+	if isNote && !m.cfg.Older && (m.replicas.TakeNote(m.ran, conn, note) || m.takeCommitNote(conn, note)) {
 		return true
 	}
 	if note.Kind == wire.NoteCan {
@@ -155,6 +155,7 @@ func (m *Mesh) takeNote(conn wire.Conn, f *wire.Frame, at time.Time) bool {
 		}
 		if l.isShortLived() {
 			m.rounds.Visits(conn)
+			m.offerCommits(conn)
 		}
 	case isNote && (l.takeValueNote(note, at) || m.takeRoom(l, note) || m.takeLine(l, note) || m.rounds.TakeNote(m.uptime(), conn, note)):
 	case isNote && m.shares(l, canTell) && (m.takeHolding(l, note) || m.tree.TakeNote(conn, note) || m.takeHandover(l, note)):

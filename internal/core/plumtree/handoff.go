@@ -8,7 +8,7 @@ import (
 	"hearsay/internal/core/planted"
 )
 
-// handoff finds out when a neighbor has our messages, and so when this peer may shut down. It sends no frames of its own. It
+// handoff finds out when a neighbor has our messages, and so when this peer may shut down. It
 // uses the overlay's pings: a PONG proves that the neighbor has read everything sent before the PING.
 //
 //   - A stopping peer pushes to each neighbor the messages that the neighbor lacks, since no other peer may have them. Then
@@ -22,6 +22,7 @@ import (
 //   - A peer is short-lived if it only publishes, or stops within its first second. Its own messages count as sent only when
 //     a long-running neighbor has them. It waits until a younger neighbor has run long enough, and then pings that neighbor.
 //   - Flush asks for the same confirmation without stopping.
+//   - A peer that waits for commits needs more than a PONG for its own messages (commit.go).
 type handoff struct {
 	*shared
 	push *push
@@ -30,9 +31,11 @@ type handoff struct {
 	shortLived bool          // This peer is leaving, and is send-only or has run for less than longRunning.
 	end        journal.Place // end is the end of the part of the log that we must hand over.
 
-	heard     uint64 // heard counts our own messages that some neighbor has read.
+	heard     uint64 // heard counts our own messages that some neighbor has acknowledged.
 	confirmed uint64 // confirmed counts our own messages that a long-running neighbor has.
 	flushing  uint64 // flushing is the value of confirmed that a caller of Flush waits for.
+
+	awaitsCommits bool // A neighbor has offered commits, and this peer waits for them.
 }
 
 // handoffLink is the handoff state of one link.
@@ -43,6 +46,7 @@ type handoffLink struct {
 	lacksHistory bool          // The neighbor may lack history that we have.
 	stopping     bool          // The neighbor has announced that it is shutting down.
 	longRunning  bool
+	commit       commitLink
 }
 
 // ping records the state when a PING was sent. The PONG confirms that state.
@@ -114,7 +118,6 @@ func (h *handoff) onPong(l *link, stays bool) {
 	n := &l.handoff
 	n.ping.open = false
 	n.answeredOwn = n.ping.own
-	h.heard = max(h.heard, n.ping.own)
 	if n.ping.mature && !n.stopping {
 		n.longRunning = true
 	}
@@ -125,6 +128,7 @@ func (h *handoff) onPong(l *link, stays bool) {
 		h.log.Shared(n.ping.until, h.leaving)
 	}
 	h.confirm(l)
+	h.requestCommit(l)
 }
 
 // onStopping is called when the neighbor announces its shutdown. The neighbor is then no longer responsible for our
@@ -137,20 +141,22 @@ func (h *handoff) onStopping(l *link) {
 func (h *handoff) onDone(l *link, done bool) {
 	l.handoff.lacksHistory = !done
 	h.confirm(l)
+	h.requestCommit(l)
 }
 
-// confirm counts our own messages that the neighbor on l has read as confirmed, if that neighbor is long-running.
+// confirm counts our own messages that the neighbor on l has acknowledged as confirmed, if that neighbor is long-running.
 func (h *handoff) confirm(l *link) {
 	n := &l.handoff
+	h.heard = max(h.heard, n.acknowledged())
 	copying := n.lacksHistory && l.since() > 0
 	if n.longRunning && !copying {
-		h.confirmed = max(h.confirmed, n.answeredOwn)
+		h.confirmed = max(h.confirmed, n.acknowledged())
 	}
 }
 
 // done reports whether the handoff is complete, so that this peer may stop.
 func (h *handoff) done() bool {
-	if h.shortLived && h.unsent() > 0 {
+	if (h.shortLived || h.awaitsCommits) && h.unsent() > 0 {
 		return false
 	}
 	return h.log.Messages == 0 && h.log.Count() == 0 || slices.ContainsFunc(h.links, h.takesOver)

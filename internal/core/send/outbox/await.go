@@ -162,9 +162,10 @@ func (r *Request) Expire() {
 // the core's effects.
 func (o *Outbox) Tend(now time.Time) {
 	o.serve(now)
-	if len(o.requests) == 0 {
+	if len(o.requests) == 0 && len(o.commits) == 0 && !o.core.Replicas().CommitRequested() {
 		return
 	}
+	o.tendCommits(now)
 	o.settle(now)
 	o.deadline = o.core.Replicas().Ask(now, o.cfg.Disk != nil)
 	for _, r := range o.requests {

@@ -89,6 +89,7 @@ type Outbox struct {
 	flushes  []flush
 	requests []*Request // the oldest first
 	promises []promise
+	commits  []commit // at most one for each link
 	deadline time.Time
 
 	spans      publishSpans
@@ -105,6 +106,7 @@ func New(cfg Config, core Core, now time.Time) *Outbox {
 		o.lanes[lane] = NewQueue(cfg.LogBytes[lane])
 	}
 	o.Renumber()
+	core.Replicas().Commits = o.commitRole()
 	if cfg.Disk != nil {
 		o.cursor = NewCursor(core.Log())
 		o.feeder = NewFeeder(o.cursor, now)

@@ -17,6 +17,16 @@
 // COUNT is sent in the note's Age field. Releases before 0.5 ignore all three notes, so they relay messages but never count as
 // a copy. Release 0.5 never sends "behind", so a caller does not extend its wait for such a neighbor.
 //
+// # Commits
+//
+// A sender without a disk that exits soon leaves the number of copies to its neighbor:
+//
+//	commits   DISKS                  I answer "commit", once this many disks have the messages
+//	commit    PUBLISHER LAST COUNT   store these messages as durably as your own
+//	committed PUBLISHER LAST COUNT   they are stored so
+//
+// Package plumtree sends the requests as part of its handoff, and package outbox serves them.
+//
 // # Rules
 //
 // Each query ("want") costs the neighbor a sync. So a publisher queries only as many neighbors as it needs, and prefers those

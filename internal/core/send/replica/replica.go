@@ -40,23 +40,33 @@ type link struct {
 	wants    []want
 	lookups  uint64    // how many log entries were checked for the link's queries since lookedAt
 	lookedAt time.Time // when lookups was last reset
+
+	nextCommit Range // the remote peer's latest request for a commit; zero if none is waiting
+	committing bool  // a commit for the remote peer is in progress
 }
 
-func (l *link) send(kind wire.NoteKind, r Range) {
+// Note returns a note of the given kind about the range.
+func (r Range) Note(kind wire.NoteKind) wire.Note {
 	count := time.Duration(r.Last-r.First+1) * time.Millisecond
-	l.notes = append(l.notes, wire.Note{Kind: kind, Subject: r.Publisher, Count: r.Last, Age: count})
+	return wire.Note{Kind: kind, Subject: r.Publisher, Count: r.Last, Age: count}
 }
+
+func (l *link) send(kind wire.NoteKind, r Range) { l.notes = append(l.notes, r.Note(kind)) }
 
 // State is one peer's state for counting copies and answering queries. The zero value has no links.
 type State struct {
 	// Dropped counts the neighbors' queries that were dropped at a limit.
 	Dropped uint64
+	// Commits is set by the outbox before the first link comes up.
+	Commits CommitRole
 
 	links   []*link
 	polls   []*Poll
 	asked   uint64 // how many new queries were sent
 	changed bool   // a neighbor's capabilities have changed, so open queries are repeated now
 	report  report
+
+	commitRequested bool // a link may have a request for TakeCommits
 }
 
 func (s *State) link(conn wire.Conn) *link {
@@ -101,8 +111,11 @@ func (s *State) TakeNote(now time.Time, conn wire.Conn, note wire.Note) (ours bo
 		s.onWant(now, l, r)
 	case note.Kind == noteHolds:
 		s.onHolds(l, r)
+	case note.Kind == NoteCommit && s.Commits.Disks > 0:
+		l.nextCommit = r
+		s.commitRequested = true
 	}
-	return note.Kind == noteWant || note.Kind == noteHolds || note.Kind == noteBehind
+	return note.Kind == noteWant || note.Kind == noteHolds || note.Kind == noteBehind || note.Kind == NoteCommit
 }
 
 // Sends calls send for each link that has queued notes. The slice of notes is valid until send returns.

@@ -60,10 +60,7 @@ func (s *State) Decline() {
 // log.
 func (s *State) Serve(now time.Time, log *journal.Log) (answers []Answer) {
 	for _, l := range s.links {
-		if now.Sub(l.lookedAt) >= time.Second {
-			l.lookedAt = now
-			l.lookups = 0
-		}
+		l.renewLookups(now)
 		l.wants = slices.DeleteFunc(l.wants, func(w want) bool {
 			o := log.OriginOf(w.Publisher)
 			switch {
@@ -81,6 +78,14 @@ func (s *State) Serve(now time.Time, log *journal.Log) (answers []Answer) {
 		})
 	}
 	return answers
+}
+
+// renewLookups gives the link a new budget of maxLookups once a second.
+func (l *link) renewLookups(now time.Time) {
+	if now.Sub(l.lookedAt) >= time.Second {
+		l.lookedAt = now
+		l.lookups = 0
+	}
 }
 
 // Keeps reports whether every message of a range is in the log, and none had expired when it arrived.

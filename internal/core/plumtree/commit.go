@@ -1,0 +1,75 @@
+package plumtree
+
+import (
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/send/replica"
+	"hearsay/internal/core/wire"
+)
+
+// A PONG shows only that a neighbor has our messages in memory. That is too little for a peer that
+// has no disk and exits soon. If its neighbor offers commits (package replica), it requests one
+// after each PONG, and counts only the committed messages as acknowledged.
+
+// commitLink is the state of our requests for commits at one neighbor.
+type commitLink struct {
+	disks     int    // disks is how many disks a commit needs. It is 0 if we request no commits.
+	committed uint64 // committed counts our own messages that the neighbor has committed.
+}
+
+// TakeCommitNote handles a neighbor's offer of commits, or its answer to a request. Only a peer that
+// waits for commits calls it.
+func TakeCommitNote(t *Tree, conn wire.Conn, note wire.Note) {
+	h := &t.handoff
+	l := t.link(conn)
+	switch {
+	case l == nil:
+	case note.Kind == replica.NoteCommits:
+		l.handoff.commit.disks = int(min(note.Count, maxCommitDisks))
+		h.awaitsCommits = true
+	case note.Subject == journal.Publisher(h.self.ID) && note.Count <= h.self.Upto:
+		l.handoff.commit.committed = h.inEarlierEpochs() + note.Count
+		h.confirm(l)
+	}
+}
+
+// maxCommitDisks bounds the number that a neighbor reports. We use it only in an error's text.
+const maxCommitDisks = 255
+
+// Uncommitted reports whether a neighbor has received unacknowledged messages of this peer. It
+// returns that neighbor's link and the number of disks that its commit needs, or zeros.
+func Uncommitted(t *Tree) (conn wire.Conn, disks int) {
+	for _, l := range t.links {
+		if n := &l.handoff; n.answeredOwn > max(n.acknowledged(), t.handoff.confirmed) {
+			return l.conn, n.commit.disks
+		}
+	}
+	return 0, 0
+}
+
+// acknowledged counts our own messages that the neighbor has stored as durably as it ever confirms.
+func (n *handoffLink) acknowledged() uint64 {
+	if n.commit.disks == 0 {
+		return n.answeredOwn
+	}
+	return min(n.answeredOwn, n.commit.committed)
+}
+
+// inEarlierEpochs counts the messages that this run has published under other origins.
+func (h *handoff) inEarlierEpochs() uint64 { return h.stats.Published - h.self.Upto }
+
+// requestCommit asks the neighbor on l to commit the unacknowledged messages that it has read. Pings
+// go out every second, so a request that has failed is repeated without a timer.
+func (h *handoff) requestCommit(l *link) {
+	n := &l.handoff
+	earlier := h.inEarlierEpochs()
+	after := max(n.acknowledged(), h.confirmed, earlier)
+	if n.answeredOwn <= after {
+		return
+	}
+	messages := replica.Range{
+		Publisher: journal.Publisher(h.self.ID),
+		First:     after - earlier + 1,
+		Last:      n.answeredOwn - earlier,
+	}
+	h.send(l, wire.AppendNote(nil, messages.Note(replica.NoteCommit)))
+}
