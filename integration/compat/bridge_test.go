@@ -98,6 +98,40 @@ func aBridgeMovesWithItsPosition(t *testing.T, old, current build) {
 	}
 }
 
+// aNamedBridgeContinues has one release run a bridge with --bridge-name, and the other continue at
+// a new address. It must send only its own sale. It must not warn of the move either, because the
+// first release has recorded that the same site answered at the old address.
+func aNamedBridgeContinues(t *testing.T, writer, reader build) {
+	addrs := []string{nodetest.Addr(t), nodetest.Addr(t)}
+	office := newSaver(t, "office")
+	office.flags = append(office.flags, "--mqtt", addrs[0], "--mqtt", addrs[1])
+	office.start(t, writer.peer)
+	values{}.await(t, office) // until its peer answers
+	shop := newSaver(t, "shop")
+	common := append(shop.flags, "--bridge-id", "shop7", "--bridge-name", "hq", "--bridge-out", "sales/#")
+	var want []string
+	for i, run := range []build{writer, reader} {
+		shop.flags = slices.Concat(common, []string{"--bridge", addrs[i]})
+		shop.start(t, run.peer)
+		want = append(want, fmt.Sprint("sales/", i))
+		shop.post(t, node.Post{Topic: want[i], Text: []byte("text")})
+		office.wantTopics(t, want)
+		shop.awaitValueOnDisk(t, `"addrs":["`+addrs[i])
+		eventually(t, "the bridge has sent one sale", func() error {
+			if b := shop.status(t).Bridge; b.Sent != 1 || b.BehindMS != 0 || b.Name != "bridge/shop7@hq" {
+				return fmt.Errorf("in run %d it says %+v", i, b)
+			}
+			return nil
+		})
+		for _, warning := range shop.status(t).Warnings {
+			if warning.Cause == "bridge-moved" {
+				t.Errorf("run %d warns: %s", i, warning.Text)
+			}
+		}
+		shop.stop(t)
+	}
+}
+
 // wantTopics waits until the peer has as many events as there are topics, and wants one event of each topic.
 func (m *machine) wantTopics(t *testing.T, want []string) {
 	t.Helper()

@@ -34,6 +34,31 @@ func aFoldedPositionCrossesReleases(t *testing.T, old, current build) {
 	}
 }
 
+// bundlesOpen has one release write bundles, and a position that cites them. The other release must
+// resolve that position with bundles from a neighbor, and alone with those in the writer's folder.
+// A peer that lacked a bundle would repeat the messages of the cron job.
+func bundlesOpen(t *testing.T, writer, reader build) {
+	office := newSaver(t, "office")
+	office.start(t, writer.peer)
+	text := office.readCronJob(t, writer, func(f position.Fields) bool { return f.NeedsBundles() })
+
+	till := newSaver(t, "till")
+	till.join(office)
+	till.start(t, reader.peer)
+	till.awaitLink(t)
+	till.history(t, cronRuns)
+	text = till.wantNextOnly(t, reader, text, "at a neighbor")
+	text = office.wantNextOnly(t, writer, text, "back at the writer")
+	till.stop(t)
+
+	office.stop(t)
+	office.start(t, reader.peer)
+	text = office.wantNextOnly(t, reader, text, "with the writer's folder")
+	if f, err := position.Parse(text); err != nil || !f.NeedsBundles() {
+		t.Errorf("the position no longer cites a bundle, and has %d marks (%v)", len(f.Marks), err)
+	}
+}
+
 // positionsStayPlainBesideAnOldPeer checks that the reader can move to the old peer with all its marks.
 func positionsStayPlainBesideAnOldPeer(t *testing.T, old, current build) {
 	till, office := newSaver(t, "till"), newSaver(t, "office")

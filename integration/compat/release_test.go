@@ -29,7 +29,8 @@ var releases = []struct {
 	{"740f801", withMQTT},
 	{"4df0781a", withIndexes},
 	{"5f24790d", withGroupsAndBridges},
-	{"6c74dd13", withLettersAndHolds},
+	{"6c74dd13", withoutBundles},
+	{"06f02c6b", withBundlesAndBridgeNames},
 }
 
 // build is the peer and the lab of one commit.
@@ -130,6 +131,16 @@ func withLettersAndHolds(t *testing.T, old, current build) {
 	bothWays(t, "dead letters of a shared subscription", old, current, shareLettersOpen)
 	bothWays(t, "segments with holds", old, current, holdsOpen)
 	bothWays(t, "an added filter of a group", old, current, anAddedFilterContinues)
+}
+
+func withBundlesAndBridgeNames(t *testing.T, old, current build) {
+	withLettersAndHolds(t, old, current)
+	bothWays(t, "bundles and a position that cites them", old, current, bundlesOpen)
+	bothWays(t, "the name and the far end of a bridge", old, current, aNamedBridgeContinues)
+}
+
+func withoutBundles(t *testing.T, old, current build) {
+	withLettersAndHolds(t, old, current)
 	beside(t, "a folded position", func(t *testing.T) { aFoldedPositionCrossesReleases(t, old, current) })
 	beside(t, "positions in a mixed mesh", func(t *testing.T) { positionsStayPlainBesideAnOldPeer(t, old, current) })
 }

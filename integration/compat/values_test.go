@@ -150,6 +150,7 @@ type peerStatus struct {
 	Messages struct{ Retained int }
 	Values   node.ValueStatus
 	Bridge   node.BridgeStatus
+	Warnings []node.Warning
 }
 
 func (m *machine) status(t *testing.T) (status peerStatus) {
