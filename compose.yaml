@@ -80,6 +80,7 @@ services:
     environment:
       <<: *no-proxy
       GOMEMLIMIT: 128MiB   # below the point at which its memory limiter refuses data
+      GRPC_ENABLE_TXT_SERVICE_CONFIG: "false"   # Under some VPNs, the look-up of Jaeger's TXT record gets no answer.
     # Without a check, `up --wait` succeeds while the collector restarts for ever. The image has no other program to run.
     healthcheck:
       test: ["CMD", "/otelcol-contrib", "validate", "--config=/etc/otelcol-contrib/config.yaml"]

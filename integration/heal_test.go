@@ -49,6 +49,7 @@ func TestTheMeshHealsAfterTwoPeersAreKilled(t *testing.T) {
 	collector, err := testcontainers.Run(ctx, "otel/opentelemetry-collector-contrib:0.162.0",
 		network.WithNetwork([]string{"otel-collector"}, lan),
 		testcontainers.WithFiles(config),
+		testcontainers.WithEnv(map[string]string{"GRPC_ENABLE_TXT_SERVICE_CONFIG": "false"}), // as in compose.yaml
 		testcontainers.WithExposedPorts("13133"),
 		testcontainers.WithWaitStrategy(wait.ForHTTP("/")),
 		tchearsay.WithLoopbackPorts(),

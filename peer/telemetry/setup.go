@@ -222,7 +222,11 @@ var connecting = grpc.WithConnectParams(grpc.ConnectParams{
 // together with pings, which are made rarer than any server minds.
 var giveUp = grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: time.Hour, Timeout: 5 * time.Second})
 
-var dialOptions = []grpc.DialOption{connecting, giveUp, grpc.WithChainUnaryInterceptor(noteAnswer)}
+// skipTXT keeps gRPC from looking up a service config in the DNS before it connects. Docker's name
+// server passes that query upstream, where it may get no answer, as under some VPNs.
+var skipTXT = grpc.WithDisableServiceConfig()
+
+var dialOptions = []grpc.DialOption{connecting, giveUp, skipTXT, grpc.WithChainUnaryInterceptor(noteAnswer)}
 
 // dial returns the options for a signal's exporter. If those for HTTP cannot be made, every export fails with the reason.
 func (s settings) dial(signal string) []grpc.DialOption {

@@ -13,6 +13,7 @@ import (
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace"
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc"
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
+	"google.golang.org/grpc"
 )
 
 const (
@@ -55,6 +56,8 @@ func newForward(setting, endpoint string, trouble func(string), options ...otlpt
 	if u, err := url.Parse(endpoint); err != nil || u.Host == "" {
 		return nil, fmt.Errorf("%s=%s is not an address: write it as http://host:4317", setting, endpoint)
 	}
+	// Otherwise gRPC first waits for a TXT record, which a name server behind a VPN may never send.
+	options = append(options, otlptracegrpc.WithDialOption(grpc.WithDisableServiceConfig()))
 	f := &Forward{
 		client: otlptracegrpc.NewClient(options...), setting: setting, trouble: trouble,
 		waiting: make(chan []*tracepb.ResourceSpans, MaxWaiting), closing: make(chan struct{}), done: make(chan struct{}),

@@ -12,11 +12,14 @@ import (
 	"go.opentelemetry.io/otel/propagation"
 	"go.opentelemetry.io/otel/sdk/resource"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
+	"google.golang.org/grpc"
 )
 
 // Tracing sends the spans of a service to OTEL_EXPORTER_OTLP_ENDPOINT, and propagates W3C trace context and baggage.
 func Tracing(ctx context.Context, service string) (*sdktrace.TracerProvider, error) {
-	exporter, err := otlptracegrpc.New(ctx)
+	// Otherwise gRPC first waits for a TXT record, which a name server behind a VPN may never send.
+	skipTXT := otlptracegrpc.WithDialOption(grpc.WithDisableServiceConfig())
+	exporter, err := otlptracegrpc.New(ctx, skipTXT)
 	if err != nil {
 		return nil, fmt.Errorf("make the exporter: %w", err)
 	}
