@@ -18,21 +18,24 @@ import (
 // 20 seconds after the fault.
 const faultWithin = 25 * time.Second
 
-// api is the part of Jaeger's HTTP API that the page needs to show a trace.
+const noSuchTrace = "this lab has no span of that trace: it was not recorded, is too old, or is another lab's"
+
+// api is the part of Jaeger's HTTP API that the page needs to show, find and compare traces.
 type api struct {
 	live    *watch.Watch
 	lessons *lesson.Library
 }
 
 // response is the envelope of every answer of Jaeger's API.
-type response struct {
-	Data   []trace   `json:"data"`
+type response[T trace | string] struct {
+	Data   []T       `json:"data"`
 	Errors []problem `json:"errors,omitempty"`
 }
 
 type problem struct {
 	Code    int    `json:"code"`
 	Message string `json:"msg"`
+	TraceID string `json:"traceID,omitempty"`
 }
 
 func (a *api) serveTrace(w http.ResponseWriter, r *http.Request) {
@@ -55,10 +58,10 @@ func (a *api) serveTrace(w http.ResponseWriter, r *http.Request) {
 		spans = source.Store().Spans(id)
 	}
 	if len(spans) == 0 {
-		refuse(w, http.StatusNotFound, "this lab has no span of that trace: it was not recorded, is too old, or is another lab's")
+		refuse(w, http.StatusNotFound, noSuchTrace)
 		return
 	}
-	answer(w, http.StatusOK, response{Data: []trace{convert(id, spans)}})
+	answer(w, http.StatusOK, response[trace]{Data: []trace{convert(id, spans)}})
 }
 
 // sourceOf returns the watch that has a request's trace: that of a lesson, or that of the lab's peers.
@@ -88,15 +91,18 @@ func awaitFault(ctx context.Context, w *watch.Watch, id otlp.TraceID) error {
 	})
 }
 
-func noSearch(w http.ResponseWriter, _ *http.Request) {
-	refuse(w, http.StatusNotImplemented, "the lab cannot search: follow a link from its page or from `lab send`, or enter a trace ID above")
+func notImplemented(w http.ResponseWriter, _ *http.Request) {
+	refuse(w, http.StatusNotImplemented, "the lab only shows, finds and compares traces: for more, name a real Jaeger with --jaeger")
 }
 
 func refuse(w http.ResponseWriter, status int, why string) {
-	answer(w, status, response{Errors: []problem{{status, why}}})
+	answer(w, status, response[trace]{Errors: []problem{{Code: status, Message: why}}})
 }
 
-func answer(w http.ResponseWriter, status int, body response) {
+func answer[T trace | string](w http.ResponseWriter, status int, body response[T]) {
+	if body.Data == nil {
+		body.Data = []T{} // The page fails on null.
+	}
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
 	w.WriteHeader(status)

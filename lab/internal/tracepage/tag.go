@@ -17,6 +17,14 @@ type tag struct {
 	Value json.RawMessage `json:"value"`
 }
 
+// text returns the value as a user types it into a search.
+func (t tag) text() (text string) {
+	if json.Unmarshal(t.Value, &text) != nil {
+		return string(t.Value) // It is a boolean.
+	}
+	return text
+}
+
 func tagsOf(attributes []*commonpb.KeyValue) []tag {
 	tags := []tag{}
 	for _, kv := range attributes {

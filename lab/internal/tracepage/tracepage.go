@@ -2,6 +2,8 @@
 //
 //	GET /trace/ID          the page; its files are beneath /static/
 //	GET /api/traces/ID     a trace in Jaeger's JSON
+//	GET /api/traces        a search, or the traces to compare
+//	GET /api/services      the services; NAME/operations beneath it has the span names of one
 //	GET /lesson/NAME/SEED/ the same routes for the traces of a lesson
 //
 // Jaeger's page needs inline scripts, which the lab's own page forbids. So it gets a port of its own. To a browser that is
@@ -47,7 +49,10 @@ func Start(c Config) (*Page, error) {
 	mux.HandleFunc("GET /static/", serveFile)
 	for _, prefix := range []string{"", "/lesson/{scenario}/{seed}"} {
 		mux.HandleFunc("GET "+prefix+"/", serveIndex)
-		mux.HandleFunc("GET "+prefix+"/api/", noSearch)
+		mux.HandleFunc("GET "+prefix+"/api/", notImplemented)
+		mux.HandleFunc("GET "+prefix+"/api/services", traces.withStore(serveServices))
+		mux.HandleFunc("GET "+prefix+"/api/services/{service}/operations", traces.withStore(serveOperations))
+		mux.HandleFunc("GET "+prefix+"/api/traces", traces.withStore(serveSearch))
 		mux.HandleFunc("GET "+prefix+"/api/traces/{id}", traces.serveTrace)
 	}
 	server.Serve()

@@ -79,8 +79,12 @@ func TestEachRequestGetsThePageOrAReason(t *testing.T) {
 		{"GET", "", "api/traces/12", 400, "32 hex digits"},
 		{"GET", "", "lesson/none/1/api/traces/" + someTrace, 404, "no such scenario"},
 		{"GET", "", "lesson/tree/x/api/traces/" + someTrace, 404, "whole number"},
-		{"GET", "", "api/services", 501, "cannot search"},
-		{"GET", "", "api/page", 501, "cannot search"}, // on the lab's port, this route has the token
+		{"GET", "", "api/traces?limit=-1", 400, "whole number"},
+		{"GET", "", "api/traces?minDuration=5", 400, "such as 5ms"},
+		{"GET", "", "api/traces?tags=x", 400, "JSON object"},
+		{"GET", "", "api/traces?traceID=" + someTrace, 200, "no span of that trace"},
+		{"GET", "", "lesson/tree/7/api/traces?service=peer-1", 200, "spanID"},
+		{"GET", "", "api/page", 501, "a real Jaeger"}, // on the lab's port, this route has the token
 		{"POST", "", "api/traces/" + someTrace, 405, "read-only"},
 		{"GET", "rebound.example", "trace/" + someTrace, 403, "served on loopback"},
 	} {
@@ -160,7 +164,7 @@ func TestALessonHasTheSameTracesInEachRecording(t *testing.T) {
 	messages := recorded.Watch.State().Messages
 	id := messages[len(messages)-1].Trace
 	_, body := ask(t, p, "GET", "", "lesson/tree/3/api/traces/"+id)
-	var got response
+	var got response[trace]
 	if err := json.Unmarshal([]byte(body), &got); err != nil || len(got.Data) != 1 || len(got.Data[0].Processes) < 2 {
 		t.Errorf("trace %s is %.300s (%v)", id, body, err)
 	}

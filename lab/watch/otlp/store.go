@@ -1,6 +1,7 @@
 package otlp
 
 import (
+	"slices"
 	"sync"
 
 	commonpb "go.opentelemetry.io/proto/otlp/common/v1"
@@ -110,12 +111,17 @@ func (s *Store) forget() {
 	s.forgotten++
 }
 
+// IDs returns the IDs of all traces that are kept, the oldest first.
+func (s *Store) IDs() []TraceID {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.order)
+}
+
 // Spans are those of some traces, or of all that are kept, the oldest first, by sender.
 func (s *Store) Spans(ids ...TraceID) (list []*tracepb.ResourceSpans) {
 	if len(ids) == 0 {
-		s.mu.Lock()
-		ids = append(ids, s.order...)
-		s.mu.Unlock()
+		ids = s.IDs()
 	}
 	of := map[Resource]*tracepb.ScopeSpans{}
 	for _, id := range ids {

@@ -84,6 +84,28 @@ func TestTracesOpenInJaegersPageWithoutDocker(t *testing.T) {
 	}
 }
 
+func TestJaegersLogoLeadsToASearchAndAComparison(t *testing.T) {
+	l := start(t, 0, 3)
+	l.settled(3)
+	l.traced(2, "hello", 2)
+	l.traced(2, "again", 2)
+	p := l.open(desk)
+	p.pick("hello")
+	p.openTrace(p.link("#detail .trace a"))
+	p.click(`header a[href="/"]`)
+	p.shows("form", "Service (")
+
+	p.do(chromedp.Navigate(l.traces.URL() + "search?service=peer-2&operation=publish+mesh&limit=1"))
+	p.counts(".ResultItem", 1)
+	p.click(`input[name="resultsLimit"]`)
+	p.press("0\r")
+	p.counts(".ResultItem", 2)
+	eval[int](p, `[...document.querySelectorAll(".ResultItem input")].map((box) => box.click()).length`)
+	p.do(chromedp.Navigate(p.link(".DiffSelection--message a")))
+	p.shows(".TraceDiffGraph--dag", "process mesh")
+	p.quiet()
+}
+
 func TestALessonsTraceOpensInJaegersPage(t *testing.T) {
 	l := start(t, 0, 2)
 	p := l.open(desk)
