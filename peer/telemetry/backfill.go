@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// reasonHistory is the reason in the event for a backfilled message, which was published before this peer started.
+	// reasonHistory is the reason in the event for a message that was published before this peer started.
 	reasonHistory = "history"
 	// backfillPeriod is the longest time that one backfill span covers, so that a long backfill is visible while it still runs.
 	backfillPeriod = 5 * time.Second

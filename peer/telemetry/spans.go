@@ -25,7 +25,8 @@ type spans struct {
 	tree     recent[plumtree.Event] // what process and catch-up tell of: Grafted and Lost
 
 	openHeals []openHeal // the oldest first
-	late      lateDuplicates
+
+	history, lateDuplicates sideTrace
 
 	publishers *publishers // may be nil
 }
@@ -172,7 +173,7 @@ func (s *spans) published(e *plumtree.Event) {
 const lateAfter = time.Second
 
 func (s *spans) processed(e *plumtree.Event) {
-	ids := s.late.contextOf(e)
+	ids := s.hopContext(e)
 	s.metrics.processed(e, ids)
 	span := s.start(nameProcess, tracepb.Span_SPAN_KIND_CONSUMER, ids, e.Start.Add(-e.Transit))
 	if span == nil {
@@ -191,7 +192,7 @@ func (s *spans) processed(e *plumtree.Event) {
 	if e.Estimated {
 		span.bool(keyEstimated, true)
 	}
-	if e.Outcome == plumtree.Delivered && e.Delay >= lateAfter {
+	if e.Outcome == plumtree.Delivered && e.Delay >= lateAfter && !isHistory(e) {
 		span.bool(keyLate, true)
 	}
 	if ago, ok := s.grafted(e); ok {

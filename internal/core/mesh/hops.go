@@ -1,6 +1,8 @@
 package mesh
 
 import (
+	"time"
+
 	"hearsay/internal/core/plumtree"
 	"hearsay/internal/core/wire"
 )
@@ -18,12 +20,27 @@ func (m *Mesh) timeHops(events []plumtree.Event) {
 // timeHop measures the transit time if the neighbor shares this peer's clock. Otherwise it takes half of the link's round trip.
 func (m *Mesh) timeHop(e *plumtree.Event) {
 	neighbor, roundTrip := m.overlay.FarSide(e.Conn)
-	stamp := wire.Stamp{Clock: m.cfg.Clock, Peer: neighbor, Origin: e.Origin, Seq: e.Seq}
-	age, measured := stamp.Age(e.Parent.Span, e.Start)
-	if measured && !e.Estimated && m.cfg.Clock != "" && e.Delay < wire.MaxStampAge {
+	age, measured := m.parentAge(e, neighbor)
+	if measured && !e.Estimated {
 		e.Transit = age
 		return
 	}
 	e.Transit = roundTrip / 2
 	e.Estimated = true
+	if !measured {
+		age, measured = m.parentAge(e, e.Origin.ID()) // The neighbor may have made no span.
+	}
+	if measured {
+		e.Transit = min(e.Transit, age) // An estimate must not start the hop before its parent.
+	}
+}
+
+// parentAge returns how long before a hop's arrival its parent span was stamped. It returns false
+// unless the given peer made that span, and shares this peer's clock.
+func (m *Mesh) parentAge(e *plumtree.Event, peer wire.ID) (time.Duration, bool) {
+	if m.cfg.Clock == "" || e.Delay >= wire.MaxStampAge {
+		return 0, false
+	}
+	stamp := wire.Stamp{Clock: m.cfg.Clock, Peer: peer, Origin: e.Origin, Seq: e.Seq}
+	return stamp.Age(e.Parent.Span, e.Start)
 }

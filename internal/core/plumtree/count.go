@@ -41,10 +41,16 @@ func (t *Tree) count(o *origin, a *arrival) journal.Flags {
 		t.stats.Delays.Add(a.at - a.published)
 		if a.span.Sampled {
 			t.processed(a, Delivered, a.way(o), t.push.relays(o, a.Seq))
+		} else if a.precedesStart() {
+			t.traceHistory(a)
 		}
 	}
 	return 0
 }
+
+// precedesStart reports whether the message was published before this peer started. In traces it is
+// then history, however it has arrived, and even if readers get it.
+func (a *arrival) precedesStart() bool { return a.published < 0 }
 
 // traceHistory records the span for receiving a traced message that was published before this peer started. Telemetry may
 // merge such spans into a summary, so a.span is cleared: the next peer must not name it as its parent.

@@ -215,7 +215,7 @@ func (t *Tree) onMsg(l *link, m *wire.Msg, at instant) {
 		l.in.oldBefore = t.date(l, o, m.Seq-1, l.in.oldBefore)
 	}
 	l.in.old = false
-	if m.Context.Sampled && !t.isHistory(o, &a) { // see traceHistory
+	if m.Context.Sampled && !a.precedesStart() { // see traceHistory
 		a.span = m.Context.Child(t.spans)
 	}
 	if o.Own && t.forged(o, m.Seq, m) {

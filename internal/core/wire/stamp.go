@@ -9,7 +9,7 @@ import (
 // of the peer that sent it. So the ID of that span contains the time at which the peer had the message ready to send:
 //
 //	bytes 0 to 3   a hash of the clock's name, the peer's ID, the message and the time
-//	bytes 4 to 7   the time in microseconds, modulo 2^32
+//	bytes 4 to 7   the time in microseconds, rounded up, modulo 2^32
 //
 // The hash makes the ID unique within its trace. It also tells a receiver whether it may compare the time with its own
 // clock, because the hash matches only if both clocks have the same name. The random span IDs of earlier releases do not
@@ -27,17 +27,21 @@ type Stamp struct {
 }
 
 // Span returns the ID of the span, for a message that was ready to send at the given time.
-func (s Stamp) Span(at time.Time) SpanID { return s.span(uint32(at.UnixMicro())) }
+func (s Stamp) Span(at time.Time) SpanID { return s.span(uint32(roundUp(at).UnixMicro())) }
+
+// roundUp rounds to a microsecond. If a stamp were rounded down, a hop could start before its parent.
+func roundUp(t time.Time) time.Time { return t.Add(time.Microsecond - 1).Truncate(time.Microsecond) }
 
 // Age returns how long before now the span with the given ID was stamped. It returns false if Span did not make that ID from
 // the same Stamp, or if the clock has gone back since. The caller must know that the age is below MaxStampAge.
 func (s Stamp) Age(id SpanID, now time.Time) (age time.Duration, ok bool) {
 	micros := binary.BigEndian.Uint32(id[4:])
-	elapsed := int32(uint32(now.UnixMicro()) - micros)
+	rounded := roundUp(now)
+	elapsed := int32(uint32(rounded.UnixMicro()) - micros)
 	if elapsed < 0 || id != s.span(micros) {
 		return 0, false
 	}
-	return time.Duration(elapsed) * time.Microsecond, true
+	return max(0, time.Duration(elapsed)*time.Microsecond-rounded.Sub(now)), true
 }
 
 func (s Stamp) span(micros uint32) (id SpanID) {

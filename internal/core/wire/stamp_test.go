@@ -29,3 +29,16 @@ func TestOnlyTheSameStampReadsTheTimeInASpanID(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAgeIsNeverTooHigh(t *testing.T) {
+	var stamp Stamp
+	for nanos := range int64(1000) {
+		sent := time.Unix(1e9, nanos)
+		for _, elapsed := range []time.Duration{0, 1, 999, 1000, 35_500} {
+			age, ok := stamp.Age(stamp.Span(sent), sent.Add(elapsed))
+			if !ok || age < 0 || age > elapsed || age <= elapsed-time.Microsecond {
+				t.Fatalf("%v after %v, the age is %v, %t", elapsed, sent, age, ok)
+			}
+		}
+	}
+}

@@ -55,8 +55,10 @@ func nanoseconds(t *testing.T, text string) time.Duration {
 	return time.Duration(n)
 }
 
-func (s *span) estimated() bool {
-	return slices.ContainsFunc(s.Attributes, func(a attribute) bool { return a.Key == "hearsay.estimated" })
+func (s *span) estimated() bool { return s.has("hearsay.estimated") }
+
+func (s *span) has(key string) bool {
+	return slices.ContainsFunc(s.Attributes, func(a attribute) bool { return a.Key == key })
 }
 
 func TestWithOneClockEachHopBeginsWhereItsParentEnds(t *testing.T) {
@@ -68,7 +70,8 @@ func TestWithOneClockEachHopBeginsWhereItsParentEnds(t *testing.T) {
 		start := nanoseconds(t, s.StartTimeUnixNano)
 		gap := start - nanoseconds(t, spans[s.ParentSpanID].EndTimeUnixNano)
 		lasts := nanoseconds(t, s.EndTimeUnixNano) - start
-		if gap.Abs() > time.Microsecond || s.estimated() {
+		early := start < nanoseconds(t, spans[s.ParentSpanID].StartTimeUnixNano)
+		if early || gap.Abs() > time.Microsecond || s.estimated() {
 			t.Errorf("the hop to %s begins %v after its parent's end; it is estimated: %t", s.service, gap, s.estimated())
 		}
 		if slow := lasts >= slowLink; lasts <= 0 || slow != (s.service == "peer-8") {
@@ -89,6 +92,72 @@ func TestBetweenTwoClocksAHopIsHalfOfTheRoundTrip(t *testing.T) {
 		lasts := nanoseconds(t, s.EndTimeUnixNano) - nanoseconds(t, s.StartTimeUnixNano)
 		if !s.estimated() || lasts <= 0 || (lasts-want).Abs() > time.Millisecond {
 			t.Errorf("the hop to %s lasts %v, want about %v; it is estimated: %t", s.service, lasts, want, s.estimated())
+		}
+	}
+}
+
+// The links are slow in one direction only, so half of a round trip is longer than a duplicate takes.
+func TestWithOneClockNoDuplicateBeginsBeforeItsParent(t *testing.T) {
+	w := sim.New(sim.Config{Seed: 1, Sampled: true, Flood: true})
+	tr := New(1)
+	w.Watch(tr)
+	var hosts []*sim.Host
+	for range 4 {
+		h := w.Add(sim.Options{})
+		h.Start()
+		for _, earlier := range hosts {
+			w.Spoil(h, earlier, sim.Spoiling{Delay: slowLink})
+		}
+		hosts = append(hosts, h)
+	}
+	w.Run(time.Minute)
+	if _, err := hosts[0].Publish([]byte("hello")); err != nil {
+		t.Fatal(err)
+	}
+	w.Run(time.Second)
+	starts := map[string]time.Duration{}
+	var duplicates []span
+	for _, s := range read(t, tr) {
+		starts[s.SpanID] = nanoseconds(t, s.StartTimeUnixNano)
+		if s.get("hearsay.outcome") == "duplicate" && s.Name == "process mesh" {
+			duplicates = append(duplicates, s)
+		}
+	}
+	if len(duplicates) == 0 {
+		t.Fatal("the flood has made no duplicate")
+	}
+	for _, s := range duplicates {
+		if early := starts[s.ParentSpanID] - starts[s.SpanID]; early > 0 {
+			t.Errorf("a duplicate at %s begins %v before its parent", s.service, early)
+		}
+	}
+}
+
+func TestAPeerThatStartsLaterLeavesAMessagesTraceAlone(t *testing.T) {
+	for _, options := range []sim.Options{{}, {History: true}, {Data: true}} {
+		w := sim.New(sim.Config{Seed: 1, Sampled: true})
+		tr := New(1)
+		w.Watch(tr)
+		first := w.Add(options)
+		first.Start()
+		w.Run(5 * time.Second)
+		if _, err := first.Publish([]byte("hello")); err != nil {
+			t.Fatal(err)
+		}
+		w.Run(10 * time.Second)
+		w.Add(options).Start()
+		w.Run(10 * time.Second)
+		byName := map[string]span{}
+		for _, s := range read(t, tr) {
+			byName[s.Name] = s
+		}
+		message := byName["publish mesh"].TraceID
+		hop := byName["process mesh"]
+		if hop.get("hearsay.reason") != "history" || hop.has("hearsay.late") {
+			t.Errorf("with %+v, the hop has the attributes %+v", options, hop.Attributes)
+		}
+		if hop.TraceID == message || hop.ParentSpanID != "" || len(hop.Links) != 1 || hop.Links[0].TraceID != message {
+			t.Errorf("with %+v, the hop is not in its own trace with a link to %s: %+v", options, message, hop)
 		}
 	}
 }
