@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
+	"regexp"
 	"strings"
 	"time"
 
@@ -47,9 +49,15 @@ type partitionCmd struct {
 	Groups []string `arg:"" help:"Groups separated by slashes: 1,2,3/4,5,6. A single group, such as half, is partitioned from all other peers." placeholder:"GROUPS"`
 }
 
+// numberedGroups matches two or more groups whose peers are all given by number or name.
+var numberedGroups = regexp.MustCompile(`^(,?[\w-]*\d)+(/(,?[\w-]*\d)+)+$`)
+
 func (c *partitionCmd) Run(ctx context.Context, s streams) error {
 	groups := strings.Split(strings.Join(c.Groups, " "), "/")
 	text := quantity.Join(groups, "/", func(g string) string { return joinPeers(strings.Fields(g)) })
+	if apart := strings.ReplaceAll(strings.Join(c.Groups, "/"), ",/", ","); len(groups) == 1 && numberedGroups.MatchString(apart) {
+		fmt.Fprintf(s.err, "%s is one group, and all other peers are the second. Only a slash separates groups: %s partition %s\n", text, programName, apart)
+	}
 	return c.fault(ctx, s, control.FaultRequest{Order: fleet.Order{Fault: "partition", Groups: text}})
 }
 

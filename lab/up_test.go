@@ -183,6 +183,11 @@ func TestTheFirstMinute(t *testing.T) {
 	wantTrace(t, o.TraceURL, `"operationName":"fault kill"`)
 	s.wait("(root) killed.") // the first shell is told too
 	want(t, "start all", "started.")
+	_, made, hint := command(t, "partition", "1,3", "4,5")
+	if !strings.Contains(made, "peer-1, peer-3, peer-4, peer-5") || !strings.HasSuffix(hint, " partition 1,3/4,5\n") {
+		t.Errorf("without a slash, partition says %q and %q", made, hint)
+	}
+	want(t, "heal", "All network faults are removed.")
 	want(t, "partition 1 2 / 3,4,5", "peer-1, peer-2 | peer-3, peer-4, peer-5", "Each side healed in ")
 	code, out, errs := command(t, "send", "--from", "peer-1", "half")
 	if code != 1 || !strings.Contains(out, "missed by") || errs != "" {
