@@ -3,9 +3,11 @@ package main
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
 	"strings"
 	"sync"
 	"time"
@@ -13,6 +15,7 @@ import (
 
 	"golang.org/x/term"
 
+	terminal "hearsay/internal/console"
 	"hearsay/internal/core/wire"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/replicas"
@@ -26,6 +29,7 @@ type console struct {
 	began  time.Time
 	person bool // at a terminal
 	loud   bool
+	prompt *terminal.Console // prompt is nil without a terminal that can show one.
 
 	mu      sync.Mutex
 	pending chan struct{} // a token for each message of which it is still to be told how it fared
@@ -35,7 +39,19 @@ type console struct {
 const maxPending = 64
 
 func newConsole(s streams, loud bool) *console {
-	return &console{in: s.in, out: s.out, began: time.Now(), loud: loud, person: loud && isTerminal(s.in) && isTerminal(s.out), pending: make(chan struct{}, maxPending)}
+	c := &console{in: s.in, out: s.out, began: time.Now(), loud: loud, person: loud && isTerminal(s.in) && isTerminal(s.out), pending: make(chan struct{}, maxPending)}
+	if c.person {
+		c.prompt = terminal.Open(s.in, s.out, appendPlain)
+	}
+	if c.prompt != nil {
+		c.in = c.prompt
+		c.out = c.prompt
+	}
+	return c
+}
+
+func appendPlain(dst, text []byte) []byte {
+	return append(dst, quantity.Plain(string(text))...)
 }
 
 func isTerminal(x any) bool {
@@ -86,16 +102,13 @@ func (c *console) print(line string) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.person {
-		fmt.Fprintf(c.out, "\r\x1b[K%s\n> ", line)
-		return
-	}
 	fmt.Fprintln(c.out, line)
 }
 
+// bye removes the prompt, and restores the terminal.
 func (c *console) bye() {
-	if c.person {
-		fmt.Fprint(c.out, "\r\x1b[K")
+	if c.prompt != nil {
+		c.prompt.Close()
 	}
 }
 
@@ -109,15 +122,20 @@ func (c *console) later(f func()) {
 }
 
 func (c *console) lines(ctx context.Context) <-chan string {
+	signal.Ignore(terminal.SIGTTIN)
+	context.AfterFunc(ctx, c.bye) // From then on, a second Ctrl+C ends the process immediately.
+	longest := wire.MaxBody
+	if c.prompt != nil {
+		longest = terminal.MaxLine // The lab refuses a line that is too long, and the prompt stays.
+	}
 	lines := make(chan string)
 	go func() {
 		defer close(lines)
 		in := bufio.NewScanner(c.in)
-		in.Buffer(nil, wire.MaxBody+2)
+		in.Buffer(nil, longest+2)
 		for in.Scan() {
 			line := strings.TrimRight(in.Text(), "\r")
 			if line == "" {
-				c.again()
 				continue
 			}
 			if !utf8.ValidString(line) {
@@ -126,23 +144,26 @@ func (c *console) lines(ctx context.Context) <-chan string {
 			}
 			select {
 			case lines <- line:
-				c.again()
 			case <-ctx.Done():
 				return
 			}
 		}
-		if in.Err() != nil && ctx.Err() == nil {
-			c.said(fmt.Sprintf("stopped reading standard input: %v (a message has at most %d bytes)", in.Err(), wire.MaxBody))
+		c.bye()
+		if ctx.Err() == nil {
+			c.reportEnd(in.Err())
 		}
 	}()
 	return lines
 }
 
-// again shows that the next line can be typed.
-func (c *console) again() {
-	if c.person {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		fmt.Fprint(c.out, "> ")
+// reportEnd says why the lab reads no further lines. The plain end of a pipe or file needs no report.
+func (c *console) reportEnd(err error) {
+	switch {
+	case errors.Is(err, bufio.ErrTooLong):
+		c.said(fmt.Sprintf("stopped reading standard input: %v (a message has at most %d bytes)", err, wire.MaxBody))
+	case err != nil:
+		c.said(fmt.Sprintf("stopped reading standard input: %v (a background job cannot read its terminal; `lab send` still works)", err))
+	case c.prompt != nil:
+		c.said("Input has ended. The lab keeps running, and Ctrl+C ends it.")
 	}
 }

@@ -11,16 +11,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// upInTerminal starts a lab whose standard streams are a terminal.
-func upInTerminal(t *testing.T, args ...string) *shell {
+// openTerminal returns the user's end of a new terminal, and the program's.
+func openTerminal(t *testing.T) (screen, terminal *os.File) {
 	t.Helper()
+	t.Setenv("TERM", "xterm")
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
 	// Closing a file ends a pending read only if the file is non-blocking. The lab's own read then ends too.
 	master, err := unix.Open("/dev/ptmx", unix.O_RDWR|unix.O_NOCTTY|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 	if err != nil {
 		t.Skip("no terminal here:", err)
 	}
-	screen := os.NewFile(uintptr(master), "screen")
+	screen = os.NewFile(uintptr(master), "screen")
 	t.Cleanup(func() { _ = screen.Close() })
 	if err := unix.IoctlSetPointerInt(master, unix.TIOCSPTLCK, 0); err != nil {
 		t.Fatal(err)
@@ -29,11 +30,18 @@ func upInTerminal(t *testing.T, args ...string) *shell {
 	if err != nil {
 		t.Fatal(err)
 	}
-	terminal, err := os.OpenFile("/dev/pts/"+strconv.Itoa(number), os.O_RDWR|unix.O_NOCTTY, 0)
+	terminal, err = os.OpenFile("/dev/pts/"+strconv.Itoa(number), os.O_RDWR|unix.O_NOCTTY, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = terminal.Close() })
+	return screen, terminal
+}
+
+// upInTerminal starts a lab whose standard streams are a terminal.
+func upInTerminal(t *testing.T, args ...string) *shell {
+	t.Helper()
+	screen, terminal := openTerminal(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	s := &shell{t: t, cancel: cancel, code: make(chan int, 1), again: make(chan struct{})}
 	go func() { _, _ = io.Copy(s, screen) }() // it ends with an error when the terminal closes

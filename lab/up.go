@@ -87,6 +87,7 @@ func (c *upCmd) Run(ctx context.Context, s streams) error {
 			con.bye()
 			return nil
 		case <-l.server.Down():
+			cancel()
 			con.bye()
 			return nil
 		case line, open := <-lines:

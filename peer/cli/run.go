@@ -16,16 +16,13 @@ import (
 	"syscall"
 	"time"
 
+	"hearsay/internal/console"
 	"hearsay/peer/api"
 	"hearsay/peer/cli/internal/bookmark"
 	"hearsay/peer/hook"
 	"hearsay/peer/node"
 	"hearsay/peer/telemetry"
 )
-
-// sigTTIN is what stops a Unix process in the background that reads from its terminal. Package syscall has no name for it on
-// Windows, where it is never sent.
-const sigTTIN = syscall.Signal(21)
 
 // runCmd runs a peer.
 type runCmd struct {
@@ -140,7 +137,7 @@ func (c *runCmd) Run(s *streams) error {
 	}
 	// A broken pipe is an error like others: the peer says goodbye first. And a peer that a shell runs in the background has no
 	// input from the terminal, but is not stopped for asking.
-	signal.Ignore(syscall.SIGPIPE, sigTTIN)
+	signal.Ignore(syscall.SIGPIPE, console.SIGTTIN)
 	logs := typist.logQueue(s.err)
 	defer logs.close(flushFor)
 	stderr := c.stderrHandler(logs, s.program, typist)

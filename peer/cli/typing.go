@@ -5,8 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"hearsay/internal/console"
 	"hearsay/internal/core/wire"
-	"hearsay/peer/cli/internal/console"
 	"hearsay/peer/node"
 )
 

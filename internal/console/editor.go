@@ -13,8 +13,8 @@ const (
 	prompt = "> "
 	// scrolledPrompt replaces the prompt while the beginning of the line is out of view.
 	scrolledPrompt = "< "
-	// maxLine limits the line, and further text is ignored. A message is much smaller, so the peer refuses such a line with an error.
-	maxLine = 1 << 20
+	// MaxLine limits the line, and further text is ignored. A message is much smaller, so the peer refuses such a line with an error.
+	MaxLine = 1 << 20
 	// emojiSelector makes the character before it two columns wide.
 	emojiSelector = '\ufe0f'
 )
@@ -22,6 +22,7 @@ const (
 // editor is the line that is being typed. It does no I/O. The zero value is an empty line.
 type editor struct {
 	decoder decoder
+	history history
 	line    []byte // The line need not be valid UTF-8.
 	cursor  int    // cursor is an offset in line.
 	ending  bool   // The last key was Ctrl+D.
@@ -35,7 +36,7 @@ func (e *editor) press(b byte) key {
 	e.ending = k == keyEndInput
 	switch k {
 	case keyText:
-		if len(e.line) < maxLine {
+		if len(e.line) < MaxLine {
 			e.line = slices.Insert(e.line, e.cursor, b)
 			e.cursor++
 		}
@@ -60,6 +61,18 @@ func (e *editor) press(b byte) key {
 		e.erase(bytes.LastIndexAny(toWordEnd, " \t")+1, e.cursor)
 	case keyEraseLine:
 		e.erase(0, e.cursor)
+	case keyEraseRest:
+		e.erase(e.cursor, len(e.line))
+	case keyWordLeft:
+		toWordEnd := bytes.TrimRightFunc(e.line[:e.cursor], separatesWords)
+		e.cursor = len(bytes.TrimRightFunc(toWordEnd, isInWord))
+	case keyWordRight:
+		fromWord := bytes.TrimLeftFunc(e.line[e.cursor:], separatesWords)
+		e.cursor = len(e.line) - len(bytes.TrimLeftFunc(fromWord, isInWord))
+	case keyUp:
+		e.recall(1)
+	case keyDown:
+		e.recall(-1)
 	}
 	return k
 }
@@ -67,10 +80,21 @@ func (e *editor) press(b byte) key {
 // take returns the line, and begins a new one.
 func (e *editor) take() []byte {
 	line := e.line
+	e.history.add(line)
 	e.line = nil
 	e.cursor = 0
 	return line
 }
+
+func (e *editor) recall(steps int) {
+	e.line = e.history.recall(steps, e.line)
+	e.cursor = len(e.line)
+}
+
+// isInWord defines the words that the cursor moves over, as a shell does.
+func isInWord(r rune) bool { return unicode.In(r, unicode.Letter, unicode.Number, unicode.Mark) }
+
+func separatesWords(r rune) bool { return !isInWord(r) }
 
 func (e *editor) erase(from, to int) {
 	e.line = slices.Delete(e.line, from, to)

@@ -14,6 +14,7 @@ import (
 	"os"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"golang.org/x/term"
@@ -28,9 +29,14 @@ const (
 	defaultColumns = 80
 )
 
+// SIGTTIN stops a Unix process that reads its terminal from the background. A program that reads
+// standard input should ignore it. Package syscall has no name for it on Windows, which never sends it.
+const SIGTTIN = syscall.Signal(21)
+
 // The control sequences that the console sends.
 const (
 	erasePrompt = "\r\x1b[J"
+	clearScreen = "\x1b[H\x1b[2J"
 	wrapOff     = "\x1b[?7l"
 	wrapOn      = "\x1b[?7h"
 )
@@ -133,14 +139,20 @@ func (c *Console) awaitForeground() error {
 func (c *Console) edit() (last key) {
 	c.screenMu.Lock()
 	defer c.screenMu.Unlock()
+	var echo []byte
 	for len(c.keys) > 0 && last != keyEnter && last != keySuspend && last != keyEndInput {
 		last = c.editor.press(c.keys[0])
 		c.keys = c.keys[1:]
+		if last == keyClear {
+			echo = []byte(clearScreen)
+		}
 	}
-	var echo []byte
+	if len(c.keys) == 0 {
+		c.editor.decoder.pause()
+	}
 	if last == keyEnter || last == keyEndInput && len(c.editor.line) > 0 {
 		line := c.editor.take()
-		echo = append(c.escape([]byte(prompt), line), '\n')
+		echo = append(c.escape(append(echo, prompt...), line), '\n')
 		c.entered.Write(append(line, '\n'))
 	}
 	_ = c.paint(echo) // input works without an echo, and Write reports a broken terminal

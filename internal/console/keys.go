@@ -17,6 +17,12 @@ const (
 	keyDelete
 	keyEraseWord
 	keyEraseLine
+	keyEraseRest
+	keyWordLeft
+	keyWordRight
+	keyUp
+	keyDown
+	keyClear
 )
 
 const (
@@ -27,15 +33,21 @@ const (
 	maxSequence = 16
 )
 
-// controlKeys are the keys that send one byte. Other control characters are text, as they are without a console.
+// controlKeys are the keys that send one byte. Other control characters are ignored.
 var controlKeys = map[byte]key{
-	0:             keyNone,
+	'\t':          keyText,
 	'\r':          keyEnter,
 	'\n':          keyEnter,
 	0x7f:          keyBackspace,
 	'H' & control: keyBackspace,
 	'A' & control: keyHome,
 	'E' & control: keyEnd,
+	'B' & control: keyLeft,
+	'F' & control: keyRight,
+	'P' & control: keyUp,
+	'N' & control: keyDown,
+	'L' & control: keyClear,
+	'K' & control: keyEraseRest,
 	'W' & control: keyEraseWord,
 	'U' & control: keyEraseLine,
 	'D' & control: keyEndInput,
@@ -49,6 +61,10 @@ var sequenceKeys = map[string]key{
 	"[H": keyHome, "OH": keyHome, "[1~": keyHome, "[7~": keyHome,
 	"[F": keyEnd, "OF": keyEnd, "[4~": keyEnd, "[8~": keyEnd,
 	"[3~": keyDelete,
+	"[A":  keyUp, "OA": keyUp,
+	"[B": keyDown, "OB": keyDown,
+	"b": keyWordLeft, "[1;3D": keyWordLeft, "[1;5D": keyWordLeft,
+	"f": keyWordRight, "[1;3C": keyWordRight, "[1;5C": keyWordRight,
 }
 
 // decoder turns a terminal's bytes into keys. A sequence may be split over several reads. The zero value is ready.
@@ -56,15 +72,23 @@ type decoder struct {
 	escaped  bool   // An escape character has begun a sequence.
 	sequence []byte // These bytes have followed it.
 	previous byte
+	paused   bool // The previous byte was the last of a read.
 }
+
+// pause notes that no further input is waiting. Alt and a letter send an escape character and that
+// letter together, so only a pause distinguishes them from the Escape key and then the letter.
+func (d *decoder) pause() { d.paused = true }
 
 func (d *decoder) decode(b byte) key {
 	afterReturn := d.previous == '\r'
 	d.previous = b
-	if d.escaped && d.continues(b) {
+	inSequence := d.escaped && d.continues(b)
+	d.paused = false
+	if inSequence {
 		d.sequence = append(d.sequence, b)
 		isFinal := len(d.sequence) > 1 && b >= '@'
-		if !isFinal {
+		withAlt := !beginsLongSequence(d.sequence[0])
+		if !isFinal && !withAlt {
 			return keyNone
 		}
 		d.escaped = false
@@ -75,7 +99,7 @@ func (d *decoder) decode(b byte) key {
 	if d.escaped || b == '\n' && afterReturn {
 		return keyNone
 	}
-	if k, found := controlKeys[b]; found {
+	if k, found := controlKeys[b]; found || b < ' ' {
 		return k
 	}
 	return keyText
@@ -83,8 +107,10 @@ func (d *decoder) decode(b byte) key {
 
 // continues reports whether b belongs to the current sequence. So the Escape key alone does not swallow the next key.
 func (d *decoder) continues(b byte) bool {
-	if len(d.sequence) == 0 {
-		return b == '[' || b == 'O'
+	if len(d.sequence) == 0 && d.paused {
+		return beginsLongSequence(b)
 	}
 	return ' ' <= b && b <= '~' && len(d.sequence) < maxSequence
 }
+
+func beginsLongSequence(b byte) bool { return b == '[' || b == 'O' }
