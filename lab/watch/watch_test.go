@@ -76,7 +76,9 @@ func (l lab) spans(trace string) (spans []*tracepb.Span) {
 	for _, rs := range l.Store().Spans(id) {
 		spans = append(spans, rs.ScopeSpans[0].Spans...)
 	}
-	slices.SortFunc(spans, func(a, b *tracepb.Span) int { return cmp.Compare(a.StartTimeUnixNano, b.StartTimeUnixNano) })
+	slices.SortFunc(spans, func(a, b *tracepb.Span) int {
+		return cmp.Or(cmp.Compare(a.StartTimeUnixNano, b.StartTimeUnixNano), cmp.Compare(a.EndTimeUnixNano, b.EndTimeUnixNano))
+	})
 	return spans
 }
 
