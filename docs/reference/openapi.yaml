@@ -22,6 +22,7 @@ paths:
         - $ref: "#/components/parameters/topic"
         - $ref: "#/components/parameters/header"
         - $ref: "#/components/parameters/keep"
+        - $ref: "#/components/parameters/hidden"
         - $ref: "#/components/parameters/transient"
         - $ref: "#/components/parameters/ttl"
         - $ref: "#/components/parameters/copies"
@@ -47,6 +48,7 @@ paths:
         - $ref: "#/components/parameters/topic"
         - $ref: "#/components/parameters/header"
         - $ref: "#/components/parameters/keep"
+        - $ref: "#/components/parameters/hidden"
         - $ref: "#/components/parameters/transient"
         - $ref: "#/components/parameters/ttl"
         - $ref: "#/components/parameters/copies"
@@ -477,6 +479,11 @@ components:
       name: keep
       in: query
       description: Make the payload the topic's value. An empty payload deletes that
+      schema: {type: boolean, default: false}
+    hidden:
+      name: hidden
+      in: query
+      description: Deliver the message only to readers with a filter that matches its topic. It needs a topic
       schema: {type: boolean, default: false}
     transient:
       name: transient

@@ -17,9 +17,9 @@ import (
 // ErrNoTopics is wrapped in the returned error if the peer's release has no routes for topics, values and batches.
 var ErrNoTopics = errors.New("it is of an earlier release, which has no topics: upgrade it")
 
-// Post publishes post as one message. It ignores post.Hidden. If the message may have been
-// published despite an error, the error says so. An old peer that does not support transient
-// messages or TTLs rejects a post that uses them.
+// Post publishes post as one message. If the message may have been published despite an error,
+// the error says so. An old peer that does not support transient messages, hidden messages or TTLs
+// rejects a post that uses them.
 //
 // traceparent is the W3C parent span of the message, or empty. The tracestate and the baggage come
 // from ctx.

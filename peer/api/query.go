@@ -21,8 +21,8 @@ import (
 // other parameters. Otherwise a typo such as ?topc=a would silently publish a message without a
 // topic, or disable a filter.
 var parameters = map[string][]string{
-	"/publish":       {"topic", "header", "keep", "transient", "ttl", "copies"},
-	"/publish/lines": {"topic", "header", "keep", "transient", "ttl", "copies", "ids"},
+	"/publish":       {"topic", "header", "keep", "transient", "ttl", "copies", "hidden"},
+	"/publish/lines": {"topic", "header", "keep", "transient", "ttl", "copies", "hidden", "ids"},
 	"/subscribe":     {"topic", "after", "history", "current", "deletions", "catchup", "keepalive", "notices", "positions", "transient", "since", "until", "name", "consumer_group", "share", "window", "label", "standby"},
 
 	"/readers":  {"name"},
@@ -77,7 +77,7 @@ func refuseTopics(r *http.Request, instead string) error {
 	// Only a POST must not have these. A GET may have ?transient=false: an old peer ignores it, but
 	// has no transient messages anyway.
 	if r.Method == http.MethodPost {
-		names = append(names, "transient", "copies")
+		names = append(names, "transient", "copies", "hidden")
 	}
 	for _, name := range names {
 		if query.Has(name) {
@@ -105,6 +105,9 @@ func postOf(query url.Values) (post node.Post, err error) {
 	}
 	// ?keep without a value means true. Otherwise the message would silently not be kept.
 	if post.Keep, err = bareSwitch(query, "keep"); err != nil {
+		return post, err
+	}
+	if post.Hidden, err = bareSwitch(query, "hidden"); err != nil {
 		return post, err
 	}
 	kind, err := kindOf(query)
@@ -160,6 +163,9 @@ func queryOf(post *node.Post) url.Values {
 	}
 	if post.Transient {
 		query.Set("transient", "true")
+	}
+	if post.Hidden {
+		query.Set("hidden", "true")
 	}
 	if post.Copies != 0 {
 		query.Set("copies", copies.Format(post.Copies))
