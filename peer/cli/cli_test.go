@@ -224,6 +224,17 @@ func TestTwoPeersFindEachOtherAndTalk(t *testing.T) {
 	}
 }
 
+func TestExpectOpenLowersBothWarningsToInfo(t *testing.T) {
+	t.Parallel()
+	for flag, level := range map[string]string{"--expect-open": "INFO", "--expect-open=false": "WARN"} {
+		p := startPeer(t, freeGroup(), "ann", flag, "--http", "0.0.0.0:0")
+		for _, text := range []string{"this mesh is open", "the API is open"} {
+			line := "level=" + level + ` msg="` + text
+			until(t, patience, line, func() bool { return strings.Contains(p.stderr.String(), line) })
+		}
+	}
+}
+
 // A quiet peer prints no messages. One whose API others of the network reach says that in its log.
 func TestQuietWithOpenAPI(t *testing.T) {
 	t.Parallel()

@@ -114,7 +114,7 @@ var runPage = usage.Page{
 		{Purpose: "Also be an MQTT broker for this machine's clients.", Line: "hearsay run --mqtt 127.0.0.1:1883"},
 	},
 	Groups: []usage.Group{
-		{Title: "Name and key", Flags: "name key-file require-key"},
+		{Title: "Name and key", Flags: "name key-file require-key expect-open"},
 		{Title: "Network", Flags: "join interface group listen advertise links serve"},
 		{Title: "Storage", Flags: "data retain retain-bytes value-bytes copies sync-every transient-topics"},
 		{Title: "Output", Flags: "quiet json history resume log-level"},

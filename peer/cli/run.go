@@ -34,6 +34,7 @@ type runCmd struct {
 	Join        []string      `help:"Addresses or DNS names of seed peers. The peer resolves the names repeatedly while it runs." placeholder:"HOST"`
 	KeyFile     *string       `help:"File with the keys of the mesh. Only peers that have one of these keys can join, and links are encrypted. Without it the mesh is open." placeholder:"FILE"`
 	RequireKey  bool          `help:"Refuse to start without a key."`
+	ExpectOpen  bool          `help:"Log that the mesh and the API have no key at the level info, and not as warnings."`
 	Links       int           `default:"3" help:"How many links (connections to other peers) this peer opens, from 1 to 255."`
 	Serve       int           `default:"6" help:"How many links this peer accepts from other peers: at least --links, and at most 255."`
 	HTTP        string        `name:"http" default:"127.0.0.1:0" help:"TCP address of the HTTP API. The value none serves the API only on the Unix socket. Default: ${default}, which selects a free port and logs it." placeholder:"ADDR"`
@@ -268,7 +269,8 @@ func (c *runCmd) config(ctx context.Context) (node.Config, error) {
 		Links:   c.Links, Serve: c.Serve, Data: c.Data, Retain: c.Retain, RetainBytes64: int64(orZero(c.RetainBytes)), History: c.History,
 		ValueBytes:      int(min(orZero(c.ValueBytes), math.MaxInt/4)),
 		TransientTopics: c.TransientTopics, Release: Version(), HugePages: true, Copies: int(c.Copies), SyncEvery: c.SyncEvery,
-		Roster: !c.Lab, // a lab knows its peers
+		ExpectOpen: c.ExpectOpen,
+		Roster:     !c.Lab, // a lab knows its peers
 	}
 	// The library takes zero for the default; here every value was meant.
 	for flag, bad := range map[string]bool{"links": c.Links == 0, "serve": c.Serve == 0, "retain": c.Retain == 0, "retain-bytes": isBelowOne(c.RetainBytes), "value-bytes": isBelowOne(c.ValueBytes), "sync-every": c.SyncEvery == 0} {

@@ -152,7 +152,11 @@ func (c *runCmd) serveAPI(n *node.Node, tcp net.Listener, unix apiSocket, metric
 		log.Info("API", "addr", url)
 	}
 	if at, err := netip.ParseAddrPort(self.Addr); err == nil && !at.Addr().IsLoopback() && n.Keys() == nil {
-		log.Warn("the API is open: anyone who can reach it can read and send messages (a key closes it, and so does --http 127.0.0.1:0)", "addr", self.Addr)
+		report := log.Warn
+		if c.ExpectOpen {
+			report = log.Info
+		}
+		report("the API is open: anyone who can reach it can read and send messages (a key closes it, and so does --http 127.0.0.1:0)", "addr", self.Addr)
 	}
 	return func() {
 		unregister()

@@ -105,6 +105,8 @@ type Config struct {
 	// ShortLived is for a program that needs the mesh's values or messages, and ends soon. Its node dials other peers, and
 	// lets none link to it. So no sender takes it for a long-running peer. Without a link it waits ten seconds for values.
 	ShortLived bool
+	// ExpectOpen logs that the mesh has no key at the level info, and not as a warning.
+	ExpectOpen bool
 	// Roster makes the node one of the mesh's machines, as the peer program is: if it ends without Close, or is cut off, Members lists
 	// it as missing. It needs a Name that stays. It has no effect with SendOnly or ShortLived.
 	Roster bool

@@ -86,7 +86,11 @@ func Start(cfg Config) (*Node, error) {
 	if cfg.Keys != nil {
 		n.links.LogKeys("this mesh has a key")
 	} else if !cfg.visitor() { // a sender would warn at each run, of what the peers have chosen
-		cfg.Log.Warn("this mesh is open: anyone on this network can read and publish messages (`hearsay keygen` makes a key)")
+		report := cfg.Log.Warn
+		if cfg.ExpectOpen {
+			report = cfg.Log.Info
+		}
+		report("this mesh is open: anyone on this network can read and publish messages (`hearsay keygen` makes a key)")
 	}
 
 	now := n.shell.Now()
