@@ -1,8 +1,7 @@
 # A mesh of peers, each in a container of its own, a lab that shows them on http://127.0.0.1:7700, and their traces on
 # http://127.0.0.1:16686
 #
-#   docker compose up -d --build --scale peer=6 --wait
-#   docker compose exec peer /peer send hello
+#   docker compose up --scale peer=6     # the log ends with two traces, and with commands that send a message and kill a peer
 #   echo LAB_SOCKET=/var/run/docker.sock >> .env && docker compose up -d --wait lab     # so that the lab can break them, too
 #   docker compose --profile metrics up -d     # and Prometheus on http://127.0.0.1:9090, with alerts, and Jaeger's Monitor tab
 #
@@ -50,6 +49,7 @@ services:
       # With the default of 3, six peers hold nearly all possible links, and a kill would seldom lead to a new one.
       PEER_LINKS: "2"
       PEER_LOG_LEVEL: ${PEER_LOG_LEVEL:-warn}   # the lab's log has the joins and losses; info adds a line for each link
+      PEER_EXPECT_OPEN: "true"   # the lab warns once that the mesh has no key, in place of two warnings from each peer
       GOMEMLIMIT: 160MiB   # garbage is collected before the limit below is met
       # So that the lab sees the peers. Whoever is in this network can have a link with any of them, and so hear and say
       # all that its API lets him.
@@ -140,6 +140,8 @@ services:
       LAB_PORT: ${LAB_PORT:-7700}   # the same inside, so that the lab's log says the page's address
       LAB_JAEGER: http://127.0.0.1:${JAEGER_PORT:-16686}   # as a browser on this machine calls it
       LAB_FAULTS_TO: http://otel-collector:4317
+      LAB_HELLO: ${LAB_HELLO:-true}   # one message, hidden from readers, so that Jaeger has a message's trace
+      LAB_STACK: ${COMPOSE_PROJECT_NAME:-hearsay}   # for the container's name in the command that the log suggests
     tmpfs: [/tmp]   # where `docker compose exec lab /lab status` finds the lab
     volumes: ["${LAB_SOCKET:-/dev/null}:/var/run/docker.sock"]
     ports: ["127.0.0.1:${LAB_PORT:-7700}:${LAB_PORT:-7700}"]

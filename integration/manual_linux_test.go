@@ -154,6 +154,9 @@ func (r *pageRun) follow(t *testing.T, id string, missed []string) {
 			}
 			return nil
 		}
+		if slices.ContainsFunc(trace.Spans, func(s Span) bool { return s.Name == "the mesh formed" }) {
+			return nil // TestBareCommand reads this trace.
+		}
 		var services []string
 		for _, s := range trace.Spans {
 			services = append(services, s.Service)

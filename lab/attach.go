@@ -31,6 +31,8 @@ func (c *dockerFlags) attach(ctx context.Context, l *lab) error {
 type composeFlags struct {
 	PeersAt string  `help:"With --engine compose: the names or addresses of the peers' APIs, separated by commas. Default: ${default}." default:"peer:7070" placeholder:"NAME:PORT" env:"LAB_PEERS_AT"`
 	KeyFile *string `help:"With --engine compose: the peers' key file, if they have one." placeholder:"FILE" env:"LAB_KEY_FILE"`
+	Hello   bool    `help:"With --engine compose: send one hidden message when the mesh has formed, and log the address of its trace." env:"LAB_HELLO"`
+	Stack   string  `help:"With --engine compose: the name of the compose project. The log then suggests commands that send a message and kill a peer." placeholder:"NAME" env:"LAB_STACK"`
 }
 
 // giveSocket is how a lab in compose is given what it lacks.

@@ -29,19 +29,9 @@ func (c *upCmd) greets(con *console) bool {
 	return con.person && !c.attaches() && c.Node == nil && c.Peers > 1
 }
 
-// greet sends the greeting when the mesh has formed, and prints its path. It sends nothing once the user has sent a message
+// greet sends the greeting, and prints its path. It sends nothing once the user has sent a message
 // or injected a fault.
 func (l *lab) greet(ctx context.Context, con *console) {
-	if l.Watch.Until(ctx, func(m *watch.Model) bool { return m.Figures().Meshed }) != nil {
-		return
-	}
-	if (fleet.WallClock{}).Sleep(ctx, settleFor) != nil {
-		return
-	}
-	forming, cancel := context.WithTimeout(ctx, treeWithin)
-	defer cancel()
-	// Without a tree the greeting still arrives, with some duplicates.
-	_ = l.Watch.Until(forming, func(m *watch.Model) bool { return hasTree(m.Topology()) })
 	if state := l.Watch.State(); ctx.Err() != nil || !untouched(state) {
 		return
 	}

@@ -120,7 +120,7 @@ var upPage = usage.Page{
 		{Title: "Peers", Flags: "peers engine data set open"},
 		{Title: "The lab and its page", Flags: "name port listen lessons json"},
 		{Title: "Your own nodes", Flags: "node workload topology"},
-		{Title: "Containers", Flags: "project own image peers-at key-file"},
+		{Title: "Containers", Flags: "project own image peers-at key-file hello stack"},
 		{Title: "Traces", Flags: "jaeger otlp faults-to"},
 	},
 }

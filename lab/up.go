@@ -39,7 +39,7 @@ type upCmd struct {
 	dockerFlags
 	composeFlags
 	Jaeger   string `help:"URL of a Jaeger UI that receives the same traces. The lab's page and commands then link to it, and not to the lab's own copy of that UI. Example: http://127.0.0.1:16686." placeholder:"URL" env:"LAB_JAEGER"`
-	FaultsTo string `help:"Send the lab's traces of faults to this collector over gRPC, without the peers' spans. Example: http://otel-collector:4317." placeholder:"URL" env:"LAB_FAULTS_TO"`
+	FaultsTo string `help:"Send the lab's own traces, of faults and of how the mesh formed, to this collector over gRPC, without the peers' spans. Example: http://otel-collector:4317." placeholder:"URL" env:"LAB_FAULTS_TO"`
 	Lessons  string `help:"A folder of scenarios that the web page offers as lessons, in addition to the built-in ones." placeholder:"DIR" type:"existingdir"`
 	JSON     bool   `help:"Print only one JSON object, once the peers are running."`
 }
@@ -77,9 +77,7 @@ func (c *upCmd) Run(ctx context.Context, s streams) error {
 		}
 	}
 	go c.writeLog(ctx, l, con)
-	if c.greets(con) {
-		go l.greet(ctx, con)
-	}
+	go c.welcome(ctx, l, con)
 	lines := con.lines(ctx)
 	for {
 		select {
@@ -170,6 +168,8 @@ func (c *upCmd) check() error {
 		return errors.New("--own and --project are for --engine docker")
 	case c.Engine != "compose" && c.KeyFile != nil:
 		return errors.New("--key-file is for --engine compose: peers that the lab starts take a key by --set key-file=FILE")
+	case c.Engine != "compose" && (c.Hello || c.Stack != ""):
+		return errors.New("--hello and --stack are for --engine compose")
 	case c.Own && c.Project != "":
 		return errors.New("--own and --project: either the lab starts containers, or it attaches to compose's")
 	case c.attaches() && len(c.Set) > 0:

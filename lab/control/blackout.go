@@ -38,6 +38,7 @@ func (s *Server) blackout(ctx context.Context, a *action, cut fleet.Fault, lengt
 	}
 	a.said = describeBlackout(f, cut.Peers, f.Now().Sub(begun))
 	if start := a.fault.StillDown(f.Peers()); len(start.Peers) > 0 {
+		s.sayTrace(cut)
 		a.fault = start
 		err = f.Do(s.ctx, start)
 	} else {

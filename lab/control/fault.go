@@ -103,9 +103,12 @@ func (s *Server) do(ctx context.Context, q FaultRequest) (*action, error) {
 	if a.fault.Kind == fleet.Heal {
 		s.churns(nil, nil)
 	}
-	for _, fault := range faults {
+	for i, fault := range faults {
 		if err := f.Do(s.ctx, fault); err != nil {
 			return nil, s.pointToProblems(err)
+		}
+		if i < len(faults)-1 {
+			s.sayTrace(fault)
 		}
 	}
 	a.number = s.numberOf(a.fault)
@@ -134,6 +137,20 @@ func notRestarted(o fleet.Order, f fleet.Fault, peers []fleet.Peer) string {
 func (s *Server) numberOf(f fleet.Fault) (number int) {
 	s.cfg.Watch.Read(func(m *watch.Model) { number = m.Made(f) })
 	return number
+}
+
+// sayTrace logs the trace of a fault that is only one step of an action, such as a restart's stop.
+func (s *Server) sayTrace(did fleet.Fault) {
+	var what, url string
+	s.cfg.Watch.Read(func(m *watch.Model) {
+		if f := m.FaultNumber(m.Made(did)); f != nil {
+			what = f.What
+			url = s.traceURL(f.Trace)
+		}
+	})
+	if url != "" {
+		s.say(what + ". Trace: " + url)
+	}
 }
 
 // done is what was done to peers, behind their names.
@@ -231,6 +248,7 @@ func (s *Server) churn(ctx context.Context, a *action) *Outcome {
 	err := c.Run(c.ctx, f, rand.New(rand.NewPCG(rand.Uint64(), 1)), func(ctx context.Context, t time.Time) error {
 		return f.Sleep(ctx, t.Sub(f.Now()))
 	}, func(fault fleet.Fault) {
+		s.sayTrace(fault)
 		if a.fault = fault; fault.Kind == fleet.Kill {
 			c.killed++
 		}

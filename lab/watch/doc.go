@@ -52,6 +52,7 @@
 //
 //	faultLog      faults.go       faults and heals, which fault caused which heal, and how long the recovery took
 //	faultTracer   tracer.go       the trace of each fault
+//	formation     formation.go    the trace of how the mesh formed, before the first fault
 //
 // The deliveries and the tables:
 //

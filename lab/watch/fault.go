@@ -113,8 +113,12 @@ func (f *Fault) done(ros *roster) bool {
 	return true
 }
 
-// dated reports whether the lab knows when the fault began. It does not for an unreachable peer, which it detects much later.
-func (f *Fault) dated() bool { return f.Kind != silence }
+// dated reports whether the lab knows when the fault began. It detects an unreachable peer much
+// later, so there it depends on an estimate.
+func (f *Fault) dated() bool { return f.Kind != silence || f.estimated() }
+
+// estimated reports whether the fault is dated from when the neighbors last heard its peers.
+func (f *Fault) estimated() bool { return f.Kind == silence && !lastHeard(f.notices).IsZero() }
 
 // changesLinks reports whether the fault changes which peers are linked.
 func (f *Fault) changesLinks() bool { return f.Kind != fleet.Delay && f.Kind != fleet.Loss }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/core/member/overlay"
 	"hearsay/internal/core/wire"
 	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
@@ -75,16 +76,40 @@ func (fl *faultLog) noticedEarly(f *Fault, notices []notice) {
 
 // backdate moves an observed crash back to the moment at which a neighbor saw its link break. A lab that polls may get that
 // report only after it has noticed the crash itself.
+// A silence moves to when the neighbors last heard the peer.
 func (fl *faultLog) backdate(f *Fault, n notice) {
 	early := f.at.Sub(n.at)
-	if !f.Observed || !f.deadly() || early <= 0 || early >= announcedFor || !endedAbruptly([]notice{n}) {
-		return
+	switch {
+	case f.estimated():
+		fl.moveStart(f, lastHeard(f.notices))
+	case f.Observed && f.deadly() && early > 0 && early < announcedFor && endedAbruptly([]notice{n}):
+		fl.moveStart(f, n.at)
 	}
-	f.at = n.at
+}
+
+// lastHeard estimates when a peer fell silent: one timeout before the last of its links timed out,
+// but not after a link was lost. The peer pings each link once a second, so the estimate is up to a
+// second early. It is zero if no link has timed out.
+func lastHeard(notices []notice) (heard time.Time) {
+	for _, n := range notices {
+		if wire.Reason(n.reason) == wire.ReasonTimeout {
+			heard = later(heard, n.at.Add(-overlay.SilentFor))
+		}
+	}
+	for _, n := range notices {
+		heard = earlier(heard, n.at)
+	}
+	return heard
+}
+
+// moveStart changes when a fault began, and the times that are measured from then.
+func (fl *faultLog) moveStart(f *Fault, at time.Time) {
+	early := f.at.Sub(at)
+	f.at = at
 	f.At = millis(f.at)
 	for _, since := range []*float64{&f.Slots, &f.Healed, &f.Flowed} {
 		if *since >= 0 {
-			*since += quantity.MS(early)
+			*since = max(0, *since+quantity.MS(early))
 		}
 	}
 	fl.findEarlyHeals(f)

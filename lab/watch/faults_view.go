@@ -32,6 +32,7 @@ func (fl *faultLog) at(number int) *Fault { return fl.faults.at(number) }
 func (fl *faultLog) aftermath(f *Fault) Aftermath {
 	a := Aftermath{Kind: f.Kind, Peers: len(f.Peers), Cut: f.Cut, WasCut: f.wasCut, Paused: f.paused, Severed: f.severed, Recovery: f.Recovery}
 	a.late = f.Observed && (f.Healed == 0 || !f.dated())
+	a.estimated = f.estimated()
 	a.Probed = f.probed
 	a.onlyIncoming = len(f.notices) > 0 && !slices.ContainsFunc(f.notices, func(n notice) bool { return n.out })
 	a.Relinking = fl.awaitsHeals(f)

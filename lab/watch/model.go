@@ -79,6 +79,7 @@ type Model struct {
 	steady      *steadyState
 	faults      *faultLog
 	tracer      *faultTracer
+	formation   *formation
 	messages    *messageLog
 	tables      *valueTables
 	expected    *expectations
@@ -112,6 +113,7 @@ func NewModel(cfg Config) *Model {
 	m.steady = newSteadyState(m.roster, m.topology)
 	m.faults = newFaultLog(m.env, m.events, m.roster, m.topology)
 	m.tracer = newFaultTracer(m.env, m.roster, m.topology, m.faults)
+	m.formation = newFormation(m.roster)
 	m.tables = newValueTables(m.env, m.roster)
 	m.expected = &expectations{m.env, m.roster, m.topology, m.messages, m.tables}
 	m.ledger = newLedger(m.env, m.events, m.roster, m.steady, m.messages, m.tables, m.expected)

@@ -206,6 +206,7 @@ func (m *Model) Span(peerID string, s *tracepb.Span) {
 	if a.hidden() || a.history() || m.messages.forgot(a.text(attrMessage)) {
 		return
 	}
+	m.formation.takeSpan(by, a, s, start)
 	switch s.Name {
 	case spanPublish:
 		m.ledger.spanPublished(by, a, s, start)
@@ -230,12 +231,18 @@ func (m *Model) spanMet(by runRef, a attrs, s *tracepb.Span, start, end time.Tim
 		return
 	}
 	if s.Name == spanDial {
-		m.tracer.addMove(move{
+		m.dialled(move{
 			kind: stepDial, peer: by.number, far: a.text(attrPeer), farName: m.roster.foundName(a), start: start, end: end,
 			outcome: a.text(attrOutcome), reason: a.text(attrReason), repeated: a.flag(attrRepeated), source: refOf(s),
 		})
 	}
 	m.discoveries.takeSpan(by, a, s, start, end)
+}
+
+// dialled passes a dial to the parts that write traces.
+func (m *Model) dialled(x move) {
+	m.tracer.addMove(x)
+	m.formation.add(x)
 }
 
 func (m *Model) spanCaughtUp(by runRef, a attrs, s *tracepb.Span, start, end time.Time) {

@@ -31,6 +31,7 @@ func (m *Model) openFault(f Fault) *Fault {
 	m.steady.interrupt()
 	opened := m.faults.add(f)
 	m.tracer.await(opened)
+	m.formation.takeFault(opened)
 	m.checkWhole() // The mesh may have recovered already, if the fault's effects were reported before the fault itself.
 	return opened
 }
@@ -58,6 +59,9 @@ func (m *Model) died(p *place, how fleet.FaultKind, at time.Time) fleet.FaultKin
 	}
 	m.roster.describeEnd(p, how, how == fleet.Stop)
 	m.endRun(p, at, string(how))
+	if heard := lastHeard(notices); how == silence && !heard.IsZero() {
+		at = heard
+	}
 	m.faults.noticedEarly(m.observe(p, how, at), notices)
 	return how
 }

@@ -135,7 +135,7 @@ func (m *Model) linkUp(p *place, far string, out bool, at time.Time) {
 		return
 	}
 	if dialled {
-		m.tracer.addMove(move{kind: stepDial, peer: p.Number, far: far, start: at, end: at, outcome: dialLinked})
+		m.dialled(move{kind: stepDial, peer: p.Number, far: far, start: at, end: at, outcome: dialLinked})
 	}
 	m.topology.linkChanged(p, far, at)
 	m.topologyChanged(at)

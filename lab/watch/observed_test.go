@@ -88,3 +88,32 @@ func TestAPauseIsOneFaultWhoeverMakesIt(t *testing.T) {
 		t.Errorf("the faults are %+v", list)
 	}
 }
+
+func TestASilenceBeginsWhenTheNeighborsLastHeardThePeer(t *testing.T) {
+	// The lab may notice before, between or after the four neighbors.
+	for early := range 5 {
+		x := circle(t, 6)
+		for i, neighbor := range []int{1, 2, 4, 5} {
+			if i == early {
+				x.event(12050+100*float64(i), fleet.Ended, 6, "", fleet.Silent)
+			}
+			x.unlink(12100+100*float64(i), neighbor, 6, "timeout")
+		}
+		x.link(12402, 5, 2)
+		x.m.Event(fleet.Event{At: at(12402), Kind: fleet.Healed, Peer: 5, Took: 2 * time.Millisecond, Reason: healLinked})
+		if early == 4 {
+			x.event(14000, fleet.Ended, 6, "", fleet.Silent)
+		}
+		x.m.begin(at(14000).Add(healsWithin))
+		f := x.m.State().Faults[0]
+		const want = "healed in 3.0 s (estimated from the last heartbeat); its 4 neighbors noticed; 1 peer opened a new link"
+		if f.At != millis(at(9400)) || f.Text != want {
+			t.Errorf("after %d neighbors: it began at %v ms: %s", early, f.At-millis(at(0)), f.Text)
+		}
+		steps := byStep(t, &f, x.m.tracer.finishTraces(false))
+		first := lasts(steps[stepNoticed][0])
+		if first != 2700*time.Millisecond || attrs(steps[""][0].Attributes).text("hearsay.estimated") != "true" {
+			t.Errorf("after %d neighbors: the first timeout lasts %v in %v", early, first, steps[""][0])
+		}
+	}
+}

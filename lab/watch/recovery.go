@@ -25,6 +25,7 @@ type Aftermath struct {
 	Saturated    int  // how many peers found too few peers to fill their outgoing slots
 	Alone        int  // how many peers found no peer to dial, and had no link left
 	late         bool // The lab did not inject the fault, and learned of it too late to measure the recovery.
+	estimated    bool // The times count from when the neighbors last heard the peers.
 
 	// A caller that waited for the recovery sets the remaining fields.
 	Waited   time.Duration // the timeout of the wait; if zero, String omits steps that have not happened yet
@@ -71,6 +72,9 @@ func (a Aftermath) String() string {
 // verdict says how long the recovery took, or what is still wrong after the wait.
 func (a Aftermath) verdict() string {
 	took := quantity.Millis(a.recoveredMS(a.Probed))
+	if a.estimated {
+		took += " (estimated from the last heartbeat)"
+	}
 	switch {
 	case !a.Recovered() && a.Waited == 0:
 		return ""

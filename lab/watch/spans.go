@@ -6,6 +6,7 @@ import (
 
 	commonpb "go.opentelemetry.io/proto/otlp/common/v1"
 
+	"hearsay/lab/internal/hello"
 	"hearsay/lab/quantity"
 )
 
@@ -14,6 +15,7 @@ const (
 	spanPublish  = "publish mesh"
 	spanProcess  = "process mesh"
 	spanHeal     = "heal"
+	spanAnnounce = "announce"
 	spanDiscover = "discover"
 	spanDial     = "dial"
 	spanAccept   = "accept"
@@ -27,6 +29,7 @@ const (
 	attrPeerName = "hearsay.peer.name"
 	attrOutcome  = "hearsay.outcome"
 	attrReason   = "hearsay.reason"
+	attrWhy      = "hearsay.why"
 	attrType     = "hearsay.type"
 	attrHop      = "hearsay.hop"
 	attrHeld     = "hearsay.held_ms"
@@ -74,7 +77,8 @@ func (a attrs) ms(key string) time.Duration { return quantity.Duration(a.value(k
 // history reports whether a span is the hop of a message from before the peer started. The lab expects no such delivery.
 func (a attrs) history() bool { return a.text(attrReason) == "history" }
 
-// hidden reports whether a span is about a message of the peers themselves.
+// hidden reports whether a span is about a message of the peers themselves, or the lab's hidden one.
 func (a attrs) hidden() bool {
-	return a.flag(attrTransient) && strings.HasPrefix(a.text(attrTopic), ownTopics)
+	topic := a.text(attrTopic)
+	return a.flag(attrTransient) && (strings.HasPrefix(topic, ownTopics) || topic == hello.Topic)
 }

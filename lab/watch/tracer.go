@@ -93,12 +93,15 @@ func (tr *faultTracer) traceDue(f *Fault) bool {
 }
 
 // faultRef returns the IDs of a fault's span. They are deterministic: the same fault at the same time gets the same IDs.
-func faultRef(f *Fault) (ref SpanRef) {
-	at := uint64(f.at.UnixNano())
+func faultRef(f *Fault) SpanRef { return labRef("fault", f.at, f.Number) }
+
+// labRef returns the IDs of the root span of a trace that the lab writes.
+func labRef(kind string, began time.Time, number int) (ref SpanRef) {
+	at := uint64(began.UnixNano())
 	binary.LittleEndian.PutUint64(ref.Trace[:8], at) // Jaeger shows the first digits, so those must differ between faults.
-	copy(ref.Trace[8:], "fault")
-	ref.Trace[15] = byte(f.Number)
-	binary.BigEndian.PutUint64(ref.Span[:], at+uint64(f.Number))
+	copy(ref.Trace[8:], kind)
+	ref.Trace[15] = byte(number)
+	binary.BigEndian.PutUint64(ref.Span[:], at+uint64(number))
 	return ref
 }
 

@@ -21,11 +21,12 @@ type faultSpan struct {
 	service string
 }
 
-// traceWriter turns the steps of one fault into spans.
+// traceWriter turns the steps of one fault, or of the mesh's formation, into spans.
 type traceWriter struct {
 	roster  *roster
-	fault   *Fault
-	spans   []faultSpan // the fault's own span comes first
+	ref     SpanRef     // the root span
+	began   time.Time   // when the root span begins
+	spans   []faultSpan // the root span comes first
 	omitted int         // the number of steps that have no span
 }
 
@@ -33,7 +34,13 @@ type traceWriter struct {
 func (tr *faultTracer) traceOf(f *Fault) []faultSpan {
 	root := tr.rootSpan(f)
 	steps, omitted := tr.steps(f)
-	w := traceWriter{roster: tr.roster, fault: f, spans: []faultSpan{{root, labService}}, omitted: omitted}
+	w := traceWriter{roster: tr.roster, ref: f.span, began: f.at, omitted: omitted}
+	return w.write(root, steps)
+}
+
+// write returns root, followed by the spans of the steps.
+func (w *traceWriter) write(root *tracepb.Span, steps []step) []faultSpan {
+	w.spans = []faultSpan{{root, labService}}
 	w.addChildren(root, steps)
 	if w.omitted > 0 {
 		root.Attributes = append(root.Attributes, textAttr("hearsay.omitted", itoa(w.omitted)))
@@ -46,6 +53,9 @@ func (tr *faultTracer) rootSpan(f *Fault) *tracepb.Span {
 	root.Attributes = textAttrs("hearsay.fault", string(f.Kind), "hearsay.what", f.What, "hearsay.peers", quantity.List(f.Peers))
 	if f.Observed {
 		root.Attributes = append(root.Attributes, textAttr("hearsay.observed", "true"))
+	}
+	if f.estimated() {
+		root.Attributes = append(root.Attributes, textAttr("hearsay.estimated", "true"))
 	}
 	if !tr.env.foreign {
 		root.Attributes = append(root.Attributes, textAttrs("hearsay.explanation", tr.faults.aftermath(f).String())...)
@@ -68,7 +78,7 @@ func (w *traceWriter) addChildren(parent *tracepb.Span, steps []step) {
 		earliest = start.Add(time.Microsecond)
 		span := w.span(s, start)
 		span.ParentSpanId = parent.SpanId
-		if len(w.spans) > maxSteps && (s.kind == stepNoticed || s.kind == stepDial) {
+		if len(w.spans) > maxSteps && s.kind != stepRoot && s.kind != stepWhole {
 			w.omitted += 1 + len(s.dials)
 		} else {
 			w.spans = append(w.spans, faultSpan{span, w.service(s)})
@@ -80,13 +90,16 @@ func (w *traceWriter) addChildren(parent *tracepb.Span, steps []step) {
 
 // span returns the step as the next span of the trace.
 func (w *traceWriter) span(s *step, start time.Time) *tracepb.Span {
-	ref := w.fault.span
+	ref := w.ref
 	binary.BigEndian.PutUint64(ref.Span[:], binary.BigEndian.Uint64(ref.Span[:])+uint64(len(w.spans)))
 	span := labSpan(ref, s.name, start, s.end)
 	span.Attributes = textAttrs("hearsay.step", s.kind, "hearsay.peers", quantity.List(s.peers), attrOutcome, s.outcome, attrReason, s.reason)
 	if s.kind == stepNoticed {
-		noticed := &commonpb.AnyValue_DoubleValue{DoubleValue: sinceMS(w.fault.at, s.noticedAt)}
+		noticed := &commonpb.AnyValue_DoubleValue{DoubleValue: sinceMS(w.began, s.noticedAt)}
 		span.Attributes = append(span.Attributes, &commonpb.KeyValue{Key: "hearsay.noticed_ms", Value: &commonpb.AnyValue{Value: noticed}})
+	}
+	for _, t := range s.ticks {
+		span.Events = append(span.Events, &tracepb.Span_Event{Name: t.name, TimeUnixNano: uint64(t.at.UnixNano())})
 	}
 	if source := s.source; source != (SpanRef{}) {
 		span.Links = []*tracepb.Span_Link{{TraceId: source.Trace[:], SpanId: source.Span[:]}}

@@ -34,13 +34,22 @@ type step struct {
 	reason     string    // why a link ended, or a dial failed
 	noticedAt  time.Time // when the peer noticed a loss
 	source     SpanRef   // the peer's own span, if it has one
-	dials      []step    // the dials that a loss caused
+	dials      []step    // the dials that a loss caused, or that a new peer made
+	ticks      []tick    // what else the peer did during the step
 }
+
+// tick is an event of a step's span. Jaeger draws it as a line on the bar.
+type tick struct {
+	name string
+	at   time.Time
+}
+
+func byStart(a, b step) int { return a.start.Compare(b.start) }
 
 // move is a peer's possible reaction to a fault: a dial, or a switch to another root of the broadcast tree. Peers do
 // not report why they act, so a move is attributed to the last fault before it.
 type move struct {
-	kind       string // stepDial or stepRoot
+	kind       string // stepDial or stepRoot; while the mesh forms, also stepAnnounce or stepDiscover
 	peer       int
 	far        string // the ID of the dialled peer, or of the new root
 	farName    string // the name or address to show if that ID is unknown
@@ -62,7 +71,7 @@ func (tr *faultTracer) steps(f *Fault) (list []step, omitted int) {
 	losses := tr.noticeSteps(f)
 	otherDials := nestDials(losses, dials)
 	list = slices.Concat(losses, otherDials, tr.rootSteps(f, moves))
-	slices.SortStableFunc(list, func(a, b step) int { return a.start.Compare(b.start) })
+	slices.SortStableFunc(list, byStart)
 	if f.Healed >= 0 {
 		list = append(list, wholeStep(f, list))
 	}
@@ -101,9 +110,21 @@ func (tr *faultTracer) noticeSteps(f *Fault) (list []step) {
 	return list
 }
 
-// dialSteps returns one step for each dial that the fault may have caused, in the order in which they began. A successful dial
-// is reported by an event, and also by a span if the peer is traced, so duplicates are removed.
+// dialSteps returns one step for each dial that the fault may have caused, in the order in which they began.
 func (tr *faultTracer) dialSteps(f *Fault, moves []move) (list []step) {
+	for _, x := range distinctDials(moves) {
+		unrelated := x.outcome != dialLinked && (x.repeated || x.start.Before(f.at.Add(-time.Millisecond)))
+		if !unrelated {
+			list = append(list, dialStep(tr.roster, x))
+		}
+	}
+	slices.SortStableFunc(list, byStart)
+	return list
+}
+
+// distinctDials returns the dials among moves, each once. A successful dial is reported by an
+// event, and also by a span if the peer is traced. An exporter may send a span twice.
+func distinctDials(moves []move) (list []move) {
 	type link struct {
 		peer int
 		far  string
@@ -114,20 +135,23 @@ func (tr *faultTracer) dialSteps(f *Fault, moves []move) (list []step) {
 			traced[link{x.peer, x.far}] = true
 		}
 	}
+	seen := map[move]bool{}
 	for _, x := range moves {
-		duplicate := x.source == (SpanRef{}) && traced[link{x.peer, x.far}]
-		unrelated := x.outcome != dialLinked && (x.repeated || x.start.Before(f.at.Add(-time.Millisecond)))
-		if x.kind != stepDial || duplicate || unrelated {
-			continue
+		duplicate := seen[x] || x.source == (SpanRef{}) && traced[link{x.peer, x.far}]
+		seen[x] = true
+		if x.kind == stepDial && !duplicate {
+			list = append(list, x)
 		}
-		far := cmp.Or(x.farName, tr.roster.farName(x.far))
-		list = append(list, step{
-			kind: stepDial, name: tr.roster.name(x.peer) + " dialled " + far + ": " + x.outcome, start: x.start, end: x.end,
-			actor: x.peer, peers: []int{x.peer}, outcome: x.outcome, reason: x.reason, source: x.source,
-		})
 	}
-	slices.SortStableFunc(list, func(a, b step) int { return a.start.Compare(b.start) })
 	return list
+}
+
+func dialStep(ros *roster, x move) step {
+	far := cmp.Or(x.farName, ros.farName(x.far))
+	return step{
+		kind: stepDial, name: ros.name(x.peer) + " dialled " + far + ": " + x.outcome, start: x.start, end: x.end,
+		actor: x.peer, peers: []int{x.peer}, outcome: x.outcome, reason: x.reason, source: x.source,
+	}
 }
 
 // untilLastLink removes the dials that ended after the last new link, and counts them. A dial to a dead machine takes a second

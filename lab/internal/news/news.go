@@ -135,7 +135,7 @@ func (l *Log) losses(now time.Time, m *watch.Model, peers []watch.PeerView) (lin
 			p.reported = true
 		}
 		switch {
-		case f.Kind == fleet.Stop || f.Kind == fleet.Resume: // there is no recovery to report
+		case f.Trace == "": // The model writes no traces, so there is none to wait for.
 		case f.Traced:
 			lines = append(lines, l.recovery(names, f, m.Aftermath(f)))
 		default:
@@ -174,8 +174,11 @@ func happened(f *watch.Fault) string {
 
 func (l *Log) recovery(names string, f *watch.Fault, a watch.Aftermath) string {
 	line := "healed without " + names
+	if f.Kind == fleet.Resume {
+		line = "healed with " + names
+	}
 	if f.Healed < 0 {
-		line = "not healed without " + names
+		line = "not " + line
 	}
 	// If the description begins with the same verdict, the line continues with its time.
 	if rest, same := strings.CutPrefix(a.String(), "healed"); same {

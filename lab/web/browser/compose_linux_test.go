@@ -2,7 +2,6 @@ package browser
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"image"
 	"io"
@@ -26,54 +25,32 @@ import (
 
 	"hearsay/integration/testimage"
 	"hearsay/internal/nightly"
-	"hearsay/lab/control"
-	"hearsay/lab/watch"
 )
 
-// TestTheFirstTracesInTheJaegerOfCompose follows the README: it starts compose.yaml, sends a message, kills a peer, and
-// looks at both traces in Jaeger. With -pictures it takes the README's pictures.
+// TestTheFirstTracesInTheJaegerOfCompose follows the README: it starts compose.yaml, opens the two traces that the log
+// names, kills the peer that it names, and opens that trace too. With -pictures it takes the README's pictures.
 func TestTheFirstTracesInTheJaegerOfCompose(t *testing.T) {
 	nightly.Only(t)
 	s := startStack(t)
-	s.awaitTree()
-	p := (&lab{t: t, url: s.jaeger}).open(screen{width: 1100, height: 900})
-	eval[bool](p, `(localStorage.spanNameColumnWidth = "0.34", true)`) // as if dragged, so that the names of dials fit
-	status := s.awaitTree()                                            // again, because peers change their parents during the first beacons
+	victim := s.awaitLog(`docker kill \S+-(peer-\d)`)
+	p := (&lab{t: t, url: s.jaeger}).open(screen{width: 1100, height: 1200})
+	eval[bool](p, `(localStorage.spanNameColumnWidth = "0.36", true)`) // as if dragged, so that the names of dials fit
 
-	// A message from a leaf takes the most hops.
-	leaf := peerWithMost(status, func(l watch.Link, n int) bool { return !l.Eager && (l.From == n || l.To == n) })
-	sent := s.docker("exec", s.project+"-"+leaf, "/peer", "send", "--jaeger", s.jaeger, "hello")
-	message := regexp.MustCompile(`http://\S+`).FindString(sent)
-	eventually(t, "Jaeger has the message at six peers", func() bool {
-		return strings.Count(string(get(t, strings.Replace(message, "/trace/", "/api/traces/", 1))), `"serviceName"`) == 6
+	formed := p.openTrace(s.awaitTrace("How it formed"))
+	announced := slices.DeleteFunc(slices.Clone(formed), func(row jaegerRow) bool {
+		return !strings.HasPrefix(row.Operation, "announced")
 	})
-	wantMessage(t, p.openTrace(message), 6)
+	if formed[0].Operation != "the mesh formed" || len(announced) != 6 {
+		t.Errorf("want the formation, with six announcements: %+v", formed)
+	}
+	p.keepTrace("jaeger-formed")
+
+	wantMessage(t, p.openTrace(s.awaitTrace("A message")), 6)
 	p.keepTrace("jaeger-message")
 
-	// The peers that have dialled the victim replace those links.
-	victim := peerWithMost(status, func(l watch.Link, n int) bool { return l.To == n })
 	s.docker("kill", s.project+"-"+victim)
-	var kill string
-	eventually(t, "the lab's log links to the kill's trace, and Jaeger has it", func() bool {
-		kill = regexp.MustCompile(`/trace/\w+`).FindString(s.compose("logs", "lab"))
-		return kill != "" && strings.Contains(string(get(t, s.jaeger+"/api/traces/"+filepath.Base(kill))), `"fault `)
-	})
-	time.Sleep(time.Second) // the collector may pass the trace on in two batches
-	wantKill(t, p.openTrace(s.jaeger+kill), victim)
+	wantKill(t, p.openTrace(s.awaitTrace("healed without "+victim)), victim)
 	p.keepTrace("jaeger-kill")
-}
-
-// peerWithMost returns the name of the peer for which the most links count. It never chooses the root.
-func peerWithMost(status *control.Status, counts func(link watch.Link, peer int) bool) (name string) {
-	most := -1
-	for _, p := range status.Peers {
-		links := slices.DeleteFunc(slices.Clone(status.Links), func(l watch.Link) bool { return !counts(l, p.Number) })
-		if !p.Root && len(links) > most {
-			most = len(links)
-			name = p.Name
-		}
-	}
-	return name
 }
 
 // keepTrace takes a picture of the open trace, from its title to its last row, if -pictures names a folder.
@@ -99,7 +76,6 @@ type stack struct {
 	project string
 	env     []string
 	jaeger  string // the address of Jaeger's page
-	lab     string // the address of the lab's page
 }
 
 func startStack(t *testing.T) *stack {
@@ -119,7 +95,6 @@ func startStack(t *testing.T) *stack {
 	t.Cleanup(func() { s.compose("down", "--volumes", "--timeout", "0") })
 	s.compose("up", "--detach", "--no-build", "--scale", "peer=6", "--wait")
 	s.jaeger = forward(t, s.compose("port", "jaeger", "16686"))
-	s.lab = forward(t, s.compose("port", "lab", "7700"))
 	return s
 }
 
@@ -136,17 +111,26 @@ func buildImage(t *testing.T, root, program string) string {
 	return name
 }
 
-// awaitTree waits until the six peers are one mesh with five eager links.
-func (s *stack) awaitTree() *control.Status {
+// awaitLog waits until the lab's log matches a pattern, and returns the pattern's first group.
+func (s *stack) awaitLog(pattern string) string {
 	s.t.Helper()
-	var status control.Status
-	eventually(s.t, "six peers have a tree", func() bool {
-		status = control.Status{}
-		_ = json.Unmarshal(get(s.t, s.lab+"/api/status"), &status) // the lab may not answer yet
-		eager := slices.DeleteFunc(slices.Clone(status.Links), func(l watch.Link) bool { return !l.Eager })
-		return status.Figures.Peers == 6 && status.Figures.Meshed && len(eager) == 5
+	var match []string
+	eventually(s.t, "the lab's log matches "+pattern, func() bool {
+		match = regexp.MustCompile(pattern).FindStringSubmatch(s.compose("logs", "lab"))
+		return match != nil
 	})
-	return &status
+	return match[1]
+}
+
+// awaitTrace waits until Jaeger has the trace that the lab's log names after a text, and returns its address.
+func (s *stack) awaitTrace(text string) string {
+	s.t.Helper()
+	id := s.awaitLog(text + `.*/trace/(\w+)`)
+	eventually(s.t, "Jaeger has the trace "+id, func() bool {
+		return strings.Contains(string(get(s.t, s.jaeger+"/api/traces/"+id)), `"spans"`)
+	})
+	time.Sleep(time.Second) // the collector may pass the trace on in two batches
+	return s.jaeger + "/trace/" + id
 }
 
 func (s *stack) compose(args ...string) string {
