@@ -18,6 +18,8 @@ import (
 const (
 	// answerWithin is how long the welcome waits for one peer's answer, or for a message's spans.
 	answerWithin = 10 * time.Second
+	// nextPeerWithin is how long compose may take to start the next peer on a busy machine.
+	nextPeerWithin = 20 * time.Second
 
 	openMeshWarning = "warning: this mesh has no key, so every container on its network can read " +
 		"and publish messages. To add a key, follow peer/deploy/keyed.yaml"
@@ -31,11 +33,7 @@ func (c *upCmd) welcome(ctx context.Context, l *lab, con *console) {
 	if c.Engine == "compose" && l.meshIsOpen(ctx) {
 		con.said(openMeshWarning)
 	}
-	quiet := settleFor
-	if c.attaches() {
-		quiet += restFor
-	}
-	if l.awaitMesh(ctx, quiet) != nil {
+	if l.awaitMesh(ctx, c.quietFor) != nil {
 		return
 	}
 	page := cmp.Or(c.Jaeger, l.traces.URL())
@@ -72,9 +70,21 @@ func (l *lab) meshIsOpen(ctx context.Context) bool {
 	return false
 }
 
+// quietFor returns how long a mesh of that size must stay unchanged to count as formed. Compose
+// does not tell the lab its scale, so the lab waits longer while it has fewer peers than usual.
+func (c *upCmd) quietFor(peers int) time.Duration {
+	switch {
+	case !c.attaches():
+		return settleFor
+	case peers < c.Peers:
+		return nextPeerWithin
+	}
+	return restFor + settleFor
+}
+
 // awaitMesh waits until an unchanged number of peers, at least two, has been one mesh for the time
-// quiet. It then waits a little for the broadcast tree.
-func (l *lab) awaitMesh(ctx context.Context, quiet time.Duration) error {
+// that quietFor returns. It then waits a little for the broadcast tree.
+func (l *lab) awaitMesh(ctx context.Context, quietFor func(peers int) time.Duration) error {
 	peers := 0
 	changed := time.Now()
 	err := l.Watch.Until(ctx, func(m *watch.Model) bool {
@@ -83,7 +93,7 @@ func (l *lab) awaitMesh(ctx context.Context, quiet time.Duration) error {
 			peers = f.Peers
 			changed = time.Now()
 		}
-		return time.Since(changed) >= quiet
+		return time.Since(changed) >= quietFor(peers)
 	})
 	if err != nil {
 		return err

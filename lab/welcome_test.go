@@ -24,7 +24,7 @@ func TestAWatchingLabSendsItsMessageOnlyIfAsked(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := up(t, "--engine", "compose", "--peers-at", strings.Join(at, ","), "--stack", "shop", flag)
+		s := up(t, "--engine", "compose", "--peers-at", strings.Join(at, ","), "--peers", "3", "--stack", "shop", flag)
 		s.wait("this mesh has no key")
 		s.wait("all peers are linked to each other")
 		// The lab's message may still be in flight, so only its absence needs a later message as proof.

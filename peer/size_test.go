@@ -22,7 +22,7 @@ func TestSizeOfSmallProgram(t *testing.T) {
 	dir := t.TempDir()
 	source, binary := filepath.Join(dir, "main.go"), filepath.Join(dir, "small")
 	program = `package main
-		import ("context"; "fmt"; "log"; "hearsay/peer/node")
+		import ("context"; "log"; "hearsay/peer/node")
 		func main() { ctx := context.Background(); ` + program + `}`
 	if err := os.WriteFile(source, []byte(program), 0o600); err != nil {
 		t.Fatal(err)
