@@ -50,6 +50,10 @@ func TestComposeKeyed(t *testing.T) {
 		}
 	}
 
+	if log := do("logs", "lab"); strings.Contains(log, "has no key") {
+		t.Errorf("the lab warns of an open mesh:\n%s", log)
+	}
+
 	all := strings.Fields(do("ps", "--all", "--quiet"))
 	secret := strings.TrimPrefix(key, "hearsay-key-1:")
 	for what, said := range map[string]string{"docker inspect": c.must(t, "docker", append([]string{"inspect"}, all...)...), "the logs": do("logs")} {

@@ -77,7 +77,7 @@ func TestJaegersMonitorTabHasRatesAndLatencies(t *testing.T) {
 		return err
 	})
 
-	// After a fault the tab opens on the lab, which comes before the peers in the alphabet, and on server spans.
+	// The tab opens on the lab, which comes before the peers in the alphabet, and on server spans.
 	s.docker.must(t, "docker", "kill", receiver.id)
 	eventually(t, 4*patience, "the Monitor tab opens with the rate of faults", func() error {
 		return s.jaeger.hasMetric("calls", "lab", "server")
