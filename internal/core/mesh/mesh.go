@@ -66,7 +66,7 @@ func New(cfg Config, now time.Time, rng *rand.Rand) *Mesh {
 	m.Log().Join(m.Self())
 	journal.JoinSite(m.Log(), (*site)(m))
 	m.catchUp = catchUp{savedAsOf: timing.LongAgo, hasAsOf: timing.LongAgo}
-	m.rounds = rounds.New(m.Log().ValueTable(), (*trees)(m), cfg.ShortLived)
+	m.rounds = rounds.New(cfg.Name, m.Log().ValueTable(), (*trees)(m), cfg.ShortLived)
 	m.keeper = newKeeper(m.Self())
 	m.sealer = wire.NewSealer(m.Self())
 	m.lane.renew(cfg.ID, cfg.Epoch)

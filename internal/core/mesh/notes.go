@@ -66,7 +66,7 @@ func (m *Mesh) notesUp(now time.Time, e *overlay.Effect) {
 	if !m.cfg.Older {
 		// Send our capabilities first. Package rounds must know whether we are short-lived before it relies on our values.
 		notes = append(notes, wire.Note{Kind: wire.NoteCan, Count: m.capabilities()})
-		notes = append(notes, m.rounds.LinkUp(e.Conn)...)
+		notes = append(notes, m.rounds.LinkUp(e.Conn, l.name)...)
 		notes = append(notes, m.firstRoom(l)...)
 	}
 	m.sendNotes(e.Conn, notes)

@@ -48,6 +48,7 @@ type askLink struct {
 	askedAt    time.Duration // when the round started
 	progressAt time.Duration // when the round last made progress
 	dropped    uint64        // how many values the table had dropped when the round started
+	gained     bool          // the round has brought a value that this peer lacked
 	answered   bool          // the neighbor has sent all values, but some may still wait in asker.held
 	complete   bool          // the neighbor's final SYNCED frame said that its table was complete
 }
@@ -139,9 +140,11 @@ func (r *Rounds) onValue(l *link, v *wire.Round) {
 	source := &v.Head.Of
 	coming := r.broadcast.Expects(source.Origin, source.Seq, longAgo) && !planted.On(planted.OvertakeLog)
 	if !coming || r.asker.heldBytes > maxHeldBytes {
-		r.offer(&a)
+		changed := r.offer(&a)
+		l.ask.gained = l.ask.gained || changed
 		return
 	}
+	l.ask.gained = true
 	head := v.Head
 	a.Head = &head
 	a.Text = bytes.Clone(v.Text)
@@ -155,12 +158,14 @@ func heldSize(a *values.Arrival) int {
 	return size + len(a.Text) + wire.KeptRoom
 }
 
-func (r *Rounds) offer(a *values.Arrival) {
+func (r *Rounds) offer(a *values.Arrival) (changed bool) {
 	before := r.table.Digest()
 	r.table.Offer(r.now, a)
-	if r.table.Digest() != before {
+	changed = r.table.Digest() != before
+	if changed {
 		r.relay()
 	}
+	return changed
 }
 
 func (r *Rounds) onSynced(l *link, how wire.Synced) {

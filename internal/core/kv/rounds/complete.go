@@ -16,6 +16,7 @@ import (
 // A peer that loses its path to a complete table waits for that table. If a link of the path has failed, the table may be behind
 // a partition, so the wait is long. If the links were closed on purpose, the table's peer has stopped or is still in this mesh.
 // The wait then lasts only until the mesh has repaired its links, because a table does not stay complete across a restart.
+// If the lost table had values that this peer lacks, the whole mesh waits for it (awaited.go).
 // The wait also ends once the peer has the values that a lost complete neighbor last reported, which other peers may bring.
 
 // State says whether a table may be read.
@@ -79,9 +80,10 @@ type completion struct {
 	distance   int
 	dropped    uint64 // the table's count of dropped values at the last check
 
-	leaving    bool // the peer is about to stop
-	cutOff     bool // a link has failed on this peer's path to a complete table
-	lacksSaved bool // a complete neighbor has left with values that this peer lacks, and its disk may bring them back
+	leaving  bool // the peer is about to stop
+	cutOff   bool // a link has failed on this peer's path to a complete table
+	restored bool // the table had values when the search for neighbors started
+	awaited  awaited
 
 	lostDigest uint64 // the last digest of the complete neighbor whose link ended most recently; 0 if there is none
 
@@ -111,7 +113,6 @@ func (c *completion) onLinkDown(l *link, how Ending) {
 		c.lostDigest = l.received.digest
 	}
 	c.cutOff = c.cutOff || how.Broke
-	c.lacksSaved = c.lacksSaved || how.AmongDisks && l.received.distance == 0 && l.hasNews()
 }
 
 // Leaving records that this peer is about to stop. Its path to a complete table and its wait for one end with it, so it passes
@@ -128,13 +129,17 @@ func (r *Rounds) Awaits() bool { return r.State() == Loading && r.completion.dis
 // become unreachable. The result is as of the last call of Advance.
 func (r *Rounds) HasLostSource() bool {
 	c := &r.completion
-	return c.state == Loading && c.distance == unreachable && c.nearAt+sourceLostAfter <= r.now && r.now < c.nearAt+sourceMemory
+	until := max(c.nearAt+sourceMemory, c.awaitsUntil())
+	return c.state == Loading && c.distance == unreachable && c.nearAt+sourceLostAfter <= r.now && r.now < until
 }
 
 // updateState updates the table's state and the distance to the nearest complete table.
 func (r *Rounds) updateState(older Older) {
 	c := &r.completion
-	c.began = min(c.began, r.now)
+	if c.began == never {
+		c.began = r.now
+		c.restored = r.table.Len() > 0
+	}
 	if dropped := r.table.Stats().Dropped; dropped > c.dropped {
 		c.dropped = dropped
 		c.complete = false
@@ -150,6 +155,7 @@ func (r *Rounds) updateState(older Older) {
 	}
 	if c.complete {
 		c.distance = 0
+		c.awaited.waits = nil
 	}
 	switch {
 	case c.overflowed:
@@ -215,11 +221,11 @@ func (r *Rounds) mayBeFirst(older Older) bool {
 		wait = firstWithValues
 	}
 	memory := sourceLostAfter
-	if c.cutOff || c.lacksSaved {
+	if c.cutOff {
 		memory = sourceMemory
 	}
 	unsynced := func(l *link) bool { return l.capable && (!l.ask.synced || l.received.distance < unreachable) }
-	return r.reached(c.nearAt+memory) && r.reached(c.linkedAt+wait) &&
+	return r.reached(c.nearAt+memory) && r.reached(c.awaitsUntil()) && r.reached(c.linkedAt+wait) &&
 		!slices.ContainsFunc(r.links, unsynced) && (!older.Linked || older.Drained)
 }
 
@@ -231,19 +237,21 @@ func (r *Rounds) searched() bool {
 	if c.visitor {
 		search = visitorSearch
 	}
-	return r.reached(max(c.began+search, c.nearAt+sourceMemory, c.lackedAt+sourceMemory))
+	return r.reached(max(c.began+search, c.nearAt+sourceMemory, c.lackedAt+sourceMemory, c.awaitsUntil()))
 }
 
-// advertisedDistance returns the distance that this peer advertises to its neighbors. A peer that only lacks saved values does
-// not hold its neighbors back for long, because one of them may be the restarted peer that has those values.
-func (r *Rounds) advertisedDistance() int {
+// advertisedDistance returns the distance that this peer advertises on l. A waiting peer holds back
+// every neighbor but an awaited one. That also works with releases that ignore noteAwaits.
+func (r *Rounds) advertisedDistance(l *link) int {
 	c := &r.completion
 	switch {
 	case c.complete, c.distance < unreachable && !c.leaving:
 		return c.distance
+	case c.distance == unreachable && r.awaitsNeighbor(l):
+		return unreachable
 	case c.cutOff && !c.leaving && !r.reached(c.nearAt+sourceMemory):
 		return waiting
-	case c.distance < unreachable, !r.reached(c.nearAt + sourceLostAfter):
+	case c.distance < unreachable, !r.reached(c.nearAt + sourceLostAfter), !r.reached(c.awaitsUntil()):
 		return pausing
 	}
 	return unreachable

@@ -49,7 +49,7 @@ type parcel struct {
 
 func (m *testMesh) add(name string) *testPeer {
 	p := &testPeer{name: name, conn: wire.Conn(len(m.peers) + 1)}
-	p.Rounds = New(values.NewTable(64<<20), p, false)
+	p.Rounds = New(name, values.NewTable(64<<20), p, false)
 	p.ShrinkSlices(1) // a value to a slice
 	m.peers = append(m.peers, p)
 	return p
@@ -77,7 +77,7 @@ func (m *testMesh) write(topic, text string, at ...*testPeer) {
 
 func (m *testMesh) link(a, b *testPeer) {
 	for _, end := range []parcel{{from: a, to: b}, {from: b, to: a}} {
-		for _, note := range end.from.LinkUp(end.to.conn) {
+		for _, note := range end.from.LinkUp(end.to.conn, end.to.name) {
 			end.frames = wire.AppendNote(end.frames, note)
 		}
 		if end.to.completion.visitor {

@@ -51,6 +51,7 @@ type Stats struct {
 // reporting an event, the caller must call Advance, and then write the frames that Sends returns. It must do the same at the
 // time that Deadline returns.
 type Rounds struct {
+	self      machine
 	table     *values.Table
 	broadcast Broadcast
 	now       time.Duration
@@ -67,6 +68,7 @@ type Rounds struct {
 // link is the state for one neighbor.
 type link struct {
 	conn    wire.Conn
+	machine machine
 	capable bool // the neighbor supports rounds, and has reported which messages it has
 	visitor bool // the neighbor is a short-lived peer
 
@@ -74,6 +76,8 @@ type link struct {
 	advertised  tableSummary  // what this peer last reported to the neighbor
 	advertiseAt time.Duration // when to send this peer's digest, if it differs from advertised.digest
 	covered     bool          // the neighbor was sent all our values, or has reported a digest equal to ours
+
+	awaitedChanges int // awaited.changes when the neighbor was last sent the waits
 
 	syncedAsOf time.Duration // this peer has every value that the neighbor had at this time
 
@@ -90,8 +94,8 @@ type tableSummary struct {
 
 // New returns the state machine for a peer that is starting. A visitor is a short-lived peer, which is never the first peer of
 // its mesh.
-func New(table *values.Table, broadcast Broadcast, visitor bool) *Rounds {
-	return &Rounds{table: table, broadcast: broadcast, deadline: never, sliceBytes: sliceBytes, completion: newCompletion(visitor)}
+func New(name string, table *values.Table, broadcast Broadcast, visitor bool) *Rounds {
+	return &Rounds{self: machineOf(name), table: table, broadcast: broadcast, deadline: never, sliceBytes: sliceBytes, completion: newCompletion(visitor)}
 }
 
 // ShrinkSlices sets how many bytes of values the peer sends in answer to one request. It is for simulators, whose tables are
@@ -99,8 +103,8 @@ func New(table *values.Table, broadcast Broadcast, visitor bool) *Rounds {
 func (r *Rounds) ShrinkSlices(bytes int) { r.sliceBytes = bytes }
 
 // LinkUp adds a new neighbor of any release, and returns the first notes to send on its link.
-func (r *Rounds) LinkUp(conn wire.Conn) []wire.Note {
-	l := &link{conn: conn, received: tableSummary{distance: unreachable}, advertiseAt: never}
+func (r *Rounds) LinkUp(conn wire.Conn, name string) []wire.Note {
+	l := &link{conn: conn, machine: machineOf(name), received: tableSummary{distance: unreachable}, advertiseAt: never}
 	r.links = append(r.links, l)
 	return r.notes(l)
 }
@@ -124,6 +128,7 @@ func (r *Rounds) Visits(conn wire.Conn) {
 func (r *Rounds) LinkDown(conn wire.Conn, how Ending) {
 	if l := r.link(conn); l != nil {
 		r.completion.onLinkDown(l, how)
+		r.awaitIfAhead(l, how)
 	}
 	r.links = slices.DeleteFunc(r.links, func(l *link) bool { return l.conn == conn })
 }
@@ -141,9 +146,12 @@ func (r *Rounds) link(conn wire.Conn) *link {
 func (r *Rounds) TakeNote(now time.Duration, conn wire.Conn, note wire.Note) bool {
 	l := r.link(conn)
 	switch {
-	case note.Kind != wire.NoteTable && note.Kind != wire.NoteFloor:
+	case note.Kind != wire.NoteTable && note.Kind != wire.NoteFloor && note.Kind != noteAwaits:
 		return false
 	case l == nil:
+	case note.Kind == noteAwaits:
+		r.now = now
+		r.onAwaits(l, note)
 	case note.Kind == wire.NoteFloor:
 		r.table.RaiseFloor(min(note.Count, wire.MaxVersion))
 	default:
@@ -240,12 +248,13 @@ func (r *Rounds) advertise(l *link) {
 	} else if changed {
 		l.advertiseAt = min(l.advertiseAt, r.now+advertiseAfter)
 	}
-	urgent := l.advertised.distance != r.advertisedDistance() || l.advertised.floor != r.table.Floor()
+	urgent := l.advertised.distance != r.advertisedDistance(l) || l.advertised.floor != r.table.Floor()
+	urgent = urgent || l.awaitedChanges != r.completion.awaited.changes
 	if !urgent && (!changed || !r.reached(l.advertiseAt)) {
 		return
 	}
 	var frames []byte
-	for _, note := range r.notes(l) {
+	for _, note := range append(r.awaitsNotes(l), r.notes(l)...) {
 		frames = wire.AppendNote(frames, note)
 	}
 	r.sends = append(r.sends, Send{l.conn, frames})
@@ -264,7 +273,7 @@ func (r *Rounds) relay() {
 // notes returns the control frames that describe this peer's table to a neighbor. The floor is sent before the digest. A higher
 // floor makes the neighbor discard old tombstones, which changes the digest that the neighbor compares.
 func (r *Rounds) notes(l *link) (notes []wire.Note) {
-	own := tableSummary{digest: r.table.Digest(), floor: r.table.Floor(), distance: r.advertisedDistance()}
+	own := tableSummary{digest: r.table.Digest(), floor: r.table.Floor(), distance: r.advertisedDistance(l)}
 	if own.floor != l.advertised.floor {
 		notes = append(notes, wire.Note{Kind: wire.NoteFloor, Count: own.floor})
 	}

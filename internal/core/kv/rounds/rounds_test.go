@@ -220,10 +220,7 @@ func TestSavedValuesAreAwaitedUntilTheirPeerHasRestarted(t *testing.T) {
 	m.run(sourceMemory / 2)
 	m.want(n, Loading, 1)
 
-	restarted := m.add("restarted")
-	for _, topic := range []string{"x", "y", "z"} {
-		m.write(topic, "x", restarted)
-	}
+	restarted := m.restart("a", "x", "y", "z")
 	m.link(restarted, n)
 	m.run(time.Second)
 	m.want(n, Complete, 3)
