@@ -230,7 +230,7 @@ func (a *announcer) tell(l *link, all bool) {
 			a.confirmSoon()
 		}
 	}
-	a.sendMarks(l, wire.AppendIHave, marks)
+	a.sendHighWaterMarks(l, marks)
 }
 
 // prepareMark reports whether the caller should announce our mark of o on l. If a SKIP must precede the mark, or a GAP must

@@ -49,6 +49,8 @@ type view struct {
 	skipAt  instant // when message skip was published
 	early   uint64  // our data folder shows that the messages up to this one predate the neighbor's start
 
+	offer datedOffer // a copy of named.offer
+
 	told      uint64 // our high-water mark, as far as the neighbor knows it
 	toldHoles int    // origin.Changes when we last sent the neighbor GAP or FLOOR; 0 if we never did
 	named     bool   // we have sent the ORIGIN frame that assigns our number to this origin
@@ -64,6 +66,7 @@ type inbound struct {
 	clocked   bool    // the neighbor has sent a CLOCK frame
 	offset    instant // added to a time on the neighbor's clock, offset gives the time on ours
 	earlier   instant // the correction to subtract from the TIME of the next GAP, FLOOR, SKIP or OLD
+	aged      instant // the least age of the messages in the next IHAVE; 0 if unknown
 	old       bool    // the next message is backfilled history, because an OLD frame preceded it
 	oldBefore instant // when the predecessor of that backfilled message was published
 }
@@ -72,7 +75,8 @@ type inbound struct {
 type named struct {
 	name      wire.Origin
 	publisher string
-	origin    *origin // the entry in our origin table; nil until a frame uses the number
+	origin    *origin    // the entry in our origin table; nil until a frame uses the number
+	offer     datedOffer // the highest message that the neighbor has dated
 }
 
 // shortfall records a neighbor's GAP or FLOOR frame. Both say that the neighbor lacks an origin's messages up to sequence

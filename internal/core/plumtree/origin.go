@@ -14,8 +14,8 @@ import (
 //   - The table holds 4,096 origins, or 10,000 at a peer with a disk. A full table evicts an origin, which is counted in
 //     Stats.Limits["origins"]. The first 512 origins that each link names get a reserved entry, called a seat, up to 2,048
 //     in all. An origin with a seat is not evicted to make room, even after its link has closed.
-//   - At a peer with a disk, a week of short-lived senders can fill the table. Such a peer first evicts the origin whose
-//     messages are oldest, with or without a seat, if they have expired or are about to.
+//   - At a peer with a disk, days of short-lived senders can fill the table. Such a peer evicts the
+//     origin whose last message is oldest (origin_age.go).
 //   - An origin is forgotten after three retention windows of silence. Only its high-water mark is kept, to reject
 //     duplicates. Three windows are needed because a neighbor may receive the last message one window after us, and announce
 //     it for a second one. The third allows for slow clocks.
@@ -57,6 +57,8 @@ type table struct {
 	seated  int     // the number of origins with a reserved entry
 	scale   int     // divides the limits; 1 except in simulations
 	sweepAt instant // when to scan next for expired messages and silent origins
+
+	evictedUpto instant // the newest date of an origin that was evicted for its age
 }
 
 // originOf returns the origin to which the neighbor on l has assigned the given number. It adds the origin to the table if
@@ -69,7 +71,7 @@ func (t *Tree) originOf(l *link, number int) *origin {
 	if n.origin == nil {
 		n.origin = t.meet(n.name, n.publisher)
 	}
-	if n.origin.seats == nil && *l.seats < maxShare/t.scale && t.seated < maxSeated/t.scale {
+	if n.origin.seats == nil && *l.seats < maxShare/t.scale && t.seated < maxSeated/t.scale && !t.isOutdated(n) {
 		n.origin.seats = l.seats
 		*l.seats++
 		t.seated++
@@ -105,30 +107,18 @@ func ScaleOrigins(t *Tree, divisor int) {
 
 // makeRoom evicts one origin. It counts that as a limit, unless the origin's messages have all expired.
 func (t *Tree) makeRoom() {
-	o := t.nearlyExpired()
-	if o == nil {
+	var o *origin
+	if t.policy().keepsForDays {
+		var date instant
+		o, date = t.oldestEvictable()
+		t.evictedUpto = max(t.evictedUpto, date)
+	} else {
 		o = t.drawLeast()
 	}
 	if o.Upto == 0 || !t.policy().keepsForDays || !t.expired(o.lastPublished()) {
 		t.stats.Limits["origins"]++
 	}
 	t.forget(o)
-}
-
-// nearlyExpired returns the origin with the oldest last message, at a peer with a disk. It returns nil unless that message is in
-// the last eighth of the retention time or beyond. Readers of old messages do not rely on that eighth.
-func (t *Tree) nearlyExpired() (oldest *origin) {
-	if !t.policy().keepsForDays {
-		return nil
-	}
-	before := t.now - t.cfg.Retain + t.cfg.Retain/8
-	for _, o := range t.origins {
-		if o.Upto > 0 && o != t.self && o.lastPublished() < before {
-			oldest = o
-			before = o.lastPublished()
-		}
-	}
-	return oldest
 }
 
 // lastPublished returns when the origin's last known message was published.
@@ -139,7 +129,8 @@ func (o *origin) lastPublished() instant {
 	return o.Published
 }
 
-// drawLeast chooses an origin that has no reserved entry. It draws a few origins at random, and returns the one with the
+// drawLeast chooses an origin that has no reserved entry, at a peer without a disk.
+// It draws a few origins at random, and returns the one with the
 // fewest messages. In a tie it returns the one whose last message is oldest. It avoids this peer's own earlier origins if it
 // can.
 func (t *Tree) drawLeast() (least *origin) {
@@ -155,14 +146,11 @@ func (t *Tree) drawLeast() (least *origin) {
 	return least
 }
 
-// mattersLess reports whether to evict o rather than other. At a peer with a disk the table fills over weeks, so many
-// origins have only expired messages. Those are evicted first.
+// mattersLess reports whether to evict o rather than other.
 func (t *Tree) mattersLess(o, other *origin) bool {
 	messages, published := t.atStake(o)
 	otherMessages, otherPublished := t.atStake(other)
 	switch {
-	case t.policy().keepsForDays && t.expired(o.movedAt) != t.expired(other.movedAt):
-		return t.expired(o.movedAt)
 	case messages != otherMessages:
 		return messages < otherMessages
 	case published != otherPublished:
@@ -185,10 +173,10 @@ func (t *Tree) atStake(o *origin) (messages int, published instant) {
 			continue
 		}
 		messages = max(messages, 1)
-		if v.has > v.skip { // No SKIP has dated the message, so it may be new.
+		if v.has > v.offer.seq { // The neighbor has not dated the message, so it may be new.
 			return messages, t.now
 		}
-		published = max(published, v.skipAt)
+		published = max(published, v.offer.published)
 	}
 	return messages, published
 }

@@ -5,7 +5,7 @@ package plumtree
 // lost.
 type diskPolicy struct {
 	// keepsForDays is true if this peer has a data folder. The peer then abandons holes that no neighbor can fill, and
-	// rechecks them rarely. It also forgets origins with expired messages first. restore.go has the limits.
+	// rechecks them rarely. It also evicts the oldest origins first. restore.go has the limits.
 	keepsForDays bool
 
 	// holesMayFill is true if some peer of the mesh has a data folder. That peer may return late, or damaged, with any part

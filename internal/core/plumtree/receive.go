@@ -96,8 +96,13 @@ func (t *Tree) onOrigin(l *link, n *wire.Named) {
 // neighbor's initial list of marks.
 func (t *Tree) onIHave(l *link, marks []wire.Mark) {
 	behind := false
+	age := l.in.aged
+	l.in.aged = 0
 	for _, m := range marks {
-		o := t.originOf(l, m.Number)
+		if age > 0 {
+			l.in.dateOffer(m, t.now-age)
+		}
+		o := t.offeredOrigin(l, m.Number)
 		if t.forged(o, m.Seq, nil) {
 			continue
 		}
@@ -144,7 +149,8 @@ func (t *Tree) onReady(l *link) {
 // onUpTo handles a GAP, FLOOR or SKIP frame. The frame does not say whether it answers a GRAFT or a HISTORY request, so both
 // repair and backfill see it.
 func (t *Tree) onUpTo(l *link, verb wire.Verb, m wire.Mark, published instant) {
-	o := t.originOf(l, m.Number)
+	l.in.dateOffer(m, published)
+	o := t.offeredOrigin(l, m.Number)
 	if t.forged(o, m.Seq, nil) || o.Own && !o.Top().Damage {
 		return
 	}

@@ -44,6 +44,7 @@ func (t *Tree) Restore(now time.Time, s *journal.Saved) journal.Restored {
 		return &o.Origin
 	}
 	t.room = maxSavedOrigins / t.scale
+	journal.LimitOrigins(&t.log, func() (room, reserved int) { return t.room, t.seated })
 	t.word.startedAt = t.now
 	damaged := s.Damaged
 	did := t.log.Restore(s, journal.Table{Room: t.room - len(t.origins), Meet: meet, Clock: t.clock})

@@ -63,7 +63,7 @@ func New(cfg Config, rng *rand.Rand) *Tree {
 			log:   journal.New(cfg.Started, cfg.RetainBytes, cfg.Retain),
 			stats: Stats{Dropped: map[string]uint64{}, Limits: map[string]uint64{}},
 		},
-		table: table{byName: map[wire.Origin]*origin{}, room: maxOrigins, scale: 1},
+		table: table{evictedUpto: unknown, byName: map[wire.Origin]*origin{}, room: maxOrigins, scale: 1},
 		epoch: epoch{beginsAt: -renewEvery},
 
 		advancedTo: cfg.Started,

@@ -61,6 +61,8 @@ func (t *Tree) TakeNote(conn wire.Conn, note wire.Note) bool {
 		return false
 	case note.Kind == noteEarlier:
 		l.in.earlier = note.Age
+	case note.Kind == noteAged:
+		l.in.aged = note.Age
 	case note.Kind == noteHeld:
 		l.late.in = lateness{late: note.Count > 0, held: note.Age}
 	case note.Kind == noteTell:

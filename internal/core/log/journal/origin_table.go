@@ -12,6 +12,7 @@ type originTable struct {
 	free        []int              // the indexes of the free slots
 	met         uint32             // the number of origins ever added, which is also the latest serial number
 	byPublisher map[uint64]*Origin // the origins in slots, keyed by their Publisher hash
+	limit       OriginLimit        // nil if the caller does not evict origins by age
 }
 
 // add assigns a serial number and a slot to o.

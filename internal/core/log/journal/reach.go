@@ -17,7 +17,7 @@ func (s *store) reach(present, retain time.Duration, memoryLimit int) Reach {
 		}
 	}
 	bytes, limit := s.size(memoryLimit)
-	r := Reach{Oldest: present - oldest, Expected: retain}
+	r := Reach{Oldest: present - oldest, Expected: s.origins.reach(present, retain)}
 	if bytes < limit-limit/4 {
 		return r
 	}
@@ -30,7 +30,7 @@ func (s *store) reach(present, retain time.Duration, memoryLimit int) Reach {
 	}
 	byNewerHalf := 2 * float64(present-max(halfway, oldest))
 	if lasts := time.Duration(max(min(byAll, byNewerHalf), 0)); lasts < retain-retain/8 {
-		r.Expected = lasts
+		r.Expected = min(r.Expected, lasts)
 	}
 	return r
 }

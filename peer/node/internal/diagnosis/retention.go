@@ -4,15 +4,18 @@ import (
 	"fmt"
 	"time"
 
+	"hearsay/internal/core/log/journal"
 	"hearsay/peer/node/internal/shell"
 )
 
 const (
-	// RetentionShort is the cause code of the warning that the size limit RetainBytes evicts messages before they reach the age
-	// Retain.
+	// RetentionShort is the cause code of the warning that the size limit RetainBytes, or the
+	// limit on publishers, evicts messages before they reach the age Retain.
 	RetentionShort = "retention-short"
 	// retentionLooks sets how often watchRetention checks the log: once whenever RetainBytes/retentionLooks bytes have been added.
 	retentionLooks = 64
+	// originsPerLook is the number of new publishers after which watchRetention checks too.
+	originsPerLook = 128
 	// retentionWarnEvery is how often the warning is logged again while messages keep arriving.
 	retentionWarnEvery = time.Hour
 )
@@ -20,6 +23,7 @@ const (
 // retentionWatch schedules the checks of the message log's effective retention time.
 type retentionWatch struct {
 	nextLook uint64    // the next check is due when this many bytes have been added to the log in total
+	origins  uint32    // how many publishers the log had met at the last check
 	warnedAt time.Time // when the warning was last logged
 }
 
@@ -29,30 +33,38 @@ func (m *Monitor) watchRetention(now time.Time) {
 	w := &m.retention
 	log := m.shell.Mesh.Log()
 	taken := log.Evicted() + uint64(log.Bytes)
-	if taken < w.nextLook {
+	origins := journal.OriginsMet(log)
+	if taken < w.nextLook && origins-w.origins < originsPerLook {
 		return
 	}
+	w.origins = origins
 	w.nextLook = taken + uint64(m.cfg.RetainBytes/retentionLooks)
 	if !w.warnedAt.IsZero() && now.Sub(w.warnedAt) < retentionWarnEvery {
 		return
 	}
-	if warning, short := m.RetentionWarning(log.Reach(now).Expected); short {
+	if warning, short := m.RetentionWarning(now, log.Reach(now).Expected); short {
 		w.warnedAt = now
 		m.shell.Log.Warn(warning.Text, "cause", warning.Cause, "remedy", warning.Remedy)
 	}
 }
 
 // RetentionWarning returns a warning and true if expected, the effective retention time, is shorter than the configured Retain.
-func (m *Monitor) RetentionWarning(expected time.Duration) (w Warning, short bool) {
+func (m *Monitor) RetentionWarning(now time.Time, expected time.Duration) (w Warning, short bool) {
 	if expected >= m.cfg.Retain || m.cfg.SendOnly || m.cfg.ShortLived {
 		// SendOnly and ShortLived peers store no messages for others, so they need no warning.
 		return w, false
 	}
+	limit := "at this traffic --retain-bytes"
+	remedy := "raise --retain-bytes on all peers, publish less, or lower --retain to what you need"
+	if journal.OriginReach(m.shell.Mesh.Log(), now) <= expected {
+		limit = "each `send --once` and each start of a peer is a new publisher, and at this rate the table of publishers"
+		remedy = "send through a running peer and not with `send --once`, send several messages in one run with --lines, or lower --retain to what you need"
+	}
 	return Warning{
 		Cause: RetentionShort,
-		Text: fmt.Sprintf("at this traffic --retain-bytes holds messages for about %s, and not for the %s of --retain: a reader or peer that is away for longer misses some",
-			shell.Days(max(expected, time.Second)), shell.Days(m.cfg.Retain)),
-		Remedy: "raise --retain-bytes on all peers, publish less, or lower --retain to what you need",
+		Text: fmt.Sprintf("%s holds messages for about %s, and not for the %s of --retain: a reader or peer that is away for longer misses some",
+			limit, shell.Days(max(expected, time.Second)), shell.Days(m.cfg.Retain)),
+		Remedy: remedy,
 	}, true
 }
 
