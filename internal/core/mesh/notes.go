@@ -157,7 +157,8 @@ func (m *Mesh) takeNote(conn wire.Conn, f *wire.Frame, at time.Time) bool {
 			m.rounds.Visits(conn)
 			m.offerCommits(conn)
 		}
-	case isNote && (l.takeValueNote(note, at) || m.takeRoom(l, note) || m.takeLine(l, note) || m.rounds.TakeNote(m.uptime(), conn, note)):
+	case isNote && (l.takeValueNote(note, at) || m.takeRoom(l, note) || m.takeLine(l, note)):
+	case isNote && !m.cfg.Older && m.rounds.TakeNote(m.uptime(), conn, note):
 	case isNote && m.shares(l, canTell) && (m.takeHolding(l, note) || m.tree.TakeNote(conn, note) || m.takeHandover(l, note)):
 	case isNote && l.ready:
 		m.learn(l, note, at)

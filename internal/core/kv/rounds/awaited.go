@@ -21,6 +21,12 @@ const (
 	// maxAwaited limits the awaited machines. It is more than a peer has links by default. At the
 	// limit, the wait that ends first is dropped, which cannot make a table complete sooner.
 	maxAwaited = 16
+	// A machine that has run alone is not complete until it has synced with its first neighbors,
+	// which takes seconds on a slow line. A peer that has been loading from it for slowRound waits
+	// for it too, in renewed steps of lease. slowRound is less than any peer waits to be the first.
+	// lease is longer than the margin by which a renewal must differ from an echo.
+	slowRound = firstWithValues / 2
+	lease     = sourceLostAfter * 3 / 2
 )
 
 // machine is the hash of a peer's name. Unlike the peer's ID, it stays the same across a restart.
@@ -38,11 +44,12 @@ type wait struct {
 	until   time.Duration
 }
 
-// awaited lists the absent machines that have values which this mesh lacks.
+// awaited lists the machines that have values which the loading peers lack.
 type awaited struct {
 	waits   []wait // waits includes those that have ended, so that a late echo does not renew them.
 	changes int    // changes counts the additions to waits.
-	isSelf  bool   // A neighbor awaits this machine.
+
+	selfUntil time.Duration // selfUntil is when the other peers stop waiting for this machine.
 }
 
 // add records a wait, and reports whether it is new. An echo of a known wait ends later by its
@@ -72,13 +79,49 @@ func (a *awaited) untilFor(m machine) time.Duration {
 	return longAgo
 }
 
-// awaitsUntil returns when this peer stops waiting for absent machines. An awaited machine that has
-// returned with saved values waits for none.
-func (c *completion) awaitsUntil() time.Duration {
-	if len(c.awaited.waits) == 0 || c.awaited.isSelf && c.restored {
+// until returns when the last wait ends.
+func (a *awaited) until() time.Duration {
+	if len(a.waits) == 0 {
 		return longAgo
 	}
-	return c.awaited.waits[0].until
+	return a.waits[0].until
+}
+
+// awaitsUntil returns when this peer stops waiting for other machines. An awaited machine waits for
+// none if it has returned with saved values, or if no machine is absent.
+func (r *Rounds) awaitsUntil() time.Duration {
+	c := &r.completion
+	hasReturned := c.restored && c.awaited.selfUntil > r.now+lease
+	isLoadedFrom := c.awaited.selfUntil > r.now && !r.awaitsAbsent()
+	if hasReturned || isLoadedFrom {
+		return longAgo
+	}
+	return c.awaited.until()
+}
+
+// awaitsAbsent reports whether a wait is longer than that for a slow round.
+func (r *Rounds) awaitsAbsent() bool { return r.completion.awaited.until() > r.now+lease }
+
+// isBestSource reports whether the neighbor on l has values that this peer lacks, while no better
+// table is known. A digest does not show which of two tables lacks values, but a round does.
+func (r *Rounds) isBestSource(l *link) bool {
+	c := &r.completion
+	hasMore := l.hasNews() && (l.ask.open && l.ask.gained || r.table.Len() == 0)
+	knowsBetter := c.distance < unreachable || l.received.distance < unreachable || r.awaitsAbsent()
+	return hasMore && !knowsBetter
+}
+
+// awaitSlowSources keeps the other peers from being the first while this one is loading.
+func (r *Rounds) awaitSlowSources() {
+	for _, l := range r.links {
+		since := l.ask.wantedAt
+		if l.ask.open {
+			since = l.ask.askedAt
+		}
+		if r.isBestSource(l) && r.reached(since+slowRound) {
+			r.completion.awaited.add(wait{l.machine, r.now + lease})
+		}
+	}
 }
 
 // awaitIfAhead begins to wait for the neighbor on l, whose link has ended, if that neighbor may
@@ -86,16 +129,9 @@ func (c *completion) awaitsUntil() time.Duration {
 func (r *Rounds) awaitIfAhead(l *link, how Ending) {
 	c := &r.completion
 	mayReturn := how.Broke || how.AmongDisks
-	if c.complete || !mayReturn || !l.capable || !l.hasNews() {
-		return
-	}
-	// A machine that has run alone is not complete until it has synced with its first neighbor.
-	// Its digest does not show which of the two lacks values, but an unfinished round does.
-	hasMore := l.ask.open && (l.ask.gained || r.table.Len() == 0)
-	isBestKnown := c.distance == unreachable && l.received.distance == unreachable && r.now >= c.awaitsUntil()
-	if l.received.distance == 0 || hasMore && isBestKnown {
+	isAhead := l.received.distance == 0 && l.hasNews() || r.isBestSource(l)
+	if !c.complete && mayReturn && isAhead {
 		c.awaited.add(wait{l.machine, r.now + sourceMemory})
-		c.awaited.isSelf = false
 	}
 }
 
@@ -107,7 +143,7 @@ func (r *Rounds) onAwaits(l *link, note wire.Note) {
 	}
 	w := wait{machine(note.Subject), r.now + min(note.Age, sourceMemory)}
 	if c.awaited.add(w) && w.machine == r.self {
-		c.awaited.isSelf = true
+		c.awaited.selfUntil = w.until
 	}
 }
 

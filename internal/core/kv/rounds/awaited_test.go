@@ -2,6 +2,7 @@ package rounds
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 )
@@ -44,11 +45,11 @@ func (m *testMesh) restart(name string, topics ...string) *testPeer {
 func TestLateNewcomersWaitAsLongAsThePeerThatLostTheSource(t *testing.T) {
 	withLateNewcomers(t, func(m *testMesh, chain []*testPeer) {
 		m.link(chain[0], chain[2]) // The wait can circulate.
-		m.run(sourceMemory - 4*time.Minute - time.Second)
-		m.wantAll(chain, Loading, 1)
 		if !chain[3].HasLostSource() {
 			m.t.Error("the last newcomer does not report the lost source")
 		}
+		m.run(sourceMemory - 4*time.Minute - time.Second)
+		m.wantAll(chain, Loading, 1)
 		m.run(3 * time.Second)
 		m.wantAll(chain, Complete, 1)
 	})
@@ -96,12 +97,48 @@ func TestASourceIsAwaitedAlthoughItWasNotCompleteYet(t *testing.T) {
 	m.want(a, Complete, 3) // The peer that had more waits for nothing.
 }
 
+func TestNoNewcomerIsFirstWhileOneLoadsFromALoneMachine(t *testing.T) {
+	m := &testMesh{t: t}
+	a := m.add("a")
+	m.run(time.Minute)
+	for _, topic := range []string{"x", "y", "z"} {
+		m.write(topic, "x", a)
+	}
+	chain := []*testPeer{m.add("n"), m.add("middle"), m.add("last")}
+	m.link(a, chain[0])
+	m.link(chain[0], chain[1])
+	m.link(chain[1], chain[2])
+	m.runUntil(time.Second, func() bool { return chain[0].table.Len() == 1 })
+	delayed := slices.DeleteFunc(slices.Clone(m.transit), func(p parcel) bool { return p.to != a })
+	a.frozen = true
+	for range 60 { // A real peer has a turn with each ping.
+		m.run(time.Second)
+	}
+	m.wantAll(chain, Loading, 1)
+	a.frozen = false
+	m.transit = append(m.transit, delayed...)
+	m.run(time.Second)
+	m.wantAll(chain, Complete, 3)
+}
+
+func TestACompleteNeighborCountsBeforeItsLinkIsReady(t *testing.T) {
+	m := &testMesh{t: t}
+	a := m.addComplete("a", "x")
+	newcomers := []*testPeer{m.add("n"), m.add("other")}
+	m.link(a, newcomers[0])
+	newcomers[0].links[0].capable = false
+	a.frozen = true
+	m.link(newcomers[0], newcomers[1])
+	m.run(time.Minute)
+	m.wantAll(newcomers, Loading, 0)
+}
+
 func TestAFullListKeepsTheLongestWait(t *testing.T) {
 	var c completion
 	for i := range 3 * maxAwaited {
 		c.awaited.add(wait{machine(i), time.Hour - time.Duration(i)})
 	}
-	if len(c.awaited.waits) != maxAwaited || c.awaitsUntil() != time.Hour {
-		t.Errorf("%d waits last until %v", len(c.awaited.waits), c.awaitsUntil())
+	if len(c.awaited.waits) != maxAwaited || c.awaited.until() != time.Hour {
+		t.Errorf("%d waits last until %v", len(c.awaited.waits), c.awaited.until())
 	}
 }

@@ -129,8 +129,8 @@ func (r *Rounds) Awaits() bool { return r.State() == Loading && r.completion.dis
 // become unreachable. The result is as of the last call of Advance.
 func (r *Rounds) HasLostSource() bool {
 	c := &r.completion
-	until := max(c.nearAt+sourceMemory, c.awaitsUntil())
-	return c.state == Loading && c.distance == unreachable && c.nearAt+sourceLostAfter <= r.now && r.now < until
+	waits := r.now < c.nearAt+sourceMemory || r.now+lease < r.awaitsUntil()
+	return c.state == Loading && c.distance == unreachable && c.nearAt+sourceLostAfter <= r.now && waits
 }
 
 // updateState updates the table's state and the distance to the nearest complete table.
@@ -187,6 +187,7 @@ func (r *Rounds) updateDistance(older Older, linked bool) {
 	if r.now < c.nearAt+sourceLostAfter && slices.ContainsFunc(r.links, (*link).isCutOff) {
 		c.cutOff = true
 	}
+	r.awaitSlowSources()
 	if older.Differs || slices.ContainsFunc(r.links, (*link).hasNews) {
 		c.lackedAt = r.now
 	}
@@ -203,8 +204,9 @@ func (r *Rounds) equalsLostSource() bool {
 	return lost != 0 && lost == r.table.Digest()
 }
 
-// leadsToSource reports whether the neighbor has a complete table, or a path to one.
-func (l *link) leadsToSource() bool { return l.capable && l.received.distance < pausing }
+// leadsToSource reports whether the neighbor has a complete table, or a path to one. The link
+// need not be ready for rounds, because its initial high-water marks can take seconds.
+func (l *link) leadsToSource() bool { return l.received.distance < pausing }
 
 // isCutOff reports whether the neighbor waits for a complete table from which a failure has cut it off.
 func (l *link) isCutOff() bool { return l.capable && l.received.distance == waiting }
@@ -225,7 +227,7 @@ func (r *Rounds) mayBeFirst(older Older) bool {
 		memory = sourceMemory
 	}
 	unsynced := func(l *link) bool { return l.capable && (!l.ask.synced || l.received.distance < unreachable) }
-	return r.reached(c.nearAt+memory) && r.reached(c.awaitsUntil()) && r.reached(c.linkedAt+wait) &&
+	return r.reached(c.nearAt+memory) && r.reached(r.awaitsUntil()) && r.reached(c.linkedAt+wait) &&
 		!slices.ContainsFunc(r.links, unsynced) && (!older.Linked || older.Drained)
 }
 
@@ -237,7 +239,7 @@ func (r *Rounds) searched() bool {
 	if c.visitor {
 		search = visitorSearch
 	}
-	return r.reached(max(c.began+search, c.nearAt+sourceMemory, c.lackedAt+sourceMemory, c.awaitsUntil()))
+	return r.reached(max(c.began+search, c.nearAt+sourceMemory, c.lackedAt+sourceMemory, r.awaitsUntil()))
 }
 
 // advertisedDistance returns the distance that this peer advertises on l. A waiting peer holds back
@@ -251,7 +253,7 @@ func (r *Rounds) advertisedDistance(l *link) int {
 		return unreachable
 	case c.cutOff && !c.leaving && !r.reached(c.nearAt+sourceMemory):
 		return waiting
-	case c.distance < unreachable, !r.reached(c.nearAt + sourceLostAfter), !r.reached(c.awaitsUntil()):
+	case c.distance < unreachable, !r.reached(c.nearAt + sourceLostAfter), !r.reached(r.awaitsUntil()):
 		return pausing
 	}
 	return unreachable

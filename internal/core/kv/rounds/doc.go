@@ -21,7 +21,7 @@
 //	ask.go       requesting a round, and receiving its values
 //	serve.go     serving a round
 //	complete.go  the distance, and the [State] that readers see
-//	awaited.go   the absent machines that have values which the mesh lacks
+//	awaited.go   the machines that have values which the loading peers lack
 //
 // # Invariants
 //
