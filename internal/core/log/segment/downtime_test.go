@@ -35,6 +35,7 @@ func TestAStartDescribesTheDowntimeExactly(t *testing.T) {
 		"the last run had a hold":          {then(holding, plainNote), 100, Return{70 * time.Second, 0, nanosAt(10), nanosAt(80), nanosAt(30)}},
 		"the last header is damaged":       {then(header{}, plainNote), 100, Return{70 * time.Second, 0, nanosAt(10), nanosAt(80), nanosAt(30)}},
 		"the last run had nothing to hold": {then(headerAt(25), plainNote), 100, Return{70 * time.Second, 0, nanosAt(30), nanosAt(100), nanosAt(30)}},
+		"a first run ends without records": {then(headerAt(30)), 100, Return{70 * time.Second, 0, nanosAt(10), nanosAt(80), nanosAt(30)}},
 		"a foreign message has expired": {
 			then(header{}, parseMessages("b1@20")...), fortnight + 20, Return{2 * savedWeek, 0, nanosAt(20), nanosAt(fortnight + 10), nanosAt(20)},
 		},

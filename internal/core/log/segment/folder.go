@@ -250,17 +250,21 @@ func (a ending) latest(b ending) ending {
 // wrong one, and ending uses them.
 func (f *folder) ending(segments []Segment, now time.Time) ending {
 	var plausible, all ending
-	for _, s := range slices.Backward(segments) {
+	for i, s := range slices.Backward(segments) {
 		if !all.last.IsZero() && s.header.opened.Sub(now) > clockJump {
 			continue
 		}
-		_, end := f.endingOf(&s)
+		_, end, empty := f.endingOf(&s)
 		all = all.latest(end)
 		if end.last.Sub(now) > clockJump {
 			continue
 		}
 		plausible = plausible.latest(end)
-		if !s.header.opened.IsZero() && (!plausible.unshared.IsZero() || s.header.hold.from == 0) {
+		// A run without a hold found no Record.Unshared before its start. But it may have saved
+		// one in an earlier segment of its own, if this one has only its header.
+		continuesRun := i > 0 && (segments[i-1].header.run == s.header.run || !segments[i-1].hasHeader())
+		noneEarlier := s.header.hold.from == 0 && (!empty || !continuesRun)
+		if s.hasHeader() && (!plausible.unshared.IsZero() || noneEarlier) {
 			break
 		}
 	}
@@ -271,10 +275,13 @@ func (f *folder) ending(segments []Segment, now time.Time) ending {
 }
 
 // endingOf returns the timestamps of the first record in one segment that has Record.Unshared, and the latest timestamps in it.
-func (f *folder) endingOf(s *Segment) (first, end ending) {
+// empty is true if the segment has no intact record but its header.
+func (f *folder) endingOf(s *Segment) (first, end ending, empty bool) {
+	empty = true
 	var r Record
 	f.scanner.begin(s, s.Size)
 	for e := f.scanner.record(); e != nil; e = f.scanner.record() {
+		empty = empty && e.kind() == kindHeader
 		at := e.time().Add(s.step)
 		r.Unshared = time.Time{}
 		switch e.kind() {
@@ -288,7 +295,7 @@ func (f *folder) endingOf(s *Segment) (first, end ending) {
 			first = ending{at, r.Unshared}
 		}
 	}
-	return first, end
+	return first, end, empty
 }
 
 // readBlock calls visit for each message in a byte range of a segment, and reports whether that range is intact.

@@ -25,7 +25,7 @@ func (f *folder) inferHeaders(now time.Time) {
 		if i > 0 && f.Segments[i-1].hasHeader() {
 			before = f.ending(f.Segments[:i], now)
 		}
-		first, end := f.endingOf(s)
+		first, end, _ := f.endingOf(s)
 		rest := f.Segments[i+1:]
 		if j := slices.IndexFunc(rest, func(s Segment) bool { return s.hasHeader() }); j >= 0 {
 			next := rest[j].header
