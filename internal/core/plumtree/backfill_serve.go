@@ -104,10 +104,11 @@ func (b *backfill) appendOld(slice []byte, l *link, chunk *journal.Chunk, e *jou
 		b.tellClock(l)
 		b.mark(l, o, e.Seq)
 		slice = l.appendHeld(slice, o, e)
+		before := b.dateBefore(o, e)
 		if e.Seq > 1 {
-			slice = b.appendEarlier(slice, l, e.Before)
+			slice = b.appendEarlier(slice, l, before)
 		}
-		slice = wire.AppendOld(slice, b.clock(e.Before))
+		slice = wire.AppendOld(slice, b.clock(before))
 		frame := l.shortened(o, chunk, e)
 		if frame == nil {
 			frame = chunk.Frame(e)

@@ -132,7 +132,7 @@ func (s *shared) tellHole(l *link, o *journal.Origin, e *journal.Entry, next uin
 	if s.log.KeepsBefore(o, e, next-1, unknown) {
 		return false
 	}
-	s.tellLack(l, o, e.Seq-1, e.Before)
+	s.tellLack(l, o, e.Seq-1, s.dateBefore(o, e))
 	return true
 }
 

@@ -335,7 +335,7 @@ func (p *push) offer(l *link, chunk *journal.Chunk, e *journal.Entry) (cost int)
 		return skipCost
 	}
 	if v.fresh() && e.Seq > 1 {
-		p.sendUpTo(l, wire.AppendSkip, o, e.Seq-1, e.Before)
+		p.sendUpTo(l, wire.AppendSkip, o, e.Seq-1, p.dateBefore(o, e))
 	} else if e.Seq != v.sent+1 && !p.tellHole(l, o, e, v.sent+1) {
 		l.push.passed = true // the message's predecessor is elsewhere in the log, and must be sent first
 		return skipCost
