@@ -5,12 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"os"
 
 	"hearsay/peer/node"
 )
 
 // pair starts two nodes on this machine's loopback, as tests do: no multicast, and an address to join. In production
-// node.Config{Name: "billing"} is enough.
+// node.Config{Name: "billing", Data: "billing-data", Copies: 1} is enough.
 func pair() (ann, bob *node.Node) {
 	ann, err := node.Start(node.Config{Name: "ann", Listen: "127.0.0.1:0", NoMulticast: true})
 	if err != nil {
@@ -35,6 +36,7 @@ func Example() {
 		log.Fatal(err)
 	}
 	defer orders.Close()
+	// Without Copies, Send returns before the message is acknowledged. See the example of Config.
 	if _, err := ann.Send(ctx, node.Post{Topic: "orders/new", Text: []byte("2 milk")}); err != nil {
 		log.Fatal(err)
 	}
@@ -48,10 +50,36 @@ func Example() {
 	// Output: ann on orders/new: 2 milk
 }
 
-// A short program waits for another peer, sends and closes. Close returns an error if no other peer has the message.
+// With Data and Copies, a message is acknowledged when Send returns: it survives a power cut.
+func ExampleConfig_acknowledged() {
+	folder, err := os.MkdirTemp("", "till")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(folder)
+	till, err := node.Start(node.Config{Name: "till", Data: folder, Copies: 1, Listen: "127.0.0.1:0", NoMulticast: true})
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer till.Close()
+
+	_, err = till.Send(context.Background(), node.Post{Topic: "sales/1", Text: []byte("2 milk")})
+	fmt.Println("on disk:", err == nil)
+	// Output: on disk: true
+}
+
+// A short program sets SendOnly, waits for another peer, sends and closes. The message is acknowledged
+// when Close returns nil: the other peer has it, and has synced it if that peer has a data folder.
 func ExampleNode_Send() {
-	ann, bob := pair()
+	ann, err := node.Start(node.Config{Name: "ann", Listen: "127.0.0.1:0", NoMulticast: true})
+	if err != nil {
+		log.Fatal(err)
+	}
 	defer ann.Close()
+	bob, err := node.Start(node.Config{Name: "bob", SendOnly: true, Listen: "127.0.0.1:0", NoMulticast: true, Join: []string{ann.Addr().String()}})
+	if err != nil {
+		log.Fatal(err)
+	}
 	ctx := context.Background()
 	if err := bob.WaitForPeer(ctx); err != nil {
 		log.Fatal(err)

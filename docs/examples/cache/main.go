@@ -48,6 +48,8 @@ func (c *cache) set(ctx context.Context, key, value string) error {
 		return err
 	}
 	c.drop(key)
+	// Send only queues the message, so a crash can lose it. With Copies: 2, Send would wait until a
+	// neighbor has it, and fail without one.
 	_, err := c.bus.Send(ctx, node.Post{Topic: prefix + key})
 	return err
 }
