@@ -66,18 +66,18 @@ func (s *shared) date(l *link, o *origin, seq uint64, published instant) instant
 	return s.log.Date(&l.late.doubts, &o.Origin, seq, published)
 }
 
-// dateBefore returns the date that we report for the predecessor of message e. A wrong clock may
-// make e.Before seem expired, although we still await that message or have fetched it again. The
-// neighbor then gets a later bound, so that its readers wait for the message.
+// dateBefore returns the date that we report for the predecessor of message e. If e was held across
+// a downtime, a wrong clock may make e.Before seem expired, although we still await that message or
+// have fetched it again. The neighbor then gets a later date, so that its readers wait for it.
 func (s *shared) dateBefore(o *journal.Origin, e *journal.Entry) instant {
-	if e.Seq == 1 || !s.expired(e.Before) {
+	if e.Held == 0 || e.Seq == 1 || !s.expired(e.Before) {
 		return e.Before
 	}
 	if h := o.Hole(e.Seq - 1); h.Awaited {
 		return max(e.Before, h.At)
 	}
 	if s.log.KeepsBefore(o, e, e.Seq-2, s.now-s.cfg.Retain) {
-		return e.Published
+		return min(e.Before+e.Held, e.Published)
 	}
 	return e.Before
 }
