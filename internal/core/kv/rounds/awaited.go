@@ -106,6 +106,9 @@ func (r *Rounds) awaitsAbsent() bool { return r.completion.awaited.until() > r.n
 // table is known. A digest does not show which of two tables lacks values, but a round does.
 func (r *Rounds) isBestSource(l *link) bool {
 	c := &r.completion
+	if c.visitor {
+		return false // A neighbor that has only visitors never becomes complete, so a wait is in vain.
+	}
 	hasMore := l.hasNews() && (l.ask.open && l.ask.gained || r.table.Len() == 0)
 	knowsBetter := c.distance < unreachable || l.received.distance < unreachable || r.awaitsAbsent()
 	return hasMore && !knowsBetter
@@ -115,7 +118,7 @@ func (r *Rounds) isBestSource(l *link) bool {
 func (r *Rounds) awaitSlowSources() {
 	for _, l := range r.links {
 		since := l.ask.wantedAt
-		if l.ask.open {
+		if l.ask.open || l.ask.answered {
 			since = l.ask.askedAt
 		}
 		if r.isBestSource(l) && r.reached(since+slowRound) {
