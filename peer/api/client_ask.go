@@ -109,7 +109,6 @@ type AskOptions struct {
 // the error is a *Refusal with status 504.
 func (c *Client) Ask(ctx context.Context, post node.Post, options AskOptions) iter.Seq2[Message, error] {
 	query := queryOf(&post)
-	query.Del("hidden") // The route has no such parameter.
 	query.Set("timeout", cmp.Or(options.Timeout, node.DefaultAskFor).String())
 	query.Set("all", strconv.FormatBool(options.All))
 	return func(yield func(Message, error) bool) {

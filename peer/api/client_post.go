@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptrace"
+	"net/url"
 	"slices"
 	"sync/atomic"
 
@@ -17,15 +18,27 @@ import (
 // ErrNoTopics is wrapped in the returned error if the peer's release has no routes for topics, values and batches.
 var ErrNoTopics = errors.New("it is of an earlier release, which has no topics: upgrade it")
 
-// Post publishes post as one message. If the message may have been published despite an error,
-// the error says so. An old peer that does not support transient messages, hidden messages or TTLs
-// rejects a post that uses them.
+// Post publishes post as one message. It ignores post.Hidden. If the message may have been
+// published despite an error, the error says so. An old peer that does not support transient
+// messages or TTLs rejects a post that uses them.
 //
 // traceparent is the W3C parent span of the message, or empty. The tracestate and the baggage come
 // from ctx.
 func (c *Client) Post(ctx context.Context, post node.Post, traceparent string) (Published, error) {
+	return c.postWith(ctx, queryOf(&post), post, traceparent)
+}
+
+// PostHidden is like Post, but only readers with a filter that matches the topic get the message.
+// A peer of release 0.8.0 or earlier rejects it.
+func (c *Client) PostHidden(ctx context.Context, post node.Post, traceparent string) (Published, error) {
+	query := queryOf(&post)
+	query.Set("hidden", "true")
+	return c.postWith(ctx, query, post, traceparent)
+}
+
+func (c *Client) postWith(ctx context.Context, query url.Values, post node.Post, traceparent string) (Published, error) {
 	path := "/messages" // Every release has this route.
-	if query := queryOf(&post); len(query) > 0 {
+	if len(query) > 0 {
 		path = "/publish?" + encodeQuery(query)
 	}
 	var published Published

@@ -14,10 +14,12 @@ func TestAHiddenMessageReachesOnlyReadersThatAskForItsTopic(t *testing.T) {
 	unfiltered := subscribe(t, c, node.ListenOptions{})
 	wildcard := subscribe(t, c, node.ListenOptions{Topics: []string{"#"}})
 	asking := subscribe(t, c, node.ListenOptions{Topics: []string{"$a"}})
-	for _, post := range []node.Post{{Topic: "$a", Text: []byte("hidden"), Hidden: true}, {Topic: "b", Text: []byte("shown")}} {
-		if _, err := c.Post(patient(t), post, ""); err != nil {
-			t.Fatal(err)
-		}
+	if _, err := c.PostHidden(patient(t), node.Post{Topic: "$a", Text: []byte("hidden")}, ""); err != nil {
+		t.Fatal(err)
+	}
+	// Post is documented to ignore the field Hidden.
+	if _, err := c.Post(patient(t), node.Post{Topic: "b", Text: []byte("shown"), Hidden: true}, ""); err != nil {
+		t.Fatal(err)
 	}
 	got := [3]string{nextLine(t, unfiltered).Text, nextLine(t, wildcard).Text, nextLine(t, asking).Text}
 	if want := [3]string{"shown", "shown", "hidden"}; got != want {
