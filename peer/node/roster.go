@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/member/roll"
+	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/send/outbox"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/internal/shell/sending"
@@ -61,7 +62,11 @@ func (n *Node) ForgetMember(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	if err := list.checkMissing(name); err != nil {
+	var awaited []string // A peer may wait for a machine that has no record.
+	if err := n.shell.Call(ctx, func(time.Time) { awaited = mesh.Suspended(n.shell.Mesh).Machines }); err != nil {
+		return err
+	}
+	if err := list.checkMissing(name); err != nil && !slices.Contains(awaited, name) {
 		return err
 	}
 	post := roll.RecordPost(name, nil)

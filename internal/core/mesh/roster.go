@@ -8,6 +8,7 @@ import (
 	"hearsay/internal/core/log/lack"
 	"hearsay/internal/core/member/overlay"
 	"hearsay/internal/core/member/roll"
+	"hearsay/internal/core/plumtree"
 )
 
 // The broadcast layer compares a peer only with its neighbors. This file extends the comparison to the other machines of the
@@ -26,8 +27,12 @@ func (m *Mesh) StartRoster(cfg RosterConfig) *roll.Roster {
 	}
 	m.roster = roll.New(cfg, peer, m.started)
 	m.Log().Consult(m.judgeRead)
+	plumtree.UseSite(m.tree, m.roster)
 	return m.roster
 }
+
+// Suspended returns the holes in the log of m that wait for absent machines.
+func Suspended(m *Mesh) plumtree.Suspension { return plumtree.Suspended(m.tree) }
 
 // judgeRead decides whether this peer has all of the site's messages in the time range of q.
 func (m *Mesh) judgeRead(q lack.Query) lack.Verdict {

@@ -100,6 +100,7 @@ const (
 	JoinDroppedMarks
 	AgeUnshared
 	count
+	ForgetAbsent
 )
 
 // Info is a bug's name and description.
@@ -194,6 +195,7 @@ var infos = [...]Info{
 	{IgnoreFilters, "ignore-filters", "a member continues from the record of one that lacks some of its filters"},
 	{JoinDroppedMarks, "join-dropped-marks", "a merged position forgets that it lacks marks, so its repeats are not marked"},
 	{AgeUnshared, "age-unshared", "an outage counts toward the age of messages that no other peer has"},
+	{ForgetAbsent, "forget-absent", "a peer gives up on messages that an absent machine still has"},
 }
 
 // All lists the bugs.

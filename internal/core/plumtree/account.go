@@ -156,6 +156,9 @@ func (t *Tree) isOverdue(o *origin) bool {
 // lacksHistory reports whether backfill may still fetch messages in the time range of q.
 func (t *Tree) lacksHistory(q lack.Query) bool {
 	return slices.ContainsFunc(t.backfill.incomplete.list, func(o *origin) bool {
+		if o.backfill.suspended {
+			return t.backfill.isClaimed(o)
+		}
 		if o.Upto == 0 {
 			return t.backfill.pending(o) > 0 && t.anyView(o, func(v *view) bool { return v.skip > 0 && v.skipAt >= q.Since })
 		}
@@ -170,6 +173,11 @@ func (t *Tree) lacksHistory(q lack.Query) bool {
 
 // expected returns the verdict on messages in the time range of q that are known to exist, even if no neighbor offers them.
 func (t *Tree) expected(q lack.Query) (v lack.Verdict) {
+	for _, o := range t.backfill.incomplete.list {
+		if o.backfill.suspended && o.Top().At >= q.Since {
+			v.Cause = lack.Unreached
+		}
+	}
 	for x := range t.log.Expected() {
 		news := x.Since
 		if known := t.log.OriginOf(x.Publisher); known != nil {

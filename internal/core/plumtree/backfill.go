@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/log/loss"
 	"hearsay/internal/core/planted"
 	"hearsay/internal/core/wire"
 )
@@ -41,7 +42,8 @@ import (
 //     have holes anywhere and a GAP describes only one;
 //   - just before it expires, if no neighbor has any of its messages. Otherwise, once it has expired and no history has
 //     arrived for 20 s;
-//   - after ten minutes without progress, or sooner at a peer with a disk (restore.go).
+//   - after ten minutes without progress, or sooner at a peer with a disk (restore.go). These timeouts do not
+//     apply while an absent machine may have the messages (absent.go).
 //
 // After we give a hole up, we report it with GAP instead of FLOOR. If its messages still arrive, we accept them and await
 // the rest of the hole again.
@@ -54,6 +56,7 @@ type backfill struct {
 	*shared
 	repair     *repair
 	incomplete incomplete
+	site       loss.Site // site is the peer's roster, or nil.
 
 	from     *link   // from is the link on which we are requesting history, or nil.
 	turnEnds instant // turnEnds is when we stop using that link and try the next one.
@@ -64,6 +67,7 @@ type backfill struct {
 	hopedAt  instant // hopedAt is the latest readyAt of a link that has ended, or that was our only link when it came up.
 	pausedAt instant // pausedAt is when backfill paused because the disk is behind. It is never if backfill is not paused.
 
+	damaged       bool // damaged is true if the data folder is newly damaged.
 	mayHaveLinked bool // mayHaveLinked is true if the data folder is newly damaged and holds messages of other peers.
 }
 
@@ -107,6 +111,9 @@ type backfillView struct {
 type backfillOrigin struct {
 	progressAt instant // progressAt is when a message last arrived for one of the origin's holes.
 	rank       int     // rank is the origin's position in the order of the origin table.
+
+	awaitedUntil instant // The holes do not time out before this time, because a machine was absent.
+	suspended    bool    // All holes wait for an absent machine (absent.go).
 }
 
 const (
@@ -281,6 +288,7 @@ func (b *backfill) advance() {
 	if b.now < b.due {
 		return
 	}
+	b.notePause()
 	if b.isAnswering() {
 		b.due = b.now + holeCheckEvery
 		return
@@ -426,6 +434,7 @@ func (b *backfill) onOld(o *origin, a *arrival, taken bool) {
 	if taken {
 		b.cameAt = b.now
 		o.backfill.progressAt = b.now
+		o.backfill.suspended = false
 		l.view(o).backfill.steps = 0
 		l.backfill.restsUntil = 0
 		l.backfill.brought = true

@@ -80,12 +80,19 @@ func (b *backfill) searchesSmallLog(l *link, o *origin) bool {
 // reviewHoles abandons the holes that can no longer be filled. It reports whether backfill is complete.
 func (b *backfill) reviewHoles() (done bool) {
 	done = true
+	suspended := false
 	for _, o := range b.incomplete.list {
+		b.followMachines(o)
 		for h := range o.Awaited {
 			if b.hopeless(o, h) {
 				b.lose(o, o.GiveUp(h), h.High)
 				b.repair.announce.soon()
 			}
+		}
+		if o.backfill.suspended {
+			suspended = true
+			b.askIn(suspendedCheckEvery)
+			continue
 		}
 		if b.pending(o) > 0 || o.Upto == 0 && b.repair.waitsFor(o) {
 			done = false
@@ -98,13 +105,15 @@ func (b *backfill) reviewHoles() (done bool) {
 			b.askIn(givenUpCheckEvery)
 		}
 	}
+	journal.Suspend(&b.log, done && suspended)
 	return done
 }
 
 // hopeless reports whether readers should continue without the messages of hole h.
 func (b *backfill) hopeless(o *origin, h *journal.Hole) bool {
+	timedOut := b.outwaited(o.waitsSince(h)) || b.unclaimedTooLong(o, h)
 	switch {
-	case b.outwaited(o.waitsSince(h)), b.unclaimedTooLong(o, h):
+	case timedOut && !b.awaitsMachine(o, h):
 		return true
 	case b.log.Wants(&o.Origin, h.High) == 0:
 		return true

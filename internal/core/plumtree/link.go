@@ -16,12 +16,13 @@ const startSlack = 20 * time.Millisecond
 // link is the state of one connection to a neighbor, and what we know about that neighbor.
 type link struct {
 	conn    wire.Conn
-	started instant // when the neighbor started, at the latest
-	sender  bool    // the neighbor is send-only
-	ready   bool    // the neighbor has sent its initial high-water marks
-	full    bool    // the link's send queue is full, so it gets only small control frames
-	views   []view  // the neighbor's state for each origin, indexed by origin.Slot
-	seats   *int    // how many reserved entries of the origin table this link has used
+	started instant       // when the neighbor started, at the latest
+	away    time.Duration // how long the neighbor's data folder was off before that
+	sender  bool          // the neighbor is send-only
+	ready   bool          // the neighbor has sent its initial high-water marks
+	full    bool          // the link's send queue is full, so it gets only small control frames
+	views   []view        // the neighbor's state for each origin, indexed by origin.Slot
+	seats   *int          // how many reserved entries of the origin table this link has used
 
 	far lack.Neighbor // the capabilities and limits that the neighbor has reported
 
@@ -102,9 +103,11 @@ func (k *shortfall) update(said shortfall, mark uint64) (news bool) {
 
 func (l *link) view(o *origin) *view { return &l.views[o.Slot] }
 
-// since returns the neighbor's start time, minus a margin. If the neighbor has nothing of an origin, we push only the
-// messages that were published from this time on.
+// since returns the neighbor's start time, minus a margin.
 func (l *link) since() instant { return l.started - startSlack }
+
+// pushesFrom returns the time from which we push the messages of an origin of which the neighbor has nothing.
+func (l *link) pushesFrom() instant { return l.since() - l.away }
 
 // fresh reports whether the neighbor has no message of this origin, and has not been sent one.
 func (v *view) fresh() bool { return v.sent == 0 }
@@ -116,9 +119,9 @@ func (v *view) learn(seq uint64) {
 }
 
 // skips reports whether we do not push message e on l, so that the neighbor must fetch it by backfill. That applies only
-// while the neighbor has nothing of e's origin, and only if e predates the neighbor's start or we got e by backfill.
+// while the neighbor has nothing of e's origin, and only if e predates pushesFrom or we got e by backfill.
 func (l *link) skips(e *journal.Entry) bool {
-	return l.views[e.Slot].fresh() && (e.Published < l.since() || e.Flags&journal.Old != 0)
+	return l.views[e.Slot].fresh() && (e.Published < l.pushesFrom() || e.Flags&journal.Old != 0)
 }
 
 // after returns the sequence number after which we expect l to push the messages of o. That is our high-water mark. If we

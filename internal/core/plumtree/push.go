@@ -15,7 +15,8 @@ import (
 //   - Nothing is pushed before the neighbor has sent its high-water marks. It then gets only messages above its mark and
 //     above the last one that we sent. So a message never returns to the neighbor that sent it.
 //   - If the neighbor has nothing of an origin, it gets only messages that were published since it started, and none that we
-//     got by backfill. A SKIP precedes the first such message, unless that is message 1.
+//     got by backfill. A SKIP precedes the first such message, unless that is message 1. A neighbor that returns
+//     with its data folder also gets the messages of its downtime (noteAway).
 //   - If we lack the next message that the neighbor needs, we send FLOOR or GAP, and then the later messages.
 //   - After a GRAFT, a lazy link is pushed everything that the neighbor lacks, of every origin, up to the end of the log. A
 //     second GRAFT within half a second means that the tree is broken, so the link also gets new messages for one second.

@@ -13,7 +13,7 @@ import (
 //
 //   - Its origin table has room for 10,000 origins.
 //   - After a power cut, all peers may await the same hole. A hole that no neighbor can fill is abandoned after 30 seconds
-//     without progress.
+//     without progress, unless a machine is absent (absent.go).
 //   - The timeout is only 5 seconds if the peer had no neighbor before it stopped. Disk damage may destroy the record of
 //     that, so a damaged folder that holds messages of other peers gets the full 30 seconds. The timeout is also 5 seconds
 //     for a hole at the start of an origin when the log is more than half full, because those messages were probably
@@ -47,6 +47,7 @@ func (t *Tree) Restore(now time.Time, s *journal.Saved) journal.Restored {
 	journal.LimitOrigins(&t.log, func() (room, reserved int) { return t.room, t.seated })
 	t.word.startedAt = t.now
 	damaged := s.Damaged
+	t.backfill.damaged = damaged
 	did := t.log.Restore(s, journal.Table{Room: t.room - len(t.origins), Meet: meet, Clock: t.clock})
 	for _, o := range t.origins {
 		if o.Upto > 0 {
@@ -62,6 +63,22 @@ func (t *Tree) Restore(now time.Time, s *journal.Saved) journal.Restored {
 	return did
 }
 
+// noteAway tells a new neighbor when our data folder was last written before this run. The neighbor
+// then pushes all that was published since, from the oldest message on. Backfill would fetch the
+// newest first, and leave a hole if the neighbor vanished meanwhile.
+const noteAway wire.NoteKind = "away"
+
+// AwayNotes returns the noteAway for a new link of t. A new machine has none, so its live messages
+// do not queue behind the history.
+func AwayNotes(t *Tree) []wire.Note {
+	stopped := journal.EvidenceOf(&t.log).LastSaved()
+	now := journal.EvidenceOf(&t.log).Now()
+	if now-stopped > t.cfg.Retain {
+		return nil
+	}
+	return []wire.Note{{Kind: noteAway, Age: now - stopped}}
+}
+
 // mayReturn reports whether lost messages of o may still be on the disk of a stopped peer. published is the publish time of
 // the newest of them. If so, the caller records them as a hole. Only messages in a hole can be accepted later, and then be
 // passed on to joining peers.
@@ -72,7 +89,7 @@ func (s *shared) mayReturn(o *origin, published instant) bool {
 // unclaimedTooLong reports whether we have waited long enough for a hole that no neighbor can fill. It applies only if this
 // peer has a data folder, or if a neighbor with smaller retention limits has reported the hole as gone.
 func (b *backfill) unclaimedTooLong(o *origin, h *journal.Hole) bool {
-	goneThere := func(v *view) bool { return v.backfill.lack.limited && v.backfill.lack.upto >= h.High }
+	goneThere := func(v *view) bool { return v.backfill.evicted(h) }
 	if !b.policy().keepsForDays && !b.anyView(o, goneThere) {
 		return false
 	}

@@ -43,7 +43,7 @@ func (l *link) need(o *journal.Origin) (after uint64, since instant) {
 	if !v.fresh() {
 		return v.passed(), unknown
 	}
-	return max(v.early, v.push.withheld), l.since()
+	return max(v.early, v.push.withheld), l.pushesFrom()
 }
 
 // inFiles reports whether the data folder has messages of o that we must push on l.

@@ -63,6 +63,8 @@ func (t *Tree) TakeNote(conn wire.Conn, note wire.Note) bool {
 		l.in.earlier = note.Age
 	case note.Kind == noteAged:
 		l.in.aged = note.Age
+	case note.Kind == noteAway:
+		l.away = min(max(l.started-(t.now-note.Age), 0), t.cfg.Retain)
 	case note.Kind == noteHeld:
 		l.late.in = lateness{late: note.Count > 0, held: note.Age}
 	case note.Kind == noteTell:

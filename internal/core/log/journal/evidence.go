@@ -114,10 +114,14 @@ func (v *originView) Final() loss.Publisher { return (*Origin)(v).progress() }
 
 func (o *Origin) progress() loss.Publisher {
 	return loss.Publisher{
-		ID: o.publisher, Slot: o.Slot, Own: o.Own, Last: o.Upto, Published: o.Published, Lost: o.Lost, LostAt: o.RumorAt, Claim: &o.claim,
+		ID: o.publisher, Name: o.Name, Slot: o.Slot, Own: o.Own,
+		Last: o.Upto, Published: o.Published, Lost: o.Lost, LostAt: o.RumorAt, Claim: &o.claim,
 	}
 }
 
 // HeldUp records that a message has arrived after a delay in transit. published is the earliest time at which it may have been
 // published. The timestamp under which the log stores it is later. Despite its name, HeldUp has nothing to do with a hold.
 func (g *Log) HeldUp(published, now time.Duration) { g.evidence.Arrived(published, now) }
+
+// EvidenceOf returns what g knows about missing messages.
+func EvidenceOf(g *Log) *loss.Evidence { return g.evidence }

@@ -143,7 +143,7 @@ func (r *Reader) expectsHistory(origins *originTable) bool {
 func (r *Reader) expectsHistoryOf(o *Origin) bool {
 	seq, published, claimed := o.claim.Pending(o.Upto)
 	m := r.upTo(o)
-	return claimed && !o.Stalled && published < 0 && seq > m.seq && r.owed(m, published) || r.readableUpTo(o) < o.Upto
+	return claimed && !o.Stalled && !o.claim.Suspended() && published < 0 && seq > m.seq && r.owed(m, published) || r.readableUpTo(o) < o.Upto
 }
 
 // need is where r is in an origin.

@@ -30,11 +30,13 @@ type absences struct {
 	overdue  bool        // a neighbor offers messages that should have arrived by now
 	losses   losses      // the queue of losses that the connected readers must process
 
-	copiedAt time.Duration // when backfill last delivered a message
+	copiedAt     time.Duration // when backfill last delivered a message
+	awaitedUntil time.Duration // see Evidence.AwaitsMachine
 }
 
 const (
-	// maxWait is how long a peer waits for an announced message, unless the message expires sooner.
+	// maxWait is how long a peer waits for an announced message, unless the message expires sooner or
+	// an absent machine may have it (site.go).
 	maxWait = 10 * time.Minute
 	// goneAtNeighborWait is how long a peer waits for a message that a neighbor has reported as gone. The wait restarts whenever
 	// another message of the same publisher arrives.
@@ -286,6 +288,7 @@ func isClaimed(log Log, a absence) bool {
 // reviewAbsences checks the messages that the peer is waiting for, and declares those lost whose wait has timed out. It returns
 // true if some announced message is missing and the neighbors have not been notified of that yet.
 func (e *Evidence) reviewAbsences(log Log) (unshared bool) {
+	e.reviewSite(log)
 	all := &e.absences
 	for i, a := range all.expected {
 		if last := e.lastHere(log, a.publisher); a.goneAtNeighbor && a.lastHere != last {
@@ -332,7 +335,7 @@ func (e *Evidence) isOverdue(a absence) bool {
 	if a.published < 0 {
 		waited = min(waited, e.Now()-e.absences.copiedAt)
 	}
-	return e.HasExpired(a.published) || waited > maxWait || a.goneAtNeighbor && waited > goneAtNeighborWait
+	return e.HasExpired(a.published) || waited > maxWait && !e.AwaitsMachine() || a.goneAtNeighbor && waited > goneAtNeighborWait
 }
 
 // goneHere lists the messages that a new neighbor can never get from this peer. It returns the newest ones, at most limit of

@@ -14,6 +14,7 @@ type Claim struct {
 	waitingSince time.Duration // when reviewClaim first saw the announcement
 	reviewed     bool          // waitingSince is set
 	shared       bool          // the neighbors know that this peer lacks the announced message
+	suspended    bool          // see Suspended
 	givenUp      uint64        // the messages up to this sequence number were reported to readers as gone
 
 	old      uint64 // Evidence.Date leaves the timestamps up to this sequence number uncorrected
@@ -38,6 +39,7 @@ func (c *Claim) Announce(seq uint64, published time.Duration) {
 		*c = Claim{seq: seq, published: published, givenUp: c.givenUp, old: c.old, restored: c.restored}
 	case seq == c.seq:
 		c.published = min(c.published, published)
+		c.suspended = false
 	}
 }
 
@@ -46,6 +48,9 @@ func (c *Claim) Announce(seq uint64, published time.Duration) {
 func (c *Claim) Pending(last uint64) (seq uint64, published time.Duration, pending bool) {
 	return c.seq, c.published, c.seq > max(last, c.givenUp)
 }
+
+// Suspended reports whether the announced message waits for an absent machine, which may take days.
+func (c *Claim) Suspended() bool { return c.suspended }
 
 // claimed returns the highest message of p that a neighbor has announced, and whether this peer is still waiting for it.
 func (p Publisher) claimed() (absence, bool) {
@@ -75,6 +80,7 @@ func (e *Evidence) reviewClaim(log Log, p Publisher) (unshared bool) {
 		return false
 	}
 	e.absences.lacking = true
+	c.suspended = e.AwaitsMachine() && e.Now()-max(a.waitingSince, e.absences.copiedAt) > goneAtNeighborWait
 	if !c.shared && e.Now()-a.waitingSince >= shareAfter {
 		c.shared = true
 		e.expect(log, a)

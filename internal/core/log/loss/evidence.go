@@ -23,6 +23,7 @@ type Evidence struct {
 	forgotten lastNumbers // the last sequence numbers of the publishers that the log has forgotten
 	disks     disks       // which peers have a data folder, and whether this peer's last stop may have lost messages
 
+	site       Site       // where the other data folders are; nil without a roster
 	continuity continuity // whether the mesh has kept running since that stop
 
 	clocks     timing.Clocks       // the mesh clocks, which convert the times in readers' positions

@@ -16,6 +16,7 @@ type Log interface {
 // Publisher is a snapshot of what the log knows about one run of a publisher.
 type Publisher struct {
 	ID        uint64        // the hash of the publisher's origin
+	Name      string        // the name of the publisher's machine
 	Slot      int           // the publisher's index in the log
 	Own       bool          // the publisher is this peer
 	Last      uint64        // the sequence number of the last message that arrived; 0 if none has

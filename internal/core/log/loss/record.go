@@ -112,6 +112,10 @@ type Saved struct {
 	Stopped time.Duration // when the downtime began
 }
 
+// LastSaved returns when the data folder was last written before this run. It returns LongAgo if the
+// folder is new, or if there is none.
+func (e *Evidence) LastSaved() time.Duration { return min(e.disks.lastSaved, e.disks.stop.at) }
+
 // Restore loads the evidence from a data folder, and records that this peer has a disk. Call it before the peer has readers or
 // neighbors.
 func (e *Evidence) Restore(log Log, s Saved) {

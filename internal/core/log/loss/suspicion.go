@@ -141,10 +141,23 @@ func (c *Cursor) maySkip(e *Evidence, s timing.Suspicion) bool {
 	return c.ReportFrom-c.Margin <= s.Until && slices.ContainsFunc(e.absences.gone, untold)
 }
 
+// beganInThisRun reports whether a resumed reader's first subscription was at this run of the peer, as
+// that of a new consumer group is. Its position then names the peer's start, to the millisecond. Like
+// a reader that has never resumed, it depends on no estimate: Evidence.Date gives it every message
+// that may be newer than that start.
+func (c *Cursor) beganInThisRun() bool {
+	const rounding = 2 * time.Millisecond
+	move := c.resumed.move
+	return c.UnmarkedFrom.Abs() < rounding && move.Shift.Abs() < rounding && move.Jumped == 0
+}
+
 // reportSuspicions gives a resumed reader one gap if it may have skipped a message that is newer than its date says.
 func (c *Cursor) reportSuspicions(e *Evidence) {
 	from := c.resumed
 	if len(e.suspicions.All()) == 0 || from.method == timing.AtStart || planted.On(planted.SilentSuspicion) {
+		return
+	}
+	if c.beganInThisRun() {
 		return
 	}
 	// The position may seem newer than it is. An idle peer does not save its clock reading. If it then restarts and

@@ -41,6 +41,8 @@ type Record struct {
 	Dated bool `json:"dated,omitempty"`
 	// Bundles is true if the machine can resolve the bundles that a position cites. The releases up to 0.7.0 cannot.
 	Bundles bool `json:"bundles,omitempty"`
+	// Folder is true if the machine has a data folder. The releases up to 0.8.0 do not set this field.
+	Folder bool `json:"folder,omitempty"`
 }
 
 // Topic returns the topic of a machine's record.

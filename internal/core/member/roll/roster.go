@@ -144,6 +144,9 @@ func (r *Roster) Leave() {
 	}
 	post := RecordPost(r.peer.Name, nil)
 	post.Headers = append(post.Headers, wire.Header{Key: bundlesHeader, Value: "1"})
+	if r.own.Folder {
+		post.Headers = append(post.Headers, wire.Header{Key: folderHeader, Value: "1"})
+	}
 	if err := r.cfg.Set(post, nil); err != nil {
 		r.cfg.Warn("this peer cannot take itself off the roster, so `hearsay members` will list it as missing", err)
 	}
@@ -171,6 +174,7 @@ func (r *Roster) Machines() []Machine {
 func (r *Roster) begin(now time.Time) {
 	r.begun = true
 	r.own.Addr = r.cfg.Addr()
+	r.own.Folder = r.peer.Log.Saves()
 	r.enlistAt = now
 	r.doubt(now)
 }

@@ -20,6 +20,7 @@ type Survey struct {
 // survey caches the result of Roster.Survey, which reads the whole table of values.
 type survey struct {
 	Survey
+	folders  []folder  // the other machines that have a data folder
 	revision uint64    // the table's RosterRevision when the result was computed
 	until    time.Time // when the first stopped machine stops counting; zero if there is none
 }
@@ -37,9 +38,16 @@ func (r *Roster) Survey(now time.Time) Survey {
 		}
 		if record, ok := Parse(v.Text); ok {
 			s.add(record.Bundles)
+			if record.Folder {
+				name := unescape.Replace(strings.TrimPrefix(v.Topic, values.RosterTopics))
+				s.folders = append(s.folders, folder{name: name, absent: record.Marked()})
+			}
 			s.Retain = max(s.Retain, time.Duration(record.RetainMS)*time.Millisecond)
 		} else if away, stopped := r.stoppedFor(now, v); stopped {
 			s.add(values.Header(v.Headers, bundlesHeader) != "")
+			if values.Header(v.Headers, folderHeader) != "" {
+				s.folders = append(s.folders, folder{name: v.Name, absent: true})
+			}
 			s.expireAt(now.Add(r.peer.Retain - away))
 		}
 	}

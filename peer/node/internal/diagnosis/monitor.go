@@ -57,6 +57,8 @@ type Monitor struct {
 	evictionLines shell.RateLimit  // rate limit for warnings about evictions
 
 	loggedLockedOut Warning // the last warning that logLockedOut has seen
+	loggedAwaited   Warning // the last warning that watchAwaited has seen
+	wasSuspended    bool    // readers waited for an absent machine when watchAwaited last looked
 
 	retention retentionWatch // schedules the checks of the effective retention time
 	values    valueWatch     // state for warnings about kept values and neighbors of earlier releases
@@ -88,6 +90,7 @@ func (m *Monitor) Tend(now time.Time) {
 	m.values.watchLane()
 	m.watchRetention(now)
 	m.watchLine(now)
+	m.watchAwaited()
 }
 
 // Report holds the monitor's contribution to the node's status.
@@ -131,6 +134,9 @@ func (m *Monitor) warnings(now time.Time) (all []Warning) {
 		}
 	}
 	if w, found := m.lockedOutWarning(now); found {
+		all = append(all, w)
+	}
+	if w, found := m.awaitedWarning(); found {
 		all = append(all, w)
 	}
 	if w, found := m.values.overruledWarning(now); found {

@@ -1,0 +1,42 @@
+package roll
+
+import (
+	"slices"
+	"time"
+)
+
+// A message that no reachable peer has may still be in the data folder of another machine. This file
+// tells the broadcast layer which machines are worth waiting for.
+
+// folderHeader is a header of the deletion with which a machine leaves the roster. It has the
+// meaning of Record.Folder.
+const folderHeader = "folder"
+
+// folder describes another machine that has a data folder.
+type folder struct {
+	name   string
+	absent bool // The machine is marked as missing, or was stopped.
+}
+
+// AbsentFolders returns the sorted names of the machines with a data folder that are missing or
+// stopped.
+func (r *Roster) AbsentFolders(now time.Time) (names []string) {
+	r.Survey(now)
+	alone := len(r.neighbors.linked) == 0
+	for _, f := range r.survey.folders {
+		if (f.absent || alone) && !r.isNear(f.name) {
+			names = append(names, f.name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// IsDistantFolder reports whether a machine with a data folder is reachable only through other peers.
+func (r *Roster) IsDistantFolder(now time.Time, name string) bool {
+	r.Survey(now)
+	return !r.isNear(name) && slices.Contains(r.survey.folders, folder{name: name})
+}
+
+// Knows reports whether the roster has any information on a machine, even that it was removed.
+func (r *Roster) Knows(name string) bool { return r.isNear(name) || r.revisionOf(Topic(name)) > 0 }
