@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,17 +21,18 @@ import (
 )
 
 type simCheckCmd struct {
-	Seeds    uint64        `default:"1000" help:"How many random schedules of faults to run."`
-	From     uint64        `default:"1" help:"The first seed."`
-	Peers    quantity.Span `default:"6..12" help:"How many peers to simulate in each fault schedule."`
-	Parallel int           `default:"${cpus}" help:"How many simulations run in parallel. Default: the number of processors." placeholder:"N"`
-	Replay   string        `help:"Instead of searching, run the schedule in this file (- is standard input), and print what happens." placeholder:"FILE"`
-	Trace    string        `help:"With --replay or one seed: write the run as spans (OTLP JSON), for Jaeger." placeholder:"FILE" type:"path"`
-	All      bool          `help:"With --replay or one seed: print every event, not only what led to the violation."`
-	Planted  string        `help:"Enable this deliberate bug, to check that the search finds it. This needs a build with -tags planted." placeholder:"NAME"`
-	Digest   bool          `help:"Print one hash of everything that the peers sent, read, reported and saved. Use it to check that a refactoring does not change behavior."`
-	Floor    bool          `help:"Fail if the schedules exercised any of the checked rules too rarely. The minimum is the rule's usual count in 2,000 schedules of 6..12 peers, minus a margin."`
-	JSON     bool          `help:"Print one JSON object on standard output."`
+	Seeds    uint64         `default:"1000" help:"How many random schedules of faults to run."`
+	From     uint64         `default:"1" help:"The first seed."`
+	Peers    *quantity.Span `help:"How many peers to simulate in each fault schedule. Default: 6..12, or 2..8 with --ordinary." placeholder:"N..M"`
+	Ordinary bool           `help:"Search only inside the promise that no acknowledged message is lost: all peers have healthy data folders, right clocks and default limits. The check then allows no exception."`
+	Parallel int            `default:"${cpus}" help:"How many simulations run in parallel. Default: the number of processors." placeholder:"N"`
+	Replay   string         `help:"Instead of searching, run the schedule in this file (- is standard input), and print what happens." placeholder:"FILE"`
+	Trace    string         `help:"With --replay or one seed: write the run as spans (OTLP JSON), for Jaeger." placeholder:"FILE" type:"path"`
+	All      bool           `help:"With --replay or one seed: print every event, not only what led to the violation."`
+	Planted  string         `help:"Enable this deliberate bug, to check that the search finds it. This needs a build with -tags planted." placeholder:"NAME"`
+	Digest   bool           `help:"Print one hash of everything that the peers sent, read, reported and saved. Use it to check that a refactoring does not change behavior."`
+	Floor    bool           `help:"Fail if the schedules exercised any of the checked rules too rarely. The minimum is the rule's usual count in 2,000 schedules of 6..12 peers, minus a margin. With --ordinary, also fail if false alarms are too frequent."`
+	JSON     bool           `help:"Print one JSON object on standard output."`
 }
 
 // maxCheckPeers is what one schedule may have: a thousand runs with more take too long.
@@ -46,8 +48,9 @@ type simCheckResult struct {
 	VirtualMS   int64          `json:"virtual_ms"`
 	HealedMS    int64          `json:"healed_ms"`
 	WallMS      int64          `json:"wall_ms"`
-	Interrupted bool           `json:"interrupted"`      // seeds are those that were run until then
-	Digest      string         `json:"digest,omitempty"` // with --digest
+	Interrupted bool           `json:"interrupted"`        // seeds are those that were run until then
+	Digest      string         `json:"digest,omitempty"`   // with --digest
+	Ordinary    bool           `json:"ordinary,omitempty"` // armed then counts situations
 }
 
 type simViolation struct {
@@ -58,8 +61,17 @@ type simViolation struct {
 }
 
 func (c *simCheckCmd) check() error {
+	usual := quantity.Span{First: 6, Last: 12}
+	if c.Ordinary {
+		usual = quantity.Span{First: 2, Last: 8}
+	}
+	c.Peers = cmp.Or(c.Peers, &usual)
 	switch {
-	case c.Peers.First < 3 || c.Peers.Last > maxCheckPeers:
+	case c.Ordinary && (c.Peers.First < usual.First || c.Peers.Last > usual.Last):
+		return fmt.Errorf("--peers %v: an ordinary schedule has %d to %d", c.Peers, usual.First, usual.Last)
+	case c.Ordinary && c.Replay != "":
+		return errors.New(`--ordinary is for a search: leave it out, and begin an ordinary schedule's file with the line "ordinary yes"`)
+	case !c.Ordinary && c.Peers.First < 3 || c.Peers.Last > maxCheckPeers:
 		return fmt.Errorf("--peers %v: a schedule has 3 to %d", c.Peers, maxCheckPeers)
 	case c.Seeds < 1:
 		return errors.New("--seeds 0: at least 1")
@@ -100,7 +112,11 @@ func (c *simCheckCmd) Run(ctx context.Context, s streams) error {
 		return c.tell(ctx, s, schedule)
 	}
 	if c.Trace != "" || c.All {
-		return c.tell(ctx, s, check.Make(c.From, int(c.Peers.First), int(c.Peers.Last)))
+		draw := check.Make
+		if c.Ordinary {
+			draw = check.MakeOrdinary
+		}
+		return c.tell(ctx, s, draw(c.From, int(c.Peers.First), int(c.Peers.Last)))
 	}
 	return c.search(ctx, s)
 }
@@ -114,6 +130,7 @@ func (c *simCheckCmd) search(ctx context.Context, s streams) error {
 	began := time.Now()
 	stop := func() bool { return ctx.Err() != nil }
 	search := check.Search{From: c.From, Seeds: c.Seeds, Least: int(c.Peers.First), Most: int(c.Peers.Last), Parallel: c.Parallel, Stop: stop}
+	search.Ordinary = c.Ordinary
 	search.Tell = func(r *check.Result) {
 		bar.Show("%s of %s, %s", quantity.Number(int(r.Seeds)), quantity.Count(int(c.Seeds), "seed"), quantity.Count(len(r.Found), "violation"))
 	}
@@ -121,7 +138,7 @@ func (c *simCheckCmd) search(ctx context.Context, s streams) error {
 	bar.Done()
 	out := c.result(r, began)
 	for i, f := range r.Found {
-		v := simViolation{Seed: f.Seed, Rule: f.Violation.Rule, What: f.Violation.What, Replay: c.command("--from %d --seeds 1 --peers %v", f.Seed, c.Peers)}
+		v := simViolation{Seed: f.Seed, Rule: f.Violation.Rule, What: f.Violation.What, Replay: c.seedCommand(f.Seed)}
 		// The first is shrunk: the others are as like as not the same bug.
 		if i == 0 && ctx.Err() == nil {
 			w := s.out
@@ -144,7 +161,11 @@ func (c *simCheckCmd) search(ctx context.Context, s streams) error {
 		interrupted = errInterrupted
 	}
 	var unarmed error
-	if below := r.Armed.BelowFloor(); c.Floor && !r.Stopped && len(below) > 0 {
+	below := r.Armed.BelowFloor()
+	if c.Ordinary {
+		below = r.Armed.OutOfBounds()
+	}
+	if c.Floor && !r.Stopped && len(below) > 0 {
 		unarmed = errors.New(strings.Join(below, "\n"))
 	}
 	return errors.Join(broken, interrupted, unarmed, printed(s.out, c.JSON, &out, func(w io.Writer) { summary(w, &out) }))
@@ -156,7 +177,7 @@ func (c *simCheckCmd) result(r *check.Result, began time.Time) simCheckResult {
 		digest = fmt.Sprintf("%016x", r.Digest)
 	}
 	return simCheckResult{
-		Digest: digest, Result: *r, Violations: []simViolation{}, Planted: c.bug(),
+		Ordinary: c.Ordinary, Digest: digest, Result: *r, Violations: []simViolation{}, Planted: c.bug(),
 		VirtualMS: r.Virtual.Milliseconds(), HealedMS: r.Healed.Milliseconds(), WallMS: time.Since(began).Milliseconds(),
 	}
 }
@@ -166,6 +187,14 @@ func (c *simCheckCmd) bug() *string {
 		return nil
 	}
 	return &c.Planted
+}
+
+// seedCommand returns the command that runs one seed again.
+func (c *simCheckCmd) seedCommand(seed uint64) string {
+	if c.Ordinary {
+		return c.command("--ordinary --from %d --seeds 1 --peers %v", seed, c.Peers)
+	}
+	return c.command("--from %d --seeds 1 --peers %v", seed, c.Peers)
 }
 
 // command is how to run something again, by this build and with the same bug.
@@ -189,7 +218,11 @@ func summary(w io.Writer, r *simCheckResult) {
 	if r.Healed > 0 {
 		fmt.Fprintf(w, "the slowest mesh was whole %s after the last fault (seed %d)\n", quantity.Time(r.Healed), r.Slowest)
 	}
-	printArmed(w, r.Armed)
+	if r.Ordinary {
+		printSituations(w, r.Armed)
+	} else {
+		printArmed(w, r.Armed)
+	}
 	for _, v := range r.Violations {
 		fmt.Fprintf(w, "seed %d: %s: %s\n    %s\n", v.Seed, v.Rule, v.What, v.Replay)
 	}
@@ -211,6 +244,15 @@ func printArmed(w io.Writer, tally armed.Tally) {
 	for _, rule := range tally.Rules() {
 		c := tally[rule]
 		fmt.Fprintf(w, "    %-10s %6s of %6s  %3d %%\n", rule, quantity.Number(c.Armed), quantity.Number(c.Subject), c.Percent())
+	}
+}
+
+// printSituations says how often each situation occurred in an ordinary search.
+func printSituations(w io.Writer, tally armed.Tally) {
+	fmt.Fprintln(w, "in how many schedules each situation occurred:")
+	for _, name := range armed.Situations {
+		c := tally[name]
+		fmt.Fprintf(w, "    %-12s %7s  %5.1f %%\n", name, quantity.Number(c.Armed), 100*float64(c.Armed)/float64(max(c.Subject, 1)))
 	}
 }
 
@@ -248,7 +290,7 @@ func (c *simCheckCmd) tell(ctx context.Context, s streams, schedule *check.Sched
 	r := c.result(schedule.Result(out), began)
 	var err error
 	if v != nil {
-		replay := c.command("--from %d --seeds 1 --peers %v", schedule.Found, c.Peers)
+		replay := c.seedCommand(schedule.Found)
 		if c.Replay != "" {
 			replay = c.command("--replay %s", c.Replay)
 		}

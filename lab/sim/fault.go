@@ -123,6 +123,9 @@ func (h *Host) finish() {
 	h.publisher.reportUnpublished()
 	h.Unsubscribe()
 	h.endWorkers()
+	if h.w.users != nil {
+		h.w.users.disconnect(h)
+	}
 	h.alive, h.paused, h.stopping, h.down = false, false, false, true
 	h.w.ignores[h.Number-1] = 0
 	h.links = nil
@@ -188,6 +191,9 @@ func (h *Host) Resume() {
 	}
 	h.wakeAt = 0
 	h.arm()
+	if w.users != nil {
+		w.users.reconnect(h)
+	}
 }
 
 // Skew has the host's clock run at speed from now on: 1.01 gains a hundredth.

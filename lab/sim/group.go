@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -100,6 +101,7 @@ func (h *Host) join(options group.Options, changed func()) (*group.Member, error
 		h.workplace = &workplace{Peer: group.NewPeer(group.Config{
 			Self: h.mesh.TransientSelf(), Name: h.Name, Log: h.mesh.Log(), Presence: h.attendance.State, Retain: h.retain(),
 			HasValues: h.valuesReadable, Set: h.setRecord, Report: h.reportGroup,
+			HasSynced: func(revision uint64) bool { return h.disk == nil || h.mesh.Log().ValueFeeder().Has(revision) },
 		})}
 	}
 	h.judge.NoteJoining()
@@ -123,6 +125,9 @@ func (h *Host) setRecord(_ time.Time, post *outbox.Post) error {
 func (h *Host) reportGroup(report group.Report) {
 	if len(h.w.watch) > 0 {
 		h.w.observe(h, &Observation{Worked: fmt.Sprintf("reports of its group: %d missed, %d gaps, error %v", report.Missed, report.Gaps, report.Err)})
+	}
+	if h.w.users != nil && report.Missed+report.Gaps > 0 {
+		h.w.users.warn(h, "the group", cmp.Or(string(report.Cause), "missed"))
 	}
 	if h.w.hasGroup {
 		h.w.judge.NoteGroupLosses(report.Missed, report.Gaps)

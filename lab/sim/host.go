@@ -261,6 +261,9 @@ func (h *Host) Start() {
 	w.note(h, "start")
 	h.perform()
 	h.publisher.retryOrders()
+	if w.users != nil {
+		w.users.reconnect(h)
+	}
 }
 
 // free lets go of the state of a peer that has ended.

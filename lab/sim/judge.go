@@ -13,7 +13,11 @@ func (w *World) startJudge() {
 		Limits: c.Limits, Scale: c.Scale,
 		DefaultRetain: defaultRetain, DialTimeout: dialFor, RetransmitMax: rtoMax,
 	}
-	w.judge = judge.New(cfg, &w.Armed, func(v judge.Violation) { w.Violate(*w.violation(&v)) })
+	w.judge = judge.New(cfg, &w.Armed, func(v judge.Violation) {
+		if w.users == nil {
+			w.Violate(*w.violation(&v))
+		}
+	})
 	w.Ledger.original = &w.judge.Ledger
 }
 

@@ -23,14 +23,19 @@ type Sender struct {
 type sending struct {
 	Sender
 	waiting bool // The sender waits for a link.
+	topic   string
+	closed  func(sent bool) // If it is not nil, it gets the result.
 }
 
 // RunSender starts a sender on a separate machine next to h. That machine has the multicast domain, join list and wall
 // clock of h, and suffers every network fault of h. The peer of h need not be running.
-func (h *Host) RunSender(s Sender) {
+func (h *Host) RunSender(s Sender) { h.runSender(&sending{Sender: s}) }
+
+func (h *Host) runSender(s *sending) {
 	w := h.w
 	x := h.spare()
-	x.sender = &sending{Sender: s, waiting: true}
+	s.waiting = true
+	x.sender = s
 	x.judge.NoteSender(s.SendOnly)
 	x.clockError = h.clockError
 	x.Name = fmt.Sprintf("job-%d", w.senders+1)
@@ -89,7 +94,7 @@ func (h *Host) goOn() {
 
 func (h *Host) publishAndClose() {
 	s := h.sender
-	if _, err := h.Publish(s.Text); err != nil {
+	if _, err := h.publisher.send(outbox.Post{Topic: s.topic, Text: s.Text}); err != nil {
 		h.after(outbox.RetryEvery, h.publishAndClose)
 		return
 	}
@@ -119,6 +124,9 @@ func (h *Host) reportClose() {
 		speaker, _ := h.w.judge.Ledger.SpeakerOf(h.origin)
 		sent = sent && speaker != nil // A sender that found no peer has failed too.
 		h.tell("%s", toldSender[sent])
+		if h.sender.closed != nil {
+			h.sender.closed(sent)
+		}
 	}
 	h.judge.NoteClose(sent)
 }

@@ -78,6 +78,7 @@ type World struct {
 	still  int // events at this very instant
 	digest digest
 
+	users   *Users // nil unless the oracle takes the place of the judge
 	judge   *judge.World
 	failure *Violation // the first violation, or nil
 }
@@ -165,7 +166,7 @@ func (w *World) RunTo(at time.Duration) bool {
 func (w *World) Pass(at time.Duration, stop func() bool) bool {
 	for {
 		next := min(w.Now()+look, at)
-		if w.hasDisks && !slices.ContainsFunc(w.hosts, (*Host).Alive) { // days may pass in a blackout
+		if w.hasDisks && !slices.ContainsFunc(w.hosts, (*Host).running) { // days may pass in a blackout
 			event, ok := w.queue.next()
 			if !ok {
 				event = int64(at)

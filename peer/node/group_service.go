@@ -13,6 +13,10 @@ func (v *services) newGroups(cfg *Config) *group.Peer {
 	return group.NewPeer(group.Config{
 		Self: mesh.TransientSelf(), Name: cfg.Name, Log: mesh.Log(), Presence: v.presence.state, Retain: cfg.Retain,
 		ValuesDamaged: v.reading.folder.ValuesDamaged(),
+		HasSynced: func(revision uint64) bool {
+			log := mesh.Log()
+			return !log.Saves() || log.ValueFeeder().Has(revision)
+		},
 		HasValues: func() bool {
 			return mesh.ValueState() == journal.ValuesComplete || mesh.ValueState() == journal.ValuesAlone
 		},

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/lab/internal/armed"
 	"hearsay/lab/sim"
 )
 
@@ -55,6 +56,11 @@ type play struct {
 	programs int           // senders and readers so far
 
 	readersBackAt time.Duration // in act two
+
+	// Only ordinary schedules use these fields.
+	users *sim.Users
+	homes map[int]*sim.Host // The peer of each reader.
+	met   armed.Tally       // The situations that have occurred.
 }
 
 // Run carries a schedule out. A panic of the peers' code is a violation of the rule "panic".
@@ -82,6 +88,10 @@ func (s *Schedule) runAtMost(events uint64, o Options) (out *Outcome) {
 	}
 	if o.Account != nil {
 		p.w.Watch(o.Account)
+	}
+	if s.ordinary {
+		p.runOrdinary()
+		return nil
 	}
 	if s.keepsValues() {
 		p.w.JudgeValues()
@@ -167,6 +177,9 @@ func (p *play) do(s *Step) {
 	if p.o.Account != nil {
 		p.note(s.action())
 	}
+	if p.s.ordinary {
+		p.noteSituation(s)
+	}
 	switch {
 	case s.Verb == Partition:
 		p.partition(s.Groups)
@@ -182,6 +195,9 @@ func (p *play) do(s *Step) {
 }
 
 func (p *play) apply(s *Step, h *sim.Host) {
+	if p.s.ordinary && p.use(s, h) {
+		return
+	}
 	now := p.w.Now()
 	switch s.Verb {
 	case Stop, Kill, Crash, Restart:

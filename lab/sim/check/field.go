@@ -36,6 +36,7 @@ type choice struct {
 func (s *Schedule) fields() []field {
 	peers := float64(s.Peers)
 	return []field{
+		{"ordinary", choice{&s.ordinary, "yes", "no"}, 0, 0},
 		{"links", &s.Links, 1, maxLinks},
 		{"serve", &s.Serve, 1, maxLinks},
 		{"latency", &s.Latency, 1, 0},

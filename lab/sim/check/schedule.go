@@ -21,6 +21,7 @@ type Schedule struct {
 	DataRetain time.Duration // their retention, if it is longer than that of the others
 	Older      []int         // of the peers: they are of release 0.3.0
 	share      bool          // its workers share the work
+	ordinary   bool          // it stays inside the promise, and the oracle checks it
 	Slots      []Slots
 	Keeps      []Keeps
 	Steps      []Step

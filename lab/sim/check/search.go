@@ -33,7 +33,8 @@ type Search struct {
 	From, Seeds uint64
 	Least, Most int // peers
 	Parallel    int
-	Enough      int // so many violations end the search; 0 is MaxFound
+	Ordinary    bool // the schedules are those of MakeOrdinary
+	Enough      int  // so many violations end the search; 0 is MaxFound
 	// Stop is asked now and then, by several goroutines; true ends the search with what was found so far.
 	Stop func() bool
 	// Tell is told after each run, by one goroutine at a time.
@@ -67,6 +68,10 @@ type Found struct {
 }
 
 func (s *Search) Run() *Result {
+	draw := Make
+	if s.Ordinary {
+		draw = MakeOrdinary
+	}
 	r := &Result{}
 	var mu sync.Mutex // of r
 	var wg sync.WaitGroup
@@ -83,7 +88,7 @@ func (s *Search) Run() *Result {
 		}
 		wg.Go(func() {
 			defer func() { <-slots }()
-			schedule := Make(s.From+i, s.Least, s.Most)
+			schedule := draw(s.From+i, s.Least, s.Most)
 			o := schedule.Run(Options{Stop: s.Stop})
 			mu.Lock()
 			defer mu.Unlock()

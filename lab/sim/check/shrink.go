@@ -52,7 +52,7 @@ func (k *shrinker) tired() bool {
 
 // try keeps a schedule if it can be, and fails as the first one did.
 func (k *shrinker) try(s *Schedule) bool {
-	if k.tired() || s.check() != nil {
+	if k.tired() || s.check() != nil || s.ordinary != k.best.ordinary {
 		return false
 	}
 	for range seedsEach {

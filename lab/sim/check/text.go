@@ -302,6 +302,10 @@ func (s *Schedule) check() error {
 		return fmt.Errorf("serve %d is below links %d: newcomers would find no free connection", serve, links)
 	case alone && (s.NoMulticast || s.Domains > 1):
 		return errors.New("peers that multicast does not connect need a join list to meet")
+	case s.ordinary:
+		if err := s.checkOrdinary(); err != nil {
+			return err
+		}
 	case s.hasWorkers() && !s.allowsWorkers():
 		return errors.New("the judge of workers knows no values, names, batches or older peers: leave out work, or keep, chat on a topic, hold, batch and older")
 	case s.has(Batch) && s.keepsValues():

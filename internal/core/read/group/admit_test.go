@@ -26,6 +26,22 @@ func TestAMemberWithAnAddedFilterIsAdmittedOnlyOnceItsPositionIsSaved(t *testing
 	}
 }
 
+func TestAMemberIsAdmittedOnceTheStartIsSyncedOrTheDiskHasFailedToSync(t *testing.T) {
+	for keepsFailing, wait := range map[bool]time.Duration{false: pollEvery, true: syncWithin} {
+		s, a, _ := newSite(t)
+		a.unsynced = true
+		member := a.join(Options{})
+		if member.State().Admitted {
+			t.Fatal("the member is admitted before the sync")
+		}
+		a.unsynced = keepsFailing
+		s.wait(wait)
+		if !member.State().Admitted {
+			t.Errorf("the member is not admitted %v later", wait)
+		}
+	}
+}
+
 func TestAFoundingMemberWritesItsStartOnce(t *testing.T) {
 	_, a, _ := newSite(t)
 	a.muted = true

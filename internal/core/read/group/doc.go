@@ -28,7 +28,8 @@
 //
 // # Invariant
 //
-// Only a start defines which events a group must receive, and a start is stored as durably as an event. A progress record only
+// Only a start defines which events a group must receive, and a start is stored as durably as an event. A peer
+// with a data folder syncs it before it admits a member. A progress record only
 // prevents redelivery. So a progress record that is late, stale or lost never makes the group skip a message. If a start may have been
 // destroyed, the new one carries a gap. The first record
 // of an added filter acts as the start for that filter. If both sides of a partition add a filter, the earlier addition wins, and

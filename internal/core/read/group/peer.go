@@ -35,6 +35,9 @@ type Config struct {
 
 	// HasValues reports whether the value table has the values of all reachable peers.
 	HasValues func() bool
+	// HasSynced reports whether the values up to a revision are on disk, and otherwise requests a
+	// sync. It returns true at a peer without a data folder.
+	HasSynced func(revision uint64) bool
 	// Set queues a retained value for publishing. If it returns outbox.ErrBusy, the Peer retries later.
 	Set func(now time.Time, post *outbox.Post) error
 	// Report notifies the operator of a loss or an error.

@@ -34,6 +34,7 @@ type machine struct {
 	refusal  error         // what Set answers
 	muted    bool          // its values stay out of the log, as transient ones do
 	loading  bool          // it lacks the values of the mesh
+	unsynced bool          // its disk does not sync
 	reports  []Report
 }
 
@@ -46,6 +47,7 @@ func newSite(t *testing.T) (s *site, a, b *machine) {
 		m.Peer = NewPeer(Config{
 			Self: m.self.ID, Name: m.self.Name, Log: m.log.Log, Presence: m.presence, Retain: journaltest.Retain,
 			HasValues: func() bool { return !m.loading },
+			HasSynced: func(uint64) bool { return !m.unsynced },
 			Set:       m.set,
 			Report:    func(r Report) { m.reports = append(m.reports, r) },
 		})

@@ -21,6 +21,9 @@ const (
 	// partition heals, the other side's records arrive separately from its members and its clock information, which the
 	// choice needs too.
 	settleFor = time.Second
+	// syncWithin is how long a joining member waits for its peer's disk. A failing disk has its own
+	// warning, and must not stop the group's work.
+	syncWithin = 3 * time.Second
 )
 
 // starts tracks a group's start records. There is normally one, but a partition can produce several.
@@ -238,6 +241,9 @@ func (g *group) admit(now time.Time, m *Member) error {
 	if saved, err := g.saveAddedFilters(now, m); !saved {
 		return err
 	}
+	if !g.isOnDisk(now, m) {
+		return nil
+	}
 	// A member with StandBy starts paused if the group has any other member. It has just left its work to that member, which
 	// may not have announced yet that it is active.
 	if m.mayWork(now) && (m.options.StandBy == 0 || len(g.admitted) == 0) {
@@ -246,6 +252,33 @@ func (g *group) admit(now time.Time, m *Member) error {
 		m.pause(now)
 	}
 	return nil
+}
+
+// syncWait is a joining member's wait for the disk.
+type syncWait struct {
+	revision uint64    // the revision of the table of values that must be saved
+	until    time.Time // when the wait ends anyway; zero until it has begun
+}
+
+// isOnDisk reports whether the peer has synced the records that define where the group begins. If
+// not, it requests that. After a power cut, the group would otherwise begin again, and skip the
+// messages that were sent since m was admitted.
+func (g *group) isOnDisk(now time.Time, m *Member) bool {
+	cfg := &g.peer.cfg
+	if m.options.Temporary || planted.On(planted.UnsavedStart) {
+		return true
+	}
+	w := &m.syncWait
+	if w.until.IsZero() {
+		w.until = now.Add(syncWithin)
+		for _, e := range g.board {
+			v := cfg.Log.ValueTable().Get(e.value.Topic)
+			if v != nil && (e.Shard == startShard || len(e.Added) > 0) {
+				w.revision = max(w.revision, v.Revision)
+			}
+		}
+	}
+	return cfg.HasSynced(w.revision) || !now.Before(w.until)
 }
 
 // found creates the group by writing its start record. If several members join together, only the first one writes it.

@@ -77,14 +77,14 @@ var (
 
 	// A peer may skip a message that no running peer has, if disks were damaged or were offline for 25 seconds. The
 	// peer must count the message as missed. If a machine with the message comes back, skipping stays allowed until
-	// that machine has been reachable for a second.
+	// that machine has been reachable for a second. A reader must get the message if the site is ordinary (isOrdinary).
 	//
 	// A peer that asks for history may keep waiting for a message that has expired only at peers with a shorter
 	// retention.
 	holderStaysAway = declare(allowance{
 		name: "holderStaysAway",
 		page: lossesPage,
-		row:  "The only peer that has a message stays offline, but later messages from the same publisher survive",
+		row:  "The only peer that has a message stays offline, but later messages from the same publisher survive. That peer or the reader's has no data folder, or the machine was removed",
 		told: told,
 	})
 
@@ -148,6 +148,7 @@ var (
 // why the reader cannot expect the message.
 var (
 	// A message may be lost when its publisher crashes, if no disk in the mesh has the message or a trace of it.
+	// That includes the message with which a consumer group records its starting point.
 	diesWithPublisher = declare(allowance{
 		name: "diesWithPublisher",
 		page: deliveryPage,
@@ -218,16 +219,6 @@ var (
 		page: upgradesPage,
 		row:  "Warnings of losses from wrong clocks",
 		told: noColumn,
-	})
-
-	// A consumer group's start record stores the point from which the group consumes. If all peers with that record
-	// crash before it must be on a disk, the group is created again with a later starting point. The group may then
-	// skip the jobs that were published before that point. The same holds for the first record of an added filter.
-	groupStartDies = declare(allowance{
-		name: "groupStartDies",
-		page: lossesPage,
-		row:  "A consumer group is created or gets a new filter, but the peers that know of that die before they replicate its state",
-		told: notTold,
 	})
 
 	// A guest is a peer that cannot be dialled. Its neighbor may drop it at any time to make room for another peer, so

@@ -88,6 +88,9 @@ func (c *crew) noteProgress(h *Host, post *outbox.Post) {
 // noteTopics is called when the group admits worker k.
 func (c *crew) noteTopics(k *Worker) {
 	if len(k.options.Topics) > 1 {
+		for _, a := range c.additionsAt(k.host) {
+			a.keepers = append(a.keepers, k.host)
+		}
 		c.admissions = append(c.admissions, admission{at: c.w.now, additions: c.additionsAt(k.host), starts: startsAt(k.host)})
 	}
 }
@@ -102,7 +105,7 @@ func (c *crew) lastingAdmissions(h *Host) []admission {
 	present, starts := c.additionsAt(h), startsAt(h)
 	isVoid := func(a *addition) bool {
 		mayHaveDied := a.writer != nil && a.writer.End > 0 && !slices.Contains(present, a) && !c.isSaved(&a.groupStart)
-		return a.removed || groupStartDies.grants(mayHaveDied)
+		return a.removed || diesWithPublisher.grants(mayHaveDied)
 	}
 	hasDied := func(topic string) bool { return c.hasDied(c.start(topic), starts) }
 	return slices.DeleteFunc(slices.Clone(c.admissions), func(a admission) bool {

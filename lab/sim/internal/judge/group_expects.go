@@ -17,10 +17,16 @@ const unblockedWithin = 5 * time.Second
 
 // isSaved reports whether s, the record of a consumer group's starting point, must be on the disk of the peer that
 // wrote it. That peer must be running, with a healthy disk. It must also have had time to sync, or have acknowledged a
-// later message as synced.
+// later message as synced. A peer with a disk must also have synced the record before it admits a member.
 func (c *crew) isSaved(s *groupStart) bool {
 	w, h := c.w, s.writer.Host
-	if h.folder == nil || !h.longRunning() || h.firewalled || diskFails.grants(h.folder.Faults().Damaged || h.folder.Faults().Erased || h.folder.Faults().Failed) {
+	hasSynced := func(x *Host) bool {
+		return x.offersHealthyDisk() && x.disk.outage.lasted(w.now) == 0 && !c.reach.paused(x, s.written)
+	}
+	if slices.ContainsFunc(s.keepers, hasSynced) {
+		return true
+	}
+	if !h.offersHealthyDisk() {
 		return false
 	}
 	later := func(m Message) bool { return m.Acknowledged && m.accepted() > s.written }
@@ -29,6 +35,14 @@ func (c *crew) isSaved(s *groupStart) bool {
 	}
 	hadTime := s.writer.End > s.written+savedWithin+2*w.cfg.SyncEvery
 	return hadTime && h.disk.outage.lasted(w.now) == 0 && !c.reach.paused(h, s.written)
+}
+
+func (h *Host) offersHealthyDisk() bool {
+	if h.folder == nil || !h.longRunning() || h.firewalled {
+		return false
+	}
+	faults := h.folder.Faults()
+	return !diskFails.grants(faults.Damaged || faults.Erased || faults.Failed)
 }
 
 // hasGapForStart reports whether the group may skip job x because a later starting point has won. The job must predate that

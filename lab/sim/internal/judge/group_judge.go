@@ -70,6 +70,7 @@ type groupStart struct {
 	writer     *Life // The run that first wrote the record.
 	written    time.Duration
 	admitted   time.Duration // When the first member was admitted. It is negative until then.
+	keepers    []*Host       // The hosts that had the record when they admitted a member.
 	replacedBy []string      // The topics of the start records that a peer had when it deleted this one.
 }
 
@@ -134,7 +135,9 @@ func (k *Worker) NoteAdmitted() {
 	k.admitted = true
 	c.noteTopics(k)
 	for _, topic := range startsAt(k.host) {
-		if s := c.start(topic); s.admitted < 0 {
+		s := c.start(topic)
+		s.keepers = append(s.keepers, k.host)
+		if s.admitted < 0 {
 			s.admitted = c.w.now
 		}
 	}
@@ -342,7 +345,7 @@ func (c *crew) survives(s *groupStart, has []string, depth int) bool {
 
 // hasDied reports whether start record s was lost before it had to be on a disk. has lists the start records of the healed mesh.
 func (c *crew) hasDied(s *groupStart, has []string) bool {
-	return groupStartDies.grants(!c.survives(s, has, 0) && !c.isSaved(s))
+	return diesWithPublisher.grants(!c.survives(s, has, 0) && !c.isSaved(s))
 }
 
 // due lists the jobs that the group must process or report as lost, once the mesh has healed. The list kept has the

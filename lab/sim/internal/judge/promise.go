@@ -279,7 +279,7 @@ func (w *World) Forgotten() func() *Violation {
 			due[i] = slices.DeleteFunc(r.due(), func(x sentMessage) bool { return !atStake(x) })
 		}
 	}
-	mayGiveUp := holderStaysAway.grants(w.disks.apart()+w.calm.stalled(w.now) > patienceLeast) ||
+	mayGiveUp := holderStaysAway.grants(w.disks.apart()+w.calm.stalled(w.now) > patienceLeast && !w.isOrdinary()) ||
 		diskFails.grants(w.disks.spoiled()) ||
 		slices.ContainsFunc(w.hosts, func(h *Host) bool { return h.disk.outwaitedDisk() })
 	return func() *Violation {
@@ -318,4 +318,14 @@ func (r *Reader) evictedBeforeStart(x sentMessage) bool {
 	m := r.w.message(x)
 	noRoom := r.firstPeer.drops(m) || r.w.Overflown() && !r.keptAtStart[x]
 	return historyEvicted.grants(noRoom && !r.after(m) && r.stays[0].warned)
+}
+
+// isOrdinary reports whether all peers have had data folders, right clocks and the same limits, and no
+// message is close to its expiry. Such peers wait for an absent machine.
+func (w *World) isOrdinary() bool {
+	unusual := func(h *Host) bool {
+		return h.run > 0 && (h.folder == nil || h.options.Older || h.disk.misdated || h.disk.outage.lasted(w.now) > 0)
+	}
+	usualLimits := len(w.lesser) == 0 && w.cfg.Limits == 0 && w.cfg.Scale == 0
+	return usualLimits && w.now < w.cfg.Retain/2 && !slices.ContainsFunc(w.hosts, unusual)
 }

@@ -1,0 +1,44 @@
+package armed
+
+import "fmt"
+
+// The ordinary search has no exemptions. Its Tally counts the schedules in which these situations
+// really occurred.
+const (
+	SecondFault = "second-fault" // A fault hit while a peer was fetching a backlog, with a narrow line.
+	NewMachine  = "new-machine"  // A machine first started when there were acknowledged messages.
+	MovedReader = "moved-reader" // A reader resumed at another peer.
+	SendOnce    = "send-once"
+	Group       = "group"
+	Values      = "values"
+	Days        = "days"        // The faults lasted for more than a day.
+	FalseAlarm  = "false-alarm" // A reader or a group got a warning, and every acknowledged message.
+)
+
+// Situations lists what the ordinary search counts.
+var Situations = []string{SecondFault, NewMachine, MovedReader, SendOnce, Group, Values, Days, FalseAlarm}
+
+// situationFloors holds the minimum share of each situation, in percent of at least 1,000 schedules.
+var situationFloors = map[string]int{
+	SecondFault: 50, NewMachine: 35, MovedReader: 35, SendOnce: 75, Group: 25, Values: 75, Days: 7,
+}
+
+// falseAlarmCeiling is the highest share of schedules with a false alarm, in percent. It is a
+// margin above the usual share, which the README of lab/sim/check explains.
+const falseAlarmCeiling = 9
+
+// OutOfBounds returns a message for each situation that an ordinary search has met too rarely or too
+// often.
+func (t Tally) OutOfBounds() (list []string) {
+	for _, name := range Situations {
+		c := t[name]
+		if c.Percent() < situationFloors[name] {
+			list = append(list, fmt.Sprintf("%s occurred in only %d of %d schedules, which is below its minimum of %d %%", name, c.Armed, c.Subject, situationFloors[name]))
+		}
+	}
+	alarms := t[FalseAlarm]
+	if 100*alarms.Armed > falseAlarmCeiling*alarms.Subject {
+		list = append(list, fmt.Sprintf("%d of %d schedules had a false alarm, which is above the maximum of %d %%", alarms.Armed, alarms.Subject, falseAlarmCeiling))
+	}
+	return list
+}

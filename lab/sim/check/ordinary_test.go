@@ -1,0 +1,59 @@
+package check
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"hearsay/lab/internal/armed"
+)
+
+func TestAnOrdinaryScheduleIsItsText(t *testing.T) {
+	for seed := uint64(1); seed <= 2000; seed++ {
+		made := MakeOrdinary(seed, 2, 8)
+		parsed, err := Parse(made.String())
+		if err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
+		}
+		if seed <= 3 && parsed.Run(Options{}).Digest != made.Run(Options{}).Digest {
+			t.Errorf("seed %d runs differently from its text", seed)
+		}
+	}
+}
+
+func TestAnOrdinaryScheduleCannotLeaveThePromise(t *testing.T) {
+	for lines, want := range map[string]string{
+		"retain 1m\n1s end":        `leave out "retain"`,
+		"keeps 1 64KiB/1m\n1s end": `"keeps"`,
+		"0s clock 1 3h\n1s end":    "has only the steps",
+		"8d end":                   "within the retention",
+	} {
+		_, err := Parse("peers 2\nordinary yes\n" + lines)
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: the error is %v, want %q", lines, err, want)
+		}
+	}
+}
+
+// Each of these schedules once lost a message, or gave a false alarm.
+func TestKeptOrdinarySchedulesPassWithoutAWarning(t *testing.T) {
+	files, err := filepath.Glob("testdata/ordinary/*.txt")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("there are no schedules: %v", err)
+	}
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := Parse(string(text))
+		if err != nil {
+			t.Fatalf("%s: %v", file, err)
+		}
+		o := s.Run(Options{})
+		if warned := o.World.Armed[armed.FalseAlarm].Armed > 0; warned || o.Violation != nil {
+			t.Errorf("%s: the violation is %v, and a warning is %v", file, o.Violation, warned)
+		}
+	}
+}
