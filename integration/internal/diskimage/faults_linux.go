@@ -58,18 +58,15 @@ func (d *Disk) Free() error { return os.Remove(d.Path(filler)) }
 // LosePower simulates a power failure: the disk keeps only the data that has reached the device. End the programs that use the
 // disk first.
 func (d *Disk) LosePower() error {
-	device, err := os.ReadFile(d.image)
-	if err != nil {
+	// Use a new file, because the lazy unmount may still be writing to the old one.
+	survived := d.image + ".survived"
+	if err := d.guard.run("cp", "--sparse=always", d.image, survived); err != nil {
 		return err
 	}
 	if err := d.Close(); err != nil {
 		return err
 	}
-	// Use a new file, because the lazy unmount may still be writing to the old one.
-	if err := os.Remove(d.image); err != nil {
-		return err
-	}
-	if err := os.WriteFile(d.image, device, 0o600); err != nil {
+	if err := os.Rename(survived, d.image); err != nil {
 		return err
 	}
 	return d.mount()
