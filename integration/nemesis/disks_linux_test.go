@@ -19,7 +19,7 @@ const (
 var whyNoDisks = sync.OnceValue(func() error {
 	err := diskimage.Check()
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "the test from outside leaves out frozen and full disks:", err)
+		fmt.Fprintln(os.Stderr, "the test from outside leaves out frozen and full disks, and its power cuts are only kills:", err)
 	}
 	return err
 })
@@ -29,10 +29,16 @@ func (p *peer) prepareForFloods() {
 	p.t.Helper()
 	p.flags = append(p.flags, "--retain-bytes", retainBytes)
 	p.folder = p.path(p.machine + ".data")
+	p.useOwnDisk(diskBytes)
+}
+
+// useOwnDisk moves the peer's folder to a new disk, if the test may make one.
+func (p *peer) useOwnDisk(size int64) {
+	p.t.Helper()
 	if whyNoDisks() != nil {
 		return
 	}
-	disk, err := diskimage.New(p.path(p.machine+".disk"), diskBytes)
+	disk, err := diskimage.New(p.path(p.machine+".disk"), size)
 	p.must(err)
 	p.t.Cleanup(func() {
 		if err := disk.Close(); err != nil {

@@ -1,6 +1,7 @@
 package nemesis_test
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -21,6 +22,8 @@ var (
 	peerProgram string
 	// unavailable says why there can be no hosts here.
 	unavailable error
+
+	peerFlag = flag.String("nemesis.peer", "", "the absolute path of a peer program to test in place of this source")
 )
 
 func TestMain(m *testing.M) {
@@ -46,7 +49,7 @@ func TestMain(m *testing.M) {
 
 // runIsolated runs the tests in a new process and returns its exit code.
 func runIsolated() (int, error) {
-	for _, tool := range []string{"ip", "nft", "nsenter"} {
+	for _, tool := range []string{"ip", "tc", "nft", "nsenter"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			return 0, fmt.Errorf("install iproute2, nftables and util-linux, and put them on the PATH: %w", err)
 		}
@@ -65,7 +68,7 @@ func runIsolated() (int, error) {
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	link := filepath.Join(dir, "peer")
-	if err := os.Symlink(self, link); err != nil {
+	if err := os.Symlink(cmp.Or(*peerFlag, self), link); err != nil {
 		return 0, err
 	}
 	cmd := inNewNetwork(self, os.Args[1:]...)

@@ -5,9 +5,13 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
+
+	"hearsay/internal/nightly"
 )
 
 var (
@@ -29,6 +33,17 @@ func TestPromisesHoldUnderRandomFaults(t *testing.T) {
 		c := newCluster(t, true)
 		c.runPlan(seed, plan(seed, rounds, c.readerNames()))
 	})
+}
+
+// nightlySeed returns the first seed of a test that only the nightly tier and -nemesis.for run.
+func nightlySeed(t *testing.T) uint64 {
+	if *forFlag == 0 {
+		nightly.Only(t)
+		if seed, err := strconv.ParseUint(os.Getenv("SEED"), 10, 64); err == nil {
+			return seed
+		}
+	}
+	return *seedFlag
 }
 
 // forEachSeed runs a test for one seed after another, until it fails or -nemesis.for has passed. For 0 it draws the first seed.

@@ -101,11 +101,21 @@ func (p *peer) output() string { return p.machine + ".out" }
 // start begins a new run, and waits until it has read its data folder. It does not wait for a link.
 func (p *peer) start() {
 	p.t.Helper()
+	p.launch()
+	p.awaitAnswer()
+}
+
+func (p *peer) launch() {
+	p.t.Helper()
 	args := slices.Concat(p.onHost(peerProgram), p.flags)
 	if p.folder != "" {
 		args = append(args, "--data", p.folder)
 	}
 	p.process = p.spawn(p.machine, p.output(), args...)
+}
+
+func (p *peer) awaitAnswer() {
+	p.t.Helper()
 	p.await("peer "+p.machine+" answers", func() bool {
 		_, ok := p.status()
 		return ok

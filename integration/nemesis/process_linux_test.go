@@ -107,7 +107,7 @@ func (w *workspace) spawn(name, output string, args ...string) *process {
 	stderr := w.openToAppend(name + ".log")
 	defer func() { _ = stderr.Close() }()
 	p := &process{workspace: w, name: name, cmd: exec.Command(args[0], args[1:]...), ended: make(chan struct{})}
-	p.cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "XDG_RUNTIME_DIR=" + w.dir}
+	p.cmd.Env = w.environment()
 	p.cmd.Stdout = stdout
 	p.cmd.Stderr = stderr
 	p.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
@@ -118,6 +118,11 @@ func (w *workspace) spawn(name, output string, args ...string) *process {
 		<-p.ended
 	})
 	return p
+}
+
+// environment has none of the settings that the user has for other peers.
+func (w *workspace) environment() []string {
+	return []string{"PATH=" + os.Getenv("PATH"), "XDG_RUNTIME_DIR=" + w.dir}
 }
 
 func (w *workspace) openToAppend(name string) *os.File {

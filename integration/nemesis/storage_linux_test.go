@@ -1,12 +1,6 @@
 package nemesis_test
 
-import (
-	"os"
-	"strconv"
-	"testing"
-
-	"hearsay/internal/nightly"
-)
+import "testing"
 
 // The only peer that has a log larger than memory is replaced, and the new disk stalls during the copy. Then a second peer
 // joins, since a peer that is alone cannot know that it has everything.
@@ -34,13 +28,7 @@ func TestAReplacementWithAStalledDiskLosesNothing(t *testing.T) {
 
 func TestPromisesHoldUnderRandomFaultsOfStorage(t *testing.T) {
 	needHosts(t)
-	first := *seedFlag
-	if *forFlag == 0 {
-		nightly.Only(t)
-		if seed, err := strconv.ParseUint(os.Getenv("SEED"), 10, 64); err == nil {
-			first = seed
-		}
-	}
+	first := nightlySeed(t)
 	t.Parallel()
 	forEachSeed(t, first, func(t *testing.T, seed uint64) {
 		w := newWorkspace(t)
