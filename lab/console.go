@@ -65,7 +65,11 @@ func (c *console) hello(l *lab, attached bool) {
 		peers = nil // others start them, and may not have yet
 		c.print(fmt.Sprintf("hearsay lab: watching the peers %s. Page: %s", whereOf(l.Fleet.Engine()), l.url()))
 	} else {
-		c.print(fmt.Sprintf("hearsay lab: %s %s. Page: %s   Ctrl+C ends it all.", quantity.Count(len(peers), "peer"), whereOf(l.Fleet.Engine()), l.url()))
+		keys := "Ctrl+C"
+		if c.inBackground() {
+			keys = "After fg, Ctrl+C"
+		}
+		c.print(fmt.Sprintf("hearsay lab: %s %s. Page: %s   %s ends it all.", quantity.Count(len(peers), "peer"), whereOf(l.Fleet.Engine()), l.url(), keys))
 	}
 	if err := fleet.Watches(l.Fleet); err != nil {
 		c.said(err.Error())
@@ -104,6 +108,9 @@ func (c *console) print(line string) {
 	defer c.mu.Unlock()
 	fmt.Fprintln(c.out, line)
 }
+
+// inBackground reports whether the keys of the terminal go to the shell.
+func (c *console) inBackground() bool { return c.prompt != nil && !c.prompt.IsForeground() }
 
 // bye removes the prompt, and restores the terminal.
 func (c *console) bye() {

@@ -36,7 +36,7 @@ func TestALabAnswersInTheBackgroundAndEditsLinesAfterFg(t *testing.T) {
 	s := &shell{t: t, again: make(chan struct{})}
 	go func() { _, _ = io.Copy(s, screen) }() // It ends with an error when the terminal closes.
 
-	s.wait("Type a line")
+	s.wait("Send your own message with")
 	want(t, "send hi", "all 5")
 	press("\r")
 	s.wait("\x1b[?7l> ")

@@ -46,7 +46,7 @@ func (c *peersCmd) Run(ctx context.Context, s streams, k *kong.Context) error {
 
 type partitionCmd struct {
 	remote
-	Groups []string `arg:"" help:"Groups separated by slashes: 1,2,3/4,5,6. A single group, such as half, is partitioned from all other peers." placeholder:"GROUPS"`
+	Groups []string `arg:"" help:"Groups separated by slashes: 1,2,3/4,5,6. Unlisted peers join the first. A single group, such as half, is partitioned from all other peers." placeholder:"GROUPS"`
 }
 
 // numberedGroups matches two or more groups whose peers are all given by number or name.
@@ -56,7 +56,7 @@ func (c *partitionCmd) Run(ctx context.Context, s streams) error {
 	groups := strings.Split(strings.Join(c.Groups, " "), "/")
 	text := quantity.Join(groups, "/", func(g string) string { return joinPeers(strings.Fields(g)) })
 	if apart := strings.ReplaceAll(strings.Join(c.Groups, "/"), ",/", ","); len(groups) == 1 && numberedGroups.MatchString(apart) {
-		fmt.Fprintf(s.err, "%s is one group, and all other peers are the second. Only a slash separates groups: %s partition %s\n", text, programName, apart)
+		fmt.Fprintf(s.err, "%s is one group, and is cut from all other peers. Only a slash separates groups: %s partition %s\n", text, programName, apart)
 	}
 	return c.fault(ctx, s, control.FaultRequest{Order: fleet.Order{Fault: "partition", Groups: text}})
 }

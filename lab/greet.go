@@ -47,6 +47,10 @@ func (l *lab) greet(ctx context.Context, con *console) {
 	if sent.Account != nil && len(sent.Account.Tree) <= maxGreetingPath {
 		con.print(pathOf(sent.Account))
 	}
+	if con.inBackground() {
+		con.said("Send your own message with `" + programName + " send TEXT`.")
+		return
+	}
 	con.said("Type a line to send your own message.")
 }
 

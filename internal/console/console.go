@@ -125,6 +125,9 @@ func (c *Console) readKeys() ([]byte, error) {
 	}
 }
 
+// IsForeground reports whether the process gets the keys that are typed.
+func (c *Console) IsForeground() bool { return c.tty.isForeground() }
+
 func (c *Console) awaitForeground() error {
 	for !c.editing.Load() || !c.tty.isForeground() {
 		if err := c.takeTerminal(); err != nil || c.editing.Load() {

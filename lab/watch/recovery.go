@@ -55,6 +55,9 @@ func (a Aftermath) String() string {
 	if a.Deserted {
 		return "no peer is running any more"
 	}
+	if a.late && a.Healed >= 0 && a.Kind == fleet.Resume {
+		return "healed; the lab cannot see when the pause ended, so it has no time for the recovery"
+	}
 	if a.late && a.Healed >= 0 {
 		return "healed; the lab noticed the fault too late to time the recovery"
 	}

@@ -149,7 +149,7 @@ func (t *Telling) say() string {
 	}
 	s := fmt.Sprintf("%-8s %7s   %s", quantity.Plain(t.Name), millisOrUnknown(t.AtMS), how)
 	if t.Extra {
-		s += " (it asked for history)"
+		s += " (not counted: the lab saw this peer arrive after the message was sent)"
 	}
 	for i, c := range t.More {
 		if i == fewCopies && len(t.More) > fewCopies+1 {

@@ -85,6 +85,9 @@ func (d *Dial) explainUnreached() Finding {
 	}
 	f := problem(DialTimeout, "%s, but TCP to that address %s", d.subject(), what).withRemedy(
 		"open TCP port %d in the firewall of %s, and check that the machine is up and has a route from here", d.Addr.Port(), d.Addr.Addr())
+	if strings.Contains(d.Detail, "network is unreachable") {
+		return f.withRemedy("check this machine's network connection, and that it has a route to %s", d.Addr.Addr())
+	}
 	if d.Addr.Port() != wire.MinPort && d.By != ByJoin {
 		f.Remedy += fmt.Sprintf("; a rule for port %d does not cover that peer", wire.MinPort)
 	}
