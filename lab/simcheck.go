@@ -31,7 +31,7 @@ type simCheckCmd struct {
 	All      bool           `help:"With --replay or one seed: print every event, not only what led to the violation."`
 	Planted  string         `help:"Enable this deliberate bug, to check that the search finds it. This needs a build with -tags planted." placeholder:"NAME"`
 	Digest   bool           `help:"Print one hash of everything that the peers sent, read, reported and saved. Use it to check that a refactoring does not change behavior."`
-	Floor    bool           `help:"Fail if the schedules exercised any of the checked rules too rarely. The minimum is the rule's usual count in 2,000 schedules of 6..12 peers, minus a margin. With --ordinary, also fail if false alarms are too frequent."`
+	Floor    bool           `help:"Fail if the schedules exercised any of the checked rules too rarely. The minimum is the rule's usual count in 2,000 schedules of 6..12 peers, minus a margin. With --ordinary, the bounds are for 1,000 schedules or more, and also limit false alarms."`
 	JSON     bool           `help:"Print one JSON object on standard output."`
 }
 
@@ -92,7 +92,7 @@ func (c *simCheckCmd) check() error {
 	switch {
 	case !known:
 		names := quantity.Join(planted.All(), ", ", func(b planted.Info) string { return b.Name })
-		return fmt.Errorf("--planted %s: there are %s", c.Planted, names)
+		return fmt.Errorf("--planted %s: there is no such bug; there are %s", c.Planted, names)
 	case !planted.Possible:
 		return errors.New("--planted: this build has no planted bugs: go run -tags planted ./lab sim check …")
 	}

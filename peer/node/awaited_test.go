@@ -133,6 +133,43 @@ func TestTheWaitEndsWhenTheMachineIsRemoved(t *testing.T) {
 	})
 }
 
+func TestTheWaitOfAPeerWithoutNeighborsEndsWhenTheMachineIsRemoved(t *testing.T) {
+	withAndWithoutRoster(t, func(t *testing.T, s *interruptedSite) {
+		s.interrupt()
+		s.kill(s.other)
+		time.Sleep(time.Minute)
+		must(t, s.office.ForgetMember(t.Context(), "peer-1"))
+		time.Sleep(35 * time.Second)
+		s.wantGivenUp()
+	})
+}
+
+func TestTheWaitForValuesIsNamedAndEndsWhenTheMachineIsRemoved(t *testing.T) {
+	nightly.Long(t)
+	synctest.Test(t, func(t *testing.T) {
+		s := newInterruptedSite(t, onRoster)
+		office := s.start(2, 1, s.edit)
+		time.Sleep(10 * time.Second)
+		s.kill(office)
+		for i := range 2 * backlogSales {
+			_, err := s.nodes[0].Send(t.Context(), Post{Topic: fmt.Sprint("prices/", i), Text: make([]byte, 4000), Keep: true})
+			must(t, err)
+		}
+		s.interrupt()
+		time.Sleep(time.Minute)
+		if status := s.office.mustStatus(); status.Values.State != "loading" || !s.awaitsTheTill() {
+			t.Fatalf("the values are %s, with the warnings %v", status.Values.State, status.Warnings)
+		}
+		must(t, s.office.ForgetMember(t.Context(), "peer-1"))
+		time.Sleep(20 * time.Second)
+		for _, n := range []*testNode{s.office, s.other} {
+			if state := n.mustStatus().Values.State; state != "complete" {
+				t.Errorf("after the removal, the values of %s are %s", n.Name(), state)
+			}
+		}
+	})
+}
+
 func TestTheWaitEndsBeforeTheLaterMessagesExpire(t *testing.T) {
 	withAndWithoutRoster(t, func(_ *testing.T, s *interruptedSite) {
 		expiry := time.Now().Add(20 * time.Minute)

@@ -110,7 +110,7 @@ func (r *reading) withAllValues(ctx context.Context, read func(now time.Time)) e
 			return context.Cause(ctx)
 		}
 	}
-	return fmt.Errorf("%w: none has arrived from its neighbors for %v; check its links (`hearsay status`), and try again", ErrIncomplete, loadTimeout)
+	return fmt.Errorf("%w: none has arrived from its neighbors for %v; check its links (`hearsay status`) and whether it waits for a machine (`hearsay health`), and try again", ErrIncomplete, loadTimeout)
 }
 
 func (r *reading) whenLoaded() chan struct{} {

@@ -34,6 +34,29 @@ func (m *Mesh) StartRoster(cfg RosterConfig) *roll.Roster {
 // Suspended returns the holes in the log of m that wait for absent machines.
 func Suspended(m *Mesh) plumtree.Suspension { return plumtree.Suspended(m.tree) }
 
+// AwaitedForValues returns the absent machines that have values which m still waits for.
+func AwaitedForValues(m *Mesh) (names []string) {
+	if m.roster == nil || !m.rounds.HasLostSource() {
+		return nil
+	}
+	for _, name := range m.roster.AbsentFolders(m.Log().Now()) {
+		if m.rounds.WaitsFor(name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// followRemovals ends the wait for the values of machines that were removed from the roster.
+func (m *Mesh) followRemovals() {
+	if m.roster == nil || !m.rounds.HasLostSource() {
+		return
+	}
+	for _, removal := range m.roster.Removals(m.Log().Now()) {
+		m.rounds.GiveUp(removal.Name, removal.At)
+	}
+}
+
 // judgeRead decides whether this peer has all of the site's messages in the time range of q.
 func (m *Mesh) judgeRead(q lack.Query) lack.Verdict {
 	verdict := m.tree.Judge(q).And(m.roster.Judge(m.Log().Now(), q))

@@ -73,6 +73,7 @@ func (m *Mesh) tendValues() {
 	table.Expire(m.uptime())
 	m.keeper.deadline = time.Time{}
 	m.watchOlder(now)
+	m.followRemovals()
 	m.rounds.Advance(m.uptime(), m.keeper.older)
 	v := &m.values
 	v.deadline = time.Time{}

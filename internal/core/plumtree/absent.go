@@ -114,6 +114,10 @@ func (b *backfill) awaitsMachine(o *origin, h *journal.Hole) bool {
 	return b.now < until
 }
 
+// wasLeftAlone reports whether o has waited for machines, and this peer has no link. Once those
+// machines are removed, it must not go on to wait for a neighbor.
+func (b *backfill) wasLeftAlone(o *origin) bool { return o.backfill.wasSuspended && len(b.links) == 0 }
+
 // mayOutlast reports whether hole h may wait beyond its timeout. It may not if it has reached the
 // retention limits of a neighbor, or is close to ours.
 func (b *backfill) mayOutlast(o *origin, h *journal.Hole) bool {

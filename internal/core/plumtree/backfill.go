@@ -113,6 +113,7 @@ type backfillOrigin struct {
 	rank       int     // rank is the origin's position in the order of the origin table.
 
 	awaitedUntil instant // The holes do not time out before this time, because a machine was absent.
+	wasSuspended bool    // They have been suspended since the last progress.
 	suspended    bool    // All holes wait for an absent machine (absent.go).
 }
 
@@ -435,6 +436,7 @@ func (b *backfill) onOld(o *origin, a *arrival, taken bool) {
 		b.cameAt = b.now
 		o.backfill.progressAt = b.now
 		o.backfill.suspended = false
+		o.backfill.wasSuspended = false
 		l.view(o).backfill.steps = 0
 		l.backfill.restsUntil = 0
 		l.backfill.brought = true

@@ -91,6 +91,7 @@ func (b *backfill) reviewHoles() (done bool) {
 		}
 		if o.backfill.suspended {
 			suspended = true
+			o.backfill.wasSuspended = true
 			b.askIn(suspendedCheckEvery)
 			continue
 		}
@@ -111,7 +112,7 @@ func (b *backfill) reviewHoles() (done bool) {
 
 // hopeless reports whether readers should continue without the messages of hole h.
 func (b *backfill) hopeless(o *origin, h *journal.Hole) bool {
-	timedOut := b.outwaited(o.waitsSince(h)) || b.unclaimedTooLong(o, h)
+	timedOut := b.outwaited(o.waitsSince(h)) || b.unclaimedTooLong(o, h) || b.wasLeftAlone(o)
 	switch {
 	case timedOut && !b.awaitsMachine(o, h):
 		return true

@@ -138,6 +138,29 @@ func (r *Rounds) awaitIfAhead(l *link, how Ending) {
 	}
 }
 
+// WaitsFor reports whether the table cannot finish loading until the named machine returns.
+func (r *Rounds) WaitsFor(name string) bool {
+	return r.HasLostSource() && r.now < r.completion.awaited.untilFor(machineOf(name))
+}
+
+// GiveUp ends the wait for a machine that the operator removed at the given time. It ignores a
+// removal from before the wait began, because the machine has been back since. If no other machine
+// is awaited, the peer stops waiting for a complete table altogether.
+func (r *Rounds) GiveUp(name string, removedAt time.Duration) {
+	c := &r.completion
+	removed := machineOf(name)
+	until := c.awaited.untilFor(removed)
+	if until <= r.now+lease || removedAt < until-sourceMemory {
+		return
+	}
+	c.awaited.waits = slices.DeleteFunc(c.awaited.waits, func(w wait) bool { return w.machine == removed })
+	if c.awaited.until() <= r.now {
+		c.cutOff = false
+		c.nearAt = longAgo
+		c.lackedAt = longAgo
+	}
+}
+
 // onAwaits adopts a neighbor's wait.
 func (r *Rounds) onAwaits(l *link, note wire.Note) {
 	c := &r.completion

@@ -40,3 +40,15 @@ func (r *Roster) IsDistantFolder(now time.Time, name string) bool {
 
 // Knows reports whether the roster has any information on a machine, even that it was removed.
 func (r *Roster) Knows(name string) bool { return r.isNear(name) || r.revisionOf(Topic(name)) > 0 }
+
+// Removal says that another peer has deleted a machine's record.
+type Removal struct {
+	Name string
+	At   time.Duration // The time of the deletion, since this peer's start.
+}
+
+// Removals lists the machines that were removed from the roster. The caller must not change the list.
+func (r *Roster) Removals(now time.Time) []Removal {
+	r.Survey(now)
+	return r.survey.removals
+}

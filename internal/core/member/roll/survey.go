@@ -20,7 +20,8 @@ type Survey struct {
 // survey caches the result of Roster.Survey, which reads the whole table of values.
 type survey struct {
 	Survey
-	folders  []folder  // the other machines that have a data folder
+	folders  []folder // the other machines that have a data folder
+	removals []Removal
 	revision uint64    // the table's RosterRevision when the result was computed
 	until    time.Time // when the first stopped machine stops counting; zero if there is none
 }
@@ -36,10 +37,10 @@ func (r *Roster) Survey(now time.Time) Survey {
 		if v.Topic == r.topic || !strings.HasPrefix(v.Topic, values.RosterTopics) {
 			continue
 		}
+		name := unescape.Replace(strings.TrimPrefix(v.Topic, values.RosterTopics))
 		if record, ok := Parse(v.Text); ok {
 			s.add(record.Bundles)
 			if record.Folder {
-				name := unescape.Replace(strings.TrimPrefix(v.Topic, values.RosterTopics))
 				s.folders = append(s.folders, folder{name: name, absent: record.Marked()})
 			}
 			s.Retain = max(s.Retain, time.Duration(record.RetainMS)*time.Millisecond)
@@ -49,6 +50,8 @@ func (r *Roster) Survey(now time.Time) Survey {
 				s.folders = append(s.folders, folder{name: v.Name, absent: true})
 			}
 			s.expireAt(now.Add(r.peer.Retain - away))
+		} else if v.Deleted() && v.Name != name {
+			s.removals = append(s.removals, Removal{Name: name, At: v.Published})
 		}
 	}
 	return s.Survey

@@ -3,6 +3,8 @@ package group
 import (
 	"fmt"
 	"time"
+
+	"hearsay/internal/core/log/journal"
 )
 
 // maxAbandonedRead is how many messages per shard are read to count the backlog of a temporary group that ends. It keeps the
@@ -39,7 +41,7 @@ func (g *group) countBacklog(now time.Time, m *Member) (count int, exact bool) {
 				count++
 			}
 		}
-		exact = exact && cursor.AtEnd()
+		exact = exact && cursor.AtEnd() && !journal.IsHeldBack(&cursor)
 	}
 	return count, exact
 }

@@ -104,13 +104,13 @@ func (g *Gauge) Step(log *journal.Log) (done bool) {
 			g.expires = earlier(g.expires, published.Add(m.TTL))
 		}
 	}
-	g.Exact = g.cursor.AtEnd()
+	g.Exact = g.cursor.AtEnd() && !journal.IsHeldBack(g.cursor)
 	g.Missed = g.cursor.Missed
 	if g.seen >= MaxCount && g.Count > 0 { // the gauge needs at least one counted message to know the lag
 		*g = Gauge{Record: g.Record, Count: min(g.Count, MaxCount), Missed: g.Missed, oldest: g.oldest, expires: g.expires}
 		return true
 	}
-	return g.Exact
+	return g.cursor.AtEnd()
 }
 
 // earlier returns the earlier of two times. It ignores known if that is zero.

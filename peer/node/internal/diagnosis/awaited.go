@@ -30,19 +30,25 @@ func (m *Monitor) watchAwaited() {
 	m.loggedAwaited = w
 }
 
-// awaitedWarning returns a warning if the log lacks messages that only an absent machine may have.
+// awaitedWarning returns a warning if the peer lacks messages or values that only an absent machine
+// may have.
 func (m *Monitor) awaitedWarning() (w Warning, found bool) {
 	s := mesh.Suspended(m.shell.Mesh)
-	if len(s.Machines) == 0 {
+	machines := s.Machines
+	why := fmt.Sprintf("no reachable peer has %d of the messages from %s, and readers that need them get none of the later ones from there",
+		s.Messages, someNames(s.Publishers))
+	if len(machines) == 0 {
+		machines = mesh.AwaitedForValues(m.shell.Mesh)
+		why = "not all kept values had arrived from there, so reads of values fail and no consumer group can be joined, for up to ten minutes"
+	}
+	if len(machines) == 0 {
 		return w, false
 	}
-	return Warning{
-		Cause: machineAwaited,
-		Text: fmt.Sprintf("this peer waits for %s to return: no reachable peer has %d of the messages from %s, and readers that need them get none of the later ones from there",
-			someNames(s.Machines), s.Messages, someNames(s.Publishers)),
-		Remedy: fmt.Sprintf("start or reconnect each such machine; if one will not return, give its messages up with `hearsay members --remove %s`",
-			paste.Word(s.Machines[0], "NAME")),
-	}, true
+	remedy := "start or reconnect them; to give up what they have, run `hearsay members --remove NAME` for each"
+	if len(machines) == 1 {
+		remedy = fmt.Sprintf("start or reconnect it; to give up what it has, run `hearsay members --remove %s`", paste.Word(machines[0], "NAME"))
+	}
+	return Warning{Cause: machineAwaited, Text: fmt.Sprintf("this peer waits for %s to return: %s", someNames(machines), why), Remedy: remedy}, true
 }
 
 func someNames(names []string) string {
