@@ -99,8 +99,8 @@ const (
 	IgnoreFilters
 	JoinDroppedMarks
 	AgeUnshared
-	count
 	ForgetAbsent
+	count
 )
 
 // Info is a bug's name and description.
