@@ -91,12 +91,16 @@ func (a *awaited) until() time.Duration {
 // none if it has returned with saved values, or if no machine is absent.
 func (r *Rounds) awaitsUntil() time.Duration {
 	c := &r.completion
-	hasReturned := c.restored && c.awaited.selfUntil > r.now+lease
 	isLoadedFrom := c.awaited.selfUntil > r.now && !r.awaitsAbsent()
-	if hasReturned || isLoadedFrom {
+	if r.hasReturned() || isLoadedFrom {
 		return longAgo
 	}
 	return c.awaited.until()
+}
+
+// hasReturned reports whether the other peers wait for this machine, and it has its saved values.
+func (r *Rounds) hasReturned() bool {
+	return r.completion.restored && r.completion.awaited.selfUntil > r.now+lease
 }
 
 // awaitsAbsent reports whether a wait is longer than that for a slow round.

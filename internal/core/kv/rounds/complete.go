@@ -223,7 +223,8 @@ func (r *Rounds) mayBeFirst(older Older) bool {
 		wait = firstWithValues
 	}
 	memory := sourceLostAfter
-	if c.cutOff {
+	// After a quick restart, neighbors still advertise a path to this machine's own former table.
+	if c.cutOff && !r.hasReturned() {
 		memory = sourceMemory
 	}
 	unsynced := func(l *link) bool { return l.capable && (!l.ask.synced || l.received.distance < unreachable) }
