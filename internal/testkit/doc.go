@@ -1,0 +1,9 @@
+// Package testkit has what the tests of many packages share:
+//
+//   - [Eventually], [Succeeds] and [Poll] wait for a condition.
+//   - [NeedRoot], [NeedTool] and [Missing] skip a test that this machine cannot run, and name the remedy.
+//   - On Linux, Isolate, IsolateAll and InNewNetwork run tests and programs in network namespaces.
+//   - [Slow] keeps a test out of `make test`.
+//
+// The program in .ci/gotest reads the skips. It repeats tests as root, and counts what did not run.
+package testkit
