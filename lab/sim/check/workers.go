@@ -59,6 +59,9 @@ func (m *maker) workers() {
 	}
 	m.sort()
 	crew := m.crewOf(m.number(2, 4))
+	if len(crew) == 0 { // In a small mesh, every peer may be on the join list.
+		return
+	}
 	for _, p := range crew[:m.number(1, len(crew))] {
 		m.join(m.time(0, min(m.End, 10*time.Second)), p)
 	}
