@@ -21,7 +21,7 @@ bash_completions = $(root)/share/bash-completion/completions
 zsh_completions = $(root)/share/zsh/site-functions
 fish_completions = $(root)/share/fish/vendor_completions.d
 
-.PHONY: all build install uninstall deb dist images test race cost speed search mutants nemesis lint cross compat install-check check nightly clean help need-go
+.PHONY: all build install uninstall deb dist images test race cost speed search explore mutants nemesis lint cross compat install-check check nightly clean help need-go
 
 all: build
 
@@ -68,6 +68,9 @@ speed: ## Compare the speed of the working tree with the last release; ROUNDS is
 search: ## Run the property tests with fresh seeds; CHECKS is the number of cases for each
 	@.ci/search $(CHECKS)
 
+explore: ## Look for unknown faults with fresh schedules and all fuzz targets, for half an hour or as long as FOR says
+	@.ci/explore
+
 mutants: ## List the small changes to the pure packages that no test catches; SEED, COUNT and ONLY choose the sample
 	@.ci/mutants
 
@@ -92,7 +95,7 @@ install-check: ## Install from a clone, as a module and from the package; the la
 check: ## Run the checks that decide a landing; ONLY names some of their groups
 	@bash .ci/run $(ONLY)
 
-nightly: ## Run those and all other checks, with fresh seeds; SEED repeats a run's seeds
+nightly: ## Run those and all other checks; SEED repeats the fresh seeds of the ordinary search
 	@HEARSAY_NIGHTLY=1 CI_KEEP_GOING=1 bash .ci/run $(ONLY)
 
 clean: ## Remove bin/ and dist/

@@ -1,0 +1,77 @@
+// Explorer looks for unknown faults. It gives half of its time to the wide fault search, and divides the rest among the fuzz
+// targets. Run it with .ci/explore.
+package main
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"log"
+	"math/rand/v2"
+	"os"
+	"regexp"
+	"time"
+)
+
+// freshSeeds is the range from which the first seed is drawn. Higher seeds prefer particular kinds of fault.
+const freshSeeds = 100_000_000_000
+
+func main() {
+	log.SetFlags(0)
+	log.SetPrefix("explore: ")
+	total := flag.Duration("for", 30*time.Minute, "how long to explore, not counting compilation")
+	seed := flag.Uint64("seed", 0, "the first seed of the search; 0 draws one")
+	only := flag.String("only", "", "a regular expression for the parts to run: search, and FOLDER/FuzzNAME")
+	keep := flag.String("keep", "", "the folder for the finds")
+	flag.Parse()
+	if *seed == 0 {
+		*seed = 1 + rand.Uint64N(freshSeeds)
+	}
+	if err := explore(*total, *seed, *only, *keep); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func explore(total time.Duration, seed uint64, only, keep string) error {
+	if total <= 0 {
+		return errors.New("there is no time to explore: set FOR to a time such as 30m")
+	}
+	chosen, err := regexp.Compile(only)
+	if err != nil {
+		return fmt.Errorf("ONLY must be a regular expression: %w", err)
+	}
+	targets, err := findTargets(chosen)
+	if err != nil {
+		return err
+	}
+	searches := chosen.MatchString("search")
+	if !searches && len(targets) == 0 {
+		return fmt.Errorf("ONLY=%s matches nothing: try search, Fuzz, or a package's folder", only)
+	}
+	if err := os.MkdirAll(keep, 0o755); err != nil {
+		return err
+	}
+	share := total
+	if searches && len(targets) > 0 {
+		share /= 2
+	}
+
+	s := &search{keep: keep}
+	f := &fuzzer{keep: keep}
+	var searchErr, fuzzErr error
+	if searches {
+		log.Printf("the wide search runs for %v from SEED=%d. A schedule that crashes it stays in %s", share, seed, keep)
+		end := time.Now().Add(share)
+		searchErr = s.run(seed, func(uint64) bool { return time.Now().Before(end) })
+	}
+	if len(targets) > 0 {
+		fuzzErr = f.run(targets, share)
+	}
+	log.Print(s.rate())
+	log.Printf("%d of %d fuzz targets failed, in %d inputs", f.failed, f.targets, f.inputs)
+	var found error
+	if s.failed+f.failed > 0 {
+		found = fmt.Errorf("the finds are in %s", keep)
+	}
+	return errors.Join(searchErr, fuzzErr, found)
+}
