@@ -34,7 +34,8 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: peer
-          image: hearsay-peer   # yours, in a registry that the cluster can reach
+          image: hearsay-peer   # yours: loaded into the nodes, or in a registry that the cluster can reach
+          imagePullPolicy: IfNotPresent   # the default for an image without a tag is to pull it always. Give each new image a new tag
           env:
             - {name: PEER_GROUP, value: none}
             - {name: PEER_JOIN, value: hearsay}

@@ -96,6 +96,12 @@ func TestKubernetesMeetsTheRestrictedStandard(t *testing.T) {
 	}
 }
 
+func TestKubernetesUsesAnImageThatWasLoadedLocally(t *testing.T) {
+	if policy := readManifest(t).peer.ImagePullPolicy; policy != corev1.PullIfNotPresent {
+		t.Errorf("the pull policy is %q", policy)
+	}
+}
+
 func TestKubernetesHasRoomForTheLog(t *testing.T) {
 	m := readManifest(t)
 	claim := m.set.Spec.VolumeClaimTemplates[0]
