@@ -44,6 +44,9 @@ func cleanEnvironment() ([]string, error) {
 	}
 	env := slices.DeleteFunc(os.Environ(), func(setting string) bool {
 		name, _, _ := strings.Cut(setting, "=")
+		if name == "DOCKER_DEFAULT_PLATFORM" {
+			return true // the tests build their images for the engine's own platform
+		}
 		prefix, _, _ := strings.Cut(name, "_")
 		return slices.Contains(read, name) || slices.Contains([]string{"PEER", "LAB", "OTEL", "COMPOSE", "HEARSAY"}, prefix)
 	})
@@ -139,6 +142,15 @@ func TestComposeIgnoresTheUsersSettings(t *testing.T) {
 	t.Setenv("COMPOSE_PROJECT_NAME", "mine")
 	if got := config(); got != want {
 		t.Errorf("with the user's settings the project is\n%s\nand without them\n%s", got, want)
+	}
+}
+
+func TestTheUsersDefaultPlatformDoesNotReachCompose(t *testing.T) {
+	t.Setenv("DOCKER_DEFAULT_PLATFORM", "linux/s390x")
+	env, err := cleanEnvironment()
+	must(t, "clean the environment", err)
+	if slices.Contains(env, "DOCKER_DEFAULT_PLATFORM=linux/s390x") {
+		t.Error("compose gets the user's platform, and would refuse the images of the tests")
 	}
 }
 

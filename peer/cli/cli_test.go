@@ -338,7 +338,7 @@ func TestBadUsage(t *testing.T) {
 		{[]string{"--key-file", "cli_test.go"}, "--key-file (PEER_KEY_FILE): cli_test.go can be read by other users"},
 		{[]string{"--require-key"}, "--require-key"},
 		{[]string{"--resume", "cli_test.go"}, "--resume (PEER_RESUME): cli_test.go holds something else"},
-		{[]string{"--resume", "/dev/full"}, "--resume (PEER_RESUME): /dev/full is not a regular file"},
+		{[]string{"--resume", "/dev/zero"}, "--resume (PEER_RESUME): /dev/zero is not a regular file"},
 		{[]string{"--resume", "position", "--quiet"}, "--resume"},
 		{[]string{"--no-such-flag"}, "--no-such-flag"},
 		{[]string{"send"}, "text"},
