@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/keys"
 	"hearsay/peer/node/nodetest"
 )
@@ -120,9 +121,7 @@ func testCache(t *testing.T) {
 }
 
 func testPrices(t *testing.T, peer string) {
-	if _, err := exec.LookPath("python3"); err != nil && os.Getenv("CI") == "" {
-		t.Skip("python3 is not installed")
-	}
+	testkit.NeedTool(t, "python3", "python3")
 	key := filepath.Join(t.TempDir(), "mesh.key")
 	must(t, os.WriteFile(key, []byte(keys.Generate()), 0o600))
 	prices := func(env []string, args ...string) running {

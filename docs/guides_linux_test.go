@@ -2,6 +2,7 @@ package docs
 
 import (
 	"context"
+	"fmt"
 	"net"
 	"os"
 	"os/exec"
@@ -12,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/node/nodetest"
 )
 
@@ -84,16 +86,18 @@ func (b box) halt(t *testing.T) {
 // expect runs a script until it succeeds and prints all that is wanted. Without repeat it has one try.
 func (b box) expect(t *testing.T, script string, wanted []string, repeat bool) {
 	t.Helper()
-	for end := time.Now().Add(guidePatience); ; time.Sleep(100 * time.Millisecond) {
+	var timeout time.Duration
+	if repeat {
+		timeout = guidePatience
+	}
+	testkit.Succeeds(t, timeout, script, func() error {
 		out, err := b.run(script)
 		lacks := slices.ContainsFunc(wanted, func(text string) bool { return !strings.Contains(out, text) })
-		if err == nil && !lacks {
-			return
+		if err != nil || lacks {
+			return fmt.Errorf("on %s: error %v, want %q, got:\n%s", filepath.Base(b.root), err, wanted, out)
 		}
-		if !repeat || time.Now().After(end) {
-			t.Fatalf("%s\non %s: error %v, want %q, got:\n%s", script, filepath.Base(b.root), err, wanted, out)
-		}
-	}
+		return nil
+	})
 }
 
 // newBoxes returns the two boxes of the guides, by name.
@@ -170,9 +174,7 @@ func TestGuides(t *testing.T) {
 		t.Skip("it takes too long for -short")
 	}
 	for _, tool := range []string{"python3", "sqlite3", "curl", "jq", "openssl"} {
-		if _, err := exec.LookPath(tool); err != nil && os.Getenv("CI") == "" {
-			t.Skipf("%s is not installed", tool)
-		}
+		testkit.NeedTool(t, tool, tool)
 	}
 	t.Parallel()
 	boxes := newBoxes(t)

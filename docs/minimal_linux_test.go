@@ -9,11 +9,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	collector "go.opentelemetry.io/proto/otlp/collector/trace/v1"
 	"google.golang.org/grpc"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/node/nodetest"
 )
 
@@ -42,12 +42,10 @@ func (c *traceIDs) Export(_ context.Context, r *collector.ExportTraceServiceRequ
 
 func (c *traceIDs) await(t *testing.T, trace string) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
-		if _, ok := c.seen.Load(trace); ok {
-			return
-		}
-	}
-	t.Fatalf("the collector has no span of the trace %s", trace)
+	testkit.Eventually(t, patience, "the collector has a span of the trace "+trace, func() bool {
+		_, ok := c.seen.Load(trace)
+		return ok
+	})
 }
 
 // testMinimal runs the minimal peer in a mesh with two ordinary peers. Only it exports traces.

@@ -1,14 +1,15 @@
 package docs
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/node/nodetest"
 )
 
@@ -57,15 +58,12 @@ func (s site) run(commands string) string {
 // await repeats the commands until they print what is wanted.
 func (s site) await(commands, want string) {
 	s.t.Helper()
-	for end := time.Now().Add(patience); ; time.Sleep(50 * time.Millisecond) {
-		got := s.run("exec 2>/dev/null; " + commands)
-		if got == want {
-			return
+	testkit.Succeeds(s.t, patience, commands, func() error {
+		if got := s.run("exec 2>/dev/null; " + commands); got != want {
+			return fmt.Errorf("it prints %q, want %q", got, want)
 		}
-		if time.Now().After(end) {
-			s.t.Fatalf("%s prints %q, want %q", commands, got, want)
-		}
-	}
+		return nil
+	})
 }
 
 // listen starts a reader, and returns when it reads.
@@ -79,9 +77,7 @@ func TestRecipes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}
-	if _, err := exec.LookPath("jq"); err != nil && os.Getenv("CI") == "" {
-		t.Skip("jq is not installed")
-	}
+	testkit.NeedTool(t, "jq", "jq")
 	t.Parallel()
 	peer := installed(t)
 	t.Run("history", func(t *testing.T) { testHistory(t, newSite(t, peer)) })

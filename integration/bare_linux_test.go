@@ -3,6 +3,7 @@ package integration_test
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -12,6 +13,7 @@ import (
 
 	"hearsay/integration/testimage"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 )
 
 // buildTimeout is how long the first `docker compose up` may take on a busy machine.
@@ -29,7 +31,9 @@ func TestBareCommand(t *testing.T) {
 func TestBareCommandInACleanClone(t *testing.T) {
 	nightly.Only(t)
 	needComposeImages(t)
-	needCommand(t, "run it in a git checkout", "git", "rev-parse", "HEAD")
+	if err := exec.Command("git", "rev-parse", "HEAD").Run(); err != nil {
+		testkit.Missing(t, testkit.History, err)
+	}
 	clone := t.TempDir()
 	command{}.must(t, "git", "clone", "--quiet", ".", clone)
 	project := "hearsay-compose-" + run + "-clone"

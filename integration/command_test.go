@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"io"
-	"os"
 	"os/exec"
 	"strings"
 	"testing"
@@ -62,23 +60,4 @@ func reportCleanup(t testing.TB, err error) {
 	default:
 		t.Error(err)
 	}
-}
-
-// needCommand skips the test where a command is missing, or fails it in CI.
-func needCommand(t testing.TB, hint, name string, args ...string) {
-	t.Helper()
-	cmd := exec.Command(name, args...)
-	cmd.Stdout, cmd.Stderr = io.Discard, io.Discard
-	if err := cmd.Run(); err != nil {
-		skip(t, "it needs `%s %s` (%v); %s", name, strings.Join(args, " "), err, hint)
-	}
-}
-
-// skip skips the test, or fails it in CI.
-func skip(t testing.TB, format string, args ...any) {
-	t.Helper()
-	if os.Getenv("CI") != "" {
-		t.Fatalf("not skipped, since this is CI: "+format, args...)
-	}
-	t.Skipf(format, args...)
 }

@@ -11,28 +11,20 @@ import (
 	"time"
 
 	"hearsay/integration/internal/testengine"
+	"hearsay/internal/testkit"
 )
 
 // engine is the Docker engine of this run. TestMain sets it, unless the tests are short.
 var engine testengine.Engine
 
-// missingDocker says in one line what to install or start, or is empty if a Docker engine answers.
-func missingDocker() string {
-	if !errors.Is(engine.Err, testengine.ErrNoEngine) {
-		return ""
-	}
-	return engine.Err.Error()
-}
+var composePlugin = testkit.Need{What: "`docker compose`", Remedy: "install Docker's compose plugin (on a closed network, run .ci/offline/build)"}
 
-// missingCompose does the same for the compose plugin.
-var missingCompose = sync.OnceValue(func() string {
-	if missing := missingDocker(); missing != "" {
-		return missing
+// missingForCompose returns what this machine lacks to run `docker compose`. The error is nil if it lacks nothing.
+var missingForCompose = sync.OnceValues(func() (testkit.Need, error) {
+	if errors.Is(engine.Err, testengine.ErrNoEngine) {
+		return testkit.Docker, engine.Err
 	}
-	if exec.Command("docker", "compose", "version").Run() != nil {
-		return "there is no `docker compose`: install Docker's compose plugin (on a closed network, run .ci/offline/build)"
-	}
-	return ""
+	return composePlugin, exec.Command("docker", "compose", "version").Run()
 })
 
 func skipIfShort(t testing.TB) {
@@ -46,8 +38,8 @@ func skipIfShort(t testing.TB) {
 func needDocker(t testing.TB) {
 	t.Helper()
 	skipIfShort(t)
-	if missing := missingDocker(); missing != "" {
-		skip(t, "%s", missing)
+	if errors.Is(engine.Err, testengine.ErrNoEngine) {
+		testkit.Missing(t, testkit.Docker, engine.Err)
 	}
 	must(t, "use the Docker engine", engine.Err)
 }
@@ -55,8 +47,8 @@ func needDocker(t testing.TB) {
 func needCompose(t testing.TB) {
 	t.Helper()
 	needDocker(t)
-	if missing := missingCompose(); missing != "" {
-		skip(t, "%s", missing)
+	if need, err := missingForCompose(); err != nil {
+		testkit.Missing(t, need, err)
 	}
 }
 
@@ -107,16 +99,20 @@ func prepareImages(t testing.TB) string {
 // Without this test, `go test ./integration` would print a bare "ok" on a machine where every test is skipped.
 func TestDockerAndComposeAreThere(t *testing.T) {
 	skipIfShort(t)
-	missing := missingCompose()
-	if missing == "" {
+	need, err := missingForCompose()
+	if err == nil {
 		return
 	}
 	if os.Getenv("CI") == "" && !testing.Verbose() {
-		tellPastGoTest("integration: tests are SKIPPED, since " + missing)
+		why := need.String()
+		if need == testkit.Docker {
+			why = err.Error() // it names the engine's address too
+		}
+		tellPastGoTest("integration: tests are SKIPPED, since " + why)
 	}
 	// go test would reuse this result after Docker is installed. It reuses none that depends on a folder that has changed since.
 	t.Chdir(os.TempDir())
-	skip(t, "%s", missing)
+	testkit.Missing(t, need, err)
 }
 
 // tellPastGoTest prints a line where go test itself prints, since go test drops the output of a package that passes.

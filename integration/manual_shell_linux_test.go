@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"hearsay/internal/testkit"
 )
 
 // blockTimeout allows for a go run that compiles everything.
@@ -67,8 +69,8 @@ func linkedCheckout(t *testing.T) string {
 // A peer without flags multicasts on all interfaces, and must not meet the peers of this machine's real network.
 func privateLAN(t *testing.T) (enter []string) {
 	t.Helper()
-	needCommand(t, "install iproute2", "ip", "-V")
-	needCommand(t, "install util-linux", "nsenter", "--version")
+	testkit.NeedNamespaces(t)
+	testkit.NeedTool(t, "nsenter", "util-linux")
 	holder := exec.CommandContext(t.Context(), "sh", "-ec", `exec 2>&1
 		ip link set lo up
 		ip link add lan0 type veth peer name lan1
@@ -77,24 +79,18 @@ func privateLAN(t *testing.T) (enter []string) {
 		ip link set lan0 up
 		echo ready
 		exec cat`)
-	holder.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
 	enter = []string{"nsenter", "--net"}
 	if os.Geteuid() != 0 {
-		holder.SysProcAttr.Cloneflags |= syscall.CLONE_NEWUSER
-		holder.SysProcAttr.UidMappings = []syscall.SysProcIDMap{{HostID: os.Geteuid(), Size: 1}}
-		holder.SysProcAttr.GidMappings = []syscall.SysProcIDMap{{HostID: os.Getegid(), Size: 1}}
 		enter = append(enter, "--user", "--preserve-credentials")
 	}
 	_, err := holder.StdinPipe() // it ends with this process, and so does cat
 	must(t, "open a pipe", err)
 	out, err := holder.StdoutPipe()
 	must(t, "open a pipe", err)
-	if err := holder.Start(); err != nil {
-		skip(t, "it needs a network namespace (%v); run it as root, or allow user namespaces", err)
-	}
+	must(t, "make a network namespace", testkit.InNewNetwork(holder).Start())
 	t.Cleanup(func() { _ = holder.Wait() }) // it is killed when the test ends
 	if said, _ := bufio.NewReader(out).ReadString('\n'); said != "ready\n" {
-		skip(t, "it needs a network namespace with a veth pair (%s); run it as root, or allow user namespaces", strings.TrimSpace(said))
+		t.Fatal("set up the network namespace:", said)
 	}
 	return append(enter, "--target", strconv.Itoa(holder.Process.Pid))
 }

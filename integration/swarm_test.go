@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/peer/keys"
 )
 
@@ -23,7 +24,7 @@ func TestSwarm(t *testing.T) {
 	if os.Getenv("CI") == "" && os.Getenv("HEARSAY_SWARM") != "1" {
 		t.Skip("it makes a Swarm of this Docker engine and leaves it again; HEARSAY_SWARM=1 allows it")
 	}
-	needCommand(t, "install the docker command", "docker", "--version")
+	testkit.NeedTool(t, "docker", "docker.io")
 	image := peer.image(t)
 	if state := strings.TrimSpace(command{}.must(t, "docker", "info", "--format", "{{.Swarm.LocalNodeState}}")); state != "inactive" {
 		t.Skipf("this Docker engine is in a Swarm already (%s), and that is left alone", state)

@@ -2,11 +2,13 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"hearsay/internal/testkit"
 	"hearsay/lab/control"
 )
 
@@ -54,15 +56,12 @@ func topicsAndBlackout(t *testing.T, engine string) {
 // eventuallySays repeats a command until its output has a text.
 func eventuallySays(t *testing.T, text string, args ...string) {
 	t.Helper()
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
-		_, out, errs := command(t, args...)
-		if strings.Contains(out, text) {
-			return
+	testkit.Succeeds(t, time.Minute, "lab "+strings.Join(args, " "), func() error {
+		if _, out, errs := command(t, args...); !strings.Contains(out, text) {
+			return fmt.Errorf("it does not say %q: %s%s", text, out, errs)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("lab %s never says %q: %s%s", strings.Join(args, " "), text, out, errs)
-		}
-	}
+		return nil
+	})
 }
 
 func TestDataIsTheLabsOwnToGive(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/lab/fleet/role"
 	"hearsay/lab/scenario"
 	"hearsay/lab/watch/otlp"
@@ -31,11 +32,11 @@ var python = sync.OnceValues(exec.Command("python3", "-c", "import sys; print(sy
 // pythonNode is the command of a class in testdata/nodes.py.
 func pythonNode(t *testing.T, class string) string {
 	t.Helper()
+	nightly.Long(t)
 	path, err := python()
-	if testing.Short() || err != nil && os.Getenv("CI") == "" {
-		t.Skip("it needs python3, and takes too long for -short")
+	if err != nil {
+		testkit.Missing(t, testkit.Tool("python3", "python3"), err)
 	}
-	noError(t, err)
 	return "'" + string(path) + "' -S testdata/nodes.py " + class
 }
 

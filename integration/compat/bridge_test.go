@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
 )
@@ -88,7 +89,7 @@ func aBridgeMovesWithItsPosition(t *testing.T, old, current build) {
 		want = append(want, fmt.Sprint("sales/", i))
 		shop.post(t, node.Post{Topic: want[i], Text: []byte("text")})
 		office.wantTopics(t, want)
-		eventually(t, "the bridge has sent one sale", func() error {
+		testkit.Succeeds(t, patience, "the bridge has sent one sale", func() error {
 			if b := shop.status(t).Bridge; b.Sent != 1 || b.BehindMS != 0 || b.Name != name {
 				return fmt.Errorf("in run %d it says %+v", i, b)
 			}
@@ -117,7 +118,7 @@ func aNamedBridgeContinues(t *testing.T, writer, reader build) {
 		shop.post(t, node.Post{Topic: want[i], Text: []byte("text")})
 		office.wantTopics(t, want)
 		shop.awaitValueOnDisk(t, `"addrs":["`+addrs[i])
-		eventually(t, "the bridge has sent one sale", func() error {
+		testkit.Succeeds(t, patience, "the bridge has sent one sale", func() error {
 			if b := shop.status(t).Bridge; b.Sent != 1 || b.BehindMS != 0 || b.Name != "bridge/shop7@hq" {
 				return fmt.Errorf("in run %d it says %+v", i, b)
 			}

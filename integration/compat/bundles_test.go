@@ -14,6 +14,7 @@ import (
 
 	"hearsay/internal/core/log/bundle"
 	"hearsay/internal/core/log/position"
+	"hearsay/internal/testkit"
 	"hearsay/peer/api"
 	"hearsay/peer/node"
 )
@@ -87,7 +88,7 @@ func (m *machine) readCronJob(t *testing.T, b build, wanted func(position.Fields
 	}
 	text = m.readJSON(t, b, text, cronRuns)[cronRuns-1].Position
 	m.awaitValueOnDisk(t, "$hearsay/marks/")
-	eventually(t, "the position is as wanted", func() error {
+	testkit.Succeeds(t, patience, "the position is as wanted", func() error {
 		text = m.wantNextOnly(t, b, text, "more")
 		if f, err := position.Parse(text); err != nil || !wanted(f) {
 			return errors.Join(err, fmt.Errorf("it has %d marks", len(f.Marks)))

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"hearsay/internal/testkit"
 )
 
 // commandsFindPeersOfTheOtherRelease runs the commands of each release against the only peer, which is of the other one.
@@ -20,7 +22,7 @@ func commandsFindPeersOfTheOtherRelease(t *testing.T, old, current build) {
 		return string(out)
 	}
 	sendLines := func(program, peer string) {
-		eventually(t, "the lines are sent through "+peer, func() error {
+		testkit.Succeeds(t, patience, "the lines are sent through "+peer, func() error {
 			if out := run(program, "one\ntwo\n", "send", "--via", peer, "--lines"); out != "2 sent\n" {
 				return fmt.Errorf("it prints %q", out)
 			}
@@ -48,7 +50,7 @@ func commandsFindPeersOfTheOtherRelease(t *testing.T, old, current build) {
 	defer func() { _ = listen.Process.Kill() }()
 	ended := make(chan error, 1)
 	go func() { ended <- listen.Wait() }()
-	eventually(t, "listen reads from an old peer", func() error {
+	testkit.Succeeds(t, patience, "listen reads from an old peer", func() error {
 		if out := run(current.peer, "", "send", "--via", "old", "hello"); len(ended) == 0 {
 			return fmt.Errorf("send prints %q, and listen waits", out)
 		}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"hearsay/internal/testkit"
 )
 
 // oldPeersAreNoCopies wants an old neighbor to take the message, ignore the question about it, and keep the link.
@@ -43,7 +45,7 @@ func copiesCross(t *testing.T, sends, keeps build) {
 	// With an id, a try that has run out of time makes no second message.
 	post := sale(0)
 	post.Copies = 2
-	eventually(t, "the neighbor counts as a copy", func() error {
+	testkit.Succeeds(t, patience, "the neighbor counts as a copy", func() error {
 		_, err := till.client.Post(t.Context(), post, "")
 		return err
 	})

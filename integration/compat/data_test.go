@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/node/nodetest"
 )
 
@@ -18,7 +19,7 @@ func anOldPeerGetsASavedLog(t *testing.T, old, current build) {
 	saver.flags = []string{"--name", "saver", "--group", "none", "--listen", addr, "--http", saver.apiAddr, "--data", filepath.Join(saver.dir, "data")}
 	saver.start(t, current.peer)
 	for number := 1; number <= messages; number++ {
-		eventually(t, "the peer takes a message", func() error {
+		testkit.Succeeds(t, patience, "the peer takes a message", func() error {
 			_, err := saver.client.Send(t.Context(), fmt.Appendf(nil, "saver %d", number), "")
 			return err
 		})

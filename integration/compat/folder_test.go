@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"testing"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/api"
 	"hearsay/peer/node"
 )
@@ -82,7 +83,7 @@ func commandsSetAndGetValues(t *testing.T, commands, peer build) {
 	m := newLoneMachine(t)
 	m.start(t, peer.peer)
 	values{}.await(t, m)
-	eventually(t, "the command finds the peer", func() error { return command(commands.peer, "health").Run() })
+	testkit.Succeeds(t, patience, "the command finds the peer", func() error { return command(commands.peer, "health").Run() })
 	output(t, commands.peer, "send", "--topic", "door", "--keep", "open")
 	values{"door": "open"}.await(t, m)
 	if got := output(t, commands.peer, "get", "--raw", "door"); string(got) != "open" {
@@ -103,7 +104,7 @@ func newLoneMachine(t *testing.T) *machine {
 // post waits until the peer is ready, publishes there, and returns the message's ID.
 func (m *machine) post(t *testing.T, post node.Post) string {
 	t.Helper()
-	eventually(t, m.name+" answers", func() error {
+	testkit.Succeeds(t, patience, m.name+" answers", func() error {
 		_, err := m.client.Status(t.Context())
 		return err
 	})

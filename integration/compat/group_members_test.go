@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/node"
 )
 
@@ -28,7 +29,7 @@ func (g *mixedGroup) start(t *testing.T, at *machine, b build, first string) (ki
 // await waits for a condition on the group, as today's peer lists it.
 func (g *mixedGroup) await(t *testing.T, what string, holds func(members []node.GroupMember) bool) {
 	t.Helper()
-	eventually(t, what, func() error {
+	testkit.Succeeds(t, patience, what, func() error {
 		list, err := g.current.client.Readers(t.Context())
 		if err == nil && (len(list) != 1 || !holds(list[0].Members)) {
 			err = fmt.Errorf("the readers are %+v", list)
@@ -53,7 +54,7 @@ func (g *mixedGroup) sell(t *testing.T, first, end int) {
 // awaitSales waits until the sales below a number are done.
 func (g *mixedGroup) awaitSales(t *testing.T, end int) {
 	t.Helper()
-	eventually(t, "all sales are done", func() error {
+	testkit.Succeeds(t, patience, "all sales are done", func() error {
 		text, err := os.ReadFile(g.done)
 		for number := 0; err == nil && number < end; number++ {
 			if !slices.Contains(strings.Fields(string(text)), sale(number).Topic) {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"testing"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
 )
@@ -71,7 +72,7 @@ func groupRecordsOpen(t *testing.T, writer, reader build) {
 	kill := member.start(t, writer, "--max-attempts", "1", "--exec", "touch '"+began+"'; while kill -0 $PPID; do sleep 0.1; done")
 	awaitFile(t, began)
 	kill()
-	eventually(t, "the peer has lost its member", func() error { // a peer that stops would withdraw the attempt of a member
+	testkit.Succeeds(t, patience, "the peer has lost its member", func() error { // a peer that stops would withdraw the attempt of a member
 		list, err := till.client.Readers(t.Context())
 		if err == nil && (len(list) != 1 || len(list[0].Members) > 0) {
 			err = fmt.Errorf("the readers are %+v", list)
@@ -84,7 +85,7 @@ func groupRecordsOpen(t *testing.T, writer, reader build) {
 	till.post(t, sale(4))
 	// The only attempt at sale 2 is used up, and --history must not make the group begin again.
 	member.start(t, reader, "--max-attempts", "1", "--exec", `echo "$HEARSAY_TOPIC" >> '`+began+`'`)
-	eventually(t, "the group continues", func() error {
+	testkit.Succeeds(t, patience, "the group continues", func() error {
 		handled, err := os.ReadFile(began)
 		must(t, err)
 		if string(handled) != "sales/3\nsales/4\n" {

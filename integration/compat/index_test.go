@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/node"
 )
 
@@ -108,7 +109,7 @@ func aLogIsCopied(t *testing.T, has, lacks build) {
 	successor.join(l.machine)
 	successor.start(t, lacks.peer)
 	successor.awaitLink(t)
-	eventually(t, "the new peer has copied the log", func() error {
+	testkit.Succeeds(t, patience, "the new peer has copied the log", func() error {
 		if got := successor.status(t).Messages.Retained; got != 2*sales {
 			return fmt.Errorf("it has %d of %d messages", got, 2*sales)
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/peer/node"
 )
 
@@ -58,7 +59,7 @@ func valuesFitAnOldPeer(t *testing.T, old, current build) {
 	mesh[1].start(t, old.peer)
 	m.awaitLink(t)
 	awaitLimit := func(want int) {
-		eventually(t, "the limit of values follows the mesh", func() error {
+		testkit.Succeeds(t, patience, "the limit of values follows the mesh", func() error {
 			if got := m.status(t).Values.Limit; got != want {
 				return fmt.Errorf("it is %d, want %d", got, want)
 			}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/testkit"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
 )
@@ -23,7 +24,7 @@ import (
 // bridgeLettersOpen has the bridge of one release store two refused events as dead letters. The second is so large that it is stored
 // in parts. With that folder, a peer of the other release must deliver both whole, and must not send the events again.
 func bridgeLettersOpen(t *testing.T, writer, reader build) {
-	needMosquittoClients(t)
+	testkit.NeedTool(t, "mosquitto_sub", "mosquitto-clients")
 	acl := filepath.Join(t.TempDir(), "acl")
 	must(t, os.WriteFile(acl, []byte("topic readwrite #\ntopic deny sales/secret\n"), 0o600))
 	officeAddr := nodetest.Addr(t)
@@ -58,13 +59,13 @@ func bridgeLettersOpen(t *testing.T, writer, reader build) {
 // shareLettersOpen has a job crash the client of a shared subscription at a peer of one release. With that folder, a peer of the other
 // release must have the dead letter, list the job as discarded, and continue with the next job.
 func shareLettersOpen(t *testing.T, writer, reader build) {
-	needMosquittoClients(t)
+	testkit.NeedTool(t, "mosquitto_sub", "mosquitto-clients")
 	addr := nodetest.Addr(t)
 	till := newSaver(t, "till")
 	till.flags = append(till.flags, "--mqtt", addr, "--mqtt-max-attempts", "1")
 	worker := mosquittoFlags(t, addr, "-c", "-i", "worker", "-t", "$share/billing/jobs/#", "-W", "60")
 	till.start(t, writer.peer)
-	eventually(t, "the worker subscribes", func() error { return command("mosquitto_sub", slices.Concat(worker, []string{"-E"})...).Run() })
+	testkit.Succeeds(t, patience, "the worker subscribes", func() error { return command("mosquitto_sub", slices.Concat(worker, []string{"-E"})...).Run() })
 	till.post(t, node.Post{Topic: "jobs/1", Text: []byte("poison")})
 	crashOnFirstJob(t, addr, "worker")
 	written := till.letters(t, 1)
@@ -114,7 +115,7 @@ type letter struct {
 // letters waits until the peer's log has exactly count dead letters, and returns them.
 func (m *machine) letters(t *testing.T, count int) (list []letter) {
 	t.Helper()
-	eventually(t, m.name+" has its dead letters", func() error {
+	testkit.Succeeds(t, patience, m.name+" has its dead letters", func() error {
 		list = nil
 		printed, err := command(m.process.Path, "listen", "$dead/#", "--via", m.apiAddr, "--history", "--until", "now", "--allow-alone", "--json").Output()
 		if err != nil {
@@ -145,7 +146,7 @@ func (m *machine) wantLetters(t *testing.T, want []letter) {
 // awaitGivenUp waits until the peer lists a group that has discarded a message, and returns that group's error.
 func (m *machine) awaitGivenUp(t *testing.T) (text string) {
 	t.Helper()
-	eventually(t, "a group has discarded a message", func() error {
+	testkit.Succeeds(t, patience, "a group has discarded a message", func() error {
 		list, err := m.client.Readers(t.Context())
 		i := slices.IndexFunc(list, func(r node.Reader) bool { return r.Group && r.GaveUp })
 		if i < 0 {

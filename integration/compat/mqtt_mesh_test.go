@@ -10,13 +10,14 @@ import (
 	"slices"
 	"testing"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/node/nodetest"
 )
 
 // mqttCrossesReleases moves a session from a peer of one release to one of the other and back, and then kills the latter under a
 // client. The filter selects the records of a session that both releases read.
 func mqttCrossesReleases(t *testing.T, dies, survives build, records string) {
-	needMosquittoClients(t)
+	testkit.NeedTool(t, "mosquitto_sub", "mosquitto-clients")
 	mesh := newMesh(t, "")[:2]
 	var flags [2][]string
 	for i, program := range []string{survives.peer, dies.peer} {
@@ -26,11 +27,11 @@ func mqttCrossesReleases(t *testing.T, dies, survives build, records string) {
 		flags[i] = []string{"-h", host, "-p", port, "-q", "1"}
 		mesh[i].flags = append(mesh[i].flags, "--mqtt", addr)
 		mesh[i].start(t, program)
-		eventually(t, "the peer takes MQTT clients", func() error { return command("mosquitto_pub", append(flags[i], "-t", "probe", "-n")...).Run() })
+		testkit.Succeeds(t, patience, "the peer takes MQTT clients", func() error { return command("mosquitto_pub", append(flags[i], "-t", "probe", "-n")...).Run() })
 	}
 	awaitOutput := func(at int, want string, args ...string) {
 		t.Helper()
-		eventually(t, fmt.Sprint(args, " has ", want), func() error {
+		testkit.Succeeds(t, patience, fmt.Sprint(args, " has ", want), func() error {
 			if got, _ := command(survives.peer, append(args, "--via", mesh[at].apiAddr)...).CombinedOutput(); !bytes.Contains(got, []byte(want)) {
 				return fmt.Errorf("it has %q", got)
 			}

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"testing"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/node/nodetest"
 )
 
@@ -19,7 +20,7 @@ import (
 // release must publish the will and serve the session. A stop in good order would publish the will, and copy the session in the
 // form of release 0.4.0, so neither record would be needed.
 func mqttRecordsOpen(t *testing.T, writer, reader build) {
-	needMosquittoClients(t)
+	testkit.NeedTool(t, "mosquitto_sub", "mosquitto-clients")
 	addr := nodetest.Addr(t)
 	host, port, err := net.SplitHostPort(addr)
 	must(t, err)
@@ -27,7 +28,7 @@ func mqttRecordsOpen(t *testing.T, writer, reader build) {
 	m := newLoneMachine(t)
 	m.flags = append(m.flags, "--mqtt", addr)
 	publish := func(topic, text string) {
-		eventually(t, "the peer takes an MQTT message", func() error { return command("mosquitto_pub", flags("-t", topic, "-m", text)...).Run() })
+		testkit.Succeeds(t, patience, "the peer takes an MQTT message", func() error { return command("mosquitto_pub", flags("-t", topic, "-m", text)...).Run() })
 	}
 
 	m.start(t, writer.peer)
@@ -49,7 +50,7 @@ func mqttRecordsOpen(t *testing.T, writer, reader build) {
 	if got := output(t, "mosquitto_sub", flags("-c", "-i", "till", "-t", "unused", "-C", "2", "-W", "60")...); string(got) != "before\nafter\n" {
 		t.Errorf("the session has queued %q", got)
 	}
-	eventually(t, "the will is published", func() error {
+	testkit.Succeeds(t, patience, "the will is published", func() error {
 		kept, err := m.client.Values(t.Context(), "door/state")
 		// A will that is only shown has no version.
 		if err != nil || len(kept) != 1 || kept[0].Text != "offline" || kept[0].Version == "" {
@@ -62,7 +63,7 @@ func mqttRecordsOpen(t *testing.T, writer, reader build) {
 // awaitValueOnDisk waits until a file of values has a text. No client is told when the record of its session or will is saved.
 func (m *machine) awaitValueOnDisk(t *testing.T, text string) {
 	t.Helper()
-	eventually(t, "a value with "+text+" is saved", func() error {
+	testkit.Succeeds(t, patience, "a value with "+text+" is saved", func() error {
 		paths, err := filepath.Glob(filepath.Join(m.dataFolder(), "values", "*.seg"))
 		must(t, err)
 		for _, path := range paths {

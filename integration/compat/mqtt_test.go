@@ -7,18 +7,18 @@ import (
 	"math/rand/v2"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"testing"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/node/nodetest"
 )
 
 // mqttStateOpens has a peer of one release store a session with a queue, and a retained payload of several parts. A peer of the
 // other release must serve both from that folder.
 func mqttStateOpens(t *testing.T, writer, reader build) {
-	needMosquittoClients(t)
+	testkit.NeedTool(t, "mosquitto_sub", "mosquitto-clients")
 	addr := nodetest.Addr(t)
 	host, port, err := net.SplitHostPort(addr)
 	must(t, err)
@@ -30,7 +30,7 @@ func mqttStateOpens(t *testing.T, writer, reader build) {
 	m.flags = append(m.flags, "--mqtt", addr)
 	start := func(program string) {
 		m.start(t, program)
-		eventually(t, "the peer takes MQTT clients", func() error {
+		testkit.Succeeds(t, patience, "the peer takes MQTT clients", func() error {
 			return command("mosquitto_pub", "-h", host, "-p", port, "-q", "1", "-t", "probe", "-n").Run()
 		})
 	}
@@ -55,15 +55,4 @@ func mqttStateOpens(t *testing.T, writer, reader build) {
 	if got := subscribe("-t", "firmware", "-C", "1", "-N"); !bytes.Equal(got, firmware) {
 		t.Errorf("the retained payload has changed: it has %d of %d bytes, and begins with %.40q", len(got), len(firmware), got)
 	}
-}
-
-func needMosquittoClients(t *testing.T) {
-	const why = "it needs Debian's package mosquitto-clients"
-	if _, err := exec.LookPath("mosquitto_sub"); err == nil {
-		return
-	}
-	if os.Getenv("CI") != "" {
-		t.Fatal("not skipped, since this is CI: " + why)
-	}
-	t.Skip(why)
 }

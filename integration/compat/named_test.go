@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"testing"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/node"
 )
 
@@ -57,7 +58,7 @@ func aNamedReaderOutlivesARollback(t *testing.T, old, current build) {
 // awaitReader waits until the machine's peer lists this reader, and no other.
 func (m *machine) awaitReader(t *testing.T, want node.Reader) {
 	t.Helper()
-	eventually(t, m.name+" lists the reader", func() error {
+	testkit.Succeeds(t, patience, m.name+" lists the reader", func() error {
 		got, err := m.client.Readers(t.Context())
 		if err != nil {
 			return err

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/node/nodetest"
 )
 
@@ -86,7 +87,7 @@ func aReplayOpens(t *testing.T, old, current build) {
 		_ = replay.Process.Kill() // it may have ended
 		_ = replay.Wait()         // with an error, since it was killed
 	}()
-	eventually(t, "the lab serves the replay", func() error {
+	testkit.Succeeds(t, patience, "the lab serves the replay", func() error {
 		printed, err := os.ReadFile(out.Name())
 		must(t, err)
 		if !bytes.Contains(printed, []byte("Failure at")) || !bytes.Contains(printed, []byte("Page: ")) {
@@ -104,13 +105,9 @@ func compact(t *testing.T, text []byte) json.RawMessage {
 
 // needPython returns the interpreter itself. A version manager's wrapper takes longer to start than a node.
 func needPython(t *testing.T) string {
-	const why = "it needs python3"
 	path, err := exec.Command("python3", "-c", "import sys; print(sys.executable, end='')").Output()
-	if err != nil && os.Getenv("CI") != "" {
-		t.Fatal("not skipped, since this is CI: " + why)
-	}
 	if err != nil {
-		t.Skip(why)
+		testkit.Missing(t, testkit.Tool("python3", "python3"), err)
 	}
 	return string(path)
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/node"
 )
 
@@ -61,7 +62,7 @@ func sinceAndIdleOpen(t *testing.T, m *machine, first, second build) {
 	m.post(t, node.Post{Topic: "rare", Text: []byte("first")})
 	r.read(t, first, "--count", "1")
 	kill := r.start(t, first)
-	eventually(t, "the reader passes over a message", func() error {
+	testkit.Succeeds(t, patience, "the reader passes over a message", func() error {
 		m.post(t, node.Post{Topic: "frequent", Text: []byte("skipped")})
 		_, err := os.Stat(r.resume + ".idle")
 		return err
@@ -115,7 +116,7 @@ func (r reader) start(t *testing.T, b build, flags ...string) (kill func()) {
 }
 
 func awaitFile(t *testing.T, path string) {
-	eventually(t, "a file is written", func() error {
+	testkit.Succeeds(t, patience, "a file is written", func() error {
 		_, err := os.Stat(path)
 		return err
 	})

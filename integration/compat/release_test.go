@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 )
 
 // releases must keep working, the oldest first. .ci/lib.sh names them too. A landing checks the last one.
@@ -51,6 +52,7 @@ func TestEarlierReleasesKeepWorking(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short builds no earlier release")
 	}
+	testkit.Slow(t)
 	current := compile(t, filepath.Join("..", ".."))
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // where peers leave notes
 	for i, release := range releases {
@@ -196,11 +198,7 @@ func unpack(t *testing.T, commit string) string {
 	archive := filepath.Join(dir, "source.tar")
 	said, err := exec.Command("git", "-C", filepath.Join("..", ".."), "archive", "--output", archive, commit).CombinedOutput()
 	if err != nil {
-		why := fmt.Sprintf("it needs git and commit %s: use a git clone, and run `git fetch --unshallow` (%v: %s)", commit, err, bytes.TrimSpace(said))
-		if os.Getenv("CI") != "" {
-			t.Fatal("not skipped, since this is CI: " + why)
-		}
-		t.Skip(why)
+		testkit.Missing(t, testkit.History, fmt.Errorf("commit %s: %w: %s", commit, err, bytes.TrimSpace(said)))
 	}
 	output(t, "tar", "-x", "-f", archive, "-C", dir)
 	return dir

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"hearsay/internal/testkit"
 )
 
 // requestsCross has a peer and the commands of one release ask those of the other. Requests and answers are transient messages.
@@ -24,7 +26,7 @@ func requestsCross(t *testing.T, asks, answers build) {
 	context.AfterFunc(t.Context(), func() { _ = responder.Process.Kill() })
 	t.Cleanup(func() { _ = responder.Wait() }) // with an error, since it was killed
 
-	eventually(t, "the other release answers", func() error {
+	testkit.Succeeds(t, patience, "the other release answers", func() error {
 		out, err := command(asks.peer, "ask", "--via", client.apiAddr, "--topic", "shout", "hello").CombinedOutput()
 		if err != nil || !strings.Contains(string(out), "HELLO") {
 			return fmt.Errorf("ask prints %q (%v)", out, err)

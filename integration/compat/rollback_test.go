@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/node"
 )
 
@@ -106,7 +107,7 @@ func (v values) set(t *testing.T, at *machine, topic, text string) {
 func (v values) await(t *testing.T, mesh ...*machine) {
 	t.Helper()
 	for _, m := range mesh {
-		eventually(t, m.name+" has the values", func() error {
+		testkit.Succeeds(t, patience, m.name+" has the values", func() error {
 			kept, err := m.client.Values(t.Context())
 			if err != nil {
 				return err

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
 )
@@ -72,7 +73,7 @@ func aDistantMachineAnswers(t *testing.T, old, current build) {
 // awaitCompleteRead waits until a read by time at the machine's peer has no warning.
 func (m *machine) awaitCompleteRead(t *testing.T, commands build) {
 	t.Helper()
-	eventually(t, "a read by time at "+m.name+" is complete", func() error {
+	testkit.Succeeds(t, patience, "a read by time at "+m.name+" is complete", func() error {
 		printed, err := command(commands.peer, "listen", "--via", m.apiAddr, "--history", "--until", "now", "--require-complete").CombinedOutput()
 		if err != nil {
 			return fmt.Errorf("%w: %s", err, printed)
@@ -84,7 +85,7 @@ func (m *machine) awaitCompleteRead(t *testing.T, commands build) {
 // awaitMissing waits until the peer lists one machine as missing, and knows since when.
 func (m *machine) awaitMissing(t *testing.T, name string) (missing node.MissingMember) {
 	t.Helper()
-	eventually(t, m.name+" misses "+name, func() error {
+	testkit.Succeeds(t, patience, m.name+" misses "+name, func() error {
 		list, err := m.client.Members(t.Context(), 200*time.Millisecond)
 		if err != nil {
 			return err

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"testing"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
 )
@@ -51,7 +52,7 @@ func topicsCrossAnOldPeer(t *testing.T, old build) {
 
 	// This is the head that peer/README.md shows under "Topics".
 	printed := regexp.MustCompile(`anna: @prices/eu unit=EUR ~[0-9a-f]{16} \{"milk":42\}\n`)
-	eventually(t, "the old peer prints the head before the text", func() error {
+	testkit.Succeeds(t, patience, "the old peer prints the head before the text", func() error {
 		if out, err := os.ReadFile(filepath.Join(relay.dir, "out")); err != nil || !printed.Match(out) {
 			return fmt.Errorf("it prints %.100q (%v)", out, err)
 		}

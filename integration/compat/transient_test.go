@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/testkit"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
 )
@@ -26,7 +27,7 @@ func transientBesideAnOldPeer(t *testing.T, old, current build) {
 	elder := newMachine(t, "elder", "239.255.77.1:20077", "")
 	elder.flags = []string{"--name", "elder", "--group", "none", "--listen", addr, "--http", elder.apiAddr}
 	elder.start(t, old.peer)
-	eventually(t, "the old peer answers", func() error {
+	testkit.Succeeds(t, patience, "the old peer answers", func() error {
 		_, err := elder.client.Status(ctx)
 		return err
 	})
@@ -73,7 +74,7 @@ func transientBesideAnOldPeer(t *testing.T, old, current build) {
 		_, err := n.Publish(ctx, []byte("a sale"))
 		must(t, err)
 	}
-	eventually(t, "the old peer prints the two events, and nothing else", func() error {
+	testkit.Succeeds(t, patience, "the old peer prints the two events, and nothing else", func() error {
 		out, err := os.ReadFile(filepath.Join(elder.dir, "out"))
 		if err != nil || strings.Count(string(out), "a sale") != 2 || strings.Count(string(out), "\n") != 2 {
 			return fmt.Errorf("it prints %.300q (%v)", out, err)
@@ -100,7 +101,7 @@ func sendingOnceFails(t *testing.T, current build, addr string) {
 }
 
 func awaitLinks(t *testing.T, n *node.Node, want int) {
-	eventually(t, "a node has its links", func() error {
+	testkit.Succeeds(t, patience, "a node has its links", func() error {
 		s, err := n.Status(t.Context())
 		if err == nil && len(s.Links) != want {
 			return fmt.Errorf("it has %d of %d", len(s.Links), want)

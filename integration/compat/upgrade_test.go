@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/api"
 	"hearsay/peer/keys"
 	"hearsay/peer/node/nodetest"
@@ -188,7 +189,7 @@ func (m *machine) kill(t *testing.T) {
 }
 
 func (m *machine) awaitLink(t *testing.T) {
-	eventually(t, m.name+" has a link", func() error {
+	testkit.Succeeds(t, patience, m.name+" has a link", func() error {
 		answer, err := m.client.Status(t.Context())
 		if err != nil {
 			return err
@@ -255,7 +256,7 @@ func (m *machine) readOutput(t *testing.T) {
 func awaitTraffic(t *testing.T, senders []*machine) {
 	for _, m := range senders {
 		want := m.sent.Load() + whileDown
-		eventually(t, m.name+" sends", func() error {
+		testkit.Succeeds(t, patience, m.name+" sends", func() error {
 			if sent := m.sent.Load(); sent < want {
 				return fmt.Errorf("%d of %d messages were accepted", sent, want)
 			}
@@ -272,7 +273,7 @@ func awaitDelivery(t *testing.T, mesh []*machine) {
 			if reader == sender {
 				continue
 			}
-			eventually(t, reader.name+" has the messages of "+sender.name, func() error {
+			testkit.Succeeds(t, patience, reader.name+" has the messages of "+sender.name, func() error {
 				reader.readOutput(t)
 				if printed := reader.printed[sender.name]; printed < sent {
 					return fmt.Errorf("it has %d of %d", printed, sent)
@@ -280,16 +281,5 @@ func awaitDelivery(t *testing.T, mesh []*machine) {
 				return nil
 			})
 		}
-	}
-}
-
-func eventually(t *testing.T, what string, condition func() error) {
-	t.Helper()
-	deadline := time.Now().Add(patience)
-	for err := condition(); err != nil; err = condition() {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within %v: %s: %v", patience, what, err)
-		}
-		time.Sleep(25 * time.Millisecond)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/node"
 )
 
@@ -78,7 +79,7 @@ func valuesOutliveTheLogs(t *testing.T, old, current build) {
 		replace(m, "upgrade", current.peer, func() {})
 	}
 	for _, m := range mesh {
-		eventually(t, "the copies end, and the log of "+m.name+" is empty", func() error {
+		testkit.Succeeds(t, patience, "the copies end, and the log of "+m.name+" is empty", func() error {
 			if retained := m.status(t).Messages.Retained; retained > 0 {
 				return fmt.Errorf("it has %d messages", retained)
 			}

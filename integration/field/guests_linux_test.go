@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/node"
 )
 
@@ -22,7 +23,7 @@ func (p *process) linkTo(name string) (node.LinkStatus, bool) {
 // waitLink waits until a peer has a link to another, and knows it by this address.
 func (p *process) waitLink(name, addr string) {
 	p.host.t.Helper()
-	eventually(p.host.t, fmt.Sprintf("%s has a link to %s at %s", p.name, name, addr), func() bool {
+	testkit.Eventually(p.host.t, patience, fmt.Sprintf("%s has a link to %s at %s", p.name, name, addr), func() bool {
 		link, _ := p.linkTo(name)
 		return link.Addr == addr
 	})
@@ -49,7 +50,7 @@ func TestFirewalledHostsUseFreeSlotsAndMakeRoom(t *testing.T) {
 	exchange(open, server)
 	open.waitLog("link down.*peer=guest.*reason=room")
 	for _, guest := range guests {
-		eventually(t, guest.name+" has a link again", func() bool { return len(guest.status().Links) > 0 })
+		testkit.Eventually(t, patience, guest.name+" has a link again", func() bool { return len(guest.status().Links) > 0 })
 	}
 	server.publish("to all")
 	for _, guest := range guests {

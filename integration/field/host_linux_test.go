@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"hearsay/internal/testkit"
 )
 
 // A host is a network namespace with a mount namespace, in which /run is its own. It ends with its test.
@@ -24,9 +26,10 @@ func newHost(t *testing.T, name string) *host {
 	if testing.Short() {
 		t.Skip("-short needs neither root nor user namespaces")
 	}
-	if unavailable != nil {
-		skipOrFail(t, unavailable)
-	}
+	testkit.NeedIsolation(t)
+	testkit.NeedTool(t, "nft", "nftables")
+	testkit.NeedTool(t, "nsenter", "util-linux")
+	testkit.NeedTool(t, "mount", "mount")
 	holder := exec.Command("sleep", "3600")
 	holder.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWNS, Pdeathsig: syscall.SIGKILL}
 	if err := holder.Start(); err != nil {

@@ -9,24 +9,14 @@ import (
 	"strings"
 	"sync"
 	"syscall"
-	"testing"
 	"time"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/node"
 )
 
 // patience is how long anything may take. It is generous, since other tests share the machine.
 const patience = 60 * time.Second
-
-// eventually waits until the condition holds.
-func eventually(t *testing.T, what string, condition func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(patience); !condition(); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within %v: %s", patience, what)
-		}
-	}
-}
 
 // A process runs on a host until it is stopped or its test ends. A test that fails prints its log.
 type process struct {
@@ -82,7 +72,7 @@ func (p *process) stop(signal syscall.Signal) {
 func (p *process) waitLog(pattern string) string {
 	p.host.t.Helper()
 	line := regexp.MustCompile("(?m)^.*(?:" + pattern + ").*$")
-	eventually(p.host.t, p.name+" logs "+pattern, func() bool { return line.MatchString(p.stderr.String()) })
+	testkit.Eventually(p.host.t, patience, p.name+" logs "+pattern, func() bool { return line.MatchString(p.stderr.String()) })
 	return line.FindString(p.stderr.String())
 }
 
@@ -97,14 +87,14 @@ func (p *process) publish(text string) {
 // waitOutput waits until standard output has the text.
 func (p *process) waitOutput(text string) {
 	p.host.t.Helper()
-	eventually(p.host.t, p.name+" prints "+text, func() bool { return strings.Contains(p.stdout.String(), text) })
+	testkit.Eventually(p.host.t, patience, p.name+" prints "+text, func() bool { return strings.Contains(p.stdout.String(), text) })
 }
 
 // status asks a peer for its status.
 func (p *process) status() node.Status {
 	p.host.t.Helper()
 	var status node.Status
-	eventually(p.host.t, p.name+" tells its status", func() bool {
+	testkit.Eventually(p.host.t, patience, p.name+" tells its status", func() bool {
 		out, code := p.host.run("peer", "status", "--via", p.name)
 		return code == 0 && json.Unmarshal([]byte(out), &status) == nil
 	})

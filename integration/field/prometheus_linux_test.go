@@ -4,21 +4,20 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
+
+	"hearsay/internal/testkit"
 )
 
 // A reader is away for longer than messages are retained, and is told of the loss right after its restart. So its counter is
 // above 0 when Prometheus first sees it, and never rises.
 func TestPrometheusAlertsOfALossRightAfterARestart(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("prometheus"); err != nil {
-		skipOrFail(t, fmt.Errorf("install Debian's package prometheus: %w", err))
-	}
+	testkit.NeedTool(t, "prometheus", "prometheus")
 	h := newHost(t, "monitored")
 	dir := t.TempDir()
 	flags := []string{"--interface", "lo", "--retain", "2s"}
@@ -33,7 +32,7 @@ func TestPrometheusAlertsOfALossRightAfterARestart(t *testing.T) {
 	for i := range 20 {
 		publisher.publish(fmt.Sprint("gone ", i))
 	}
-	eventually(t, "the messages have expired", func() bool {
+	testkit.Eventually(t, patience, "the messages have expired", func() bool {
 		m := publisher.status().Messages
 		return m.Published == 21 && m.Retained == 0
 	})
@@ -47,7 +46,7 @@ func TestPrometheusAlertsOfALossRightAfterARestart(t *testing.T) {
 	h.sh("nft delete table inet scrapes")
 
 	var firing []string
-	eventually(t, "an alert fires, and both peers were scraped", func() bool {
+	testkit.Eventually(t, patience, "an alert fires, and both peers were scraped", func() bool {
 		firing = query(h, `ALERTS{alertstate="firing"}`)
 		return len(firing) > 0 && len(query(h, "count_over_time(hearsay_reader_gaps_total[1m]) > 2")) == 2
 	})

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"hearsay/internal/testkit"
 )
 
 // wantWarning waits until the log, the status and the health of a peer have the cause. The peer must stay healthy.
@@ -88,7 +90,7 @@ func TestAPeerSaysWhatItHears(t *testing.T) {
 	misled.waitLog("is not a peer.*cause=not-a-peer")
 	deaf.wantWarning("multicast-deaf", "does not even hear its own announcements")
 	for p, words := range map[*process]string{open: "heard keyed at 10.9.0.2:49152, but it has a key", older: "version 4, ours is 3"} {
-		eventually(t, p.name+" warns: "+words, func() bool { return strings.Contains(fmt.Sprint(p.status().Warnings), words) })
+		testkit.Eventually(t, patience, p.name+" warns: "+words, func() bool { return strings.Contains(fmt.Sprint(p.status().Warnings), words) })
 	}
 	first.waitLog("no other peer found on eth0.*cause=nobody-heard")
 	if health := a.sh("peer health --via first"); health != "ok\n" {

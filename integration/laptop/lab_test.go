@@ -11,6 +11,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"hearsay/internal/testkit"
 )
 
 // installNode copies this program, which plays the nodes too.
@@ -32,7 +34,7 @@ func (l *laptop) startLab(args ...string) (*process, []labPeer) {
 	l.Helper()
 	lab := l.start("lab", "lab", append(args, "--json")...)
 	var info struct{ Peers []labPeer }
-	l.eventually("the lab is up", func() bool { return json.Unmarshal([]byte(l.read("lab.out")), &info) == nil })
+	testkit.Eventually(l.T, patience, "the lab is up", func() bool { return json.Unmarshal([]byte(l.read("lab.out")), &info) == nil })
 	return lab, info.Peers
 }
 
@@ -51,7 +53,7 @@ func (p labPeer) listens() bool {
 func TestTheLabPausesPeersAndLeavesNoneWhenItIsKilled(t *testing.T) {
 	l := newLaptop(t)
 	lab, peers := l.startLab("--peers", "3", "--data")
-	l.eventually("a message reaches all peers", func() bool {
+	testkit.Eventually(l.T, patience, "a message reaches all peers", func() bool {
 		_, err := l.try("lab", "send", "hello")
 		return err == nil
 	})
@@ -60,21 +62,21 @@ func TestTheLabPausesPeersAndLeavesNoneWhenItIsKilled(t *testing.T) {
 		t.Error("a paused peer answers")
 	}
 	l.run("lab", "resume", "2")
-	l.eventually("the resumed peer answers", peers[1].answers)
+	testkit.Eventually(l.T, patience, "the resumed peer answers", peers[1].answers)
 
 	l.run("lab", "pause", "3")
 	if !peers[2].listens() {
 		t.Fatal("the paused peer has ended")
 	}
 	lab.kill()
-	l.eventually("all peers have ended", func() bool { return !slices.ContainsFunc(peers, labPeer.listens) })
+	testkit.Eventually(l.T, patience, "all peers have ended", func() bool { return !slices.ContainsFunc(peers, labPeer.listens) })
 
 	left, err := filepath.Glob(l.path("hearsay-lab-data-*"))
 	if err != nil || len(left) != 1 {
 		t.Fatalf("the lab's data folders are %q: %v", left, err)
 	}
 	l.start("next", "lab", "--peers", "2", "--data")
-	l.eventually("the next lab removes the data of the killed one", func() bool {
+	testkit.Eventually(l.T, patience, "the next lab removes the data of the killed one", func() bool {
 		_, err := os.Stat(left[0])
 		return errors.Is(err, os.ErrNotExist)
 	})
@@ -90,7 +92,7 @@ func TestFaultsReachANodesChildAndNoProcessOutlivesTheLab(t *testing.T) {
 	l := newLaptop(t)
 	processes := l.startCensus()
 	lab, _ := l.startLab("--peers", "3", "--node", `"`+l.installNode(executable("my node"))+`" parent "`+processes.addrs+`"`)
-	l.eventually("three nodes and their children run", processes.are(6, 0))
+	testkit.Eventually(l.T, patience, "three nodes and their children run", processes.are(6, 0))
 	for _, step := range []struct {
 		fault, node     string
 		running, paused int
@@ -104,10 +106,10 @@ func TestFaultsReachANodesChildAndNoProcessOutlivesTheLab(t *testing.T) {
 		{"pause", "1", 2, 2},
 	} {
 		l.run("lab", step.fault, step.node)
-		l.eventually(step.fault+" reaches the node and its child", processes.are(step.running, step.paused))
+		testkit.Eventually(l.T, patience, step.fault+" reaches the node and its child", processes.are(step.running, step.paused))
 	}
 	lab.kill()
-	l.eventually("all processes have ended", processes.are(0, 0))
+	testkit.Eventually(l.T, patience, "all processes have ended", processes.are(0, 0))
 }
 
 func TestANodeGetsTimeToCompile(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 )
 
 var (
@@ -79,7 +80,9 @@ func newLaptop(t *testing.T) *laptop {
 	noError(t, err)
 	l := &laptop{T: t, programs: built, folder: folder}
 	// Windows removes no file of a process that is still ending.
-	t.Cleanup(func() { l.eventually("the folder is removed", func() bool { return os.RemoveAll(folder) == nil }) })
+	t.Cleanup(func() {
+		testkit.Eventually(l.T, patience, "the folder is removed", func() bool { return os.RemoveAll(folder) == nil })
+	})
 	return l
 }
 
@@ -163,25 +166,16 @@ func (p *process) hasEnded() bool {
 	}
 }
 
-func (l *laptop) eventually(what string, holds func() bool) {
-	l.Helper()
-	for began := time.Now(); !holds(); time.Sleep(100 * time.Millisecond) {
-		if time.Since(began) > patience {
-			l.Fatalf("not within %v: %s", patience, what)
-		}
-	}
-}
-
 // awaitFile waits until a file has a text.
 func (l *laptop) awaitFile(name, text string) {
 	l.Helper()
-	l.eventually(fmt.Sprintf("%s has %q", name, text), func() bool { return strings.Contains(l.read(name), text) })
+	testkit.Eventually(l.T, patience, fmt.Sprintf("%s has %q", name, text), func() bool { return strings.Contains(l.read(name), text) })
 }
 
 // awaitOutput repeats a program until it prints a text.
 func (l *laptop) awaitOutput(text, program string, args ...string) {
 	l.Helper()
-	l.eventually(fmt.Sprintf("%s %q prints %q", program, args, text), func() bool {
+	testkit.Eventually(l.T, patience, fmt.Sprintf("%s %q prints %q", program, args, text), func() bool {
 		out, _ := l.try(program, args...)
 		return strings.Contains(out, text)
 	})

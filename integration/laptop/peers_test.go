@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"hearsay/internal/testkit"
 )
 
 // ownGroup keeps other peers of this machine out.
@@ -64,7 +66,7 @@ func (l *laptop) sendAndRead(text string) {
 func (l *laptop) holdPosition() (release func()) {
 	l.Helper()
 	var file *os.File
-	l.eventually("the resume file opens", func() bool {
+	testkit.Eventually(l.T, patience, "the resume file opens", func() bool {
 		file, _ = os.Open(l.path("position")) // nil if it does not
 		return file != nil
 	})
@@ -109,7 +111,7 @@ func TestAReaderWhoseFileStaysOpenSaysSoAndLosesNothing(t *testing.T) {
 
 	release := l.holdPosition()
 	l.run("peer", "send", "sale-2")
-	l.eventually("the reader ends", reader.hasEnded)
+	testkit.Eventually(l.T, patience, "the reader ends", reader.hasEnded)
 	l.wantText(l.read("reader.log"), "another program has kept the file open")
 	release()
 

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 )
 
 const (
@@ -86,6 +87,7 @@ var (
 )
 
 func TestABridgeLosesNothingInAResetAndAFailoverAtEachEnd(t *testing.T) {
+	testkit.Slow(t)
 	needHosts(t)
 	t.Parallel()
 	w := newWorkspace(t)
@@ -93,6 +95,7 @@ func TestABridgeLosesNothingInAResetAndAFailoverAtEachEnd(t *testing.T) {
 }
 
 func TestABridgeToAMeshUnderAllFaults(t *testing.T) {
+	testkit.Slow(t)
 	needHosts(t)
 	nightly.Only(t)
 	t.Parallel()
@@ -101,6 +104,7 @@ func TestABridgeToAMeshUnderAllFaults(t *testing.T) {
 }
 
 func TestABridgeToMosquittoUnderAllFaults(t *testing.T) {
+	testkit.Slow(t)
 	needHosts(t)
 	nightly.Only(t)
 	t.Parallel()
@@ -109,6 +113,7 @@ func TestABridgeToMosquittoUnderAllFaults(t *testing.T) {
 }
 
 func TestABridgeLosesNothingWithTheDiskOfTheReceivingPeer(t *testing.T) {
+	testkit.Slow(t)
 	needHosts(t)
 	nightly.Only(t)
 	t.Parallel()

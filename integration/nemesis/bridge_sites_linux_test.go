@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"hearsay/internal/testkit"
 )
 
 const (
@@ -59,9 +61,7 @@ func newSite(w *workspace, name string, hosts int) *site {
 }
 
 func newMosquittoSite(w *workspace, name string) *site {
-	if _, err := os.Stat(mosquittoProgram); err != nil {
-		w.lacks("it needs Debian's package mosquitto")
-	}
+	testkit.NeedTool(w.t, mosquittoProgram, "mosquitto")
 	s := newSite(w, name, 1)
 	s.mosquitto = fmt.Sprintf("user root\nlistener 1883\nallow_anonymous true\npersistence true\npersistence_location %s/\npersistence_file %s.db\n"+
 		"max_queued_messages 0\nmax_inflight_messages %d\n", w.dir, name, bridgeWindow)

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"hearsay/internal/testkit"
 )
 
 // lostWithThePublisher has a publisher write before and during a partition, and destroys its folder at its last answer. All
@@ -46,6 +48,7 @@ func lostWithThePublisher(t *testing.T, copies string) []string {
 }
 
 func TestTwoCopiesOutliveThePublishersDisk(t *testing.T) {
+	testkit.Slow(t)
 	needHosts(t)
 	t.Parallel()
 	if lost := lostWithThePublisher(t, "2"); len(lost) > 0 {
@@ -55,6 +58,7 @@ func TestTwoCopiesOutliveThePublishersDisk(t *testing.T) {
 
 // This shows that the test above can fail.
 func TestOneCopyDiesWithThePublishersDisk(t *testing.T) {
+	testkit.Slow(t)
 	needHosts(t)
 	t.Parallel()
 	if lost := lostWithThePublisher(t, "1"); !slices.Contains(lost, "sales/cut-off") {

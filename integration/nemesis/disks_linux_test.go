@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"hearsay/integration/internal/diskimage"
+	"hearsay/internal/testkit"
 )
 
 const (
@@ -35,7 +36,8 @@ func (p *peer) prepareForFloods() {
 // useOwnDisk moves the peer's folder to a new disk, if the test may make one.
 func (p *peer) useOwnDisk(size int64) {
 	p.t.Helper()
-	if whyNoDisks() != nil {
+	if err := whyNoDisks(); err != nil {
+		testkit.Without(p.t, testkit.Root, err)
 		return
 	}
 	disk, err := diskimage.New(p.path(p.machine+".disk"), size)

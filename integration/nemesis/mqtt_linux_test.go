@@ -3,7 +3,6 @@ package nemesis_test
 import (
 	"context"
 	"fmt"
-	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -11,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"hearsay/internal/testkit"
 )
 
 // A sensor publishes numbered messages at QoS 1 with mosquitto_pub, and repeats each until it is acknowledged.
@@ -54,10 +55,9 @@ func (c *cluster) awaitReadings(sensors ...*sensor) {
 //	a is killed          another peer shows the will of its client; the session moves to b
 //	all are killed       they restart from their disks; the session moves to c
 func TestNoAcknowledgedMQTTMessageIsLost(t *testing.T) {
+	testkit.Slow(t)
 	needHosts(t)
-	if _, err := exec.LookPath("mosquitto_pub"); err != nil && os.Getenv("CI") == "" {
-		t.Skip("it needs Debian's package mosquitto-clients")
-	}
+	testkit.NeedTool(t, "mosquitto_pub", "mosquitto-clients")
 	t.Parallel()
 	w := newWorkspace(t)
 	c := &cluster{workspace: w, peers: newPeers(w, true)}

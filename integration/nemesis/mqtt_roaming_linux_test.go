@@ -15,6 +15,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"hearsay/internal/testkit"
 )
 
 // A roamer is an MQTT client with a session, a birth and a will, which moves between peers. It reads what all publish.
@@ -142,6 +144,7 @@ func (c *cluster) cutOffAClient() {
 }
 
 func TestMQTTClientsThatMoveEndOnTheTruth(t *testing.T) {
+	testkit.Slow(t)
 	needHosts(t)
 	t.Parallel()
 	seed := cmp.Or(*seedFlag, 1+rand.Uint64N(1e9))

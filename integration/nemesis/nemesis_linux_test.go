@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 )
 
 var (
@@ -23,6 +24,7 @@ var (
 const longRounds = 40
 
 func TestPromisesHoldUnderRandomFaults(t *testing.T) {
+	testkit.Slow(t)
 	needHosts(t)
 	t.Parallel()
 	rounds := shortRounds
@@ -77,6 +79,7 @@ func (c *cluster) runPlan(seed uint64, steps []step) {
 
 // The paused peer finds the end of the others' runs in its sockets, and gets their next runs over new links.
 func TestRunsStayInOrderAtAPeerThatWasPaused(t *testing.T) {
+	testkit.Slow(t)
 	needHosts(t)
 	t.Parallel()
 	c := newCluster(t, true)
@@ -143,6 +146,7 @@ func blackout(c *cluster) (unread []string, sentAgain string) {
 }
 
 func TestABlackoutCostsNothingWithData(t *testing.T) {
+	testkit.Slow(t)
 	needHosts(t)
 	t.Parallel()
 	c := newCluster(t, true)
@@ -153,6 +157,7 @@ func TestABlackoutCostsNothingWithData(t *testing.T) {
 
 // This shows that the test can fail. The only difference from the one above is the flag --data.
 func TestTheCheckerCatchesABlackoutWithoutData(t *testing.T) {
+	testkit.Slow(t)
 	needHosts(t)
 	t.Parallel()
 	c := newCluster(t, false)

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"hearsay/internal/testkit"
 )
 
 const (
@@ -18,12 +20,14 @@ const (
 )
 
 func TestAnInterruptedRecoveryLosesNothing(t *testing.T) {
+	testkit.Slow(t)
 	needHosts(t)
 	t.Parallel()
 	runOrdinary(t, drawOrdinaryPlan(landingSeed, 1))
 }
 
 func TestOrdinaryRandomFaultsLoseNothing(t *testing.T) {
+	testkit.Slow(t)
 	needHosts(t)
 	first := nightlySeed(t)
 	t.Parallel()

@@ -4,12 +4,14 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"os/exec"
 	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
 
 	"hearsay/integration/internal/diskimage"
+	"hearsay/internal/testkit"
 )
 
 // client uses no proxy. Each request has a connection of its own, so that net/http never repeats one unseen.
@@ -75,7 +77,7 @@ func (l *lan) newPeer(w *workspace, name, machine string) *peer {
 }
 
 func (p *peer) makeHost(bridge string) {
-	holder := inNewNetwork("sleep", "infinity")
+	holder := testkit.InNewNetwork(exec.Command("sleep", "infinity"))
 	p.must(holder.Start())
 	p.t.Cleanup(func() {
 		_ = holder.Process.Kill()

@@ -10,12 +10,14 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"hearsay/internal/testkit"
 )
 
 const (
 	// patience is how long anything may take. Only a test that fails waits so long.
 	patience = 3 * time.Minute
-	// pollEvery is how often a condition is looked at.
+	// pollEvery is the pause between the turns of an MQTT client.
 	pollEvery = 100 * time.Millisecond
 )
 
@@ -64,12 +66,12 @@ func (w *workspace) read(name string) string {
 
 // poll waits for a condition, and reports whether it came to hold. It gives up early if the test has failed.
 func (w *workspace) poll(condition func() bool) bool {
-	for deadline := time.Now().Add(patience); !condition(); time.Sleep(pollEvery) {
-		if w.t.Failed() || time.Now().After(deadline) {
-			return false
-		}
-	}
-	return true
+	held := false
+	testkit.Poll(patience, func() bool {
+		held = condition()
+		return held || w.t.Failed()
+	})
+	return held
 }
 
 // await ends the test unless the condition comes to hold.

@@ -1,10 +1,15 @@
 package nemesis_test
 
-import "testing"
+import (
+	"testing"
+
+	"hearsay/internal/testkit"
+)
 
 // The only peer that has a log larger than memory is replaced, and the new disk stalls during the copy. Then a second peer
 // joins, since a peer that is alone cannot know that it has everything.
 func TestAReplacementWithAStalledDiskLosesNothing(t *testing.T) {
+	testkit.Slow(t)
 	needHosts(t)
 	t.Parallel()
 	w := newWorkspace(t)
@@ -27,6 +32,7 @@ func TestAReplacementWithAStalledDiskLosesNothing(t *testing.T) {
 }
 
 func TestPromisesHoldUnderRandomFaultsOfStorage(t *testing.T) {
+	testkit.Slow(t)
 	needHosts(t)
 	first := nightlySeed(t)
 	t.Parallel()

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"hearsay/internal/testkit"
 )
 
 const (
@@ -97,22 +99,13 @@ func (l *lane) take(device *os.File, underway chan<- ipPacket, rate int) {
 func openTUN(w *workspace, name string) *os.File {
 	fd, err := unix.Open("/dev/net/tun", unix.O_RDWR|unix.O_CLOEXEC|unix.O_NONBLOCK, 0)
 	if err != nil {
-		w.lacks(fmt.Sprint("a slow line needs /dev/net/tun: ", err))
+		testkit.Missing(w.t, testkit.Root, fmt.Errorf("a slow line needs /dev/net/tun: %w", err))
 	}
 	request, err := unix.NewIfreq(name)
 	w.must(err)
 	request.SetUint16(unix.IFF_TUN | unix.IFF_NO_PI)
 	w.must(unix.IoctlIfreq(fd, unix.TUNSETIFF, request))
 	return os.NewFile(uintptr(fd), name)
-}
-
-// lacks skips a test that needs something which this machine lacks. In CI it fails instead.
-func (w *workspace) lacks(what string) {
-	w.t.Helper()
-	if os.Getenv("CI") != "" {
-		w.t.Fatal(what)
-	}
-	w.t.Skip(what)
 }
 
 func (l *wan) setCut(cut bool) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 )
 
 // A crew is a cluster whose readers are the members of two consumer groups. In billing one works, and in printing all do.
@@ -96,6 +97,7 @@ func (c *crew) wantNoAnomaly() {
 
 // Each fault comes alone here, so the bounds of its repeats are narrow.
 func TestWorkersRepeatLittleAfterEachFault(t *testing.T) {
+	testkit.Slow(t)
 	needHosts(t)
 	t.Parallel()
 	c := newCrew(t)
@@ -120,6 +122,7 @@ func TestWorkersRepeatLittleAfterEachFault(t *testing.T) {
 }
 
 func TestWorkersSkipNothingUnderRandomFaults(t *testing.T) {
+	testkit.Slow(t)
 	needHosts(t)
 	rounds := longRounds / 2 // each waits for the mesh
 	if *forFlag == 0 {

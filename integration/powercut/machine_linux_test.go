@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"hearsay/integration/internal/diskimage"
+	"hearsay/internal/testkit"
 	"hearsay/peer/cli"
 	"hearsay/peer/node/nodetest"
 )
@@ -52,11 +53,10 @@ func peerProgram(t *testing.T) string {
 	if testing.Short() {
 		t.Skip("-short needs no root")
 	}
+	testkit.NeedRoot(t)
+	testkit.NeedTool(t, "mkfs.ext4", "e2fsprogs")
 	if err := diskimage.Check(); err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatal("not skipped, since this is CI:", err)
-		}
-		t.Skip(err)
+		testkit.Missing(t, testkit.Root, err)
 	}
 	program := filepath.Join(t.TempDir(), "peer")
 	self, err := os.Executable()
@@ -110,7 +110,7 @@ func (m *machine) start(flags ...string) {
 	must(m.t, m.process.Start())
 	must(m.t, out.Close())
 	must(m.t, log.Close())
-	eventually(m.t, m.name+" is ready", func() error {
+	testkit.Succeeds(m.t, patience, m.name+" is ready", func() error {
 		_, err := m.call("GET", "/readyz", "", "")
 		return err
 	})
@@ -176,16 +176,5 @@ func must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
-	}
-}
-
-func eventually(t *testing.T, what string, condition func() error) {
-	t.Helper()
-	deadline := time.Now().Add(patience)
-	for err := condition(); err != nil; err = condition() {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within %v: %s: %v", patience, what, err)
-		}
-		time.Sleep(20 * time.Millisecond)
 	}
 }

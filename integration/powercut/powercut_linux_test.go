@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+
+	"hearsay/internal/testkit"
 )
 
 // sender posts numbered messages to one machine, each until it is acknowledged.
@@ -89,7 +91,7 @@ func cutUnderLoad(t *testing.T, senders []*sender, machines ...*machine) (real b
 	}
 	for _, s := range senders {
 		want := s.acknowledged.Load() + 40
-		eventually(t, s.id+" sends", func() error {
+		testkit.Succeeds(t, patience, s.id+" sends", func() error {
 			if got := s.acknowledged.Load(); got < want {
 				return fmt.Errorf("%d of %d messages are acknowledged", got, want)
 			}
@@ -147,7 +149,7 @@ func wantPrinted(t *testing.T, senders []*sender, reader *machine) {
 		if s.machine == reader {
 			continue
 		}
-		eventually(t, reader.name+" prints the messages of "+s.id, func() error {
+		testkit.Succeeds(t, patience, reader.name+" prints the messages of "+s.id, func() error {
 			last := int64(0)
 			for _, text := range reader.printed(s.linePrefix()) {
 				number, err := strconv.ParseInt(text, 10, 64)
@@ -172,7 +174,7 @@ func TestARealDiskFillsUpAndTurnsReadOnly(t *testing.T) {
 	must(t, m.disk.Fill())
 	long := strings.Repeat("x", 60_000)
 	sent := 0
-	eventually(t, "the neighbor's disk stands in", func() error {
+	testkit.Succeeds(t, patience, "the neighbor's disk stands in", func() error {
 		sent++
 		_, err := m.call("POST", "/messages", "", long)
 		if status, _ := m.call("GET", "/status", "", ""); err != nil || !strings.Contains(status, "disk-failing") {
@@ -183,7 +185,7 @@ func TestARealDiskFillsUpAndTurnsReadOnly(t *testing.T) {
 	if _, err := m.call("POST", "/messages", "new", "refused"); err == nil || !strings.Contains(err.Error(), "no space left") {
 		t.Errorf("a new id gets the error %v", err)
 	}
-	eventually(t, "relaying goes on", func() error {
+	testkit.Succeeds(t, patience, "relaying goes on", func() error {
 		if got := len(neighbor.printed("full: x")); got < sent {
 			return fmt.Errorf("the neighbor has %d of %d", got, sent)
 		}
@@ -195,7 +197,7 @@ func TestARealDiskFillsUpAndTurnsReadOnly(t *testing.T) {
 		t.Errorf("with no disk in reach the error is %v", err)
 	}
 	must(t, m.disk.Free())
-	eventually(t, "saving resumes", func() error {
+	testkit.Succeeds(t, patience, "saving resumes", func() error {
 		_, err := m.call("POST", "/messages", "again", "again")
 		return err
 	})

@@ -3,14 +3,14 @@ package paste
 import (
 	"os/exec"
 	"testing"
+
+	"hearsay/internal/testkit"
 )
 
 // arguments returns what a shell makes of some words, with = after each.
 func arguments(t *testing.T, words string) string {
 	t.Helper()
-	if _, err := exec.LookPath("sh"); err != nil {
-		t.Skip("needs a shell")
-	}
+	testkit.NeedTool(t, "sh", "dash")
 	out, err := exec.Command("sh", "-c", "printf '%s=' "+words).Output()
 	if err != nil {
 		t.Fatalf("%s: %v", words, err)

@@ -24,10 +24,11 @@ type Need struct {
 
 // The needs that several packages have.
 var (
-	Root       = Need{"root", "run `make test SUDO=1`"}
+	Root       = Need{"root", "run `make test SUDO=1` (a container must also be privileged)"}
 	Namespaces = Need{"namespaces", "run `make test SUDO=1`, or allow user namespaces " +
 		"(on Ubuntu: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0)"}
-	Docker = Need{"Docker", "install and start Docker Engine, join the group docker, or set DOCKER_HOST"}
+	Docker  = Need{"Docker", "install and start Docker Engine, join the group docker, or set DOCKER_HOST"}
+	History = Need{"git history", "use a git clone, and run `git fetch --unshallow` if it is shallow"}
 )
 
 // Tool is the need for a program or library, which the named package of Debian and Ubuntu has.
@@ -37,6 +38,8 @@ func Tool(name, debianPackage string) Need {
 
 // Privilege reports whether running as root meets the need.
 func (n Need) Privilege() bool { return n == Root || n == Namespaces }
+
+func (n Need) metLater() bool { return n.Privilege() && os.Getenv(RootPassVariable) != "" }
 
 const needPrefix = "it needs "
 
@@ -57,11 +60,20 @@ func Missing(t testing.TB, need Need, cause error) {
 	// The variables that a test reads are part of its key in go test's cache. So this skip is not
 	// reused after the user has applied the remedy.
 	_ = os.Getenv(RunVariable)
-	repeated := need.Privilege() && os.Getenv(RootPassVariable) != ""
-	if os.Getenv("CI") != "" && !repeated {
+	if os.Getenv("CI") != "" && !need.metLater() {
 		t.Fatalf("not skipped, since CI is set: %v\n%v", need, cause)
 	}
 	t.Skipf("%v\n%v", need, cause)
+}
+
+// Without is [Missing] for a test that can leave out the part which has the need. It only logs the
+// need, which counts as a skip, unless CI is set or a pass as root follows.
+func Without(t testing.TB, need Need, cause error) {
+	t.Helper()
+	if os.Getenv("CI") != "" || need.metLater() {
+		Missing(t, need, cause)
+	}
+	t.Logf("%v\n%v", need, cause)
 }
 
 // NeedRoot calls [Missing] unless the test runs as root.

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"hearsay/internal/testkit"
 	"hearsay/lab/fleet"
 )
 
@@ -46,9 +47,7 @@ func TestPrivate(t *testing.T) {
 
 func testPrivate(t *testing.T, f fleet.Fleet, sudoUID string, admitted bool) {
 	t.Setenv("SUDO_UID", sudoUID)
-	if os.Getuid() != 0 {
-		t.Skip("only the administrator can open a connection as another user")
-	}
+	testkit.NeedRoot(t)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 
 	"hearsay/integration/testimage"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/lab/engine"
 	"hearsay/lab/fleet/local"
 	"hearsay/lab/report"
@@ -110,6 +111,7 @@ func one(t *testing.T, file, name, image string) {
 func TestSimulated(t *testing.T) { suite(t, "sim", "", 2, 10*time.Second) }
 
 func TestProcesses(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}
@@ -121,6 +123,7 @@ func TestProcesses(t *testing.T) {
 }
 
 func TestContainers(t *testing.T) {
+	testkit.Slow(t)
 	if raced {
 		t.Skip("the containers' peers have no race detector; the other pass runs them")
 	}
@@ -135,11 +138,8 @@ func peerImage(t *testing.T) string {
 		t.Skip("-short needs no Docker")
 	}
 	image, err := builtImage()
-	if err != nil && os.Getenv("CI") != "" {
-		t.Fatalf("not skipped, since this is CI: it needs a Docker engine: %v", err)
-	}
 	if err != nil {
-		t.Skipf("it needs a Docker engine: %v", err)
+		testkit.Missing(t, testkit.Docker, err)
 	}
 	return image
 }

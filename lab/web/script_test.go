@@ -5,14 +5,14 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"hearsay/internal/testkit"
 )
 
 // evaluate runs one of the page's modules without its imports, then more code, and returns what that prints.
 func evaluate(t *testing.T, module, code string) string {
 	t.Helper()
-	if _, err := exec.LookPath("node"); err != nil {
-		t.Skip("needs Node.js")
-	}
+	testkit.NeedTool(t, "node", "nodejs")
 	source, err := files.ReadFile("static/js/" + module)
 	if err != nil {
 		t.Fatal(err)

@@ -18,6 +18,7 @@ import (
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/wire"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 )
 
 // nginxPatience limits a test that fails. It is less than nginx's own 60 seconds, after which it would flush what it holds back.
@@ -33,16 +34,7 @@ type nginx struct {
 func behindNginx(t *testing.T, s *Server, directives string) *nginx {
 	t.Helper()
 	nightly.Long(t)
-	program, err := exec.LookPath("nginx")
-	if err != nil {
-		program, err = exec.LookPath("/usr/sbin/nginx")
-	}
-	if err != nil && os.Getenv("CI") != "" {
-		t.Fatal("not skipped, since this is CI: it needs Debian's package nginx-light")
-	}
-	if err != nil {
-		t.Skip("it needs nginx, as from Debian's package nginx-light")
-	}
+	program := testkit.NeedServer(t, "nginx", "nginx-light")
 	dir, err := os.MkdirTemp("", "nginx") // the path of a socket must be short
 	if err != nil {
 		t.Fatal(err)
@@ -67,12 +59,12 @@ func behindNginx(t *testing.T, s *Server, directives string) *nginx {
 		_ = cmd.Wait()
 		_ = os.RemoveAll(dir)
 	})
-	dial := func(context.Context, string, string) (net.Conn, error) {
-		for end := time.Now().Add(nginxPatience); ; time.Sleep(10 * time.Millisecond) {
-			if conn, err := net.Dial("unix", socket); err == nil || time.Now().After(end) {
-				return conn, err
-			}
-		}
+	dial := func(context.Context, string, string) (conn net.Conn, err error) {
+		testkit.Poll(nginxPatience, func() bool {
+			conn, err = net.Dial("unix", socket)
+			return err == nil
+		})
+		return conn, err
 	}
 	return &nginx{t, http.Client{Transport: &http.Transport{DialContext: dial}, Timeout: nginxPatience}}
 }

@@ -19,6 +19,7 @@ import (
 
 	"hearsay/internal/core/wire"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
@@ -329,9 +330,7 @@ func TestFind(t *testing.T) {
 
 // Another user may take the name of the folder for notes, where all share one. It is not used then, and the error says why.
 func TestNoteDirOfAnother(t *testing.T) {
-	if os.Getuid() != 0 {
-		t.Skip("only the administrator can make a folder of another user's")
-	}
+	testkit.NeedRoot(t)
 	t.Setenv("XDG_RUNTIME_DIR", "")
 	t.Setenv("TMPDIR", t.TempDir())
 	dir, err := NoteDir()

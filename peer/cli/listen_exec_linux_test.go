@@ -6,6 +6,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"hearsay/internal/testkit"
 )
 
 // A job ends only when all who hold its output have, so a command that lived on would fail the wait.
@@ -127,7 +129,7 @@ func TestListenAsTheFirstProcessLeavesNoZombies(t *testing.T) {
 	probe := sh.prepare("--version").cmd
 	probe.SysProcAttr = j.cmd.SysProcAttr
 	if err := probe.Run(); err != nil {
-		t.Skipf("it needs user namespaces: %v", err)
+		testkit.Missing(t, testkit.Namespaces, err)
 	}
 	j.start().waitFor("msg=listening")
 	sh.pipe("fails\ngood\n", "send", "--lines")

@@ -9,9 +9,10 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"golang.org/x/sys/unix"
+
+	"hearsay/internal/testkit"
 )
 
 // terminal is a pseudo-terminal, as the person in front of it sees it.
@@ -102,9 +103,7 @@ func (term *terminal) awaitText(text string) {
 
 func (term *terminal) awaitScreen(what string, holds func(rows []string) bool) {
 	term.t.Helper()
-	for end := time.Now().Add(patience); !holds(term.rows()); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			term.t.Fatalf("the screen does not %s:\n%.200q", what, term.rows())
-		}
+	if !testkit.Poll(patience, func() bool { return holds(term.rows()) }) {
+		term.t.Fatalf("the screen does not %s:\n%.200q", what, term.rows())
 	}
 }

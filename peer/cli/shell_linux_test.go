@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/peer/keys"
 	"hearsay/peer/node/nodetest"
 )
@@ -81,15 +82,12 @@ func (sh shell) startPeer(name string, flags ...string) *job {
 // waitFor waits until the job has written one of the texts.
 func (j *job) waitFor(texts ...string) *job {
 	j.t.Helper()
-	for end := time.Now().Add(patience); ; time.Sleep(5 * time.Millisecond) {
-		written := j.out.String() + j.errs.String()
-		if slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(written, text) }) {
-			return j
-		}
-		if time.Now().After(end) {
-			j.t.Fatalf("%q has not written %q, but: %s", j.cmd.Args[1:], texts, written)
-		}
+	written := func() string { return j.out.String() + j.errs.String() }
+	isWritten := func(text string) bool { return strings.Contains(written(), text) }
+	if !testkit.Poll(patience, func() bool { return slices.ContainsFunc(texts, isWritten) }) {
+		j.t.Fatalf("%q has not written %q, but: %s", j.cmd.Args[1:], texts, written())
 	}
+	return j
 }
 
 // wait returns the exit code.

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/api"
 )
 
@@ -20,9 +21,7 @@ const nobody = 65534
 
 func needRoot(t *testing.T) {
 	t.Helper()
-	if os.Getuid() != 0 {
-		t.Skip("only root can act as another user")
-	}
+	testkit.NeedRoot(t)
 }
 
 func TestCommandsFindAPeerHoweverBothWereStarted(t *testing.T) {

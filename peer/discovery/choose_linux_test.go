@@ -4,13 +4,15 @@ import (
 	"fmt"
 	"net/netip"
 	"testing"
+
+	"hearsay/internal/testkit"
 )
 
 func TestMoreInterfacesThanOneSocketJoins(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}
-	if !inNetns(t) {
+	if !testkit.Isolate(t) {
 		return
 	}
 	const count = MaxInterfaces + 3
@@ -37,7 +39,7 @@ func TestOfTooManyInterfacesTheRoutedOneIsKept(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}
-	if !inNetns(t) {
+	if !testkit.Isolate(t) {
 		return
 	}
 	for i := range maxJoined {
@@ -53,7 +55,7 @@ func TestOfTooManyInterfacesTheRoutedOneIsKept(t *testing.T) {
 }
 
 func TestLoopbackStandsInWhileNoInterfaceHasACarrier(t *testing.T) {
-	if !inNetns(t) {
+	if !testkit.Isolate(t) {
 		return
 	}
 	ip(t, "link set lo up")
@@ -67,7 +69,7 @@ func TestLoopbackStandsInWhileNoInterfaceHasACarrier(t *testing.T) {
 
 // The other interfaces stay joined: the peer still dials those that it hears there.
 func TestAPeerOfThisMachineIsHeardOnceFromItsSource(t *testing.T) {
-	if !inNetns(t) {
+	if !testkit.Isolate(t) {
 		return
 	}
 	addVeth(t, "e0", "10.99.1.1/24")

@@ -3,11 +3,13 @@ package discovery
 import (
 	"net/netip"
 	"testing"
+
+	"hearsay/internal/testkit"
 )
 
 // Two peers on a network that has IPv6 alone find each other, and answer from an address that others can be told.
 func TestIPv6Alone(t *testing.T) {
-	if !inNetns(t) {
+	if !testkit.Isolate(t) {
 		return
 	}
 	group := netip.AddrPortFrom(netip.MustParseAddr("ff12::4d4d"), 49152)

@@ -8,8 +8,9 @@ import (
 	"os"
 	"os/exec"
 	"strings"
-	"syscall"
 	"testing"
+
+	"hearsay/internal/testkit"
 )
 
 // Interfaces that come and go are tried in a network namespace of the test's own: the test runs itself
@@ -20,62 +21,12 @@ import (
 //	  near ── va ─────────────────────── vb ── far
 //	  near ── e0 ── e0x (nobody)
 
-const (
-	outerNetns = "HEARSAY_TEST_OUTER_NETNS" // set in the new process: the namespace to be out of
-	farGroup   = "HEARSAY_TEST_FAR_GROUP"   // set for the far side: its group
-)
-
-// inNetns reports whether this process is the one in the test's own namespace. In the other, it runs
-// the test there and passes on what it said; the caller returns.
-func inNetns(t *testing.T) bool {
-	t.Helper()
-	here, err := os.Readlink("/proc/self/ns/net")
-	if err != nil {
-		t.Skip("no network namespaces:", err)
-	}
-	if outer := os.Getenv(outerNetns); outer != "" {
-		if outer == here {
-			t.Fatal("this is still the outer namespace")
-		}
-		return true
-	}
-	if _, err := exec.LookPath("ip"); err != nil {
-		t.Skip("no ip command:", err)
-	}
-	t.Parallel()
-	cmd := command(t, "^"+t.Name()+"$", outerNetns+"="+here)
-	out, err := cmd.CombinedOutput()
-	if os.IsPermission(err) {
-		t.Skip("a network namespace needs root or user namespaces:", err)
-	}
-	if err != nil {
-		t.Fatalf("in a namespace of its own: %v\n%s", err, out)
-	}
-	if strings.Contains(string(out), "--- SKIP") {
-		t.Skip(string(out))
-	}
-	t.Logf("%s", out)
-	return false
-}
-
-// command runs this test binary in a new network namespace, and a new user namespace unless we are root.
-func command(t *testing.T, run string, env ...string) *exec.Cmd {
-	cmd := exec.Command("/proc/self/exe", "-test.run="+run, "-test.v", "-test.timeout=100s")
-	cmd.Env = append(os.Environ(), env...)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL}
-	if id := os.Geteuid(); id != 0 {
-		cmd.SysProcAttr.Cloneflags |= syscall.CLONE_NEWUSER
-		cmd.SysProcAttr.UidMappings = []syscall.SysProcIDMap{{ContainerID: 0, HostID: id, Size: 1}}
-		cmd.SysProcAttr.GidMappings = []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Getegid(), Size: 1}}
-	}
-	return cmd
-}
+const farGroup = "HEARSAY_TEST_FAR_GROUP" // set for the far side: its group
 
 // ip runs the ip command in the test's own namespace.
 func ip(t *testing.T, format string, args ...any) {
 	t.Helper()
-	here, err := os.Readlink("/proc/self/ns/net")
-	if outer := os.Getenv(outerNetns); err != nil || outer == "" || outer == here {
+	if !testkit.Isolated() {
 		t.Fatal("only in a namespace of the test's own")
 	}
 	line := fmt.Sprintf(format, args...)
@@ -125,7 +76,8 @@ type farSide struct {
 
 func startFar(t *testing.T, group string) *farSide {
 	t.Helper()
-	cmd := command(t, "^TestFarSide$", farGroup+"="+group)
+	cmd := testkit.InNewNetwork(exec.Command("/proc/self/exe", "-test.run=^TestFarSide$", "-test.v", "-test.timeout=100s"))
+	cmd.Env = append(os.Environ(), farGroup+"="+group)
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		t.Fatal(err)

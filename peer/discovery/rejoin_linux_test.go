@@ -1,9 +1,13 @@
 package discovery
 
-import "testing"
+import (
+	"testing"
+
+	"hearsay/internal/testkit"
+)
 
 func TestRejoinRenewsEachMembershipAndTellsOfIt(t *testing.T) {
-	if !inNetns(t) {
+	if !testkit.Isolate(t) {
 		return
 	}
 	addVeth(t, "e0", "10.99.0.1/24")

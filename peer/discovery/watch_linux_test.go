@@ -9,6 +9,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"hearsay/internal/testkit"
 )
 
 // fast looks at the interfaces often enough for a test, never leaves it to a send error or a call.
@@ -55,7 +57,7 @@ func changed(t *testing.T, m *Multicast) {
 // A peer starts before there is any network, gets one, loses it, and gets another: as a container does
 // that is disconnected and connected again.
 func TestInterfaceReturns(t *testing.T) {
-	if !inNetns(t) {
+	if !testkit.Isolate(t) {
 		return
 	}
 	group := someGroup()
@@ -89,7 +91,7 @@ func TestInterfaceReturns(t *testing.T) {
 
 // Between two looks, the interface is replaced: the first send that fails brings the next look on.
 func TestSendErrorLooksAtOnce(t *testing.T) {
-	if !inNetns(t) {
+	if !testkit.Isolate(t) {
 		return
 	}
 	addVeth(t, "e0", "10.99.1.1/24")
@@ -108,7 +110,7 @@ func TestSendErrorLooksAtOnce(t *testing.T) {
 // The interface goes and comes back as if nothing had happened: the same index, name and address. Its
 // membership is gone all the same, and that our own announcement is not heard is the only sign of it.
 func TestDeafInterfaceIsJoinedAgain(t *testing.T) {
-	if !inNetns(t) {
+	if !testkit.Isolate(t) {
 		return
 	}
 	far := startFar(t, someGroup().String())
@@ -141,7 +143,7 @@ func TestDeafInterfaceIsJoinedAgain(t *testing.T) {
 }
 
 func TestAddressChanges(t *testing.T) {
-	if !inNetns(t) {
+	if !testkit.Isolate(t) {
 		return
 	}
 	addVeth(t, "e0", "169.254.7.7/16")
@@ -169,7 +171,7 @@ func TestAddressChanges(t *testing.T) {
 // On two interfaces, a datagram goes out on each from its address, and is heard once on each. Loopback
 // is left alone.
 func TestTwoInterfaces(t *testing.T) {
-	if !inNetns(t) {
+	if !testkit.Isolate(t) {
 		return
 	}
 	ip(t, "link set lo up")
@@ -207,7 +209,7 @@ func TestTwoInterfaces(t *testing.T) {
 
 // One of two works: that is not an error of Send, and the other is looked at.
 func TestOneOfTwoInterfacesFails(t *testing.T) {
-	if !inNetns(t) {
+	if !testkit.Isolate(t) {
 		return
 	}
 	addVeth(t, "e0", "10.99.1.1/24")
@@ -221,7 +223,7 @@ func TestOneOfTwoInterfacesFails(t *testing.T) {
 }
 
 func TestSameAddressTwice(t *testing.T) {
-	if !inNetns(t) {
+	if !testkit.Isolate(t) {
 		return
 	}
 	addVeth(t, "e0", "10.99.1.1/24")
@@ -242,7 +244,7 @@ func TestSameAddressTwice(t *testing.T) {
 }
 
 func TestNamedInterfaceIsWaitedFor(t *testing.T) {
-	if !inNetns(t) {
+	if !testkit.Isolate(t) {
 		return
 	}
 	if _, err := Open(Config{Group: someGroup(), Interfaces: []string{"e0"}}); !errors.Is(err, ErrInterface) {
@@ -270,7 +272,7 @@ func TestManyReturns(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}
-	if !inNetns(t) {
+	if !testkit.Isolate(t) {
 		return
 	}
 	m := open(t, Config{Group: someGroup(), Rescan: never})
@@ -289,7 +291,7 @@ func TestManyReturns(t *testing.T) {
 
 // No cable: nothing is wrong with announcing there, and we still hear ourselves.
 func TestNoCarrier(t *testing.T) {
-	if !inNetns(t) {
+	if !testkit.Isolate(t) {
 		return
 	}
 	addVeth(t, "e0", "10.99.1.1/24")
@@ -301,7 +303,7 @@ func TestNoCarrier(t *testing.T) {
 
 // Our one question to the kernel gives what the standard library's many give.
 func TestAddressesAgree(t *testing.T) {
-	if !inNetns(t) {
+	if !testkit.Isolate(t) {
 		return
 	}
 	ip(t, "link set lo up")

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/testkit"
 )
 
 // benchPatience is how long a benchmark waits for a broker.
@@ -35,16 +36,6 @@ type broker struct {
 	pid  int
 	addr string
 	log  string // the file with its standard error
-}
-
-func findMosquitto(b *testing.B) string {
-	for _, name := range []string{"mosquitto", "/usr/sbin/mosquitto"} {
-		if path, err := exec.LookPath(name); err == nil {
-			return path
-		}
-	}
-	b.Skip("the comparison needs mosquitto: install the package of that name")
-	return ""
 }
 
 // buildPeer returns the program's path. It skips the benchmark if there is no Mosquitto to compare with.
@@ -80,7 +71,7 @@ func startMosquitto(b *testing.B, setting string) *broker {
 	config := filepath.Join(b.TempDir(), "mosquitto.conf")
 	const settings = "listener %d 127.0.0.1\nallow_anonymous true\nmax_queued_messages 0\n%s\n"
 	check(b, os.WriteFile(config, fmt.Appendf(nil, settings, free.Addr().(*net.TCPAddr).Port, setting), 0o600))
-	m := startBroker(b, findMosquitto(b), "-c", config)
+	m := startBroker(b, testkit.NeedServer(b, "mosquitto", "mosquitto"), "-c", config)
 	m.addr = free.Addr().String()
 	m.logged(b, `version (\S+) running`)
 	return m
@@ -108,16 +99,17 @@ func startBroker(b *testing.B, program string, args ...string) *broker {
 // logged waits for a match in the broker's log, and returns its first group.
 func (s *broker) logged(b *testing.B, pattern string) string {
 	wanted := regexp.MustCompile(pattern)
-	for began := time.Now(); ; time.Sleep(10 * time.Millisecond) {
-		text, err := os.ReadFile(s.log)
+	var text []byte
+	found := testkit.Poll(benchPatience, func() bool {
+		var err error
+		text, err = os.ReadFile(s.log)
 		check(b, err)
-		if match := wanted.FindSubmatch(text); match != nil {
-			return string(match[1])
-		}
-		if time.Since(began) > benchPatience {
-			b.Fatalf("the broker has not logged %s:\n%s", pattern, text)
-		}
+		return wanted.Match(text)
+	})
+	if !found {
+		b.Fatalf("the broker has not logged %s:\n%s", pattern, text)
 	}
+	return string(wanted.FindSubmatch(text)[1])
 }
 
 // cpuTime is that of all threads, in the program and in the kernel.

@@ -22,6 +22,7 @@ import (
 	"github.com/coder/websocket"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/peer/mqtt/internal/transport"
 	"hearsay/peer/node"
 )
@@ -82,10 +83,8 @@ func run(t *testing.T, input string, args ...string) (string, error) {
 func need(t *testing.T, debianPackage string, args ...string) {
 	t.Helper()
 	t.Parallel()
-	if _, err := run(t, "", args...); err != nil && os.Getenv("CI") != "" {
-		t.Fatalf("not skipped, since this is CI: it needs Debian's package %s: %v", debianPackage, err)
-	} else if err != nil {
-		t.Skipf("it needs Debian's package %s: %v", debianPackage, err)
+	if _, err := run(t, "", args...); err != nil {
+		testkit.Missing(t, testkit.Tool(debianPackage, debianPackage), err)
 	}
 }
 

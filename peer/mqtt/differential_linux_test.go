@@ -14,6 +14,7 @@ import (
 
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/peer/mqtt/internal/mqtttest"
 	"hearsay/peer/node"
 )
@@ -68,15 +69,12 @@ func runMosquitto(t *testing.T, cfg *Config) func() net.Conn {
 }
 
 func dialPatiently(t *testing.T, network, addr string) net.Conn {
-	for began := time.Now(); ; time.Sleep(10 * time.Millisecond) {
-		conn, err := net.Dial(network, addr)
-		if err == nil {
-			return conn
-		}
-		if time.Since(began) > time.Minute {
-			t.Fatal(err)
-		}
-	}
+	var conn net.Conn
+	testkit.Succeeds(t, time.Minute, "the broker listens", func() (err error) {
+		conn, err = net.Dial(network, addr)
+		return err
+	})
+	return conn
 }
 
 // rightsAt lists what a broker lets a client do. Each of the topics is retained there. It waits for as many as are expected.

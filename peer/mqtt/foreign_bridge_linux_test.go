@@ -17,6 +17,7 @@ import (
 
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/peer/node"
 )
 
@@ -76,15 +77,6 @@ func (m *move) startMosquitto(settings string) {
 	m.old = try(t, m.dial(), "old")
 }
 
-func (m *move) await(what string, holds func() bool) {
-	m.t.Helper()
-	for began := time.Now(); !holds(); time.Sleep(20 * time.Millisecond) {
-		if time.Since(began) > time.Minute {
-			m.t.Fatal("it does not happen that " + what)
-		}
-	}
-}
-
 func (m *move) set(peer int, topic, text string) {
 	_, err := m.nodes[peer].Send(m.t.Context(), node.Post{Topic: topic, Text: []byte(text), Keep: true})
 	must(m.t, err)
@@ -124,9 +116,9 @@ func (m *move) settle(peer int) {
 		m.marks++
 		there, back := fmt.Sprint("mark/there/", m.marks), fmt.Sprint("mark/back/", m.marks)
 		m.set(peer, there, "x")
-		m.await("a mark reaches Mosquitto", func() bool { return len(m.atMosquitto(there)) > 0 })
+		testkit.Eventually(m.t, time.Minute, "a mark reaches Mosquitto", func() bool { return len(m.atMosquitto(there)) > 0 })
 		m.old.retain(back, "x")
-		m.await("a mark reaches the mesh", func() bool { return len(m.inMesh(peer, back)) > 0 })
+		testkit.Eventually(m.t, time.Minute, "a mark reaches the mesh", func() bool { return len(m.inMesh(peer, back)) > 0 })
 	}
 }
 
@@ -204,10 +196,10 @@ func TestMosquittosBridgeRevertsNoValueAtAnotherPeer(t *testing.T) {
 				m.set(0, "v/mesh/"+topic, "first")
 			}
 			m.line.lead(m.addrs[0])
-			m.await("all retained messages are copied", func() bool { return len(m.inMesh(0, "stored/#")) == stored && len(m.inMesh(0, "v/#")) == 10 })
+			testkit.Eventually(m.t, time.Minute, "all retained messages are copied", func() bool { return len(m.inMesh(0, "stored/#")) == stored && len(m.inMesh(0, "v/#")) == 10 })
 			m.settle(0)
 			m.line.lead("")
-			m.await("the bridge has left, and the other peer has its records", func() bool {
+			testkit.Eventually(m.t, time.Minute, "the bridge has left, and the other peer has its records", func() bool {
 				status, err := m.nodes[0].Status(t.Context())
 				must(t, err)
 				watch, err := m.nodes[1].Presence(t.Context(), "mqtt/site")
@@ -239,7 +231,7 @@ func TestMosquittosBridgeRevertsNoValueAtAnotherPeer(t *testing.T) {
 				}
 			}
 			m.line.lead(m.addrs[1])
-			m.await("the broker's changes arrive", func() bool {
+			testkit.Eventually(m.t, time.Minute, "the broker's changes arrive", func() bool {
 				for range 200 { // A live message overtakes the stored ones if it is published in a connection's first moments.
 					m.old.retain("noise", "x")
 					time.Sleep(time.Millisecond)
@@ -252,7 +244,7 @@ func TestMosquittosBridgeRevertsNoValueAtAnotherPeer(t *testing.T) {
 				m.old.retain(topic, "live")
 				want[topic] = "live"
 			}
-			m.await("the live messages arrive", func() bool { return maps.Equal(m.inMesh(1, "v/#"), want) })
+			testkit.Eventually(m.t, time.Minute, "the live messages arrive", func() bool { return maps.Equal(m.inMesh(1, "v/#"), want) })
 			check()
 		})
 	}
@@ -288,7 +280,7 @@ func TestTwoBridgesOfOneMosquittoAreNamedInAWarning(t *testing.T) {
 	m := newMove(t)
 	m.startMosquitto(bridgeTo("first", m.addrs[0], "") + bridgeTo("second", m.addrs[1], ""))
 	m.old.retain("once", "x")
-	m.await("a peer warns", func() bool {
+	testkit.Eventually(m.t, time.Minute, "a peer warns", func() bool {
 		_, err := m.nodes[0].Send(t.Context(), node.Post{Topic: "event", Text: []byte("x")})
 		must(t, err)
 		status, err := m.nodes[1].Status(t.Context())

@@ -13,6 +13,7 @@ import (
 	"hearsay/internal/core/mqtt/bridging"
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/peer/mqtt/internal/gate"
 	"hearsay/peer/node"
 )
@@ -268,9 +269,7 @@ func TestTheBridgeWarnsWhileTheOtherSiteCannotStoreItsMessages(t *testing.T) {
 // secondsUntil waits for a condition, and returns how long that took.
 func secondsUntil(reached func() bool) float64 {
 	began := time.Now()
-	for !reached() && time.Since(began) < 5*time.Minute {
-		time.Sleep(250 * time.Millisecond)
-	}
+	testkit.Poll(5*time.Minute, reached)
 	return time.Since(began).Seconds()
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/peer/mqtt/internal/convert"
 	"hearsay/peer/mqtt/internal/gate"
 	"hearsay/peer/mqtt/internal/mqtttest"
@@ -46,16 +47,17 @@ func cloudOfMosquitto(t *testing.T) BridgeConfig {
 
 func awaitBridge(t *testing.T, n *node.Node, reached func(*node.BridgeStatus) bool) *node.BridgeStatus {
 	t.Helper()
-	for began := time.Now(); ; time.Sleep(10 * time.Millisecond) {
+	var bridge *node.BridgeStatus
+	arrived := testkit.Poll(time.Minute, func() bool {
 		status, err := n.Status(t.Context())
 		must(t, err)
-		if status.Bridge != nil && reached(status.Bridge) {
-			return status.Bridge
-		}
-		if time.Since(began) > time.Minute {
-			t.Fatalf("the bridge stays at %+v", status.Bridge)
-		}
+		bridge = status.Bridge
+		return bridge != nil && reached(bridge)
+	})
+	if !arrived {
+		t.Fatalf("the bridge stays at %+v", bridge)
 	}
+	return bridge
 }
 
 func TestABridgeToMosquitto(t *testing.T) {

@@ -3,12 +3,14 @@ package node_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/netip"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/node"
 )
 
@@ -49,15 +51,13 @@ func (c countingConn) Write(p []byte) (int, error) {
 
 // awaitStatus waits until a node's status meets a condition.
 func awaitStatus(b *testing.B, n *node.Node, condition func(*node.Status) bool) {
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
+	testkit.Succeeds(b, time.Minute, "the status meets the condition", func() error {
 		status, err := n.Status(b.Context())
-		if err != nil || time.Now().After(deadline) {
-			b.Fatalf("gave up waiting, with %+v (%v)", status.Values, err)
+		if err == nil && !condition(&status) {
+			return fmt.Errorf("it has %+v", status.Values)
 		}
-		if condition(&status) {
-			return
-		}
-	}
+		return err
+	})
 }
 
 // setAndExpire sets a value for each topic, and waits until the log has none of them.

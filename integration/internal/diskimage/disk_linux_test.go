@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"hearsay/internal/testkit"
 )
 
 const (
@@ -48,8 +50,10 @@ func newRoot(t *testing.T) string {
 	if testing.Short() {
 		t.Skip("-short needs no root")
 	}
+	testkit.NeedRoot(t)
+	testkit.NeedTool(t, "mkfs.ext4", "e2fsprogs")
 	if err := Check(); err != nil {
-		t.Skip(err)
+		testkit.Missing(t, testkit.Root, err)
 	}
 	return filepath.Join(t.TempDir(), "disk")
 }
@@ -101,11 +105,7 @@ func TestAFrozenDiskIsReleasedWhenItsTestIsKilled(t *testing.T) {
 	_ = victim.Wait() // with an error, since it was killed
 	must(t, folder.WriteFile("file", nil, 0o600))
 
-	for deadline := time.Now().Add(time.Minute); isListed(t, root); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("the disk is still mounted")
-		}
-	}
+	testkit.Eventually(t, time.Minute, "the disk is unmounted", func() bool { return !isListed(t, root) })
 }
 
 func isListed(t *testing.T, root string) bool {

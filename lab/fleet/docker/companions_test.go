@@ -11,6 +11,7 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
+	"hearsay/internal/testkit"
 	"hearsay/lab/fleet"
 	"hearsay/lab/labtest"
 	"hearsay/peer/node"
@@ -49,10 +50,8 @@ func (s services) start(name, network, beside string, flags ...string) (id strin
 
 func (s services) until(what string, so func() bool) {
 	s.t.Helper()
-	for begun := time.Now(); !so(); time.Sleep(100 * time.Millisecond) {
-		if time.Since(begun) > servicesWait {
-			s.t.Fatalf("%s: not within %v; the visitors are %+v", what, servicesWait, s.mesh.Visitors())
-		}
+	if !testkit.Poll(servicesWait, so) {
+		s.t.Fatalf("%s: not within %v; the visitors are %+v", what, servicesWait, s.mesh.Visitors())
 	}
 }
 

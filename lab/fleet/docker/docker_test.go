@@ -21,6 +21,7 @@ import (
 	"go.uber.org/goleak"
 
 	"hearsay/integration/testimage"
+	"hearsay/internal/testkit"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/docker"
 	"hearsay/lab/labtest"
@@ -58,11 +59,8 @@ func engine(t *testing.T) *client.Client {
 		defer cancel()
 		_, err = c.Ping(ctx, client.PingOptions{NegotiateAPIVersion: true})
 	}
-	if err != nil && os.Getenv("CI") != "" {
-		t.Fatalf("not skipped, since this is CI: it needs a Docker engine, and none answers: %v", err)
-	}
 	if err != nil {
-		t.Skipf("it needs a Docker engine, and none answers: %v", err)
+		testkit.Missing(t, testkit.Docker, err)
 	}
 	t.Cleanup(func() { c.Close() })
 	return c

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/testkit"
 	"hearsay/lab/fleet/role"
 )
 
@@ -18,10 +19,8 @@ func TestRunnableTellsANodeThatComputesFromOneThatWaits(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = cmd.Wait() }) // the context kills it
-		for began := time.Now(); runnable(cmd.Process.Pid) != want; time.Sleep(10 * time.Millisecond) {
-			if time.Since(began) > 10*time.Second {
-				t.Fatalf("%q: runnable is never %v", script, want)
-			}
+		if !testkit.Poll(10*time.Second, func() bool { return runnable(cmd.Process.Pid) == want }) {
+			t.Fatalf("%q: runnable is never %v", script, want)
 		}
 	}
 }

@@ -21,6 +21,8 @@ import (
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
+
+	"hearsay/internal/testkit"
 )
 
 // executable finds a browser, or skips the test; where CI is set it fails it.
@@ -34,11 +36,7 @@ func executable(t *testing.T) string {
 			return path
 		}
 	}
-	const none = "no browser here: install Debian's package chromium, or name one in PEER_BROWSER"
-	if os.Getenv("CI") != "" {
-		t.Fatal(none)
-	}
-	t.Skip("THE PAGE IS NOT TESTED: " + none)
+	testkit.Missing(t, testkit.Need{What: "a browser", Remedy: "install the package chromium, or name a browser in PEER_BROWSER"}, exec.ErrNotFound)
 	return ""
 }
 

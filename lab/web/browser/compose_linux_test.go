@@ -25,6 +25,7 @@ import (
 
 	"hearsay/integration/testimage"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 )
 
 // TestTheFirstTracesInTheJaegerOfCompose follows the README: it starts compose.yaml, opens the two traces that the log
@@ -115,7 +116,7 @@ func buildImage(t *testing.T, root, program string) string {
 func (s *stack) awaitLog(pattern string) string {
 	s.t.Helper()
 	var match []string
-	eventually(s.t, "the lab's log matches "+pattern, func() bool {
+	testkit.Eventually(s.t, 2*patience, "the lab's log matches "+pattern, func() bool {
 		match = regexp.MustCompile(pattern).FindStringSubmatch(s.compose("logs", "lab"))
 		return match != nil
 	})
@@ -126,7 +127,7 @@ func (s *stack) awaitLog(pattern string) string {
 func (s *stack) awaitTrace(text string) string {
 	s.t.Helper()
 	id := s.awaitLog(text + `.*/trace/(\w+)`)
-	eventually(s.t, "Jaeger has the trace "+id, func() bool {
+	testkit.Eventually(s.t, 2*patience, "Jaeger has the trace "+id, func() bool {
 		return strings.Contains(string(get(s.t, s.jaeger+"/api/traces/"+id)), `"spans"`)
 	})
 	time.Sleep(time.Second) // the collector may pass the trace on in two batches
@@ -140,8 +141,9 @@ func (s *stack) compose(args ...string) string {
 
 func (s *stack) docker(args ...string) string {
 	s.t.Helper()
-	cmd := exec.Command("docker", args...) // without the test's context, which ends before the cleanup
-	cmd.Env = append(os.Environ(), s.env...)
+	cmd := exec.Command("docker", args...)                     // without the test's context, which ends before the cleanup
+	cmd.Env = append(os.Environ(), "DOCKER_DEFAULT_PLATFORM=") // the images are built for the engine's own platform
+	cmd.Env = append(cmd.Env, s.env...)
 	var complaints strings.Builder
 	cmd.Stderr = &complaints
 	out, err := cmd.Output()
@@ -154,7 +156,7 @@ func (s *stack) docker(args ...string) string {
 // forward returns a URL in the tests' own network namespace that leads to a port that the stack has published.
 func forward(t *testing.T, published string) string {
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: published})
-	if os.Getenv(isolatedVariable) != "" {
+	if testkit.Isolated() {
 		proxy.Transport = &http.Transport{DialContext: dialAsParent}
 	}
 	server := httptest.NewServer(proxy)
@@ -190,9 +192,8 @@ func dialAsParent(ctx context.Context, network, address string) (net.Conn, error
 }
 
 func TestDialsAsParentLeaveTheTestsIsolated(t *testing.T) {
-	if os.Getenv(isolatedVariable) == "" {
-		t.Skip("the tests have no network namespace of their own")
-	}
+	testkit.NeedRoot(t)
+	testkit.NeedIsolation(t)
 	before, err := os.Readlink("/proc/self/ns/net")
 	must(t, err)
 	var dials sync.WaitGroup
@@ -216,13 +217,4 @@ func get(t *testing.T, address string) []byte {
 	body, err := io.ReadAll(answer.Body)
 	must(t, err)
 	return body
-}
-
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(2 * patience); !ok(); time.Sleep(200 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("it never came true that", what)
-		}
-	}
 }

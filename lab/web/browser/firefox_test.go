@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/api"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
@@ -61,14 +62,7 @@ source.onmessage = async (event) => {
 // startFirefox shows a page until the test ends. Without Firefox it skips the test, or fails it where CI is set.
 func startFirefox(t *testing.T, url string) {
 	t.Helper()
-	program, err := exec.LookPath("firefox-esr")
-	if err != nil {
-		const none = "no Firefox here: install Debian's package firefox-esr"
-		if os.Getenv("CI") != "" {
-			t.Fatal(none)
-		}
-		t.Skip(none)
-	}
+	program := testkit.NeedTool(t, "firefox-esr", "firefox-esr")
 	proxy := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(proxy.Close)
 	profile := t.TempDir()

@@ -5,8 +5,6 @@ package browser
 import (
 	"flag"
 	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -14,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/testkit"
 	"hearsay/lab/engine"
 )
 
@@ -22,9 +21,7 @@ var lookAt = flag.String("look", "", "a folder for pictures of the tests of node
 // nodeCommand runs a class in the lab's testdata/nodes.py.
 func nodeCommand(t *testing.T, class string) string {
 	t.Helper()
-	if _, err := exec.LookPath("python3"); err != nil && os.Getenv("CI") == "" {
-		t.Skip("python3 is not installed")
-	}
+	testkit.NeedTool(t, "python3", "python3")
 	return "python3 ../../testdata/nodes.py " + class
 }
 

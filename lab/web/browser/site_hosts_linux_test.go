@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"hearsay/internal/testkit"
 )
 
 // previousRelease is the commit of release 0.5.0.
@@ -33,9 +35,8 @@ type plant struct {
 
 func newPlant(t *testing.T) *plant {
 	t.Helper()
-	if os.Getenv(isolatedVariable) == "" {
-		t.Skip("needs root, for network namespaces")
-	}
+	testkit.NeedRoot(t)
+	testkit.NeedIsolation(t)
 	executable(t)
 	dir, err := os.MkdirTemp("", "site") // the path of a socket must be short
 	must(t, err)
@@ -179,13 +180,9 @@ func (p *program) text() string {
 // waitFor returns the first match of a pattern in what the program says.
 func (p *program) waitFor(pattern string) string {
 	p.t.Helper()
-	for end := time.Now().Add(4 * patience); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
-		if found := regexp.MustCompile(pattern).FindString(p.text()); found != "" {
-			return found
-		}
-	}
-	p.t.Fatalf("%v has not said %q", p.cmd.Args, pattern)
-	return ""
+	want := regexp.MustCompile(pattern)
+	testkit.Eventually(p.t, 4*patience, fmt.Sprintf("%v says %q", p.cmd.Args, pattern), func() bool { return want.MatchString(p.text()) })
+	return want.FindString(p.text())
 }
 
 func (p *program) end(signal syscall.Signal) {

@@ -15,6 +15,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 )
 
 var steps = flag.String("steps", "", "write a picture of each step of the tests of a site into this folder")
@@ -27,10 +28,8 @@ func (p *page) reads(selector, pattern string) {
 	p.t.Helper()
 	want := regexp.MustCompile(pattern)
 	text := `[...document.querySelectorAll(` + strconv.Quote(selector) + `)].map((e) => e.innerText).join("\n")`
-	for end := time.Now().Add(4 * patience); !want.MatchString(eval[string](p, text)); time.Sleep(250 * time.Millisecond) {
-		if time.Now().After(end) {
-			p.t.Fatalf("%s does not match %q. The page says:\n%.4000s", selector, pattern, eval[string](p, "document.body.innerText"))
-		}
+	if !testkit.Poll(4*patience, func() bool { return want.MatchString(eval[string](p, text)) }) {
+		p.t.Fatalf("%s does not match %q. The page says:\n%.4000s", selector, pattern, eval[string](p, "document.body.innerText"))
 	}
 }
 

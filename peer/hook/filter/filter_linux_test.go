@@ -3,36 +3,22 @@ package filter
 import (
 	"fmt"
 	"net"
-	"os"
 	"os/exec"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
+
+	"hearsay/internal/testkit"
 )
 
-// inside is set in the process that has a network namespace of its own, in which there is a loopback interface and
-// nothing else: no interface of this machine is ever touched.
-const inside = "HEARSAY_TEST_OUTER_NETNS"
-
 func TestFilter(t *testing.T) {
-	here, err := os.Readlink("/proc/self/ns/net")
-	if err != nil {
-		t.Skip("no network namespaces:", err)
-	}
-	if _, err := exec.LookPath("ip"); err != nil {
-		t.Skip("no ip command:", err)
-	}
-	if outer := os.Getenv(inside); outer == "" {
-		outside(t, here)
+	if !testkit.Isolate(t) {
 		return
-	} else if outer == here {
-		t.Fatal("this is still the outer namespace")
 	}
 	if out, err := exec.Command("ip", "link", "set", "lo", "up").CombinedOutput(); err != nil {
-		t.Skipf("%s: %v", out, err)
+		t.Fatalf("%s: %v", out, err)
 	}
 	mac := net.HardwareAddr{0, 0, 0, 0, 0, 0} // loopback's
 	other := net.HardwareAddr{2, 0, 0, 0, 0, 1}
@@ -73,26 +59,6 @@ func TestFilter(t *testing.T) {
 		t.Errorf("all came within %v", took)
 	}
 	must(SetDelay("lo", 0, 0))
-}
-
-// outside runs the test in a namespace of its own.
-func outside(t *testing.T, here string) {
-	cmd := exec.Command("/proc/self/exe", "-test.run=^TestFilter$", "-test.v")
-	cmd.Env = append(os.Environ(), inside+"="+here)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL}
-	if id := os.Geteuid(); id != 0 {
-		cmd.SysProcAttr.Cloneflags |= syscall.CLONE_NEWUSER
-		cmd.SysProcAttr.UidMappings = []syscall.SysProcIDMap{{ContainerID: 0, HostID: id, Size: 1}}
-		cmd.SysProcAttr.GidMappings = []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Getegid(), Size: 1}}
-	}
-	out, err := cmd.CombinedOutput()
-	if os.IsPermission(err) {
-		t.Skip("a network namespace needs root or user namespaces:", err)
-	}
-	if err != nil {
-		t.Fatalf("in a namespace of its own: %v\n%s", err, out)
-	}
-	t.Logf("%s", out)
 }
 
 const (

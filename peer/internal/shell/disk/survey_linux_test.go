@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"hearsay/internal/core/doctor"
+	"hearsay/internal/testkit"
 )
 
 func must(t *testing.T, err error) {
@@ -77,7 +78,7 @@ func TestRootFindsItsFilesInAUsersFolder(t *testing.T) {
 	folder := t.TempDir()
 	segment := withSegment(t, folder)
 	if err := os.Chown(folder, user, user); err != nil {
-		t.Skip("it needs root:", err)
+		testkit.Missing(t, testkit.Root, err)
 	}
 	if f := Survey(folder); f.ForeignFiles != 1 || !strings.Contains(f.Foreign().Remedy, "chown -R 65534 ") {
 		t.Errorf("got %+v", f)

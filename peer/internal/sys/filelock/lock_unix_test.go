@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"hearsay/internal/testkit"
 )
 
 func must(t *testing.T, err error) {
@@ -63,7 +65,7 @@ func TestRootLeavesALockThatTheFoldersOwnerCanOpen(t *testing.T) {
 	const user = 65534
 	folder := t.TempDir()
 	if err := os.Chown(folder, user, user); err != nil {
-		t.Skip("it needs root:", err)
+		testkit.Missing(t, testkit.Root, err)
 	}
 	if owner := system(lockAndStat(t, filepath.Join(folder, "lock"))).Uid; owner != user {
 		t.Errorf("the lock belongs to user %d", owner)
