@@ -53,7 +53,7 @@ dist: need-go ## Build all archives and packages into dist/, with SHA256SUMS
 images: ## Build the images hearsay-peer and hearsay-lab
 	@COMMIT='$(COMMIT)' .ci/images
 
-test: ## Run all tests but the nightly ones, with a fixed seed; those in containers need Docker
+test: ## Test every package, also in Docker; SLOW=1 adds the slow tests, and SUDO=1 those that need root
 	@.ci/test $(TESTFLAGS)
 
 race: ## Run the tests of the packages where goroutines meet under the race detector

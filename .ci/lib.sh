@@ -1,6 +1,7 @@
 # What the scripts in this folder share. Source it: it changes to the top of the repository.
+# shellcheck shell=bash disable=SC2034 # the scripts use the variables
 
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
+cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit
 
 # The releases that must keep working, the oldest first. integration/compat names them too.
 releases=(d6d7fa9 812cfb3 740f801 4df0781a 5f24790d 6c74dd13 06f02c6b)

@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        group: [checks, simulations, race, browser, install, mutants, speed, wine, tests]   # all those of .ci/run
+        group: [checks, simulations, race, browser, install, mutants, speed, wine, tests, newcomer]   # all those of .ci/run
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
@@ -23,8 +23,9 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version: "1.26"
-      # Some tests make network namespaces without root, which Ubuntu's AppArmor rules may forbid.
-      - run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
+      # Some tests make network namespaces without root, which Ubuntu's AppArmor rules may forbid. A newcomer has those rules.
+      - if: matrix.group != 'newcomer'
+        run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
       - run: make nightly ONLY=${{ matrix.group }}
   elsewhere:
     strategy:
