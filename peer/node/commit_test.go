@@ -25,7 +25,7 @@ func sellAndClose(t *testing.T, n *testNode) error {
 
 func wantUncommitted(t *testing.T, err error, text string) {
 	t.Helper()
-	unsent, ok := errors.AsType[*UnsentError](err)
+	unsent, ok := err.(*UnsentError) // Programs may rely on an error that is not wrapped.
 	if !ok || unsent.Messages != 1 || !strings.Contains(err.Error(), text) {
 		t.Fatalf("Close returns %v, want one unsent message and %q", err, text)
 	}

@@ -11,9 +11,14 @@ import (
 // UnsentError is returned by Close if no peer that stays is known to have the last messages that this node published.
 type UnsentError struct {
 	Messages int // how many
+
+	peer mesh.Uncommitted // the peer that has received them, and has not synced them in time
 }
 
 func (e *UnsentError) Error() string {
+	if e.peer.Disks > 0 {
+		return e.uncommitted()
+	}
 	return fmt.Sprintf("messages published that no other peer is known to have: %d", e.Messages)
 }
 
@@ -26,7 +31,7 @@ func (e *UnsentError) Error() string {
 // that start, publish and close at the same time do not take each other for the mesh.
 //
 // A SendOnly or ShortLived node also waits for that peer's disk, as Flush does. If only that wait
-// fails, the error names the peer and wraps the *UnsentError.
+// fails, the *UnsentError names the peer.
 func (n *Node) Close() error {
 	n.shell.Stop()
 	var unsent error
@@ -44,26 +49,15 @@ func (n *Node) unsent() error {
 	if left == 0 {
 		return nil
 	}
-	if peer := mesh.LeftUncommitted(n.shell.Mesh); peer.Disks > 0 {
-		return &uncommittedError{&UnsentError{left}, peer}
-	}
-	return &UnsentError{left}
+	return &UnsentError{Messages: left, peer: mesh.LeftUncommitted(n.shell.Mesh)}
 }
 
-// uncommittedError reports that a peer has received messages, and has not synced them in time.
-type uncommittedError struct {
-	unsent *UnsentError
-	peer   mesh.Uncommitted
-}
-
-func (e *uncommittedError) Unwrap() error { return e.unsent }
-
-func (e *uncommittedError) Error() string {
+func (e *UnsentError) uncommitted() string {
 	where := "a disk"
 	remedy := "check its disk with `hearsay health` on that machine"
 	if e.peer.Disks > 1 {
 		where = fmt.Sprintf("%d disks, as its --copies requires", e.peer.Disks)
 		remedy = "check its disk and its neighbors with `hearsay status` on that machine"
 	}
-	return fmt.Sprintf("messages published that peer %s has not synced to %s: %d; %s", e.peer.Name, where, e.unsent.Messages, remedy)
+	return fmt.Sprintf("messages published that peer %s has not synced to %s: %d; %s", e.peer.Name, where, e.Messages, remedy)
 }
