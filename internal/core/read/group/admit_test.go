@@ -39,6 +39,10 @@ func TestAMemberIsAdmittedOnceTheStartIsSyncedOrTheDiskHasFailedToSync(t *testin
 		if !member.State().Admitted {
 			t.Errorf("the member is not admitted %v later", wait)
 		}
+		warned := len(a.reports) == 1 && errors.Is(a.reports[0].Err, errStartUnsynced)
+		if warned != keepsFailing {
+			t.Errorf("after %v, the operator is told %v", wait, a.reports)
+		}
 	}
 }
 

@@ -21,8 +21,8 @@ const (
 	// partition heals, the other side's records arrive separately from its members and its clock information, which the
 	// choice needs too.
 	settleFor = time.Second
-	// syncWithin is how long a joining member waits for its peer's disk. A failing disk has its own
-	// warning, and must not stop the group's work.
+	// syncWithin is how long a joining member waits for its peer's disk. A failing disk must not stop
+	// the group's work. At the limit the operator is warned, and "group-record" is counted.
 	syncWithin = 3 * time.Second
 )
 
@@ -254,6 +254,9 @@ func (g *group) admit(now time.Time, m *Member) error {
 	return nil
 }
 
+var errStartUnsynced = fmt.Errorf("the disk has not synced its start within %v, so it may skip messages after a power cut; "+
+	"check the disk with `hearsay health`", syncWithin)
+
 // syncWait is a joining member's wait for the disk.
 type syncWait struct {
 	revision uint64    // the revision of the table of values that must be saved
@@ -278,7 +281,15 @@ func (g *group) isOnDisk(now time.Time, m *Member) bool {
 			}
 		}
 	}
-	return cfg.HasSynced(w.revision) || !now.Before(w.until)
+	switch {
+	case cfg.HasSynced(w.revision):
+	case now.Before(w.until):
+		return false
+	default:
+		g.peer.limits["group-record"]++
+		cfg.Report(Report{Group: g.name, Err: errStartUnsynced})
+	}
+	return true
 }
 
 // found creates the group by writing its start record. If several members join together, only the first one writes it.
