@@ -18,7 +18,7 @@ const (
 
 // watchAwaited logs when readers begin to wait for an absent machine.
 func (m *Monitor) watchAwaited() {
-	suspended := journal.IsSuspended(m.shell.Mesh.Log())
+	suspended := journal.IsSuspended(m.shell.Mesh.Log()) || len(mesh.AwaitedForValues(m.shell.Mesh)) > 0
 	if suspended == m.wasSuspended {
 		return
 	}
