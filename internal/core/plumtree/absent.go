@@ -122,7 +122,25 @@ func (b *backfill) wasLeftAlone(o *origin) bool { return o.backfill.wasSuspended
 // retention limits of a neighbor, or is close to ours.
 func (b *backfill) mayOutlast(o *origin, h *journal.Hole) bool {
 	goneThere := func(v *view) bool { return v.backfill.evicted(h) }
-	return !b.expired(h.At-b.cfg.Retain/lastCallShare) && h.At > b.log.Brink() && !b.anyView(o, goneThere)
+	hasTime := !b.expired(h.At - b.cfg.Retain/lastCallShare)
+	return hasTime && h.At > b.log.Brink() && b.keepsEntry(o) && !b.anyView(o, goneThere)
+}
+
+// originBrink caches journal.OriginBrink, which sorts the whole table.
+type originBrink struct {
+	date  instant
+	until instant // when to compute date again
+}
+
+// keepsEntry reports whether o is far from being evicted from the table of origins.
+func (b *backfill) keepsEntry(o *origin) bool {
+	if o.seats != nil {
+		return true
+	}
+	if b.now >= b.brink.until {
+		b.brink = originBrink{journal.OriginBrink(&b.log), b.now + suspendedCheckEvery}
+	}
+	return o.Published > b.brink.date
 }
 
 // evicted reports whether the neighbor has dropped hole h, and has lower retention limits than ours.

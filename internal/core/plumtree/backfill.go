@@ -57,6 +57,7 @@ type backfill struct {
 	repair     *repair
 	incomplete incomplete
 	site       loss.Site // site is the peer's roster, or nil.
+	brink      originBrink
 
 	from     *link   // from is the link on which we are requesting history, or nil.
 	turnEnds instant // turnEnds is when we stop using that link and try the next one.

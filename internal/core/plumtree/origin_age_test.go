@@ -130,3 +130,13 @@ func TestTheExpectedRetentionAccountsForTheTable(t *testing.T) {
 		}
 	}
 }
+
+func TestAHoleStopsWaitingBeforeItsOriginIsEvicted(t *testing.T) {
+	for newer, want := range map[int]bool{agedRoom * 3 / 4: true, agedRoom * 9 / 10: false} {
+		tree := treeWithJobs('a', agedRetain, 1, 1, agedRoom-1)
+		o := tree.byName[job(newer+1)]
+		if got := tree.backfill.mayOutlast(o, &journal.Hole{High: 1, At: o.Published}); got != want {
+			t.Errorf("with %d of %d entries taken by newer origins, the hole may wait: %v", newer, agedRoom, got)
+		}
+	}
+}

@@ -3,6 +3,8 @@ package journal
 import (
 	"slices"
 	"time"
+
+	"hearsay/internal/core/log/timing"
 )
 
 // OriginLimit returns the size of the caller's table of origins, and how many entries are reserved.
@@ -19,6 +21,26 @@ func OriginsMet(g *Log) uint32 { return g.store.origins.met }
 // the current rate of new publishers. It uses the same margins as [Log.Reach].
 func OriginReach(g *Log, now time.Time) time.Duration {
 	return g.store.origins.reach(g.Instant(now), g.clock.retain)
+}
+
+// OriginBrink is like [Log.Brink], for the table of origins. An origin whose last message is no
+// newer than the result is close to eviction: newer ones fill seven eighths of the unreserved entries.
+func OriginBrink(g *Log) time.Duration {
+	t := &g.store.origins
+	if t.limit == nil {
+		return timing.LongAgo
+	}
+	room, reserved := t.limit()
+	if len(t.byPublisher) <= room-room/8 {
+		return timing.LongAgo
+	}
+	dates := make([]time.Duration, 0, len(t.byPublisher))
+	for o := range t.all {
+		dates = append(dates, o.Published)
+	}
+	slices.Sort(dates)
+	newer := (room - reserved) * 7 / 8
+	return dates[len(dates)-1-newer]
 }
 
 func (t *originTable) reach(present, retain time.Duration) time.Duration {
