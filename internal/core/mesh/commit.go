@@ -18,12 +18,17 @@ func LeftUncommitted(m *Mesh) Uncommitted { return m.leftUncommitted }
 
 func (m *Mesh) uncommitted() Uncommitted {
 	conn, disks := plumtree.Uncommitted(m.tree)
+	return Uncommitted{m.nameOf(conn), disks}
+}
+
+// nameOf returns the name of the neighbor on conn, or the empty string.
+func (m *Mesh) nameOf(conn wire.Conn) string {
 	for _, l := range m.overlay.Links() {
 		if l.Conn == conn {
-			return Uncommitted{l.Name, disks}
+			return l.Name
 		}
 	}
-	return Uncommitted{}
+	return ""
 }
 
 // offerCommits notifies a short-lived peer if this peer commits messages. The note must precede our

@@ -9,6 +9,7 @@ import (
 	"hearsay/internal/core/log/lack"
 	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/planted"
+	"hearsay/internal/core/plumtree"
 	"hearsay/internal/core/wire"
 )
 
@@ -72,6 +73,8 @@ func (m *Mesh) handOverTo(now time.Time, l *noteLink, asOf uint64) lack.Handover
 		return h
 	case m.Log().Saves() && l.savesFor == 0:
 		h.Obstacle = lack.NoDisk
+		return h
+	case !plumtree.MayConfirm(m.tree, l.conn):
 		return h
 	}
 	if now.Sub(l.handover.askedAt) >= takeoverEvery {

@@ -108,9 +108,9 @@ func (m *Mesh) capabilities() uint64 {
 	case m.cfg.Older:
 		return 0
 	case m.cfg.ShortLived:
-		return wire.CanRounds | wire.CanLanes | canTell | canHold | canGauge | wire.CanOnlyVisit
+		return wire.CanRounds | wire.CanLanes | canTell | canHold | canGauge | canCompare | wire.CanOnlyVisit
 	}
-	return wire.CanRounds | wire.CanLanes | canTell | canHold | canGauge
+	return wire.CanRounds | wire.CanLanes | canTell | canHold | canGauge | canCompare
 }
 
 // shares reports whether both ends of a link have the given capability.
@@ -136,7 +136,7 @@ func (m *Mesh) takeNote(conn wire.Conn, f *wire.Frame, at time.Time) bool {
 	if !isNote && !endsMarks {
 		return false
 	}
-	if isNote && !m.cfg.Older && (m.replicas.TakeNote(m.ran, conn, note) || m.takeCommitNote(conn, note)) {
+	if isNote && !m.cfg.Older && (m.takeForkNote(conn, note) || m.replicas.TakeNote(m.ran, conn, note) || m.takeCommitNote(conn, note)) {
 		return true
 	}
 	if note.Kind == wire.NoteCan {

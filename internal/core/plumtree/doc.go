@@ -33,7 +33,7 @@
 // Any machine that is asked for a message that we lack answers with GAP or FLOOR (frames.go).
 //
 // account.go works out from these machines which messages we lack, and whether more may arrive. For that, word.go asks the
-// neighbors for all their marks.
+// neighbors for all their marks. fork.go detects that this peer was reverted to a snapshot, and has used numbers twice.
 //
 // [Tree] has no protocol state of its own. It passes each event to the machines that it concerns (tree.go, receive.go,
 // publish.go), and runs each machine once in Effects. A send-only peer runs only some of them (sender.go). A peer with a

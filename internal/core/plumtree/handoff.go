@@ -124,7 +124,7 @@ func (h *handoff) onPong(l *link, stays bool) {
 	if stays {
 		n.safe = n.ping.reached
 	}
-	if !n.lacksHistory && !l.sender && !l.far.Visitor {
+	if !n.lacksHistory && !l.sender && !l.far.Visitor && h.mayConfirm(l) {
 		h.log.Shared(n.ping.until, h.leaving)
 	}
 	h.confirm(l)
@@ -146,6 +146,9 @@ func (h *handoff) onDone(l *link, done bool) {
 
 // confirm counts our own messages that the neighbor on l has acknowledged as confirmed, if that neighbor is long-running.
 func (h *handoff) confirm(l *link) {
+	if !h.mayConfirm(l) {
+		return
+	}
 	n := &l.handoff
 	h.heard = max(h.heard, n.acknowledged())
 	copying := n.lacksHistory && l.since() > 0
@@ -165,7 +168,7 @@ func (h *handoff) done() bool {
 // takesOver reports whether the neighbor on l has all messages that we are responsible for, and will pass them on.
 func (h *handoff) takesOver(l *link) bool {
 	n := &l.handoff
-	if l.sender || n.safe.Before(h.end) || n.lacksHistory {
+	if l.sender || n.safe.Before(h.end) || n.lacksHistory || !h.mayConfirm(l) {
 		return false
 	}
 	return !h.shortLived || n.longRunning || n.stopping

@@ -46,6 +46,7 @@ func (t *Tree) Asked(conn wire.Conn) {
 func (t *Tree) Answered(conn wire.Conn, stays bool) {
 	if l := t.link(conn); l != nil {
 		t.handoff.onPong(l, stays)
+		t.fork.onPong(l)
 		l.transit.sentAfter = max(l.transit.sentAfter, l.transit.pingedAt)
 	}
 }

@@ -38,6 +38,7 @@ type link struct {
 	flow     flowLink
 	handoff  handoffLink
 	word     wordLink
+	fork     forkLink
 }
 
 // view records which messages of one origin (publisher) a neighbor has, and what it knows about ours.

@@ -39,7 +39,7 @@ type epoch struct {
 // Publish never drops a message silently. It returns ErrTooLong if body is too large. It returns ErrBusy while a slow peer
 // applies backpressure, and during the pause after Renew.
 func (t *Tree) Publish(now time.Time, body []byte, parent wire.Context) error {
-	return t.publish(now, 0, body, &parent)
+	return t.publish(now, 0, lateness{}, body, &parent)
 }
 
 // PublishSince is like Publish, but the message's age counts from the time accepted instead of from now.
@@ -48,16 +48,16 @@ func (t *Tree) PublishSince(now, accepted time.Time, body []byte, parent wire.Co
 	if accepted != now { // only a message with a time to live costs the subtraction
 		waited = max(now.Sub(accepted), 0)
 	}
-	return t.publish(now, waited, body, &parent)
+	return t.publish(now, waited, lateness{}, body, &parent)
 }
 
 // PublishUntraced is Publish for a message that is never traced.
 func (t *Tree) PublishUntraced(now time.Time, body []byte) error {
-	return t.publish(now, 0, body, nil)
+	return t.publish(now, 0, lateness{}, body, nil)
 }
 
 // publish never traces the message if parent is nil.
-func (t *Tree) publish(now time.Time, waited time.Duration, body []byte, parent *wire.Context) error {
+func (t *Tree) publish(now time.Time, waited time.Duration, delay lateness, body []byte, parent *wire.Context) error {
 	t.Advance(now)
 	if len(body) > wire.MaxBody {
 		return ErrTooLong
@@ -77,7 +77,11 @@ func (t *Tree) publish(now time.Time, waited time.Duration, body []byte, parent 
 	if parent != nil && (t.cfg.Sample != nil || parent.Valid()) {
 		m.Context = t.contextOf(now, m.Seq, parent)
 	}
-	t.log.Append(&o.Origin, journal.Entry{Published: published, Before: min(o.Published, published), Flags: journal.Own}, &m, t.now)
+	e := journal.Entry{Published: published, Before: min(o.Published, published), Held: delay.held, Flags: journal.Own}
+	if delay.late {
+		e.Flags |= journal.Delayed
+	}
+	t.log.Append(&o.Origin, e, &m, t.now)
 	t.repair.announce.onMessage(o, true)
 	o.movedAt = t.now
 	t.handoff.takeResponsibility()
@@ -114,7 +118,7 @@ func (t *Tree) Next() uint64      { return t.self.Upto + 1 }
 
 // Forged reports whether a neighbor has messages under our origin that we never published. Our next messages would be
 // discarded as duplicates, so the caller must switch to a new origin with Renew.
-func (t *Tree) Forged() bool { return t.epoch.forged }
+func (t *Tree) Forged() bool { return t.epoch.forged || t.fork.needsRenewal() }
 
 // forged reports whether message seq of o claims to be ours although we never published it. m is the message, or nil if a
 // neighbor only announced it. A forger may use our next sequence number just before we do, so the bodies of recent messages
@@ -145,4 +149,5 @@ func (t *Tree) Renew(now time.Time, self wire.Origin) {
 	t.self = t.meet(self, t.cfg.Name)
 	t.self.Own = true
 	t.self.Local = true
+	t.fork.watch(t.self)
 }

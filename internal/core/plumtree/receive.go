@@ -103,6 +103,9 @@ func (t *Tree) onIHave(l *link, marks []wire.Mark) {
 			l.in.dateOffer(m, t.now-age)
 		}
 		o := t.offeredOrigin(l, m.Number)
+		if !l.ready {
+			t.fork.onMark(l, o, m.Seq)
+		}
 		if t.forged(o, m.Seq, nil) {
 			continue
 		}
@@ -126,6 +129,7 @@ func (t *Tree) onIHave(l *link, marks []wire.Mark) {
 func (t *Tree) onReady(l *link) {
 	l.ready = true
 	t.noteNeighbors()
+	t.fork.onReady(l)
 	if planted.On(planted.NoCatchUp) {
 		for _, o := range t.origins {
 			l.view(o).learn(o.Upto)
@@ -151,6 +155,9 @@ func (t *Tree) onReady(l *link) {
 func (t *Tree) onUpTo(l *link, verb wire.Verb, m wire.Mark, published instant) {
 	l.in.dateOffer(m, published)
 	o := t.offeredOrigin(l, m.Number)
+	if !l.ready {
+		t.fork.onMark(l, o, m.Seq)
+	}
 	if t.forged(o, m.Seq, nil) || o.Own && !o.Top().Damage {
 		return
 	}

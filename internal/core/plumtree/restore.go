@@ -57,6 +57,7 @@ func (t *Tree) Restore(now time.Time, s *journal.Saved) journal.Restored {
 			t.backfill.mayHaveLinked = t.backfill.mayHaveLinked || damaged && o.Name != t.cfg.Name
 		}
 	}
+	t.fork.restore()
 	if did.Forgotten > 0 {
 		t.stats.Limits["origins"]++
 	}

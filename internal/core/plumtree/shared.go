@@ -36,6 +36,8 @@ type shared struct {
 	self    *origin   // self is the origin of the messages that this peer publishes.
 	links   []*link   // links is in the order in which the links came up.
 
+	repeating bool // A fork was detected, and the caller has yet to take some repeats (fork.go).
+
 	stats Stats
 	out   Effects // out collects the effects since the last call of Tree.Effects.
 }

@@ -51,6 +51,9 @@ func (t *Tree) Check() error {
 	if len(t.origins) > t.room {
 		return fmt.Errorf("%d origins, and there may be %d", len(t.origins), t.room)
 	}
+	if found := t.fork.found; len(found) > 0 {
+		return fmt.Errorf("a neighbor seems to have other messages of %s than their publisher", found[0].Origin)
+	}
 	for _, o := range t.repair.behind {
 		if !o.repair.waiting || o.repair.due == never {
 			return fmt.Errorf("messages of %s are missing, and no peer will be asked for them", o.ID)

@@ -44,6 +44,7 @@ type Tree struct {
 	flow     flow
 	handoff  handoff
 	word     word
+	fork     fork
 
 	// All messages of a batch come with the same times, so those are converted once.
 	advancedTo time.Time // what Advance got last
@@ -80,6 +81,8 @@ func New(cfg Config, rng *rand.Rand) *Tree {
 	t.self = t.meet(cfg.Self, cfg.Name)
 	t.self.Own = true
 	t.self.Local = true
+	t.fork = fork{shared: s, handoff: &t.handoff, relinkedAt: never}
+	t.fork.watch(t.self)
 	if cfg.History {
 		t.log.Since = unknown
 	}
@@ -134,6 +137,7 @@ func (t *Tree) addLink(now time.Time, conn wire.Conn, uptime time.Duration) *lin
 		transit: newTransit(t.now),
 		late:    lateLink{unshared: t.at(t.log.Unshared())},
 		word:    wordLink{askedAt: unknown, heardAt: unknown},
+		fork:    forkLink{pingedAt: unknown},
 	}
 	t.links = append(t.links, l)
 	t.push.linkUp(l)
@@ -156,6 +160,7 @@ func (t *Tree) LinkDown(now time.Time, conn wire.Conn) {
 	t.repair.linkDown(l)
 	t.backfill.linkDown(l)
 	t.word.linkDown(l)
+	t.fork.linkDown(l)
 	t.noteNeighbors()
 }
 
@@ -219,9 +224,15 @@ func (t *Tree) Effects() *Effects {
 	t.sweep()
 	t.repair.announce.advance()
 	for _, l := range t.links {
+		if l.fork.isBusy() {
+			t.fork.compare(l)
+		}
 		t.push.advance(l)
 		t.backfill.serve(l)
 		t.flow.measure(l)
+	}
+	if t.repeating {
+		t.fork.readRepeats()
 	}
 	t.flow.advance()
 	t.word.advance()

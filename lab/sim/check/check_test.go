@@ -10,7 +10,7 @@ import (
 
 // The same seed is the same schedule and the same run, on any machine: these are the digests of all that was
 // sent, read and saved in three of them. A change of the protocol changes them, and they are taken down anew.
-var digests = map[uint64]uint64{1: 0x807b0dcec10af620, 2: 0x7f034f98e458e3e0, 3: 0xaa5869c05e992dd1}
+var digests = map[uint64]uint64{1: 0xfede017a20938074, 2: 0x4178657847cb97d5, 3: 0x200943f713f29b9}
 
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	for seed, want := range digests {

@@ -125,3 +125,6 @@ func (g *Log) HeldUp(published, now time.Duration) { g.evidence.Arrived(publishe
 
 // EvidenceOf returns what g knows about missing messages.
 func EvidenceOf(g *Log) *loss.Evidence { return g.evidence }
+
+// Forked records that other peers have messages of o that g will never get, since it has others under their numbers.
+func Forked(g *Log, o *Origin) { g.evidence.Forked(g.store.view(), o.publisher) }

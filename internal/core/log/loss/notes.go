@@ -150,7 +150,10 @@ func ofMillis(n uint64) time.Duration {
 
 // Learn processes a neighbor's note, which arrived at the given time.
 func (e *Evidence) Learn(log Log, note wire.Note, arrived time.Time) {
-	e.learn(log, asFact(note, min(e.Instant(arrived), e.Now())))
+	f := asFact(note, min(e.Instant(arrived), e.Now()))
+	if !e.isUnaffectedBy(f.absence()) {
+		e.learn(log, f)
+	}
 }
 
 func (e *Evidence) learn(log Log, f fact) {
@@ -189,6 +192,9 @@ func (e *Evidence) learn(log Log, f fact) {
 // may still have the message, so the loss is reported to readers only if the message does not arrive soon.
 func (e *Evidence) LearnGoneThere(log Log, note wire.Note, arrived time.Time) {
 	a := asFact(note, min(e.Instant(arrived), e.Now())).absence()
+	if e.isUnaffectedBy(a) {
+		return
+	}
 	if a.publisher == outagePublisher || e.HasExpired(a.published) {
 		e.learnGone(log, a)
 		return

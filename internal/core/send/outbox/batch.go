@@ -29,6 +29,7 @@ type Message struct {
 	sampling sampling
 	copies   int8 // Post.Copies
 	async    bool // Post.Async
+	repeat   bool // the message is published again after a fork, and Accepted is its first time
 }
 
 // Batch is a series of accepted messages. It reuses its memory, so a message costs no allocation.

@@ -3,7 +3,7 @@ package outbox
 import "slices"
 
 // maxEpochs is how many epochs of a run are remembered. An epoch is the series of messages under one origin. A new one
-// starts only when another peer forges this peer's messages, and at most once a second. At the limit, the oldest epoch is
+// starts only when another peer forges this peer's messages or after a fork, and at most once a second. At the limit, the oldest epoch is
 // forgotten, and callers can no longer wait for its individual messages.
 const maxEpochs = 1024
 

@@ -22,6 +22,7 @@ type Passed struct {
 
 // Publisher is the peer's state as a publisher of messages.
 type Publisher struct {
+	Uptime    time.Duration
 	Name      string
 	Next      ID     // the ID of the next message to be published
 	Published uint64 // how many messages this run has published
@@ -116,6 +117,11 @@ func (f *Feeder) WriteAhead(a *Acks, q *Queue, self Publisher, now time.Time) bo
 		m, body := q.Taken.At(i)
 		r.Seq = self.Next.Seq + uint64(i)
 		r.Body = body
+		r.Late = m.repeat
+		r.Held = 0
+		if m.repeat {
+			r.Held = max(self.Uptime-m.Accepted, 0)
+		}
 		if m.Kind != Plain {
 			q.sealer.Seal(r.Body, r.Seq)
 		}

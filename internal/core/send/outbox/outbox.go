@@ -68,6 +68,7 @@ type Config struct {
 	Copies          int  // the number of copies for senders that do not choose one
 	Visitor         bool // the peer is short-lived, so it does not count as a copy
 	Tracer          Tracer
+	Repeater        Repeater // only AcceptRepeats needs it
 }
 
 // Outbox manages a peer's own messages. Methods that publishers' goroutines share with the event loop require the node's

@@ -56,6 +56,8 @@ func (o *Outbox) publishOne(now time.Time, lane Lane, m *Message, body []byte) e
 		accepted = o.started.Add(m.Accepted)
 	}
 	switch {
+	case m.repeat:
+		return o.publishRepeat(now, m, body)
 	case m.Kind == Untraced:
 		return o.core.PublishTransientUntraced(now, body)
 	case lane == Transient:

@@ -107,9 +107,8 @@ func (q *Queue) Untrace() { q.last().Kind = Untraced }
 func (q *Queue) last() *Message { return &q.waiting.messages[q.waiting.Len()-1] }
 
 // AddCopy queues a republished value, whose body appendCopy appends. It returns false if no value is due or there is no room.
-// Republished values may exceed the queue's limit by half, so that a program that keeps the queue full cannot starve them.
 func (q *Queue) AddCopy(appendCopy func([]byte) ([]byte, bool)) (added bool) {
-	if q.bytes >= q.maxBytes+q.maxBytes/2 {
+	if !q.hasReserve() {
 		return false
 	}
 	from := len(q.waiting.bodies)
@@ -119,6 +118,10 @@ func (q *Queue) AddCopy(appendCopy func([]byte) ([]byte, bool)) (added bool) {
 	}
 	return added
 }
+
+// hasReserve reports whether there is room for a message that the peer republishes. Those may exceed
+// the queue's limit by half, so that a program that keeps the queue full cannot starve them.
+func (q *Queue) hasReserve() bool { return q.bytes < q.maxBytes+q.maxBytes/2 }
 
 // push numbers the message whose body was appended last, at the offset from, and returns it.
 func (q *Queue) push(from int, kind Kind) *Message {

@@ -76,8 +76,11 @@ func (o *Outbox) waitsForDisk(now time.Time) bool {
 	defer o.cfg.Disk.Return()
 	q := &o.lanes[Events]
 	self := Publisher{Name: o.cfg.Name, Next: ID{o.core.Self(), o.core.Next()}, Published: o.core.Published(), Unshared: o.core.Log().Unshared()}
-	if q.Taken.HasKeys() && !o.feeder.WriteAhead(acks, q, self, now) {
-		return true
+	if q.Taken.HasKeys() {
+		self.Uptime = now.Sub(o.started)
+		if !o.feeder.WriteAhead(acks, q, self, now) {
+			return true
+		}
 	}
 	if ahead := o.feeder.Ahead(); ahead > self.Published {
 		hold, step := acks.Hold(ahead)

@@ -91,6 +91,9 @@ func (s *State) LinkDown(conn wire.Conn) {
 	}
 }
 
+// Confirms reports whether a note says that the neighbor has copies of our messages.
+func Confirms(note wire.Note) bool { return note.Kind == noteHolds }
+
 // TakeNote must be called for every note from a neighbor. It reports whether the note is only for this package.
 func (s *State) TakeNote(now time.Time, conn wire.Conn, note wire.Note) (ours bool) {
 	count := uint64(note.Age / time.Millisecond)

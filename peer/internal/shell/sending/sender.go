@@ -1,7 +1,8 @@
 package sending
 
 import (
-	"math/rand/v2"
+	"crypto/rand"
+	"encoding/binary"
 	"sync"
 	"time"
 
@@ -27,6 +28,7 @@ type Sender struct {
 
 // New returns the Sender for m. The mesh must already have restored its state from disk.
 func New(l *loop.Loop, m *mesh.Mesh, cfg outbox.Config, sendOnly bool, now time.Time) *Sender {
+	cfg.Repeater = (*mesh.Forks)(m)
 	return &Sender{loop: l, mesh: m, outbox: outbox.New(cfg, m, now), sendOnly: sendOnly, valuesKnown: make(chan struct{})}
 }
 
@@ -112,6 +114,15 @@ func (s *Sender) acceptCopies() {
 	}
 }
 
+// AcceptRepeats queues the messages that must be published again after a fork. It runs on the event loop.
+func (s *Sender) AcceptRepeats() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.outbox.AcceptRepeats() {
+		s.loop.Wake()
+	}
+}
+
 // Busy reports whether accepted messages are still waiting to be published. If so, the event loop
 // must run again within outbox.RetryEvery. Busy runs on the event loop.
 func (s *Sender) Busy() bool { return s.outbox.Busy() }
@@ -136,8 +147,13 @@ func (s *Sender) Renew(now time.Time) {
 
 // NewEpoch returns a random ID for a new sequence of this peer's message numbers. It must be
 // unpredictable: an attacker who guessed it could forge messages in that sequence before this peer
-// uses it.
-func NewEpoch() uint64 { return rand.Uint64() }
+// uses it. It comes from the system, because a generator in this process would repeat itself after
+// each revert to a snapshot.
+func NewEpoch() uint64 {
+	var epoch [8]byte
+	_, _ = rand.Read(epoch[:]) // It never fails.
+	return binary.BigEndian.Uint64(epoch[:])
+}
 
 // ForgottenBulkKeys returns how many idempotency keys from imports were evicted by newer ones.
 func (s *Sender) ForgottenBulkKeys() uint64 {

@@ -3,6 +3,7 @@ package transport
 import (
 	"time"
 
+	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/keys"
 )
@@ -102,10 +103,14 @@ func (l *Links) turnAway(now time.Time, c *conn) {
 // renew makes this peer publish under a fresh identity (a new epoch), and logs a warning.
 // It is called when frames on c show that another peer impersonates this one.
 func (l *Links) renew(now time.Time, c *conn) {
+	l.cfg.Renew(now)
+	if (*mesh.Forks)(l.shell.Mesh).Found() { // The node logs that, with its likelier cause.
+		return
+	}
 	remedy := "a key keeps strangers out (`hearsay keygen`)"
 	if l.cfg.Keys != nil {
 		remedy = "it has a key of this mesh: give a new one to all others"
 	}
-	l.shell.Warn("a peer publishes under this peer's identity, and some of this one's messages may not get through; "+remedy, "heard_from", c.name, "addr", c.net.RemoteAddr().String())
-	l.cfg.Renew(now)
+	l.shell.Warn("a peer publishes under this peer's identity, and some of this one's messages may not get through; "+
+		"if this machine was not cloned or reverted to a snapshot, "+remedy, "heard_from", c.name, "addr", c.net.RemoteAddr().String())
 }

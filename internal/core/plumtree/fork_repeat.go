@@ -1,0 +1,108 @@
+package plumtree
+
+import (
+	"bytes"
+	"slices"
+	"time"
+
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/wire"
+)
+
+// This file reads the messages that must be published again after a fork (fork.go). The caller
+// publishes them, because it assigns their numbers among those of its new messages.
+
+// repeatBytes limits the repeats that are read ahead of the caller. The rest stays in the log.
+const repeatBytes = 256 << 10
+
+// noteForked tells a neighbor that other peers have other messages of the publisher Subject than it
+// has got from us. That neighbor was reverted with us, or was off meanwhile.
+const noteForked wire.NoteKind = "forked"
+
+// Repeat is a message that must be published again.
+type Repeat struct {
+	Body      []byte
+	Headed    bool      // Body begins with a wire.Head, which needs a new seal.
+	Published time.Time // Published is when the message was first published.
+}
+
+// IsRepeating reports whether NextRepeat may have a message, now or later.
+func IsRepeating(t *Tree) bool { return t.repeating }
+
+// NextRepeat removes and returns the next message to be published again, if one is ready. The caller
+// passes it to PublishLate. Effects makes further ones ready.
+func NextRepeat(t *Tree) (r Repeat, ok bool) {
+	f := &t.fork
+	if len(f.repeats) == 0 {
+		return r, false
+	}
+	r = f.repeats[0]
+	f.repeats[0] = Repeat{}
+	f.repeats = f.repeats[1:]
+	t.stats.Limits["fork-repeats"]++
+	return r, true
+}
+
+// PublishLate publishes a repeat. Readers get it as a late message, with its first time.
+func PublishLate(t *Tree, now, published time.Time, body []byte) error {
+	return t.publish(now, 0, lateness{late: true, held: max(now.Sub(published), 0)}, body, nil)
+}
+
+func (b *branch) hasRepeats() bool { return b.taken.After < b.taken.Last }
+
+// readRepeats reads further repeats, once the caller has taken the earlier ones.
+func (f *fork) readRepeats() {
+	for _, b := range f.branches {
+		if len(f.repeats) > 0 || b.hasRepeats() && !f.readBranch(b) {
+			return
+		}
+	}
+	f.repeating = len(f.repeats) > 0
+}
+
+// readBranch reports whether all repeats of b are read.
+func (f *fork) readBranch(b *branch) (done bool) {
+	// An older link may yet turn out to be broken, and so show when the snapshot was taken.
+	unproven := func(l *link) bool {
+		return l.fork.pingedAt > unknown && max(l.transit.linkedAt, l.transit.sentAfter) < b.foundAt
+	}
+	if b.origin == f.self || !b.dated && slices.ContainsFunc(f.links, unproven) {
+		return false
+	}
+	if !b.dated {
+		b.dated = true
+		b.taken.Since = f.doubtedSince()
+	}
+	sealer := wire.NewSealer(b.origin.ID)
+	room := repeatBytes
+	return b.taken.Read(&f.log, func(c *journal.Chunk, e *journal.Entry) bool {
+		f.warnMisled(b.origin, e.Seq)
+		body := c.Text(e)
+		size := sealer.HeadLen(body, e.Seq)
+		isRepeat := b.origin.Own && e.Flags&journal.Delayed != 0 // Otherwise a liar could have it repeated for ever.
+		if !isRepeat && (size == 0 || isForReaders(body[:size])) {
+			f.repeats = append(f.repeats, Repeat{bytes.Clone(body), size > 0, f.when(e.Published - e.Held)})
+			room -= len(body) + journal.EntryBytes
+		}
+		return room > 0
+	})
+}
+
+// warnMisled sends noteForked to the neighbors that have got message seq of o from us, before the fork
+// was known.
+func (f *fork) warnMisled(o *origin, seq uint64) {
+	for _, l := range f.links {
+		k := &l.fork
+		if k.compares && !k.warned && k.pingedAt > unknown && l.view(o).opening < seq {
+			k.warned = true
+			f.send(l, wire.AppendNote(nil, wire.Note{Kind: noteForked, Subject: journal.Publisher(o.ID)}))
+		}
+	}
+}
+
+// isForReaders reports whether a message with this head does more than carry a value. Values reach
+// the neighbors through the comparison of their tables.
+func isForReaders(head []byte) bool {
+	h, _ := wire.ParseHead(head)
+	return h.Version == 0 || h.Of.Seq == 0 && !h.Hidden
+}
