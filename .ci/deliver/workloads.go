@@ -3,7 +3,9 @@ package main
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"testing/synctest"
+	"time"
 
 	"hearsay/peer/node"
 )
@@ -27,6 +29,10 @@ var workloads = []workload{
 	{name: "saved", peers: 2, saves: true, count: 5000, prepare: stream{publish: true}.prepare},
 	{name: "six-peers", peers: 6, count: 5000, prepare: stream{publish: true, allPublish: true}.prepare},
 	{name: "request", peers: 2, count: 200, prepare: requests},
+	{name: "paced", peers: 2, count: 500, prepare: paced{}.prepare},
+	{name: "paced-six", peers: 6, count: 1000, prepare: paced{}.prepare},
+	{name: "paced-acked", peers: 2, saves: true, count: 200, prepare: paced{copies: 1}.prepare},
+	{name: "paced-value", peers: 2, count: 500, prepare: paced{keep: true}.prepare},
 }
 
 var (
@@ -99,6 +105,37 @@ func (s stream) send(from *node.Node, count int) {
 func read(reader *node.Subscription, count int) {
 	for count > 0 {
 		count -= len(must(reader.Next(ctx)))
+	}
+}
+
+// paced sends one message at a time, as a site does.
+type paced struct {
+	copies int
+	keep   bool
+}
+
+// pace is the interval between two such messages.
+const pace = 10 * time.Millisecond
+
+func (s paced) prepare(peers []*node.Node) func(count int) {
+	var readers []*node.Subscription
+	for _, p := range peers[1:] {
+		readers = append(readers, must(p.Listen(node.ListenOptions{Topics: []string{"prices/#"}})))
+	}
+	topics := prices(100)
+	text := make([]byte, len(payload))
+	var sent int64
+	return func(count int) {
+		for i := range count / len(readers) {
+			sent++
+			copy(text, strconv.AppendInt(text[:0], sent, 10)) // Each value differs from the last.
+			must(peers[0].Send(ctx, node.Post{Topic: topics[i%len(topics)], Text: text, Copies: s.copies, Keep: s.keep}))
+			for _, reader := range readers {
+				read(reader, 1)
+			}
+			time.Sleep(pace)
+		}
+		synctest.Wait()
 	}
 }
 
