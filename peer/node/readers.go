@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"hearsay/internal/core/read/lag"
-	"hearsay/peer/internal/shell/loop"
 	"hearsay/peer/node/internal/shell"
 )
 
@@ -97,8 +96,9 @@ var (
 const (
 	// gaugeFor limits how long one call of measure counts the backlogs of the readers. The next call continues where this one stopped.
 	gaugeFor = 3 * time.Second
-	// gaugePause is the pause between two steps of counting a reader's backlog.
-	// It leaves time to read the next page of the log from disk.
+	// gaugeTurn is how long the counting may occupy one turn of the event loop, and thus delay a delivery.
+	gaugeTurn = 2 * time.Millisecond
+	// gaugePause is the pause between two such turns. It leaves time for deliveries, and to read the next page from disk.
 	gaugePause = time.Millisecond
 )
 
@@ -109,9 +109,11 @@ type lags struct {
 	services   *services // supplies the presence tokens of connected readers
 	shortLived bool      // Config.ShortLived
 
-	gauges  []*lag.Gauge // the backlog counters, one for each reader or shard, as of the last measurement
-	dueAt   time.Time    // the earliest time of the next measurement for the status
-	running bool         // a measurement for the status is in progress
+	meter      lag.Meter    // does the counting; concurrent measurements share it
+	unfinished int          // the gauges for which the last measurement had too little time
+	gauges     []*lag.Gauge // the backlog counters, one for each reader or shard, as of the last measurement
+	dueAt      time.Time    // the earliest time of the next measurement for the status
+	running    bool         // a measurement for the status is in progress
 }
 
 // Readers lists the mesh's named readers, persistent MQTT sessions and consumer groups, with the lag of each in this node's
@@ -122,10 +124,8 @@ func (n *Node) Readers(ctx context.Context) ([]Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := n.lags.measure(ctx, records); err != nil {
-		return nil, err
-	}
-	list, err := loop.Ask(ctx, n.shell.Loop, n.lags.list)
+	var list []Reader
+	err = n.lags.measure(ctx, records, func(now time.Time) { list = n.lags.list(now) })
 	if err != nil {
 		return nil, err
 	}
@@ -185,24 +185,39 @@ func (l *lags) records(ctx context.Context) ([]lag.Record, error) {
 }
 
 // measure counts the backlog of each reader in records, and stores the results in l.gauges.
-// It counts in small steps, each in its own call on the event loop, so that it never blocks the loop for long.
-func (l *lags) measure(ctx context.Context, records []lag.Record) error {
-	var gauges []*lag.Gauge
+// It then calls finish in the same turn of the event loop, before another measurement can change them.
+func (l *lags) measure(ctx context.Context, records []lag.Record, finish func(now time.Time)) error {
+	end := time.Now().Add(gaugeFor)
 	err := l.shell.Call(ctx, func(now time.Time) {
-		log := l.shell.Mesh.Log()
-		gauges = lag.Renew(l.gauges, records, now.Add(-log.Reach(now).Oldest), now)
+		l.meter.Begin(records, now.Add(-l.shell.Mesh.Log().Reach(now).Oldest), now)
 	})
-	left := slices.Clone(gauges)
-	for end := time.Now().Add(gaugeFor); err == nil && len(left) > 0 && time.Now().Before(end); time.Sleep(gaugePause) {
-		left = slices.DeleteFunc(left, func(g *lag.Gauge) (done bool) {
-			err = cmp.Or(err, l.shell.Call(ctx, func(time.Time) { done = g.Step(l.shell.Mesh.Log()) }))
-			return done
+	for err == nil {
+		var over bool
+		err = l.shell.Call(ctx, func(now time.Time) {
+			l.countForATurn()
+			over = l.meter.Done() || !time.Now().Before(end)
+			if over {
+				l.gauges = l.meter.Gauges()
+				l.unfinished = l.meter.Unfinished()
+				finish(now)
+			}
 		})
+		if over {
+			break
+		}
+		time.Sleep(gaugePause)
 	}
-	if err != nil {
-		return err
+	return err
+}
+
+// countForATurn counts until gaugeTurn has passed, or the meter has nothing to do. It runs on the event loop.
+func (l *lags) countForATurn() {
+	began := time.Now()
+	for l.meter.Step(l.shell.Mesh.Log()) {
+		if time.Since(began) >= gaugeTurn {
+			return
+		}
 	}
-	return l.shell.Call(ctx, func(time.Time) { l.gauges = gauges })
 }
 
 // list returns the readers as of the last measurement. It runs on the event loop.

@@ -21,6 +21,8 @@ type ReadersStatus struct {
 	LagMS    int64  `json:"lag_ms"`              // Age of the oldest message that any reader has not handled
 	Slowest  string `json:"slowest,omitempty"`   // The name of the reader with the largest lag
 	Unnamed  int    `json:"unnamed,omitempty"`   // Readers that are omitted from reader_lags because that list is full
+
+	Uncounted int `json:"uncounted,omitempty"` // Backlogs that the peer has not finished counting, so that the other figures may be too low
 }
 
 // ReaderLag is how far one of [Node.Readers] is behind.
@@ -71,7 +73,7 @@ func (l *lags) measureIfDue(now time.Time) <-chan struct{} {
 		records, err := l.records(l.shell.Context())
 		began := time.Now()
 		if err == nil {
-			_ = l.measure(l.shell.Context(), records) // it fails only when the node stops
+			_ = l.measure(l.shell.Context(), records, func(time.Time) {}) // it fails only when the node stops
 		}
 		took := time.Since(began)
 		l.shell.Tell(func(end time.Time) {
@@ -93,6 +95,7 @@ func (l *lags) addReaders(status *Status, now time.Time) {
 		list := l.list(now)
 		status.Warnings = append(status.Warnings, unreadWarnings(list)...)
 		status.Readers, status.ReaderLags = sumUpReaders(list)
+		status.Readers.Uncounted = l.unfinished
 	}
 }
 

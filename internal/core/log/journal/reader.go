@@ -29,6 +29,9 @@ type Reader struct {
 	selection selection    // what it is shown
 	routing   routing      // what a router has found for it
 
+	// skimLeft is how many more messages the current call of Skim may examine. It is zero outside Skim.
+	skimLeft int
+
 	lane *Reader // its cursor among the transient messages; nil if it has none yet, or wants none
 }
 

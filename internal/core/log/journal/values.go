@@ -153,10 +153,16 @@ func (k *keptValues) matching(filters []wire.Filter) []Message {
 		add(k.table.Get(filters[0].String()))
 		return list
 	}
+	// A Message is large, so the list is allocated once.
+	var found []*values.Value
 	for _, v := range k.table.Since(0) {
-		if !v.Replaced && matches(filters, v.Topic, v.Hidden) {
-			add(v)
+		if !v.Deleted() && !v.Replaced && matches(filters, v.Topic, v.Hidden) {
+			found = append(found, v)
 		}
+	}
+	list = slices.Grow(list, len(found))
+	for _, v := range found {
+		add(v)
 	}
 	return list
 }

@@ -13,8 +13,10 @@ const (
 	// MaxCount is the backlog size at which a Gauge stops counting. For one shard of a consumer group, the Gauge also stops
 	// once it has examined this many messages of all shards together.
 	MaxCount = 10_000
-	// step is how many messages a gauge counts in one turn of the event loop.
+	// step is how many messages a gauge counts in one step.
 	step = 1000
+	// stepScan is how many messages one step examines, whether they match or not. That takes well under a millisecond.
+	stepScan = 4 * step
 	// riskShare defines when a reader is at risk of losing messages: its oldest unread message has less than 1/riskShare of
 	// the retention time left.
 	riskShare = 4
@@ -28,11 +30,16 @@ type Gauge struct {
 	Missed uint64        // unread messages of any topic that have left the log
 	Exact  bool          // the count has reached the end of the log
 
-	seen     uint64            // Count plus the messages that belong to other shards
-	oldest   time.Time         // when the oldest counted message was published, on the log's clock
-	expires  time.Time         // when the first counted message expires, on the log's clock; zero if none will
-	position *journal.Position // nil if the record has none, or the count has ended
-	cursor   *journal.Reader
+	seen    uint64          // Count plus the messages that belong to other shards
+	oldest  time.Time       // when the oldest counted message was published, on the log's clock
+	expires time.Time       // when the first counted message expires, on the log's clock; zero if none will
+	cursor  *journal.Reader // nil before the count begins, and after it has ended
+	ended   bool            // the count has reached MaxCount, or the record has no valid position
+	waits   bool            // the last step stopped for lack of messages, and not at a limit
+
+	renewedIn uint64 // the last of a Meter's measurements that included this gauge
+	doneIn    uint64 // the last of a Meter's measurements that finished this count; zero if none has
+	shared    bool   // the gauge is part of a sharedCount
 }
 
 // Renew returns a gauge for each record. It reuses an existing gauge if the record has not changed, and all counted messages
@@ -48,9 +55,6 @@ func Renew(gauges []*Gauge, records []Record, reach, now time.Time) []*Gauge {
 		delete(known, r.key()) // another reader with the same name needs its own gauge
 		if g == nil || !slices.Equal(g.counted(), r.counted()) || !g.holds(reach, now) {
 			g = &Gauge{}
-			if p, err := journal.ParsePosition(r.Position); err == nil {
-				g.position = &p
-			}
 		}
 		g.Record = r
 		renewed[i] = g
@@ -78,21 +82,20 @@ func (g *Gauge) holds(reach, now time.Time) bool {
 // Step counts more messages, and reports whether the count is finished for now. If not, the gauge may be waiting for a page
 // from disk.
 func (g *Gauge) Step(log *journal.Log) (done bool) {
-	defer func() {
-		if g.Count > 0 {
-			g.Lag = log.Now().Sub(g.oldest)
-		}
-	}()
-	if g.position == nil {
+	g.updateLag(log.Now())
+	if !g.open(log) {
 		return true
 	}
-	if g.cursor == nil {
-		g.open(log)
-	}
-	for _, m := range log.Read(g.cursor, nil, step) {
-		if m.Current {
-			continue
-		}
+	list, more := journal.Skim(log, g.cursor, step, stepScan)
+	g.waits = !more
+	g.Exact = g.cursor.AtEnd() && !journal.IsHeldBack(g.cursor)
+	g.add(log, list)
+	return g.ended || g.cursor.AtEnd()
+}
+
+// add counts the messages that the cursor has returned.
+func (g *Gauge) add(log *journal.Log, list []journal.Message) {
+	for _, m := range list {
 		g.seen++
 		if group.ShardOf(&m, g.shards()) != g.Shard || g.isReadByMembers(m.Topic) {
 			continue
@@ -104,13 +107,20 @@ func (g *Gauge) Step(log *journal.Log) (done bool) {
 			g.expires = earlier(g.expires, published.Add(m.TTL))
 		}
 	}
-	g.Exact = g.cursor.AtEnd() && !journal.IsHeldBack(g.cursor)
+	g.updateLag(log.Now())
 	g.Missed = g.cursor.Missed
 	if g.seen >= MaxCount && g.Count > 0 { // the gauge needs at least one counted message to know the lag
-		*g = Gauge{Record: g.Record, Count: min(g.Count, MaxCount), Missed: g.Missed, oldest: g.oldest, expires: g.expires}
-		return true
+		g.Count = min(g.Count, MaxCount)
+		g.Exact = false
+		g.ended = true
+		g.cursor = nil
 	}
-	return g.cursor.AtEnd()
+}
+
+func (g *Gauge) updateLag(now time.Time) {
+	if g.Count > 0 {
+		g.Lag = now.Sub(g.oldest)
+	}
 }
 
 // earlier returns the earlier of two times. It ignores known if that is zero.
@@ -121,8 +131,17 @@ func earlier(known, t time.Time) time.Time {
 	return known
 }
 
-func (g *Gauge) open(log *journal.Log) {
-	g.cursor = new(log.Peek(g.position))
+// open creates the cursor if necessary. It returns false if the count has ended.
+func (g *Gauge) open(log *journal.Log) bool {
+	if g.ended || g.cursor != nil {
+		return !g.ended
+	}
+	position, err := journal.ParsePosition(g.Position)
+	if err != nil {
+		g.ended = true
+		return false
+	}
+	g.cursor = new(log.Peek(&position))
 	var filters []wire.Filter
 	for _, text := range g.counted() {
 		if f, err := wire.ParseFilter(text); err == nil {
@@ -132,6 +151,7 @@ func (g *Gauge) open(log *journal.Log) {
 	if len(filters) > 0 || g.MQTT {
 		g.cursor.Refilter(filters, nil)
 	}
+	return true
 }
 
 // AtRisk reports whether a message of the given age will soon leave the log, or has left it. reach is how long the log keeps
