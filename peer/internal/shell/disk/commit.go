@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"errors"
 	"time"
 
 	"hearsay/internal/core/log/segment"
@@ -95,8 +96,11 @@ func (w *Writer) report(now time.Time, before, err error) {
 
 // Remedy returns advice for the operator about a disk error.
 func Remedy(err error) string {
+	if errors.Is(err, errOverdue) {
+		return overdueRemedy
+	}
 	if IsFull(err) {
-		return "make room on the disk, or lower --retain-bytes"
+		return "make room on the disk, or lower --retain-bytes; if it has free space, check its inodes and quotas"
 	}
 	return "check that the data folder is there and can be written, and look for disk errors in the system's log"
 }

@@ -32,7 +32,8 @@ type Writer struct {
 	gathering gathering  // only the writer goroutine accesses this field
 	allowance *Allowance // nil if the size limit is fixed
 
-	catalog atomic.Pointer[segment.Catalog]
+	watchdog watchdog
+	catalog  atomic.Pointer[segment.Catalog]
 
 	mu        sync.Mutex
 	acks      outbox.Acks
@@ -61,6 +62,7 @@ type Status struct {
 // NewWriter returns a Writer that uses now as its clock. It calls wakeLoop when it has results for the event loop.
 func NewWriter(saver *segment.Saver, retainBytes int, now func() time.Time, wakeLoop func(), log *slog.Logger) *Writer {
 	w := &Writer{saver: saver, now: now, wakeLoop: wakeLoop, log: log, wake: make(chan struct{}, 1)}
+	w.watchdog.log = log
 	w.acks = outbox.NewAcks(retainBytes)
 	w.status.SaverStatus = saver.Status()
 	w.catalog.Store(segment.CatalogOf(saver))
@@ -131,12 +133,15 @@ func (w *Writer) Err() error {
 	return w.acks.Err()
 }
 
-// Status returns a copy of the counters.
+// Status returns a copy of the counters. Its Err is also set while the disk hangs.
 func (w *Writer) Status() Status {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	status := w.status
 	status.Unsynced = w.acks.Unsynced()
+	if w.watchdog.isOverdue() {
+		status.Err = errOverdue
+	}
 	return status
 }
 
@@ -146,10 +151,13 @@ func (w *Writer) Status() Status {
 func (w *Writer) Run(stop <-chan struct{}, drain, drainValues func() (more bool), closed error) {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
+	defer w.watchdog.stop()
 	for {
+		w.watchdog.begin()
 		last := w.commit(w.now(), false)
 		_ = w.commitValues(w.now()) // commitValues logs the error, and retries at the deadline
 		auditAt := w.runAudit(w.now())
+		w.watchdog.end()
 		w.gather(last, timer)
 		timer.Stop()
 		if at := sooner(w.deadline(), auditAt); !at.IsZero() {
@@ -159,6 +167,7 @@ func (w *Writer) Run(stop <-chan struct{}, drain, drainValues func() (more bool)
 		case <-w.wake:
 		case <-timer.C:
 		case <-stop:
+			w.watchdog.begin()
 			w.finish(drain, closed)
 			w.finishValues(drainValues)
 			return
