@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -33,7 +34,7 @@ type card struct {
 }
 
 // Register writes the files that let this user's commands find the peer. The returned function removes them. If no file can
-// be written, as in a read-only container, Register does nothing.
+// be written, as in a read-only container, Register does nothing. A repeated call restores the files that were removed.
 func Register(peer Local) (remove func()) {
 	pid := os.Getpid()
 	folders := ownFolders()
@@ -42,13 +43,18 @@ func Register(peer Local) (remove func()) {
 		if makePrivate(dir) != nil {
 			continue
 		}
+		path := pidFile(dir, cardPrefix, pid)
+		data, _ := json.Marshal(card{peer, copied}) // Encoding strings cannot fail.
+		if hasContent(path, data) {
+			copied = true
+			continue
+		}
 		for _, old := range readEntries(dir) {
 			if old.Socket != "" && old.Socket == peer.Socket {
 				old.remove()
 			}
 		}
-		data, _ := json.Marshal(card{peer, copied}) // Encoding strings cannot fail.
-		copied = os.WriteFile(pidFile(dir, cardPrefix, pid), data, 0o600) == nil
+		copied = os.WriteFile(path, data, 0o600) == nil
 	}
 	removeNote := func() {}
 	if peer.Addr != "" {
@@ -67,16 +73,26 @@ func Note(name, addr string) (remove func()) {
 	if err != nil {
 		return func() {}
 	}
+	path := pidFile(dir, notePrefix, os.Getpid())
+	data := []byte(name + " " + addr + "\n")
+	remove = func() { _ = os.Remove(path) }
+	if hasContent(path, data) {
+		return remove
+	}
 	for _, old := range readEntries(dir) {
 		if old.Addr == addr && old.isNote() {
 			_ = os.Remove(old.file) // The old note's peer was killed, and this peer now has its address.
 		}
 	}
-	path := pidFile(dir, notePrefix, os.Getpid())
-	if os.WriteFile(path, []byte(name+" "+addr+"\n"), 0o600) != nil {
+	if os.WriteFile(path, data, 0o600) != nil {
 		return func() {}
 	}
-	return func() { _ = os.Remove(path) }
+	return remove
+}
+
+func hasContent(path string, want []byte) bool {
+	data, err := os.ReadFile(path)
+	return err == nil && bytes.Equal(data, want)
 }
 
 // Forget removes the files that [Register] or [Note] wrote for process pid. Use it after that process was killed.

@@ -129,8 +129,10 @@ func (c *runCmd) serveAPI(n *node.Node, tcp net.Listener, unix apiSocket, metric
 	}
 	self := api.Local{Name: n.Name()}
 	var url string
+	var renewable *socket.Renewable
 	if unix.listener != nil {
-		self.Socket = serve(unix.listener).Addr()
+		renewable = socket.NewRenewable(unix.listener)
+		self.Socket = serve(renewable).Addr()
 	}
 	if tcp != nil {
 		url = serve(tcp).URL()
@@ -138,7 +140,8 @@ func (c *runCmd) serveAPI(n *node.Node, tcp net.Listener, unix apiSocket, metric
 	}
 	unregister := func() {}
 	if len(servers) > 0 {
-		unregister = api.Register(self)
+		files := registration{self: self, socket: renewable, flags: c.socketFlags, log: log}
+		unregister = files.start()
 	}
 
 	if self.Socket != "" {

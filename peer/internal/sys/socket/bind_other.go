@@ -19,7 +19,12 @@ func bind(path string, access Access) (net.Listener, error) {
 	if len(path) > maxPath {
 		return nil, errTooLong(path)
 	}
-	return net.Listen("unix", path)
+	l, err := net.ListenUnix("unix", &net.UnixAddr{Net: "unix", Name: path})
+	if err != nil {
+		return nil, err
+	}
+	l.SetUnlinkOnClose(false) // by then, the path may belong to another socket
+	return l, nil
 }
 
 func shorten(path string) (short string, release func(), err error) {

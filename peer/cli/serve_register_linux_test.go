@@ -1,0 +1,59 @@
+package cli
+
+import (
+	"log/slog"
+	"net/http"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"hearsay/internal/testkit"
+	"hearsay/peer/api"
+	"hearsay/peer/node"
+)
+
+func TestCommandsFindAPeerAgainAfterItsRuntimeFolderIsRemoved(t *testing.T) {
+	defer func(usual time.Duration) { registerEvery = usual }(registerEvery)
+	registerEvery = 5 * time.Millisecond
+	// The runtime folder is behind a link, so that the test can replace it in one step.
+	session := filepath.Join(t.TempDir(), "session")
+	replaceFolder := func(with string) {
+		must(t, os.Symlink(with, session+".new"))
+		must(t, os.Rename(session+".new", session))
+	}
+	replaceFolder(t.TempDir())
+	t.Setenv("XDG_RUNTIME_DIR", session)
+	t.Setenv("TMPDIR", t.TempDir())
+
+	n, err := node.Start(node.Config{Name: "ann", Listen: "127.0.0.1:0", NoMulticast: true})
+	must(t, err)
+	defer func() { must(t, n.Close()) }()
+	var c runCmd
+	unix, err := c.openSocket(true)
+	must(t, err)
+	stop := c.serveAPI(n, nil, unix, http.NotFoundHandler(), slog.New(slog.DiscardHandler))
+	defer func() {
+		stop()
+		if left, _ := filepath.Glob(filepath.Join(session, "hearsay", "*")); len(left) > 0 {
+			t.Errorf("left behind: %v", left)
+		}
+	}()
+	answers := func() bool {
+		found, err := api.FindLocal("")
+		if err == nil {
+			found, err = api.Identify(found.Socket)
+		}
+		return err == nil && found.Name == "ann"
+	}
+
+	replaceFolder(t.TempDir())
+	testkit.Eventually(t, patience, "the peer answers after a cleaner", answers)
+	replaceFolder(os.DevNull) // No user can create a folder there.
+	testkit.Eventually(t, patience, "the peer answers after a logout", answers)
+	replaceFolder(t.TempDir())
+	testkit.Eventually(t, patience, "the peer registers in the next session", func() bool {
+		cards, _ := filepath.Glob(filepath.Join(session, "hearsay", "card-*"))
+		return len(cards) == 1 && answers()
+	})
+}
