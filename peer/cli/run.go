@@ -12,6 +12,7 @@ import (
 	"net/netip"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -70,8 +71,12 @@ const flushFor = 2 * time.Second
 
 // Run runs the peer until one of endSignals, or the end of its standard output.
 func (c *runCmd) Run(s *streams) error {
-	ctx, releaseSignals := signal.NotifyContext(context.Background(), c.endSignals()...)
+	ends := c.endSignals()
+	ctx, releaseSignals := signal.NotifyContext(context.Background(), ends...)
 	defer releaseSignals()
+	// SIGHUP stays caught: a terminal that closes may send two, and the second must not cut the goodbye short.
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
 	typist, s := c.findTypist(s)
 	defer typist.close()
 	stop := func() {
@@ -121,8 +126,6 @@ func (c *runCmd) Run(s *streams) error {
 	}
 	if cfg.Keys != nil {
 		cfg.ID = cfg.Keys.ID()
-		// It asks for the key file to be read again, which is done all the time.
-		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
 	} else {
 		cfg.ID = node.NewID()
 	}
@@ -149,6 +152,9 @@ func (c *runCmd) Run(s *streams) error {
 		log = slog.New(slog.NewMultiHandler(stderr, remote))
 	}
 	cfg.Log = log
+	if !slices.Contains(ends, os.Signal(syscall.SIGHUP)) {
+		go logHangups(ctx, hangups, log)
+	}
 	if tel.Enabled() {
 		cfg.Telemetry = tel
 	}
@@ -193,7 +199,7 @@ func (c *runCmd) Run(s *streams) error {
 
 	c.waitForEnd(ctx, n, log)
 	stop() // a second signal ends the process at once
-	log.Info("leaving")
+	logLeaving(ctx, log)
 	stopBridge()
 	stopMQTT()
 	if err := n.Close(); errors.Is(err, node.ErrNotSaved) {
@@ -207,17 +213,6 @@ func (c *runCmd) Run(s *streams) error {
 	err = said()
 	shutdown(tel, log)
 	return err
-}
-
-// endSignals are those at which the peer says goodbye. SIGHUP is one, unless the peer has a key file or runs under nohup.
-func (c *runCmd) endSignals() []os.Signal {
-	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
-	if c.KeyFile != nil || signal.Ignored(syscall.SIGHUP) {
-		return signals
-	}
-	// A terminal that closes may send two, and the second must not cut the goodbye short.
-	signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
-	return append(signals, syscall.SIGHUP)
 }
 
 // listening is a Network whose listener for links is open already.

@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"net"
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +19,11 @@ var (
 	serviceSettings = "/etc/hearsay/hearsay.env"
 	serviceSocket   = "/run/hearsay/" + api.SocketName
 )
+
+// isService reports whether systemd runs this process as the packaged service.
+func isService() bool {
+	return slices.Contains(filepath.SplitList(os.Getenv("RUNTIME_DIRECTORY")), filepath.Dir(serviceSocket))
+}
 
 // serviceAnswersWithin is how long the service may take to accept a connection from its own machine.
 const serviceAnswersWithin = time.Second

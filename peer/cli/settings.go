@@ -52,7 +52,7 @@ func (c *commands) BeforeReset(k *kong.Context) error {
 		}
 	case command == "doctor":
 		s.loadForDoctor(k)
-	case command == "run" && os.Getenv("RUNTIME_DIRECTORY") == filepath.Dir(serviceSocket):
+	case command == "run" && isService():
 		// This process is the systemd service, so systemd has already loaded the settings file.
 		// Read it again only to warn about bad lines, which systemd skips with little explanation.
 		variables, mistakes, _ := readSettings(serviceSettings) // the file is optional
