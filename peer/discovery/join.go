@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/format/joinlist"
 )
 
 // MaxTargets is how many items a join list may have. A name can stand for any number of peers, so
@@ -29,15 +30,12 @@ type Target struct {
 func (t Target) String() string { return net.JoinHostPort(t.Host, strconv.Itoa(int(t.Port))) }
 
 // ParseJoin reads a join list: DNS names and IP addresses, each with or without a port, several in one
-// item when commas stand between them. Without a port, it is the first that a peer would listen on,
+// item when commas or line breaks stand between them. Without a port, it is the first that a peer would listen on,
 // wire.MinPort. IPv6 addresses need brackets only before a port. Empty items and repetitions are
 // passed over; the error names the first item that cannot be read.
 func ParseJoin(list []string) ([]Target, error) {
 	var targets []Target
-	for _, item := range strings.Split(strings.Join(list, ","), ",") {
-		if item = strings.TrimSpace(item); item == "" {
-			continue
-		}
+	for _, item := range joinlist.Items(list) {
 		t, err := parseTarget(item)
 		if err != nil {
 			return nil, fmt.Errorf("%q: %w", item, err)

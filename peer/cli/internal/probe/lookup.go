@@ -11,6 +11,7 @@ import (
 
 	"hearsay/internal/core/doctor"
 	"hearsay/peer/discovery"
+	"hearsay/peer/internal/format/joinlist"
 )
 
 // lookUpFor is the timeout of a DNS lookup. It allows for two dead name servers, which take five seconds each.
@@ -24,7 +25,7 @@ type seed struct {
 
 // lookUp resolves each item of the join list separately, to measure how long each lookup takes.
 func (r *run) lookUp(ctx context.Context) (seeds []seed) {
-	items := strings.Split(strings.Join(r.cfg.Join, ","), ",")
+	items := joinlist.Items(r.cfg.Join)
 	found := make([][]netip.AddrPort, len(items))
 	lookups := make([]doctor.Lookup, len(items))
 	var running sync.WaitGroup
@@ -45,7 +46,7 @@ func (r *run) lookUp(ctx context.Context) (seeds []seed) {
 	}
 	running.Wait()
 	for i, item := range items {
-		_, _, noPort := net.SplitHostPort(strings.TrimSpace(item))
+		_, _, noPort := net.SplitHostPort(item)
 		for _, addr := range found[i] {
 			seeds = append(seeds, seed{addr, noPort != nil})
 		}

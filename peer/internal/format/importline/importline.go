@@ -143,12 +143,13 @@ func readTTL(s *scanner) time.Duration {
 	s.skipSpace()
 	from := s.at
 	s.skipValue()
-	ms, err := strconv.ParseInt(string(s.data[from:s.at]), 10, 64)
-	if err != nil && !errors.Is(err, strconv.ErrRange) {
+	// JSON has one type of number, so 5000, 5000.0 and 5e3 are the same value.
+	ms, err := strconv.ParseFloat(string(s.data[from:s.at]), 64)
+	if err != nil && !errors.Is(err, strconv.ErrRange) || ms != math.Trunc(ms) {
 		s.fail(errors.New("ttl_ms must be a whole number of milliseconds"))
 		return 0
 	}
-	const most = math.MaxInt64 / int64(time.Millisecond) // more would overflow
+	const most = float64(math.MaxInt64 / time.Millisecond) // more would overflow
 	d := time.Duration(min(max(ms, -most), most)) * time.Millisecond
 	if err := ttl.Check(d); err != nil {
 		s.fail(fmt.Errorf("ttl_ms: %w", err))

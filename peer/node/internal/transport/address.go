@@ -12,6 +12,7 @@ import (
 	"hearsay/internal/core/doctor"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/discovery"
+	"hearsay/peer/internal/format/joinlist"
 	"hearsay/peer/internal/sys/iface"
 )
 
@@ -68,11 +69,10 @@ func (l *Links) Advertised() netip.AddrPort {
 // JoinPorts returns how many ports are tried on each host in join, the configured peer addresses.
 // That is 1 if every entry names a port, and otherwise discovery.JoinPorts.
 func JoinPorts(join []string) int {
-	items := strings.Split(strings.Join(join, ","), ",")
+	items := joinlist.Items(join)
 	withoutPort := func(item string) bool {
-		item = strings.TrimSpace(item)
 		_, _, err := net.SplitHostPort(item)
-		return err != nil && item != ""
+		return err != nil
 	}
 	if slices.ContainsFunc(items, withoutPort) {
 		return discovery.JoinPorts
