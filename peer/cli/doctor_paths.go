@@ -27,6 +27,7 @@ func (c *doctorCmd) checkPaths(ctx context.Context) (paths []doctor.Path, err er
 			p.Err = err.Error()
 		}
 		p.Full = flag != "socket" && isFull(nearest(path)) // a socket needs no disk space
+		p.NoInodes = lacksInodes(nearest(path))
 		paths = append(paths, p)
 	}
 	if c.Socket != "none" {

@@ -27,3 +27,9 @@ func isFull(path string) bool {
 	}
 	return mount.Bfree == 0 || mount.Bavail == 0 && unix.Geteuid() != 0
 }
+
+// lacksInodes reports whether the file system of path has no free inode. A file system without a limit reports 0 inodes in all.
+func lacksInodes(path string) bool {
+	var mount unix.Statfs_t
+	return unix.Statfs(path, &mount) == nil && mount.Files > 0 && mount.Ffree == 0
+}

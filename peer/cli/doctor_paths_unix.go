@@ -8,3 +8,6 @@ func mayWriteIn(folder string) error { return unix.Access(folder, unix.W_OK|unix
 
 // isFull always returns false, because free space is checked only on Linux.
 func isFull(string) bool { return false }
+
+// lacksInodes always returns false, because inodes are checked only on Linux.
+func lacksInodes(string) bool { return false }

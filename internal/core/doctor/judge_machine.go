@@ -39,8 +39,7 @@ func (v *view) interfaces() []Finding {
 	case !multicast:
 		return []Finding{good("this machine has a network")}
 	case len(live) == 0:
-		return []Finding{problem(NoInterface, "no interface in use has a carrier, multicast and an address for the group %s", v.Multicast.Group).withRemedy(
-			"check --interface and the network connection; where there is only IPv6, use --group '[ff12::4d4d]:49152'; without multicast, use --join").warningIf(v.joinWorks())}
+		return []Finding{v.noInterface().warningIf(v.joinWorks())}
 	}
 	// List first the interfaces on which peers were found. A carrier alone says little, because even a virtual bridge
 	// without ports has one.
@@ -55,6 +54,25 @@ func (v *view) interfaces() []Finding {
 		found = append(found, n.tooMany(leading))
 	}
 	return found
+}
+
+// noInterface explains why no interface can carry the multicast group.
+func (v *view) noInterface() Finding {
+	const useIPv6 = "use --group '[ff12::4d4d]:49152'"
+	isIPv6 := v.Multicast.Group.Addr().Is6()
+	if names := v.Network.LinkLocal; len(names) > 0 {
+		remedy := "give each machine its own address in one network, as with `sudo ip address add fd00:4d4d::1/64 dev INTERFACE` here and ::2 on the next"
+		if !isIPv6 {
+			remedy += ", and " + useIPv6
+		}
+		return problem(NoInterface, "there are only link-local IPv6 addresses (fe80::) on %s, and peers do not announce those", list(names)).withRemedy("%s", remedy)
+	}
+	family := "where there is only IPv6, " + useIPv6
+	if isIPv6 {
+		family = "this group needs an IPv6 address that is not link-local (fe80::), so add one, or leave out --group to use IPv4"
+	}
+	return problem(NoInterface, "no interface in use has a carrier, multicast and an address for the group %s", v.Multicast.Group).withRemedy(
+		"check --interface and the network connection; %s; without multicast, use --join", family)
 }
 
 // hasPeers reports whether a peer runs on another machine in the interface's subnet.
@@ -119,6 +137,11 @@ func (v *view) variables() (found []Finding) {
 
 func (v *view) paths() (found []Finding) {
 	for _, p := range v.Paths {
+		if p.Err == "" && p.NoInodes {
+			found = append(found, problem(BadPath, "--%s %s: its file system has no free inode, so no file can be created", p.Flag, p.Path).withRemedy(
+				"delete files there that you do not need, or name a path on another disk; `df -i` shows the inodes"))
+			continue
+		}
 		if p.Err == "" && p.Full {
 			found = append(found, problem(BadPath, "--%s %s: its disk is full", p.Flag, p.Path).withRemedy("make room on that disk, or name a path on another"))
 			continue

@@ -39,6 +39,9 @@ type Network struct {
 	Used      []Interface // the interfaces used for multicast, the most promising first
 	Left      int         // how many further interfaces there are, on which a peer does not join the group
 	Err       string
+
+	// LinkLocal names the connected interfaces that --interface allows, if they have link-local IPv6 addresses and no others.
+	LinkLocal []string
 }
 
 // Interface is a network interface on which a peer would announce itself.
@@ -89,6 +92,7 @@ type Advertised struct {
 type Path struct {
 	Flag, Path, Err string
 	Full            bool // the path's disk is full
+	NoInodes        bool // the path's file system has no free inode
 }
 
 // Service is a listener of the peer, other than the one for links, that cannot be opened.

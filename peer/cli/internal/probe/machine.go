@@ -13,6 +13,7 @@ import (
 	"hearsay/internal/core/doctor"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/discovery"
+	"hearsay/peer/internal/sys/iface"
 	"hearsay/peer/node"
 )
 
@@ -48,6 +49,7 @@ func (r *run) checkInterfaces() {
 	all, err := net.Interfaces()
 	n.Err = text(err)
 	n.Online = slices.ContainsFunc(all, leadsOut)
+	n.LinkLocal = onlyLinkLocal(all, r.cfg.Interfaces)
 	n.LocalOnly = r.source.IsLoopback()
 	if r.cfg.NoMulticast || err != nil {
 		return
@@ -78,6 +80,25 @@ func leadsOut(i net.Interface) bool {
 	}
 	addrs, _ := i.Addrs() // an interface with unreadable addresses counts as unusable
 	return len(addrs) > 0
+}
+
+// onlyLinkLocal returns the value of doctor.Network.LinkLocal. An empty list of allowed names allows all interfaces.
+func onlyLinkLocal(all []net.Interface, allowed []string) (names []string) {
+	isUsable := func(a net.Addr) bool {
+		prefix, err := netip.ParsePrefix(a.String())
+		return err != nil || prefix.Addr().Is4() || !prefix.Addr().IsLinkLocalUnicast()
+	}
+	for _, i := range all {
+		if !leadsOut(i) || i.Flags&net.FlagMulticast == 0 || len(allowed) > 0 && !iface.Named(i, allowed...) {
+			continue
+		}
+		addrs, _ := i.Addrs() // leadsOut has just read them
+		if slices.ContainsFunc(addrs, isUsable) {
+			return nil
+		}
+		names = append(names, i.Name)
+	}
+	return names
 }
 
 // checkPorts checks whether the ports that the peer would listen on are free. It returns a listener
