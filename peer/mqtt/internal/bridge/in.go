@@ -22,8 +22,7 @@ const headerSession = "mqtt-session"
 
 // subscribing is the state of a bridge's subscriptions at the far end, for one connection.
 type subscribing struct {
-	topic   string // the topic of the record that lists the filters
-	saved   string // the text of that record
+	saved   string // the text of the record that lists the filters
 	session string // the remote peer's session number when that record was saved
 	wanted  []string
 
@@ -54,14 +53,8 @@ func (c *bridgeConnection) openIngress(wg *sync.WaitGroup) {
 		c.ingress.OrderByConnection(c.ctx)
 	}
 	s := &c.subscription
-	s.topic = gate.BridgeTopics + sessions.Hash(b.dialer.group)
 	s.wanted = b.dialer.in.Filters()
-	b.gate.OnLoop(func(time.Time) {
-		if v := b.gate.Table.Get(s.topic); v != nil {
-			s.saved = string(v.Text)
-			s.session = values.Header(v.Headers, headerSession)
-		}
-	})
+	s.saved, s.session = b.loadFilters(b.dialer.group)
 	if len(s.wanted) == 0 { // The connection uses Clean Start, so no filter remains at the far end.
 		s.requests = bridging.NewSubscriptions(time.Now(), c.far, b.rounds, nil)
 		c.saveFilters(nil)
@@ -76,7 +69,27 @@ func (c *bridgeConnection) openIngress(wg *sync.WaitGroup) {
 	case s.saved != "" && s.session != "" && s.session != c.session():
 		c.ingress.Unreported.Gap = true
 		b.report.miss("from", c.ingress.Unreported, "rebuild what depends on those messages; another site or client has had this bridge's session: "+gate.SharedIDRemedy)
+	case !c.line.connack.Present: // the first session under this name, which may come from a new address
+		if former := b.abandonedSessions(c.ctx); len(former) > 0 {
+			c.ingress.Unreported.Gap = true
+			b.report.miss("from", c.ingress.Unreported, "this far end does not have the session of "+strings.Join(former, " or ")+
+				"; to fetch what was queued for it, run the bridge once more with its former address and name")
+		}
 	}
+}
+
+// filtersTopic returns the topic of the record that lists a bridge's incoming filters.
+func filtersTopic(group string) string { return gate.BridgeTopics + sessions.Hash(group) }
+
+// loadFilters returns the text of that record, and the remote peer's session number when it was saved.
+func (b *Bridge) loadFilters(group string) (text, session string) {
+	b.gate.OnLoop(func(time.Time) {
+		if v := b.gate.Table.Get(filtersTopic(group)); v != nil {
+			text = string(v.Text)
+			session = values.Header(v.Headers, headerSession)
+		}
+	})
+	return text, session
 }
 
 // subscribe sends the next SUBSCRIBE or UNSUBSCRIBE, or the PINGREQ that follows them, if one is due.
@@ -119,7 +132,7 @@ func (c *bridgeConnection) session() string {
 func (c *bridgeConnection) saveFilters(list []string) {
 	if text := strings.Join(list, "\n"); text != c.subscription.saved || text != "" && c.session() != c.subscription.session {
 		s := c.bridge.gate
-		w := s.RecordOf(c.subscription.topic, []byte(text))
+		w := s.RecordOf(filtersTopic(c.bridge.dialer.group), []byte(text))
 		gate.AddHeader(&w.Post, headerSession, c.session())
 		if _, err := s.Post(c.ctx, w); err != nil && c.ctx.Err() == nil {
 			c.bridge.log.Warn("bridge: its filters are not saved, so a session that the far end loses goes unnoticed", "err", err)

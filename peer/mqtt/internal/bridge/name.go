@@ -71,6 +71,13 @@ type farRecord struct {
 	// SessionLimit is how long the far end keeps the session, in nanoseconds, if that is less than
 	// the bridge has asked for.
 	SessionLimit *time.Duration `json:"session_limit,omitempty"`
+	// In has the incoming filters. It is nil if the record is from release 0.8.0.
+	In []string `json:"in,omitzero"`
+}
+
+// lacks returns the filters to which the last connection is known not to have subscribed.
+func (r *farRecord) lacks(filters []string) []string {
+	return slices.DeleteFunc(slices.Clone(filters), func(f string) bool { return r.In == nil || slices.Contains(r.In, f) })
 }
 
 // isElsewhere reports whether the bridge has connected before, and had none of these addresses.
@@ -109,22 +116,38 @@ func (b *Bridge) saveFarEnd(ctx context.Context, r farRecord, stored string) {
 // prepareGroup runs before the bridge joins its group. If the group is new, it records that the
 // bridge has never connected, and returns the names of the other bridges that have the same ID.
 func (b *Bridge) prepareGroup(ctx context.Context) (others []string) {
-	records, err := b.gate.Node.Values(ctx, group.Prefix+"#")
-	if err != nil {
-		return nil // Join meets the same problem, and reports it.
-	}
-	for _, g := range group.List(records, nil) {
-		if g.Name == b.dialer.group {
-			return nil
-		}
-		if strings.HasPrefix(g.Name, b.dialer.groupPrefix()) {
-			others = append(others, g.Name)
-		}
+	others, err := b.groupsOfID(ctx)
+	if err != nil || slices.Contains(others, b.dialer.group) {
+		return nil // After an error, Join meets the same problem, and reports it.
 	}
 	if last, stored := b.loadFarEnd(); last.isElsewhere(b.dialer.hostPorts()) {
 		b.saveFarEnd(ctx, farRecord{}, stored)
 	}
 	return others
+}
+
+// groupsOfID returns the names of this site's bridges that have this bridge's ID.
+func (b *Bridge) groupsOfID(ctx context.Context) (names []string, err error) {
+	records, err := b.gate.Node.Values(ctx, group.Prefix+"#")
+	for _, g := range group.List(records, nil) {
+		if strings.HasPrefix(g.Name, b.dialer.groupPrefix()) {
+			names = append(names, g.Name)
+		}
+	}
+	return names, err
+}
+
+// abandonedSessions returns the names under which this bridge's ID has subscribed to a far end, and
+// which no reachable peer uses any more.
+func (b *Bridge) abandonedSessions(ctx context.Context) []string {
+	names, _ := b.groupsOfID(ctx) // It fails only if the connection or the node ends.
+	return slices.DeleteFunc(names, func(name string) bool {
+		if filters, _ := b.loadFilters(name); filters == "" {
+			return true
+		}
+		members, _ := b.gate.Node.Tokens(ctx, group.Key(name)) // After an error, a warning is the safe choice.
+		return len(members) > 0
+	})
 }
 
 // warnOfNewName explains the duplicates to an operator who has changed the address, and not set the name.
@@ -148,6 +171,7 @@ func (c *bridgeConnection) recordFarEnd() {
 	b := c.bridge
 	last, stored := b.loadFarEnd()
 	now := farRecord{Addrs: b.dialer.hostPorts(), Site: c.line.Far, SessionLimit: c.sessionLimit()}
+	now.In = append([]string{}, b.dialer.in.Filters()...)
 	moved := last.isElsewhere(now.Addrs)
 	replaced := stored != "" && len(last.Addrs) > 0 && now.Site != last.Site
 	before, at := strings.Join(last.Addrs, ","), c.line.target.HostPort
@@ -186,6 +210,7 @@ func (b *Bridge) recallFarEnd() {
 		return
 	}
 	r.sessionLimit = last.SessionLimit
+	r.unsubscribed = last.lacks(b.dialer.in.Filters())
 	r.elsewhere = nil
 	if last.isElsewhere(b.dialer.hostPorts()) {
 		r.elsewhere = last.Addrs

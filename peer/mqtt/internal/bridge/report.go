@@ -2,6 +2,7 @@ package bridge
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -65,6 +66,8 @@ type bridgeReport struct {
 
 	sessionLimit *time.Duration // how long the far end keeps the session after a connection; nil if for as long as the bridge asks
 	elsewhere    []string       // the addresses of the bridge's last connection, if this peer has none of them
+	unsubscribed []string       // the incoming filters of this peer that the bridge's last connection lacked
+	mismatched   bool           // the consumer group refuses this peer, because another peer has other outgoing filters
 
 	named       int // the number of refusals since namingSince
 	namingSince time.Time
@@ -118,6 +121,9 @@ func (r *bridgeReport) standBy() {
 
 // down records that the bridge is not connected. err is the cause, or nil before the first attempt.
 func (r *bridgeReport) down(err error) {
+	r.mu.Lock()
+	r.mismatched = errors.Is(err, node.ErrGroupMismatch)
+	r.mu.Unlock()
 	fell := r.enter(bridgeDown, "")
 	if err == nil {
 		return
@@ -280,6 +286,10 @@ func (r *bridgeReport) lasting() (list []node.Warning) {
 	}
 	if r.state == bridgeStandby && len(r.elsewhere) > 0 {
 		list = append(list, elsewhereWarning(r.elsewhere))
+	}
+	if r.state == bridgeStandby && len(r.unsubscribed) > 0 {
+		text := fmt.Sprintf("this peer stands by for a bridge that has not subscribed to %.80q, so messages that match only those filters will not cross", r.unsubscribed)
+		list = append(list, warningOf(doctor.BridgeSettings, text, "give all peers the same --bridge-in, or give this peer its own --bridge-id"))
 	}
 	return list
 }

@@ -14,6 +14,13 @@ import (
 
 const shortSessionRemedy = "raise the broker's session expiry above your longest outage"
 
+// A consumer group reads a new filter from the time when it is added, so nothing waits for the
+// filters of a peer that the group refuses. A new group reads the whole log.
+const (
+	mismatchOutlook = "messages that match only this peer's filters will not cross, even after the filters are corrected"
+	mismatchRemedy  = "to send them, give this peer its own --bridge-id, or give all peers the same --bridge-out and a new --bridge-name, which sends the whole log"
+)
+
 // sessionLimit returns how long the far end keeps the bridge's session after the connection. It is
 // nil if the far end keeps it for as long as the bridge has asked, or if the bridge needs none.
 func (c *bridgeConnection) sessionLimit() *time.Duration {
@@ -61,6 +68,8 @@ func (r *bridgeReport) isSessionLimited() bool { return r.receives && r.sessionL
 func (r *bridgeReport) outlook() string {
 	var incoming string
 	switch {
+	case r.mismatched:
+		return mismatchOutlook
 	case !r.receives:
 		return "messages wait in the log"
 	case r.sessionIsOver():
@@ -86,6 +95,9 @@ func (r *bridgeReport) outlookNow() string {
 
 // outageRemedy is the remedy for a bridge that is down. The caller must hold r.mu.
 func (r *bridgeReport) outageRemedy() string {
+	if r.mismatched {
+		return mismatchOutlook + "; " + mismatchRemedy
+	}
 	if r.isSessionLimited() {
 		return "fix that soon: " + r.outlook()
 	}
