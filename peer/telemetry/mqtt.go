@@ -75,7 +75,7 @@ func (s *spans) delivered(d *attempt.Delivery) {
 var delivering = encoded(
 	semconv.MessagingSystemKey.String("hearsay"),
 	semconv.MessagingOperationName("deliver"),
-	semconv.MessagingOperationTypeReceive,
+	semconv.MessagingOperationTypeProcess,
 )
 
 // mqttMetrics holds the instruments for the MQTT server. A peer without an MQTT server does not report them.
