@@ -21,6 +21,7 @@ import (
 type replayCmd struct {
 	Folder string `arg:"" help:"The folder of a run with --node that has failed."`
 	Port   int    `help:"The port of the lab's web page on 127.0.0.1. Default: ${port}, or the next free port." placeholder:"PORT"`
+	Open   bool   `help:"Let other users of this machine watch the replay."`
 }
 
 // Run serves the page until it is interrupted.
@@ -47,12 +48,12 @@ func (c *replayCmd) Run(ctx context.Context, s streams) error {
 	}
 	defer func() { _ = run.Close() }() // it cannot fail
 	rec := &run.Recording
-	server, err := control.New(control.Config{Fleet: run, Watch: rec.Watch, Port: c.Port, Unlisted: true})
+	server, err := control.New(control.Config{Fleet: run, Watch: rec.Watch, Port: c.Port, Private: !c.Open, Unlisted: true})
 	if err != nil {
 		return misused(err)
 	}
 	defer server.Close()
-	traces, err := tracepage.Start(tracepage.Config{Watch: rec.Watch})
+	traces, err := tracepage.Start(tracepage.Config{Watch: rec.Watch, Private: !c.Open})
 	if err != nil {
 		return misused(err)
 	}

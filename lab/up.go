@@ -44,9 +44,9 @@ type upCmd struct {
 	JSON     bool   `help:"Print only one JSON object, once the peers are running."`
 }
 
-// openFlag is for peers that the lab starts as processes or containers.
+// openFlag opens the lab's pages, and the peers that the lab starts as processes or containers.
 type openFlag struct {
-	Open bool `help:"Start the peers without a key: anyone on their network can read and send messages."`
+	Open bool `help:"Start the peers without a key: anyone on their network can read and send messages. Other users of this machine can then watch the lab."`
 }
 
 type lab struct {
@@ -114,14 +114,14 @@ func (c *upCmd) start(ctx context.Context, con *console) (_ *lab, err error) {
 	}
 	l.Watch.Follow(l.Fleet)
 	if c.showsTraces() {
-		l.traces, err = tracepage.Start(tracepage.Config{Watch: l.Watch, Lessons: c.Lessons, Private: l.KeyFile != ""})
+		l.traces, err = tracepage.Start(tracepage.Config{Watch: l.Watch, Lessons: c.Lessons, Private: c.isPrivate(l)})
 		if err != nil {
 			return nil, err
 		}
 	}
 	l.server, err = control.New(control.Config{
 		Fleet: l.Fleet, Watch: l.Watch, Name: c.Name, Listen: c.Listen, Port: c.Port,
-		Private: l.KeyFile != "", Jaeger: c.Jaeger, TracePage: l.traces.URL(), Said: con.said,
+		Private: c.isPrivate(l), Jaeger: c.Jaeger, TracePage: l.traces.URL(), Said: con.said,
 	})
 	if err != nil {
 		return nil, err
@@ -142,6 +142,12 @@ func (c *upCmd) start(ctx context.Context, con *console) (_ *lab, err error) {
 }
 
 func (c *upCmd) attaches() bool { return c.Engine == "compose" || c.Engine == "docker" && !c.Own }
+
+// isPrivate reports whether the lab's pages refuse other users of this machine. They always do if the mesh has a key. Otherwise
+// a lab that publishes its port from a container admits all, because it cannot tell who connects.
+func (c *upCmd) isPrivate(l *lab) bool {
+	return l.KeyFile != "" || !c.Open && c.Listen.IsLoopback()
+}
 
 // showsTraces reports whether the lab serves Jaeger's page itself. A lab in a container does not, because that page's port
 // would not be published. Peers that the lab did not start send it their spans only if --otlp names an address for them.

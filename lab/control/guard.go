@@ -55,7 +55,7 @@ func (s *Server) allows(r *http.Request) error {
 		return s.allowsLooking(r)
 	}
 	if s.cfg.Private && OfAnother(r) {
-		return forbidden("this lab is another user's, and its mesh has a key; one that was started with --open can be watched by all users")
+		return forbidden("this lab is another user's; one that was started with --open, and has no key, can be watched by all users")
 	}
 	// Reading needs no token. A wrong one shows that the request is meant for another lab, which had this port before.
 	token := r.Header.Get(TokenHeader)
