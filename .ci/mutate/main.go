@@ -1,5 +1,5 @@
 // Mutate measures the quality of the tests by mutation testing. It draws a seeded sample of small changes (mutants) to the
-// pure packages. For each mutant, it runs the short tests of the changed package and of the measured packages that import
+// pure packages. For each mutant, it runs the short tests of the changed package and of the pure packages that import
 // it, and then a short fault search. A mutant that passes all of them survives. Run it with .ci/mutants.
 //
 // Gremlins (github.com/go-gremlins/gremlins) is not used, because it cannot sample, runs no second check, has no memory limit,
@@ -14,14 +14,6 @@ import (
 	"os"
 	"strings"
 )
-
-// measured lists the folders of the packages that are mutated.
-var measured = []string{
-	"internal/core/log/journal", "internal/core/log/loss", "internal/core/log/segment", "internal/core/log/timing",
-	"internal/core/send/outbox", "internal/core/send/replica",
-	"internal/core/read/group", "internal/core/read/lag", "internal/core/read/readers",
-	"internal/core/mqtt/bridging", "internal/core/mqtt/sessions", "internal/core/mqtt/wills",
-}
 
 func main() {
 	log.SetFlags(0)
@@ -40,7 +32,11 @@ func measure(seed uint64, count int, only []string, floor int) error {
 	if count < 1 {
 		return fmt.Errorf("a sample of %d measures nothing: set COUNT to 1 or more", count)
 	}
-	all, err := findMutants(measured)
+	folders, err := coreFolders()
+	if err != nil {
+		return err
+	}
+	all, err := findMutants(folders)
 	if err != nil {
 		return err
 	}
@@ -59,7 +55,7 @@ func measure(seed uint64, count int, only []string, floor int) error {
 	if err != nil {
 		return err
 	}
-	verdicts, err := trial.run()
+	verdicts, err := trial.run(folders)
 	if err != nil {
 		return err
 	}

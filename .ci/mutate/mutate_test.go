@@ -105,6 +105,34 @@ func TestAPackageIsTriedAgainstTheSurvivorsInItselfAndInItsImports(t *testing.T)
 	}
 }
 
+func TestOnlyAMutantThatFailsAloneIsCaught(t *testing.T) {
+	// Mutant 3 fails alone, and 0 and 1 fail together.
+	p := &probe{
+		command: []string{"sh", "-c", `case $MUTANT in *3* | "0 1"*) exit 1 ;; esac`},
+		reached: map[int]bool{0: true, 1: true, 2: true, 3: true},
+	}
+	tried := &trial{verdicts: make([]verdict, 5)}
+	err := tried.judge([]int{0, 1, 2, 3, 4}, []*probe{p}, 1, caughtByTest)
+	if want := []verdict{survived, survived, survived, caughtByTest, unreached}; err != nil || !slices.Equal(tried.verdicts, want) {
+		t.Errorf("the verdicts are %v, want %v: %v", tried.verdicts, want, err)
+	}
+}
+
+func TestANewLineReplacesAtMostOneMutantOfASample(t *testing.T) {
+	all := make([]*mutant, 100)
+	for i := range all {
+		all[i] = &mutant{name: "p/p.go:" + strconv.Itoa(i), change: strconv.Itoa(i)}
+	}
+	before, _ := draw(all[1:], 1, 10, nil)
+	for i, m := range all {
+		m.name = "p/p.go:" + strconv.Itoa(i+1)
+	}
+	after, _ := draw(all, 1, 10, nil)
+	if added := slices.DeleteFunc(after, func(m *mutant) bool { return slices.Contains(before, m) }); len(added) > 1 {
+		t.Errorf("%d of 10 mutants are new", len(added))
+	}
+}
+
 func TestASampleFollowsFromItsSeed(t *testing.T) {
 	var all []*mutant
 	for line := range 100 {

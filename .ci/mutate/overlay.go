@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// switches is the source that is added to each mutated package. The environment variable MUTANT holds the number of the active
-// mutant. If it is not set, no mutant is active, and the process prints the number of each mutant that would have made a
+// switches is the source that is added to each mutated package. The environment variable MUTANT holds the numbers of the active
+// mutants. If it is not set, no mutant is active, and the process prints the number of each mutant that would have made a
 // difference. The guards call mutantOn only when the mutant would make a difference.
 const switches = `
 
@@ -18,17 +18,27 @@ import (
 	"cmp"
 	"os"
 	"strconv"
+	"strings"
 	"sync/atomic"
 )
 
 var (
-	mutantChosen, mutantNone = strconv.Atoi(os.Getenv("MUTANT"))
-	mutantReached            [$count]atomic.Bool
+	mutantActive, mutantAny = mutantChoice()
+	mutantReached           [$count]atomic.Bool
 )
 
+func mutantChoice() (active [$count]bool, some bool) {
+	for _, word := range strings.Fields(os.Getenv("MUTANT")) {
+		id, _ := strconv.Atoi(word)
+		active[id] = true
+		some = true
+	}
+	return active, some
+}
+
 func mutantOn(id int) bool {
-	if mutantNone == nil {
-		return id == mutantChosen
+	if mutantAny {
+		return mutantActive[id]
 	}
 	if !mutantReached[id].Load() {
 		mutantReached[id].Store(true)
@@ -75,7 +85,7 @@ func writeOverlay(work string, sample []*mutant) (string, error) {
 	for s := range sources {
 		r := rewriter{s, sample, guards}
 		texts[s.path] = s.between(s.tree.FileStart, s.tree.Pos()) + r.code(s.tree) + "\n"
-		texts[s.folder()+"/mutant_switches.go"] = "package " + s.tree.Name.Name + strings.Replace(switches, "$count", strconv.Itoa(len(sample)), 1)
+		texts[s.folder()+"/mutant_switches.go"] = "package " + s.tree.Name.Name + strings.ReplaceAll(switches, "$count", strconv.Itoa(len(sample)))
 	}
 	var overlay struct{ Replace map[string]string }
 	overlay.Replace = map[string]string{}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -63,9 +62,9 @@ func (p *probe) baseline() error {
 	return nil
 }
 
-// try runs the probe with a mutant.
-func (p *probe) try(id int) (outcome, error) {
-	result, _, _, err := p.run(strconv.Itoa(id), capFactor*p.cost+capSlack)
+// try runs the probe with all these mutants at once.
+func (p *probe) try(ids []int) (outcome, error) {
+	result, _, _, err := p.run(strings.Trim(fmt.Sprint(ids), "[]"), capFactor*p.cost+capSlack)
 	return result, err
 }
 

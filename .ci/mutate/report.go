@@ -50,7 +50,7 @@ func report(w io.Writer, sample []*mutant, verdicts []verdict) tally {
 	if sum.caught() < sum.total() {
 		text = append(text, "To run some of these again: make mutants ONLY='FILE:LINE:COLUMN:OPERATOR ...'\n"...)
 	}
-	const columns = "%-26s %7v %7v %7v %7v %9v %9v %7v\n"
+	const columns = "%-30s %7v %7v %7v %7v %9v %9v %7v\n"
 	row := func(name string, t tally) {
 		text = fmt.Appendf(text, columns, name, t.total(), t[caughtByTest], t[caughtBySearch], t[caughtByCap], t[survived], t[unreached],
 			fmt.Sprint(t.percent(), " %"))

@@ -1,8 +1,10 @@
 package main
 
 import (
+	"crypto/sha256"
+	"encoding/binary"
 	"fmt"
-	"math/rand/v2"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -12,20 +14,33 @@ import (
 func draw(all []*mutant, seed uint64, count int, only []string) ([]*mutant, error) {
 	for _, name := range only {
 		if !slices.ContainsFunc(all, func(m *mutant) bool { return m.within(name) }) {
-			return nil, fmt.Errorf("%s has no mutant: name one of %s, a file in them, or a mutant", name, strings.Join(measured, ", "))
+			return nil, fmt.Errorf("%s has no mutant: name a folder or a file in %s, or a mutant", name, core)
 		}
 	}
 	candidates := slices.DeleteFunc(slices.Clone(all), func(m *mutant) bool {
 		return len(only) > 0 && !slices.ContainsFunc(only, m.within)
 	})
-	picked := rand.New(rand.NewPCG(seed, 0)).Perm(len(candidates))
-	picked = picked[:min(count, len(picked))]
-	slices.Sort(picked)
-	var sample []*mutant
-	for _, i := range picked {
-		sample = append(sample, candidates[i])
+	if len(candidates) <= count {
+		return candidates, nil
 	}
-	return sample, nil
+	rank := ranks(candidates, seed)
+	firstLeftOut := slices.Sorted(maps.Values(rank))[count]
+	return slices.DeleteFunc(candidates, func(m *mutant) bool { return rank[m] >= firstLeftOut }), nil
+}
+
+// ranks gives each mutant a random number that depends on its file and its code, but not on its line. So a change to the code
+// leaves the rest of a sample as it is, and the share of caught mutants does not jump.
+func ranks(mutants []*mutant, seed uint64) map[*mutant]uint64 {
+	rank := map[*mutant]uint64{}
+	repeats := map[string]int{}
+	for _, m := range mutants {
+		file, _, _ := strings.Cut(m.name, ":")
+		key := file + m.change
+		repeats[key]++
+		sum := sha256.Sum256(fmt.Appendln(nil, seed, key, repeats[key]))
+		rank[m] = binary.BigEndian.Uint64(sum[:])
+	}
+	return rank
 }
 
 // within reports whether name identifies the mutant, or its line, file or folder.

@@ -16,7 +16,23 @@ import (
 	"strings"
 )
 
-const module = "hearsay/"
+const (
+	module = "hearsay/"
+	core   = "internal/core/"
+)
+
+// coreFolders lists the folders of the pure packages, each after those that it imports. It leaves out the packages that only
+// serve tests.
+func coreFolders() (folders []string, err error) {
+	listed, err := goCommand("list", "-deps", "./"+core+"...")
+	for name := range strings.FieldsSeq(string(listed)) {
+		servesTests := strings.HasSuffix(name, "test") || path.Base(name) == "planted"
+		if strings.HasPrefix(name, module+core) && !servesTests {
+			folders = append(folders, strings.TrimPrefix(name, module))
+		}
+	}
+	return folders, err
+}
 
 // source is a parsed Go file.
 type source struct {

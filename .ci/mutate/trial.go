@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"log"
 	"math/rand/v2"
@@ -16,8 +17,7 @@ import (
 )
 
 // The fault search is kept short. It uses the schedules of the first searchSeeds seeds and the regression schedules, in a
-// fixed random order. Each mutant runs against the first maxSchedules schedules that it can affect. That takes about three
-// seconds.
+// fixed random order. Each mutant runs against the first maxSchedules schedules that it can affect.
 const (
 	searchSeeds  = 300
 	maxSchedules = 100
@@ -25,12 +25,17 @@ const (
 	runner       = "./.ci/mutate/schedule"
 )
 
+// poolSize is how many mutants are active in one run. Larger pools fail more often through the interplay of their mutants.
+const poolSize = 16
+
 // trial runs the tests and the fault search against a sample of mutants.
 type trial struct {
-	work     string // the folder for generated sources and binaries
-	overlay  string
-	sample   []*mutant
-	verdicts []verdict // indexed by mutant number
+	work    string // the folder for generated sources and binaries
+	overlay string
+	sample  []*mutant
+
+	mu       sync.Mutex // guards verdicts while probes run
+	verdicts []verdict  // indexed by mutant number
 }
 
 func newTrial(work string, sample []*mutant) (*trial, error) {
@@ -38,8 +43,8 @@ func newTrial(work string, sample []*mutant) (*trial, error) {
 	return &trial{work: work, overlay: overlay, sample: sample, verdicts: make([]verdict, len(sample))}, err
 }
 
-func (t *trial) run() ([]verdict, error) {
-	for _, folder := range measured {
+func (t *trial) run(folders []string) ([]verdict, error) {
+	for _, folder := range folders {
 		ids, err := t.survivorsIn("./" + folder)
 		if err != nil {
 			return nil, err
@@ -89,20 +94,49 @@ func (t *trial) survivorsIn(pkg string) (ids []int, err error) {
 
 // judge runs each mutant against the probes that reach it. It stops at the first probe that fails, or after limit probes.
 func (t *trial) judge(ids []int, probes []*probe, limit int, onFailure verdict) error {
-	return each(ids, func(id int) error {
+	reached := map[*probe][]int{}
+	for _, id := range ids {
 		reaching := slices.DeleteFunc(slices.Clone(probes), func(p *probe) bool { return !p.reached[id] })
 		for _, p := range reaching[:min(limit, len(reaching))] {
-			result, err := p.try(id)
-			if err != nil {
-				return fmt.Errorf("%s: %w", t.sample[id].name, err)
-			}
-			t.verdicts[id] = map[outcome]verdict{passed: survived, failed: onFailure, capped: caughtByCap}[result]
-			if result != passed {
-				break
+			reached[p] = append(reached[p], id)
+		}
+	}
+	return each(probes, func(p *probe) error {
+		for pool := range slices.Chunk(t.uncaught(reached[p]), poolSize) {
+			if err := t.judgePool(p, pool, onFailure); err != nil {
+				return err
 			}
 		}
 		return nil
 	})
+}
+
+// judgePool runs a probe with several mutants at once, and halves the pool if that fails (group testing). Survivors must pass
+// every probe, and so they share that cost. A mutant is caught only if it fails alone. One mutant may hide another, which can
+// only lower the share.
+func (t *trial) judgePool(p *probe, pool []int, onFailure verdict) error {
+	result, err := p.try(pool)
+	if err != nil {
+		return fmt.Errorf("%s and %d more: %w", t.sample[pool[0]].name, len(pool)-1, err)
+	}
+	if result != passed && len(pool) > 1 {
+		half := len(pool) / 2
+		return errors.Join(t.judgePool(p, pool[:half], onFailure), t.judgePool(p, pool[half:], onFailure))
+	}
+	v := map[outcome]verdict{passed: survived, failed: onFailure, capped: caughtByCap}[result]
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, id := range pool {
+		t.verdicts[id] = max(t.verdicts[id], v)
+	}
+	return nil
+}
+
+// uncaught removes the mutants that have been caught from ids.
+func (t *trial) uncaught(ids []int) []int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.DeleteFunc(ids, func(id int) bool { return t.verdicts[id].caught() })
 }
 
 // tests returns a package's tests with their baselines, the quickest first.
