@@ -11,7 +11,9 @@ export class Broadcast {
   #recent = new Map(kinds.map((kind) => [kind, new Map()])); // of each kind, its newest messages by number
 
   constructor(lab, store, hands) {
-    Object.assign(this, { lab, store, hands });
+    this.lab = lab;
+    this.store = store;
+    this.hands = hands;
     for (const kind of kinds) $("broadcast-" + kind).addEventListener("click", () => this.choose(kind));
     lab.addEventListener("broadcast", () => {
       this.#since = lab.connected ? store.at : Infinity; // or from the first state on

@@ -19,7 +19,11 @@ export class Diagram extends EventTarget {
 
   constructor(lab, replay, dots, store, kinds) {
     super();
-    Object.assign(this, { lab, replay, dots, store, kinds });
+    this.lab = lab;
+    this.replay = replay;
+    this.dots = dots;
+    this.store = store;
+    this.kinds = kinds;
     setInterval(() => this.show(), askEvery);
   }
 
@@ -93,7 +97,10 @@ function rowsOf(packets, faults, at) {
 class Sheet {
   constructor(box, unit, peers, rows) {
     const width = box.clientWidth;
-    Object.assign(this, { width, unit, peers, rows });
+    this.width = width;
+    this.unit = unit;
+    this.peers = peers;
+    this.rows = rows;
     pen.font = `650 ${unit}px ${getComputedStyle(box).fontFamily}`;
     this.pitch = unit * 1.5;
     this.left = widthOf(clock(rows.at(-1).at, 6)) + 6; // for times

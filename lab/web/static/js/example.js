@@ -3,6 +3,7 @@
 // An operation may take a millisecond, and the next may follow a minute later. So the timeline shows the order of events and is not to
 // scale: each instant at which an operation begins or ends is one line of a grid.
 
+import { $select } from "./controls.js";
 import { $, el, fill, set } from "./dom.js";
 import { clock, plain, span } from "./text.js";
 
@@ -30,8 +31,8 @@ export class Example extends EventTarget {
     super();
     this.replay = replay;
     replay.addEventListener("moment", () => this.#mark());
-    $("example-choice").addEventListener("change", (e) => {
-      this.show(e.target.selectedIndex);
+    $("example-choice").addEventListener("change", () => {
+      this.show($select("example-choice").selectedIndex);
       this.#pick(this.#bars.find((bar) => bar.op.culprit)?.op);
     });
   }
@@ -50,7 +51,7 @@ export class Example extends EventTarget {
   show(index) {
     const example = this.#examples[index];
     if (!example) return;
-    $("example-choice").selectedIndex = index;
+    $select("example-choice").selectedIndex = index;
     set($("example-name"), plain(example.anomaly));
     set($("example-text"), this.#caption.includes(example.text) ? "" : plain(example.text) + ".");
     $("example-beyond").hidden = !example.beyond_maelstrom;
@@ -58,7 +59,7 @@ export class Example extends EventTarget {
     const lanes = [...new Map(placed.map((p) => [p.lane, p.op]))];
     this.#bars = placed.map((p) => ({ op: p.op, button: this.#bar(p) }));
     fill($("example-lanes"), lanes.map(([lane, op]) => laneOf(lane, op)), this.#bars.map((bar) => bar.button));
-    $("example-lanes").style.setProperty("--columns", 2 * placed.length - 1);
+    $("example-lanes").style.setProperty("--columns", String(2 * placed.length - 1));
     this.#bars.find((bar) => bar.op.culprit)?.button.scrollIntoView({ block: "nearest", inline: "nearest" });
     this.#mark();
   }

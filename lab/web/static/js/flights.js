@@ -20,7 +20,10 @@ export class Flights extends EventTarget {
 
   constructor({ lab, replay, kinds, store }) {
     super();
-    Object.assign(this, { lab, replay, kinds, store });
+    this.lab = lab;
+    this.replay = replay;
+    this.kinds = kinds;
+    this.store = store;
     setInterval(() => this.ask(), askEvery);
     $("flights").addEventListener("click", (e) => this.#pick(e));
   }

@@ -1,5 +1,6 @@
 // The kinds of frames. Each has a colour and a switch, for the picture, the diagram and the stepper alike.
 
+import { $input } from "./controls.js";
 import { $, el, fill, set } from "./dom.js";
 import { client } from "./store.js";
 import { plain, short } from "./text.js";
@@ -44,7 +45,7 @@ export class Kinds {
   }
 
   #offerKinds() {
-    const box = (kind) => el("input", { type: "checkbox", id: "frames-" + kind, onchange: () => this.choose(Object.keys(kinds).filter((k) => $("frames-" + k).checked)) });
+    const box = (kind) => el("input", { type: "checkbox", id: "frames-" + kind, onchange: () => this.choose(Object.keys(kinds).filter((k) => $input("frames-" + k).checked)) });
     fill($("frames-kinds"), Object.keys(kinds).map((kind) => el("label.kind-" + kind, { title: kinds[kind].join(", ") }, box(kind), kind)));
     this.choose();
   }
@@ -53,8 +54,8 @@ export class Kinds {
   useTypes(types) {
     if (JSON.stringify(types) === JSON.stringify(this.#types)) return;
     if (!this.#types) {
-      for (const name of ["client", "reads"]) $("frames-" + name).addEventListener("change", (e) => this.show({ [name]: e.target.checked }));
-      $("frames-text").addEventListener("input", (e) => this.show({ text: e.target.value }));
+      for (const name of ["client", "reads"]) $("frames-" + name).addEventListener("change", () => this.show({ [name]: $input("frames-" + name).checked }));
+      $("frames-text").addEventListener("input", () => this.show({ text: $input("frames-text").value }));
     }
     this.#types = types;
     const toggle = (type) => {
@@ -69,9 +70,9 @@ export class Kinds {
   /** show changes which messages of nodes are shown: {client, reads, text}. */
   show(change = {}) {
     const { client: requests, reads, text } = Object.assign(this.#more, change);
-    $("frames-client").checked = requests;
-    $("frames-reads").checked = reads;
-    $("frames-text").value = text;
+    $input("frames-client").checked = requests;
+    $input("frames-reads").checked = reads;
+    $input("frames-text").value = text;
     const types = "all types" + (this.#hidden.size ? " but " + plain([...this.#hidden].join(", ")) : "");
     const parts = [types, requests && "the client's requests", reads && "its reads"].filter(Boolean).join(", ");
     set($("frames-shown"), `shown: ${parts}${text && `; only with “${short(text, 20)}”`}`);
@@ -80,7 +81,7 @@ export class Kinds {
   /** choose shows these kinds, and no others. */
   choose(shown = atFirst) {
     this.#shown = Object.keys(kinds).filter((kind) => shown.includes(kind));
-    for (const kind of Object.keys(kinds)) $("frames-" + kind).checked = shown.includes(kind);
+    for (const kind of Object.keys(kinds)) $input("frames-" + kind).checked = shown.includes(kind);
     set($("frames-shown"), "shown: " + (this.#shown.join(", ") || "none"));
   }
 

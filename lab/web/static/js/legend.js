@@ -23,7 +23,7 @@ export function showLegend({ store, scene, route, replay, flights }) {
     if (replay.realTime && !replay.lab.ofNodes) keys.add("new").add("lost");
   }
   for (const state of flights.states) keys.add(state);
-  for (const item of $("legend").children) item.hidden = !keys.has(item.dataset.key);
+  for (const item of $("legend").children) item.toggleAttribute("hidden", !keys.has(item.getAttribute("data-key")));
   const slowed = scene.pulses.slowed;
   set($("legend-pulse"), slowed > 1.5 ? `message, ${Math.round(slowed)}× slower` : "message, slowed down");
   const m = route.account ? null : store.last("messages");

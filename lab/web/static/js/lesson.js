@@ -1,5 +1,6 @@
 // Lessons: a scenario that the lab has recorded with a seed. The page's address names both, and the moment that is shown.
 
+import { $dialog, $link } from "./controls.js";
 import { $, el, fill, set } from "./dom.js";
 import { clock, countFrom, plain } from "./text.js";
 
@@ -7,7 +8,7 @@ const writeAfter = 300; // ms between two changes of the address: browsers refus
 
 /** addressOf leads to the start of a lesson, in the type that this page's address asks for. */
 function addressOf(scenario) {
-  const query = new URLSearchParams({ scenario, seed: 1, tab: "frames" });
+  const query = new URLSearchParams({ scenario, seed: "1", tab: "frames" });
   if (new URLSearchParams(location.search).get("type") === "large") query.set("type", "large");
   return "/?" + query + location.hash;
 }
@@ -18,10 +19,13 @@ export class Lesson {
   #timer = 0;
 
   constructor({ lab, replay, lists, kinds }) {
-    Object.assign(this, { lab, replay, lists, kinds });
+    this.lab = lab;
+    this.replay = replay;
+    this.lists = lists;
+    this.kinds = kinds;
     $("lessons-open").addEventListener("click", () => this.#choose());
     $("lesson-copy").addEventListener("click", () => this.#copy());
-    $("lesson-steps-open").addEventListener("click", () => $("steps").showModal());
+    $("lesson-steps-open").addEventListener("click", () => $dialog("steps").showModal());
     $("caption-on").addEventListener("click", () => this.skip());
     lab.addEventListener("lesson", () => this.#begin());
     replay.addEventListener("moment", () => this.#moved());
@@ -30,7 +34,7 @@ export class Lesson {
   }
 
   async #choose() {
-    $("lessons").showModal();
+    $dialog("lessons").showModal();
     try {
       const all = await this.lab.lessons();
       const link = (s) => el("a", { href: addressOf(s.scenario) }, plain(s.title));
@@ -52,11 +56,11 @@ export class Lesson {
     set($("lesson-title"), (lesson.number ? `Lesson ${lesson.number}: ` : "") + plain(lesson.title));
     $("lesson-title").title = plain(lesson.teaches);
     set($("lesson-about"), `seed ${lesson.seed}, ${lesson.passed ? "passes" : "fails"}`);
-    $("lesson-leave").href = "/" + location.hash;
-    $("lesson-next").href = addressOf(lesson.next ?? "");
+    $link("lesson-leave").href = "/" + location.hash;
+    $link("lesson-next").href = addressOf(lesson.next ?? "");
     fill($("captions"), this.#captions.map((c) => el("p", {}, plain(c.text))));
     const go = (at) => {
-      $("steps").close();
+      $dialog("steps").close();
       this.replay.stopAt(at);
     };
     const row = (s, classes) => ({ at: s.at, item: el("li" + classes, {}, el("button.quiet", { type: "button", onclick: () => go(s.at) }, el("span.dim", {}, clock(s.at, 3)), el("span", {}, plain(s.text)))) });
@@ -108,7 +112,7 @@ export class Lesson {
   get address() {
     const { scenario, seed, began } = this.lab.lesson;
     const at = Number(((this.replay.at - began) / 1000).toFixed(6));
-    return `${location.origin}/?${new URLSearchParams({ ...(this.lab.inRun ? { run: 1 } : { scenario, seed }), at, tab: this.lists.tab })}`;
+    return `${location.origin}/?${new URLSearchParams({ ...(this.lab.inRun ? { run: "1" } : { scenario, seed }), at: String(at), tab: this.lists.tab })}`;
   }
 
   async #copy() {

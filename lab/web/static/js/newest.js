@@ -8,7 +8,8 @@ export class Newest extends EventTarget {
 
   constructor(lab, replay) {
     super();
-    Object.assign(this, { lab, replay });
+    this.lab = lab;
+    this.replay = replay;
   }
 
   /** peers says of each peer that has the message, or had it, how it stands: {state, copies}. */

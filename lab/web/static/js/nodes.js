@@ -1,5 +1,6 @@
 // What the page has only for a user's own nodes (lab --node): their words, their problems, the types of their messages, and their standard error.
 
+import { $input } from "./controls.js";
 import { $, el, fill, set } from "./dom.js";
 import { readsOf, sumOf } from "./reads.js";
 import { count, plain, short, useNames, worded } from "./text.js";
@@ -20,7 +21,14 @@ export class Nodes {
   #problems = ""; // as they are shown
 
   constructor({ lab, store, replay, kinds, dots, lists, layout, strip }) {
-    Object.assign(this, { lab, store, replay, kinds, dots, lists, layout, strip });
+    this.lab = lab;
+    this.store = store;
+    this.replay = replay;
+    this.kinds = kinds;
+    this.dots = dots;
+    this.lists = lists;
+    this.layout = layout;
+    this.strip = strip;
     lab.addEventListener("info", () => lab.ofNodes && this.#begin(), { once: true });
     dots.addEventListener("select", () => setTimeout(() => this.#ask())); // after the details have made room
     setInterval(() => this.#ask(), askEvery);
@@ -32,8 +40,8 @@ export class Nodes {
     useNames((n) => this.store.name(n));
     reword(document.body);
     document.body.classList.add("nodes", workload);
-    $("say-text").placeholder = placeholder;
-    $("say-text").readOnly = workload === "unique-ids" || !workloads[workload];
+    $input("say-text").placeholder = placeholder;
+    $input("say-text").readOnly = workload === "unique-ids" || !workloads[workload];
     $("layout-grid").hidden = this.lab.info.topology !== "grid";
     this.layout.useTopology(this.lab.info.topology);
     this.lists.useNodes(tabs);

@@ -1,6 +1,7 @@
 // Pause, slow down and step. At the present these move the simulator itself; in the past, and in a lesson, they move the slider.
 // Where no frames are known, or a message is selected while the simulator runs, a step is one hop of that message.
 
+import { $select } from "./controls.js";
 import { $, el, fill, set } from "./dom.js";
 import { skipped } from "./kinds.js";
 
@@ -12,9 +13,16 @@ export class Pace extends EventTarget {
 
   constructor({ lab, store, replay, kinds, hands, route, detail, lesson }) {
     super();
-    Object.assign(this, { lab, store, replay, kinds, hands, route, detail, lesson });
+    this.lab = lab;
+    this.store = store;
+    this.replay = replay;
+    this.kinds = kinds;
+    this.hands = hands;
+    this.route = route;
+    this.detail = detail;
+    this.lesson = lesson;
     fill($("speed"), speeds.map((s) => el("option", { value: s }, s === 1 ? "full speed" : `${Math.round(1 / s).toLocaleString("en")}× slower`)));
-    $("speed").addEventListener("change", () => this.#slow(Number($("speed").value)));
+    $("speed").addEventListener("change", () => this.#slow(Number($select("speed").value)));
     $("pause").addEventListener("click", () => this.toggle());
     $("step-back").addEventListener("click", () => this.step(-1));
     $("step-on").addEventListener("click", () => this.step(1));
@@ -101,7 +109,7 @@ export class Pace extends EventTarget {
     set($("step-on"), byHops ? "next hop ›" : "next frame ›");
     $("step-back").setAttribute("aria-disabled", String(byHops && !(route.account && route.step > 0)));
     const speed = String(replay.pace);
-    if ($("speed").value !== speed) $("speed").value = speed; // else an open list would jump back
+    if ($select("speed").value !== speed) $select("speed").value = speed; // else an open list would jump back
   }
 }
 

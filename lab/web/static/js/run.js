@@ -10,11 +10,15 @@ const sameInstant = 0.002; // ms; times are rounded to the microsecond
 
 export class Run {
   constructor({ lab, store, replay, lists, kinds, detail, pace }) {
-    Object.assign(this, { lab, replay, lists, kinds, detail });
+    this.lab = lab;
+    this.replay = replay;
+    this.lists = lists;
+    this.kinds = kinds;
+    this.detail = detail;
     if (!lab.inRun) return;
     document.body.classList.add("run");
     const example = new Example(replay);
-    example.addEventListener("pick", (e) => this.#toMoment(momentOf(e.detail), e.detail.node));
+    example.addEventListener("pick", (/** @type {CustomEvent} */ e) => this.#toMoment(momentOf(e.detail), e.detail.node));
     const opensElsewhere = new URLSearchParams(location.search).has("at");
     lab.addEventListener("lesson", () => {
       const { failure, examples, omitted, kept_from, kept_until } = lab.lesson;

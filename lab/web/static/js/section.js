@@ -25,9 +25,14 @@ export class Section extends EventTarget {
   #staleTimer = 0;
 
   /** Columns are [title, the text of a row, classes]. Rows, note and address are functions. */
-  constructor(id, { address, columns, rows, note, classOf = () => "" }) {
+  constructor(id, { address, columns, rows, note, classOf = (_row) => "" }) {
     super();
-    Object.assign(this, { box: $(id), address, columns, rows, note, classOf });
+    this.box = $(id);
+    this.address = address;
+    this.columns = columns;
+    this.rows = rows;
+    this.note = note;
+    this.classOf = classOf;
     this.body = el("tbody");
     const titles = columns.map(([title, , classes]) => el("th", { class: classes, scope: "col" }, title));
     this.box.querySelector("table").append(el("thead", {}, el("tr", {}, titles)), this.body);
@@ -65,7 +70,8 @@ export class Section extends EventTarget {
 
   async #fetch() {
     try {
-      const response = await fetch(this.address(), { signal: AbortSignal.timeout(patience) });
+      const signal = /** @type {AbortSignalClass} */ (AbortSignal).timeout(patience);
+      const response = await fetch(this.address(), { signal });
       const body = await response.json();
       return response.ok ? { answer: body } : { error: body.error };
     } catch {

@@ -1,5 +1,6 @@
 // The page of a real site: what is wrong, and beneath it the machines, the readers, the log and the values.
 
+import { $input, $select } from "./controls.js";
 import { $, el, set } from "./dom.js";
 import { Dots } from "./dots.js";
 import { Layout } from "./layout.js";
@@ -23,7 +24,7 @@ const scene = new Scene($("stage"), $("links"), $("moves"), {
   newest: Object.assign(new EventTarget(), { peers: () => new Map() }),
 });
 
-const troubledFirst = (mesh) => (mesh.machines ?? []).toSorted((a, b) => Boolean(b.troubles) - Boolean(a.troubles));
+const troubledFirst = (mesh) => (mesh.machines ?? []).toSorted((a, b) => (b.troubles ? 1 : 0) - (a.troubles ? 1 : 0));
 
 function countOf(list) {
   const stopped = list.filter((m) => m.stopped).length;
@@ -56,7 +57,7 @@ new Section("topics", {
 });
 
 const values = new Section("values", {
-  address: () => "/api/site/values?" + new URLSearchParams({ filter: $("filter").value, order: $("order").value }),
+  address: () => "/api/site/values?" + new URLSearchParams({ filter: $input("filter").value, order: $select("order").value }),
   columns: [["topic", (v) => v.topic, "code long"], ["age", (v) => v.age, "figure"], ["writer", (v) => v.writer], ["value", (v) => v.text, "code long"]],
   rows: (list) => list.rows,
   note: ({ rows, matching, total, read }) => `${number(matching)} of ${number(total)} match${rows?.length < matching ? `, and the first ${rows.length} are shown` : ""}. Read ${read} ago.`,
@@ -73,7 +74,7 @@ machines.addEventListener("change", showMesh);
 machines.addEventListener("change", showFindings);
 readers.addEventListener("change", showFindings);
 
-dots.addEventListener("hover", (e) => {
+dots.addEventListener("hover", (/** @type {CustomEvent} */ e) => {
   scene.pointed = e.detail;
   $("dots").title = plain(store.peers.get(e.detail)?.name);
   scene.redraw();
@@ -120,7 +121,7 @@ function allFindings() {
   if (readers.error && !readers.unreachable) {
     all.push({ cause: "no-readers", text: `The readers are unknown: ${readers.error}.`, remedy: "If that lasts, watch from another machine." });
   }
-  const rank = (f) => Boolean(f.minor) + Boolean(f.note);
+  const rank = (f) => (f.minor ? 1 : 0) + (f.note ? 1 : 0);
   return all.sort((a, b) => rank(a) - rank(b));
 }
 

@@ -8,7 +8,9 @@ const layouts = ["grid", "ring", "tree"];
 
 export class Toolbar {
   constructor({ scene, layout, route, dots }) {
-    Object.assign(this, { scene, layout, route });
+    this.scene = scene;
+    this.layout = layout;
+    this.route = route;
     for (const kind of layouts) $("layout-" + kind).addEventListener("click", () => this.arrange(kind));
     $("step-close").addEventListener("click", () => dots.select([]));
     route.addEventListener("change", () => this.show());

@@ -11,7 +11,9 @@ export class Traffic {
   #busy = new Set(); // peers that have not answered yet: each has one request at most
 
   constructor(lab, store, hands) {
-    Object.assign(this, { lab, store, hands });
+    this.lab = lab;
+    this.store = store;
+    this.hands = hands;
     $("traffic").addEventListener("click", () => this.toggle());
     lab.addEventListener("another", () => this.#set(false));
   }
