@@ -21,7 +21,7 @@ bash_completions = $(root)/share/bash-completion/completions
 zsh_completions = $(root)/share/zsh/site-functions
 fish_completions = $(root)/share/fish/vendor_completions.d
 
-.PHONY: all build install uninstall deb dist images test race cost speed search explore mutants nemesis lint cross compat install-check check nightly clean help need-go
+.PHONY: all build install uninstall deb dist images test race cost speed search explore mutants nemesis lint lint-scripts cross compat install-check check nightly clean help need-go
 
 all: build
 
@@ -79,6 +79,9 @@ nemesis: ## Run the test from outside for an hour, or as long as FOR says; SEED 
 
 lint: ## Run golangci-lint on the Go files added since release d6d7fa9; DIRS narrows it
 	@.ci/lint $(DIRS)
+
+lint-scripts: ## Run shellcheck and tsc on the shell scripts and the page's JavaScript added since that release
+	@.ci/lint-scripts
 
 cross: ## Vet for macOS and Windows, build for 32-bit arm, and build lab/rivals
 	@.ci/cross

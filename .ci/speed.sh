@@ -1,4 +1,6 @@
 # What .ci/speed and .ci/speed-mesh share. They set `rounds` and `against`, and source this file after lib.sh.
+# shellcheck shell=bash
+: "${rounds:?}" "${against:?}"
 as_images_are_built
 export LC_ALL=C   # a point in numbers
 [[ $rounds =~ ^[1-9][0-9]*$ ]] || die "'$rounds' is not a number of rounds: try 'make speed ROUNDS=9'"

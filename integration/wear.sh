@@ -62,8 +62,9 @@ settings=("--copies 1" "--copies 0 --sync-every 5m")
 for i in "${!settings[@]}"; do
 	new_disk "publisher$i"
 	new_disk "neighbor$i"
-	"$peer" "${mesh[@]}" ${settings[i]} --name "house$i" --listen "127.0.0.1:5020$i" --http "127.0.0.1:707$i" --socket none --data "$work/publisher$i/data" </dev/null 2>/dev/null &
-	"$peer" "${mesh[@]}" ${settings[i]} --name "spare$i" --listen "127.0.0.1:5030$i" --join "127.0.0.1:5020$i" --socket none --data "$work/neighbor$i/data" </dev/null 2>/dev/null &
+	read -ra flags <<<"${settings[i]}"
+	"$peer" "${mesh[@]}" "${flags[@]}" --name "house$i" --listen "127.0.0.1:5020$i" --http "127.0.0.1:707$i" --socket none --data "$work/publisher$i/data" </dev/null 2>/dev/null &
+	"$peer" "${mesh[@]}" "${flags[@]}" --name "spare$i" --listen "127.0.0.1:5030$i" --join "127.0.0.1:5020$i" --socket none --data "$work/neighbor$i/data" </dev/null 2>/dev/null &
 	python3 -c "
 import http.client, itertools, time
 time.sleep(10)

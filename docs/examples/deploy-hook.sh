@@ -8,8 +8,8 @@ set -eu
 if [ "${1:-}" != --one ]; then
 	DEPLOY_HOOK=$0 DEPLOY_FOLDER=${1:?name the folder that has releases/}
 	export DEPLOY_HOOK DEPLOY_FOLDER
-	# The single quotes are on purpose: the shell that runs the command expands the variable.
-	exec "${PEER:-hearsay}" listen --wait --topic deploy/web --current --resume "$DEPLOY_FOLDER/position" --exec 'sh "$DEPLOY_HOOK" --one'
+	# The dollar sign is escaped on purpose: the shell that runs the command expands the variable.
+	exec "${PEER:-hearsay}" listen --wait --topic deploy/web --current --resume "$DEPLOY_FOLDER/position" --exec "sh \"\$DEPLOY_HOOK\" --one"
 fi
 
 # From here on it runs once for each message. The payload is anyone's text, so it is checked before it becomes part of a path.
