@@ -13,6 +13,7 @@ import (
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/member/overlay"
+	"hearsay/internal/core/plumtree"
 	"hearsay/internal/core/wire"
 )
 
@@ -20,6 +21,7 @@ import (
 // that the seed alone decides.
 type lan struct {
 	t         *testing.T
+	seed      uint64
 	rng       *rand.Rand
 	now       time.Time
 	events    eventQueue
@@ -40,6 +42,8 @@ type host struct {
 	reader  journal.Reader
 	whys    map[string]int
 	stopped bool
+	spans   []plumtree.Event
+	events  []overlay.Event
 }
 
 // end is the other end of a connection.
@@ -70,21 +74,55 @@ func (q *eventQueue) Pop() any {
 }
 
 func newLAN(t *testing.T, seed uint64, count int) *lan {
-	l := &lan{t: t, rng: rand.New(rand.NewPCG(seed, 0)), now: time.Unix(1e9, 0)}
-	for i := range count {
-		h := &host{lan: l, addr: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, byte(i >> 8), byte(i)}), wire.MinPort), far: map[wire.Conn]end{}, partial: map[wire.Conn][]byte{}, whys: map[string]int{}}
-		rng := rand.New(rand.NewPCG(seed, uint64(i)+1))
-		h.Mesh = New(Config{
-			ID: wire.NewID(rng), Epoch: 1, Name: fmt.Sprintf("peer-%d", i), Port: wire.MinPort, Links: 3, Serve: 6,
-			Retain: 10 * time.Minute, RetainBytes: 1 << 20,
-		}, l.now, rng)
-		h.reader = h.Log().Tail(false)
-		l.peers = append(l.peers, h)
+	l := &lan{t: t, seed: seed, rng: rand.New(rand.NewPCG(seed, 0)), now: time.Unix(1e9, 0)}
+	for range count {
+		l.add()
 	}
 	for _, h := range l.peers {
 		h.perform()
 	}
 	return l
+}
+
+// add makes a peer, which begins to run with its first perform.
+func (l *lan) add(changes ...func(*Config)) *host {
+	i := len(l.peers)
+	h := &host{lan: l, addr: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, byte(i >> 8), byte(i)}), wire.MinPort), far: map[wire.Conn]end{}, partial: map[wire.Conn][]byte{}, whys: map[string]int{}}
+	rng := rand.New(rand.NewPCG(l.seed, uint64(i)+1))
+	cfg := Config{
+		ID: wire.NewID(rng), Epoch: 1, Name: fmt.Sprintf("peer-%d", i), Port: wire.MinPort, Links: 3, Serve: 6,
+		Retain: 10 * time.Minute, RetainBytes: 1 << 20,
+	}
+	for _, change := range changes {
+		change(&cfg)
+	}
+	h.Mesh = New(cfg, l.now, rng)
+	h.reader = h.Log().Tail(false)
+	l.peers = append(l.peers, h)
+	return h
+}
+
+// join starts a peer, and gives it time to link and to catch up.
+func (l *lan) join(changes ...func(*Config)) *host {
+	h := l.add(changes...)
+	h.perform()
+	l.run(3 * time.Second)
+	return h
+}
+
+func (l *lan) must(err error) {
+	l.t.Helper()
+	if err != nil {
+		l.t.Fatal(err)
+	}
+}
+
+func (h *host) publishCopies() {
+	for h.CopiesDue() {
+		if body, due := h.AppendCopy(nil); due {
+			h.lan.must(h.PublishCopy(h.lan.now, body))
+		}
+	}
 }
 
 func (l *lan) after(d time.Duration, run func()) {
@@ -118,11 +156,13 @@ func (l *lan) note(b []byte) {
 func (h *host) perform() {
 	l := h.lan
 	for {
+		h.publishCopies()
 		e := h.Effects()
+		h.spans = append(h.spans, e.Broadcast.Events...)
 		for _, m := range h.Log().Read(&h.reader, nil, math.MaxInt) {
 			h.heard = append(h.heard, string(m.Text))
 		}
-		if len(e.Overlay)+len(e.Datagrams)+len(e.Broadcast.Sends) == 0 {
+		if len(e.Overlay)+len(e.Datagrams)+len(e.Broadcast.Sends) == 0 && !h.CopiesDue() {
 			break
 		}
 		for _, o := range e.Overlay {
@@ -137,6 +177,7 @@ func (h *host) perform() {
 		for _, s := range e.Broadcast.Sends {
 			h.send(s.Conn, s.Frames)
 		}
+		h.events = append(h.events, e.Events...)
 		h.Done()
 	}
 	at := h.Deadline()

@@ -24,6 +24,7 @@ type talk struct {
 	last     map[byte]uint64 // delivered
 	done     bool            // by the last DONE
 	caughtUp []string        // what catch-ups came to
+	events   []Event
 }
 
 func newTalk(t fataler, links int, change ...func(*Config)) *talk {
@@ -181,6 +182,7 @@ func (c *talk) hear() {
 				c.heard(int(s.Conn), &f)
 			}
 		}
+		c.events = append(c.events, e.Events...)
 		for _, v := range e.Events {
 			switch v.Kind {
 			case Lost:

@@ -15,6 +15,9 @@ type disk struct {
 
 func newDisk() *disk { return &disk{files: map[string][]byte{}} }
 
+// EmptyDisk returns a disk in memory that has no files.
+func EmptyDisk() segment.Disk { return newDisk() }
+
 func (d *disk) List() (files []segment.File, _ error) {
 	for name, data := range d.files {
 		files = append(files, segment.File{Name: name, Size: int64(len(data))})
