@@ -106,12 +106,16 @@ func TestAPackageIsTriedAgainstTheSurvivorsInItselfAndInItsImports(t *testing.T)
 }
 
 func TestOnlyAMutantThatFailsAloneIsCaught(t *testing.T) {
-	// Mutant 3 fails alone, and 0 and 1 fail together.
+	// Mutants 0 and 1 fail together. Mutant 3 fails unless 2, which is in the same file, hides it.
 	p := &probe{
-		command: []string{"sh", "-c", `case $MUTANT in *3* | "0 1"*) exit 1 ;; esac`},
+		command: []string{"sh", "-c", `case $MUTANT in *"2 3"*) ;; *3* | "0 1"*) exit 1 ;; esac`},
 		reached: map[int]bool{0: true, 1: true, 2: true, 3: true},
 	}
 	tried := &trial{verdicts: make([]verdict, 5)}
+	for range tried.verdicts {
+		tried.sample = append(tried.sample, &mutant{source: new(source)})
+	}
+	tried.sample[3].source = tried.sample[2].source
 	err := tried.judge([]int{0, 1, 2, 3, 4}, []*probe{p}, 1, caughtByTest)
 	if want := []verdict{survived, survived, survived, caughtByTest, unreached}; err != nil || !slices.Equal(tried.verdicts, want) {
 		t.Errorf("the verdicts are %v, want %v: %v", tried.verdicts, want, err)

@@ -102,13 +102,27 @@ func (t *trial) judge(ids []int, probes []*probe, limit int, onFailure verdict) 
 		}
 	}
 	return each(probes, func(p *probe) error {
-		for pool := range slices.Chunk(t.uncaught(reached[p]), poolSize) {
+		for _, pool := range t.pools(t.uncaught(reached[p])) {
 			if err := t.judgePool(p, pool, onFailure); err != nil {
 				return err
 			}
 		}
 		return nil
 	})
+}
+
+// pools divides mutants into pools. No pool has two of one file, because those are the most likely to hide each other.
+func (t *trial) pools(ids []int) (pools [][]int) {
+	for _, id := range ids {
+		sameFile := func(other int) bool { return t.sample[other].source == t.sample[id].source }
+		i := slices.IndexFunc(pools, func(pool []int) bool { return len(pool) < poolSize && !slices.ContainsFunc(pool, sameFile) })
+		if i < 0 {
+			pools = append(pools, []int{id})
+		} else {
+			pools[i] = append(pools[i], id)
+		}
+	}
+	return pools
 }
 
 // judgePool runs a probe with several mutants at once, and halves the pool if that fails (group testing). Survivors must pass
