@@ -2,6 +2,7 @@ package mesh
 
 import (
 	"fmt"
+	"io/fs"
 	"math"
 	"testing"
 	"time"
@@ -148,6 +149,10 @@ func TestAHandoverNamesItsObstacle(t *testing.T) {
 		lack.NobodyThere:  func(_, heir *host) { heir.kill() },
 		lack.OlderRelease: func(old, _ *host) { old.noteLinks[0].can &^= canTell },
 		lack.NoDisk:       func(old, _ *host) { old.Restore(old.lan.now, new(journal.Saved)) },
+		lack.FilesLost: func(_, heir *host) {
+			heir.Restore(heir.lan.now, new(journal.Saved))
+			heir.Log().Saving().Audit.Err = fs.ErrNotExist
+		},
 		lack.KeepsLess: func(old, heir *host) {
 			heir.Log().Limit = 64 << 10
 			old.publishMany(100, 1000)

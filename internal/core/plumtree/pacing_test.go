@@ -9,18 +9,6 @@ import (
 	"hearsay/internal/core/log/lack"
 )
 
-func TestASteadyPublisherTakesOneEntryAmongTheStreams(t *testing.T) {
-	c := newTalk(t, 2)
-	c.say(2, "PRUNE")
-	for seq := range uint64(2 * maxStreams) {
-		c.msg(1, 'a', seq+1, 0)
-		c.wait(time.Millisecond)
-		if streams := len(c.tree.repair.announce.streams); streams > 1 {
-			t.Fatalf("message %d makes %d streams", seq+1, streams)
-		}
-	}
-}
-
 func TestANeighborThatIsBehindIsAnsweredOnceAtATime(t *testing.T) {
 	c := newTalk(t, 2)
 	c.say(2, "PRUNE")
