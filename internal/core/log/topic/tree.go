@@ -20,7 +20,11 @@ func (g *group[S]) String() string { return g.filter }
 
 // stemOf returns the levels of a filter before its first wildcard.
 func stemOf(filter string) string {
-	if i := strings.IndexAny(filter, "+#"); i >= 0 {
+	i := strings.IndexByte(filter, '+')
+	if i < 0 {
+		i = strings.IndexByte(filter, '#') // It can only be the last level.
+	}
+	if i >= 0 {
 		return filter[:max(i-1, 0)]
 	}
 	return filter
