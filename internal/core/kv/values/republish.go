@@ -25,14 +25,16 @@ type republishState struct {
 }
 
 // count toggles v in the XOR digests: the first call adds v, and a second call removes it. An expired value goes into c.values,
-// not c.deletions, because release 0.3.0 computes the digests that way.
-func (c *republishState) count(v *Value) {
-	s := v.Stamp
-	s.Expired = false
+// not c.deletions, because release 0.3.0 computes the digests that way. hash is that of v's stamp.
+func (c *republishState) count(v *Value, hash uint64) {
+	if s := v.Stamp; s.Expired {
+		s.Expired = false
+		hash = s.hash()
+	}
 	if v.Deleted() && !v.Expired {
-		c.deletions ^= s.hash()
+		c.deletions ^= hash
 	} else {
-		c.values ^= s.hash()
+		c.values ^= hash
 	}
 }
 

@@ -55,7 +55,8 @@ func (s Stamp) String() string {
 // hash returns the value's contribution to a digest. Neighbors compare digests, so the function must never change.
 func (s Stamp) hash() uint64 {
 	h := fnv.New64a()
-	_, _ = h.Write(binary.BigEndian.AppendUint64([]byte(s.Origin), s.Seq)) // writing to a hash never fails
+	_, _ = h.Write([]byte(s.Origin)) // writing to a hash never fails
+	_, _ = h.Write(binary.BigEndian.AppendUint64(make([]byte, 0, 8), s.Seq))
 	sum := h.Sum64() * 0x9e3779b97f4a7c15
 	if s.Expired {
 		sum *= 0xbf58476d1ce4e5b9

@@ -165,7 +165,7 @@ func (t *Table) count(v *Value, sign int) {
 	case v.IsBundle():
 		t.bundles.add(v, sign)
 	default:
-		t.republish.count(v)
+		t.republish.count(v, hash)
 	}
 	if v.Deleted() {
 		t.deletedBytes += sign * v.weight

@@ -97,6 +97,9 @@ func (s *Sender) awaitValues(ctx context.Context) error {
 	if s.sendOnly {
 		return ErrNoValues
 	}
+	if ctx.Err() == nil && s.hasValues() {
+		return nil
+	}
 	select {
 	case <-s.valuesKnown:
 		return nil
@@ -107,13 +110,20 @@ func (s *Sender) awaitValues(ctx context.Context) error {
 	}
 }
 
+func (s *Sender) hasValues() bool {
+	select {
+	case <-s.valuesKnown:
+		return true
+	default:
+		return false
+	}
+}
+
 // SetRecord sets a kept value that the peer publishes for its internal use. Unlike SetOwn, it also
 // accepts a value that is not transient. The value must get a higher version than the neighbors'
 // value, so SetRecord returns outbox.ErrBusy until their values are loaded.
 func (s *Sender) SetRecord(now time.Time, p *outbox.Post) error {
-	select {
-	case <-s.valuesKnown:
-	default:
+	if !s.hasValues() {
 		return outbox.ErrBusy
 	}
 	if p.Transient {
