@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"hash/maphash"
+	"net"
 	"net/netip"
 	"sync/atomic"
 	"time"
@@ -53,6 +54,7 @@ type Node struct {
 	unseenKeys atomic.Uint64 // messages that had no room for their key
 
 	extensions []func(*Status) // the functions of ExtendStatus; the loop's
+	coreDue    time.Time       // the core's deadline after the last turn; the loop's
 }
 
 // Start restores what Config.Data holds, opens the sockets and runs the node until Close. An error is a *ConfigError
@@ -106,6 +108,9 @@ func Start(cfg Config) (*Node, error) {
 	n.links.Start(now)
 	n.folder.Start(n.sender.Unsaved())
 	n.heap.start()
+	if _, isReal := sockets.Listener.(*net.TCPListener); isReal {
+		n.shell.UseKernelTimer()
+	}
 	go n.run()
 	return n, nil
 }

@@ -37,7 +37,9 @@ type Announced struct {
 func (m *Mesh) Effects() *Effects {
 	m.tendValues()
 	m.out.Broadcast = m.tree.Effects()
-	m.lane.addEffects(m.Log().Now(), m.out.Broadcast)
+	if m.lane.tree != nil {
+		m.lane.addEffects(m.Log().Now(), m.out.Broadcast)
+	}
 	m.timeHops(m.out.Broadcast.Events)
 	m.sendRounds(m.out.Broadcast)
 	m.shareNews()

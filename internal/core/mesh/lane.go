@@ -224,9 +224,6 @@ func (m *Mesh) onLane(now time.Time, l *laneLink, enters bool) wire.Reason {
 // addEffects advances the tree for transient messages, and appends its effects to those of the main tree. It brackets each
 // link's frames with LANE 1 and LANE 0.
 func (a *lane) addEffects(now time.Time, to *plumtree.Effects) {
-	if a.tree == nil {
-		return
-	}
 	a.tree.Advance(now)
 	e := a.tree.Effects()
 	a.tree.Log().News() // discard the loss reports; neighbors are not told of lost transient messages

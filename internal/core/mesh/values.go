@@ -61,7 +61,7 @@ func (m *Mesh) PublishHeadedSince(now, accepted time.Time, body []byte, parent w
 }
 
 // uptime returns this peer's uptime, as of the last call that passed the time to the Mesh.
-func (m *Mesh) uptime() time.Duration { return m.Log().Now().Sub(m.started) }
+func (m *Mesh) uptime() time.Duration { return journal.EvidenceOf(m.Log()).Now() }
 
 // tendValues expires, compares and copies values as far as that is due. It runs before the broadcast layer advances.
 func (m *Mesh) tendValues() {

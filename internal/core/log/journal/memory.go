@@ -213,7 +213,10 @@ func (mem *memory) at(p Place) (*Chunk, *Entry) {
 
 // next moves p to the first message at or after p, and returns that message. It returns nil at the end of the log.
 func (mem *memory) next(p *Place) (*Chunk, *Entry) {
-	if c := mem.newest; c != nil && c.number == p.chunk && int(p.Index) < len(c.entries) {
+	if c := mem.newest; c != nil && c.number == p.chunk {
+		if int(p.Index) >= len(c.entries) {
+			return nil, nil
+		}
 		return c, &c.entries[p.Index]
 	}
 	return mem.seek(p)

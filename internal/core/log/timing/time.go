@@ -30,6 +30,7 @@ type Timeline struct {
 	started time.Time     // when the peer started, by its wall clock
 	retain  time.Duration // the peer's retention time
 	now     time.Duration // the latest time that was passed to Advance
+	given   time.Time     // the last argument of Advance, which one turn passes many times
 }
 
 // NewTimeline returns the timeline of a peer that has just started. retain is the peer's retention time.
@@ -44,7 +45,12 @@ func (t *Timeline) Started() time.Time { return t.started }
 func (t *Timeline) Retention() time.Duration { return t.retain }
 
 // Advance sets the current time. The time never moves backward.
-func (t *Timeline) Advance(now time.Time) { t.now = max(t.now, t.Instant(now)) }
+func (t *Timeline) Advance(now time.Time) {
+	if now != t.given {
+		t.given = now
+		t.now = max(t.now, t.Instant(now))
+	}
+}
 
 // Now returns the latest time that was passed to Advance.
 func (t *Timeline) Now() time.Duration { return t.now }

@@ -13,6 +13,7 @@
 // # Parts
 //
 //	Loop    runs the turns, and owns the node's goroutines
+//	alarm   starts a turn at the next deadline
 //	Clock   is the protocol's clock, which keeps running while the machine is suspended
 //
 // There are five ways to run a function in a turn:

@@ -43,9 +43,9 @@ type Loop struct {
 	calls chan func(now time.Time)
 	wake  chan struct{} // Wake sends on it to request an iteration without input
 
-	turn    sync.Mutex  // held during a turn, before the first turn, and permanently after the last
-	timer   *time.Timer // fires when the wait that EndTurn returned is over
-	leaving bool        // BeginLeaving has run
+	turn    sync.Mutex // held during a turn, before the first turn, and permanently after the last
+	alarm   alarm      // rings when the wait that EndTurn returned is over
+	leaving bool       // BeginLeaving has run
 
 	stopOnce sync.Once
 	stopping chan struct{} // closed by Stop
@@ -60,7 +60,7 @@ type Loop struct {
 // New returns a loop that runs no turn until Run is called. Until then, the caller owns the loop's state.
 func New(steps Steps) *Loop {
 	l := &Loop{
-		Clock: newClock(), steps: steps, timer: time.NewTimer(time.Hour),
+		Clock: newClock(), steps: steps, alarm: alarm{timer: time.NewTimer(time.Hour), running: true},
 		calls: make(chan func(time.Time), callsLen), wake: make(chan struct{}, 1),
 		stopping: make(chan struct{}), done: make(chan struct{}),
 	}
@@ -95,7 +95,7 @@ func runTurns[Input any](l *Loop, inbox <-chan *Input, take func(*Input)) {
 		case input = <-inbox:
 		case call = <-l.calls:
 		case <-l.wake:
-		case <-l.timer.C:
+		case <-l.alarm.timer.C:
 		}
 		l.turn.Lock()
 		l.beginTurn()
@@ -123,8 +123,11 @@ func (l *Loop) beginTurn() {
 }
 
 func (l *Loop) endTurn() {
-	// Never use 0: a timer that is already due when it is set crashes the race detector in a synctest bubble (Go 1.26).
-	l.timer.Reset(max(time.Nanosecond, l.steps.EndTurn()))
+	select {
+	case <-l.wake: // This turn does the work for which that one was requested.
+	default:
+	}
+	l.alarm.set(l.steps.EndTurn())
 }
 
 func (l *Loop) callMore() {
@@ -140,7 +143,7 @@ func (l *Loop) callMore() {
 
 func (l *Loop) end() {
 	l.steps.End()
-	l.timer.Stop()
+	l.alarm.close()
 	l.cancel()
 	close(l.done)
 }

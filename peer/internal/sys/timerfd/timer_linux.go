@@ -1,0 +1,51 @@
+package timerfd
+
+import (
+	"os"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// Timer rings once for each call of Set, unless Set is called again before that.
+type Timer struct {
+	fd   int
+	file *os.File
+	raw  syscall.RawConn
+}
+
+// Open returns a timer that is not set.
+func Open() (*Timer, error) {
+	fd, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
+	if err != nil {
+		return nil, os.NewSyscallError("timerfd_create", err)
+	}
+	t := &Timer{fd: fd, file: os.NewFile(uintptr(fd), "timerfd")}
+	t.raw, err = t.file.SyscallConn()
+	if err == nil {
+		err = t.file.SetDeadline(time.Time{}) // This fails if the runtime cannot poll the file.
+	}
+	if err != nil {
+		t.Close()
+		return nil, err
+	}
+	return t, nil
+}
+
+// Set makes the timer ring after d, which must be positive. It must not be called after Close.
+func (t *Timer) Set(d time.Duration) error {
+	return unix.TimerfdSettime(t.fd, 0, &unix.ItimerSpec{Value: unix.NsecToTimespec(int64(d))}, nil)
+}
+
+// Run calls ring once at its start, and then whenever the timer rings. It returns after Close.
+func (t *Timer) Run(ring func()) {
+	// The runtime's poller reports each expiry, and Set clears it. So the file is never read.
+	_ = t.raw.Read(func(uintptr) (done bool) {
+		ring()
+		return false
+	})
+}
+
+// Close releases the timer. It waits for a call of ring that is in progress.
+func (t *Timer) Close() { _ = t.file.Close() }
