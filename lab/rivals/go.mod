@@ -5,6 +5,7 @@ go 1.26.6
 replace hearsay => ../..
 
 require (
+	github.com/eclipse/paho.mqtt.golang v1.5.2
 	github.com/hashicorp/memberlist v0.7.0
 	github.com/hashicorp/serf v0.11.0
 	github.com/libp2p/go-libp2p v0.52.0

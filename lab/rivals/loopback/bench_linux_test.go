@@ -86,7 +86,7 @@ func BenchmarkMemory(b *testing.B) {
 		for b.Loop() {
 			g.run(burst(64<<20, 100, 1))
 		}
-		b.ReportMetric(g.peakMiB(g.server), "server-MiB")
+		b.ReportMetric(g.peakMiB(g.servers[0]), "server-MiB")
 		b.ReportMetric(g.peakMiB(g.members[2]), "reader-MiB")
 		b.ReportMetric(0, "ns/op")
 	})

@@ -18,6 +18,7 @@ import (
 const (
 	envSystem   = "LOOPBACK_SYSTEM"
 	envUpstream = "LOOPBACK_UPSTREAM" // the addresses to connect to
+	envGroup    = "LOOPBACK_GROUP"    // a multicast group on lo, which peers use instead of those addresses
 	envLogBytes = "LOOPBACK_LOG_BYTES"
 	envProfile  = "LOOPBACK_PROFILE" // a folder into which each child writes a CPU profile
 )
@@ -61,6 +62,7 @@ type report struct {
 	Latencies []int64 // of timed messages
 	CPU       time.Duration
 	Faults    int64  // page faults
+	Wakeups   int64  // how often a thread has gone to sleep
 	Chatter   int64  // transient messages that came beside those of the round
 	Links     string // see linker
 	Ready     bool
@@ -129,7 +131,7 @@ func runChild(system string, upstream []string) {
 			continue
 		}
 		done := heard.begin(o)
-		cpuBefore, faultsBefore := usage()
+		before := usage()
 		must(out.Encode(report{}))
 		if o.Publish > 0 {
 			must(in.Decode(&order{}))
@@ -142,8 +144,11 @@ func runChild(system string, upstream []string) {
 		}
 		must(out.Encode(heard.report))
 		must(in.Decode(&order{})) // all others are done, too
-		cpu, faults := usage()
-		must(out.Encode(report{CPU: cpu - cpuBefore, Faults: faults - faultsBefore, Chatter: heard.chatter.Swap(0)}))
+		after := usage()
+		must(out.Encode(report{
+			CPU: after.CPU - before.CPU, Faults: after.Faults - before.Faults, Wakeups: after.Wakeups - before.Wakeups,
+			Chatter: heard.chatter.Swap(0),
+		}))
 	}
 }
 
@@ -171,11 +176,12 @@ func publish(m member, o order) {
 	m.flush()
 }
 
-// usage returns the CPU time and the page faults of this process so far.
-func usage() (cpu time.Duration, faults int64) {
+// usage returns what this process has used so far.
+func usage() report {
 	var u syscall.Rusage
 	must(syscall.Getrusage(syscall.RUSAGE_SELF, &u))
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano()), int64(u.Minflt + u.Majflt) //nolint:unconvert // they are int32 on arm
+	cpu := time.Duration(u.Utime.Nano() + u.Stime.Nano())
+	return report{CPU: cpu, Faults: int64(u.Minflt + u.Majflt), Wakeups: int64(u.Nvcsw)} //nolint:unconvert // they are int32 on arm
 }
 
 // profile profiles the child if envProfile asks for it, and returns what ends that.

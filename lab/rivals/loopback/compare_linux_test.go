@@ -17,7 +17,7 @@ var (
 	compared = []string{"hearsay", "nats-cluster", "nats", "tree"}
 	// ratios are reported where both systems ran: the first as a multiple of the second, in the same round.
 	ratios = [][2]string{
-		{"hearsay", "nats"}, {"hearsay", "nats-cluster"},
+		{"hearsay", "nats"}, {"hearsay", "nats-cluster"}, {"http", "nats"}, {"mqtt", "nats"},
 		{"hearsay", "tree"}, {"nats", "tree"}, {"nats-cluster", "tree"},
 	}
 )
@@ -96,6 +96,7 @@ func (f figures) addRates(results map[string]result) {
 func (f figures) addLatencies(results map[string]result) {
 	for system, got := range results {
 		f.add(system+"-µs", float64(got.latency.Microseconds()))
+		f.add(system+"-wakeups", float64(got.wakeups)/float64(got.deliveries))
 		f.add(system+"-cpu-ns", got.cpuPerDelivery())
 	}
 	f.addRatios(results, "", func(r result) float64 { return float64(r.latency) })
@@ -141,4 +142,28 @@ func BenchmarkShortBurst(b *testing.B) {
 			f.report(b)
 		})
 	}
+}
+
+// BenchmarkEarlyBurst is like BenchmarkShortBurst in a younger mesh, whose peers have found each other
+// by multicast. Each system runs alone, and each reader records the time of each delivery.
+func BenchmarkEarlyBurst(b *testing.B) {
+	const peers = 50
+	light := round{messages: 150, size: 100, publishers: 1, every: 10 * time.Millisecond}
+	short := round{messages: 8000, size: 100, publishers: 1, every: time.Nanosecond}
+	f := figures{}
+	for b.Loop() {
+		results := map[string]result{}
+		for _, system := range []string{"hearsay", "nats-cluster"} {
+			g := launchGroup(b, system, peers, envGroup+"=239.255.77.1:49177")
+			time.Sleep(1500 * time.Millisecond)
+			if system != "hearsay" { // Core NATS drops what is published before it has formed.
+				form(g)
+			}
+			g.run(light)
+			results[system] = g.run(short)
+			g.stop()
+		}
+		f.addRates(results)
+	}
+	f.report(b)
 }

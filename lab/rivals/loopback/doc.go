@@ -9,5 +9,5 @@
 // BenchmarkFresh, BenchmarkShortBurst, BenchmarkRate and BenchmarkLatency.
 //
 // BenchmarkAcknowledged compares JetStream with peers that have a data folder. BenchmarkRequest compares the round-trip time
-// of a request.
+// of a request. BenchmarkClients compares clients over HTTP and MQTT with those of NATS.
 package loopback

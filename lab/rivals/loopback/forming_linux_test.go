@@ -65,7 +65,7 @@ func form(groups ...*group) {
 func lookAt(groups []*group) (links []string, ready bool) {
 	ready = true
 	for _, g := range groups {
-		for _, p := range g.members {
+		for _, p := range g.all() {
 			g.tell(p, order{Members: len(g.members)})
 			r := g.hear(p)
 			links = append(links, r.Links)

@@ -29,7 +29,7 @@ type group struct {
 	b       *testing.B
 	system  string
 	members []*process
-	server  *process // nil if the system has none
+	servers []*process // they neither publish nor read
 }
 
 func startProcess(b *testing.B, system string, upstream, env []string) *process {
@@ -70,7 +70,7 @@ func startGroup(b *testing.B, system string, size int, env ...string) *group {
 func launchGroup(b *testing.B, system string, size int, env ...string) *group {
 	g := &group{b: b, system: system}
 	if system == "nats" {
-		g.server = startProcess(b, "nats-server", nil, env)
+		g.servers = []*process{startProcess(b, "nats-server", nil, env)}
 	}
 	for i := range size {
 		g.members = append(g.members, startProcess(b, system, g.upstream(system, i), env))
@@ -92,7 +92,7 @@ func (g *group) stop() {
 func (g *group) upstream(system string, i int) (addrs []string) {
 	switch {
 	case system == "nats":
-		return []string{g.server.addr}
+		return []string{g.servers[0].addr}
 	case i == 0:
 		return nil
 	case system == "nats-cluster":
@@ -119,6 +119,7 @@ type result struct {
 	took       time.Duration // until the last process had everything
 	cpu        time.Duration // of all processes
 	faults     int64         // the page faults of all processes
+	wakeups    int64         // the wake-ups of all their threads
 	latency    time.Duration // to the last process, the median of the timed messages
 	p99        time.Duration // likewise, the 99th percentile
 	chatter    int64         // transient messages that all processes got beside
@@ -141,12 +142,7 @@ func (g *group) hear(p *process) (r report) {
 	return r
 }
 
-func (g *group) all() []*process {
-	if g.server == nil {
-		return g.members
-	}
-	return append(slices.Clip(g.members), g.server)
-}
+func (g *group) all() []*process { return slices.Concat(g.members, g.servers) }
 
 func (g *group) run(r round) (res result) {
 	each := r.messages / r.publishers
@@ -156,7 +152,7 @@ func (g *group) run(r round) (res result) {
 			o.Publish = each
 			o.Expect -= each
 		}
-		if p == g.server {
+		if i >= len(g.members) {
 			o.Expect = 0
 		}
 		res.deliveries += o.Expect
@@ -181,6 +177,7 @@ func (g *group) run(r round) (res result) {
 		report := g.hear(p)
 		res.cpu += report.CPU
 		res.faults += report.Faults
+		res.wakeups += report.Wakeups
 		res.chatter += report.Chatter
 	}
 	res.took = time.Duration(lastAt - began.UnixNano())

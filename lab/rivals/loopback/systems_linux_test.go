@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"os"
 	"strconv"
 	"time"
@@ -25,6 +26,10 @@ var systems = map[string]func(upstream []string, heard *counter) member{
 	"nats-cluster": startClusterMember,
 	"jetstream":    startStreamServer,
 	"file":         startFile,
+	"http":         startHTTPClient,
+	"http-server":  startHTTPServer,
+	"mqtt":         startMQTTClient,
+	"mqtt-server":  startMQTTServer,
 }
 
 type peer struct {
@@ -32,17 +37,28 @@ type peer struct {
 	transient bool // what it publishes and counts
 }
 
-func startPeer(join []string, heard *counter) member {
+func startNode(join []string) *node.Node {
 	logBytes, _ := strconv.Atoi(os.Getenv(envLogBytes)) // unset is the default
 	cfg := node.Config{ID: node.NewID(), Listen: "127.0.0.1:0", NoMulticast: true, Join: join, RetainBytes: logBytes, Data: ownFolder()}
 	cfg.Copies, _ = strconv.Atoi(os.Getenv(envCopies)) // likewise
 	cfg.HugePages = true                               // as in the peer program
+	if group := os.Getenv(envGroup); group != "" {
+		cfg.Group = netip.MustParseAddrPort(group)
+		cfg.Interfaces = []string{"lo"}
+		cfg.NoMulticast = false
+		cfg.Join = nil
+	}
 	tel := telemetry.Start(telemetry.Resource{ID: cfg.ID, Name: "loopback"}, slog.Default())
 	if tel.Enabled() {
 		cfg.Telemetry = tel
 	}
 	n, err := node.Start(cfg)
 	must(err)
+	return n
+}
+
+func startPeer(join []string, heard *counter) member {
+	n := startNode(join)
 	transient := os.Getenv(envTransient) != ""
 	sub := n.Subscribe()
 	go func() {
