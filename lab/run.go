@@ -200,6 +200,7 @@ func (c *runCmd) carryOut(ctx context.Context, s streams, j job) (evidence, erro
 		how.Progress = func(at time.Duration, text string) { fmt.Fprintf(out, "%7.2f s  %s\n", at.Seconds(), text) }
 	}
 	messages := record(f, folder.Dir)
+	how.EncodedSpans = true
 	res, err := scenario.Run(ctx, j.scenario, e, how)
 	unkept := messages.end(res)
 	if err != nil {

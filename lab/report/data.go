@@ -128,6 +128,8 @@ func (f *Folder) Save(res *scenario.Result, command []string, started time.Time)
 	write(f.links.write(d))
 	if len(res.Spans) > 0 {
 		write(WriteFile(filepath.Join(f.Dir, "spans.json"), func(w io.Writer) error { return otlp.WriteJSON(w, res.Spans) }))
+	} else if !res.EncodedSpans.Empty() {
+		write(WriteFile(filepath.Join(f.Dir, "spans.json"), res.EncodedSpans.WriteJSON))
 	}
 	for i, t := range []*watch.State{res.Before, res.During, res.After} {
 		if t != nil && !d.Verdict.Foreign {

@@ -14,6 +14,7 @@ import (
 	"hearsay/lab/sim"
 	"hearsay/lab/sim/machine"
 	"hearsay/lab/watch"
+	"hearsay/lab/watch/otlp"
 	"hearsay/peer/node"
 )
 
@@ -118,6 +119,7 @@ type Result struct {
 
 	Before, During, After *watch.State             `json:"-"`
 	Spans                 []*tracepb.ResourceSpans `json:"-"`
+	EncodedSpans          otlp.Encoded             `json:"-"` // see Config.EncodedSpans
 
 	first    map[string]string // the first sentence in Wrong of each kind
 	audit    audit
@@ -165,7 +167,12 @@ func (r *run) result(ctx context.Context, wall time.Time) *Result {
 	}
 	r.watch.FinishTraces()
 	store := r.watch.Store()
-	res.Spans, res.NoRoom = store.Spans(), store.Forgotten()
+	res.NoRoom = store.Forgotten()
+	if r.cfg.EncodedSpans {
+		res.EncodedSpans = store.Encoded()
+	} else {
+		res.Spans = store.Spans()
+	}
 	var f watch.Figures
 	var flaws []watch.Event
 	res.audit = r.audit(ctx, func(m *watch.Model) {

@@ -28,6 +28,8 @@ type Config struct {
 	Progress func(at time.Duration, text string)
 	// Caption is told of each caption step, and of the kinds of frames that it is about. If it is nil, Progress gets the text.
 	Caption func(text string, frames []string)
+	// EncodedSpans fills Result.EncodedSpans instead of Result.Spans, which takes ten times the memory.
+	EncodedSpans bool
 }
 
 const (

@@ -116,25 +116,31 @@ func WriteJSON(to io.Writer, all []*tracepb.ResourceSpans) error {
 	w := bufio.NewWriter(to)
 	w.WriteString(jsonHead)
 	for i, rs := range all {
-		b, err := proto.Marshal(&tracepb.TracesData{ResourceSpans: []*tracepb.ResourceSpans{rs}})
+		b, err := resourceJSON(rs)
 		if err != nil {
-			return err
-		}
-		// pdata knows how OTLP differs from protobuf's own JSON: ids are hexadecimal, and enumerations numbers.
-		traces, err := new(ptrace.ProtoUnmarshaler).UnmarshalTraces(b)
-		if err != nil {
-			return err
-		}
-		if b, err = new(ptrace.JSONMarshaler).MarshalTraces(traces); err != nil {
 			return err
 		}
 		if i > 0 {
 			w.WriteByte(',')
 		}
-		b, _ = bytes.CutPrefix(bytes.TrimSpace(b), []byte(jsonHead))
-		b, _ = bytes.CutSuffix(b, []byte(jsonTail))
 		w.Write(b)
 	}
 	w.WriteString(jsonTail + "\n")
 	return w.Flush()
+}
+
+// resourceJSON returns one element of the list that WriteJSON writes.
+func resourceJSON(rs *tracepb.ResourceSpans) ([]byte, error) {
+	b, err := proto.Marshal(&tracepb.TracesData{ResourceSpans: []*tracepb.ResourceSpans{rs}})
+	if err != nil {
+		return nil, err
+	}
+	// pdata knows how OTLP differs from protobuf's own JSON: ids are hexadecimal, and enumerations numbers.
+	traces, err := new(ptrace.ProtoUnmarshaler).UnmarshalTraces(b)
+	if err != nil {
+		return nil, err
+	}
+	b, err = new(ptrace.JSONMarshaler).MarshalTraces(traces)
+	b = bytes.TrimPrefix(bytes.TrimSpace(b), []byte(jsonHead))
+	return bytes.TrimSuffix(b, []byte(jsonTail)), err
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"sync"
 
-	commonpb "go.opentelemetry.io/proto/otlp/common/v1"
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
 )
@@ -120,29 +119,8 @@ func (s *Store) IDs() []TraceID {
 
 // Spans are those of some traces, or of all that are kept, the oldest first, by sender.
 func (s *Store) Spans(ids ...TraceID) (list []*tracepb.ResourceSpans) {
-	if len(ids) == 0 {
-		ids = s.IDs()
-	}
-	of := map[Resource]*tracepb.ScopeSpans{}
-	for _, id := range ids {
-		s.mu.Lock()
-		var kept []stored
-		if t := s.traces[id]; t != nil {
-			kept = append(kept, t.spans...) // what raw refers to never changes
-		}
-		s.mu.Unlock()
-		for _, k := range kept {
-			span, scope := &tracepb.Span{}, of[*k.from]
-			if err := proto.Unmarshal(k.raw, span); err != nil {
-				panic("what was encoded here cannot be decoded: " + err.Error())
-			}
-			if scope == nil {
-				scope = &tracepb.ScopeSpans{Scope: &commonpb.InstrumentationScope{Name: "hearsay"}}
-				of[*k.from] = scope
-				list = append(list, &tracepb.ResourceSpans{Resource: k.from.proto(), ScopeSpans: []*tracepb.ScopeSpans{scope}})
-			}
-			scope.Spans = append(scope.Spans, span)
-		}
+	for _, sender := range s.Encoded(ids...).senders {
+		list = append(list, sender.decode())
 	}
 	return list
 }
