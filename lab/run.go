@@ -55,6 +55,7 @@ func (c *runCmd) Run(ctx context.Context, s streams) error {
 	if err := c.checkRepeat(); err != nil {
 		return misused(err)
 	}
+	defer pace(growthOfScenario)()
 	all, err := c.load(s)
 	if err != nil {
 		return err

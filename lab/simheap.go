@@ -27,22 +27,36 @@ const (
 // paceHeap keeps the heap near a budget until stop is called. It does nothing for a small run, or if GOGC or GOMEMLIMIT is
 // set.
 func paceHeap(peers int, each int64) (stop func()) {
-	if peers < pacedFrom || os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT") != "" {
+	if peers < pacedFrom {
+		return func() {}
+	}
+	return pace(func(live int64) int { return growthWithin(int64(peers)*each, live) })
+}
+
+// growthOfScenario returns the percentage by which the heap of a scenario may grow. A long scenario
+// keeps its spans and its deliveries to the end, and twice that would be hundreds of megabytes.
+func growthOfScenario(live int64) int {
+	const budget, least, usual = 200 << 20, 30, 100
+	return min(max(growthWithin(budget, live), least), usual)
+}
+
+// pace lets the heap grow by the percentage that growthOf returns for its live size, until stop is called.
+func pace(growthOf func(live int64) int) (stop func()) {
+	if os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT") != "" {
 		return func() {}
 	}
 	done := make(chan struct{})
 	var pacer sync.WaitGroup
-	pacer.Go(func() { keepWithin(int64(peers)*each, done) })
+	pacer.Go(func() { keepPace(growthOf, done) })
 	return func() {
 		close(done)
 		pacer.Wait()
 	}
 }
 
-// keepWithin adjusts the GC percentage so that each collection starts when the heap reaches the budget. It returns when done
-// is closed.
-func keepWithin(budget int64, done <-chan struct{}) {
-	growth := mostGrowth
+// keepPace adjusts the GC percentage until done is closed.
+func keepPace(growthOf func(live int64) int, done <-chan struct{}) {
+	growth := growthOf(0)
 	before := debug.SetGCPercent(growth)
 	defer debug.SetGCPercent(before)
 	tick := time.NewTicker(paceEvery)
@@ -55,7 +69,7 @@ func keepWithin(budget int64, done <-chan struct{}) {
 		case <-tick.C:
 		}
 		metrics.Read(live)
-		if next := growthWithin(budget, int64(live[0].Value.Uint64())); next != growth {
+		if next := growthOf(int64(live[0].Value.Uint64())); next != growth {
 			growth = next
 			debug.SetGCPercent(growth)
 		}
