@@ -106,7 +106,9 @@ func TestListenWaitsForItsFirstPeer(t *testing.T) {
 	sh.send("--socket", socket, "up")
 	for _, reader := range readers {
 		reader.wantOutput("ann: up\n")
-		if log := reader.errs.String(); strings.Count(log, "level=WARN") != 1 {
+		log := reader.errs.String()
+		alone := strings.Count(log, "the peer has no neighbor") // only if the message takes seconds
+		if strings.Count(log, "level=WARN")-alone != 1 {
 			t.Errorf("want one warning: %s", log)
 		}
 	}

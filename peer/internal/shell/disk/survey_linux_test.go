@@ -74,6 +74,7 @@ func TestSiblingsAreUnusedFoldersWithMessages(t *testing.T) {
 }
 
 func TestRootFindsItsFilesInAUsersFolder(t *testing.T) {
+	testkit.NeedRoot(t)
 	const user = 65534
 	folder := t.TempDir()
 	segment := withSegment(t, folder)

@@ -62,6 +62,7 @@ func TestALinkInTheLocksPlaceChangesNoOtherFile(t *testing.T) {
 }
 
 func TestRootLeavesALockThatTheFoldersOwnerCanOpen(t *testing.T) {
+	testkit.NeedRoot(t)
 	const user = 65534
 	folder := t.TempDir()
 	if err := os.Chown(folder, user, user); err != nil {
