@@ -92,6 +92,7 @@ func startPeer(t *testing.T, peer, addr string, flags ...string) []string {
 }
 
 func TestExamples(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}

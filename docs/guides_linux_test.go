@@ -167,6 +167,7 @@ func follow(t *testing.T, page string, boxes map[string]box) {
 }
 
 func TestGuides(t *testing.T) {
+	testkit.Slow(t)
 	if pages := files(t, ".md", "docs/guides"); len(pages) != len(guides) {
 		t.Fatalf("the guides are %v, and this test runs %v", pages, guides)
 	}

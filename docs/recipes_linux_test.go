@@ -74,6 +74,7 @@ func (s site) listen(command string) running {
 }
 
 func TestRecipes(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/testkit"
 	"hearsay/lab/engine"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/local"
@@ -15,6 +16,7 @@ import (
 // TestExplainAgreesWithThePeers has a thousand messages said by processes of which some are killed and started again,
 // and compares what the lab explains of each with what the peers say of themselves.
 func TestExplainAgreesWithThePeers(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}

@@ -79,6 +79,7 @@ func wantFailure(t *testing.T, file, node, name, reason string) (folder string) 
 }
 
 func TestNodeExercisesEachNeedTheNextSolution(t *testing.T) {
+	testkit.Slow(t)
 	t.Parallel()
 	for _, c := range []struct{ exercise, before, solution, bar, reason string }{
 		{"1-one", "Node", "Keep", "lost", "its read does not list the value"},
@@ -128,6 +129,7 @@ func shortScenario(t *testing.T) string {
 }
 
 func TestNodesThatAreWrongFailForTheRightReason(t *testing.T) {
+	testkit.Slow(t)
 	t.Parallel()
 	for _, c := range []struct{ class, name, reason string }{
 		{"Chatty", "protocol", "not a JSON object, `got a value`"},

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/lab/report"
 )
 
@@ -21,6 +22,7 @@ func briefScenario(t *testing.T, workload string) string {
 }
 
 func TestNodeAnswersAreJudgedByTheirWorkload(t *testing.T) {
+	testkit.Slow(t)
 	t.Parallel()
 	for _, c := range []struct{ workload, right, wrong, reason string }{
 		{"echo", "Echo", "Shouts", `with "SAY`},

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/lab/control"
 	"hearsay/lab/sim"
 	"hearsay/lab/sim/curve"
@@ -130,6 +131,7 @@ func TestSimAccountOfARun(t *testing.T) {
 
 // What could not be kept is told, and nothing is said to be everywhere that is not.
 func TestSimAccountOfWhatWasGivenUp(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}
@@ -214,6 +216,7 @@ func TestSimKeepsPicturesAndTrace(t *testing.T) {
 
 // Nothing that was found is lost to a picture of which there is nothing to draw, nor to a standard output that is full.
 func TestSimTellsWhatItCannotDraw(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}
@@ -251,6 +254,7 @@ func TestSimTellsWhatItCannotDraw(t *testing.T) {
 }
 
 func TestSimSaysWhenNobodyCanBeTold(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}
@@ -275,6 +279,7 @@ type full struct{}
 func (full) Write([]byte) (int, error) { return 0, errors.New("no space is left") }
 
 func TestCurve(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}
@@ -317,6 +322,7 @@ func TestCurve(t *testing.T) {
 // What docs/simulator.md shows of a command is what the command prints, but for the figures beneath it, of which some are of
 // this machine. After a change of the protocol the command is run again, and what it says goes there.
 func TestTheManualShowsWhatIsPrinted(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}

@@ -12,6 +12,7 @@ import (
 
 	"hearsay/internal/core/planted"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/lab/sim/check"
 )
 
@@ -56,6 +57,7 @@ func TestSimCheckUsage(t *testing.T) {
 }
 
 func TestSimCheckFindsNothing(t *testing.T) {
+	testkit.Slow(t)
 	nightly.Long(t)
 	t.Parallel()
 	code, out, err := simCheck(t, "--seeds", "20", "--json")
@@ -160,6 +162,7 @@ func TestSimCheckSummary(t *testing.T) {
 }
 
 func TestSimCheckDigestDependsOnTheSeedsAlone(t *testing.T) {
+	testkit.Slow(t)
 	nightly.Long(t)
 	t.Parallel()
 	digest := func(args ...string) string {

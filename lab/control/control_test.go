@@ -17,6 +17,7 @@ import (
 	"go.uber.org/goleak"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/lab/control"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/local"
@@ -93,6 +94,7 @@ func wantError(t *testing.T, err error, exit int, says string) {
 }
 
 func TestASessionWithFaults(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}

@@ -6,11 +6,13 @@ import (
 	"time"
 
 	"hearsay/internal/core/plumtree"
+	"hearsay/internal/testkit"
 )
 
 // TestABurstComesOnce has all peers speak at once, faster than their links carry it. What waits in the queues of the tree is
 // late then, and announced by the other links long before it comes; to ask for it there would bring all of it twice.
 func TestABurstComesOnce(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 )
 
 // A delivery of 100 bytes takes about 170 on the wire, with all marks, pings and beacons. At low rates these weigh more.
@@ -23,6 +24,7 @@ func TestBytesForADelivery(t *testing.T) {
 
 // While peers are killed and start again, few copies of a message are duplicates.
 func TestCopiesUnderChurn(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}

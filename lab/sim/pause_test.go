@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/testkit"
 )
 
 // slowest notes how long messages take.
@@ -28,6 +29,7 @@ func (s *slowest) Observe(w *World, h *Host, o *Observation) {
 // When peers are paused, the others hardly notice, though they take three seconds to find out. Nor do they when it happens
 // again and again.
 func TestPauseDelaysLittle(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}

@@ -3,10 +3,13 @@ package sim
 import (
 	"testing"
 	"time"
+
+	"hearsay/internal/testkit"
 )
 
 // After each fault, the lists must be exact when PresenceWithin has passed.
 func TestPresenceSettlesAmong75Holders(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes several seconds")
 	}

@@ -8,6 +8,7 @@ import (
 
 	"hearsay/internal/core/plumtree"
 	"hearsay/internal/core/wire"
+	"hearsay/internal/testkit"
 	"hearsay/lab/quantity"
 )
 
@@ -49,6 +50,7 @@ func publishAll(t *testing.T, h *Host, size, left int) {
 
 // The processor is so slow that queues last for seconds, and every ping is late.
 func TestAFloodOnASharedProcessorChangesNothing(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}

@@ -7,6 +7,7 @@ import (
 
 	"hearsay/internal/core/wire"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 )
 
 type delivery struct {
@@ -27,6 +28,7 @@ func (d deliveries) Observe(_ *World, h *Host, o *Observation) {
 // Nine peers of twelve stop within half a millisecond, in the middle of what all say. The others get everything that was
 // accepted.
 func TestManyStopAtOnce(t *testing.T) {
+	testkit.Slow(t)
 	seeds := uint64(400)
 	if testing.Short() {
 		seeds = 20

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/testkit"
 	"hearsay/lab/quantity"
 )
 
@@ -54,6 +55,7 @@ func (n narrowRun) traffic(t *testing.T, seed uint64) Traffic {
 // An uplink wastes more than a downlink. What a publisher has queued for its children by the time that they leave it crosses the
 // line in vain. With older neighbors, which measure nothing, it may not become a leaf at all.
 func TestANarrowLineWastesLittle(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}

@@ -10,6 +10,7 @@ import (
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/lab/fleet"
 )
 
@@ -62,6 +63,7 @@ func lasts(span *tracepb.Span) time.Duration {
 }
 
 func TestAFaultOfTheRootIsOneTrace(t *testing.T) {
+	testkit.Slow(t)
 	nightly.Long(t)
 	for seed := range uint64(10) {
 		for _, kind := range []fleet.FaultKind{fleet.Kill, fleet.Pause} {

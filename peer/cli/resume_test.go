@@ -13,12 +13,14 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/node"
 )
 
 // A peer is killed fifty times under traffic, and goes on from its resume file. If its output is a file, that has each
 // message once and in order. If it is a pipe, the last few may come again.
 func TestResume(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}

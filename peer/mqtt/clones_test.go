@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/peer/mqtt/internal/convert"
 	"hearsay/peer/mqtt/internal/gate"
 	"hearsay/peer/node"
@@ -42,6 +43,7 @@ func (p *peer) wantMarked(want ...string) {
 }
 
 func TestASiteIsToldIfItsCloneHasTakenEvents(t *testing.T) {
+	testkit.Slow(t)
 	nightly.Long(t)
 	for name, c := range map[string]struct {
 		cloneRuns int

@@ -17,6 +17,7 @@ import (
 	"hearsay/internal/core/plumtree"
 	"hearsay/internal/core/wire"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/peer/internal/diag/attempt"
 	"hearsay/peer/internal/format/parts"
 	"hearsay/peer/mqtt/internal/convert"
@@ -235,6 +236,7 @@ func TestAPayloadWithoutRoomLeavesTheOldOne(t *testing.T) {
 }
 
 func TestAPayloadThatWasHalfReplacedCountsAsMissedAndOrphansAreSwept(t *testing.T) {
+	testkit.Slow(t)
 	nightly.Long(t)
 	withLAN(t, 1, func(l *lan) {
 		p := l.peers[0]

@@ -110,6 +110,7 @@ func rightsAt(t *testing.T, conn net.Conn, id string, login option, topics []str
 }
 
 func TestCopiedFilesAllowAndRefuseWhatMosquittoDoes(t *testing.T) {
+	testkit.Slow(t)
 	need(t, "mosquitto", "which", mosquittoProgram, "mosquitto_passwd")
 	n := mqtttest.LoneNode(t)
 	var topics []string

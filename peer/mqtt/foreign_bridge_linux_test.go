@@ -177,6 +177,7 @@ func (l *line) lead(to string) {
 var kindsOfBridge = map[string]string{"default": "", "clean": "cleansession true", "mqtt5": "bridge_protocol_version mqttv50"}
 
 func TestMosquittosBridgeRevertsNoValueAtAnotherPeer(t *testing.T) {
+	testkit.Slow(t)
 	for name, kind := range kindsOfBridge {
 		t.Run(name, func(t *testing.T) {
 			if name == "default" { // Mosquitto takes five seconds for each new connection

@@ -10,6 +10,7 @@ import (
 
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/peer/node"
 )
 
@@ -163,6 +164,7 @@ func (h *house) judge() {
 }
 
 func TestAHouseEndsOnTheTruthAfterRandomFaults(t *testing.T) {
+	testkit.Slow(t)
 	nightly.Long(t)
 	for seed := range seeds(6, 300) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"hearsay/internal/core/mqtt/lineage"
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/peer/api"
 	"hearsay/peer/mqtt/internal/convert"
 	"hearsay/peer/mqtt/internal/gate"
@@ -154,6 +155,7 @@ func idleTraffic(t *testing.T, s stored) map[string]int64 {
 }
 
 func TestAnIdleConnectionKeepsItsBudgetHoweverMuchIsStored(t *testing.T) {
+	testkit.Slow(t)
 	nightly.Long(t)
 	little := idleTraffic(t, stored{values: 1})
 	much := idleTraffic(t, stored{values: 1000, publishers: 40})
@@ -167,6 +169,7 @@ func TestAnIdleConnectionKeepsItsBudgetHoweverMuchIsStored(t *testing.T) {
 }
 
 func TestOnlyABridgeThatMayNotRepairValuesGetsThemAgainAndSeldom(t *testing.T) {
+	testkit.Slow(t)
 	site := convert.UserProperty(convert.SiteProperty, "AAAAAAAA")
 	for release, c := range map[string]struct {
 		introduction packet.Properties

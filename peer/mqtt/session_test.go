@@ -9,6 +9,7 @@ import (
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/peer/mqtt/internal/convert"
 	"hearsay/peer/node"
 )
@@ -193,6 +194,7 @@ func TestAClientThatOutstaysTheRetentionIsToldAndGetsThePresentValues(t *testing
 }
 
 func TestSessionsEnd(t *testing.T) {
+	testkit.Slow(t)
 	nightly.Long(t)
 	withLAN(t, 2, func(l *lan) {
 		a, b := l.peers[0], l.peers[1]

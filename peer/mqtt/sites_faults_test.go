@@ -103,6 +103,7 @@ func limitedTo(rate int, failure response) func(*packet.Packet) response {
 
 // The second time, the broker has lost its values. Only a comparison brings them, and it has more than a window.
 func TestARateLimitLosesNeitherEventsNorValues(t *testing.T) {
+	testkit.Slow(t)
 	nightly.Long(t)
 	forEachFailure(t, func(w *wan, failure response) {
 		b := &faultyBroker{onPublish: limitedTo(100, failure)}
@@ -298,6 +299,7 @@ func TestAHungPeerAtTheFarEndCostsAtMost45Seconds(t *testing.T) {
 }
 
 func TestEventsCrossWithinTenSecondsAfterAPartitionOfTheSiteHeals(t *testing.T) {
+	testkit.Slow(t)
 	nightly.Long(t)
 	for partition := 10 * time.Second; partition <= 22*time.Second; partition += 3 * time.Second {
 		withWAN(t, func(w *wan) {

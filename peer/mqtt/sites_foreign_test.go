@@ -11,11 +11,13 @@ import (
 	"time"
 
 	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/testkit"
 	"hearsay/peer/mqtt/internal/transport"
 	"hearsay/peer/node"
 )
 
 func TestABrokerThatOverflowsAtOneFilterStopsNeitherSalesNorOtherFilters(t *testing.T) {
+	testkit.Slow(t)
 	for name, overflow := range map[string]response{
 		"after SUBACK":  {closes: true},
 		"before SUBACK": temporaryFailures["disconnect"],

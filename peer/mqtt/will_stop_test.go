@@ -7,6 +7,7 @@ import (
 
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/peer/node"
 )
 
@@ -45,6 +46,7 @@ func TestAStopLeavesTheRestOfAWillsDelayToOtherPeers(t *testing.T) {
 }
 
 func TestARestartPublishesOnlyTheDelayedWillsOfClientsThatStayAway(t *testing.T) {
+	testkit.Slow(t)
 	nightly.Long(t)
 	const clients = maxDelayedWills + 1
 	withLAN(t, 0, func(l *lan) {

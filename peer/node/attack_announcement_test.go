@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/testkit"
 	"hearsay/peer/discovery"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
@@ -14,6 +15,7 @@ import (
 
 // A keyed peer takes no notice of announcements that no member has made, or that are old, however many come.
 func TestAnnouncementsAttack(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}

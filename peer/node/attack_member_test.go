@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/testkit"
 	"hearsay/peer/discovery"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
@@ -27,6 +28,7 @@ import (
 
 // What a neighbor does that does not keep to the protocol: a member of a keyed mesh, or anybody in an open one.
 func TestNeighborsAttack(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}

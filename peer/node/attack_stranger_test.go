@@ -17,11 +17,13 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/testkit"
 	"hearsay/peer/keys"
 )
 
 // What somebody does who has no key, or who never becomes a neighbor.
 func TestStrangersAttack(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}

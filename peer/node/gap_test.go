@@ -14,6 +14,7 @@ import (
 	"hearsay/internal/core/read/readers"
 	"hearsay/internal/core/wire"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 )
 
 // readerLAN is a mesh in virtual time whose peers come and go, for tests of what readers are told.
@@ -338,6 +339,7 @@ func TestHistoryForALateSubscription(t *testing.T) {
 }
 
 func TestMorePublishersThanAPeerRemembers(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}
@@ -397,6 +399,7 @@ func TestMorePublishersThanAPeerRemembers(t *testing.T) {
 
 // A reader resumes again and again among more publishers than its position has room for. It gets each message once.
 func TestMorePublishersThanAPositionHolds(t *testing.T) {
+	testkit.Slow(t)
 	nightly.Long(t)
 	withReaderLAN(t, 2, time.Hour, func(l *readerLAN) {
 		position := l.leave()

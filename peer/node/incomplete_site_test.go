@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 )
 
 // siteSize is so large that most peers are no neighbors of each other, and keep all their links when one goes.
@@ -58,6 +59,7 @@ func (l *lan) endPartition() {
 }
 
 func TestAReadIsUnreachedFromAMachinesCutUntilItsReturn(t *testing.T) {
+	testkit.Slow(t)
 	nightly.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		l := meshOf(t, siteSize, onRoster)

@@ -6,10 +6,13 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"hearsay/internal/testkit"
 )
 
 // Nine peers of twelve stop at once, while all talk. The other three get everything that was accepted.
 func TestManyLeaveAtOnce(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 )
 
 // lan is a set of nodes under test.
@@ -267,6 +268,7 @@ func TestKillHalfUnderTraffic(t *testing.T) {
 func sides(a, b netip.Addr) bool { return (a.As4()[3] <= 3) != (b.As4()[3] <= 3) }
 
 func TestPartitionHealsWithBothHistories(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}
@@ -316,6 +318,7 @@ func TestPartitionHealsWithBothHistories(t *testing.T) {
 }
 
 func TestSimultaneousDialsLeaveOneLink(t *testing.T) {
+	testkit.Slow(t)
 	nightly.Long(t)
 	for seed := uint64(1); seed <= 1000; seed++ {
 		synctest.Test(t, func(t *testing.T) {

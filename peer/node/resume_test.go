@@ -12,6 +12,7 @@ import (
 
 	"hearsay/internal/core/wire"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/peer/node/internal/diagnosis"
 )
 
@@ -37,6 +38,7 @@ func (s *store) consume(sub *Subscription, d time.Duration) {
 // A consumer that is killed and started again fifty times under traffic, with its position, gets each message once and
 // in order. Each time it is another peer, with an empty log; or a new consumer at one that runs.
 func TestRestartedConsumerMissesNothing(t *testing.T) {
+	testkit.Slow(t)
 	nightly.Long(t)
 	for seed := uint64(1); seed <= 2; seed++ {
 		synctest.Test(t, func(t *testing.T) {

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"hearsay/internal/testkit"
 )
 
 // visit starts a node on a host, publishes one message and closes the node, as a short-lived program does.
@@ -41,6 +43,7 @@ func (l *lan) visits(total, atOnce int, sendOnly bool) (sent int) {
 }
 
 func TestShortLivedSendersReachRunningPeers(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}

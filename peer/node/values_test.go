@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 )
 
 func (l *readerLAN) keep(n *testNode, topic, text string) {
@@ -291,6 +292,7 @@ func TestShortLivedNodesDoNotTakeEachOtherForTheMesh(t *testing.T) {
 
 // The table of the small peer drops some values, so its digest differs for good.
 func TestATableWithoutRoomSaysSoAndRecovers(t *testing.T) {
+	testkit.Slow(t)
 	nightly.Long(t)
 	withReaderLAN(t, 0, time.Hour, func(l *readerLAN) {
 		large := l.add(func(c *Config) { c.RetainBytes = 256 << 20 })

@@ -12,6 +12,7 @@ import (
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/wire"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 
 	"pgregory.net/rapid"
 )
@@ -126,6 +127,7 @@ func TestLieAboutAge(t *testing.T) {
 }
 
 func TestTooManyOrigins(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/lab/internal/framelog"
 )
 
@@ -31,6 +32,7 @@ func arrivals(l *Lesson, i int) map[string]int {
 
 // The captions say what the peers do. A change of the protocol must not make them false unnoticed.
 func TestTheCaptionsOfTheCourseAreTrue(t *testing.T) {
+	testkit.Slow(t)
 	nightly.Long(t)
 	// For each caption: VERB arrives, or VERB=N arrives so many times.
 	want := map[string][]string{

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 	"hearsay/lab/engine"
 	"hearsay/lab/fleet/simfleet"
 	"hearsay/lab/internal/framelog"
@@ -27,6 +28,7 @@ func must(t *testing.T, err error) {
 
 // Neither the tap on the frames nor the page's watch may change a byte of what the peers send.
 func TestALessonIsTheRunOfItsSeed(t *testing.T) {
+	testkit.Slow(t)
 	all, err := NewLibrary("").loaders()
 	must(t, err)
 	for name, load := range all {

@@ -7,11 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/testkit"
 	"hearsay/lab/sim"
 )
 
 // Who watches changes nothing, and whether spans are made changes nothing that peers decide.
 func TestWatchingChangesNothing(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}

@@ -15,6 +15,7 @@ import (
 	"hearsay/internal/core/log/position"
 	"hearsay/internal/core/wire"
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 )
 
 // spared is the size of the largest position that is never shortened.
@@ -360,6 +361,7 @@ func TestAReaderThatStartsAPeerEachMinuteKeepsAShortPosition(t *testing.T) {
 
 // A site with data folders runs for a long time, and its reader is off each night.
 func TestAPositionStaysShortAndExactAtAnOldSite(t *testing.T) {
+	testkit.Slow(t)
 	const day, retain = 24 * time.Hour, 7 * 24 * time.Hour
 	for _, site := range []struct{ days, runsADay, longest int }{{365, 4, 1100}, {365, 10, 1100}, {60, 100, 2000}, {42, 1440, 2400}} {
 		if !nightly.On() && site.runsADay > 100 {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/testkit"
 )
 
 // pagedLog is a folder with indexes, and what was saved in it.
@@ -182,6 +183,7 @@ func timeOfMessage(i int) int64 {
 }
 
 func TestPagesHaveEachMessageOnceAndTheRunsOfAMachineInOrder(t *testing.T) {
+	testkit.Slow(t)
 	const all = pagedOrigins * pagedEach
 	for seed := range seeds(10) {
 		l := newPagedLog(t, seed)

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"hearsay/internal/testkit"
 )
 
 // linksBetween counts the links from the first group to the second.
@@ -21,6 +23,7 @@ func linksBetween(some, others []*node) (count int) {
 
 // After a power cut, machines can be up before the switch between them is.
 func TestPeersThatStartInAPartitionAddLinksToTheOtherSide(t *testing.T) {
+	testkit.Slow(t)
 	t.Parallel()
 	for _, test := range []struct {
 		side  int
@@ -52,6 +55,7 @@ func TestPeersThatStartInAPartitionAddLinksToTheOtherSide(t *testing.T) {
 
 // Without multicast, only the dials to the join list show that there is another side. Most of them are given up before they time out.
 func TestPeersWithAJoinListThatStartInAPartitionAddLinksToTheOtherSide(t *testing.T) {
+	testkit.Slow(t)
 	t.Parallel()
 	const side = 7
 	for _, lasts := range []time.Duration{1500 * time.Millisecond, 4 * time.Second} {

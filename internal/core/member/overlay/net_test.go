@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"hearsay/internal/nightly"
+	"hearsay/internal/testkit"
 )
 
 // seeds runs a story with many seeds; a failure names its own, and with HEARSAY_SEED only that one
@@ -238,6 +239,7 @@ func TestNewcomerInFullHouse(t *testing.T) {
 
 // All neighbors of one peer die, or nearly everybody: what is left is one mesh again.
 func TestKillMost(t *testing.T) {
+	testkit.Slow(t)
 	t.Parallel()
 	for what, left := range map[string]func(w *world) map[*node]bool{
 		"neighbors of one": func(w *world) map[*node]bool {

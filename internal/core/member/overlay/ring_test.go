@@ -3,10 +3,13 @@ package overlay
 import (
 	"testing"
 	"time"
+
+	"hearsay/internal/testkit"
 )
 
 // A beacon needs seconds to pass along such a ring, while an announcement reaches all peers at once.
 func TestALongSlowRingBecomesWholeAndStaysSo(t *testing.T) {
+	testkit.Slow(t)
 	seeds(t, 4, func(w *world) {
 		w.latency = func() time.Duration { return time.Duration(30+w.rng.IntN(60)) * time.Millisecond }
 		for range 150 {
