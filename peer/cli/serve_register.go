@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"log/slog"
+	"path/filepath"
 	"sync"
 	"time"
 
@@ -55,7 +56,7 @@ func (r *registration) restoreSocket() {
 	if r.socket == nil || !r.socket.Lost() {
 		return
 	}
-	opened, err := r.flags.openSocket(true)
+	opened, err := r.reopen()
 	if opened.listener == nil {
 		if !r.warned {
 			r.log.Warn("the socket was removed, and cannot be created again; the peer keeps trying",
@@ -66,6 +67,22 @@ func (r *registration) restoreSocket() {
 	}
 	r.warned = false
 	r.socket.Renew(opened.listener)
+	former := r.self.Socket
 	r.self.Socket = r.socket.Addr().String()
+	if r.self.Socket != former {
+		r.log.Warn("the socket was removed, and has another path now; for a fixed one, set --socket", "path", r.self.Socket, "former", former)
+		return
+	}
 	r.log.Info("the socket was removed, and has been created again", "path", r.self.Socket)
+}
+
+// reopen prefers the former path. Otherwise a user's second peer could take the default name from
+// the first, and get its clients.
+func (r *registration) reopen() (apiSocket, error) {
+	if dir, err := api.NoteDir(); err == nil && r.flags.Socket == "" && dir == filepath.Dir(r.self.Socket) {
+		if opened, _ := (socketFlags{Socket: r.self.Socket}).openSocket(true); opened.listener != nil {
+			return opened, nil
+		}
+	}
+	return r.flags.openSocket(true)
 }

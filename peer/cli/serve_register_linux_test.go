@@ -10,6 +10,7 @@ import (
 
 	"hearsay/internal/testkit"
 	"hearsay/peer/api"
+	"hearsay/peer/internal/sys/socket"
 	"hearsay/peer/node"
 )
 
@@ -56,4 +57,25 @@ func TestCommandsFindAPeerAgainAfterItsRuntimeFolderIsRemoved(t *testing.T) {
 		cards, _ := filepath.Glob(filepath.Join(session, "hearsay", "card-*"))
 		return len(cards) == 1 && answers()
 	})
+}
+
+func TestTwoPeersKeepTheirSocketsPathsWhicheverNoticesTheRemovalFirst(t *testing.T) {
+	session := t.TempDir()
+	t.Setenv("XDG_RUNTIME_DIR", session)
+	var peers [2]registration
+	for i := range peers {
+		opened, err := socketFlags{}.openSocket(true)
+		must(t, err)
+		peers[i] = registration{socket: socket.NewRenewable(opened.listener), log: slog.New(slog.DiscardHandler)}
+		peers[i].self.Socket = opened.listener.Addr().String()
+	}
+	must(t, os.RemoveAll(filepath.Join(session, "hearsay")))
+	for _, r := range []registration{peers[1], peers[0]} {
+		want := r.self.Socket
+		r.restoreSocket()
+		if r.self.Socket != want || r.socket.Lost() {
+			t.Errorf("the socket %s is now %s, and is lost: %v", want, r.self.Socket, r.socket.Lost())
+		}
+		must(t, r.socket.Close())
+	}
 }
