@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/http"
 	"runtime/debug"
-	"sync/atomic"
 	"time"
 
 	"hearsay/peer/api"
@@ -40,10 +39,11 @@ func (c *runCmd) start(ctx context.Context, cfg node.Config, at listeners, typis
 	if cfg.Data == "" {
 		return node.Start(cfg)
 	}
-	var percent atomic.Int32
+	progress := watchRestore(cfg.Log)
+	defer progress.timer.Stop()
 	var told time.Time
 	cfg.Restoring = func(now int) {
-		percent.Store(int32(now))
+		progress.note(now)
 		if !c.Lab && time.Since(told) >= progressEvery {
 			told = time.Now()
 			// If systemd is unreachable, a warning is logged once the peer is ready.
@@ -65,7 +65,7 @@ func (c *runCmd) start(ctx context.Context, cfg node.Config, at listeners, typis
 			return n, err
 		case <-long:
 			typist.notify("Restoring the saved messages.")
-			defer serveStarting(&cfg, at, startingHandler(&percent))()
+			defer serveStarting(&cfg, at, startingHandler(progress))()
 		case <-ctx.Done():
 			// Do not wait for the node. Loading the data folder only reads, so the process may exit
 			// at any point.
@@ -83,9 +83,9 @@ func restoreText(percent int) string { return fmt.Sprintf("restoring saved messa
 
 // startingHandler reports that the peer is alive but not ready. It reveals nothing else, so it needs none of the API's
 // access checks.
-func startingHandler(percent *atomic.Int32) http.Handler {
+func startingHandler(progress *restoreWatch) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		text := restoreText(int(percent.Load()))
+		text := progress.text()
 		answer := map[string]string{"status": "restoring", "warning": "it is " + text}
 		w.Header().Set("Content-Type", "application/json")
 		if r.URL.Path != "/healthz" {

@@ -19,6 +19,7 @@ import (
 
 	"hearsay/internal/core/doctor"
 	"hearsay/peer/cli/internal/probe"
+	"hearsay/peer/node"
 	"hearsay/peer/telemetry"
 )
 
@@ -74,7 +75,10 @@ func (c *doctorCmd) Run(s *streams, k *kong.Context) error {
 	}
 	keyClosed := c.settings.Service && errors.Is(cfg.KeyErr, fs.ErrPermission)
 	if cfg.KeyErr == nil {
-		cfg.Running, cfg.Silent = c.findRunning(ctx)
+		var status runningStatus
+		status, cfg.Silent = c.findRunning(ctx)
+		cfg.Running = status.Addr
+		paths = withDiskFailure(paths, status.Warnings)
 	}
 	mqtt := c.surveyMQTT(ctx, cfg.Running.IsValid())
 	bridge := c.surveyBridge(ctx, cfg.Running.IsValid())
@@ -153,22 +157,27 @@ func (c *doctorCmd) probeConfig(ctx context.Context) (cfg probe.Config, err erro
 	return cfg, nodeError(cfg.Check())
 }
 
-// findRunning returns the peer-to-peer address of the local peer that `hearsay status` would find.
+// runningStatus is what the doctor needs of a peer's status.
+type runningStatus struct {
+	Addr     netip.AddrPort
+	Warnings []node.Warning
+}
+
+// findRunning returns the status of the local peer that `hearsay status` would find.
 // silent is true if that peer did not answer in time. Errors are ignored, because the doctor also
 // looks for a local peer by dialling its ports.
-func (c *doctorCmd) findRunning(ctx context.Context) (addr netip.AddrPort, silent bool) {
+func (c *doctorCmd) findRunning(ctx context.Context) (status runningStatus, silent bool) {
 	client, err := target{Socket: c.Socket, KeyFile: c.KeyFile}.client()
 	if err != nil {
-		return addr, false
+		return status, false
 	}
 	ctx, cancel := context.WithTimeout(ctx, statusFor)
 	defer cancel()
-	var status struct{ Addr netip.AddrPort }
 	answer, err := client.Status(ctx)
 	if err != nil || json.Unmarshal(answer, &status) != nil {
-		return addr, ctx.Err() != nil
+		return runningStatus{}, ctx.Err() != nil
 	}
-	return status.Addr, false
+	return status, false
 }
 
 func checkCollector(ctx context.Context) (seen doctor.Collector) {

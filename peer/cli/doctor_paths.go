@@ -7,9 +7,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"hearsay/internal/core/doctor"
 	"hearsay/peer/cli/internal/bookmark"
+	"hearsay/peer/node"
 )
 
 // checkPaths checks the paths that a peer would write to. It does not create, change or lock any file.
@@ -42,6 +44,18 @@ func (c *doctorCmd) checkPaths(ctx context.Context) (paths []doctor.Path, err er
 	note("data", c.Data, checkDataPath)
 	note("resume", c.Resume, checkResumePath)
 	return paths, nil
+}
+
+// withDiskFailure adds the running peer's report of a failing disk. A frozen file system looks
+// writable to anyone who does not write.
+func withDiskFailure(paths []doctor.Path, warnings []node.Warning) []doctor.Path {
+	looksFine := func(p doctor.Path) bool { return p == doctor.Path{Flag: "data", Path: p.Path} }
+	for _, w := range warnings {
+		if w.Cause == "disk-failing" {
+			return append(slices.DeleteFunc(paths, looksFine), doctor.Path{Failure: w.Text, Remedy: w.Remedy})
+		}
+	}
+	return paths
 }
 
 func checkSocketPath(path string) error {

@@ -137,6 +137,10 @@ func (v *view) variables() (found []Finding) {
 
 func (v *view) paths() (found []Finding) {
 	for _, p := range v.Paths {
+		if p.Failure != "" {
+			found = append(found, problem(BadPath, "the running peer reports that %s", p.Failure).withRemedy("%s", p.Remedy))
+			continue
+		}
 		if p.Err == "" && p.NoInodes {
 			found = append(found, problem(BadPath, "--%s %s: its file system has no free inode, so no file can be created", p.Flag, p.Path).withRemedy(
 				"delete files there that you do not need, or name a path on another disk; `df -i` shows the inodes"))

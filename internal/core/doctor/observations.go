@@ -93,6 +93,8 @@ type Path struct {
 	Flag, Path, Err string
 	Full            bool // the path's disk is full
 	NoInodes        bool // the path's file system has no free inode
+
+	Failure, Remedy string // what the running peer reports of its disk; the other fields are then empty
 }
 
 // Service is a listener of the peer, other than the one for links, that cannot be opened.

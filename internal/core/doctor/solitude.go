@@ -90,7 +90,8 @@ func (s *Solitude) Explain(now time.Time, set Setting) []Finding {
 	}
 	if set.Offline {
 		add(warning(NoNetwork, "no other peer found: this machine has no network. No interface but loopback has a carrier and an address for the group").withRemedy(
-			"connect it, and this peer finds the others automatically; peers on this machine need no network"))
+			"connect it, and this peer finds the others automatically; peers on this machine need no network; " +
+				"if it is connected, give it an address that is not link-local IPv6"))
 	}
 	for _, d := range s.freshDials(now) {
 		add(d.explain(set.Keyed))
