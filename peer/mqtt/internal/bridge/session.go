@@ -17,7 +17,7 @@ const shortSessionRemedy = "raise the broker's session expiry above your longest
 // A consumer group reads a new filter from the time when it is added, so nothing waits for the
 // filters of a peer that the group refuses. A new group reads the whole log.
 const (
-	mismatchOutlook = "messages that match only this peer's filters will not cross, even after the filters are corrected"
+	mismatchOutlook = "messages that match only this peer's filters will not cross, and may stay behind after the filters are corrected"
 	mismatchRemedy  = "to send them, give this peer its own --bridge-id, or give all peers the same --bridge-out and a new --bridge-name, which sends the whole log"
 )
 
