@@ -33,7 +33,7 @@ func (s *Scan) Read(g *Log, take func(*Chunk, *Entry) (more bool)) (done bool) {
 				more = s.pass(c, e, take)
 			}
 		case !s.pages.AskForward(g, s.need):
-			more = s.readMemory(g, take)
+			more = s.readMemory(g.store, take)
 		}
 	}
 	if s.After < s.Last {
@@ -62,13 +62,13 @@ func (s *Scan) pass(c *Chunk, e *Entry, take func(*Chunk, *Entry) bool) (more bo
 }
 
 // readMemory reads up to the end of the range, or to the next message that must be read from disk.
-func (s *Scan) readMemory(g *Log, take func(*Chunk, *Entry) bool) (more bool) {
+func (s *Scan) readMemory(from *store, take func(*Chunk, *Entry) bool) (more bool) {
 	last := s.Last
-	if run, ok := g.store.nextStored(s.Origin, s.After, s.Since); ok {
+	if run, ok := from.nextStored(s.Origin, s.After, s.Since); ok {
 		last = min(last, run.First-1)
 	}
 	var places []Place
-	for p, e := range g.Back(s.Origin) {
+	for p, e := range from.memory.messagesOf(s.Origin) {
 		if e.Seq <= s.After {
 			break
 		}
@@ -77,7 +77,7 @@ func (s *Scan) readMemory(g *Log, take func(*Chunk, *Entry) bool) (more bool) {
 		}
 	}
 	for _, p := range slices.Backward(places) {
-		if c, e := g.At(p); !s.pass(c, e, take) {
+		if c, e := from.memory.at(p); !s.pass(c, e, take) {
 			return false
 		}
 	}
