@@ -29,7 +29,8 @@ func (h *Host) NoteSender(sendOnly bool) {
 	h.sender = &sending{sendOnly: sendOnly, inReach: h.w.inReach(h)}
 }
 
-// inReach reports whether a peer that starts at x now must immediately find a long-running peer.
+// inReach reports whether a peer that starts at x now must immediately find a long-running peer
+// that can store its messages.
 func (w *World) inReach(x *Host) bool {
 	if !w.Undisturbed() || w.cfg.Latency.Max > lanLatency {
 		return false
@@ -41,6 +42,9 @@ func (w *World) inReach(x *Host) bool {
 		}
 		if h.firewalled {
 			return false // A sender may spend its whole closing time dialling this peer in vain.
+		}
+		if h.disk.outage.active {
+			return false // A sender waits for this peer's disk, so an error is the right result.
 		}
 		named := w.cfg.Join || slices.Contains(x.options.Join, h.Number)
 		found = found || named || !w.cfg.NoMulticast && h.options.Domain == x.options.Domain
