@@ -54,9 +54,12 @@ func (f *Feeder) Feed(a *Acks, self wire.Origin) (more bool) {
 	r := &f.record
 	for !a.full() {
 		passed, ok := f.log.Next(r)
-		if evicted := passed.Evicted - f.passed.Evicted; evicted > 0 {
+		evicted := passed.Evicted - f.passed.Evicted
+		if evicted > 0 {
 			f.evict(a, Span{f.passed.Own + 1, min(f.passed.Own+evicted, passed.Own)})
 		}
+		// An own message that the disk has lost returns by backfill, and must be saved again.
+		justPublished := passed.Own > f.passed.Own+evicted
 		f.passed = passed
 		if !ok {
 			break
@@ -64,7 +67,7 @@ func (f *Feeder) Feed(a *Acks, self wire.Origin) (more bool) {
 		if r.Origin == self {
 			f.lastPublished = r.Published
 		}
-		writtenAhead := !r.Note && r.Origin == f.aheadID.Origin && r.Seq <= f.aheadID.Seq
+		writtenAhead := justPublished && r.Origin == f.aheadID.Origin && r.Seq <= f.aheadID.Seq
 		if !writtenAhead {
 			a.Add(r)
 		}
