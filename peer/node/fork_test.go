@@ -30,6 +30,7 @@ const earlySales = 3
 func newRevertedSite(t *testing.T, edit func(*Config)) *revertedSite {
 	s := &revertedSite{lan: newLAN(t, 1, 0, nil), dir: t.TempDir(), edit: edit}
 	s.net.partition(func(a, b netip.Addr) bool { return a.As4()[3]%2 != b.As4()[3]%2 })
+	s.net.latency = func() time.Duration { return 5 * time.Millisecond }
 	s.office = s.start(1, 1, s.withFolder)
 	s.standIn = s.start(2, 1, s.withFolder)
 	s.past = s.startTill(3, 1)
@@ -253,7 +254,6 @@ func TestNoConfirmationPrecedesTheRepeats(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				undone, after := sales("undone", 5), sales("after", 5)
 				s := newRevertedSite(t, nil)
-				s.net.latency = func() time.Duration { return 20 * time.Millisecond }
 				s.revert(undone)
 				s.sell(s.till, after)
 				s.isolate(s.standIn)
