@@ -14,6 +14,7 @@ import (
 func (m *Mesh) Restore(now time.Time, s *journal.Saved) journal.Restored {
 	m.ran = now
 	m.cfg.Saves = true
+	m.rounds.Saves()
 	m.Log().Advance(now)
 	return m.tree.Restore(now, s)
 }

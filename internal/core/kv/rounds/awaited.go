@@ -18,6 +18,8 @@ const (
 	// noteAwaits says that the machine whose name has the hash Subject has values that the sender
 	// lacks. The sender waits for it for another Age.
 	noteAwaits wire.NoteKind = "awaits"
+	// noteSource says that the sender's path to a complete table ends at the machine Subject.
+	noteSource wire.NoteKind = "source"
 	// maxAwaited limits the awaited machines. It is more than a peer has links by default. At the
 	// limit, the wait that ends first is dropped, which cannot make a table complete sooner.
 	maxAwaited = 16
@@ -88,7 +90,7 @@ func (a *awaited) until() time.Duration {
 }
 
 // awaitsUntil returns when this peer stops waiting for other machines. An awaited machine waits for
-// none if it has returned with saved values, or if no machine is absent.
+// none if it has returned with saved values, or if no other machine is absent.
 func (r *Rounds) awaitsUntil() time.Duration {
 	c := &r.completion
 	isLoadedFrom := c.awaited.selfUntil > r.now && !r.awaitsAbsent()
@@ -98,9 +100,40 @@ func (r *Rounds) awaitsUntil() time.Duration {
 	return c.awaited.until()
 }
 
-// hasReturned reports whether the other peers wait for this machine, and it has its saved values.
+// hasReturned reports whether the other peers wait for this machine, and it has its saved values. If a
+// power cut came before it had saved any, that is enough only while no other machine is awaited.
 func (r *Rounds) hasReturned() bool {
-	return r.completion.restored && r.completion.awaited.selfUntil > r.now+lease
+	c := &r.completion
+	isOther := func(w wait) bool { return w.machine != r.self && w.until > r.now+lease }
+	if c.awaited.selfUntil <= r.now+lease {
+		return false
+	}
+	return c.restored || c.saves && !slices.ContainsFunc(c.awaited.waits, isOther)
+}
+
+// Saves records that this peer has a data folder.
+func (r *Rounds) Saves() { r.completion.saves = true }
+
+// source returns the machine at the end of the neighbor's path to a complete table, or 0.
+func (l *link) source() machine {
+	switch {
+	case l.received.distance == 0:
+		return l.machine
+	case l.leadsToSource():
+		return l.theirSource
+	}
+	return 0
+}
+
+// sourceNotes returns a noteSource, unless the neighbor on l has it already. If a power cut takes both
+// this peer and its source, the neighbor then knows whose return ends its wait.
+func (r *Rounds) sourceNotes(l *link) []wire.Note {
+	c := &r.completion
+	if c.complete || !c.saves || c.source == l.toldSource {
+		return nil
+	}
+	l.toldSource = c.source
+	return []wire.Note{{Kind: noteSource, Subject: uint64(c.source)}}
 }
 
 // awaitsAbsent reports whether a wait is longer than that for a slow round.
@@ -132,13 +165,17 @@ func (r *Rounds) awaitSlowSources() {
 }
 
 // awaitIfAhead begins to wait for the neighbor on l, whose link has ended, if that neighbor may
-// return with values that this peer lacks.
+// return with values that this peer lacks. If the link has broken, it also waits for the machine whose
+// complete table lay behind it.
 func (r *Rounds) awaitIfAhead(l *link, how Ending) {
 	c := &r.completion
 	mayReturn := how.Broke || how.AmongDisks
 	isAhead := l.received.distance == 0 && l.hasNews() || r.isBestSource(l)
 	if !c.complete && mayReturn && isAhead {
 		c.awaited.add(wait{l.machine, r.now + sourceMemory})
+	}
+	if source := l.source(); !c.complete && c.saves && how.Broke && source != 0 {
+		c.awaited.add(wait{source, r.now + sourceMemory})
 	}
 }
 

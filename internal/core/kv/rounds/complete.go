@@ -83,7 +83,9 @@ type completion struct {
 	leaving  bool // the peer is about to stop
 	cutOff   bool // a link has failed on this peer's path to a complete table
 	restored bool // the table had values when the search for neighbors started
+	saves    bool // the peer has a data folder
 	awaited  awaited
+	source   machine // the nearest machine with a complete table that was last known; 0 if none was
 
 	lostDigest uint64 // the last digest of the complete neighbor whose link ended most recently; 0 if there is none
 
@@ -177,8 +179,9 @@ func (r *Rounds) updateDistance(older Older, linked bool) {
 	wasNear := c.distance < unreachable
 	c.distance = unreachable
 	for _, l := range r.links {
-		if l.leadsToSource() {
-			c.distance = min(c.distance, l.received.distance+1)
+		if l.leadsToSource() && l.received.distance+1 < c.distance {
+			c.distance = l.received.distance + 1
+			c.source = l.source()
 		}
 	}
 	if wasNear || c.distance < unreachable {

@@ -77,7 +77,9 @@ type link struct {
 	advertiseAt time.Duration // when to send this peer's digest, if it differs from advertised.digest
 	covered     bool          // the neighbor was sent all our values, or has reported a digest equal to ours
 
-	awaitedChanges int // awaited.changes when the neighbor was last sent the waits
+	awaitedChanges int     // awaited.changes when the neighbor was last sent the waits
+	theirSource    machine // the Subject of the last noteSource from the neighbor
+	toldSource     machine // the same for the last one that we sent
 
 	syncedAsOf time.Duration // this peer has every value that the neighbor had at this time
 
@@ -146,12 +148,14 @@ func (r *Rounds) link(conn wire.Conn) *link {
 func (r *Rounds) TakeNote(now time.Duration, conn wire.Conn, note wire.Note) bool {
 	l := r.link(conn)
 	switch {
-	case note.Kind != wire.NoteTable && note.Kind != wire.NoteFloor && note.Kind != noteAwaits:
+	case note.Kind != wire.NoteTable && note.Kind != wire.NoteFloor && note.Kind != noteAwaits && note.Kind != noteSource:
 		return false
 	case l == nil:
 	case note.Kind == noteAwaits:
 		r.now = now
 		r.onAwaits(l, note)
+	case note.Kind == noteSource:
+		l.theirSource = machine(note.Subject)
 	case note.Kind == wire.NoteFloor:
 		r.table.RaiseFloor(min(note.Count, wire.MaxVersion))
 	default:
@@ -274,6 +278,7 @@ func (r *Rounds) relay() {
 // floor makes the neighbor discard old tombstones, which changes the digest that the neighbor compares.
 func (r *Rounds) notes(l *link) (notes []wire.Note) {
 	own := tableSummary{digest: r.table.Digest(), floor: r.table.Floor(), distance: r.advertisedDistance(l)}
+	notes = r.sourceNotes(l)
 	if own.floor != l.advertised.floor {
 		notes = append(notes, wire.Note{Kind: wire.NoteFloor, Count: own.floor})
 	}
