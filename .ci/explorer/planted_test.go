@@ -3,6 +3,8 @@
 package main
 
 import (
+	"io"
+	"log"
 	"os"
 	"path/filepath"
 	"testing"
@@ -39,6 +41,8 @@ func FuzzLength(f *testing.F) {
 		if len(text) > 2 { t.Fail() }
 	})
 }`
+	log.SetOutput(io.Discard) // The planted failure would look like a real one.
+	defer log.SetOutput(os.Stderr)
 	t.Chdir(t.TempDir())
 	module := fstest.MapFS{"go.mod": {Data: []byte("module hearsay\ngo 1.26\n")}, "p/p_test.go": {Data: []byte(source)}}
 	if err := os.CopyFS(".", module); err != nil {
