@@ -25,6 +25,10 @@ import (
 // settle is how long the peers run before the first message. By then their links are up and their start-up timers have fired.
 const settle = 12 * time.Second
 
+// stagger is the pause after each peer's start. It is odd, because the runtime orders simultaneous
+// timers and connections at random, and the mesh would then differ from run to run.
+const stagger = 1013*time.Millisecond + 137*time.Microsecond
+
 // Callgrind writes a profile at each call of beginCount and of endCount.
 
 //go:noinline
@@ -72,6 +76,7 @@ func measure(w workload) uint64 {
 		}
 		peers[i] = must(node.Start(config))
 		defer func() { check(peers[i].Close()) }()
+		time.Sleep(stagger)
 	}
 	time.Sleep(settle)
 
