@@ -1,0 +1,34 @@
+package cli
+
+import (
+	"flag"
+	"os"
+	"testing"
+
+	"go.uber.org/goleak"
+
+	"hearsay/lab/fleet/docker"
+	"hearsay/lab/fleet/local"
+	"hearsay/lab/fleet/role"
+	"hearsay/lab/internal/nodefleet"
+)
+
+// asLab has the test program be the lab, as a process of its own.
+const asLab = "the lab"
+
+func TestMain(m *testing.M) {
+	local.Main()
+	docker.Main()
+	nodefleet.Main()
+	role.Main(asLab, func() int { Main(); return 0 })
+	dir, err := os.MkdirTemp("", "hearsay-lab-")
+	if err != nil {
+		panic(err)
+	}
+	os.Setenv("XDG_RUNTIME_DIR", dir) // where labs and peers leave notes
+	flag.Set("test.parallel", "4")    // half of it is waiting; -parallel says otherwise
+	goleak.VerifyTestMain(m, goleak.Cleanup(func(code int) {
+		os.RemoveAll(dir)
+		os.Exit(code)
+	}))
+}
