@@ -31,7 +31,7 @@ const recoverFor = 10 * time.Second
 const maxRecovery = time.Minute
 
 // clientClaims lists the expectations that need a "clients" step. Workloads other than broadcast support only these.
-var clientClaims = []string{wrongKind, availabilityKind, perOperationKind, stableKind, progressKind}
+var clientClaims = []string{wrongKind, availabilityKind, perOperationKind, stableKind, progressKind, servicesKind}
 
 func (s *Scenario) workload() maelstrom.Workload {
 	if s.Workload == "" {

@@ -18,7 +18,7 @@ var claimReaders = map[string]func(r *reader, n *yaml.Node, kind string) claim{
 	skippedKind:         readWorkClaim, repeatedKind: readWorkClaim,
 	inventedKind: readCount, refusedKind: readCount, messagesKind: readMessages,
 	wrongKind: readCount, availabilityKind: readAvailability, perOperationKind: readPerOperation, stableKind: readStable,
-	progressKind: readProgress,
+	progressKind: readProgress, servicesKind: readServices,
 }
 
 // needs complains of an expectation that lacks what it must say.

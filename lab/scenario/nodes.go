@@ -29,7 +29,7 @@ const (
 var (
 	// nodeClaims lists the expectations that apply only to nodes. sharedClaims lists those that apply to both nodes and
 	// peers.
-	nodeClaims   = []string{inventedKind, refusedKind, messagesKind, wrongKind, availabilityKind, perOperationKind, stableKind, progressKind}
+	nodeClaims   = []string{inventedKind, refusedKind, messagesKind, wrongKind, availabilityKind, perOperationKind, stableKind, progressKind, servicesKind}
 	sharedClaims = []string{"lost", "unexpected", "reliability", "delivered", "latency", "traced"}
 )
 
