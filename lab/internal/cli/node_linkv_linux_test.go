@@ -21,5 +21,6 @@ func TestNodeStoreIsJudgedForLinearizability(t *testing.T) {
 	if !strings.Contains(d.Summary(), "The smallest example of ") || d.Verdict.Nodes.FirstFailure == nil {
 		t.Error(d.Summary())
 	}
-	wantPass(t, "raft", pythonNode(t, "StoresInService"))
+	wantPass(t, file, pythonNode(t, "StoresInService"))
+	wantFailure(t, "raft", pythonNode(t, "StoresInService"), "services", "requests to lin-kv")
 }

@@ -30,6 +30,10 @@ func TestNodeRaftScenariosCatchTheClassicBugsAndPassCorrectNodes(t *testing.T) {
 		{"raft", plantedraft.NoTruncate},
 		{"raft", plantedraft.DoubleVote},
 		{"raft", plantedraft.OldTerm},
+		{"raft", plantedraft.IdleRead},
+		{"raft", plantedraft.EarlyLease},
+		{"raft", plantedraft.RetryForward},
+		{"raft-crash", plantedraft.AlwaysTruncate},
 		{"raft-crash", plantedraft.ForgetLog},
 		{"raft-crash", plantedraft.ForgetVote},
 	} {

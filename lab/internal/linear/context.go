@@ -2,7 +2,9 @@ package linear
 
 import (
 	"context"
+	"math"
 	"slices"
+	"time"
 )
 
 // culpritOf returns the operation of a core that reveals the violation: the read or cas that returned last. Writes alone
@@ -17,25 +19,31 @@ func culpritOf(history []Op, core []int) int {
 	return culprit
 }
 
-// sourceOf returns the last operation that can have stored the value which an observer saw, or -1. It prefers one that
-// certainly took effect.
-func sourceOf(history []Op, observer int) int {
-	source := -1
+// sourcesOf returns the operations that can have stored the value which an observer saw. It omits one that had returned before
+// another of them began, if that other one certainly took effect before the observer.
+func sourcesOf(history []Op, observer int) []int {
+	var sources []int
+	storedAgain := time.Duration(math.MinInt64)
 	for i, op := range history {
-		stores := i != observer && op.Stores() && op.To == history[observer].From && op.Call <= history[observer].Return
-		if stores && (source < 0 || history[source].Unknown || !op.Unknown) {
-			source = i
+		if i == observer || !op.Stores() || op.To != history[observer].From || op.Call > history[observer].Return {
+			continue
+		}
+		sources = append(sources, i)
+		if !op.Unknown && op.Return < history[observer].Call {
+			storedAgain = max(storedAgain, op.Call)
 		}
 	}
-	return source
+	return slices.DeleteFunc(sources, func(i int) bool { return !history[i].Unknown && history[i].Return < storedAgain })
 }
 
 // exampleOf returns the operations that a reader needs to see that the culprit is wrong, and nothing else is. They are the core,
-// the source of the culprit's value, and the writes that make all of those but the culprit linearizable by themselves.
+// the sources of the culprit's value, and the writes that make all of those but the culprit linearizable by themselves.
 func exampleOf(ctx context.Context, history []Op, core []int, culprit int) []int {
 	needed := slices.DeleteFunc(slices.Clone(core), func(i int) bool { return i == culprit })
-	if source := sourceOf(history, culprit); source >= 0 && !slices.Contains(needed, source) {
-		needed = append(needed, source)
+	for _, source := range sourcesOf(history, culprit) {
+		if !slices.Contains(needed, source) {
+			needed = append(needed, source)
+		}
 	}
 	var writes []int
 	for i, op := range history {

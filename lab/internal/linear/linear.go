@@ -79,7 +79,8 @@ type Result struct {
 	Core []int
 	// Culprit is the index of the operation in Core that reveals the violation.
 	Culprit int
-	// Example lists Core, and the writes that make each of its operations but Culprit lawful.
+	// Example lists Core, the possible sources of the value that Culprit saw, and the writes that make all of those
+	// but Culprit lawful.
 	Example []int
 	// NeedsMissing is true if the history would be linearizable without the reads that found no key. It is set only
 	// together with Core.

@@ -23,8 +23,21 @@ func (c *Cluster) setGate(l link, g gate) {
 	if g == gateOpen {
 		delete(net.gates, l)
 	}
-	held := net.held[l]
-	delete(net.held, l)
+	c.passOn(c.takeHeld(l))
+}
+
+func (c *Cluster) isHolding(l link) bool { return len(c.network.held[l]) > 0 }
+
+// takeHeld removes the messages that a link is holding, so that later ones can overtake them. The caller must give them to
+// passOn.
+func (c *Cluster) takeHeld(l link) []*flight {
+	held := c.network.held[l]
+	delete(c.network.held, l)
+	return held
+}
+
+// passOn lets messages that were held arrive at their gate again.
+func (c *Cluster) passOn(held []*flight) {
 	for _, m := range held {
 		m.from.flyingBytes -= m.size()
 		c.arrive(m)

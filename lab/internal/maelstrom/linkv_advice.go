@@ -28,16 +28,30 @@ const (
 	adviceStorage  = "Save the term, the vote and the log in the folder $" + DataVariable + " before you answer any message. Load them at init"
 	adviceKeepVote = "A node that restarts must remember whom it voted for in its term. " + adviceStorage
 	adviceKeepTerm = "A node that restarts must still reject the leader of an older term. " + adviceStorage
+
+	adviceCommitIndex = "A follower may advance its commit index only after it has checked the previous entry and stored the new ones, " +
+		"and only up to the last entry of that request"
+	adviceFirstCommit = "A new leader does not know which entries are committed. " +
+		"Even with a lease, it may read its own state only after it has committed an entry of its own term"
+	adviceLateAppend = "A request to append can arrive after a newer one. " +
+		"A follower must truncate its log only at an entry whose term conflicts with that of the request's entry"
+	adviceOnce = "Apply each request only once. Do not forward it again when its answer is missing, " +
+		"or else recognize the repeat by its client and msg_id, and return the first answer"
 )
 
 // afterPartition returns the rules for a partition that aims at no single one.
-func afterPartition() []string { return []string{adviceMajority, adviceTruncate, adviceFigure2} }
+func afterPartition() []string {
+	return []string{adviceMajority, adviceTruncate, adviceCommitIndex, adviceFigure2}
+}
 
 // adviseByFaults is like advise, with the rules that the first of the faults points to.
 func (v *violation) adviseByFaults() string {
 	switch {
 	case len(v.faults) == 0:
 		return v.advise(adviceOrder)
+	case v.aimedAt(adviceOnce):
+		// The round has not hit its aim, but it may have let a follower with a short log campaign.
+		return v.advise(slices.Concat([]string{adviceLogCheck}, afterPartition())...)
 	case v.faults[0].round != nil:
 		return v.adviseByRound(v.faults[0].round)
 	case len(v.restarted()) > 0:
@@ -67,7 +81,7 @@ func (v *violation) adviseByRound(r *round) string {
 	clue := fmt.Sprintf(". The deposed leader %s had %s (from %s), so its log may conflict with the next leader's",
 		Name(unanswered[0].node), quantity.Count(len(unanswered), "unanswered write"),
 		quantity.Join(unanswered, ", ", func(op *registerOp) string { return op.client }))
-	return v.cause() + clue + listRules(r.fault.advice)
+	return v.cause() + clue + listRules(v.withRepeats(r.fault.advice))
 }
 
 // advise returns the last sentences of an explanation: the faults in a few words, and the rules.
@@ -75,7 +89,34 @@ func (v *violation) advise(rules ...string) string {
 	if v.culprit.kind == linear.CAS && len(v.faults) == 0 {
 		rules = append([]string{adviceCompare}, rules...)
 	}
-	return v.cause() + listRules(rules)
+	return v.cause() + listRules(v.withRepeats(rules))
+}
+
+// withRepeats adds the rule against repeated requests, if one of those can explain the violation.
+func (v *violation) withRepeats(rules []string) []string {
+	// A cas that is applied twice succeeds the first time, and its client may get the error of the second time.
+	mismatched := func(op *registerOp) bool { return op.code == codePreconditionFailed }
+	switch {
+	case slices.Contains(rules, adviceOnce):
+	case v.looksRepeated():
+		return slices.Concat([]string{adviceOnce}, rules)
+	case slices.ContainsFunc(v.refusedSources(), mismatched):
+		return slices.Concat(rules, []string{adviceOnce})
+	}
+	return rules
+}
+
+// aimedAt reports whether the violation began in a round of the nemesis whose likeliest rule is this one.
+func (v *violation) aimedAt(rule string) bool {
+	return len(v.faults) > 0 && v.faults[0].round != nil && v.faults[0].round.fault.advice[0] == rule
+}
+
+// adviseOnReads is like advise, for a stale read at a node that could reach a majority.
+func (v *violation) adviseOnReads() string {
+	if v.aimedAt(adviceFirstCommit) {
+		return v.advise(adviceFirstCommit, adviceReads)
+	}
+	return v.advise(adviceReads, adviceFirstCommit)
 }
 
 // listRules numbers the rules, unless there is only one. The likeliest must come first.

@@ -75,9 +75,7 @@ func (k *linKVStore) example(v *violation, result linear.Result) fleet.NodeExamp
 	for _, i := range result.Example {
 		shown = append(shown, v.checked[i])
 	}
-	if refused := v.refusedSource(); refused != nil && !slices.ContainsFunc(shown, v.storesSeenValue) {
-		shown = append(shown, refused)
-	}
+	shown = append(shown, v.refusedSources()...)
 	for _, op := range shown {
 		row := op.row(op.text())
 		row.Culprit = op == v.culprit
@@ -109,14 +107,28 @@ func (v *violation) storesSeenValue(op *registerOp) bool {
 	return op != v.culprit && op.changes() && op.to == v.culprit.from && !op.invoked.After(v.culprit.completed)
 }
 
-// refusedSource returns the last operation that tried to store the culprit's value and got a definite error, or nil.
-func (v *violation) refusedSource() *registerOp {
-	for _, op := range slices.Backward(v.ops) {
-		if op.outcome == outcomeFailed && v.storesSeenValue(op) {
-			return op
+// refusedSources returns the operations that got a definite error, but would explain the culprit's value if they took effect.
+func (v *violation) refusedSources() (refused []*registerOp) {
+	for _, op := range v.ops {
+		if op.outcome == outcomeFailed && v.storesSeenValue(op) && v.mayFollowWitness(op) {
+			refused = append(refused, op)
 		}
 	}
-	return nil
+	return refused
+}
+
+// mayFollowWitness reports whether an operation was still unanswered when the witness began, or there is no witness.
+func (v *violation) mayFollowWitness(op *registerOp) bool {
+	return v.witness == v.culprit || op.outcome == outcomeUnknown || !op.completed.Before(v.witness.invoked)
+}
+
+// looksRepeated reports whether the culprit's value was seen, was replaced while its write was unanswered, and then came back.
+func (v *violation) looksRepeated() bool {
+	sawValue := func(op *registerOp) bool {
+		return op != v.culprit && op.kind != linear.Write && op.from == v.culprit.from
+	}
+	unanswered := func(op *registerOp) bool { return v.storesSeenValue(op) && v.mayFollowWitness(op) }
+	return slices.ContainsFunc(v.core, sawValue) && slices.ContainsFunc(v.checked, unanswered)
 }
 
 // explain names the violation, and describes it for the user.
@@ -163,7 +175,9 @@ func (v *violation) explainOldValue(found string) (anomaly, text string) {
 	case len(v.faults) == 0:
 		return anomalyStaleRead, found + ", and no other operation can explain the change" + v.advise(adviceOrder)
 	case v.culprit.kind == linear.Read && v.caughtUp():
-		return anomalyStaleRead, found + ". The newer value was visible again soon" + v.advise(adviceReads)
+		return anomalyStaleRead, found + ". The newer value was visible again soon" + v.adviseOnReads()
+	case v.aimedAt(adviceOnce) && v.isWithinOneRound() && v.culprit.from != linear.Missing:
+		return anomalyRevivedWrite, found + ", so an older write came back. It may have been applied twice" + v.advise(adviceOnce)
 	case v.isRevived():
 		return anomalyRevivedWrite, found + ", so an older write came back. The nodes may have applied different entries at the same index" +
 			v.adviseByFaults()
@@ -174,6 +188,10 @@ func (v *violation) explainOldValue(found string) (anomaly, text string) {
 func (v *violation) wasInMinority(op *registerOp) bool {
 	inMinority := func(at time.Time) bool { return slices.Contains(v.chronicle.stateAt(at).minority, op.node) }
 	return inMinority(op.invoked) && inMinority(op.completed)
+}
+
+func (v *violation) isWithinOneRound() bool {
+	return v.faults[0].round == v.faults[len(v.faults)-1].round
 }
 
 // newer returns the value that the witness left in the key.

@@ -170,7 +170,7 @@ func TestAWrongStoreFailsWithItsAnomaly(t *testing.T) {
 }
 
 // judgeRegister judges operations on one key. Each is written as "c1 write 0 3 1 2": the client, the type, from, to, and the
-// seconds of its request and its answer.
+// seconds of its request and its answer. The word "unknown" or "mismatch" may follow, for an operation that did not succeed.
 func judgeRegister(t *testing.T, lines ...string) fleet.NodeExample {
 	t.Helper()
 	return judgeRegisterAt(t, runningFor(t, LinKV), lines...)
@@ -190,6 +190,13 @@ func judgeRegisterAt(t *testing.T, r *rig, lines ...string) fleet.NodeExample {
 		op.kind = map[string]linear.Kind{typeRead: linear.Read, typeWrite: linear.Write, typeCAS: linear.CAS}[kind]
 		op.invoked = r.Now().Add(began * time.Second)
 		op.completed = r.Now().Add(ended * time.Second)
+		switch {
+		case strings.HasSuffix(line, "unknown"):
+			op.outcome = outcomeUnknown
+		case strings.HasSuffix(line, "mismatch"):
+			op.outcome = outcomeFailed
+			op.code = codePreconditionFailed
+		}
 		key.ops = append(key.ops, op)
 	}
 	r.TakeResults(linear.Check(t.Context(), r.Histories(), time.Hour))
@@ -229,6 +236,25 @@ func TestAnExampleHasTheCoreAndTheWriteThatItsCulpritSaw(t *testing.T) {
 			[]string{"c1 write 0 1 0 9", "c2 write 0 2 0 9", "c3 read 1 0 1 2", "c3 read 2 0 3 4", "c3 read 1 0 5 6"},
 			anomalyNotLinearizable, "c3 read 1 for key 0, and no order", "write 1, write 2, read → 1, read → 2, >read → 1",
 		},
+		{
+			// Either cas may have taken effect in spite of its error.
+			[]string{"c1 write 0 1 0 1", "c1 cas 1 2 2 3 mismatch", "c2 cas 4 2 4 5 mismatch", "c3 read 2 0 6 7"},
+			anomalyUnwrittenValue, "(2) " + adviceOnce, "cas 1 to 2, cas 4 to 2, >read → 2",
+		},
+		{
+			// The first cas cannot be at fault, because the write of 1 came after it.
+			[]string{"c1 write 0 2 0 1", "c1 cas 4 2 2 3 mismatch", "c1 write 0 1 4 5", "c1 cas 1 2 6 7 mismatch", "c3 read 2 0 8 9"},
+			anomalyStaleRead, "(2) " + adviceOnce, "write 2, write 1, cas 1 to 2, >read → 2",
+		},
+		{
+			// The value can be that of either concurrent write. Both have replaced the first one.
+			[]string{"c1 write 0 2 0 1", "c1 write 0 2 2 5", "c2 write 0 2 3 4", "c2 write 0 1 6 7", "c3 read 2 0 8 9"},
+			anomalyStaleRead, adviceOrder, "write 2, write 2, write 1, >read → 2",
+		},
+		{
+			[]string{"c1 write 0 1 0 1 unknown", "c2 read 1 0 2 3", "c2 write 0 2 4 5", "c2 read 1 0 6 7"},
+			anomalyNotLinearizable, "(1) " + adviceOnce, "write 1, read → 1, write 2, >read → 1",
+		},
 	} {
 		e := judgeRegister(t, c.history...)
 		operations := quantity.Join(e.Operations, ", ", func(op fleet.NodeOperation) string { return map[bool]string{true: ">"}[op.Culprit] + op.Text })
@@ -246,7 +272,7 @@ func TestAnOldValueIsExplainedByTheFaultsAndTheLaterOperations(t *testing.T) {
 		anomaly, advice string
 	}{
 		{1, append(twoWrites, "c2 read 1 0 6 7"), anomalyStaleRead, "could not reach a majority. " + adviceReads},
-		{2, append(twoWrites, "c2 read 1 0 6 7", "c2 read 2 0 8 9"), anomalyStaleRead, "after a partition. " + adviceReads},
+		{2, append(twoWrites, "c2 read 1 0 6 7", "c2 read 2 0 8 9"), anomalyStaleRead, "after a partition. Check these rules in order. (1) " + adviceReads},
 		{2, append(twoWrites, "c2 read 1 0 6 7", "c2 read 1 0 8 9"), anomalyLostWrite, "the write of 2 was lost. This came after a partition. Check these rules in order. (1) " + adviceMajority},
 		{2, []string{"c1 write 0 1 0 1", "c1 write 0 2 2 20", "c2 read 2 0 3 4", "c2 read 1 0 6 7"}, anomalyRevivedWrite, "an older write came back"},
 	} {
@@ -324,5 +350,15 @@ func TestATinyGapDoesNotLookConcurrent(t *testing.T) {
 		if got := howLong(gap); got != want {
 			t.Errorf("after %v, it began %s after", gap, got)
 		}
+	}
+}
+
+func TestAMissingKeyIsNotBlamedOnARepeatedRequest(t *testing.T) {
+	r := runningFor(t, LinKV)
+	r.Do(fleet.Of(fleet.Isolate, 2))
+	r.chronicle.faults[0].round = &round{fault: NemesisFault("lost-reply").fault()}
+	e := judgeRegisterAt(t, r, "c1 write 0 1 0 1", fmt.Sprintf("c2 read %d 0 2 3", linear.Missing))
+	if !strings.Contains(e.Text, "(1) "+adviceLogCheck) || strings.Contains(e.Text, adviceOnce) {
+		t.Error(e.Text)
 	}
 }

@@ -26,11 +26,14 @@ const DataVariable = "HEARSAY_NODE_DATA"
 
 func aimedFaults() []aimedFault {
 	return []aimedFault{
-		{"stale-leader", (*script).staleLeader, []string{adviceTruncate, adviceMajority}},
-		{"stale-candidate", (*script).staleCandidate, []string{adviceLogCheck, adviceTruncate}},
+		{"stale-leader", (*script).staleLeader, []string{adviceTruncate, adviceCommitIndex, adviceMajority}},
+		{"stale-candidate", (*script).staleCandidate, []string{adviceLogCheck, adviceTruncate, adviceCommitIndex}},
 		{"two-candidates", (*script).twoCandidates, []string{adviceOneVote}},
-		{"figure-8", (*script).figure8, []string{adviceOwnTerm}},
+		{"figure-8", (*script).figure8, []string{adviceOwnTerm, adviceCommitIndex}},
 		{"new-leaders", (*script).newLeaders, afterPartition()},
+		{"idle-leader", (*script).idleLeader, []string{adviceFirstCommit, adviceReads, adviceMajority}},
+		{"late-append", (*script).lateAppend, []string{adviceLateAppend, adviceLogCheck}},
+		{"lost-reply", (*script).lostReply, []string{adviceOnce}},
 		{"restart-voter", (*script).restartVoter, []string{adviceKeepVote}},
 		{"late-candidate", (*script).lateCandidate, []string{adviceKeepVote}},
 		{"restart-follower", (*script).restartFollower, []string{adviceKeepTerm}},
@@ -221,6 +224,54 @@ func (s *script) newLeaders() {
 		s.isolate(leader, "just elected")
 	}
 	s.awaitElection()
+}
+
+// idleLeader deposes a leader whose entries are all committed, before the followers learn of the last commit (section 8).
+// It reads at the next leader before that one gets a write, and at the old leader after the key has changed.
+func (s *script) idleLeader() {
+	old, _, _ := s.cast()
+	before := s.write(old, 1)
+	s.awaitAnswers(before)
+	s.isolate(old, "the leader")
+	leader := s.awaitElection()
+	s.sleep(reactWithin) // A lease begins when the first heartbeat is acknowledged.
+	for _, write := range before {
+		s.awaitAnswers(s.read(leader, write.register))
+		// A second read, after a commit, tells a stale read from a lost write.
+		s.commit(leader, 1)
+		s.awaitAnswers(s.read(leader, write.register))
+		s.awaitAnswers(s.writeKey(leader, write.register))
+		s.sleep(reactWithin / 4) // The read must not be concurrent with the write.
+		s.awaitAnswers(s.read(old, write.register))
+	}
+}
+
+// lateAppend gives an old heartbeat to the only follower that has a committed entry, and then deposes the leader.
+func (s *script) lateAppend() {
+	leader, follower, other := s.cast()
+	slow := link{leader, follower}
+	s.wire(isolated(other).and(wiring{slow: gateHeld}), "%s is cut off, and a heartbeat from %s to %s is held back", other, leader, follower)
+	s.require("a leader's heartbeat", heartbeatWithin, func() bool { return s.c.isHolding(slow) })
+	late := s.c.takeHeld(slow)
+	s.wire(isolated(other), "later messages overtake that heartbeat")
+	s.commit(leader, 1)
+	s.wire(isolated(other), "the old heartbeat reaches %s", follower)
+	s.c.passOn(late)
+	s.isolate(leader, "the leader")
+	s.reread(s.awaitElection())
+}
+
+// lostReply drops the answer to a forwarded write, and changes the key before the follower forwards the write again.
+func (s *script) lostReply() {
+	leader, follower, _ := s.cast()
+	s.wire(wiring{{leader, follower}: gateCut}, "the messages from the leader %s to %s are dropped", leader, follower)
+	for _, write := range s.write(follower, 1) {
+		s.awaitVisible(leader, write)
+		s.awaitAnswers(s.writeKey(leader, write.register))
+		s.heal()
+		s.sleep(retryWithin)
+		s.awaitAnswers(s.read(leader, write.register))
+	}
 }
 
 // restartFollower lets a deposed leader reach a follower that has just restarted, and that has newer committed entries.

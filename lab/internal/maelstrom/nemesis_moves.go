@@ -119,11 +119,27 @@ func (s *script) writeKey(number int, r *register) []*registerOp {
 	return []*registerOp{s.store.writeAt(number, r)}
 }
 
-// read asks a node for a key, and does not wait for the answer.
-func (s *script) read(number int, r *register) {
-	if !s.over() && s.c.nodes[number-1].running() {
-		s.store.readAt(number, r)
+// read asks a node for a key, and does not wait for the answer. The result has at most one operation.
+func (s *script) read(number int, r *register) []*registerOp {
+	if s.over() || !s.c.nodes[number-1].running() {
+		return nil
 	}
+	return []*registerOp{s.store.readAt(number, r)}
+}
+
+// awaitVisible reads a new key at a node until the key exists, which proves that its unanswered write has taken effect.
+// It gives up after a few reads, because a node may refuse the write.
+func (s *script) awaitVisible(number int, write *registerOp) {
+	const maxReads = 3 // After one more, the key's next write would have the same value.
+	for range maxReads {
+		s.sleep(reactWithin / 4)
+		reads := s.read(number, write.register)
+		s.awaitAnswers(reads)
+		if !slices.ContainsFunc(reads, (*registerOp).foundNoKey) {
+			break
+		}
+	}
+	s.sleep(reactWithin / 4) // The next operation must not be concurrent with the read.
 }
 
 // awaitAnswers waits until the operations have been answered or have timed out.

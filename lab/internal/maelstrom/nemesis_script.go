@@ -15,6 +15,8 @@ const (
 	catchUpWithin = 5 * time.Second
 	// heartbeatWithin exceeds the usual intervals between heartbeats.
 	heartbeatWithin = 3 * time.Second
+	// retryWithin exceeds the usual time after which a follower forwards an unanswered request again.
+	retryWithin = 1500 * time.Millisecond
 	// sizeSlack is how many bytes two heartbeats without entries may differ by, since their numbers vary in length.
 	sizeSlack = 12
 	// reactWithin is how long a node gets to handle a message that needs no answer from others.

@@ -139,11 +139,16 @@ func TestEachFaultOfTheNemesisExposesItsBugs(t *testing.T) {
 		{"stale-leader", plantedraft.LocalRead, anomalyStaleRead, adviceReads},
 		{"stale-leader", plantedraft.NoTruncate, anomalyLostWrite, "may conflict with the next leader's. Check these rules in order. (1) " + adviceTruncate},
 		{"stale-leader", plantedraft.AckCoverAll, anomalyLostWrite, "could not reach a majority. Check these rules in order. (1) " + adviceMajority},
+		{"stale-leader", plantedraft.EarlyCommit, anomalyLostWrite, adviceCommitIndex},
 		{"stale-candidate", plantedraft.NoLogCheck, anomalyLostWrite, adviceLogCheck},
 		{"stale-candidate", plantedraft.LongerLog, anomalyLostWrite, adviceLogCheck},
 		{"stale-candidate", plantedraft.KeepTail, anomalyLostWrite, adviceTruncate},
 		{"two-candidates", plantedraft.DoubleVote, anomalyLostWrite, adviceOneVote},
 		{"figure-8", plantedraft.OldTerm, anomalyLostWrite, adviceOwnTerm},
+		{"idle-leader", plantedraft.IdleRead, anomalyStaleRead, "could not reach a majority. " + adviceReads},
+		{"idle-leader", plantedraft.EarlyLease, anomalyStaleRead, "(1) " + adviceFirstCommit},
+		{"late-append", plantedraft.AlwaysTruncate, anomalyLostWrite, "(1) " + adviceLateAppend},
+		{"lost-reply", plantedraft.RetryForward, anomalyRevivedWrite, "lost-reply. " + adviceOnce},
 		{"restart-voter", plantedraft.ForgetVote, anomalyLostWrite, "whom it voted for"},
 		{"restart-follower", plantedraft.ForgetLog, anomalyLostWrite, adviceStorage},
 		{"restart-follower", plantedraft.ForgetTerm, anomalyLostWrite, adviceStorage},
@@ -151,6 +156,9 @@ func TestEachFaultOfTheNemesisExposesItsBugs(t *testing.T) {
 		for name, config := range habits {
 			if c.bug == plantedraft.OldTerm && config.NoOp {
 				continue // The empty entry travels with the old ones, so this bug has no effect.
+			}
+			if c.bug == plantedraft.EarlyLease && config.NoOp {
+				continue // The acknowledgement that begins the lease also commits the empty entry.
 			}
 			config.Bug = c.bug
 			caught, fit := 0, 0

@@ -26,10 +26,19 @@ const (
 	LongerLog   Bug = "longer-log"   // It compares logs by their length alone.
 	ForgetTerm  Bug = "forget-term"  // Neither the term nor the vote is saved.
 	AckCoverAll Bug = "ack-for-all"  // The leader takes an acknowledgement to cover its whole log.
+
+	IdleRead       Bug = "idle-read"       // The leader reads its own state if all its entries are committed.
+	EarlyLease     Bug = "early-lease"     // The leader reads under a lease before it has committed an entry of its term.
+	AlwaysTruncate Bug = "always-truncate" // A follower truncates its log even for a stale append.
+	RetryForward   Bug = "retry-forward"   // A follower forwards a request again, and the leader applies it twice.
+	EarlyCommit    Bug = "early-commit"    // A follower takes the leader's commit index before it checks its log.
 )
 
 // Bugs lists all bugs that can be planted.
-var Bugs = []Bug{NoLogCheck, LocalRead, NoTruncate, ForgetLog, ForgetVote, DoubleVote, OldTerm, KeepTail, LongerLog, ForgetTerm, AckCoverAll}
+var Bugs = []Bug{
+	NoLogCheck, LocalRead, NoTruncate, ForgetLog, ForgetVote, DoubleVote, OldTerm, KeepTail, LongerLog, ForgetTerm, AckCoverAll,
+	IdleRead, EarlyLease, AlwaysTruncate, RetryForward, EarlyCommit,
+}
 
 // Config describes a node.
 type Config struct {
@@ -110,6 +119,11 @@ type Node struct {
 	next, match map[string]int
 	sentAt      map[string]time.Time
 	tickAt      time.Time
+	leaseEnd    time.Time
+
+	// Only a follower with the bug RetryForward uses these fields.
+	relays      []*relay
+	lastRelayID int
 }
 
 // New returns a node that waits for init.
@@ -151,6 +165,8 @@ func (n *Node) Receive(now time.Time, line []byte) error {
 		n.onRequest(&m)
 	case "forward":
 		n.onRequest(m.Body.Request)
+	case "read_ok", "write_ok", "cas_ok", "error":
+		n.onRelayed(m.Body)
 	case "request_vote":
 		n.onRequestVote(m.Src, m.Body)
 	case "vote":

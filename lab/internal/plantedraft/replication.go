@@ -21,7 +21,7 @@ const (
 
 func (n *Node) onRequest(request *message) {
 	switch {
-	case n.leads() && n.Bug == LocalRead && request.Body.Type == "read":
+	case n.leads() && request.Body.Type == "read" && n.readsLocally():
 		n.answer(request, n.execute(request.Body))
 	case n.leads():
 		n.put(len(n.log), entry{Term: n.term, Request: request})
@@ -31,10 +31,21 @@ func (n *Node) onRequest(request *message) {
 			}
 		}
 	case n.leader != "" && request.Dest == n.name:
-		n.send(n.leader, body{Type: "forward", Request: request})
+		n.forward(request)
 	default:
 		n.answer(request, body{Type: "error", Code: codeUnavailable})
 	}
+}
+
+// readsLocally reports whether a bug lets the leader answer a read without the log.
+func (n *Node) readsLocally() bool {
+	switch n.Bug {
+	case IdleRead:
+		return n.commit == n.last()
+	case EarlyLease:
+		return n.now.Before(n.leaseEnd)
+	}
+	return n.Bug == LocalRead
 }
 
 func (n *Node) tick() {
@@ -61,6 +72,10 @@ func (n *Node) onAppend(leader string, b body) {
 	n.leader = leader
 	n.votes = nil
 	n.resetTimeout()
+	n.retryRelays()
+	if n.Bug == EarlyCommit {
+		n.apply(min(b.Commit, n.last()))
+	}
 	if b.Index > n.last() || n.log[b.Index].Term != b.LogTerm {
 		retryFrom := min(b.Index, n.commit+1)
 		if n.Lazy {
@@ -68,6 +83,9 @@ func (n *Node) onAppend(leader string, b body) {
 		}
 		n.send(leader, body{Type: "appended", Term: n.term, Index: retryFrom})
 		return
+	}
+	if n.Bug == AlwaysTruncate && b.Index < n.last() {
+		n.put(b.Index + 1)
 	}
 	for i, e := range b.Entries {
 		at := b.Index + 1 + i
@@ -90,6 +108,7 @@ func (n *Node) onAppended(follower string, b body) {
 		return
 	}
 	n.resetTimeout()
+	n.leaseEnd = n.now.Add(n.Timeout / 2)
 	if !b.OK {
 		n.next[follower] = max(1, min(n.next[follower], b.Index))
 		return

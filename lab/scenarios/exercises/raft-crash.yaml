@@ -8,10 +8,13 @@ steps:
   - sleep: 6s
   - kill: all
   - start: dead
+  # This round needs no crash. It is not in raft, because the node of Maelstrom's tutorial fails it.
+  - nemesis: late-append
   - nemesis: restart-follower
   - nemesis: restart-voter
   - nemesis: late-candidate
   - nemesis: restart-voter
+  - nemesis: late-append
   # A crash while entries are being replaced and replicated.
   - delay: 60ms±55ms
   - sleep: 2s
@@ -33,3 +36,4 @@ steps:
 expect:
   - wrong: 0
   - progress: {within: 30s}
+  - services: none

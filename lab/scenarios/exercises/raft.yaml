@@ -7,13 +7,16 @@ workload: lin-kv
 steps:
   - clients: {rate: 30/s, for: 14s, per-node: 4}
   # Each round of the nemesis aims at one rule of Raft. The basic rules come first, so that a failure names the simplest cause.
+  - nemesis: lost-reply
   - nemesis: stale-leader
+  - nemesis: idle-leader
   - nemesis: stale-candidate
   - nemesis: two-candidates
   - nemesis: figure-8
   - nemesis: stale-leader
   - nemesis: two-candidates
   - nemesis: figure-8
+  - nemesis: idle-leader
   # Jitter reorders the messages.
   - delay: 60ms±55ms
   - nemesis: new-leaders
@@ -34,3 +37,4 @@ steps:
 expect:
   - wrong: 0
   - progress: {within: 30s}
+  - services: none
