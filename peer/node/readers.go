@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/core/read/group"
 	"hearsay/internal/core/read/lag"
 	"hearsay/peer/node/internal/shell"
 )
@@ -245,7 +246,7 @@ func readerOf(record *lag.Record) Reader {
 	}
 	r.Group = true
 	r.Bridge = strings.HasPrefix(r.Name, lag.BridgePrefix)
-	r.Filters = slices.DeleteFunc(slices.Clone(r.Filters), func(filter string) bool { return filter == lag.NoTopic })
+	r.Filters = group.UserFilters(r.Filters)
 	r.Shards = len(record.Group.Shards)
 	for _, m := range record.Group.Members {
 		member := GroupMember{Peer: m.Peer, Label: m.Label, Shards: m.Shards, Job: m.Job, LastError: m.Error}

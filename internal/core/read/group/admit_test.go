@@ -26,6 +26,15 @@ func TestAMemberWithAnAddedFilterIsAdmittedOnlyOnceItsPositionIsSaved(t *testing
 	}
 }
 
+func TestAMismatchNamesOnlyTheUsersFilters(t *testing.T) {
+	_, a, b := newSite(t)
+	a.join(Options{Topics: []string{"orders/#", NoTopic}})
+	err := b.join(Options{Topics: []string{"refunds/#", NoTopic}}).State().Err
+	if !errors.Is(err, ErrMismatch) || !strings.Contains(err.Error(), `other topics than ["refunds/#"]`) {
+		t.Errorf("the error is %v", err)
+	}
+}
+
 func TestAMemberIsAdmittedOnceTheStartIsSyncedOrTheDiskHasFailedToSync(t *testing.T) {
 	for keepsFailing, wait := range map[bool]time.Duration{false: pollEvery, true: syncWithin} {
 		s, a, _ := newSite(t)

@@ -199,9 +199,17 @@ func (s *shard) replaces(now time.Time, e *entry) bool {
 	return age(&e.value, now) > s.group.peer.cfg.Retain
 }
 
+// NoTopic is a placeholder filter in every bridge's consumer group. A joining member must share at least one filter with its
+// group, so the placeholder lets all real filters change. It also gives a receive-only bridge a group, which elects the peer
+// that dials.
+const NoTopic = "$hearsay/none"
+
+// UserFilters returns the filters that a user has chosen, which are all but NoTopic.
+func UserFilters(filters []string) []string { return without(filters, []string{NoTopic}) }
+
 func inWords(filters []string) string {
 	if len(filters) == 0 {
 		return "all messages"
 	}
-	return fmt.Sprintf("%.80q", filters)
+	return fmt.Sprintf("%.80q", UserFilters(filters))
 }

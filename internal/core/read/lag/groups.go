@@ -13,11 +13,6 @@ import (
 // BridgePrefix is the name prefix of a bridge's consumer group.
 const BridgePrefix = "bridge/"
 
-// NoTopic is a placeholder filter in every bridge's consumer group. A joining member must share at least one filter with its
-// group, so the placeholder lets all real filters change. It also gives a receive-only bridge a group, which elects the peer
-// that dials.
-const NoTopic = "$hearsay/none"
-
 // Groups returns a record for each shard of each consumer group, in the order of the shards. If a group has filters that no
 // member reads, a second set of records with Unread set follows.
 func Groups(values []journal.Message, tokens []presence.Token) (list []Record) {

@@ -14,7 +14,6 @@ import (
 	"hearsay/internal/core/mqtt/bridging"
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/read/group"
-	"hearsay/internal/core/read/lag"
 	"hearsay/peer/mqtt/internal/convert"
 	"hearsay/peer/mqtt/internal/gate"
 	"hearsay/peer/mqtt/internal/transport"
@@ -165,7 +164,7 @@ func (l *outgoing) ofGroup() bool { return !l.compared && l.notice == bridging.L
 // the membership has ended.
 func (b *Bridge) serve(ctx context.Context) error {
 	earlier := b.prepareGroup(ctx)
-	topics := append(b.dialer.out.Filters(), lag.NoTopic)
+	topics := append(b.dialer.out.Filters(), group.NoTopic)
 	member, err := b.gate.Node.Join(ctx, node.GroupOptions{
 		Name: b.dialer.group, Topics: topics, History: true, Window: bridging.MaxHeld, SaveEvery: savePositionEvery,
 	})
