@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"hearsay/lab/fleet"
-	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/history"
 )
 
 // problems returns the problems of a user's own nodes, grouped by kind. It omits the earlier runs of a restarted node, because
@@ -18,7 +18,7 @@ func (s *Server) problems() []fleet.NodeProblem {
 	}
 	all := nodes.Report().Problems
 	peers := s.cfg.Fleet.Peers()
-	return maelstrom.Grouped(slices.DeleteFunc(all, func(p fleet.NodeProblem) bool { return p.Run < peers[p.Node-1].Run }))
+	return history.Grouped(slices.DeleteFunc(all, func(p fleet.NodeProblem) bool { return p.Run < peers[p.Node-1].Run }))
 }
 
 // pointToProblems adds a hint about `lab status` to an error if a problem of the nodes is its probable cause.

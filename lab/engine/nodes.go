@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/network"
 	"hearsay/lab/internal/nodefleet"
 	"hearsay/lab/watch"
 )
@@ -14,7 +15,7 @@ func (e *Engine) nodes(c Config) (err error) {
 	if len(c.Flags) > 0 || c.Data {
 		return errors.New("--node: options, --set and data folders are for hearsay's own peers: leave them out, and put the node's flags into its command")
 	}
-	cfg := nodefleet.Config{Command: c.Node, Workload: maelstrom.Broadcast, Topology: maelstrom.Grid, Seed: c.Seed, Live: c.Live}
+	cfg := nodefleet.Config{Command: c.Node, Workload: maelstrom.Broadcast, Topology: network.Grid, Seed: c.Seed, Live: c.Live}
 	if c.Workload != "" {
 		if err := cfg.Workload.UnmarshalText([]byte(c.Workload)); err != nil {
 			return fmt.Errorf("--workload: %w", err)

@@ -12,6 +12,9 @@ import (
 
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/history"
+	"hearsay/lab/internal/maelstrom/protocol"
+	"hearsay/lab/internal/maelstrom/workload/broadcast"
 	"hearsay/lab/quantity"
 	"hearsay/lab/scenario"
 )
@@ -26,14 +29,14 @@ func (w nodeWords) Name(number int) string {
 	if w.report.Names == nil {
 		return "n" + strconv.Itoa(number)
 	}
-	return maelstrom.Name(number)
+	return protocol.Name(number)
 }
 
 func (w nodeWords) Value(nth int) int {
 	if w.report.Names == nil {
-		return maelstrom.Value(1) + nth - 1
+		return protocol.Value(1) + nth - 1
 	}
-	return maelstrom.Value(nth)
+	return protocol.Value(nth)
 }
 
 // nodeName returns the Maelstrom name, such as n0, of the node with the given number. It returns "" if the run did not
@@ -42,7 +45,7 @@ func (f *Folder) nodeName(number int) string {
 	if f.engine != maelstrom.Engine || number == 0 {
 		return ""
 	}
-	return maelstrom.Name(number)
+	return protocol.Name(number)
 }
 
 // writePeerTable is like writeTable, for a table with a "peer" column. For nodes, it appends a column with each node's name.
@@ -184,7 +187,7 @@ func nodeOutcomes(v *scenario.Verdict) string {
 // Otherwise it returns "".
 func stallWarning(v *scenario.Verdict) string {
 	nodes := v.Nodes
-	if nodes == nil || !nodes.SlowMachine && !maelstrom.LargeStall(nodes) {
+	if nodes == nil || !nodes.SlowMachine && !history.LargeStall(nodes) {
 		return ""
 	}
 	text := fmt.Sprintf("The machine was too slow for this run: the lab stalled for %s of %s. ", quantity.Millis(nodes.StalledMS), quantity.Millis(nodes.ElapsedMS))
@@ -227,7 +230,7 @@ func clientSummary(nodes *fleet.NodeReport) []string {
 	}
 	if l := nodes.Stable; l != nil {
 		list = append(list, fmt.Sprintf("Stable latencies%s: median %g ms, 95 %% %g ms, 99 %% %g ms, maximum %g ms.",
-			maelstrom.StableShare(nodes), l.P50MS, l.P95MS, l.P99MS, l.MaxMS))
+			broadcast.StableShare(nodes), l.P50MS, l.P95MS, l.P99MS, l.MaxMS))
 	}
 	for _, s := range nodes.Services {
 		list = append(list, fmt.Sprintf("%s: %s, %s answered from a stale state.", s.Name, quantity.Count(s.Requests, "request"), quantity.Number(s.StaleReads)))
@@ -240,13 +243,13 @@ func nodeNotes(v *scenario.Verdict) (list []string) {
 	if v.Nodes == nil {
 		return nil
 	}
-	told := []string{maelstrom.KindInvented, maelstrom.KindWrong}
+	told := []string{protocol.KindInvented, protocol.KindWrong}
 	for _, p := range v.Nodes.Problems {
 		if slices.ContainsFunc(v.Expectations, func(o scenario.Outcome) bool { return strings.Contains(o.Got, p.Text) }) {
 			told = append(told, p.Kind)
 		}
 	}
-	for _, p := range maelstrom.Grouped(v.Nodes.Problems) {
+	for _, p := range history.Grouped(v.Nodes.Problems) {
 		if !p.Fails && !slices.Contains(told, p.Kind) {
 			list = append(list, noteOf(p))
 		}
@@ -266,7 +269,7 @@ func (d *Data) splitWarnings() (warnings, normal []string) {
 	nodes := d.Verdict.Nodes
 	for _, text := range d.Warnings() {
 		isNormal := func(p fleet.NodeProblem) bool { return maelstrom.Normal(nodes.Workload, p) && noteOf(p) == text }
-		if nodes != nil && slices.ContainsFunc(maelstrom.Grouped(nodes.Problems), isNormal) {
+		if nodes != nil && slices.ContainsFunc(history.Grouped(nodes.Problems), isNormal) {
 			normal = append(normal, text)
 		} else {
 			warnings = append(warnings, text)
@@ -296,7 +299,7 @@ func tracebacks(v *scenario.Verdict) (lines []string) {
 	}
 	for _, p := range v.Nodes.Problems {
 		if slices.ContainsFunc(v.Expectations, func(o scenario.Outcome) bool { return strings.Contains(o.Got, p.Text) }) {
-			lines = append(lines, maelstrom.Traceback(p)...)
+			lines = append(lines, history.Traceback(p)...)
 		}
 	}
 	return lines

@@ -9,6 +9,10 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/client"
+	"hearsay/lab/internal/maelstrom/history"
+	"hearsay/lab/internal/maelstrom/nemesis"
+	"hearsay/lab/internal/maelstrom/workload/broadcast"
 	"hearsay/lab/quantity"
 )
 
@@ -60,7 +64,7 @@ func (s *Scenario) checkWorkload(r *reader) {
 		if clients, ok := st.action.(*clientsStep); ok && clients.burst > 0 && s.workload() != maelstrom.TxnRWRegister {
 			r.fail(st.Line, "only the workload txn-rw-register has bursts", "leave burst out")
 		}
-		if st.Kind == nemesisKind && (s.workload() != maelstrom.LinKV || s.Peers != maelstrom.NemesisNodes) {
+		if st.Kind == nemesisKind && (s.workload() != maelstrom.LinKV || s.Peers != nemesis.Nodes) {
 			r.fail(st.Line, "the nemesis aims at Raft on three nodes", "write peers: 3 and workload: lin-kv, or use isolate: busiest")
 		}
 	}
@@ -91,15 +95,15 @@ func readClients(r *reader, n *yaml.Node, kind string) action {
 	s := &clientsStep{}
 	had := r.mapping(n, kind, fields{
 		"rate": &s.rate, "for": &s.lasts,
-		"per-node": whole{&s.perNode, 1, maelstrom.MaxClientsPerNode}, "burst": whole{&s.burst, 2, maelstrom.MaxClientsPerNode},
+		"per-node": whole{&s.perNode, 1, client.MaxClientsPerNode}, "burst": whole{&s.burst, 2, client.MaxClientsPerNode},
 	})
 	switch {
 	case n.Kind != yaml.MappingNode:
 	case !had["rate"] || !had["for"]:
 		r.fail(n.Line, "clients does not say how often or for how long", "write clients: {rate: 10/s, for: 20s}")
 	// The actual number of operations is random, so leave a margin.
-	case float64(s.rate)*s.lasts.Seconds() > maelstrom.MaxOperations/2:
-		r.fail(n.Line, fmt.Sprintf("%v for %v are too many operations", s.rate, s.lasts), "a run has up to %d", maelstrom.MaxOperations/2)
+	case float64(s.rate)*s.lasts.Seconds() > history.MaxOperations/2:
+		r.fail(n.Line, fmt.Sprintf("%v for %v are too many operations", s.rate, s.lasts), "a run has up to %d", history.MaxOperations/2)
 	}
 	return s
 }
@@ -157,7 +161,7 @@ func (c *availabilityClaim) judge(res *Result) (string, bool) {
 	}
 	got := fmt.Sprintf("%d of %d", nodes.Succeeded, nodes.Operations)
 	ok := float64(nodes.Succeeded)/float64(nodes.Operations) >= float64(c.least)
-	if first := earliest(nodes.Problems, maelstrom.Missed); !ok && first != nil {
+	if first := earliest(nodes.Problems, history.Missed); !ok && first != nil {
 		got += ": " + first.Text
 	}
 	return got, ok
@@ -200,7 +204,7 @@ func (c *stableClaim) judge(res *Result) (string, bool) {
 		return "never measured: the last read listed no value", false
 	}
 	got, ok := c.judgeFigures(res, &quantity.Quality{LatencyP50: stable.P50MS, LatencyP95: stable.P95MS, LatencyMax: stable.MaxMS})
-	got += maelstrom.StableShare(res.Verdict.Nodes)
+	got += broadcast.StableShare(res.Verdict.Nodes)
 	if !ok && stable.Slowest != nil {
 		got += ": " + stable.Slowest.Text
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"hearsay/lab/fleet"
-	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/workload/linkv"
 	"hearsay/lab/scenarios"
 )
 
@@ -143,7 +143,7 @@ func TestAStoreWithoutProgressFailsThatExpectation(t *testing.T) {
 	if got, ok := claim.judge(res); !ok {
 		t.Error(got)
 	}
-	nodes.Problems = []fleet.NodeProblem{{Kind: maelstrom.KindNoProgress, Text: "n0 is stuck"}}
+	nodes.Problems = []fleet.NodeProblem{{Kind: linkv.KindNoProgress, Text: "n0 is stuck"}}
 	if got, ok := claim.judge(res); ok || got != "n0 is stuck" || res.firstFailure(nil) == nil {
 		t.Error(got, ok)
 	}

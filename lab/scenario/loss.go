@@ -5,7 +5,8 @@ import (
 	"slices"
 
 	"hearsay/lab/fleet"
-	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/protocol"
+	"hearsay/lab/internal/maelstrom/workload/broadcast"
 	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
 )
@@ -20,9 +21,9 @@ type losses struct {
 func (r *run) lackingAtNodes(res *Result, f *watch.Fate) {
 	unlisted := f.Missing
 	defer func() { res.unlisted += unlisted }()
-	byNode := map[string]maelstrom.Loss{}
+	byNode := map[string]broadcast.Loss{}
 	for _, name := range f.Lacking {
-		byNode[name] = r.nodes.Loss(f.Number, maelstrom.Number(name))
+		byNode[name] = r.nodes.Loss(f.Number, protocol.Number(name))
 		if byNode[name].Late > 0 {
 			res.losses.late++
 		}
@@ -43,7 +44,7 @@ func (r *run) lackingAtNodes(res *Result, f *watch.Fate) {
 }
 
 // lacksValue records that a node lacks a value. The argument why is the likely reason, inferred from the messages and reads.
-func (res *Result) lacksValue(what, why string, loss maelstrom.Loss) {
+func (res *Result) lacksValue(what, why string, loss broadcast.Loss) {
 	if loss.Late > 0 {
 		why = "it arrived " + quantity.Time(loss.Late) + " after the final read began, so it was late, not dropped; the machine or the node's retries were too slow"
 	}

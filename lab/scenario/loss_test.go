@@ -6,14 +6,15 @@ import (
 	"time"
 
 	"hearsay/lab/fleet"
-	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/workload/broadcast"
+	"hearsay/lab/internal/maelstrom/workload/linkv"
 	"hearsay/lab/watch"
 )
 
 func TestAValueThatArrivedLateIsNotBlamedOnTheRead(t *testing.T) {
 	res := &Result{first: map[string]string{}}
-	res.lacksValue("n1 lacks 7000001", "no read has listed it", maelstrom.Loss{Late: 2 * time.Second})
-	res.lacksValue("n2 lacks 7000001", "no read has listed it", maelstrom.Loss{})
+	res.lacksValue("n1 lacks 7000001", "no read has listed it", broadcast.Loss{Late: 2 * time.Second})
+	res.lacksValue("n2 lacks 7000001", "no read has listed it", broadcast.Loss{})
 	if !strings.Contains(res.Wrong[0], "arrived 2.0 s after the final read") || res.Wrong[1] != "n2 lacks 7000001: no read has listed it" {
 		t.Errorf("%q", res.Wrong)
 	}
@@ -34,7 +35,7 @@ func TestAStallExplainsLostValuesOnlyIfAllArrivedLate(t *testing.T) {
 }
 
 func TestAnUndecidedCheckIsNeverAPass(t *testing.T) {
-	nodes := &fleet.NodeReport{Problems: []fleet.NodeProblem{{Kind: maelstrom.KindUndecided, Text: "n0 may or may not"}}}
+	nodes := &fleet.NodeReport{Problems: []fleet.NodeProblem{{Kind: linkv.KindUndecided, Text: "n0 may or may not"}}}
 	for _, most := range []int{0, 5, noLimit} {
 		got, ok := (&countClaim{kind: wrongKind, most: most}).judge(&Result{Verdict: Verdict{Nodes: nodes}})
 		if ok || got != "undecided: n0 may or may not" {

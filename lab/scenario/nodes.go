@@ -13,6 +13,12 @@ import (
 
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/history"
+	"hearsay/lab/internal/maelstrom/nemesis"
+	"hearsay/lab/internal/maelstrom/protocol"
+	"hearsay/lab/internal/maelstrom/workload/broadcast"
+	"hearsay/lab/internal/maelstrom/workload/linkv"
+	"hearsay/lab/internal/maelstrom/workload/txn"
 	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
 )
@@ -39,16 +45,16 @@ type nodeFleet interface {
 	Stalls() time.Duration
 	Workload() maelstrom.Workload
 	StopPolling()
-	SetConsistency(maelstrom.Consistency)
+	SetConsistency(txn.Consistency)
 	RequireProgress(within time.Duration)
 	SetBurst(size int)
 	StartClients(gap, lasts time.Duration, perNode int)
-	Nemesis(context.Context, maelstrom.NemesisFault) error
+	Nemesis(context.Context, nemesis.Fault) error
 	Aim(fleet.Order) fleet.Order
 	AwaitClients(context.Context) error
 	ReadAll(context.Context) error
 	Conclude(context.Context)
-	Loss(nth, node int) maelstrom.Loss
+	Loss(nth, node int) broadcast.Loss
 }
 
 // isForNodes reports whether a file names a topology or a workload.
@@ -125,7 +131,7 @@ func (r *run) nodesBroken() bool { return r.nodes != nil && r.nodes.Broken() }
 
 func (r *run) peerName(number int) string {
 	if r.nodes != nil {
-		return maelstrom.Name(number)
+		return protocol.Name(number)
 	}
 	return fmt.Sprintf("peer-%d", number)
 }
@@ -138,7 +144,7 @@ func (r *run) peerWords(number int) string {
 // messageName returns a message's name for use in a sentence. In a run of nodes, the name is the message's value.
 func (res *Result) messageName(number int) string {
 	if res.Verdict.Nodes != nil {
-		return strconv.Itoa(maelstrom.Value(number))
+		return strconv.Itoa(protocol.Value(number))
 	}
 	return fmt.Sprintf("message %d", number)
 }
@@ -147,7 +153,7 @@ func (res *Result) messageName(number int) string {
 // expectations.
 func (v *Verdict) judgeNodes(report fleet.NodeReport) {
 	v.Nodes = &report
-	for _, p := range maelstrom.Grouped(report.Problems) {
+	for _, p := range history.Grouped(report.Problems) {
 		if p.Fails && !slices.ContainsFunc(v.Expectations, func(o Outcome) bool { return sameCause(o.Got, p, report) }) {
 			v.Expectations = append(v.Expectations, Outcome{Name: "protocol", Want: "no violation", Got: p.Text})
 			v.OK = false
@@ -173,9 +179,9 @@ func earliest(problems []fleet.NodeProblem, among func(fleet.NodeProblem) bool) 
 	return first
 }
 
-func isWrong(p fleet.NodeProblem) bool { return p.Kind == maelstrom.KindWrong }
+func isWrong(p fleet.NodeProblem) bool { return p.Kind == protocol.KindWrong }
 
-func isUndecided(p fleet.NodeProblem) bool { return p.Kind == maelstrom.KindUndecided }
+func isUndecided(p fleet.NodeProblem) bool { return p.Kind == linkv.KindUndecided }
 
 // firstFailure returns the earliest event behind a violation or a failed expectation, or nil.
 func (res *Result) firstFailure(failed []Expectation) *fleet.NodeFailure {
@@ -185,15 +191,15 @@ func (res *Result) firstFailure(failed []Expectation) *fleet.NodeFailure {
 	}
 	var all []fleet.NodeFailure
 	for _, p := range nodes.Problems {
-		invented := p.Kind == maelstrom.KindInvented && has(inventedKind, "unexpected")
-		if p.Fails || invented || isNoProgress(p) || (isWrong(p) || isUndecided(p) && nodes.Wrong == 0) && has(wrongKind) || maelstrom.Missed(p) && has(availabilityKind, refusedKind) {
+		invented := p.Kind == protocol.KindInvented && has(inventedKind, "unexpected")
+		if p.Fails || invented || isNoProgress(p) || (isWrong(p) || isUndecided(p) && nodes.Wrong == 0) && has(wrongKind) || history.Missed(p) && has(availabilityKind, refusedKind) {
 			all = append(all, fleet.NodeFailure{At: p.At, Node: p.Node, Name: p.Name, Text: p.Text})
 		}
 	}
 	lost := slices.IndexFunc(res.Messages, func(f watch.Fate) bool { return len(f.Lacking) > 0 })
 	if lost >= 0 && len(failed) > 0 {
 		f := &res.Messages[lost]
-		all = append(all, fleet.NodeFailure{At: f.Said, Node: maelstrom.Number(f.Lacking[0]), Name: f.Lacking[0], Text: res.first["lost"]})
+		all = append(all, fleet.NodeFailure{At: f.Said, Node: protocol.Number(f.Lacking[0]), Name: f.Lacking[0], Text: res.first["lost"]})
 	}
 	if has(stableKind) && nodes.Stable != nil && nodes.Stable.Slowest != nil {
 		all = append(all, *nodes.Stable.Slowest)

@@ -7,7 +7,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"hearsay/lab/fleet"
-	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/workload/linkv"
 )
 
 const progressKind = "progress"
@@ -35,7 +35,7 @@ func (c *progressClaim) judge(res *Result) (string, bool) {
 	return "a write or cas succeeded after the last fault", true
 }
 
-func isNoProgress(p fleet.NodeProblem) bool { return p.Kind == maelstrom.KindNoProgress }
+func isNoProgress(p fleet.NodeProblem) bool { return p.Kind == linkv.KindNoProgress }
 
 // progressWithin is the shortest time that the file allows for progress, or zero if it expects none.
 func (s *Scenario) progressWithin() (within time.Duration) {

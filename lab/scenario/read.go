@@ -17,6 +17,7 @@ import (
 
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/network"
 	"hearsay/lab/quantity"
 	"hearsay/peer/node"
 )
@@ -95,7 +96,7 @@ func (s *Scenario) read(r *reader, root *yaml.Node) (known bool) {
 	r.nodes = isForNodes(root)
 	had := r.mapping(root, "a scenario", fields{
 		"name": &s.Name, "peers": whole{&s.Peers, r.leastPeers(), maxPeers}, "data": &s.Data, "options": func(n *yaml.Node) { s.readOptions(r, n) },
-		topologyKey: (*maelstrom.Topology)(&s.Topology), workloadKey: (*maelstrom.Workload)(&s.Workload), consistencyKey: &s.consistency,
+		topologyKey: (*network.Topology)(&s.Topology), workloadKey: (*maelstrom.Workload)(&s.Workload), consistencyKey: &s.consistency,
 		"steps": func(n *yaml.Node) {
 			r.list(n, "steps", func(e *yaml.Node) {
 				entry(r, e, "step", stepReaders, func(kind string, a action) { s.Steps = append(s.Steps, Step{kind, e.Line, a}) })

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"hearsay/lab/fleet"
-	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/workload/txn"
 )
 
 // Limits on what a file may ask for.
@@ -43,7 +43,7 @@ type Scenario struct {
 	// Workload is empty unless the file is for such nodes, and names theirs. Without one they broadcast.
 	Workload string
 
-	consistency maelstrom.Consistency // It is empty unless the file names one.
+	consistency txn.Consistency // It is empty unless the file names one.
 
 	links, serve int // of the Options; 0: as peers have them
 }

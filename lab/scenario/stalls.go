@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"hearsay/lab/fleet"
-	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/quantity"
 )
 
@@ -13,12 +13,12 @@ import (
 // node also overloads the host.
 func (res *Result) slowMachine(failed []Expectation) bool {
 	nodes := res.Verdict.Nodes
-	if !maelstrom.LargeStall(nodes) {
+	if !history.LargeStall(nodes) {
 		return false
 	}
 	violations := slices.DeleteFunc(slices.Clone(nodes.Problems), func(p fleet.NodeProblem) bool { return !p.Fails })
 	if len(violations) > 0 {
-		return !slices.ContainsFunc(violations, func(p fleet.NodeProblem) bool { return !maelstrom.Timed(p) })
+		return !slices.ContainsFunc(violations, func(p fleet.NodeProblem) bool { return !history.Timed(p) })
 	}
 	for _, e := range failed {
 		onlyLate := e.Kind == "lost" && res.losses.late > 0 && res.losses.late == res.Verdict.Figures.Lost

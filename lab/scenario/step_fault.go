@@ -11,7 +11,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"hearsay/lab/fleet"
-	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/nemesis"
+	"hearsay/lab/internal/maelstrom/protocol"
 	"hearsay/lab/quantity"
 )
 
@@ -168,7 +169,7 @@ func (s *faultStep) do(ctx context.Context, r *run) error {
 	}
 	text := faults[0].String()
 	if r.nodes != nil {
-		text = maelstrom.FaultText(faults[0])
+		text = protocol.FaultText(faults[0])
 	}
 	if s.Fault == "restart" || s.Fault == "scale" {
 		text = s.String()
@@ -291,10 +292,10 @@ func (r *reader) peers(n *yaml.Node, what string) peers {
 	for _, word := range strings.Split(n.Value, ",") {
 		first, rest, _ := strings.Cut(strings.TrimSpace(word), " ")
 		known := rest == "" && (slices.Contains([]string{"root", "any", "half", "all", "dead"}, first) || numberOf(first) > 0)
-		if maelstrom.Number(first) > 0 && !r.nodes {
+		if protocol.Number(first) > 0 && !r.nodes {
 			known = false
 		}
-		if first == maelstrom.Busiest && rest == "" {
+		if first == nemesis.Busiest && rest == "" {
 			if !r.nodes {
 				r.fail(n.Line, "busiest is for nodes of your own", "name their workload, or write root")
 			}
@@ -319,7 +320,7 @@ func numbers(peers string) (list []int) {
 
 // numberOf is the number in 3 or peer-3, or that of the node n2; zero if there is none, or it is written as in 03.
 func numberOf(word string) int {
-	if number := maelstrom.Number(word); number > 0 {
+	if number := protocol.Number(word); number > 0 {
 		return number
 	}
 	digits := strings.TrimPrefix(word, "peer-")

@@ -6,13 +6,13 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"hearsay/lab/fleet"
-	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/nemesis"
 )
 
 const nemesisKind = "nemesis"
 
 // nemesisStep runs one round of a fault that aims at the leader of a user's nodes.
-type nemesisStep struct{ fault maelstrom.NemesisFault }
+type nemesisStep struct{ fault nemesis.Fault }
 
 func readNemesis(r *reader, n *yaml.Node, kind string) action {
 	s := &nemesisStep{}

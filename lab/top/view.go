@@ -12,6 +12,7 @@ import (
 	"hearsay/lab/control"
 	"hearsay/lab/internal/legend"
 	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/protocol"
 	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
 )
@@ -135,7 +136,7 @@ func nodeCells(st *control.Status) [][]string {
 		if p.Part > 0 {
 			part = fmt.Sprint(p.Part)
 		}
-		cells = append(cells, []string{p.Name, State(p), part, quantity.Join(far[p.Number], " ", maelstrom.Name)})
+		cells = append(cells, []string{p.Name, State(p), part, quantity.Join(far[p.Number], " ", protocol.Name)})
 	}
 	return cells
 }

@@ -4,7 +4,7 @@ import (
 	"maps"
 
 	"hearsay/lab/fleet"
-	"hearsay/lab/internal/maelstrom"
+	nodehistory "hearsay/lab/internal/maelstrom/history"
 )
 
 // Maelstrom workloads other than broadcast have no messages to track. For them, the web page shows the nodes' replies.
@@ -41,10 +41,10 @@ func (a *answers) take(e *fleet.Event) {
 	a.unsent = true
 	next := answer{At: millis(e.At), Peer: e.Peer, Text: e.Reason}
 	switch e.Kind {
-	case maelstrom.Service:
+	case nodehistory.Service:
 		a.view.Services[e.Peer] = e.Reason
 		return
-	case maelstrom.Added:
+	case nodehistory.Added:
 		next.Peer = 0
 		next.Text = itoa(int(e.Count))
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"hearsay/lab/fleet"
-	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/protocol"
 )
 
 // faultLog is the part that keeps the faults and the heals, and times the recovery from each fault: when the neighbors noticed,
@@ -52,7 +52,7 @@ const (
 func (fl *faultLog) madeFault(at time.Time, did fleet.Fault, wasCut bool) Fault {
 	f := Fault{Kind: did.Kind, What: did.String(), Peers: slices.Clone(did.Peers), Leave: did.Leave, at: at, did: did, wasCut: wasCut}
 	if fl.env.nodes {
-		f.What = maelstrom.FaultText(did)
+		f.What = protocol.FaultText(did)
 	}
 	if did.Kind == fleet.Partition {
 		f.Peers = slices.Sorted(slices.Values(slices.Concat(did.Groups[1:]...)))

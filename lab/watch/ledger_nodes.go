@@ -2,7 +2,7 @@ package watch
 
 import (
 	"hearsay/lab/fleet"
-	"hearsay/lab/internal/maelstrom"
+	nodehistory "hearsay/lab/internal/maelstrom/history"
 )
 
 // This file records the reads of Maelstrom nodes. A read shows which values a node has. A later read may show fewer values.
@@ -28,13 +28,13 @@ func (led *ledger) nodeReported(e *fleet.Event) {
 func (led *ledger) nodeAnswered(msg *message, e *fleet.Event) {
 	at := runRef{e.Peer, e.Run}
 	if at == msg.origin {
-		msg.refused = e.Kind == maelstrom.Refused && !msg.listed
-		msg.listed = e.Kind == fleet.Delivered || e.Kind == maelstrom.Refused && msg.listed
+		msg.refused = e.Kind == nodehistory.Refused && !msg.listed
+		msg.listed = e.Kind == fleet.Delivered || e.Kind == nodehistory.Refused && msg.listed
 		msg.originLacks = !msg.listed
 		return
 	}
 	h := led.messages.hopOrNew(msg, at)
-	if e.Kind == maelstrom.Lacks {
+	if e.Kind == nodehistory.Lacks {
 		h.dropReason = unlisted
 		led.measures.delivered--
 		return

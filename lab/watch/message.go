@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/workload/broadcast"
 	"hearsay/lab/watch/otlp"
 	"hearsay/peer/api"
 )
@@ -168,5 +168,5 @@ func (msg *message) mayExpire() bool { return msg.transient || msg.ttl > 0 }
 
 // labelled reports whether word is the label or the value of a Maelstrom broadcast.
 func (msg *message) labelled(word string) bool {
-	return strings.HasPrefix(msg.text, word+maelstrom.LabelMark) || strings.HasSuffix(msg.text, maelstrom.LabelMark+word)
+	return strings.HasPrefix(msg.text, word+broadcast.LabelMark) || strings.HasSuffix(msg.text, broadcast.LabelMark+word)
 }

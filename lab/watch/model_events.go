@@ -7,7 +7,7 @@ import (
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
 	"hearsay/lab/fleet"
-	"hearsay/lab/internal/maelstrom"
+	nodehistory "hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/quantity"
 )
 
@@ -167,11 +167,11 @@ func healedText(e *fleet.Event) string {
 func (m *Model) nodeEvent(e *fleet.Event) bool {
 	switch e.Kind {
 	case fleet.Log: // ignored: many nodes log every message, which would push all other events out of the list
-	case maelstrom.Problem:
+	case nodehistory.Problem:
 		m.events.note(Event{At: e.At, Kind: string(e.Kind), Peer: e.Peer, Text: e.Reason})
-	case maelstrom.Service, maelstrom.Answered, maelstrom.Added:
+	case nodehistory.Service, nodehistory.Answered, nodehistory.Added:
 		m.answers.take(e)
-	case fleet.Delivered, maelstrom.Lacks, maelstrom.Refused:
+	case fleet.Delivered, nodehistory.Lacks, nodehistory.Refused:
 		if e.Message != nil {
 			m.ledger.nodeReported(e)
 		}

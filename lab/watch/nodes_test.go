@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"hearsay/lab/fleet"
-	"hearsay/lab/internal/maelstrom"
+	nodehistory "hearsay/lab/internal/maelstrom/history"
 )
 
 func TestANodeMustHaveWhatALivingNodeHasHad(t *testing.T) {
@@ -14,7 +14,7 @@ func TestANodeMustHaveWhatALivingNodeHasHad(t *testing.T) {
 		return fleet.Event{Kind: kind, Peer: node, Run: run, Reason: "kill", Message: &fleet.Message{ID: "a", Text: "7000001"}}
 	}
 	reaches := event(fleet.Delivered, 2, 1)
-	refused := event(maelstrom.Refused, 1, 1)
+	refused := event(nodehistory.Refused, 1, 1)
 	killed := event(fleet.Ended, 1, 1)
 	back := event(fleet.Started, 1, 2)
 	for name, c := range map[string]struct {
@@ -25,7 +25,7 @@ func TestANodeMustHaveWhatALivingNodeHasHad(t *testing.T) {
 		"everywhere":             {[]fleet.Event{reaches}, 0, "hh"},
 		"never passed on":        {nil, 1, "h!"},
 		"cut off":                {[]fleet.Event{fleet.Did(time.Time{}, fleet.Of(fleet.Isolate, 2))}, 0, "h!"},
-		"forgotten by both":      {[]fleet.Event{reaches, event(maelstrom.Lacks, 1, 1), event(maelstrom.Lacks, 2, 1)}, 2, "!!"},
+		"forgotten by both":      {[]fleet.Event{reaches, event(nodehistory.Lacks, 1, 1), event(nodehistory.Lacks, 2, 1)}, 2, "!!"},
 		"refused":                {[]fleet.Event{refused}, 0, "--"},
 		"refused and passed on":  {[]fleet.Event{refused, reaches}, 1, "!h"},
 		"not regained":           {[]fleet.Event{reaches, killed, back}, 1, "!h"},

@@ -8,7 +8,7 @@ import (
 
 	"hearsay/lab/control"
 	"hearsay/lab/fleet"
-	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/nodefleet"
 	"hearsay/lab/internal/replay"
 )
@@ -40,7 +40,7 @@ func (p *page) nodes(r *http.Request) (*fleet.NodeReport, error) {
 		node, _ := fleet.Find(peers, problem.Node)
 		return problem.Run < node.Run
 	}
-	report.Problems = maelstrom.Grouped(slices.DeleteFunc(report.Problems, outdated))
+	report.Problems = history.Grouped(slices.DeleteFunc(report.Problems, outdated))
 	return &report, nil
 }
 

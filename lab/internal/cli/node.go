@@ -9,7 +9,8 @@ import (
 
 	"hearsay/lab/engine"
 	"hearsay/lab/fleet"
-	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/history"
+	"hearsay/lab/internal/maelstrom/nemesis"
 	"hearsay/lab/internal/nodefleet"
 	"hearsay/lab/scenario"
 )
@@ -62,7 +63,7 @@ func printStderr(f fleet.Fleet, failure error, con *console) {
 	}
 	for _, p := range nodes.Report().Problems {
 		if p.Text == failure.Error() {
-			for _, line := range maelstrom.Traceback(p) {
+			for _, line := range history.Traceback(p) {
 				con.print(line)
 			}
 		}
@@ -73,7 +74,7 @@ func printStderr(f fleet.Fleet, failure error, con *console) {
 func missedAim(v *scenario.Verdict) string {
 	if v.Nodes != nil {
 		for _, p := range v.Nodes.Problems {
-			if p.Kind == maelstrom.KindNemesis {
+			if p.Kind == nemesis.KindNemesis {
 				return p.Text
 			}
 		}
@@ -83,7 +84,7 @@ func missedAim(v *scenario.Verdict) string {
 
 // withTraceback returns a problem's description, followed by the node's standard error.
 func withTraceback(p fleet.NodeProblem) string {
-	return strings.Join(append([]string{p.Text}, maelstrom.Traceback(p)...), "\n")
+	return strings.Join(append([]string{p.Text}, history.Traceback(p)...), "\n")
 }
 
 // logProblems prints what the nodes do wrong, until ctx ends.
@@ -101,7 +102,7 @@ func logProblems(ctx context.Context, nodes *nodefleet.Fleet, con *console) {
 				fresh = append(fresh, p)
 			}
 		}
-		for _, p := range maelstrom.Grouped(fresh) {
+		for _, p := range history.Grouped(fresh) {
 			con.said(withTraceback(p))
 		}
 	}

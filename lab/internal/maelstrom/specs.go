@@ -1,40 +1,100 @@
 package maelstrom
 
 import (
-	"cmp"
+	"fmt"
 	"slices"
 	"strings"
-	"time"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/internal/maelstrom/client"
+	"hearsay/lab/internal/maelstrom/protocol"
+	"hearsay/lab/internal/maelstrom/workload"
+	"hearsay/lab/internal/maelstrom/workload/broadcast"
+	"hearsay/lab/internal/maelstrom/workload/counter"
+	"hearsay/lab/internal/maelstrom/workload/echo"
+	"hearsay/lab/internal/maelstrom/workload/gset"
+	"hearsay/lab/internal/maelstrom/workload/kafka"
+	"hearsay/lab/internal/maelstrom/workload/linkv"
+	"hearsay/lab/internal/maelstrom/workload/txn"
+	"hearsay/lab/internal/maelstrom/workload/uniqueids"
+)
+
+// Workload says what the clients ask of the nodes.
+type Workload string
+
+// The workloads, by Maelstrom's names.
+const (
+	Echo          Workload = "echo"
+	UniqueIDs     Workload = "unique-ids"
+	Broadcast     Workload = "broadcast"
+	GCounter      Workload = "g-counter"
+	PNCounter     Workload = "pn-counter"
+	GSet          Workload = "g-set"
+	Kafka         Workload = "kafka"
+	TxnRWRegister Workload = "txn-rw-register"
+	LinKV         Workload = "lin-kv"
 )
 
 // spec holds the fixed settings of one Maelstrom workload.
 type spec struct {
-	name Workload
-	// clients is how many clients a node has unless the scenario says otherwise. Zero means one.
-	clients int
-	// timeout is how long a node may take for a request. Zero means answerWithin.
-	timeout time.Duration
-	// finalReads is true if a scenario ends by giving the nodes time to converge, and then reading each node's state.
+	name    Workload
+	clients client.Settings
+	// finalReads is true if a scenario ends by giving the nodes time to converge, and then reading
+	// each node's state.
 	finalReads bool
-	// needsQuorum says that a correct node refuses or ignores requests while it cannot reach a majority.
-	needsQuorum bool
-	// newDriver creates the workload's operation generator and history checker. It is nil for a workload that keeps no
-	// history, such as echo.
-	newDriver func(*Cluster) driver
+	create     func(*Cluster) workload.Workload
 }
 
 // specs lists all workloads.
 func specs() []spec {
 	return []spec{
-		{name: Echo},
-		{name: UniqueIDs},
-		{name: Broadcast, finalReads: true},
-		{name: GCounter, finalReads: true},
-		{name: PNCounter, finalReads: true, newDriver: newPNCounter},
-		{name: GSet, finalReads: true, newDriver: newGSet},
-		{name: Kafka, clients: 2, finalReads: true, newDriver: newKafka},
-		{name: TxnRWRegister, clients: 2, finalReads: true, newDriver: newRegisters},
-		{name: LinKV, clients: 2, timeout: linKVTimeout, needsQuorum: true, newDriver: newLinKV},
+		{
+			name:   Echo,
+			create: func(c *Cluster) workload.Workload { return echo.New(c.Clients, c.History) },
+		},
+		{
+			name:   UniqueIDs,
+			create: func(c *Cluster) workload.Workload { return uniqueids.New(c.Clients, c.History) },
+		},
+		{
+			name:       Broadcast,
+			clients:    client.Settings{SendsTopology: true, SharesName: true},
+			finalReads: true,
+			create:     func(c *Cluster) workload.Workload { return broadcast.New(c.Clients, c.History, c.Network.NewTraceID) },
+		},
+		{
+			name:       GCounter,
+			clients:    client.Settings{IfListed: counter.AdviceIfListed},
+			finalReads: true,
+			create:     func(c *Cluster) workload.Workload { return counter.NewGCounter(c.Clients, c.History) },
+		},
+		{
+			name:       PNCounter,
+			finalReads: true,
+			create:     func(c *Cluster) workload.Workload { return counter.NewPNCounter(c.Clients, c.History) },
+		},
+		{
+			name:       GSet,
+			finalReads: true,
+			create:     func(c *Cluster) workload.Workload { return gset.New(c.Clients, c.History) },
+		},
+		{
+			name:       Kafka,
+			clients:    client.Settings{PerNode: 2},
+			finalReads: true,
+			create:     func(c *Cluster) workload.Workload { return kafka.New(c.Clients, c.History) },
+		},
+		{
+			name:       TxnRWRegister,
+			clients:    client.Settings{PerNode: 2},
+			finalReads: true,
+			create:     func(c *Cluster) workload.Workload { return txn.New(c.Clients, c.History) },
+		},
+		{
+			name:    LinKV,
+			clients: client.Settings{PerNode: 2, Timeout: linkv.Timeout, NeedsQuorum: true},
+			create:  func(c *Cluster) workload.Workload { return linkv.New(c.Clients, c.History) },
+		},
 	}
 }
 
@@ -45,10 +105,7 @@ func (w Workload) spec() spec {
 	if i < 0 {
 		return spec{}
 	}
-	s := all[i]
-	s.clients = cmp.Or(s.clients, 1)
-	s.timeout = cmp.Or(s.timeout, answerWithin)
-	return s
+	return all[i]
 }
 
 // workloadNames returns the names of all workloads as an English list: "a, b and c".
@@ -59,4 +116,21 @@ func workloadNames() string {
 	}
 	last := len(names) - 1
 	return strings.Join(names[:last], ", ") + " and " + names[last]
+}
+
+// UnmarshalText accepts the workloads that the lab has.
+func (w *Workload) UnmarshalText(text []byte) error {
+	if Workload(text).spec().name == "" {
+		return fmt.Errorf("the lab has no workload %.40q: write it as one of %s", text, workloadNames())
+	}
+	*w = Workload(text)
+	return nil
+}
+
+// Reads reports whether the workload ends with final reads of the nodes' state.
+func (w Workload) Reads() bool { return w.spec().finalReads }
+
+// Normal reports whether a problem is a note that a correct node gets too, whenever it has no majority.
+func Normal(workload string, p fleet.NodeProblem) bool {
+	return Workload(workload) == LinKV && (p.Kind == protocol.KindSilent || p.Kind == protocol.KindUnavailable)
 }

@@ -10,6 +10,10 @@ import (
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/linear"
 	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/client"
+	"hearsay/lab/internal/maelstrom/protocol"
+	"hearsay/lab/internal/maelstrom/workload/broadcast"
+	"hearsay/lab/internal/maelstrom/workload/txn"
 )
 
 // Workload returns the Maelstrom workload that the nodes run.
@@ -39,27 +43,27 @@ func (f *Fleet) request(ctx context.Context, peer int, text string) (published f
 	answered := make(chan answer, 1)
 	interrupted := f.until(ctx, func() bool {
 		published, err = f.cluster.Request(peer, text, func(sentence string, err error) { answered <- answer{sentence, err} })
-		return !errors.Is(err, maelstrom.ErrStarting)
+		return !errors.Is(err, client.ErrStarting)
 	})
 	defer f.Tell()
 	if err != nil || f.Pace().Slowed() {
-		return published, maelstrom.Name(peer) + " received the request; the network is paused or slowed down, so the lab does not wait for the answer", cmp.Or(interrupted, err)
+		return published, protocol.Name(peer) + " received the request; the network is paused or slowed down, so the lab does not wait for the answer", cmp.Or(interrupted, err)
 	}
 	select {
 	case a := <-answered:
 		return published, a.sentence, a.err
 	case <-ctx.Done():
-		return published, "", fmt.Errorf("%s has not answered", maelstrom.Name(peer))
+		return published, "", fmt.Errorf("%s has not answered", protocol.Name(peer))
 	case <-f.life.Done():
 		return published, "", errClosed
 	}
 }
 
 // StopPolling stops the lab's periodic reads. ReadAll still reads.
-func (f *Fleet) StopPolling() { f.locked(f.cluster.StopPolling) }
+func (f *Fleet) StopPolling() { f.locked(f.cluster.Clients.StopPolling) }
 
 // SetConsistency chooses the model by which transactions are judged.
-func (f *Fleet) SetConsistency(m maelstrom.Consistency) {
+func (f *Fleet) SetConsistency(m txn.Consistency) {
 	f.locked(func() { f.cluster.SetConsistency(m) })
 }
 
@@ -69,13 +73,13 @@ func (f *Fleet) SetBurst(size int) { f.locked(func() { f.cluster.SetBurst(size) 
 // StartClients generates operations for the duration lasts, with a mean interval of gap. Each node gets perNode clients, or
 // the workload's default if perNode is zero.
 func (f *Fleet) StartClients(gap, lasts time.Duration, perNode int) {
-	f.locked(func() { f.cluster.StartClients(gap, lasts, perNode) })
+	f.locked(func() { f.cluster.Clients.StartClients(gap, lasts, perNode) })
 }
 
 // AwaitClients waits until all operations have been sent, and have completed or timed out. It returns early if a node
 // has violated Maelstrom's protocol.
 func (f *Fleet) AwaitClients(ctx context.Context) error {
-	return f.until(ctx, func() bool { return !f.cluster.Busy() || f.cluster.Broken() })
+	return f.until(ctx, func() bool { return !f.cluster.Clients.Busy() || f.cluster.History.Broken() })
 }
 
 // ReadAll calls AwaitClients and then reads each running node. Watchers have received the results when it returns.
@@ -84,7 +88,7 @@ func (f *Fleet) ReadAll(ctx context.Context) error {
 	if err := f.AwaitClients(ctx); err != nil {
 		return err
 	}
-	f.locked(f.cluster.ReadAll)
+	f.locked(f.cluster.Clients.ReadAll)
 	return f.AwaitClients(ctx)
 }
 
@@ -107,7 +111,7 @@ func (f *Fleet) RequireProgress(within time.Duration) {
 }
 
 // Loss returns the evidence that the given node lacks the value of the nth broadcast. The first broadcast has nth = 1.
-func (f *Fleet) Loss(nth, node int) (loss maelstrom.Loss) {
+func (f *Fleet) Loss(nth, node int) (loss broadcast.Loss) {
 	f.locked(func() { loss = f.cluster.Loss(nth, node) })
 	return loss
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"hearsay/lab/fleet"
-	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/client"
 )
 
 const (
@@ -56,7 +56,7 @@ func (f *Fleet) apply(fault fleet.Fault) (hit []*process, err error) {
 	if f.life.Err() != nil {
 		return nil, errClosed
 	}
-	if err := f.cluster.Check(fault); err != nil {
+	if err := f.cluster.Network.Check(fault); err != nil {
 		return nil, err
 	}
 	for _, number := range fault.Peers {
@@ -71,7 +71,7 @@ func (f *Fleet) apply(fault fleet.Fault) (hit []*process, err error) {
 
 // awaitStart waits until the nodes have answered init and topology, and ends those that do not.
 func (f *Fleet) awaitStart(ctx context.Context, all []*process) error {
-	starting := func(p *process) bool { return errors.Is(f.cluster.Started(p.number), maelstrom.ErrStarting) }
+	starting := func(p *process) bool { return errors.Is(f.cluster.Clients.Started(p.number), client.ErrStarting) }
 	late := slices.Clone(all)
 	idle := time.Duration(0)
 	for began := time.Now(); len(late) > 0 && idle < startIdle && time.Since(began) < startWithin; {
@@ -92,9 +92,9 @@ func (f *Fleet) awaitStart(ctx context.Context, all []*process) error {
 	f.lock()
 	for _, p := range all {
 		if starting(p) {
-			f.cluster.GiveUp(p.number)
+			f.cluster.Clients.GiveUp(p.number)
 		}
-		if f.cluster.Started(p.number) != nil {
+		if f.cluster.Clients.Started(p.number) != nil {
 			p.input.close()
 			failed = append(failed, p)
 		}
@@ -106,7 +106,7 @@ func (f *Fleet) awaitStart(ctx context.Context, all []*process) error {
 	finish(failed, exitWithin)
 	f.lock()
 	defer f.unlock()
-	return cmp.Or(f.cluster.Started(failed[0].number), errClosed)
+	return cmp.Or(f.cluster.Clients.Started(failed[0].number), errClosed)
 }
 
 func signalAll(all []*process, fault fleet.FaultKind) (err error) {

@@ -16,6 +16,7 @@ import (
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/framelog"
 	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/network"
 	"hearsay/peer/node"
 )
 
@@ -34,7 +35,7 @@ var errClosed = errors.New("the lab has ended")
 type Config struct {
 	Command  string             // for the system's shell
 	Workload maelstrom.Workload // broadcast by default
-	Topology maelstrom.Topology // a grid by default
+	Topology network.Topology   // a grid by default
 	Seed     uint64
 	Live     bool // the lab is interactive, not driven by a scenario
 	Spans    func(...*tracepb.ResourceSpans)
@@ -72,9 +73,9 @@ func New(c Config) (*Fleet, error) {
 	}
 	f := &Fleet{cfg: c, data: data, processes: map[int]*process{}, stderr: map[int]*tail{}, due: time.NewTimer(0), polled: time.Now()}
 	f.life, f.end = context.WithCancel(context.Background())
-	f.cluster = maelstrom.New(time.Now(), f.Workload(), cmp.Or(c.Topology, maelstrom.Grid), c.Seed, (*shell)(f), &f.frames)
+	f.cluster = maelstrom.New(time.Now(), f.Workload(), cmp.Or(c.Topology, network.Grid), c.Seed, (*shell)(f), &f.frames)
 	if c.Live {
-		f.cluster.SetLive()
+		f.cluster.Clients.SetLive()
 	}
 	f.work.Go(f.deliver)
 	f.work.Go(f.poll)
@@ -89,11 +90,11 @@ func (s *shell) Write(node int, line []byte) bool { return s.processes[node].inp
 // lock locks mu and advances the cluster to the current time.
 func (f *Fleet) lock() {
 	f.mu.Lock()
-	f.cluster.Advance(time.Now())
+	f.cluster.Network.Advance(time.Now())
 }
 
 func (f *Fleet) unlock() {
-	if deadline := f.cluster.Deadline(); !deadline.IsZero() {
+	if deadline := f.cluster.Network.Deadline(); !deadline.IsZero() {
 		f.due.Reset(time.Until(deadline))
 	}
 	f.mu.Unlock()
@@ -124,7 +125,7 @@ func (f *Fleet) poll() {
 		f.lock()
 		f.cluster.Stalled(f.stalling())
 		f.polled = time.Now()
-		f.cluster.Poll()
+		f.cluster.Clients.Poll()
 		f.unlock()
 		f.flush()
 	}
@@ -175,7 +176,7 @@ func (f *Fleet) Foreign() bool { return true }
 func (f *Fleet) Peers() []fleet.Peer {
 	f.lock()
 	defer f.unlock()
-	return f.cluster.Peers()
+	return f.cluster.History.Peers()
 }
 
 func (f *Fleet) Status(context.Context, int) (*node.Status, error) {
@@ -195,14 +196,14 @@ func (f *Fleet) Report() fleet.NodeReport {
 func (f *Fleet) Stalls() time.Duration {
 	f.lock()
 	defer f.unlock()
-	return f.cluster.Stalls() + f.stalling()
+	return f.cluster.Network.Stalls() + f.stalling()
 }
 
 // Broken reports whether a node has broken the protocol.
 func (f *Fleet) Broken() bool {
 	f.lock()
 	defer f.unlock()
-	return f.cluster.Broken()
+	return f.cluster.History.Broken()
 }
 
 // Close ends all nodes and their descendants, waits for them, and deletes their folders.

@@ -4,7 +4,7 @@ import (
 	"os"
 	"sync"
 
-	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/network"
 )
 
 // inbox buffers the lines for a node's standard input, so that a node that does not read cannot block the others.
@@ -25,7 +25,7 @@ func newInbox() *inbox {
 func (in *inbox) put(line []byte) bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if len(in.waiting)+len(line) > maelstrom.MaxBacklog {
+	if len(in.waiting)+len(line) > network.MaxBacklog {
 		return false
 	}
 	in.waiting = append(in.waiting, line...)

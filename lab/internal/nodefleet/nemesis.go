@@ -4,21 +4,21 @@ import (
 	"context"
 
 	"hearsay/lab/fleet"
-	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/nemesis"
 	"hearsay/lab/internal/oplog"
 )
 
 // Nemesis runs one round of a fault that aims at the nodes' leader, and kills and starts nodes as the round asks. It
 // returns early if a node has violated Maelstrom's protocol.
-func (f *Fleet) Nemesis(ctx context.Context, fault maelstrom.NemesisFault) (err error) {
-	f.locked(func() { err = f.cluster.StartNemesis(fault) })
-	defer f.locked(f.cluster.StopNemesis)
+func (f *Fleet) Nemesis(ctx context.Context, fault nemesis.Fault) (err error) {
+	f.locked(func() { err = f.cluster.Nemesis.Start(fault) })
+	defer f.locked(f.cluster.Nemesis.Stop)
 	for err == nil {
 		var order *fleet.Fault
 		err = f.until(ctx, func() bool {
 			var active bool
-			active, order = f.cluster.Nemesis()
-			return !active || order != nil || f.cluster.Broken()
+			active, order = f.cluster.Nemesis.Poll()
+			return !active || order != nil || f.cluster.History.Broken()
 		})
 		if order == nil {
 			break
@@ -28,16 +28,16 @@ func (f *Fleet) Nemesis(ctx context.Context, fault maelstrom.NemesisFault) (err 
 	return err
 }
 
-// Aim replaces the word maelstrom.Busiest in an order by the name of that node.
+// Aim replaces the word nemesis.Busiest in an order by the name of that node.
 func (f *Fleet) Aim(o fleet.Order) fleet.Order {
 	f.lock()
 	defer f.unlock()
-	return f.cluster.Aim(o)
+	return f.cluster.Nemesis.Aim(o)
 }
 
 // Log returns the operations and the faults so far.
 func (f *Fleet) Log() oplog.Log {
 	f.lock()
 	defer f.unlock()
-	return f.cluster.Log()
+	return f.cluster.History.Log()
 }

@@ -21,12 +21,12 @@ const (
 func (f *Fleet) Now() time.Time {
 	f.lock()
 	defer f.unlock()
-	return f.cluster.Now()
+	return f.cluster.Network.Now()
 }
 
 func (f *Fleet) Sleep(ctx context.Context, d time.Duration) error {
 	end := f.Now().Add(d)
-	return f.until(ctx, func() bool { return !f.cluster.Now().Before(end) })
+	return f.until(ctx, func() bool { return !f.cluster.Network.Now().Before(end) })
 }
 
 // Frames are the newest messages between nodes.
@@ -36,7 +36,7 @@ func (f *Fleet) Frames() *framelog.Log { return &f.frames }
 func (f *Fleet) Pace() fleet.Pace {
 	f.lock()
 	defer f.unlock()
-	return f.cluster.Pace()
+	return f.cluster.Network.Pace()
 }
 
 // SetPace pauses the network, slows it down, or lets it run. The processes and their timers are not affected.
@@ -44,7 +44,7 @@ func (f *Fleet) SetPace(p fleet.Pace) error {
 	if p.Speed < leastSpeed || p.Speed > 1 {
 		return fmt.Errorf("the speed is %v: choose one from %.5f to 1", p.Speed, leastSpeed)
 	}
-	f.locked(func() { f.cluster.SetPace(p) })
+	f.locked(func() { f.cluster.Network.SetPace(p) })
 	return nil
 }
 
@@ -53,13 +53,13 @@ func (f *Fleet) SetPace(p fleet.Pace) error {
 func (f *Fleet) Step(filter framelog.Filter) (arrived bool, err error) {
 	defer f.flush()
 	f.lock()
-	f.cluster.SetPace(fleet.Pace{Paused: true, Speed: f.cluster.Pace().Speed})
+	f.cluster.Network.SetPace(fleet.Pace{Paused: true, Speed: f.cluster.Network.Pace().Speed})
 	f.frames.Await(filter)
 	f.unlock()
 	ctx, cancel := context.WithTimeout(context.Background(), stepWithin)
 	defer cancel()
 	err = f.until(ctx, func() bool {
-		for !arrived && f.cluster.Step() {
+		for !arrived && f.cluster.Network.Step() {
 			arrived = f.frames.HasArrived()
 		}
 		return arrived

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/protocol"
 )
 
 const (
@@ -78,14 +78,14 @@ func (f *Fleet) run(p *process) {
 
 // spawn starts a node's command. All runs of one node get the same folder.
 func (f *Fleet) spawn(number int) (*kept, error) {
-	folder, err := filepath.Abs(filepath.Join(f.data, maelstrom.Name(number)))
+	folder, err := filepath.Abs(filepath.Join(f.data, protocol.Name(number)))
 	if err != nil {
 		return nil, err
 	}
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return nil, err
 	}
-	return spawn(f.cfg.Command, maelstrom.DataVariable+"="+folder)
+	return spawn(f.cfg.Command, protocol.DataVariable+"="+folder)
 }
 
 func (p pipes) close() { closeAll(p.stdin, p.stdout, p.stderr) }
@@ -100,7 +100,7 @@ func (f *Fleet) ended(p *process, status string) {
 	f.lock()
 	defer f.unlock()
 	if f.isCurrent(p) {
-		f.cluster.Ended(p.number, status, p.stderr.lastWords())
+		f.cluster.Clients.Ended(p.number, status, p.stderr.lastWords())
 	}
 	p.kill()
 	close(p.gone)
@@ -112,10 +112,10 @@ func (f *Fleet) isCurrent(p *process) bool { return f.processes[p.number] == p &
 func (f *Fleet) readOutput(p *process, from io.Reader) {
 	r := bufio.NewReader(from)
 	for p.life.Err() == nil {
-		line, err := readLine(r, maelstrom.MaxLine)
-		endless := len(line) > maelstrom.MaxLine
+		line, err := readLine(r, protocol.MaxLine)
+		endless := len(line) > protocol.MaxLine
 		if endless || len(bytes.TrimSpace(line)) > 0 {
-			f.receive(p, maelstrom.Parse(line))
+			f.receive(p, protocol.Parse(line))
 		}
 		if endless {
 			p.kill()
@@ -126,9 +126,9 @@ func (f *Fleet) readOutput(p *process, from io.Reader) {
 	}
 }
 
-func (f *Fleet) receive(p *process, line *maelstrom.Line) {
+func (f *Fleet) receive(p *process, line *protocol.Line) {
 	f.lock()
-	storm := f.isCurrent(p) && !f.cluster.Receive(p.number, line)
+	storm := f.isCurrent(p) && !f.cluster.Network.Receive(p.number, line)
 	behind := f.cluster.SpanCount()-f.told > maxUntold
 	f.unlock()
 	if storm {

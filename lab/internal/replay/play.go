@@ -13,6 +13,7 @@ import (
 
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/protocol"
 	"hearsay/lab/watch"
 	"hearsay/lab/watch/otlp"
 	"hearsay/peer/node"
@@ -120,7 +121,7 @@ func (r *Run) happen(h happening) {
 	e := *h.event
 	r.Emit(e)
 	if e.Kind == fleet.Started {
-		w.Look(r.now, []fleet.Peer{{Number: e.Peer, Name: maelstrom.Name(e.Peer), ID: e.Far, Run: e.Run}})
+		w.Look(r.now, []fleet.Peer{{Number: e.Peer, Name: protocol.Name(e.Peer), ID: e.Far, Run: e.Run}})
 	}
 }
 

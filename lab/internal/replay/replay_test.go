@@ -10,7 +10,7 @@ import (
 
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/framelog"
-	"hearsay/lab/internal/maelstrom"
+	"hearsay/lab/internal/maelstrom/history"
 	"hearsay/lab/internal/oplog"
 	"hearsay/lab/report"
 	"hearsay/lab/scenario"
@@ -129,7 +129,7 @@ func TestADeliveryShowsAtItsMessageAndAfterAReadThatLackedIt(t *testing.T) {
 		return fleet.Event{At: at(ms), Kind: kind, Peer: node, Run: 1, Message: &fleet.Message{ID: "v", Text: "7000001"}}
 	}
 	// Deliveries are told late, with the time of their message, or of the request of the last read that lacked them.
-	dir := failedRun(t, event(50, fleet.Said, 1), event(51, fleet.Delivered, 2), event(61, maelstrom.Lacks, 2), event(60, fleet.Delivered, 2))
+	dir := failedRun(t, event(50, fleet.Said, 1), event(51, fleet.Delivered, 2), event(61, history.Lacks, 2), event(60, fleet.Delivered, 2))
 	must(t, Record(&framelog.Log{}, dir).Keep(at(50)))
 	r := open(t, dir)
 	for ms, want := range map[int]int{49: 0, 50: 1, 51: 0, 70: 0} {

@@ -1,0 +1,3 @@
+package gset
+
+var ListEntries = listEntries

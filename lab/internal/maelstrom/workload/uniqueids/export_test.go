@@ -1,0 +1,3 @@
+package uniqueids
+
+const AnomalyDuplicateID = anomalyDuplicateID
