@@ -199,7 +199,7 @@ func TestUnseenMessagesNameTheFinalPollsThatFailed(t *testing.T) {
 			}
 			answered[q.Node] = true
 			b.Handle(q)
-		})).WantAnomaly(clustertest.Wanted{"unseen", 1, false, why})
+		})).WantAnomaly(clustertest.Wanted{Anomaly: "unseen", Operations: 1, Text: why})
 	}
 }
 
