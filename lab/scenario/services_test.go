@@ -25,11 +25,11 @@ func TestTheRaftScenariosFailNodesThatUseAService(t *testing.T) {
 			t.Fatalf("%s allows services", name)
 		}
 		res := &Result{Verdict: Verdict{Nodes: &fleet.NodeReport{}}}
-		if got, ok := sc.Expect[i].claim.judge(res); !ok {
+		if got, ok := sc.Expect[i].judge(res); !ok {
 			t.Errorf("%s fails without a service: %s", name, got)
 		}
 		res.Verdict.Nodes.Services = []fleet.NodeService{{Name: "seq-kv", Requests: 1}, {Name: "lin-kv", Requests: 7}}
-		if got, ok := sc.Expect[i].claim.judge(res); ok || !strings.Contains(got, "1 request to seq-kv and 7 requests to lin-kv") {
+		if got, ok := sc.Expect[i].judge(res); ok || !strings.Contains(got, "1 request to seq-kv and 7 requests to lin-kv") {
 			t.Errorf("%s passes: %t, with %q", name, ok, got)
 		}
 	}
