@@ -61,7 +61,7 @@ func (k *Workload) RestartProgress() {
 func (k *Workload) AwaitsProgress() bool {
 	p := k.progress
 	undisturbed := k.c.Awake().Sub(history.Later(p.faultAwake, p.stallAwake))
-	return !p.made && undisturbed < p.within && k.c.Awake().Sub(p.faultAwake) < maxProgressWaits*p.within
+	return p.within > 0 && !p.made && undisturbed < p.within && k.c.Awake().Sub(p.faultAwake) < maxProgressWaits*p.within
 }
 
 // noteProgress is called for each acknowledged write or compare-and-set. The operation counts as progress if it began

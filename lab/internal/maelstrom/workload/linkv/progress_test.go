@@ -91,3 +91,12 @@ func TestAStoreThatDiesBeforeItsFirstCASSucceedsIsReportedAsDead(t *testing.T) {
 	r.Conclude()
 	r.WantProblems(linkv.KindNoProgress)
 }
+
+func TestAStallDoesNotStartTheClientsIfNoProgressIsRequired(t *testing.T) {
+	r := clustertest.RunningFor(t, maelstrom.LinKV)
+	r.Do(fleet.Of(fleet.Heal))
+	r.Stalled(time.Second)
+	if r.Clients.Loading() {
+		t.Error("the clients generate operations")
+	}
+}
