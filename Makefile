@@ -77,7 +77,7 @@ mutants: ## List the small changes to the pure packages that no test catches; SE
 nemesis: ## Run the test from outside for an hour, or as long as FOR says; SEED repeats a run's faults
 	CGO_ENABLED=0 go test -trimpath -count=1 -timeout 0 -v -run RandomFaults ./integration/nemesis -nemesis.for $(or $(FOR),1h) -nemesis.seed $(or $(SEED),0)
 
-lint: ## Run golangci-lint on the Go files added since release d6d7fa9; DIRS narrows it
+lint: ## Run golangci-lint on the Go files added since release 0.2; DIRS narrows it
 	@.ci/lint $(DIRS)
 
 lint-scripts: ## Run shellcheck and tsc on the shell scripts and the page's JavaScript added since that release

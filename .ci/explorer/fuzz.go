@@ -72,7 +72,7 @@ func (f *fuzzer) run(targets []target, total time.Duration) error {
 	defer func() { _ = os.RemoveAll(work) }()
 	binary := filepath.Join(work, "fuzz.test")
 	each := max(total/time.Duration(len(targets)), time.Second).Round(time.Millisecond)
-	log.Printf("each of %d fuzz targets runs for %v", len(targets), each)
+	log.Printf("each fuzz target is compiled, which can take minutes, and then runs for %v", each)
 	for i, t := range targets {
 		if i == 0 || t.folder != targets[i-1].folder {
 			// Only our own packages guide the fuzzer. `go test -fuzz` would compile every dependency once more.

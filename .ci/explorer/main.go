@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"regexp"
+	"strconv"
 	"time"
 )
 
@@ -19,15 +20,23 @@ const freshSeeds = 100_000_000_000
 func main() {
 	log.SetFlags(0)
 	log.SetPrefix("explore: ")
-	total := flag.Duration("for", 30*time.Minute, "how long to explore, not counting compilation")
-	seed := flag.Uint64("seed", 0, "the first seed of the search; 0 draws one")
+	total := flag.String("for", "30m", "how long to explore, not counting compilation")
+	seed := flag.String("seed", "0", "the first seed of the search; 0 draws one")
 	only := flag.String("only", "", "a regular expression for the parts to run: search, and FOLDER/FuzzNAME")
 	keep := flag.String("keep", "", "the folder for the finds")
 	flag.Parse()
-	if *seed == 0 {
-		*seed = 1 + rand.Uint64N(freshSeeds)
+	duration, err := time.ParseDuration(*total)
+	if err != nil {
+		log.Fatalf("FOR is %q: give a time with its unit, such as 10s or 30m", *total)
 	}
-	if err := explore(*total, *seed, *only, *keep); err != nil {
+	first, err := strconv.ParseUint(*seed, 10, 64)
+	if err != nil {
+		log.Fatalf("SEED is %q: give a positive whole number, or leave it unset", *seed)
+	}
+	if first == 0 {
+		first = 1 + rand.Uint64N(freshSeeds)
+	}
+	if err := explore(duration, first, *only, *keep); err != nil {
 		log.Fatal(err)
 	}
 }
@@ -67,8 +76,12 @@ func explore(total time.Duration, seed uint64, only, keep string) error {
 	if len(targets) > 0 {
 		fuzzErr = f.run(targets, share)
 	}
-	log.Print(s.rate())
-	log.Printf("%d of %d fuzz targets failed, in %d inputs", f.failed, f.targets, f.inputs)
+	if searches {
+		log.Print(s.rate())
+	}
+	if len(targets) > 0 {
+		log.Printf("%d of %d fuzz targets failed, in %d inputs", f.failed, f.targets, f.inputs)
+	}
 	var found error
 	if s.failed+f.failed > 0 {
 		found = fmt.Errorf("the finds are in %s", keep)
