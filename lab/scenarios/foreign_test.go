@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"hearsay/integration/testimage"
+	"hearsay/internal/testkit"
 	"hearsay/lab/engine"
 	"hearsay/lab/report"
 	"hearsay/lab/scenario"
@@ -17,6 +18,7 @@ import (
 
 // TestForeign runs peers of other systems. Hearsay's image cuts their network.
 func TestForeign(t *testing.T) {
+	testkit.Slow(t)
 	t.Parallel()
 	helper := peerImage(t)
 	t.Run("documented", func(t *testing.T) { t.Parallel(); documented(t, helper) })

@@ -135,6 +135,7 @@ func TestABridgeToMosquitto(t *testing.T) {
 }
 
 func TestABridgeSaysWhyMosquittoDoesNotTakeIt(t *testing.T) {
+	testkit.Slow(t)
 	good := cloudOfMosquitto(t)
 	wrong := filepath.Join(t.TempDir(), "wrong")
 	must(t, os.WriteFile(wrong, []byte("hunter2"), 0o600))

@@ -40,6 +40,7 @@ func TestWatchingChangesNothing(t *testing.T) {
 // The schedules in testdata/found have broken promises once; each is named after what it showed. The tests of
 // the peers' own packages say more exactly what was mended.
 func TestFoundSchedules(t *testing.T) {
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("it takes too long for -short")
 	}
