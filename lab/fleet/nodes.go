@@ -41,6 +41,8 @@ type NodeReport struct {
 	ElapsedMS float64 `json:"elapsed_ms"`
 	// SlowMachine is true if a scenario failed in a way that the stalls in StalledMS can explain.
 	SlowMachine bool `json:"slow_machine,omitempty"`
+	// NoRoundFinished is true if the nemesis began rounds and finished none, so that a pass says little about Raft.
+	NoRoundFinished bool `json:"no_round_finished,omitempty"`
 
 	Types    map[string]int `json:"types"` // message counts, keyed by the type in the body
 	Problems []NodeProblem  `json:"problems"`

@@ -286,6 +286,9 @@ func Summarize(w io.Writer, v *scenario.Verdict) {
 		engine += ", image " + quantity.Plain(v.Image)
 	}
 	fmt.Fprintf(w, "%q %s: engine %s, seed %d, %s\n", v.Scenario, came, engine, v.Seed, v.Version)
+	if v.OK && v.Nodes != nil && v.Nodes.NoRoundFinished {
+		fmt.Fprintln(w, "WARNING: this pass is INCONCLUSIVE. The nemesis finished none of its rounds, so a broken Raft can pass too. See the note above.")
+	}
 }
 
 func word(ok bool) string {

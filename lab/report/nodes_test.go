@@ -49,3 +49,14 @@ func TestNodeVerdictNamesASlowMachine(t *testing.T) {
 		}
 	}
 }
+
+func TestAPassWithoutAFinishedRoundEndsInAWarning(t *testing.T) {
+	for _, c := range []struct{ ok, noRound, warned bool }{{true, true, true}, {true, false, false}, {false, true, false}} {
+		d := nodeRun("a", scenario.Outcome{Name: "wrong", OK: c.ok})
+		d.Verdict.Nodes.NoRoundFinished = c.noRound
+		lines := strings.Split(strings.TrimSpace(d.Summary()), "\n")
+		if strings.Contains(lines[len(lines)-1], "INCONCLUSIVE") != c.warned {
+			t.Errorf("%+v:\n%s", c, d.Summary())
+		}
+	}
+}

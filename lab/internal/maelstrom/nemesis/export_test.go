@@ -16,3 +16,5 @@ const (
 	ElectionWithin = electionWithin
 	MaxMisses      = maxMisses
 )
+
+func (nem *Nemesis) GuessedHeartbeat() string { return nem.roles.heartbeat }

@@ -58,6 +58,8 @@ type Nemesis struct {
 	senders history.PerRun[sender]
 	roles   roles
 
+	sawTraffic bool // A node has sent a message to another node.
+
 	round   *linkv.Round // It is nil between rounds.
 	resume  func() (wait, bool)
 	stop    func()
@@ -147,11 +149,26 @@ func (nem *Nemesis) Act() {
 
 // NoteMisses tells the user if a pass says less than it seems to.
 func (nem *Nemesis) NoteMisses() {
-	if nem.missed > 0 {
-		text := fmt.Sprintf("the nodes were tested less than planned: the nemesis could not finish %d of its %s, "+
-			"first round %d (%s), which waited in vain for %s. Run the scenario again on an idle machine. "+
-			"If this note stays, look in the nodes' logs for what they did in that round",
-			nem.missed, quantity.Count(nem.rounds, "round"), nem.firstMissed.Number, nem.firstMissed.Name, nem.firstMiss)
-		nem.h.NoteRun(KindNemesis, text)
+	if nem.missed == 0 {
+		return
 	}
+	nem.h.Report.NoRoundFinished = nem.missed == nem.rounds
+	text := fmt.Sprintf("the nodes were tested less than planned: the nemesis could not finish %d of its %s",
+		nem.missed, quantity.Count(nem.rounds, "round"))
+	nem.h.NoteRun(KindNemesis, text+nem.explainMisses())
+}
+
+// explainMisses continues the note's sentence. It advises another run only if that can help.
+func (nem *Nemesis) explainMisses() string {
+	const retry = "the scenario again on an idle machine. If this note stays, look in the nodes' logs for what they did in that round"
+	first := fmt.Sprintf(", first round %d (%s), which waited in vain for %s. ", nem.firstMissed.Number, nem.firstMissed.Name, nem.firstMiss)
+	switch {
+	case !nem.sawTraffic:
+		return ", because the nodes sent each other no messages"
+	case nem.roles.elections > 0:
+		return first + "Run " + retry
+	case len(nem.net.UsedServices()) > 0:
+		return ", because the nodes used the lab's services and showed no election"
+	}
+	return first + "That is normal for a store without a leader. If yours elects one, run " + retry
 }

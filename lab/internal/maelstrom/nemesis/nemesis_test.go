@@ -276,7 +276,7 @@ func TestNodesThatNeverElectAreIsolatedBlindlyAndTheVerdictSaysSo(t *testing.T) 
 	if took := r.Network.Now().Sub(began); took > nemesis.MaxMisses*nemesis.ElectionWithin+4*nemesis.BlindCut || len(r.History.Chronicle.Faults) != 6 {
 		t.Errorf("five rounds took %v, and made %+v", took, r.History.Log().Faults)
 	}
-	const want = "5 of its 5 rounds, first round 1 (figure-8), which waited in vain for a write to succeed within 15s. Run the scenario again"
+	const want = "5 of its 5 rounds, because the nodes sent each other no messages"
 	problems := r.verdict().Problems
 	if !slices.ContainsFunc(problems, func(p fleet.NodeProblem) bool { return strings.Contains(p.Text, want) }) {
 		t.Errorf("%+v", problems)

@@ -76,6 +76,7 @@ func (s *script) countMiss() {
 		n.missedInARow = 0
 		return
 	}
+	n.roles.heartbeat = "" // A wrong guess may have caused the miss, so the next round learns the type again.
 	n.missed++
 	n.missedInARow++
 	n.firstMiss = cmp.Or(n.firstMiss, s.missed)
@@ -175,29 +176,40 @@ func (s *script) tryCAS() {
 	}
 }
 
-// findLeader takes the node for the leader that broadcasts while no client asks anything. It keeps the type of heartbeat
-// that it has learned, once an election has confirmed it.
+// findLeader takes the node for the leader that broadcasts while no client asks anything. It believes a new type of
+// heartbeat only if that type recurs, because late answers to two forwarded requests look like a broadcast too.
 func (s *script) findLeader() {
+	const maxBroadcasts = 10 // This ends the search if no type recurs.
+	seen := []string{s.nem.roles.heartbeat}
+	for range maxBroadcasts {
+		leader := s.awaitBroadcast()
+		if s.over() {
+			return
+		}
+		kind := s.nem.senderOf(leader).last.kind
+		if slices.Contains(seen, kind) {
+			s.nem.setLeader(leader, kind)
+			return
+		}
+		seen = append(seen, kind)
+	}
+	s.missed = "a heartbeat whose type recurs"
+}
+
+// awaitBroadcast waits until the busiest node broadcasts what may be a heartbeat, and returns that node.
+func (s *script) awaitBroadcast() (from *history.Node) {
 	var before [Nodes]int
 	for i, n := range s.h.Nodes {
 		before[i] = s.nem.senderOf(n).broadcasts
 	}
-	var leader *history.Node
 	s.require("a leader's heartbeat", heartbeatWithin, func() bool {
-		leader = s.nem.busiest()
-		if leader == nil || s.nem.senderOf(leader).broadcasts == before[leader.Number-1] {
+		from = s.nem.busiest()
+		if from == nil || s.nem.senderOf(from).broadcasts == before[from.Number-1] {
 			return false
 		}
-		return s.nem.roles.elections == 0 || s.nem.senderOf(leader).last.kind == s.nem.roles.heartbeat
+		return s.nem.roles.mayBeHeartbeat(s.nem.senderOf(from).last.kind)
 	})
-	if s.over() {
-		return
-	}
-	s.nem.roles.leader = leader.Number
-	s.nem.roles.heartbeat = s.nem.senderOf(leader).last.kind
-	for _, n := range s.h.Nodes {
-		s.nem.senderOf(n).campaigning = false
-	}
+	return from
 }
 
 // awaitEqualLogs waits for two broadcasts in a row whose messages all have about the same size. A follower that lags would

@@ -55,15 +55,29 @@ type broadcast struct {
 // roles holds the guesses about a leader.
 type roles struct {
 	// heartbeat is the type of message that a leader broadcasts when no client asks anything. In Raft, the leader's entries
-	// travel in the same type. It is empty until the nemesis has learned it.
+	// travel in the same type. It is empty until the nemesis has learned it, and after a round that missed its aim.
 	heartbeat string
 	idleSize  int // The size of a heartbeat without entries.
 	leader    int
 	elections int
 }
 
+// mayBeHeartbeat rules out other types once an election has been seen, so that a candidate is not taken for a leader.
+func (r roles) mayBeHeartbeat(kind string) bool {
+	return r.heartbeat == "" || r.elections == 0 || kind == r.heartbeat
+}
+
+func (nem *Nemesis) setLeader(leader *history.Node, heartbeat string) {
+	nem.roles.leader = leader.Number
+	nem.roles.heartbeat = heartbeat
+	for _, n := range nem.h.Nodes {
+		nem.senderOf(n).campaigning = false
+	}
+}
+
 // Observe notes a message between two nodes, before it is delivered.
 func (nem *Nemesis) Observe(from *history.Node, to int, kind string, l *protocol.Line) {
+	nem.sawTraffic = true
 	s := nem.senderOf(from)
 	s.activity = activity{count: s.activity.countAt(nem.net.Now()) + 1, at: nem.net.Now()}
 	if l.Body["in_reply_to"] != nil || protocol.IsClient(l.Src) {
