@@ -33,7 +33,8 @@ import (
 //   - We request nothing while half of our memory is waiting to be written to disk (Stats.Limits["disk-behind"]), so a slow
 //     disk slows backfill down. No hole is given up during that pause, but after 30 s readers continue without the missing
 //     messages.
-//   - We send DONE 1 to the neighbors when we await no history, and DONE 0 when we await some again.
+//   - We send DONE 1 to the neighbors when we await no history, and DONE 0 when we await some again. A hole that we await
+//     only in case a clock was wrong does not count until a neighbor offers it.
 //
 // Give up. A reader that needs the messages in a hole blocks until they arrive. So we abandon a hole, and count the messages
 // that readers needed as lost:

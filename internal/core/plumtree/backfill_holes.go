@@ -77,9 +77,11 @@ func (b *backfill) searchesSmallLog(l *link, o *origin) bool {
 	return l.far.LessRoom && (l == b.from && v.asked > 0 || b.splits(o, b.log.Wants(&o.Origin, v.below)))
 }
 
-// reviewHoles abandons the holes that can no longer be filled. It reports whether backfill is complete.
-func (b *backfill) reviewHoles() (done bool) {
-	done = true
+// reviewHoles abandons the holes that can no longer be filled. It reports whether neighbors may count on our copy of the
+// history.
+func (b *backfill) reviewHoles() (copied bool) {
+	copied = true
+	done := true
 	suspended := false
 	for _, o := range b.incomplete.list {
 		b.followMachines(o)
@@ -97,6 +99,7 @@ func (b *backfill) reviewHoles() (done bool) {
 		}
 		if b.pending(o) > 0 || o.Upto == 0 && b.repair.waitsFor(o) {
 			done = false
+			copied = copied && b.awaitsOnlyExpired(o)
 		}
 		// A GAP may be false, so we keep requesting the highest hole as long as the log can accept its messages.
 		switch wants := b.log.Wants(&o.Origin, o.Upto) > 0; {
@@ -107,7 +110,22 @@ func (b *backfill) reviewHoles() (done bool) {
 		}
 	}
 	journal.Suspend(&b.log, done && suspended)
-	return done
+	return copied
+}
+
+// awaitsOnlyExpired reports whether we await the holes of o only in case a clock was wrong: they have expired if the
+// publisher's downtime counts, and no neighbor offers them. Readers wait for such holes, but the neighbors' handoff does not.
+func (b *backfill) awaitsOnlyExpired(o *origin) bool {
+	held := journal.LastHeld(&o.Origin)
+	if held == 0 {
+		return false
+	}
+	for h := range o.Awaited {
+		if !b.expired(h.At-held) || b.claimed(o, h) || b.unsearched(o, h) {
+			return false
+		}
+	}
+	return true
 }
 
 // hopeless reports whether readers should continue without the messages of hole h.

@@ -37,6 +37,9 @@ func (e *Entry) estimatedPublished() time.Duration { return e.Published - e.Held
 // estimatedPublished returns the estimated publication time of the origin's last message.
 func (o *Origin) estimatedPublished() time.Duration { return o.Published - o.lastHeld }
 
+// LastHeld returns how much later the date of the last message of o is than its estimated publication time.
+func LastHeld(o *Origin) time.Duration { return o.lastHeld }
+
 // HasUnknownAge reports whether message e of o was in the data folder when the peer started with its wall clock behind. That
 // downtime counts as zero, so the message may be much older than its date says.
 func HasUnknownAge(o *Origin, e *Entry) bool { return e.Seq <= o.undated }
