@@ -27,7 +27,10 @@ func TestSizeOfSmallProgram(t *testing.T) {
 	if err := os.WriteFile(source, []byte(program), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out, err := exec.Command("go", "build", "-o", binary, source).CombinedOutput(); err != nil {
+	// The size is that of a static build, as in the images. With cgo it would depend on the machine's C compiler.
+	build := exec.Command("go", "build", "-trimpath", "-o", binary, source)
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	if info, err := os.Stat(binary); err != nil || info.Size() > 13e6 {
