@@ -62,9 +62,15 @@ type positionFacts struct {
 
 // noteStart records the start of a saved position. Only the expiry of marks moves a start forward: past the time from which
 // losses are reported, or past the start of the reader's previous position.
-func (p *positionFacts) noteStart(saved *position.Fields) {
+//
+// Starts by different mesh clocks cannot be compared. The position's span is then compared with the reader's age when it saved the
+// position. An expiry shortens the span by at least half the retention time, and leaves more than the retention time.
+func (p *positionFacts) noteStart(saved *position.Fields, readerAge, retain time.Duration) {
 	since := saved.Since.Sub(saved.ClockZero)
 	moved := saved.Clock != 0 && saved.Clock == p.clock && since > p.since+clockSlack
+	if span := saved.Made.Sub(saved.Since); p.clock != 0 && saved.Clock != p.clock {
+		moved = span > retain && readerAge-span > retain/2-clockSlack
+	}
 	p.droppedOld = p.droppedOld || moved || saved.Since.After(saved.ReportFrom)
 	p.clock = saved.Clock
 	p.since = since
@@ -74,7 +80,7 @@ func (p *positionFacts) noteStart(saved *position.Fields) {
 func (r *Reader) notePosition(h *Host, text string) {
 	saved, _ := position.Parse(text) // If the text is damaged, the resume fails.
 	r.position.marks = saved.Marks
-	r.position.noteStart(&saved)
+	r.position.noteStart(&saved, r.left-r.began, h.retain())
 	r.position.overflowed = r.position.overflowed || r.w.isFull(&saved)
 	r.full = r.full || r.position.overflowed || h.peer.Bundles().Lacks(saved.Marks)
 	if fullPositionRecounts.grants(r.full) {
