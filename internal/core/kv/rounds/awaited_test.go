@@ -142,3 +142,16 @@ func TestAFullListKeepsTheLongestWait(t *testing.T) {
 		t.Errorf("%d waits last until %v", len(c.awaited.waits), c.awaited.until())
 	}
 }
+
+func TestAWaitBeginsWhenAPausedPeerNoticesTheLostSource(t *testing.T) {
+	m, a, n := interrupted(t)
+	n.frozen = true
+	m.run(2 * sourceMemory)
+	n.frozen = false
+	m.unlink(a, n, Ending{Broke: true, AmongDisks: true})
+	m.run(time.Second)
+	returned := m.restart("a", "w", "x", "y", "z")
+	m.link(returned, n)
+	m.run(time.Minute)
+	m.wantAll([]*testPeer{returned, n}, Complete, 4)
+}

@@ -91,8 +91,8 @@ func (m *testMesh) link(a, b *testPeer) {
 func (m *testMesh) cut(a, b *testPeer) { m.unlink(a, b, Ending{Broke: true}) }
 
 func (m *testMesh) unlink(a, b *testPeer, how Ending) {
-	a.LinkDown(b.conn, how)
-	b.LinkDown(a.conn, how)
+	a.LinkDown(m.now, b.conn, how)
+	b.LinkDown(m.now, a.conn, how)
 	m.transit = slices.DeleteFunc(m.transit, func(p parcel) bool { return p.from == a && p.to == b || p.from == b && p.to == a })
 }
 

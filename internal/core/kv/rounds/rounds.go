@@ -127,7 +127,8 @@ func (r *Rounds) Visits(conn wire.Conn) {
 }
 
 // LinkDown ends all rounds with a neighbor. The values that the neighbor has already sent are kept.
-func (r *Rounds) LinkDown(conn wire.Conn, how Ending) {
+func (r *Rounds) LinkDown(now time.Duration, conn wire.Conn, how Ending) {
+	r.now = now
 	if l := r.link(conn); l != nil {
 		r.completion.onLinkDown(l, how)
 		r.awaitIfAhead(l, how)
