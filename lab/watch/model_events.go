@@ -224,7 +224,8 @@ func (m *Model) Span(peerID string, s *tracepb.Span) {
 // spanMet handles the discover, dial and accept spans by which two peers connect. They form one trace across both peers.
 func (m *Model) spanMet(by runRef, a attrs, s *tracepb.Span, start, end time.Time) {
 	if s.Name == spanDial && a.text(attrPurpose) == "verify" {
-		m.roster.verified(m.roster.numberOf(a.text(attrPeer)), a.text(attrOutcome))
+		far := m.roster.numberOf(a.text(attrPeer))
+		m.roster.verified(far, a.text(attrOutcome), m.topology.hindered(by.number, far, start, end))
 		return
 	}
 	if p := a.text(attrPurpose); s.Name != spanDiscover && (p == "probe" || p == "verify") {

@@ -164,14 +164,15 @@ func (ros *roster) takeStatus(p *place, question Asked, s *node.Status) {
 }
 
 // verified records the outcome of a dial-back to a peer. Peers use dial-backs to detect peers that cannot be dialled.
-func (ros *roster) verified(number int, outcome string) {
+// The failure of a dial-back that a fault hindered says nothing about the peer.
+func (ros *roster) verified(number int, outcome string, hindered bool) {
 	p := ros.known(number)
 	if p == nil {
 		return
 	}
 	switch outcome {
 	case "failed", "timeout", "refused":
-		p.dialBackFailed = true
+		p.dialBackFailed = p.dialBackFailed || !hindered
 	case "verified", "linked":
 		p.dialBackFailed = false
 	}

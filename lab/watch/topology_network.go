@@ -25,6 +25,16 @@ func (topo *topology) takeFault(at time.Time, did fleet.Fault) {
 // apart reports whether a network partition separates peers a and b.
 func (topo *topology) apart(a, b int) bool { return topo.network().Apart(a, b) }
 
+// hindered reports whether a partition, packet loss or a pause hindered the traffic between peers a and b at some time in a period.
+func (topo *topology) hindered(a, b int, from, to time.Time) bool {
+	paused := func(number int) bool {
+		p := topo.roster.known(number)
+		return p != nil && p.pauses.during(from, to, func(is bool) bool { return is })
+	}
+	dropsPackets := func(n fleet.Network) bool { return n.Apart(a, b) || n.Loss[a] > 0 || n.Loss[b] > 0 }
+	return paused(a) || paused(b) || topo.networks.during(from, to, dropsPackets)
+}
+
 // cut returns the sides of the network partition as groups of peer numbers. It is empty if there is no partition.
 func (topo *topology) cut() [][]int {
 	n := topo.network()
