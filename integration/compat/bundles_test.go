@@ -14,6 +14,7 @@ import (
 
 	"hearsay/internal/core/log/bundle"
 	"hearsay/internal/core/log/position"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/testkit"
 	"hearsay/peer/api"
 	"hearsay/peer/node"
@@ -22,16 +23,25 @@ import (
 // cronRuns is enough publishers for a position to cite a bundle, and too few to fill the position of an earlier release.
 const cronRuns = 70
 
+// doubtedFor is how far a reader must have read beyond the folding of its position until release 0.7.0 trusts that position. That
+// release warns of a gap for a publisher without a mark if the dates are too close to tell, and a restart can move those dates.
+const doubtedFor = 2 * timing.Slack
+
 // aFoldedPositionCrossesReleases has a reader's position cite bundles, and then rolls the machine back and forward again. The
 // reader must get each message once.
 func aFoldedPositionCrossesReleases(t *testing.T, old, current build) {
 	m := newSaver(t, "office")
 	m.start(t, current.peer)
-	text := m.readCronJob(t, current, func(f position.Fields) bool { return f.NeedsBundles() })
+	justFolded := m.readCronJob(t, current, func(f position.Fields) bool { return f.NeedsBundles() })
+	time.Sleep(doubtedFor)
+	text := m.wantNextOnly(t, current, justFolded, "after the folding")
 	for i, b := range []build{old, current} {
 		m.stop(t)
 		m.start(t, b.peer)
 		text = m.wantNextOnly(t, b, text, fmt.Sprint("after start ", i))
+		if got := m.readJSON(t, b, justFolded, 1)[0]; got.Text != "after the folding" || got.Missed > 0 || got.Gap && b == current {
+			t.Errorf("after start %d, the position that had just folded gives %q with gap %t and %d missed", i, got.Text, got.Gap, got.Missed)
+		}
 	}
 }
 
