@@ -35,6 +35,7 @@ func TestAMachineIsMissingUntilItReturns(t *testing.T) {
 		l := meshOf(t, 12, onRoster)
 		l.wantMissing(l.nodes[0])
 		l.kill(l.nodes[11])
+		synctest.Wait() // A machine counts as present until all its neighbors have noticed that their links are reset.
 		l.wantMissing(l.nodes[0], "peer-12@0")
 		time.Sleep(3 * time.Minute)
 		for _, n := range l.nodes {
