@@ -29,8 +29,10 @@ func TestMemoryBesideABufferKeepsItsContent(t *testing.T) {
 func TestAPauseForgetsThePages(t *testing.T) {
 	var grower Grower
 	var began time.Time
-	grower.Prepare(began, make([]byte, 0, 3*hugeSize))
-	grower.Prepare(began.Add(2*forgetAfter), make([]byte, 0, 1))
+	large := make([]byte, 0, 3*hugeSize)
+	small := large[:0:1] // A small buffer of its own would lie on the stack, which Go may move to another page.
+	grower.Prepare(began, large)
+	grower.Prepare(began.Add(2*forgetAfter), small)
 	if len(grower.huge) != 1 {
 		t.Errorf("%d pages count as huge, and Go may have given all but one back", len(grower.huge))
 	}
