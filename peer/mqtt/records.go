@@ -122,7 +122,7 @@ func (s *Server) takeSessionRecord(now time.Time, v *values.Value) {
 // Another peer publishes such a will if this peer has been unreachable for a day.
 // takeRetained then disconnects the client, so that it reconnects and announces again that it is online.
 func (s *Server) takeRetained(now time.Time, v *values.Value) {
-	if !v.Hidden {
+	if !v.Hidden && !v.Early { // A client that has read its whole feed may still lack an early value.
 		s.records.values.Add(v.Stamp)
 	}
 	delete(s.records.published, v.Topic)

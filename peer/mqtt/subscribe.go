@@ -162,10 +162,15 @@ func (c *client) addToFeed(list []*subscription) (kept []node.Message, ends map[
 		set.Add(sub)
 		added[i] = sub.filter
 	}
+	omitsRetained := func(sub *subscription) bool { return sub.options&packet.RetainedNever != 0 }
 	s.gate.OnLoopInline(func(now time.Time) {
+		current := s.gate.Core.Log.ValuesOfMany(added)
 		s.gate.Core.WithReader(c.feed, func(r *readers.Reader) {
 			if !r.Settle() || !r.AtEnd() {
 				ends = s.gate.Core.Log.Ends()
+			}
+			if c.outbound.farEnd == nil && !slices.ContainsFunc(list, omitsRetained) {
+				r.BeginWith(s.gate.Core.Log, current)
 			}
 			r.Refilter(added, nil)
 		})
@@ -173,7 +178,7 @@ func (c *client) addToFeed(list []*subscription) (kept []node.Message, ends map[
 		for _, e := range covering {
 			c.view.viewer.Show(e)
 		}
-		kept = s.cover(s.gate.Core.Log.ValuesOfMany(added), covering)
+		kept = s.cover(current, covering)
 		if slices.ContainsFunc(list, isSys) {
 			kept = append(s.sysValues(now), kept...)
 		}

@@ -112,8 +112,9 @@ func (f *Feed) Add(ctx context.Context, filters ...string) (values []Message, en
 		if !f.catchUp() {
 			ends = r.shell.Mesh.Log().Ends()
 		}
-		f.sub.reader.Refilter(parsed, nil)
 		values = r.shell.Mesh.Log().ValuesOfMany(parsed)
+		f.sub.reader.BeginWith(r.shell.Mesh.Log(), values)
+		f.sub.reader.Refilter(parsed, nil)
 	})
 	return values, ends, err
 }

@@ -108,9 +108,9 @@ func (m *Mesh) capabilities() uint64 {
 	case m.cfg.Older:
 		return 0
 	case m.cfg.ShortLived:
-		return wire.CanRounds | wire.CanLanes | canTell | canHold | canGauge | canCompare | wire.CanOnlyVisit
+		return wire.CanRounds | wire.CanLanes | canTell | canHold | canGauge | canCompare | canTakeEarly | wire.CanOnlyVisit
 	}
-	return wire.CanRounds | wire.CanLanes | canTell | canHold | canGauge | canCompare
+	return wire.CanRounds | wire.CanLanes | canTell | canHold | canGauge | canCompare | canTakeEarly
 }
 
 // shares reports whether both ends of a link have the given capability.
@@ -186,6 +186,9 @@ func (m *Mesh) notesReady(l *noteLink) {
 	m.shareRoom()
 	if m.shares(l, wire.CanRounds) {
 		m.rounds.Ready(l.conn)
+	}
+	if m.shares(l, canTakeEarly) {
+		m.rounds.TakesEarly(l.conn)
 	}
 	if !l.understandsNotes {
 		m.Log().LearnUptime(l.started)

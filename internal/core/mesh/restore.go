@@ -14,9 +14,10 @@ import (
 func (m *Mesh) Restore(now time.Time, s *journal.Saved) journal.Restored {
 	m.ran = now
 	m.cfg.Saves = true
-	m.rounds.Saves()
 	m.Log().Advance(now)
-	return m.tree.Restore(now, s)
+	restored := m.tree.Restore(now, s)
+	m.rounds.Restore(m.uptime())
+	return restored
 }
 
 // learn passes a neighbor's note to the log. A NoteGone reports that messages no longer exist. If the neighbor retains less

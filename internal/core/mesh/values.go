@@ -15,6 +15,10 @@ import (
 // valuesLoadTimeout is how long a new peer waits for the mesh's values. After that, it may set values without having loaded them.
 const valuesLoadTimeout = 10 * time.Second
 
+// canTakeEarly is a capability bit in the Count of a wire.NoteCan. It means that a round may bring the
+// sender values whose messages this peer still waits for.
+const canTakeEarly = canCompare << 1
+
 // tableState is the Mesh's state for values that is not part of package rounds.
 type tableState struct {
 	known    bool      // see KnowsValues
@@ -106,6 +110,10 @@ type trees Mesh
 
 func (t *trees) Expects(origin wire.Origin, seq uint64, since time.Duration) bool {
 	return t.tree.Expects(origin, seq, since) || t.lane.tree != nil && t.lane.tree.Expects(origin, seq, since)
+}
+
+func (t *trees) Approaches(origin wire.Origin, seq uint64, since time.Duration) bool {
+	return plumtree.Approaches(t.tree, origin, seq, since)
 }
 
 func (t *trees) Announce(conn wire.Conn) {

@@ -7,7 +7,7 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Package rounds synchronizes the key-value table between neighbors. It uses the methods in this file to avoid fetching a
+// Package rounds synchronizes the key-value table between neighbors. It uses the methods in this file to recognize a
 // value whose message is still in flight.
 
 // Expects reports whether message seq of the named origin is in flight from a neighbor, and will be delivered to readers. It
@@ -18,6 +18,13 @@ func (t *Tree) Expects(name wire.Origin, seq uint64, since time.Duration) bool {
 		return false
 	}
 	return t.repair.brings(o, seq) || t.backfill.brings(o, seq)
+}
+
+// Approaches reports whether t has messages of the named origin, all of them before message seq, and
+// has got one since the given time.
+func Approaches(t *Tree, name wire.Origin, seq uint64, since time.Duration) bool {
+	o := t.byName[name]
+	return o != nil && 0 < o.Upto && o.Upto < seq && o.movedAt >= since
 }
 
 // brings reports whether we expect a neighbor to push message seq of o.

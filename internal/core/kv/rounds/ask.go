@@ -1,8 +1,6 @@
 package rounds
 
 import (
-	"bytes"
-	"slices"
 	"time"
 
 	"hearsay/internal/core/kv/values"
@@ -17,25 +15,13 @@ import (
 const (
 	// progressTimeout is how long a round may make no progress before the peer also asks another neighbor.
 	//
-	// The same timeout applies to a heldValue. Such a value stops waiting for the message that set it if no message of that
-	// publisher has arrived for this long.
+	// The same timeout applies to an early value. Readers stop waiting for the message that set it if
+	// no message of that publisher has arrived for this long.
 	progressTimeout = 10 * time.Second
 	// askAfter is how long a peer with a complete table waits before it requests a round. Most differences are only messages
 	// that are still in flight.
 	askAfter = 100 * time.Millisecond
-	// releaseEvery is how often the peer checks whether the values in asker.held may enter the table.
-	releaseEvery = 50 * time.Millisecond
-	// maxHeldBytes limits the total size of the values in asker.held. Beyond the limit, a new value enters the table
-	// immediately, and does not wait for the message that set it.
-	maxHeldBytes = 32 << 20
 )
-
-// asker is the state of the rounds that this peer has requested.
-type asker struct {
-	held      []heldValue
-	heldBytes int
-	releaseAt time.Duration
-}
 
 // askLink is this peer's state for requesting rounds from one neighbor.
 type askLink struct {
@@ -49,15 +35,7 @@ type askLink struct {
 	progressAt time.Duration // when the round last made progress
 	dropped    uint64        // how many values the table had dropped when the round started
 	gained     bool          // the round has brought a value that this peer lacked
-	answered   bool          // the neighbor has sent all values, but some may still wait in asker.held
-	complete   bool          // the neighbor's final SYNCED frame said that its table was complete
-}
-
-// heldValue is a value that arrived by anti-entropy while the message that set it is still in flight. The value stays out of
-// the table until that message arrives. Otherwise readers could skip the topic's earlier updates.
-type heldValue struct {
-	values.Arrival
-	heldAt time.Duration
+	nextEarly  bool          // the next value is early at the neighbor
 }
 
 // compare schedules a round if a neighbor's digest differs from this peer's. It is called when the neighbor reports its digest.
@@ -108,7 +86,7 @@ func (r *Rounds) askNext() {
 	}
 	for _, l := range r.links {
 		a := &l.ask
-		if !l.capable || a.open || a.answered {
+		if !l.capable || a.open {
 			continue
 		}
 		if !a.demanded && (!a.wanted || !r.mayAsk(l) || !r.reached(a.wantedAt)) {
@@ -137,35 +115,18 @@ func (r *Rounds) onValue(l *link, v *wire.Round) {
 	l.ask.progressAt = r.now
 	r.stats.Received++
 	a := values.Arrival{Head: &v.Head, Text: v.Text, Published: r.now, Context: v.Context, Hops: 1, Unlogged: true}
-	source := &v.Head.Of
-	coming := r.broadcast.Expects(source.Origin, source.Seq, longAgo) && !planted.On(planted.OvertakeLog)
-	if !coming || r.asker.heldBytes > maxHeldBytes {
-		changed := r.offer(&a)
-		l.ask.gained = l.ask.gained || changed
+	relayed := l.ask.nextEarly
+	l.ask.nextEarly = false
+	before := r.table.Digest()
+	entered := r.table.Offer(r.now, &a)
+	if r.table.Digest() == before {
 		return
 	}
 	l.ask.gained = true
-	head := v.Head
-	a.Head = &head
-	a.Text = bytes.Clone(v.Text)
-	r.asker.held = append(r.asker.held, heldValue{a, r.now})
-	r.asker.heldBytes += heldSize(&a)
-}
-
-// heldSize returns the approximate memory size of a waiting value.
-func heldSize(a *values.Arrival) int {
-	size, _ := a.Head.Check() // the decoder has checked it
-	return size + len(a.Text) + wire.KeptRoom
-}
-
-func (r *Rounds) offer(a *values.Arrival) (changed bool) {
-	before := r.table.Digest()
-	r.table.Offer(r.now, a)
-	changed = r.table.Digest() != before
-	if changed {
-		r.relay()
+	r.relay()
+	if entered != nil {
+		r.markIfEarly(entered, relayed)
 	}
-	return changed
 }
 
 func (r *Rounds) onSynced(l *link, how wire.Synced) {
@@ -179,53 +140,13 @@ func (r *Rounds) onSynced(l *link, how wire.Synced) {
 		return
 	}
 	a.open = false
-	a.answered = true
-	a.complete = how == wire.SyncedComplete && !l.visitor
-}
-
-// release moves values from asker.held into the table. A value moves when the message that set it has arrived or is no longer
-// expected. Once asker.held is empty, release ends each round that the neighbor has answered in full.
-func (r *Rounds) release() {
-	k := &r.asker
-	if len(k.held) > 0 && r.now >= k.releaseAt {
-		k.releaseAt = r.now + releaseEvery
-		k.held = slices.DeleteFunc(k.held, r.offerUnlessExpected)
-	}
-	if len(k.held) > 0 {
-		r.reached(k.releaseAt)
-		return
-	}
-	k.held = nil
-	for _, l := range r.links {
-		if l.ask.answered {
-			r.endRound(l)
-		}
-	}
-}
-
-func (r *Rounds) offerUnlessExpected(v heldValue) (offered bool) {
-	since := r.now - progressTimeout
-	if v.heldAt > since {
-		since = longAgo
-	}
-	if r.broadcast.Expects(v.Head.Of.Origin, v.Head.Of.Seq, since) {
-		return false
-	}
-	r.asker.heldBytes -= heldSize(&v.Arrival)
-	r.offer(&v.Arrival)
-	return true
-}
-
-func (r *Rounds) endRound(l *link) {
-	a := &l.ask
-	a.answered = false
 	a.synced = true
 	l.syncedAsOf = a.askedAt
 	switch {
 	case r.table.Stats().Dropped > a.dropped:
 		a.wanted = true
 		a.wantedAt = r.now + overflowedEvery
-	case a.complete:
+	case how == wire.SyncedComplete && !l.visitor:
 		r.completion.onSource()
 	default:
 		r.completion.overflowed = false

@@ -111,9 +111,6 @@ func (r *Rounds) hasReturned() bool {
 	return c.restored || c.saves && !slices.ContainsFunc(c.awaited.waits, isOther)
 }
 
-// Saves records that this peer has a data folder.
-func (r *Rounds) Saves() { r.completion.saves = true }
-
 // source returns the machine at the end of the neighbor's path to a complete table, or 0.
 func (l *link) source() machine {
 	switch {
@@ -155,7 +152,7 @@ func (r *Rounds) isBestSource(l *link) bool {
 func (r *Rounds) awaitSlowSources() {
 	for _, l := range r.links {
 		since := l.ask.wantedAt
-		if l.ask.open || l.ask.answered {
+		if l.ask.open {
 			since = l.ask.askedAt
 		}
 		if r.isBestSource(l) && r.reached(since+slowRound) {

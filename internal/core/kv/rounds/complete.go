@@ -216,7 +216,7 @@ func (l *link) isCutOff() bool { return l.capable && l.received.distance == wait
 
 // hasNews reports whether the neighbor may have values that this peer has not received yet.
 func (l *link) hasNews() bool {
-	return !l.visitor && l.received.digest != 0 && (l.ask.wanted || l.ask.open || l.ask.answered)
+	return !l.visitor && l.received.digest != 0 && (l.ask.wanted || l.ask.open)
 }
 
 func (r *Rounds) mayBeFirst(older Older) bool {

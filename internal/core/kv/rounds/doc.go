@@ -20,14 +20,15 @@
 //	rounds.go    the links, and the notes by which neighbors learn that they differ
 //	ask.go       requesting a round, and receiving its values
 //	serve.go     serving a round
+//	early.go     the values that a round has brought before their messages
 //	complete.go  the distance, and the [State] that readers see
 //	awaited.go   the machines that have values which the loading peers lack
 //
 // # Invariants
 //
 //   - Neighbors send each other nothing while their tables are equal and unchanged.
-//   - A round does not overtake the log. A value waits while its own message is in flight, so readers get every update of a
-//     series.
+//   - A round does not wait for the log. A value is marked as early while its own message is in flight, so readers still get
+//     every update of a series.
 //   - While a complete table is reachable, a peer's table becomes complete only through a complete neighbor. A path that leads
 //     through a short-lived or stopping peer does not count.
 package rounds

@@ -12,7 +12,7 @@ func (r *Rounds) Level(asOf time.Duration) bool {
 			continue
 		}
 		level = false
-		if !l.ask.open && !l.ask.answered {
+		if !l.ask.open {
 			l.ask.demanded = true
 		}
 	}

@@ -33,10 +33,16 @@ type testPeer struct {
 	conn     wire.Conn
 	frozen   bool // it takes no frame and has no turn
 	expected bool // all messages are on their way to it
+
+	backlogUntil time.Duration // Earlier messages of the writer keep arriving until this time.
 }
 
 func (p *testPeer) Expects(_ wire.Origin, _ uint64, since time.Duration) bool {
 	return p.expected && since < 0 // none of them has come yet
+}
+
+func (p *testPeer) Approaches(_ wire.Origin, _ uint64, since time.Duration) bool {
+	return p.backlogUntil > max(since, 0)
 }
 
 func (p *testPeer) Announce(wire.Conn) {}

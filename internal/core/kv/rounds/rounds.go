@@ -29,6 +29,9 @@ type Broadcast interface {
 	// Expects reports whether a message is in flight: a neighbor has it, and some message of its publisher has arrived since
 	// the given time.
 	Expects(origin wire.Origin, seq uint64, since time.Duration) bool
+	// Approaches reports whether this peer has only earlier messages of a message's publisher, and one
+	// of them has arrived since the given time.
+	Approaches(origin wire.Origin, seq uint64, since time.Duration) bool
 	// Announce sends a neighbor this peer's high-water marks: the highest sequence number that it has of each publisher. The
 	// caller must write them to the link before the frames that the next call of Rounds.Sends returns.
 	Announce(conn wire.Conn)
@@ -61,7 +64,7 @@ type Rounds struct {
 	stats     Stats
 
 	sliceBytes int
-	asker      asker
+	early      earlyValues
 	completion completion
 }
 
@@ -71,6 +74,8 @@ type link struct {
 	machine machine
 	capable bool // the neighbor supports rounds, and has reported which messages it has
 	visitor bool // the neighbor is a short-lived peer
+
+	takesEarly bool // the neighbor understands noteEarly
 
 	received    tableSummary  // what the neighbor last reported; empty before its first note
 	advertised  tableSummary  // what this peer last reported to the neighbor
@@ -98,6 +103,13 @@ type tableSummary struct {
 // its mesh.
 func New(name string, table *values.Table, broadcast Broadcast, visitor bool) *Rounds {
 	return &Rounds{self: machineOf(name), table: table, broadcast: broadcast, deadline: never, sliceBytes: sliceBytes, completion: newCompletion(visitor)}
+}
+
+// Restore is called when a peer with a data folder has loaded it, even if it is empty.
+func (r *Rounds) Restore(now time.Duration) {
+	r.now = now
+	r.completion.saves = true
+	r.markRestored()
 }
 
 // ShrinkSlices sets how many bytes of values the peer sends in answer to one request. It is for simulators, whose tables are
@@ -149,12 +161,14 @@ func (r *Rounds) link(conn wire.Conn) *link {
 func (r *Rounds) TakeNote(now time.Duration, conn wire.Conn, note wire.Note) bool {
 	l := r.link(conn)
 	switch {
-	case note.Kind != wire.NoteTable && note.Kind != wire.NoteFloor && note.Kind != noteAwaits && note.Kind != noteSource:
+	case !slices.Contains([]wire.NoteKind{wire.NoteTable, wire.NoteFloor, noteAwaits, noteSource, noteEarly}, note.Kind):
 		return false
 	case l == nil:
 	case note.Kind == noteAwaits:
 		r.now = now
 		r.onAwaits(l, note)
+	case note.Kind == noteEarly:
+		l.ask.nextEarly = true
 	case note.Kind == noteSource:
 		l.theirSource = machine(note.Subject)
 	case note.Kind == wire.NoteFloor:
@@ -195,7 +209,7 @@ func (r *Rounds) Receive(now time.Duration, conn wire.Conn, f *wire.Frame) bool 
 func (r *Rounds) Advance(now time.Duration, older Older) {
 	r.now = now
 	r.deadline = never
-	r.release()
+	r.releaseEarly()
 	r.updateState(older)
 	r.askNext()
 	for _, l := range r.links {

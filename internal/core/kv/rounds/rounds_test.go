@@ -281,17 +281,6 @@ func TestAPeerIsAloneAfterItsSearchAndLoadsWhenANeighborComes(t *testing.T) {
 	m.want(n, Alone, 1)
 }
 
-func TestAValueWaitsForItsMessageButNotForEver(t *testing.T) {
-	m := &testMesh{t: t}
-	a, n := m.addComplete("a", "x"), m.add("n")
-	n.expected = true
-	m.link(a, n)
-	m.run(progressTimeout - time.Second)
-	m.want(n, Loading, 0)
-	m.run(2 * time.Second)
-	m.want(n, Complete, 1)
-}
-
 func TestTablesWithoutRoomSaySoUntilValuesAreDeleted(t *testing.T) {
 	m, a, b := pair(t)
 	large := strings.Repeat("x", 20<<20) // a table has room for one. They are deleted before a round could send them

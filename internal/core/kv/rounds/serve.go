@@ -46,15 +46,26 @@ func (r *Rounds) serve(l *link) {
 	if s.sums != nil {
 		r.beginRound(s)
 	}
-	s.wantsSlice = false
 	var frames, body []byte
 	for ; len(s.topics) > 0 && len(frames) < r.sliceBytes; s.topics = s.topics[1:] {
-		if v := r.table.Get(s.topics[0]); v != nil {
-			body = v.AppendCopy(body[:0], r.now)
-			frames = wire.AppendValue(frames, v.Context, body)
-			r.stats.Sent++
+		v := r.table.Get(s.topics[0])
+		if v == nil {
+			continue
 		}
+		if v.Early && !l.takesEarly {
+			break
+		}
+		if v.Early {
+			frames = wire.AppendNote(frames, wire.Note{Kind: noteEarly})
+		}
+		body = v.AppendCopy(body[:0], r.now)
+		frames = wire.AppendValue(frames, v.Context, body)
+		r.stats.Sent++
 	}
+	if len(frames) == 0 && len(s.topics) > 0 {
+		return // The request stays open until the next value is no longer early.
+	}
+	s.wantsSlice = false
 	if len(frames) > 0 {
 		r.broadcast.Announce(l.conn)
 	}

@@ -124,7 +124,7 @@ func (t *Table) Due(now time.Duration, h Horizon) Due {
 	c.orphans = false
 	c.oldest = never
 	for _, v := range t.changes {
-		if v.Replaced || v.isExempt() || v.Deleted() && now-v.Published > DeletionLife {
+		if v.Replaced || v.Early || v.isExempt() || v.Deleted() && now-v.Published > DeletionLife {
 			continue
 		}
 		// c.traffic excludes republished values. Otherwise, with a large table, republishing some values would make the others

@@ -76,10 +76,16 @@ func (t *Table) Offer(now time.Duration, a *Arrival) *Value {
 	case old == nil && t.mayRevive(a):
 		return nil
 	case old == nil || s.Beats(old.Stamp):
+	case old.Early && !a.Unlogged && old.SameMessage(s) && old.Expired:
+		t.Release(old)
+		return nil
+	case old.Early && !a.Unlogged && old.Stamp == s:
+		t.reenter(old, newValue(now, a, s))
+		return t.byTopic[a.Head.Topic]
 	case old.Stamp == s:
 		return old
 	default:
-		if !a.isCopy() && !t.restoring && !old.SameMessage(s) {
+		if !a.isCopy() && !t.restoring && !old.Early && !old.SameMessage(s) {
 			t.stats.Superseded++
 		}
 		if writtenAfter(a.Head.Headers, old.Headers) {

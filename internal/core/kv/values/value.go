@@ -32,6 +32,7 @@ type Value struct {
 	Own       bool          // this peer set the value in its current run
 	Hidden    bool          // only readers with a matching filter get the value
 	Transient bool          // the value arrived here as a transient message
+	Early     bool          // the message that set the value is still in flight; see early.go
 	Bucket    uint8         // the topic's hash bucket for anti-entropy; see wire.Buckets
 
 	Replaced bool   // the value has left the table; all other fields except Revision are cleared

@@ -20,7 +20,7 @@ func (pr *presenter) followValues(r *Reader) {
 func (pr *presenter) appendValues(r *Reader, list []Message, has func(values.Stamp) bool) []Message {
 	s := &r.selection
 	for _, v := range pr.values.table.Since(0) {
-		if v.Replaced || has(v.Stamp) || !s.selects(v.Topic, v.Hidden) {
+		if v.Replaced || has(v.Stamp) || !s.selects(v.Topic, v.Hidden) || pr.awaitsMessage(r, v) {
 			continue
 		}
 		if last, seen := s.seen.Last(v.Topic); seen && !v.Beats(last) {

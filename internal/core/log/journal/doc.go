@@ -40,7 +40,7 @@
 //	loss.Evidence  what is known of messages that are not kept   evidence.go
 //	reading        makes readers, and has the order of a Read    reading.go
 //	  walker       finds a reader's next message                 walker.go, walker_files.go, order.go, unread.go
-//	  presenter    decides what the reader is shown of it        presenter.go, earlier.go
+//	  presenter    decides what the reader is shown of it        presenter.go, early.go, earlier.go
 //	  tracker      connects readers with positions               tracker.go
 //	  surveyor     tells positions of bundles and of the mesh    site.go
 //

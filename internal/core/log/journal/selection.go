@@ -31,7 +31,8 @@ type selection struct {
 	skipped []skipped // for each origin, the last skipped message that is not yet in a checkpoint
 	newest  time.Time // the publication time of the newest skipped message
 
-	atEnd bool // the last Read returned all remaining messages
+	awaitsEarly bool // the reader cannot finish without an early value (early.go)
+	atEnd       bool // the last Read returned all remaining messages
 }
 
 type skipped struct {

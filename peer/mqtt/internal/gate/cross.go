@@ -110,6 +110,7 @@ func (s *Gate) Compare(c *Comparison, crosses func(topic string) bool) (list []n
 			case len(list) == comparisonBatch:
 				after = v.Revision - 1
 				return
+			case v.Early: // It follows as a message, after the topic's earlier updates.
 			case !v.Replaced && crosses(v.Topic):
 				m := s.Core.Log.MessageOf(v)
 				m.Current = true
