@@ -108,13 +108,15 @@ func (m *member) join(ctx context.Context, count int64) (*node.Worker, error) {
 		return nil, errMembers
 	}
 	c := m.client
-	w, err := c.server.gate.Node.Join(ctx, node.GroupOptions{
+	// Most clients subscribe only when they connect, so a refusal would leave them without jobs.
+	joined, err := c.server.gate.Core.Join(ctx, group.Options{
 		Name: m.group, Topics: []string{m.topics.String()}, Share: true, Temporary: !c.session.persistent,
 		Window: c.shares.window, Patience: c.shares.ackTimeout(), Label: c.id,
 	})
 	if err != nil {
 		return nil, err
 	}
+	w := joined.(*node.Worker)
 	if working, changed := w.Working(); !working {
 		select {
 		case <-changed:

@@ -2,7 +2,9 @@ package node
 
 import (
 	"cmp"
+	"context"
 
+	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/read/group"
 	"hearsay/internal/core/read/readers"
 	"hearsay/peer/internal/shell/gateway"
@@ -17,8 +19,13 @@ func (n *Node) core() *gateway.Core {
 		Loop: n.shell.Loop, Sender: n.sender, SyncValues: n.folder.SyncValues,
 		Folder: n.cfg.Data, SetBytes: cmp.Or(n.cfg.RetainBytes64, DefaultRetainBytes),
 		Log: n.shell.Mesh.Log(), WithReader: n.reading.withReader, FillAll: n.reading.subscriptions.StopSparing, SetOverlay: n.reading.setOverlay,
-		WithMember: withMember, Crashes: func(w gateway.Worker) map[int]int { return w.(*Worker).crashes },
+		Join: n.joinOnceLoaded, WithMember: withMember, Crashes: func(w gateway.Worker) map[int]int { return w.(*Worker).crashes },
 	}
+}
+
+func (n *Node) joinOnceLoaded(ctx context.Context, options group.Options) (gateway.Worker, error) {
+	isLoading := func() bool { return n.shell.Mesh.ValueState() == journal.ValuesLoading }
+	return n.join(ctx, GroupOptions(options), isLoading)
 }
 
 func withMember(worker gateway.Worker, use func(*group.Member)) {

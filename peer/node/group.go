@@ -90,6 +90,11 @@ type Worker struct {
 // group receives every message that is published after Join returns. Join takes about a second. The context limits only that
 // wait, so close the member when you are done with it.
 func (n *Node) Join(ctx context.Context, options GroupOptions) (*Worker, error) {
+	return n.join(ctx, options, nil)
+}
+
+// join implements Join. The member does not time out while waitWhile, which may be nil, returns true.
+func (n *Node) join(ctx context.Context, options GroupOptions, waitWhile func() bool) (*Worker, error) {
 	if n.cfg.SendOnly {
 		return nil, sending.ErrNoValues
 	}
@@ -104,6 +109,9 @@ func (n *Node) Join(ctx context.Context, options GroupOptions) (*Worker, error) 
 		if !n.shell.Leaving() {
 			n.sender.Publish() // Append this node's queued messages to the log first, so that a new group starts after them.
 			w.member, refusal = n.services.groups.Join(n.shell.Now(), group.Options(options), w.noteState)
+		}
+		if refusal == nil {
+			w.member.WaitWhile(waitWhile)
 		}
 	})
 	if err != nil {

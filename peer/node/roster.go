@@ -63,7 +63,10 @@ func (n *Node) ForgetMember(ctx context.Context, name string) error {
 		return err
 	}
 	var awaited []string // A peer may wait for a machine that has no record.
-	if err := n.shell.Call(ctx, func(time.Time) { awaited = mesh.Suspended(n.shell.Mesh).Machines }); err != nil {
+	err = n.shell.Call(ctx, func(time.Time) {
+		awaited = append(mesh.Suspended(n.shell.Mesh).Machines, mesh.AwaitedForValues(n.shell.Mesh)...)
+	})
+	if err != nil {
 		return err
 	}
 	if err := list.checkMissing(name); err != nil && !slices.Contains(awaited, name) {

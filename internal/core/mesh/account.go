@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/log/lack"
 	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/member/gauge"
@@ -70,7 +69,7 @@ func (m *Mesh) caughtUp(asOf time.Duration) (done, waitsForDisk bool) {
 	c := &m.catchUp
 	log := m.Log()
 	verdict := m.tree.Judge(lack.Query{Since: timing.LongAgo, Until: asOf, AsOf: asOf})
-	hasValues := m.rounds.Level(asOf) && (m.ValueState() != journal.ValuesLoading || m.rounds.HasLostSource())
+	hasValues := m.rounds.Level(asOf) && (!m.rounds.IsLoading() || m.rounds.HasLostSource())
 	// An unreachable peer is no reason to wait. It is enough to have caught up with the reachable peers.
 	if verdict.Wait || verdict.Cause == lack.DiskStalled || !hasValues || !slices.ContainsFunc(m.noteLinks, (*noteLink).isLongLived) {
 		c.hasAsOf = c.savedAsOf

@@ -80,7 +80,7 @@ func (s *site) survey() roll.Survey {
 }
 
 func (s *site) LoadsValues() bool {
-	return !s.cfg.SendOnly && (*Mesh)(s).ValueState() == journal.ValuesLoading && !s.rounds.HasLostSource()
+	return !s.cfg.SendOnly && s.rounds.IsLoading() && !s.rounds.HasLostSource()
 }
 
 // HasOlder also looks at the neighbors, because the releases before the roster have no record there. While the values are
@@ -100,7 +100,7 @@ func (s *site) LongestRetention() time.Duration {
 
 func (s *site) IsInSync() bool {
 	if !slices.ContainsFunc(s.noteLinks, (*noteLink).isLongLived) {
-		return s.roster != nil && !s.survey().Others && (*Mesh)(s).ValueState() != journal.ValuesLoading
+		return s.roster != nil && !s.survey().Others && !s.rounds.IsLoading()
 	}
 	return (*Mesh)(s).Account().State == lack.Complete
 }

@@ -16,7 +16,7 @@ type ValueFiles struct{ files *valuefile.Files }
 func OpenValueFiles(disk journal.Disk, log *journal.Saver, now time.Time, rng *rand.Rand, saved *journal.Saved) (*ValueFiles, error) {
 	files, err := valuefile.Open(disk, log, now, rng, saved.AddValue)
 	if err == nil {
-		files.Recover(saved.Add)
+		journal.RecoverValues(saved, files)
 	}
 	return &ValueFiles{files}, err
 }

@@ -15,8 +15,10 @@ func (m *Mesh) Restore(now time.Time, s *journal.Saved) journal.Restored {
 	m.ran = now
 	m.cfg.Saves = true
 	m.Log().Advance(now)
+	damaged := journal.MayLackValues(s)
 	restored := m.tree.Restore(now, s)
-	m.rounds.Restore(m.uptime())
+	m.rounds.Restore(m.uptime(), m.pastOfValues(damaged))
+	journal.EvidenceOf(m.Log()).SetPartialTable(!m.rounds.WasComplete())
 	return restored
 }
 

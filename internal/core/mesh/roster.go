@@ -34,17 +34,25 @@ func (m *Mesh) StartRoster(cfg RosterConfig) *roll.Roster {
 // Suspended returns the holes in the log of m that wait for absent machines.
 func Suspended(m *Mesh) plumtree.Suspension { return plumtree.Suspended(m.tree) }
 
-// AwaitedForValues returns the absent machines that have values which m still waits for.
-func AwaitedForValues(m *Mesh) (names []string) {
+// Unoffered returns the holes in the log of m that wait for a timeout.
+func Unoffered(m *Mesh) plumtree.Suspension { return plumtree.Unoffered(m.tree) }
+
+// AwaitsValues reports whether reads of values at m fail until an absent machine returns.
+func AwaitsValues(m *Mesh) bool {
+	return m.ValueState() == journal.ValuesLoading && m.rounds.HasLostSource()
+}
+
+// AwaitedForValues returns the absent machines that have values which m lacks, as far as m knows their
+// names.
+func AwaitedForValues(m *Mesh) []string {
 	if m.roster == nil || !m.rounds.HasLostSource() {
 		return nil
 	}
-	for _, name := range m.roster.AbsentFolders(m.Log().Now()) {
-		if m.rounds.WaitsFor(name) {
-			names = append(names, name)
-		}
+	var known []string
+	for _, machine := range m.roster.Machines() {
+		known = append(known, machine.Name)
 	}
-	return names
+	return m.rounds.Awaited(known)
 }
 
 // followRemovals ends the wait for the values of machines that were removed from the roster.
@@ -62,7 +70,7 @@ func (m *Mesh) judgeRead(q lack.Query) lack.Verdict {
 	verdict := m.tree.Judge(q).And(m.roster.Judge(m.Log().Now(), q))
 	// The records of the machines are values, so a peer that is still loading values may not know all machines. A send-only
 	// peer loads no values.
-	if verdict == (lack.Verdict{}) && !m.cfg.SendOnly && m.ValueState() == journal.ValuesLoading {
+	if verdict == (lack.Verdict{}) && !m.cfg.SendOnly && m.rounds.IsLoading() {
 		if m.rounds.HasLostSource() {
 			return lack.Verdict{Cause: lack.Unreached}
 		}

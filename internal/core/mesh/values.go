@@ -24,6 +24,8 @@ type tableState struct {
 	known    bool      // see KnowsValues
 	knownAt  time.Time // when known becomes true at the latest; the timeout starts after the restore, which may be slow
 	deadline time.Time
+
+	wholeAt uint64 // the revision that the disk needs to have a complete table; 0 if none is awaited
 }
 
 // KnowsValues reports whether this peer may set values: it has loaded the mesh's values, or has waited for ten seconds. Once
@@ -79,6 +81,7 @@ func (m *Mesh) tendValues() {
 	m.watchOlder(now)
 	m.followRemovals()
 	m.rounds.Advance(m.uptime(), m.keeper.older)
+	m.savePastOfValues()
 	v := &m.values
 	v.deadline = time.Time{}
 	if v.knownAt.IsZero() {

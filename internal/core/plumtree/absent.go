@@ -60,6 +60,24 @@ func Suspended(t *Tree) Suspension {
 	return Suspension{slices.Compact(s.Machines), slices.Compact(s.Publishers), s.Messages}
 }
 
+// Unoffered returns the holes that no neighbor has offered for long, and that wait only for their
+// timeout. The machine that has them runs an earlier release, or one of the two has no data folder.
+func Unoffered(t *Tree) Suspension {
+	var s Suspension
+	for _, o := range t.backfill.incomplete.list {
+		for h := range o.Awaited {
+			overdue := t.now-max(o.waitsSince(h), t.backfill.linkedAt) > unclaimedPatience+suspendedCheckEvery
+			if overdue && t.now >= o.backfill.awaitedUntil && !t.backfill.claimed(o, h) {
+				s.Publishers = append(s.Publishers, o.Name)
+				s.Messages += h.High - h.Low
+			}
+		}
+	}
+	slices.Sort(s.Publishers)
+	s.Publishers = slices.Compact(s.Publishers)
+	return s
+}
+
 // absentHolders returns the absent machines that may have messages of o.
 func (b *backfill) absentHolders(o *origin) []string {
 	if b.site == nil || !b.policy().keepsForDays || o.Own || planted.On(planted.ForgetAbsent) {

@@ -51,6 +51,8 @@ type awaited struct {
 	waits   []wait // waits includes those that have ended, so that a late echo does not renew them.
 	changes int    // changes counts the additions to waits.
 
+	lost []string // lost has the names of the last maxAwaited neighbors that left during the loading.
+
 	selfUntil time.Duration // selfUntil is when the other peers stop waiting for this machine.
 }
 
@@ -166,6 +168,10 @@ func (r *Rounds) awaitSlowSources() {
 // complete table lay behind it.
 func (r *Rounds) awaitIfAhead(l *link, how Ending) {
 	c := &r.completion
+	if !c.complete && !l.visitor && !slices.Contains(c.awaited.lost, l.name) {
+		lost := append(c.awaited.lost, l.name)
+		c.awaited.lost = lost[max(len(lost)-maxAwaited, 0):]
+	}
 	mayReturn := how.Broke || how.AmongDisks
 	isAhead := l.received.distance == 0 && l.hasNews() || r.isBestSource(l)
 	if !c.complete && mayReturn && isAhead {
@@ -176,9 +182,34 @@ func (r *Rounds) awaitIfAhead(l *link, how Ending) {
 	}
 }
 
-// WaitsFor reports whether the table cannot finish loading until the named machine returns.
-func (r *Rounds) WaitsFor(name string) bool {
-	return r.HasLostSource() && r.now < r.completion.awaited.untilFor(machineOf(name))
+// Awaited returns the sorted names of the machines that the table waits for. Neighbors relay only
+// hashes, so it finds a name among the lost neighbors, the writers of values, and known.
+func (r *Rounds) Awaited(known []string) (names []string) {
+	c := &r.completion
+	candidates := map[string]bool{}
+	for _, name := range slices.Concat(known, c.awaited.lost) {
+		candidates[name] = true
+	}
+	for _, v := range r.table.Since(0) {
+		candidates[v.Name] = true
+	}
+	for name := range candidates {
+		if m := machineOf(name); m != r.self && r.now < r.waitsUntil(m) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// waitsUntil returns when this peer stops waiting for m. Without a wait of the whole mesh, it may still
+// wait for its own last source.
+func (r *Rounds) waitsUntil(m machine) time.Duration {
+	c := &r.completion
+	if m == c.source && c.awaited.until() <= r.now {
+		return max(c.nearAt, c.lackedAt) + sourceMemory
+	}
+	return c.awaited.untilFor(m)
 }
 
 // GiveUp ends the wait for a machine that the operator removed at the given time. It ignores a
@@ -187,7 +218,7 @@ func (r *Rounds) WaitsFor(name string) bool {
 func (r *Rounds) GiveUp(name string, removedAt time.Duration) {
 	c := &r.completion
 	removed := machineOf(name)
-	until := c.awaited.untilFor(removed)
+	until := r.waitsUntil(removed)
 	if until <= r.now+lease || removedAt < until-sourceMemory {
 		return
 	}

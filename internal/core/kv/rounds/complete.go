@@ -25,7 +25,7 @@ type State string
 // The states of a table.
 const (
 	Complete   State = "complete"
-	Alone      State = "alone"      // the table may be read, but the peer has no neighbor, so other peers may have newer values
+	Alone      State = "alone"      // the table may be read, but the peer has no neighbor or has lost its source, so other peers may have newer values
 	Loading    State = "loading"    // other peers have values that the table lacks
 	Overflowed State = "overflowed" // other peers have values that the table lacks, and it has no room for them
 )
@@ -87,6 +87,9 @@ type completion struct {
 	awaited  awaited
 	source   machine // the nearest machine with a complete table that was last known; 0 if none was
 
+	past      Past // whether the table has once been complete
+	fallsBack bool // the state is Alone, although the table is still loading (fallback.go)
+
 	lostDigest uint64 // the last digest of the complete neighbor whose link ended most recently; 0 if there is none
 
 	began    time.Duration // when the search for neighbors started; that is after the restore from disk, which can be slow
@@ -132,7 +135,10 @@ func (r *Rounds) Awaits() bool { return r.State() == Loading && r.completion.dis
 func (r *Rounds) HasLostSource() bool {
 	c := &r.completion
 	waits := r.now < c.nearAt+sourceMemory || r.now+lease < r.awaitsUntil()
-	return c.state == Loading && c.distance == unreachable && c.nearAt+sourceLostAfter <= r.now && waits
+	if len(r.links) == 0 && c.lackedAt+sourceLostAfter <= r.now {
+		waits = waits || r.now < c.lackedAt+sourceMemory
+	}
+	return r.IsLoading() && c.distance == unreachable && c.nearAt+sourceLostAfter <= r.now && waits
 }
 
 // updateState updates the table's state and the distance to the nearest complete table.
@@ -168,6 +174,11 @@ func (r *Rounds) updateState(older Older) {
 		c.state = Complete
 	default:
 		c.state = Loading
+	}
+	r.updatePast(linked)
+	c.fallsBack = c.state == Loading && r.mayFallBack(older, linked)
+	if c.fallsBack {
+		c.state = Alone
 	}
 }
 

@@ -23,6 +23,7 @@
 //	early.go     the values that a round has brought before their messages
 //	complete.go  the distance, and the [State] that readers see
 //	awaited.go   the machines that have values which the loading peers lack
+//	fallback.go  serving a saved table while such a machine is absent
 //
 // # Invariants
 //

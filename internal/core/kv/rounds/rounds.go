@@ -71,6 +71,7 @@ type Rounds struct {
 // link is the state for one neighbor.
 type link struct {
 	conn    wire.Conn
+	name    string
 	machine machine
 	capable bool // the neighbor supports rounds, and has reported which messages it has
 	visitor bool // the neighbor is a short-lived peer
@@ -106,8 +107,9 @@ func New(name string, table *values.Table, broadcast Broadcast, visitor bool) *R
 }
 
 // Restore is called when a peer with a data folder has loaded it, even if it is empty.
-func (r *Rounds) Restore(now time.Duration) {
+func (r *Rounds) Restore(now time.Duration, past Past) {
 	r.now = now
+	r.completion.past = past
 	r.completion.saves = true
 	r.markRestored()
 }
@@ -118,7 +120,7 @@ func (r *Rounds) ShrinkSlices(bytes int) { r.sliceBytes = bytes }
 
 // LinkUp adds a new neighbor of any release, and returns the first notes to send on its link.
 func (r *Rounds) LinkUp(conn wire.Conn, name string) []wire.Note {
-	l := &link{conn: conn, machine: machineOf(name), received: tableSummary{distance: unreachable}, advertiseAt: never}
+	l := &link{conn: conn, name: name, machine: machineOf(name), received: tableSummary{distance: unreachable}, advertiseAt: never}
 	r.links = append(r.links, l)
 	return r.notes(l)
 }

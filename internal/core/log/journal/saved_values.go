@@ -17,6 +17,7 @@ import (
 type savedValues struct {
 	winners map[string]savedValue // by topic
 	floor   uint64
+	damaged bool // the files of values are damaged
 }
 
 // savedValue is the message that set a value.
@@ -34,6 +35,15 @@ func (s *Saved) AddValue(r *Record) {
 	}
 	s.values.add(r)
 }
+
+// RecoverValues adds to s what the log's segments can replace of damaged or missing files of values.
+func RecoverValues(s *Saved, files *valuefile.Files) {
+	s.values.damaged = files.Demand().Damaged
+	files.Recover(s.Add)
+}
+
+// MayLackValues reports whether damage may have destroyed saved values.
+func MayLackValues(s *Saved) bool { return s.Damaged || s.values.damaged }
 
 func (s *savedValues) add(r *Record) {
 	head, size := keptHead(r.Origin, r.Seq, r.Body)

@@ -18,6 +18,7 @@ const (
 	notePrivate wire.NoteKind = "dormant" // like wire.NoteUsed, for a private clock (timing.Clocks.Private)
 	noteStopped wire.NoteKind = "stopped" // stores suspectStop.diskless; Age encodes at, and Count is outages
 	noteDamaged wire.NoteKind = "damaged" // stores suspectStop.damaged; Age encodes at, and Count is outages
+	notePartial wire.NoteKind = "partial" // the table of values has never been complete
 )
 
 // recordTolerance is how far a clock may drift from its saved reading before the reading is saved again. Drift causes a save
@@ -89,6 +90,9 @@ func (e *Evidence) savedFacts(log Log) []fact {
 	if d.linked || d.wasLinked && e.Now() < maxWait {
 		facts = append(facts, fact{kind: noteLinked})
 	}
+	if d.partialTable {
+		facts = append(facts, fact{kind: notePartial})
+	}
 	if d.stop.diskless {
 		facts = append(facts, fact{kind: noteStopped, count: d.stop.outages, at: d.stop.at})
 	}
@@ -96,6 +100,17 @@ func (e *Evidence) savedFacts(log Log) []fact {
 		facts = append(facts, fact{kind: noteDamaged, count: d.stop.outages, at: d.stop.at})
 	}
 	return facts
+}
+
+// HasPartialTable reports whether the record says that the table of values has never been complete.
+func (e *Evidence) HasPartialTable() bool { return e.disks.partialTable }
+
+// SetPartialTable sets the result of HasPartialTable, for this run and the next.
+func (e *Evidence) SetPartialTable(partial bool) {
+	if partial != e.disks.partialTable {
+		e.disks.partialTable = partial
+		e.revision++
+	}
 }
 
 // Saved is what a data folder contains when its peer starts.
@@ -166,6 +181,8 @@ func (e *Evidence) restoreFact(log Log, f fact, written, outage time.Duration) {
 		d.stop.diskless = true
 	case NoteNonce:
 		e.continuity.saved.add(f.subject)
+	case notePartial:
+		d.partialTable = true
 	case noteLinked:
 		d.wasLinked = true
 	case noteStopped, noteDamaged: // the previous run ended before reviewStop had decided

@@ -19,9 +19,11 @@ type Member struct {
 	changed func()
 
 	joinedAt    time.Time
-	position    string   // the log position at joinedAt; a new group starts there
-	informed    bool     // the peer had all of the mesh's tokens and values in the previous turn
-	syncWait    syncWait // the wait for the disk before the admission
+	admitBy     time.Time   // when the member is refused if it is still joining
+	waitsWhile  func() bool // see WaitWhile; nil if that was not called
+	position    string      // the log position at joinedAt; a new group starts there
+	informed    bool        // the peer had all of the mesh's tokens and values in the previous turn
+	syncWait    syncWait    // the wait for the disk before the admission
 	wroteStart  bool
 	savedShards uint16 // one bit per shard: the starting position of the member's new filters is saved
 

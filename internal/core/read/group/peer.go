@@ -78,7 +78,7 @@ func (p *Peer) Join(now time.Time, options Options, changed func()) (*Member, er
 		return nil, err
 	}
 	p.joined++
-	m := &Member{options: options, filters: filters, changed: changed, joinedAt: now}
+	m := &Member{options: options, filters: filters, changed: changed, joinedAt: now, admitBy: now.Add(admitWithin)}
 	m.token = token{
 		ID: fmt.Sprintf("%s-%06d", p.cfg.Self, p.joined), Label: options.Label, Shards: options.shards(), Filters: digest(options.Topics),
 		Width: max(1, len(options.Topics)),

@@ -203,11 +203,18 @@ func (g *group) setLasting(now time.Time, start *entry) error {
 	return g.setStart(now, &lasting)
 }
 
+// WaitWhile keeps a joining member from timing out while a condition holds. It is for clients that do
+// not try again after a refusal.
+func (m *Member) WaitWhile(condition func() bool) { m.waitsWhile = condition }
+
 // admit makes a joining member active or paused, once the group has a start record. An error rejects the member.
 func (g *group) admit(now time.Time, m *Member) error {
 	cfg := &g.peer.cfg
 	g.peer.wakeAt(now.Add(pollEvery))
-	if now.Sub(m.joinedAt) > admitWithin {
+	if m.waitsWhile != nil && m.waitsWhile() {
+		m.admitBy = now.Add(admitWithin)
+	}
+	if now.After(m.admitBy) {
 		return fmt.Errorf("%w: this peer has not learned the members and the records of %q within %v; check its links and its values (`hearsay status`), and try again",
 			ErrNotAdmitted, g.name, admitWithin)
 	}

@@ -130,7 +130,7 @@ func TestAStandbyWaitsForAPausedMemberToResume(t *testing.T) {
 	for standBy, active := range map[time.Duration]bool{0: true, time.Minute: false} {
 		s, a, _ := newSite(t)
 		g := a.join(Options{}).group
-		joining := &Member{group: g, options: Options{StandBy: standBy}, token: g.roster[0], joinedAt: s.now, informed: true}
+		joining := &Member{group: g, options: Options{StandBy: standBy}, token: g.roster[0], joinedAt: s.now, admitBy: s.now.Add(admitWithin), informed: true}
 		joining.token.ID = "joining"
 		joining.token.Active = false
 		other := g.roster[0]

@@ -43,6 +43,8 @@ type Core struct {
 	// SetBytes is the value of --retain-bytes if that flag was given. Otherwise it is the default for a peer without a data
 	// folder.
 	SetBytes int64
+	// Join is like Node.Join, but waits for as long as the node is loading the kept values.
+	Join func(context.Context, group.Options) (Worker, error)
 	// Crashes returns, for the batch that Worker.Next last returned, how often a consumer has
 	// crashed on each message. The keys are indexes into the batch. Only the goroutine that calls
 	// Next may use it. See group.Member.Crashes.

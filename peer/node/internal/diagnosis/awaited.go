@@ -1,11 +1,14 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/mesh"
+	"hearsay/internal/core/plumtree"
 	"hearsay/internal/paste"
 )
 
@@ -18,7 +21,7 @@ const (
 
 // watchAwaited logs when readers begin to wait for an absent machine.
 func (m *Monitor) watchAwaited() {
-	suspended := journal.IsSuspended(m.shell.Mesh.Log()) || len(mesh.AwaitedForValues(m.shell.Mesh)) > 0
+	suspended := journal.IsSuspended(m.shell.Mesh.Log()) || mesh.AwaitsValues(m.shell.Mesh)
 	if suspended == m.wasSuspended {
 		return
 	}
@@ -33,22 +36,41 @@ func (m *Monitor) watchAwaited() {
 // awaitedWarning returns a warning if the peer lacks messages or values that only an absent machine
 // may have.
 func (m *Monitor) awaitedWarning() (w Warning, found bool) {
-	s := mesh.Suspended(m.shell.Mesh)
-	machines := s.Machines
-	why := fmt.Sprintf("no reachable peer has %d of the messages from %s, and readers that need them get none of the later ones from there",
-		s.Messages, someNames(s.Publishers))
-	if len(machines) == 0 {
-		machines = mesh.AwaitedForValues(m.shell.Mesh)
-		why = "not all kept values had arrived from there, so reads of values fail and no consumer group can be joined, for up to ten minutes"
+	var machines, reasons []string
+	core := m.shell.Mesh
+	if s := mesh.Suspended(core); s.Messages > 0 {
+		machines = s.Machines
+		reasons = append(reasons, heldBack(s))
 	}
-	if len(machines) == 0 {
+	if mesh.AwaitsValues(core) {
+		machines = append(machines, mesh.AwaitedForValues(core)...)
+		reasons = append(reasons, "not all kept values had arrived from there, so reads of values fail and no consumer group can be joined, for up to ten minutes")
+	}
+	if s := mesh.Unoffered(core); s.Messages > 0 {
+		reasons = append(reasons, heldBack(s)+", for up to ten minutes")
+	}
+	if len(reasons) == 0 {
 		return w, false
 	}
-	remedy := "start or reconnect them; to give up what they have, run `hearsay members --remove NAME` for each"
-	if len(machines) == 1 {
-		remedy = fmt.Sprintf("start or reconnect it; to give up what it has, run `hearsay members --remove %s`", paste.Word(machines[0], "NAME"))
+	slices.Sort(machines)
+	machines = slices.Compact(machines)
+	text := fmt.Sprintf("this peer waits for %s to return: %s", cmp.Or(someNames(machines), "a machine"), strings.Join(reasons, "; also, "))
+	return Warning{Cause: machineAwaited, Text: text, Remedy: awaitedRemedy(machines)}, true
+}
+
+func heldBack(s plumtree.Suspension) string {
+	return fmt.Sprintf("no reachable peer has %d of the messages from %s, and readers that need them get none of the later ones from there",
+		s.Messages, someNames(s.Publishers))
+}
+
+func awaitedRemedy(machines []string) string {
+	switch len(machines) {
+	case 0:
+		return "start or reconnect the machines that `hearsay members` lists as missing or stopped"
+	case 1:
+		return fmt.Sprintf("start or reconnect it; to give up what it has, run `hearsay members --remove %s`", paste.Word(machines[0], "NAME"))
 	}
-	return Warning{Cause: machineAwaited, Text: fmt.Sprintf("this peer waits for %s to return: %s", someNames(machines), why), Remedy: remedy}, true
+	return "start or reconnect them; to give up what they have, run `hearsay members --remove NAME` for each"
 }
 
 func someNames(names []string) string {

@@ -1,0 +1,40 @@
+package mesh
+
+import (
+	"cmp"
+
+	"hearsay/internal/core/kv/rounds"
+	"hearsay/internal/core/log/journal"
+)
+
+// A data folder records if its table of values has never been complete. The folders of earlier
+// releases have no such record, and so count as once complete.
+
+// pastOfValues returns what the restored folder says of its table.
+func (m *Mesh) pastOfValues(damaged bool) rounds.Past {
+	log := m.Log()
+	switch {
+	case damaged:
+		return rounds.Partial
+	case log.ValueTable().Len() > 0 && !journal.EvidenceOf(log).HasPartialTable():
+		return rounds.Whole
+	case log.WasLinked():
+		return rounds.Partial
+	}
+	return rounds.Unmet
+}
+
+// savePastOfValues keeps the record up to date. It removes the record only after the values are on disk.
+func (m *Mesh) savePastOfValues() {
+	log := m.Log()
+	evidence := journal.EvidenceOf(log)
+	switch {
+	case !log.Saves():
+	case !m.rounds.WasComplete():
+		m.values.wholeAt = 0
+		evidence.SetPartialTable(true)
+	case evidence.HasPartialTable():
+		m.values.wholeAt = cmp.Or(m.values.wholeAt, log.ValueTable().Revision())
+		evidence.SetPartialTable(!log.ValueFeeder().Has(m.values.wholeAt))
+	}
+}
