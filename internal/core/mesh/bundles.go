@@ -104,3 +104,7 @@ func (s *site) IsInSync() bool {
 	}
 	return (*Mesh)(s).Account().State == lack.Complete
 }
+
+func (s *site) MayBeBehind() bool {
+	return !s.IsInSync() || s.roster != nil && s.roster.MayMiss(s.tree.Log().Now())
+}

@@ -53,6 +53,7 @@ func peerAmongFolders(t *testing.T, retain time.Duration) *sitePeer {
 func (s *sitePeer) LoadsValues() bool               { return s.loading }
 func (s *sitePeer) HasOlder() bool                  { return s.older }
 func (s *sitePeer) LongestRetention() time.Duration { return s.longest }
+func (s *sitePeer) MayBeBehind() bool               { return s.apart }
 func (s *sitePeer) IsInSync() bool                  { return !s.apart }
 
 func (s *sitePeer) Delete(topic string, _ uint64) error { return s.Write(topic, nil) }

@@ -67,8 +67,9 @@
 // when a read by time may end ([Log.Consult]).
 //
 // A new reader gets no message that is already here. Of an origin that has spoken here, it is owed all that follows the last
-// message; of any other, what was published since this peer started. A reader that goes on from a position is owed all that
-// follows the numbers in it, and of other origins what was published since the position's time.
+// message. Of any other, or while the peer may be behind, it is owed what was published since just before it began (tail.go).
+// A reader that goes on from a position is owed all that follows the numbers in it, and of other origins what was published
+// since the position's time.
 //
 // A reader may be owed messages that history has yet to bring. While they are awaited, it passes over the later ones of that
 // origin, and reads the rest. Once they have come or were given up, and the reader is at the end of the log, it goes back for

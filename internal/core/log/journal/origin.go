@@ -109,7 +109,3 @@ func (o *Origin) Lacks(seq uint64, published time.Duration) uint64 {
 	}
 	return seq - min(seq, max(o.Upto, o.Lost))
 }
-
-// isPast reports whether an origin was restored, and has not published since Log.Since. What it published while this
-// peer was off is history, and not the next message for a new reader.
-func (o *Origin) isPast(since time.Duration) bool { return o.restored && o.Published < since }

@@ -25,6 +25,7 @@ type Reader struct {
 	memory    memoryCursor // where it is among the chunks
 	files     fileCursor   // where it is in the files
 	bounds    timeBounds   // where it ends
+	tail      tailStart    // where it began
 	tracking  tracking     // what its position has yet to learn
 	selection selection    // what it is shown
 	routing   routing      // what a router has found for it

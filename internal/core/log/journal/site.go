@@ -15,7 +15,7 @@ import (
 // a reader that a cron job starts may run for less than a second.
 const surveyEvery = 100 * time.Millisecond
 
-// Site is what a log needs to know of the other peers to keep positions short.
+// Site is what a log needs to know of the other peers to place new readers, and to keep positions short.
 type Site interface {
 	// LoadsValues reports whether the peer is still fetching the mesh's values, so that a missing bundle may arrive soon.
 	LoadsValues() bool
@@ -25,6 +25,8 @@ type Site interface {
 	LongestRetention() time.Duration
 	// IsInSync reports whether the peer has all that its neighbors have, or is the only machine of its site.
 	IsInSync() bool
+	// MayBeBehind reports whether a running publisher may have old messages that the peer lacks.
+	MayBeBehind() bool
 }
 
 // siteView is a snapshot of what a position needs to know of its peer. It is immutable.

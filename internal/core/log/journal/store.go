@@ -17,6 +17,8 @@ type store struct {
 	origins originTable // the publishers of the messages
 	files   *fileStore  // the messages in the data folder; nil if the log does not read from disk
 	custody custody     // tracks which local messages no neighbor has acknowledged
+
+	backlogUntil time.Duration // a backlog counts as arriving until this time (tail.go)
 }
 
 // attachFiles makes s retain the messages in the data folder too.

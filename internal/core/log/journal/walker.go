@@ -108,6 +108,7 @@ func (w *walker) tryAdvance(r *Reader, o *Origin, e *Entry) bool {
 		r.miss(m, e.Seq, e.Published)
 	}
 	m.seq = e.Seq
+	r.tail.passed = r.tail.passed || r.tail.raised && !m.marked
 	return m.marked && e.Flags&Expired == 0
 }
 

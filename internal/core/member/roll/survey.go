@@ -22,6 +22,7 @@ type survey struct {
 	Survey
 	folders  []folder // the other machines that have a data folder
 	removals []Removal
+	missing  bool      // another machine is marked as missing
 	revision uint64    // the table's RosterRevision when the result was computed
 	until    time.Time // when the first stopped machine stops counting; zero if there is none
 }
@@ -40,6 +41,7 @@ func (r *Roster) Survey(now time.Time) Survey {
 		name := unescape.Replace(strings.TrimPrefix(v.Topic, values.RosterTopics))
 		if record, ok := Parse(v.Text); ok {
 			s.add(record.Bundles)
+			s.missing = s.missing || record.Marked()
 			if record.Folder {
 				s.folders = append(s.folders, folder{name: name, absent: record.Marked()})
 			}
@@ -55,6 +57,13 @@ func (r *Roster) Survey(now time.Time) Survey {
 		}
 	}
 	return s.Survey
+}
+
+// MayMiss reports whether a running machine may be out of reach: one is marked as missing, or a roll
+// call has yet to show that none is.
+func (r *Roster) MayMiss(now time.Time) bool {
+	r.Survey(now)
+	return r.survey.missing || !r.call.Deadline().IsZero() || len(r.stillVanished(now)) > 0
 }
 
 func (s *survey) add(knowsBundles bool) {
