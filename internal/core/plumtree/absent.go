@@ -19,6 +19,8 @@ import (
 //     origin. Values, reads by time and the state "complete" no longer wait for it.
 //   - The wait ends 30 seconds after the last such machine has returned or was removed. It also ends
 //     before the later messages would leave the log, and when a neighbor reports the hole as gone.
+//   - A peer does not wait for messages that a retention has deleted, or that it has given up before a
+//     restart (journal.IsAbandoned).
 //   - A peer does not wait for the messages of its own run. So a publisher that is running and
 //     reachable is never held back for long.
 
@@ -137,11 +139,18 @@ func (b *backfill) awaitsMachine(o *origin, h *journal.Hole) bool {
 func (b *backfill) wasLeftAlone(o *origin) bool { return o.backfill.wasSuspended && len(b.links) == 0 }
 
 // mayOutlast reports whether hole h may wait beyond its timeout. It may not if it has reached the
-// retention limits of a neighbor, or is close to ours.
+// retention limits of a neighbor, or is close to ours, or was abandoned before.
 func (b *backfill) mayOutlast(o *origin, h *journal.Hole) bool {
-	goneThere := func(v *view) bool { return v.backfill.evicted(h) }
+	if journal.IsAbandoned(&o.Origin, h) && !b.claimed(o, h) {
+		return false
+	}
 	hasTime := !b.expired(h.At - b.cfg.Retain/lastCallShare)
-	return hasTime && h.At > b.log.Brink() && b.keepsEntry(o) && !b.anyView(o, goneThere)
+	return hasTime && h.At > b.log.Brink() && b.keepsEntry(o) && !b.isEvictedNearby(o, h)
+}
+
+// isEvictedNearby reports whether a neighbor with lower retention limits has dropped hole h.
+func (b *backfill) isEvictedNearby(o *origin, h *journal.Hole) bool {
+	return b.anyView(o, func(v *view) bool { return v.backfill.evicted(h) })
 }
 
 // originBrink caches journal.OriginBrink, which sorts the whole table.

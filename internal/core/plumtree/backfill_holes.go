@@ -90,6 +90,9 @@ func (b *backfill) reviewHoles() (copied bool) {
 				b.lose(o, o.GiveUp(h), h.High)
 				b.repair.announce.soon()
 			}
+			if !h.Awaited || b.isEvictedNearby(o, h) && !b.claimed(o, h) {
+				journal.Abandon(&b.log, &o.Origin, h.High)
+			}
 		}
 		if o.backfill.suspended {
 			suspended = true

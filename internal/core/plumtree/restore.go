@@ -17,7 +17,7 @@ import (
 //   - The timeout is only 5 seconds if the peer had no neighbor before it stopped. Disk damage may destroy the record of
 //     that, so a damaged folder that holds messages of other peers gets the full 30 seconds. The timeout is also 5 seconds
 //     for a hole at the start of an origin when the log is more than half full, because those messages were probably
-//     evicted.
+//     evicted, and for a hole that an earlier run has abandoned.
 
 const (
 	// maxSavedOrigins is the size of the origin table at a peer with a data folder. It is the most origins that frames can
@@ -97,12 +97,13 @@ func (b *backfill) unclaimedTooLong(o *origin, h *journal.Hole) bool {
 	linked := slices.ContainsFunc(b.links, func(l *link) bool { return l.ready && !l.sender })
 	bytes, limit := b.log.Size()
 	evicted := h.Low == 0 && bytes > limit/2
+	abandoned := journal.IsAbandoned(&o.Origin, h)
 	lone := !linked && !b.log.WasLinked() && b.linkedAt == unknown
 	patience := unclaimedPatience
 	switch {
-	case evicted, lone && !b.mayHaveLinked:
+	case evicted, abandoned && h.GivenUp, lone && !b.mayHaveLinked:
 		patience = briefPatience
-	case !linked && !lone:
+	case !linked && !lone && !abandoned:
 		return false
 	}
 	// A new link restarts the wait, because its neighbor may yet get the messages. A neighbor that has evicted them never will.

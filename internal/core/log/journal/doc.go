@@ -30,7 +30,7 @@
 // message is added, a chunk evicted (log.go) and a disk restored (restore.go). Its other methods forward to a part. Those for readers
 // are in log_read.go. Only a part's own methods write its fields.
 //
-//	store          what is kept, in memory or in the files       store.go, hole.go
+//	store          what is kept, in memory or in the files       store.go, hole.go, abandoned.go
 //	  memory       the chunks                                    memory.go, relink.go
 //	  originTable  the origins, by slot and by publisher         origin_table.go
 //	  fileStore    what the data folder has, if there is one     file_store.go, page.go, unsaved_holes.go

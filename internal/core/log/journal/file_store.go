@@ -137,11 +137,25 @@ func (fs *fileStore) replaceParts(o *Origin, former, added []*segment.Part, gone
 		for _, part := range former {
 			if reread[part.In.Name] {
 				fs.openHoles(o, part)
+			} else {
+				fs.abandonDeleted(o, part)
 			}
 		}
 	}
 	o.closeHoles()
 	return o.Changes != before
+}
+
+// abandonDeleted is called after the retention has deleted a segment. had lists the messages of o that
+// the segment contained.
+func (fs *fileStore) abandonDeleted(o *Origin, had *segment.Part) {
+	for _, run := range had.Runs {
+		for _, last := range o.stock.Lacks(run) {
+			if o.abandon(last) {
+				fs.evidence.Evicted()
+			}
+		}
+	}
 }
 
 func (fs *fileStore) restock(o *Origin, added []*segment.Part, gone map[*segment.Extent]bool) {

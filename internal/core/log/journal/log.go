@@ -79,6 +79,9 @@ func (g *Log) Prepend(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 	} else if split := g.store.fill(o, c.entry(p), p); split {
 		g.countSplit(o)
 	}
+	if o.reviewAbandoned(m.Seq) {
+		g.evidence.Evicted()
+	}
 	g.evidence.Copied(now)
 	g.write(o, c, p, m, now)
 }

@@ -52,6 +52,8 @@ type Origin struct {
 	lastHeld time.Duration // Entry.Held of its last message
 	undated  uint64        // the messages up to this one were in the folder during a downtime of unknown length
 
+	abandoned abandonment
+
 	blocked *blockedCount // the last such count; nil until there is one
 
 	originInFiles

@@ -153,11 +153,14 @@ func (fs *fileStore) restoreOrigin(o, found *Origin) (between int) {
 			if !fs.evidence.HasExpired(at + moved) {
 				o.holes = append(o.holes, Hole{Low: low, High: run.First - 1, At: at + moved, Awaited: true, moved: moved})
 				between += int(min(low, 1))
+			} else {
+				o.abandoned.highest = run.First - 1
 			}
 		}
 		low = max(low, run.Last)
 		previous = fs.instant(run.Newest)
 	}
 	slices.Reverse(o.holes)
+	o.restoreAbandoned(fs.evidence.SavedAbandoned(o.publisher))
 	return between
 }

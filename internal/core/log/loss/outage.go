@@ -21,7 +21,8 @@ type disks struct {
 	saves  bool // this peer has a data folder
 	inMesh bool // some peer of the mesh has a data folder
 
-	partialTable bool // see Evidence.HasPartialTable
+	abandoned    absenceList // the saved notes of the kind noteAbandoned
+	partialTable bool        // see Evidence.HasPartialTable
 
 	linked     bool          // this peer has had a neighbor in this run
 	wasLinked  bool          // this peer had a neighbor in its previous run

@@ -85,6 +85,7 @@ func (e *Evidence) savedFacts(log Log) []fact {
 	gone, mark := e.goneHere(log, e.limits.absences)
 	facts = append(facts, gone.facts(wire.NoteGone)...)
 	facts = append(facts, mark.facts()...)
+	facts = append(facts, e.abandonedFacts(log)...)
 	facts = append(facts, e.disklessFacts()...)
 	facts = append(facts, e.noncesToSave().facts()...)
 	if d.linked || d.wasLinked && e.Now() < maxWait {
@@ -181,6 +182,8 @@ func (e *Evidence) restoreFact(log Log, f fact, written, outage time.Duration) {
 		d.stop.diskless = true
 	case NoteNonce:
 		e.continuity.saved.add(f.subject)
+	case noteAbandoned:
+		d.abandoned = append(d.abandoned, f.absence())
 	case notePartial:
 		d.partialTable = true
 	case noteLinked:
