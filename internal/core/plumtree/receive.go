@@ -170,6 +170,9 @@ func (t *Tree) onUpTo(l *link, verb wire.Verb, m wire.Mark, published instant) {
 	if m.Seq > o.Upto {
 		t.sweepBy(t.now + unclaimedPatience)
 	}
+	if verb == wire.VerbSkip && t.crossesAway(l, o, published) {
+		return
+	}
 	if verb == wire.VerbSkip {
 		v := l.view(o)
 		v.skip = m.Seq

@@ -80,6 +80,15 @@ func AwayNotes(t *Tree) []wire.Note {
 	return []wire.Note{{Kind: noteAway, Age: now - stopped}}
 }
 
+// crossesAway reports whether a SKIP of o is out of date, because the neighbor sent it with its initial
+// marks, before it read our noteAway. If we believed it, backfill would race the neighbor's push. A
+// neighbor that will not push the messages after all answers our GRAFT with another SKIP.
+func (t *Tree) crossesAway(l *link, o *origin, published instant) bool {
+	stopped := journal.EvidenceOf(&t.log).LastSaved()
+	knowsAway := l.fork.compares // Both came with the same release.
+	return !l.ready && knowsAway && o.Upto == 0 && published > stopped && !t.expired(stopped)
+}
+
 // mayReturn reports whether lost messages of o may still be on the disk of a stopped peer. published is the publish time of
 // the newest of them. If so, the caller records them as a hole. Only messages in a hole can be accepted later, and then be
 // passed on to joining peers.
