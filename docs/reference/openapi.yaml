@@ -562,7 +562,7 @@ components:
       schema: {type: string}
   headers:
     values:
-      description: With 200, that the peer has no neighbor. With 503, that it lacks values. Absent if they are complete
+      description: With 200, that the peer has no neighbor with all values. With 503, that it lacks values. Absent if they are complete
       schema: {type: string, enum: [alone, incomplete]}
   requestBodies:
     payload:
@@ -722,7 +722,7 @@ components:
         kept: {type: boolean, description: "It sets its topic's value, or deletes that if text is empty"}
         version: {type: string, description: "Of a kept message. Of two with one topic, the greater text wins"}
         current: {type: boolean, description: It is a value from the peer's table}
-        alone: {type: boolean, description: It is a current value of a peer that has no neighbor}
+        alone: {type: boolean, description: It is a current value of a peer that has no neighbor with all values}
         late: {type: boolean, description: "It was held back while its publisher was off or alone, so its time is a guess. Or a resumed reader may have had it before"}
         transient: {type: boolean, description: "It is on no disk, and does not move the position"}
         transient_missed: {type: integer, format: int64, description: How many transient messages before this one are gone}
@@ -826,7 +826,7 @@ components:
         gap: {type: boolean}
         position: {type: string, description: "Where to resume. On /subscribe, or with positions"}
         live: {type: boolean, description: The current values are complete. Only on /subscribe}
-        alone: {type: boolean, description: "With live. The peer had no neighbor, and others may have newer values"}
+        alone: {type: boolean, description: "With live. The peer had no neighbor with all values, and others may have newer values"}
         forgotten: {type: string, description: With live. A version above those of all deletions that the peer has forgotten}
         state: {type: string, enum: [alone, loading, complete], description: "The peer has no neighbor, lacks messages, or has caught up again"}
         end: {type: boolean, description: until is reached}

@@ -60,7 +60,7 @@ type Feed struct {
 	// Start is the position (offset) at which the feed begins. It is empty if the peer left it out
 	// because a proxy might reject such a long response header.
 	Start string
-	// Alone says that the peer had no neighbor when it sent the current values. Other peers may have newer values.
+	// Alone says that the peer had no neighbor with all values when it sent the current values. Other peers may have newer values.
 	Alone bool
 
 	client  *Client

@@ -99,7 +99,7 @@ type Message struct {
 	Version string `json:"version,omitempty"`
 	// Current says that it is a value from the peer's table, and not the next message of its publisher.
 	Current bool `json:"current,omitempty"`
-	// Alone says that the peer had no neighbor when it gave this current value, so that other peers may have a newer one.
+	// Alone says that the peer had no neighbor with all values when it gave this current value, so that other peers may have a newer one.
 	Alone bool `json:"alone,omitempty"`
 	// Transient says that it is a transient message: it is on no disk, and does not move the position.
 	Transient bool `json:"transient,omitempty"`

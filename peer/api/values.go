@@ -18,7 +18,7 @@ import (
 // outdated or incomplete. It is absent if there is no such problem.
 const (
 	valuesHeader     = "Hearsay-Values"
-	valuesAlone      = "alone"      // The peer has no neighbor. The response still has the values.
+	valuesAlone      = "alone"      // The peer has no neighbor with all values. The response still has the values.
 	valuesIncomplete = "incomplete" // The peer lacks some values. The status is 503.
 )
 
@@ -27,7 +27,7 @@ const (
 type Snapshot struct {
 	// Values are sorted by topic. Each is the message that set it.
 	Values []Message
-	// Alone says that the peer had no neighbor, so that other peers may have newer values.
+	// Alone says that the peer had no neighbor with all values, so that other peers may have newer values.
 	Alone bool
 }
 

@@ -70,7 +70,7 @@ func readValues(client *api.Client, filters []string, s *streams) ([]api.Message
 		return nil, err
 	}
 	if snapshot.Alone {
-		s.sayf("warning: the peer has no neighbor, so other peers may have newer values, or more; %s", companyOf(client).advice(s))
+		warnOfOlderValues(companyOf(client), s)
 	}
 	values := snapshot.Values
 	for _, filter := range filters {
@@ -79,4 +79,13 @@ func readValues(client *api.Client, filters []string, s *streams) ([]api.Message
 		}
 	}
 	return values, nil
+}
+
+// warnOfOlderValues explains why a peer has marked its values as alone.
+func warnOfOlderValues(peer company, s *streams) {
+	if peer.Name != "" && peer.AloneMS == 0 {
+		s.sayf("warning: a machine that may have newer values, or more, has left during the catch-up; `%s members` lists the absent machines", s.program)
+		return
+	}
+	s.sayf("warning: the peer has no neighbor, so other peers may have newer values, or more; %s", peer.advice(s))
 }

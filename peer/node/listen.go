@@ -122,7 +122,7 @@ func (n *Node) Listen(options ListenOptions) (*Subscription, error) {
 	return s, nil
 }
 
-// Alone reports whether the node had no neighbor when Listen returned the subscription. Other peers may then have newer values.
+// Alone reports whether the node had no neighbor with all values when Listen returned the subscription. Other peers may then have newer values.
 func (s *Subscription) Alone() bool { return s.alone }
 
 // Forgotten helps a reader that keeps its own copy of the retained values to detect deletions that it has missed.

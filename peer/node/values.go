@@ -30,7 +30,7 @@ const loadTimeout = 10 * time.Second
 type Snapshot struct {
 	// Values has the message that set each value, sorted by topic.
 	Values []Message
-	// Alone means that the node had no neighbor, so other peers may have newer values.
+	// Alone means that the node had no neighbor with all values, so other peers may have newer values.
 	Alone bool
 }
 

@@ -29,7 +29,7 @@ type ValueState string
 const (
 	// ValuesComplete means that the peer has synced with a neighbor whose table was complete, or was the first peer of its mesh.
 	ValuesComplete = ValueState(rounds.Complete)
-	// ValuesAlone means that the peer has no neighbor. It answers from its own table, but other peers may have newer values.
+	// ValuesAlone means that the peer has no neighbor with all values. It answers from its own table, but other peers may have newer values.
 	ValuesAlone = ValueState(rounds.Alone)
 	// ValuesLoading means that other peers have values that this peer has not yet received.
 	ValuesLoading = ValueState(rounds.Loading)
@@ -52,7 +52,7 @@ type ValueStats struct {
 	Expired    uint64 `json:"expired"`     // Values that were deleted because their time to live ended
 
 	// A log alone leaves these zero.
-	State    ValueState `json:"state,omitempty"` // "complete" if the peer has synchronized its values with the mesh. "alone" if it has no neighbor, and answers reads from its own copy. "loading" while it is still fetching values. "overflowed" if it has no room for all values
+	State    ValueState `json:"state,omitempty"` // "complete" if the peer has synchronized its values with the mesh. "alone" if it has no neighbor with all values, and answers reads from its own copy. "loading" while it is still fetching values. "overflowed" if it has no room for all values
 	Rounds   uint64     `json:"rounds"`          // Anti-entropy rounds: how often the peer has asked a neighbor for the values that differ between them
 	Received uint64     `json:"received"`        // Values that the peer received from neighbors in those rounds
 	Sent     uint64     `json:"sent"`            // Values that the peer sent to neighbors in their anti-entropy rounds

@@ -74,7 +74,7 @@ func (a *audit) end(live *api.Line) error {
 	}
 	if live.Alone && !a.warnedAlone {
 		a.warnedAlone = true
-		a.log.Warn("the peer has no neighbor, so other peers may have newer values; they follow when it finds one")
+		a.log.Warn("the peer has no neighbor with all values, so other peers may have newer values; they follow when it finds one")
 	}
 	for topic, stale := range shown.stale {
 		if stale {
