@@ -4,7 +4,7 @@
 cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit
 
 # The releases that must keep working, the oldest first. integration/compat names them too.
-releases=(d6d7fa9 812cfb3 740f801 4df0781a 5f24790d 6c74dd13 06f02c6b)
+releases=(d6d7fa9 812cfb3 740f801 4df0781a 5f24790d 6c74dd13 06f02c6b d1380f84)
 last_release=${releases[${#releases[@]} - 1]}
 
 # There are two tiers of checks: a landing waits for the first, and `make nightly` runs both.

@@ -32,6 +32,7 @@ var releases = []struct {
 	{"5f24790d", withGroupsAndBridges},
 	{"6c74dd13", withoutBundles},
 	{"06f02c6b", withBundlesAndBridgeNames},
+	{"d1380f84", withBundlesAndBridgeNames},
 }
 
 // build is the peer and the lab of one commit.
