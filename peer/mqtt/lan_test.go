@@ -31,6 +31,7 @@ type lan struct {
 	logged strings.Builder
 
 	carried atomic.Int64 // the bytes on all links
+	delay   atomic.Int64 // how many nanoseconds each write on a link takes
 }
 
 // peer is one machine, and the Network of its node.
@@ -217,6 +218,7 @@ func (l *lan) carry(from, to net.Conn, a, b *peer) {
 			return
 		}
 		l.carried.Add(int64(n))
+		time.Sleep(time.Duration(l.delay.Load()))
 		if _, err := to.Write(buffer[:n]); err != nil {
 			_, _ = io.Copy(io.Discard, from)
 			return

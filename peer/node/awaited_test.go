@@ -148,9 +148,6 @@ func TestTheWaitForValuesIsNamedAndEndsWhenTheMachineIsRemoved(t *testing.T) {
 	nightly.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		s := newInterruptedSite(t, onRoster)
-		office := s.start(2, 1, s.edit)
-		time.Sleep(10 * time.Second)
-		s.kill(office)
 		for i := range 2 * backlogSales {
 			_, err := s.nodes[0].Send(t.Context(), Post{Topic: fmt.Sprint("prices/", i), Text: make([]byte, 4000), Keep: true})
 			must(t, err)

@@ -297,8 +297,8 @@ func TestMessagesInTheFilesExpireBySegmentsAndAreCountedAsMissed(t *testing.T) {
 }
 
 func TestAFullFolderTakesOldHistoryOnlyForAReaderThatWaits(t *testing.T) {
-	const limit = 8 << 10
-	peer, _ := longLog(journaltest.Config{Bytes: limit}, 150)
+	const limit = 32 << 10
+	peer, _ := longLog(journaltest.Config{Bytes: limit}, 600)
 	bytes, most := peer.Size()
 	span := time.Duration(peer.Count()) * time.Minute
 	reach, horizon := peer.Reach(peer.Now()), peer.Instant(peer.Now())-peer.Horizon()
