@@ -45,7 +45,7 @@ func (x *processExemplars) contextOf(e *plumtree.Event, span wire.Context) conte
 // delayExemplars holds the newest traced delivery in each bucket of hearsay.delivery.duration. It is safe for concurrent use.
 type delayExemplars struct {
 	mu     sync.Mutex
-	newest [len(journal.DelayBounds) + 1]delayExemplar
+	newest [len(journal.HistogramBounds) + 1]delayExemplar
 }
 
 type delayExemplar struct {
@@ -60,7 +60,7 @@ func (x *delayExemplars) add(e *plumtree.Event) {
 	if e.Outcome != plumtree.Delivered || e.Transient || isHistory(e) || !e.Context.Sampled {
 		return
 	}
-	bucket, _ := slices.BinarySearch(journal.DelayBounds[:], e.Delay)
+	bucket, _ := slices.BinarySearch(journal.HistogramBounds[:], e.Delay)
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.newest[bucket] = delayExemplar{span: e.Context, at: e.End, delay: e.Delay}

@@ -255,9 +255,9 @@ func (m *metrics) Produce(context.Context) ([]metricdata.ScopeMetrics, error) {
 	if d == nil {
 		return nil, nil
 	}
-	p := metricdata.HistogramDataPoint[float64]{StartTime: m.begun, Time: time.Now(), Sum: d.Sum.Seconds(), BucketCounts: d.Counts[:]}
+	p := metricdata.HistogramDataPoint[float64]{StartTime: m.begun, Time: time.Now(), Sum: d.Sum.Seconds(), BucketCounts: journal.Histogram(d)}
 	p.Exemplars = m.delayExemplars.list()
-	for _, bound := range journal.DelayBounds {
+	for _, bound := range journal.HistogramBounds {
 		p.Bounds = append(p.Bounds, bound.Seconds())
 	}
 	for _, n := range d.Counts {
