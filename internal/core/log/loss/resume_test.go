@@ -312,6 +312,12 @@ func TestAStopIsAnOutageUnlessANeighborClearsIt(t *testing.T) {
 
 func TestAPositionThatKnowsMoreThanTheDisksShowsARestore(t *testing.T) {
 	const made = -time.Minute // by the times of the restarted peer
+	heldSince := func(published time.Duration) func(*peer) {
+		return func(p *peer) {
+			p.publishers[1].Published = 0
+			p.publishers[1].Held = -published
+		}
+	}
 	mark := func(publisher, seq uint64) position.Mark { return position.Mark{Publisher: publisher, Seq: seq} }
 	for name, c := range map[string]struct {
 		marks []position.Mark
@@ -327,6 +333,8 @@ func TestAPositionThatKnowsMoreThanTheDisksShowsARestore(t *testing.T) {
 		"a neighbor announces the message": {marks: []position.Mark{mark(7, 6)}, then: func(p *peer) { p.publishers[0].Claim.Announce(6, made) }},
 		"a neighbor has run all the time":  {marks: []position.Mark{mark(7, 6)}, then: func(p *peer) { p.hear(wire.Note{Kind: wire.NoteCovers, Age: -made}) }},
 		"a power cut took the last ones":   {marks: []position.Mark{mark(7, 6)}, then: func(p *peer) { p.publishers[1].Published = made - unsyncedFor }},
+		"the last saved one is held":       {marks: []position.Mark{mark(7, 6)}, then: heldSince(made)},
+		"a backup's last one is held":      {marks: []position.Mark{mark(7, 6)}, then: heldSince(made - time.Minute), gap: true},
 		"the disks end before that":        {marks: []position.Mark{mark(7, 6)}, then: func(p *peer) { p.publishers[1].Published = made - unsyncedFor - 1 }, gap: true},
 	} {
 		p := newPeer(1)
