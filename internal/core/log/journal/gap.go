@@ -37,6 +37,9 @@ func (r *Reader) FlagGap() {
 	r.export()
 }
 
+// ProvenGaps returns how many of r.Gaps are known losses. The others are only possible losses.
+func ProvenGaps(r *Reader) uint64 { return r.loss.ProvenGaps() }
+
 // export copies the loss counters from r.loss to the exported fields of r. Every exported function that may change the counters
 // must call export before it returns.
 func (r *Reader) export() {

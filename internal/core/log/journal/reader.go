@@ -124,9 +124,13 @@ func (r *Reader) miss(m *readUpTo, seq uint64, published time.Duration) {
 		return
 	}
 	if seq > m.seq {
-		if m.seq < m.origin.sureFrom || m.seq == 0 && r.loss.DroppedOld() {
+		switch {
+		case m.seq < m.origin.sureFrom:
 			r.loss.Flag(loss.Gone) // it may have read them
-		} else {
+		case m.seq == 0 && r.loss.DroppedOld():
+			r.loss.Flag(loss.Gone) // it may have read the older ones
+			r.loss.ProveGap(m.origin.publisher, published)
+		default:
 			r.loss.Miss(m.origin.publisher, m.seq, seq)
 		}
 		r.pass(m.origin.publisher, seq, published)

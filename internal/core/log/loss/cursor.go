@@ -28,6 +28,7 @@ type Cursor struct {
 	Cause    Cause  // the cause of the last gap
 	FromPast bool   // the reader started with old messages, or resumed from a position
 
+	proofs     proofs // which gaps are known losses
 	shown      uint64 // the part of Missed that was already reported with delivered messages
 	gapPending bool   // the next delivered message must report a gap
 
@@ -63,6 +64,7 @@ func (e *Evidence) Tail(since, reportFrom time.Duration) Cursor {
 func (c *Cursor) Rewind(e *Evidence, log Log, r Reader) {
 	c.FromPast = true
 	c.reportPast(e, log, r)
+	c.proofs = proofs{} // Nothing was promised to the reader before it existed.
 }
 
 // Update reports to the reader the losses that the peer has detected since the last call. It returns false while a resumed

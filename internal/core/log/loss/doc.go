@@ -51,6 +51,8 @@
 //   - A count, Missed, if the reader or its peer knows an earlier sequence number of the publisher.
 //   - A gap otherwise.
 //
+// A count is a known loss. So is a gap for which the peer can name a lost message (proof.go). Any other gap is a possible loss.
+//
 // The reader's position records each report, so no loss is reported twice.
 //
 // # Resuming

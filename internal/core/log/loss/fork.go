@@ -24,5 +24,7 @@ func (e *Evidence) Forked(log Log, publisher uint64) {
 // isUnaffectedBy reports whether a is another peer's record of a fork that does not concern this peer.
 func (e *Evidence) isUnaffectedBy(a absence) bool {
 	copiesHistory := a.published < 0 && e.disks.lastSaved <= timing.LongAgo
-	return a.publisher&^forkSuffix == forkPrefix && !copiesHistory
+	return isFork(a.publisher) && !copiesHistory
 }
+
+func isFork(publisher uint64) bool { return publisher&^forkSuffix == forkPrefix }

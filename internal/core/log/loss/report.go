@@ -104,6 +104,7 @@ func (c *Cursor) report(e *Evidence, r Reader, a lossEvent, low uint64) {
 		c.Missed += a.seq - max(low, before.high)
 	} else {
 		c.FlagGone(e)
+		c.ProveGap(a.publisher, a.published)
 	}
 	switch {
 	case !before.counted:

@@ -164,6 +164,7 @@ func (m *Member) lose(lost readers.Losses, cause journal.GapCause) {
 func (m *Member) noteLoss(lost readers.Losses, cause journal.GapCause) {
 	m.lost.Missed = max(m.lost.Missed, lost.Missed)
 	m.lost.Gaps = max(m.lost.Gaps, lost.Gaps)
+	m.lost.Proven = max(m.lost.Proven, lost.Proven)
 	m.lost.Transient = max(m.lost.Transient, lost.Transient)
 	if lost.Gaps > 0 {
 		m.cause = cause
@@ -225,6 +226,7 @@ func (m *Member) reportLoss() {
 	}
 	m.state.Lost.Missed += m.lost.Missed
 	m.state.Lost.Gaps += m.lost.Gaps
+	m.state.Lost.Proven += m.lost.Proven
 	m.state.Lost.Transient += m.lost.Transient
 	m.group.peer.cfg.Report(Report{Group: m.group.name, Losses: m.lost, Cause: m.cause})
 	m.lost = readers.Losses{}

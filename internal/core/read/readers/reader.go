@@ -41,7 +41,22 @@ type Options struct {
 }
 
 // Losses counts the messages and gaps that a reader has missed permanently.
-type Losses struct{ Missed, Gaps, Transient uint64 }
+type Losses struct {
+	Missed, Gaps, Transient uint64
+
+	Proven uint64 // Proven counts the gaps that are known losses. A proof can arrive after its gap.
+}
+
+// Known returns the least number of messages that are certainly lost.
+func (l Losses) Known() uint64 { return l.Missed + l.Proven }
+
+// Possible returns the number of gaps in which perhaps nothing is lost.
+func (l Losses) Possible() uint64 { return l.Gaps - min(l.Proven, l.Gaps) }
+
+// Since returns the losses that were added after before.
+func (l Losses) Since(before Losses) Losses {
+	return Losses{l.Missed - before.Missed, l.Gaps - before.Gaps, l.Transient - before.Transient, l.Proven - before.Proven}
+}
 
 // Reader is the state of one subscription.
 type Reader struct {
@@ -147,10 +162,10 @@ func (r *Reader) Fill(log *journal.Log) (first bool, lost Losses) {
 	}
 	r.amend(queued)
 	before := r.losses
-	r.losses = Losses{r.cursor.Missed, r.cursor.Gaps, r.cursor.TransientMissed()}
+	r.losses = Losses{r.cursor.Missed, r.cursor.Gaps, r.cursor.TransientMissed(), journal.ProvenGaps(&r.cursor)}
 	r.checkpoint = r.cursor.Checkpoint()
 	r.opening = r.cursor.Opening()
-	return wasEmpty && len(r.queue) > 0, Losses{r.losses.Missed - before.Missed, r.losses.Gaps - before.Gaps, r.losses.Transient - before.Transient}
+	return wasEmpty && len(r.queue) > 0, r.losses.Since(before)
 }
 
 // Losses returns the total losses since the reader started. The caller must hold the reader's lock.
