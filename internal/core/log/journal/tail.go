@@ -59,9 +59,10 @@ func (r *Reader) beginsByDate(o *Origin, logSince time.Duration) bool {
 
 // noteAge is called for each message that is appended. An old one shows that a backlog is arriving,
 // even if no neighbor has the rest yet.
-func (s *store) noteAge(published, now time.Duration) {
+func (g *Log) noteAge(published, now time.Duration) {
 	if now-published > backlogAge {
-		s.backlogUntil = now + 2*backlogAge
+		g.store.backlogUntil = now + 2*backlogAge
+		g.evidence.BacklogArrived()
 	}
 }
 

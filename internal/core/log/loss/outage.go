@@ -28,6 +28,7 @@ type disks struct {
 	wasLinked  bool          // this peer had a neighbor in its previous run
 	joinedAt   time.Duration // when this peer first had a neighbor in a mesh with disks
 	disklessAt time.Duration // the last known time at which a peer without a disk was in the mesh
+	stampAt    time.Duration // the earliest time at which a backlog causes the next record
 	lastSaved  time.Duration // when the previous run wrote its newest record
 	stop       suspectStop   // this peer's last stop, until it is known whether that stop lost messages
 }

@@ -333,6 +333,7 @@ func TestAPositionThatKnowsMoreThanTheDisksShowsARestore(t *testing.T) {
 		"a neighbor announces the message": {marks: []position.Mark{mark(7, 6)}, then: func(p *peer) { p.publishers[0].Claim.Announce(6, made) }},
 		"a neighbor has run all the time":  {marks: []position.Mark{mark(7, 6)}, then: func(p *peer) { p.hear(wire.Note{Kind: wire.NoteCovers, Age: -made}) }},
 		"a power cut took the last ones":   {marks: []position.Mark{mark(7, 6)}, then: func(p *peer) { p.publishers[1].Published = made - unsyncedFor }},
+		"a power cut ended a catch-up":     {marks: []position.Mark{mark(7, 6)}, then: func(p *peer) { p.disks.lastSaved = made }},
 		"the last saved one is held":       {marks: []position.Mark{mark(7, 6)}, then: heldSince(made)},
 		"a backup's last one is held":      {marks: []position.Mark{mark(7, 6)}, then: heldSince(made - time.Minute), gap: true},
 		"the disks end before that":        {marks: []position.Mark{mark(7, 6)}, then: func(p *peer) { p.publishers[1].Published = made - unsyncedFor - 1 }, gap: true},
@@ -341,6 +342,7 @@ func TestAPositionThatKnowsMoreThanTheDisksShowsARestore(t *testing.T) {
 		from := p.position()
 		from.Marks = c.marks
 		p = p.restart(false)
+		p.disks.lastSaved = -time.Hour
 		p.publishers = []Publisher{{ID: 7, Last: 5, Published: -time.Hour, Claim: new(Claim)}, {ID: 8, Last: 1, Published: -time.Hour, Claim: new(Claim)}}
 		if c.then != nil {
 			c.then(p)
