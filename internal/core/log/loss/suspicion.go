@@ -71,9 +71,10 @@ func (e *Evidence) reviewSuspicions() {
 type exposure struct {
 	until time.Duration // the latest possible start of such a reader
 
-	linked    bool          // the peer has a neighbor now
-	hasReader bool          // a reader with a position has started in this run
-	endedAt   time.Duration // when the peer last had a neighbor, or when the last run that had a reader with a position ended
+	starts    []time.Duration // the start times of the last maxStarts new readers of this run
+	linked    bool            // the peer has a neighbor now
+	hasReader bool            // a reader with a position has started in this run
+	endedAt   time.Duration   // when the peer last had a neighbor, or when the last run that had a reader with a position ended
 }
 
 // facts returns x.endedAt in the form in which it is saved. It returns nil while the peer has a neighbor or a reader with a
@@ -101,6 +102,16 @@ func (e *Evidence) ReaderBegins() {
 		e.exposure.hasReader = true
 		e.revision++
 	}
+}
+
+// maxStarts limits the start times that a peer remembers. A reader whose start was dropped is treated
+// like one from another peer, so it may get a false gap.
+const maxStarts = 1024
+
+// NoteStart records the start time in a new reader's first position.
+func (e *Evidence) NoteStart(since time.Duration) {
+	x := &e.exposure
+	x.starts = append(x.starts[max(len(x.starts)+1-maxStarts, 0):], since)
 }
 
 // Dated records that this peer stores a message under the timestamp date. moved is how far Date has moved that timestamp
@@ -142,22 +153,20 @@ func (c *Cursor) maySkip(e *Evidence, s timing.Suspicion) bool {
 }
 
 // beganInThisRun reports whether a resumed reader's first subscription was at this run of the peer, as
-// that of a new consumer group is. Its position then names the peer's start, to the millisecond. Like
-// a reader that has never resumed, it depends on no estimate: Evidence.Date gives it every message
-// that may be newer than that start.
-func (c *Cursor) beganInThisRun() bool {
+// that of a new consumer group is. Its position then names the peer's start, or one that NoteStart has
+// recorded, to the millisecond. Like a reader that has never resumed, it depends on no estimate:
+// Evidence.Date gives it every message that may be newer than that start.
+func (c *Cursor) beganInThisRun(e *Evidence) bool {
 	const rounding = 2 * time.Millisecond
 	move := c.resumed.move
-	return c.UnmarkedFrom.Abs() < rounding && move.Shift.Abs() < rounding && move.Jumped == 0
+	isStart := func(at time.Duration) bool { return (c.UnmarkedFrom - at).Abs() < rounding }
+	return move.Shift.Abs() < rounding && move.Jumped == 0 && (isStart(0) || slices.ContainsFunc(e.exposure.starts, isStart))
 }
 
 // reportSuspicions gives a resumed reader one gap if it may have skipped a message that is newer than its date says.
 func (c *Cursor) reportSuspicions(e *Evidence) {
 	from := c.resumed
 	if len(e.suspicions.All()) == 0 || from.method == timing.AtStart || planted.On(planted.SilentSuspicion) {
-		return
-	}
-	if c.beganInThisRun() {
 		return
 	}
 	// The position may seem newer than it is. An idle peer does not save its clock reading. If it then restarts and
@@ -167,7 +176,7 @@ func (c *Cursor) reportSuspicions(e *Evidence) {
 	told := max(readUntil-timing.LateAfter, from.suspectedUntil)
 	for _, s := range e.suspicions.All() {
 		getsThem := s.Redated && c.UnmarkedFrom >= 0
-		if s.Arrived > told && c.Since <= s.Until && !getsThem && c.maySkip(e, s) {
+		if s.Arrived > told && c.Since <= s.Until && !getsThem && c.maySkip(e, s) && !c.beganInThisRun(e) {
 			from.suspectedUntil = e.Now() + timing.LateAfter
 			if !c.gapPending {
 				c.Flag(WrongClock)
