@@ -35,6 +35,9 @@ func TestClientsThatSubscribeDuringAWaitForValuesGetEverythingAfterIt(t *testing
 		newcomer.sendEach("jobs", "during the wait")
 
 		l.cut()
+		for len(newcomer.status().Links) == 0 { // The pause between dials has grown.
+			time.Sleep(time.Second)
+		}
 		time.Sleep(20 * time.Second)
 		if reason := worker.answer(packet.Suback).Reasons[0]; reason.Failed() {
 			l.t.Fatalf("the shared subscription is refused with %#x", reason)
