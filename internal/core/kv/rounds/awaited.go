@@ -103,14 +103,16 @@ func (r *Rounds) awaitsUntil() time.Duration {
 }
 
 // hasReturned reports whether the other peers wait for this machine, and it has its saved values. If a
-// power cut came before it had saved any, that is enough only while no other machine is awaited.
+// power cut came before it had saved any, or if it has only been cut off, that is enough only while no
+// other machine is awaited.
 func (r *Rounds) hasReturned() bool {
 	c := &r.completion
 	isOther := func(w wait) bool { return w.machine != r.self && w.until > r.now+lease }
 	if c.awaited.selfUntil <= r.now+lease {
 		return false
 	}
-	return c.restored || c.saves && !slices.ContainsFunc(c.awaited.waits, isOther)
+	keptRunning := c.linkedAt < c.awaited.selfUntil-sourceMemory-searchFor
+	return c.restored || (c.saves || keptRunning) && !slices.ContainsFunc(c.awaited.waits, isOther)
 }
 
 // source returns the machine at the end of the neighbor's path to a complete table, or 0.
@@ -206,7 +208,7 @@ func (r *Rounds) Awaited(known []string) (names []string) {
 // wait for its own last source.
 func (r *Rounds) waitsUntil(m machine) time.Duration {
 	c := &r.completion
-	if m == c.source && c.awaited.until() <= r.now {
+	if m == cmp.Or(c.source, c.lackedOf) && c.awaited.until() <= r.now {
 		return max(c.nearAt, c.lackedAt) + sourceMemory
 	}
 	return c.awaited.untilFor(m)

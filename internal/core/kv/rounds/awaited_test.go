@@ -155,3 +155,23 @@ func TestAWaitBeginsWhenAPausedPeerNoticesTheLostSource(t *testing.T) {
 	m.run(time.Minute)
 	m.wantAll([]*testPeer{returned, n}, Complete, 4)
 }
+
+func TestASourceThatWasOnlyCutOffDoesNotWaitForItself(t *testing.T) {
+	m := &testMesh{t: t}
+	a := m.add("a")
+	m.run(time.Minute)
+	for _, topic := range []string{"x", "y", "z"} {
+		m.write(topic, "x", a)
+	}
+	n := m.add("n")
+	m.link(a, n)
+	m.runUntil(time.Second, func() bool { return n.table.Len() == 1 })
+	a.frozen = true
+	m.run(3 * time.Second)
+	m.cut(a, n)
+	a.frozen = false
+	m.run(time.Minute)
+	m.link(a, n)
+	m.run(5 * time.Second)
+	m.wantAll([]*testPeer{a, n}, Complete, 3)
+}

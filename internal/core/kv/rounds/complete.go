@@ -96,6 +96,7 @@ type completion struct {
 	linkedAt time.Duration // when the first neighbor connected
 	nearAt   time.Duration // when a complete table was last reachable
 	lackedAt time.Duration // when a neighbor last had values that this peer may lack
+	lackedOf machine       // that neighbor
 }
 
 func newCompletion(visitor bool) completion {
@@ -202,8 +203,12 @@ func (r *Rounds) updateDistance(older Older, linked bool) {
 		c.cutOff = true
 	}
 	r.awaitSlowSources()
-	if older.Differs || slices.ContainsFunc(r.links, (*link).hasNews) {
+	if older.Differs {
 		c.lackedAt = r.now
+	}
+	if i := slices.IndexFunc(r.links, (*link).hasNews); i >= 0 {
+		c.lackedAt = r.now
+		c.lackedOf = r.links[i].machine
 	}
 	switch {
 	case c.overflowed:
