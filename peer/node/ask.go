@@ -114,7 +114,7 @@ func (v *services) ask(ctx context.Context, p Post) (*Answers, error) {
 	a.ctx, a.cancel = context.WithDeadline(ctx, end)
 	err := v.publishRequest(a, &p, deadline)
 	context.AfterFunc(a.ctx, func() {
-		a.sub.Close()
+		a.sub.detach() // The answers that came in time can still be read.
 		v.asks.open.Add(-1)
 	})
 	if err != nil {
@@ -180,11 +180,11 @@ func (a *Answers) whyNone() string {
 }
 
 // All iterates over the answers until the request times out. You can break out of the loop and call All again to continue.
-// Check [Answers.Err] after the loop.
+// It yields every answer that arrived before the context ended. Check [Answers.Err] after the loop.
 func (a *Answers) All() iter.Seq[Message] {
 	return func(yield func(Message) bool) {
 		a.loopErr = nil
-		for m := range a.sub.All(a.ctx) {
+		for m := range a.sub.iterate(a.ctx, true) {
 			if m.Topic == a.notices {
 				a.failures.Add(m.Name, m.Text)
 				continue
@@ -242,11 +242,6 @@ func (n *Node) Reply(ctx context.Context, request *Message, p Post) (Receipt, er
 	return n.Send(ctx, p)
 }
 
-// publisherSpan returns the context of the span that published m.
-// If m is a request, its answers become children of this span, so they are traced only if the request is.
-func publisherSpan(m *Message) wire.Context {
-	if m.Context.Valid() {
-		return m.Context
-	}
-	return wire.MessageContext(m.Origin, m.Seq, wire.Context{})
-}
+// publisherSpan returns the context that [Message.Traceparent] formats.
+// If m is a request, its answers become children of this span.
+func publisherSpan(m *Message) wire.Context { return wire.ReaderContext(m.Origin, m.Seq, m.Context) }

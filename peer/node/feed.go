@@ -56,7 +56,7 @@ func parseManyFilters(texts []string) (filters []wire.Filter, err error) {
 }
 
 // Next is like [Subscription.Next], but also returns messages that expired while they were queued. Use [Node.TimeLeft] to
-// detect those.
+// detect those. After Close, it still returns the messages at hand, which move no position.
 func (f *Feed) Next(ctx context.Context) ([]Message, error) {
 	batch, err := f.sub.take(ctx)
 	f.sub.give(len(batch))

@@ -219,6 +219,7 @@ func (v *services) answerWho(now time.Time, request *Message) {
 	answer := whoAnswer{Member: v.describe(now), ClockMS: new(v.shell.Clock.WallNow().UnixMilli())}
 	text, _ := json.Marshal(answer) // cannot fail: the answer has only strings and numbers
 	parent := publisherSpan(request)
+	parent.Sampled = request.Context.Sampled // Peers trace their answers only if they trace the request.
 	if _, err := v.sender.PostOwn(outbox.Post{Topic: topic, Text: text}, parent, parent.Valid()); err != nil {
 		a.whoDeclined++
 	}

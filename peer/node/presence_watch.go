@@ -63,7 +63,7 @@ func (w *PresenceWatch) add(changes []PresenceChange) bool {
 }
 
 // Next returns all unread changes in order. If there are none, it waits for one. The error is that of ctx or of the watch's
-// context, ErrClosed, or ErrSlowWatch. If only ctx has ended, Next may be called again.
+// context, ErrClosed, or ErrSlowWatch. If only ctx has ended, Next may be called again. An ended ctx still gets the unread changes.
 func (w *PresenceWatch) Next(ctx context.Context) ([]PresenceChange, error) {
 	var err error
 	for {
@@ -90,10 +90,11 @@ func (w *PresenceWatch) Next(ctx context.Context) ([]PresenceChange, error) {
 }
 
 // Changes iterates over the changes. Its last item is the error that ended the watch. Breaking out of the loop closes the
-// watch.
+// watch. If the watch ends during the loop, the unread changes are not yielded.
 func (w *PresenceWatch) Changes() iter.Seq2[PresenceChange, error] {
 	return func(yield func(PresenceChange, error) bool) {
 		defer w.Close()
+		stops := w.ctx.Err() == nil
 		for {
 			changes, err := w.Next(context.Background())
 			if err != nil {
@@ -101,6 +102,10 @@ func (w *PresenceWatch) Changes() iter.Seq2[PresenceChange, error] {
 				return
 			}
 			for _, c := range changes {
+				if stops && w.ctx.Err() != nil {
+					yield(PresenceChange{}, context.Cause(w.ctx))
+					return
+				}
 				if !yield(c, nil) {
 					return
 				}

@@ -12,7 +12,7 @@ import (
 	"hearsay/peer/internal/shell/sending"
 )
 
-// InTraceOf returns a context that continues the trace of m. The context carries the span that published m, and the sender's
+// InTraceOf returns a context that continues the trace of m. The context carries the span of m.Traceparent, and the sender's
 // tracestate and baggage. Use it as the parent of spans that process m, and to send the messages that result from m.
 func InTraceOf(ctx context.Context, m *Message) context.Context {
 	return tracing.Continue(ctx, publisherSpan(m), tracing.StateIn(m.Headers))

@@ -33,7 +33,7 @@ func TestTracestateAndBaggageReachReadersAndAnswers(t *testing.T) {
 		}
 		for _, m := range messages {
 			continued := InTraceOf(context.Background(), &m)
-			if got := tracing.StateOf(continued); got != want || parentOf(continued) != m.Context || m.Context.Trace != callersSpan.Trace {
+			if got := tracing.StateOf(continued); got != want || parentOf(continued) != callersSpan {
 				t.Errorf("%s continues with %+v beneath %v", m.Topic, got, parentOf(continued))
 			}
 		}

@@ -103,12 +103,10 @@ func (t *Tree) contextOf(now time.Time, seq uint64, parent *wire.Context) wire.C
 	if ctx.Sampled && t.cfg.Admit != nil {
 		ctx.Sampled = t.cfg.Admit(now)
 	}
-	switch {
-	case ctx.Sampled:
-		ctx.Span = t.stamp(t.self, seq)
-	case !parent.Valid():
-		return wire.Context{}
+	if !ctx.Sampled {
+		return wire.UntracedContext(t.self.ID, seq, *parent)
 	}
+	ctx.Span = t.stamp(t.self, seq)
 	return ctx
 }
 

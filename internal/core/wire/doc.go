@@ -56,7 +56,8 @@
 //	ID         32 digits of lower-case hex
 //	ORIGIN     ID.EPOCH, EPOCH being 1 to 16 digits of lower-case hex
 //	SPAN       16 digits of lower-case hex, or - for none
-//	CONTEXT    a traceparent of 55 characters (version 00, flags 00 or 01), or - for none
+//	CONTEXT    a traceparent of 55 characters (version 00, flags 00 or 01), or - for none. For a message that
+//	           peers do not trace, see [UntracedContext]
 //	NAME       1 to 63 characters, and not - alone
 //	PORT       49152 to 65535
 //	VERSION    0 to 65535

@@ -14,7 +14,7 @@ type Message struct {
 	Name      string // the publisher's name
 	Hops      int    // the number of links crossed: 0 at the publisher, 1 at its neighbors
 	Published time.Time
-	Context   wire.Context // the publisher's trace context; zero if the message is not traced
+	Context   wire.Context // the trace context between peers, or zero; readers use Traceparent
 	Text      []byte       // the payload; it points into the log's memory and must not be modified
 	Missed    uint64       // how many messages the reader missed before this one, because they are no longer retained
 	Gap       bool         // an unknown number of messages before this one may be missing

@@ -2,11 +2,8 @@ package journal
 
 import "hearsay/internal/core/wire"
 
-// Traceparent identifies the span that published the message, in the W3C Trace Context format. A reader should use that span as
-// the parent of its own spans for the message. The flags are 00 if the trace is not recorded.
+// Traceparent returns the parent for a reader's spans, in the W3C Trace Context format. That is the span in which a peer
+// published the message, or the sender's span if peers do not trace the message. The flags are 00 if neither was recorded.
 func (m *Message) Traceparent() string {
-	if !m.Context.Valid() {
-		return wire.MessageContext(m.Origin, m.Seq, wire.Context{}).String()
-	}
-	return m.Context.String()
+	return wire.ReaderContext(m.Origin, m.Seq, m.Context).String()
 }

@@ -128,10 +128,7 @@ func (f *Feeder) WriteAhead(a *Acks, q *Queue, self Publisher, now time.Time) bo
 		if m.Kind != Plain {
 			q.sealer.Seal(r.Body, r.Seq)
 		}
-		r.Context = wire.Context{}
-		if m.Parent.Valid() {
-			r.Context = wire.MessageContext(r.Origin, r.Seq, m.Parent)
-		}
+		r.Context = wire.UntracedContext(r.Origin, r.Seq, m.Parent)
 		r.Key = q.Taken.popKey(i)
 		a.Add(&r)
 		r.Before = now

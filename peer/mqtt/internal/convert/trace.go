@@ -15,10 +15,10 @@ import (
 // The publisher's own traceparent is kept if m is not sampled, because no span was then recorded here.
 // So programs can trace each other through peers that have no collector. A traceparent of a different trace is kept too.
 //
-// No traceparent is added to a response that is not sampled.
+// No traceparent is added to a response for which no span was recorded.
 // Either the requester already knows the trace context, or it sent none and the node has made one up.
 func TracedProperties(list packet.Properties, m *node.Message) (_ packet.Properties, changed bool) {
-	if !m.Context.Valid() || !m.Context.Sampled && isAnswer(m) {
+	if !m.Context.Valid() || isAnswer(m) && !wire.ReaderContext(m.Origin, m.Seq, m.Context).Sampled {
 		return list, false
 	}
 	isParent := func(p packet.Property) bool { return p.ID == packet.UserProperty && p.Key == Traceparent }
