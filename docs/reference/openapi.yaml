@@ -54,6 +54,7 @@ paths:
         - $ref: "#/components/parameters/copies"
         - {name: ids, in: query, description: Name each message in the answer, schema: {type: boolean, default: false}}
         - $ref: "#/components/parameters/traceparent"
+        - $ref: "#/components/parameters/contentEncoding"
       requestBody:
         description: At most 1 MiB and 16,384 lines. A line ends with LF or CRLF, which is not part of its message.
         content:
@@ -70,6 +71,7 @@ paths:
         "408": {$ref: "#/components/responses/slowBody"}
         "409": {$ref: "#/components/responses/partial"}
         "413": {$ref: "#/components/responses/tooLong"}
+        "415": {$ref: "#/components/responses/otherEncoding"}
         "500": {$ref: "#/components/responses/notSaved"}
         "503": {$ref: "#/components/responses/partial"}
         "504": {$ref: "#/components/responses/tooFewCopies"}
@@ -83,6 +85,7 @@ paths:
         - $ref: "#/components/parameters/copies"
         - {name: keyed, in: query, description: How many keys earlier requests of the same import had, schema: {type: integer}}
         - $ref: "#/components/parameters/traceparent"
+        - $ref: "#/components/parameters/contentEncoding"
       requestBody:
         description: Any number of lines, each a Message of which only text or base64 is required. Blank lines are skipped.
         content:
@@ -99,6 +102,7 @@ paths:
         "408": {$ref: "#/components/responses/stopped"}
         "409": {$ref: "#/components/responses/stopped"}
         "413": {$ref: "#/components/responses/stopped"}
+        "415": {$ref: "#/components/responses/otherEncoding"}
         "422": {$ref: "#/components/responses/stopped"}
         "500": {$ref: "#/components/responses/notSaved"}
         "503": {$ref: "#/components/responses/stopped"}
@@ -128,6 +132,7 @@ paths:
         - $ref: "#/components/parameters/positions"
         - $ref: "#/components/parameters/withTransient"
         - $ref: "#/components/parameters/lastEventID"
+        - $ref: "#/components/parameters/lastEventIDInQuery"
       responses:
         "200": {$ref: "#/components/responses/stream"}
         "400": {$ref: "#/components/responses/badRequest"}
@@ -348,6 +353,7 @@ paths:
         - {name: name, in: query, description: "A filter with MQTT's + and #. Without it, all match", schema: {type: string, minLength: 1}}
         - {name: watch, in: query, description: "Stream the names, and then their changes", schema: {type: boolean, default: false}}
         - $ref: "#/components/parameters/keepalive"
+        - {name: lastEventId, in: query, description: "Ignored, since a watch always begins with all names", schema: {type: string}}
       responses:
         "200":
           description: A list sorted by name, or with watch an endless stream
@@ -390,6 +396,7 @@ paths:
         - $ref: "#/components/parameters/positions"
         - $ref: "#/components/parameters/withTransient"
         - $ref: "#/components/parameters/lastEventID"
+        - $ref: "#/components/parameters/lastEventIDInQuery"
       responses:
         "200": {$ref: "#/components/responses/stream"}
         "400": {$ref: "#/components/responses/badRequest"}
@@ -515,6 +522,16 @@ components:
       in: query
       description: The position at which to resume. An empty one is a lost position, and gives a gap
       schema: {type: string}
+    lastEventIDInQuery:
+      name: lastEventId
+      in: query
+      description: Last-Event-ID, as polyfills of EventSource send it. It overrides after, unless it is empty
+      schema: {type: string}
+    contentEncoding:
+      name: Content-Encoding
+      in: header
+      description: The body is decoded, and limits apply to its decoded size
+      schema: {type: string, enum: [gzip, identity]}
     history:
       name: history
       in: query
@@ -625,7 +642,8 @@ components:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
     forbidden: {description: "The request comes from another website, or by a name that is not allowed", content: *error}
-    slowBody: {description: The body did not arrive within 5 seconds, content: *error}
+    slowBody: {description: The body has stalled for 5 seconds, content: *error}
+    otherEncoding: {description: "The body is compressed, but not with gzip. Nothing is published", content: *error}
     noAnswer: {description: No answer came in time. A responder may have begun all the same, content: *error}
     tooManyNames: {description: The peer holds as many names as it can, content: *error}
     tableFull: {description: The table of kept values has no room, content: *error}
@@ -684,6 +702,7 @@ components:
         ignored_ids: {type: integer, description: How many events without a key had an id that no peer has printed}
         line: {type: integer, description: "The line at which the import stopped, counted from 1"}
         error: {type: string, description: Why it stopped}
+        warning: {type: string, description: The messages may not be what the request meant}
     Message:
       type: object
       required: [id, origin, name, seq, hops, trace_id, time, text]
@@ -694,7 +713,7 @@ components:
         seq: {type: integer, format: int64, description: Its number at this run of the publisher}
         hops: {type: integer}
         trace_id: {type: string}
-        traceparent: {type: string, description: "The span that published it, by W3C Trace Context"}
+        traceparent: {type: string, description: "The parent for a reader's spans, by W3C Trace Context"}
         time: {type: string, format: date-time}
         topic: {type: string, description: Absent for a plain message}
         headers: {type: object, additionalProperties: {type: string}, description: "Of a key that repeats, the last value"}

@@ -30,13 +30,13 @@ func queryTimeout(query url.Values, usual time.Duration) (time.Duration, error) 
 
 // stay reserves one of the maxStreams slots for a long-running request. If none is free, it writes an error response and
 // returns false. Otherwise the caller must call leave when the request ends.
-func (s *Server) stay(w http.ResponseWriter) (leave func(), ok bool) {
+func (s *Server) stay(w http.ResponseWriter, r *http.Request) (leave func(), ok bool) {
 	select {
 	case s.streams <- struct{}{}:
 		_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // The request may outlast the server's read timeout.
 		return func() { <-s.streams }, true
 	default:
-		fail(w, http.StatusServiceUnavailable, fmt.Sprintf("%d clients are already reading, asking or announcing, which is the limit; try again later", maxStreams))
+		refuseStream(w, r, fmt.Sprintf("%d clients are already reading, asking or announcing, which is the limit; try again later", maxStreams))
 		return nil, false
 	}
 }
@@ -62,7 +62,7 @@ func (s *Server) ask(w http.ResponseWriter, r *http.Request) {
 	if post.Text, ok = readBody(w, r, new(bytes.Buffer), "request", wire.MaxBody); !ok {
 		return
 	}
-	leave, ok := s.stay(w)
+	leave, ok := s.stay(w, r)
 	if !ok {
 		return
 	}
@@ -77,9 +77,7 @@ func (s *Server) ask(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer answers.Close()
-	if warning := plusWarning(r); warning != "" {
-		w.Header().Set(warningHeader, warning)
-	}
+	setWarning(w, plusWarning(r), encodingWarning(r), charsetWarning(r))
 	m, err := answers.Next()
 	if errors.Is(err, context.DeadlineExceeded) {
 		why := "; check that a responder listens, or allow more time; a slow one may still have started"
@@ -109,7 +107,7 @@ func (s *Server) members(w http.ResponseWriter, r *http.Request) {
 		fail(w, http.StatusBadRequest, err.Error())
 		return
 	}
-	leave, ok := s.stay(w)
+	leave, ok := s.stay(w, r)
 	if !ok {
 		return
 	}

@@ -101,7 +101,7 @@ func (spec *openAPI) checkAnswer(resp *http.Response, data json.RawMessage) erro
 	if described.Ref != "" {
 		described = spec.Components.Responses[described.Ref[strings.LastIndex(described.Ref, "/")+1:]]
 	}
-	form := described.Content[resp.Header.Get("Content-Type")].Schema
+	form := described.Content[strings.TrimSuffix(resp.Header.Get("Content-Type"), "; charset=utf-8")].Schema
 	if form == nil {
 		return errors.New("it is not described")
 	}

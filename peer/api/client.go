@@ -225,8 +225,10 @@ func (noAnswer) NoAnswer()       {}
 
 // Stream is a peer's deliveries and own publications, as they come.
 type Stream struct {
-	body io.ReadCloser
-	dec  *json.Decoder
+	body   io.ReadCloser
+	dec    *json.Decoder
+	ctx    context.Context
+	closed atomic.Bool
 }
 
 // Messages begins a stream, which ends with the context.
@@ -235,11 +237,17 @@ func (c *Client) Messages(ctx context.Context) (*Stream, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Stream{resp.Body, json.NewDecoder(resp.Body)}, nil
+	return &Stream{body: resp.Body, dec: json.NewDecoder(resp.Body), ctx: ctx}, nil
 }
 
 // Next waits for the next message.
 func (s *Stream) Next() (*Message, error) {
+	if s.ctx.Err() != nil {
+		return nil, context.Cause(s.ctx)
+	}
+	if s.closed.Load() {
+		return nil, http.ErrBodyReadAfterClose
+	}
 	var line struct {
 		Message
 		Error string `json:"error"`
@@ -254,4 +262,7 @@ func (s *Stream) Next() (*Message, error) {
 }
 
 // Close ends the stream.
-func (s *Stream) Close() { s.body.Close() }
+func (s *Stream) Close() {
+	s.closed.Store(true)
+	s.body.Close()
+}

@@ -72,11 +72,12 @@ func (c *Client) Presence(ctx context.Context, filter string) iter.Seq2[Presence
 			return
 		}
 		defer l.close()
-		for {
+		for ctx.Err() == nil {
 			event, err := readLine[PresenceEvent](l)
 			if !yield(event, c.streamEnded(err)) || err != nil {
 				return
 			}
 		}
+		yield(PresenceEvent{}, context.Cause(ctx))
 	}
 }

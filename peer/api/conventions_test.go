@@ -164,7 +164,7 @@ func TestDoubtfulQueriesGetAWarning(t *testing.T) {
 	resp := ask(t, "GET", s.URL()+"/subscribe?topic=$share/tills/sales", "Accept", "text/event-stream")
 	events := bufio.NewReader(resp.Body)
 	nextEvent(t, events)
-	if e := nextEvent(t, events); !strings.Contains(e[""], shared) || !strings.Contains(resp.Header.Get(warningHeader), shared) {
+	if e, _ := events.ReadString('\n'); !strings.HasPrefix(e, ": "+shared) || !strings.Contains(resp.Header.Get(warningHeader), shared) {
 		t.Errorf("the stream has %q and %v", e, resp.Header)
 	}
 }

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -16,6 +17,10 @@ func NewEncoder(w io.Writer) *json.Encoder {
 	return enc
 }
 
+// escapedReplacement is what encoding/json writes for each byte that is not UTF-8. An escaper writes
+// the character itself, which is half as long.
+const escapedReplacement = `\ufffd`
+
 // escaper escapes what encoding/json leaves as it is. In JSON such characters stand only in strings.
 type escaper struct{ w io.Writer }
 
@@ -24,8 +29,16 @@ func (e escaper) Write(p []byte) (int, error) {
 	var out []byte
 	done := 0
 	for i := 0; i < len(p); {
-		if p[i] < 0x7f {
+		if p[i] < 0x7f && p[i] != '\\' {
 			i++
+			continue
+		}
+		if p[i] == '\\' {
+			if bytes.HasPrefix(p[i:], []byte(escapedReplacement)) {
+				out = utf8.AppendRune(append(out, p[done:i]...), utf8.RuneError)
+				done = i + len(escapedReplacement)
+			}
+			i += 2 // The next byte may be a backslash that begins no escape.
 			continue
 		}
 		r, size := utf8.DecodeRune(p[i:])

@@ -140,8 +140,12 @@ func (f *Feed) begin(resp *http.Response) {
 	f.lines = bufio.NewReaderSize(resp.Body, maxLine)
 }
 
-// Next waits for the next line. It returns the zero Line for a keep-alive.
+// Next waits for the next line. It returns the zero Line for a keep-alive. Once the feed's context has ended or the feed is
+// closed, it returns an error, even if lines are buffered.
 func (f *Feed) Next() (line Line, err error) {
+	if f.ctx.Err() != nil {
+		return line, context.Cause(f.ctx)
+	}
 	if f.silence != nil && !f.Ready() {
 		f.silence.Reset(silentFor)
 		defer f.silence.Stop()

@@ -25,7 +25,7 @@ const standbyAfter = time.Second
 // cannot be combined with consumer_group.
 var (
 	memberParameters = []string{"share", "window", "label", "standby"}
-	notForMembers    = []string{"after", "current", "deletions", "catchup", "positions", "transient", "since", "until", "name"}
+	notForMembers    = []string{"after", lastEventParameter, "current", "deletions", "catchup", "positions", "transient", "since", "until", "name"}
 )
 
 // parseMember returns the consumer group options in query, or nil if the query names no group.
@@ -62,7 +62,7 @@ func (s *Server) serveMember(w http.ResponseWriter, r *http.Request, want *strea
 		fail(w, http.StatusBadRequest, "a member of a consumer group reads JSON lines by GET, and acknowledges them with POST /handled: leave text/event-stream out")
 		return
 	}
-	release, ok := s.takeStream(w, false)
+	release, ok := s.takeStream(w, r)
 	if !ok {
 		return
 	}
@@ -80,7 +80,7 @@ func (s *Server) serveMember(w http.ResponseWriter, r *http.Request, want *strea
 	defer s.workers.add(w, m)()
 	setStreamHeaders(w.Header(), r, "", false)
 	w.Header().Del("Last-Event-ID")
-	w.Header().Set("Content-Type", "application/x-ndjson")
+	w.Header().Set("Content-Type", jsonLines)
 	s.warnOfFilters(w, options.Topics)
 	m.run(r)
 }

@@ -29,12 +29,6 @@ func (h Hosts) hasName(host string) bool {
 	})
 }
 
-// hasOrigin reports whether a web page's origin matches one of the entries. The port must match too, because another port
-// belongs to another program.
-func (h Hosts) hasOrigin(origin *url.URL) bool {
-	return slices.ContainsFunc(h, func(entry string) bool { return strings.EqualFold(entry, origin.Host) })
-}
-
 func withoutPort(host string) string {
 	return strings.TrimSuffix((&url.URL{Host: host}).Hostname(), ".")
 }

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"strconv"
 	"sync"
 	"time"
@@ -22,7 +21,9 @@ import (
 // one.
 var importBuffers = sync.Pool{New: func() any { return new([MaxBatchBytes]byte) }}
 
-var errBody = errors.New("the body cannot be read")
+// partFor is how long lines are collected before they are published, if the buffer does not fill.
+// So the rows of a slow export reach their readers while the export runs.
+const partFor = time.Second
 
 // Imported is the answer to POST /import.
 type Imported struct {
@@ -37,6 +38,8 @@ type Imported struct {
 	IgnoredIDs int    `json:"ignored_ids,omitempty"`
 	Line       int    `json:"line,omitempty"`  // Line is the number of the line that stopped the import, from 1. Blank lines count.
 	Error      string `json:"error,omitempty"` // Error says why the import stopped.
+	// Warning says how the messages may differ from what was intended.
+	Warning string `json:"warning,omitempty"`
 }
 
 // ImportOptions apply to each line of an import.
@@ -69,9 +72,14 @@ func (s *Server) importLines(w http.ResponseWriter, r *http.Request) {
 		fail(w, http.StatusBadRequest, "an Idempotency-Key is for one message; use POST /publish, or give each line an idempotency_key")
 		return
 	}
+	sent := r.Body
+	undecoded, ok := decodeBody(w, r)
+	if !ok {
+		return
+	}
 	buffer := importBuffers.Get().(*[MaxBatchBytes]byte)
 	defer importBuffers.Put(buffer) // The node copies what it publishes, so the buffer can be reused.
-	body := importBody{in: r.Body, conn: http.NewResponseController(w), buffer: buffer[:]}
+	body := importBody{in: r.Body, buffer: buffer[:]}
 	done := importline.Progress{Defaults: importline.Defaults{Transient: kind.Transient, TTL: kind.TTL, Copies: kind.Copies}, Keyed: int(keyed)}
 	var accepted []node.Receipt
 	onlyValues := true
@@ -98,10 +106,11 @@ func (s *Server) importLines(w http.ResponseWriter, r *http.Request) {
 			done = before
 		}
 	}
-	body.drain()
+	drain(sent)
 	result := Imported{
 		Count: done.Count, Set: done.Set, Deleted: done.Deleted, Transient: done.Transient,
 		Keyed: done.Keyed - int(keyed), Repeated: done.Repeated, IgnoredIDs: done.IgnoredIDs,
+		Warning: joinWarnings(undecoded, charsetWarning(r)),
 	}
 	switch {
 	case unsaved != nil:
@@ -123,11 +132,11 @@ func (s *Server) importLines(w http.ResponseWriter, r *http.Request) {
 func importStatus(err error) int {
 	_, badLine := errors.AsType[*importline.Error](err)
 	switch {
-	case errors.Is(err, os.ErrDeadlineExceeded):
-		return http.StatusRequestTimeout
+	case errors.Is(err, errBody):
+		return bodyStatus(err)
 	case errors.Is(err, importline.ErrTooLong), errors.Is(err, node.ErrTooLong):
 		return http.StatusRequestEntityTooLarge
-	case badLine, errors.Is(err, errBody):
+	case badLine:
 		return http.StatusBadRequest
 	}
 	return statusOf(err)
@@ -136,7 +145,6 @@ func importStatus(err error) int {
 // importBody splits a request body of any length into parts that consist of whole lines.
 type importBody struct {
 	in     io.Reader
-	conn   *http.ResponseController
 	buffer []byte
 	rest   []byte // rest is the incomplete line at the end of the buffer.
 	ended  bool   // nothing more can be read
@@ -146,19 +154,19 @@ type importBody struct {
 // return both lines and an error. The lines are then still good, and the error is about the line
 // that follows them.
 func (b *importBody) next() (lines []byte, err error) {
-	_ = b.conn.SetReadDeadline(time.Now().Add(requestFor))
+	began := time.Now()
 	size := copy(b.buffer, b.rest)
-	for err == nil && size < len(b.buffer) {
+	for err == nil && size < len(b.buffer) && time.Since(began) < partFor {
 		var n int
 		n, err = b.in.Read(b.buffer[size:])
 		size += n
 	}
-	// Clear the read deadline. If it expired while the lines are being published, it would cancel
-	// the request's context.
-	_ = b.conn.SetReadDeadline(time.Time{})
 	b.ended = err != nil
 	if errors.Is(err, io.EOF) {
 		return b.buffer[:size], nil
+	}
+	if isDamaged(err) {
+		size = 0 // These lines may not be the ones that were sent.
 	}
 	lines = b.buffer[:bytes.LastIndexByte(b.buffer[:size], '\n')+1]
 	b.rest = b.buffer[len(lines):size]
@@ -169,15 +177,6 @@ func (b *importBody) next() (lines []byte, err error) {
 		return lines, importline.TooLong(b.rest)
 	}
 	return lines, nil
-}
-
-// drain discards the rest of the body, for at most requestFor. Otherwise a client that is still writing would get a TCP
-// reset instead of the response.
-func (b *importBody) drain() {
-	if !b.ended {
-		_ = b.conn.SetReadDeadline(time.Now().Add(requestFor))
-		_, _ = io.Copy(io.Discard, b.in)
-	}
 }
 
 // Import publishes one message for each JSON line. The lines have the JSON format of [Message]. Pass at most [MaxBatchBytes]

@@ -6,11 +6,19 @@ import (
 	"net/http"
 	"time"
 
+	"hearsay/peer/internal/web"
 	"hearsay/peer/node"
 )
 
 // writeFor is the write timeout for streams of replies and of presence events.
 const writeFor = time.Minute
+
+// jsonLines is the media type of a stream of JSON lines. Without the charset, clients would guess it.
+const jsonLines = "application/x-ndjson; charset=utf-8"
+
+// eventKeepAlive is a comment in a stream of server-sent events. No empty line follows it, because
+// some libraries would then pass on an empty event.
+const eventKeepAlive = ":\n"
 
 // lineWriter writes a stream of JSON lines, or of server-sent events.
 type lineWriter struct {
@@ -28,9 +36,9 @@ type streamed interface {
 func beginLines(w http.ResponseWriter, events bool) *lineWriter {
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Accel-Buffering", "no")
-	w.Header().Set("Content-Type", "application/x-ndjson")
+	w.Header().Set("Content-Type", jsonLines)
 	if events {
-		w.Header().Set("Content-Type", "text/event-stream")
+		w.Header().Set("Content-Type", web.EventStream)
 	}
 	return &lineWriter{w: w, rc: http.NewResponseController(w), enc: NewEncoder(w), events: events}
 }
@@ -53,7 +61,8 @@ func (l *lineWriter) text(text string) {
 
 func (l *lineWriter) keepAlive() {
 	if l.events {
-		l.text(":\n")
+		l.text(eventKeepAlive)
+		return
 	}
 	l.text("\n")
 }

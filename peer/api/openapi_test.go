@@ -205,7 +205,7 @@ func TestOpenAPIDescribesRealAnswers(t *testing.T) {
 			if described.Ref != "" {
 				described = spec.Components.Responses[path.Base(described.Ref)]
 			}
-			form := described.Content[resp.Header.Get("Content-Type")].Schema
+			form := described.Content[strings.TrimSuffix(resp.Header.Get("Content-Type"), "; charset=utf-8")].Schema
 			if c.code != 0 && resp.StatusCode != c.code || form == nil {
 				t.Fatalf("%s with %s is not expected, or not described", resp.Status, resp.Header.Get("Content-Type"))
 			}

@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"hearsay/peer/internal/web"
 )
 
 // maxPositionsEvery is the longest interval that a client may request with ?positions=, which makes
@@ -29,7 +31,7 @@ const (
 // browsers get a "position" event with data. Other clients get that event only if they asked for
 // notices or positions, because they may treat any data as a message.
 func positionFormOf(r *http.Request, want streamRequest) positionForm {
-	browser := fromBrowser(r) || strings.HasPrefix(r.UserAgent(), "Mozilla/")
+	browser := web.FromBrowser(r) || strings.HasPrefix(r.UserAgent(), "Mozilla/")
 	switch {
 	case !want.events:
 		return positionLine
@@ -49,6 +51,20 @@ func (f positionForm) write(w io.Writer, position string) {
 	case positionEvent:
 		_, _ = fmt.Fprintf(w, "id: %s\nevent: position\ndata: {}\n\n", position)
 	}
+}
+
+// lastEventParameter is the query parameter that polyfills of EventSource send in place of the
+// header Last-Event-ID. Some send it empty in their first request.
+const lastEventParameter = "lastEventId"
+
+// lastEventID returns the position that a client sends when it reconnects, or "".
+func lastEventID(r *http.Request) string {
+	id := r.Header.Get("Last-Event-ID")
+	inQuery := r.URL.Query()[lastEventParameter]
+	if id == "" && len(inQuery) > 0 {
+		return inQuery[len(inQuery)-1] // A polyfill appends to an address that may already have one.
+	}
+	return id
 }
 
 // queryPositions returns the time between positions that a query asks for, or zero.

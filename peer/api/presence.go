@@ -7,11 +7,11 @@ import (
 	"encoding/base64"
 	"errors"
 	"net/http"
-	"strings"
 	"time"
 	"unicode/utf8"
 
 	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/web"
 	"hearsay/peer/node"
 )
 
@@ -68,7 +68,7 @@ func (s *Server) announce(w http.ResponseWriter, r *http.Request) {
 	if !ok {
 		return
 	}
-	leave, ok := s.stay(w)
+	leave, ok := s.stay(w, r)
 	if !ok {
 		return
 	}
@@ -82,6 +82,7 @@ func (s *Server) announce(w http.ResponseWriter, r *http.Request) {
 		fail(w, code, "not announced: "+err.Error())
 		return
 	}
+	setWarning(w, encodingWarning(r), charsetWarning(r))
 	out := beginLines(w, false)
 	writeLine(out, Token{Name: query.Get("name"), Peer: string(s.node.ID()), PeerName: s.node.Name()})
 	for out.flush() && s.admits(r) {
@@ -109,12 +110,16 @@ func (s *Server) presence(w http.ResponseWriter, r *http.Request) {
 		fail(w, http.StatusBadRequest, err.Error())
 		return
 	}
-	leave, ok := s.stay(w)
+	leave, ok := s.stay(w, r)
 	if !ok {
 		return
 	}
 	defer leave()
 	watch, err := s.node.Presence(r.Context(), cmp.Or(filters...))
+	if err != nil && statusOf(err) == http.StatusServiceUnavailable {
+		refuseStream(w, r, err.Error())
+		return
+	}
 	if err != nil {
 		fail(w, statusOf(err), err.Error())
 		return
@@ -131,7 +136,7 @@ func (s *Server) presence(w http.ResponseWriter, r *http.Request) {
 		answerList(w, tokens)
 		return
 	}
-	out := beginLines(w, strings.Contains(r.Header.Get("Accept"), "text/event-stream"))
+	out := beginLines(w, web.WantsEvents(r))
 	if r.Method == http.MethodHead {
 		return
 	}

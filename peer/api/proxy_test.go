@@ -24,7 +24,7 @@ func TestQuietStreamsAreKeptAlive(t *testing.T) {
 	if got := header.Get("X-Accel-Buffering"); got != "no" {
 		t.Errorf("X-Accel-Buffering is %q, so nginx holds events back", got)
 	}
-	for _, want := range []string{"id: " + header.Get("Last-Event-ID"), "", ":", "", ":"} {
+	for _, want := range []string{"id: " + header.Get("Last-Event-ID"), "", ":", ":"} {
 		if !events.Scan() || events.Text() != want {
 			t.Fatalf("the events have %q (%v), want %q", events.Text(), events.Err(), want)
 		}

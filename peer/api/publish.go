@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"strconv"
 	"sync"
 	"time"
 
 	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/diag/hint"
 	"hearsay/peer/node"
 )
 
@@ -97,7 +97,8 @@ func (s *Server) publishBody(w http.ResponseWriter, r *http.Request, post node.P
 		w.Header().Set(notSampledHeader, receipt.NotSampled)
 	}
 	w.Header().Set(batchHeader, strconv.Itoa(MaxBatchLines))
-	answer(w, http.StatusOK, Published{ID: receipt.ID(), TraceID: receipt.TraceID(), Transient: receipt.Transient, Warning: publishWarning(r, &post, "body")})
+	warning := joinWarnings(postWarning(&post, "body"), plusWarning(r), encodingWarning(r), charsetWarning(r), topicWarning(r, post.Topic, post.Text))
+	answer(w, http.StatusOK, Published{ID: receipt.ID(), TraceID: receipt.TraceID(), Transient: receipt.Transient, Warning: warning})
 }
 
 // publishLines serves POST /publish/lines.
@@ -115,18 +116,23 @@ func (s *Server) publishLines(w http.ResponseWriter, r *http.Request) {
 	}
 	buffer := batchBuffers.Get().(*bytes.Buffer)
 	defer batchBuffers.Put(buffer) // The node copies what it publishes, so the buffer can be reused.
+	undecoded, ok := decodeBody(w, r)
+	if !ok {
+		return
+	}
 	body, ok := readBody(w, r, buffer, "batch", MaxBatchBytes)
 	if !ok {
 		return
 	}
 	body = bytes.TrimPrefix(body, byteOrderMark)
 	if err := checkLines(post, body); err != nil {
-		fail(w, http.StatusRequestEntityTooLarge, "nothing was published: "+err.Error())
+		fail(w, http.StatusRequestEntityTooLarge, joinWarnings("nothing was published: "+err.Error(), hint.BareCR(body)))
 		return
 	}
 	ctx, cancel := publishContext(r)
 	defer cancel()
-	batch := Batch{Warning: plusWarning(r)}
+	firstLine, _, _ := bytes.Cut(body, []byte("\n"))
+	batch := Batch{Warning: joinWarnings(plusWarning(r), undecoded, charsetWarning(r), hint.BareCR(body), topicWarning(r, post.Topic, firstLine))}
 	post.Async = true
 	waits := s.node.Saves() || cmp.Or(post.Copies, s.node.Copies()) > 1
 	var unsynced []node.Receipt
@@ -152,7 +158,7 @@ func (s *Server) publishLines(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	if batch.Count > 0 && batch.Error == "" {
-		batch.Warning = publishWarning(r, &post, "last line")
+		batch.Warning = joinWarnings(postWarning(&post, "last line"), batch.Warning)
 	}
 	if batch.Count > 0 && !batch.Transient {
 		if err := s.sync(ctx, r, post.Copies, unsynced...); err != nil {
@@ -167,13 +173,14 @@ func (s *Server) publishLines(w http.ResponseWriter, r *http.Request) {
 //
 // The wait for the disk ends syncFor after the deadline of the context publishing, because
 // publishing may have used up all of its time. A wait for copies on other peers has no deadline
-// here, because the node applies its own timeouts.
+// here, because the node applies its own timeouts. The wait for the disk is short, so it continues
+// even if the client seems to have left.
 func (s *Server) sync(publishing context.Context, r *http.Request, copies int, receipts ...node.Receipt) error {
 	if cmp.Or(copies, s.node.Copies()) > 1 {
 		return s.node.Await(r.Context(), receipts...)
 	}
 	deadline, _ := publishing.Deadline()
-	ctx, cancel := context.WithDeadlineCause(r.Context(), deadline.Add(syncFor), errSlowDisk)
+	ctx, cancel := context.WithDeadlineCause(context.WithoutCancel(r.Context()), deadline.Add(syncFor), errSlowDisk)
 	defer cancel()
 	return s.node.Await(ctx, receipts...)
 }
@@ -218,14 +225,8 @@ func readBody(w http.ResponseWriter, r *http.Request, buffer *bytes.Buffer, what
 	switch {
 	case tooLong:
 		fail(w, http.StatusRequestEntityTooLarge, fmt.Sprintf("the %s is longer than %d bytes", what, limit))
-	case errors.Is(err, os.ErrDeadlineExceeded):
-		fail(w, http.StatusRequestTimeout, fmt.Sprintf("the body did not arrive within %v", requestFor))
 	case err != nil:
-		fail(w, http.StatusBadRequest, "the body cannot be read: "+err.Error())
-	default:
-		// Clear the read deadline. If it expired while the message is being published, it would
-		// cancel the request's context.
-		_ = http.NewResponseController(w).SetReadDeadline(time.Time{})
+		failBody(w, err)
 	}
 	return buffer.Bytes(), err == nil
 }

@@ -23,13 +23,13 @@ import (
 var parameters = map[string][]string{
 	"/publish":       {"topic", "header", "keep", "transient", "ttl", "copies", "hidden"},
 	"/publish/lines": {"topic", "header", "keep", "transient", "ttl", "copies", "hidden", "ids"},
-	"/subscribe":     {"topic", "after", "history", "current", "deletions", "catchup", "keepalive", "notices", "positions", "transient", "since", "until", "name", "consumer_group", "share", "window", "label", "standby"},
+	"/subscribe":     {"topic", "after", lastEventParameter, "history", "current", "deletions", "catchup", "keepalive", "notices", "positions", "transient", "since", "until", "name", "consumer_group", "share", "window", "label", "standby"},
 
 	"/readers":  {"name"},
 	"/import":   {"transient", "ttl", "copies", "keyed"},
 	"/ask":      {"topic", "header", "all", "timeout"},
 	"/members":  {"timeout"},
-	"/presence": {"name", "watch", "keepalive"},
+	"/presence": {"name", "watch", "keepalive", lastEventParameter},
 	"/values":   {"topic"},
 
 	"DELETE /members": {"name"},
@@ -223,6 +223,15 @@ func querySwitch(query url.Values, name string) (bool, error) {
 func bareSwitch(query url.Values, name string) (bool, error) {
 	on, err := querySwitch(query, name)
 	return on || query.Has(name) && query.Get(name) == "", err
+}
+
+// streamSwitch is like bareSwitch, but an empty value, as in ?history=, is false. Clients rely on
+// that for the switches of streams.
+func streamSwitch(r *http.Request, name string) (bool, error) {
+	query := r.URL.Query()
+	on, err := querySwitch(query, name)
+	bare := query.Get(name) == "" && slices.Contains(strings.Split(r.URL.RawQuery, "&"), name)
+	return on || bare, err
 }
 
 // switchedOff reports whether query sets a boolean parameter to false. It is for parameters that default to true.

@@ -21,17 +21,21 @@ import (
 
 	"hearsay/internal/core/doctor"
 	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/web"
 	"hearsay/peer/node"
 )
 
 const (
-	// maxClients bounds HTTP connections: see Bound.
+	// maxClients bounds HTTP connections. Further clients wait: see web.Queue.
 	maxClients = 256
 	// maxStreams bounds readers of GET /messages, who stay: whoever asks for the peer's health always
 	// finds a connection.
 	maxStreams = maxClients / 2
-	// requestFor is how long a client may take to send a request, its body included.
+	// requestFor is how long a client may take to send a request's headers, and how long its body may stall.
 	requestFor = 5 * time.Second
+	// idleFor is how long a connection stays open between requests. A request that is sent just as it closes fails. So idleFor
+	// is a prime number of seconds, which no schedule uses, and it outlasts clients' pools, which wait for up to 20 minutes.
+	idleFor = 1277 * time.Second
 	// publishFor is how long a POST waits for neighbors that cannot take more, before it answers 503.
 	publishFor = 10 * time.Second
 	// streamFor is how long a client of GET /messages may read nothing before the stream ends: as long as messages are
@@ -119,7 +123,7 @@ type Message struct {
 	// It also marks a message that a resumed reader may have had before.
 	Late   bool   `json:"late,omitempty"`
 	Base64 string `json:"base64,omitempty"` // the text's bytes, if it is not UTF-8
-	// Traceparent names the span that published it, as W3C Trace Context does. Peers before 0.4.0 leave it out.
+	// Traceparent names the parent for a reader's spans, as W3C Trace Context does. Peers before 0.4.0 leave it out.
 	Traceparent string `json:"traceparent,omitempty"`
 }
 
@@ -183,7 +187,8 @@ func ServeWith(n *node.Node, l net.Listener, log *slog.Logger, options Options) 
 	if k := n.Keys(); k != nil && !s.onSocket() {
 		l = tls.NewListener(l, k.TLS())
 	}
-	s.start(s.guard(http.HandlerFunc(s.route)), l)
+	handler := s.guard(watchBodies(allowHalfClose(http.HandlerFunc(s.route))))
+	s.start(handler, l, func(server *http.Server) { web.Queue(server, maxClients, log) })
 	return s
 }
 
@@ -197,19 +202,19 @@ func ServeProbes(n *node.Node, l net.Listener, metrics http.Handler, log *slog.L
 	s.mux.HandleFunc("GET /healthz", s.health)
 	s.mux.HandleFunc("GET /readyz", s.ready)
 	s.mux.Handle("GET /metrics", metrics)
-	s.start(http.HandlerFunc(s.route), l)
+	s.start(allowHalfClose(http.HandlerFunc(s.route)), l, func(server *http.Server) { Bound(server, maxClients) })
 	return s
 }
 
-func (s *Server) start(h http.Handler, l net.Listener) {
+func (s *Server) start(h http.Handler, l net.Listener, limit func(*http.Server)) {
 	s.http = http.Server{
 		Handler:        h,
 		ReadTimeout:    requestFor,
-		IdleTimeout:    time.Minute,
-		MaxHeaderBytes: 64 << 10, // the longest position, and node.MaxFilters of the longest filters
+		IdleTimeout:    idleFor,
+		MaxHeaderBytes: web.MaxHeaderBytes,
 		ErrorLog:       slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
 	}
-	Bound(&s.http, maxClients)
+	limit(&s.http)
 	go func() {
 		defer close(s.done)
 		s.http.Serve(l)
@@ -255,7 +260,7 @@ func (s *Server) guard(next http.Handler) http.Handler {
 			fail(w, http.StatusForbidden, "the key of this connection has been removed")
 			return
 		}
-		allowed := s.shareWithPage(w, r)
+		allowed := web.ShareWithPage(w, r, s.options.Hosts)
 		if origin := r.Header.Get("Origin"); origin != "" && !allowed {
 			if u, err := url.Parse(origin); err != nil || u.Host != r.Host {
 				fail(w, http.StatusForbidden, "requests of another origin's page are not served"+allowHint)
@@ -273,12 +278,12 @@ func (s *Server) guard(next http.Handler) http.Handler {
 			fail(w, http.StatusForbidden, "this API is served on loopback: call it as localhost or by its address, not as "+r.Host+allowHint)
 			return
 		}
-		if fromBrowser(r) && !trusted {
+		if web.FromBrowser(r) && !trusted {
 			fail(w, http.StatusForbidden, "a browser calls this API by its address, not as "+r.Host+allowHint)
 			return
 		}
-		if allowed && isPreflight(r) {
-			answerPreflight(w)
+		if allowed && web.IsPreflight(r) {
+			web.AnswerPreflight(w)
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -296,17 +301,6 @@ func (s *Server) admits(r *http.Request) bool {
 	}
 	_, err := k.Member(r.TLS.PeerCertificates)
 	return err == nil
-}
-
-// fromBrowser tells a browser from a program: it says which languages its user reads, where a request
-// comes from, or both, and no script in it can leave that out.
-func fromBrowser(r *http.Request) bool {
-	for _, mark := range []string{"Accept-Language", "Origin", "Sec-Fetch-Site"} {
-		if _, there := r.Header[mark]; there {
-			return true
-		}
-	}
-	return false
 }
 
 // localHost reports whether a Host is an address, or localhost.

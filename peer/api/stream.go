@@ -8,10 +8,10 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"strings"
 	"time"
 
 	"hearsay/internal/core/log/journal"
+	"hearsay/peer/internal/web"
 	"hearsay/peer/node"
 )
 
@@ -29,16 +29,16 @@ type streamRequest struct {
 
 func parseStreamRequest(r *http.Request) (streamRequest, error) {
 	query := r.URL.Query()
-	want := streamRequest{events: strings.Contains(r.Header.Get("Accept"), "text/event-stream")}
+	want := streamRequest{events: web.WantsEvents(r)}
 	var historyErr, keepAliveErr, noticesErr, positionsErr, transientErr error
-	want.History, historyErr = querySwitch(query, "history")
-	want.blankLines, keepAliveErr = querySwitch(query, "keepalive")
-	want.notices, noticesErr = querySwitch(query, "notices")
+	want.History, historyErr = streamSwitch(r, "history")
+	want.blankLines, keepAliveErr = streamSwitch(r, "keepalive")
+	want.notices, noticesErr = streamSwitch(r, "notices")
 	want.positions, positionsErr = queryPositions(query)
 	want.NoTransient, transientErr = switchedOff(query, "transient")
 	want.Own = true
 	// A client that reconnects repeats its address, with the first position or the wish for history in it.
-	want.Position = cmp.Or(r.Header.Get("Last-Event-ID"), query.Get("after"))
+	want.Position = cmp.Or(lastEventID(r), query.Get("after"))
 	// A client that names an empty position has lost its own.
 	want.Gap = want.Position == "" && query.Has("after")
 	return want, cmp.Or(historyErr, keepAliveErr, noticesErr, positionsErr, transientErr)
@@ -92,7 +92,7 @@ func (want *streamRequest) parseCurrent(query url.Values) error {
 // EventSource misses nothing when it reconnects.
 func (s *Server) stream(w http.ResponseWriter, r *http.Request, want streamRequest) {
 	events := want.events
-	release, ok := s.takeStream(w, events && fromBrowser(r))
+	release, ok := s.takeStream(w, r)
 	if !ok {
 		return
 	}
@@ -102,7 +102,11 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, want streamReque
 	sub, err := s.node.Listen(want.ListenOptions)
 	if errors.Is(err, node.ErrIncomplete) {
 		w.Header().Set(valuesHeader, valuesIncomplete)
-		refuseStream(w, events && fromBrowser(r), err.Error())
+		refuseStream(w, r, err.Error())
+		return
+	}
+	if errors.Is(err, node.ErrClosed) {
+		refuseStream(w, r, err.Error())
 		return
 	}
 	if err != nil {
@@ -127,17 +131,17 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, want streamReque
 	warning := s.warnOfFilters(w, want.Topics)
 	form := positionFormOf(r, want)
 	if events {
-		w.Header().Set("Content-Type", "text/event-stream")
+		w.Header().Set("Content-Type", web.EventStream)
 		form.write(w, first)
 	} else {
-		w.Header().Set("Content-Type", "application/x-ndjson")
+		w.Header().Set("Content-Type", jsonLines)
 		w.WriteHeader(http.StatusOK)
 	}
 	if r.Method == http.MethodHead {
 		return // the client sends its next request on this connection
 	}
 	if events && warning != "" {
-		fmt.Fprintf(w, ": %s\n\n", warning)
+		fmt.Fprintf(w, ": %s\n", warning)
 	}
 	var notices *notifier
 	if want.notices {
@@ -148,7 +152,7 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, want streamReque
 	rc.Flush()
 	keepAlive := "" // an empty line would trip a reader of JSON lines that has not asked for it
 	if events {
-		keepAlive = ":\n\n"
+		keepAlive = eventKeepAlive
 	} else if want.blankLines {
 		keepAlive = "\n"
 	}
@@ -245,29 +249,29 @@ func (o *relay) run(limit time.Duration) bool {
 		if flushed = sub.Buffered() == 0; flushed && rc.Flush() != nil {
 			return false
 		}
+		if ctx.Err() != nil { // If it had ended before the loop, All would go on through the backlog.
+			break
+		}
 	}
 	return ctx.Err() != nil && o.r.Context().Err() == nil
 }
 
 // takeStream takes the place of one stream, or refuses it.
-func (s *Server) takeStream(w http.ResponseWriter, eventSource bool) (release func(), ok bool) {
+func (s *Server) takeStream(w http.ResponseWriter, r *http.Request) (release func(), ok bool) {
 	select {
 	case s.streams <- struct{}{}:
 		return func() { <-s.streams }, true
 	default:
-		refuseStream(w, eventSource, fmt.Sprintf("%d clients are already reading messages", maxStreams))
+		refuseStream(w, r, fmt.Sprintf("%d clients are already reading messages", maxStreams))
 		return nil, false
 	}
 }
 
-// refuseStream says why there is no stream for now. An EventSource gives up for good at any status but 200, so it gets
-// a stream that ends at once, and asks again.
-func refuseStream(w http.ResponseWriter, eventSource bool, why string) {
-	if !eventSource {
-		fail(w, http.StatusServiceUnavailable, why)
+// refuseStream says why there is no stream for now.
+func refuseStream(w http.ResponseWriter, r *http.Request, why string) {
+	if web.FromEventSource(r) {
+		web.AskToReconnect(w, why, retryAfter)
 		return
 	}
-	w.Header().Set("Cache-Control", "no-store")
-	w.Header().Set("Content-Type", "text/event-stream")
-	fmt.Fprintf(w, ": %s\nretry: %d\n", why, retryAfter.Milliseconds())
+	fail(w, http.StatusServiceUnavailable, why)
 }

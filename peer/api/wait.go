@@ -46,7 +46,7 @@ func (s *Server) wait(w http.ResponseWriter, r *http.Request, wait waitFunc) {
 		fail(w, http.StatusBadRequest, err.Error())
 		return
 	}
-	leave, ok := s.stay(w)
+	leave, ok := s.stay(w, r)
 	if !ok {
 		return
 	}

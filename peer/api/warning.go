@@ -2,8 +2,10 @@ package api
 
 import (
 	"fmt"
+	"mime"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -37,20 +39,57 @@ func (s *Server) warnOfFilters(w http.ResponseWriter, filters []string) string {
 	return ""
 }
 
-// publishWarning says how a published message may differ from what the client intended. source names the part of the request
+// joinWarnings makes one text of the warnings that are not empty.
+func joinWarnings(warnings ...string) string {
+	return strings.Join(slices.DeleteFunc(warnings, func(text string) bool { return text == "" }), "; ")
+}
+
+// setWarning puts the warnings, if there are any, into the response's header.
+func setWarning(w http.ResponseWriter, warnings ...string) {
+	if text := joinWarnings(warnings...); text != "" {
+		w.Header().Set(warningHeader, text)
+	}
+}
+
+// postWarning says how a published message may differ from what the client intended. source names the part of the request
 // that held the text, such as "body".
-func publishWarning(r *http.Request, post *node.Post, source string) string {
+func postWarning(post *node.Post, source string) string {
 	var warnings []string
 	if post.Keep && len(post.Text) == 0 {
 		warnings = append(warnings, fmt.Sprintf("the %s was empty, which deletes the value of %q", source, post.Topic))
 	}
-	if plus := plusWarning(r); plus != "" {
-		warnings = append(warnings, plus)
-	}
 	if err := post.CheckKey(); err != nil {
 		warnings = append(warnings, err.Error())
 	}
-	return strings.Join(warnings, "; ")
+	return joinWarnings(warnings...)
+}
+
+// encodingWarning returns a warning if a body that is published as it came has a Content-Encoding.
+func encodingWarning(r *http.Request) string {
+	coding := contentCoding(r)
+	if coding == "" {
+		return ""
+	}
+	return fmt.Sprintf("the Content-Encoding %+.32q was not decoded, so readers get the bytes as they were sent; send them without it, or decode them in the readers", coding)
+}
+
+// charsetWarning returns a warning if the request declares a charset that is not a subset of UTF-8.
+func charsetWarning(r *http.Request) string {
+	_, parameters, _ := mime.ParseMediaType(r.Header.Get("Content-Type")) // A malformed type declares nothing.
+	charset := parameters["charset"]
+	if slices.Contains([]string{"", "utf-8", "utf8", "us-ascii", "ascii", "binary"}, strings.ToLower(charset)) {
+		return ""
+	}
+	return fmt.Sprintf("the charset %+.32q was not converted, and readers take text as UTF-8; send UTF-8", charset)
+}
+
+// topicWarning returns a warning if a message has no topic, but its payload seems to name one.
+func topicWarning(r *http.Request, topic string, payload []byte) string {
+	if topic != "" || !hint.HasTopicField(r.Header.Get("Content-Type"), payload) {
+		return ""
+	}
+	return "the body has a field topic, but the whole body is the payload, and the message has no topic; " +
+		"use POST /publish?topic=TOPIC, or POST /import for JSON lines with topic and text"
 }
 
 // plusWarning returns a warning if a + in the topic or a header was decoded as a space. That is not an error, because many

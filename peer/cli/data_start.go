@@ -13,6 +13,7 @@ import (
 
 	"hearsay/peer/api"
 	"hearsay/peer/cli/internal/systemd"
+	"hearsay/peer/internal/web"
 	"hearsay/peer/node"
 )
 
@@ -65,7 +66,7 @@ func (c *runCmd) start(ctx context.Context, cfg node.Config, at listeners, typis
 			return n, err
 		case <-long:
 			typist.notify("Restoring the saved messages.")
-			defer serveStarting(&cfg, at, startingHandler(progress))()
+			defer serveStarting(&cfg, at, startingHandler(progress, c.AllowHost))()
 		case <-ctx.Done():
 			// Do not wait for the node. Loading the data folder only reads, so the process may exit
 			// at any point.
@@ -83,9 +84,17 @@ func restoreText(percent int) string { return fmt.Sprintf("restoring saved messa
 
 // startingHandler reports that the peer is alive but not ready. It reveals nothing else, so it needs none of the API's
 // access checks.
-func startingHandler(progress *restoreWatch) http.Handler {
+func startingHandler(progress *restoreWatch, allowedHosts []string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if web.ShareWithPage(w, r, allowedHosts) && web.IsPreflight(r) {
+			web.AnswerPreflight(w)
+			return
+		}
 		text := progress.text()
+		if web.FromEventSource(r) {
+			web.AskToReconnect(w, "the peer is "+text, time.Second)
+			return
+		}
 		answer := map[string]string{"status": "restoring", "warning": "it is " + text}
 		w.Header().Set("Content-Type", "application/json")
 		if r.URL.Path != "/healthz" {
@@ -147,9 +156,9 @@ func serveBorrowed(l net.Listener, secure *tls.Config, h http.Handler, log *slog
 	if secure != nil {
 		l = tls.NewListener(l, secure)
 	}
-	server := &http.Server{Handler: h, ReadTimeout: flushFor, MaxHeaderBytes: 16 << 10, ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug)}
+	server := &http.Server{Handler: h, ReadTimeout: flushFor, MaxHeaderBytes: web.MaxHeaderBytes, ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug)}
 	server.SetKeepAlivesEnabled(false)
-	api.Bound(server, startingClients)
+	web.Queue(server, startingClients, log)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 
 	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/diag/hint"
 	"hearsay/peer/node"
 )
 
@@ -21,6 +22,9 @@ func publishLines(ctx context.Context, n *node.Node, in io.Reader, log *slog.Log
 		if err != nil && !errors.Is(err, io.EOF) { // the line may be cut short
 			log.Warn("standard input is not published any more", "line", number, "err", err)
 			return
+		}
+		if number == 1 && hint.BareCR(line) != "" {
+			log.Warn("standard input: " + hint.BareCR(line))
 		}
 		if size > wire.MaxBody {
 			log.Error("a line of standard input is too long and was not published", "line", number, "bytes", size, "limit", wire.MaxBody)

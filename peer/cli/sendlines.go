@@ -12,6 +12,7 @@ import (
 
 	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
+	"hearsay/peer/internal/diag/hint"
 	"hearsay/peer/node"
 )
 
@@ -24,8 +25,9 @@ var newline = []byte("\n")
 type chunk struct {
 	text    []byte // the lines, including their line ends
 	count   int
-	tooLong int   // the size of a line that is too long to send; otherwise 0
-	err     error // the error from reading standard input
+	tooLong int    // the size of a line that is too long to send; otherwise 0
+	warning string // why the first line may not be what the user meant
+	err     error  // the error from reading standard input
 }
 
 // sendLines sends each line as soon as it arrives. Lines that arrive while a request is in flight are batched into the next
@@ -41,7 +43,12 @@ func (c *sendCmd) sendLines(s *streams, send sender, post node.Post, result *byt
 	if c.JSON {
 		lines.ids = s.out
 	}
+	warned := false
 	for next := range chunks {
+		if next.warning != "" && !warned {
+			warned = true
+			s.sayf("%s", next.warning)
+		}
 		if err := lines.add(next); err != nil {
 			return err
 		}
@@ -119,6 +126,7 @@ func readChunk(in *bufio.Reader, limit int) (next chunk, more bool) {
 		return next, true
 	}
 	line, size, end := readLine(in)
+	warning := hint.BareCR(line)
 	switch {
 	case end != nil && !errors.Is(end, io.EOF):
 		next.err = end
@@ -129,6 +137,7 @@ func readChunk(in *bufio.Reader, limit int) (next chunk, more bool) {
 		// strip a CR that ends the text.
 		next = chunk{text: append(line, "\r\n"...), count: 1}
 	}
+	next.warning = warning
 	return next, end == nil
 }
 

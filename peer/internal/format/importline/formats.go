@@ -36,6 +36,7 @@ var formats = sync.OnceValue(func() []format {
 		{magic("\x28\xb5\x2f\xfd"), "a zstd file", unpack},
 		{magic("PK\x03\x04"), "a ZIP file or a spreadsheet", "make each message a line such as " + example},
 		{pattern(`^\[\s*([{\["\]]|$)|^,\{"`), "a JSON array (as from GET /values)", "convert it with jq -c '.[]'"},
+		{pattern(`^\{.*\}\r+\{`), "lines that end in a bare CR", `convert them with tr '\r' '\n'`},
 		{pattern(`^\{$|^\{\s*"\w+"\s*:\s*("[^"]*",|\w+,|[{\[])$`), "pretty-printed JSON", "put each object on one line with jq -c ."},
 		{pattern(`^(data: ?\{|(id|event|retry): ?\S+$)`), "server-sent events", "keep only their data with sed -n 's/^data: //p'"},
 		{pattern(`^<[?!A-Za-z]`), "XML or HTML", "make each message a line such as " + example},
