@@ -11,18 +11,26 @@ import (
 
 // NewEncoder returns an encoder of JSON lines that can be shown in a terminal: it writes characters that control a
 // terminal or reorder a line as \uXXXX, which means the same to programs.
-func NewEncoder(w io.Writer) *json.Encoder {
-	enc := json.NewEncoder(escaper{w})
+func NewEncoder(w io.Writer) *json.Encoder { return escaper{w: w}.encoder() }
+
+// newResponseEncoder is NewEncoder with shorter lines for binary payloads, because HTTP clients
+// limit the length of a line. The decoded fields are equal.
+func newResponseEncoder(w io.Writer) *json.Encoder { return escaper{w: w, short: true}.encoder() }
+
+func (e escaper) encoder() *json.Encoder {
+	enc := json.NewEncoder(e)
 	enc.SetEscapeHTML(false)
 	return enc
 }
 
-// escapedReplacement is what encoding/json writes for each byte that is not UTF-8. An escaper writes
-// the character itself, which is half as long.
+// escapedReplacement is what encoding/json writes for each byte that is not UTF-8.
 const escapedReplacement = `\ufffd`
 
 // escaper escapes what encoding/json leaves as it is. In JSON such characters stand only in strings.
-type escaper struct{ w io.Writer }
+type escaper struct {
+	w     io.Writer
+	short bool // It writes U+FFFD itself, which is half as long as escapedReplacement.
+}
 
 // Write takes whole values, as an Encoder writes them.
 func (e escaper) Write(p []byte) (int, error) {
@@ -34,7 +42,7 @@ func (e escaper) Write(p []byte) (int, error) {
 			continue
 		}
 		if p[i] == '\\' {
-			if bytes.HasPrefix(p[i:], []byte(escapedReplacement)) {
+			if e.short && bytes.HasPrefix(p[i:], []byte(escapedReplacement)) {
 				out = utf8.AppendRune(append(out, p[done:i]...), utf8.RuneError)
 				done = i + len(escapedReplacement)
 			}

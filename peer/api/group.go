@@ -178,7 +178,7 @@ func (m *memberStream) pump(ctx context.Context, batches chan<- []node.Message) 
 }
 
 func (m *memberStream) writeMessages(batch []node.Message) {
-	enc := NewEncoder(m.w)
+	enc := newResponseEncoder(m.w)
 	for i := range batch {
 		line := ToMessageAt(m.server.node, &batch[i])
 		if line.TTLMS > 0 {
@@ -212,7 +212,7 @@ func (m *memberStream) tellWork() (changed <-chan struct{}) {
 // tell writes a notice, if the client has asked for notices.
 func tell[T notice | stateNotice | memberNotice](m *memberStream, line T) {
 	if m.want.notices {
-		_ = NewEncoder(m.w).Encode(line)
+		_ = newResponseEncoder(m.w).Encode(line)
 	}
 }
 

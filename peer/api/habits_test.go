@@ -162,7 +162,7 @@ func TestShortEscapesDecodeAlike(t *testing.T) {
 		text := strings.Join(rapid.SliceOf(pieces).Draw(t, "pieces"), "")
 		var line bytes.Buffer
 		var got string
-		err := errors.Join(NewEncoder(&line).Encode(text), json.Unmarshal(line.Bytes(), &got))
+		err := errors.Join(newResponseEncoder(&line).Encode(text), json.Unmarshal(line.Bytes(), &got))
 		if err != nil || got != string([]rune(text)) || strings.Count(line.String(), "ufffd") != strings.Count(text, "ufffd") {
 			t.Fatalf("%q is written as %s (%v)", text, &line, err)
 		}

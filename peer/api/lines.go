@@ -40,7 +40,7 @@ func beginLines(w http.ResponseWriter, events bool) *lineWriter {
 	if events {
 		w.Header().Set("Content-Type", web.EventStream)
 	}
-	return &lineWriter{w: w, rc: http.NewResponseController(w), enc: NewEncoder(w), events: events}
+	return &lineWriter{w: w, rc: http.NewResponseController(w), enc: newResponseEncoder(w), events: events}
 }
 
 // writeLine writes one line, and reports whether the write succeeded.
@@ -75,5 +75,5 @@ func answerList[T node.MemberList | []Token](w http.ResponseWriter, list T) {
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeFor))
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("Content-Type", "application/json")
-	_ = NewEncoder(w).Encode(list) // An error means that the client has disconnected.
+	_ = newResponseEncoder(w).Encode(list) // An error means that the client has disconnected.
 }

@@ -186,6 +186,8 @@ func ServeWith(n *node.Node, l net.Listener, log *slog.Logger, options Options) 
 	s.mux.HandleFunc("GET /presence", s.presence)
 	if k := n.Keys(); k != nil && !s.onSocket() {
 		l = tls.NewListener(l, k.TLS())
+	} else {
+		l = web.DeferAccept(l)
 	}
 	handler := s.guard(watchBodies(allowHalfClose(http.HandlerFunc(s.route))))
 	s.start(handler, l, func(server *http.Server) { web.Queue(server, maxClients, log) })

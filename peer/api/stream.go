@@ -211,7 +211,7 @@ func (o *relay) run(limit time.Duration) bool {
 		return false
 	}
 	o.alone = o.alone && sub.Opening()
-	enc := NewEncoder(w)
+	enc := newResponseEncoder(w)
 	flushed := true
 	for m := range sub.All(ctx) {
 		if flushed {

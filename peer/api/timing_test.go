@@ -105,11 +105,11 @@ func TestBurstsOfCallsWaitTheirTurn(t *testing.T) {
 		pooled.request("GET /healthz", "").want(t, 200, "ok")
 		time.Sleep(time.Minute)
 		burst := []duplex{pooled}
-		for range 4 * maxClients {
+		for range 2000 {
 			burst = append(burst, p.dial())
 		}
-		time.Sleep(time.Second)
-		if accepted := len(burst) - len(p.listener); accepted > maxClients+1 {
+		time.Sleep(10 * time.Second)
+		if accepted := len(burst) - len(p.listener); accepted > 1024+2 {
 			t.Errorf("%d connections were accepted", accepted)
 		}
 		var calls sync.WaitGroup
@@ -117,17 +117,43 @@ func TestBurstsOfCallsWaitTheirTurn(t *testing.T) {
 			calls.Go(func() { c.request("POST /publish", "x").want(t, 200, "trace_id") })
 		}
 		calls.Wait()
+	})
+}
+
+func TestPooledConnectionsMakeRoomOnlyIfTheQueueStalls(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, p *virtualPeer) {
+		oldest := p.dial()
+		oldest.request("GET /healthz", "").want(t, 200, "ok")
+		for range maxClients {
+			p.dial().request("GET /healthz", "").want(t, 200, "ok")
+		}
+		time.Sleep(time.Minute)
+		var calls sync.WaitGroup
+		for range maxClients {
+			calls.Go(func() { p.dial().request("POST /ask?topic=a&timeout=1s", "").want(t, 504, "no answer") })
+		}
+		calls.Wait()
+		oldest.request("GET /healthz", "").want(t, 200, "ok")
 		if strings.Count(p.log.String(), "limit=256") != 1 {
 			t.Errorf("the log does not name the limit once: %s", &p.log)
+		}
+		began := time.Now()
+		for range maxStreams {
+			calls.Go(func() { p.dial().request("POST /ask?topic=a&timeout=30s", "").want(t, 504, "no answer") })
+		}
+		calls.Wait()
+		if took := time.Since(began); took > 33*time.Second {
+			t.Errorf("calls of 30s took %v", took)
 		}
 	})
 }
 
-func TestABacklogOfSilentConnectionsDelaysACallOnce(t *testing.T) {
+func TestABacklogOfUnfinishedRequestsDelaysACallOnce(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, p *virtualPeer) {
 		for range 8 * maxClients {
-			p.dial()
+			go p.dial().send("G")
 		}
+		synctest.Wait()
 		began := time.Now()
 		p.dial().request("GET /healthz", "").want(t, 200, "ok")
 		if took := time.Since(began); took > 3*time.Second {

@@ -64,7 +64,7 @@ func (s *Server) values(w http.ResponseWriter, r *http.Request) {
 	_ = rc.SetWriteDeadline(time.Now().Add(time.Minute)) // A stalled client must not pin the list in memory.
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("Content-Type", "application/json")
-	enc := NewEncoder(w)
+	enc := newResponseEncoder(w)
 	// The errors of WriteString can be ignored: after a failed write, the next Encode fails too and
 	// ends the loop.
 	_, _ = io.WriteString(w, "[")

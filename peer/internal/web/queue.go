@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// idleGrace is how long a connection may stay idle while other clients wait. A program that starts
-	// hundreds of calls opens all connections first, and only then writes the requests.
+	// idleGrace is how long a connection may stay idle while other clients wait. It is far above
+	// the time that a TLS handshake and a request's headers take.
 	idleGrace = 2 * time.Second
 	// floodGrace replaces idleGrace for unused connections, once one has stayed unused for all of
 	// idleGrace. Otherwise a flood of silent connections would delay other clients without limit.
@@ -56,17 +56,19 @@ type queue struct {
 
 // overload is a period in which clients have to wait.
 type overload struct {
-	began, lastWait time.Time
-	flood           bool // An unused connection has been evicted.
+	lastWait time.Time
+	stalled  bool // A client has waited for idleGrace, and no connection has ended meanwhile.
+	flood    bool // An unused connection has been evicted.
 }
 
-// isOverdue reports whether an idle connection must make room. Idle time from before the overload
-// does not count, because a burst of calls is about to reuse its pool's connections.
+// isOverdue reports whether an idle connection must make room. A used one stays while the queue
+// moves, because a burst of calls is about to reuse its pool's connections.
 func (o *overload) isOverdue(c *connection) bool {
-	if o.flood && !c.used {
-		return time.Since(c.idleSince) >= floodGrace
+	idle := time.Since(c.idleSince)
+	if c.used {
+		return o.stalled && idle >= idleGrace
 	}
-	return min(time.Since(c.idleSince), time.Since(o.began)) >= idleGrace
+	return idle >= idleGrace || o.flood && idle >= floodGrace
 }
 
 // admit blocks the accept loop until there is room for c.
@@ -80,9 +82,11 @@ func (q *queue) admit(c net.Conn) {
 
 func (q *queue) awaitRoom() {
 	if time.Since(q.overload.lastWait) >= overloadGap {
-		q.overload = overload{began: time.Now()}
+		q.overload = overload{}
 	}
+	began := time.Now()
 	for q.count() >= q.limit {
+		q.overload.stalled = q.overload.stalled || time.Since(began) >= idleGrace
 		if evicted := q.evict(q.overload.isOverdue); evicted != nil {
 			q.evicted++
 			q.overload.flood = q.overload.flood || !evicted.used
