@@ -49,6 +49,7 @@ func (h *Host) Kill() {
 	w := h.w
 	h.judge.NoteEnding()
 	w.note(h, "kill")
+	h.noteCrash()
 	h.finish()
 	for _, e := range h.ends {
 		e.out.burst(w)
@@ -70,6 +71,7 @@ func (h *Host) Crash() {
 	}
 	h.judge.NoteEnding()
 	h.w.note(h, "crash")
+	h.noteCrash()
 	h.finish()
 	h.gone = true
 	for _, e := range h.ends {
@@ -93,6 +95,7 @@ func (h *Host) Stop() {
 	h.judge.NoteEnding()
 	h.w.note(h, "stop")
 	h.stopping = true
+	h.w.survey()
 	h.judge.NoteStopping()
 	h.publisher.out.box.Close()
 	h.mesh.Leaving(h.local())
@@ -129,6 +132,7 @@ func (h *Host) finish() {
 	h.alive, h.paused, h.stopping, h.down = false, false, false, true
 	h.w.ignores[h.Number-1] = 0
 	h.links = nil
+	h.w.survey()
 	h.judge.NoteEnd()
 	h.w.Ledger.copyRun(h)
 }
@@ -140,6 +144,7 @@ func (h *Host) Pause() {
 		h.w.ignores[h.Number-1] = 0
 		h.judge.NotePause()
 		h.w.note(h, "pause")
+		h.w.survey()
 	}
 }
 
@@ -273,6 +278,7 @@ func (w *World) hasten(a, b *Host) {
 
 // changed lets pass what may pass now. What must not any more is held when it is next looked at.
 func (w *World) changed() {
+	w.survey()
 	w.reportNetwork()
 	w.held = slices.DeleteFunc(w.held, func(p *pipe) bool {
 		if !p.dead && w.stopped(p.from, p.to) {

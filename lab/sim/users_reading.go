@@ -7,7 +7,6 @@ import (
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/read/group"
 	"hearsay/internal/core/read/readers"
-	"hearsay/internal/core/wire"
 	"hearsay/lab/sim/internal/oracle"
 )
 
@@ -31,6 +30,7 @@ type listener struct {
 	name     string
 	home     *Host
 	sub      *Subscription // It is nil while the listener is disconnected.
+	since    time.Duration // When the current subscription began.
 	busy     bool
 	position string
 	losses   readers.Losses // The losses that the current subscription has reported.
@@ -53,6 +53,14 @@ func (u *Users) Read(h *Host, number int) {
 
 // reconnect is called when the peer of h has started, or continues after a pause.
 func (u *Users) reconnect(h *Host) {
+	if h.sender != nil {
+		return
+	}
+	if u.stations[h] == nil {
+		u.stations[h] = &station{record: u.oracle.Machine(h.Name)}
+	}
+	u.w.survey()
+	u.keepAsking()
 	delay := func() time.Duration { return max(0, u.w.between(-reconnectWithin, reconnectWithin)) }
 	for _, l := range u.listeners {
 		if l.home == h {
@@ -64,10 +72,19 @@ func (u *Users) reconnect(h *Host) {
 			h.after(delay(), k.connect)
 		}
 	}
+	for _, m := range u.stations[h].orders {
+		h.after(delay(), func() { u.retry(h, m, 1) })
+	}
+	u.stations[h].orders = nil
 }
 
 // disconnect is called when the peer of h ends.
 func (u *Users) disconnect(h *Host) {
+	if s := u.stations[h]; s != nil {
+		s.reading = nil
+		s.retiring = false
+		s.valueState = ""
+	}
 	for _, l := range u.listeners {
 		if l.home == h {
 			l.sub = nil
@@ -76,6 +93,7 @@ func (u *Users) disconnect(h *Host) {
 	for _, k := range u.handlers {
 		if k.home == h {
 			k.member = nil
+			k.setAdmitted(false)
 		}
 	}
 }
@@ -85,10 +103,7 @@ func (u *Users) deliver(h *Host, to *oracle.Reader, name string, m *journal.Mess
 	if len(u.w.watch) > 0 {
 		h.tell("gives %s %.40q, which is %s", name, m.Text, m.ID())
 	}
-	breach := to.Get(string(m.Text))
-	if breach != nil {
-		u.w.Violate(Violation{Rule: breach.Rule, What: breach.What, Host: h})
-	}
+	u.report(h, to.Get(label(m.Text)))
 }
 
 func (u *Users) warn(h *Host, name, cause string) {
@@ -101,13 +116,12 @@ func (l *listener) connect() {
 	if l.sub != nil || !h.running() || h.stopping {
 		return
 	}
-	filter, _ := wire.ParseFilter(salesTopic) // The topic is a valid filter.
-	options := readers.Options{Filters: []wire.Filter{filter}}
+	options := readers.Options{Filters: salesFilters()}
 	var err error
 	if l.record == nil {
 		l.sub = h.subscribe(options)
 		l.position = l.sub.Position()
-		l.record = l.users.oracle.Subscribe(l.name, false)
+		l.record = l.users.oracle.Subscribe(l.name, false, h.w.Now())
 	} else {
 		l.sub, err = h.resume(l.position, options)
 	}
@@ -116,6 +130,7 @@ func (l *listener) connect() {
 		return
 	}
 	h.tell("has %s", l.name)
+	l.since = h.w.Now()
 	l.busy = false
 	l.losses = readers.Losses{}
 	l.sub.notify = l.wake
@@ -177,18 +192,31 @@ type handler struct {
 	takes   time.Duration // The time that the handler needs for the messages of one window.
 	member  *group.Member // It is nil while the handler is disconnected.
 	jobs    []journal.Message
+
+	admitted bool
+	since    time.Duration // When the handler started, or admitted last changed.
+}
+
+func (k *handler) setAdmitted(admitted bool) {
+	if admitted != k.admitted {
+		k.admitted = admitted
+		k.since = k.home.w.Now()
+	}
 }
 
 // Work starts a member of the site's consumer group at h.
 func (u *Users) Work(h *Host, share bool, window int, takes time.Duration) {
 	options := group.Options{Name: "billing", Topics: []string{salesTopic}, Share: share, Window: window}
-	k := &handler{users: u, home: h, options: options, takes: takes}
+	k := &handler{users: u, home: h, options: options, takes: takes, since: u.w.Now()}
 	u.handlers = append(u.handlers, k)
 	k.connect()
 }
 
 func (k *handler) connect() {
 	h := k.home
+	if k.users.groupAt < 0 && h.serves() {
+		k.users.groupAt = h.w.Now()
+	}
 	if k.member == nil {
 		k.jobs = nil
 		k.member, _ = h.join(k.options, func() { h.after(0, k.look) }) // It fails if the peer does not run.
@@ -209,8 +237,9 @@ func (k *handler) look() {
 	state := k.member.State()
 	if state.Admitted && u.group == nil {
 		h.tell("admits the group's first member")
-		u.group = u.oracle.Subscribe("the group", true)
+		u.group = u.oracle.Subscribe("the group", true, u.groupAt)
 	}
+	k.setAdmitted(state.Admitted && state.Err == nil)
 	switch {
 	case state.Err != nil:
 		h.tell("dismisses a member: %v", state.Err)

@@ -5,18 +5,31 @@ import "fmt"
 // The ordinary search has no exemptions. Its Tally counts the schedules in which these situations
 // really occurred.
 const (
-	SecondFault = "second-fault" // A fault hit while a peer was fetching a backlog, with a narrow line.
-	NewMachine  = "new-machine"  // A machine first started when there were acknowledged messages.
-	MovedReader = "moved-reader" // A reader resumed at another peer.
-	SendOnce    = "send-once"
-	Group       = "group"
-	Values      = "values"
-	Days        = "days"        // The faults lasted for more than a day.
-	FalseAlarm  = "false-alarm" // A reader or a group got a warning, and every acknowledged message.
+	SecondFault  = "second-fault" // A fault hit while a peer was fetching a backlog, with a narrow line.
+	NewMachine   = "new-machine"  // A machine first started when there were acknowledged messages.
+	MovedReader  = "moved-reader" // A reader resumed at another peer.
+	SendOnce     = "send-once"
+	Group        = "group"
+	Values       = "values"
+	Days         = "days"         // The faults lasted for more than a day.
+	LateReader   = "late-reader"  // A new reader or member started at a peer that was fetching a backlog.
+	CalmAbsence  = "calm-absence" // Peers ran for longer than the time limit while a machine was away.
+	LongAbsence  = "long-absence" // They did so for more than 15 minutes.
+	HistoryAgain = "history"      // A read of history had to repeat one from before a clean restart.
+	Retry        = "retry"        // A message was sent again with its id.
+	Copies       = "copies"       // A message was acknowledged with two copies or more.
+	FullLog      = "full-log"     // A peer was sent more than its log holds.
+	Retired      = "retired"      // A machine handed its data over, and never returned.
+	Removed      = "removed"      // `members --remove` ran for a retired machine.
+	Replaced     = "replaced"     // A new machine took the name of a retired one.
+	FalseAlarm   = "false-alarm"  // A reader or a group got a warning, and every acknowledged message.
 )
 
 // Situations lists what the ordinary search counts.
-var Situations = []string{SecondFault, NewMachine, MovedReader, SendOnce, Group, Values, Days, FalseAlarm}
+var Situations = []string{
+	SecondFault, NewMachine, MovedReader, SendOnce, Group, Values, Days,
+	LateReader, CalmAbsence, LongAbsence, HistoryAgain, Retry, Copies, FullLog, Retired, Removed, Replaced, FalseAlarm,
+}
 
 // situationFloors holds the minimum share of each situation, in percent of at least 1,000 schedules.
 var situationFloors = map[string]int{

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/lab/internal/armed"
 	"hearsay/lab/sim"
 )
 
@@ -58,9 +57,10 @@ type play struct {
 	readersBackAt time.Duration // in act two
 
 	// Only ordinary schedules use these fields.
-	users *sim.Users
-	homes map[int]*sim.Host // The peer of each reader.
-	met   armed.Tally       // The situations that have occurred.
+	users     *sim.Users
+	homes     map[int]*sim.Host // The peer of each reader.
+	changedAt time.Duration     // When a step last started or ended a fault.
+	sides     int               // The number of sides of the partition, or 0.
 }
 
 // Run carries a schedule out. A panic of the peers' code is a violation of the rule "panic".

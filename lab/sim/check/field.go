@@ -95,6 +95,8 @@ func (s *Step) fields() []field {
 		return []field{{"count", &s.Count, 1, maxOrders}, {"every", &s.Every, 0, end}}
 	case Hold:
 		return []field{{"count", &s.Count, 1, maxHeld}, {"size", &s.Bytes, 0, maxHeldBytes}}
+	case retire:
+		return []field{{"wait", &s.For, 0, float64(time.Minute)}}
 	case prolong:
 		return []field{{"for", &s.For, float64(time.Millisecond), float64(maxSlowJob)}}
 	case work, deploy:

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"hearsay/lab/internal/armed"
+	"hearsay/lab/quantity"
 	"hearsay/lab/sim"
 )
 
@@ -18,6 +19,9 @@ const (
 	// small disk.
 	ordinaryRetain = 7 * day
 	ordinaryBytes  = 64 << 20
+
+	// leastOrdinaryBytes is the smallest log of a real peer. It is much cheaper to fill.
+	leastOrdinaryBytes = 1 << 20
 
 	// recoverWithin is how long after the last fault all messages must have arrived.
 	recoverWithin = 3 * time.Minute
@@ -32,7 +36,7 @@ const (
 // ordinaryVerbs are the steps that stay inside the promise.
 var ordinaryVerbs = []Verb{
 	Start, Stop, Kill, Crash, Restart, Pause, Resume, Blackout, Partition, Narrow, Widen,
-	Send, Keep, Once, Read, work,
+	Send, Keep, Once, Read, work, Order, get, dump, retire, remove, replace,
 }
 
 // checkOrdinary returns an error if the schedule leaves the conditions of the promise.
@@ -42,8 +46,13 @@ func (s *Schedule) checkOrdinary() error {
 			return fmt.Errorf("an ordinary schedule has data folders and default settings: leave out %q", f.name)
 		}
 	}
-	if len(s.Slots)+len(s.Keeps) > 0 {
-		return errors.New(`an ordinary schedule has default settings: leave out "slots" and "keeps"`)
+	if len(s.Slots) > 0 {
+		return errors.New(`an ordinary schedule has default settings: leave out "slots"`)
+	}
+	for _, k := range s.Keeps {
+		if k.Bytes < leastOrdinaryBytes || k.For != ordinaryRetain {
+			return errors.New(`in an ordinary schedule, "keeps" has at least 1MiB and the default time: write 1MiB/7d`)
+		}
 	}
 	if s.End > ordinaryRetain-time.Hour {
 		return errors.New("in an ordinary schedule all machines return within the retention: end it within 167h")
@@ -56,22 +65,34 @@ func (s *Schedule) checkOrdinary() error {
 	return nil
 }
 
+// ordinaryBytesOf returns the size of a peer's log.
+func (s *Schedule) ordinaryBytesOf(peer int) quantity.Bytes {
+	for _, k := range slices.Backward(s.Keeps) {
+		if slices.Contains(k.Peers, peer) {
+			return k.Bytes
+		}
+	}
+	return ordinaryBytes
+}
+
 func (p *play) runOrdinary() {
 	p.users = p.w.NewUsers()
-	for range p.s.Peers {
-		p.hosts = append(p.hosts, p.w.Add(sim.Options{Data: true, Retain: ordinaryRetain, RetainBytes: ordinaryBytes}))
+	for n := 1; n <= p.s.Peers; n++ {
+		p.hosts = append(p.hosts, p.w.Add(sim.Options{Data: true, Retain: ordinaryRetain, RetainBytes: p.s.ordinaryBytesOf(n)}))
 	}
 	p.homes = map[int]*sim.Host{}
 	for _, name := range armed.Situations {
-		p.met.Note(name, false)
+		p.users.Met.Note(name, false)
 	}
-	defer func() { p.w.Armed = p.met }() // The judge's own coverage means nothing here.
+	defer func() { p.w.Armed = p.users.Met }() // The judge's own coverage means nothing here.
 	if !p.actOne() {
 		return
 	}
 	p.heal()
 	for _, h := range p.hosts {
-		h.Start()
+		if !p.users.Retired(h) {
+			h.Start()
+		}
 	}
 	complete := func() bool { return p.w.Demand(recoverWithin, time.Second, p.o.Stop, p.users.Verdict) }
 	watch := watchFor
@@ -79,13 +100,32 @@ func (p *play) runOrdinary() {
 		watch = watchLong
 	}
 	if complete() && p.w.Pass(p.w.Now()+watch, p.o.Stop) && complete() {
-		p.met.Note(armed.FalseAlarm, len(p.users.Warnings) > 0)
+		p.users.Met.Note(armed.FalseAlarm, len(p.users.Warnings) > 0)
 	}
 }
 
 // use performs a step of a program, and returns false for any other step.
 func (p *play) use(s *Step, h *sim.Host) bool {
+	if p.users.Retired(h) && s.Verb != remove && s.Verb != replace {
+		return true // The machine is gone.
+	}
 	switch s.Verb {
+	case Order:
+		withID := false
+		p.repeat(s, s.Count, func() {
+			withID = !withID
+			p.users.Order(h, s.Copies, withID)
+		})
+	case get:
+		p.users.Get(h)
+	case dump:
+		p.users.History(h)
+	case retire:
+		p.users.Retire(h, s.For)
+	case remove:
+		p.users.Remove(h)
+	case replace:
+		p.users.Replace(h)
 	case Send:
 		p.repeat(s, s.Count, func() { p.users.Send(h, int(s.Bytes)) })
 	case Keep:
@@ -120,20 +160,42 @@ func (p *play) noteSituation(s *Step) {
 	switch s.Verb {
 	case Stop, Kill, Crash, Restart, Pause, Blackout, Partition:
 		hits := len(s.Groups) > 0 || h != nil && h.Alive()
-		p.met.Note(armed.SecondFault, hits && p.hasNarrowLine() && slices.ContainsFunc(p.hosts, catchesUp))
+		p.users.Met.Note(armed.SecondFault, hits && p.hasNarrowLine() && slices.ContainsFunc(p.hosts, catchesUp))
 	case Start:
-		p.met.Note(armed.NewMachine, h.ID() == "" && p.w.Ledger.Acknowledged > 0)
+		p.users.Met.Note(armed.NewMachine, h.ID() == "" && p.w.Ledger.Acknowledged > 0)
 	case Read:
-		p.met.Note(armed.MovedReader, h.Alive() && p.homes[s.Reader] != nil && p.homes[s.Reader] != h)
+		p.users.Met.Note(armed.MovedReader, h.Alive() && p.homes[s.Reader] != nil && p.homes[s.Reader] != h)
+		p.users.Met.Note(armed.LateReader, p.homes[s.Reader] == nil && catchesUp(h))
 		p.homes[s.Reader] = h
 	case Once:
-		p.met.Note(armed.SendOnce, h.Alive())
+		p.users.Met.Note(armed.SendOnce, h.Alive())
 	case work:
-		p.met.Note(armed.Group, h.Alive())
+		p.users.Met.Note(armed.Group, h.Alive())
+		p.users.Met.Note(armed.LateReader, catchesUp(h))
+	case Send:
+		p.users.Met.Note(armed.FullLog, h.Alive() && quantity.Bytes(s.Count)*s.Bytes > p.s.ordinaryBytesOf(h.Number))
 	case Keep:
-		p.met.Note(armed.Values, h.Alive())
+		p.users.Met.Note(armed.Values, h.Alive())
 	}
-	p.met.Note(armed.Days, s.At > day)
+	p.users.Met.Note(armed.Days, s.At > day)
+	p.noteAbsence(s)
+}
+
+// noteAbsence records for how long peers have run undisturbed before s, while a machine was away.
+func (p *play) noteAbsence(s *Step) {
+	runs := func(h *sim.Host) bool { return h.Alive() && !h.Paused() }
+	isAway := func(h *sim.Host) bool { return h.ID() != "" && !runs(h) }
+	if slices.ContainsFunc(p.hosts, runs) && (p.sides > 0 || slices.ContainsFunc(p.hosts, isAway)) {
+		p.users.Met.Note(armed.CalmAbsence, s.At-p.changedAt >= calmFor)
+		p.users.Met.Note(armed.LongAbsence, s.At-p.changedAt > 15*time.Minute)
+	}
+	switch s.Verb {
+	case Partition:
+		p.sides = len(s.Groups)
+		p.changedAt = s.At
+	case Start, Stop, Kill, Crash, Restart, Pause, Resume, Blackout, Narrow, Widen, retire, replace:
+		p.changedAt = s.At
+	}
 }
 
 func (p *play) hasNarrowLine() bool {

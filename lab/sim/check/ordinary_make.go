@@ -17,19 +17,34 @@ type shop struct {
 	machines int          // The peers 1 to machines have been started at least once.
 	down     map[int]Verb // The step that brings each absent machine back.
 	readers  int
+	retired  []int
 }
 
 // MakeOrdinary makes the schedule of a seed inside the promise of the README: every peer has a
-// healthy disk, a right clock and the default limits, and returns within the retention time.
+// healthy disk, a right clock and room for all unread messages. It returns within the retention time,
+// unless it was retired.
 func MakeOrdinary(seed uint64, least, most int) *Schedule {
 	schedule := &Schedule{Config: sim.Config{Seed: seed}, Found: seed, ordinary: true, End: maxEnd}
 	s := &shop{maker: &maker{Schedule: schedule, rng: rand.New(rand.NewPCG(seed, 0x6f7264696e617279))}, down: map[int]Verb{}}
 	s.Peers = s.number(least, most)
-	s.open()
-	episodes := s.number(1, 4)
+	if s.chance(10) {
+		s.open(s.number(1, min(2, s.Peers-1)))
+		s.fillLog()
+		if s.chance(70) {
+			s.retirement(1)
+		}
+		s.audit()
+	} else {
+		s.open(max(1, s.Peers-one(s.maker, 0, 0, 1, 1, 2)))
+	}
+	episodes := s.number(1, 3)
+	special := s.number(1, episodes)
 	nested := s.number(1, episodes)
 	for i := 1; i <= episodes; i++ {
 		s.trade(s.soon(time.Second, 10*time.Second))
+		if i == special {
+			s.specialEpisode()
+		}
 		if i == nested && s.chance(90) {
 			s.interruptedRecovery()
 		} else {
@@ -37,6 +52,9 @@ func MakeOrdinary(seed uint64, least, most int) *Schedule {
 		}
 		s.shuffle()
 		s.outage()
+		if s.chance(10) {
+			s.audit()
+		}
 		if s.chance(70) {
 			s.restore(one(s.maker, 0, 2*time.Second, 2*time.Second, 45*time.Second))
 		}
@@ -48,12 +66,26 @@ func MakeOrdinary(seed uint64, least, most int) *Schedule {
 	return schedule
 }
 
+// specialEpisode may add one of the episodes of ordinary_episodes.go.
+func (s *shop) specialEpisode() {
+	switch {
+	case s.machines < s.Peers && s.chance(20):
+		s.installation()
+	case s.Peers-len(s.retired) < 2:
+	case s.chance(30):
+		s.morning()
+	case s.chance(15):
+		s.restore(0)
+		s.retirement(s.anyone()[0])
+	}
+}
+
 func (s *shop) step(verb Verb, peers ...int) { s.add(Step{At: s.now, Verb: verb, Peers: peers}) }
 
 // running returns the machines that run, in random order.
 func (s *shop) running() (peers []int) {
 	for _, i := range s.rng.Perm(s.machines) {
-		if s.down[i+1] == "" {
+		if s.down[i+1] == "" && !slices.Contains(s.retired, i+1) {
 			peers = append(peers, i+1)
 		}
 	}
@@ -64,35 +96,36 @@ func (s *shop) running() (peers []int) {
 func (s *shop) anyone() []int { return append(s.running(), 1)[:1] }
 
 // open starts the first machines and their programs.
-func (s *shop) open() {
-	for range max(1, s.Peers-one(s.maker, 0, 0, 1, 1, 2)) {
+func (s *shop) open(machines int) {
+	for range machines {
 		s.addMachine()
 		s.now += s.soon(time.Millisecond, time.Second)
 	}
 	s.now += s.time(0, 6*time.Second)
-	s.addReader()
-	s.addReader()
+	s.addReader(s.anyone())
+	s.addReader(s.anyone())
 	s.share = s.chance(50)
 	if s.chance(25) {
 		for range s.number(1, 3) {
-			s.addMember()
+			s.addMember(s.anyone())
 		}
 	}
 }
 
-func (s *shop) addMember() {
+func (s *shop) addMember(at []int) {
 	window := one(s.maker, 1, 4, group.DefaultWindow)
-	s.add(Step{At: s.now, Verb: work, Peers: s.anyone(), Count: window, Every: s.soon(time.Millisecond, 50*time.Millisecond)})
+	s.add(Step{At: s.now, Verb: work, Peers: at, Count: window, Every: s.soon(time.Millisecond, 50*time.Millisecond)})
 }
 
 func (s *shop) addMachine() {
 	s.machines++
 	s.step(Start, s.machines)
+	s.step(get, s.machines)
 }
 
-func (s *shop) addReader() {
+func (s *shop) addReader(at []int) {
 	s.readers++
-	s.add(Step{At: s.now, Verb: Read, Peers: s.anyone(), Reader: s.readers})
+	s.add(Step{At: s.now, Verb: Read, Peers: at, Reader: s.readers})
 }
 
 // shuffle may add a machine, a reader or a member of the group, and may move a reader.
@@ -101,10 +134,10 @@ func (s *shop) shuffle() {
 		s.addMachine()
 	}
 	if s.chance(10) {
-		s.addReader()
+		s.addReader(s.anyone())
 	}
 	if s.chance(5) {
-		s.addMember()
+		s.addMember(s.anyone())
 	}
 	if s.chance(20) {
 		s.add(Step{At: s.now, Verb: Read, Peers: s.anyone(), Reader: s.number(1, s.readers)})
@@ -114,11 +147,14 @@ func (s *shop) shuffle() {
 // trade lets the given time pass, with traffic that lasts until its very end.
 func (s *shop) trade(length time.Duration) {
 	for range s.number(1, 3) {
-		step := Step{Verb: one(s.maker, Send, Send, Send, Keep, Once), Peers: s.anyone(), Count: s.number(1, 6), Bytes: 50}
+		step := Step{Verb: one(s.maker, Send, Send, Order, Keep, Once), Peers: s.anyone(), Count: s.number(1, 6), Bytes: 50}
 		switch step.Verb {
 		case Keep:
 			step.Topic = s.number(1, 2)
 			step.Bytes = one[quantity.Bytes](s.maker, 0, 50, 50, 50)
+		case Order:
+			step.Bytes = 0
+			step.Copies = s.number(1, 2)
 		case Once:
 			step.Count = s.number(1, 2)
 			step.Bytes = 0
@@ -176,7 +212,7 @@ func (s *shop) outage() {
 		s.trade(s.soon(second, 45*second))
 	case len(running) <= 2 && s.rng.IntN(1000) == 0:
 		s.trade(s.time(time.Hour, 3*time.Hour))
-	case s.chance(1), len(running) <= 2 && s.chance(4):
+	case len(running) <= 4 && s.chance(1), len(running) <= 2 && s.chance(2):
 		s.trade(s.time(11*minute, 13*minute))
 	default:
 		s.trade(one(s.maker, s.time(second, 4*second), s.time(4*second, 15*second), s.time(35*second, 50*second)))

@@ -127,6 +127,13 @@ const (
 	Unread  Verb = "unread" // the peer's readers go away
 	SetTime Verb = "clock"  // its wall clock is wrong by so much
 
+	// Only ordinary schedules have these steps.
+	get     Verb = "get"     // A program reads the values each second from now on.
+	dump    Verb = "dump"    // A program reads the history up to now.
+	retire  Verb = "retire"  // The peer stops, and never returns if it has handed its data over.
+	remove  Verb = "remove"  // Another peer removes the retired machine from the roster.
+	replace Verb = "replace" // A new machine starts under the name of the retired one.
+
 	// Power and disks.
 	Blackout Verb = "blackout" // they lose power at one instant
 	Flip     Verb = "flip"     // bits on its disk
@@ -160,6 +167,7 @@ var verbs = []Verb{
 	Job, Once, Read, Recall, Unread, SetTime,
 	Blackout, Flip, Erase, Fill, Unfill, Stall, Unstall,
 	Narrow, Widen,
+	get, dump, retire, remove, replace,
 	Cut, Clog, Slow, Lag, Lose, Flap, Free,
 }
 

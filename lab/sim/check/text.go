@@ -306,6 +306,8 @@ func (s *Schedule) check() error {
 		if err := s.checkOrdinary(); err != nil {
 			return err
 		}
+	case s.has(get) || s.has(dump) || s.has(retire) || s.has(remove) || s.has(replace):
+		return errors.New(`get, dump, retire, remove and replace are steps of an ordinary schedule: add the line "ordinary yes"`)
 	case s.hasWorkers() && !s.allowsWorkers():
 		return errors.New("the judge of workers knows no values, names, batches or older peers: leave out work, or keep, chat on a topic, hold, batch and older")
 	case s.has(Batch) && s.keepsValues():

@@ -1,14 +1,16 @@
 // Package oracle checks hearsay's promise: with a data folder on every peer, no acknowledged
-// message is lost to a crash, a partition or a power cut.
+// message is lost to a crash, a partition or a power cut. It also checks that the site works while
+// machines are away.
 //
-// The oracle sees only what senders and readers were told, in the order in which they were told.
-// It knows nothing about peers or faults, and it has no exceptions. A warning of loss excuses
-// nothing. A message is identified by its text, which must be unique.
+// The oracle sees only what users did and were told, and when. It knows nothing about the state of
+// a peer, and it has no exceptions. A warning of loss excuses nothing. A message is identified by its
+// text, which must be unique.
 package oracle
 
 import (
 	"fmt"
 	"slices"
+	"time"
 )
 
 // Breach describes how the promise was broken.
@@ -17,21 +19,41 @@ type Breach struct {
 	What string
 }
 
-// Oracle records one run. The zero value is ready for use.
+// Oracle records one run.
 type Oracle struct {
-	events  []*Message // The events, in the order in which their sending began.
-	byText  map[string]*Message
-	topics  []*topic
-	readers []*Reader
+	now      func() time.Duration
+	events   []*Message // The events, in the order in which their sending began.
+	byText   map[string]*Message
+	topics   []*topic
+	readers  []*Reader
+	machines []*Machine
+	periods  []period
+
+	sends      int // The number of events and values whose sending has begun, including retries.
+	eventBytes int // The total size of those events.
+	valueBytes int // The total size of those values.
 }
+
+// New returns an oracle that reads the time from now.
+func New(now func() time.Duration) *Oracle { return &Oracle{now: now, byText: map[string]*Message{}} }
 
 // Message is an event or a value whose sending has begun.
 type Message struct {
-	Acknowledged bool // The sender was told of success.
+	HadNeighbor bool // The publisher had a living neighbor when it acknowledged the message.
 
-	text  string
-	run   string // The run of the publisher, from one start to the following end.
-	index int    // The message's place in Oracle.events.
+	text           string
+	publisher      *Machine // It is nil for `send --once`.
+	run            run      // It is zero if the message has no place in the order of a run.
+	index          int      // The message's place in Oracle.events.
+	sentAt         time.Duration
+	acknowledged   bool
+	acknowledgedAt time.Duration
+}
+
+// run is the life of a publisher from one start to the following end.
+type run struct {
+	machine *Machine
+	number  int
 }
 
 // topic holds the values that a topic's only writer has sent, in order.
@@ -45,39 +67,61 @@ type Reader struct {
 	oracle  *Oracle
 	name    string
 	isGroup bool
-	from    int // The index of the first event whose sending began after the subscription.
+	askedAt time.Duration // When it first asked to subscribe.
+	from    int           // The index of the first event after the subscription that lacks does not cover yet.
+	lacks   []*Message    // The result of the last call of lacking.
 	got     map[*Message]bool
-	last    map[string]*Message // The last message from each run of a publisher.
+	last    map[run]*Message // The last message from each run of a publisher.
 }
 
-// Send records that the sending of an event begins.
-func (o *Oracle) Send(run, text string) *Message {
-	if o.byText == nil {
-		o.byText = map[string]*Message{}
+// Send records that the sending of an event begins. The publisher is nil for `send --once`.
+func (o *Oracle) Send(publisher *Machine, text string, size int) *Message {
+	m := &Message{text: text, publisher: publisher, index: len(o.events), sentAt: o.now()}
+	if publisher != nil {
+		m.run = run{publisher, publisher.state.Run}
 	}
-	m := &Message{text: text, run: run, index: len(o.events)}
 	o.events = append(o.events, m)
 	o.byText[text] = m
+	o.sends++
+	o.eventBytes += size
 	return m
 }
 
+// Retry records that an event is sent again with the same id. Unless it was acknowledged, the sender
+// cannot know which attempt publishes it, and so expects no order.
+func (o *Oracle) Retry(m *Message) {
+	o.sends++
+	if !m.acknowledged {
+		m.run = run{}
+	}
+}
+
+// Acknowledge records that the sender of m was told of success.
+func (o *Oracle) Acknowledge(m *Message) {
+	m.acknowledged = true
+	m.acknowledgedAt = o.now()
+}
+
 // Set records that a topic's only writer begins to send a value. An empty text deletes the value.
-func (o *Oracle) Set(name, text string) *Message {
+func (o *Oracle) Set(writer *Machine, name, text string, size int) *Message {
+	o.sends++
+	o.valueBytes += size
 	i := slices.IndexFunc(o.topics, func(t *topic) bool { return t.name == name })
 	if i < 0 {
 		i = len(o.topics)
 		o.topics = append(o.topics, &topic{name: name})
 	}
-	m := &Message{text: text}
+	m := &Message{text: text, publisher: writer}
 	o.topics[i].writes = append(o.topics[i].writes, m)
 	return m
 }
 
-// Subscribe records that the first subscription of a reader or a group has succeeded.
-func (o *Oracle) Subscribe(name string, isGroup bool) *Reader {
+// Subscribe records that the first subscription of a reader or a group has succeeded. It was
+// requested at askedAt.
+func (o *Oracle) Subscribe(name string, isGroup bool, askedAt time.Duration) *Reader {
 	r := &Reader{
-		oracle: o, name: name, isGroup: isGroup, from: len(o.events),
-		got: map[*Message]bool{}, last: map[string]*Message{},
+		oracle: o, name: name, isGroup: isGroup, askedAt: askedAt, from: len(o.events),
+		got: map[*Message]bool{}, last: map[run]*Message{},
 	}
 	o.readers = append(o.readers, r)
 	return r
@@ -95,20 +139,29 @@ func (r *Reader) Get(text string) *Breach {
 	case r.isGroup:
 	case r.got[m]:
 		return &Breach{"twice", fmt.Sprintf("%s gets %.40q twice", r.name, text)}
-	case last != nil && last.index > m.index:
+	case m.run != run{} && last != nil && last.index > m.index:
 		return &Breach{"order", fmt.Sprintf("%s gets %.40q after %.40q", r.name, text, last.text)}
 	}
 	r.got[m] = true
 	r.last[m.run] = m
-	return nil
+	return r.checkAge(m)
+}
+
+// lacking returns the events that the reader has not got, although their sending began after its
+// first subscription.
+func (r *Reader) lacking() []*Message {
+	r.lacks = append(r.lacks, r.oracle.events[r.from:]...)
+	r.from = len(r.oracle.events)
+	r.lacks = slices.DeleteFunc(r.lacks, func(m *Message) bool { return r.got[m] })
+	return r.lacks
 }
 
 // Lost checks that each reader and group has every acknowledged event whose sending began after its
 // first subscription.
 func (o *Oracle) Lost() *Breach {
 	for _, r := range o.readers {
-		for _, m := range o.events[r.from:] {
-			if !m.Acknowledged || r.got[m] {
+		for _, m := range r.lacking() {
+			if !m.acknowledged {
 				continue
 			}
 			rule := "lost"
@@ -133,7 +186,7 @@ func (o *Oracle) Values(tables []map[string]string) *Breach {
 		}
 		allowed := []string{""}
 		for _, m := range t.writes {
-			if m.Acknowledged {
+			if m.acknowledged {
 				allowed = nil
 			}
 			allowed = append(allowed, m.text)

@@ -19,14 +19,14 @@ func TestWhatAReaderAndAGroupMustGet(t *testing.T) {
 		{"a1 a2 b1 invented", "unexpected", "unexpected"},
 	} {
 		for isGroup, want := range map[bool]string{false: c.reader, true: c.group} {
-			var o Oracle
-			early := o.Send("a", "early")
-			r := o.Subscribe("reader", isGroup)
-			early.Acknowledged = true
-			o.Send("a", "a1").Acknowledged = true
-			o.Send("a", "a2").Acknowledged = true
-			o.Send("b", "b1").Acknowledged = true
-			o.Send("a", "unanswered")
+			o := newSite()
+			early := o.Send(o.till, "early", 0)
+			r := o.Subscribe("reader", isGroup, 0)
+			o.Acknowledge(early)
+			o.sell(o.till, "a1")
+			o.sell(o.till, "a2")
+			o.sell(o.office, "b1")
+			o.Send(o.till, "unanswered", 0)
 			var breach *Breach
 			for text := range strings.FieldsSeq(c.got) {
 				breach = cmp.Or(breach, r.Get(text))
@@ -39,10 +39,10 @@ func TestWhatAReaderAndAGroupMustGet(t *testing.T) {
 }
 
 func TestAllPeersMustEndWithTheLastAcknowledgedValueOrALaterOne(t *testing.T) {
-	var o Oracle
-	o.Set("price", "old").Acknowledged = true
-	o.Set("price", "last").Acknowledged = true
-	o.Set("price", "unanswered")
+	o := newSite()
+	o.set("price", "old")
+	o.set("price", "last")
+	o.Set(o.till, "price", "unanswered", 0)
 	for _, c := range []struct{ first, second, want string }{
 		{"last", "last", ""},
 		{"unanswered", "unanswered", ""},

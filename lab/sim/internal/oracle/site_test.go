@@ -1,0 +1,131 @@
+package oracle
+
+import (
+	"cmp"
+	"testing"
+	"time"
+)
+
+// site is an oracle with a clock and two running machines.
+type site struct {
+	*Oracle
+	clock        time.Duration
+	till, office *Machine
+}
+
+func newSite() *site {
+	s := &site{}
+	s.Oracle = New(func() time.Duration { return s.clock })
+	s.till = s.install("till")
+	s.office = s.install("office")
+	return s
+}
+
+func (s *site) install(name string) *Machine {
+	m := s.Machine(name)
+	m.Set(State{Run: 1, Running: true})
+	return m
+}
+
+func (s *site) sell(at *Machine, text string) *Message {
+	m := s.Send(at, text, 1000)
+	s.Acknowledge(m)
+	return m
+}
+
+func (s *site) set(topic, text string) { s.Acknowledge(s.Set(s.till, topic, text, 0)) }
+
+func want(t *testing.T, what string, breach *Breach, rule string) {
+	t.Helper()
+	if ruleOf(breach) != rule {
+		t.Errorf("%s: the breach is %v, want the rule %q", what, breach, rule)
+	}
+}
+
+func TestTheRulesForWaitsDependOnWhatWasDoneToThePublisher(t *testing.T) {
+	for _, c := range []struct {
+		name                string
+		till                State
+		after               time.Duration
+		old, delayed, stale string
+		refusals            bool
+	}{
+		{"just now", State{Run: 1, Running: true}, wellBefore - time.Second, "", "", "", false},
+		{"in time", State{Run: 1, Running: true}, soon - time.Second, "old", "", "", false},
+		{"too late", State{Run: 1, Running: true}, soon, "old", "delayed", "stale", true},
+		{"just restarted", State{Run: 2, Running: true}, soon, "", "", "", false},
+		{"restarted", State{Run: 2, Running: true}, time.Minute, "", "", "stale", true},
+		{"off", State{Run: 1}, time.Minute, "", "", "", true},
+		{"partitioned", State{Run: 1, Running: true, Side: 1}, time.Minute, "old", "", "", true},
+		{"on a slow line", State{Run: 1, Running: true, Line: 10}, time.Minute, "", "", "", false},
+		{"late for a slow line", State{Run: 1, Running: true, Line: 10}, time.Hour, "old", "delayed", "stale", true},
+	} {
+		s := newSite()
+		reader := s.Subscribe("reader", false, 0)
+		s.sell(s.till, "sale").HadNeighbor = true
+		s.sell(s.till, "lonely sale")
+		s.set("price", "new")
+		want(t, c.name, s.office.Answer(nil, false), "")
+		newcomer := s.Machine("newcomer")
+		want(t, c.name, newcomer.Answer(nil, true), "")
+		s.clock = time.Second
+		s.till.Set(c.till)
+		s.clock += c.after
+
+		late := s.Subscribe("late reader", false, s.clock)
+		want(t, c.name, late.Get("sale"), c.old)
+		want(t, c.name, late.Get("lonely sale"), "")
+		want(t, c.name, reader.Waits(s.office, 0), c.delayed)
+		want(t, c.name, reader.Waits(s.office, s.clock), "")
+		want(t, c.name, s.office.Answer(nil, true), c.stale)
+		want(t, c.name, s.office.Answer(map[string]string{"price": "new"}, true), "")
+		want(t, c.name, cmp.Or(newcomer.Refuse(), newcomer.KeepOut(0), s.Unanswered()), "")
+		if c.refusals {
+			want(t, c.name, s.office.Refuse(), "unanswered")
+			want(t, c.name, s.office.KeepOut(0), "unadmitted")
+		} else {
+			want(t, c.name, cmp.Or(s.office.Refuse(), s.office.KeepOut(0)), "")
+		}
+		want(t, c.name, s.Unanswered(), "unanswered")
+	}
+}
+
+func TestHistoryMustRepeatAfterACleanRestartWithoutASend(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		between func(*site)
+		rule    string
+	}{
+		{"nothing", func(*site) {}, "forgotten"},
+		{"a crash", func(s *site) { s.office.Crash() }, ""},
+		{"a send", func(s *site) { s.sell(s.till, "more") }, ""},
+	} {
+		s := newSite()
+		s.sell(s.till, "sale")
+		read := s.office.ReadHistory()
+		want(t, c.name, cmp.Or(read.Get("sale"), read.End()), "")
+		c.between(s)
+		s.clock = time.Second
+		s.office.Set(State{Run: 2, Running: true})
+		read = s.office.ReadHistory()
+		want(t, c.name, read.End(), c.rule)
+		want(t, c.name, cmp.Or(read.Get("sale"), read.End()), "")
+	}
+}
+
+func TestANewPeerHasAllCommonValuesOrNone(t *testing.T) {
+	s := newSite()
+	s.set("milk", "1")
+	s.set("tea", "2")
+	all := map[string]string{"milk": "1", "tea": "2"}
+	some := map[string]string{"milk": "1"}
+	for range 2 {
+		want(t, "old peers", cmp.Or(s.till.Answer(all, false), s.office.Answer(all, false)), "")
+		s.clock += savedWithin
+	}
+	a, b, c := s.install("a"), s.install("b"), s.install("c")
+	want(t, "all", a.Answer(all, false), "")
+	want(t, "none", b.Answer(nil, false), "")
+	want(t, "some, alone", c.Answer(some, true), "")
+	want(t, "some", c.Answer(some, false), "partial")
+}

@@ -1,0 +1,42 @@
+package oracle
+
+import (
+	"fmt"
+	"time"
+)
+
+// This file has the rules for the age of the events that readers get, and for their delay.
+
+// checkAge checks that m is not part of an old backlog.
+func (r *Reader) checkAge(m *Message) *Breach {
+	o := r.oracle
+	if !m.HadNeighbor || m.publisher == nil || !m.publisher.hasRunSince(m.sentAt) {
+		return nil
+	}
+	age := r.askedAt - m.acknowledgedAt
+	if age <= wellBefore+o.transfer(o.urgentBytes(), m.acknowledgedAt) {
+		return nil
+	}
+	return &Breach{"old", fmt.Sprintf("%s gets %.40q, which was acknowledged %v before it subscribed", r.name, m.text, age)}
+}
+
+// Waits records that the reader, or a member of the group, has been connected to home since the given
+// time. The next message of each publisher that home can reach must arrive soon.
+func (r *Reader) Waits(home *Machine, since time.Duration) *Breach {
+	o := r.oracle
+	behind := map[*Machine]bool{}
+	for _, m := range r.lacking() {
+		if !m.acknowledged || m.publisher == nil || behind[m.publisher] {
+			continue
+		}
+		behind[m.publisher] = true
+		if !m.publisher.hasRunSince(m.sentAt) || !m.publisher.reaches(home) {
+			continue
+		}
+		limit, passed := o.overdue(max(since, m.acknowledgedAt), o.allBytes())
+		if passed {
+			return &Breach{"delayed", fmt.Sprintf("%s at %s lacks %.40q after %v, although it has all earlier messages of that peer", r.name, home.name, m.text, limit)}
+		}
+	}
+	return nil
+}
