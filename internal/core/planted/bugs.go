@@ -100,6 +100,9 @@ const (
 	JoinDroppedMarks
 	AgeUnshared
 	ForgetAbsent
+	AwaitBriefly
+	TrustPartialTable
+	SkipAfterKey
 	count
 )
 
@@ -196,6 +199,9 @@ var infos = [...]Info{
 	{JoinDroppedMarks, "join-dropped-marks", "a merged position forgets that it lacks marks, so its repeats are not marked"},
 	{AgeUnshared, "age-unshared", "an outage counts toward the age of messages that no other peer has"},
 	{ForgetAbsent, "forget-absent", "a peer gives up on messages that an absent machine still has"},
+	{AwaitBriefly, "await-briefly", "the wait for the messages of an absent machine ends after 15 minutes"},
+	{TrustPartialTable, "trust-partial-table", "a new peer that has lost its source declares its partial table of values complete"},
+	{SkipAfterKey, "skip-after-key", "the message after one with an id is acknowledged, but not saved"},
 }
 
 // All lists the bugs.

@@ -144,6 +144,9 @@ func (b *backfill) mayOutlast(o *origin, h *journal.Hole) bool {
 	if journal.IsAbandoned(&o.Origin, h) && !b.claimed(o, h) {
 		return false
 	}
+	if planted.On(planted.AwaitBriefly) && b.now-o.waitsSince(h) > 15*time.Minute {
+		return false
+	}
 	hasTime := !b.expired(h.At - b.cfg.Retain/lastCallShare)
 	return hasTime && h.At > b.log.Brink() && b.keepsEntry(o) && !b.isEvictedNearby(o, h)
 }

@@ -37,8 +37,8 @@ func (s *shop) setValue(till []int, topic int, size quantity.Bytes) {
 	s.add(Step{At: s.now, Verb: Keep, Peers: till, Topic: topic, Count: 1, Bytes: size})
 }
 
-// morning lets a till publish and change a price while other machines are off. They then catch up over
-// a narrow line, and new programs start on them. The till may leave in the middle.
+// morning lets a till publish and change a price while other machines are away. They then catch up,
+// mostly over a narrow line, and new programs start on them. The till may leave in the middle.
 func (s *shop) morning() {
 	s.grow(len(s.retired) + 2)
 	peers := s.gather()
@@ -47,7 +47,7 @@ func (s *shop) morning() {
 	asleep := peers[len(awake):]
 	s.setValue(till, 1, 50)
 	s.now += time.Second
-	s.end(one(s.maker, Stop, Stop, Blackout), asleep)
+	s.hit(asleep)
 	s.now += 3 * time.Second
 	if s.chance(70) {
 		s.reboot(till)
@@ -55,7 +55,7 @@ func (s *shop) morning() {
 	}
 	backlog := 256 << 10
 	early := asleep[:min(len(asleep), s.number(1, 2))]
-	long := len(s.Keeps) == 0 && s.chance(25)
+	long := len(s.Keeps) == 0 && len(s.running()) == len(awake) && s.chance(30)
 	if long { // The catch-up outlasts the time limit for values.
 		backlog = 2 << 20
 		early = asleep[:1]
@@ -67,9 +67,12 @@ func (s *shop) morning() {
 		s.end(Stop, awake[1:])
 	}
 
-	s.add(Step{At: s.now, Verb: Narrow, Peers: awake, Bytes: 32 << 10})
-	s.bringBack(early, s.time(0, time.Second))
-	s.now += s.time(0, 4*time.Second)
+	if long || s.chance(80) {
+		s.add(Step{At: s.now, Verb: Narrow, Peers: awake, Bytes: 32 << 10})
+	}
+	s.step(Partition)
+	s.bringBack(early, s.soon(time.Millisecond, time.Second))
+	s.now += one(s.maker, 0, s.time(0, 2*time.Second), s.time(0, 4*time.Second))
 	s.addReader(early[:1])
 	if s.chance(40) {
 		s.addMember(early[:1])

@@ -3,6 +3,8 @@ package rounds
 import (
 	"slices"
 	"time"
+
+	"hearsay/internal/core/planted"
 )
 
 // A table is complete once its peer has finished a round with a complete neighbor, or such a neighbor has reported the same
@@ -237,6 +239,9 @@ func (l *link) hasNews() bool {
 
 func (r *Rounds) mayBeFirst(older Older) bool {
 	c := &r.completion
+	if planted.On(planted.TrustPartialTable) && !c.restored && r.HasLostSource() {
+		return true
+	}
 	wait := firstWithout
 	if r.table.Len() > 0 {
 		wait = firstWithValues

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/planted"
 	"hearsay/internal/core/wire"
 )
 
@@ -68,6 +69,9 @@ func (f *Feeder) Feed(a *Acks, self wire.Origin) (more bool) {
 			f.lastPublished = r.Published
 		}
 		writtenAhead := justPublished && r.Origin == f.aheadID.Origin && r.Seq <= f.aheadID.Seq
+		if planted.On(planted.SkipAfterKey) && justPublished && r.Origin == f.aheadID.Origin && r.Seq == f.aheadID.Seq+1 {
+			continue
+		}
 		if !writtenAhead {
 			a.Add(r)
 		}
