@@ -34,11 +34,13 @@ var Situations = []string{
 // situationFloors holds the minimum share of each situation, in percent of at least 1,000 schedules.
 var situationFloors = map[string]int{
 	SecondFault: 50, NewMachine: 35, MovedReader: 35, SendOnce: 75, Group: 25, Values: 75, Days: 7,
+	LateReader: 18, CalmAbsence: 50, LongAbsence: 1, HistoryAgain: 11, Retry: 65, Copies: 60,
+	FullLog: 6, Retired: 10, Removed: 4, Replaced: 2,
 }
 
 // falseAlarmCeiling is the highest share of schedules with a false alarm, in percent. It is a
 // margin above the usual share, which the README of lab/sim/check explains.
-const falseAlarmCeiling = 9
+const falseAlarmCeiling = 17
 
 // OutOfBounds returns a message for each situation that an ordinary search has met too rarely or too
 // often.

@@ -36,7 +36,37 @@ func TestAnOrdinaryScheduleCannotLeaveThePromise(t *testing.T) {
 	}
 }
 
-// Each of these schedules once lost a message, or gave a false alarm.
+func TestTheStepsOfOrdinarySchedulesNeedOne(t *testing.T) {
+	_, err := Parse("peers 2\n0s get 1\n1s end")
+	if err == nil || !strings.Contains(err.Error(), "ordinary yes") {
+		t.Errorf("the error is %v", err)
+	}
+}
+
+func TestAMachineIsRetiredOnlyIfItHasHandedOver(t *testing.T) {
+	for started, want := range map[string]bool{"1": false, "1,2": true} {
+		account := accountOf(t, `peers 2
+			ordinary yes
+			0s start `+started+`
+			3s read 1 reader 1
+			4s order 1 count 4 every 5ms copies 1
+			5s retire 1 wait 5s
+			15s remove 1
+			16s replace 1
+			20s dump 1
+			30s end`)
+		for _, line := range []string{"is retired", "peer-2    has reader-1", "removes peer-1"} {
+			if strings.Contains(account, line) != want {
+				t.Errorf("with the peers %s, the account has %q: %v", started, line, !want)
+			}
+		}
+		if !strings.Contains(account, "history with 4 messages") {
+			t.Errorf("with the peers %s, the history is incomplete:\n%s", started, account)
+		}
+	}
+}
+
+// Each of these schedules once broke a rule, or gave a false alarm.
 func TestKeptOrdinarySchedulesPassWithoutAWarning(t *testing.T) {
 	files, err := filepath.Glob("testdata/ordinary/*.txt")
 	if err != nil || len(files) == 0 {

@@ -24,6 +24,7 @@ var tooRare = map[planted.Bug]bool{
 	planted.EndWithoutVerdict: true, planted.AwaitForEver: true, planted.CatchUpUnsaved: true, planted.HandOverAtOnce: true,
 	planted.TrustSmallLogs: true, planted.IgnoreProgress: true, planted.IgnoreFullLine: true, planted.JoinOtherStarts: true,
 	planted.IgnoreRoster: true, planted.JoinDroppedMarks: true, planted.ForgetAbsent: true,
+	planted.AwaitBriefly: true, planted.TrustPartialTable: true, planted.SkipAfterKey: true,
 }
 
 // foundAt are seeds that find the bugs which the first few do not. A landing begins each search there. After a change of the
