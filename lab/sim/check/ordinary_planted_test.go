@@ -15,14 +15,14 @@ const landingSeeds = 1000
 func TestPlantedBugsAreFoundByTheOrdinarySearch(t *testing.T) {
 	defer planted.Plant(planted.None)
 	for bug, rules := range map[planted.Bug][]string{
-		planted.ForgetAbsent:      {"lost", "undone"},
-		planted.AckBeforeSync:     {"lost", "undone", "reverted", "stale"},
+		planted.ForgetAbsent:      {"lost", "undone", "delayed"},
+		planted.AckBeforeSync:     {"lost", "undone", "reverted", "stale", "twice"},
 		planted.DeliverTwice:      {"twice"},
 		planted.SwapDeliveries:    {"order"},
 		planted.ConfirmOnTake:     {"undone", "delayed"},
-		planted.AwaitBriefly:      {"lost", "undone"},
+		planted.AwaitBriefly:      {"lost", "undone", "delayed"},
 		planted.TrustPartialTable: {"partial"},
-		planted.SkipAfterKey:      {"lost", "undone", "forgotten"},
+		planted.SkipAfterKey:      {"lost", "undone", "delayed", "forgotten"},
 		planted.ForgetKeys:        {"twice"},
 	} {
 		planted.Plant(bug)
