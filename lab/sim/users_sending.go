@@ -23,8 +23,8 @@ const (
 	retryAfter  = 2 * time.Second
 )
 
-// sale is an event that a program sends.
-type sale struct {
+// purchase is an event that a program sends.
+type purchase struct {
 	post   outbox.Post
 	record *oracle.Message
 }
@@ -35,7 +35,7 @@ func (u *Users) mayPublish(h *Host) bool { return h.serves() && !u.stations[h].r
 // Send sends an event at h with the default settings, if the peer runs.
 func (u *Users) Send(h *Host, size int) {
 	if u.mayPublish(h) {
-		u.attempt(h, u.newSale(h, size), 1)
+		u.attempt(h, u.newPurchase(h, size), 1)
 	}
 }
 
@@ -45,7 +45,7 @@ func (u *Users) Order(h *Host, copies int, withID bool) {
 	if !u.mayPublish(h) {
 		return
 	}
-	m := u.newSale(h, 0)
+	m := u.newPurchase(h, 0)
 	m.post.Copies = copies
 	if withID {
 		m.post.Key = fmt.Sprint("order-", u.sent)
@@ -54,13 +54,13 @@ func (u *Users) Order(h *Host, copies int, withID bool) {
 	u.attempt(h, m, 1)
 }
 
-func (u *Users) newSale(h *Host, size int) *sale {
+func (u *Users) newPurchase(h *Host, size int) *purchase {
 	text := u.text(h, size)
-	return &sale{outbox.Post{Topic: salesTopic, Text: text}, u.oracle.Send(u.stations[h].record, label(text), len(text))}
+	return &purchase{outbox.Post{Topic: salesTopic, Text: text}, u.oracle.Send(u.stations[h].record, label(text), len(text))}
 }
 
 // attempt sends m. The attempts in one run of the peer are numbered from 1.
-func (u *Users) attempt(h *Host, m *sale, number int) {
+func (u *Users) attempt(h *Host, m *purchase, number int) {
 	answered := func(err error) {
 		if err == nil {
 			u.acknowledge(h, m)
@@ -76,7 +76,7 @@ func (u *Users) attempt(h *Host, m *sale, number int) {
 	h.publisher.await(receipt, answered)
 }
 
-func (u *Users) retry(h *Host, m *sale, number int) {
+func (u *Users) retry(h *Host, m *purchase, number int) {
 	if u.mayPublish(h) {
 		u.Met.Note(armed.Retry, true)
 		u.oracle.Retry(m.record)
@@ -84,7 +84,7 @@ func (u *Users) retry(h *Host, m *sale, number int) {
 	}
 }
 
-func (u *Users) acknowledge(h *Host, m *sale) {
+func (u *Users) acknowledge(h *Host, m *purchase) {
 	u.Met.Note(armed.Copies, m.post.Copies > 1)
 	u.oracle.Acknowledge(m.record)
 	links := slices.Clone(h.links)

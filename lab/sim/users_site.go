@@ -19,7 +19,7 @@ type station struct {
 	asks     bool // A program runs `get` each second.
 	retiring bool // The programs that publish here have been stopped.
 	retired  bool
-	orders   []*sale      // The messages with an id that are sent again after the next start.
+	orders   []*purchase  // The messages with an id that are sent again after the next start.
 	reading  *historyRead // The read of history that is running, or nil.
 
 	valueState journal.ValueState // What `get` was last told.
