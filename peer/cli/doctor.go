@@ -85,12 +85,21 @@ func (c *doctorCmd) Run(s *streams, k *kong.Context) error {
 	var collector doctor.Collector
 	var checking sync.WaitGroup
 	checking.Go(func() { collector = checkCollector(ctx) })
+	var missing []string
+	var missingErr error
+	if cfg.Running.IsValid() {
+		checking.Go(func() { missing, missingErr = c.findMissing(ctx) })
+	}
 	seen := probe.Run(ctx, cfg)
 	checking.Wait()
 	if ctx.Err() != nil {
 		return errors.New("interrupted: the checks are not complete")
 	}
 	seen.Collector = collector
+	seen.Missing = missing
+	if missingErr != nil {
+		seen.MissingErr = missingErr.Error()
+	}
 	seen.Paths = paths
 	seen.MQTT = mqtt
 	seen.Bridge = bridge
@@ -178,6 +187,24 @@ func (c *doctorCmd) findRunning(ctx context.Context) (status runningStatus, sile
 		return runningStatus{}, ctx.Err() != nil
 	}
 	return status, false
+}
+
+// findMissing describes the machines that `hearsay members` lists as missing.
+func (c *doctorCmd) findMissing(ctx context.Context) (missing []string, err error) {
+	client, err := target{Socket: c.Socket, KeyFile: c.KeyFile}.client()
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, node.DefaultMembersFor+statusFor)
+	defer cancel()
+	list, err := client.Members(ctx, node.DefaultMembersFor)
+	if err != nil {
+		return nil, err
+	}
+	for _, m := range list.Missing {
+		missing = append(missing, string(appendEscaped(nil, []byte(missingText(m, time.Now())))))
+	}
+	return missing, nil
 }
 
 func checkCollector(ctx context.Context) (seen doctor.Collector) {

@@ -33,7 +33,8 @@ func (c *doctorCmd) surveyMQTT(ctx context.Context, running bool) (seen doctor.M
 		seen.Listeners = status.Listeners
 		seen.Connections = status.Connections
 		seen.Refused = status.Refused
-		seen.Missed = status.Missed
+		seen.Missed = status.KnownLosses
+		seen.Gaps = status.Missed - min(status.KnownLosses, status.Missed)
 		return seen
 	}
 	if seen.Err != "" || c.mqttConfig() == nil {

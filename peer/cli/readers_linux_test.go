@@ -126,6 +126,19 @@ func TestReadersShowsThatAMessageWasGivenUp(t *testing.T) {
 	until(t, patience, "neither fails any more", func() bool { return recovered.MatchString(sh.want("", "readers", "--json")) })
 }
 
+func TestEachMessageThatIsGivenUpIsCountedEvenWithoutAName(t *testing.T) {
+	t.Parallel()
+	sh := newShell(t)
+	sh.startPeer("ann")
+	sh.listen("--exec", "false", "--max-attempts", "1", "#")
+	sh.sendJobs(strings.Repeat("bad\n", 7))
+	counted := regexp.MustCompile(`"given_up": ?7\b`)
+	until(t, patience, "all are counted", func() bool { return counted.MatchString(sh.want("", "status")) })
+	if health := sh.want("", "health"); !strings.Contains(health, "reader-gave-up") {
+		t.Errorf("health says %q", health)
+	}
+}
+
 func TestAServerThatACommandStartsCanWriteErrorsAfterTheReaderHasEnded(t *testing.T) {
 	t.Parallel()
 	sh := newShell(t)

@@ -9,6 +9,7 @@ import (
 	"hearsay/internal/core/log/topic"
 	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/internal/core/mqtt/wills"
+	"hearsay/internal/core/read/readers"
 	"hearsay/peer/mqtt/internal/transport"
 	"hearsay/peer/node"
 )
@@ -112,7 +113,7 @@ func (c *client) startBacklogs() {
 }
 
 func (s *sender) deliverBacklog(b *backlog) {
-	var toldMissed, toldGaps uint64
+	var told readers.Losses
 	for s.ctx.Err() == nil {
 		wait, cancel := context.WithTimeout(s.ctx, saveEvery) // The timeout lets us report a loss even if no message follows it.
 		batch, err := b.feed.Next(wait)
@@ -120,10 +121,9 @@ func (s *sender) deliverBacklog(b *backlog) {
 		if errors.Is(err, node.ErrClosed) {
 			return
 		}
-		if missed, gaps := b.feed.Lost(); missed != toldMissed || gaps != toldGaps {
-			s.reportLosses(missed-toldMissed, gaps-toldGaps)
-			toldMissed = missed
-			toldGaps = gaps
+		if total := s.server.gate.Core.Losses(b.feed); total != told {
+			s.reportLosses(total.Since(told))
+			told = total
 		}
 		last := map[string]*node.Message{}
 		for i := 0; i < len(batch) && s.ctx.Err() == nil; i++ {

@@ -88,7 +88,7 @@ func TestASiteIsToldIfItsCloneHasTakenEvents(t *testing.T) {
 				}
 				shop.wantWarning("bridge-missed", "unknown")
 				shop.wantRemedy("clone")
-				if missed := shop.status().Bridge.Missed; missed != 1 {
+				if missed := shop.status().Bridge.Missed; missed != 1 || shop.status().Messages.PossibleLosses == 0 {
 					w.t.Errorf("the loss is counted %d times", missed)
 				}
 				b.Close()

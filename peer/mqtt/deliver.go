@@ -7,6 +7,7 @@ import (
 
 	"hearsay/internal/core/mqtt/bridging"
 	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/read/readers"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/internal/diag/attempt"
 	"hearsay/peer/internal/format/access"
@@ -200,7 +201,7 @@ func (s *sender) payloadOf(m *node.Message, atStart bool) ([]byte, bool) {
 	payload, whole := s.server.gate.Payload(s.ctx, m, atStart)
 	if !whole && s.ctx.Err() == nil {
 		s.missed++
-		s.server.counts.missed.Add(1)
+		s.server.countLoss(readers.Losses{Missed: 1})
 		s.refused(refusal.New(refusal.CauseMissed, 0, "parts of a large message on %.64q are missing, so the client does not get it: publish it again", m.Topic))
 	}
 	return payload, whole
@@ -282,21 +283,19 @@ func (s *sender) trace(m *node.Message, p *packet.Packet, began time.Time) {
 // After a gap of unknown size it cannot, so noteLosses resends all retained messages.
 func (s *sender) noteLosses() {
 	o := &s.outbound
-	missed, gaps := s.feed.Lost()
-	if missed == o.missed && gaps == o.gaps {
+	total := s.server.gate.Core.Losses(s.feed)
+	if total == o.lost {
 		return
 	}
-	newlyMissed := missed - o.missed
-	newGaps := gaps - o.gaps
+	lost := total.Since(o.lost)
 	o.mu.Lock()
-	o.missed = missed
-	o.gaps = gaps
+	o.lost = total
 	o.mu.Unlock()
 	if s.filterCount.Load() == s.sharedCount.Load() {
 		return
 	}
-	s.reportLosses(newlyMissed, newGaps)
-	if newGaps == 0 || wait.Acquire(s.ctx, s.session.lock) != nil {
+	s.reportLosses(lost)
+	if lost.Gaps == 0 || wait.Acquire(s.ctx, s.session.lock) != nil {
 		return
 	}
 	defer func() { <-s.session.lock }()
@@ -305,16 +304,22 @@ func (s *sender) noteLosses() {
 	}
 }
 
-func (s *sender) reportLosses(newlyMissed, newGaps uint64) {
-	s.missed += newlyMissed
-	s.gap = s.gap || newGaps > 0
+func (s *sender) reportLosses(lost readers.Losses) {
+	s.missed += lost.Missed
+	s.gap = s.gap || lost.Gaps > 0
 	if s.outbound.farEnd != nil {
-		s.bridgeMissed("to", bridging.Loss{Missed: newlyMissed, Gap: newGaps > 0})
+		if loss := (bridging.Loss{Missed: lost.Missed, Gap: lost.Gaps > 0}); loss.Count() > 0 {
+			s.bridgeMissed("to", loss)
+		}
 		return
 	}
-	s.server.counts.missed.Add(newlyMissed + newGaps)
+	s.server.counts.addLoss(lost)
+	if lost.Known() == 0 {
+		s.refused(refusal.New(refusal.CauseMissed, 0, `a client may have missed messages, but no loss is known: the line with "gap:" in this log has the cause`))
+		return
+	}
 	s.refused(refusal.New(refusal.CauseMissed, 0, "a client was away or behind for longer than messages are kept, and may have missed some (%s, of any topic): raise --retain or --retain-bytes",
-		missedText(newlyMissed, newGaps > 0)))
+		missedText(lost.Missed, lost.Gaps+lost.Proven > 0)))
 }
 
 // watchLosses wakes each sender whose feed has lost messages. Otherwise the sender would notice the loss only with its next message,
@@ -325,11 +330,11 @@ func (s *Server) watchLosses() {
 			continue
 		}
 		o := &c.outbound
-		missed, gaps := c.feed.Lost()
+		total := s.gate.Core.Losses(c.feed)
 		o.mu.Lock()
 		// Always wake the sender for another site's bridge.
 		// It may be waiting to resend all retained messages once it has caught up with the log.
-		if missed != o.missed || gaps != o.gaps || o.farEnd != nil {
+		if total != o.lost || o.farEnd != nil {
 			o.interrupt()
 		}
 		o.mu.Unlock()

@@ -252,7 +252,7 @@ func TestAPayloadThatWasHalfReplacedCountsAsMissedAndOrphansAreSwept(t *testing.
 			l.t.Errorf("the client is told %+v", got)
 		}
 		time.Sleep(2*sweepEvery + time.Minute)
-		if s := p.status(); s.Values.Count != 1 || s.MQTT.Missed != 1 {
+		if s := p.status(); s.Values.Count != 1 || s.MQTT.Missed != 1 || s.Messages.KnownLosses == 0 {
 			l.t.Errorf("%d values, %d missed", s.Values.Count, s.MQTT.Missed)
 		}
 	})

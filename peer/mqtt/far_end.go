@@ -83,7 +83,10 @@ func (c *client) openFarEnd(connect, connack *packet.Packet) error {
 	f.ingress = gate.Ingress{
 		Gate: s.gate, Bridge: c.user + "\x00" + c.id, Client: c.id, Out: &c.out, Counts: &s.crossings, PostOf: c.postOf,
 		Refused: func(_ string, r *refusal.Error) { c.refused(r) },
-		Missed:  func(loss bridging.Loss) { c.bridgeMissed("from", loss) },
+		Missed: func(loss bridging.Loss) {
+			c.server.gate.Core.CountLoss(gate.LossesOf(loss))
+			c.bridgeMissed("from", loss)
+		},
 	}
 	f.ingress.Order.Reconnect = c.end
 	f.ingress.Start(c.ctx, &s.wg, c.end)
@@ -119,7 +122,7 @@ func (s *session) claimForSite(r *sessions.Record) {
 // bridgeMissed reports lost messages. direction is "to" or "from" the other site.
 func (c *client) bridgeMissed(direction string, loss bridging.Loss) {
 	text := fmt.Sprintf("messages %s the site of the bridge %.64q have not crossed (%v, of any topic)", direction, c.id, loss)
-	c.server.counts.missed.Add(loss.Count())
+	c.server.counts.addLoss(gate.LossesOf(loss))
 	c.server.bridgeLoss.Set(text, gate.MissedRemedy)
 	c.refused(refusal.New(refusal.CauseMissed, 0, "%s: %s", text, gate.MissedRemedy).WarnedAs(doctor.BridgeMissed))
 }

@@ -149,7 +149,7 @@ func (c *client) match(m *node.Message) (g, late grant) {
 	if missed && !g.matches {
 		// Count the message as lost.
 		// It was meant for a backlog of this session, but a partition delayed it until that backlog was closed.
-		c.server.counts.missed.Add(1)
+		c.server.countLoss(readers.Losses{Missed: 1})
 	}
 	// If the previous connection left this message unacknowledged, resend it even if the client has unsubscribed since (section 3.10.4).
 	if len(o.unfinished) > 0 && m.Topic != "" && o.unfinished[m.ID()].ID != 0 {

@@ -10,6 +10,7 @@ import (
 
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/read/group"
+	"hearsay/internal/core/read/readers"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/internal/format/access"
 	"hearsay/peer/mqtt/internal/refusal"
@@ -130,16 +131,15 @@ func (m *member) join(ctx context.Context, count int64) (*node.Worker, error) {
 // deliver sends the client its share of the group's messages, until the membership or the subscription ends.
 func (m *member) deliver(ctx context.Context, w *node.Worker) error {
 	s := sender{client: m.client}
-	var toldMissed, toldGaps uint64
+	var told readers.Losses
 	for {
 		batch, err := w.Next(ctx)
 		if err != nil {
 			return err
 		}
-		if missed, gaps := w.Lost(); missed != toldMissed || gaps != toldGaps {
-			s.reportLosses(missed-toldMissed, gaps-toldGaps)
-			toldMissed = missed
-			toldGaps = gaps
+		if total := s.server.gate.Core.Losses(w); total != told {
+			s.reportLosses(total.Since(told))
+			told = total
 		}
 		if whole, err := m.sendBatch(ctx, &s, batch, s.server.gate.Core.Crashes(w)); !whole || err != nil {
 			return err

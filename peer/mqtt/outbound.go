@@ -8,6 +8,7 @@ import (
 
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/internal/core/read/readers"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/mqtt/internal/transport"
 	"hearsay/peer/node"
@@ -50,7 +51,7 @@ type outbound struct {
 
 	unfinished map[string]sessions.Flight // the messages that the previous connection left unacknowledged, by message ID
 
-	missed, gaps uint64 // the results of feed.Lost when noteLosses last ran
+	lost readers.Losses // the feed's losses when noteLosses last ran
 
 	waiting   context.Context // the context for Feed.Next; interrupt cancels it to wake the sender
 	interrupt context.CancelFunc

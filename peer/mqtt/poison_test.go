@@ -94,6 +94,13 @@ func TestAMessageThatEndsItsClientsBecomesADeadLetter(t *testing.T) {
 				if userPropertyOf(letter, deadletter.HeaderAttempts) != c.wantAttempts || userPropertyOf(letter, deadletter.HeaderTopic) != "jobs" || len(done) != 29 {
 					l.t.Errorf("%d jobs are done, and the letter has %+v", len(done), letter.Properties)
 				}
+				var givenUp uint64
+				for _, p := range l.peers {
+					givenUp += p.status().Messages.GivenUp
+				}
+				if givenUp != 1 {
+					l.t.Errorf("the peers count %d messages as given up", givenUp)
+				}
 				list := l.peers[1].readers()
 				group := list[slices.IndexFunc(list, func(r node.Reader) bool { return r.Group })]
 				if !group.GaveUp || group.Waiting > 0 || !strings.Contains(group.LastError, userPropertyOf(letter, deadletter.HeaderID)) {

@@ -7,6 +7,7 @@ import (
 
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/mqtt/sessions"
+	"hearsay/internal/core/read/readers"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/mqtt/internal/convert"
 	"hearsay/peer/mqtt/internal/gate"
@@ -200,7 +201,7 @@ func (c *client) takeFilters(r *sessions.Record) (added, removed []wire.Filter) 
 // Those are the undelivered messages from merged copies of the session (backlogs), and retained messages that must be sent again.
 func (c *client) takeDue(r *sessions.Record) error {
 	if r.Gap {
-		c.server.counts.missed.Add(1)
+		c.server.countLoss(readers.Losses{Gaps: 1})
 		c.refused(refusal.New(refusal.CauseMissed, 0, "a session was merged too often while its messages waited, and may have missed some: repair the network"))
 	}
 	if err := c.takeBacklogs(r.Backlogs); err != nil || !r.Resend {

@@ -187,7 +187,7 @@ func TestAClientThatOutstaysTheRetentionIsToldAndGetsThePresentValues(t *testing
 		if len(got) == 0 || string(got[len(got)-1].Payload) != "changed" || len(got[0].Properties) != 1 || got[0].Properties[0].Key != convert.MissedProperty {
 			l.t.Errorf("got %+v", got)
 		}
-		if p.status().MQTT.Missed == 0 || l.lines("reason=missed") != 1 {
+		if s := p.status(); s.MQTT.Missed == 0 || s.MQTT.KnownLosses == 0 || s.Messages.KnownLosses == 0 || l.lines("reason=missed") != 1 {
 			l.t.Error("the loss is not counted and logged")
 		}
 	})

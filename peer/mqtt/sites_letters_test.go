@@ -39,7 +39,7 @@ func TestARefusedEventOfAnySizeCanBeReplayedFromItsLetter(t *testing.T) {
 
 		watcher.want("tea", full, large)
 		letters := shop.logged("$dead/bridge/shop/out")
-		if s := shop.status().Bridge; len(letters) != 3 || s.DeadLetters != 3 || s.Refused != 4 {
+		if s := shop.status().Bridge; len(letters) != 3 || s.DeadLetters != 3 || s.Refused != 4 || shop.status().Messages.GivenUp != 4 {
 			w.t.Fatalf("there are %d letters: %+v", len(letters), s)
 		}
 		want := []node.Header{

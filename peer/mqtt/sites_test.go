@@ -284,7 +284,7 @@ func TestAfterAnOutageBeyondTheRetentionValuesConvergeAndBothSitesReportTheLoss(
 			check()
 			shop.wantWarning("bridge-missed")
 			office.wantWarning("bridge-missed", `"shop"`)
-			if shop.status().Bridge.Missed == 0 || office.status().MQTT.Missed == 0 {
+			if shop.status().Bridge.Missed == 0 || office.status().MQTT.Missed == 0 || shop.status().Messages.KnownLosses == 0 || office.status().Messages.KnownLosses == 0 {
 				w.t.Error("a site has not counted the loss")
 			}
 			d.from.sendEach(d.topic+"y", "first", "second")

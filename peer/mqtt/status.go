@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/read/readers"
 	"hearsay/peer/mqtt/internal/transport"
 	"hearsay/peer/node"
 )
@@ -18,9 +19,21 @@ const listedClients = 100
 // client leaves.
 type counts struct {
 	accepted, missed, wills atomic.Uint64
+	knownLosses             atomic.Uint64
 	in, out                 transport.Traffic
 
 	received, delivered uint64 // guarded by Server.mu
+}
+
+func (c *counts) addLoss(lost readers.Losses) {
+	c.missed.Add(lost.Missed + lost.Gaps)
+	c.knownLosses.Add(lost.Known())
+}
+
+// countLoss counts a loss that no feed or worker has reported, so that the node does not know of it.
+func (s *Server) countLoss(lost readers.Losses) {
+	s.counts.addLoss(lost)
+	s.gate.Core.CountLoss(lost)
 }
 
 // addStatus adds the server's counters, clients and warnings to the node's status. It runs on the node's loop.
@@ -30,7 +43,8 @@ func (s *Server) addStatus(status *node.Status) {
 	}
 	m := &node.MQTTStatus{
 		Listeners: s.Addrs(), Accepted: s.counts.accepted.Load(), Missed: s.counts.missed.Load(), Wills: s.counts.wills.Load(),
-		Duplicates: s.crossings.Duplicates.Load(), Looped: s.crossings.Looped.Load(),
+		KnownLosses: s.counts.knownLosses.Load(),
+		Duplicates:  s.crossings.Duplicates.Load(), Looped: s.crossings.Looped.Load(),
 		Refused: s.refusals.Counts(), Clients: []node.MQTTClient{},
 	}
 	online := s.countMessages(m)

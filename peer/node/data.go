@@ -80,11 +80,18 @@ type DiskStatus struct {
 	MissingSegments int    `json:"missing_segments"` // Segments found missing since the peer started
 }
 
+// SpaceStatus describes the file system that has the data folder.
+type SpaceStatus struct {
+	CapacityBytes int64 `json:"capacity_bytes"` // Size of the file system
+	FreeBytes     int64 `json:"free_bytes"`     // Free space that the peer can use
+}
+
 // addDisk adds the data folder's counters and warnings to status. It does nothing if f is nil.
 func addDisk(status *Status, f *folder.Status) {
 	if f == nil {
 		return
 	}
+	status.Space = SpaceStatus{CapacityBytes: f.Space.Total, FreeBytes: f.Space.Free}
 	log := &f.Log
 	status.Disk = &DiskStatus{
 		Failing: log.Err != nil, Bytes: log.Bytes, Segments: log.Segments, ValueBytes: f.Values.Bytes,

@@ -19,6 +19,7 @@ func (n *Node) core() *gateway.Core {
 		Loop: n.shell.Loop, Sender: n.sender, SyncValues: n.folder.SyncValues,
 		Folder: n.cfg.Data, SetBytes: cmp.Or(n.cfg.RetainBytes64, DefaultRetainBytes),
 		Log: n.shell.Mesh.Log(), WithReader: n.reading.withReader, FillAll: n.reading.subscriptions.StopSparing, SetOverlay: n.reading.setOverlay,
+		Losses: lossesOf, CountLoss: n.reading.losses.add,
 		Join: n.joinOnceLoaded, WithMember: withMember, Crashes: func(w gateway.Worker) map[int]int { return w.(*Worker).crashes },
 	}
 }
@@ -26,6 +27,21 @@ func (n *Node) core() *gateway.Core {
 func (n *Node) joinOnceLoaded(ctx context.Context, options group.Options) (gateway.Worker, error) {
 	isLoading := func() bool { return n.shell.Mesh.ValueState() == journal.ValuesLoading }
 	return n.join(ctx, GroupOptions(options), isLoading)
+}
+
+func lossesOf(source gateway.Feed) (lost readers.Losses) {
+	switch source := source.(type) {
+	case *Feed:
+		source.sub.mu.Lock()
+		defer source.sub.mu.Unlock()
+		lost = source.sub.reader.Losses()
+	case *Worker:
+		source.mu.Lock()
+		defer source.mu.Unlock()
+		lost = source.state.Lost
+	}
+	lost.Transient = 0
+	return lost
 }
 
 func withMember(worker gateway.Worker, use func(*group.Member)) {

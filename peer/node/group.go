@@ -74,6 +74,7 @@ type Worker struct {
 	batch   []Message     // the messages that Next last returned
 	crashes map[int]int   // how often a client has crashed while it held each message of batch, by index; for the MQTT server
 
+	counts  *lossCounts
 	options GroupOptions
 	tracer  deliveryTracer // nil if deliveries are not traced
 
@@ -103,6 +104,7 @@ func (n *Node) join(ctx context.Context, options GroupOptions, waitWhile func() 
 	}
 	w := &Worker{shell: n.shell, changed: make(chan struct{}), workChanged: make(chan struct{}), losses: make(chan struct{}, 1)}
 	w.options = options
+	w.counts = &n.reading.losses
 	w.tracer, _ = n.cfg.Telemetry.(deliveryTracer)
 	refusal := ErrClosed
 	err := n.shell.Call(ctx, func(now time.Time) {
@@ -267,7 +269,9 @@ func (w *Worker) Withdraw() {
 }
 
 // NoteError sets the error that [Node.Readers] shows for the member. An acknowledgement or an empty text clears the error.
+// A text that begins with "given up: " counts as a discarded message in MessageStatus.GivenUp.
 func (w *Worker) NoteError(text string) {
+	w.counts.noteError(text)
 	// Ignore the error: a node that has stopped shows no errors.
 	_ = w.call(context.Background(), func(time.Time) { w.member.NoteError(text) })
 }

@@ -44,8 +44,9 @@ func (v *services) reportGroup(report group.Report) {
 	r.missedEvents += report.Missed
 	r.missedTransient += report.Transient
 	r.gaps += report.Gaps
-	if report.Gaps > 0 {
-		v.shell.Warn(gapWarnings[report.Cause], "group", report.Group)
+	r.losses.add(report.Losses)
+	if report.Gaps > 0 || report.Proven > 0 {
+		v.shell.Warn(gapWarning(report.Losses, report.Cause), "group", report.Group)
 	}
 	if report.Missed > 0 {
 		v.shell.Warn("a consumer group has missed messages that are no longer kept; it continues with the remaining ones", "group", report.Group, "missed", report.Missed)

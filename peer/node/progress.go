@@ -77,12 +77,13 @@ func (s *Subscription) Handled(messages uint64, position string) error {
 
 // NoteError records why a named reader could not handle a message, for display by [Node.Readers]. The reader is listed as
 // failing until it handles a message, or calls NoteError with an empty text. NoteError is safe for concurrent use, and may be
-// called after Close.
+// called after Close. A text that begins with "given up: " counts as a discarded message in MessageStatus.GivenUp.
 func (s *Subscription) NoteError(text string) {
 	if text == "" {
 		s.progress.listing.move("", true)
 		return
 	}
+	s.reading.losses.noteError(text)
 	s.progress.listing.fail(text)
 }
 

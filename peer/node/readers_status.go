@@ -32,6 +32,14 @@ type ReaderLag struct {
 	LagMS int64  `json:"lag_ms"` // Age of the oldest message that the reader has not handled
 }
 
+// HaltedReader is one of [Node.Readers] that handles no messages now.
+type HaltedReader struct {
+	Name  string `json:"name"`  // The reader's name
+	Kind  string `json:"kind"`  // "reader" or "group"
+	Peer  string `json:"peer"`  // The peer at which the reader last read
+	State string `json:"state"` // "failing" if the reader has not got past its last error, and otherwise "disconnected"
+}
+
 const (
 	// Status measures the readers' backlogs at most once per gaugeEvery.
 	// After a slow measurement it waits gaugeShare times as long as that took, so measuring uses at most about 5% of the time.
@@ -95,8 +103,25 @@ func (l *lags) addReaders(status *Status, now time.Time) {
 		list := l.list(now)
 		status.Warnings = append(status.Warnings, unreadWarnings(list)...)
 		status.Readers, status.ReaderLags = sumUpReaders(list)
+		status.HaltedReaders = haltedReaders(list)
 		status.Readers.Uncounted = l.unfinished
 	}
+}
+
+// haltedReaders implements Status.HaltedReaders.
+func haltedReaders(list []Reader) []HaltedReader {
+	var failing, disconnected []HaltedReader
+	for _, r := range list {
+		switch {
+		case r.MQTT || r.Bridge:
+		case r.Failing && !r.GaveUp:
+			failing = append(failing, HaltedReader{Name: r.Name, Kind: r.Kind(), Peer: r.Peer, State: "failing"})
+		case !r.Connected:
+			disconnected = append(disconnected, HaltedReader{Name: r.Name, Kind: r.Kind(), Peer: r.Peer, State: "disconnected"})
+		}
+	}
+	all := slices.Concat(failing, disconnected)
+	return all[:min(len(all), maxReaderLags)]
 }
 
 // unreadWarnings returns a warning if a consumer group has a topic filter that none of its current members reads.

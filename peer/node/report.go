@@ -15,6 +15,8 @@ type MQTTStatus struct {
 	Looped      uint64            `json:"looped"`            // Messages that were dropped to prevent a loop, because they had already passed through the destination site
 	Refused     map[string]uint64 `json:"refused,omitempty"` // How often the server refused a client's request or disconnected a client, by reason
 	Clients     []MQTTClient      `json:"clients"`           // One entry for each connected MQTT client, sorted by client ID. Only the first 100 are listed
+
+	KnownLosses uint64 `json:"known_losses"` // The part of missed that is certainly lost. The rest are gaps in which perhaps nothing was lost
 }
 
 // MQTTClient is a connected MQTT client.

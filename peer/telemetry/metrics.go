@@ -41,7 +41,9 @@ type metrics struct {
 
 	evictedAgain metric.Int64ObservableCounter
 
-	state, awaited metric.Int64ObservableUpDownCounter
+	knownLosses, possibleLosses, givenUp metric.Int64ObservableCounter
+
+	state, awaited, away, capacity, free metric.Int64ObservableUpDownCounter
 
 	values    valueMetrics
 	transient transientMetrics
@@ -109,6 +111,12 @@ func (m *metrics) register(p metric.MeterProvider, version string) {
 	m.droppedMsgs = counter("hearsay.messages.dropped", "{message}", "Messages received and not delivered, by reason; slow-reader counts all that each reader missed, lost ones too; after gap they are sent again.")
 	m.lost = counter("hearsay.messages.lost", "{message}", "Messages that this peer has missed permanently: no peer keeps them any more.")
 	m.gaps = counter("hearsay.reader.gaps", "{gap}", "Times that a reader at this peer was notified that an unknown number of messages may be missing.")
+	m.knownLosses = counter("hearsay.losses.known", "{message}", "Messages that readers, MQTT clients and bridges at this peer have certainly missed; a proven loss of unknown size counts as one.")
+	m.possibleLosses = counter("hearsay.losses.possible", "{gap}", "Gaps of readers, MQTT clients and bridges at this peer in which perhaps nothing was lost.")
+	m.givenUp = counter("hearsay.messages.given_up", "{message}", "Messages that readers, groups, shared subscriptions and the bridge at this peer have discarded after failures.")
+	m.away = level("hearsay.machine.away", "s", "How long a machine has been absent, by its name and state: missing, stopped cleanly, or removed in the last hour.")
+	m.capacity = level("hearsay.disk.capacity", "By", "Size of the file system that has the data folder.")
+	m.free = level("hearsay.disk.free", "By", "Free space on the file system that has the data folder.")
 	m.grafts = counter("hearsay.grafts", "{graft}", "Grafts sent: a message was announced and did not arrive in time.")
 	m.prunes = counter("hearsay.prunes", "{prune}", "Prunes sent: a neighbor is asked to announce messages instead of sending them.")
 	m.announced = counter("hearsay.announcements.sent", "{announcement}", "Announcements sent.")
@@ -160,6 +168,10 @@ func (m *metrics) observe(ctx context.Context, o metric.Observer) error {
 	}
 	m.delays.Store(&s.Messages.Delays)
 	m.disk.observe(o, s.Disk)
+	if s.Space.CapacityBytes > 0 {
+		o.ObserveInt64(m.capacity, s.Space.CapacityBytes)
+		o.ObserveInt64(m.free, s.Space.FreeBytes)
+	}
 	m.values.observe(o, &s.Values)
 	m.mqtt.observe(o, s.MQTT)
 	m.bridge.observe(o, s.Bridge)
@@ -197,6 +209,12 @@ func (m *metrics) observe(ctx context.Context, o metric.Observer) error {
 	o.ObserveInt64(m.relayed, int64(s.Messages.Relayed))
 	o.ObserveInt64(m.lost, int64(s.Messages.Lost))
 	o.ObserveInt64(m.gaps, int64(s.Messages.Gaps))
+	o.ObserveInt64(m.knownLosses, int64(s.Messages.KnownLosses))
+	o.ObserveInt64(m.possibleLosses, int64(s.Messages.PossibleLosses))
+	o.ObserveInt64(m.givenUp, int64(s.Messages.GivenUp))
+	for _, machine := range s.Absent {
+		o.ObserveInt64(m.away, machine.AwayMS/1000, metric.WithAttributes(keyMachine.String(machine.Name), keyState.String(machine.State)))
+	}
 	o.ObserveInt64(m.grafts, int64(s.Messages.Grafts))
 	o.ObserveInt64(m.prunes, int64(s.Messages.Prunes))
 	o.ObserveInt64(m.announced, int64(s.Announce.Sent))

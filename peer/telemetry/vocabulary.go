@@ -51,7 +51,8 @@ const (
 	keyKey       = attribute.Key("hearsay.key")       // of metrics: the fingerprint of a key
 	keyDirection = attribute.Key("hearsay.direction") // of metrics: out or in
 	keyWhose     = attribute.Key("hearsay.whose")     // of metrics: ours or theirs
-	keyState     = attribute.Key("hearsay.state")     // of metrics: loading, complete or alone
+	keyState     = attribute.Key("hearsay.state")     // of metrics: the state of a log, an absent machine or a halted reader
+	keyMachine   = attribute.Key("hearsay.machine")   // of metrics: the name of any peer of the mesh
 	keyReader    = attribute.Key("hearsay.reader")    // of metrics: a reader's name
 	keyKind      = attribute.Key("hearsay.kind")      // of metrics: that reader's kind
 	keyLimit     = attribute.Key("hearsay.limit")     // of metrics: which limit was met

@@ -31,6 +31,7 @@ const (
 	MulticastIn       Cause = "multicast-in"
 	MulticastOut      Cause = "multicast-out"
 	NobodyHeard       Cause = "nobody-heard"
+	MachineMissing    Cause = "machine-missing"
 	BadAddress        Cause = "bad-address"
 	BadAdvertise      Cause = "bad-advertise"
 	BadPath           Cause = "bad-path"

@@ -22,6 +22,7 @@ func Judge(o *Observations) (all []Finding) {
 		{"multicast", v.multicast},
 		{"join", v.join},
 		{"peers", v.dials},
+		{"peers", v.missingMachines},
 		{"dial-back", v.dialBacks},
 		{"large-frames", v.largeFrames},
 		{"keys", v.keys},

@@ -53,9 +53,24 @@ func (v *view) dials() (found []Finding) {
 		if v.Multicast.Group.IsValid() {
 			remedy = fmt.Sprintf("nothing, if this is the first peer; otherwise compare --group, open UDP port %d on both sides, or name a peer in --join", v.Multicast.Group.Port())
 		}
+		if len(v.Missing) > 0 {
+			remedy = "if the missing machines are running, check this machine's cable, switch port and firewall"
+		}
 		found = append(found, warning(NobodyHeard, "%s", text).withRemedy("%s", remedy))
 	}
 	return found
+}
+
+func (v *view) missingMachines() (found []Finding) {
+	if v.MissingErr != "" {
+		return []Finding{warning(NotChecked, "the peer on this machine did not say which machines are missing: %s", v.MissingErr).withRemedy(
+			"check that it is not paused or overloaded, and run `hearsay members`")}
+	}
+	for _, machine := range v.Missing {
+		found = append(found, warning(MachineMissing, "missing: %s", machine).withRemedy(
+			"check its power, its service and the network between the two machines; if it is permanently gone, run `hearsay members --remove NAME`"))
+	}
+	return first(found)
 }
 
 func (v *view) largeFrames() (found []Finding) {

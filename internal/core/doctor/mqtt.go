@@ -16,7 +16,8 @@ type MQTT struct {
 	Listeners   []string
 	Connections int
 	Refused     map[string]uint64
-	Missed      uint64
+	Missed      uint64 // the messages that clients have certainly missed
+	Gaps        uint64 // the further gaps, in which perhaps nothing was lost
 
 	// If no peer is running, the following fields say which addresses of --mqtt are usable.
 	Free     []string
@@ -58,6 +59,10 @@ func (v *view) mqtt() (found []Finding) {
 	if m.Missed > 0 {
 		found = append(found, warning(MQTTMissed, "MQTT clients were away or behind for longer than messages are kept; missed messages: %d or more", m.Missed).
 			withRemedy("use --data, or raise --retain and --retain-bytes"))
+	}
+	if m.Gaps > 0 {
+		found = append(found, warning(MQTTMissed, "MQTT clients may have missed messages; gaps: %d", m.Gaps).
+			withRemedy("the lines of the peer's log with \"gap:\" or \"MQTT:\" have the cause"))
 	}
 	return found
 }

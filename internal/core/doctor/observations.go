@@ -25,6 +25,9 @@ type Observations struct {
 	MQTT      MQTT
 	Bridge    Bridge
 
+	Missing    []string // one description for each machine that the running peer misses
+	MissingErr string   // why the running peer did not list the machines
+
 	Advertised Advertised
 	Paths      []Path
 	Folder     Folder // the folder given by --data

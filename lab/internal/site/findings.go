@@ -52,7 +52,8 @@ func peerDown(err error) Finding {
 func (l *look) warningsOf(m *node.Member) []node.Warning {
 	switch {
 	case m.ID == l.self.ID:
-		return l.self.Warnings
+		// A named reader that discards messages has a finding of its own.
+		return slices.DeleteFunc(slices.Clone(l.self.Warnings), func(w node.Warning) bool { return w.Cause == readerGaveUp })
 	case isOld(m) && m.Disk != nil && m.Disk.Failing:
 		return []node.Warning{{Cause: "disk-failing", Text: "messages cannot be saved", Remedy: "`hearsay health` on that machine shows the error; free some space, or repair the disk"}}
 	}

@@ -2,9 +2,11 @@ package consumer
 
 import (
 	"context"
+	"strings"
 	"sync/atomic"
 	"time"
 
+	"hearsay/internal/core/read/lag"
 	"hearsay/peer/api"
 )
 
@@ -37,6 +39,10 @@ type reporter struct {
 	due    chan struct{}
 	stop   context.CancelFunc
 	done   chan struct{}
+
+	// The peer counts discarded messages, so a later failure must not replace their reports.
+	discards    atomic.Uint64 // how many are still to be reported
+	lastDiscard atomic.Pointer[report]
 
 	// Only the run goroutine accesses these fields.
 	feed    *api.Feed // the consumer's subscription, or its replacement if the peer has dropped it (see standin.go)
@@ -80,7 +86,13 @@ func (r *reporter) committed(position string) error {
 func (r *reporter) fail(failure string) {
 	failed := *r.latest.Load()
 	failed.failure = failure
-	r.failed.Store(&failed)
+	if strings.HasPrefix(failure, lag.GivenUp) {
+		r.failed.Store(nil)
+		r.lastDiscard.Store(&failed)
+		r.discards.Add(1)
+	} else {
+		r.failed.Store(&failed)
+	}
 	r.wake()
 }
 
@@ -115,6 +127,11 @@ func (r *reporter) run(ctx context.Context, standIn openStandIn) {
 
 func (r *reporter) tellNews() {
 	latest := r.latest.Load()
+	for range r.discards.Swap(0) {
+		if r.tell(r.lastDiscard.Load()) != nil {
+			break // The peer is gone, or too old to accept failures.
+		}
+	}
 	if failed := r.failed.Swap(nil); failed != nil {
 		r.failure = failed
 		_ = r.tell(failed) // an older peer does not accept failures

@@ -69,8 +69,11 @@ func Open(path string) (*Folder, error) {
 		err = failed.Err // omit the path, because the name of the test file would confuse the user
 	}
 	remedy := "let this user write there"
-	if IsFull(err) {
+	switch {
+	case IsFull(err):
 		remedy = "make room on that disk"
+	case errors.Is(err, syscall.EROFS):
+		remedy = "under systemd, create the folder and add it to the service's ReadWritePaths= with `systemctl edit`; otherwise mount that disk for writing"
 	}
 	return nil, fmt.Errorf("messages cannot be saved in %s: %w; %s, or name another folder", path, err, remedy)
 }

@@ -49,6 +49,10 @@ type Core struct {
 	// crashed on each message. The keys are indexes into the batch. Only the goroutine that calls
 	// Next may use it. See group.Member.Crashes.
 	Crashes func(Worker) map[int]int
+	// Losses returns the total losses of a node.Feed or a node.Worker, without transient messages.
+	Losses func(Feed) readers.Losses
+	// CountLoss adds a loss to the node's status. The node itself counts those of feeds and workers.
+	CountLoss func(readers.Losses)
 
 	// The remaining fields may be used only on the event loop.
 	Log *journal.Log

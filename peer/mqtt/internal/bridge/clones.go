@@ -115,7 +115,7 @@ func (c *bridgeConnection) judgeReader(reader lineage.Lineage) (decided bool) {
 	c.ingress.Cloned.Store(true)
 	if b.reportedClone != reader.String() {
 		b.reportedClone = reader.String()
-		b.report.miss("from", bridging.Loss{Gap: true}, cloneRemedy)
+		b.missIncoming(bridging.Loss{Gap: true}, cloneRemedy)
 	}
 	return true
 }

@@ -42,7 +42,7 @@ func (c *bridgeConnection) openIngress(wg *sync.WaitGroup) {
 	}
 	c.ingress = gate.Ingress{
 		Gate: b.gate, Bridge: b.dialer.group, Client: b.dialer.ID, Out: &c.out, Counts: &b.report.Crossings, PostOf: convert.PostOf,
-		Missed:       func(loss bridging.Loss) { b.report.miss("from", loss, remedy) },
+		Missed:       func(loss bridging.Loss) { b.missIncoming(loss, remedy) },
 		SetAside:     c.setAsideIncoming,
 		Acknowledged: func() { b.report.obstacles.clear(unstored) },
 	}
@@ -65,14 +65,14 @@ func (c *bridgeConnection) openIngress(wg *sync.WaitGroup) {
 	switch {
 	case s.saved != "" && !c.line.connack.Present: // the session has expired, or the far end has lost it
 		c.ingress.Unreported.Gap = true
-		b.report.miss("from", c.ingress.Unreported, remedy)
+		b.missIncoming(c.ingress.Unreported, remedy)
 	case s.saved != "" && s.session != "" && s.session != c.session():
 		c.ingress.Unreported.Gap = true
-		b.report.miss("from", c.ingress.Unreported, "rebuild what depends on those messages; another site or client has had this bridge's session: "+gate.SharedIDRemedy)
+		b.missIncoming(c.ingress.Unreported, "rebuild what depends on those messages; another site or client has had this bridge's session: "+gate.SharedIDRemedy)
 	case !c.line.connack.Present: // the first session under this name, which may come from a new address
 		if former := b.abandonedSessions(c.ctx); len(former) > 0 {
 			c.ingress.Unreported.Gap = true
-			b.report.miss("from", c.ingress.Unreported, "this far end does not have the session of "+strings.Join(former, " or ")+
+			b.missIncoming(c.ingress.Unreported, "this far end does not have the session of "+strings.Join(former, " or ")+
 				"; to fetch what was queued for it, run the bridge once more with its former address and name")
 		}
 	}

@@ -208,6 +208,12 @@ func (r *bridgeReport) noteObstacle() {
 	}
 }
 
+// missIncoming reports messages from the far end that are lost. No reader of the node counts those.
+func (b *Bridge) missIncoming(loss bridging.Loss, remedy string) {
+	b.gate.Core.CountLoss(gate.LossesOf(loss))
+	b.report.miss("from", loss, remedy)
+}
+
 // miss reports lost messages. direction is "to" or "from" the far end.
 func (r *bridgeReport) miss(direction string, loss bridging.Loss, remedy string) {
 	text := fmt.Sprintf("messages %s the far end of the bridge have not crossed (%v, of any topic)", direction, loss)
@@ -236,6 +242,7 @@ func (r *bridgeReport) addTo(status *node.Status) {
 		SentBytes: r.bytes.Sent.Load(), ReceivedBytes: r.bytes.Received.Load(),
 	}
 	status.Bridge = s
+	status.Messages.GivenUp += s.Refused
 	if behind, waits := r.behind(); waits {
 		s.BehindMS = max(behind.Milliseconds(), 1)
 	}

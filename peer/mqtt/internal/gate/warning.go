@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"hearsay/internal/core/doctor"
+	"hearsay/internal/core/mqtt/bridging"
+	"hearsay/internal/core/read/readers"
 	"hearsay/peer/node"
 )
 
@@ -37,7 +39,13 @@ func (r *RecentWarning) AddTo(status *node.Status, cause doctor.Cause) {
 	}
 }
 
-const MissedRemedy = "rebuild what depends on those messages; at the site that sends them, check the ACL, use --data, or raise --retain and --retain-bytes"
+// LossesOf converts a bridge's loss. Its gap is only a possible loss, because the proof stays at the sending site.
+func LossesOf(loss bridging.Loss) readers.Losses {
+	return readers.Losses{Missed: loss.Missed, Gaps: loss.Count() - loss.Missed}
+}
+
+const MissedRemedy = "if their number is unknown, the sending peer's log says whether any are missing; if so, rebuild what depends on those messages, " +
+	"and at the site that sends them, check the ACL, use --data, or raise --retain and --retain-bytes"
 
 const ForeignMissedRemedy = "rebuild what depends on those messages; have that broker keep its sessions (Mosquitto: persistence true), and give no other client this ID"
 

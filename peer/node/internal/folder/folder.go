@@ -1,6 +1,7 @@
 package folder
 
 import (
+	"context"
 	"sync"
 	"time"
 
@@ -41,6 +42,7 @@ type Folder struct {
 	dir     *disk.Folder // holds the lock on the data folder
 	writer  *disk.Writer
 	fetcher *disk.Fetcher
+	space   *disk.Gauge
 	brake   disk.Brake
 	unsaved sending.Unsaved // passes new records to the writer; nil before Start
 
@@ -115,6 +117,15 @@ type Status struct {
 	BacklogBytes int
 	// Skipped is the number of messages that were evicted from the log before the writer took them.
 	Skipped uint64
+	// Space is the result of the last MeasureSpace.
+	Space disk.Space
+}
+
+// MeasureSpace measures the folder's file system. It may wait, so the event loop must not call it.
+func (f *Folder) MeasureSpace(ctx context.Context) {
+	if f != nil {
+		f.space.Measure(ctx)
+	}
 }
 
 // Status returns the folder's counters, or nil if there is no data folder.
@@ -126,7 +137,7 @@ func (f *Folder) Status() *Status {
 	return &Status{
 		Log: log, Values: f.writer.ValueStatus(), Restored: f.found.Restored,
 		DamagedBytes: f.found.DamagedBytes + log.DamagedBytes, MissingSegments: f.found.MissingSegments + log.MissingSegments,
-		Pages: f.pages, BacklogBytes: f.unsaved.Backlog(), Skipped: f.unsaved.Skipped(),
+		Pages: f.pages, BacklogBytes: f.unsaved.Backlog(), Skipped: f.unsaved.Skipped(), Space: f.space.Last(),
 	}
 }
 
