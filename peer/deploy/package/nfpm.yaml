@@ -44,11 +44,15 @@ contents:
   - {src: docs/guides/*.md, dst: /usr/share/doc/hearsay/docs/guides/, file_info: *text}
   - {src: docs/reference/*.md, dst: /usr/share/doc/hearsay/docs/reference/, file_info: *text}
   - {src: docs/reference/openapi.yaml, dst: /usr/share/doc/hearsay/docs/reference/openapi.yaml, file_info: *text}
-  - {src: docs/examples/*.*, dst: /usr/share/doc/hearsay/docs/examples/, file_info: *text}
-  - {src: docs/examples/minimal/main.go, dst: /usr/share/doc/hearsay/docs/examples/minimal/main.go, file_info: *text}
-  - {src: docs/examples/cache/main.go, dst: /usr/share/doc/hearsay/docs/examples/cache/main.go, file_info: *text}
+  - {src: docs/examples, dst: /usr/share/doc/hearsay/docs/examples, file_info: *text}
+  - {src: docs/pictures/*, dst: /usr/share/doc/hearsay/docs/pictures/, file_info: *text}
+  - {src: otel-collector.yaml, dst: /usr/share/doc/hearsay/otel-collector.yaml, file_info: *text}
+  - {src: peer/deploy/*.*, dst: /usr/share/doc/hearsay/peer/deploy/, file_info: *text}
+  # Prometheus and Grafana load these two. Small systems do not install /usr/share/doc.
+  - {src: peer/deploy/alerts.yaml, dst: /usr/share/hearsay/alerts.yaml, file_info: *text}
+  - {src: peer/deploy/dashboard.json, dst: /usr/share/hearsay/dashboard.json, file_info: *text}
   - {src: lab/scenarios/*.yaml, dst: /usr/share/hearsay/scenarios/, file_info: *text}
-  - {src: lab/scenarios/sim/flooding.yaml, dst: /usr/share/hearsay/scenarios/sim/flooding.yaml, file_info: *text}
+  - {src: lab/scenarios/sim/*.yaml, dst: /usr/share/hearsay/scenarios/sim/, file_info: *text}
 scripts:
   postinstall: peer/deploy/package/postinstall
   preremove: peer/deploy/package/preremove
