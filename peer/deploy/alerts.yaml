@@ -2,6 +2,30 @@
 groups:
   - name: hearsay
     rules:
+      # A target that is down has no metrics, so these three rules remember what the alerts must know about it. Each reads its
+      # own last result. A range of three days lets Prometheus itself be off for a weekend.
+      #
+      # When each target last answered, and the name of its machine.
+      - record: hearsay:last_answer:timestamp
+        expr: >-
+          topk by (job, instance) (1,
+            max by (job, instance, hearsay_machine) (
+              label_replace(timestamp(hearsay_alone_seconds), "hearsay_machine", "$1", "service_instance_id", "(.+)-.{4}"))
+            or last_over_time(hearsay:last_answer:timestamp[3d]))
+          and on (job, instance) up
+      # The targets that a peer has listed as stopped or removed since their last answer. A peer may answer while it stops.
+      - record: hearsay:stopped:timestamp
+        expr: >-
+          (hearsay:last_answer:timestamp < on (job, hearsay_machine) group_left ()
+             30 + max by (job, hearsay_machine) (timestamp(hearsay_machine_away_seconds) - hearsay_machine_away_seconds{hearsay_state!="missing"})
+           or hearsay:last_answer:timestamp == last_over_time(hearsay:stopped:timestamp[3d]))
+          and on (job, instance) up == 0
+      # Since when some peer of the site has answered, without a break of five minutes.
+      - record: hearsay:site_up:timestamp
+        expr: >-
+          (last_over_time(hearsay:site_up:timestamp[5m]) or min by (job) (timestamp(hearsay_alone_seconds)))
+          and on (job) hearsay_alone_seconds and on (job) up == 1
+
       - alert: HearsayMeshSplit
         expr: count by (job) (count by (job, hearsay_root) (hearsay_mesh_root)) > 1
         for: 1m
@@ -11,14 +35,53 @@ groups:
           description: >-
             Messages do not pass between the parts. Compare hearsay_mesh_root of the peers, then look at the network
             between those that differ. The parts join by themselves, and exchange what is still kept.
-      # A job counts as a mesh if one of its targets was a peer within the last day.
+      # Discovery by DNS drops dead targets. The alert then lasts eight days, which is longer than the default retention.
+      - alert: HearsaySiteDown
+        expr: group by (job) (hearsay:last_answer:timestamp or last_over_time(hearsay:site_up:timestamp[8d])) unless on (job) up == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: No peer of the mesh {{ $labels.job }} answers
+          description: The site is off, or Prometheus cannot reach it. If it is switched off each night, mute this alert for those hours.
+      # No peer sees how the last machine of a site stops. So after the whole site was off, each machine has an hour to return.
       - alert: HearsayPeerDown
-        expr: up == 0 and on (job) last_over_time(hearsay_alone_seconds[1d])
+        expr: >-
+          up == 0 and on (job, instance) hearsay:last_answer:timestamp and on (job) up == 1
+          unless on (job, instance) hearsay:stopped:timestamp
+          unless on (job, instance) hearsay:last_answer:timestamp < on (job) group_left () (hearsay:site_up:timestamp > time() - 3600)
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: "The peer at {{ $labels.instance }} does not answer"
-          description: Its process or its machine is down, or Prometheus cannot reach it. Start it before the others' retention is over.
+          description: It has crashed or lost power, or Prometheus cannot reach it. Start it before the others' retention is over.
+      - alert: HearsayMachineMissing
+        expr: >-
+          max by (job, hearsay_machine) (hearsay_machine_away_seconds{hearsay_state="missing"})
+          unless on (job, hearsay_machine) hearsay:stopped:timestamp
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.hearsay_machine }} has been missing for {{ $value | humanizeDuration }}"
+          description: Its peer does not answer the others, and they did not see it stop. Check its power, its service and its network.
+      - alert: HearsayMachineStoppedLong
+        expr: >-
+          max by (job, hearsay_machine) (hearsay_machine_away_seconds{hearsay_state="stopped"})
+          > on (job) group_left () max by (job) (hearsay_retention_expected_seconds) / 2
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.hearsay_machine }} was stopped {{ $value | humanizeDuration }} ago, which is over half of the retention"
+          description: Start it before its messages expire. If it is retired, remove it with `hearsay members --remove`.
+      - alert: HearsayTargetUnknown
+        expr: >-
+          up == 0 and on (job) hearsay:site_up:timestamp
+          unless on (job, instance) (hearsay:last_answer:timestamp unless
+            (hearsay:stopped:timestamp unless on (job, hearsay_machine) hearsay_machine_away_seconds{hearsay_state!="removed"}))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The target {{ $labels.instance }} does not answer, and is no known machine of the mesh"
+          description: It has never answered, it was removed, or it has been stopped for longer than the retention. Start it, or delete the target.
       # Discovery by DNS drops a dead peer, and its `up` with it. Targets are counted, since a replaced peer may get another address.
       - alert: HearsayPeersVanished
         expr: >-
@@ -30,8 +93,11 @@ groups:
         annotations:
           summary: The mesh {{ $labels.job }} has {{ $value }} fewer peers than within the last hour
           description: Service discovery no longer lists them. If the mesh was made smaller on purpose, this ends within the hour.
+      # The only running peer of a site is alone with good reason. The machines that it lists as absent have alerts of their own.
       - alert: HearsayPeerAlone
-        expr: hearsay_alone_seconds > 60
+        expr: >-
+          hearsay_alone_seconds > 60
+          unless on (job) (count by (job) (hearsay_alone_seconds) == 1 and on (job) hearsay_machine_away_seconds)
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.service_instance_id }} has had no link for {{ $value | humanizeDuration }}"
@@ -54,18 +120,34 @@ groups:
           or increase(hearsay_messages_dropped_total{hearsay_reason="slow-reader"}[10m]) > 0
           or (last_over_time(hearsay_messages_dropped_total{hearsay_reason="slow-reader"}[10m]) > 0
               unless last_over_time(hearsay_messages_dropped_total{hearsay_reason="slow-reader"}[1d] offset 10m))
-          or increase(hearsay_reader_gaps_total[10m]) > 0
-          or (last_over_time(hearsay_reader_gaps_total[10m]) > 0 unless last_over_time(hearsay_reader_gaps_total[1d] offset 10m))
-          or increase(hearsay_bridge_missed_total[10m]) > 0
-          or (last_over_time(hearsay_bridge_missed_total[10m]) > 0 unless last_over_time(hearsay_bridge_missed_total[1d] offset 10m))
-          or increase(hearsay_mqtt_missed_total[10m]) > 0
-          or (last_over_time(hearsay_mqtt_missed_total[10m]) > 0 unless last_over_time(hearsay_mqtt_missed_total[1d] offset 10m))
+          or ignoring (hearsay_reason) increase(hearsay_losses_known_total[10m]) > 0
+          or ignoring (hearsay_reason)
+            (last_over_time(hearsay_losses_known_total[10m]) > 0 unless last_over_time(hearsay_losses_known_total[1d] offset 10m))
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.service_instance_id }} missed messages, or may have"
+          summary: "{{ $labels.service_instance_id }} or one of its readers has missed messages"
           description: >-
-            It was away, or its reader was slow, for longer than messages are kept: see --retain and --retain-bytes. Or a reader
-            was told of a gap, as after a restart of all peers: the peer's log has the cause.
+            Usually it was away, or its reader was slow, for longer than messages are kept: see --retain and --retain-bytes.
+            The peer's log has the cause.
+      # The last three counters are for peers before release 0.10.0, which cannot tell a known loss from a possible one.
+      - alert: HearsayMessagesPossiblyLost
+        expr: >-
+          increase(hearsay_losses_possible_total[10m]) > 0
+          or (last_over_time(hearsay_losses_possible_total[10m]) > 0 unless last_over_time(hearsay_losses_possible_total[1d] offset 10m))
+          or (
+            increase(hearsay_reader_gaps_total[10m]) > 0
+            or (last_over_time(hearsay_reader_gaps_total[10m]) > 0 unless last_over_time(hearsay_reader_gaps_total[1d] offset 10m))
+            or increase(hearsay_bridge_missed_total[10m]) > 0
+            or (last_over_time(hearsay_bridge_missed_total[10m]) > 0 unless last_over_time(hearsay_bridge_missed_total[1d] offset 10m))
+            or increase(hearsay_mqtt_missed_total[10m]) > 0
+            or (last_over_time(hearsay_mqtt_missed_total[10m]) > 0 unless last_over_time(hearsay_mqtt_missed_total[1d] offset 10m))
+          ) unless last_over_time(hearsay_losses_possible_total[10m])
+        labels: {severity: warning}
+        annotations:
+          summary: "A reader at {{ $labels.service_instance_id }} may have missed messages"
+          description: >-
+            The peer knows of no lost message, but cannot rule a loss out. Its log has the cause in a line with "gap:",
+            and the runbook says how to decide.
       - alert: HearsayRetentionShort
         expr: hearsay_retention_expected_seconds < hearsay_retention_limit_seconds
         for: 1m
@@ -83,8 +165,22 @@ groups:
           description: >-
             The oldest message that waits for a named reader or an MQTT session has used three quarters of its time in the log.
             `hearsay readers` names the reader. Start it, speed it up, or remove it.
+      # This rule and the next ignore a reader whose machine is stopped. A reader that restarts has no error for a moment.
+      - alert: HearsayReaderFailing
+        expr: >-
+          max by (job, hearsay_reader, hearsay_kind) (last_over_time(hearsay_reader_halted{hearsay_state="failing"}[2m]))
+          unless on (job, hearsay_reader, hearsay_kind) (hearsay_reader_halted{hearsay_kind="reader"}
+            and on (job, hearsay_machine) (hearsay_machine_away_seconds{hearsay_state="stopped"} or hearsay:stopped:timestamp))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.hearsay_reader }} is stuck at a message that it cannot handle"
+          description: "`hearsay readers` has its machine and its last error."
       - alert: HearsayReaderBehind
-        expr: max by (job, hearsay_reader, hearsay_kind) (hearsay_reader_lag_seconds{hearsay_kind!="mqtt"}) > 600
+        expr: >-
+          max by (job, hearsay_reader, hearsay_kind) (hearsay_reader_lag_seconds{hearsay_kind!="mqtt"}) > 600
+          unless on (job, hearsay_reader, hearsay_kind) (hearsay_reader_halted{hearsay_kind="reader"}
+            and on (job, hearsay_machine) (hearsay_machine_away_seconds{hearsay_state="stopped"} or hearsay:stopped:timestamp))
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -112,6 +208,23 @@ groups:
         annotations:
           summary: "The bridge of {{ $labels.service_instance_id }} passes over messages"
           description: One end refuses them, often by its ACL. `hearsay health` on its machine names the last one, and why. Replay the dead letters.
+      # The counter includes a bridge's refusals, which need no second alert.
+      - alert: HearsayWorkGivenUp
+        expr: >-
+          (increase(hearsay_messages_given_up_total[10m]) > 0
+           or (last_over_time(hearsay_messages_given_up_total[10m]) > 0 unless last_over_time(hearsay_messages_given_up_total[1d] offset 10m)))
+          unless last_over_time(hearsay_messages_given_up_total[10m]) == last_over_time(hearsay_bridge_refused_total[10m])
+        labels: {severity: critical}
+        annotations:
+          summary: "A reader at {{ $labels.service_instance_id }} discards messages that it cannot handle"
+          description: "`hearsay health` on its machine has the last error. Fix the handler, and replay the dead letters."
+      - alert: HearsayDiskNearlyFull
+        expr: hearsay_disk_free_bytes / hearsay_disk_capacity_bytes < 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Only {{ $value | humanizePercentage }} of the disk of {{ $labels.service_instance_id }} is free"
+          description: Sends fail when it is full. Make room on the file system that has the data folder.
       - alert: HearsayDiskFailing
         expr: hearsay_disk_failing > 0 or increase(hearsay_disk_messages_skipped_total[10m]) > 0
         for: 1m

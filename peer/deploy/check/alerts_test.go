@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Prometheus itself evaluates the rules on the cases in alerts_test.yaml.
+// Prometheus itself evaluates the rules on the cases in the two YAML files.
 func TestAlerts(t *testing.T) {
 	promtool, err := exec.LookPath("promtool")
 	if err != nil && os.Getenv("CI") != "" {
@@ -15,7 +15,7 @@ func TestAlerts(t *testing.T) {
 	if err != nil {
 		t.Skip("promtool, which comes with Prometheus, is not installed")
 	}
-	if out, err := exec.CommandContext(t.Context(), promtool, "test", "rules", "alerts_test.yaml").CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), promtool, "test", "rules", "alerts_test.yaml", "alerts_days_test.yaml").CombinedOutput(); err != nil {
 		t.Errorf("%v:\n%s", err, out)
 	}
 }

@@ -7,8 +7,8 @@ tests:
     input_series:
       - {series: 'hearsay_messages_lost_total{service_instance_id="lost"}', values: '_x20 3x30'}
       - {series: 'hearsay_messages_dropped_total{service_instance_id="missed", hearsay_reason="slow-reader"}', values: '_x20 20x30'}
-      - {series: 'hearsay_reader_gaps_total{service_instance_id="gap"}', values: '_x20 1x30'}
-      - {series: 'hearsay_reader_gaps_total{service_instance_id="stopped"}', values: '_x20 1 stale'}
+      - {series: 'hearsay_losses_known_total{service_instance_id="gap"}', values: '_x20 1x30'}
+      - {series: 'hearsay_losses_known_total{service_instance_id="stopped"}', values: '_x20 1 stale'}
     promql_expr_test:
       - expr: count by (service_instance_id) (ALERTS{alertname="HearsayMessagesLost", alertstate="firing"})
         eval_time: 25m
@@ -21,7 +21,7 @@ tests:
   - name: a counter that rises fires
     interval: 1m
     input_series:
-      - {series: 'hearsay_reader_gaps_total{service_instance_id="gap"}', values: '0x20 1x30'}
+      - {series: 'hearsay_losses_known_total{service_instance_id="gap"}', values: '0x20 1x30'}
       - {series: 'hearsay_messages_lost_total{service_instance_id="gap"}', values: '0x20 1x30'}
     promql_expr_test:
       - {expr: ALERTS, eval_time: 19m, exp_samples: []}
@@ -87,7 +87,8 @@ tests:
         exp_samples:
           - {labels: '{alertname="HearsayPeersVanished", job="fewer"}', value: 1}
           - {labels: '{alertname="HearsayPeersVanished", job="none"}', value: 1}
-      - {expr: ALERTS, eval_time: 70m, exp_samples: []}
+          - {labels: '{alertname="HearsaySiteDown", job="none"}', value: 1}
+      - {expr: 'ALERTS{alertname="HearsayPeersVanished"}', eval_time: 70m, exp_samples: []}
   - name: a retention that size cuts short fires
     interval: 1m
     input_series:
@@ -147,5 +148,125 @@ tests:
           - {labels: '{alertname="HearsayBridgeDown", service_instance_id="behind"}', value: 1}
           - {labels: '{alertname="HearsayBridgeDown", service_instance_id="stuck"}', value: 1}
           - {labels: '{alertname="HearsayBridgeRefused", service_instance_id="refused"}', value: 1}
-          - {labels: '{alertname="HearsayMessagesLost", service_instance_id="shop"}', value: 1}
-          - {labels: '{alertname="HearsayMessagesLost", service_instance_id="office"}', value: 1}
+          - {labels: '{alertname="HearsayMessagesPossiblyLost", service_instance_id="shop"}', value: 1}
+          - {labels: '{alertname="HearsayMessagesPossiblyLost", service_instance_id="office"}', value: 1}
+  - name: a stopped till fires nothing, not for its reader and not for the peer that stays alone
+    interval: 1m
+    input_series:
+      - {series: 'up{job="shop", instance="office"}', values: '1x60'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="office", service_instance_id="office-0a1b"}', values: '0x4 30+60x55'}
+      - {series: 'up{job="shop", instance="till"}', values: '1x4 0x55'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="till", service_instance_id="till-0a1b"}', values: '0x4 stale'}
+      - {series: 'hearsay_machine_away_seconds{job="shop", hearsay_machine="till", hearsay_state="stopped"}', values: '_x5 30+60x55'}
+      - {series: 'hearsay_reader_lag_seconds{job="shop", hearsay_reader="mirror", hearsay_kind="reader"}', values: '0+60x60'}
+      - {series: 'hearsay_reader_halted{job="shop", hearsay_reader="mirror", hearsay_kind="reader", hearsay_machine="till", hearsay_state="disconnected"}', values: '_x5 1x55'}
+    promql_expr_test:
+      - expr: group by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[1h]))
+        eval_time: 1h
+        exp_samples: []
+  - name: an outdated report of a stop does not excuse a crash
+    interval: 1m
+    input_series:
+      - {series: 'up{job="shop", instance="office"}', values: '1x60'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="office", service_instance_id="office-0a1b"}', values: '0x60'}
+      - {series: 'up{job="shop", instance="till"}', values: '1x4 0x55'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="till", service_instance_id="till-0a1b"}', values: '0x4 stale'}
+      - {series: 'hearsay_machine_away_seconds{job="shop", hearsay_machine="till", hearsay_state="stopped"}', values: '3600+60x60'}
+    promql_expr_test:
+      - expr: group by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[1h]))
+        eval_time: 1h
+        exp_samples:
+          - {labels: '{alertname="HearsayPeerDown", instance="till"}', value: 1}
+  - name: a crash after a clean restart fires
+    interval: 1m
+    input_series:
+      - {series: 'up{job="shop", instance="office"}', values: '1x60'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="office", service_instance_id="office-0a1b"}', values: '0x60'}
+      - {series: 'up{job="shop", instance="till"}', values: '1x4 0x4 1x4 0x45'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="till", service_instance_id="till-0a1b"}', values: '0x4 stale _x4 0x4 stale'}
+      - {series: 'hearsay_machine_away_seconds{job="shop", hearsay_machine="till", hearsay_state="stopped"}', values: '_x5 30+60x4 stale'}
+      - {series: 'hearsay_machine_away_seconds{job="shop", hearsay_machine="till", hearsay_state="missing"}', values: '_x15 30+60x45'}
+    promql_expr_test:
+      - expr: group by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[14m]))
+        eval_time: 14m
+        exp_samples: []
+      - expr: group by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 17m
+        exp_samples:
+          - {labels: '{alertname="HearsayPeerDown", instance="till"}', value: 1}
+      - expr: group by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 31m
+        exp_samples:
+          - {labels: '{alertname="HearsayPeerDown", instance="till"}', value: 1}
+          - {labels: '{alertname="HearsayMachineMissing"}', value: 1}
+  - name: a retired machine and one that is not yet installed only warn
+    interval: 1m
+    input_series:
+      - {series: 'up{job="shop", instance="office"}', values: '1x60'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="office", service_instance_id="office-0a1b"}', values: '0x60'}
+      - {series: 'up{job="shop", instance="till"}', values: '1x4 0x55'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="till", service_instance_id="till-0a1b"}', values: '0x4 stale'}
+      - {series: 'hearsay_machine_away_seconds{job="shop", hearsay_machine="till", hearsay_state="removed"}', values: '_x5 30+60x9 stale'}
+      - {series: 'up{job="shop", instance="new"}', values: '0x60'}
+    promql_expr_test:
+      - expr: group by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[1h]))
+        eval_time: 1h
+        exp_samples:
+          - {labels: '{alertname="HearsayTargetUnknown", instance="till"}', value: 1}
+          - {labels: '{alertname="HearsayTargetUnknown", instance="new"}', value: 1}
+  - name: a reader that fails fires without any lag, and so does a disconnected one with lag
+    interval: 1m
+    input_series:
+      - {series: 'up{job="shop", instance="office"}', values: '1x60'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="office", service_instance_id="office-0a1b"}', values: '0x60'}
+      - {series: 'hearsay_reader_lag_seconds{job="shop", hearsay_reader="mirror", hearsay_kind="reader"}', values: '0x60'}
+      - {series: 'hearsay_reader_halted{job="shop", hearsay_reader="mirror", hearsay_kind="reader", hearsay_machine="office", hearsay_state="failing"}', values: '_x5 1x55'}
+      - {series: 'hearsay_reader_lag_seconds{job="shop", hearsay_reader="sales", hearsay_kind="reader"}', values: '0+60x60'}
+      - {series: 'hearsay_reader_halted{job="shop", hearsay_reader="sales", hearsay_kind="reader", hearsay_machine="office", hearsay_state="disconnected"}', values: '_x5 1x55'}
+    promql_expr_test:
+      - expr: group by (alertname, hearsay_reader) (max_over_time(ALERTS{alertstate="firing"}[20m]))
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="HearsayReaderFailing", hearsay_reader="mirror"}', value: 1}
+          - {labels: '{alertname="HearsayReaderBehind", hearsay_reader="sales"}', value: 1}
+  - name: a gap is either a known loss or a possible one
+    interval: 1m
+    input_series:
+      - {series: 'hearsay_reader_gaps_total{instance="proven"}', values: '0x5 1x9'}
+      - {series: 'hearsay_losses_known_total{instance="proven"}', values: '0x5 1x9'}
+      - {series: 'hearsay_losses_possible_total{instance="proven"}', values: '0x15'}
+      - {series: 'hearsay_reader_gaps_total{instance="unproven"}', values: '0x5 1x9'}
+      - {series: 'hearsay_mqtt_missed_total{instance="unproven"}', values: '0x5 1x9'}
+      - {series: 'hearsay_losses_possible_total{instance="unproven"}', values: '0x5 1x9'}
+      - {series: 'hearsay_reader_gaps_total{instance="old"}', values: '0x5 1x9'}
+    promql_expr_test:
+      - expr: group by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[14m]))
+        eval_time: 14m
+        exp_samples:
+          - {labels: '{alertname="HearsayMessagesLost", instance="proven"}', value: 1}
+          - {labels: '{alertname="HearsayMessagesPossiblyLost", instance="unproven"}', value: 1}
+          - {labels: '{alertname="HearsayMessagesPossiblyLost", instance="old"}', value: 1}
+  - name: work that is given up fires once
+    interval: 1m
+    input_series:
+      - {series: 'hearsay_messages_given_up_total{instance="worker"}', values: '0x5 1x9'}
+      - {series: 'hearsay_messages_given_up_total{instance="bridge"}', values: '0x5 1x9'}
+      - {series: 'hearsay_bridge_refused_total{instance="bridge"}', values: '0x5 1x9'}
+    promql_expr_test:
+      - expr: group by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[14m]))
+        eval_time: 14m
+        exp_samples:
+          - {labels: '{alertname="HearsayWorkGivenUp", instance="worker"}', value: 1}
+          - {labels: '{alertname="HearsayBridgeRefused", instance="bridge"}', value: 1}
+  - name: a nearly full disk fires
+    interval: 1m
+    input_series:
+      - {series: 'hearsay_disk_free_bytes{instance="full"}', values: '9x9'}
+      - {series: 'hearsay_disk_capacity_bytes{instance="full"}', values: '100x9'}
+      - {series: 'hearsay_disk_free_bytes{instance="fine"}', values: '11x9'}
+      - {series: 'hearsay_disk_capacity_bytes{instance="fine"}', values: '100x9'}
+    promql_expr_test:
+      - expr: group by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[9m]))
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{alertname="HearsayDiskNearlyFull", instance="full"}', value: 1}
