@@ -64,6 +64,11 @@ func startPrometheus(h *host, dir string, targets ...string) {
 	if err != nil {
 		h.t.Fatal(err)
 	}
+	startPrometheusWith(h, dir, rules, targets...)
+}
+
+// startPrometheusWith starts one with the rules in a file.
+func startPrometheusWith(h *host, dir, rules string, targets ...string) {
 	config := fmt.Sprintf(`global: {scrape_interval: 1s, evaluation_interval: 1s}
 rule_files: [%q]
 scrape_configs: [{job_name: hearsay, static_configs: [{targets: ["%s"]}]}]
