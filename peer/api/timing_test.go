@@ -126,6 +126,7 @@ func TestPooledConnectionsMakeRoomOnlyIfTheQueueStalls(t *testing.T) {
 		oldest.request("GET /healthz", "").want(t, 200, "ok")
 		for range maxClients {
 			p.dial().request("GET /healthz", "").want(t, 200, "ok")
+			synctest.Wait() // A connection that is not kept must have ended before the next one comes.
 		}
 		time.Sleep(time.Minute)
 		var calls sync.WaitGroup
