@@ -103,7 +103,7 @@ func (u *Users) deliver(h *Host, to *oracle.Reader, name string, m *journal.Mess
 	if len(u.w.watch) > 0 {
 		h.tell("gives %s %.40q, which is %s", name, m.Text, m.ID())
 	}
-	u.report(h, to.Get(label(m.Text)))
+	u.report(h, to.Get(label(m.Text), m.Late))
 }
 
 func (u *Users) warn(h *Host, name, cause string) {

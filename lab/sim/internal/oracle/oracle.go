@@ -29,6 +29,10 @@ type Oracle struct {
 	machines []*Machine
 	periods  []period
 
+	// restoredUntil is the latest end of a peer that has started again. Only its wall clock tells
+	// that peer the age of the messages that it had then.
+	restoredUntil time.Duration
+
 	sends      int // The number of events and values whose sending has begun, including retries.
 	eventBytes int // The total size of those events.
 	valueBytes int // The total size of those values.
@@ -128,8 +132,8 @@ func (o *Oracle) Subscribe(name string, isGroup bool, askedAt time.Duration) *Re
 }
 
 // Get records a delivery. A reader must get each message at most once, and in the order of its
-// publisher's run. A group may get a message again.
-func (r *Reader) Get(text string) *Breach {
+// publisher's run. A group may get a message again. late is the message's field of that name.
+func (r *Reader) Get(text string, late bool) *Breach {
 	m := r.oracle.byText[text]
 	if m == nil {
 		return &Breach{"unexpected", fmt.Sprintf("%s gets %.40q, which no sender has sent", r.name, text)}
@@ -144,7 +148,7 @@ func (r *Reader) Get(text string) *Breach {
 	}
 	r.got[m] = true
 	r.last[m.run] = m
-	return r.checkAge(m)
+	return r.checkAge(m, late)
 }
 
 // lacking returns the events that the reader has not got, although their sending began after its

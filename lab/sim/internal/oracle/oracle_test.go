@@ -29,7 +29,7 @@ func TestWhatAReaderAndAGroupMustGet(t *testing.T) {
 			o.Send(o.till, "unanswered", 0)
 			var breach *Breach
 			for text := range strings.FieldsSeq(c.got) {
-				breach = cmp.Or(breach, r.Get(text))
+				breach = cmp.Or(breach, r.Get(text, false))
 			}
 			if got := ruleOf(cmp.Or(breach, o.Lost())); got != want {
 				t.Errorf("%q, in a group %v: the rule %q is broken, want %q", c.got, isGroup, got, want)

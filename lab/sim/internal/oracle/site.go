@@ -14,6 +14,9 @@ const (
 	// for 3 s, which makes a message seem younger, and a path has up to three links.
 	wellBefore = 10 * time.Second
 
+	// stopsWithin is how long a peer may still receive messages after it was told to stop.
+	stopsWithin = 2 * time.Second
+
 	// queueBytes is how many bytes of events may be ahead of an answer on one link, in the socket
 	// buffers and in the writer's queue.
 	queueBytes = 512 << 10
@@ -56,6 +59,9 @@ func (m *Machine) Set(state State) {
 	o := m.oracle
 	if state == m.state {
 		return
+	}
+	if state.Run != m.state.Run && m.state.Run > 0 {
+		o.restoredUntil = max(o.restoredUntil, m.since+stopsWithin)
 	}
 	if state.Run != m.state.Run || state.Running != m.state.Running {
 		m.since = o.now()

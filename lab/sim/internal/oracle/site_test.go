@@ -73,8 +73,8 @@ func TestTheRulesForWaitsDependOnWhatWasDoneToThePublisher(t *testing.T) {
 		s.clock += c.after
 
 		late := s.Subscribe("late reader", false, s.clock)
-		want(t, c.name, late.Get("sale"), c.old)
-		want(t, c.name, late.Get("lonely sale"), "")
+		want(t, c.name, late.Get("sale", false), c.old)
+		want(t, c.name, late.Get("lonely sale", false), "")
 		want(t, c.name, reader.Waits(s.office, 0), c.delayed)
 		want(t, c.name, reader.Waits(s.office, s.clock), "")
 		want(t, c.name, s.office.Answer(nil, true), c.stale)
@@ -88,6 +88,18 @@ func TestTheRulesForWaitsDependOnWhatWasDoneToThePublisher(t *testing.T) {
 		}
 		want(t, c.name, s.Unanswered(), "unanswered")
 	}
+}
+
+func TestAnOldMessageIsInDoubtOnlyIfItIsLateAndAHolderHasRestarted(t *testing.T) {
+	s := newSite()
+	s.sell(s.till, "sale").HadNeighbor = true
+	s.clock = time.Minute
+	group := s.Subscribe("group", true, s.clock)
+	want(t, "late without a restart", group.Get("sale", true), "old")
+	s.office.Set(State{Run: 1})
+	s.office.Set(State{Run: 2, Running: true})
+	want(t, "not late", group.Get("sale", false), "old")
+	want(t, "late", group.Get("sale", true), "")
 }
 
 func TestHistoryMustRepeatAfterACleanRestartWithoutASend(t *testing.T) {

@@ -7,10 +7,14 @@ import (
 
 // This file has the rules for the age of the events that readers get, and for their delay.
 
-// checkAge checks that m is not part of an old backlog.
-func (r *Reader) checkAge(m *Message) *Breach {
+// checkAge checks that m is not part of an old backlog. A peer that is in doubt must deliver. It may
+// be in doubt if m can have come from a machine that was off meanwhile, and it then marks m as late.
+func (r *Reader) checkAge(m *Message, late bool) *Breach {
 	o := r.oracle
 	if !m.HadNeighbor || m.publisher == nil || !m.publisher.hasRunSince(m.sentAt) {
+		return nil
+	}
+	if late && m.sentAt < o.restoredUntil {
 		return nil
 	}
 	age := r.askedAt - m.acknowledgedAt
