@@ -56,6 +56,8 @@ func (p *virtualPeer) dial() duplex {
 	clientIn, serverOut := net.Pipe()
 	serverIn, clientOut := net.Pipe()
 	p.listener <- duplex{serverIn, serverOut}
+	// A pipe has no buffer, so an early response would block both sides for ever.
+	_ = clientOut.SetDeadline(time.Now().Add(30 * time.Minute))
 	client := duplex{clientIn, clientOut}
 	p.t.Cleanup(func() { _ = client.Close() })
 	return client
