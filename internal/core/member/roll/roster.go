@@ -74,6 +74,7 @@ type Roster struct {
 	// machines can it tell when an absence started.
 	seen     map[string]bool
 	tendedAt time.Time
+	wokeAt   time.Time // when the last suspension ended
 
 	lockedOut map[string]LockedOut // by machine name; only machines that have an entry in the table of values
 	limits    map[string]uint64    // how often each limit was reached
@@ -184,6 +185,7 @@ func (r *Roster) begin(now time.Time) {
 func (r *Roster) noteRunning(now time.Time) {
 	if len(r.neighbors.linked) > 0 && now.Sub(r.tendedAt) > unnoticedFor/2 {
 		clear(r.seen)
+		r.wokeAt = now
 	}
 	r.tendedAt = now
 }

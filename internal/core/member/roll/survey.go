@@ -63,7 +63,9 @@ func (r *Roster) Survey(now time.Time) Survey {
 // call has yet to show that none is.
 func (r *Roster) MayMiss(now time.Time) bool {
 	r.Survey(now)
-	return r.survey.missing || !r.call.Deadline().IsZero() || len(r.stillVanished(now)) > 0
+	r.noteRunning(now)
+	linksMayBeDead := now.Before(r.wokeAt.Add(unnoticedFor))
+	return linksMayBeDead || r.survey.missing || !r.call.Deadline().IsZero() || len(r.stillVanished(now)) > 0
 }
 
 func (s *survey) add(knowsBundles bool) {
