@@ -147,6 +147,28 @@ func TestASiteWorksWhileItCatchesUpAfterAPartition(t *testing.T) {
 	})
 }
 
+func TestAMemberTakesNoJobsFromAnotherWhileItsPeerCatchesUp(t *testing.T) {
+	withMorningSite(t, func(t *testing.T, s *morningSite) {
+		options := GroupOptions{Name: "print", Topics: []string{"jobs"}, Share: true}
+		s.startOffice()
+		time.Sleep(5 * time.Second)
+		s.stop(s.office)
+		_, err := s.till.Join(t.Context(), options)
+		must(t, err)
+		s.sell()
+		s.startOffice()
+		returned, err := s.office.Join(t.Context(), options)
+		must(t, err)
+		s.until(time.Minute, "a share of the work", func() bool {
+			working, _ := returned.Working()
+			return working
+		})
+		if has := s.office.mustStatus().Messages.Retained; has < 300 {
+			t.Errorf("the member takes jobs when its peer has %d of 300 sales", has)
+		}
+	})
+}
+
 func TestAFolderRemembersWhetherItsValuesWereComplete(t *testing.T) {
 	for _, wasComplete := range []bool{true, false} {
 		withMorningSite(t, func(t *testing.T, s *morningSite) {

@@ -57,7 +57,7 @@ func New(started time.Time, limit int, retain time.Duration) Log {
 func (g *Log) Append(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
 	c := g.store.memory.chunkAtEnd(m, now-e.Published > delayedAfter, now, g.Limit, g.tailBytes())
 	g.evidence.Arrived(e.estimatedPublished(), now)
-	g.noteAge(e.Published, now)
+	g.noteAge(e.estimatedPublished(), now)
 	g.write(o, c, g.store.memory.addAtEnd(c, o, &e), m, now)
 }
 

@@ -19,6 +19,7 @@ type store struct {
 	custody custody     // tracks which local messages no neighbor has acknowledged
 
 	backlogUntil time.Duration // a backlog counts as arriving until this time (tail.go)
+	backlogAt    time.Duration // when its latest message was published
 }
 
 // attachFiles makes s retain the messages in the data folder too.

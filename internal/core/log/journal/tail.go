@@ -15,6 +15,9 @@ import (
 // above the error of a date.
 const backlogAge = 5 * time.Second
 
+// backlogPause is how long a backlog may pause, and still count as arriving. A dead link is replaced sooner.
+const backlogPause = 5 * time.Second
+
 // tailStart describes the start of a reader from Log.Tail. It is zero for other readers.
 type tailStart struct {
 	behind    bool          // The peer may have lacked older messages when the reader began.
@@ -61,9 +64,22 @@ func (r *Reader) beginsByDate(o *Origin, logSince time.Duration) bool {
 // even if no neighbor has the rest yet.
 func (g *Log) noteAge(published, now time.Duration) {
 	if now-published > backlogAge {
-		g.store.backlogUntil = now + 2*backlogAge
+		g.store.backlogUntil = now + backlogPause
+		g.store.backlogAt = published
 		g.evidence.BacklogArrived()
 	}
+}
+
+// Backlog returns when the latest message of a backlog was published, and when that backlog counts as
+// finished unless another old message arrives.
+func Backlog(g *Log) (reached, ends time.Time) {
+	return g.clock.started.Add(g.store.backlogAt), g.clock.started.Add(g.store.backlogUntil)
+}
+
+// IsInSync reports whether g has all that the neighbors of its peer have.
+func IsInSync(g *Log) bool {
+	site := g.reading.tracker.surveyor.site
+	return site == nil || site.IsInSync()
 }
 
 // followWallClock moves the start of r back to that of its peer if the wall clock has jumped. The

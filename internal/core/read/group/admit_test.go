@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/member/presence"
 	"hearsay/internal/core/read/readers"
 	"hearsay/internal/core/send/outbox"
@@ -149,7 +150,8 @@ func TestAnInactiveMemberWorksOnlyIfItIsNeeded(t *testing.T) {
 		"the others may yet get busy": {others: roster{idle}, blocked: true, pausedFor: minBlockedPause - 1},
 		"the others have stayed idle": {others: roster{idle}, blocked: true, pausedFor: minBlockedPause, want: true},
 	} {
-		g := &group{peer: NewPeer(Config{}), roster: c.others, active: c.others.active()}
+		log := journal.New(noon, 1<<20, time.Hour)
+		g := &group{peer: NewPeer(Config{Log: &log}), roster: c.others, active: c.others.active()}
 		m := &Member{group: g, token: token{ID: "m", Width: 1, Holds: c.holds}, pausing: pausing{blocked: c.blocked, pausedAt: noon}}
 		if got := m.mayWork(noon.Add(c.pausedFor)); got != c.want {
 			t.Errorf("%s: the member may work: %t", name, got)

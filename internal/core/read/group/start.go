@@ -252,8 +252,9 @@ func (g *group) admit(now time.Time, m *Member) error {
 		return nil
 	}
 	// A member with StandBy starts paused if the group has any other member. It has just left its work to that member, which
-	// may not have announced yet that it is active.
-	if m.mayWork(now) && (m.options.StandBy == 0 || len(g.admitted) == 0) {
+	// may not have announced yet that it is active. So does a member whose peer may be about to get a backlog.
+	isReady := m.options.StandBy == 0 && journal.IsInSync(cfg.Log)
+	if m.mayWork(now) && (isReady || len(g.admitted) == 0) {
 		m.activate()
 	} else {
 		m.pause(now)
