@@ -5,6 +5,7 @@ import (
 
 	"hearsay/internal/core/kv/rounds"
 	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/log/timing"
 )
 
 // A data folder records if its table of values has never been complete. The folders of earlier
@@ -13,10 +14,12 @@ import (
 // pastOfValues returns what the restored folder says of its table.
 func (m *Mesh) pastOfValues(damaged bool) rounds.Past {
 	log := m.Log()
+	evidence := journal.EvidenceOf(log)
+	isNew := evidence.LastSaved() <= timing.LongAgo
 	switch {
 	case damaged:
 		return rounds.Partial
-	case log.ValueTable().Len() > 0 && !journal.EvidenceOf(log).HasPartialTable():
+	case !isNew && !evidence.HasPartialTable():
 		return rounds.Whole
 	case log.WasLinked():
 		return rounds.Partial
