@@ -42,8 +42,9 @@ func RecoverValues(s *Saved, files *valuefile.Files) {
 	files.Recover(s.Add)
 }
 
-// MayLackValues reports whether damage may have destroyed saved values.
-func MayLackValues(s *Saved) bool { return s.Damaged || s.values.damaged }
+// MayLackValues reports whether damage may have destroyed saved values, or the record that they are
+// partial. Other damage to the log, such as a torn write, at worst makes the table outdated.
+func MayLackValues(s *Saved) bool { return s.values.damaged || s.Damaged && !s.note.Note }
 
 func (s *savedValues) add(r *Record) {
 	head, size := keptHead(r.Origin, r.Seq, r.Body)

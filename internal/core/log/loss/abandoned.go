@@ -25,11 +25,5 @@ func (e *Evidence) abandonedFacts(log Log) (facts []fact) {
 	return facts
 }
 
-// SavedAbandoned returns the Publisher.Abandoned that the data folder had at the start. It returns 0 if
-// the folder is damaged, because a missing range may then be new.
-func (e *Evidence) SavedAbandoned(publisher uint64) uint64 {
-	if e.disks.stop.damaged {
-		return 0
-	}
-	return e.disks.abandoned.seq(publisher)
-}
+// SavedAbandoned returns the Publisher.Abandoned that the data folder had at the start.
+func (e *Evidence) SavedAbandoned(publisher uint64) uint64 { return e.disks.abandoned.seq(publisher) }
