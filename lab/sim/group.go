@@ -126,6 +126,9 @@ func (h *Host) reportGroup(report group.Report) {
 	if len(h.w.watch) > 0 {
 		h.w.observe(h, &Observation{Worked: fmt.Sprintf("reports of its group: %d missed, %d gaps, error %v", report.Missed, report.Gaps, report.Err)})
 	}
+	if h.w.users != nil {
+		h.w.users.noteKnownLoss(h, "the group", report.Known())
+	}
 	if h.w.users != nil && report.Missed+report.Gaps > 0 {
 		h.w.users.warn(h, "the group", cmp.Or(string(report.Cause), "missed"))
 	}

@@ -41,6 +41,7 @@ type Users struct {
 	handlers  []*handler
 	group     *oracle.Reader // It is nil until a member is admitted.
 	groupAt   time.Duration  // When the first member asked to join. It is negative until then.
+	knownLoss *Violation     // The first loss that a peer has counted as certain.
 }
 
 // NewUsers puts the oracle in the judge's place. It must be called before any host is added.
@@ -116,7 +117,7 @@ func (u *Users) Verdict() *Violation {
 		breach = u.oracle.Values(u.tables())
 	}
 	if breach == nil {
-		return nil
+		return u.falseKnownLoss()
 	}
 	return &Violation{Rule: breach.Rule, What: breach.What}
 }

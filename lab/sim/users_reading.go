@@ -80,6 +80,7 @@ func (u *Users) reconnect(h *Host) {
 
 // disconnect is called when the peer of h ends.
 func (u *Users) disconnect(h *Host) {
+	u.noteOwnLosses(h)
 	if s := u.stations[h]; s != nil {
 		s.reading = nil
 		s.retiring = false
@@ -147,6 +148,7 @@ func (l *listener) wake() {
 		l.users.warn(l.home, l.name, string(r.Cause()))
 	}
 	l.losses = r.Losses()
+	l.users.noteKnownLoss(l.home, l.name, l.losses.Known())
 	if !l.busy && r.Queued() > 0 {
 		l.handleAfter(0)
 	}

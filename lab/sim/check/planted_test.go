@@ -152,6 +152,7 @@ func TestPlantedBugsInKeptSchedules(t *testing.T) {
 		{planted.LaneToAll, "chatter_beside_an_older_peer", "frame"},
 		{planted.IgnoreTransit, "expired_in_a_paused_peer", "expired"},
 		{planted.InventLoss, "reader_beside_an_older_peer", "invented"},
+		{planted.InventLoss, "../ordinary/power_cut_is_no_restore", "invented"},
 		{planted.InventGap, "reader_beside_an_older_peer", "alarm"},
 		{planted.EndWithoutVerdict, "replay_after_a_partition", "short"},
 		{planted.IgnoreRoster, "replay_while_a_machine_is_missing", "short"},
