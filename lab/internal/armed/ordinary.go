@@ -40,7 +40,7 @@ var situationFloors = map[string]int{
 
 // falseAlarmCeiling is the highest share of schedules with a false alarm, in percent. It is a
 // margin above the usual share, which the README of lab/sim/check explains.
-const falseAlarmCeiling = 17
+const falseAlarmCeiling = 15
 
 // OutOfBounds returns a message for each situation that an ordinary search has met too rarely or too
 // often.
