@@ -117,7 +117,7 @@ func (u *Users) Verdict() *Violation {
 		breach = u.oracle.Values(u.tables())
 	}
 	if breach == nil {
-		return u.falseKnownLoss()
+		return u.knownLoss
 	}
 	return &Violation{Rule: breach.Rule, What: breach.What}
 }
