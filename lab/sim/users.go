@@ -117,7 +117,7 @@ func (u *Users) Verdict() *Violation {
 		breach = u.oracle.Values(u.tables())
 	}
 	if breach == nil {
-		return u.knownLoss
+		return u.falseKnownLoss()
 	}
 	return &Violation{Rule: breach.Rule, What: breach.What}
 }

@@ -80,6 +80,7 @@ func (u *Users) reconnect(h *Host) {
 
 // disconnect is called when the peer of h ends.
 func (u *Users) disconnect(h *Host) {
+	u.noteOwnLosses(h)
 	if s := u.stations[h]; s != nil {
 		s.reading = nil
 		s.retiring = false

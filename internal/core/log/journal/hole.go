@@ -107,7 +107,7 @@ func (o *Origin) owed(h *Hole) uint64 {
 	if h.At < 0 || h.Damage || h.GivenUp {
 		return 0
 	}
-	return h.High - min(h.High, max(h.Low, o.Early, o.lostBefore))
+	return h.High - min(h.High, max(h.Low, o.Early, o.likelyEarly, o.lostBefore))
 }
 
 // wants returns the last message up to seq that may fill a hole, or 0.

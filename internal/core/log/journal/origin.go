@@ -53,6 +53,9 @@ type Origin struct {
 	undated  uint64        // the messages up to this one were in the folder during a downtime of unknown length
 
 	abandoned abandonment
+	// likelyEarly is like Early, by estimated times. A doubt may date such messages after the start, so
+	// that readers get them. That does not make a missing one a known loss of this peer.
+	likelyEarly uint64
 
 	blocked *blockedCount // the last such count; nil until there is one
 
@@ -86,6 +89,9 @@ func (o *Origin) add(e *Entry, p Place) {
 		o.expiredUpto = max(o.expiredUpto, e.Seq)
 	} else {
 		o.sureFrom = min(o.sureFrom, e.Seq)
+	}
+	if e.estimatedPublished() < 0 {
+		o.likelyEarly = max(o.likelyEarly, e.Seq)
 	}
 	if e.Published < 0 {
 		o.Early = max(o.Early, e.Seq)
