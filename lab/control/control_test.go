@@ -117,7 +117,7 @@ func TestASessionWithFaults(t *testing.T) {
 	_, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "kill", Peers: strconv.Itoa(victim)}})
 	wantError(t, err, 2, "has ended")
 	o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "start", Peers: "dead"}})
-	want(t, o, err, "started.", "everywhere after", "everywhere after")
+	want(t, o, err, "started.", "Linked in ", "a message was everywhere")
 	o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "partition", Groups: "1, 2, 3/4, 5, 6"}})
 	want(t, o, err, "peer-1, peer-2, peer-3 | peer-4, peer-5, peer-6", "links across", "Each side healed in ")
 	st, err := l.Client.Status(ctx)
@@ -131,7 +131,7 @@ func TestASessionWithFaults(t *testing.T) {
 	o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "kill", Peers: "3"}})
 	want(t, o, err, "killed.", "Healed in ") // on its side
 	o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "start", Peers: "3"}})
-	want(t, o, err, "started. A message was at every peer that it can reach now after ")
+	want(t, o, err, "started. Linked in ", "a message was at every peer that it can reach now")
 	o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "heal"}})
 	want(t, o, err, "All network faults are removed", "Healed ") // after some time, or at once
 	if strings.Contains(o.Text, "already") {
@@ -154,7 +154,7 @@ func TestASessionWithFaults(t *testing.T) {
 		o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "pause", Peers: "5"}})
 		want(t, o, err, "paused. Healed in ", "noticed")
 		o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "resume", Peers: "5"}})
-		want(t, o, err, "peer-5 resumed.", "everywhere after")
+		want(t, o, err, "peer-5 resumed.", "a message was everywhere")
 	}
 	o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "restart", Peers: "2"}})
 	want(t, o, err, "restarted.")

@@ -44,7 +44,6 @@ type action struct {
 	order  string      // what was asked for
 	fault  fleet.Fault // the last one, which the mesh has to recover from
 	said   string      // what was done, in a sentence without its full stop
-	root   bool        // the root was among its peers
 	number int         // of fault, as the watch counts
 	churn  *churning   // of a churn
 }
@@ -98,8 +97,6 @@ func (s *Server) do(ctx context.Context, q FaultRequest) (*action, error) {
 		return a, s.blackout(ctx, a, faults[0], q.For)
 	}
 	roots := s.cfg.Watch.Figures().Roots
-	a.root = slices.Contains([]fleet.FaultKind{fleet.Kill, fleet.Stop, fleet.Pause}, faults[0].Kind) &&
-		slices.ContainsFunc(a.fault.Peers, func(n int) bool { return slices.Contains(roots, n) })
 	if a.fault.Kind == fleet.Heal {
 		s.churns(nil, nil)
 	}

@@ -60,7 +60,7 @@ func (s *Server) allows(r *http.Request) error {
 	// Reading needs no token. A wrong one shows that the request is meant for another lab, which had this port before.
 	token := r.Header.Get(TokenHeader)
 	if token != "" && subtle.ConstantTimeCompare([]byte(token), []byte(s.token)) != 1 {
-		return forbidden("the token in " + TokenHeader + " is not this lab's")
+		return forbidden("the token in " + TokenHeader + " is not this lab's: each start of a lab makes a new one, so open the newest address in the lab's log")
 	}
 	if r.Method == http.MethodGet || r.Method == http.MethodHead {
 		return nil

@@ -12,24 +12,12 @@ import (
 )
 
 const (
-	// recoveryTimeout is how long the lab waits for the mesh to recover. It leaves a wide margin: even a silent fault,
-	// which closes no connection, is detected and repaired in about three seconds.
-	recoveryTimeout = 15 * time.Second
-	// slotsWithin is how long the lab waits for peers to replace lost links. A dial to a silent peer can take longer.
-	slotsWithin = time.Second
-	// rootWithin is how long the lab waits for a temporary root to give way to the peer with the lowest ID.
-	rootWithin = 3 * time.Second
+	// recoveryTimeout is how long a command waits for a fault's result. The watch has one after 15 seconds at most.
+	recoveryTimeout = 20 * time.Second
 	// probeText is the text of the probe message that a peer publishes after a fault. The time until it reaches all peers shows
 	// how soon messages flow again.
 	probeText = "are you there?"
 )
-
-// recovery is what the lab sees of the mesh at one moment after an action.
-type recovery struct {
-	watch.Aftermath
-	root      int  // the root's number; 0 if there is none, or several
-	needsRoot bool // the action ended the root, and the remaining peers can agree on a new one
-}
 
 // aftermath waits until the mesh has recovered from an action, and describes the recovery.
 func (s *Server) aftermath(ctx context.Context, a *action) *Outcome {
@@ -42,11 +30,7 @@ func (s *Server) aftermath(ctx context.Context, a *action) *Outcome {
 		o.OK = d.proven()
 		o.Text += sentence(d.String())
 	default:
-		r := s.awaitRecovery(ctx, a)
-		o.Recovery = r.Recovery
-		o.Root = r.root
-		o.OK = r.Recovered()
-		o.Text += sentence(r.String())
+		s.awaitRecovery(ctx, a, o)
 	}
 	s.addTrace(ctx, a, o)
 	if o.TraceURL == "" {
@@ -75,63 +59,43 @@ func (s *Server) addTrace(ctx context.Context, a *action, o *Outcome) {
 	o.TraceURL = s.traceURL(o.Trace)
 }
 
-// awaitRecovery waits until the recovery is complete and returns it. After recoveryTimeout, it returns the incomplete recovery.
-func (s *Server) awaitRecovery(ctx context.Context, a *action) recovery {
-	probed := false
-	if !a.fault.Cuts() {
-		probed = s.publishProbe(ctx, s.probePeer(a.fault.Peers)) != ""
-	}
+// awaitRecovery waits until the watch has the result of an action's fault, and adds it to o.
+func (s *Server) awaitRecovery(ctx context.Context, a *action, o *Outcome) {
+	probed := !a.fault.Cuts() && s.publishProbe(ctx, s.probePeer(a.fault.Peers)) != ""
 	ctx, cancel := s.withFleetTimeout(ctx, recoveryTimeout)
 	defer cancel()
-	begun := time.Now()
-	var r recovery
-	// After a timeout r says what is still wrong.
-	_ = s.cfg.Watch.Until(ctx, func(m *watch.Model) bool {
-		r = observe(m, a)
-		r.Probed = probed
-		return r.complete(time.Since(begun))
+	result := watch.Aftermath{Recovery: watch.Unknown}
+	err := s.cfg.Watch.Until(ctx, func(m *watch.Model) bool {
+		f := m.FaultNumber(a.number)
+		if f == nil {
+			return true
+		}
+		result = m.Aftermath(f)
+		o.Recovery = f.Recovery
+		if result.Waited > 0 {
+			return true
+		}
+		// On a slow engine the probe follows the result. The next fault may keep it from arriving.
+		probing := probed && f.Flowed < 0 && m.FaultNumber(a.number+1) == nil
+		return f.Traced && result.Recovered() && !probing
 	})
-	return r
-}
-
-// observe reads from the model how far the mesh has recovered from an action.
-func observe(m *watch.Model, a *action) recovery {
-	r := recovery{Aftermath: watch.Aftermath{Kind: a.fault.Kind, Recovery: watch.Unknown}}
-	if f := m.FaultNumber(a.number); f != nil {
-		r.Aftermath = m.Aftermath(f)
+	o.OK = err == nil && result.Recovered()
+	o.Text += sentence(result.String())
+	if err != nil {
+		o.Text += " The lab stopped waiting before it saw a message reach all peers: see lab status."
 	}
-	figures := m.Figures()
-	r.Waited = recoveryTimeout
-	r.Flaw = figures.Why
-	r.Deserted = r.Breaks() && m.Running() == 0
-	r.needsRoot = a.root && r.Ends() && len(m.Cut()) == 0
-	if len(figures.Roots) == 1 {
-		r.root = figures.Roots[0]
+	if roots := s.cfg.Watch.Figures().Roots; len(roots) == 1 {
+		o.Root = roots[0]
 	}
-	return r
-}
-
-// complete reports whether there is nothing more to wait for, given how long the caller has waited.
-func (r recovery) complete(waited time.Duration) bool {
-	switch {
-	case r.Deserted:
-		return true
-	case r.Breaks() && r.Neighbors > 0 && r.Noticed < 0:
-		return false
-	case r.Breaks() && r.Relinking && waited < slotsWithin:
-		return false
-	case r.needsRoot && r.root == 0:
-		return false
-	case r.needsRoot && r.NewRoot == "" && waited < rootWithin:
-		return false
-	}
-	return r.Recovered()
 }
 
 // sentence formats a clause as a sentence, with a leading space so that it can be appended to another sentence.
 func sentence(clause string) string {
 	if clause == "" {
 		return ""
+	}
+	if strings.HasPrefix(clause, "peer-") { // A name keeps its case.
+		return " " + clause + "."
 	}
 	return " " + strings.ToUpper(clause[:1]) + clause[1:] + "."
 }

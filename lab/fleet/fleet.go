@@ -95,6 +95,8 @@ type Peer struct {
 	Started time.Time `json:"started"`
 	// OutOfReach says that Alive is false only because the lab cannot reach the peer. It may still run, behind a cut.
 	OutOfReach bool `json:"out_of_reach,omitempty"`
+	// Disconnected says that the peer's container is in no network. The lab still sees the peer, through its helper.
+	Disconnected bool `json:"disconnected,omitempty"`
 	// Rootless says that its kind of peer has no root, as with a user's own nodes.
 	Rootless bool `json:"-"`
 	// API is where this machine reaches its HTTP API; empty if that is not known, or it cannot.

@@ -93,6 +93,8 @@ type Other struct {
 	Why  string `json:"why"`
 	// OnReturn says that the peer is down, and should get the message once it has started again.
 	OnReturn bool `json:"on_return,omitempty"`
+	// Fetched says that the peer has the message all the same, from a neighbor.
+	Fetched bool `json:"fetched,omitempty"`
 }
 
 // Title names a message in a sentence: its text, cut to so many characters, its topic and its kind.

@@ -135,7 +135,8 @@ func (p *poller) poll(ctx context.Context, w *Watch, f fleet.Fleet) {
 	w.Look(now, peers)
 	slices.SortStableFunc(peers, func(a, b fleet.Peer) int { return p.asked[a.Number].Compare(p.asked[b.Number]) })
 	for _, peer := range peers {
-		if !peer.Alive || peer.Paused || now.Sub(p.asked[peer.Number]) < statusEvery {
+		returning := peer.Run > 1 && now.Sub(peer.Started) < statusEvery // Its status says when it has caught up.
+		if !peer.Alive || peer.Paused || now.Sub(p.asked[peer.Number]) < statusEvery && !returning {
 			continue
 		}
 		select {

@@ -51,7 +51,7 @@
 // The faults and heals:
 //
 //	faultLog      faults.go       faults and heals, which fault caused which heal, and how long the recovery took
-//	faultTracer   tracer.go       the trace of each fault
+//	faultTracer   tracer.go       the result and the trace of each fault
 //	formation     formation.go    the trace of how the mesh formed, before the first fault
 //
 // The deliveries and the tables:
@@ -87,6 +87,7 @@
 //   - Whether a message is expected at a peer is computed on demand, so a late report corrects the answer.
 //   - If a living peer is missing an overdue or blocked message, that counts in exactly one figure: lost, expired or pending.
 //     It still counts after the message is forgotten. Transient messages count in none of the three.
+//   - A fault has one result, an [Aftermath]. It does not change after the fault's trace is written.
 //   - Applying all batches in order gives the peers, the links and the partition of the State.
 //   - Everything that is remembered has a named limit, such as [MaxMessages]. At a limit, the oldest item is dropped.
 package watch

@@ -27,15 +27,14 @@ func (xp *explainer) account(what string) (*Account, error) {
 		ID: msg.id, Number: msg.number, Text: msg.text, Size: msg.size, Probe: msg.probe,
 		From: msg.origin.number, Name: xp.roster.publisherName(msg), Said: msg.publishedAt, Sure: msg.confirmed,
 		Topic: msg.topic, Headers: msg.headers.List(), Kept: msg.kept, Saved: msg.saved, Transient: msg.transient, TTLMS: msg.ttl.Milliseconds(),
-		TookMS: -1, Trace: msg.trace.String(), Traced: true,
+		TookMS: xp.tookMS(msg), Trace: msg.trace.String(), Traced: true,
 		Tree: []Telling{}, Missing: []Missing{}, Others: []Other{},
 	}
 	xp.expected.eachStanding(msg, func(p *place, r *run, what standing) {
 		switch {
 		case what == hasIt:
 			a.Heard++
-			h := msg.hopTo(runRef{p.Number, r.number})
-			a.TookMS, a.Hops = max(a.TookMS, msg.since(h.at)), max(a.Hops, h.links)
+			a.Hops = max(a.Hops, msg.hopTo(runRef{p.Number, r.number}).links)
 		case what.missing():
 			x := xp.whyMissing(msg, p, what)
 			x.Expired = what == isExpired
@@ -47,10 +46,14 @@ func (xp *explainer) account(what string) (*Account, error) {
 				x.Why = "has the value, which came by a round: the message had expired"
 			}
 			a.Missing = append(a.Missing, x)
+		case (what == notExpected || what == endedFirst) && p.Alive && msg.restoredBy[p.Number] == p.Run:
+			a.Others = append(a.Others, Other{Peer: p.Number, Name: p.displayName(), Why: "it joined or returned later", Fetched: true})
 		case what == ttlEnded || what == missedTransient:
 			a.Others = append(a.Others, Other{Peer: p.Number, Name: p.displayName(), Why: whyNoLongerExpected(msg, what)})
 		case (what == notExpected || what == endedFirst || what == diedWithPublisher || what == lostToValue || what.unserved()) && p.seen:
-			a.Others = append(a.Others, Other{p.Number, p.displayName(), xp.whyNotExpected(msg, p, r, what), xp.expected.expectedOnReturn(msg, p)})
+			a.Others = append(a.Others, Other{
+				Peer: p.Number, Name: p.displayName(), Why: xp.whyNotExpected(msg, p, r, what), OnReturn: xp.expected.expectedOnReturn(msg, p),
+			})
 		}
 	})
 	a.Owed = a.Heard + len(a.Missing)
@@ -63,6 +66,17 @@ func (xp *explainer) account(what string) (*Account, error) {
 	}
 	xp.tree(a, msg)
 	return a, nil
+}
+
+// tookMS returns the time until the last delivery that counts, as in "4 of 4", or unknownTime.
+func (xp *explainer) tookMS(msg *message) float64 {
+	took := float64(unknownTime)
+	for _, p := range xp.roster.all() {
+		if r, what := xp.expected.standingOf(msg, p); what == hasIt {
+			took = max(took, msg.since(msg.hopTo(runRef{p.Number, r.number}).at))
+		}
+	}
+	return took
 }
 
 // tree fills in the path of the message, depth first. Siblings are sorted by delivery time.
@@ -146,7 +160,7 @@ func (xp *explainer) viewMessage(msg *message) MessageView {
 	v := MessageView{
 		Number: msg.number, ID: msg.id, At: millis(msg.publishedAt), From: msg.origin.number, Name: xp.roster.publisherName(msg), Text: msg.text,
 		Topic: msg.topic, Kept: msg.kept, Transient: msg.transient, TTLMS: msg.ttl.Milliseconds(),
-		Took: -1, Trace: msg.trace.String(), Probe: msg.probe, Hops: &Hops{To: []int{}, From: []int{}, At: []float64{}}, Traced: true,
+		Took: xp.tookMS(msg), Trace: msg.trace.String(), Probe: msg.probe, Hops: &Hops{To: []int{}, From: []int{}, At: []float64{}}, Traced: true,
 	}
 	letters := make([]byte, 0, len(msg.hops))
 	t := xp.expected.tally(msg)
@@ -161,7 +175,6 @@ func (xp *explainer) viewMessage(msg *message) MessageView {
 			continue
 		}
 		at := msg.since(h.at)
-		v.Took = max(v.Took, at)
 		v.Traced = v.Traced && (h.traced || h.recovered) && h.how != howRead
 		v.Hops.To, v.Hops.From, v.Hops.At = append(v.Hops.To, h.to.number), append(v.Hops.From, h.from.number), append(v.Hops.At, at)
 		letters = append(letters, "-egce-"[h.how])

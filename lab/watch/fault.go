@@ -38,9 +38,12 @@ type Fault struct {
 	paused  bool          // a peer stayed paused through the fault
 	severed int           // how many links ended with the affected peers, including links between those peers
 
-	probed  bool   // the lab published a message to see when messages flow again
-	hitRoot bool   // the fault ended or paused the root of the broadcast tree
-	newRoot string // the ID of the peer that took the root's place; empty until one has
+	probed  bool // the lab published a message to see when messages flow again
+	hitRoot bool // the fault ended or paused the root of the broadcast tree
+
+	knownAt time.Time  // when the lab knew that the fault had taken effect; its waits count from then
+	back    []int      // the peers that returned before the lab had timed a recovery without them
+	outcome *Aftermath // the final result, which every view presents; nil until the trace is written
 
 	neighbors    map[int]bool     // the peers that Neighbors counts
 	unnoticed    map[lostEnd]bool // the link ends that the fault breaks, at peers that have not noticed yet
@@ -56,15 +59,6 @@ type Recovery struct {
 	Slots     float64 `json:"slots_ms"`   // time until the last heal that the fault caused ended, with or without new links
 	Healed    float64 `json:"healed_ms"`  // time until the mesh was whole again, or each side of an injected partition was
 	Flowed    float64 `json:"flowed_ms"`  // time until the first message published after the fault reached all reachable peers
-}
-
-// recoveredMS returns the one figure that is displayed for a recovery: the time until messages flowed again. A probe measures
-// that directly. Without one, it is the time until the links were whole again. It is negative while it is unknown.
-func (r Recovery) recoveredMS(probed bool) float64 {
-	if probed {
-		return r.Flowed
-	}
-	return r.Healed
 }
 
 // Unknown is the Recovery of a fault that was just injected. All its times are unknown.
@@ -90,6 +84,9 @@ func (f *Fault) take(n notice) {
 
 // done reports whether the events so far show that the fault has taken effect.
 func (f *Fault) done(ros *roster) bool {
+	if f.Observed {
+		return true
+	}
 	for _, n := range f.Peers {
 		p := ros.known(n)
 		if p == nil {
@@ -113,12 +110,20 @@ func (f *Fault) done(ros *roster) bool {
 	return true
 }
 
-// dated reports whether the lab knows when the fault began. It detects an unreachable peer much
-// later, so there it depends on an estimate.
-func (f *Fault) dated() bool { return f.Kind != silence || f.estimated() }
+// dated reports whether the lab knows when the fault began. It detects a silent peer late, so there
+// it depends on an estimate. Nothing tells it when a peer could first have returned.
+func (f *Fault) dated() bool {
+	return !f.Observed || f.estimated() || !f.silent() && !returns(f.Kind)
+}
+
+// silent reports whether the fault closes no connection, so that neighbors notice it by a timeout.
+func (f *Fault) silent() bool { return f.Kind == silence || f.Kind == fleet.Pause || f.cuts() }
 
 // estimated reports whether the fault is dated from when the neighbors last heard its peers.
-func (f *Fault) estimated() bool { return f.Kind == silence && !lastHeard(f.notices).IsZero() }
+func (f *Fault) estimated() bool { return f.Observed && f.silent() && !lastHeard(f.notices).IsZero() }
+
+// returns reports whether a fault of that kind brings peers back.
+func returns(k fleet.FaultKind) bool { return k == fleet.Start || k == fleet.Resume || k == fleet.Heal }
 
 // changesLinks reports whether the fault changes which peers are linked.
 func (f *Fault) changesLinks() bool { return f.Kind != fleet.Delay && f.Kind != fleet.Loss }

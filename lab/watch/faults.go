@@ -23,14 +23,13 @@ type faultLog struct {
 	heals    ring[Heal]  // the newest heals; older ones are dropped, so a total cannot be counted from here
 	open     []int       // the numbers of the faults whose recovery is still being timed
 	newest   int         // the number of the last fault that changes which peers are linked
-	healedMS float64     // the Recovery.Healed of the fault that newest names; negative while it is unknown
 	flowedMS float64     // the Recovery.Flowed that became known last, of any fault; negative while none is
 }
 
 func newFaultLog(env *environment, events *eventLog, ros *roster, topo *topology) *faultLog {
 	return &faultLog{
 		env: env, events: events, roster: ros, topology: topo,
-		faults: ring[Fault]{limit: MaxFaults}, heals: ring[Heal]{limit: MaxHeals}, healedMS: -1, flowedMS: -1,
+		faults: ring[Fault]{limit: MaxFaults}, heals: ring[Heal]{limit: MaxHeals}, flowedMS: -1,
 	}
 }
 
@@ -39,6 +38,8 @@ const (
 	maxOpenFaults = 16
 	// announcedFor is how long after a fault the death of its peers is taken for its effect.
 	announcedFor = 5 * time.Second
+	// effectWithin is how long a fleet may take to inject a fault, such as the start of fifty containers.
+	effectWithin = time.Minute
 	// causeBefore is how long after a fault a healing that it caused may begin: silence is noticed late.
 	causeBefore = 15 * time.Second
 	// causeSlack is by how much a healing may seem to begin before its fault, which is told once it has taken effect.
@@ -72,12 +73,13 @@ func (fl *faultLog) add(f Fault) *Fault {
 		f.Peers = []int{}
 	}
 	f.Heals = []int{}
+	f.knownAt = fl.env.now
+	fl.noteReturn(&f)
 	f.Number = fl.faults.add(f)
 	had := fl.faults.at(f.Number)
 	had.Number = f.Number
 	if had.changesLinks() {
 		fl.newest = had.Number
-		fl.healedMS = -1
 	}
 	had.hitRoot = fl.hitsRoot(had)
 	had.severed = fl.linksEndedBy(had)
@@ -106,22 +108,6 @@ func (fl *faultLog) hitsRoot(f *Fault) bool {
 		p := fl.roster.known(n)
 		return p != nil && fl.topology.isRoot(p)
 	})
-}
-
-// noteRoot records that some peer follows the root with the given ID, after the newest fault has removed the old root. It ignores
-// a root that is only temporary, because a running peer has a lower ID.
-func (fl *faultLog) noteRoot(id string) {
-	f := fl.faults.at(fl.newest)
-	if f == nil || !f.hitRoot || id == "" || slices.Contains(f.Peers, fl.roster.numberOf(id)) {
-		return
-	}
-	temporary := slices.ContainsFunc(fl.roster.all(), func(p *place) bool {
-		return p.running() && !slices.Contains(f.Peers, p.Number) && p.ID != "" && p.ID < id
-	})
-	if !temporary && f.newRoot == "" {
-		f.newRoot = id
-		fl.faults.touch(f.Number)
-	}
 }
 
 // noteProbe records that the lab has published a probe for the newest fault.
@@ -170,9 +156,10 @@ func (fl *faultLog) linksEndedBy(f *Fault) (links int) {
 	return links
 }
 
+// openFaults calls do for each fault whose result may still change.
 func (fl *faultLog) openFaults(do func(*Fault)) {
 	for _, i := range fl.open {
-		if f := fl.faults.at(i); f != nil {
+		if f := fl.faults.at(i); f != nil && f.outcome == nil {
 			do(f)
 		}
 	}
@@ -211,8 +198,9 @@ func (fl *faultLog) allNoticed(f *Fault) {
 	fl.faults.touch(f.Number)
 }
 
-func (fl *faultLog) recovering() bool {
-	return slices.ContainsFunc(fl.open, func(i int) bool { f := fl.faults.at(i); return f != nil && f.Healed < 0 })
+func (fl *faultLog) recovering() (found bool) {
+	fl.openFaults(func(f *Fault) { found = found || f.Healed < 0 })
+	return found
 }
 
 // noteWhole says that the mesh is whole.
@@ -220,10 +208,6 @@ func (fl *faultLog) noteWhole(at time.Time) {
 	fl.openFaults(func(f *Fault) {
 		if f.Healed < 0 && f.changesLinks() && f.done(fl.roster) {
 			f.Healed = sinceMS(f.at, fl.wholeAt(f, at))
-			// Zero says that nothing had to heal, or that the lab learned of the fault when it was over.
-			if f.Number == fl.newest && f.Healed > 0 && f.dated() {
-				fl.healedMS = f.Healed
-			}
 			fl.faults.touch(f.Number)
 		}
 	})
@@ -233,14 +217,19 @@ func (fl *faultLog) noteWhole(at time.Time) {
 // flowed says that a message has reached all peers that should get it and can have it now.
 func (fl *faultLog) flowed(msg *message, tookMS float64) {
 	newest := fl.faults.gone + len(fl.faults.list)
-	fl.openFaults(func(f *Fault) {
+	// A probe may follow the fault's result, which it then does not change.
+	for _, number := range fl.open {
+		f := fl.faults.at(number)
+		if f == nil {
+			continue
+		}
 		after := msg.publishedAt.Sub(f.at)
 		if f.Flowed < 0 && after >= 0 && (after < promptly || msg.probe && f.Number == newest) {
 			f.Flowed = sinceMS(f.at, msg.publishedAt) + tookMS
 			fl.flowedMS = f.Flowed
 			fl.faults.touch(f.Number)
 		}
-	})
+	}
 	fl.close()
 }
 
@@ -248,12 +237,26 @@ func (fl *faultLog) flowed(msg *message, tookMS float64) {
 func (fl *faultLog) close() {
 	fl.open = slices.DeleteFunc(fl.open, func(i int) bool {
 		f := fl.faults.at(i)
+		if f != nil && f.Trace != "" && !f.Traced {
+			return false
+		}
 		return f == nil || len(f.unnoticed) == 0 && f.Flowed >= 0 && (f.Healed >= 0 || !f.changesLinks())
 	})
 }
 
-// markTraced notes that a fault's trace is written.
-func (fl *faultLog) markTraced(f *Fault) {
+// awaitEffect restarts the waits of a fault that the fleet is still injecting.
+func (fl *faultLog) awaitEffect(f *Fault) {
+	if f.Healed < 0 && len(f.back) == 0 && !f.done(fl.roster) && fl.env.now.Sub(f.at) < effectWithin {
+		f.knownAt = fl.env.now
+	}
+}
+
+// conclude notes that a fault's trace is written, and makes its result final. The trace of another
+// system's fault has no result, and is written immediately, so the lab keeps timing that recovery.
+func (fl *faultLog) conclude(f *Fault, result Aftermath) {
 	f.Traced = true
+	if !fl.env.foreign && f.changesLinks() {
+		f.outcome = &result
+	}
 	fl.faults.touch(f.Number)
 }

@@ -35,7 +35,12 @@ func (fl *faultLog) observedFault(p *place, how fleet.FaultKind, at time.Time) F
 // there is none. As a result, killing many peers together counts as one fault.
 func (fl *faultLog) extendObserved(p *place, how fleet.FaultKind, at time.Time) (f *Fault) {
 	fl.openFaults(func(open *Fault) {
-		if open.Observed && !open.Traced && open.Kind == how && at.Sub(open.at).Abs() < causeSlack {
+		together := at.Sub(open.at).Abs() < causeSlack
+		if returns(how) || open.silent() {
+			// The lab sees these one peer at a time, and dates them only roughly.
+			together = open.Number == fl.newest && (returns(how) || fl.env.now.Sub(open.knownAt) < traceAfter)
+		}
+		if open.Observed && !open.Traced && open.Kind == how && together {
 			f = open
 		}
 	})
@@ -49,6 +54,10 @@ func (fl *faultLog) extendObserved(p *place, how fleet.FaultKind, at time.Time) 
 	f.hitRoot = fl.hitsRoot(f)
 	f.Noticed = -1
 	f.Healed = -1
+	f.knownAt = fl.env.now
+	f.network = fl.topology.network()
+	f.Cut = f.network.Cut()
+	fl.noteReturn(f)
 	fl.markLost(f)
 	fl.faults.touch(f.Number)
 	return f
@@ -68,8 +77,24 @@ func (fl *faultLog) noticedEarly(f *Fault, notices []notice) {
 		f.neighbors[n.peer] = true
 		f.take(n)
 	}
+	if f.estimated() {
+		fl.moveStart(f, lastHeard(f.notices))
+	}
+	links := map[pair]bool{}
+	for _, n := range f.notices {
+		links[pairOf(n.peer, fl.roster.numberOf(n.far))] = true
+	}
+	for e := range f.unnoticed {
+		links[pairOf(e.at, fl.roster.numberOf(e.far))] = true
+	}
+	for _, hit := range f.Peers {
+		delete(f.neighbors, hit)
+	}
 	f.Neighbors = len(f.neighbors)
-	f.Links = len(f.notices) + len(f.unnoticed)
+	f.Links = len(links)
+	if f.Healed >= 0 { // The mesh had recovered before the lab knew of the fault.
+		f.Healed = sinceMS(f.at, fl.wholeAt(f, f.at))
+	}
 	fl.allNoticed(f)
 	fl.findEarlyHeals(f)
 }
@@ -115,11 +140,12 @@ func (fl *faultLog) moveStart(f *Fault, at time.Time) {
 	fl.findEarlyHeals(f)
 }
 
-// wholeAt returns when the mesh was whole again after f, given the topology's last change. After an observed crash, that change
-// may be just the lab's own late discovery of it, so only the peers' reports count.
+// wholeAt returns when the mesh was whole again after f, given the topology's last change. That
+// change may be just the lab's late discovery that a container has ended or started. So if any link
+// has changed, only the peers' reports count.
 func (fl *faultLog) wholeAt(f *Fault, lastChange time.Time) time.Time {
-	if f.Observed && f.deadly() && len(f.notices) > 0 {
-		return fl.topology.lastLinkChange()
+	if relinked := fl.topology.lastLinkChange(); len(f.notices) > 0 || relinked.After(f.at) {
+		return relinked
 	}
 	return lastChange
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"hearsay/lab/fleet"
+	"hearsay/lab/quantity"
 )
 
 // These are the outcomes of a heal. The strings come from package overlay.
@@ -28,47 +29,6 @@ func (fl *faultLog) numberOf(did fleet.Fault) int {
 // at returns the fault of that number, or nil if it is not remembered.
 func (fl *faultLog) at(number int) *Fault { return fl.faults.at(number) }
 
-// aftermath returns what is known so far about the recovery from a fault.
-func (fl *faultLog) aftermath(f *Fault) Aftermath {
-	a := Aftermath{Kind: f.Kind, Peers: len(f.Peers), Cut: f.Cut, WasCut: f.wasCut, Paused: f.paused, Severed: f.severed, Recovery: f.Recovery}
-	a.late = f.Observed && (f.Healed == 0 || !f.dated())
-	a.estimated = f.estimated()
-	a.Probed = f.probed
-	a.onlyIncoming = len(f.notices) > 0 && !slices.ContainsFunc(f.notices, func(n notice) bool { return n.out })
-	a.Relinking = fl.awaitsHeals(f)
-	if f.newRoot != "" {
-		a.NewRoot = fl.roster.farName(f.newRoot)
-	}
-	outcomes := map[int]string{} // the outcome of each peer's last heal
-	for _, number := range f.Heals {
-		if h := fl.heals.at(number); h != nil {
-			outcomes[h.Peer] = h.Outcome
-		}
-	}
-	for _, outcome := range outcomes {
-		switch outcome {
-		case healLinked:
-			a.relinkers++
-		case healSaturated:
-			a.Saturated++
-		case healAlone:
-			a.Alone++
-		}
-	}
-	return a
-}
-
-// described fills in the Text field of each fault in list, which must hold copies.
-func (fl *faultLog) described(list []Fault) []Fault {
-	if fl.env.nodes {
-		return list // Maelstrom nodes report nothing about their recovery
-	}
-	for i := range list {
-		list[i].Text = fl.aftermath(&list[i]).String()
-	}
-	return list
-}
-
 // named returns the newest fault whose What field equals what, or nil.
 func (fl *faultLog) named(what string) *Fault {
 	for i := len(fl.faults.list) - 1; i >= 0; i-- {
@@ -81,23 +41,57 @@ func (fl *faultLog) named(what string) *Fault {
 
 // last returns the newest faults and heals, up to the given counts.
 func (fl *faultLog) last(faults, heals int) ([]Fault, []Heal) {
-	return fl.described(fl.faults.last(faults)), fl.heals.last(heals)
+	return fl.faults.last(faults), fl.heals.last(heals)
 }
 
 // changed returns the faults and heals that have changed since the last call.
 func (fl *faultLog) changed() ([]Fault, []Heal) {
-	return fl.described(fl.faults.changed()), fl.heals.changed()
+	return fl.faults.changed(), fl.heals.changed()
 }
 
 // addFigures fills in the times of the newest recovery. The caller must have set f.Meshed.
 func (fl *faultLog) addFigures(f *Figures) {
 	f.FlowedMS = fl.flowedMS
-	f.HealedMS = fl.healedMS
-	if !f.Meshed || fl.env.nodes { // nodes have no links to heal
-		f.HealedMS = -1
+	f.HealedMS = -1
+	f.RecoveredMS = -1
+	newest := fl.faults.at(fl.newest)
+	if newest == nil || !f.Meshed || fl.env.nodes { // nodes have no links to heal
+		return
 	}
-	f.RecoveredMS = f.HealedMS
-	if newest := fl.faults.at(fl.newest); newest != nil && f.HealedMS >= 0 {
-		f.RecoveredMS = newest.recoveredMS(newest.probed)
+	if a := fl.aftermath(newest); a.timed() {
+		f.HealedMS = a.Healed
+		f.RecoveredMS = a.tookMS()
 	}
+}
+
+// aftermath returns the result of a fault. Until that is final, it lacks what faultTracer.aftermath
+// takes from the steps of the recovery.
+func (fl *faultLog) aftermath(f *Fault) Aftermath {
+	if f.outcome != nil {
+		return *f.outcome
+	}
+	a := Aftermath{Kind: f.Kind, Peers: len(f.Peers), Cut: f.Cut, WasCut: f.wasCut, Paused: f.paused, Severed: f.severed, Recovery: f.Recovery}
+	a.observed = f.Observed
+	a.late = f.Observed && (f.Healed == 0 || !f.dated())
+	a.estimated = f.estimated()
+	a.Probed = f.probed
+	a.onlyIncoming = len(f.notices) > 0 && !slices.ContainsFunc(f.notices, func(n notice) bool { return n.out })
+	a.Relinking = fl.awaitsHeals(f)
+	a.back = len(f.back)
+	a.backNames = quantity.Join(slices.Sorted(slices.Values(f.back)), ", ", fl.roster.name)
+	outcomes := map[int]string{} // the outcome of each peer's last heal
+	for _, number := range f.Heals {
+		if h := fl.heals.at(number); h != nil {
+			outcomes[h.Peer] = h.Outcome
+		}
+	}
+	for _, outcome := range outcomes {
+		switch outcome {
+		case healSaturated:
+			a.Saturated++
+		case healAlone:
+			a.Alone++
+		}
+	}
+	return a
 }

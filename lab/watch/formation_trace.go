@@ -61,9 +61,6 @@ func (fo *formation) dialSteps() (list []step) {
 		s := dialStep(fo.roster, x)
 		// Jaeger shows the peer in each row, and its column has no room for that name twice.
 		s.name = strings.TrimPrefix(s.name, fo.roster.name(x.peer)+" ")
-		if x.reason != "" {
-			s.name += " (" + x.reason + ")"
-		}
 		list = append(list, s)
 	}
 	slices.SortStableFunc(list, byStart)

@@ -50,6 +50,14 @@ func (led *ledger) recovered(e *fleet.Event) {
 	led.messages.touch(msg, e.At)
 }
 
+// fetched records that a peer's current run has a message that was not expected there.
+func (led *ledger) fetched(p *place, msg *message) {
+	if msg.restoredBy == nil {
+		msg.restoredBy = map[int]int{}
+	}
+	msg.restoredBy[p.Number] = p.Run
+}
+
 // deliveredAgain handles the delivery of a message that was published before the peer's last start. It returns false
 // for any other delivery. Such deliveries have two causes. A client of another system, such as NATS, replays old
 // messages when it resumes. A hearsay peer may also deliver a delayed message whose age is uncertain, without knowing

@@ -57,7 +57,7 @@ func (m *Model) Event(e fleet.Event) {
 		if run == 0 { // this engine does not number runs
 			run = p.Run + 1
 		}
-		m.started(p, run, e.At) // the fleet's list of peers may have reported this start already
+		m.startedAs(p, run, e.Far, e.At) // the fleet's list of peers may have reported this start already
 		m.identify(p, e.Far)
 		note.Text = "started"
 		if p.Run > 1 {
@@ -103,7 +103,6 @@ func (m *Model) Event(e fleet.Event) {
 		note.Text = "link with " + m.roster.farName(e.Far) + " is " + string(e.Kind) + " now"
 	case fleet.Rooted:
 		m.roster.setRoot(p, e.Far)
-		m.faults.noteRoot(e.Far)
 		m.tracer.addMove(move{kind: stepRoot, peer: p.Number, far: e.Far, start: e.At, end: e.At})
 		note.Far = m.roster.numberOf(e.Far)
 		note.Text = "follows " + m.roster.farName(e.Far) + " as the root"
@@ -153,13 +152,17 @@ func (m *Model) ended(p *place, e *fleet.Event) string {
 }
 
 func healedText(e *fleet.Event) string {
+	took := quantity.Time(e.Took)
+	if e.Took == 0 { // A peer's status has only whole milliseconds.
+		took = "less than 1 ms"
+	}
 	switch e.Reason {
 	case healSaturated:
-		return "has no peer left to dial, " + quantity.Time(e.Took) + " after a loss"
+		return "has no peer left to dial, " + took + " after a loss"
 	case healAlone:
 		return "is alone: no known peer answers"
 	default:
-		return "has its links again, " + quantity.Time(e.Took) + " after a loss"
+		return "has its links again, " + took + " after a loss"
 	}
 }
 

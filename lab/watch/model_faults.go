@@ -75,8 +75,60 @@ func (m *Model) pausedOrResumed(p *place, how fleet.FaultKind, at time.Time) {
 	} else {
 		m.resumed(p, at)
 	}
-	if isNews && !announced {
+	switch {
+	case !isNews || announced:
+	case how == fleet.Pause:
+		m.faults.noticedEarly(m.observe(p, how, at), m.roster.recentTimeouts(p, at))
+	default:
 		m.observe(p, how, at)
+	}
+}
+
+// startedAs begins a run with the given peer ID, unless it is known. If a peer returns that the lab
+// has not started, that is an observed fault.
+func (m *Model) startedAs(p *place, run int, id string, at time.Time) {
+	injected := m.faults.injectedFaultFor(p, at, returns) != nil
+	returned := p.current() != nil && run > p.Run && !injected && !m.env.cfg.Own
+	how := fleet.Start
+	switch {
+	case p.Paused && p.ID == "": // The peer was paused when the lab started.
+		how = fleet.Resume
+	case p.OutOfReach && p.ID == id:
+		how = fleet.Heal
+	}
+	m.started(p, run, at)
+	if returned {
+		m.observe(p, how, at)
+	}
+}
+
+// followInterface handles a peer that others have disconnected from its network, or reconnected.
+func (m *Model) followInterface(p *place, disconnected bool, at time.Time) {
+	if p.Disconnected == disconnected {
+		return
+	}
+	m.roster.setDisconnected(p, disconnected)
+	m.topology.setNetwork(at, m.topology.network())
+	switch {
+	case disconnected:
+		m.faults.noticedEarly(m.observe(p, fleet.Isolate, at), m.roster.recentTimeouts(p, at))
+	case p.Alive:
+		m.observe(p, fleet.Heal, at)
+	}
+	m.topologyChanged(at)
+}
+
+// noteLeak reports a new link across a partition. Two containers that others restart together have
+// no packet filter until the lab has found them.
+func (m *Model) noteLeak(p *place, far string, at time.Time) {
+	q := m.roster.known(m.roster.numberOf(far))
+	if m.env.cfg.Own || q == nil || q.Visitor || p.Disconnected || q.Disconnected {
+		return
+	}
+	cut := m.topology.networkHistory().period(at, func(n fleet.Network) bool { return n.Apart(p.Number, q.Number) })
+	if cut != nil && cut.until.IsZero() && at.Sub(cut.from) > causeSlack {
+		text := "linked with " + q.displayName() + " across the partition before the lab could filter them, so messages may have crossed"
+		m.events.note(Event{At: at, Kind: string(fleet.Leak), Peer: p.Number, Far: q.Number, Text: text})
 	}
 }
 

@@ -22,7 +22,7 @@ func (m *Model) Peers(now time.Time, list []fleet.Peer) {
 			continue
 		}
 		if c := p.current(); listed.Run > 0 && (c == nil || listed.Run > c.number) {
-			m.started(p, listed.Run, listed.Started)
+			m.startedAs(p, listed.Run, listed.ID, listed.Started)
 			m.roster.takeLiveness(p, listed, now)
 			if listed.Paused {
 				m.paused(p, now)
@@ -31,6 +31,7 @@ func (m *Model) Peers(now time.Time, list []fleet.Peer) {
 		if c := p.current(); c != nil && c.number == listed.Run {
 			m.roster.setAddr(p, listed.Addr)
 			m.identify(p, listed.ID)
+			m.followInterface(p, listed.Disconnected && p.Alive, now)
 		}
 	}
 }
@@ -137,6 +138,7 @@ func (m *Model) linkUp(p *place, far string, out bool, at time.Time) {
 	if dialled {
 		m.dialled(move{kind: stepDial, peer: p.Number, far: far, start: at, end: at, outcome: dialLinked})
 	}
+	m.noteLeak(p, far, at)
 	m.topology.linkChanged(p, far, at)
 	m.topologyChanged(at)
 }
@@ -200,6 +202,7 @@ func (m *Model) Status(question Asked, s *node.Status) {
 	m.steady.count(p, Counters{s.Messages.Delivered, s.Messages.Duplicates, s.Announce.Sent})
 	m.reconcile(p, question.at, s.Links, s.EndedLinks)
 	m.checkWhole() // The status says how many links the peer should have, which affects whether the mesh counts as healthy.
+	m.noteBackfill(p, question.at, s)
 	m.steady.update(question.at)
 }
 

@@ -42,8 +42,8 @@ func (m *Model) FaultNumber(number int) *Fault { return m.faults.at(number) }
 // Fault returns the newest fault whose What field equals what, or nil. To track one specific fault, use Made and FaultNumber.
 func (m *Model) Fault(what string) *Fault { return m.faults.named(what) }
 
-// Aftermath returns what is known so far about the recovery from a fault.
-func (m *Model) Aftermath(f *Fault) Aftermath { return m.faults.aftermath(f) }
+// Aftermath returns what is known about the recovery from a fault. It is final once the fault is Traced.
+func (m *Model) Aftermath(f *Fault) Aftermath { return m.tracer.aftermath(f) }
 
 // Account describes one message. The argument is the message's ID, a prefix of the ID, its trace ID, its text, or "last".
 func (m *Model) Account(what string) (*Account, error) { return m.explainer.account(what) }
@@ -82,6 +82,7 @@ func (m *Model) State() *State {
 	s.Messages = m.explainer.newest(stateTrees)
 	s.Discoveries = m.discoveries.last(stateDiscoveries)
 	s.Faults, s.Heals = m.faults.last(stateFaults, stateHeals)
+	m.tracer.describe(s.Faults)
 	s.Answers = m.answers.last(maxAnswers)
 	s.Events = m.events.last(stateEvents)
 	return s
@@ -107,6 +108,7 @@ func (m *Model) Flush(now time.Time) *Batch {
 	b.Events = m.events.takeUnsent()
 	b.Discoveries = m.discoveries.changed()
 	b.Faults, b.Heals = m.faults.changed()
+	m.tracer.describe(b.Faults)
 	m.answers.addToBatch(b)
 	m.feed.addTopology(b)
 	m.feed.addMeasures(b, now, m.Figures)

@@ -21,6 +21,8 @@ type place struct {
 	status status          // the last status of the current run
 	disk   bool            // the peer reports that it has a data folder
 
+	caughtUp string // see PeerView.CaughtUp
+
 	left               bool // the last run shut down gracefully, and no restart is expected
 	startedUnreachable bool // the peer was deliberately started so that it cannot be dialled
 	dialBackFailed     bool // another peer dialled this peer back, and got no answer
@@ -83,6 +85,12 @@ func (p *place) current() *run {
 		return nil
 	}
 	return &p.runs[len(p.runs)-1]
+}
+
+// restarted reports whether the current run is a new process in place of one that the lab has seen.
+func (p *place) restarted() bool {
+	n := len(p.runs)
+	return n > 1 && p.runs[n-2].id != "" && p.runs[n-2].id != p.ID
 }
 
 // runAt returns the run that was alive at t, or nil.

@@ -21,14 +21,19 @@ type Aftermath struct {
 	Severed      int  // how many links ended with the affected peers, including links between those peers
 	Relinking    bool // a peer is still looking for a new link
 	onlyIncoming bool // the affected peers had opened all the links that were lost
-	relinkers    int  // how many peers replaced all the outgoing links that they lost
+	relinkers    int  // how many peers opened a new link
+	newLinks     int  // how many links they opened
 	Saturated    int  // how many peers found too few peers to fill their outgoing slots
 	Alone        int  // how many peers found no peer to dial, and had no link left
 	late         bool // The lab did not inject the fault, and learned of it too late to measure the recovery.
 	estimated    bool // The times count from when the neighbors last heard the peers.
+	final        bool // The lab waits for nothing more.
+	observed     bool // The lab did not inject the fault.
 
-	// A caller that waited for the recovery sets the remaining fields.
-	Waited   time.Duration // the timeout of the wait; if zero, String omits steps that have not happened yet
+	back      int    // how many peers returned before the lab had timed a recovery without them
+	backNames string // the names of those peers
+
+	Waited   time.Duration // the timeout, if the lab has stopped waiting; if zero, String omits steps that have not happened yet
 	Probed   bool          // the lab published a message to see whether messages flow
 	Deserted bool          // no peer is running
 	Flaw     string        // why the mesh is not whole
@@ -44,28 +49,35 @@ func (a Aftermath) Breaks() bool { return a.Ends() || a.cuts() || a.Kind == flee
 func (a Aftermath) cuts() bool { return fleet.Fault{Kind: a.Kind}.Cuts() }
 
 // Recovered reports whether the mesh has healed as far as any partition allows, and a probe message, if one was sent,
-// has reached all peers. It is also true if no peer is running.
+// has reached all peers. It is also true if no peer is running, or if the fault was undone first.
 func (a Aftermath) Recovered() bool {
-	return a.Deserted || a.Healed >= 0 && (!a.Probed || a.Flowed >= 0)
+	return a.Deserted || a.back > 0 || a.Healed >= 0 && (!a.Probed || a.Flowed >= 0)
+}
+
+// timed reports whether the lab has measured a recovery. A time of zero says that nothing had to heal.
+func (a Aftermath) timed() bool { return a.Healed > 0 && !a.late && a.back == 0 }
+
+// tookMS returns the one figure that is displayed for a recovery: the time until messages flowed
+// again. They flow once the mesh is whole, and a probe can only show that they did so earlier. A
+// later probe measures how long the lab took to send it.
+func (a Aftermath) tookMS() float64 {
+	if a.Probed && a.Flowed >= 0 && (a.Breaks() || a.Kind == fleet.Heal) {
+		return min(a.Flowed, a.Healed)
+	}
+	return a.Healed
 }
 
 // String describes the aftermath, in lower case and without a full stop. It is empty while nothing is known. It has one time,
 // which is when messages flowed again. The times of the single steps are in Recovery, and in the fault's trace.
 func (a Aftermath) String() string {
+	if a.Deserted && a.observed {
+		return "no other peer was running"
+	}
 	if a.Deserted {
 		return "no peer is running any more"
 	}
-	if a.late && a.Healed >= 0 && a.Kind == fleet.Resume {
-		return "healed; the lab cannot see when the pause ended, so it has no time for the recovery"
-	}
-	if a.late && a.Healed >= 0 {
-		return "healed; the lab noticed the fault too late to time the recovery"
-	}
-	if a.late {
-		return ""
-	}
 	clauses := []string{a.verdict(), a.noticed(), a.relinked()}
-	if a.NewRoot != "" {
+	if a.NewRoot != "" && a.back == 0 {
 		clauses = append(clauses, a.NewRoot+" is root")
 	}
 	clauses = slices.DeleteFunc(clauses, func(c string) bool { return c == "" })
@@ -74,17 +86,27 @@ func (a Aftermath) String() string {
 
 // verdict says how long the recovery took, or what is still wrong after the wait.
 func (a Aftermath) verdict() string {
-	took := quantity.Millis(a.recoveredMS(a.Probed))
+	took := quantity.Millis(a.tookMS())
 	if a.estimated {
 		took += " (estimated from the last heartbeat)"
 	}
 	switch {
+	case a.back > 0 && a.cuts():
+		return "the cut has already ended"
+	case a.back == 1:
+		return a.backNames + " is already back"
+	case a.back > 1:
+		return a.backNames + " are already back"
 	case !a.Recovered() && a.Waited == 0:
 		return ""
 	case a.Healed < 0:
 		return fmt.Sprintf("not healed after %v: %s", a.Waited, a.Flaw)
 	case !a.Recovered():
 		return fmt.Sprintf("not healed after %v: a message was not %s", a.Waited, a.everywhere())
+	case a.late && returns(a.Kind):
+		return "healed"
+	case a.late:
+		return "healed, but the lab saw the fault too late to time that"
 	case a.Kind == fleet.Heal && a.Healed == 0 && !a.WasCut:
 		return "the mesh was whole already"
 	case a.Kind == fleet.Heal && a.Healed == 0:
@@ -96,7 +118,7 @@ func (a Aftermath) verdict() string {
 	case a.Breaks() || a.Kind == fleet.Heal:
 		return "healed in " + took
 	case a.Probed:
-		return fmt.Sprintf("a message was %s after %s", a.everywhere(), took)
+		return fmt.Sprintf("linked in %s, and a message was %s", took, a.everywhere())
 	}
 	return "linked in " + took
 }
@@ -115,8 +137,10 @@ func (a Aftermath) noticed() string {
 	}
 	links := quantity.Count(a.Links, "link")
 	switch {
-	case !a.Breaks():
+	case !a.Breaks(), a.back > 0 && (a.Noticed < 0 || a.Neighbors == 0):
 		return ""
+	case a.Neighbors == 0 && a.observed:
+		return "the lab saw no neighbor lose a link"
 	case a.Neighbors == 0 && a.Severed > 0:
 		return quantity.Count(a.Severed, "link") + " ended; no neighbor is left to notice"
 	case a.Neighbors == 0 && a.Links == 0:
@@ -142,19 +166,22 @@ func (a Aftermath) noticed() string {
 
 // relinked describes how the peers' search for new links ended. The search can end without success.
 func (a Aftermath) relinked() string {
+	var clauses []string
+	if a.Alone > 0 {
+		clauses = append(clauses, quantity.Count(a.Alone, "peer")+" had no link left")
+	}
 	switch {
-	case a.Alone > 0:
-		return quantity.Count(a.Alone, "peer") + " had no link left"
-	case !a.Ends() && a.Kind != fleet.Pause:
-		return ""
-	case a.relinkers == 1:
-		return "1 peer opened a new link"
-	case a.relinkers > 1:
-		return quantity.Count(a.relinkers, "peer") + " opened new links"
+	case a.newLinks == 1:
+		clauses = append(clauses, "1 peer opened a new link")
+	case a.newLinks > 1:
+		clauses = append(clauses, quantity.Count(a.relinkers, "peer")+" opened new links")
+	case a.Alone > 0, a.back > 0, !a.Ends() && a.Kind != fleet.Pause:
 	case a.Saturated > 0:
 		return "no further link was possible"
 	case a.onlyIncoming && a.Noticed >= 0:
 		return "they had opened none of the lost links, so they replace none"
+	case a.Relinking && a.final:
+		return "no peer has replaced its lost link"
 	}
-	return ""
+	return strings.Join(clauses, "; ")
 }

@@ -164,6 +164,32 @@ func (ros *roster) earlyNotices(p *place, at time.Time) (list []notice) {
 	return list
 }
 
+// recentTimeouts returns the links to p that timed out before the lab learned that p was silent.
+func (ros *roster) recentTimeouts(p *place, at time.Time) (list []notice) {
+	for _, q := range ros.places {
+		for _, l := range q.lost.list {
+			timedOut := l.far == p.ID && l.reason == string(wire.ReasonTimeout) && at.Sub(l.at) < announcedFor
+			if timedOut && q.running() && q.ends[p.ID] == nil {
+				list = append(list, notice{q.Number, l})
+			}
+		}
+	}
+	return list
+}
+
+// linkedToUnknown reports whether a running peer has gained a link, after the given time, to a peer
+// that the lab has not identified yet.
+func (ros *roster) linkedToUnknown(after time.Time) bool {
+	for _, p := range ros.places {
+		for far, e := range p.ends {
+			if p.running() && e.since.After(after) && ros.numberOf(far) == 0 {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 type Life struct {
 	Peer, Run      int
 	ID, How        string

@@ -64,6 +64,10 @@ func (ros *roster) updateVisitor(p *place, listed fleet.Peer, now time.Time) {
 
 func (ros *roster) setAddr(p *place, addr string) { p.Addr = addr }
 
+func (ros *roster) setCaughtUp(p *place, text string) { p.caughtUp = text }
+
+func (ros *roster) setDisconnected(p *place, disconnected bool) { p.Disconnected = disconnected }
+
 func (ros *roster) setRoot(p *place, id string) { p.root = id }
 
 func (ros *roster) setPaused(p *place, paused bool, at time.Time) {
@@ -90,6 +94,7 @@ func (ros *roster) beginRun(p *place, number int, at time.Time) {
 	p.status = status{}
 	p.dialBackFailed = false
 	p.left = false
+	p.caughtUp = ""
 	ros.startedAt = later(ros.startedAt, at)
 }
 

@@ -69,6 +69,7 @@ func (a *Account) String() string {
 			fmt.Fprintf(&b, "   %-9s %s\n", quantity.Plain(x.Name), x.say(a))
 		}
 	}
+	writeFetched(&b, a.Others)
 	writeAwaited(&b, a.Others)
 	writeOthers(&b, a.Others)
 	if a.Note != "" {
@@ -197,6 +198,19 @@ func (x *Missing) say(a *Account) string {
 	return s
 }
 
+// writeFetched says which peers have fetched the message after they joined or returned.
+func writeFetched(b *strings.Builder, others []Other) {
+	var names []string
+	for _, o := range others {
+		if o.Fetched {
+			names = append(names, quantity.Plain(o.Name))
+		}
+	}
+	if len(names) > 0 {
+		fmt.Fprintf(b, "fetched later by %s\n", quantity.Names(names))
+	}
+}
+
 // writeAwaited says which peers get the message when they start again.
 func writeAwaited(b *strings.Builder, others []Other) {
 	var names []string
@@ -220,7 +234,7 @@ func writeAwaited(b *strings.Builder, others []Other) {
 func writeOthers(b *strings.Builder, others []Other) {
 	more, known := 0, map[string]bool{}
 	for _, o := range others {
-		if o.OnReturn {
+		if o.OnReturn || o.Fetched {
 			continue
 		}
 		kind := strings.Fields(o.Why)[0]

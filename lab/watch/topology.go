@@ -20,6 +20,7 @@ type topology struct {
 
 	links          map[pair]*Link          // each link, combined from its two ends
 	networks       timeline[fleet.Network] // the history of the network's partitions, delays and packet loss
+	isolated       []int                   // the peers that the lab itself has isolated
 	current        componentTable          // the components, as last computed
 	componentsPast timeline[map[int]int]   // the history of each running peer's component
 	changedAt      time.Time               // the latest change of a peer, a link or the network

@@ -16,7 +16,22 @@ func (topo *topology) networkHistory() timeline[fleet.Network] { return topo.net
 
 // takeFault applies a network fault.
 func (topo *topology) takeFault(at time.Time, did fleet.Fault) {
-	topo.networks.add(at, topo.network().With(did))
+	n := topo.network()
+	n.Isolated = topo.isolated
+	n = n.With(did)
+	topo.isolated = n.Isolated
+	topo.setNetwork(at, n)
+}
+
+// setNetwork records the network's faults. A disconnected peer is isolated, whatever the lab has done.
+func (topo *topology) setNetwork(at time.Time, n fleet.Network) {
+	n.Isolated = slices.Clone(topo.isolated)
+	for _, p := range topo.roster.all() {
+		if p.Disconnected && !slices.Contains(n.Isolated, p.Number) {
+			n.Isolated = append(n.Isolated, p.Number)
+		}
+	}
+	topo.networks.add(at, n)
 	for k := range topo.links {
 		topo.relink(k.low, k.high)
 	}

@@ -19,6 +19,7 @@ func (topo *topology) viewPeer(p *place) PeerView {
 	}
 	v.Name = p.displayName()
 	v.Left = p.left
+	v.CaughtUp = p.caughtUp
 	if p.Alive {
 		v.MQTT = p.status.mqtt
 	}

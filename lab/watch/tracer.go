@@ -18,8 +18,9 @@ const (
 	// healsWithin is how long a fault's trace is held back for a peer that has not yet replaced a lost link. The peer's
 	// dials to a dead machine must time out first.
 	healsWithin = 5 * time.Second
-	// traceWithin is the time after which a fault's trace is written even if the mesh has not recovered.
-	traceWithin = 20 * time.Second
+	// traceWithin is the time after which a fault's trace is written even if the mesh has not recovered. It leaves a
+	// wide margin: even a fault that closes no connection is detected and repaired in about three seconds.
+	traceWithin = 15 * time.Second
 	// maxSteps limits the spans of one trace to what a person can scroll through. The attribute hearsay.omitted counts the
 	// rest.
 	maxSteps = 500
@@ -53,6 +54,13 @@ func (tr *faultTracer) addMove(x move) { tr.moves.add(x) }
 
 // finishTraces returns the spans of the faults whose traces are due. If force is true, all unwritten traces are due.
 func (tr *faultTracer) finishTraces(force bool) (spans []faultSpan) {
+	// A return ends the steps of the fault before it, so all returns are dated first.
+	for _, number := range tr.untraced {
+		if f := tr.faults.at(number); f != nil {
+			tr.faults.dateReturn(f, tr.moves.list)
+			tr.faults.awaitEffect(f)
+		}
+	}
 	tr.untraced = slices.DeleteFunc(tr.untraced, func(number int) bool {
 		f := tr.faults.at(number)
 		if f == nil {
@@ -62,21 +70,35 @@ func (tr *faultTracer) finishTraces(force bool) (spans []faultSpan) {
 		if !force && !crowded && !tr.traceDue(f) {
 			return false
 		}
-		spans = append(spans, tr.traceOf(f)...)
-		tr.faults.markTraced(f)
+		result := tr.finalResult(f)
+		spans = append(spans, tr.traceOf(f, result)...)
+		tr.faults.conclude(f, result)
 		return true
 	})
 	return spans
 }
 
+// overdue reports whether the mesh has had all its time to recover from a fault.
+func (tr *faultTracer) overdue(f *Fault) bool { return tr.env.now.Sub(f.knownAt) >= traceWithin }
+
 func (tr *faultTracer) traceDue(f *Fault) bool {
+	waited := tr.env.now.Sub(f.knownAt)
 	switch {
-	case !f.changesLinks() || tr.env.foreign || tr.env.now.Sub(f.at) >= traceWithin:
+	case !f.changesLinks() || tr.env.foreign || tr.overdue(f):
 		return true
-	case tr.env.now.Sub(f.at) < traceAfter || len(f.unnoticed) > 0:
+	case waited < traceAfter:
+		return false
+	case f.Observed && tr.roster.linkedToUnknown(f.at):
+		return false // That may be a peer of the fault, which has restarted.
+	case len(f.back) > 0:
+		return tr.env.now.Sub(tr.roster.lastStart()) >= traceAfter
+	case len(f.unnoticed) > 0:
 		return false
 	case f.Healed < 0:
-		return tr.roster.running() == 0 && f.done(tr.roster)
+		// If others have ended all peers, they may be restarting them.
+		return tr.roster.running() == 0 && (!f.Observed || waited >= healsWithin)
+	case f.probed && f.Flowed < 0 && tr.faults.at(f.Number+1) == nil:
+		return false
 	}
 	last := f.at.Add(quantity.Duration(max(f.Healed, f.Slots)))
 	for _, x := range tr.movesAfter(f) {

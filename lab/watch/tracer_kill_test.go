@@ -80,7 +80,7 @@ lab: fault crash 0.0-205.0
 		t.Errorf("the trace is%s\nand should be%s", got, want)
 	}
 	root := attrs(spans[0].Attributes)
-	if text := root.text("hearsay.explanation"); text != "healed in 2.0 ms; its 4 neighbors noticed; peer-1 is root" {
+	if text := root.text("hearsay.explanation"); text != "healed in 2.0 ms; its 4 neighbors noticed; 1 peer opened a new link; peer-1 is root" {
 		t.Errorf("the explanation is %q", text)
 	}
 	if omitted := root.text("hearsay.omitted"); omitted != "1" {

@@ -31,8 +31,8 @@ type traceWriter struct {
 }
 
 // traceOf returns the fault's span, followed by one span for each step of the recovery.
-func (tr *faultTracer) traceOf(f *Fault) []faultSpan {
-	root := tr.rootSpan(f)
+func (tr *faultTracer) traceOf(f *Fault, result Aftermath) []faultSpan {
+	root := tr.rootSpan(f, result)
 	steps, omitted := tr.steps(f)
 	w := traceWriter{roster: tr.roster, ref: f.span, began: f.at, omitted: omitted}
 	return w.write(root, steps)
@@ -48,7 +48,7 @@ func (w *traceWriter) write(root *tracepb.Span, steps []step) []faultSpan {
 	return w.spans
 }
 
-func (tr *faultTracer) rootSpan(f *Fault) *tracepb.Span {
+func (tr *faultTracer) rootSpan(f *Fault, result Aftermath) *tracepb.Span {
 	root := labSpan(f.span, "fault "+string(f.Kind), f.at, f.at)
 	root.Attributes = textAttrs("hearsay.fault", string(f.Kind), "hearsay.what", f.What, "hearsay.peers", quantity.List(f.Peers))
 	if f.Observed {
@@ -58,10 +58,10 @@ func (tr *faultTracer) rootSpan(f *Fault) *tracepb.Span {
 		root.Attributes = append(root.Attributes, textAttr("hearsay.estimated", "true"))
 	}
 	if !tr.env.foreign {
-		root.Attributes = append(root.Attributes, textAttrs("hearsay.explanation", tr.faults.aftermath(f).String())...)
+		root.Attributes = append(root.Attributes, textAttrs("hearsay.explanation", result.String())...)
 	}
-	if why := tr.topology.flaw(); f.Healed < 0 && tr.env.now.Sub(f.at) >= traceWithin && why != "" {
-		root.Status = &tracepb.Status{Code: tracepb.Status_STATUS_CODE_ERROR, Message: "the mesh is not whole: " + why}
+	if result.Waited > 0 && !result.Recovered() {
+		root.Status = &tracepb.Status{Code: tracepb.Status_STATUS_CODE_ERROR, Message: result.verdict()}
 	}
 	return root
 }

@@ -72,7 +72,7 @@ func (tr *faultTracer) steps(f *Fault) (list []step, omitted int) {
 	otherDials := nestDials(losses, dials)
 	list = slices.Concat(losses, otherDials, tr.rootSteps(f, moves))
 	slices.SortStableFunc(list, byStart)
-	if f.Healed >= 0 {
+	if f.Healed >= 0 && len(f.back) == 0 {
 		list = append(list, wholeStep(f, list))
 	}
 	return list, omitted
@@ -148,8 +148,12 @@ func distinctDials(moves []move) (list []move) {
 
 func dialStep(ros *roster, x move) step {
 	far := cmp.Or(x.farName, ros.farName(x.far))
+	name := ros.name(x.peer) + " dialled " + far + ": " + x.outcome
+	if x.reason != "" {
+		name += " (" + x.reason + ")"
+	}
 	return step{
-		kind: stepDial, name: ros.name(x.peer) + " dialled " + far + ": " + x.outcome, start: x.start, end: x.end,
+		kind: stepDial, name: name, start: x.start, end: x.end,
 		actor: x.peer, peers: []int{x.peer}, outcome: x.outcome, reason: x.reason, source: x.source,
 	}
 }
@@ -230,6 +234,9 @@ func (tr *faultTracer) rootSteps(f *Fault, moves []move) (list []step) {
 // wholeStep returns the last step. It lasts from when all peers had noticed the fault until the mesh had its links and its root.
 func wholeStep(f *Fault, before []step) step {
 	whole := step{kind: stepWhole, name: "the mesh is whole", start: f.at, end: f.at.Add(quantity.Duration(f.Healed))}
+	if !f.dated() {
+		whole.end = f.at // Only the steps show when it ended.
+	}
 	if f.Cut {
 		whole.name = "each side is whole"
 	}

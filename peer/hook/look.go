@@ -15,6 +15,7 @@ type looker struct {
 	root   string
 	healed uint64
 	began  bool
+	lostAt time.Time // when the peer lost the first outgoing link that it is still replacing; zero if there is none
 }
 
 // see returns what has changed.
@@ -33,15 +34,18 @@ func (l *looker) see(now time.Time, s *node.Status) (events []*Event) {
 	for id, was := range l.links {
 		// A link that is younger than the one we saw is another.
 		if is, still := links[id]; !still || is.Dir != was.Dir || is.SinceMS < was.SinceMS {
-			tell(node.LinkDown, endOf(now, s, id))
+			end := endOf(now, s, id)
+			if was.Dir == "out" && (l.lostAt.IsZero() || end.At.Before(l.lostAt)) {
+				l.lostAt = end.At
+			}
+			tell(node.LinkDown, end)
 			delete(l.links, id)
 		}
 	}
 	for _, k := range s.Links {
 		was, old := l.links[k.ID]
 		if !old {
-			at := peertime.Of(k.Since, now.Add(-time.Duration(k.SinceMS)*time.Millisecond))
-			tell(node.LinkUp, Event{Far: k.ID, Reason: k.Dir, At: at})
+			tell(node.LinkUp, Event{Far: k.ID, Reason: k.Dir, At: startOf(now, k)})
 		}
 		switch {
 		case k.Eager && (!old || !was.Eager):
@@ -53,11 +57,39 @@ func (l *looker) see(now time.Time, s *node.Status) (events []*Event) {
 	if s.Root != l.root {
 		tell(node.Rooted, Event{Far: s.Root, At: now.Add(-time.Duration(s.RootSinceMS) * time.Millisecond)})
 	}
-	if l.began && s.Healed.Count > l.healed {
-		tell(node.Healed, Event{Took: time.Duration(s.Healed.LastMS) * time.Millisecond, Reason: "linked"})
+	healed := l.began && s.Healed.Count > l.healed
+	if healed {
+		tell(node.Healed, l.lastHeal(now, s))
 	}
-	*l = looker{links: links, root: s.Root, healed: s.Healed.Count, began: true}
+	if healed || s.Slots.Out >= s.Slots.Links || len(s.Links) == 0 {
+		l.lostAt = time.Time{}
+	}
+	*l = looker{links: links, root: s.Root, healed: s.Healed.Count, began: true, lostAt: l.lostAt}
 	return events
+}
+
+// healSlack allows for a status that gives a heal's duration in whole milliseconds.
+const healSlack = 2 * time.Millisecond
+
+// lastHeal returns when and how the peer's last heal ended. A status does not have the outcome. It
+// was "linked" if all outgoing slots were full by the heal's end, and otherwise "saturated".
+func (l *looker) lastHeal(now time.Time, s *node.Status) Event {
+	e := Event{Took: time.Duration(s.Healed.LastMS) * time.Millisecond, Reason: "saturated"}
+	if !l.lostAt.IsZero() && s.Healed.Count == l.healed+1 {
+		e.At = l.lostAt.Add(e.Took)
+	}
+	filledLater := !e.At.IsZero() && slices.ContainsFunc(s.Links, func(k node.LinkStatus) bool {
+		return k.Dir == "out" && startOf(now, k).Sub(e.At) > healSlack
+	})
+	if s.Slots.Out >= s.Slots.Links && !filledLater {
+		e.Reason = "linked"
+	}
+	return e
+}
+
+// startOf returns when a link came up.
+func startOf(now time.Time, k node.LinkStatus) time.Time {
+	return peertime.Of(k.Since, now.Add(-time.Duration(k.SinceMS)*time.Millisecond))
 }
 
 // endOf returns when and why the link to a neighbor ended, as far as the status says.

@@ -49,3 +49,25 @@ func TestALookerTakesTimesAndReasonsFromTheStatus(t *testing.T) {
 		t.Errorf("it tells %+v and %+v", events[0], events[len(events)-1])
 	}
 }
+
+func TestAHealIsLinkedOnlyIfItFilledTheSlots(t *testing.T) {
+	now := time.Unix(1000, 0)
+	for name, c := range map[string]struct {
+		links []node.LinkStatus
+		want  string
+	}{
+		"no new link":          {nil, "saturated"},
+		"a link within it":     {[]node.LinkStatus{{ID: "b", Dir: "out", SinceMS: 197}}, "linked"},
+		"a link after its end": {[]node.LinkStatus{{ID: "b", Dir: "out", SinceMS: 50}}, "saturated"},
+	} {
+		var l looker
+		l.see(now.Add(-LookEvery), &node.Status{Links: []node.LinkStatus{{ID: "a", Dir: "out"}}})
+		events := l.see(now, &node.Status{
+			Links: c.links, Slots: node.SlotStatus{Out: len(c.links), Links: 1},
+			EndedLinks: []node.EndedLink{{ID: "a", AgoMS: 200}}, Healed: node.HealStatus{Count: 1, LastMS: 3},
+		})
+		if heal := events[len(events)-1]; heal.Reason != c.want || now.Sub(heal.At) != 197*time.Millisecond {
+			t.Errorf("%s: it tells %+v, want %s", name, heal, c.want)
+		}
+	}
+}

@@ -37,6 +37,7 @@ type Log struct {
 
 	runs     map[int]watch.PeerView // each peer as it was last seen alive
 	starting map[int]bool           // peers that the lab has begun to start
+	caughtUp map[int]int            // the last run of each peer whose catch-up has its line
 	seen     int                    // the number of the last fault that was examined
 	faults   []pendingFault         // observed faults whose recovery has not been reported yet
 	changed  time.Time              // when a peer last joined or left
@@ -50,7 +51,7 @@ type Log struct {
 type pendingFault struct {
 	number   int
 	seenAt   time.Time
-	reported bool
+	reported []int // the peers whose loss or return has its line
 }
 
 // Look returns the log lines that are new since the last call.
@@ -58,11 +59,12 @@ func (l *Log) Look(now time.Time, m *watch.Model) []string {
 	if l.runs == nil {
 		l.runs = map[int]watch.PeerView{}
 		l.starting = map[int]bool{}
+		l.caughtUp = map[int]int{}
 		l.changed = now
 	}
 	state := m.Topology()
 	l.findFaults(now, m)
-	return slices.Concat(l.losses(now, m, state.Peers), l.joins(now, state.Peers), l.rest(now, state))
+	return slices.Concat(l.losses(now, m, state.Peers), l.joins(now, state.Peers), l.catchUps(state.Peers), l.rest(now, state))
 }
 
 func (l *Log) findFaults(now time.Time, m *watch.Model) {
@@ -106,12 +108,19 @@ func (l *Log) joins(now time.Time, peers []watch.PeerView) (lines []string) {
 			continue
 		}
 		l.change(now)
-		switch {
-		case !l.begun:
-		case p.ID != "" && p.ID == was.ID:
-			lines = append(lines, p.Name+" answers again: it was unreachable, but did not restart")
-		default:
+		if l.begun && p.Run == 1 { // A return is a fault, and has that fault's lines.
 			lines = append(lines, p.Name+" joined")
+		}
+	}
+	return lines
+}
+
+// catchUps reports what restarted peers have fetched, after the lines about their return.
+func (l *Log) catchUps(peers []watch.PeerView) (lines []string) {
+	for _, p := range peers {
+		if len(l.faults) == 0 && p.CaughtUp != "" && l.caughtUp[p.Number] != p.Run {
+			l.caughtUp[p.Number] = p.Run
+			lines = append(lines, p.Name+" "+p.CaughtUp)
 		}
 	}
 	return lines
@@ -129,15 +138,15 @@ func (l *Log) losses(now time.Time, m *watch.Model, peers []watch.PeerView) (lin
 			pending = append(pending, p)
 			continue
 		}
-		names := namesOf(peers, f.Peers)
-		if !p.reported {
-			lines = append(lines, names+" "+happened(f))
-			p.reported = true
+		fresh := slices.DeleteFunc(slices.Clone(f.Peers), func(n int) bool { return slices.Contains(p.reported, n) })
+		if len(fresh) > 0 {
+			lines = append(lines, namesOf(peers, fresh)+" "+happened(f))
+			p.reported = append(p.reported, fresh...)
 		}
 		switch {
 		case f.Trace == "": // The model writes no traces, so there is none to wait for.
 		case f.Traced:
-			lines = append(lines, l.recovery(names, f, m.Aftermath(f)))
+			lines = append(lines, l.recovery(namesOf(peers, f.Peers), f, m.Aftermath(f)))
 		default:
 			pending = append(pending, p)
 		}
@@ -165,6 +174,12 @@ func happened(f *watch.Fault) string {
 		return "stopped answering: paused, or too busy"
 	case fleet.Resume:
 		return "answered again"
+	case fleet.Start:
+		return "joined again after a restart"
+	case fleet.Isolate:
+		return "lost the connection to the network"
+	case fleet.Heal:
+		return "came back within reach, and did not restart"
 	case "silence":
 		return "went out of reach: the network is cut, or the machine is down"
 	default:
@@ -172,19 +187,20 @@ func happened(f *watch.Fault) string {
 	}
 }
 
+// recovery presents the result of a fault. It adds only the names of the fault's peers, and the trace.
 func (l *Log) recovery(names string, f *watch.Fault, a watch.Aftermath) string {
-	line := "healed without " + names
-	if f.Kind == fleet.Resume {
-		line = "healed with " + names
+	subject := "with " + names
+	event := "return"
+	if a.Breaks() {
+		event = "loss"
+		subject = "without " + names
 	}
-	if f.Healed < 0 {
-		line = "not " + line
-	}
-	// If the description begins with the same verdict, the line continues with its time.
-	if rest, same := strings.CutPrefix(a.String(), "healed"); same {
-		line += rest
-	} else if rest != "" {
-		line += ": " + rest
+	line := a.String()
+	switch {
+	case strings.HasPrefix(line, "healed"), strings.HasPrefix(line, "not healed"):
+		line = strings.Replace(line, "healed", "healed "+subject, 1)
+	case !strings.HasPrefix(line, names+" "):
+		line = "after the " + event + " of " + names + ": " + cmp.Or(line, "further faults followed before the mesh had healed")
 	}
 	if url := jaeger.TraceURL(cmp.Or(l.Jaeger, l.TracePage), f.Trace); url != "" {
 		line += ". Trace: " + url

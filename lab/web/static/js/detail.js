@@ -168,8 +168,12 @@ export class Detail {
       out.push(el("h3", {}, "Not received by"), el("ul.missing", {}, rows));
     }
     if (a.others.length) {
-      const stands = (o) => (o.on_return ? `${short(o.name, 30)} gets it when it returns` : `not expected at ${short(o.name, 30)}`);
-      out.push(el("ul.others", { "aria-label": "Not expected now" }, a.others.slice(0, 12).map((o) => el("li", {}, `${stands(o)}: ${worded(plain(o.why))}`))));
+      const stands = (o) => {
+        const name = short(o.name, 30);
+        if (o.fetched) return `${name} has fetched it`;
+        return o.on_return ? `${name} gets it when it returns` : `not expected at ${name}`;
+      };
+      out.push(el("ul.others", { "aria-label": "Other peers" }, a.others.slice(0, 12).map((o) => el("li", {}, `${stands(o)}: ${worded(plain(o.why))}`))));
       if (a.others.length > 12) out.push(el("p.others", {}, `and ${a.others.length - 12} others`));
     }
     return out;
@@ -236,7 +240,7 @@ export class Detail {
       el("h2", {}, (isLeaving(f) ? "" : "Fault: ") + short(nameOfFault(f), 60)),
       el("p", {}, clock(f.at, 3) + (f.peers.length ? `, on ${list(f.peers)}` : "")),
       this.lab.ofNodes ? null : el("p", {}, saidOfFault(f) || "it has had no effect yet"),
-      heals.length ? el("h3", {}, count(heals.length, "peer") + " lost a link") : null,
+      heals.length ? el("h3", {}, "Searches for a new link") : null,
       el(
         "ul.others",
         {},
