@@ -68,7 +68,7 @@ func (h *Hand) prepare() error {
 	if err != nil {
 		return err
 	}
-	if len(names) == 0 {
+	if len(names) == 0 && h.self.API == NoAPI {
 		return errors.New("there is no interface but loopback")
 	}
 	if h.self.API == NoAPI {
@@ -192,6 +192,12 @@ func (h *Hand) obey(r *Rules) error {
 			return err
 		}
 		drops = append(drops, filter.Drop{From: mac, Share: 1})
+	}
+	for _, addresses := range r.CutRanges {
+		if !addresses[0].Is4() || !addresses[1].Is4() {
+			return fmt.Errorf("%v is not a range of IPv4 addresses", addresses)
+		}
+		drops = append(drops, filter.Drop{Range: addresses, Share: 1})
 	}
 	for s, share := range r.Lossy {
 		mac, err := net.ParseMAC(s)

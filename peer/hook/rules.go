@@ -31,6 +31,8 @@ type Rules struct {
 	// Lossy is the share that is lost of what comes from stations. It is a Hand's, which in place of what goes out
 	// filters what comes in.
 	Lossy map[string]float64 `json:"lossy,omitempty"`
+	// CutRanges makes a Hand drop what comes from these IPv4 addresses. Each range has its first and its last address.
+	CutRanges [][2]netip.Addr `json:"cut_ranges,omitempty"`
 }
 
 // maxDelay bounds what a rule may add.

@@ -63,7 +63,8 @@ func (f *Fleet) Adopt(ctx context.Context, ids ...string) (numbers []int, err er
 		f.Insert(&place{Key: all[i], Info: fleet.Peer{Number: i + 1, Name: fmt.Sprintf("%s-%d", service, i+1)}})
 	}
 	f.adopted = all
-	return numbers, base.Each(f.notAlive(numbers), startsAtOnce, func(p *place) error { return f.join(ctx, p, false) })
+	err = base.Each(f.notAlive(numbers), startsAtOnce, func(p *place) error { return f.join(ctx, p) })
+	return numbers, errors.Join(err, f.admit(ctx))
 }
 
 // runningPeer inspects a container. It returns an error unless a peer runs there.
@@ -85,8 +86,8 @@ func (f *Fleet) runningPeer(ctx context.Context, name string) (*container.Inspec
 // noteRestart ends the run of a container that was stopped and started again between two of the fleet's polls.
 func (f *Fleet) noteRestart(c *container.InspectResponse) {
 	for _, p := range f.Present() {
-		if p.Key == c.ID && p.Run.startedAt != c.State.StartedAt {
-			p.Run.over("crash")
+		if p.Key == c.ID {
+			p.Run.endIfRestarted(c)
 		}
 	}
 }
@@ -105,7 +106,7 @@ func (f *Fleet) adoptedReplicas(ctx context.Context) (found []replica, err error
 	which := make(client.Filters).Add("id", f.adopted...)
 	list, err := f.docker.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: which})
 	for _, c := range list.Items {
-		found = append(found, replica{number: slices.Index(f.adopted, c.ID) + 1, container: c.ID, state: c.State, exit: c.Status})
+		found = append(found, f.replicaOf(&c, slices.Index(f.adopted, c.ID)+1))
 	}
 	return found, err
 }

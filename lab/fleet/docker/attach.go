@@ -6,13 +6,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
 	"hearsay/lab/fleet"
-	"hearsay/lab/fleet/base"
 	"hearsay/peer/hook"
 )
 
@@ -59,7 +57,10 @@ func (f *Fleet) attach(ctx context.Context) error {
 	}
 	f.Doing.Lock()
 	defer f.Doing.Unlock()
-	if err := f.meet(ctx, found); err != nil {
+	for _, c := range found {
+		f.placeOf(c)
+	}
+	if err := f.joinRunning(ctx, found); err != nil {
 		return err
 	}
 	f.startFollowing()
@@ -72,6 +73,26 @@ type replica struct {
 	container string
 	state     container.ContainerState
 	exit      string // Exited (137) 3 seconds ago
+	endpoint  string // the engine's ID of its connection to the network; empty if it has none
+}
+
+// replicaOf describes the container of the peer with that number.
+func (f *Fleet) replicaOf(c *container.Summary, number int) replica {
+	r := replica{project: c.Labels[labelProject], number: number, container: c.ID, state: c.State, exit: c.Status}
+	if c.NetworkSettings != nil {
+		if e := f.endpointOf(c.NetworkSettings.Networks); e != nil {
+			r.endpoint = e.EndpointID
+		}
+	}
+	return r
+}
+
+func (c replica) alive() bool {
+	return c.state == container.StateRunning || c.state == container.StatePaused
+}
+
+func (c replica) place() *place {
+	return &place{Key: c.container, Info: fleet.Peer{Number: c.number, Name: fmt.Sprintf("%s-%d", service, c.number)}}
 }
 
 // replicas are the project's peers, those that have ended too. Without a project they are those of all.
@@ -87,39 +108,27 @@ func (f *Fleet) replicas(ctx context.Context) (found []replica, err error) {
 	for _, c := range list.Items {
 		n, bad := strconv.Atoi(c.Labels[labelNumber])
 		if bad == nil && n > 0 && c.Labels[labelOneOff] != "True" && len(found) < MaxPeers {
-			found = append(found, replica{c.Labels[labelProject], n, c.ID, c.State, c.Status})
+			found = append(found, f.replicaOf(&c, n))
 		}
 	}
 	return found, err
 }
 
-// meet makes places of containers that are new to us. The caller holds Doing.
-func (f *Fleet) meet(ctx context.Context, found []replica) error {
-	var added []*place
-	for _, c := range found {
-		added = append(added, &place{Key: c.container, Info: fleet.Peer{Number: c.number, Name: fmt.Sprintf("%s-%d", service, c.number)}})
-	}
-	f.Insert(added...)
-	return base.Each(added, startsAtOnce, func(p *place) error {
-		for _, c := range found {
-			if c.container == p.Key && (c.state == container.StateRunning || c.state == container.StatePaused) {
-				return f.join(ctx, p, c.state == container.StatePaused)
-			}
-		}
-		return nil
-	})
-}
-
-// join begins a run of a container that runs. One that is paused cannot be asked anything.
-func (f *Fleet) join(ctx context.Context, p *place, paused bool) error {
-	if paused {
-		return fmt.Errorf("%s is paused: resume it first (docker compose unpause)", p.Info.Name)
-	}
+// join begins a run of a container that runs or is paused. The caller then calls admit.
+func (f *Fleet) join(ctx context.Context, p *place) error {
 	ctx, cancel := context.WithTimeout(ctx, startWithin)
 	defer cancel()
 	r := &run{fleet: f, place: p, number: p.Info.Run + 1}
 	if err := r.locate(ctx); err != nil {
 		return fmt.Errorf("%s: %w", p.Info.Name, err)
+	}
+	if r.foundPaused {
+		f.Mu.Lock()
+		p.Info.ID = ""
+		f.Mu.Unlock()
+		f.Began(p, r, r.number)
+		f.SetPaused(p, true)
+		return nil
 	}
 	// The helper must be listening before the run begins. From then on each message is expected at this peer, and one that
 	// arrived unobserved would count as lost.
@@ -129,80 +138,23 @@ func (f *Fleet) join(ctx context.Context, p *place, paused bool) error {
 		return err
 	}
 	r.talk = helper
-	if _, err := helper.agent.Do(ctx, hook.Request{Do: hook.DoGo}); err != nil {
+	_, err = helper.agent.Do(ctx, hook.Request{Do: hook.DoGo})
+	if err == nil && !f.Network.Whole() {
+		err = r.filter(ctx) // The peer needs its own filter before the others admit it.
+	}
+	if err != nil {
 		r.release()
 		return fmt.Errorf("the helper of %s: %w", p.Info.Name, err)
 	}
 	f.Began(p, r, r.number)
 	r.early.release()
-	if !f.Network.Whole() {
-		return f.Obey(ctx)
-	}
 	return nil
 }
 
-const followEvery = time.Second
-
-// followEngine notes what compose, or a person, does to the peers beside us.
-func (f *Fleet) followEngine(ctx context.Context) {
-	for f.Sleep(ctx, followEvery) == nil {
-		f.Doing.Lock()
-		if f.attached {
-			f.followReplicas(ctx)
-		}
-		f.followCompanions(ctx)
-		f.Doing.Unlock()
+// admit applies the network's faults to the peers that have just joined. The caller holds Doing.
+func (f *Fleet) admit(ctx context.Context) error {
+	if f.Network.Whole() {
+		return nil
 	}
-}
-
-// followReplicas looks once at the project's peers. The caller holds Doing.
-func (f *Fleet) followReplicas(ctx context.Context) {
-	if found, err := f.replicas(ctx); err == nil {
-		f.compare(ctx, found)
-		f.followReconnects(ctx)
-	}
-}
-
-// compare has our places be as the engine says. The caller holds Doing, so nothing of it is our own doing.
-func (f *Fleet) compare(ctx context.Context, found []replica) {
-	now := map[int]replica{}
-	var strangers []replica
-	f.Mu.Lock()
-	all := slices.Clone(f.List)
-	f.Mu.Unlock()
-	for _, c := range found {
-		now[c.number] = c
-		if c.state == container.StateRunning && !slices.ContainsFunc(all, func(p *place) bool { return p.Info.Number == c.number }) {
-			strangers = append(strangers, c)
-		}
-	}
-	for _, p := range all {
-		c, there := now[p.Info.Number]
-		f.Mu.Lock()
-		alive, paused, r := p.Info.Alive, p.Info.Paused, p.Run
-		f.Mu.Unlock()
-		switch {
-		case alive && (!there || c.container != p.Key || c.state != container.StateRunning && c.state != container.StatePaused):
-			r.over(howItEnded(c))
-		case alive && paused != (c.state == container.StatePaused):
-			f.SetPaused(p, !paused)
-		case !alive && there && c.state == container.StateRunning:
-			p.Key = c.container
-			f.join(ctx, p, false)
-		}
-	}
-	if len(strangers) > 0 {
-		f.meet(ctx, strangers)
-	}
-}
-
-// howItEnded tells by its exit code how a container ended that we did not end.
-func howItEnded(c replica) string {
-	switch {
-	case c.container == "", strings.HasPrefix(c.exit, "Exited (0)"):
-		return "stop"
-	case strings.HasPrefix(c.exit, "Exited (137)"):
-		return "kill"
-	}
-	return "crash"
+	return f.Obey(ctx)
 }

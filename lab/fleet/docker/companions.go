@@ -232,10 +232,10 @@ func (f *Fleet) cutCompanion(ctx context.Context, endpoint string, c companion) 
 	if err != nil {
 		return err
 	}
-	rules := &hook.Rules{Cut: f.companionsApart(c.with)}
+	rules := &hook.Rules{Cut: f.companionsApart(c.with), CutRanges: f.unknown}
 	var apart fleet.Peer
 	for _, p := range present {
-		if f.Network.Apart(c.with, p.Info.Number) {
+		if f.Network.Apart(c.with, p.Info.Number) && p.Run.mac != "" {
 			rules.Cut = append(rules.Cut, p.Run.mac)
 			apart, _ = fleet.Find(f.Peers(), p.Info.Number)
 		}

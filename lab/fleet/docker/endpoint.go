@@ -59,6 +59,10 @@ func (f *Fleet) relocate(ctx context.Context) (moved bool, err error) {
 			continue
 		}
 		p, endpoint := present[i], f.endpointOf(c.NetworkSettings.Networks)
+		if endpoint == nil && p.Run.mac != "" {
+			moved = true
+			p.Run.mac = "" // The engine may give that address to another container.
+		}
 		if endpoint == nil || endpoint.EndpointID == p.Run.endpoint {
 			continue
 		}
@@ -73,13 +77,14 @@ func (f *Fleet) relocate(ctx context.Context) (moved bool, err error) {
 	return moved, nil
 }
 
-// followReconnects applies the network faults again to peers that were reconnected. The caller must hold Doing.
+// followReconnects applies the network faults again after containers have come, gone or moved. The caller must hold Doing.
 func (f *Fleet) followReconnects(ctx context.Context) {
 	if f.Network.Whole() {
 		return // the next fault refreshes the addresses itself
 	}
 	moved, _ := f.relocate(ctx) // after an error, the next poll retries
-	if moved || f.stale {
+	came, _ := f.findUnknown(ctx)
+	if moved || came || f.stale {
 		f.stale = f.Obey(ctx) != nil
 	}
 }

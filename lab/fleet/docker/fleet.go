@@ -67,12 +67,13 @@ type Fleet struct {
 	texts   texts             // likewise: what they said
 	keeper  *keeper           // of ours
 	noDelay string            // why nothing can be made late
-	stale   bool              // a peer was reconnected, and not all helpers have the new rules
+	stale   bool              // a peer has come, gone or moved, and not all helpers have the new rules
 
 	attached bool     // the containers are not ours: they are compose's, or adopted
 	adopted  []string // the IDs of the adopted containers, in the order of their peers' numbers; under Doing
 
 	companions companions
+	unknown    []addressRange // the addresses that no peer hears during a partition; under Doing
 
 	stop   context.CancelFunc
 	follow sync.WaitGroup
@@ -97,7 +98,8 @@ func (f *Fleet) Can(k fleet.FaultKind) error {
 
 func (f *Fleet) Begin(ctx context.Context, all []*place) error {
 	if f.attached {
-		return base.Each(all, startsAtOnce, func(p *place) error { return f.beginReplica(ctx, p) })
+		err := base.Each(all, startsAtOnce, func(p *place) error { return f.beginReplica(ctx, p) })
+		return errors.Join(err, f.admit(ctx))
 	}
 	err := base.Each(all, startsAtOnce, func(p *place) error { return f.beginOwn(ctx, p) })
 	if err == nil {
@@ -120,6 +122,9 @@ func (f *Fleet) Begin(ctx context.Context, all []*place) error {
 // Obey is base.Engine's. The helper of a paused peer obeys at once, and the peer itself when it resumes.
 func (f *Fleet) Obey(ctx context.Context) error {
 	if _, err := f.relocate(ctx); err != nil {
+		return err
+	}
+	if _, err := f.findUnknown(ctx); err != nil {
 		return err
 	}
 	err := base.Each(f.Present(), startsAtOnce, func(p *place) error { return p.Run.Obey(ctx) })

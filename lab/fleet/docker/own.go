@@ -170,7 +170,7 @@ func (f *Fleet) beginReplica(ctx context.Context, p *place) (err error) {
 	if _, err := f.docker.ContainerStart(ctx, p.Key, client.ContainerStartOptions{}); err != nil {
 		return fmt.Errorf("start %s: %w", p.Info.Name, err)
 	}
-	return f.join(ctx, p, false)
+	return f.join(ctx, p)
 }
 
 // clone makes another replica: a container like the first, with a number of its own.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/netip"
 	"slices"
 	"strings"
@@ -40,13 +41,25 @@ type run struct {
 	startedAt string      // when the engine started the container
 	early     earlyEvents // of its helper
 
+	polledEndpoint string // the endpoint at the last check for a restart
+	// foundPaused says that the container was paused when the lab found it. A helper could not talk to
+	// the peer, so this run has none. The next run begins when the container resumes.
+	foundPaused bool
+
 	mu       sync.Mutex
 	helper   *session   // if there is one
 	sessions []*session // all that there are
 }
 
 // Agent is base.Run's: the peer itself, or its helper.
-func (r *run) Agent() *base.Agent { return r.talk.agent }
+func (r *run) Agent() *base.Agent {
+	if r.foundPaused { // A caller may ask before the place is marked as paused. This agent fails each request.
+		_, nowhere := io.Pipe()
+		_ = nowhere.Close() // Closing a pipe cannot fail.
+		return base.NewAgent(nowhere, strings.NewReader(""), nil)
+	}
+	return r.talk.agent
+}
 
 // Prober is the peer's helper, which it is given if it has none.
 func (r *run) Prober(ctx context.Context) (*base.Agent, error) {
@@ -90,6 +103,9 @@ func (r *run) Thaw(ctx context.Context) error {
 		}
 	}
 	_, err := r.fleet.docker.ContainerUnpause(ctx, r.place.Key, client.ContainerUnpauseOptions{})
+	if err == nil && r.foundPaused {
+		return r.fleet.join(ctx, r.place)
+	}
 	return err
 }
 
@@ -171,14 +187,20 @@ func (r *run) locate(ctx context.Context) error {
 		}
 	}
 	endpoint := r.fleet.endpointOf(c.NetworkSettings.Networks)
-	if endpoint == nil {
+	if endpoint == nil && r.fleet.project == "" {
 		return errors.New("it is in no network")
 	}
+	r.foundPaused = c.State.Paused
 	r.startedAt = c.State.StartedAt
-	r.mac = endpoint.MacAddress.String()
-	r.endpoint = endpoint.EndpointID
 	r.fleet.Mu.Lock()
 	defer r.fleet.Mu.Unlock()
+	r.setConnected(endpoint != nil)
+	if endpoint == nil {
+		return nil
+	}
+	r.mac = endpoint.MacAddress.String()
+	r.endpoint = endpoint.EndpointID
+	r.polledEndpoint = endpoint.EndpointID
 	info := &r.place.Info
 	info.API = reachedAt(r.api, endpoint.IPAddress)
 	if _, port, ok := strings.Cut(info.Addr, "]:"); ok {
@@ -262,6 +284,9 @@ func (r *run) ownRules() hook.Request {
 
 // filter has the helper filter what others send to the peer. A peer gets one with the first rule that needs it.
 func (r *run) filter(ctx context.Context) error {
+	if r.foundPaused {
+		return nil // The filters of the other peers suffice to keep it from linking.
+	}
 	rules := r.filters()
 	r.mu.Lock()
 	had := r.helper != nil
@@ -283,14 +308,14 @@ func (r *run) filter(ctx context.Context) error {
 // filters are the rules of a helper: which peers it cuts off, and what it loses or delays for peers that cannot do so themselves.
 func (r *run) filters() *hook.Rules {
 	f, number := r.fleet, r.place.Info.Number
-	rules := &hook.Rules{Cut: f.companionsApart(number), Lossy: map[string]float64{}}
+	rules := &hook.Rules{Cut: f.companionsApart(number), CutRanges: f.unknown, Lossy: map[string]float64{}}
 	if f.attached {
 		rules.Delay, rules.Jitter = f.Network.Delay[number].Mean, f.Network.Delay[number].By
 	}
 	for _, other := range f.Present() {
 		loss := f.Network.Loss[other.Info.Number]
 		switch {
-		case other == r.place:
+		case other == r.place, other.Run.mac == "":
 		case f.Network.Apart(number, other.Info.Number):
 			rules.Cut = append(rules.Cut, other.Run.mac)
 		case loss > 0 && (f.attached || f.foreign):

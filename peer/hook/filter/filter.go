@@ -5,6 +5,7 @@ package filter
 import (
 	"errors"
 	"net"
+	"net/netip"
 )
 
 // ErrForeignQueue means that a delay would replace a queueing discipline, which could not be put back.
@@ -14,4 +15,6 @@ var ErrForeignQueue = errors.New("a queueing discipline that the lab did not set
 type Drop struct {
 	From  net.HardwareAddr
 	Share float64 // of its frames that are dropped; 1 is all
+	// Range selects the senders by their first and last IPv4 address, if From is nil.
+	Range [2]netip.Addr
 }

@@ -80,16 +80,32 @@ func (b *batch) newChain(device string) {
 		str(unix.NFTA_CHAIN_TYPE, "filter"))
 }
 
-func (b *batch) dropFrom(device string, d Drop) {
-	const source, length = 6, 6 // of an Ethernet header
-	rule := [][]byte{
-		expression("payload",
-			num(unix.NFTA_PAYLOAD_DREG, unix.NFT_REG_1),
-			num(unix.NFTA_PAYLOAD_BASE, unix.NFT_PAYLOAD_LL_HEADER),
-			num(unix.NFTA_PAYLOAD_OFFSET, source),
-			num(unix.NFTA_PAYLOAD_LEN, length)),
-		compare(unix.NFT_CMP_EQ, d.From),
+// match returns the expressions that select the frames of a Drop.
+func (d Drop) match() [][]byte {
+	const etherSource, etherType, ipSource = 6, 12, 12 // offsets in the Ethernet and IPv4 headers
+	if d.From != nil {
+		return [][]byte{load(unix.NFT_PAYLOAD_LL_HEADER, etherSource, 6), compare(unix.NFT_CMP_EQ, d.From)}
 	}
+	return [][]byte{
+		load(unix.NFT_PAYLOAD_LL_HEADER, etherType, 2),
+		compare(unix.NFT_CMP_EQ, binary.BigEndian.AppendUint16(nil, unix.ETH_P_IP)),
+		load(unix.NFT_PAYLOAD_NETWORK_HEADER, ipSource, 4),
+		compare(unix.NFT_CMP_GTE, d.Range[0].AsSlice()),
+		compare(unix.NFT_CMP_LTE, d.Range[1].AsSlice()),
+	}
+}
+
+// load reads a field of a header, for the comparisons that follow.
+func load(header, offset, length uint32) []byte {
+	return expression("payload",
+		num(unix.NFTA_PAYLOAD_DREG, unix.NFT_REG_1),
+		num(unix.NFTA_PAYLOAD_BASE, header),
+		num(unix.NFTA_PAYLOAD_OFFSET, offset),
+		num(unix.NFTA_PAYLOAD_LEN, length))
+}
+
+func (b *batch) dropFrom(device string, d Drop) {
+	rule := d.match()
 	if d.Share < 1 {
 		rule = append(rule, lottery(d.Share)...)
 	}
