@@ -3,6 +3,7 @@ package lesson
 import (
 	"bytes"
 	"slices"
+	"strconv"
 
 	"hearsay/lab/scenario"
 	"hearsay/lab/scenarios"
@@ -10,21 +11,26 @@ import (
 
 // Place is the position of a scenario in the course. The zero value means that the scenario is not part of the course.
 type Place struct {
-	Number  int    `json:"number,omitempty"`  // the lesson number, from 1
+	Number  int    `json:"number,omitempty"`  // the lesson number, from 1; 0 for a lesson with a letter
+	Label   string `json:"label,omitempty"`   // the lesson's letter or number
+	Order   int    `json:"order,omitempty"`   // the position among all lessons, from 1
 	Teaches string `json:"teaches,omitempty"` // a one-line summary of the lesson
 	Next    string `json:"next,omitempty"`    // the scenario of the next lesson
 }
 
-type unit struct{ scenario, teaches string }
+type unit struct{ label, scenario, teaches string }
 
-// course is the lessons that build on each other, in their order.
+// course is the lessons that build on each other, in their order. Those about links have letters, and those
+// about messages have numbers.
 var course = []unit{
-	{"every-link", "Passing a message over every link reaches all peers, and wastes most copies."},
-	{"tree", "A tree over the same links brings each peer one copy."},
-	{"graft", "The lazy links bring a message around a fault, before it is noticed."},
-	{"catch-up", "Both sides of a partition keep working, and later get what they missed."},
-	{"split-brain", "Both sides of a partition set the same value, and the later write wins."},
-	{"standby", "A consumer group keeps working without its worker's machine, and on both sides of a partition."},
+	{"A", "discovery", "A new peer announces itself by multicast, and gets its links without any server."},
+	{"B", "healing", "The neighbors of a killed peer notice immediately, and a dial closes the gap."},
+	{"1", "every-link", "Passing a message over every link reaches all peers, and wastes most copies."},
+	{"2", "tree", "A tree over the same links brings each peer one copy."},
+	{"3", "graft", "The lazy links bring a message around a fault, before it is noticed."},
+	{"4", "catch-up", "Both sides of a partition keep working, and later get what they missed."},
+	{"5", "split-brain", "Both sides of a partition set the same value, and the later write wins."},
+	{"6", "standby", "A consumer group keeps working without its worker's machine, and on both sides of a partition."},
 }
 
 // place returns a scenario's position in the course. A user's file that overrides a lesson of the course has no position,
@@ -38,7 +44,8 @@ func place(name string, sc *scenario.Scenario) Place {
 	if err != nil || !bytes.Equal(shipped, sc.Source) {
 		return Place{}
 	}
-	p := Place{Number: i + 1, Teaches: course[i].teaches}
+	p := Place{Label: course[i].label, Order: i + 1, Teaches: course[i].teaches}
+	p.Number, _ = strconv.Atoi(p.Label) // A letter gives 0.
 	if i+1 < len(course) {
 		p.Next = course[i+1].scenario
 	}

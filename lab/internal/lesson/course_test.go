@@ -36,6 +36,8 @@ func TestTheCaptionsOfTheCourseAreTrue(t *testing.T) {
 	nightly.Long(t)
 	// For each caption: VERB arrives, or VERB=N arrives so many times.
 	want := map[string][]string{
+		"discovery":   {"WELCOME=0", "HEARSAY=4 HELLO=4 WELCOME=1", "WELCOME=0", "MSG=3 WELCOME=0"},
+		"healing":     {"WELCOME=0", "HELLO WELCOME=1", "WELCOME=0", "MSG=3 WELCOME=0"},
 		"every-link":  {"MSG=0", "MSG", "MSG=0"},
 		"tree":        {"MSG=0", "MSG=0", "MSG=5", "IHAVE MSG=0"},
 		"graft":       {"MSG=0", "IHAVE GRAFT MSG", "FOLLOW MSG=0", "MSG=4 GRAFT=0", "HELLO MSG"},
@@ -48,7 +50,7 @@ func TestTheCaptionsOfTheCourseAreTrue(t *testing.T) {
 	for number := 1; number <= len(want); number++ {
 		l, err := library.Open(t.Context(), name, 1)
 		must(t, err)
-		if !l.Passed || l.Number != number || l.Teaches == "" || len(l.Captions) != len(want[name]) {
+		if !l.Passed || l.Order != number || l.Number != max(0, number-2) || l.Teaches == "" || len(l.Captions) != len(want[name]) {
 			t.Fatalf("%s passes: %v, has the place %+v and the captions %+v", name, l.Passed, l.Place, l.Captions)
 		}
 		for i, claims := range want[name] {

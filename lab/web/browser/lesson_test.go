@@ -35,13 +35,14 @@ func TestEachStepOfTheCourseShowsSomething(t *testing.T) {
 	p := l.open(screen{width: rooms[1].width, height: rooms[1].height, still: true})
 	p.visit(l, rooms[1], "")
 	p.click("#lessons-open")
-	const lessons = 6
+	const labels = "AB123456"
+	const lessons = len(labels)
 	p.counts("#lessons-course li p", lessons)
 	p.do(chromedp.Navigate(eval[string](p, `document.querySelector("#lessons-course a").href`)))
 	const caption = `document.querySelector("#captions .current").textContent`
 	for number := 1; number <= lessons; number++ {
 		p.shows("#lesson-part", "1 of")
-		p.shows("#lesson-title", fmt.Sprint("Lesson ", number))
+		p.shows("#lesson-title", "Lesson "+labels[number-1:number])
 		presses := 0
 		for eval[bool](p, `!document.getElementById("caption-on").hidden`) {
 			before := eval[string](p, caption)

@@ -17,6 +17,8 @@ export class Lab extends EventTarget {
   constructor(store) {
     super();
     this.store = store;
+    // A browser does not reload the page for an address that differs only in its token.
+    addEventListener("hashchange", () => this.inLesson || this.open());
   }
 
   /** ofNodes reports whether the lab runs a user's own nodes. */
@@ -68,7 +70,7 @@ export class Lab extends EventTarget {
     try {
       const info = await ask("/api/page");
       const given = location.hash.match(/^#token=(\w+)$/);
-      if (!info.token && given) Object.assign(info, { token: given[1], why: "" });
+      if (!info.token && given) Object.assign(info, await accessWith(given[1]));
       // The page has words and tabs for one kind of lab.
       if (this.info && (this.info.workload !== info.workload || this.info.topology !== info.topology)) return location.reload();
       if (this.info && this.info.boot !== info.boot) {
@@ -82,6 +84,7 @@ export class Lab extends EventTarget {
     } catch {
       return this.#again();
     }
+    this.#source?.close(); // Another call may have opened one meanwhile.
     const s = (this.#source = new EventSource("/api/stream"));
     s.addEventListener("state", (e) => {
       this.#heard();
@@ -225,6 +228,13 @@ function lessonQuery() {
   const query = new URLSearchParams(location.search);
   if (query.has("run")) return { run: "" };
   return query.has("scenario") ? { scenario: query.get("scenario"), seed: query.get("seed") ?? "1" } : {};
+}
+
+/** accessWith returns the token if the lab accepts it, and otherwise why the buttons are missing. */
+async function accessWith(token) {
+  const r = await fetch("/api/page", { cache: "no-store", headers: { "X-Lab-Token": token } });
+  if (r.ok) return { token, why: "" };
+  return { why: "this address has the token of an earlier lab. To use the buttons, open the newest address in the lab's log: docker compose logs lab" };
 }
 
 /** refusal is why the lab gives no stream, or nothing: a browser does not tell the error that one was refused with. */

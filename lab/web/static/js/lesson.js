@@ -38,9 +38,9 @@ export class Lesson {
     try {
       const all = await this.lab.lessons();
       const link = (s) => el("a", { href: addressOf(s.scenario) }, plain(s.title));
-      const course = all.filter((s) => s.number).sort((a, b) => a.number - b.number);
-      fill($("lessons-course"), course.map((s) => el("li", { value: s.number }, link(s), el("p", {}, plain(s.teaches)))));
-      fill($("lessons-list"), all.filter((s) => !s.number).map((s) => el("li", {}, link(s), " ", el("code.dim", {}, plain(s.scenario)))));
+      const course = all.filter((s) => s.order).sort((a, b) => a.order - b.order);
+      fill($("lessons-course"), course.map((s) => el("li", s.number ? { value: s.number } : { type: "A" }, link(s), el("p", {}, plain(s.teaches)))));
+      fill($("lessons-list"), all.filter((s) => !s.order).map((s) => el("li", {}, link(s), " ", el("code.dim", {}, plain(s.scenario)))));
     } catch (e) {
       fill($("lessons-list"), el("li.bad", {}, plain(e.message)));
     }
@@ -53,7 +53,7 @@ export class Lesson {
     // A scenario without captions is explained by its steps.
     this.#captions = lesson.captions ?? byInstant(lesson.steps);
     document.title = `${plain(lesson.title)} · hearsay lab`;
-    set($("lesson-title"), (lesson.number ? `Lesson ${lesson.number}: ` : "") + plain(lesson.title));
+    set($("lesson-title"), (lesson.label ? `Lesson ${lesson.label}: ` : "") + plain(lesson.title));
     $("lesson-title").title = plain(lesson.teaches);
     set($("lesson-about"), `seed ${lesson.seed}, ${lesson.passed ? "passes" : "fails"}`);
     $link("lesson-leave").href = "/" + location.hash;
