@@ -99,15 +99,16 @@ func (fl *faultLog) noticedEarly(f *Fault, notices []notice) {
 	fl.findEarlyHeals(f)
 }
 
-// backdate moves an observed crash back to the moment at which a neighbor saw its link break. A lab that polls may get that
+// backdate moves an observed crash or stop back to the moment at which a neighbor saw its link break. A lab that polls may get that
 // report only after it has noticed the crash itself.
 // A silence moves to when the neighbors last heard the peer.
 func (fl *faultLog) backdate(f *Fault, n notice) {
 	early := f.at.Sub(n.at)
+	endedWithPeer := endedAbruptly([]notice{n}) || wire.Reason(n.reason) == wire.ReasonGoodbye
 	switch {
 	case f.estimated():
 		fl.moveStart(f, lastHeard(f.notices))
-	case f.Observed && f.deadly() && early > 0 && early < announcedFor && endedAbruptly([]notice{n}):
+	case f.Observed && f.deadly() && early > 0 && early < announcedFor && endedWithPeer:
 		fl.moveStart(f, n.at)
 	}
 }

@@ -30,7 +30,9 @@ func (m *Model) Peers(now time.Time, list []fleet.Peer) {
 		}
 		if c := p.current(); c != nil && c.number == listed.Run {
 			m.roster.setAddr(p, listed.Addr)
-			m.identify(p, listed.ID)
+			if c.id == "" { // A fleet may list the next run's ID before that run's number.
+				m.identify(p, listed.ID)
+			}
 			m.followInterface(p, listed.Disconnected && p.Alive, now)
 		}
 	}

@@ -146,3 +146,19 @@ func TestADeliveryThatIsNotCountedIsNotTimedEither(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []float64{2, 2}, []float64{a.TookMS, x.m.State().Messages[0].Took})
 }
+
+func TestARunKeepsItsIDWhileTheNextOneStarts(t *testing.T) {
+	x := circle(t, 6)
+	x.kill(100, 6)
+	x.runs[6]++
+	x.m.Peers(at(200), []fleet.Peer{{Number: 6, ID: x.id(6), Run: 1}})
+	x.event(300, fleet.Started, 6, x.id(6), "")
+	require.True(t, x.m.roster.known(6).restarted())
+}
+
+func TestAGoodbyeThatIsPolledLateStillDatesAStop(t *testing.T) {
+	x := circle(t, 6)
+	x.event(200, fleet.Ended, 6, "", "stop")
+	x.loseSix(100, "goodbye")
+	require.Contains(t, x.results(9000)[0], "healed in 3.0 ms;")
+}

@@ -123,10 +123,7 @@ func (f *Fleet) join(ctx context.Context, p *place) error {
 		return fmt.Errorf("%s: %w", p.Info.Name, err)
 	}
 	if r.foundPaused {
-		f.Mu.Lock()
-		p.Info.ID = ""
-		f.Mu.Unlock()
-		f.Began(p, r, r.number)
+		r.begin("")
 		f.SetPaused(p, true)
 		return nil
 	}
@@ -146,9 +143,17 @@ func (f *Fleet) join(ctx context.Context, p *place) error {
 		r.release()
 		return fmt.Errorf("the helper of %s: %w", p.Info.Name, err)
 	}
-	f.Began(p, r, r.number)
+	r.begin(helper.hello.ID)
 	r.early.release()
 	return nil
+}
+
+// begin announces the run of an attached container, whose peer has that ID.
+func (r *run) begin(id string) {
+	r.fleet.Mu.Lock()
+	r.place.Info.ID = id
+	r.fleet.Mu.Unlock()
+	r.fleet.Began(r.place, r, r.number)
 }
 
 // admit applies the network's faults to the peers that have just joined. The caller holds Doing.

@@ -54,6 +54,9 @@ func (f *Fleet) followReplicas(ctx context.Context) {
 func (r *run) follow(ctx context.Context, c replica) error {
 	f := r.fleet
 	if !c.alive() {
+		if in, err := f.docker.ContainerInspect(ctx, r.place.Key, client.ContainerInspectOptions{}); err == nil {
+			r.dateEnd(in.Container.State)
+		}
 		r.over(howItEnded(c))
 		return nil
 	}
@@ -88,9 +91,19 @@ func (r *run) endIfRestarted(c *container.InspectResponse) bool {
 	if c.State.StartedAt == r.startedAt {
 		return false
 	}
+	r.dateEnd(c.State)
 	// The engine has forgotten the exit code. The neighbors' reports show if there was no goodbye.
 	r.over(string(fleet.Stop))
 	return true
+}
+
+// dateEnd takes the end of a run from the engine, because the start of a helper can delay a poll by
+// seconds. It ignores a time that cannot be right, since the engine may have another clock.
+func (r *run) dateEnd(state *container.State) {
+	at, err := time.Parse(time.RFC3339Nano, state.FinishedAt)
+	if ago := time.Since(at); err == nil && ago > 0 && ago < startWithin && at.After(r.place.Info.Started) {
+		r.dated.Do(func() { r.endedAt = at })
+	}
 }
 
 // joinRunning attaches to each living container whose peer the fleet does not watch yet.

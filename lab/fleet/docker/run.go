@@ -252,7 +252,7 @@ func (r *run) help(ctx context.Context) (*session, error) {
 	f.Mu.Lock()
 	defer f.Mu.Unlock()
 	r.place.Info.Addr = s.hello.Addr
-	if !f.foreign {
+	if !f.foreign && !f.attached { // An attached peer's place still describes its previous run.
 		r.place.Info.ID = s.hello.ID
 	}
 	if f.attached {
