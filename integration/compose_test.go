@@ -2,7 +2,6 @@ package integration_test
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -201,8 +200,7 @@ func composeProject(t *testing.T, name string, files ...string) (c command, comp
 	}
 	t.Cleanup(func() {
 		if t.Failed() {
-			logs, _ := c.run(context.Background(), "docker", append(slices.Clone(compose), "logs", "--timestamps", "--tail", "500")...)
-			t.Log(logs)
+			explainProject(t, name)
 		}
 		// Nothing is checked from here on, so no container gets time to flush its spans or to say goodbye.
 		c.always(t, "docker", append(slices.Clone(compose), "down", "--volumes", "--timeout", "0")...)
@@ -251,6 +249,7 @@ func awaitReplicas(t *testing.T, project string, n int) []replica {
 		found = runningReplicas(t, project)
 		return askReplicas(t, found, n)
 	})
+	rememberLinks(project, found)
 	for _, r := range found {
 		if want := fmt.Sprintf("peer-%d", r.number); r.status.Name != want {
 			t.Errorf("replica %d calls itself %q, not %q", r.number, r.status.Name, want)

@@ -66,6 +66,7 @@ func TestTheMeshHealsAfterTwoPeersAreKilled(t *testing.T) {
 	for _, peer := range peers {
 		testcontainers.CleanupContainer(t, peer)
 	}
+	tchearsay.ExplainFailure(t, peers...) // A failure prints the links, and keeps the logs and the traces.
 	require.NoError(t, err)
 
 	// Kill peer-5 and peer-6. Stop sends them SIGKILL, so they cannot warn their neighbors.
@@ -79,11 +80,14 @@ func TestTheMeshHealsAfterTwoPeersAreKilled(t *testing.T) {
 		for _, peer := range survivors {
 			url, err := peer.HTTPEndpoint(ctx)
 			require.NoError(t, err)
-			var status struct{ Links []struct{ Name string } }
+			var status struct {
+				Name  string
+				Links []struct{ Name string }
+			}
 			requestJSON(t, "GET", url+"/status", "", &status)
-			require.Len(t, status.Links, 2)
+			require.Len(t, status.Links, 2, "%s should have two links", status.Name)
 			for _, link := range status.Links {
-				require.NotContains(t, []string{"peer-5", "peer-6"}, link.Name)
+				require.NotContains(t, []string{"peer-5", "peer-6"}, link.Name, "%s still has a link to a dead peer", status.Name)
 			}
 		}
 	}, timeout, tick, "the survivors have not replaced their lost links")
@@ -114,12 +118,12 @@ func TestTheMeshHealsAfterTwoPeersAreKilled(t *testing.T) {
 
 	// A peer prints each message that it receives. Each of the other survivors has printed this one once.
 	require.EventuallyWithT(t, func(t *assert.CollectT) {
-		for _, peer := range survivors[1:] {
+		for i, peer := range survivors[1:] {
 			logs, err := peer.Logs(ctx)
 			require.NoError(t, err)
 			output, err := io.ReadAll(logs)
 			require.NoError(t, errors.Join(err, logs.Close()))
-			require.Equal(t, 1, strings.Count(string(output), "peer-1: we are still here\n"))
+			require.Equal(t, 1, strings.Count(string(output), "peer-1: we are still here\n"), "copies at peer-%d", i+2)
 		}
 	}, timeout, tick, "a survivor has not received the message exactly once")
 }

@@ -81,6 +81,7 @@ func (l *lan) mesh(n int, options ...testcontainers.ContainerCustomizer) *mesh {
 	for _, p := range peers {
 		l.removeLater(p)
 	}
+	tchearsay.ExplainFailure(l.t, peers...)
 	must(l.t, "start the peers", err)
 	m := observed(l.t, labtest.Adopt(l.t, idsOf(peers)...))
 	m.lan = l

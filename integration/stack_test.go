@@ -54,6 +54,7 @@ func (s *stack) awaitMesh(peers int) {
 	})
 	s.peers = runningReplicas(s.t, s.project)
 	s.awaitEach("a status", func(node.Status) error { return nil })
+	rememberLinks(s.project, s.peers)
 }
 
 // awaitEach reads the status of each peer until it is as wanted.

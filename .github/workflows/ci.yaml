@@ -28,3 +28,11 @@ jobs:
       - run: bash .ci/run ${{ matrix.group }}
         env:
           CI_KEEP_GOING: "1"
+          HEARSAY_EVIDENCE: ${{ runner.temp }}/evidence
+      # The links, logs and traces of each container test that has failed.
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: evidence-${{ matrix.group }}
+          path: ${{ runner.temp }}/evidence
+          if-no-files-found: ignore

@@ -27,6 +27,15 @@ jobs:
       - if: matrix.group != 'newcomer'
         run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
       - run: make nightly ONLY=${{ matrix.group }}
+        env:
+          HEARSAY_EVIDENCE: ${{ runner.temp }}/evidence
+      # The links, logs and traces of each container test that has failed.
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: evidence-${{ matrix.group }}
+          path: ${{ runner.temp }}/evidence
+          if-no-files-found: ignore
   elsewhere:
     strategy:
       fail-fast: false

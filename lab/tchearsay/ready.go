@@ -36,7 +36,7 @@ type status struct {
 	Links          []link
 }
 
-type link struct{ ID string }
+type link struct{ ID, Name, Dir string }
 
 // fatalError is an error that waiting cannot cure.
 type fatalError struct{ error }

@@ -4,6 +4,7 @@
 // Both functions take the options of Testcontainers. Pass a peer's flags with [testcontainers.WithCmdArgs], or its PEER_
 // variables with [testcontainers.WithEnv]. The peers have no key, so their ports are published as by [WithLoopbackPorts].
 //
+// [ExplainFailure] makes a failing test print the peers' links, and keep their logs and traces.
 // To partition or pause the peers, pass their container IDs to [hearsay/lab/labtest.Adopt].
 package tchearsay
 

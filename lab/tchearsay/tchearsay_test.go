@@ -72,8 +72,8 @@ func TestAMeshHasFormedWhenItIsOneAndNoLinkCanBeAdded(t *testing.T) {
 				other := &all[dialled[0]-'a']
 				s.Slots.Out++
 				other.Slots.In++
-				s.Links = append(s.Links, link{dialled})
-				other.Links = append(other.Links, link{s.ID})
+				s.Links = append(s.Links, link{ID: dialled})
+				other.Links = append(other.Links, link{ID: s.ID})
 			}
 		}
 		return all
