@@ -68,7 +68,7 @@ speed: ## Compare the speed of the working tree with the last release; ROUNDS is
 search: ## Run the property tests with fresh seeds; CHECKS is the number of cases for each
 	@.ci/search $(CHECKS)
 
-explore: ## Look for unknown faults with fresh schedules and all fuzz targets, for half an hour or as long as FOR says
+explore: ## Look for unknown faults with fresh schedules, Docker commands and all fuzz targets, for half an hour or as long as FOR says
 	@.ci/explore
 
 mutants: ## List the small changes to the pure packages that no test catches; SEED, COUNT and ONLY choose the sample

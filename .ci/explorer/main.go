@@ -1,5 +1,5 @@
-// Explorer looks for unknown faults. It gives half of its time to the wide fault search, and divides the rest among the fuzz
-// targets. Run it with .ci/explore.
+// Explorer looks for unknown faults. It divides its time evenly among the wide fault search, the fuzz targets, and the
+// lab's sequences of Docker commands. Run it with .ci/explore.
 package main
 
 import (
@@ -22,7 +22,7 @@ func main() {
 	log.SetPrefix("explore: ")
 	total := flag.String("for", "30m", "how long to explore, not counting compilation")
 	seed := flag.String("seed", "0", "the first seed of the search; 0 draws one")
-	only := flag.String("only", "", "a regular expression for the parts to run: search, and FOLDER/FuzzNAME")
+	only := flag.String("only", "", "a regular expression for the parts to run: search, docker, and FOLDER/FuzzNAME")
 	keep := flag.String("keep", "", "the folder for the finds")
 	flag.Parse()
 	duration, err := time.ParseDuration(*total)
@@ -54,20 +54,25 @@ func explore(total time.Duration, seed uint64, only, keep string) error {
 		return err
 	}
 	searches := chosen.MatchString("search")
-	if !searches && len(targets) == 0 {
-		return fmt.Errorf("ONLY=%s matches nothing: try search, Fuzz, or a package's folder", only)
+	usesDocker := chosen.MatchString("docker")
+	parts := 0
+	for _, runs := range []bool{searches, len(targets) > 0, usesDocker} {
+		if runs {
+			parts++
+		}
+	}
+	if parts == 0 {
+		return fmt.Errorf("ONLY=%s matches nothing: try search, docker, Fuzz, or a package's folder", only)
 	}
 	if err := os.MkdirAll(keep, 0o755); err != nil {
 		return err
 	}
-	share := total
-	if searches && len(targets) > 0 {
-		share /= 2
-	}
+	share := total / time.Duration(parts)
 
 	s := &search{keep: keep}
 	f := &fuzzer{keep: keep}
-	var searchErr, fuzzErr error
+	var searchErr, fuzzErr, labErr error
+	labFailed := 0
 	if searches {
 		log.Printf("the wide search runs for %v from SEED=%d. A schedule that crashes it stays in %s", share, seed, keep)
 		end := time.Now().Add(share)
@@ -76,6 +81,9 @@ func explore(total time.Duration, seed uint64, only, keep string) error {
 	if len(targets) > 0 {
 		fuzzErr = f.run(targets, share)
 	}
+	if usesDocker {
+		labFailed, labErr = exploreLab(seed, share, keep)
+	}
 	if searches {
 		log.Print(s.rate())
 	}
@@ -83,8 +91,8 @@ func explore(total time.Duration, seed uint64, only, keep string) error {
 		log.Printf("%d of %d fuzz targets failed, in %d inputs", f.failed, f.targets, f.inputs)
 	}
 	var found error
-	if s.failed+f.failed > 0 {
+	if s.failed+f.failed+labFailed > 0 {
 		found = fmt.Errorf("the finds are in %s", keep)
 	}
-	return errors.Join(searchErr, fuzzErr, found)
+	return errors.Join(searchErr, fuzzErr, labErr, found)
 }
