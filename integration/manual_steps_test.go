@@ -85,7 +85,7 @@ func parseSteps(source []byte) ([]manualStep, error) {
 		switch language := languageOf(n, source); {
 		case step.kind == notRun:
 			continue
-		case slices.Contains([]string{"text", "go", "yaml", "json"}, language) && !commandLine.MatchString(content):
+		case slices.Contains([]string{"text", "go", "yaml", "json", "diff"}, language) && !commandLine.MatchString(content):
 			continue
 		case language != "sh":
 			return nil, fmt.Errorf("line %d: this block is not run: fence it as sh, or write <!-- not run: REASON --> before it", step.line)

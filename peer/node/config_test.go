@@ -18,3 +18,12 @@ func TestListenOnLoopback(t *testing.T) {
 		}
 	}
 }
+
+func TestAPeerServesAsManyLinksAsItOpens(t *testing.T) {
+	for serve, valid := range map[int]bool{3: false, 4: true, 5: true} {
+		cfg := Config{Links: 4, Serve: serve}
+		if err := cfg.Check(); (err == nil) != valid {
+			t.Errorf("with 4 links and room for %d, the error is %v", serve, err)
+		}
+	}
+}

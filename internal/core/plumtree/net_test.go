@@ -429,14 +429,28 @@ func TestEverybodyGetsEverything(t *testing.T) {
 	n.random(5)
 	n.run(10 * time.Millisecond)
 	for i := range 200 {
-		p := n.peers[i%len(n.peers)]
-		seq := p.publish("hello")
+		n.peers[i%len(n.peers)].publish("hello")
 		n.run(time.Millisecond)
-		_ = seq
 	}
-	n.run(time.Second)
+	// While a relay hangs, the others fetch a message around it. Its own copies follow, as duplicates.
+	for _, relay := range n.peers[1:] {
+		relay.paused = true
+		n.peers[0].publish("around the relay")
+		n.run(time.Second)
+		relay.paused = false
+		n.run(time.Second)
+	}
 	for _, p := range n.peers {
-		n.wantAll(p, 1, 2, 3, 10)
+		for seq := range uint64(len(p.texts)) {
+			n.wantAll(p, seq+1)
+		}
+		sent := n.total(func(s Stats) uint64 { return s.Published }) - p.tree.Stats().Published
+		if accepted := p.tree.Stats().Delivered; accepted != sent {
+			t.Errorf("%s has accepted %d messages, but the others have published %d", p.name, accepted, sent)
+		}
+	}
+	if n.total(func(s Stats) uint64 { return s.Duplicates }) == 0 {
+		t.Error("no peer has discarded a duplicate")
 	}
 	t.Logf("duplicates %d delivered %d grafts %d prunes %d",
 		n.total(func(s Stats) uint64 { return s.Duplicates }), n.total(func(s Stats) uint64 { return s.Delivered }),

@@ -17,6 +17,11 @@ func TestControlRoundTrip(t *testing.T) {
 		if len(buf) > MaxLine {
 			t.Fatalf("a line of %d bytes: %s", len(buf), buf)
 		}
+		for i, c := range buf {
+			if last := i == len(buf)-1; last != (c == '\n') || c > '~' {
+				t.Fatalf("%q is not one line of ASCII", buf)
+			}
+		}
 		var got Frame
 		n, err := Decode(buf, &got)
 		if n != len(buf) || err != nil || !reflect.DeepEqual(got, want) {
