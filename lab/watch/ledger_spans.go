@@ -46,6 +46,14 @@ func (led *ledger) spanProcessed(by runRef, a attrs, s *tracepb.Span, arrival, e
 			h.takeNodeSpan(from, a.text(attrType))
 			return
 		}
+		if h.traced && !end.Equal(h.at) {
+			// Only a broken peer accepts a message twice. The earlier copy is the delivery.
+			if end.After(h.at) {
+				h.addDuplicate(duplicate{from, end, acceptedAgain})
+				return
+			}
+			h.addDuplicate(duplicate{h.from, h.at, acceptedAgain})
+		}
 		if !h.delivery() {
 			led.counted(msg.transient).delivered++
 		}
@@ -66,14 +74,21 @@ func (led *ledger) spanProcessed(by runRef, a attrs, s *tracepb.Span, arrival, e
 			h.duplicates = append(h.duplicates, duplicate{from, end, a.text(attrType)})
 			return
 		}
-		// An exporter resends spans that were not acknowledged, so ignore repeats.
-		if c := (duplicate{from: from, at: end}); len(h.duplicates) < MaxCopies && !slices.Contains(h.duplicates, c) {
-			h.duplicates = append(h.duplicates, c)
-		}
+		h.addDuplicate(duplicate{from: from, at: end})
 	case "dropped":
 		if !h.delivery() {
 			h.dropReason = a.text(attrReason)
 		}
+	}
+}
+
+// acceptedAgain marks a duplicate that its receiver has not recognized as one.
+const acceptedAgain = "wrongly accepted as new"
+
+// addDuplicate ignores repeats, because an exporter resends spans that were not acknowledged.
+func (h *hop) addDuplicate(c duplicate) {
+	if len(h.duplicates) < MaxCopies && !slices.Contains(h.duplicates, c) {
+		h.duplicates = append(h.duplicates, c)
 	}
 }
 

@@ -100,7 +100,7 @@ type hop struct {
 type duplicate struct {
 	from runRef    // the run that sent the duplicate
 	at   time.Time // when the duplicate arrived
-	kind string    // the type of the Maelstrom message, for a node
+	kind string    // the type of the Maelstrom message for a node; acceptedAgain or empty for a peer
 }
 
 // hopTo returns the message's hop at the given run, or nil.

@@ -162,3 +162,17 @@ func TestAGoodbyeThatIsPolledLateStillDatesAStop(t *testing.T) {
 	x.loseSix(100, "goodbye")
 	require.Contains(t, x.results(9000)[0], "healed in 3.0 ms;")
 }
+
+func TestACopyThatAPeerAcceptsAgainIsShown(t *testing.T) {
+	for _, times := range [][]float64{{102, 105, 102, 105}, {105, 102, 105}} {
+		x := circle(t, 5)
+		hello := x.say(100, 1, "hello")
+		for _, ms := range times {
+			x.m.Span(x.id(2), x.spanOf(hello, spanProcess, ms, ms, textAttr(attrPeer, x.id(1)), textAttr(attrOutcome, "delivered")))
+		}
+		a, err := x.m.Account("hello")
+		require.NoError(t, err)
+		require.Contains(t, a.String(), "in 2.0 ms; 1 duplicate copy")
+		require.Contains(t, a.String(), "second copy from peer-1 at 5.0 ms (wrongly accepted as new)")
+	}
+}
