@@ -23,7 +23,8 @@ import (
 const FolderVariable = "HEARSAY_EVIDENCE"
 
 const (
-	// collectWithin bounds the delay of a test that has already failed.
+	// collectWithin bounds the time for the peers' links, and again that for the files. So a peer that
+	// hangs cannot cost a test its logs.
 	collectWithin = time.Minute
 	// maxLogLines bounds each log, because a peer prints every message. The oldest lines are dropped.
 	maxLogLines = "10000"
@@ -53,7 +54,7 @@ func (s Scene) Report() string {
 		}
 	}
 	links := describe("Links before", s.Before) + describe("Links after", after)
-	kept, keepErr := s.keep(ctx, containers, links)
+	kept, keepErr := s.keep(containers, links)
 	text := links + kept
 	if err := errors.Join(listErr, keepErr); err != nil {
 		text += "Some evidence is missing: " + err.Error() + "\n"
@@ -79,7 +80,9 @@ func (s Scene) containers(ctx context.Context) (found []*container.InspectRespon
 }
 
 // keep writes the files, and returns the lines that name them.
-func (s Scene) keep(ctx context.Context, containers []*container.InspectResponse, links string) (string, error) {
+func (s Scene) keep(containers []*container.InspectResponse, links string) (string, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), collectWithin)
+	defer cancel()
 	folder, err := newFolder(s.Test)
 	if err != nil {
 		return "", fmt.Errorf("%w: set %s to a folder that you can write to", err, FolderVariable)

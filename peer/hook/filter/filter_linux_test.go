@@ -3,6 +3,7 @@ package filter
 import (
 	"fmt"
 	"net"
+	"net/netip"
 	"os/exec"
 	"strings"
 	"sync"
@@ -36,12 +37,19 @@ func TestFilter(t *testing.T) {
 	}
 	must(Clear())
 	arrives("no filter", packets, packets)
-	must(Set([]string{"lo"}, []Drop{{other, 1}}))
+	must(Set([]string{"lo"}, []Drop{{From: other, Share: 1}}))
 	arrives("another station is cut off", packets, packets)
-	must(Set([]string{"lo"}, []Drop{{other, 0.5}, {mac, 1}}))
+	must(Set([]string{"lo"}, []Drop{{From: other, Share: 0.5}, {From: mac, Share: 1}}))
 	arrives("cut", 0, 0)
-	must(Set([]string{"lo"}, []Drop{{mac, 0.25}}))
+	must(Set([]string{"lo"}, []Drop{{From: mac, Share: 0.25}}))
 	arrives("a quarter lost", packets*65/100, packets*85/100) // ten standard deviations
+	between := func(first, last string) Drop {
+		return Drop{Range: [2]netip.Addr{netip.MustParseAddr(first), netip.MustParseAddr(last)}, Share: 1}
+	}
+	must(Set([]string{"lo"}, []Drop{between("126.0.0.9", "127.0.0.0"), between("127.0.0.2", "128.0.0.0")}))
+	arrives("the addresses around it are cut off", packets, packets)
+	must(Set([]string{"lo"}, []Drop{between("127.0.0.1", "127.0.0.1")}))
+	arrives("its address is cut off", 0, 0)
 	must(Clear())
 	arrives("healed", packets, packets)
 
