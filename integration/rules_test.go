@@ -102,6 +102,7 @@ func TestBreakingABasicRuleFailsItsTest(t *testing.T) {
 			// The programs and images that the test builds get the overlay too, so it shares no image.
 			test.Env = append(test.Environ(), "GOFLAGS="+os.Getenv("GOFLAGS")+" -overlay="+overlay,
 				"HEARSAY_TEST_IMAGE_TAG=", "HEARSAY_TEST_QUICK=", "HEARSAY_NIGHTLY=", evidence.FolderVariable+"="+folder)
+			test.Env = append(test.Env, "RAPID_NOFAILFILE=true") // A property test would save its failure in the checkout.
 			output, _ := test.CombinedOutput() // The output tells a failed test from a failed build.
 			t.Log(strings.ReplaceAll(string(output), "--- FAIL", "failed, as it should"))
 			for _, text := range append(r.prints, "--- FAIL: "+r.test) {
