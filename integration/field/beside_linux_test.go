@@ -41,7 +41,7 @@ func TestDoctorFindsALonePeer(t *testing.T) {
 	here.doctor(flags...).problems().says("ports", "49152 is used by lone")
 	here.doctor("--group", "none", "--key-file", newKeyFile(here)).omits("49153").says("port-taken", "cannot tell")
 	lone.pause()
-	here.doctor(flags...).problems().omits("stop the program").says("port-taken", "may be paused")
+	here.doctor(flags...).problems().omits("stop the program").says("no-answer", "may be paused")
 }
 
 func TestDoctorBesideAPeerBehindNAT(t *testing.T) {

@@ -94,6 +94,10 @@ func (n *Network) tooMany(leading []Interface) Finding {
 
 func (v *view) ports() (found []Finding) {
 	p := &v.Ports
+	if p.Silent {
+		found = append(found, warning(NoAnswer, "the peer on this machine does not answer, and may be paused or overloaded").withRemedy(
+			"resume it (`kill -CONT PID`, or `docker unpause`), or restart it"))
+	}
 	switch {
 	case p.Err != "":
 		found = append(found, problem(BadAddress, "--listen: %s", p.Err).withRemedy("name an address of this machine, and a port from %d up or 0", wire.MinPort))

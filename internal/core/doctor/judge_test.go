@@ -72,6 +72,7 @@ func TestJudge(t *testing.T) {
 			o.Ports = Ports{Wanted: 49152, Got: 49153, Holder: "a", Held: 60000}
 		}, OK, nil, "60000 is used by a"},
 		{"beside a paused peer", func(o *o, _ *Peer) { o.Ports.Got++; o.Ports.Unsure = "paused" }, Warning, []Cause{PortTaken}, "cannot tell"},
+		{"beside a silent peer", func(o *o, _ *Peer) { o.Ports.Silent = true }, Warning, []Cause{NoAnswer}, "may be paused"},
 		{"a bad path", func(o *o, _ *Peer) { o.Paths = []Path{{Flag: "data", Path: "/d", Err: "read-only"}} }, Problem, []Cause{BadPath}, "--data /d: read-only"},
 		{"a full disk", func(o *o, _ *Peer) { o.Paths = []Path{{Flag: "data", Path: "/d", Full: true}} }, Problem, []Cause{BadPath}, "make room"},
 		{"a mistyped variable", func(o *o, _ *Peer) { o.Mistyped = []string{"PEER_JION"} }, Warning, []Cause{UnknownVariable}, "PEER_JION"},

@@ -75,6 +75,7 @@ type Ports struct {
 	Got      uint16 // the port on which the doctor itself listens
 	Holder   string // the name of the peer that runs on this machine, if one was found
 	Held     uint16 // the port of Holder
+	Silent   bool   // a peer on this machine accepts a connection to its API, but does not answer
 	Unsure   string // why a peer may be running on this machine although none was found
 	Err      string // why --listen fails, if the reason is not that the port is taken
 	Services []Service

@@ -47,7 +47,8 @@ func (r *run) findRunning(ctx context.Context) {
 		ports.Held = r.running.Addr.Port()
 		ports.Unsure = ""
 	case r.cfg.Silent:
-		ports.Unsure = "a peer on this machine does not answer, and may be paused"
+		ports.Silent = true
+		ports.Unsure = "a peer on this machine does not answer"
 	}
 }
 
