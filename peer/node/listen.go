@@ -103,6 +103,7 @@ func (n *Node) Listen(options ListenOptions) (*Subscription, error) {
 		}
 	}
 	s := n.reading.begin(wanted, func(s *Subscription, _ time.Time) {
+		s.name = options.Name
 		s.alone = n.shell.Mesh.ValueState() == journal.ValuesAlone
 		s.forgotten = n.shell.Mesh.Log().Forgotten()
 		s.progress.confirms = options.Confirms

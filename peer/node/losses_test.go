@@ -27,3 +27,33 @@ func TestAGapIsAKnownLossOnlyIfAMessageIsKnownToBeGone(t *testing.T) {
 		want(0, 1)
 	})
 }
+
+func TestTheLogExplainsALossAndNamesTheReader(t *testing.T) {
+	for reader, want := range map[string]string{
+		"":        `all peers that had them died" missed=2`,
+		"billing": `the remaining ones" missed=2 reader=billing`,
+	} {
+		withReaderLAN(t, 2, time.Minute, func(l *readerLAN) {
+			publisher := l.nodes[0]
+			away := l.nodes[1]
+			if reader != "" {
+				sub, err := away.Listen(ListenOptions{Name: reader})
+				must(l.t, err)
+				defer sub.Close()
+				go func() {
+					for range sub.All(l.t.Context()) {
+					}
+				}()
+			}
+			l.publish(publisher, "arrives")
+			l.isolate(away)
+			time.Sleep(10 * time.Second)
+			l.publish(publisher, "expires", "expires too")
+			time.Sleep(90 * time.Second)
+			l.net.partition(nil)
+			l.until(2*time.Minute, "a mesh", l.meshed)
+			l.publish(publisher, "arrives again")
+			l.until(time.Minute, "the log has "+want, func() bool { return l.log.has(want) })
+		})
+	}
+}
