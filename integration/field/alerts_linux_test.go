@@ -55,7 +55,7 @@ func openShop(t *testing.T) *shop {
 	}
 	rules := projectFile(t, "peer/deploy/alerts.yaml")
 	rules = regexp.MustCompile(`for: \d+m`).ReplaceAllString(rules, fmt.Sprint("for: ", pendingFor))
-	rules = strings.NewReplacer("[5m]", "[10s]", "> 600", "> 5", "> 60", "> 5").Replace(rules)
+	rules = strings.NewReplacer("> 600", "> 5", "> 60", "> 5").Replace(rules)
 	startPrometheusWith(s.monitor, t.TempDir(), tempFile(t, rules), s.office.target, s.till.target, s.store.target, s.kiosk.target)
 	for _, b := range []*box{s.office, s.till, s.store} {
 		b.boot()
@@ -182,6 +182,7 @@ func (s *shop) pauseAndCrash() {
 	s.till.service.stop(syscall.SIGKILL)
 	s.fires("HearsayPeerDown", s.kiosk.label())
 	s.fires("HearsayPeerDown", s.till.label())
+	s.await(`hearsay_machine_vanished_seconds{hearsay_machine="till"}`)
 	s.office.prints("peer doctor", "WARNING.*missing: kiosk")
 	s.office.service.stop(syscall.SIGKILL)
 	s.fires("HearsaySiteDown", `severity="critical"`)

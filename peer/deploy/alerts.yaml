@@ -2,7 +2,7 @@
 groups:
   - name: hearsay
     rules:
-      # A target that is down has no metrics, so these three rules remember what the alerts must know about it. Each reads its
+      # A target that is down has no metrics, so these rules remember what the alerts must know about it. Most read their
       # own last result. A range of three days lets Prometheus itself be off for a weekend.
       #
       # When each target last answered, and the name of its machine.
@@ -20,11 +20,22 @@ groups:
              30 + max by (job, hearsay_machine) (timestamp(hearsay_machine_away_seconds) - hearsay_machine_away_seconds{hearsay_state!="missing"})
            or hearsay:last_answer:timestamp == last_over_time(hearsay:stopped:timestamp[3d]))
           and on (job, instance) up == 0
-      # Since when some peer of the site has answered, without a break of five minutes.
-      - record: hearsay:site_up:timestamp
+      # When each running peer first answered. Each run has series of its own, which can outlast it if Prometheus restarts.
+      - record: hearsay:first_answer:timestamp
         expr: >-
-          (last_over_time(hearsay:site_up:timestamp[5m]) or min by (job) (timestamp(hearsay_alone_seconds)))
-          and on (job) hearsay_alone_seconds and on (job) up == 1
+          (last_over_time(hearsay:first_answer:timestamp[3d]) or timestamp(hearsay_alone_seconds))
+          and timestamp(hearsay_alone_seconds) >= on (job, instance) group_left () max by (job, instance) (timestamp(up))
+      # The earliest of those times at each site.
+      - record: hearsay:site_up:timestamp
+        expr: min by (job) (hearsay:first_answer:timestamp)
+      # The targets that have not stopped cleanly: a peer that still runs would have seen the stop, or a peer saw them vanish.
+      - record: hearsay:failed:timestamp
+        expr: >-
+          (hearsay:last_answer:timestamp >= on (job) group_left () hearsay:site_up:timestamp
+           or hearsay:last_answer:timestamp < on (job, hearsay_machine) group_left ()
+             30 + max by (job, hearsay_machine) (timestamp(hearsay_machine_vanished_seconds) - hearsay_machine_vanished_seconds))
+          and on (job, instance) up == 0
+          unless on (job, instance) hearsay:stopped:timestamp
 
       - alert: HearsayMeshSplit
         expr: count by (job) (count by (job, hearsay_root) (hearsay_mesh_root)) > 1
@@ -43,17 +54,23 @@ groups:
         annotations:
           summary: No peer of the mesh {{ $labels.job }} answers
           description: The site is off, or Prometheus cannot reach it. If it is switched off each night, mute this alert for those hours.
-      # No peer sees how the last machine of a site stops. So after the whole site was off, each machine has an hour to return.
+      # No peer sees how the last machine of a site stops, so that machine gets only the warning HearsayMachineMissing.
       - alert: HearsayPeerDown
-        expr: >-
-          up == 0 and on (job, instance) hearsay:last_answer:timestamp and on (job) up == 1
-          unless on (job, instance) hearsay:stopped:timestamp
-          unless on (job, instance) hearsay:last_answer:timestamp < on (job) group_left () (hearsay:site_up:timestamp > time() - 3600)
+        expr: up == 0 and on (job, instance) hearsay:failed:timestamp
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: "The peer at {{ $labels.instance }} does not answer"
           description: It has crashed or lost power, or Prometheus cannot reach it. Start it before the others' retention is over.
+      # A peer that is restarted after each crash is never down for long. Five runs are more than an upgrade and a rollback need.
+      - alert: HearsayPeerCrashLooping
+        expr: >-
+          count by (job, instance, hearsay_machine) (
+            label_replace(last_over_time(hearsay_alone_seconds[15m]), "hearsay_machine", "$1", "service_instance_id", "(.+)-.{4}")) >= 5
+        labels: {severity: critical}
+        annotations:
+          summary: "The peer at {{ $labels.instance }} has had {{ $value }} runs within 15 minutes"
+          description: It probably keeps crashing. `journalctl -u hearsay` on its machine shows how each run ended.
       - alert: HearsayMachineMissing
         expr: >-
           max by (job, hearsay_machine) (hearsay_machine_away_seconds{hearsay_state="missing"})
@@ -75,13 +92,14 @@ groups:
       - alert: HearsayTargetUnknown
         expr: >-
           up == 0 and on (job) hearsay:site_up:timestamp
-          unless on (job, instance) (hearsay:last_answer:timestamp unless
-            (hearsay:stopped:timestamp unless on (job, hearsay_machine) hearsay_machine_away_seconds{hearsay_state!="removed"}))
+          unless on (job, instance) hearsay:failed:timestamp
+          unless on (job, instance)
+            (hearsay:last_answer:timestamp and on (job, hearsay_machine) hearsay_machine_away_seconds{hearsay_state!="removed"})
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The target {{ $labels.instance }} does not answer, and is no known machine of the mesh"
-          description: It has never answered, it was removed, or it has been stopped for longer than the retention. Start it, or delete the target.
+          summary: "The target {{ $labels.instance }} does not answer, and the mesh does not list it as absent"
+          description: It has never answered, it was removed, or the mesh has forgotten it. Start it, open its port, or delete the target.
       # Discovery by DNS drops a dead peer, and its `up` with it. Targets are counted, since a replaced peer may get another address.
       - alert: HearsayPeersVanished
         expr: >-
@@ -91,7 +109,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The mesh {{ $labels.job }} has {{ $value }} fewer peers than within the last hour
+          summary: The mesh {{ $labels.job }} has lost {{ $value }} of its peers within the last hour
           description: Service discovery no longer lists them. If the mesh was made smaller on purpose, this ends within the hour.
       # The only running peer of a site is alone with good reason. The machines that it lists as absent have alerts of their own.
       - alert: HearsayPeerAlone
@@ -161,7 +179,7 @@ groups:
         expr: hearsay_readers_at_risk > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} readers are about to miss messages, as {{ $labels.service_instance_id }} sees it"
+          summary: "Readers are about to miss messages ({{ $value }}, as {{ $labels.service_instance_id }} sees it)"
           description: >-
             The oldest message that waits for a named reader or an MQTT session has used three quarters of its time in the log.
             `hearsay readers` names the reader. Start it, speed it up, or remove it.
@@ -191,7 +209,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} readers that are not connected have missed messages"
+          summary: "Disconnected readers have missed messages ({{ $value }} in all)"
           description: "`hearsay readers` names them. Start them, or remove them."
       - alert: HearsayBridgeDown
         expr: hearsay_bridge_down_seconds > 0 or hearsay_bridge_stuck_seconds > 0 or hearsay_bridge_behind_seconds > 60
@@ -224,7 +242,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Only {{ $value | humanizePercentage }} of the disk of {{ $labels.service_instance_id }} is free"
-          description: Sends fail when it is full. Make room on the file system that has the data folder.
+          description: When it is full, only the neighbors' disks store new messages. Make room on the file system that has the data folder.
       - alert: HearsayDiskFailing
         expr: hearsay_disk_failing > 0 or increase(hearsay_disk_messages_skipped_total[10m]) > 0
         for: 1m

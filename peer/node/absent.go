@@ -13,6 +13,8 @@ type AbsentMachine struct {
 	Name   string `json:"name"`    // The machine's name
 	State  string `json:"state"`   // "stopped" if the machine was shut down cleanly, "removed" for an hour after hearsay members --remove, and otherwise "missing"
 	AwayMS int64  `json:"away_ms"` // How long the machine has been in that state
+
+	Vanished bool `json:"vanished,omitempty"` // True if a running peer saw the missing machine vanish. Otherwise it may have stopped cleanly while no other peer ran
 }
 
 // absencesValidFor is how long an unchanged roster's list is reused. Its entries expire with time.
@@ -39,7 +41,7 @@ func (a *absences) refresh(roster *roll.Roster, log *journal.Log, now time.Time)
 	*a = absences{listedAt: now, revision: revision}
 	for _, m := range roster.Machines() {
 		if m.Marked() {
-			a.list = append(a.list, AbsentMachine{Name: m.Name, State: "missing", AwayMS: m.Away(now).Milliseconds()})
+			a.list = append(a.list, AbsentMachine{Name: m.Name, State: "missing", AwayMS: m.Away(now).Milliseconds(), Vanished: m.Dated})
 		}
 	}
 	for _, m := range roster.Stopped(now) {

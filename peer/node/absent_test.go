@@ -17,6 +17,9 @@ func TestTheStatusTellsAStoppedMachineFromAMissingAndARemovedOne(t *testing.T) {
 			time.Sleep(wait)
 			var got []string
 			for _, m := range first.mustStatus().Absent {
+				if m.Vanished {
+					m.State += " (vanished)"
+				}
 				got = append(got, fmt.Sprintf("%s %s %.0fm", m.Name, m.State, float64(m.AwayMS)/60_000))
 			}
 			if !slices.Equal(got, want) {
@@ -27,8 +30,8 @@ func TestTheStatusTellsAStoppedMachineFromAMissingAndARemovedOne(t *testing.T) {
 		must(t, l.nodes[1].Close())
 		wantAfter(time.Second, "peer-2 stopped 0m")
 		l.kill(l.nodes[2])
-		wantAfter(time.Minute, "peer-3 missing 1m", "peer-2 stopped 1m")
-		wantAfter(50*time.Second, "peer-3 missing 2m", "peer-2 stopped 2m")
+		wantAfter(time.Minute, "peer-3 missing (vanished) 1m", "peer-2 stopped 1m")
+		wantAfter(50*time.Second, "peer-3 missing (vanished) 2m", "peer-2 stopped 2m")
 		must(t, first.ForgetMember(t.Context(), "peer-3"))
 		wantAfter(time.Second, "peer-2 stopped 2m", "peer-3 removed 0m")
 		wantAfter(removalShownFor)

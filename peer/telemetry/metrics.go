@@ -43,7 +43,7 @@ type metrics struct {
 
 	knownLosses, possibleLosses, givenUp metric.Int64ObservableCounter
 
-	state, awaited, away, capacity, free metric.Int64ObservableUpDownCounter
+	state, awaited, away, vanished, capacity, free metric.Int64ObservableUpDownCounter
 
 	values    valueMetrics
 	transient transientMetrics
@@ -115,6 +115,7 @@ func (m *metrics) register(p metric.MeterProvider, version string) {
 	m.possibleLosses = counter("hearsay.losses.possible", "{gap}", "Gaps of readers, MQTT clients and bridges at this peer in which perhaps nothing was lost.")
 	m.givenUp = counter("hearsay.messages.given_up", "{message}", "Messages that readers, groups, shared subscriptions and the bridge at this peer have discarded after failures.")
 	m.away = level("hearsay.machine.away", "s", "How long a machine has been absent, by its name and state: missing, stopped cleanly, or removed in the last hour.")
+	m.vanished = level("hearsay.machine.vanished", "s", "How long a machine has been missing, if a running peer saw it vanish without a clean stop.")
 	m.capacity = level("hearsay.disk.capacity", "By", "Size of the file system that has the data folder.")
 	m.free = level("hearsay.disk.free", "By", "Free space on the file system that has the data folder.")
 	m.grafts = counter("hearsay.grafts", "{graft}", "Grafts sent: a message was announced and did not arrive in time.")
@@ -214,6 +215,9 @@ func (m *metrics) observe(ctx context.Context, o metric.Observer) error {
 	o.ObserveInt64(m.givenUp, int64(s.Messages.GivenUp))
 	for _, machine := range s.Absent {
 		o.ObserveInt64(m.away, machine.AwayMS/1000, metric.WithAttributes(keyMachine.String(machine.Name), keyState.String(machine.State)))
+		if machine.Vanished {
+			o.ObserveInt64(m.vanished, machine.AwayMS/1000, metric.WithAttributes(keyMachine.String(machine.Name)))
+		}
 	}
 	o.ObserveInt64(m.grafts, int64(s.Messages.Grafts))
 	o.ObserveInt64(m.prunes, int64(s.Messages.Prunes))

@@ -37,11 +37,12 @@ tests:
         exp_samples:
           - {labels: '{alertname="HearsayMachineStoppedLong"}', value: 1}
           - {labels: '{alertname="HearsayTargetUnknown", instance="till"}', value: 1}
-  - name: the first machine of the morning misses the others, and only the one that no peer saw stop fires, after an hour
+  - name: the first machine of the morning misses the others, and only the one that no peer saw stop warns
     interval: 4m
     input_series:
       - {series: 'up{job="shop", instance="till"}', values: '1x4 0x144 1x30'}
-      - {series: 'hearsay_alone_seconds{job="shop", instance="till", service_instance_id="till-0a1b"}', values: '0x4 stale _x144 0+240x30'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="till", service_instance_id="till-0a1b"}', values: '0x4 stale'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="till", service_instance_id="till-0002"}', values: '_x150 0+240x30'}
       - {series: 'up{job="shop", instance="box"}', values: '1x9 0x170'}
       - {series: 'hearsay_alone_seconds{job="shop", instance="box", service_instance_id="box-0a1b"}', values: '0x9 stale'}
       - {series: 'up{job="shop", instance="office"}', values: '1x14 0x165'}
@@ -56,11 +57,6 @@ tests:
         exp_samples:
           - {labels: '{alertname="HearsaySiteDown"}', value: 1}
       - expr: group by (alertname, instance) (ALERTS{alertstate="firing"})
-        eval_time: 10h56m
-        exp_samples:
-          - {labels: '{alertname="HearsayMachineMissing"}', value: 1}
-      - expr: group by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 11h8m
         exp_samples:
           - {labels: '{alertname="HearsayMachineMissing"}', value: 1}
-          - {labels: '{alertname="HearsayPeerDown", instance="office"}', value: 1}

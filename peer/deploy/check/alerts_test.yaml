@@ -64,6 +64,7 @@ tests:
       - {series: 'up{job="mesh", instance="down"}', values: '1x4 0x10'}
       - {series: 'up{job="mesh", instance="restarts"}', values: '1x5 0 1x8'}
       - {series: 'up{job="other", instance="other"}', values: '0x14'}
+      - {series: 'hearsay_alone_seconds{job="mesh", instance="restarts"}', values: '0x5 stale 0x8'}
       - {series: 'hearsay_alone_seconds{job="mesh", instance="down"}', values: '0x4 stale'}
     promql_expr_test:
       - expr: count by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[14m]))
@@ -78,9 +79,9 @@ tests:
       - {series: 'up{job="moved", instance="a"}', values: '1x4 stale'}
       - {series: 'up{job="moved", instance="b"}', values: '_x6 1x74'}
       - {series: 'up{job="other", instance="a"}', values: '1x4 stale'}
-      - {series: 'hearsay_alone_seconds{job="fewer"}', values: '0x4 stale'}
-      - {series: 'hearsay_alone_seconds{job="none"}', values: '0x4 stale'}
-      - {series: 'hearsay_alone_seconds{job="moved"}', values: '0x4 stale'}
+      - {series: 'hearsay_alone_seconds{job="fewer", instance="a"}', values: '0x4 stale'}
+      - {series: 'hearsay_alone_seconds{job="none", instance="a"}', values: '0x4 stale'}
+      - {series: 'hearsay_alone_seconds{job="moved", instance="a"}', values: '0x4 stale'}
     promql_expr_test:
       - expr: count by (alertname, job) (max_over_time(ALERTS{alertstate="firing"}[20m]))
         eval_time: 20m
@@ -199,6 +200,107 @@ tests:
         exp_samples:
           - {labels: '{alertname="HearsayPeerDown", instance="till"}', value: 1}
           - {labels: '{alertname="HearsayMachineMissing"}', value: 1}
+  - name: the last machine to stop only warns, although the site was off for just a minute
+    interval: 1m
+    input_series:
+      - {series: 'up{job="shop", instance="till"}', values: '1x4 0x85'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="till", service_instance_id="till-0001"}', values: '0x4 stale'}
+      - {series: 'up{job="shop", instance="office"}', values: '1x3 0x1 1x84'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="office", service_instance_id="office-0001"}', values: '0x3 stale'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="office", service_instance_id="office-0002"}', values: '_x6 0x84'}
+      - {series: 'hearsay_machine_away_seconds{job="shop", hearsay_machine="till", hearsay_state="missing"}', values: '_x6 10+60x84'}
+    promql_expr_test:
+      - expr: group by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[90m]))
+        eval_time: 90m
+        exp_samples:
+          - {labels: '{alertname="HearsayMachineMissing"}', value: 1}
+  - name: a shift change only warns, even with a report of an earlier crash
+    interval: 1m
+    input_series:
+      - {series: 'up{job="shop", instance="till"}', values: '1x4 0x85'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="till", service_instance_id="till-0001"}', values: '0x4 stale'}
+      - {series: 'up{job="shop", instance="office"}', values: '0x4 1x85'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="office", service_instance_id="office-0001"}', values: '_x5 0x85'}
+      - {series: 'hearsay_machine_away_seconds{job="shop", hearsay_machine="till", hearsay_state="missing"}', values: '_x5 3600+60x85'}
+      - {series: 'hearsay_machine_vanished_seconds{job="shop", hearsay_machine="till"}', values: '_x5 3600+60x85'}
+    promql_expr_test:
+      - expr: group by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[90m]))
+        eval_time: 90m
+        exp_samples:
+          - {labels: '{alertname="HearsayMachineMissing"}', value: 1}
+  - name: the last machine to stop warns even if the mesh has forgotten it
+    interval: 1m
+    input_series:
+      - {series: 'up{job="shop", instance="till"}', values: '1x4 0x85'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="till", service_instance_id="till-0001"}', values: '0x4 stale'}
+      - {series: 'up{job="shop", instance="office"}', values: '1x3 0x1 1x84'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="office", service_instance_id="office-0001"}', values: '0x3 stale'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="office", service_instance_id="office-0002"}', values: '_x6 0x84'}
+    promql_expr_test:
+      - expr: group by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[15m]))
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="HearsayTargetUnknown", instance="till"}', value: 1}
+  - name: a run that ended while Prometheus restarted is no witness
+    interval: 1m
+    input_series:
+      - {series: 'up{job="shop", instance="till"}', values: '1x4 0x85'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="till", service_instance_id="till-0001"}', values: '0x4 stale'}
+      - {series: 'up{job="shop", instance="office"}', values: '1x20'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="office", service_instance_id="office-0001"}', values: '0x4'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="office", service_instance_id="office-0002"}', values: '_x5 0x15'}
+      - {series: 'hearsay_machine_away_seconds{job="shop", hearsay_machine="till", hearsay_state="missing"}', values: '_x5 10+60x15'}
+    promql_expr_test:
+      - expr: group by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[20m]))
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="HearsayMachineMissing"}', value: 1}
+  - name: a crash fires after a gap in the scrapes
+    interval: 1m
+    input_series:
+      - {series: 'up{job="shop", instance="till"}', values: '1x4 stale _x9 0x5'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="till", service_instance_id="till-0001"}', values: '0x4 stale'}
+      - {series: 'up{job="shop", instance="office"}', values: '1x4 stale _x9 1x5'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="office", service_instance_id="office-0001"}', values: '0x4 stale _x9 0x5'}
+    promql_expr_test:
+      - expr: group by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 17m
+        exp_samples:
+          - {labels: '{alertname="HearsayPeerDown", instance="till"}', value: 1}
+  - name: a crash fires although the peer that saw it has restarted
+    interval: 1m
+    input_series:
+      - {series: 'up{job="shop", instance="till"}', values: '1x4 0x85'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="till", service_instance_id="till-0001"}', values: '0x4 stale'}
+      - {series: 'up{job="shop", instance="office"}', values: '1x10'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="office", service_instance_id="office-0001"}', values: '0x4 stale'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="office", service_instance_id="office-0002"}', values: '_x5 0x5'}
+      - {series: 'hearsay_machine_away_seconds{job="shop", hearsay_machine="till", hearsay_state="missing"}', values: '_x5 50+60x5'}
+      - {series: 'hearsay_machine_vanished_seconds{job="shop", hearsay_machine="till"}', values: '_x5 50+60x5'}
+    promql_expr_test:
+      - expr: group by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[7m]))
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="HearsayPeerDown", instance="till"}', value: 1}
+  - name: a crash loop fires, and three restarts do not
+    interval: 1m
+    input_series:
+      - {series: 'up{job="shop", instance="till"}', values: '1x10'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="till", service_instance_id="till-0001"}', values: '_x1 0 stale'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="till", service_instance_id="till-0002"}', values: '_x2 0 stale'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="till", service_instance_id="till-0003"}', values: '_x3 0 stale'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="till", service_instance_id="till-0004"}', values: '_x4 0 stale'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="till", service_instance_id="till-0005"}', values: '_x5 0 stale'}
+      - {series: 'up{job="shop", instance="office"}', values: '1x10'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="office", service_instance_id="office-0001"}', values: '_x1 0 stale'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="office", service_instance_id="office-0002"}', values: '_x2 0 stale'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="office", service_instance_id="office-0003"}', values: '_x3 0 stale'}
+      - {series: 'hearsay_alone_seconds{job="shop", instance="office", service_instance_id="office-0004"}', values: '_x4 0 stale'}
+    promql_expr_test:
+      - expr: group by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[6m]))
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="HearsayPeerCrashLooping", instance="till"}', value: 1}
   - name: a retired machine and one that is not yet installed only warn
     interval: 1m
     input_series:
