@@ -103,7 +103,7 @@ func TestBreakingABasicRuleFailsItsTest(t *testing.T) {
 			test.Env = append(test.Environ(), "GOFLAGS="+os.Getenv("GOFLAGS")+" -overlay="+overlay,
 				"HEARSAY_TEST_IMAGE_TAG=", "HEARSAY_TEST_QUICK=", "HEARSAY_NIGHTLY=", evidence.FolderVariable+"="+folder)
 			test.Env = append(test.Env, "RAPID_NOFAILFILE=true") // A property test would save its failure in the checkout.
-			output, _ := test.CombinedOutput() // The output tells a failed test from a failed build.
+			output, _ := test.CombinedOutput()                   // The output tells a failed test from a failed build.
 			t.Log(strings.ReplaceAll(string(output), "--- FAIL", "failed, as it should"))
 			for _, text := range append(r.prints, "--- FAIL: "+r.test) {
 				require.True(t, strings.Contains(string(output), text), "with %q in %s, the output lacks %q", r.new, r.file, text)
