@@ -87,7 +87,7 @@ func (b *backfill) absentHolders(o *origin) []string {
 	}
 	names := b.site.AbsentFolders(b.when(b.now))
 	intact := !b.damaged && !o.Top().Damage
-	if intact && !o.Local && journal.EvidenceOf(&b.log).OnlyFolders() && !b.site.Knows(o.Name) {
+	if intact && !o.Local && journal.EvidenceOf(&b.log).OnlyFolders() && !b.site.Knows(o.Name, o.Published-journal.LastHeld(&o.Origin)) {
 		names = append(names, o.Name)
 	}
 	return names

@@ -6,7 +6,7 @@ import "time"
 type Site interface {
 	AbsentFolders(now time.Time) []string
 	IsDistantFolder(now time.Time, name string) bool
-	Knows(name string) bool
+	Knows(name string, published time.Duration) bool
 }
 
 // UseSite gives the evidence the peer's roster. Without one, the peer waits for no machine.
@@ -40,7 +40,7 @@ func (e *Evidence) reviewSite(log Log) {
 func (e *Evidence) missesMachine(log Log) bool {
 	for _, a := range e.absences.expected {
 		p, known := log.Publisher(a.publisher)
-		if known && a.seq > 1 && !e.site.Knows(p.Name) {
+		if known && a.seq > 1 && !e.site.Knows(p.Name, p.Published-p.Held) {
 			return true
 		}
 	}

@@ -38,8 +38,19 @@ func (r *Roster) IsDistantFolder(now time.Time, name string) bool {
 	return !r.isNear(name) && slices.Contains(r.survey.folders, folder{name: name})
 }
 
-// Knows reports whether the roster has any information on a machine, even that it was removed.
-func (r *Roster) Knows(name string) bool { return r.isNear(name) || r.revisionOf(Topic(name)) > 0 }
+// Knows reports whether the roster has any information on a machine, even that it was removed. A
+// removal from before the machine last published concerns its predecessor, and does not count.
+func (r *Roster) Knows(name string, published time.Duration) bool {
+	if r.isNear(name) {
+		return true
+	}
+	v := r.peer.Log.ValueTable().Get(Topic(name))
+	if v == nil {
+		return false
+	}
+	removed := v.Deleted() && !v.Expired && v.Name != name
+	return !removed || v.Published >= published
+}
 
 // Removal says that another peer has deleted a machine's record.
 type Removal struct {
