@@ -209,9 +209,13 @@ func (t *Tree) sweep() {
 	if !planted.On(planted.KeepTooLong) {
 		t.log.Expire(t.now - t.cfg.Retain)
 	}
+	wasPaused := t.now-t.sweepAt > briefPatience && t.policy().keepsForDays
 	t.sweepAt = t.now + max(min(t.cfg.Retain, maxWait)/8, sweepEvery)
 	for i := len(t.origins) - 1; i >= 0; i-- {
 		o := t.origins[i]
+		if wasPaused { // No message could arrive meanwhile, so the wait begins again.
+			o.repair.rumorSince = t.now
+		}
 		t.sweepBy(t.repair.expireRumor(o))
 		silentFor := t.now - max(o.movedAt, o.RumorAt)
 		if o != t.self && !t.repair.waitsFor(o) && silentFor > 3*t.cfg.Retain {
