@@ -331,6 +331,7 @@ func (p *push) offer(l *link, chunk *journal.Chunk, e *journal.Entry) (cost int)
 	if o == nil || e.Seq <= v.sent || l.skips(e) {
 		return skipCost
 	}
+	spent := v.push.spent
 	if !p.admit(l, chunk, e) {
 		p.withhold(l, o, e.Seq)
 		return skipCost
@@ -339,6 +340,7 @@ func (p *push) offer(l *link, chunk *journal.Chunk, e *journal.Entry) (cost int)
 		p.sendUpTo(l, wire.AppendSkip, o, e.Seq-1, p.dateBefore(o, e))
 	} else if e.Seq != v.sent+1 && !p.tellHole(l, o, e, v.sent+1) {
 		l.push.passed = true // the message's predecessor is elsewhere in the log, and must be sent first
+		v.push.spent = spent // a message that is not sent must not use up the send window
 		return skipCost
 	}
 	if e.Flags&journal.Detour != 0 && v.told < e.Seq {
