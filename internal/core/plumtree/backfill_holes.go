@@ -134,8 +134,10 @@ func (b *backfill) awaitsOnlyExpired(o *origin) bool {
 // hopeless reports whether readers should continue without the messages of hole h.
 func (b *backfill) hopeless(o *origin, h *journal.Hole) bool {
 	timedOut := b.outwaited(o.waitsSince(h)) || b.unclaimedTooLong(o, h) || b.wasLeftAlone(o)
+	// The awaited machine has returned. Its other messages may fill our log before we have asked for these.
+	hasReturned := b.now < o.backfill.awaitedUntil && b.claimed(o, h)
 	switch {
-	case timedOut && !b.awaitsMachine(o, h):
+	case timedOut && !hasReturned && !b.awaitsMachine(o, h):
 		return true
 	case b.log.Wants(&o.Origin, h.High) == 0:
 		return true
