@@ -130,12 +130,21 @@ func (r *Reader) miss(m *readUpTo, seq uint64, published time.Duration) {
 		case m.seq == 0 && r.loss.DroppedOld():
 			r.loss.Flag(loss.Gone) // it may have read the older ones
 			r.loss.ProveGap(m.origin.publisher, published)
+		case r.mayPredateStart(m, seq, published):
+			r.loss.Flag(loss.Gone)
 		default:
 			r.loss.Miss(m.origin.publisher, m.seq, seq)
 		}
 		r.pass(m.origin.publisher, seq, published)
 		m.seq, m.marked = seq, true
 	}
+}
+
+// mayPredateStart reports whether r is owed the missing messages up to seq only because their date or
+// its own start is in doubt. Their loss is then possible, and not known.
+func (r *Reader) mayPredateStart(m *readUpTo, seq uint64, published time.Duration) bool {
+	redated := published >= 0 && seq <= m.origin.likelyEarly && r.Since >= -timing.Slack
+	return !m.marked && (redated || r.loss.HasUnknownStartFor(published))
 }
 
 // expectsHistory reports whether messages have yet to come that r is owed, and that were published before this peer started.
