@@ -147,7 +147,11 @@ func (r *Reader) Get(text string, late bool) *Breach {
 		return &Breach{"order", fmt.Sprintf("%s gets %.40q after %.40q", r.name, text, last.text)}
 	}
 	r.got[m] = true
+	follows := r.last[m.run] != nil && r.last[m.run] != m
 	r.last[m.run] = m
+	if follows {
+		return nil // Once a reader has begun a publisher's run, it must skip nothing of it.
+	}
 	return r.checkAge(m, late)
 }
 
