@@ -53,7 +53,8 @@ func (h *History) Repeats() bool {
 // End records that the read has ended or timed out.
 func (h *History) End() *Breach {
 	h.machine.history = h
-	if !h.Repeats() {
+	hasGrown := h.before != nil && len(h.got) > len(h.before.got) // A backlog has arrived, and a full log has made room.
+	if !h.Repeats() || hasGrown {
 		return nil
 	}
 	for _, m := range h.machine.oracle.events {
