@@ -143,7 +143,7 @@ func (r *Reader) miss(m *readUpTo, seq uint64, published time.Duration) {
 // mayPredateStart reports whether r is owed the missing messages up to seq only because their date or
 // its own start is in doubt. Their loss is then possible, and not known.
 func (r *Reader) mayPredateStart(m *readUpTo, seq uint64, published time.Duration) bool {
-	redated := published >= 0 && seq <= m.origin.likelyEarly && r.Since >= -timing.Slack
+	redated := published-m.origin.lastHeld < r.sinceFor(m.origin)
 	return !m.marked && (redated || r.loss.HasUnknownStartFor(published))
 }
 
