@@ -99,10 +99,13 @@ func (ex *expectations) standingOf(msg *message, p *place) (r *run, what standin
 	if r, what = ex.standingAfterRestart(msg, p); r != nil {
 		return r, what
 	}
-	r = p.runAt(msg.publishedAt)
-	if r != nil && (runRef{p.Number, r.number}) == msg.origin {
-		return r, isSelf
+	// The time does not identify the publisher's run, because a peer can publish while it is out of the lab's reach.
+	if p.Number == msg.origin.number {
+		if r = ex.roster.publisher(msg); r != nil {
+			return r, isSelf
+		}
 	}
+	r = p.runAt(msg.publishedAt)
 	if r != nil {
 		if h := msg.hopTo(runRef{p.Number, r.number}); h != nil && h.delivery() && (h.reported || h.recovered || !ex.env.cfg.Own) {
 			return r, hasIt

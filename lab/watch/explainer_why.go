@@ -156,6 +156,9 @@ func (xp *explainer) whyNotExpected(msg *message, p *place, r *run, what standin
 	}
 	for i := range p.runs {
 		if p.runs[i].began.After(msg.publishedAt) {
+			if p.ranUnseen(i, msg.publishedAt) {
+				return "it was out of the lab's reach when this was published"
+			}
 			return "started " + quantity.Time(p.runs[i].began.Sub(msg.publishedAt)) + " after this was published"
 		}
 	}

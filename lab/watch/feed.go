@@ -84,7 +84,14 @@ func (fd *feed) addSent(s *State) {
 
 // addTopology adds the changed peers, the changed links and a changed partition to a batch.
 func (fd *feed) addTopology(b *Batch) {
-	for _, v := range fd.topology.viewPeers() {
+	views := fd.topology.viewPeers()
+	// An update cannot remove a peer from an open page, so the page must learn of the end of a visitor that is no longer listed.
+	for _, v := range fd.topology.viewAdopted() {
+		if _, sent := fd.sent.peers[v.Number]; sent {
+			views = append(views, v)
+		}
+	}
+	for _, v := range views {
 		if !reflect.DeepEqual(v, fd.sent.peers[v.Number]) {
 			fd.sent.peers[v.Number] = v
 			b.Peers = append(b.Peers, v)

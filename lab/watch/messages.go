@@ -186,7 +186,7 @@ func (ml *messageLog) find(what string, byLabel bool) (*message, error) {
 				return msg, nil
 			}
 		}
-		return nil, fmt.Errorf("no message was sent yet (lab send hello)")
+		return nil, fmt.Errorf("no message was sent yet since the lab started (lab send hello)")
 	}
 	if msg := ml.byID[what]; msg != nil {
 		return msg, nil

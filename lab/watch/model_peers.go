@@ -51,7 +51,13 @@ func (m *Model) Visitors(now time.Time, list []fleet.Peer) {
 		if p.Alive && !listed.Alive {
 			m.endRun(p, now, "left")
 			m.topology.relinkTo(p)
-			m.events.note(Event{At: now, Kind: string(fleet.Ended), Peer: p.Number, Text: "has left: no peer has a link with it"})
+			switch {
+			case !p.seen: // It runs on as one of the fleet's peers.
+			case listed.OutOfReach:
+				m.events.note(Event{At: now, Kind: kindOutOfReach, Peer: p.Number, Text: "is out of reach: it does not answer, and has no link"})
+			default:
+				m.events.note(Event{At: now, Kind: string(fleet.Ended), Peer: p.Number, Text: "has left: no peer has a link with it"})
+			}
 		}
 		m.roster.updateVisitor(p, listed, now)
 		if m.topology.moveBeside(p, now) {
@@ -92,7 +98,7 @@ func (m *Model) identify(p *place, id string) {
 	}
 	if before != nil && before.Visitor && !p.Visitor && before.ID == id {
 		// The lab has attached late to a peer that it took for a visitor. The visitor's links are this peer's.
-		m.roster.forgetID(before)
+		m.roster.adopt(before, p)
 		m.topology.relinkTo(before)
 	}
 	m.topology.identified(p)

@@ -34,6 +34,7 @@ type run struct {
 	id       string    // the run's peer ID; empty while it is unknown
 	began    time.Time // a lower bound for the run's start time
 	upBy     time.Time // an upper bound for the run's start time, from its status; zero without a status
+	visited  time.Time // since when the lab took the process for a visitor; zero if it never did
 	linkedAt time.Time // when the run's first link came up; zero if none has
 	killedAt time.Time // when the lab began to kill the run, which may take a while; zero if it has not
 	ended    time.Time // when the run ended; zero while it lives
@@ -91,6 +92,13 @@ func (p *place) current() *run {
 func (p *place) restarted() bool {
 	n := len(p.runs)
 	return n > 1 && p.runs[n-2].id != "" && p.runs[n-2].id != p.ID
+}
+
+// ranUnseen reports whether the process of p.runs[i], which the lab met after t, was already running at t.
+func (p *place) ranUnseen(i int, t time.Time) bool {
+	r := &p.runs[i]
+	returned := i > 0 && r.id != "" && p.runs[i-1].id == r.id
+	return returned || !r.visited.IsZero() && r.visited.Before(t)
 }
 
 // runAt returns the run that was alive at t, or nil.

@@ -59,6 +59,7 @@ func (ros *roster) visitor(listed fleet.Peer) *place {
 func (ros *roster) updateVisitor(p *place, listed fleet.Peer, now time.Time) {
 	p.Addr = listed.Addr
 	p.Beside = listed.Beside
+	p.OutOfReach = listed.OutOfReach && p.seen
 	p.status.at = now // a visitor is never polled, so nothing should wait for its status
 }
 
@@ -110,8 +111,13 @@ func (ros *roster) identify(p *place, id string) bool {
 	return true
 }
 
-// forgetID takes the ID from a visitor that has turned out to be one of the fleet's peers.
-func (ros *roster) forgetID(visitor *place) { visitor.ID = "" }
+// adopt stops listing a visitor that has turned out to be the fleet's peer p.
+func (ros *roster) adopt(visitor, p *place) {
+	p.current().visited = visitor.Started
+	visitor.ID = ""
+	visitor.seen = false
+	visitor.OutOfReach = false
+}
 
 // describeEnd records two facts about a run that is about to end: whether it is only unreachable and may still be running, and
 // whether it has left permanently.

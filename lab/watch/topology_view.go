@@ -12,6 +12,16 @@ func (topo *topology) viewPeers() []PeerView {
 	return list
 }
 
+// viewAdopted returns views of the visitors that have turned out to be peers of the fleet.
+func (topo *topology) viewAdopted() (list []PeerView) {
+	for _, p := range topo.roster.all() {
+		if p.Visitor && !p.seen {
+			list = append(list, topo.viewPeer(p))
+		}
+	}
+	return list
+}
+
 func (topo *topology) viewPeer(p *place) PeerView {
 	v := PeerView{
 		Peer: p.Peer, Root: p.Alive && topo.isRoot(p), Follows: topo.roster.follows(p), Unreachable: p.unreachable(),

@@ -156,6 +156,29 @@ func (f *Fleet) neighbors() (all []netip.AddrPort) {
 	return all
 }
 
+// Visitors is fleet.Visitors's. A replica that has never answered, such as one that was paused before the lab started, is
+// known only as a visitor. When it loses its links it is out of reach, and not gone, as long as a name stands for its address.
+func (f *Fleet) Visitors() []fleet.Peer {
+	list := f.Places.Visitors()
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	for i, v := range list {
+		list[i].OutOfReach = !v.Alive && f.awaits(v.Addr)
+	}
+	return list
+}
+
+// awaits reports whether a peer is expected on the host of addr, where none has answered so far. The caller holds Mu.
+func (f *Fleet) awaits(addr string) bool {
+	at, err := netip.ParseAddrPort(addr)
+	if err != nil {
+		return false
+	}
+	expected := slices.ContainsFunc(f.found, func(a netip.AddrPort) bool { return a.Addr() == at.Addr() })
+	answered := slices.ContainsFunc(f.List, func(p *place) bool { return p.Run.at.Addr() == at.Addr() })
+	return expected && !answered
+}
+
 // Close ends the watching. The peers go on.
 func (f *Fleet) Close() error {
 	f.stop()
