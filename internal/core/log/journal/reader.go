@@ -130,7 +130,7 @@ func (r *Reader) miss(m *readUpTo, seq uint64, published time.Duration) {
 		case m.seq == 0 && r.loss.DroppedOld():
 			r.loss.Flag(loss.Gone) // it may have read the older ones
 			r.loss.ProveGap(m.origin.publisher, published)
-		case r.mayPredateStart(m, seq, published):
+		case r.mayPredateStart(m, published) && !r.loss.WasToldOf(m.origin.publisher, seq):
 			r.loss.Flag(loss.Gone)
 		default:
 			r.loss.Miss(m.origin.publisher, m.seq, seq)
@@ -140,9 +140,9 @@ func (r *Reader) miss(m *readUpTo, seq uint64, published time.Duration) {
 	}
 }
 
-// mayPredateStart reports whether r is owed the missing messages up to seq only because their date or
+// mayPredateStart reports whether r is owed missing messages of that date only because their date or
 // its own start is in doubt. Their loss is then possible, and not known.
-func (r *Reader) mayPredateStart(m *readUpTo, seq uint64, published time.Duration) bool {
+func (r *Reader) mayPredateStart(m *readUpTo, published time.Duration) bool {
 	redated := published-m.origin.lastHeld < r.sinceFor(m.origin)
 	return !m.marked && (redated || r.loss.HasUnknownStartFor(published))
 }

@@ -56,6 +56,9 @@ func (c *Cursor) ReportLosses(e *Evidence, log Log, r Reader) {
 	c.seen = all.total()
 }
 
+// WasToldOf reports whether the reader has been notified that a publisher's messages up to seq are lost.
+func (c *Cursor) WasToldOf(publisher, seq uint64) bool { return c.reportedOf(publisher).high >= seq }
+
 // reportPast reports the losses that the peer detected before the reader connected. It is for readers that start in the past.
 func (c *Cursor) reportPast(e *Evidence, log Log, r Reader) {
 	for _, a := range e.forgotten.since(c.ReportFrom-c.Margin, r.ReadsOwn()) {
