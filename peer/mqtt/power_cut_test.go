@@ -3,6 +3,7 @@ package mqtt
 import (
 	"os"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"hearsay/peer/node"
@@ -24,6 +25,7 @@ func TestASubscriptionThatTheDiskRefusesWorksAndIsLogged(t *testing.T) {
 		folder := l.t.TempDir()
 		p := l.add(node.Config{Data: folder}, Config{})
 		d := p.connect("till", persistent)
+		synctest.Wait() // The peer must not create a file during the removal.
 		must(l.t, os.RemoveAll(folder))
 		d.subscribe(1, "t")
 		p.send(node.Post{Topic: "t", Text: []byte("1"), Transient: true})
