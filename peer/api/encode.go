@@ -17,6 +17,13 @@ func NewEncoder(w io.Writer) *json.Encoder { return escaper{w: w}.encoder() }
 // limit the length of a line. The decoded fields are equal.
 func newResponseEncoder(w io.Writer) *json.Encoder { return escaper{w: w, short: true}.encoder() }
 
+// appendResponseLine appends the line that newResponseEncoder writes for m.
+func appendResponseLine(b []byte, m *Message) []byte {
+	line := bytes.NewBuffer(b)
+	_ = newResponseEncoder(line).Encode(m) // Encoding a message into a buffer cannot fail.
+	return line.Bytes()
+}
+
 func (e escaper) encoder() *json.Encoder {
 	enc := json.NewEncoder(e)
 	enc.SetEscapeHTML(false)

@@ -76,7 +76,9 @@ func (s *Server) serveMember(w http.ResponseWriter, r *http.Request, want *strea
 		return
 	}
 	defer worker.Close()
-	m := &memberStream{server: s, worker: worker, w: w, want: want, began: time.Now()}
+	out := &streamWriter{ResponseWriter: w, began: time.Now()}
+	defer out.drain()
+	m := &memberStream{server: s, worker: worker, w: out, want: want}
 	defer s.workers.add(w, m)()
 	setStreamHeaders(w.Header(), r, "", false)
 	w.Header().Del("Last-Event-ID")
@@ -106,9 +108,8 @@ type memberNotice struct {
 type memberStream struct {
 	server *Server
 	worker *node.Worker
-	w      http.ResponseWriter
+	w      *streamWriter
 	want   *streamRequest
-	began  time.Time
 
 	missed, gaps uint64 // missed and gaps are the losses already reported in notices.
 
@@ -178,13 +179,9 @@ func (m *memberStream) pump(ctx context.Context, batches chan<- []node.Message) 
 }
 
 func (m *memberStream) writeMessages(batch []node.Message) {
-	enc := newResponseEncoder(m.w)
 	for i := range batch {
 		line := ToMessageAt(m.server.node, &batch[i])
-		if line.TTLMS > 0 {
-			line.StreamMS = time.Since(m.began).Milliseconds()
-		}
-		_ = enc.Encode(line)
+		_ = m.w.writeMessage(&line)
 	}
 }
 

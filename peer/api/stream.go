@@ -90,8 +90,10 @@ func (want *streamRequest) parseCurrent(query url.Values) error {
 // stream writes what is delivered and published here, until the client goes: from now on, from the oldest message
 // that is kept, or behind the position that it names. The answer is JSON lines, or server-sent events with the same JSON, whose id is the position. So a browser's
 // EventSource misses nothing when it reconnects.
-func (s *Server) stream(w http.ResponseWriter, r *http.Request, want streamRequest) {
+func (s *Server) stream(response http.ResponseWriter, r *http.Request, want streamRequest) {
 	events := want.events
+	w := &streamWriter{ResponseWriter: response, events: events}
+	defer w.drain()
 	release, ok := s.takeStream(w, r)
 	if !ok {
 		return
@@ -121,7 +123,7 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, want streamReque
 		defer s.confirming.add(w, sub)()
 	}
 	rc.SetWriteDeadline(time.Now().Add(streamFor))
-	began := time.Now() // before the client can know of the stream
+	w.began = time.Now() // before the client can know of the stream
 	first := sub.Position()
 	setStreamHeaders(w.Header(), r, first, events)
 	alone := want.Current && sub.Alone()
@@ -156,7 +158,7 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, want streamReque
 	} else if want.blankLines {
 		keepAlive = "\n"
 	}
-	out := relay{server: s, w: w, r: r, sub: sub, events: events, bare: want.positions > 0, alone: alone, began: began, notices: notices}
+	out := relay{server: s, w: w, r: r, sub: sub, events: events, bare: want.positions > 0, alone: alone, notices: notices}
 	keepAliveAfter := cmp.Or(s.options.keepAlive, keepAliveEvery)
 	turn := keepAliveAfter
 	if want.progress || out.bare {
@@ -188,13 +190,12 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, want streamReque
 // relay writes the messages of one stream.
 type relay struct {
 	server   *Server
-	w        http.ResponseWriter
+	w        *streamWriter
 	r        *http.Request
 	sub      *node.Subscription
 	events   bool
 	bare     bool // messages have no position
 	alone    bool // the current values that open the stream are still to come, and are those of a peer that was alone
-	began    time.Time
 	notices  *notifier
 	progress *progress
 }
@@ -211,7 +212,6 @@ func (o *relay) run(limit time.Duration) bool {
 		return false
 	}
 	o.alone = o.alone && sub.Opening()
-	enc := newResponseEncoder(w)
 	flushed := true
 	for m := range sub.All(ctx) {
 		if flushed {
@@ -224,26 +224,14 @@ func (o *relay) run(limit time.Duration) bool {
 			return false
 		}
 		line := ToMessageAt(o.server.node, &m)
-		if line.TTLMS > 0 {
-			line.StreamMS = time.Since(o.began).Milliseconds()
-		}
 		line.Alone = o.alone && m.Current
 		o.alone = o.alone && sub.Opening()
 		if !o.bare {
 			line.Position = sub.Position()
 			o.progress.sent(line.Position)
 		}
-		switch {
-		case o.events && o.bare:
-			io.WriteString(w, "data: ")
-		case o.events:
-			fmt.Fprintf(w, "id: %s\ndata: ", line.Position)
-		}
-		if enc.Encode(line) != nil {
+		if w.writeMessage(&line) != nil {
 			return false
-		}
-		if o.events {
-			io.WriteString(w, "\n")
 		}
 		o.progress.tellLive(w)
 		if flushed = sub.Buffered() == 0; flushed && rc.Flush() != nil {
