@@ -1,8 +1,6 @@
 package sim
 
-import "hearsay/internal/core/mesh"
-
-func (h *Host) startBundler() { h.bundler = mesh.StartBundler(h.mesh, h.setMachineRecord) }
+func (h *Host) startBundler() { h.bundler = h.mesh.StartBundler(h.setMachineRecord) }
 
 // tendBundles lets the peer write the bundles that are due, and reports whether it has published a message.
 func (h *Host) tendBundles() (published bool) {

@@ -237,7 +237,7 @@ func (h *Host) Start() {
 		h.mesh.Log().ValueTable().SetLimits(leastBytes, 0)
 	}
 	if w.cfg.Scale > 0 {
-		mesh.ScaleTables(h.mesh, w.cfg.Scale)
+		h.mesh.ScaleTables(w.cfg.Scale)
 	}
 	if w.cfg.Limits > 0 {
 		h.mesh.ShrinkLimits(w.cfg.Limits)

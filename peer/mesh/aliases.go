@@ -8,8 +8,15 @@ package mesh
 
 import (
 	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/log/lack"
+	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/member/gauge"
+	"hearsay/internal/core/member/roll"
 	core "hearsay/internal/core/mesh"
+	"hearsay/internal/core/send/replica"
+	"hearsay/internal/core/wire"
 	"math/rand/v2"
+	"net/netip"
 	"time"
 )
 
@@ -25,12 +32,16 @@ const LeaveFor = core.LeaveFor
 
 type LinkStatus = core.LinkStatus
 
-type Mesh = core.Mesh
+type Mesh core.Mesh
 
-func New(cfg Config, now time.Time, rng *rand.Rand) *Mesh { return core.New(cfg, now, rng) }
+func New(cfg Config, now time.Time, rng *rand.Rand) *Mesh {
+	r0 := core.New(cfg, now, rng)
+	return (*Mesh)(r0)
+}
 
 func OpenValueFiles(disk journal.Disk, log *journal.Saver, now time.Time, rng *rand.Rand, saved *journal.Saved) (*ValueFiles, error) {
-	return core.OpenValueFiles(disk, log, now, rng, saved)
+	r0, r1 := core.OpenValueFiles(disk, log, now, rng, saved)
+	return (*ValueFiles)(r0), r1
 }
 
 type Outbox = core.Outbox
@@ -49,6 +60,186 @@ const TransientRetain = core.TransientRetain
 
 const TransientShare = core.TransientShare
 
-type ValueFiles = core.ValueFiles
+type ValueFiles core.ValueFiles
 
 type Window = core.Window
+
+func (x *Mesh) Accepted(now time.Time, remote netip.AddrPort) wire.Conn {
+	return (*core.Mesh)(x).Accepted(now, remote)
+}
+
+func (x *Mesh) Account() lack.Account { return (*core.Mesh)(x).Account() }
+
+func (x *Mesh) Advance(now time.Time) { (*core.Mesh)(x).Advance(now) }
+
+func (x *Mesh) AppendCopy(b []byte) ([]byte, bool) { return (*core.Mesh)(x).AppendCopy(b) }
+
+func (x *Mesh) Break(now time.Time, conn wire.Conn, reason wire.Reason) {
+	(*core.Mesh)(x).Break(now, conn, reason)
+}
+
+func (x *Mesh) CaughtUp(now time.Time, since time.Time) bool {
+	return (*core.Mesh)(x).CaughtUp(now, since)
+}
+
+func (x *Mesh) Check() error { return (*core.Mesh)(x).Check() }
+
+func (x *Mesh) Closed(now time.Time, conn wire.Conn, reason wire.Reason) {
+	(*core.Mesh)(x).Closed(now, conn, reason)
+}
+
+func (x *Mesh) Confirmed() uint64 { return (*core.Mesh)(x).Confirmed() }
+
+func (x *Mesh) ConfirmedTransient() uint64 { return (*core.Mesh)(x).ConfirmedTransient() }
+
+func (x *Mesh) CopiesDue() bool { return (*core.Mesh)(x).CopiesDue() }
+
+func (x *Mesh) Deadline() time.Time { return (*core.Mesh)(x).Deadline() }
+
+func (x *Mesh) Done() { (*core.Mesh)(x).Done() }
+
+func (x *Mesh) Eager(conn wire.Conn) bool { return (*core.Mesh)(x).Eager(conn) }
+
+func (x *Mesh) Effects() *Effects { return (*core.Mesh)(x).Effects() }
+
+func (x *Mesh) Flush(now time.Time, n uint64) { (*core.Mesh)(x).Flush(now, n) }
+
+func (x *Mesh) FlushTransient(now time.Time, n uint64) { (*core.Mesh)(x).FlushTransient(now, n) }
+
+func (x *Mesh) Forged() bool { return (*core.Mesh)(x).Forged() }
+
+func (x *Mesh) Full(now time.Time, conn wire.Conn, full bool) { (*core.Mesh)(x).Full(now, conn, full) }
+
+func (x *Mesh) HandOver(now time.Time, since time.Time) lack.Handover {
+	return (*core.Mesh)(x).HandOver(now, since)
+}
+
+func (x *Mesh) HandedOn() bool { return (*core.Mesh)(x).HandedOn() }
+
+func (x *Mesh) Heard(now time.Time, from netip.AddrPort, a *wire.Announcement) {
+	(*core.Mesh)(x).Heard(now, from, a)
+}
+
+func (x *Mesh) HearsFrom() time.Time { return (*core.Mesh)(x).HearsFrom() }
+
+func (x *Mesh) IsRoot() bool { return (*core.Mesh)(x).IsRoot() }
+
+func (x *Mesh) Joined(now time.Time, addrs []netip.AddrPort) { (*core.Mesh)(x).Joined(now, addrs) }
+
+func (x *Mesh) KeepsMuchLess(conn wire.Conn) (Window, bool) {
+	return (*core.Mesh)(x).KeepsMuchLess(conn)
+}
+
+func (x *Mesh) KnowsValues() bool { return (*core.Mesh)(x).KnowsValues() }
+
+func (x *Mesh) Leave(now time.Time) { (*core.Mesh)(x).Leave(now) }
+
+func (x *Mesh) Leaving(now time.Time) { (*core.Mesh)(x).Leaving(now) }
+
+func (x *Mesh) Line() gauge.Reading { return (*core.Mesh)(x).Line() }
+
+func (x *Mesh) Log() *journal.Log { return (*core.Mesh)(x).Log() }
+
+func (x *Mesh) Measure(now time.Time, conn wire.Conn, bytes int, waited time.Duration) {
+	(*core.Mesh)(x).Measure(now, conn, bytes, waited)
+}
+
+func (x *Mesh) NewOutbox(now time.Time, saver *journal.Saver, acknowledged func(seq uint64)) *Outbox {
+	return (*core.Mesh)(x).NewOutbox(now, saver, acknowledged)
+}
+
+func (x *Mesh) NewPresence(now time.Time) *Presence { return (*core.Mesh)(x).NewPresence(now) }
+
+func (x *Mesh) Next() uint64 { return (*core.Mesh)(x).Next() }
+
+func (x *Mesh) NextTransient() uint64 { return (*core.Mesh)(x).NextTransient() }
+
+func (x *Mesh) Older() (wire.Conn, Window) { return (*core.Mesh)(x).Older() }
+
+func (x *Mesh) Opened(now time.Time, conn wire.Conn, remote netip.AddrPort) {
+	(*core.Mesh)(x).Opened(now, conn, remote)
+}
+
+func (x *Mesh) Publish(now time.Time, body []byte, parent wire.Context) error {
+	return (*core.Mesh)(x).Publish(now, body, parent)
+}
+
+func (x *Mesh) PublishCopy(now time.Time, body []byte) error {
+	return (*core.Mesh)(x).PublishCopy(now, body)
+}
+
+func (x *Mesh) PublishHeaded(now time.Time, body []byte, parent wire.Context) error {
+	return (*core.Mesh)(x).PublishHeaded(now, body, parent)
+}
+
+func (x *Mesh) PublishHeadedSince(now time.Time, accepted time.Time, body []byte, parent wire.Context) error {
+	return (*core.Mesh)(x).PublishHeadedSince(now, accepted, body, parent)
+}
+
+func (x *Mesh) PublishTransient(now time.Time, accepted time.Time, body []byte, headed bool, parent wire.Context) error {
+	return (*core.Mesh)(x).PublishTransient(now, accepted, body, headed, parent)
+}
+
+func (x *Mesh) PublishTransientUntraced(now time.Time, body []byte) error {
+	return (*core.Mesh)(x).PublishTransientUntraced(now, body)
+}
+
+func (x *Mesh) Published() uint64 { return (*core.Mesh)(x).Published() }
+
+func (x *Mesh) Reannounce(now time.Time) { (*core.Mesh)(x).Reannounce(now) }
+
+func (x *Mesh) Receive(now time.Time, conn wire.Conn, b []byte, at time.Time) (int, error) {
+	return (*core.Mesh)(x).Receive(now, conn, b, at)
+}
+
+func (x *Mesh) Received() Received { return (*core.Mesh)(x).Received() }
+
+func (x *Mesh) Relink(now time.Time, conn wire.Conn) { (*core.Mesh)(x).Relink(now, conn) }
+
+func (x *Mesh) Renew(now time.Time, epoch uint64) { (*core.Mesh)(x).Renew(now, epoch) }
+
+func (x *Mesh) Replicas() *replica.State { return (*core.Mesh)(x).Replicas() }
+
+func (x *Mesh) Restore(now time.Time, s *journal.Saved) journal.Restored {
+	return (*core.Mesh)(x).Restore(now, s)
+}
+
+func (x *Mesh) Self() wire.Origin { return (*core.Mesh)(x).Self() }
+
+func (x *Mesh) SetFlood(now time.Time, on bool) { (*core.Mesh)(x).SetFlood(now, on) }
+
+func (x *Mesh) Shortfall() lack.Shortfall { return (*core.Mesh)(x).Shortfall() }
+
+func (x *Mesh) ShrinkLimits(entries int) { (*core.Mesh)(x).ShrinkLimits(entries) }
+
+func (x *Mesh) StartRoster(cfg core.RosterConfig) *roll.Roster {
+	return (*core.Mesh)(x).StartRoster(cfg)
+}
+
+func (x *Mesh) Status(now time.Time) Status { return (*core.Mesh)(x).Status(now) }
+
+func (x *Mesh) Stored(now time.Time, c *segment.Catalog) { (*core.Mesh)(x).Stored(now, c) }
+
+func (x *Mesh) TransientSelf() wire.Origin { return (*core.Mesh)(x).TransientSelf() }
+
+func (x *Mesh) Unheard() uint64 { return (*core.Mesh)(x).Unheard() }
+
+func (x *Mesh) Unsent() uint64 { return (*core.Mesh)(x).Unsent() }
+
+func (x *Mesh) ValueProgress() uint64 { return (*core.Mesh)(x).ValueProgress() }
+
+func (x *Mesh) ValueState() journal.ValueState { return (*core.Mesh)(x).ValueState() }
+
+func (x *Mesh) ValueStats() journal.ValueStats { return (*core.Mesh)(x).ValueStats() }
+
+func (x *ValueFiles) Deadline(m *Mesh) time.Time {
+	return (*core.ValueFiles)(x).Deadline((*core.Mesh)(m))
+}
+
+func (x *ValueFiles) Feed(m *Mesh, now time.Time, stops bool) bool {
+	return (*core.ValueFiles)(x).Feed((*core.Mesh)(m), now, stops)
+}
+
+func (x *ValueFiles) Step(now time.Time, wall time.Time) error {
+	return (*core.ValueFiles)(x).Step(now, wall)
+}

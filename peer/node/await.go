@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/send/outbox"
 	"hearsay/peer/internal/shell/sending"
 	"hearsay/peer/node/internal/diagnosis"
@@ -136,7 +135,7 @@ func (s *shortfalls) explain(ctx context.Context, want int, err error) error {
 	e := CopiesError{Have: short.Have, Want: short.Want, Gone: short.Gone, slow: short.Slow, disks: s.saves, cause: context.Cause(ctx), obstacle: s.monitor.Obstacle()}
 	e.alone = s.monitor.Alone()
 	e.visitor = s.visitor
-	e.oldNeighbor = mesh.HasOldNeighbor(s.shell.Mesh)
+	e.oldNeighbor = s.shell.Mesh.HasOldNeighbor()
 	if e.cause == nil && short.Disk != nil {
 		e.cause = sending.NotSaved(short.Disk)
 	}

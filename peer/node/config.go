@@ -46,7 +46,7 @@ const (
 	MinRetainBytes = 1 << 20
 )
 
-// Config says what a node is. The zero value is a node with a drawn name, every default, and no
+// Config says what a node is. The zero value is a node with the host's name, every default, and no
 // telemetry, which finds others by multicast on all interfaces.
 type Config struct {
 	// ID is the peer's ID. Empty draws one. No two peers may have the same; one that returns under its

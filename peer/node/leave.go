@@ -49,7 +49,7 @@ func (n *Node) unsent() error {
 	if left == 0 {
 		return nil
 	}
-	return &UnsentError{Messages: left, peer: mesh.LeftUncommitted(n.shell.Mesh)}
+	return &UnsentError{Messages: left, peer: n.shell.Mesh.LeftUncommitted()}
 }
 
 func (e *UnsentError) uncommitted() string {

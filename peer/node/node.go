@@ -144,7 +144,7 @@ func (n *Node) makeCore(now time.Time) {
 func (n *Node) makeReaders(now time.Time) {
 	sh, cfg := n.shell, &n.cfg
 	n.roster = n.startRoster()
-	n.bundler = mesh.StartBundler(n.shell.Mesh, n.sender.SetOwn)
+	n.bundler = n.shell.Mesh.StartBundler(n.sender.SetOwn)
 	n.monitor.WatchRoster(n.roster)
 	n.reading = &reading{shell: sh, sender: n.sender, folder: n.folder, monitor: n.monitor, retain: cfg.Retain, sendOnly: cfg.SendOnly}
 	n.services = &services{

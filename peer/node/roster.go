@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"hearsay/internal/core/member/roll"
-	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/send/outbox"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/internal/shell/sending"
@@ -64,7 +63,7 @@ func (n *Node) ForgetMember(ctx context.Context, name string) error {
 	}
 	var awaited []string // A peer may wait for a machine that has no record.
 	err = n.shell.Call(ctx, func(time.Time) {
-		awaited = append(mesh.Suspended(n.shell.Mesh).Machines, mesh.AwaitedForValues(n.shell.Mesh)...)
+		awaited = append(n.shell.Mesh.Suspended().Machines, n.shell.Mesh.AwaitedForValues()...)
 	})
 	if err != nil {
 		return err

@@ -7,8 +7,13 @@
 package plumtree
 
 import (
+	"hearsay/internal/core/log/journal"
+	"hearsay/internal/core/log/lack"
+	"hearsay/internal/core/log/segment"
 	core "hearsay/internal/core/plumtree"
+	"hearsay/internal/core/wire"
 	"math/rand/v2"
+	"time"
 )
 
 const CaughtUp = core.CaughtUp
@@ -35,7 +40,10 @@ const Grafted = core.Grafted
 
 const Lost = core.Lost
 
-func New(cfg Config, rng *rand.Rand) *Tree { return core.New(cfg, rng) }
+func New(cfg Config, rng *rand.Rand) *Tree {
+	r0 := core.New(cfg, rng)
+	return (*Tree)(r0)
+}
 
 type Outcome = core.Outcome
 
@@ -49,4 +57,126 @@ type Stats = core.Stats
 
 const Synced = core.Synced
 
-type Tree = core.Tree
+type Tree core.Tree
+
+func (x *Tree) Account() lack.Account { return (*core.Tree)(x).Account() }
+
+func (x *Tree) Advance(now time.Time) { (*core.Tree)(x).Advance(now) }
+
+func (x *Tree) Announce(conn wire.Conn) { (*core.Tree)(x).Announce(conn) }
+
+func (x *Tree) Answered(conn wire.Conn, stays bool) { (*core.Tree)(x).Answered(conn, stays) }
+
+func (x *Tree) Answers(conn wire.Conn, leaving bool) { (*core.Tree)(x).Answers(conn, leaving) }
+
+func (x *Tree) Asked(conn wire.Conn) { (*core.Tree)(x).Asked(conn) }
+
+func (x *Tree) Check() error { return (*core.Tree)(x).Check() }
+
+func (x *Tree) Confirmed() uint64 { return (*core.Tree)(x).Confirmed() }
+
+func (x *Tree) Congested(now time.Time) bool { return (*core.Tree)(x).Congested(now) }
+
+func (x *Tree) DateNote(conn wire.Conn, note wire.Note, arrived time.Time) wire.Note {
+	return (*core.Tree)(x).DateNote(conn, note, arrived)
+}
+
+func (x *Tree) Dated(conn wire.Conn, shown time.Duration) time.Duration {
+	return (*core.Tree)(x).Dated(conn, shown)
+}
+
+func (x *Tree) Deadline() time.Time { return (*core.Tree)(x).Deadline() }
+
+func (x *Tree) Describe(conn wire.Conn, far lack.Neighbor) { (*core.Tree)(x).Describe(conn, far) }
+
+func (x *Tree) Drained() bool { return (*core.Tree)(x).Drained() }
+
+func (x *Tree) Eager(conn wire.Conn) bool { return (*core.Tree)(x).Eager(conn) }
+
+func (x *Tree) Effects() *Effects { return (*core.Tree)(x).Effects() }
+
+func (x *Tree) Expects(name wire.Origin, seq uint64, since time.Duration) bool {
+	return (*core.Tree)(x).Expects(name, seq, since)
+}
+
+func (x *Tree) Flush(now time.Time, n uint64) { (*core.Tree)(x).Flush(now, n) }
+
+func (x *Tree) Follow(now time.Time, conn wire.Conn) { (*core.Tree)(x).Follow(now, conn) }
+
+func (x *Tree) Forged() bool { return (*core.Tree)(x).Forged() }
+
+func (x *Tree) Full(now time.Time, conn wire.Conn, full bool) { (*core.Tree)(x).Full(now, conn, full) }
+
+func (x *Tree) HandedOn() bool { return (*core.Tree)(x).HandedOn() }
+
+func (x *Tree) History() uint64 { return (*core.Tree)(x).History() }
+
+func (x *Tree) Judge(q lack.Query) lack.Verdict { return (*core.Tree)(x).Judge(q) }
+
+func (x *Tree) LearnDoubt(conn wire.Conn, note wire.Note, arrived time.Time) {
+	(*core.Tree)(x).LearnDoubt(conn, note, arrived)
+}
+
+func (x *Tree) Leaving(now time.Time) { (*core.Tree)(x).Leaving(now) }
+
+func (x *Tree) LinkDown(now time.Time, conn wire.Conn) { (*core.Tree)(x).LinkDown(now, conn) }
+
+func (x *Tree) LinkUp(now time.Time, conn wire.Conn, uptime time.Duration) {
+	(*core.Tree)(x).LinkUp(now, conn, uptime)
+}
+
+func (x *Tree) Log() *journal.Log { return (*core.Tree)(x).Log() }
+
+func (x *Tree) Next() uint64 { return (*core.Tree)(x).Next() }
+
+func (x *Tree) Partial(now time.Time, conn wire.Conn, partial bool) {
+	(*core.Tree)(x).Partial(now, conn, partial)
+}
+
+func (x *Tree) Publish(now time.Time, body []byte, parent wire.Context) error {
+	return (*core.Tree)(x).Publish(now, body, parent)
+}
+
+func (x *Tree) PublishSince(now time.Time, accepted time.Time, body []byte, parent wire.Context) error {
+	return (*core.Tree)(x).PublishSince(now, accepted, body, parent)
+}
+
+func (x *Tree) PublishUntraced(now time.Time, body []byte) error {
+	return (*core.Tree)(x).PublishUntraced(now, body)
+}
+
+func (x *Tree) Published() uint64 { return (*core.Tree)(x).Published() }
+
+func (x *Tree) Receive(now time.Time, conn wire.Conn, f *wire.Frame, at time.Time) wire.Reason {
+	return (*core.Tree)(x).Receive(now, conn, f, at)
+}
+
+func (x *Tree) Renew(now time.Time, self wire.Origin) { (*core.Tree)(x).Renew(now, self) }
+
+func (x *Tree) Restore(now time.Time, s *journal.Saved) journal.Restored {
+	return (*core.Tree)(x).Restore(now, s)
+}
+
+func (x *Tree) Self() wire.Origin { return (*core.Tree)(x).Self() }
+
+func (x *Tree) SenderUp(now time.Time, conn wire.Conn) { (*core.Tree)(x).SenderUp(now, conn) }
+
+func (x *Tree) SetFlood(now time.Time, on bool) { (*core.Tree)(x).SetFlood(now, on) }
+
+func (x *Tree) Shown(at time.Duration) time.Duration { return (*core.Tree)(x).Shown(at) }
+
+func (x *Tree) Stats() Stats { return (*core.Tree)(x).Stats() }
+
+func (x *Tree) Stored(now time.Time, c *segment.Catalog) { (*core.Tree)(x).Stored(now, c) }
+
+func (x *Tree) TakeNote(conn wire.Conn, note wire.Note) bool {
+	return (*core.Tree)(x).TakeNote(conn, note)
+}
+
+func (x *Tree) Time(conn wire.Conn) { (*core.Tree)(x).Time(conn) }
+
+func (x *Tree) Unasked() wire.Conn { return (*core.Tree)(x).Unasked() }
+
+func (x *Tree) Unheard() uint64 { return (*core.Tree)(x).Unheard() }
+
+func (x *Tree) Unsent() uint64 { return (*core.Tree)(x).Unsent() }

@@ -24,7 +24,7 @@ type Bundler struct {
 
 // StartBundler returns the Bundler of m. The caller must call its Tend in each turn of the event loop. The function set
 // publishes a kept value, like roll.Config.Set.
-func StartBundler(m *Mesh, set func(outbox.Post, outbox.Dater) error) *Bundler {
+func (m *Mesh) StartBundler(set func(outbox.Post, outbox.Dater) error) *Bundler {
 	b := &Bundler{mesh: m, set: set}
 	b.writer = journal.NewBundleWriter(m.Log(), m.cfg.Name, (*bundleStore)(b))
 	m.bundler = b

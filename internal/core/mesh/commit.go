@@ -1,7 +1,6 @@
 package mesh
 
 import (
-	"hearsay/internal/core/plumtree"
 	"hearsay/internal/core/send/replica"
 	"hearsay/internal/core/wire"
 )
@@ -14,10 +13,10 @@ type Uncommitted struct {
 
 // LeftUncommitted returns the neighbor whose commit was outstanding when m left the mesh. The result
 // is zero if there was none.
-func LeftUncommitted(m *Mesh) Uncommitted { return m.leftUncommitted }
+func (m *Mesh) LeftUncommitted() Uncommitted { return m.leftUncommitted }
 
 func (m *Mesh) uncommitted() Uncommitted {
-	conn, disks := plumtree.Uncommitted(m.tree)
+	conn, disks := m.tree.Uncommitted()
 	return Uncommitted{m.nameOf(conn), disks}
 }
 
@@ -45,7 +44,7 @@ func (m *Mesh) takeCommitNote(conn wire.Conn, note wire.Note) bool {
 		return false
 	}
 	if m.replicas.Commits.Awaits {
-		plumtree.TakeCommitNote(m.tree, conn, note)
+		m.tree.TakeCommitNote(conn, note)
 	}
 	return true
 }

@@ -9,7 +9,6 @@ import (
 	"hearsay/internal/core/log/lack"
 	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/planted"
-	"hearsay/internal/core/plumtree"
 	"hearsay/internal/core/wire"
 )
 
@@ -74,7 +73,7 @@ func (m *Mesh) handOverTo(now time.Time, l *noteLink, asOf uint64) lack.Handover
 	case m.Log().Saves() && l.savesFor == 0:
 		h.Obstacle = lack.NoDisk
 		return h
-	case !plumtree.MayConfirm(m.tree, l.conn):
+	case !m.tree.MayConfirm(l.conn):
 		return h
 	}
 	if now.Sub(l.handover.askedAt) >= takeoverEvery {

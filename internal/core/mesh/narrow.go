@@ -44,9 +44,8 @@ func (m *Mesh) Older() (conn wire.Conn, least Window) {
 	return conn, least
 }
 
-// HasOldNeighbor reports whether a neighbor runs a release before 0.6.0. It is not a method, because
-// the methods of Mesh are public.
-func HasOldNeighbor(m *Mesh) bool {
+// HasOldNeighbor reports whether a neighbor runs a release before 0.6.0.
+func (m *Mesh) HasOldNeighbor() bool {
 	return slices.ContainsFunc(m.noteLinks, func(l *noteLink) bool { return l.ready && l.can&canTell == 0 })
 }
 

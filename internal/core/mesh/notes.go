@@ -9,7 +9,6 @@ import (
 	"hearsay/internal/core/log/loss"
 	"hearsay/internal/core/member/gauge"
 	"hearsay/internal/core/member/overlay"
-	"hearsay/internal/core/plumtree"
 	"hearsay/internal/core/wire"
 )
 
@@ -69,7 +68,7 @@ func (m *Mesh) notesUp(now time.Time, e *overlay.Effect) {
 		notes = append(notes, wire.Note{Kind: wire.NoteCan, Count: m.capabilities()})
 		notes = append(notes, m.rounds.LinkUp(e.Conn, l.name)...)
 		notes = append(notes, m.firstRoom(l)...)
-		notes = append(notes, plumtree.AwayNotes(m.tree)...)
+		notes = append(notes, m.tree.AwayNotes()...)
 	}
 	m.sendNotes(e.Conn, notes)
 }

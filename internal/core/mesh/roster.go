@@ -27,24 +27,24 @@ func (m *Mesh) StartRoster(cfg RosterConfig) *roll.Roster {
 	}
 	m.roster = roll.New(cfg, peer, m.started)
 	m.Log().Consult(m.judgeRead)
-	plumtree.UseSite(m.tree, m.roster)
+	m.tree.UseSite(m.roster)
 	return m.roster
 }
 
 // Suspended returns the holes in the log of m that wait for absent machines.
-func Suspended(m *Mesh) plumtree.Suspension { return plumtree.Suspended(m.tree) }
+func (m *Mesh) Suspended() plumtree.Suspension { return m.tree.Suspended() }
 
 // Unoffered returns the holes in the log of m that wait for a timeout.
-func Unoffered(m *Mesh) plumtree.Suspension { return plumtree.Unoffered(m.tree) }
+func (m *Mesh) Unoffered() plumtree.Suspension { return m.tree.Unoffered() }
 
 // AwaitsValues reports whether reads of values at m fail until an absent machine returns.
-func AwaitsValues(m *Mesh) bool {
+func (m *Mesh) AwaitsValues() bool {
 	return m.ValueState() == journal.ValuesLoading && m.rounds.HasLostSource()
 }
 
 // AwaitedForValues returns the absent machines that have values which m lacks, as far as m knows their
 // names.
-func AwaitedForValues(m *Mesh) []string {
+func (m *Mesh) AwaitedForValues() []string {
 	if m.roster == nil || !m.rounds.HasLostSource() {
 		return nil
 	}

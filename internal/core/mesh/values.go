@@ -116,7 +116,7 @@ func (t *trees) Expects(origin wire.Origin, seq uint64, since time.Duration) boo
 }
 
 func (t *trees) Approaches(origin wire.Origin, seq uint64, since time.Duration) bool {
-	return plumtree.Approaches(t.tree, origin, seq, since)
+	return t.tree.Approaches(origin, seq, since)
 }
 
 func (t *trees) Announce(conn wire.Conn) {

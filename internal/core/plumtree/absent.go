@@ -39,13 +39,13 @@ type Suspension struct {
 }
 
 // UseSite gives t the peer's roster. Without one, t waits for no machine.
-func UseSite(t *Tree, site loss.Site) {
+func (t *Tree) UseSite(site loss.Site) {
 	t.backfill.site = site
 	journal.EvidenceOf(&t.log).UseSite(site)
 }
 
 // Suspended returns what t waits for.
-func Suspended(t *Tree) Suspension {
+func (t *Tree) Suspended() Suspension {
 	var s Suspension
 	for _, o := range t.backfill.incomplete.list {
 		if o.backfill.suspended {
@@ -64,7 +64,7 @@ func Suspended(t *Tree) Suspension {
 
 // Unoffered returns the holes that no neighbor has offered for long, and that wait only for their
 // timeout. The machine that has them runs an earlier release, or one of the two has no data folder.
-func Unoffered(t *Tree) Suspension {
+func (t *Tree) Unoffered() Suspension {
 	var s Suspension
 	for _, o := range t.backfill.incomplete.list {
 		for h := range o.Awaited {

@@ -18,7 +18,7 @@ type commitLink struct {
 
 // TakeCommitNote handles a neighbor's offer of commits, or its answer to a request. Only a peer that
 // waits for commits calls it.
-func TakeCommitNote(t *Tree, conn wire.Conn, note wire.Note) {
+func (t *Tree) TakeCommitNote(conn wire.Conn, note wire.Note) {
 	h := &t.handoff
 	l := t.link(conn)
 	switch {
@@ -37,7 +37,7 @@ const maxCommitDisks = 255
 
 // Uncommitted reports whether a neighbor has received unacknowledged messages of this peer. It
 // returns that neighbor's link and the number of disks that its commit needs, or zeros.
-func Uncommitted(t *Tree) (conn wire.Conn, disks int) {
+func (t *Tree) Uncommitted() (conn wire.Conn, disks int) {
 	for _, l := range t.links {
 		if n := &l.handoff; n.answeredOwn > max(n.acknowledged(), t.handoff.confirmed) {
 			return l.conn, n.commit.disks

@@ -18,7 +18,7 @@
 //	cursor   a place in the log. Each reader has one, and each link
 //	parent   the link that leads to the root
 //
-// # Five machines
+// # Seven machines
 //
 // Each machine has one struct, one file with its rules, its own timers, and its own part of each link and origin.
 //
@@ -27,13 +27,15 @@
 //	backfill  gets and serves messages below a mark: history and holes             HISTORY OLD MORE DONE
 //	flow      slows publishers down while a peer cannot keep up                    HOLD
 //	handoff   finds out when a neighbor has our messages, and when we may stop     PING and PONG, through the overlay
+//	word      asks the neighbors for all their marks                               the notes "tell" and "told", SKIP
+//	fork      detects that this peer was reverted, and has used numbers twice      notes that compare messages
 //
-// Push depends on no other machine. Repair, flow and handoff ask push about its cursors. Backfill uses repair to announce
-// its changes. All five share the log, the table of origins, the links, and what is known about each neighbor (shared.go).
+// Push depends on no other machine. Repair, flow, handoff and word ask push about its cursors. Backfill and word use repair
+// to announce marks, and fork asks handoff what was confirmed. All share the log, the table of origins, the links, and what
+// is known about each neighbor (shared.go).
 // Any machine that is asked for a message that we lack answers with GAP or FLOOR (frames.go).
 //
-// account.go works out from these machines which messages we lack, and whether more may arrive. For that, word.go asks the
-// neighbors for all their marks. fork.go detects that this peer was reverted to a snapshot, and has used numbers twice.
+// account.go works out from these machines which messages we lack, and whether more may arrive.
 //
 // [Tree] has no protocol state of its own. It passes each event to the machines that it concerns (tree.go, receive.go,
 // publish.go), and runs each machine once in Effects. A send-only peer runs only some of them (sender.go). A peer with a

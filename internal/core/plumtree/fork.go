@@ -72,14 +72,14 @@ const (
 )
 
 // Compares records that the neighbor on conn takes part in the detection of forks.
-func Compares(t *Tree, conn wire.Conn) {
+func (t *Tree) Compares(conn wire.Conn) {
 	if l := t.link(conn); l != nil {
 		l.fork.compares = true
 	}
 }
 
 // TakeForkNote handles a note that concerns forks, and reports whether it was one.
-func TakeForkNote(t *Tree, conn wire.Conn, note wire.Note) bool {
+func (t *Tree) TakeForkNote(conn wire.Conn, note wire.Note) bool {
 	switch l := t.link(conn); {
 	case l == nil:
 		return false
@@ -100,17 +100,17 @@ func TakeForkNote(t *Tree, conn wire.Conn, note wire.Note) bool {
 }
 
 // TakeForks returns the forks that were detected since the last call. The caller then checks Forged.
-func TakeForks(t *Tree) []Fork {
+func (t *Tree) TakeForks() []Fork {
 	found := t.fork.found
 	t.fork.found = nil
 	return found
 }
 
 // HasForks reports whether TakeForks would return any.
-func HasForks(t *Tree) bool { return len(t.fork.found) > 0 }
+func (t *Tree) HasForks() bool { return len(t.fork.found) > 0 }
 
 // MayConfirm reports whether the neighbor on conn has our messages if it has their numbers.
-func MayConfirm(t *Tree, conn wire.Conn) bool {
+func (t *Tree) MayConfirm(conn wire.Conn) bool {
 	l := t.link(conn)
 	return l == nil || t.mayConfirm(l)
 }

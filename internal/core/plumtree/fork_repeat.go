@@ -27,11 +27,11 @@ type Repeat struct {
 }
 
 // IsRepeating reports whether NextRepeat may have a message, now or later.
-func IsRepeating(t *Tree) bool { return t.repeating }
+func (t *Tree) IsRepeating() bool { return t.repeating }
 
 // NextRepeat removes and returns the next message to be published again, if one is ready. The caller
 // passes it to PublishLate. Effects makes further ones ready.
-func NextRepeat(t *Tree) (r Repeat, ok bool) {
+func (t *Tree) NextRepeat() (r Repeat, ok bool) {
 	f := &t.fork
 	if len(f.repeats) == 0 {
 		return r, false
@@ -44,7 +44,7 @@ func NextRepeat(t *Tree) (r Repeat, ok bool) {
 }
 
 // PublishLate publishes a repeat. Readers get it as a late message, with its first time.
-func PublishLate(t *Tree, now, published time.Time, body []byte) error {
+func (t *Tree) PublishLate(now, published time.Time, body []byte) error {
 	return t.publish(now, 0, lateness{late: true, held: max(now.Sub(published), 0)}, body, nil)
 }
 

@@ -100,7 +100,7 @@ func (t *Tree) meet(name wire.Origin, publisher string) *origin {
 }
 
 // ScaleOrigins divides the limits of the origin table. It is for simulators, and must be called before t is used.
-func ScaleOrigins(t *Tree, divisor int) {
+func (t *Tree) ScaleOrigins(divisor int) {
 	t.scale = divisor
 	t.room = maxOrigins / divisor
 }

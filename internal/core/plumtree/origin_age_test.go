@@ -25,7 +25,7 @@ func job(minutes int) wire.Origin { return wire.NewOrigin(wire.ID(fmt.Sprintf("%
 func treeWithJobs(self byte, uptime time.Duration, newest, step, count int) *Tree {
 	started := agedNow.Add(-uptime)
 	tree := New(Config{Self: letter(self), Name: "peer", Started: started, Retain: agedRetain, RetainBytes: 8 << 20}, rand.New(rand.NewPCG(1, 1)))
-	ScaleOrigins(tree, agedScale)
+	tree.ScaleOrigins(agedScale)
 	tree.Restore(started, &journal.Saved{})
 	tree.Advance(agedNow)
 	for i := count - 1; i >= 0; i-- {

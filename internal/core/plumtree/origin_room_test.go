@@ -17,7 +17,7 @@ func TestAFullTableAtADiskEvictsTheOldestOrigin(t *testing.T) {
 	const room = maxSavedOrigins / scale
 	now := time.Unix(1e9, 0)
 	tree := New(Config{Self: letter('s'), Started: now, Retain: retain, RetainBytes: 1 << 20}, rand.New(rand.NewPCG(1, 1)))
-	ScaleOrigins(tree, scale)
+	tree.ScaleOrigins(scale)
 	tree.Restore(now, &journal.Saved{})
 	name := func(run int) wire.Origin { return wire.NewOrigin(wire.ID(fmt.Sprintf("%032x", run+1)), 1) }
 	for run := range 4 * room {

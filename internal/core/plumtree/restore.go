@@ -71,7 +71,7 @@ const noteAway wire.NoteKind = "away"
 
 // AwayNotes returns the noteAway for a new link of t. A new machine has none, so its live messages
 // do not queue behind the history.
-func AwayNotes(t *Tree) []wire.Note {
+func (t *Tree) AwayNotes() []wire.Note {
 	stopped := journal.EvidenceOf(&t.log).LastSaved()
 	now := journal.EvidenceOf(&t.log).Now()
 	if now-stopped > t.cfg.Retain {

@@ -22,7 +22,7 @@ func (t *Tree) Expects(name wire.Origin, seq uint64, since time.Duration) bool {
 
 // Approaches reports whether t has messages of the named origin, all of them before message seq, and
 // has got one since the given time.
-func Approaches(t *Tree, name wire.Origin, seq uint64, since time.Duration) bool {
+func (t *Tree) Approaches(name wire.Origin, seq uint64, since time.Duration) bool {
 	o := t.byName[name]
 	return o != nil && 0 < o.Upto && o.Upto < seq && o.movedAt >= since
 }

@@ -28,7 +28,7 @@ type Sender struct {
 
 // New returns the Sender for m. The mesh must already have restored its state from disk.
 func New(l *loop.Loop, m *mesh.Mesh, cfg outbox.Config, sendOnly bool, now time.Time) *Sender {
-	cfg.Repeater = (*mesh.Forks)(m)
+	cfg.Repeater = m
 	return &Sender{loop: l, mesh: m, outbox: outbox.New(cfg, m, now), sendOnly: sendOnly, valuesKnown: make(chan struct{})}
 }
 

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"hearsay/internal/core/log/journal"
-	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/plumtree"
 	"hearsay/internal/paste"
 )
@@ -21,7 +20,7 @@ const (
 
 // watchAwaited logs when readers begin to wait for an absent machine.
 func (m *Monitor) watchAwaited() {
-	suspended := journal.IsSuspended(m.shell.Mesh.Log()) || mesh.AwaitsValues(m.shell.Mesh)
+	suspended := journal.IsSuspended(m.shell.Mesh.Log()) || m.shell.Mesh.AwaitsValues()
 	if suspended == m.wasSuspended {
 		return
 	}
@@ -38,15 +37,15 @@ func (m *Monitor) watchAwaited() {
 func (m *Monitor) awaitedWarning() (w Warning, found bool) {
 	var machines, reasons []string
 	core := m.shell.Mesh
-	if s := mesh.Suspended(core); s.Messages > 0 {
+	if s := core.Suspended(); s.Messages > 0 {
 		machines = s.Machines
 		reasons = append(reasons, heldBack(s))
 	}
-	if mesh.AwaitsValues(core) {
-		machines = append(machines, mesh.AwaitedForValues(core)...)
+	if core.AwaitsValues() {
+		machines = append(machines, core.AwaitedForValues()...)
 		reasons = append(reasons, "not all kept values had arrived from there, so reads of values fail and no consumer group can be joined, for up to ten minutes")
 	}
-	if s := mesh.Unoffered(core); s.Messages > 0 {
+	if s := core.Unoffered(); s.Messages > 0 {
 		reasons = append(reasons, heldBack(s)+", for up to ten minutes")
 	}
 	if len(reasons) == 0 {

@@ -3,7 +3,6 @@ package transport
 import (
 	"time"
 
-	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/keys"
 )
@@ -104,7 +103,7 @@ func (l *Links) turnAway(now time.Time, c *conn) {
 // It is called when frames on c show that another peer impersonates this one.
 func (l *Links) renew(now time.Time, c *conn) {
 	l.cfg.Renew(now)
-	if (*mesh.Forks)(l.shell.Mesh).Found() { // The node logs that, with its likelier cause.
+	if l.shell.Mesh.HasForks() { // The node logs that, with its likelier cause.
 		return
 	}
 	remedy := "a key keeps strangers out (`hearsay keygen`)"
