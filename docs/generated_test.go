@@ -23,16 +23,22 @@ const (
 	generatedEnd   = "<!-- end of generated -->\n"
 )
 
-// wantGenerated fails unless the page has the text between its two marks. With -update it puts the text there.
-func wantGenerated(t *testing.T, page, text string) {
+// wantGenerated fails unless the page has each text between a pair of marks. With -update it puts the texts there.
+func wantGenerated(t *testing.T, page string, texts ...string) {
 	t.Helper()
 	old := read(t, page)
-	before, rest, _ := strings.Cut(old, generatedBegin)
-	_, after, found := strings.Cut(rest, generatedEnd)
-	if !found {
-		t.Fatalf("%s lacks the lines\n%s%s", page, generatedBegin, generatedEnd)
+	var wanted string
+	rest := old
+	for _, text := range texts {
+		before, marked, _ := strings.Cut(rest, generatedBegin)
+		_, after, found := strings.Cut(marked, generatedEnd)
+		if !found {
+			t.Fatalf("%s lacks the lines\n%s%s", page, generatedBegin, generatedEnd)
+		}
+		wanted += before + generatedBegin + text + "\n" + generatedEnd
+		rest = after
 	}
-	wanted := before + generatedBegin + text + "\n" + generatedEnd + after
+	wanted += rest
 	if wanted == old {
 		return
 	}
@@ -103,12 +109,16 @@ func allHave(commands []command, flag string) bool {
 	return true
 }
 
-// fieldSections has a table of a struct's JSON fields with their comments, and then a section for each struct in it.
-func fieldSections(t *testing.T, object reflect.Type) string {
+func tableHead(subject string) string {
+	return "\n| " + subject + " | meaning |\n|---|---|\n"
+}
+
+// fieldRows has a row for each JSON field of a struct, with its comment. The structs in it follow,
+// and their fields are named as in jq.
+func fieldRows(t *testing.T, prefix string, object reflect.Type) string {
 	t.Helper()
 	comments := fieldComments(t, object)
-	table := "\n| field | meaning |\n|---|---|\n"
-	var nested string
+	var table, nested string
 	for _, field := range reflect.VisibleFields(object) {
 		name, options, _ := strings.Cut(field.Tag.Get("json"), ",")
 		if name == "" || name == "-" {
@@ -119,14 +129,18 @@ func fieldSections(t *testing.T, object reflect.Type) string {
 			t.Errorf("%s.%s needs a comment behind it, for the manual", object, field.Name)
 		}
 		if inner := element(field.Type); inner.Kind() == reflect.Struct && inner != reflect.TypeFor[time.Time]() {
-			nested += fmt.Sprintf("\n## %s\n\n%s.\n%s", name, meaning, fieldSections(t, inner))
+			if field.Type.Kind() == reflect.Slice {
+				name += "[]"
+			}
+			nested += fmt.Sprintf("| **`%s`** | %s |\n", prefix+name, meaning)
+			nested += fieldRows(t, prefix+name+".", inner)
 			continue
 		}
 		optional := ""
 		if strings.HasPrefix(options, "omit") {
 			optional = "?"
 		}
-		table += fmt.Sprintf("| `%s`%s | %s |\n", name, optional, meaning)
+		table += fmt.Sprintf("| `%s`%s | %s |\n", prefix+name, optional, meaning)
 	}
 	return table + nested
 }

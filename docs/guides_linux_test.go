@@ -18,14 +18,14 @@ import (
 )
 
 // guides are in the order in which one site goes through them.
-var guides = []string{"site", "settings", "events", "hook", "workers", "dashboard", "backup", "bridge"}
+var guides = []string{"site", "settings", "events", "workers", "dashboard", "backup", "bridge"}
 
 // guidePatience is how long one block of a guide may take, with its repeats.
 const guidePatience = 90 * time.Second
 
 var (
 	guideBlock = regexp.MustCompile("(?ms)^(?:<!-- ([a-z ]+): ([^\n]+) -->\n)?```sh\n(.*?)^```\n(?:\n```text\n(.*?)^```\n)?")
-	systemPath = regexp.MustCompile(`([\s="])(/(?:etc|var|run|srv|usr/local|usr/bin/hearsay)\b)`)
+	systemPath = regexp.MustCompile(`([\s="])(/(?:etc|var|run|srv|usr/local|usr/share|usr/bin/hearsay)\b)`)
 )
 
 // A box is a folder that stands for a machine with the package installed. Its peer uses loopback, and no multicast.
@@ -56,6 +56,11 @@ func (b box) install(t *testing.T) {
 	for name, folder := range map[string]string{"hearsay.env": "etc/hearsay", "hearsay.service": "etc/systemd/system"} {
 		content := b.localize(read(t, "peer/deploy/package/"+name))
 		must(t, os.WriteFile(filepath.Join(b.root, folder, name), []byte(content), 0o600))
+	}
+	for _, name := range files(t, "", "docs/examples") {
+		file := filepath.Join(b.root, packagedManual, name)
+		must(t, os.MkdirAll(filepath.Dir(file), 0o700))
+		must(t, os.WriteFile(file, []byte(b.localize(read(t, name))), 0o600))
 	}
 }
 
@@ -149,14 +154,14 @@ func follow(t *testing.T, page string, boxes map[string]box) {
 		case "":
 		case "prints", "prints soon":
 			wanted = append(wanted, text)
-		case "new box":
+		case "new machine":
 			boxes[text].halt(t)
 			boxes[text].install(t)
 		default:
 			t.Fatalf("%q is not a comment that this test knows", kind)
 		}
 		where, _, _ := strings.Cut(script, "\n")
-		names := map[string][]string{"# on office": {"office"}, "# on till": {"till"}, "# on each box": {"office", "till"}}[where]
+		names := map[string][]string{"# on office": {"office"}, "# on till": {"till"}, "# on each machine": {"office", "till"}}[where]
 		if names == nil {
 			t.Fatalf("the first line of this block must name its box:\n%s", script)
 		}

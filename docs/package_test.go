@@ -1,32 +1,54 @@
 package docs
 
 import (
+	"io/fs"
 	"path"
 	"slices"
 	"strings"
 	"testing"
 )
 
+// packagedManual is where the package installs the manual, with the paths of the repository.
+const packagedManual = "/usr/share/doc/hearsay/"
+
+func wantPackaged(t *testing.T, page, file string) {
+	t.Helper()
+	sources := matches(`src: ([^,]+), dst: `+packagedManual, read(t, "peer/deploy/package/nfpm.yaml"))
+	includes := func(source string) bool {
+		matched, _ := path.Match(source, file)
+		return matched || strings.HasPrefix(file, source+"/")
+	}
+	if _, err := fs.Stat(repo, file); err != nil || !slices.ContainsFunc(sources, includes) {
+		t.Errorf("%s names %s, which the package lacks", page, file)
+	}
+}
+
 func TestThePackageHasTheFilesThatItsManualTellsTheOperatorToUse(t *testing.T) {
-	sources := matches(`src: ([^,]+), dst: /usr/share/doc/`, read(t, "peer/deploy/package/nfpm.yaml"))
 	for _, page := range []string{"operations", "alerts", "tracing", "reference/install", "reference/readers"} {
 		page = "docs/" + page + ".md"
 		for _, link := range matches(`\]\(([^):#]+\.(?:yaml|json|sh|py|Dockerfile))\)`, read(t, page)) {
-			file := path.Join(path.Dir(page), link)
-			includes := func(source string) bool {
-				matched, _ := path.Match(source, file)
-				return matched || strings.HasPrefix(file, source+"/")
-			}
-			if !slices.ContainsFunc(sources, includes) {
-				t.Errorf("%s links to %s, which the package lacks", page, file)
-			}
+			wantPackaged(t, page, path.Join(path.Dir(page), link))
 		}
+	}
+	for _, page := range allPages(t) {
+		for _, file := range matches(packagedManual+`([\w./-]+)`, read(t, page)) {
+			wantPackaged(t, page, file)
+		}
+	}
+}
+
+func TestTheGuideQuotesTheCollectorsTransaction(t *testing.T) {
+	words := func(text string) string { return strings.Join(strings.Fields(text), " ") }
+	quoted := matches("(?s)```python\n(.*?)```", read(t, "docs/guides/events.md"))
+	program := read(t, "docs/examples/collect-sales.py")
+	if len(quoted) != 1 || !strings.Contains(words(program), words(quoted[0])) {
+		t.Errorf("docs/guides/events.md quotes %q, which collect-sales.py does not have", quoted)
 	}
 }
 
 // Without that order, the peer stops at a reboot while a reader still drains.
 func TestTheUnitsOfTheGuidesStopBeforeThePeer(t *testing.T) {
-	for _, guide := range []string{"dashboard", "events", "hook", "settings", "workers"} {
+	for _, guide := range []string{"dashboard", "events", "settings", "workers"} {
 		text := read(t, "docs/guides/"+guide+".md")
 		if strings.Count(text, "\n[Service]\n") != strings.Count(text, "\nAfter=hearsay.service\n") {
 			t.Errorf("a unit of the guide %q lacks After=hearsay.service", guide)

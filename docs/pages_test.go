@@ -29,6 +29,17 @@ func read(t *testing.T, name string) string {
 	return string(content)
 }
 
+// section returns the text beneath a heading of the second level.
+func section(t *testing.T, page, heading string) string {
+	t.Helper()
+	_, rest, found := strings.Cut(read(t, page), "\n## "+heading+"\n")
+	if !found {
+		t.Fatalf("%s lacks the heading %q", page, heading)
+	}
+	body, _, _ := strings.Cut(rest, "\n## ")
+	return body
+}
+
 // files lists the files beneath the folders whose names end with suffix.
 func files(t *testing.T, suffix string, folders ...string) []string {
 	t.Helper()

@@ -16,11 +16,11 @@ import (
 // recipe returns the blocks of commands beneath a heading.
 func recipe(t *testing.T, heading string) []string {
 	t.Helper()
-	_, rest, _ := strings.Cut(read(t, "docs/recipes.md")+read(t, "docs/reference/readers.md"), "\n## "+heading+"\n")
-	section, _, _ := strings.Cut(rest, "\n## ")
+	checkout, err := filepath.Abs("..")
+	must(t, err)
 	var blocks []string
-	for _, block := range guideBlock.FindAllStringSubmatch(section, -1) {
-		blocks = append(blocks, block[3])
+	for _, block := range guideBlock.FindAllStringSubmatch(section(t, "docs/recipes.md", heading), -1) {
+		blocks = append(blocks, strings.ReplaceAll(block[3], packagedManual, "'"+checkout+"'/"))
 	}
 	if blocks == nil {
 		t.Fatalf("the manual has no commands beneath %q", heading)
@@ -89,13 +89,18 @@ func TestRecipes(t *testing.T) {
 	t.Run("bad letters", func(t *testing.T) { testReplayOfBadLetters(t, newSite(t, peer)) })
 }
 
+// testMirror gives the guide's mirror a topic that is no name for a file.
 func testMirror(t *testing.T, s site) {
-	s.run("hearsay send --topic prices/milk --keep 1.09; hearsay send --topic prices/tea --keep 3")
-	s.listen(recipe(t, "Keep a copy of the values")[0])
-	const files = "grep -s . mirror/* || true"
-	s.await(files, "mirror/prices%2Fmilk:1.09\nmirror/prices%2Ftea:3\n")
-	s.run("hearsay send --topic prices/milk gossip; hearsay delete prices/tea; hearsay send --topic prices/../x --keep 2")
-	s.await(files, "mirror/prices%2F..%2Fx:2\nmirror/prices%2Fmilk:1.09\n")
+	guide := read(t, "docs/guides/settings.md")
+	script := matches(`(?s)(#!/bin/sh\n.*?\n)EOF`, guide)[0]
+	service := matches(`ExecStart=/usr/bin/((?:.*\\\n)*.*)`, guide)[0]
+	must(t, os.WriteFile(filepath.Join(s.folder, "save"), []byte(script), 0o600))
+	s.run("hearsay send --topic settings/milk --keep 1.09; hearsay send --topic settings/tea --keep 3")
+	s.listen(strings.NewReplacer("/usr/local/bin/save-setting", "'sh save'", "%H", "shop").Replace(service))
+	const files = "grep -s . files/* || true"
+	s.await(files, "files/milk:1.09\nfiles/tea:3\n")
+	s.run("hearsay send --topic settings/milk gossip; hearsay delete settings/tea; hearsay send --topic settings/a/../x --keep 2")
+	s.await(files, "files/a%2F..%2Fx:2\nfiles/milk:1.09\n")
 }
 
 func testReplay(t *testing.T, s site) {
@@ -120,9 +125,9 @@ func testReplay(t *testing.T, s site) {
 }
 
 func testReplayOfBadLetters(t *testing.T, s site) {
-	blocks := recipe(t, "Replay dead letters")
-	replay := strings.Replace(blocks[0], "--timeout 5s", "--until now", 1) // It need not wait for letters.
-	correct, leaveOut := blocks[1], blocks[2]
+	replay := strings.Replace(recipe(t, "Replay dead letters")[0], "--timeout 5s", "--until now", 1) // It need not wait for letters.
+	const correct = "sed -i '2s|orders/xx*|orders/7|' letters.jsonl\n"
+	const leaveOut = "sed -i 2d letters.jsonl\n"
 	letter := func(topic, rest string) {
 		s.run("hearsay send --topic dead/orders --header dead-id=x --header dead-topic=" + topic + " " + rest)
 	}

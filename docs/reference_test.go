@@ -140,18 +140,30 @@ func TestReferenceOfMessage(t *testing.T) {
 	wantAll(t, "docs/reference/http.md", "field", fields[""])
 }
 
-// Each object of the status has a section under its own name, which has its fields.
 func TestReferenceOfStatus(t *testing.T) {
 	const page = "docs/reference/status.md"
-	wantGenerated(t, page, fieldSections(t, reflect.TypeFor[node.Status]()))
+	wantGenerated(t, page, tableHead("field")+fieldRows(t, "", reflect.TypeFor[node.Status]()))
 
 	var reasons []string
 	for _, reason := range wire.Reasons() {
 		reasons = append(reasons, string(reason))
 	}
 	wantAll(t, page, "reason", reasons)
+}
+
+// The manual has the limits on which an operator can act. The others stand beside the code.
+func TestEachLimitHasARow(t *testing.T) {
+	rows := section(t, "docs/reference/status.md", "Limits") + section(t, "peer/README.md", "Internal limits")
 	code := sourceOf(t, "peer", "internal/core")
-	wantAll(t, page, "limit", append(code.arguments("limit"), code.keys("Limits")...))
+	limits := append(code.arguments("limit"), code.keys("Limits")...)
+	if len(limits) == 0 {
+		t.Error("this test no longer sees the limits")
+	}
+	for _, limit := range limits {
+		if !mentions(rows, limit) {
+			t.Errorf("add `%s` to the internal limits in peer/README.md, or to docs/reference/status.md if it concerns an operator", limit)
+		}
+	}
 }
 
 func TestEveryAlertHasARunbook(t *testing.T) {

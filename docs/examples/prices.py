@@ -57,7 +57,9 @@ def follow(known):
     """
     came = set()
     live = False
-    for line in call("GET", "/subscribe", topic=PREFIX + "#", current="true", deletions="true", notices="true", keepalive="true"):
+    stream = call("GET", "/subscribe", topic=PREFIX + "#", current="true", deletions="true",
+                  notices="true", keepalive="true", positions="1h")
+    for line in stream:
         if not line.strip():
             continue
         event = json.loads(line)

@@ -113,26 +113,26 @@ paths:
       summary: Stream the messages that match filters
       parameters:
         - $ref: "#/components/parameters/filters"
-        - {name: current, in: query, description: "Begin with the kept values, also after a position", schema: {type: boolean, default: false}}
-        - {name: deletions, in: query, description: "With current, add the deletions that the peer remembers", schema: {type: boolean, default: false}}
-        - {name: catchup, in: query, description: "With current, put the values behind the messages that wait", schema: {type: boolean, default: false}}
-        - {name: since, in: query, description: "Begin at this time, such as 1h or 2026-03-01T14:30:00Z, unless a position is given", schema: {type: string}}
-        - {name: until, in: query, description: "End at this time; now is the present end of the log", schema: {type: string}}
-        - {name: name, in: query, description: "List the reader in GET /readers under this name", schema: {type: string}}
-        - {name: consumer_group, in: query, description: "Join this consumer group, and confirm by POST /handled. The answer has Hearsay-Stream", schema: {type: string}}
-        - {name: share, in: query, description: "The group's members share the work", schema: {type: boolean, default: false}}
-        - {name: window, in: query, description: "How many messages the member has unconfirmed at most", schema: {type: integer, default: 1024}}
-        - {name: standby, in: query, description: "The member gets no work for this time, such as 10s, unless no other member can work", schema: {type: string}}
-        - {name: label, in: query, description: "Tells the member from others in GET /readers", schema: {type: string}}
-        - {name: Hearsay-Confirm, in: header, description: "The client says by POST /handled what it has handled. The answer has Hearsay-Stream", schema: {type: boolean}}
         - $ref: "#/components/parameters/after"
+        - $ref: "#/components/parameters/lastEventIDInQuery"
+        - $ref: "#/components/parameters/lastEventID"
         - $ref: "#/components/parameters/history"
-        - $ref: "#/components/parameters/keepalive"
+        - {name: since, in: query, description: "Without a position, begin at this [time](peer.md#times-and-sizes)", schema: {type: string}}
+        - {name: until, in: query, description: "End at this time, with the notice `end`. `now` is the current end of the log", schema: {type: string}}
+        - {name: current, in: query, description: "First send the current value of each matching topic, and none of its older updates", schema: {type: boolean, default: false}}
+        - {name: deletions, in: query, description: "With `current`, add the deletions that the peer remembers", schema: {type: boolean, default: false}}
+        - {name: catchup, in: query, description: "With `current`, first send every update since your position, and then the values that had no update", schema: {type: boolean, default: false}}
+        - $ref: "#/components/parameters/withTransient"
         - $ref: "#/components/parameters/notices"
         - $ref: "#/components/parameters/positions"
-        - $ref: "#/components/parameters/withTransient"
-        - $ref: "#/components/parameters/lastEventID"
-        - $ref: "#/components/parameters/lastEventIDInQuery"
+        - $ref: "#/components/parameters/keepalive"
+        - {name: name, in: query, description: "List the client under this name among the readers", schema: {type: string}}
+        - {name: Hearsay-Confirm, in: header, description: "The client acknowledges messages with `POST /handled`", schema: {type: boolean}}
+        - {name: consumer_group, in: query, description: "Join this consumer group", schema: {type: string}}
+        - {name: share, in: query, description: "The group's members share the work", schema: {type: boolean, default: false}}
+        - {name: window, in: query, description: "The maximum number of the member's unacknowledged messages", schema: {type: integer, default: 1024}}
+        - {name: standby, in: query, description: "The member gets no work for this time, such as 10s, unless no other member can work", schema: {type: string}}
+        - {name: label, in: query, description: "The member's name in the list of readers", schema: {type: string}}
       responses:
         "200": {$ref: "#/components/responses/stream"}
         "400": {$ref: "#/components/responses/badRequest"}
@@ -142,7 +142,7 @@ paths:
   /values:
     get:
       operationId: values
-      summary: List the kept values that match filters
+      summary: List the kept values that match ?topic=
       parameters:
         - $ref: "#/components/parameters/filters"
       responses:
@@ -182,7 +182,7 @@ paths:
   /handled:
     post:
       operationId: handled
-      summary: Say how much of a stream was handled
+      summary: Acknowledge the messages that a reader has processed
       requestBody:
         required: true
         content:
@@ -260,7 +260,7 @@ paths:
         "503": {$ref: "#/components/responses/unavailable"}
     delete:
       operationId: removeReader
-      summary: Take a named reader that has stopped off the list, or else delete an MQTT session or a consumer group
+      summary: Remove the stopped reader, MQTT session or consumer group ?name=
       parameters:
         - {name: name, in: query, required: true, schema: {type: string}}
       responses:
@@ -273,7 +273,7 @@ paths:
   /members:
     get:
       operationId: members
-      summary: List the peers in reach, and the machines that are missing
+      summary: List the peers that reply within ?timeout=, and the absent machines
       parameters:
         - {name: timeout, in: query, description: "How long answers are collected, from 1ms to 30s", schema: {type: string, default: 1s}}
       responses:
@@ -287,7 +287,7 @@ paths:
         "503": {$ref: "#/components/responses/unavailable"}
     delete:
       operationId: forgetMember
-      summary: Take a missing or stopped machine off the list
+      summary: Remove the missing or stopped machine ?name=
       parameters:
         - {name: name, in: query, required: true, schema: {type: string}}
       responses:
@@ -326,7 +326,7 @@ paths:
   /presence:
     post:
       operationId: announce
-      summary: Hold a name for as long as the request is open
+      summary: Announce a name as online
       parameters:
         - {name: name, in: query, required: true, description: It is written like a topic, schema: {type: string, minLength: 1, examples: [till/3]}}
       requestBody:
@@ -348,7 +348,7 @@ paths:
         "503": {$ref: "#/components/responses/unavailable"}
     get:
       operationId: presence
-      summary: List the names that are held, or watch them
+      summary: List or watch the names that are online
       parameters:
         - {name: name, in: query, description: "A filter with MQTT's + and #. Without it, all match", schema: {type: string, minLength: 1}}
         - {name: watch, in: query, description: "Stream the names, and then their changes", schema: {type: boolean, default: false}}
@@ -370,7 +370,7 @@ paths:
   /messages:
     post:
       operationId: publishPlain
-      summary: Publish a plain message. Every release has this route
+      summary: Publish a message without a topic
       parameters:
         - $ref: "#/components/parameters/idempotencyKey"
         - $ref: "#/components/parameters/traceparent"
@@ -387,7 +387,7 @@ paths:
         "504": {$ref: "#/components/responses/tooFewCopies"}
     get:
       operationId: messages
-      summary: Stream all messages. Every release has this route
+      summary: Stream messages, without filters, values or time ranges
       parameters:
         - $ref: "#/components/parameters/after"
         - $ref: "#/components/parameters/history"
@@ -405,7 +405,7 @@ paths:
   /status:
     get:
       operationId: status
-      summary: The peer's links, counters and limits
+      summary: Get the peer's status
       responses:
         "200":
           description: The status. status.md lists all its fields
@@ -425,10 +425,12 @@ paths:
   /healthz:
     get:
       operationId: health
-      summary: Whether the peer answers
+      summary: Check that the peer is alive, and get its warnings
       responses:
         "200":
-          description: It does
+          description: It is alive
+          headers:
+            Hearsay-Time: {description: The peer's current time, schema: {type: string}}
           content:
             application/json:
               schema:
@@ -444,7 +446,7 @@ paths:
   /readyz:
     get:
       operationId: ready
-      summary: Whether the peer has a link, or has been alone for two seconds
+      summary: Check that the peer has a link, or has been alone for two seconds. It need not have caught up
       responses:
         "200":
           description: It is ready
@@ -462,7 +464,7 @@ paths:
   /metrics:
     get:
       operationId: metrics
-      summary: The metrics, for Prometheus
+      summary: Get the metrics for Prometheus
       responses:
         "200":
           description: metrics.md lists them
@@ -510,12 +512,12 @@ components:
     withTransient:
       name: transient
       in: query
-      description: Include transient messages
+      description: "`false` omits transient messages, unless they set a kept value"
       schema: {type: boolean, default: true}
     filters:
       name: topic
       in: query
-      description: "Filters with MQTT's + and #. Without one, everything matches"
+      description: "A topic filter, which you can repeat. Without one, all but hidden messages match"
       schema: {type: array, maxItems: 64, items: {type: string, minLength: 1, examples: ["prices/#"]}}
     after:
       name: after
@@ -525,7 +527,7 @@ components:
     lastEventIDInQuery:
       name: lastEventId
       in: query
-      description: Last-Event-ID, as polyfills of EventSource send it. It overrides after, unless it is empty
+      description: "A position, as polyfills of `EventSource` send it. It overrides `after`, unless it is empty"
       schema: {type: string}
     contentEncoding:
       name: Content-Encoding
@@ -540,7 +542,7 @@ components:
     keepalive:
       name: keepalive
       in: query
-      description: Add an empty line to JSON lines every 15 seconds
+      description: "Send an empty line every 15 seconds. Server-sent events always get a keep-alive comment"
       schema: {type: boolean, default: false}
     notices:
       name: notices
@@ -550,7 +552,7 @@ components:
     positions:
       name: positions
       in: query
-      description: Leave the position out of messages, and send it as a notice at most this often. At most 1h
+      description: "Send the position in a notice at this interval, up to `1h`, and not in each message, where it can take 6 KB. Use this unless you save each message's position, and skip the lines without `id`. A client that resumes may get one interval's messages again. Consumer groups refuse this parameter"
       schema: {type: string, examples: [5s]}
     waitTimeout:
       name: timeout
@@ -565,7 +567,7 @@ components:
     lastEventID:
       name: Last-Event-ID
       in: header
-      description: A position, which takes the place of after
+      description: "A position, which overrides `after` and `lastEventId`. The response's header has the position at which the stream begins"
       schema: {type: string}
     idempotencyKey:
       name: Idempotency-Key
@@ -707,20 +709,20 @@ components:
       type: object
       required: [id, origin, name, seq, hops, trace_id, time, text]
       properties:
-        id: {type: string, description: Unique in the mesh}
+        id: {type: string, description: "The message's unique ID"}
         origin: {type: string, description: The publisher's ID}
         name: {type: string, description: The publisher's name}
-        seq: {type: integer, format: int64, description: Its number at this run of the publisher}
-        hops: {type: integer}
-        trace_id: {type: string}
+        seq: {type: integer, format: int64, description: "The message's sequence number, which restarts when its publisher restarts"}
+        hops: {type: integer, description: "The number of links that the message crossed"}
+        trace_id: {type: string, description: "The ID of the message's trace"}
         traceparent: {type: string, description: "The parent for a reader's spans, by W3C Trace Context"}
-        time: {type: string, format: date-time}
-        topic: {type: string, description: Absent for a plain message}
-        headers: {type: object, additionalProperties: {type: string}, description: "Of a key that repeats, the last value"}
-        key: {type: string, description: "The sender's Idempotency-Key, of a message with a topic"}
+        time: {type: string, format: date-time, description: "When the message was published, by this machine's clock"}
+        topic: {type: string, description: "The message's topic"}
+        headers: {type: object, additionalProperties: {type: string}, description: "The headers as an object. If a key repeats, it has the last value"}
+        key: {type: string, description: "The sender's idempotency key, if the message has a topic. A key that is not printable UTF-8 is written as `hex:` and its bytes. An import ignores this field"}
         from:
           type: object
-          description: "Of a message that came across a bridge: what it was at its first site"
+          description: "The `id`, `name`, `time` and `key` at the original site, if the message came over a bridge"
           required: [id, name, time]
           properties:
             id: {type: string}
@@ -729,7 +731,7 @@ components:
             key: {type: string}
         header_list:
           type: array
-          description: "All headers in their order, only if a key repeats"
+          description: "All headers in order, each with `key` and `value`, if a key repeats"
           items:
             type: object
             required: [key, value]
@@ -738,17 +740,17 @@ components:
               value: {type: string}
         text: {type: string, description: The payload. Bytes that are not UTF-8 become U+FFFD}
         base64: {type: string, contentEncoding: base64, description: "The exact payload, only if it is not UTF-8"}
-        kept: {type: boolean, description: "It sets its topic's value, or deletes that if text is empty"}
-        version: {type: string, description: "Of a kept message. Of two with one topic, the greater text wins"}
-        current: {type: boolean, description: It is a value from the peer's table}
-        alone: {type: boolean, description: It is a current value of a peer that has no neighbor with all values}
-        late: {type: boolean, description: "It was held back while its publisher was off or alone, so its time is a guess. Or a resumed reader may have had it before"}
-        transient: {type: boolean, description: "It is on no disk, and does not move the position"}
-        transient_missed: {type: integer, format: int64, description: How many transient messages before this one are gone}
-        ttl_ms: {type: integer, format: int64, description: What is left of its time to live}
-        stream_ms: {type: integer, format: int64, description: "When ttl_ms was measured, since the stream began"}
+        kept: {type: boolean, description: "The message sets its topic's value, or deletes it if `text` is empty"}
+        version: {type: string, description: "The version of a kept value. Compare versions of one topic as strings: the greater one wins"}
+        current: {type: boolean, description: "This is a value from the peer's table, and not a live update"}
+        alone: {type: boolean, description: "This current value may be outdated, because the peer has no neighbor with all values"}
+        late: {type: boolean, description: "The message was [delayed, or may be a duplicate](losses.md#late-events)"}
+        transient: {type: boolean, description: "The message is transient, and does not move the position"}
+        transient_missed: {type: integer, format: int64, description: "How many transient messages before this one were lost"}
+        ttl_ms: {type: integer, format: int64, description: "The remaining time to live when the peer wrote the line"}
+        stream_ms: {type: integer, format: int64, description: "The stream's age when the peer wrote the line. If you read the line T ms after the stream opened, the time to live is `ttl_ms` − (T − `stream_ms`)"}
         position: {type: string, description: Where to resume after this message}
-        missed: {type: integer, format: int64, description: How many messages before this one are gone}
+        missed: {type: integer, format: int64, description: "How many events before this one were lost"}
         gap: {type: boolean, description: An unknown number of messages before this one may be missing}
     MemberList:
       type: object

@@ -61,9 +61,9 @@ func openShop(t *testing.T) *shop {
 		b.boot()
 	}
 	s.office.install(collector(t))
-	s.office.install(strings.Replace(readerOf(t, "workers"), "--max-attempts 10", "--max-attempts 2", 1))
-	s.till.install(readerOf(t, "settings"))
-	s.till.install(readerOf(t, "hook"))
+	s.office.install(strings.Replace(readerOf(t, "workers", "billing"), "--max-attempts 10", "--max-attempts 2", 1))
+	s.till.install(readerOf(t, "settings", "settings"))
+	s.till.install(readerOf(t, "workers", "deploy"))
 	s.await(`count(count by (hearsay_reader) (hearsay_reader_lag_seconds)) == 4 and sum(up) == 3`)
 	return s
 }

@@ -73,15 +73,15 @@ func (b *box) prints(command, pattern string) {
 
 // readerOf returns the command line of a guide's service. Its handler fails while the file
 // /run/broken exists.
-func readerOf(t *testing.T, guide string) string {
-	command := "peer " + fromGuide(t, guide, `ExecStart=/usr/bin/hearsay ((?:.*\\\n)*.*)`)
+func readerOf(t *testing.T, guide, service string) string {
+	command := "peer " + fromGuide(t, guide, service+`\.service (?s:.*?)ExecStart=/usr/bin/hearsay ((?:.*\\\n)*.*)`)
 	const handler = `--exec 'if test -e /run/broken; then echo no database >&2; exit 1; fi'`
 	return regexp.MustCompile(`--exec \S+`).ReplaceAllString(command, handler)
 }
 
 // collector returns a command line that runs the program of the guide to events.
 func collector(t *testing.T) string {
-	return "python3 " + tempFile(t, fromGuide(t, "events", `(?s)(#!/usr/bin/env python3\n.*?\n)EOF`))
+	return "python3 " + tempFile(t, projectFile(t, "docs/examples/collect-sales.py"))
 }
 
 // fromGuide returns the text that the first group of a regular expression matches in a guide.

@@ -35,7 +35,7 @@ func scraped(t *testing.T) string {
 
 // The table of all metrics is that of the instruments.
 func TestTableOfMetrics(t *testing.T) {
-	const path, head = "../../docs/reference/metrics.md", "| metric | kind | labels | |\n|---|---|---|---|\n"
+	const path, head = "../../docs/reference/metrics.md", "| metric and its labels | kind | meaning |\n|---|---|---|\n"
 	page := scraped(t)
 	kinds, labels := map[string]string{}, map[string][]string{}
 	for _, m := range regexp.MustCompile(`(?m)^# TYPE (\S+) (\S+)$`).FindAllStringSubmatch(page, -1) {
@@ -56,7 +56,11 @@ func TestTableOfMetrics(t *testing.T) {
 	table := head
 	for _, name := range slices.Sorted(maps.Keys(kinds)) {
 		if name != "target_info" {
-			table += fmt.Sprintf("| `%s` | %s | %s | %s |\n", name, kinds[name], strings.Join(labels[name], ", "), help[name])
+			series := name
+			if len(labels[name]) > 0 {
+				series += "{" + strings.Join(labels[name], ", ") + "}"
+			}
+			table += fmt.Sprintf("| `%s` | %s | %s |\n", series, kinds[name], help[name])
 		}
 	}
 	text, err := os.ReadFile(path)

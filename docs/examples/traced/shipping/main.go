@@ -22,6 +22,7 @@ import (
 
 // message is the part of a line of GET /subscribe that this program reads.
 type message struct {
+	ID          string            `json:"id"`
 	Text        string            `json:"text"`
 	Traceparent string            `json:"traceparent"`
 	Headers     map[string]string `json:"headers"`
@@ -35,7 +36,7 @@ func run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	response, err := http.Get(os.Getenv("PEER_URL") + "/subscribe?topic=parcels/%23&history=true")
+	response, err := http.Get(os.Getenv("PEER_URL") + "/subscribe?topic=parcels/%23&history=true&positions=1h")
 	if err != nil {
 		return err
 	}
@@ -47,6 +48,9 @@ func run(ctx context.Context) error {
 		var m message
 		if err := lines.Decode(&m); err != nil {
 			return fmt.Errorf("read the next order: %w", err)
+		}
+		if m.ID == "" {
+			continue // The line has only a position.
 		}
 		ship(ctx, provider.Tracer("shipping"), m)
 	}

@@ -3,11 +3,11 @@ package judge
 import "time"
 
 // An allowance is a documented exception to the delivery guarantees: a loss, a duplicate or another anomaly that the
-// simulator's checker accepts. Each allowance names the table row of the manual that documents it. Timing margins that
+// simulator's checker accepts. Each allowance names the table row that documents it. Timing margins that
 // only model the simulated network are not allowances.
 type allowance struct {
 	name string // The name of the variable that holds the allowance.
-	page string // The manual page, as a path from the repository's root.
+	page string // The page, as a path from the repository's root.
 	row  string // The text of the row's first cell, without link targets.
 	also string // The first cell of a second row, if the manual documents the allowance in two rows.
 	told notice
@@ -27,7 +27,10 @@ const (
 	deliveryPage = "docs/delivery.md"
 	lossesPage   = "docs/reference/losses.md"
 	readersPage  = "docs/reference/readers.md"
-	upgradesPage = "docs/upgrades.md"
+	upgradesPage = "docs/reference/older-releases.md"
+
+	// falseAlarmsPage is outside the manual. It has only warnings and errors that lose no message.
+	falseAlarmsPage = "lab/sim/check/README.md"
 )
 
 // allowances lists all allowances that this file declares. A test compares the list with the manual.
@@ -227,7 +230,7 @@ var (
 	guestHasNoSlot = declare(allowance{
 		name: "guestHasNoSlot",
 		page: lossesPage,
-		row:  "A guest (a peer that accepts no incoming connections) cannot connect for longer than the retention time, because all reachable peers are at their connection limit",
+		row:  "A guest finds no free slot for longer than the retention time",
 		told: told,
 	})
 )
@@ -282,7 +285,7 @@ var (
 	// peer with a disk has jumped or drifted.
 	countBeforeStart = declare(allowance{
 		name: "countBeforeStart",
-		page: lossesPage,
+		page: falseAlarmsPage,
 		row:  "A reader is told how many messages it has `missed`, after a resume, a `gap` or a clock error",
 		told: noColumn,
 	})
@@ -292,7 +295,7 @@ var (
 	// missed 8 messages.
 	countWithoutNumber = declare(allowance{
 		name: "countWithoutNumber",
-		page: lossesPage,
+		page: falseAlarmsPage,
 		row:  "A reader misses messages from a publisher for which it has no saved offset",
 		told: noColumn,
 	})
@@ -301,7 +304,7 @@ var (
 	// was published while the reader was away.
 	gapWithoutWitness = declare(allowance{
 		name: "gapWithoutWitness",
-		page: lossesPage,
+		page: falseAlarmsPage,
 		row:  "A reader resumes, and every reachable peer has started or restarted since the reader stopped",
 		also: "A reader uses `--history`",
 		told: noColumn,
@@ -311,7 +314,7 @@ var (
 	// peer or a saved position to drop records.
 	gapAtLimit = declare(allowance{
 		name: "gapAtLimit",
-		page: lossesPage,
+		page: falseAlarmsPage,
 		row:  "A reader's position, or a peer's record of lost messages, has reached its size limit",
 		told: noColumn,
 	})
@@ -320,7 +323,7 @@ var (
 	// position seem to come from the future.
 	gapAfterWrongClock = declare(allowance{
 		name: "gapAfterWrongClock",
-		page: lossesPage,
+		page: falseAlarmsPage,
 		row:  "A reader resumes after clocks have jumped, or have drifted two seconds apart",
 		told: noColumn,
 	})
@@ -330,7 +333,7 @@ var (
 	// start. The reader may therefore be notified of a possible loss (a gap).
 	gapAfterSplit = declare(allowance{
 		name: "gapAfterSplit",
-		page: lossesPage,
+		page: falseAlarmsPage,
 		row:  "Machines restart during a partition, and the partition heals while a reader is offline",
 		told: noColumn,
 	})
@@ -340,7 +343,7 @@ var (
 	// precede such a start, so they may report another gap when the reader next resumes.
 	gapRepeats = declare(allowance{
 		name: "gapRepeats",
-		page: lossesPage,
+		page: falseAlarmsPage,
 		row:  "A reader gets a `gap` after an outage, and later resumes once more",
 		told: noColumn,
 	})
@@ -349,7 +352,7 @@ var (
 	// cannot prove that its data folder is complete.
 	gapAfterOutage = declare(allowance{
 		name: "gapAfterOutage",
-		page: lossesPage,
+		page: falseAlarmsPage,
 		row:  "A peer restarts with a damaged data folder, or it was down at the same time as peers without a folder",
 		told: noColumn,
 	})
@@ -404,7 +407,7 @@ var (
 	// Joining a consumer group may fail during a fault, or at a peer that cannot be dialled.
 	joinFails = declare(allowance{
 		name: "joinFails",
-		page: lossesPage,
+		page: falseAlarmsPage,
 		row:  "A member joins a consumer group while its peer cannot learn the group's state",
 		told: noColumn,
 	})
@@ -416,7 +419,7 @@ var (
 	// senders then get an error.
 	sendersFindEachOther = declare(allowance{
 		name: "sendersFindEachOther",
-		page: lossesPage,
+		page: falseAlarmsPage,
 		row:  "Two short-lived Go programs publish at the same time, and each long-running peer accepts only one incoming link (`--serve 1`)",
 		told: noColumn,
 	})
@@ -443,6 +446,6 @@ var (
 		name: "readGoesByGuess",
 		page: lossesPage,
 		row:  "You read a time range (`--since`, `--until`) in which a machine restarted with a wrong clock",
-		told: noColumn,
+		told: notTold,
 	})
 )

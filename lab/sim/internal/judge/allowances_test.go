@@ -69,11 +69,19 @@ func noticeIn(header, cells []string) notice {
 	}
 }
 
-func TestEachAllowanceHasItsRowInTheManual(t *testing.T) {
+func TestEachAllowanceHasItsRow(t *testing.T) {
 	for _, a := range allowances {
 		wantRow(t, a, a.row)
 		if a.also != "" {
 			wantRow(t, a, a.also)
+		}
+	}
+}
+
+func TestEachLossIsInTheManual(t *testing.T) {
+	for _, a := range allowances {
+		if a.told != noColumn && !strings.HasPrefix(a.page, "docs/") {
+			t.Errorf("%s permits a loss, so its row belongs under docs/, and not in %s", a.name, a.page)
 		}
 	}
 }
