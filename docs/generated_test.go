@@ -86,7 +86,7 @@ func commandSections(program string, commands []command) string {
 			case !described[row]:
 				described[row] = true
 				rows = append(rows, row)
-			case name != "" && !allHave(commands, name):
+			case name != "" && !allHave(commands, name) && !selectsPeer(name):
 				shared = append(shared, "`"+name+"`")
 			}
 		}
@@ -98,6 +98,11 @@ func commandSections(program string, commands []command) string {
 		}
 	}
 	return page.String()
+}
+
+// selectsPeer reports whether the flag is one of those that peer.md names once for all commands.
+func selectsPeer(flag string) bool {
+	return flag == "--via" || flag == "--socket" || flag == "--key-file"
 }
 
 func allHave(commands []command, flag string) bool {
