@@ -156,7 +156,7 @@ func (s *sender) noteMarked(m *node.Message) {
 	if mark, marked := wills.MarkIn(m.Headers); marked {
 		s.server.gate.OnLoop(func(now time.Time) {
 			s.view.viewer.GotMarked(m.Topic, m.ID(), m.Text, mark, now)
-			s.server.gate.Core.FillAll()
+			s.wakeView()
 		})
 	}
 }

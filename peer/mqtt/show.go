@@ -234,6 +234,7 @@ func (c *client) openView(r *sessions.Record) {
 		c.view.viewer.Recall(c.doubtfulValues(!r.Closed))
 	}
 	s.gate.Core.WithReader(c.feed, func(reader *readers.Reader) { reader.Amend(c.view.amend) })
+	c.wakeView()
 }
 
 func shownIn(text []byte) (list []wills.Shown) {
@@ -248,8 +249,12 @@ func (c *client) recallShown(r *sessions.Record) {
 	for _, text := range r.ShownElsewhere {
 		c.view.viewer.Recall(shownIn(text))
 	}
-	c.server.gate.Core.FillAll()
+	c.wakeView()
 }
+
+// wakeView makes this turn of the event loop call view.amend, even if the client is idle. It must
+// follow each change of the view.
+func (c *client) wakeView() { c.server.gate.Core.Wake(c.feed) }
 
 // doubtfulValues lists the topics of retained wills on which a resumed session may have missed the current retained message.
 // Normally that can only be a QoS 0 message, because the session gets all others from the log.

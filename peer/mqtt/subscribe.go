@@ -177,6 +177,7 @@ func (c *client) addToFeed(list []*subscription) (kept []node.Message, ends map[
 		covering := s.records.board.Covering(set.selects)
 		for _, e := range covering {
 			c.view.viewer.Show(e)
+			c.wakeView()
 		}
 		kept = s.cover(current, covering)
 		if slices.ContainsFunc(list, isSys) {

@@ -19,6 +19,7 @@ func (n *Node) core() *gateway.Core {
 		Loop: n.shell.Loop, Sender: n.sender, SyncValues: n.folder.SyncValues,
 		Folder: n.cfg.Data, SetBytes: cmp.Or(n.cfg.RetainBytes64, DefaultRetainBytes),
 		Log: n.shell.Mesh.Log(), WithReader: n.reading.withReader, FillAll: n.reading.subscriptions.StopSparing, SetOverlay: n.reading.setOverlay,
+		Wake:   func(f gateway.Feed) { f.(*Feed).sub.reader.Wake() },
 		Losses: lossesOf, CountLoss: n.reading.losses.add,
 		Join: n.joinOnceLoaded, WithMember: withMember, Crashes: func(w gateway.Worker) map[int]int { return w.(*Worker).crashes },
 	}
@@ -60,6 +61,7 @@ func (r *reading) withReader(f gateway.Feed, use func(*readers.Reader)) {
 
 func (r *reading) setOverlay(o gateway.Overlay) {
 	r.overlay = o
+	r.subscriptions.StopSparing()
 	for _, s := range r.subscriptions.All() {
 		r.amend(s, &readers.Options{})
 	}

@@ -25,9 +25,13 @@ func (s *Subscription) Position() string {
 // locate finds the position of a subscription that had none: where it is in the log, less what was not read yet.
 func (s *Subscription) locate() {
 	find := func(time.Time) {
+		if !s.closed.Load() {
+			s.reading.fill(s) // The cursor of an idle reader may be far behind.
+		}
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.reader.Locate(s.reading.shell.Mesh.Log())
+		s.reading.subscriptions.Follow(s.reader)
 	}
 	if s.reading.shell.Call(context.Background(), find) != nil { // there is no loop any more
 		s.reading.shell.AfterEnd(func() { find(time.Now()) })

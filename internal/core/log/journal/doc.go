@@ -52,7 +52,7 @@
 //	timeBounds    its end, and whether it has had all       bounds.go
 //	tracking      what its position has yet to learn        checkpoint.go
 //	selection     its topics, and the values that it has    selection.go, refilter.go
-//	routing       the messages that a Router found for it   router.go
+//	routing       the messages that a Router found for it   router.go, router_idle.go
 //
 // Neighbors exchange the evidence as notes ([Log.AllNotes], [Log.Learn], [Log.News]). Package position has the form of a
 // position's text, and package bundle the dictionary that keeps it short (position_compact.go).

@@ -47,6 +47,11 @@ func (r *Reader) Refilter(add, remove []wire.Filter) {
 		s.changing = newFilterSet()
 		s.filters = []wire.Filter{} // nil would select messages without a topic
 	}
+	s.narrowed = s.narrowed || len(remove) > 0 && !s.seen.Empty()
+	if t := r.routing.router; t != nil && len(add) > 0 {
+		r.routing.lastValue = t.revision // The earlier changes were not matched with the new filters.
+		t.wake(r)
+	}
 	for _, f := range remove {
 		s.changing.Remove(f.String())
 		r.inRouters(func(t *Router, cursor *Reader) { t.filters.Remove(f.String(), cursor) })

@@ -12,7 +12,7 @@ import (
 // reader scans the log as usual, so a Router affects only performance. The zero value is ready to use.
 //
 // The messages that the Router has examined form a batch, which may grow over many iterations of the event loop. A reader with
-// no match in the batch need not call Read until the batch ends, so idle readers cost almost nothing.
+// no match in the batch need not call Read until the batch ends, so idle readers cost almost nothing (router_idle.go).
 type Router struct {
 	filters topic.Tree[*Reader]
 	readers []*Reader
@@ -27,6 +27,12 @@ type Router struct {
 	runOf    []int       // maps Origin.Slot to an index in runs; valid only if that run has the same origin
 	usable   bool        // all messages of the batch are in memory, are not Expired, and are consecutive for each origin
 	done     bool        // Done was called, so the log may have changed since usable was computed
+
+	examined    Place  // where the runs end; it equals to while the batch is usable
+	messages    int    // the number of messages in the runs
+	checkedRuns int    // how many runs IsUnsettled has compared with the readers
+	unsettled   bool   // see IsUnsettled
+	revision    uint64 // the table's changes up to this revision have been matched
 }
 
 const (
@@ -51,6 +57,8 @@ type routing struct {
 	router     *Router // the router that serves the reader; nil if there is none
 	routed     []Place // the messages of the router's batch that match the reader's filters
 	routedFrom Place   // the place from which the router has been matching messages for the reader
+	lastValue  uint64  // no later change of the table, up to Router.revision, matches the reader's filters
+	woken      bool    // Wake was called since the last Read
 	awake      bool    // the reader is in Router.awake
 	owner      *Reader // for a cursor in the transient log, the reader that owns it; otherwise nil
 }
@@ -66,6 +74,7 @@ func (t *Router) Add(r *Reader) {
 	t.readers = append(t.readers, r)
 	r.routing.routedFrom = t.to
 	r.routing.routed = nil
+	r.routing.lastValue = t.revision
 	for f := range r.selection.eachFilter {
 		t.filters.Add(f.String(), r)
 	}
@@ -118,6 +127,9 @@ func (t *Router) Route(g *Log) {
 		t.lane.Route(g.lane)
 	}
 	t.from = t.to
+	t.messages = 0
+	t.checkedRuns = 0
+	t.unsettled = false
 	t.usable = len(t.readers) > 1 // routing saves nothing for a single reader
 	clear(t.runs)
 	t.runs = t.runs[:0]
@@ -143,11 +155,14 @@ func (t *Router) Spares(g *Log) bool {
 	return t.usable && g.store.memory.behind(at) <= g.tailBytes()/batchShare && (t.lane == nil || t.lane.Spares(g.lane))
 }
 
-// Idle reports whether r was caught up after its last Read and has no match in the batch. An idle reader's position and loss
-// counters are not updated until it reads again. Values that reach the table without a message also wait until then.
+// Idle reports whether r was caught up after its last Read, and has no match in the batch or among the table's changes. An
+// idle reader's position and loss counters are not updated until it reads again. A reader with an end time is never idle.
 func (t *Router) Idle(g *Log, r *Reader) bool {
 	s := &r.selection
 	if r.routing.router != t || !s.atEnd || len(r.routing.routed) > 0 {
+		return false
+	}
+	if r.routing.woken || r.bounds.hasEnd || r.hasValuesDue() {
 		return false
 	}
 	return !s.lanes || g.lane == nil || r.lane != nil && t.lane.Idle(g.lane, r.lane)
@@ -158,6 +173,9 @@ func (t *Router) Idle(g *Log, r *Reader) bool {
 func (t *Router) Busy(g *Log) []*Reader {
 	t.awake = slices.DeleteFunc(t.awake, func(r *Reader) bool {
 		r.routing.awake = !t.Idle(g, r)
+		if !r.routing.awake {
+			t.noteIdle(r)
+		}
 		return !r.routing.awake
 	})
 	return t.awake
@@ -171,6 +189,7 @@ func (t *Router) route(d *reading) {
 			t.wake(r)
 		}
 	}
+	t.routeValues(d)
 	at := t.to
 	t.to = d.store.memory.end()
 	t.done = false
@@ -178,13 +197,19 @@ func (t *Router) route(d *reading) {
 	for i := 0; t.usable; i++ {
 		c, e := d.store.memory.next(&at)
 		if e == nil {
+			t.examined = t.to
 			return
 		}
 		t.usable = i < maxBatch && t.extend(d.store.origins.of(e), e)
-		if t.usable && e.head > 0 {
+		if !t.usable {
+			return
+		}
+		if e.head > 0 {
 			t.filters.Match(d.presenter.headOf(c, e).Topic, func(r *Reader) { t.addMatch(r, at) })
 		}
 		at.Index++
+		t.examined = at
+		t.messages++
 	}
 }
 
@@ -216,7 +241,9 @@ func (t *Router) extend(o *Origin, e *Entry) bool {
 		return true
 	}
 	follows := e.Seq == t.runs[i].last.Seq+1
-	t.runs[i].last = *e
+	if follows {
+		t.runs[i].last = *e
+	}
 	return follows
 }
 
@@ -227,7 +254,7 @@ func (t *Router) inStep(r *Reader) bool {
 	if t == nil || !t.usable || t.done || len(r.memory.backlog) > 0 || r.files.active || r.bounds.hasEnd {
 		return false
 	}
-	if r.memory.place.Before(t.from) || r.memory.place.Before(r.routing.routedFrom) || !r.memory.place.Before(t.to) {
+	if !t.hasMatchedFor(r) || !r.memory.place.Before(t.to) {
 		return false
 	}
 	for i := range t.runs {
@@ -248,6 +275,11 @@ func (t *Router) inStep(r *Reader) bool {
 	return true
 }
 
+// hasMatchedFor reports whether t has been matching messages for r since the place of r.
+func (t *Router) hasMatchedFor(r *Reader) bool {
+	return !r.memory.place.Before(t.from) && !r.memory.place.Before(r.routing.routedFrom)
+}
+
 // readBatch appends the batch's messages that r selects to list, and moves r to the end of the batch.
 func (d *reading) readBatch(r *Reader, list []Message) []Message {
 	t := r.routing.router
@@ -259,6 +291,12 @@ func (d *reading) readBatch(r *Reader, list []Message) []Message {
 			list = d.presenter.present(r, list, o, c, e)
 		}
 	}
+	t.skipRuns(r)
+	return list
+}
+
+// skipRuns moves r to the end of the runs.
+func (t *Router) skipRuns(r *Reader) {
 	for i := range t.runs {
 		run := &t.runs[i]
 		if m := r.upTo(run.origin); (r.Own || !run.origin.Own) && m.seq < run.last.Seq {
@@ -266,8 +304,7 @@ func (d *reading) readBatch(r *Reader, list []Message) []Message {
 			r.skip(run.origin, &run.last)
 		}
 	}
-	r.memory.place = t.to
-	return list
+	r.memory.place = t.examined
 }
 
 // Done tells the router that the log may change from now on. Readers do not use the batch until the next Route or Extend.

@@ -13,6 +13,7 @@ import (
 type selection struct {
 	filters    []wire.Filter // the reader's topic filters; nil selects all messages
 	changing   *filterSet    // replaces filters after the first call of Refilter; nil until then
+	narrowed   bool          // a filter was removed, so seen may have topics that no filter matches
 	raw        bool          // the reader gets every log message unchanged, and nothing from the table of values
 	current    bool          // the reader also gets the table's current values
 	deletions  bool          // the current values include the table's deletions

@@ -34,7 +34,7 @@ type Options struct {
 	Since, Until time.Time
 	ToEnd        bool
 
-	Feed      bool // The reader's filters can change. Without any filter it gets no messages.
+	Feed      bool // The reader's filters can change. Without any filter it gets no messages. Call Fill before Position.
 	Confirms  bool // The position advances only through Confirm. Feed implies this.
 	Resumable bool // The reader tracks its position from the start.
 	Raw       bool // The reader also gets republished values, and values that lost to a higher version.
@@ -61,6 +61,7 @@ func (l Losses) Since(before Losses) Losses {
 // Reader is the state of one subscription.
 type Reader struct {
 	feed   bool
+	pulls  bool           // The owner calls Fill before it takes the position.
 	endsIn time.Duration  // endsIn is the time from the reader's start to Options.Until.
 	cursor journal.Reader // Only the event loop accesses cursor.
 
@@ -88,7 +89,7 @@ type Reader struct {
 
 // Open creates a reader of log. self is the origin under which this peer publishes.
 func Open(log *journal.Log, now time.Time, self wire.Origin, o Options) *Reader {
-	r := &Reader{feed: o.Feed || o.Confirms, position: o.From, cursor: start(log, now, self, &o)}
+	r := &Reader{feed: o.Feed || o.Confirms, pulls: o.Feed, position: o.From, cursor: start(log, now, self, &o)}
 	if o.Feed {
 		r.cursor.Refilter(o.Filters, nil)
 	} else {

@@ -11,22 +11,35 @@ const (
 	// SpareFrom is the number of readers from which Set.Turn skips those that have no new messages. With fewer readers,
 	// visiting them all is cheaper than the timer that skipping needs.
 	SpareFrom = 16
-	// SpareFor is how long an idle reader may be skipped. The reader may learn that much later of a loss, or of a value that
-	// arrived without a message.
+	// SpareFor is the least time between two visits to the idle readers. Such a reader may learn that much later of a loss,
+	// and its position may be that much out of date.
 	SpareFor = 100 * time.Millisecond
 )
 
 // Set holds the readers of one peer. Each reader has an Owner, which is the caller's object for it. The zero value is empty.
 //
-// With many readers, a turn of the event loop fills only those for which the router has messages. The idle readers are
-// skipped briefly, and then pass all new messages in one step. So a thousand idle readers hardly slow down other readers'
-// messages.
+// With many readers, a turn of the event loop fills only those for which something has changed:
+//
+//   - A reader for which the router has a message or a value is filled immediately.
+//   - A follower, which is a reader whose position may be taken at any time, is filled within SpareFor of any message.
+//   - All readers are filled within SpareFor of a change that may concern them all, such as a loss.
+//
+// While nothing changes, the set has no deadline.
 type Set[Owner comparable] struct {
-	owners   []Owner
-	byCursor map[*journal.Reader]Owner
-	router   journal.Router
-	filledAt time.Time // filledAt is when all readers were last filled.
-	until    time.Time // until is when all must be filled again. It is zero if no reader is being skipped.
+	owners    []Owner
+	followers []*Reader
+	byCursor  map[*journal.Reader]Owner
+	router    journal.Router
+	sparing   bool      // The last Turn has skipped the idle readers.
+	postponed bool      // A visit to all readers waits for the end of SpareFor.
+	fillsAll  bool      // The next Turn must fill all readers.
+	until     time.Time // until is when a postponed visit is due. It is zero if there is none.
+
+	filledAt time.Time       // filledAt is when all readers were last filled.
+	outlook  journal.Outlook // outlook is the log's at filledAt.
+
+	followedAt time.Time     // followedAt is when the followers were last filled.
+	followedTo journal.Place // followedTo is the end of the log at followedAt.
 }
 
 // Add adds a reader to the set, so that Turn fills it.
@@ -37,7 +50,20 @@ func (s *Set[Owner]) Add(r *Reader, owner Owner) {
 	s.byCursor[&r.cursor] = owner
 	s.owners = append(s.owners, owner)
 	s.router.Add(&r.cursor)
+	s.Follow(r)
 }
+
+// Follow keeps the position of r up to date while r is idle. Call it once after [Reader.Locate].
+func (s *Set[Owner]) Follow(r *Reader) {
+	if _, added := s.byCursor[&r.cursor]; added && r.Located() && !r.pulls {
+		s.followers = append(s.followers, r)
+		r.Wake()
+	}
+}
+
+// Wake makes the next Turn of the reader's set fill it, for example because its Amender has something to add. Only the event
+// loop may call it.
+func (r *Reader) Wake() { journal.Wake(&r.cursor) }
 
 // Remove undoes Add.
 func (s *Set[Owner]) Remove(r *Reader) {
@@ -47,6 +73,7 @@ func (s *Set[Owner]) Remove(r *Reader) {
 	}
 	delete(s.byCursor, &r.cursor)
 	s.owners = slices.DeleteFunc(s.owners, func(other Owner) bool { return other == owner })
+	s.followers = slices.DeleteFunc(s.followers, func(other *Reader) bool { return other == r })
 	s.router.Remove(&r.cursor)
 }
 
@@ -59,17 +86,15 @@ func (s *Set[Owner]) Deadline() time.Time { return s.until }
 // Turn calls fill for the owner of each reader that should be filled now. It calls now only if there are at least SpareFrom
 // readers.
 func (s *Set[Owner]) Turn(log *journal.Log, now func() time.Time, fill func(Owner)) {
-	if s.until.IsZero() {
-		s.router.Route(log)
-	} else {
+	if s.sparing {
 		s.router.Extend(log)
+	} else {
+		s.router.Route(log)
 	}
 	defer s.router.Done()
 	s.until = time.Time{}
-	if len(s.owners) >= SpareFrom {
-		s.until = s.spareUntil(log, now())
-	}
-	if s.until.IsZero() {
+	s.sparing = len(s.owners) >= SpareFrom && s.plan(log, now())
+	if !s.sparing {
 		for _, owner := range s.owners {
 			fill(owner)
 		}
@@ -80,17 +105,45 @@ func (s *Set[Owner]) Turn(log *journal.Log, now func() time.Time, fill func(Owne
 	}
 }
 
-// spareUntil returns the time until which idle readers may be skipped, or the zero time if they must be filled now.
-func (s *Set[Owner]) spareUntil(log *journal.Log, now time.Time) time.Time {
-	if until := s.filledAt.Add(SpareFor); now.Before(until) && s.router.Spares(log) {
-		return until
+// plan reports whether this turn may skip the idle readers. It wakes the followers if they are due.
+func (s *Set[Owner]) plan(log *journal.Log, now time.Time) (spares bool) {
+	s.router.Busy(log) // This finds the readers that have become idle.
+	outlook := journal.OutlookOf(log)
+	pending := s.postponed || outlook != s.outlook || journal.IsUnsettled(&s.router)
+	if s.fillsAll || !s.router.Spares(log) || pending && s.isDue(now, s.filledAt) {
+		s.fillsAll = false
+		s.postponed = false
+		s.filledAt = now
+		s.outlook = outlook
+		s.followedAt = now
+		s.followedTo = log.End()
+		return false
 	}
-	s.filledAt = now
-	return time.Time{}
+	s.postponed = pending
+	if len(s.followers) > 0 && log.End() != s.followedTo && s.isDue(now, s.followedAt) {
+		s.followedAt = now
+		s.followedTo = log.End()
+		for _, r := range s.followers {
+			r.Wake()
+		}
+	}
+	return true
+}
+
+// isDue reports whether SpareFor has passed since the last visit. If not, it sets the deadline.
+func (s *Set[Owner]) isDue(now, last time.Time) bool {
+	due := last.Add(SpareFor)
+	if !now.Before(due) {
+		return true
+	}
+	if s.until.IsZero() || due.Before(s.until) {
+		s.until = due
+	}
+	return false
 }
 
 // StopSparing makes the next Turn fill all readers. It reports whether idle readers are currently being skipped.
 func (s *Set[Owner]) StopSparing() bool {
-	s.filledAt = time.Time{}
-	return !s.until.IsZero()
+	s.fillsAll = true
+	return s.sparing
 }

@@ -9,7 +9,7 @@ import (
 	"hearsay/internal/core/read/readers"
 )
 
-func TestManyIdleReadersAreSparedForAMomentAndNoReaderLosesAMessage(t *testing.T) {
+func TestManyIdleReadersAreFilledOnlyWhenSomethingChangesForThem(t *testing.T) {
 	p := newPeer()
 	var set readers.Set[int]
 	var all []*readers.Reader
@@ -38,10 +38,18 @@ func TestManyIdleReadersAreSparedForAMomentAndNoReaderLosesAMessage(t *testing.T
 	}
 	var never time.Time
 	turn("at first", everyone, never, 0)
+	turn("a message for one", []int{3}, never, 3)
+	p.Wait(time.Second)
+	p.value("unwanted")
+	turn("a value for none", nil, never)
+	all[6].Wake()
+	turn("one is woken", []int{6}, never)
+	p.Settle()
+	turn("a change that may concern all", everyone, never)
 	until := p.Now().Add(readers.SpareFor)
-	turn("a message for one", []int{3}, until, 3)
+	p.Settle()
 	p.Wait(readers.SpareFor - 1)
-	turn("a message for another", []int{4}, until, 4)
+	turn("another such change, and a message", []int{4}, until, 4)
 	p.Wait(1)
 	turn("at the deadline", everyone, never, 5)
 	if set.StopSparing() {
@@ -52,8 +60,7 @@ func TestManyIdleReadersAreSparedForAMomentAndNoReaderLosesAMessage(t *testing.T
 	for range 2 {
 		set.Remove(all[0])
 	}
-	until = p.Now().Add(readers.SpareFor)
-	turn("one has left", []int{1}, until, 0, 1)
+	turn("one has left", []int{1}, never, 0, 1)
 	if !set.StopSparing() || !slices.Equal(set.All(), everyone[1:]) {
 		t.Errorf("none is spared, or the owners are %v", set.All())
 	}

@@ -65,6 +65,8 @@ type Core struct {
 	// FillAll makes the current iteration of the event loop pass new messages to all subscribers,
 	// including idle ones.
 	FillAll func() bool
+	// Wake is like FillAll, but for one feed.
+	Wake func(Feed)
 	// SetOverlay sets the node's only Overlay. A nil argument removes it.
 	SetOverlay func(Overlay)
 }
