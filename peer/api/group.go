@@ -111,6 +111,9 @@ type memberStream struct {
 	w      *streamWriter
 	want   *streamRequest
 
+	writing      sync.Mutex      // writing guards w and the next fields.
+	toldWork     <-chan struct{} // toldWork is closed when the member has started or stopped working since the last notice.
+	hasToldWork  bool
 	missed, gaps uint64 // missed and gaps are the losses already reported in notices.
 
 	mu        sync.Mutex // mu serializes the client's acknowledgement requests.
@@ -119,66 +122,86 @@ type memberStream struct {
 
 // run writes messages and notices until the client disconnects or the membership ends.
 func (m *memberStream) run(r *http.Request) {
-	ctx, cancel := context.WithCancelCause(r.Context())
-	var pumping sync.WaitGroup
-	defer pumping.Wait()
-	defer cancel(nil)
-	batches := make(chan []node.Message)
-	pumping.Go(func() { cancel(m.pump(ctx, batches)) })
+	ctx, cancel := context.WithCancel(r.Context())
+	_, m.toldWork = m.worker.Working()
+	var notifying sync.WaitGroup
+	notifying.Go(func() {
+		m.relayNotices(ctx, r)
+		cancel()
+	})
+	err := m.relayMessages(ctx, r)
+	cancel()
+	notifying.Wait()
+	_ = http.NewResponseController(m.w).SetWriteDeadline(time.Now().Add(streamFor))
+	if err != nil && !errors.Is(err, node.ErrClosed) {
+		tell(m, memberNotice{Warning: err.Error()})
+	}
+}
 
+// relayMessages writes the member's messages. It returns the error that has ended the membership, or
+// nil if the stream has ended first.
+func (m *memberStream) relayMessages(ctx context.Context, r *http.Request) error {
+	for {
+		batch, err := m.worker.Next(ctx)
+		if ctx.Err() != nil {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		if !m.send(r, func() { m.writeMessages(batch) }) {
+			return nil
+		}
+	}
+}
+
+// relayNotices writes the response's header, and then all that is not a message, until the stream ends.
+func (m *memberStream) relayNotices(ctx context.Context, r *http.Request) {
 	keepAlive := time.NewTicker(cmp.Or(m.server.options.keepAlive, keepAliveEvery))
 	defer keepAlive.Stop()
 	standby := time.After(standbyAfter)
 	_, workChanged := m.worker.Working()
 	states := m.server.node.WatchState(ctx)
-	rc := http.NewResponseController(m.w)
-	for rc.Flush() == nil && m.server.admits(r) {
-		var write func()
+	for write := m.tellWorkChange; m.send(r, write); {
 		select {
-		case batch := <-batches:
-			write = func() { m.writeMessages(batch) }
 		case <-m.worker.Losses():
 			write = m.tellLoss
 		case <-workChanged:
-			write = func() { workChanged, standby = m.tellWork(), nil }
+			_, workChanged = m.worker.Working()
+			write = m.tellWorkChange
 		case <-standby:
-			write = func() { workChanged = m.tellWork() }
+			write = m.tellFirstWork
 		case state, open := <-states:
+			write = func() { tell(m, stateNotice{State: state}) }
 			if !open {
 				states = nil
-				continue
+				write = func() {}
 			}
-			write = func() { tell(m, stateNotice{State: state}) }
 		case <-keepAlive.C:
 			write = m.keepAlive
 		case <-ctx.Done():
-			_ = rc.SetWriteDeadline(time.Now().Add(streamFor))
-			if why := context.Cause(ctx); r.Context().Err() == nil && !errors.Is(why, node.ErrClosed) {
-				tell(m, memberNotice{Warning: why.Error()})
-			}
 			return
 		}
-		_ = rc.SetWriteDeadline(time.Now().Add(streamFor))
-		write()
 	}
 }
 
-// pump passes each batch of the group member's messages to the channel batches. It returns the
-// error from Worker.Next that ends the membership.
-func (m *memberStream) pump(ctx context.Context, batches chan<- []node.Message) error {
-	for {
-		batch, err := m.worker.Next(ctx)
-		if err != nil {
-			return err
-		}
-		select {
-		case batches <- slices.Clone(batch):
-		case <-ctx.Done():
-		}
+// send calls write and flushes the response. It reports whether the stream continues.
+func (m *memberStream) send(r *http.Request, write func()) bool {
+	m.writing.Lock()
+	defer m.writing.Unlock()
+	if !m.server.admits(r) {
+		return false
 	}
+	rc := http.NewResponseController(m.w)
+	_ = rc.SetWriteDeadline(time.Now().Add(streamFor))
+	write()
+	return rc.Flush() == nil
 }
 
+// writeMessages writes a batch, after the notices that concern it.
 func (m *memberStream) writeMessages(batch []node.Message) {
+	m.tellWorkChange()
+	m.tellLoss()
 	for i := range batch {
 		line := ToMessageAt(m.server.node, &batch[i])
 		_ = m.w.writeMessage(&line)
@@ -200,10 +223,25 @@ func (m *memberStream) tellLoss() {
 	m.gaps = gaps
 }
 
-func (m *memberStream) tellWork() (changed <-chan struct{}) {
+func (m *memberStream) tellWorkChange() {
+	select {
+	case <-m.toldWork:
+		m.tellWork()
+	default:
+	}
+}
+
+func (m *memberStream) tellFirstWork() {
+	if !m.hasToldWork {
+		m.tellWork()
+	}
+}
+
+func (m *memberStream) tellWork() {
 	working, changed := m.worker.Working()
+	m.toldWork = changed
+	m.hasToldWork = true
 	tell(m, memberNotice{Working: &working})
-	return changed
 }
 
 // tell writes a notice, if the client has asked for notices.

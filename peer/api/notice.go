@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"sync"
 	"time"
 
 	"hearsay/peer/node"
@@ -60,28 +61,30 @@ func (n *notifier) tell(w http.ResponseWriter) bool {
 	return rc.Flush() == nil
 }
 
-// untilLoss returns a child context of parent. The child is also canceled when the subscription
-// misses messages, or when the peer's catch-up state changes. stop waits for the watching goroutine
-// to end, so that it cannot consume a signal that is meant for the next call.
-func (n *notifier) untilLoss(parent context.Context) (ctx context.Context, stop func()) {
-	if n == nil {
-		return parent, func() {}
-	}
+// watch rings wake whenever the subscription misses messages, or the peer's catch-up state changes.
+// The caller must call stop when the stream ends.
+func (n *notifier) watch(parent context.Context, peer *node.Node, wake *alarm) (stop func()) {
 	ctx, cancel := context.WithCancel(parent)
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		select {
-		case <-n.sub.Losses():
-			cancel()
-		case state, open := <-n.state.changes:
-			n.state.received(state, open)
-			cancel()
-		case <-ctx.Done():
+	states := n.state.watch(ctx, peer)
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		for {
+			select {
+			case <-n.sub.Losses():
+			case state, open := <-states:
+				if open {
+					n.state.latest.Store(&state)
+				} else {
+					states = nil
+				}
+			case <-ctx.Done():
+				return
+			}
+			wake.ringBy(time.Now())
 		}
-	}()
-	return ctx, func() {
+	})
+	return func() {
 		cancel()
-		<-done
+		watching.Wait()
 	}
 }

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"io"
+	"sync/atomic"
 
 	"hearsay/peer/node"
 )
@@ -15,36 +16,31 @@ type stateNotice struct {
 
 // stateTeller tracks the peer's catch-up state for one stream. The zero value reports nothing.
 type stateTeller struct {
-	changes <-chan node.LogState // changes is set to nil once the channel is closed.
-	latest  node.LogState        // latest is the last state received from changes.
-	told    node.LogState        // told is the last state sent to the client.
+	latest atomic.Pointer[node.LogState] // latest is the last state that the peer has reported, or nil.
+	told   node.LogState                 // told is the last state sent to the client.
 }
 
-func watchState(ctx context.Context, n *node.Node) stateTeller {
-	t := stateTeller{changes: n.WatchState(ctx), latest: node.LogComplete, told: node.LogComplete}
+// watch records the peer's present state, and returns the later ones.
+func (t *stateTeller) watch(ctx context.Context, n *node.Node) <-chan node.LogState {
+	t.told = node.LogComplete
+	states := n.WatchState(ctx)
 	select {
-	case state, open := <-t.changes: // A peer that is alone or behind reports that immediately.
-		t.received(state, open)
+	case state, open := <-states: // A peer that is alone or behind reports that immediately.
+		if open {
+			t.latest.Store(&state)
+		}
 	default:
 	}
-	return t
+	return states
 }
 
-func (t *stateTeller) received(state node.LogState, open bool) {
-	if !open {
-		t.changes = nil
-		return
-	}
-	t.latest = state
-}
-
-// tellState writes a notice if the peer's catch-up state has changed since the last notice. The
-// goroutine that untilLoss starts writes n.state, so tellState must not run until that goroutine is
-// stopped.
+// tellState writes a notice if the peer's catch-up state has changed since the last notice.
 func (n *notifier) tellState(w io.Writer) {
-	if n == nil || n.state.latest == n.state.told {
+	if n == nil {
 		return
 	}
-	n.state.told = n.state.latest
-	writeNotice(w, n.events, "state", stateNotice{State: n.state.latest})
+	if latest := n.state.latest.Load(); latest != nil && *latest != n.state.told {
+		n.state.told = *latest
+		writeNotice(w, n.events, "state", stateNotice{State: *latest})
+	}
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/journal"
+	"hearsay/peer/internal/shell/wakeup"
 	"hearsay/peer/internal/web"
 	"hearsay/peer/node"
 )
@@ -146,8 +146,10 @@ func (s *Server) stream(response http.ResponseWriter, r *http.Request, want stre
 		fmt.Fprintf(w, ": %s\n", warning)
 	}
 	var notices *notifier
+	wake := new(alarm)
 	if want.notices {
-		notices = &notifier{sub: sub, events: events, state: watchState(r.Context(), s.node)}
+		notices = &notifier{sub: sub, events: events}
+		defer notices.watch(r.Context(), s.node, wake)()
 		notices.tellExpired(w)
 		notices.tellState(w)
 	}
@@ -158,19 +160,21 @@ func (s *Server) stream(response http.ResponseWriter, r *http.Request, want stre
 	} else if want.blankLines {
 		keepAlive = "\n"
 	}
-	out := relay{server: s, w: w, r: r, sub: sub, events: events, bare: want.positions > 0, alone: alone, notices: notices}
+	out := relay{server: s, w: w, r: r, sub: sub, events: events, bare: want.positions > 0, alone: alone, notices: notices, alarm: wake}
 	keepAliveAfter := cmp.Or(s.options.keepAlive, keepAliveEvery)
-	turn := keepAliveAfter
 	if want.progress || out.bare {
 		out.progress = &progress{sub: sub, events: events, form: form, told: first, opening: want.Current && want.notices}
-		turn = min(turn, progressEvery)
+		wakeup.OnChange(sub, out.noteProgress)
+		out.noteProgress() // The subscription may have changed already.
 	}
 	positionDue := time.Now().Add(want.positions)
-	for due := time.Now().Add(keepAliveAfter); out.run(turn) && s.admits(r); {
+	for due := time.Now().Add(keepAliveAfter); out.run(due) && s.admits(r); {
 		rc.SetWriteDeadline(time.Now().Add(streamFor))
 		notices.tellState(w)
 		notices.tellSharedName(w, want.Name)
-		if !time.Now().Before(positionDue) {
+		if time.Now().Before(positionDue) {
+			wake.ringBy(positionDue)
+		} else {
 			out.progress.tellPosition(w)
 			positionDue = time.Now().Add(want.positions)
 		}
@@ -198,15 +202,21 @@ type relay struct {
 	alone    bool // the current values that open the stream are still to come, and are those of a peer that was alone
 	notices  *notifier
 	progress *progress
+	alarm    *alarm
+}
+
+// noteProgress makes the stream look at its position soon. Any goroutine may call it.
+func (o *relay) noteProgress() {
+	if o.progress != nil {
+		o.alarm.ringBy(time.Now().Add(progressEvery))
+	}
 }
 
 // run writes messages until the time is up or a notice is due, and reports whether the stream goes on.
-func (o *relay) run(limit time.Duration) bool {
+func (o *relay) run(until time.Time) bool {
 	w, sub := o.w, o.sub
-	ctx, cancel := context.WithTimeout(o.r.Context(), limit)
-	defer cancel()
-	ctx, stop := o.notices.untilLoss(ctx)
-	defer stop()
+	ctx, reset := o.alarm.wait(o.r.Context(), until)
+	defer reset()
 	rc := http.NewResponseController(w)
 	if !o.notices.tell(w) || o.progress.tellLive(w) && rc.Flush() != nil {
 		return false
@@ -215,6 +225,7 @@ func (o *relay) run(limit time.Duration) bool {
 	flushed := true
 	for m := range sub.All(ctx) {
 		if flushed {
+			o.noteProgress()
 			if !o.server.admits(o.r) {
 				return false
 			}

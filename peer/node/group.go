@@ -182,20 +182,26 @@ func (w *Worker) Next(ctx context.Context) ([]Message, error) {
 		if err := w.await(ctx, func(s *group.State) bool { return s.Ready }); err != nil {
 			return nil, err
 		}
-		err := w.call(ctx, func(now time.Time) {
-			w.batch = w.member.Take(now, w.batch)
-			w.crashes = w.member.Crashes(w.batch)
-			w.mu.Lock()
-			defer w.mu.Unlock()
-			w.unconfirmed += len(w.batch)
-			w.state.Ready = false
-		})
-		if err != nil {
+		if ctx.Err() == nil && w.shell.Try(w.take) { // This saves two switches between goroutines.
+			continue
+		}
+		if err := w.shell.Call(ctx, w.take); err != nil {
 			return nil, err
 		}
 	}
 	w.trace()
 	return w.batch, nil
+}
+
+// take fills the batch with the member's next messages. It runs on the event loop.
+func (w *Worker) take(now time.Time) {
+	w.takeConfirmed(now)
+	w.batch = w.member.Take(now, w.batch)
+	w.crashes = w.member.Crashes(w.batch)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.unconfirmed += len(w.batch)
+	w.state.Ready = false
 }
 
 // deliveryTracer records a span for each delivery. Package telemetry implements it.

@@ -33,11 +33,13 @@ const (
 // It publishes the reader's position as a retained value, and holds a presence token while the reader is connected.
 // The methods that a subscription calls do nothing on a nil listing.
 type listing struct {
-	services   *services
-	name       string
-	stop       context.CancelFunc // ends watchNamesakes
-	passTicker *time.Ticker
-	sharesName atomic.Bool // the result of Subscription.SharesName
+	services    *services
+	name        string
+	stop        context.CancelFunc // ends watchNamesakes
+	noteChange  func()             // Subscription.noteChange
+	passTimer   *time.Timer
+	passPlanned atomic.Bool // passTimer is running, or its tick has not been handled
+	sharesName  atomic.Bool // the result of Subscription.SharesName
 
 	writing   sync.Mutex // serializes writes, and guards the next three fields
 	written   lag.Record // the record that was last published
@@ -53,7 +55,8 @@ type listing struct {
 
 // enlist registers a new subscription as a named reader.
 func (s *Subscription) enlist(options *ListenOptions, v *services, peer string) error {
-	l := &listing{services: v, name: options.Name}
+	l := &listing{services: v, name: options.Name, noteChange: s.noteChange, passTimer: time.NewTimer(passEvery)}
+	l.passPlanned.Store(true)
 	l.record = lag.Record{Name: options.Name, Filters: slices.Clone(options.Topics), Peer: peer, Position: s.Position(), Open: true}
 	if err := l.announce(nil); err != nil {
 		return fmt.Errorf("the reader %q cannot be listed: %w", options.Name, err)
@@ -61,8 +64,9 @@ func (s *Subscription) enlist(options *ListenOptions, v *services, peer string) 
 	l.update() // update only logs an error, because a full table of values must not stop a reader.
 	ctx, stop := context.WithCancel(v.shell.Context())
 	l.stop = stop
-	l.passTicker = time.NewTicker(passEvery)
 	go l.watchNamesakes(ctx)
+	s.mu.Lock() // The event loop is already filling the subscription.
+	defer s.mu.Unlock()
 	s.progress.listing = l
 	return nil
 }
@@ -122,12 +126,19 @@ func (l *listing) setPosition(position string) {
 	l.record.Position = position
 }
 
-// passDue returns a channel that receives a tick every passEvery.
+// planPass makes passDue fire within passEvery. Call it when the recorded position may be out of date.
+func (l *listing) planPass() {
+	if l != nil && !l.passPlanned.Swap(true) {
+		l.passTimer.Reset(passEvery)
+	}
+}
+
+// passDue returns a channel that receives a tick after planPass.
 func (l *listing) passDue() <-chan time.Time {
 	if l == nil {
 		return nil
 	}
-	return l.passTicker.C
+	return l.passTimer.C
 }
 
 func (l *listing) close() {
@@ -135,7 +146,7 @@ func (l *listing) close() {
 		return
 	}
 	l.stop()
-	l.passTicker.Stop()
+	l.passTimer.Stop()
 	l.change(func(r *lag.Record) { r.Open = false })
 	l.writing.Lock()
 	token := l.token
@@ -148,6 +159,7 @@ func (l *listing) close() {
 
 func (l *listing) update() {
 	if err := l.write(); err != nil && !errors.Is(err, ErrClosed) {
+		l.planPass() // This retries the write.
 		l.warn("the progress of a named reader cannot be recorded, so it is not listed, or seems further behind than it is", "err", err)
 	}
 }

@@ -73,7 +73,11 @@ func (l *listing) noteNamesakes(several, proven bool) {
 	if changed {
 		l.plan()
 	}
-	if before := l.sharesName.Swap(proven); proven && !before {
+	before := l.sharesName.Swap(proven)
+	if proven != before {
+		l.noteChange()
+	}
+	if proven && !before {
 		l.warn("two connected readers have one name, and each gets every message: give each its own name, or make them a consumer group")
 	}
 }

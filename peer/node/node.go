@@ -85,7 +85,8 @@ func Start(cfg Config) (*Node, error) {
 	}
 	n.monitor = diagnosis.New(n.shell, cfg.diagnosis())
 	renew := func(now time.Time) { n.sender.Renew(now) }
-	n.links = transport.New(n.shell, cfg.transport(n.folder.Brake(), renew), sockets, n.monitor)
+	observer := linkObserver{Monitor: n.monitor, keysChanged: func() { n.reading.noteNewKeys() }}
+	n.links = transport.New(n.shell, cfg.transport(n.folder.Brake(), renew), sockets, observer)
 	if cfg.Keys != nil {
 		n.links.LogKeys("this mesh has a key")
 	} else if !cfg.visitor() { // a sender would warn at each run, of what the peers have chosen

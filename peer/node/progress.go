@@ -59,6 +59,14 @@ func (s *Subscription) notePassed() {
 	}
 }
 
+// recordPassed is called when listing.passDue has fired. It schedules a write of the position.
+func (s *Subscription) recordPassed() {
+	l := s.progress.listing
+	l.passPlanned.Store(false)
+	s.notePassed()
+	l.plan()
+}
+
 // Handled acknowledges messages.
 // The count in messages is cumulative: it is how many the program has handled since the subscription began.
 // position is the position after the last of them, and may be empty for a reader without a name.
@@ -72,6 +80,7 @@ func (s *Subscription) Handled(messages uint64, position string) error {
 	}
 	before := p.handled.Swap(messages)
 	p.listing.move(position, before != messages)
+	p.listing.planPass() // The subscription may have skipped messages beyond that position.
 	return nil
 }
 

@@ -19,9 +19,13 @@ const (
 	LogAlone    LogState = "alone"    // the peer has no neighbor, so it cannot know what it lacks
 )
 
-// stateEvery is how often the LogState is recomputed while WatchState is in use.
-// It is not done for every message, because each computation examines every publisher.
-const stateEvery = 250 * time.Millisecond
+const (
+	// stateEvery is how soon WatchState reports a change of the LogState.
+	stateEvery = 250 * time.Millisecond
+	// stateLooks is how many turns of the event loop within stateEvery look for such a change. A busier
+	// node uses a timer, because each look examines every publisher.
+	stateLooks = 4
+)
 
 // WatchState returns a channel that reports changes of the node's LogState. It receives LogAlone when the node has no neighbor,
 // LogLoading when the node knows that it lacks messages, and LogComplete when the node has caught up again. Until LogComplete,
@@ -51,6 +55,10 @@ type stateWatch struct {
 	shell    *shell.Shell
 	watchers []*stateWatcher // one for each call of WatchState
 	planned  bool            // the next check of the state is scheduled
+
+	checked   lack.State // the state at the last check
+	looks     int        // how many turns have looked at the state since looksFrom
+	looksFrom time.Time
 }
 
 type stateWatcher struct {
@@ -67,7 +75,7 @@ func (s *stateWatch) remove(w *stateWatcher) {
 	s.watchers = slices.DeleteFunc(s.watchers, func(other *stateWatcher) bool { return other == w })
 }
 
-// checkState notifies the watchers if the state has changed, and schedules the next check.
+// checkState notifies the watchers if the state has changed.
 func (s *stateWatch) checkState() {
 	if len(s.watchers) == 0 || s.shell.Leaving() {
 		return
@@ -81,7 +89,21 @@ func (s *stateWatch) checkState() {
 			w.notify(LogState(account.State))
 		}
 	}
-	if s.planned {
+	s.checked = account.State
+}
+
+// noteTurn runs after each turn of the event loop, and schedules a check if the state may have changed.
+// It notifies no watcher itself, because a message that is merely in flight must not cause a notice.
+func (s *stateWatch) noteTurn(now time.Time) {
+	if len(s.watchers) == 0 || s.planned {
+		return
+	}
+	if now.Sub(s.looksFrom) >= stateEvery {
+		s.looksFrom = now
+		s.looks = 0
+	}
+	s.looks++
+	if s.looks <= stateLooks && s.isSteady() {
 		return
 	}
 	s.planned = true
@@ -89,6 +111,12 @@ func (s *stateWatch) checkState() {
 		s.planned = false
 		s.checkState()
 	})
+}
+
+// isSteady reports whether the state is the one of the last check, and no timeout can change it.
+func (s *stateWatch) isSteady() bool {
+	account := s.shell.Mesh.Account()
+	return account.State == s.checked && account.State != lack.Loading && account.Missing == 0
 }
 
 func (w *stateWatcher) notify(state LogState) {

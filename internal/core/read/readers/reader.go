@@ -74,6 +74,7 @@ type Reader struct {
 	checkpoint  *journal.Checkpoint
 	applied     *journal.Checkpoint // applied is the checkpoint that Settle has applied since the last Fill, or nil.
 	opening     bool                // More current values will follow the messages in queue.
+	advanced    bool                // See Advanced.
 	unconfirmed int                 // unconfirmed counts the events that were taken and still await Confirm.
 	amender     Amender
 
@@ -164,10 +165,16 @@ func (r *Reader) Fill(log *journal.Log) (first bool, lost Losses) {
 	r.amend(queued)
 	before := r.losses
 	r.losses = Losses{r.cursor.Missed, r.cursor.Gaps, r.cursor.TransientMissed(), journal.ProvenGaps(&r.cursor)}
-	r.checkpoint = r.cursor.Checkpoint()
+	checkpoint := r.cursor.Checkpoint()
+	r.advanced = len(r.queue) > queued || checkpoint != r.checkpoint || r.opening != r.cursor.Opening()
+	r.checkpoint = checkpoint
 	r.opening = r.cursor.Opening()
 	return wasEmpty && len(r.queue) > 0, r.losses.Since(before)
 }
+
+// Advanced reports whether the last Fill may lead to another result of Position or Opening. The caller must hold the reader's
+// lock.
+func (r *Reader) Advanced() bool { return r.advanced }
 
 // Losses returns the total losses since the reader started. The caller must hold the reader's lock.
 func (r *Reader) Losses() Losses { return r.losses }

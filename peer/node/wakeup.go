@@ -1,0 +1,41 @@
+package node
+
+import (
+	"time"
+
+	"hearsay/peer/internal/shell/wakeup"
+	"hearsay/peer/node/internal/diagnosis"
+)
+
+func init() {
+	wakeup.OnChange = func(s wakeup.Subscription, notify func()) { s.(*Subscription).onChange.Store(&notify) }
+}
+
+// noteChange calls the function that was given to wakeup.OnChange, if there is one.
+func (s *Subscription) noteChange() {
+	if notify := s.onChange.Load(); notify != nil {
+		(*notify)()
+	}
+}
+
+// linkObserver passes the events of the links to the monitor, and a change of the keys to the readers too.
+type linkObserver struct {
+	*diagnosis.Monitor
+	keysChanged func()
+}
+
+// KeysChanged is called after the key file has changed.
+func (o linkObserver) KeysChanged() {
+	o.Monitor.KeysChanged()
+	o.keysChanged()
+}
+
+// noteNewKeys lets the HTTP server end the idle streams of clients whose key was removed. It must
+// not run on the event loop.
+func (r *reading) noteNewKeys() {
+	r.shell.Tell(func(time.Time) {
+		for _, s := range r.subscriptions.All() {
+			s.noteChange()
+		}
+	})
+}
