@@ -37,6 +37,9 @@ type sender struct {
 // deliver sends the client its messages, until the connection ends.
 func (c *client) deliver() {
 	s := sender{client: c}
+	if c.outbound.farEnd != nil {
+		c.server.wg.Go(c.tickFarEnd)
+	}
 	for c.ctx.Err() == nil {
 		wait := c.outbound.nextWait(c.ctx)
 		s.catchUp()
@@ -325,6 +328,11 @@ func (s *sender) reportLosses(lost readers.Losses) {
 // watchLosses wakes each sender whose feed has lost messages. Otherwise the sender would notice the loss only with its next message,
 // which may never arrive.
 func (s *Server) watchLosses() {
+	counted := s.gate.Core.LossesCounted()
+	if counted == s.lossesSeen {
+		return
+	}
+	s.lossesSeen = counted
 	for _, c := range s.allClients() {
 		if !c.accepted.Load() {
 			continue
@@ -332,9 +340,7 @@ func (s *Server) watchLosses() {
 		o := &c.outbound
 		total := s.gate.Core.Losses(c.feed)
 		o.mu.Lock()
-		// Always wake the sender for another site's bridge.
-		// It may be waiting to resend all retained messages once it has caught up with the log.
-		if total != o.lost || o.farEnd != nil {
+		if total != o.lost {
 			o.interrupt()
 		}
 		o.mu.Unlock()

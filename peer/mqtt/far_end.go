@@ -17,6 +17,7 @@ import (
 	"hearsay/peer/mqtt/internal/convert"
 	"hearsay/peer/mqtt/internal/gate"
 	"hearsay/peer/mqtt/internal/refusal"
+	"hearsay/peer/mqtt/internal/wait"
 	"hearsay/peer/node"
 )
 
@@ -92,6 +93,16 @@ func (c *client) openFarEnd(connect, connack *packet.Packet) error {
 	f.ingress.Start(c.ctx, &s.wg, c.end)
 	c.outbound.farEnd = f
 	return nil
+}
+
+// tickFarEnd wakes the sender for another site's bridge regularly, until the connection ends. The
+// sender may be waiting to resend all retained messages once it has caught up with the log.
+func (c *client) tickFarEnd() {
+	for wait.Sleep(c.ctx, wait.Tick) {
+		c.outbound.mu.Lock()
+		c.outbound.interrupt()
+		c.outbound.mu.Unlock()
+	}
 }
 
 // hasOtherSite reports whether the bridge of a different site is connected to any peer with the client ID of c. names are the names of

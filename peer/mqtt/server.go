@@ -74,6 +74,8 @@ type Server struct {
 	older         map[wire.ID]bool // servers of release 0.4.0
 	clock         dating.Clock
 	wall          func() time.Time
+
+	lossesSeen uint64 // the last result of Core.LossesCounted; only watchLosses accesses it
 }
 
 // Start opens the listeners, and serves clients until Close. A node can have one server.

@@ -20,7 +20,7 @@ func (n *Node) core() *gateway.Core {
 		Folder: n.cfg.Data, SetBytes: cmp.Or(n.cfg.RetainBytes64, DefaultRetainBytes),
 		Log: n.shell.Mesh.Log(), WithReader: n.reading.withReader, FillAll: n.reading.subscriptions.StopSparing, SetOverlay: n.reading.setOverlay,
 		Wake:   func(f gateway.Feed) { f.(*Feed).sub.reader.Wake() },
-		Losses: lossesOf, CountLoss: n.reading.losses.add,
+		Losses: lossesOf, CountLoss: n.reading.losses.add, LossesCounted: n.reading.losses.total,
 		Join: n.joinOnceLoaded, WithMember: withMember, Crashes: func(w gateway.Worker) map[int]int { return w.(*Worker).crashes },
 	}
 }

@@ -35,6 +35,8 @@ func (c *lossCounts) add(lost readers.Losses) {
 	}
 }
 
+func (c *lossCounts) total() uint64 { return c.known.Load() + c.possible.Load() }
+
 // noteError counts a reader's error if it says that the reader has discarded the message.
 func (c *lossCounts) noteError(text string) {
 	cause, discarded := strings.CutPrefix(text, lag.GivenUp)

@@ -51,6 +51,8 @@ type Core struct {
 	Crashes func(Worker) map[int]int
 	// Losses returns the total losses of a node.Feed or a node.Worker, without transient messages.
 	Losses func(Feed) readers.Losses
+	// LossesCounted returns a number that rises after the result of Losses has changed for any feed.
+	LossesCounted func() uint64
 	// CountLoss adds a loss to the node's status. The node itself counts those of feeds and workers.
 	CountLoss func(readers.Losses)
 
