@@ -6,6 +6,7 @@ import "time"
 type Site interface {
 	AbsentFolders(now time.Time) []string
 	IsDistantFolder(now time.Time, name string) bool
+	HasLostStranger() bool
 	Knows(name string, published time.Duration) bool
 }
 
@@ -26,7 +27,10 @@ func (e *Evidence) wasPaused() bool { return e.reviewAt < e.Now()-lackingEvery &
 // mayAwait reports whether the peer lacks a publisher's last messages, and would wait for a machine
 // that has them. If some peers have no data folder, the messages have more likely died with their
 // publisher, and the report of that must not wait.
-func (e *Evidence) mayAwait() bool { return e.site != nil && e.absences.lacking && e.OnlyFolders() }
+func (e *Evidence) mayAwait() bool {
+	lacks := e.absences.lacking || len(e.absences.expected) > 0 // A pause may come before the first review.
+	return e.site != nil && lacks && e.OnlyFolders()
+}
 
 // reviewSite updates the result of AwaitsMachine.
 func (e *Evidence) reviewSite(log Log) {
@@ -42,6 +46,9 @@ func (e *Evidence) missesMachine(log Log) bool {
 		p, known := log.Publisher(a.publisher)
 		if known && a.seq > 1 && !e.site.Knows(p.Name, p.Published-p.Held) {
 			return true
+		}
+		if a.published < 0 && e.site.HasLostStranger() {
+			return true // Our source of the history has left before the roster arrived.
 		}
 	}
 	return len(e.site.AbsentFolders(e.Started().Add(e.Now()))) > 0

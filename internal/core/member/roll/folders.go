@@ -32,6 +32,12 @@ func (r *Roster) AbsentFolders(now time.Time) (names []string) {
 	return names
 }
 
+// HasLostStranger reports whether a neighbor has left before its record arrived, and is still unknown.
+// The records of other machines may then be missing too.
+func (r *Roster) HasLostStranger() bool {
+	return r.neighbors.stranger != "" && !r.Knows(r.neighbors.stranger, 0)
+}
+
 // IsDistantFolder reports whether a machine with a data folder is reachable only through other peers.
 func (r *Roster) IsDistantFolder(now time.Time, name string) bool {
 	r.Survey(now)

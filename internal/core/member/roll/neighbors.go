@@ -22,6 +22,7 @@ type neighbors struct {
 	linked     map[wire.Conn]string // the names of the long-lived neighbors that have reported which messages they have
 	unlinkedAt time.Time            // when a link in the map linked last ended; initially the peer's start
 	vanished   []vanished           // the oldest first
+	stranger   string               // the first neighbor that left while the roster had no information on it
 }
 
 // vanished is a former neighbor that has no record: a peer of a release before 0.6.0, or a Go program that is not listed.
@@ -53,6 +54,9 @@ func (r *Roster) LinkDown(now time.Time, conn wire.Conn, broke bool) {
 		return
 	}
 	n.unlinkedAt = now
+	if !r.HasLostStranger() && !r.Knows(name, 0) {
+		n.stranger = name
+	}
 	_, listed := r.recordOf(Topic(name))
 	if !broke || listed || r.isNear(name) {
 		return
