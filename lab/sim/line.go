@@ -59,6 +59,11 @@ func (p *pipe) line() *line {
 	return down
 }
 
+// isBacklogged reports whether a pipe needs more than its next turn.
+func (l *line) isBacklogged() bool {
+	return slices.ContainsFunc(l.turns, func(p *pipe) bool { return p.bytes > l.quantum })
+}
+
 // join adds p to the pipes that wait for a turn.
 func (l *line) join(w *World, p *pipe) {
 	if p.inLine {

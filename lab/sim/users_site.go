@@ -36,7 +36,8 @@ func (w *World) survey() {
 			continue
 		}
 		state := oracle.State{Run: int(h.run), Running: h.serves()}
-		if state.Running {
+		state.Draining = !state.Running && h.uplink.isBacklogged()
+		if state.Running || state.Draining {
 			state.Line = int(min(cmp.Or(h.uplink.rate, w.cfg.Bandwidth), cmp.Or(w.cfg.Bandwidth, h.uplink.rate), 1<<30))
 		}
 		if state.Running && w.groups {

@@ -32,6 +32,7 @@ type Oracle struct {
 	// restoredUntil is the latest end of a peer that has started again. Only its wall clock tells
 	// that peer the age of the messages that it had then.
 	restoredUntil time.Duration
+	restoredAt    time.Duration // When a peer last started again.
 
 	sends      int // The number of events and values whose sending has begun, including retries.
 	eventBytes int // The total size of those events.
@@ -115,7 +116,7 @@ func (o *Oracle) Set(writer *Machine, name, text string, size int) *Message {
 		i = len(o.topics)
 		o.topics = append(o.topics, &topic{name: name})
 	}
-	m := &Message{text: text, publisher: writer}
+	m := &Message{text: text, publisher: writer, sentAt: o.now()}
 	o.topics[i].writes = append(o.topics[i].writes, m)
 	return m
 }

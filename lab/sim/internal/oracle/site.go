@@ -28,6 +28,9 @@ type State struct {
 	Running bool // The peer is neither off, stopping nor paused.
 	Side    int  // The machine's side of a partition.
 	Line    int  // The bandwidth of its line in bytes per second, or 0 for a fast one.
+
+	// Draining says that the peer does not run, but its kernel still sends what it wrote over a narrow line.
+	Draining bool
 }
 
 // Machine is a machine with one data folder.
@@ -62,6 +65,7 @@ func (m *Machine) Set(state State) {
 	}
 	if state.Run != m.state.Run && m.state.Run > 0 {
 		o.restoredUntil = max(o.restoredUntil, m.since+stopsWithin)
+		o.restoredAt = o.now()
 	}
 	if state.Run != m.state.Run || state.Running != m.state.Running {
 		m.since = o.now()
@@ -83,7 +87,7 @@ func (o *Oracle) leastRate() (least int) {
 	for _, m := range o.machines {
 		links := 0
 		for _, other := range o.machines {
-			if other != m && m.reaches(other) {
+			if other != m && (m.reaches(other) || m.state.Draining && other.state.Running) {
 				links++
 			}
 		}

@@ -102,6 +102,18 @@ func TestAnOldMessageIsInDoubtOnlyIfItIsLateAndAHolderHasRestarted(t *testing.T)
 	want(t, "late", group.Get("sale", true), "")
 }
 
+func TestOnlyARecentRestartLetsAValueBeginARun(t *testing.T) {
+	s := newSite()
+	s.set("price", "new")
+	s.sell(s.till, "sale").HadNeighbor = true
+	s.clock = time.Minute
+	want(t, "without a restart", s.Subscribe("first", false, s.clock).Get("sale", false), "old")
+	s.office.Set(State{Run: 2, Running: true})
+	want(t, "at the restart", s.Subscribe("second", false, s.clock).Get("sale", false), "")
+	s.clock += time.Minute
+	want(t, "long after it", s.Subscribe("third", false, s.clock).Get("sale", false), "old")
+}
+
 func TestHistoryMustRepeatAfterACleanRestartWithoutASend(t *testing.T) {
 	for _, c := range []struct {
 		name    string

@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -17,11 +18,29 @@ func (r *Reader) checkAge(m *Message, late bool) *Breach {
 	if late && m.sentAt < o.restoredUntil {
 		return nil
 	}
+	if r.mayHaveBegunWithValue(m) {
+		return nil
+	}
 	age := r.askedAt - m.acknowledgedAt
 	if age <= wellBefore+o.transfer(o.urgentBytes(), m.acknowledgedAt) {
 		return nil
 	}
 	return &Breach{"old", fmt.Sprintf("%s gets %.40q, which was acknowledged %v before it subscribed", r.name, m.text, age)}
+}
+
+// mayHaveBegunWithValue reports whether an earlier value of the same run was in doubt. A position
+// also passes the messages that its filters hide, so the reader has then begun the run. A peer
+// moves a doubtful date at most to its own restart.
+func (r *Reader) mayHaveBegunWithValue(m *Message) bool {
+	o := r.oracle
+	if o.restoredAt < r.askedAt-wellBefore {
+		return false
+	}
+	inDoubt := func(v *Message) bool {
+		sameRun := v.publisher == m.publisher && m.publisher.hasRunSince(v.sentAt)
+		return sameRun && v.sentAt <= m.sentAt && v.sentAt < o.restoredUntil
+	}
+	return slices.ContainsFunc(o.topics, func(t *topic) bool { return slices.ContainsFunc(t.writes, inDoubt) })
 }
 
 // Waits records that the reader, or a member of the group, has been connected to home since the given
