@@ -96,7 +96,7 @@
 //   - A reader gets each message once, and those of an origin in order. A link is pushed them in order, too.
 //   - Only a message moves a mark, never a neighbor's claim. So a lying neighbor that sends no messages causes only delay,
 //     as long as another neighbor retains the real ones. If a forged message arrives first, the real one counts as a
-//     duplicate. SECURITY.md has the details.
+//     duplicate. peer/README.md has the details.
 //   - Every message that an eager link has yet to push is at or after the link's cursor. The exceptions are a cursor that is
 //     about to move back, and a message that was announced instead of pushed.
 //   - While a neighbor has what we lack, a time is set for the next graft, or the next request for history.
