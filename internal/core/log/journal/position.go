@@ -123,8 +123,20 @@ func (p *Position) findPublisher(publisher uint64) int {
 	return p.addMark(position.Mark{Publisher: publisher})
 }
 
+// maxSearched is the number of marks up to which lookUp searches them. When publishers take turns,
+// each message changes the order of the marks, and a search costs less than a new map.
+const maxSearched = 128
+
 // lookUp returns the index of a publisher's own mark.
 func (p *Position) lookUp(publisher uint64) (index int, ok bool) {
+	if len(p.marks) <= maxSearched {
+		for i := range slices.Backward(p.marks) {
+			if p.marks[i].Publisher == publisher {
+				return i, true
+			}
+		}
+		return 0, false
+	}
 	if p.byPublisher == nil {
 		p.byPublisher = make(map[uint64]int, len(p.marks))
 		for i, m := range p.marks {

@@ -56,6 +56,14 @@ func (f *Fields) groups() []group {
 	if !f.HasDates() {
 		return nil
 	}
+	if all, ok := f.singleGroup(); ok {
+		return []group{all}
+	}
+	return f.mergedGroups()
+}
+
+// mergedGroups implements groups for any number of marks.
+func (f *Fields) mergedGroups() []group {
 	var groups []group
 	for rest := f.Marks; len(rest) > 0 && rest[0].Published.Before(Forever); {
 		same := group{1, rest[0].Published}
@@ -74,6 +82,14 @@ func (f *Fields) groups() []group {
 		groups = groups[1:]
 	}
 	return groups
+}
+
+// singleGroup returns the group of all marks, if they fit into one. The marks are sorted, so the
+// oldest and the newest decide that.
+func (f *Fields) singleGroup() (all group, ok bool) {
+	oldest := group{1, f.Marks[0].Published}
+	others := group{len(f.Marks) - 1, f.Marks[len(f.Marks)-1].Published}
+	return group{len(f.Marks), others.published}, others.published.Before(Forever) && f.mayMerge(oldest, others)
 }
 
 func (f *Fields) mayMerge(older, newer group) bool {
@@ -103,7 +119,7 @@ func (f *Fields) trailer() []Mark {
 	if f.Crowded || f.NeedsBundles() {
 		flags |= flagCrowded
 	}
-	b := binary.BigEndian.AppendUint64(nil, f.Clock)
+	b := binary.BigEndian.AppendUint64(make([]byte, 0, 8*maxTrailerMarks), f.Clock)
 	b = binary.AppendUvarint(b, flags)
 	b = binary.AppendUvarint(b, f.Missed)
 	for _, t := range []time.Time{f.ClockZero, f.ReportFrom, f.Complete} {
@@ -165,7 +181,7 @@ func (f *Fields) readExtension(d *decoder) {
 // zeros. One more mark contains a checksum and the number of pieces.
 func (f *Fields) asMarks(b []byte) []Mark {
 	b = append(b, make([]byte, -len(b)&7)...)
-	var marks []Mark
+	marks := make([]Mark, 0, len(b)/8+1)
 	for piece := range slices.Chunk(b, 8) {
 		marks = append(marks, Mark{Publisher: binary.BigEndian.Uint64(piece), Seq: 1})
 	}
