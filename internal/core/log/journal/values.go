@@ -149,8 +149,12 @@ func (k *keptValues) matching(filters []wire.Filter) []Message {
 			list[len(list)-1].Current = true
 		}
 	}
-	if len(filters) == 1 && wire.CheckTopic(filters[0].String()) == nil { // the filter has no wildcard
-		add(k.table.Get(filters[0].String()))
+	if len(filters) > 0 && !slices.ContainsFunc(filters, hasWildcard) {
+		for i, f := range filters {
+			if !slices.Contains(filters[:i], f) {
+				add(k.table.Get(f.String()))
+			}
+		}
 		return list
 	}
 	// A Message is large, so the list is allocated once.
@@ -167,6 +171,8 @@ func (k *keptValues) matching(filters []wire.Filter) []Message {
 	return list
 }
 
+func hasWildcard(f wire.Filter) bool { return wire.CheckTopic(f.String()) != nil }
+
 // matchingMany implements [Log.ValuesOfMany].
 func (k *keptValues) matchingMany(filters []wire.Filter) (list []Message) {
 	add := func(v *values.Value) {
@@ -175,7 +181,6 @@ func (k *keptValues) matchingMany(filters []wire.Filter) (list []Message) {
 			list[len(list)-1].Current = true
 		}
 	}
-	hasWildcard := func(f wire.Filter) bool { return wire.CheckTopic(f.String()) != nil }
 	scan := slices.ContainsFunc(filters, hasWildcard)
 	set := newFilterSet()
 	for _, f := range filters {
