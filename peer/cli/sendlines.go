@@ -13,6 +13,7 @@ import (
 	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
 	"hearsay/peer/internal/diag/hint"
+	"hearsay/peer/internal/sys/pipe"
 	"hearsay/peer/node"
 )
 
@@ -37,7 +38,9 @@ func (c *sendCmd) sendLines(s *streams, send sender, post node.Post, result *byt
 	chunks := make(chan chunk, chunksAhead)
 	done := make(chan struct{})
 	defer close(done)
-	go readChunks(s.in, limit, chunks, done)
+	in := pipe.Pollable(s.in)
+	defer func() { _ = in.Close() }() // It was only read.
+	go readChunks(in, limit, chunks, done)
 
 	lines := lineSender{send: send, post: post}
 	if c.JSON {
