@@ -5,8 +5,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"sync"
 	"unicode"
 	"unicode/utf8"
+
+	"hearsay/peer/internal/format/jsonline"
 )
 
 // NewEncoder returns an encoder of JSON lines that can be shown in a terminal: it writes characters that control a
@@ -17,11 +20,12 @@ func NewEncoder(w io.Writer) *json.Encoder { return escaper{w: w}.encoder() }
 // limit the length of a line. The decoded fields are equal.
 func newResponseEncoder(w io.Writer) *json.Encoder { return escaper{w: w, short: true}.encoder() }
 
+// messageCodec writes and reads the messages of a stream.
+var messageCodec = sync.OnceValue(jsonline.NewCodec[Message])
+
 // appendResponseLine appends the line that newResponseEncoder writes for m.
 func appendResponseLine(b []byte, m *Message) []byte {
-	line := bytes.NewBuffer(b)
-	_ = newResponseEncoder(line).Encode(m) // Encoding a message into a buffer cannot fail.
-	return line.Bytes()
+	return messageCodec().Append(b, m, newResponseEncoder)
 }
 
 func (e escaper) encoder() *json.Encoder {

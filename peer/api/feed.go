@@ -69,6 +69,7 @@ type Feed struct {
 	cancel  context.CancelCauseFunc
 	body    io.Closer
 	lines   *bufio.Reader
+	parsed  Message // parsed is reused for each line, which saves an allocation.
 	clock   streamClock
 	silence *time.Timer // silence cancels ctx when it fires. It is nil if the peer sends no keep-alives.
 }
@@ -159,10 +160,19 @@ func (f *Feed) Next() (line Line, err error) {
 	case err != nil || len(data) == 1:
 		return line, err
 	}
-	err = json.Unmarshal(data, &line)
+	line, err = f.parse(data)
 	if line.TTLMS > 0 {
 		f.clock.date(&line, time.Now())
 	}
+	return line, err
+}
+
+func (f *Feed) parse(data []byte) (Line, error) {
+	if messageCodec().Parse(data, &f.parsed) {
+		return Line{Message: f.parsed}, nil
+	}
+	var line Line
+	err := json.Unmarshal(data, &line)
 	return line, err
 }
 

@@ -52,10 +52,14 @@ func listenIn(dir string, access socket.Access) (net.Listener, error) {
 // onSocket reports whether the server listens on a Unix socket, where file permissions control access.
 func (s *Server) onSocket() bool { return s.l.Addr().Network() == "unix" }
 
+// socketReadBytes lets one read take several writes of a stream. A reader that has fallen behind
+// then gets larger batches, and saves its position less often.
+const socketReadBytes = 4 * burstBytes
+
 // NewSocketClient returns a client of the peer whose API is on the Unix socket at path.
 func NewSocketClient(path string) *Client {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) { return socket.Dial(ctx, path) }
-	transport := &http.Transport{DialContext: dial, IdleConnTimeout: callFor}
+	transport := &http.Transport{DialContext: dial, IdleConnTimeout: callFor, ReadBufferSize: socketReadBytes}
 	return &Client{base: "http://localhost", socket: path, http: http.Client{Timeout: callFor, Transport: transport}}
 }
 

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"bufio"
 	"net/http"
 	"sync"
 	"time"
@@ -11,31 +10,37 @@ import (
 // system call for every 4 KiB. A larger buffer would delay the notices to a slow client.
 const burstBytes = 32 << 10
 
-// burstBuffers holds the buffers of streamWriters between bursts, so that an idle stream has none.
-var burstBuffers = sync.Pool{New: func() any { return bufio.NewWriterSize(nil, burstBytes) }}
+// A burst is the buffer of a streamWriter. It exceeds burstBytes by at most one line.
+type burst struct {
+	bytes   []byte
+	message Message // message is the one being encoded. Reusing it saves an allocation.
+}
+
+// bursts holds the buffers between flushes, so that an idle stream has none.
+var bursts = sync.Pool{New: func() any { return new(burst) }}
 
 // streamWriter is the buffered response of a stream of messages. All writes of the stream must go
 // through it, or they would be out of order. The handler must call drain before it returns.
 type streamWriter struct {
 	http.ResponseWriter
-	events bool          // The stream has server-sent events instead of JSON lines.
-	began  time.Time     // began is the time from which Message.StreamMS counts.
-	burst  *bufio.Writer // burst is nil if nothing was written since the last drain.
+	events bool      // The stream has server-sent events instead of JSON lines.
+	began  time.Time // began is the time from which Message.StreamMS counts.
+	burst  *burst    // burst is nil if nothing was written since the last drain.
 }
 
 // writeMessage writes m as a JSON line, or as an event whose ID is m's position.
 func (w *streamWriter) writeMessage(m *Message) error {
+	b := w.buffer()
+	b.message = *m
 	if m.TTLMS > 0 {
-		m.StreamMS = time.Since(w.began).Milliseconds()
+		b.message.StreamMS = time.Since(w.began).Milliseconds()
 	}
-	b := w.buffer().AvailableBuffer()
 	if w.events {
-		b = appendEvent(b, m)
+		b.bytes = appendEvent(b.bytes, &b.message)
 	} else {
-		b = appendResponseLine(b, m)
+		b.bytes = appendResponseLine(b.bytes, &b.message)
 	}
-	_, err := w.Write(b)
-	return err
+	return w.writeIfFull()
 }
 
 func appendEvent(b []byte, m *Message) []byte {
@@ -49,25 +54,40 @@ func appendEvent(b []byte, m *Message) []byte {
 	return append(b, '\n')
 }
 
-func (w *streamWriter) buffer() *bufio.Writer {
+func (w *streamWriter) buffer() *burst {
 	if w.burst == nil {
-		w.burst = burstBuffers.Get().(*bufio.Writer)
-		w.burst.Reset(w.ResponseWriter)
+		w.burst = bursts.Get().(*burst)
 	}
 	return w.burst
 }
 
 // Write buffers p. A failed write makes the next flush fail.
-func (w *streamWriter) Write(p []byte) (int, error) { return w.buffer().Write(p) }
+func (w *streamWriter) Write(p []byte) (int, error) {
+	b := w.buffer()
+	b.bytes = append(b.bytes, p...)
+	return len(p), w.writeIfFull()
+}
+
+func (w *streamWriter) writeIfFull() error {
+	if len(w.burst.bytes) < burstBytes {
+		return nil
+	}
+	return w.writeBurst()
+}
+
+func (w *streamWriter) writeBurst() error {
+	_, err := w.ResponseWriter.Write(w.burst.bytes)
+	w.burst.bytes = w.burst.bytes[:0]
+	return err
+}
 
 // drain passes the buffered bytes to net/http, and releases the buffer.
 func (w *streamWriter) drain() {
 	if w.burst == nil {
 		return
 	}
-	_ = w.burst.Flush() // net/http returns the error again from its next flush.
-	w.burst.Reset(nil)
-	burstBuffers.Put(w.burst)
+	_ = w.writeBurst() // net/http returns the error again from its next flush.
+	bursts.Put(w.burst)
 	w.burst = nil
 }
 
