@@ -267,6 +267,7 @@ func (c *listenCmd) newConsumer(drained context.Context, s *streams, log *slog.L
 	if err != nil {
 		return nil, err
 	}
+	cfg.BatchBytes = bookmark.BatchBytesFor(out)
 	cfg.Store = bookmark.None(out)
 	if file != nil {
 		file.Log = cfg.Log
@@ -277,10 +278,6 @@ func (c *listenCmd) newConsumer(drained context.Context, s *streams, log *slog.L
 	}
 	reader, err := consumer.New(cfg)
 	return reader, resumeError(err)
-}
-
-func formatJSON(lines *bytes.Buffer, m *api.Message) {
-	_ = api.NewEncoder(lines).Encode(m) // encoding into a buffer cannot fail
 }
 
 func formatText(lines *bytes.Buffer, m *api.Message) {

@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"context"
 	"log/slog"
+	"sync"
 	"time"
 	"unicode"
 	"unicode/utf8"
 
 	"hearsay/peer/api"
 	"hearsay/peer/cli/internal/bookmark"
+	"hearsay/peer/internal/format/jsonline"
 	"hearsay/peer/node"
 )
 
@@ -38,7 +40,6 @@ func startPrinter(n *node.Node, sub *node.Subscription, asJSON bool, store bookm
 // printAll prints until the subscription ends, or the output can no longer be written.
 func printAll(n *node.Node, sub *node.Subscription, asJSON bool, store bookmark.Store) error {
 	var lines bytes.Buffer
-	enc := api.NewEncoder(&lines)
 	if err := store.Print(nil, sub); err != nil {
 		return err
 	}
@@ -49,7 +50,7 @@ func printAll(n *node.Node, sub *node.Subscription, asJSON bool, store bookmark.
 		if asJSON {
 			line := api.ToMessageAt(n, &m)
 			line.Position = sub.Position()
-			enc.Encode(line)
+			formatJSON(&lines, &line)
 		} else {
 			lines.Write(appendLine(lines.AvailableBuffer(), &m))
 		}
@@ -72,6 +73,12 @@ func printAll(n *node.Node, sub *node.Subscription, asJSON bool, store bookmark.
 		hasEvent = false
 	}
 	return store.Print(nil, sub)
+}
+
+var messageCodec = sync.OnceValue(jsonline.NewCodec[api.Message])
+
+func formatJSON(lines *bytes.Buffer, m *api.Message) {
+	lines.Write(messageCodec().Append(lines.AvailableBuffer(), m, api.NewEncoder))
 }
 
 // wait returns once everything is printed, after the node was closed; or after flushFor, if nobody reads.

@@ -52,6 +52,18 @@ type regularFile interface {
 	Truncate(size int64) error
 }
 
+// asRegular returns out if it is a regular file, and otherwise nil.
+func asRegular(out io.Writer) regularFile {
+	file, ok := out.(regularFile)
+	if !ok {
+		return nil
+	}
+	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
+		return nil
+	}
+	return file
+}
+
 // fileForm matches the content of a resume file: a position, which may be damaged, and optionally two lengths. See File.next.
 var fileForm = regexp.MustCompile(`^([\w-]*)( \d+ \d+)?\s*$`)
 
@@ -62,11 +74,7 @@ func OpenFile(path string, out io.Writer) (*File, error) {
 		path = real // so that a rename replaces the target, and not the link
 	}
 	f := &File{path: path, out: out, write: os.WriteFile, idle: idleFile{path: path + idleSuffix}}
-	if file, ok := out.(regularFile); ok {
-		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
-			f.regular = file
-		}
-	}
+	f.regular = asRegular(out)
 	err := f.recover()
 	if err == nil {
 		f.found, err = ReadFile(path)

@@ -16,6 +16,18 @@ import (
 // none of it.
 const BatchBytes = 2 << 10
 
+// fileBatchBytes replaces BatchBytes for a regular file, where a write waits for no consumer.
+const fileBatchBytes = 32 << 10
+
+// BatchBytesFor returns how many bytes a caller should pass to one Print of a [File] or of [None]
+// that writes to out.
+func BatchBytesFor(out io.Writer) int {
+	if asRegular(out) != nil {
+		return fileBatchBytes
+	}
+	return BatchBytes
+}
+
 // A Store prints lines, and saves the position that follows them for the next run.
 type Store interface {
 	// Start returns the position at which the last run ended, or "" if there was none. An error means that the saved position is

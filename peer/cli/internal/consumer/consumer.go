@@ -47,6 +47,8 @@ type Config struct {
 	Format  func(lines *bytes.Buffer, m *api.Message) // appends the line of a message
 	Command *Command                                  // runs for each message in place of Format; may be nil
 	Log     *slog.Logger
+
+	BatchBytes int // the size at which buffered lines are printed; 0 means bookmark.BatchBytes
 }
 
 // A Consumer subscribes at a peer, and prints each message or runs a command for it. It saves its
@@ -78,6 +80,7 @@ type Consumer struct {
 	gap             bool
 	transientMissed uint64
 
+	unsettled       string // the position of the last message if that was transient, until the next commit
 	transientLost   uint64 // the number of transient messages lost in this run
 	transientWarnAt uint64 // the value of transientLost at which the next warning is logged
 }
@@ -250,8 +253,9 @@ func (c *Consumer) live(notice *api.Line) error {
 // subscribe again, for example after the connection was lost.
 func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 	c.moveTo(feed.Start)
+	var line api.Line // It is declared here so that it is allocated only once.
 	for ctx.Err() == nil {
-		if !c.ready(feed) || c.lines.Len() >= bookmark.BatchBytes {
+		if !c.ready(feed) || c.lines.Len() >= cmp.Or(c.cfg.BatchBytes, bookmark.BatchBytes) {
 			if err := c.commit(); err != nil {
 				return err
 			}
@@ -262,7 +266,8 @@ func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 		if c.left == 0 && !c.ready(feed) {
 			return errCounted
 		}
-		line, err := c.next(ctx, feed)
+		var err error
+		line, err = c.next(ctx, feed)
 		switch {
 		case c.left == 0 && (err != nil || !line.Live):
 			return errCounted
@@ -310,7 +315,29 @@ func (c *Consumer) follow(ctx context.Context, feed *api.Feed) error {
 func (c *Consumer) moveTo(position string) {
 	if position != "" {
 		c.options.Position = position
+		c.unsettled = ""
 	}
+}
+
+// movePast advances the position past m.
+//
+// A transient message has no place in the log, so it normally leaves the position alone. Its
+// position is ahead of ours only if the peer has filtered out ordinary messages in between.
+// Comparing positions means parsing them, so settle does that only for the last one of a batch.
+func (c *Consumer) movePast(m *api.Message) {
+	if m.Transient {
+		c.unsettled = m.Position
+		return
+	}
+	c.moveTo(m.Position)
+}
+
+// settle takes the position of the last transient message if it is at another place than ours.
+func (c *Consumer) settle() {
+	if c.unsettled != "" && !journal.SamePlace(c.unsettled, c.options.Position) {
+		c.options.Position = c.unsettled
+	}
+	c.unsettled = ""
 }
 
 func (c *Consumer) warnOfLoss(notice *api.Message) {
@@ -373,11 +400,7 @@ func (c *Consumer) take(ctx context.Context, m *api.Message) error {
 	if err != nil {
 		return err
 	}
-	// A transient message has no place in the log, so it normally leaves the position alone. Its
-	// position is ahead of ours only if the peer has filtered out ordinary messages in between.
-	if !m.Transient || !journal.SamePlace(m.Position, c.Position()) {
-		c.moveTo(m.Position)
-	}
+	c.movePast(m)
 	c.reporter.took()
 	if result != handled {
 		c.keepLosses(m)
@@ -463,6 +486,7 @@ func (c *Consumer) handle(ctx context.Context, m *api.Message) (outcome, error) 
 
 // commit prints the buffered lines and saves the position after them.
 func (c *Consumer) commit() (err error) {
+	c.settle()
 	if !c.unsaved && c.lines.Len() > 0 { // all buffered lines belong to transient messages
 		if err := c.cfg.Store.Show(c.lines.Bytes()); err != nil {
 			return err
