@@ -63,6 +63,8 @@ type conn struct {
 	id  wire.Conn // the core's ID for the connection
 	net net.Conn
 
+	underlay *quickio.Underlay // the socket beneath TLS; nil unless this is a keyed TCP connection
+
 	// Only the event loop accesses these fields.
 	partial    []byte         // the beginning of a frame whose end has not been read yet
 	unflushed  queue          // frames queued in this iteration of the event loop; Flush hands them to the writer
@@ -153,7 +155,11 @@ func (c *conn) writeQuickly() bool {
 	for _, b := range c.unflushed.slices {
 		c.joined = append(c.joined, b...)
 	}
-	c.unflushed.drop(c.quick.Write(c.joined))
+	if c.underlay != nil {
+		c.encryptQuickly()
+	} else {
+		c.unflushed.drop(c.quick.Write(c.joined))
+	}
 	return c.unflushed.bytes == 0
 }
 
@@ -163,7 +169,9 @@ func (c *conn) write(drained func(*conn)) {
 	var taken queue
 	var scratch net.Buffers
 	writeAll := quickio.WriterOf(c.net)
-	if writeAll == nil {
+	if c.underlay != nil {
+		writeAll = c.encryptAll
+	} else if writeAll == nil {
 		writeAll = func(slices net.Buffers) error { return keys.WriteAll(c.net, slices) }
 	}
 	for {
@@ -215,6 +223,10 @@ func (c *conn) isClosing() bool {
 // closeWrite closes the sending half of the connection. The reader goroutine then has lingerFor to see the remote peer close
 // its half.
 func (c *conn) closeWrite() {
+	if c.underlay != nil && c.underlay.Block() != nil {
+		_ = c.net.Close()
+		return
+	}
 	_ = c.net.SetReadDeadline(time.Now().Add(lingerFor))
 	if half, ok := c.net.(interface{ CloseWrite() error }); ok && !c.abrupt && half.CloseWrite() == nil {
 		return

@@ -44,7 +44,7 @@ func (l *Links) dial(id wire.Conn, addr netip.AddrPort) {
 				l.shell.Mesh.Closed(now, id, dialReason(err))
 				return
 			}
-			l.adopt(id, l.cfg.Keys.Client(c))
+			l.adopt(id, c, l.cfg.Keys.Client)
 			l.shell.Mesh.Opened(now, id, remoteOf(c))
 		})
 		if told != nil && err == nil {
@@ -62,8 +62,14 @@ func dialReason(err error) wire.Reason {
 }
 
 // adopt registers a new connection, and starts its reader and writer goroutines.
-func (l *Links) adopt(id wire.Conn, nc net.Conn) {
-	c := newConn(id, nc)
+// In a mesh with a key, secure puts TLS on the connection.
+func (l *Links) adopt(id wire.Conn, nc net.Conn, secure func(net.Conn) net.Conn) {
+	var c *conn
+	if l.cfg.Keys == nil {
+		c = newConn(id, nc)
+	} else {
+		c = newKeyedConn(id, nc, secure)
+	}
 	l.conns[id] = c
 	l.openConns++
 	l.shell.Go(func() { c.read(l.quickTurn, l.cfg.Brake, l.inbox, l.shell.Clock, l.shell.Done()) })
@@ -99,7 +105,7 @@ func (l *Links) accept() {
 			}
 			remote := remoteOf(nc)
 			id := l.shell.Mesh.Accepted(now, remote)
-			l.adopt(id, l.cfg.Keys.Server(nc))
+			l.adopt(id, nc, l.cfg.Keys.Server)
 			l.conns[id].gate, _ = nc.(gate)
 		})
 		if told != nil {

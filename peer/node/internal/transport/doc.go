@@ -22,7 +22,7 @@
 //	checkups    checkup.go    answers the requests of `peer doctor`
 //
 // Links itself is in links.go. It dials and accepts connections in dial.go, handles their input in receive.go, and sends in
-// send.go.
+// send.go. A conn writes through TLS in encrypted.go.
 //
 // Data flows as follows.
 //

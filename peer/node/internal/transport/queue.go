@@ -40,6 +40,9 @@ func (q *queue) push(b []byte) {
 	q.slices = append(q.slices, b)
 }
 
+// countEncrypted counts n bytes that are in no slice, because they already wait beneath TLS.
+func (q *queue) countEncrypted(n int) { q.bytes += n }
+
 // drop removes the first n bytes.
 func (q *queue) drop(n int) {
 	q.bytes -= n
