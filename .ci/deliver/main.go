@@ -1,5 +1,5 @@
 // Deliver does a fixed amount of work for each case, between calls of beginCount and endCount, so that callgrind can count its
-// instructions. For each case it prints the name, the number of deliveries and the number of allocations. Its arguments name
+// instructions. For each case it prints the name, the number of operations and the number of allocations. Its arguments name
 // the cases to run, and without arguments it runs all.
 //
 // The load of the machine must not change the counts. So time is virtual, the network is in memory, and the peers have fixed
@@ -7,6 +7,7 @@
 package main
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"log"
@@ -19,6 +20,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hearsay/peer/keys"
 	"hearsay/peer/node"
 )
 
@@ -47,16 +49,17 @@ func main() {
 			if flag.NArg() > 0 && !slices.Contains(flag.Args(), w.name) {
 				continue
 			}
-			synctest.Test(t, func(*testing.T) { must(fmt.Fprintln(out, w.name, w.count, measure(w))) })
+			synctest.Test(t, func(t *testing.T) { must(fmt.Fprintln(out, w.name, w.count, measure(t, w))) })
 		}
 	}}
 	testing.Main(func(_, _ string) (bool, error) { return true, nil }, []testing.InternalTest{all}, nil, nil)
 }
 
 // measure runs a workload on new peers, and returns the number of its allocations.
-func measure(w workload) uint64 {
+func measure(t *testing.T, w workload) uint64 {
 	data := must(os.MkdirTemp("", "deliver"))
 	defer func() { check(os.RemoveAll(data)) }()
+	rings := sortedRings(w.peers)
 	network := newNetwork()
 	peers := make([]*node.Node, w.peers)
 	for i := range peers {
@@ -71,6 +74,9 @@ func measure(w workload) uint64 {
 		if i > 0 {
 			config.Join = []string{peers[0].Addr().String()}
 		}
+		if w.keyed {
+			config.Keys = rings[i]
+		}
 		if w.saves {
 			config.Data = filepath.Join(data, config.Name)
 		}
@@ -80,7 +86,7 @@ func measure(w workload) uint64 {
 	}
 	time.Sleep(settle)
 
-	run := w.prepare(peers)
+	run := w.prepare(t, peers)
 	run(w.count * 2 / 5) // buffers reach their sizes, and the tree takes its shape
 	runtime.GC()
 	synctest.Wait()
@@ -91,6 +97,17 @@ func measure(w workload) uint64 {
 	endCount()
 	runtime.ReadMemStats(&after)
 	return after.Mallocs - before.Mallocs
+}
+
+// sortedRings returns rings with one key. Each draws its peer's ID, so they are sorted, and the same
+// peer is the root of the tree in each run.
+func sortedRings(count int) (rings []*keys.Ring) {
+	key := must(keys.Parse(keys.Generate()))
+	for range count {
+		rings = append(rings, keys.New(key))
+	}
+	slices.SortFunc(rings, func(a, b *keys.Ring) int { return cmp.Compare(a.ID(), b.ID()) })
+	return rings
 }
 
 func must[T any](value T, err error) T {

@@ -22,11 +22,10 @@ type network struct {
 func newNetwork() *network { return &network{listeners: map[netip.AddrPort]*listener{}} }
 
 func (n *network) Listen(addr string) (net.Listener, error) {
-	at := netip.MustParseAddrPort(addr)
-	l := &listener{addr: net.TCPAddrFromAddrPort(at), conns: make(chan net.Conn), closed: make(chan struct{})}
+	l := newListener(addr)
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.listeners[at] = l
+	n.listeners[netip.MustParseAddrPort(addr)] = l
 	return l, nil
 }
 
@@ -58,6 +57,11 @@ type listener struct {
 	conns  chan net.Conn
 	closed chan struct{}
 	once   sync.Once
+}
+
+func newListener(addr string) *listener {
+	at := netip.MustParseAddrPort(addr)
+	return &listener{addr: net.TCPAddrFromAddrPort(at), conns: make(chan net.Conn), closed: make(chan struct{})}
 }
 
 func (l *listener) Addr() net.Addr { return l.addr }

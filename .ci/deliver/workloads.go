@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+	"testing"
 	"testing/synctest"
 	"time"
 
@@ -15,10 +16,11 @@ type workload struct {
 	name  string
 	peers int
 	saves bool // each peer has a data folder
-	count int  // how many deliveries or requests are counted
+	keyed bool // the mesh has a key
+	count int  // how many operations are counted: deliveries, requests or idle seconds
 
-	// prepare opens the subscriptions. It returns a function that makes count deliveries or requests, and waits for them.
-	prepare func(peers []*node.Node) func(count int)
+	// prepare opens the subscriptions. It returns a function that makes count operations, and waits for them.
+	prepare func(t *testing.T, peers []*node.Node) func(count int)
 }
 
 var workloads = []workload{
@@ -33,6 +35,9 @@ var workloads = []workload{
 	{name: "paced-six", peers: 6, count: 1000, prepare: paced{}.prepare},
 	{name: "paced-acked", peers: 2, saves: true, count: 200, prepare: paced{copies: 1}.prepare},
 	{name: "paced-value", peers: 2, count: 500, prepare: paced{keep: true}.prepare},
+	{name: "keyed", peers: 2, keyed: true, count: 5000, prepare: stream{publish: true}.prepare},
+	{name: "paced-keyed", peers: 2, keyed: true, count: 500, prepare: paced{}.prepare},
+	{name: "idle-stream", peers: 2, count: 30 * idleStreamCount, prepare: idleStreams},
 }
 
 var (
@@ -60,7 +65,7 @@ type stream struct {
 // burstDeliveries is how many deliveries a burst makes.
 const burstDeliveries = 250
 
-func (s stream) prepare(peers []*node.Node) func(count int) {
+func (s stream) prepare(_ *testing.T, peers []*node.Node) func(count int) {
 	for i := range s.idle {
 		must(peers[1].Listen(node.ListenOptions{Topics: []string{fmt.Sprint("idle/", i)}}))
 	}
@@ -117,7 +122,7 @@ type paced struct {
 // pace is the interval between two such messages.
 const pace = 10 * time.Millisecond
 
-func (s paced) prepare(peers []*node.Node) func(count int) {
+func (s paced) prepare(_ *testing.T, peers []*node.Node) func(count int) {
 	var readers []*node.Subscription
 	for _, p := range peers[1:] {
 		readers = append(readers, must(p.Listen(node.ListenOptions{Topics: []string{"prices/#"}})))
@@ -140,7 +145,7 @@ func (s paced) prepare(peers []*node.Node) func(count int) {
 }
 
 // requests makes the first peer ask the second, one request at a time.
-func requests(peers []*node.Node) func(count int) {
+func requests(_ *testing.T, peers []*node.Node) func(count int) {
 	service := must(peers[1].Listen(node.ListenOptions{Topics: []string{"echo"}}))
 	go func() {
 		for request := range service.All(ctx) {
