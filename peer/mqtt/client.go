@@ -217,7 +217,9 @@ func (c *client) applyAccess() {
 		if before := c.rules.Swap(&rules); c.connection.Site != "" && before != nil && !before.Equal(rules) {
 			c.end(errNewRules)
 		}
-		c.will.unsaved.CompareAndSwap(false, c.accepted.Load())
+		if c.accepted.Load() {
+			c.will.unsaved.request(c)
+		}
 	}
 	if c.user != "" && files.passwords.Load().Hash(c.user) != c.password {
 		c.end(refusal.New(refusal.CausePassword, packet.NotAuthorized, "the user %.64q was removed, or has a new password", c.user))

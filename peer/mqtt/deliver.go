@@ -69,7 +69,9 @@ func (s *sender) catchUp() {
 		s.outbound.mu.Lock()
 		if s.ctx.Err() == nil {
 			s.outbound.retainedCount -= len(r.values)
-			s.outbound.progress = s.outbound.progress || !r.live
+			if !r.live {
+				s.outbound.progress.request(s.client)
+			}
 		}
 		s.outbound.mu.Unlock()
 	}
@@ -238,7 +240,9 @@ func (s *sender) emit(p *packet.Packet, m *node.Message, ids []uint32) (sent, fu
 	s.missed = 0
 	s.gap = false
 	s.delivered.Add(1)
-	s.outbound.progress = s.outbound.progress || p.QoS == 0 && !m.Transient
+	if p.QoS == 0 && !m.Transient {
+		s.outbound.progress.request(s.client)
+	}
 	return true, full
 }
 

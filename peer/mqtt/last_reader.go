@@ -41,6 +41,6 @@ func (c *client) noteReader(id uint16) {
 	}
 	if slices.ContainsFunc(o.flights, isEvent) {
 		o.farEnd.reader.took.Store(true)
-		c.session.unsaved.Store(true)
+		c.session.unsaved.request(c)
 	}
 }

@@ -47,7 +47,7 @@ type outbound struct {
 	flights  []flight // in feed order, starting at the oldest unacknowledged message
 	inFlight int      // how many of the flights await a PUBACK
 	lastID   uint16
-	progress bool // The client has received messages since the session was last saved.
+	progress chore // The client has received messages since the session was last saved.
 
 	unfinished map[string]sessions.Flight // the messages that the previous connection left unacknowledged, by message ID
 
@@ -193,9 +193,9 @@ func (o *outbound) trackJob(id uint16, j *job) {
 
 func (c *client) onPuback(id uint16) {
 	c.noteReader(id)
-	j, oldest := c.outbound.endFlight(id)
+	j, oldest := c.outbound.endFlight(c, id)
 	if f := c.outbound.farEnd; f != nil && f.acknowledged.Add(1)%saveAfter == 0 {
-		c.session.unsaved.Store(true)
+		c.session.unsaved.request(c)
 	}
 	if j != nil {
 		j.member.finish(j)
@@ -205,9 +205,9 @@ func (c *client) onPuback(id uint16) {
 	}
 }
 
-// endFlight handles the PUBACK for a packet ID. It returns the message's job, or nil, and whether the message was the oldest in
+// endFlight handles a PUBACK of c. It returns the message's job, or nil, and whether the message was the oldest in
 // flight.
-func (o *outbound) endFlight(id uint16) (j *job, oldest bool) {
+func (o *outbound) endFlight(c *client, id uint16) (j *job, oldest bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	i := slices.IndexFunc(o.flights, func(f flight) bool { return f.id == id })
@@ -217,7 +217,9 @@ func (o *outbound) endFlight(id uint16) (j *job, oldest bool) {
 	o.flights[i].id = 0
 	o.inFlight--
 	j = o.flights[i].job
-	o.progress = o.progress || j == nil
+	if j == nil {
+		o.progress.request(c)
+	}
 	for len(o.flights) > 0 && o.flights[0].id == 0 {
 		if f := o.flights[0]; f.message != nil && f.feed != nil {
 			f.feed.Confirm(f.message)

@@ -112,6 +112,7 @@ func (s *Server) takePresent(tokens []node.Token) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.rosterLoaded = true
+	s.rosterChanged = true
 	clear(s.roster)
 	clear(s.older)
 	for _, t := range tokens {
@@ -128,6 +129,7 @@ func (s *Server) takeChanges(changes []node.PresenceChange) {
 }
 
 func (s *Server) takeChange(change *node.PresenceChange) {
+	s.rosterChanged = true
 	arrived := change.Kind == node.TokenArrived
 	connection, _ := connectionOf(&change.Token)
 	switch {

@@ -90,7 +90,7 @@ func (s *Server) takeWillRecord(now time.Time, v *values.Value) {
 	if json.Unmarshal(v.Text, &e.Record) != nil || wire.CheckTopic(e.Will.Topic) != nil {
 		s.records.board.Remove(now, v.Topic)
 		if c := s.willSlots[v.Topic]; c != nil && !v.Own {
-			c.will.unsaved.Store(true)
+			c.will.unsaved.request(c)
 		}
 		return
 	}
@@ -112,7 +112,7 @@ func (s *Server) takeSessionRecord(now time.Time, v *values.Value) {
 		s.clock.Observe(now, reading, s.gate.Core.Log.Instant(now)-v.Published)
 	}
 	if c := s.clientsByHash[hash]; c != nil {
-		c.session.unmerged.Store(true)
+		c.session.unmerged.request(c)
 	}
 }
 

@@ -33,7 +33,7 @@ func (s *session) record() *sessions.Record {
 	c := s.client
 	o := &c.outbound
 	o.mu.Lock()
-	o.progress = false
+	o.progress.clear()
 	o.mu.Unlock()
 	position, atEnd := c.feed.Position()
 	r := &sessions.Record{
@@ -148,7 +148,7 @@ func (s *session) syncFilters() {
 // The caller must hold s.lock, except while it handles CONNECT.
 func (s *session) save(ctx context.Context, headers []node.Header) (size int) {
 	c := s.client
-	s.unsaved.Store(false)
+	s.unsaved.clear()
 	if s.expiry.Load() == 0 {
 		s.deleteAbsorbed(ctx)
 		return 0
@@ -163,7 +163,7 @@ func (s *session) save(ctx context.Context, headers []node.Header) (size int) {
 		w.TTL = time.Duration(r.Expiry) * time.Second
 	}
 	if _, err := c.server.gate.Post(ctx, w); err != nil {
-		s.unsaved.Store(true)
+		s.unsaved.request(c)
 		if c.ctx.Err() == nil || r.Closed {
 			c.refused(refusal.New(refusal.Of(err).Cause, 0, "a session is not saved, so its client may lose filters, or get messages again: %v", err))
 		}

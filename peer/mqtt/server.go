@@ -70,11 +70,13 @@ type Server struct {
 	willSlots     map[string]*client // the clients that have a will, by the topic under which that will is stored
 	freeSlots     []string
 	roster        roster.Roster
+	rosterChanged bool             // The roster has changed since the wills were last judged.
 	rosterLoaded  bool             // The roster includes the clients of other peers.
 	older         map[wire.ID]bool // servers of release 0.4.0
 	clock         dating.Clock
 	wall          func() time.Time
 
+	chores     chores
 	lossesSeen uint64 // the last result of Core.LossesCounted; only watchLosses accesses it
 }
 

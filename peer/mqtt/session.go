@@ -30,8 +30,8 @@ type session struct {
 	siteSince  uint64        // for another site's bridge: the number of the connection with which that site took over the session
 	expiry     atomic.Uint32 // the Session Expiry Interval, in seconds
 	savedAt    atomic.Int64  // when the record was last written or needed no write, as a duration since client.began
-	unsaved    atomic.Bool   // Something other than the position has changed since the last save.
-	unmerged   atomic.Bool   // Another peer has changed a stored record of this session, which must be merged.
+	unsaved    chore         // Something other than the position has changed since the last save.
+	unmerged   chore         // Another peer has changed a stored record of this session, which must be merged.
 
 	lock     chan struct{} // held to change the filters and to write the record; guards the fields below
 	closed   bool
@@ -77,7 +77,7 @@ func (s *session) stored() (list []storedSession) {
 	c := s.client
 	c.server.gate.OnLoop(func(now time.Time) {
 		c.server.followRecords(now)
-		s.unmerged.Store(false)
+		s.unmerged.clear()
 		list = c.server.storedSessions(c.hash)
 	})
 	return list
@@ -217,7 +217,7 @@ func (s *session) merge() error {
 	stored := s.stored()
 	isOwn := func(k storedSession) bool { return k.topic == s.topic() }
 	if !slices.ContainsFunc(stored, isOwn) { // The record was deleted although the client is still connected.
-		s.unsaved.Store(true)
+		s.unsaved.request(s.client)
 	}
 	var absorbed []storedSession
 	for _, k := range slices.DeleteFunc(stored, isOwn) {
@@ -231,7 +231,7 @@ func (s *session) merge() error {
 			others = append(others, r)
 		}
 		absorbed = append(absorbed, k)
-		s.unsaved.Store(true)
+		s.unsaved.request(s.client)
 	}
 	if len(others) > 0 {
 		if err := s.absorb(others); err != nil {

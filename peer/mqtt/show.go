@@ -110,7 +110,7 @@ func (v *view) amend(cursor *journal.Reader, queue []node.Message, first int) []
 	}
 	v.server.gate.Core.Log.FollowValues(cursor)
 	if v.viewer.Changed {
-		v.client.session.unsaved.Store(true)
+		v.client.session.unsaved.request(v.client)
 	}
 	return queue
 }

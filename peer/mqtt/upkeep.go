@@ -37,6 +37,10 @@ const (
 type saver struct {
 	server *Server
 	debt   int // the bytes written beyond what saveRate has allowed so far; it falls by saveRate on each tick
+
+	// No persistent session was last saved before oldestSave. hasSessions is false if there was none at the last search.
+	oldestSave  time.Time
+	hasSessions bool
 }
 
 func (v *saver) save() {
@@ -50,15 +54,25 @@ func (v *saver) save() {
 	if v.server.mirrorsDue.Swap(false) {
 		v.server.mirrorAll(v.server.ctx)
 	}
-	for _, c := range v.server.allClients() {
+	if age := time.Since(v.oldestSave); age >= saveEvery && (!v.hasSessions || age >= passEvery()) {
+		v.findQuiet(passEvery)
+	}
+	for _, c := range v.server.chores.take() {
+		if !v.server.hasClient(c) {
+			continue
+		}
 		if !c.accepted.Load() {
+			v.server.chores.add(c)
 			continue
 		}
 		c.will.refresh()
-		if c.session.unmerged.Load() || c.session.unsaved.Load() {
+		if c.session.unmerged.isDue() || c.session.unsaved.isDue() {
 			c.session.refresh(false)
 		}
-		age := time.Since(c.began) - time.Duration(c.session.savedAt.Load())
+		if c.hasChores() {
+			v.server.chores.add(c)
+		}
+		age := time.Since(c.lastSaved())
 		switch {
 		case !c.session.persistent || age < saveEvery:
 		case c.hasProgress():
@@ -75,6 +89,34 @@ func (v *saver) save() {
 	}
 }
 
+// findQuiet lists the sessions that must be saved although their clients have received nothing.
+func (v *saver) findQuiet(passEvery func() time.Duration) {
+	v.oldestSave = time.Now()
+	v.hasSessions = false
+	for _, c := range v.server.allClients() {
+		if c.accepted.Load() && !c.session.persistent {
+			continue
+		}
+		v.hasSessions = true
+		saved := c.lastSaved()
+		if saved.Before(v.oldestSave) {
+			v.oldestSave = saved
+		}
+		if time.Since(saved) >= passEvery() {
+			v.server.chores.add(c)
+		}
+	}
+}
+
+func (c *client) lastSaved() time.Time { return c.began.Add(time.Duration(c.session.savedAt.Load())) }
+
+// hasClient reports whether c has neither ended nor been replaced by another connection.
+func (s *Server) hasClient(c *client) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.clients[c.connection.Name] == c
+}
+
 func (v *saver) passEvery() (period time.Duration) {
 	v.server.gate.OnLoop(func(now time.Time) { period = v.server.gate.Core.Log.Reach(now).Expected / passShare })
 	return period
@@ -82,11 +124,7 @@ func (v *saver) passEvery() (period time.Duration) {
 
 // hasProgress reports whether the client has received messages since the last save. It uses a flag instead of comparing log positions.
 // A saved session is itself a message that moves the positions of other sessions, so each save would trigger more saves, forever.
-func (c *client) hasProgress() bool {
-	c.outbound.mu.Lock()
-	defer c.outbound.mu.Unlock()
-	return c.outbound.progress
-}
+func (c *client) hasProgress() bool { return c.outbound.progress.isDue() }
 
 // hasPassed reports whether the feed's position has moved since the last save. The caller must hold s.lock.
 func (s *session) hasPassed() bool {
@@ -102,14 +140,14 @@ func (s *session) refresh(progress bool) int {
 		return 0
 	}
 	defer func() { <-s.lock }()
-	if c.ctx.Err() == nil && s.unmerged.Load() {
+	if c.ctx.Err() == nil && s.unmerged.isDue() {
 		if err := s.merge(); err != nil {
 			c.end(refusal.Of(err))
 		}
 	}
 	switch {
 	case c.ctx.Err() != nil:
-	case s.unsaved.Load():
+	case s.unsaved.isDue():
 		return s.save(c.ctx, gate.Urgently)
 	case progress && (c.hasProgress() || s.hasPassed()):
 		return s.save(c.ctx, nil)

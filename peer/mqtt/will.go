@@ -46,7 +46,7 @@ type will struct {
 	supersede context.CancelCauseFunc
 
 	record  *wills.Record             // nil if the client has no will
-	unsaved atomic.Bool               // The record in the table is out of date.
+	unsaved chore                     // The record in the table is out of date.
 	dueAt   atomic.Pointer[time.Time] // nil until the Will Delay starts
 
 	lock  chan struct{} // held while the client's message or will is published; guards the fields below
@@ -126,7 +126,7 @@ func (w *will) open() {
 func (w *will) save(headers []node.Header) {
 	s := w.client.server
 	if err := w.write(s.ctx, *w.record, headers); err != nil && s.ctx.Err() == nil {
-		w.unsaved.Store(true)
+		w.unsaved.request(w.client)
 		w.client.refused(refusal.New(refusal.Of(err).Cause, 0, "a will is not recorded, and would be lost with this peer: %v", err))
 	}
 }
@@ -143,11 +143,11 @@ func (w *will) write(ctx context.Context, r wills.Record, headers []node.Header)
 
 // refresh brings the record up to date, or drops a will that the ACL no longer allows.
 func (w *will) refresh() {
-	if w.record == nil || !w.unsaved.Load() || !wait.TryAcquire(w.lock) {
+	if w.record == nil || !w.unsaved.isDue() || !wait.TryAcquire(w.lock) {
 		return
 	}
 	defer func() { <-w.lock }()
-	w.unsaved.Store(false)
+	w.unsaved.clear()
 	switch {
 	case w.ended:
 	case w.allowed(w.record.Will.Topic):
@@ -167,11 +167,15 @@ func (w *will) noteBirth(post *node.Post) {
 	before := w.record.Birth
 	if post.Keep && w.record.Will.Keep || len(post.Text) > maxWill || post.Check() != nil {
 		w.record.Birth = nil
-		w.unsaved.CompareAndSwap(false, before != nil)
+		if before != nil {
+			w.unsaved.request(w.client)
+		}
 		return
 	}
 	w.record.Birth = new(recorded(post))
-	w.unsaved.CompareAndSwap(false, before == nil || !bytes.Equal(before.Text, post.Text))
+	if before == nil || !bytes.Equal(before.Text, post.Text) {
+		w.unsaved.request(w.client)
+	}
 	gate.AddHeader(post, wills.MarkHeader, wills.Mark{Kind: wills.Birth, Source: w.record.Source()}.String())
 }
 
@@ -305,9 +309,10 @@ func (s *Server) tendWills() {
 		s.followRecords(now)
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if !s.rosterLoaded {
+		if !s.rosterLoaded || !s.rosterChanged && s.records.board.IsSteady() {
 			return
 		}
+		s.rosterChanged = false
 		var changed bool
 		if actions, changed = s.records.board.Advance(now, s.roster); changed {
 			s.gate.Core.FillAll()

@@ -37,6 +37,7 @@ func OutlookOf(g *Log) Outlook {
 	o := Outlook{main: g.outlook(), site: g.reading.tracker.surveyor.view()}
 	if g.lane != nil {
 		o.lane = g.lane.outlook()
+		o.lane.evidence = o.lane.evidence.WithoutPositions()
 	}
 	return o
 }

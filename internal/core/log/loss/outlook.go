@@ -14,6 +14,9 @@ type Outlook struct {
 	clockZero  time.Duration
 }
 
+// WithoutPositions returns the part of o that concerns a log from which no reader resumes.
+func (o Outlook) WithoutPositions() Outlook { return Outlook{losses: o.losses} }
+
 // Outlook returns the current Outlook.
 func (e *Evidence) Outlook() Outlook {
 	oldest := e.OldestClock()

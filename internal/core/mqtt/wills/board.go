@@ -78,6 +78,8 @@ type Board struct {
 	revision uint64
 
 	changed bool
+
+	allConnected bool // The last Advance has found the client of every will connected.
 }
 
 type retraction struct {
@@ -134,10 +136,12 @@ func (b *Board) Entries() iter.Seq[*Entry] { return maps.Values(b.byKey) }
 func (b *Board) Advance(now time.Time, sight roster.Roster) (actions []Action, changed bool) {
 	shown := slices.Clone(b.due)
 	b.due = slices.DeleteFunc(b.due, func(e *Entry) bool { return e.removed.IsZero() || now.Sub(e.removed) >= lingerFor })
+	b.allConnected = true
 	for _, e := range b.byKey {
 		before := e.state
 		e.state = b.judge(now, e, sight)
 		b.changed = b.changed || e.state != before
+		b.allConnected = b.allConnected && e.state == connected
 		own := slices.Contains(b.earlier, e.Peer)
 		switch {
 		case e.state == superseded && (own || b.successor(e, sight).Peer == b.self):
@@ -163,6 +167,9 @@ func (b *Board) Advance(now time.Time, sight roster.Roster) (actions []Action, c
 	}
 	return actions, changed
 }
+
+// IsSteady reports whether Advance would do nothing, however much time has passed, unless the roster has changed.
+func (b *Board) IsSteady() bool { return b.allConnected && !b.changed && len(b.due) == 0 }
 
 func compare(a, b *Entry) int {
 	return cmp.Or(cmp.Compare(a.Since, b.Since), cmp.Compare(a.Key, b.Key))
