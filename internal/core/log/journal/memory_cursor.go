@@ -58,6 +58,14 @@ func (c *memoryCursor) jumpTo(end Place, settles int) {
 	c.settlesSeen = settles - 1
 }
 
+// noteSkip is called after a Router may have moved the cursor from the given place. A new chunk may have evicted messages
+// that wait behind the cursor, so the reader must count its missed messages, as it does in a scan.
+func (c *memoryCursor) noteSkip(from Place, prepended int) {
+	if c.place.chunk != from.chunk && (c.blocked || c.prependedSeen != prepended) {
+		c.uncounted = true
+	}
+}
+
 // noteSweeps records the current value of memory.sweeps, and reports whether it has changed since the last call.
 func (c *memoryCursor) noteSweeps(sweeps int) bool {
 	swept := c.sweepsSeen != sweeps

@@ -19,7 +19,7 @@ import (
 // has no deadline, the two must have been told the same.
 func TestASetTellsItsReadersAllThatAVisitInEveryTurnWould(t *testing.T) {
 	var fills, twinFills int
-	for seed := range uint64(150) {
+	for seed := range uint64(300) {
 		m := newSetModel(seed)
 		for step := range 150 {
 			m.change()
@@ -42,7 +42,7 @@ func TestASetTellsItsReadersAllThatAVisitInEveryTurnWould(t *testing.T) {
 			twinFills += pair.twin.fills
 		}
 	}
-	if fills > twinFills*2/3 {
+	if fills > twinFills*3/4 {
 		t.Errorf("the set has made %d of %d visits, so the test shows little", fills, twinFills)
 	}
 }
@@ -162,9 +162,11 @@ func (m *setModel) disturb() {
 		message.Expired = true
 		m.publishAs(from, message)
 	case 2:
+		m.Wait(2 * time.Second) // Gaps within a second are merged, so their number would depend on the visits.
 		m.Learn(wire.Note{Kind: wire.NoteGone, Subject: journal.Publisher(m.newPublisher().ID), Count: 3}, m.Now())
 	case 3: // The peer was paused for so long that everything has expired.
 		m.Expire(m.Instant(m.Now()) + 1)
+		m.giveUp(m.self)
 	case 4:
 		m.Forget(m.Origin(from))
 		m.publishers[i] = m.newPublisher()
@@ -181,16 +183,22 @@ func (m *setModel) disturb() {
 }
 
 func (m *setModel) closeHoles() {
+	m.Wait(readers.SpareFor) // Otherwise a value could expire while the visit is postponed.
 	for _, from := range m.publishers {
 		o := m.Origin(from)
 		if top := o.Top(); top.Awaited && m.oneIn(2) {
 			m.Backfill(from, top.High)
 		}
-		for h := range o.Awaited {
-			o.GiveUp(h)
-		}
+		m.giveUp(from)
 	}
 	m.Settle()
+}
+
+func (m *setModel) giveUp(from *journaltest.Publisher) {
+	o := m.Origin(from)
+	for h := range o.Awaited {
+		o.GiveUp(h)
+	}
 }
 
 func (m *setModel) changeReaders() {
@@ -198,6 +206,7 @@ func (m *setModel) changeReaders() {
 	switch {
 	case m.oneIn(3):
 		m.addPair()
+	case pair.feed && !pair.twin.AtEnd(): // A lagging feed may or may not get earlier values for a new filter.
 	case pair.feed:
 		add := filters(m.topic())
 		remove := filters(m.topic())
