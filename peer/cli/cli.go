@@ -75,7 +75,7 @@ func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Write
 	var c commands
 	defer c.settings.unload()
 	exited := -1
-	parser := newParser(&c, name, stdout, stderr, func(code int) { exited = code })
+	parser := newParser(&c, name, stdout, stderr, func(code int) { exited = code }, onlyNamedCommand(args)...)
 	if Complete(parser.Model, args, stdout) {
 		return exitOK
 	}
@@ -112,8 +112,8 @@ func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Write
 }
 
 // newParser returns a parser that fills c. It calls exit after --help and --version.
-func newParser(c *commands, name string, stdout, stderr io.Writer, exit func(int)) *kong.Kong {
-	parser, err := kong.New(c,
+func newParser(c *commands, name string, stdout, stderr io.Writer, exit func(int), more ...kong.Option) *kong.Kong {
+	parser, err := kong.New(c, append(more,
 		kong.Name(name),
 		kong.Description(description),
 		kong.DefaultEnvars("PEER"),
@@ -124,7 +124,7 @@ func newParser(c *commands, name string, stdout, stderr io.Writer, exit func(int
 		doctorHelp(),
 		ignoreEmptyAddresses(),
 		kong.Vars{"version": VersionLine()},
-	)
+	)...)
 	if err != nil {
 		panic(err) // the struct tags of commands are wrong
 	}

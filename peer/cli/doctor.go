@@ -47,7 +47,11 @@ var doctorFlags = []string{"name", "listen", "advertise", "group", "interface", 
 // flags that are not in doctorFlags, and rewords the help of --json.
 func doctorHelp() kong.Option {
 	return kong.PostBuild(func(k *kong.Kong) error {
-		for _, flag := range subcommand(k.Model.Node, "doctor").Flags {
+		command := subcommand(k.Model.Node, "doctor")
+		if command == k.Model.Node {
+			return nil // The grammar has only another command.
+		}
+		for _, flag := range command.Flags {
 			flag.Hidden = !slices.Contains(doctorFlags, flag.Name)
 			if flag.Name == "json" {
 				flag.Help = "Print the report as JSON."

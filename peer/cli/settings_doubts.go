@@ -35,17 +35,24 @@ var synonyms = map[string]string{
 }
 
 // unusedVariables returns a warning for each environment variable that looks like a setting of this
-// program but has no effect, such as HEARSAY_DATA for PEER_DATA.
-func (s *settings) unusedVariables(app *kong.Application) []string {
-	sentences := mistypedVariables(app, os.Environ())
-	known := slices.Concat(otherVariables, variablesOf(app.Node))
+// program but has no effect, such as HEARSAY_DATA for PEER_DATA. The grammar may have only one command.
+func (s *settings) unusedVariables(parsed *kong.Application) []string {
 	inHandler := slices.ContainsFunc(handlerVariables, func(name string) bool { return os.Getenv(name) != "" })
-	for _, entry := range os.Environ() {
+	used := slices.Concat(otherVariables, variablesOf(parsed.Node))
+	doubtful := slices.DeleteFunc(os.Environ(), func(entry string) bool {
+		name, _, _ := strings.Cut(entry, "=")
+		_, ours := settingWord(name, inHandler)
+		return slices.Contains(used, name) || !ours && !slices.Contains(s.names, name)
+	})
+	if len(doubtful) == 0 {
+		return nil
+	}
+	app := wholeGrammar() // A variable may be meant for another command.
+	sentences := mistypedVariables(app, doubtful)
+	known := slices.Concat(otherVariables, variablesOf(app.Node))
+	for _, entry := range doubtful {
 		name, value, _ := strings.Cut(entry, "=")
-		word, ours := strings.CutPrefix(strings.ToUpper(name), variablePrefix)
-		if !ours && !inHandler {
-			word, ours = strings.CutPrefix(word, programPrefix)
-		}
+		word, ours := settingWord(name, inHandler)
 		inFile := slices.Contains(s.names, name)
 		isKnown := slices.Contains(known, strings.ToUpper(name))
 		if inFile && !ours {
@@ -67,6 +74,16 @@ func (s *settings) unusedVariables(app *kong.Application) []string {
 	}
 	slices.Sort(sentences)
 	return sentences
+}
+
+// settingWord returns a variable's name in capitals and without its prefix. It reports whether that
+// prefix makes the variable look like a setting of this program.
+func settingWord(name string, inHandler bool) (word string, ours bool) {
+	word, ours = strings.CutPrefix(strings.ToUpper(name), variablePrefix)
+	if !ours && !inHandler {
+		word, ours = strings.CutPrefix(word, programPrefix)
+	}
+	return word, ours
 }
 
 // withPrefix returns the setting that name would be with the prefix PEER_, such as PEER_DATA for
