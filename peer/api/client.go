@@ -92,6 +92,18 @@ func (c *Client) Health(ctx context.Context) (warning string, err error) {
 	return health.Warning, json.Unmarshal(body, &health)
 }
 
+// Ready returns the number of the peer's neighbors, or an error if the peer is not ready yet. A ready
+// peer may have no neighbor. Unlike [Client.Status] and [Client.Health], it makes the peer examine no reader.
+func (c *Client) Ready(ctx context.Context) (links int, err error) {
+	body, err := c.do(ctx, http.MethodGet, "/readyz", nil, nil)
+	if err != nil {
+		return 0, err
+	}
+	var ready struct{ Links int }
+	err = json.Unmarshal(body, &ready)
+	return ready.Links, err
+}
+
 // maxAnswer bounds what is read of an answer: a status with every table full is far below it.
 const maxAnswer = 4 << 20
 

@@ -21,6 +21,7 @@ import (
 
 	"hearsay/internal/core/doctor"
 	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/shell/gateway"
 	"hearsay/peer/internal/web"
 	"hearsay/peer/node"
 )
@@ -368,7 +369,7 @@ func (s *Server) health(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) ready(w http.ResponseWriter, r *http.Request) {
-	st, err := s.node.Status(r.Context())
+	st, err := gateway.Open(s.node).Readiness(r.Context())
 	switch {
 	case err != nil:
 		fail(w, http.StatusServiceUnavailable, err.Error())
@@ -377,7 +378,7 @@ func (s *Server) ready(w http.ResponseWriter, r *http.Request) {
 	case st.AloneMS > 0:
 		answer(w, http.StatusOK, map[string]any{"status": "alone", "links": 0, "alone_since_ms": st.AloneMS})
 	default:
-		answer(w, http.StatusOK, map[string]any{"status": "ready", "links": len(st.Links)})
+		answer(w, http.StatusOK, map[string]any{"status": "ready", "links": st.Links})
 	}
 }
 

@@ -42,7 +42,13 @@ func (through sender) warningIfAlone(client *api.Client, s *streams) sender {
 
 // warnIfAlone warns if the peer has no neighbor, and names the effect on the command.
 func warnIfAlone(client *api.Client, s *streams, effect string) {
-	if status := companyOf(client); status.AloneMS > 0 {
+	ctx, cancel := context.WithTimeout(context.Background(), aloneAnswerWithin)
+	defer cancel()
+	// The status examines every reader, so it is fetched only to explain a warning.
+	if links, _ := client.Ready(ctx); links > 0 {
+		return
+	}
+	if status := companyWithin(ctx, client); status.AloneMS > 0 {
 		s.sayf("warning: the peer %q has no neighbor, so %s; %s", status.Name, effect, status.advice(s))
 	}
 }
@@ -56,9 +62,13 @@ type company struct {
 
 // companyOf fetches the peer's status, or returns the zero value if that fails. The command's work is already done, so a
 // failure here is not an error.
-func companyOf(client *api.Client) (status company) {
+func companyOf(client *api.Client) company {
 	ctx, cancel := context.WithTimeout(context.Background(), aloneAnswerWithin)
 	defer cancel()
+	return companyWithin(ctx, client)
+}
+
+func companyWithin(ctx context.Context, client *api.Client) (status company) {
 	data, err := client.Status(ctx)
 	if err != nil || json.Unmarshal(data, &status) != nil {
 		return company{}

@@ -3,11 +3,13 @@ package node
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/read/group"
 	"hearsay/internal/core/read/readers"
 	"hearsay/peer/internal/shell/gateway"
+	"hearsay/peer/internal/shell/loop"
 )
 
 func init() {
@@ -20,9 +22,16 @@ func (n *Node) core() *gateway.Core {
 		Folder: n.cfg.Data, SetBytes: cmp.Or(n.cfg.RetainBytes64, DefaultRetainBytes),
 		Log: n.shell.Mesh.Log(), WithReader: n.reading.withReader, FillAll: n.reading.subscriptions.StopSparing, SetOverlay: n.reading.setOverlay,
 		Wake:   func(f gateway.Feed) { f.(*Feed).sub.reader.Wake() },
-		Losses: lossesOf, CountLoss: n.reading.losses.add, LossesCounted: n.reading.losses.total,
+		Losses: lossesOf, CountLoss: n.reading.losses.add, LossesCounted: n.reading.losses.total, Readiness: n.readiness,
 		Join: n.joinOnceLoaded, WithMember: withMember, Crashes: func(w gateway.Worker) map[int]int { return w.(*Worker).crashes },
 	}
+}
+
+func (n *Node) readiness(ctx context.Context) (gateway.Readiness, error) {
+	return loop.Ask(ctx, n.shell.Loop, func(now time.Time) gateway.Readiness {
+		m := n.shell.Mesh.Status(now)
+		return gateway.Readiness{Ready: m.Ready, Links: len(m.Links), AloneMS: aloneMS(n.monitor, now)}
+	})
 }
 
 func (n *Node) joinOnceLoaded(ctx context.Context, options group.Options) (gateway.Worker, error) {

@@ -1,4 +1,4 @@
-// Package gateway gives the MQTT server access to the parts of a node that are not public. It contains no logic.
+// Package gateway gives the MQTT and HTTP servers access to the parts of a node that are not public. It contains no logic.
 package gateway
 
 import (
@@ -55,6 +55,8 @@ type Core struct {
 	LossesCounted func() uint64
 	// CountLoss adds a loss to the node's status. The node itself counts those of feeds and workers.
 	CountLoss func(readers.Losses)
+	// Readiness is like Node.Status, but examines no reader.
+	Readiness func(context.Context) (Readiness, error)
 
 	// The remaining fields may be used only on the event loop.
 	Log *journal.Log
@@ -71,6 +73,13 @@ type Core struct {
 	Wake func(Feed)
 	// SetOverlay sets the node's only Overlay. A nil argument removes it.
 	SetOverlay func(Overlay)
+}
+
+// Readiness is the part of a node's status that GET /readyz reports.
+type Readiness struct {
+	Ready   bool
+	Links   int
+	AloneMS int64
 }
 
 // Overlay lets the MQTT server change what local subscribers read, without changing the log or
