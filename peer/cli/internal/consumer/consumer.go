@@ -71,6 +71,7 @@ type Consumer struct {
 	cutoff   time.Time // messages published before this time are skipped (--since)
 	backlog  backlog   // counts the messages that a group member skipped because of cutoff
 	skips    skips     // the IDs in --skip whose messages have not arrived yet
+	ahead    lookahead // the lines of the current feed that --latest has read early
 	unsaved  bool      // a non-transient message was handled since the position was saved
 
 	// The peer reports lost messages in fields of the next message that it delivers. If the
@@ -153,6 +154,7 @@ func (c *Consumer) Run(ctx context.Context) error {
 			return err
 		}
 		c.report(feed)
+		c.ahead = lookahead{feed: feed}
 		err = c.follow(ctx, feed)
 		ended := errors.Is(err, errCounted)
 		if err == nil || ended {
@@ -195,6 +197,9 @@ func (c *Consumer) report(feed *api.Feed) {
 
 // ready reports whether next can return a line without blocking.
 func (c *Consumer) ready(feed *api.Feed) bool {
+	if len(c.ahead.lines) > 0 {
+		return true
+	}
 	if c.member != nil {
 		return c.member.ready()
 	}
@@ -202,6 +207,9 @@ func (c *Consumer) ready(feed *api.Feed) bool {
 }
 
 func (c *Consumer) next(ctx context.Context, feed *api.Feed) (api.Line, error) {
+	if line, ok := c.ahead.next(); ok {
+		return line.Line, line.err
+	}
 	if c.member != nil {
 		return c.member.next(ctx)
 	}
@@ -471,7 +479,7 @@ func (c *Consumer) handle(ctx context.Context, m *api.Message) (outcome, error) 
 	// Skip the check for a value from the initial snapshot (m.Current). The snapshot is fresh, and
 	// printing it is fast.
 	if c.cfg.Latest && !m.Current {
-		if replaced, err := isReplaced(ctx, c.conn, m); replaced || err != nil {
+		if replaced, err := c.ahead.isReplaced(ctx, c.conn, m); replaced || err != nil {
 			return skipped, err
 		}
 	}

@@ -75,13 +75,13 @@ func TestLatestSkipsOnlyWhatIsKnownToBeReplaced(t *testing.T) {
 		answers []string // to the question for the value, and to the look ahead
 		printed string
 	}{
-		"the current value":               {"a", []string{`[{"id":"1"}]`}, "a "},
-		"a replaced value":                {"a", []string{`[{"id":"2"}]`}, "next "},
-		"a peer that restarts meanwhile":  {"a", []string{"down", `[{"id":"2"}]`}, "next "},
+		"the current value":               {"a", []string{`[{"id":"1","topic":"x"}]`}, "a "},
+		"a replaced value":                {"a", []string{`[{"id":"2","topic":"x"}]`}, "next "},
+		"a peer that restarts meanwhile":  {"a", []string{"down", `[{"id":"2","topic":"x"}]`}, "next "},
 		"a deleted value":                 {"a", []string{`[]`, value("2", "x", "")}, "next "},
 		"a value that the table lacks":    {"a", []string{`[]`, message("plain", "p1")}, "a "},
 		"a deletion":                      {"", []string{`[]`}, " "},
-		"a deletion that a value follows": {"", []string{`[{"id":"2"}]`}, "next "},
+		"a deletion that a value follows": {"", []string{`[{"id":"2","topic":"x"}]`}, "next "},
 	} {
 		t.Run(name, func(t *testing.T) {
 			peer := &script{feeds: append([]string{value("1", "x", test.text) + message("next", "p2")}, test.answers...)}

@@ -13,27 +13,45 @@ import (
 const deletionWithin = 2 * time.Second
 
 // isReplaced reports whether m sets or deletes a value for which the peer has a newer update.
-func isReplaced(ctx context.Context, conn *connection, m *api.Message) (replaced bool, err error) {
+func isReplaced(ctx context.Context, conn *connection, m *api.Message) (bool, error) {
 	if !m.Kept {
 		return false, nil
 	}
-	err = conn.call(ctx, func(peer *api.Client) error {
-		values, err := peer.Values(ctx, m.Topic)
-		switch {
-		case err != nil:
-			return err
-		case len(values) > 0 && values[0].Version != "" && m.Version != "":
-			// Compare versions, not IDs. After a reconnect to another peer, that peer's value may
-			// be older than m.
-			replaced = values[0].Version > m.Version
-		case len(values) > 0:
-			replaced = values[0].ID != m.ID
-		case m.Text != "":
-			replaced = deletionFollows(ctx, peer, m)
+	current, err := fetchValues(ctx, conn, []string{m.Topic})
+	if err != nil {
+		return false, err
+	}
+	return current.replace(ctx, conn, m), nil
+}
+
+// currentValues has the peer's values of some topics. A topic without a value has no entry.
+type currentValues map[string]*api.Message
+
+func fetchValues(ctx context.Context, conn *connection, topics []string) (currentValues, error) {
+	current := make(currentValues, len(topics))
+	err := conn.call(ctx, func(peer *api.Client) error {
+		values, err := peer.Values(ctx, topics...)
+		for i := range values {
+			current[values[i].Topic] = &values[i]
 		}
-		return nil
+		return err
 	})
-	return replaced, err
+	return current, err
+}
+
+// replace reports whether a later update has replaced or deleted m. The values must have been
+// fetched after m arrived, and for its topic.
+func (v currentValues) replace(ctx context.Context, conn *connection, m *api.Message) bool {
+	value := v[m.Topic]
+	switch {
+	case value == nil:
+		return m.Text != "" && deletionFollows(ctx, conn.peer.Client, m)
+	case value.Version != "" && m.Version != "":
+		// Compare versions, not IDs. After a reconnect to another peer, that peer's value may
+		// be older than m.
+		return value.Version > m.Version
+	}
+	return value.ID != m.ID
 }
 
 // deletionFollows reports whether the peer's log has a deletion of m's topic after m. It is not
