@@ -14,7 +14,7 @@ jobs:
       fail-fast: false
       matrix:
         group: [checks, simulations, race, browser, tests]   # all those of a landing
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04   # pinned, since the findings of shellcheck differ by version
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5

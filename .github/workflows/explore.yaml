@@ -12,7 +12,7 @@ jobs:
       fail-fast: false
       matrix:
         target: [explore, search, nemesis]
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5

@@ -14,7 +14,7 @@ jobs:
       fail-fast: false
       matrix:
         group: [checks, simulations, race, browser, install, mutants, speed, wine, tests, newcomer]   # all those of .ci/run
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04   # pinned, since the findings of shellcheck differ by version
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
