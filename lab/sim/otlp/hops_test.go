@@ -127,7 +127,11 @@ func TestWithOneClockNoDuplicateBeginsBeforeItsParent(t *testing.T) {
 		t.Fatal("the flood has made no duplicate")
 	}
 	for _, s := range duplicates {
-		if early := starts[s.ParentSpanID] - starts[s.SpanID]; early > 0 {
+		parentStart, found := starts[s.ParentSpanID]
+		if !found {
+			t.Errorf("the trace lacks the span %q, which is the parent of a duplicate at %s", s.ParentSpanID, s.service)
+		}
+		if early := parentStart - starts[s.SpanID]; early > 0 {
 			t.Errorf("a duplicate at %s begins %v before its parent", s.service, early)
 		}
 	}
