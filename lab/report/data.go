@@ -286,8 +286,8 @@ func Summarize(w io.Writer, v *scenario.Verdict) {
 		engine += ", image " + quantity.Plain(v.Image)
 	}
 	fmt.Fprintf(w, "%q %s: engine %s, seed %d, %s\n", v.Scenario, came, engine, v.Seed, v.Version)
-	if v.OK && v.Nodes != nil && v.Nodes.NoRoundFinished {
-		fmt.Fprintln(w, "WARNING: this pass is INCONCLUSIVE. The nemesis finished none of its rounds, so a broken Raft can pass too. See the note above.")
+	if why := whyInconclusive(v); why != "" {
+		fmt.Fprintf(w, "WARNING: this pass is INCONCLUSIVE. %s See the note above.\n", why)
 	}
 }
 

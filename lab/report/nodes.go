@@ -204,6 +204,14 @@ func stallWarning(v *scenario.Verdict) string {
 	return text + "Close other programs, and run it again. If this warning stays, the nodes' own messages may be the load."
 }
 
+// whyInconclusive returns the reason why a pass says little about the nodes. For any other verdict it returns "".
+func whyInconclusive(v *scenario.Verdict) string {
+	if v.OK && v.Nodes != nil && v.Nodes.NoRoundFinished {
+		return "The nemesis finished none of its rounds, so a broken Raft can pass too."
+	}
+	return ""
+}
+
 // nodeSummary returns the figures that every verdict on nodes prints regardless of its expectations, followed by the notes.
 func nodeSummary(v *scenario.Verdict) []string {
 	nodes := v.Nodes

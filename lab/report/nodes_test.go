@@ -60,3 +60,26 @@ func TestAPassWithoutAFinishedRoundEndsInAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestThePageShowsAPassWithoutAFinishedRoundAsInconclusive(t *testing.T) {
+	for _, c := range []struct {
+		ok, noRound   bool
+		title, banner string
+	}{
+		{true, true, "– inconclusive</title>", `warn">? This pass is inconclusive. The nemesis finished none`},
+		{true, false, "– as expected</title>", `ok">✓`},
+		{false, true, "– not as expected</title>", `bad">✗`},
+	} {
+		d := nodeRun("a", scenario.Outcome{Name: "wrong", OK: c.ok})
+		d.Dir = t.TempDir()
+		d.Verdict.Nodes.NoRoundFinished = c.noRound
+		var page strings.Builder
+		if err := d.page(&page, nil); err != nil {
+			t.Fatal(err)
+		}
+		banners := strings.Split(page.String(), `<p class="banner `)[1:]
+		if len(banners) != 1 || !strings.HasPrefix(banners[0], c.banner) || !strings.Contains(page.String(), c.title) {
+			t.Errorf("%+v:\n%s", c, &page)
+		}
+	}
+}

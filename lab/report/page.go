@@ -93,8 +93,10 @@ func (d *Data) page(w io.Writer, charts []plots.Chart) error {
 		Examples        []example
 		Warnings, Notes []string
 		Replay          string
+		Inconclusive    string
 	}{Data: d, Examples: examples(&d.Verdict), Node: nodeWords{d.Verdict.Nodes}, Foreign: d.foreign, Headlines: d.headlines(), Steps: d.steps(), Traffic: d.traffic(), Figures: d.figures(), Files: d.files()}
 	v.Warnings, v.Notes = d.splitWarnings()
+	v.Inconclusive = whyInconclusive(&d.Verdict)
 	if slices.Contains(v.Files, "frames.jsonl") {
 		v.Replay = d.program() + " replay DIR"
 	}

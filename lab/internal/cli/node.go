@@ -82,6 +82,11 @@ func missedAim(v *scenario.Verdict) string {
 	return ""
 }
 
+// inconclusive reports whether a run has passed although its nemesis finished no round.
+func inconclusive(v *scenario.Verdict) bool {
+	return v.OK && v.Nodes != nil && v.Nodes.NoRoundFinished
+}
+
 // withTraceback returns a problem's description, followed by the node's standard error.
 func withTraceback(p fleet.NodeProblem) string {
 	return strings.Join(append([]string{p.Text}, history.Traceback(p)...), "\n")

@@ -249,7 +249,11 @@ func (c *runCmd) tell(s streams, e evidence, j job) error {
 	case c.JSON:
 		return json.NewEncoder(s.out).Encode(v)
 	case j.quiet && v.OK:
-		fmt.Fprintf(s.out, "ok    %s, seed %d\n", v.Scenario, v.Seed)
+		doubt := ""
+		if inconclusive(v) {
+			doubt = ", but INCONCLUSIVE"
+		}
+		fmt.Fprintf(s.out, "ok    %s, seed %d%s\n", v.Scenario, v.Seed, doubt)
 		if undelivered := v.Undelivered(); undelivered != "" {
 			fmt.Fprintf(s.out, "      only %s\n", undelivered)
 		}

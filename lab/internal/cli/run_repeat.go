@@ -52,13 +52,14 @@ func (c *runCmd) canOverlap() bool { return c.Node != nil || c.Engine == "sim" }
 
 // repetition is the state of --repeat for one scenario.
 type repetition struct {
-	cmd     *runCmd
-	s       streams
-	width   int // How many runs may be under way.
-	running int
-	passed  int
-	failed  *finished
-	err     error
+	cmd          *runCmd
+	s            streams
+	width        int // How many runs may be under way.
+	running      int
+	passed       int
+	inconclusive int // How many of the passed runs had no finished round.
+	failed       *finished
+	err          error
 }
 
 // finished is the result of a job.
@@ -137,6 +138,9 @@ func (r *repetition) take(f finished) {
 	case f.err != nil:
 	case f.verdict.OK:
 		r.passed++
+		if inconclusive(f.verdict) {
+			r.inconclusive++
+		}
 		r.err = errors.Join(r.err, r.cmd.tell(r.s, f.evidence, f.job))
 	case f.evidence.folder == nil: // The run was interrupted before it failed.
 	case r.failed == nil:
@@ -163,10 +167,19 @@ func (r *repetition) conclude() error {
 		return errTold
 	case r.passed < planned:
 		r.say("Interrupted: %d of %s ended, and passed. The rest did not end.\n", r.passed, quantity.Count(planned, "run"))
+		r.warnIfInconclusive()
 		return errTold
 	}
 	r.say("%d of %s passed.\n", r.passed, quantity.Count(planned, "run"))
+	r.warnIfInconclusive()
 	return nil
+}
+
+func (r *repetition) warnIfInconclusive() {
+	if r.inconclusive > 0 {
+		r.say("WARNING: INCONCLUSIVE passes: %d of %d. In those runs the nemesis finished none of its rounds, so a broken Raft can pass too.\n",
+			r.inconclusive, r.passed)
+	}
 }
 
 // adjustedWidth returns how many runs may be under way, given the share of time for which the processors were idle.

@@ -5,6 +5,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"hearsay/lab/fleet"
+	"hearsay/lab/scenario"
 )
 
 func TestRepeatCountsThePassesAndKeepsNoFolder(t *testing.T) {
@@ -74,6 +77,32 @@ func TestAnInterruptedRepeatSaysHowManyRunsEnded(t *testing.T) {
 		r.cmd.Repeat = new(5)
 		if err := r.conclude(); err == nil || out.String() != want {
 			t.Errorf("%v: %s", err, &out)
+		}
+	}
+}
+
+func TestRepeatShowsPassesWithoutAFinishedRoundAsInconclusive(t *testing.T) {
+	const lines = "ok    raft, seed 0\nok    raft, seed 1, but INCONCLUSIVE\n"
+	const warning = "WARNING: INCONCLUSIVE passes: 1 of 2. In those runs the nemesis finished none of its rounds, so a broken Raft can pass too.\n"
+	for _, c := range []struct {
+		planned int
+		noRound []bool
+		want    string
+	}{
+		{1, []bool{false}, "ok    raft, seed 0\n1 of 1 run passed.\n"},
+		{2, []bool{false, true}, lines + "2 of 2 runs passed.\n" + warning},
+		{3, []bool{false, true}, lines + "Interrupted: 2 of 3 runs ended, and passed. The rest did not end.\n" + warning},
+	} {
+		var out strings.Builder
+		r := repetition{cmd: &runCmd{}, s: streams{out: &out}}
+		r.cmd.Repeat = &c.planned
+		for seed, noRound := range c.noRound {
+			v := &scenario.Verdict{Scenario: "raft", Seed: uint64(seed), OK: true, Nodes: &fleet.NodeReport{NoRoundFinished: noRound}}
+			r.take(finished{job: job{quiet: true}, evidence: evidence{verdict: v}})
+		}
+		err := r.conclude()
+		if complete := len(c.noRound) == c.planned; (err == nil) != complete || out.String() != c.want {
+			t.Errorf("%d runs planned: %v:\n%swant:\n%s", c.planned, err, &out, c.want)
 		}
 	}
 }
