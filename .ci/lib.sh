@@ -21,6 +21,13 @@ die() {
 	exit 1
 }
 
+# skip REASON ends a check that cannot run here, with success. .ci/run reads the file in CI_SKIPS for its closing table.
+skip() {
+	printf '%s: SKIPPED: %s\n' "${0##*/}" "$*"
+	[ -z "${CI_SKIPS:-}" ] || echo "SKIPPED: $*" >>"$CI_SKIPS"
+	exit 0
+}
+
 # need COMMAND...: ends the script with one line that says what to install, if a command is missing.
 need() {
 	local name
@@ -54,7 +61,24 @@ unpack() {
 	git archive "$1" | tar -x -C "$2"
 }
 
+is_on() { [[ -n $1 && $1 != 0 && $1 != false ]]; }
+
+# may_install succeeds if the caller lets the checks install packages, Docker's compose plugin and images that are built here.
+# No script may set either variable: CI also lets the tests use sudo and make a Swarm (testkit.Allowed).
+may_install() { is_on "${HEARSAY_INSTALL:-}" || is_on "${CI:-}"; }
+
+# as_root COMMAND... is only for installing, so call may_install first.
 as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi; }
+
+# lacking PACKAGE... prints what to do about Debian packages that a check may not install.
+lacking() { echo "this machine lacks packages: run 'apt-get install --no-install-recommends $*', or set HEARSAY_INSTALL=1 to let the checks do that"; }
+
+# install_packages PACKAGE... installs Debian packages. Without consent it ends the script.
+install_packages() {
+	command -v apt-get >/dev/null || die "this machine has no apt-get: install the programs of these Debian packages: $*"
+	may_install || die "$(lacking "$@")"
+	as_root apt-get update -q && as_root apt-get install -q -y --no-install-recommends "$@"
+}
 
 # eventually WHAT COMMAND...: waits until the command succeeds, for a minute at most.
 eventually() {

@@ -21,13 +21,13 @@ import (
 // A Swarm changes the engine, so this runs in CI, and elsewhere when HEARSAY_SWARM=1 says that it may.
 func TestSwarm(t *testing.T) {
 	nightly.Only(t)
-	if os.Getenv("CI") == "" && os.Getenv("HEARSAY_SWARM") != "1" {
-		t.Skip("it makes a Swarm of this Docker engine and leaves it again; HEARSAY_SWARM=1 allows it")
+	if !testkit.Allowed("HEARSAY_SWARM") {
+		t.Skip(testkit.Need{What: "consent", Remedy: "set HEARSAY_SWARM=1 to let it make a Swarm of this Docker engine and leave it again"})
 	}
 	testkit.NeedTool(t, "docker", "docker.io")
 	image := peer.image(t)
 	if state := strings.TrimSpace(command{}.must(t, "docker", "info", "--format", "{{.Swarm.LocalNodeState}}")); state != "inactive" {
-		t.Skipf("this Docker engine is in a Swarm already (%s), and that is left alone", state)
+		t.Skip(testkit.Need{What: "an engine that is in no Swarm", Remedy: "this one's state is " + state + ", so name another in DOCKER_HOST"})
 	}
 	makeSwarm(t)
 

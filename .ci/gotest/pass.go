@@ -34,8 +34,7 @@ func (p pass) only(tests []testID) pass {
 
 // runAndRepeat runs the pass. If it may use sudo, it then repeats as root the tests that lacked a privilege.
 func (p pass) runAndRepeat(resultsFile string) error {
-	maySudo := os.Getenv("CI") != "" || os.Getenv("SUDO") != ""
-	if !maySudo || os.Geteuid() == 0 {
+	if !testkit.Allowed("SUDO") || os.Geteuid() == 0 {
 		_, err := p.run(resultsFile)
 		return err
 	}

@@ -2,6 +2,7 @@
 //
 //   - [Eventually], [Succeeds] and [Poll] wait for a condition.
 //   - [NeedRoot], [NeedTool] and [Missing] skip a test that this machine cannot run, and name the remedy.
+//   - [Allowed] says whether a test may change the machine or its Docker engine.
 //   - On Linux, Isolate, IsolateAll and InNewNetwork run tests and programs in network namespaces.
 //   - [Slow] keeps a test out of `make test`.
 //

@@ -53,6 +53,15 @@ func ParseNeed(line string) (Need, bool) {
 	return Need{what, remedy}, isNeed && hasRemedy
 }
 
+// Allowed reports whether the user consents to a change of the machine or its Docker engine. The user
+// sets the named variable for that one change, or CI for all.
+func Allowed(variable string) bool { return isOn(variable) || isOn("CI") }
+
+func isOn(variable string) bool {
+	value := os.Getenv(variable)
+	return value != "" && value != "0" && value != "false"
+}
+
 // Missing skips a test whose need is not met, as the cause shows. With CI set it fails the test
 // instead, unless a pass as root follows and meets the need.
 func Missing(t testing.TB, need Need, cause error) {
@@ -60,7 +69,7 @@ func Missing(t testing.TB, need Need, cause error) {
 	// The variables that a test reads are part of its key in go test's cache. So this skip is not
 	// reused after the user has applied the remedy.
 	_ = os.Getenv(RunVariable)
-	if os.Getenv("CI") != "" && !need.metLater() {
+	if isOn("CI") && !need.metLater() {
 		t.Fatalf("not skipped, since CI is set: %v\n%v", need, cause)
 	}
 	t.Skipf("%v\n%v", need, cause)
@@ -70,7 +79,7 @@ func Missing(t testing.TB, need Need, cause error) {
 // need, which counts as a skip, unless CI is set or a pass as root follows.
 func Without(t testing.TB, need Need, cause error) {
 	t.Helper()
-	if os.Getenv("CI") != "" || need.metLater() {
+	if isOn("CI") || need.metLater() {
 		Missing(t, need, cause)
 	}
 	t.Logf("%v\n%v", need, cause)

@@ -73,6 +73,24 @@ func TestCISkipsOnlyWhatIsRepeatedAsRoot(t *testing.T) {
 	}
 }
 
+func TestAChangeIsAllowedByItsVariableOrByCI(t *testing.T) {
+	for _, c := range []struct {
+		own, ci string
+		want    bool
+	}{
+		{"", "", false},
+		{"0", "false", false},
+		{"1", "", true},
+		{"", "true", true},
+	} {
+		t.Setenv("HEARSAY_SWARM", c.own)
+		t.Setenv("CI", c.ci)
+		if got := Allowed("HEARSAY_SWARM"); got != c.want {
+			t.Errorf("%+v: got %t", c, got)
+		}
+	}
+}
+
 func TestTheNeedIsFoundAmongOtherOutput(t *testing.T) {
 	output := "    a_test.go:1: starting\n    a_test.go:2: " + Namespaces.String() + "\n        refused\n    a_test.go:3: cleaning up\n"
 	if need, ok := ParseNeed(SkipReason(output)); !ok || need != Namespaces {
