@@ -173,7 +173,11 @@ func follow(t *testing.T, page string, boxes map[string]box) {
 
 func TestGuides(t *testing.T) {
 	testkit.Slow(t)
-	if pages := files(t, ".md", "docs/guides"); len(pages) != len(guides) {
+	// The commands of the MQTT guide need Mosquitto's clients and a broker of the reader's own.
+	pages := slices.DeleteFunc(files(t, ".md", "docs/guides"), func(page string) bool {
+		return page == "docs/guides/mqtt.md"
+	})
+	if len(pages) != len(guides) {
 		t.Fatalf("the guides are %v, and this test runs %v", pages, guides)
 	}
 	if testing.Short() {
