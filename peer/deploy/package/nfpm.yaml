@@ -31,6 +31,7 @@ contents:
   - {src: internal/core/log/segment/README.md, dst: /usr/share/doc/hearsay/internal/core/log/segment/README.md, file_info: *text}
   - {src: lab/README.md, dst: /usr/share/doc/hearsay/lab/README.md, file_info: *text}
   - {src: lab/control/README.md, dst: /usr/share/doc/hearsay/lab/control/README.md, file_info: *text}
+  - {src: lab/internal/maelstrom/README.md, dst: /usr/share/doc/hearsay/lab/internal/maelstrom/README.md, file_info: *text}
   - {src: lab/scenario/README.md, dst: /usr/share/doc/hearsay/lab/scenario/README.md, file_info: *text}
   - {src: lab/sim/README.md, dst: /usr/share/doc/hearsay/lab/sim/README.md, file_info: *text}
   - {src: lab/sim/check/README.md, dst: /usr/share/doc/hearsay/lab/sim/check/README.md, file_info: *text}
