@@ -46,6 +46,25 @@ func TestTheGuideQuotesTheCollectorsTransaction(t *testing.T) {
 	}
 }
 
+func TestThePageOnServicesQuotesItsTests(t *testing.T) {
+	const page = "docs/your-service.md"
+	words := func(text string) string { return strings.Join(strings.Fields(text), " ") }
+	for call, file := range map[string]string{
+		"tchearsay.RunMesh": "integration/orders_test.go",
+		"labtest.Start":     "docs/examples/shop/shop_test.go",
+	} {
+		quoted := matches("```go\n([^`]*"+call+"[^`]*)```", read(t, page))
+		if len(quoted) != 1 {
+			t.Fatalf("%s has %d blocks that call %s", page, len(quoted), call)
+		}
+		for paragraph := range strings.SplitSeq(quoted[0], "\n\n") {
+			if !strings.Contains(words(read(t, file)), words(paragraph)) {
+				t.Errorf("%s quotes %q, which %s does not have", page, paragraph, file)
+			}
+		}
+	}
+}
+
 // Without that order, the peer stops at a reboot while a reader still drains.
 func TestTheUnitsOfTheGuidesStopBeforeThePeer(t *testing.T) {
 	for _, guide := range []string{"dashboard", "events", "settings", "workers"} {

@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -27,21 +26,16 @@ func TestForeign(t *testing.T) {
 	t.Run("blackout", func(t *testing.T) { t.Parallel(); withFiles(t, helper) })
 }
 
-// documented builds the peer that docs/other-systems.md shows, from its text alone, and runs its scenario.
+// documented builds the example of docs/other-systems.md, and runs its scenario.
 func documented(t *testing.T, helper string) {
-	text, err := os.ReadFile("../../docs/other-systems.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, section, _ := strings.Cut(string(text), "## An example")
-	block := func(language string) string {
-		m := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(section)
-		if m == nil {
-			t.Fatalf("docs/other-systems.md shows no %s for a peer of another system", language)
+	file := func(name string) string {
+		content, err := os.ReadFile("../../docs/examples/chat/" + name)
+		if err != nil {
+			t.Fatal(err)
 		}
-		return m[1]
+		return string(content)
 	}
-	res := foreign(t, helper, "chat", block("go"), block("dockerfile"), block("yaml"))
+	res := foreign(t, helper, "chat", file("chat.go"), file("Dockerfile"), file("cut.yaml"))
 	want(t, res, "lost", false, " lacks message ") // what was said during the cut
 	want(t, res, "duplicated", true, "0")
 	want(t, res, "unexpected", true, "0")

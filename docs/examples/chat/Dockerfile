@@ -1,0 +1,3 @@
+FROM scratch
+COPY chat /
+ENTRYPOINT ["/chat"]
