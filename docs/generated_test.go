@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -65,13 +66,18 @@ func markdown(text string) string {
 }
 
 // commandSections has a section for each command. An entry that an earlier command has too is only named.
+// The lab's commands without flags of their own share one table, at the end.
 func commandSections(program string, commands []command) string {
-	var page strings.Builder
+	var page, plain strings.Builder
 	described := map[string]bool{}
 	for _, c := range commands {
 		usage, rest, _ := strings.Cut(c.help, "\n\n")
 		summary, _, _ := strings.Cut(rest, "\n\n")
 		usage = strings.TrimSuffix(strings.TrimPrefix(usage, "Usage: "), " [flags]")
+		if hasOnlyTheLabsFlags(c) {
+			fmt.Fprintf(&plain, "| `%s` | %s%s |\n", usage, markdown(summary), newArguments(c, described))
+			continue
+		}
 		fmt.Fprintf(&page, "\n## %s %s\n\n`%s`: %s\n", program, c.name, usage, markdown(summary))
 
 		var rows, shared []string
@@ -79,9 +85,8 @@ func commandSections(program string, commands []command) string {
 			shared = append(shared, "`"+name+"`")
 		}
 		for _, entry := range helpEntry.FindAllStringSubmatch(c.help, -1) {
-			form, meaning := entry[1], entry[2]
-			name := flagInText.FindString(form)
-			row := fmt.Sprintf("| `%s` | %s |\n", strings.ReplaceAll(form, "|", `\|`), markdown(meaning))
+			name := flagInText.FindString(entry[1])
+			row := entryRow(entry)
 			switch {
 			case !described[row]:
 				described[row] = true
@@ -97,7 +102,41 @@ func commandSections(program string, commands []command) string {
 			page.WriteString("\n| | meaning |\n|---|---|\n" + strings.Join(rows, ""))
 		}
 	}
+	if plain.Len() > 0 {
+		page.WriteString("\n## Faults and other commands\n\nThese commands have only the flags `--json` and `--lab`.\n")
+		page.WriteString(tableHead("command") + plain.String())
+	}
 	return page.String()
+}
+
+// entryRow is the row for a match of helpEntry.
+func entryRow(entry []string) string {
+	return fmt.Sprintf("| `%s` | %s |\n", strings.ReplaceAll(entry[1], "|", `\|`), markdown(entry[2]))
+}
+
+// hasOnlyTheLabsFlags reports whether the command has just the flags that all commands for a running lab have.
+func hasOnlyTheLabsFlags(c command) bool {
+	var flags []string
+	for _, entry := range helpEntry.FindAllStringSubmatch(c.help, -1) {
+		if name := flagInText.FindString(entry[1]); name != "" {
+			flags = append(flags, name)
+		}
+	}
+	slices.Sort(flags)
+	return slices.Equal(flags, []string{"--help", "--json", "--lab", "--version"})
+}
+
+// newArguments describes the command's arguments that no earlier command has, for a cell of a table.
+func newArguments(c command, described map[string]bool) string {
+	var text string
+	for _, entry := range helpEntry.FindAllStringSubmatch(c.help, -1) {
+		row := entryRow(entry)
+		if !strings.HasPrefix(entry[1], "-") && !described[row] {
+			described[row] = true
+			text += fmt.Sprintf(" `%s`: %s", strings.Trim(entry[1], "[]. "), markdown(entry[2]))
+		}
+	}
+	return text
 }
 
 // selectsPeer reports whether the flag is one of those that peer.md names once for all commands.

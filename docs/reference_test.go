@@ -67,6 +67,11 @@ func checkCommands(t *testing.T, name, program string, code source) {
 	}
 	page := "docs/reference/" + name + ".md"
 	commands := commandsOf(t, program)
+	// The fault search is a tool for contributors, so its flags stand beside its code.
+	if i := slices.IndexFunc(commands, func(c command) bool { return c.name == "sim check" }); i >= 0 {
+		wantGenerated(t, "lab/sim/check/README.md", commandSections(name, commands[i:i+1]))
+		commands = slices.Delete(commands, i, i+1)
+	}
 	wantGenerated(t, page, commandSections(filepath.Base(program), commands))
 	var variables []string
 	for _, c := range commands {
