@@ -188,6 +188,8 @@ func TestPrintedAddressesKeepWorking(t *testing.T) {
 		"docs/alerts.md":         "hearsaymeshsplit",
 		"docs/other-systems.md":  "the-contract",
 		"docs/topics.md":         "limits",
+		"docs/tutorial.md":       "tutorial",
+		"docs/your-node.md":      "what-a-node-does",
 		"docs/reference/http.md": "http-api",
 	} {
 		if !slices.Contains(parsePage(t, name).anchors, heading) {
