@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"pgregory.net/rapid"
+
 	"hearsay/internal/core/plumtree"
 	"hearsay/internal/core/wire"
 )
@@ -124,4 +126,13 @@ func TestReadersSeeAKeyExactlyIfItFitsAndIsNoBridges(t *testing.T) {
 	if err := crowded.CheckKey(); err != nil {
 		t.Errorf("a message without a topic never shows its key, but: %v", err)
 	}
+}
+
+func TestATimeToLiveIsRoundedDownToWholeMilliseconds(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		p := Post{Topic: "a", TTL: time.Duration(rapid.Int64Range(int64(time.Millisecond), int64(time.Hour)).Draw(t, "TTL"))}
+		if got := p.head().TTL; got != p.TTL.Truncate(time.Millisecond) {
+			t.Errorf("a post with %v gets the time to live %v", p.TTL, got)
+		}
+	})
 }
