@@ -21,14 +21,15 @@ func main() {
 	seed := flag.Uint64("seed", 1, "the seed of the sample")
 	count := flag.Int("count", 200, "the size of the sample")
 	only := flag.String("only", "", "draw only from these folders, files or mutants, separated by spaces")
+	except := flag.String("except", "", "do not draw from these folders, files or mutants")
 	floor := flag.Int("floor", 0, "fail if less than this percentage is caught")
 	flag.Parse()
-	if err := measure(*seed, *count, strings.Fields(*only), *floor); err != nil {
+	if err := measure(*seed, *count, strings.Fields(*only), strings.Fields(*except), *floor); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func measure(seed uint64, count int, only []string, floor int) error {
+func measure(seed uint64, count int, only, except []string, floor int) error {
 	if count < 1 {
 		return fmt.Errorf("a sample of %d measures nothing: set COUNT to 1 or more", count)
 	}
@@ -40,7 +41,7 @@ func measure(seed uint64, count int, only []string, floor int) error {
 	if err != nil {
 		return err
 	}
-	sample, err := draw(all, seed, count, only)
+	sample, err := draw(all, seed, count, only, except)
 	if err != nil {
 		return err
 	}

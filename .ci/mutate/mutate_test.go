@@ -127,11 +127,11 @@ func TestANewLineReplacesAtMostOneMutantOfASample(t *testing.T) {
 	for i := range all {
 		all[i] = &mutant{name: "p/p.go:" + strconv.Itoa(i), change: strconv.Itoa(i)}
 	}
-	before, _ := draw(all[1:], 1, 10, nil)
+	before, _ := draw(all[1:], 1, 10, nil, nil)
 	for i, m := range all {
 		m.name = "p/p.go:" + strconv.Itoa(i+1)
 	}
-	after, _ := draw(all, 1, 10, nil)
+	after, _ := draw(all, 1, 10, nil, nil)
 	if added := slices.DeleteFunc(after, func(m *mutant) bool { return slices.Contains(before, m) }); len(added) > 1 {
 		t.Errorf("%d of 10 mutants are new", len(added))
 	}
@@ -142,16 +142,33 @@ func TestASampleFollowsFromItsSeed(t *testing.T) {
 	for line := range 100 {
 		all = append(all, &mutant{name: "p/p.go:" + strconv.Itoa(line) + ":1:drop"})
 	}
-	first, _ := draw(all, 1, 10, nil)
-	again, _ := draw(all, 1, 10, []string{"p"})
-	other, _ := draw(all, 2, 10, nil)
+	first, _ := draw(all, 1, 10, nil, nil)
+	again, _ := draw(all, 1, 10, []string{"p"}, nil)
+	other, _ := draw(all, 2, 10, nil, nil)
 	if len(first) != 10 || !slices.Equal(first, again) || slices.Equal(first, other) {
 		t.Errorf("seed 1 draws %v and %v, and seed 2 %v", first, again, other)
 	}
-	if one, _ := draw(all, 1, 10, []string{"p/p.go:7"}); len(one) != 1 || one[0] != all[7] {
+	if one, _ := draw(all, 1, 10, []string{"p/p.go:7"}, nil); len(one) != 1 || one[0] != all[7] {
 		t.Errorf("line 7 has %v", one)
 	}
-	if _, err := draw(all, 1, 10, []string{"q"}); err == nil {
+	if _, err := draw(all, 1, 10, []string{"q"}, nil); err == nil {
 		t.Error("an unknown folder is no error")
+	}
+}
+
+func TestOnlyAndExceptDivideTheMutants(t *testing.T) {
+	all := []*mutant{{name: "log/a.go:1:1:drop"}, {name: "logic/a.go:1:1:drop"}, {name: "wire/a.go:1:1:drop"}}
+	names := []string{"log"}
+	if got, err := draw(all, 1, 10, names, nil); err != nil || !slices.Equal(got, all[:1]) {
+		t.Errorf("only log draws %v: %v", got, err)
+	}
+	if got, err := draw(all, 1, 10, nil, names); err != nil || !slices.Equal(got, all[1:]) {
+		t.Errorf("all except log draws %v: %v", got, err)
+	}
+	if _, err := draw(all, 1, 10, names, names); err == nil {
+		t.Error("an empty sample is no error")
+	}
+	if _, err := draw(all, 1, 10, nil, []string{"moved"}); err == nil {
+		t.Error("an unknown folder in except is no error")
 	}
 }

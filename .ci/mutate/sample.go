@@ -3,6 +3,7 @@ package main
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,16 +11,20 @@ import (
 )
 
 // draw picks count mutants uniformly at random, and keeps their order. If the list only is not empty, it picks among the
-// mutants that match the names in that list.
-func draw(all []*mutant, seed uint64, count int, only []string) ([]*mutant, error) {
-	for _, name := range only {
+// mutants that match the names in that list. It never picks one that matches a name in except.
+func draw(all []*mutant, seed uint64, count int, only, except []string) ([]*mutant, error) {
+	for _, name := range slices.Concat(only, except) {
 		if !slices.ContainsFunc(all, func(m *mutant) bool { return m.within(name) }) {
 			return nil, fmt.Errorf("%s has no mutant: name a folder or a file in %s, or a mutant", name, core)
 		}
 	}
 	candidates := slices.DeleteFunc(slices.Clone(all), func(m *mutant) bool {
-		return len(only) > 0 && !slices.ContainsFunc(only, m.within)
+		included := len(only) == 0 || slices.ContainsFunc(only, m.within)
+		return !included || slices.ContainsFunc(except, m.within)
 	})
+	if len(candidates) == 0 {
+		return nil, errors.New("EXCEPT leaves no mutant to draw: name less in it, or more in ONLY")
+	}
 	if len(candidates) <= count {
 		return candidates, nil
 	}
