@@ -3,8 +3,17 @@
 
 cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit
 
-# The releases that must keep working, the oldest first. integration/compat names them too.
-releases=(d6d7fa9 812cfb3 740f801 4df0781a 5f24790d 6c74dd13 06f02c6b d1380f84)
+# The releases that must keep working, the oldest first. integration/compat names them too. Release 0.1 is 5c728ae.
+releases=(
+	d6d7fa9    # 0.2
+	812cfb3    # 0.3.0
+	740f801    # 0.4.0
+	4df0781a   # 0.5.0
+	5f24790d   # 0.6.0
+	6c74dd13   # 0.7.0
+	06f02c6b   # 0.8.0
+	d1380f84   # 0.9.0
+)
 last_release=${releases[${#releases[@]} - 1]}
 
 # There are two tiers of checks: a landing waits for the first, and `make nightly` runs both.
