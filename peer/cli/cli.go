@@ -65,6 +65,12 @@ type commands struct {
 	Version kong.VersionFlag `env:"-" help:"Print the release, the commit and the protocol version, and quit."`
 }
 
+// BeforeReset reads the settings file before the flags read their environment variables.
+func (c *commands) BeforeReset(k *kong.Context) error {
+	c.Doctor.useSettings(&c.settings)
+	return c.settings.loadFor(k, wholeGrammar)
+}
+
 // Main runs `peer` with these arguments and streams, and returns its exit code.
 func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	return MainAs(usualName, args, stdin, stdout, stderr)
@@ -93,7 +99,7 @@ func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Write
 		fmt.Fprintf(stderr, "%s: %s\n", name, explainUsage(parser.Model, args, err))
 		return exitBadUsage
 	}
-	s := &streams{stdin, stdout, stderr, name}
+	s := &streams{in: stdin, out: stdout, err: stderr, program: name, version: Version()}
 	c.settings.warn(k, s)
 	if err = cmp.Or(checkEmptyFlags(k, s), expandHome(k)); err == nil {
 		err = k.Run(s)
@@ -131,9 +137,10 @@ func newParser(c *commands, name string, stdout, stderr io.Writer, exit func(int
 	return parser
 }
 
-// streams are a command's standard streams.
+// streams are a command's standard streams, and the name and version of its program.
 type streams struct {
 	in       io.Reader
 	out, err io.Writer
 	program  string // the name by which it was called
+	version  string // what cli.Version returns
 }

@@ -28,9 +28,24 @@ import (
 // The test binary is also the program: with this variable it runs as `peer`.
 const asPeer = "HEARSAY_TEST_AS_PEER"
 
-func TestMain(m *testing.M) {
+func TestMain(m *testing.M) { runTests(m, MainAs) }
+
+// entryPoint is the type of cli.MainAs.
+type entryPoint func(name string, args []string, stdin io.Reader, stdout, stderr io.Writer) int
+
+// mainAs is the program under test.
+var mainAs entryPoint
+
+// callProgram runs the program in this process, as cli.Main does, and returns its exit code.
+func callProgram(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+	return mainAs(usualName, args, stdin, stdout, stderr)
+}
+
+// runTests is the body of a TestMain. It runs the tests, or the program if a test has started this process.
+func runTests(m *testing.M, program entryPoint) {
+	mainAs = program
 	if os.Getenv(asPeer) != "" {
-		os.Exit(Main(os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
+		os.Exit(callProgram(os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 	}
 	telemetry.Quiet(slog.New(slog.DiscardHandler)) // before any test uses gRPC, as in the program
 	os.Exit(m.Run())
@@ -128,6 +143,13 @@ func until(t *testing.T, limit time.Duration, what string, ok func() bool) {
 		}
 	}
 	t.Fatalf("not within %v: %s", limit, what)
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
 }
 
 // syncBuffer is a buffer that a process writes while a test reads.

@@ -15,7 +15,7 @@ func TestFoldersOfEarlierReleasesAreRead(t *testing.T) {
 	for name, wantCode := range map[string]int{"v1": exitOK, "v1-damaged": exitFailed, "v1-values": exitOK} {
 		for command, suffix := range map[string]string{"dump": ".dump.jsonl", "check": ".check.json"} {
 			golden, err := os.ReadFile(filepath.Join(goldenFolders, name+suffix))
-			mustWork(t, err)
+			must(t, err)
 			code, out, _ := runData("data", command, "--json", filepath.Join(goldenFolders, name))
 			got, want := strings.Split(strings.TrimSpace(out), "\n"), strings.Split(strings.TrimSpace(string(golden)), "\n")
 			if code != wantCode || len(got) != len(want) {

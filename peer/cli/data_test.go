@@ -21,13 +21,6 @@ import (
 	"hearsay/peer/node"
 )
 
-func mustWork(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // runData runs the program in this process.
 func runData(args ...string) (code int, out, complaint string) {
 	var stdout, stderr bytes.Buffer
@@ -37,11 +30,11 @@ func runData(args ...string) (code int, out, complaint string) {
 
 func startSaving(t *testing.T, dir string, posts ...node.Post) *node.Node {
 	n, err := node.Start(node.Config{Name: "anna", Listen: "127.0.0.1:0", NoMulticast: true, Data: dir})
-	mustWork(t, err)
+	must(t, err)
 	t.Cleanup(func() { _ = n.Close() }) // it is alone, so nobody else has its messages
 	for _, p := range posts {
 		_, err := n.Send(t.Context(), p)
-		mustWork(t, errors.Join(err, n.Sync(t.Context())))
+		must(t, errors.Join(err, n.Sync(t.Context())))
 	}
 	return n
 }
@@ -73,13 +66,13 @@ func TestDataCheckCountsDeletedSegments(t *testing.T) {
 		_ = startSaving(t, dir, node.Post{Text: []byte("text")}).Close()
 	}
 	segments, err := filepath.Glob(filepath.Join(dir, "*.seg"))
-	mustWork(t, err)
+	must(t, err)
 	for _, step := range []struct{ deleted, want string }{
 		{segments[0], "segments missing before it: 1"},
 		{segments[2], "segments missing at the end: 1"},
 		{segments[1], "segments missing at the end: 3"},
 	} {
-		mustWork(t, os.Remove(step.deleted))
+		must(t, os.Remove(step.deleted))
 		if code, out, _ := runData("data", "check", dir); code != exitFailed || !strings.Contains(out, step.want) {
 			t.Errorf("check exits with %d, and prints %q, want %q", code, out, step.want)
 		}
@@ -89,7 +82,7 @@ func TestDataCheckCountsDeletedSegments(t *testing.T) {
 func TestBadUsesOfData(t *testing.T) {
 	t.Setenv("PEER_DATA", "")
 	later := t.TempDir()
-	mustWork(t, os.WriteFile(filepath.Join(later, "00000001-0123456789abcdef.v2.seg"), nil, 0o600))
+	must(t, os.WriteFile(filepath.Join(later, "00000001-0123456789abcdef.v2.seg"), nil, 0o600))
 	run := []string{"--group", "none", "--listen", "127.0.0.1:0", "--socket", "none"}
 	for _, test := range []struct {
 		args []string
@@ -118,7 +111,7 @@ func TestStandardOutputResumesByItself(t *testing.T) {
 	anna := startPeer(t, group, "anna")
 	say := func(p *process, text string) {
 		_, err := api.NewClient(p.api).Send(t.Context(), []byte(text), "")
-		mustWork(t, err)
+		must(t, err)
 	}
 	bert := startPeer(t, group, "bert", "--data", dir)
 	until(t, patience, "a link", func() bool { return len(bert.status().Links) > 0 })
@@ -126,13 +119,13 @@ func TestStandardOutputResumesByItself(t *testing.T) {
 	bert.wantLine("anna: one")
 	say(bert, "its own")
 	anna.wantLine("bert: its own")
-	mustWork(t, errors.Join(bert.cmd.Process.Signal(os.Interrupt), bert.cmd.Wait()))
+	must(t, errors.Join(bert.cmd.Process.Signal(os.Interrupt), bert.cmd.Wait()))
 	say(anna, "two")
 	bert = startPeer(t, group, "bert", "--data", dir)
 	bert.wantLine("anna: two")
 	var status node.Status
 	answer, err := api.NewClient(bert.api).Status(t.Context())
-	mustWork(t, errors.Join(err, json.Unmarshal(answer, &status)))
+	must(t, errors.Join(err, json.Unmarshal(answer, &status)))
 	if status.Messages.RetainMS != (7*24*time.Hour).Milliseconds() || status.Disk.Restored != 2 {
 		t.Errorf("the status is %s", answer)
 	}
@@ -142,20 +135,20 @@ func TestProbesAreAnsweredDuringARestore(t *testing.T) {
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
 	t.Setenv("TMPDIR", t.TempDir())
 	tcp, err := net.Listen("tcp", "127.0.0.1:0")
-	mustWork(t, err)
+	must(t, err)
 	socket, err := api.ListenSocket("", 0o600, nil)
-	mustWork(t, err)
+	must(t, err)
 	get := func(path string) (int, string) {
 		response, err := http.Get("http://" + tcp.Addr().String() + path)
-		mustWork(t, err)
+		must(t, err)
 		body, err := io.ReadAll(response.Body)
-		mustWork(t, errors.Join(err, response.Body.Close()))
+		must(t, errors.Join(err, response.Body.Close()))
 		return response.StatusCode, string(body)
 	}
 
 	manager, err := net.ListenPacket("unixgram", filepath.Join(t.TempDir(), "n"))
-	mustWork(t, err)
-	defer func() { mustWork(t, manager.Close()) }()
+	must(t, err)
+	defer func() { must(t, manager.Close()) }()
 	t.Setenv("NOTIFY_SOCKET", manager.LocalAddr().String())
 
 	// The restore is slow since its log is.
@@ -180,14 +173,14 @@ func TestProbesAreAnsweredDuringARestore(t *testing.T) {
 	}
 
 	told := make([]byte, 256)
-	mustWork(t, manager.SetReadDeadline(time.Now().Add(patience)))
+	must(t, manager.SetReadDeadline(time.Now().Add(patience)))
 	if size, _, err := manager.ReadFrom(told); err != nil || !bytes.Contains(told[:size], []byte("EXTEND_TIMEOUT_USEC=")) {
 		t.Errorf("systemd is told %q (%v)", told[:size], err)
 	}
 
 	close(finish)
-	mustWork(t, <-started)
-	defer func() { mustWork(t, n.Load().Close()) }()
+	must(t, <-started)
+	defer func() { must(t, n.Load().Close()) }()
 	defer api.Serve(n.Load(), tcp, log).Close()
 	defer api.Serve(n.Load(), socket, log).Close()
 	if code, body := get("/status"); code != http.StatusOK {

@@ -18,9 +18,9 @@ func TestDumpHasEachValueOnceAlsoWithoutItsMessage(t *testing.T) {
 		t.Errorf("with the log, dump prints %q", out)
 	}
 	log, err := filepath.Glob(filepath.Join(dir, "*seg*")) // with the marker
-	mustWork(t, err)
+	must(t, err)
 	for _, path := range log {
-		mustWork(t, os.Remove(path))
+		must(t, os.Remove(path))
 	}
 	if code, out, _ := runData("data", "dump", dir); code != exitOK || strings.Count(out, "\n") != 1 || !strings.HasSuffix(out, ".2 value anna [door]: closed\n") {
 		t.Errorf("without the log, dump exits with %d, and prints %q", code, out)
@@ -34,10 +34,10 @@ func TestDataCommandsReportDamagedFilesOfValues(t *testing.T) {
 		"bytes damaged":                         func(path string) error { return os.Truncate(path, 100) },
 	} {
 		dir := t.TempDir()
-		mustWork(t, os.CopyFS(dir, os.DirFS(filepath.Join(goldenFolders, "v1-values"))))
+		must(t, os.CopyFS(dir, os.DirFS(filepath.Join(goldenFolders, "v1-values"))))
 		files, err := filepath.Glob(filepath.Join(dir, "values", "*.seg"))
-		mustWork(t, err)
-		mustWork(t, harm(files[len(files)-1]))
+		must(t, err)
+		must(t, harm(files[len(files)-1]))
 		if code, out, _ := runData("data", "check", dir); code != exitFailed || !strings.Contains(out, want) || strings.Contains(out, "no damage") {
 			t.Errorf("check exits with %d, and prints %q, want %q", code, out, want)
 		}

@@ -38,6 +38,9 @@ type doctorCmd struct {
 	settings *settings
 }
 
+// useSettings gives the doctor the settings file that it reports on. Call it before Run.
+func (c *doctorCmd) useSettings(s *settings) { c.settings = s }
+
 // doctorFlags lists the flags that affect the doctor. The doctor's help hides all other flags.
 var doctorFlags = []string{"name", "listen", "advertise", "group", "interface", "join", "key-file", "require-key", "http", "metrics", "socket", "data", "resume", "json",
 	"mqtt", "mqtt-passwords", "mqtt-acl", "mqtt-anonymous", "mqtt-cert", "mqtt-key",
@@ -65,7 +68,7 @@ func (c *doctorCmd) Run(s *streams, k *kong.Context) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	c.adoptService()
-	cfg, err := c.probeConfig(ctx)
+	cfg, err := c.probeConfig(ctx, s.version)
 	if err != nil {
 		return err
 	}
@@ -145,7 +148,7 @@ func (c *doctorCmd) print(s *streams, report *doctor.Report) error {
 
 // probeConfig builds the configuration for the doctor's network checks from the flags. If the key
 // file is unusable, it sets cfg.KeyErr for the report instead of returning an error.
-func (c *doctorCmd) probeConfig(ctx context.Context) (cfg probe.Config, err error) {
+func (c *doctorCmd) probeConfig(ctx context.Context, version string) (cfg probe.Config, err error) {
 	flags := c.runCmd
 	_, cfg.KeyErr = openKeys(c.KeyFile)
 	if c.KeyFile == nil && c.RequireKey {
@@ -155,7 +158,7 @@ func (c *doctorCmd) probeConfig(ctx context.Context) (cfg probe.Config, err erro
 		flags.KeyFile = nil
 		flags.RequireKey = false
 	}
-	if cfg.Config, err = flags.config(ctx); err != nil {
+	if cfg.Config, err = flags.config(ctx, version); err != nil {
 		return cfg, err
 	}
 	if !cfg.NoMulticast && (!cfg.Group.Addr().IsMulticast() || cfg.Group.Port() == 0) {

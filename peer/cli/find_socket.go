@@ -11,7 +11,11 @@ import (
 
 // FindSocket returns the socket path of a peer on this machine, found in the same way as by the commands. The argument via
 // is the peer's name, the socket's path, or empty.
-func FindSocket(via string) (string, error) {
+func FindSocket(via string) (string, error) { return findSocket(via) }
+
+// findSocket returns the socket path of a peer on this machine. The argument via is the peer's name,
+// the socket's path, or empty.
+func findSocket(via string) (string, error) {
 	if path, ok := socketPath(via); ok {
 		return path, nil
 	}

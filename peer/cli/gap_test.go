@@ -64,33 +64,33 @@ func TestFullDiskRepeatsNothing(t *testing.T) {
 	t.Parallel()
 	const count = 1000
 	n, err := node.Start(node.Config{Name: "ann", Listen: nodetest.Addr(t), NoMulticast: true})
-	mustWork(t, err)
+	must(t, err)
 	sub := n.SubscribeAll()
 	var want bytes.Buffer
 	for i := range count {
 		_, err := n.Publish(t.Context(), fmt.Append(nil, i))
-		mustWork(t, err)
+		must(t, err)
 		fmt.Fprintf(&want, "ann: %d\n", i)
 	}
 	_ = n.Close() // no other peer has the messages; the subscriptions still get them
 
 	dir := t.TempDir()
 	out, err := os.OpenFile(filepath.Join(dir, "out"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	mustWork(t, err)
+	must(t, err)
 	defer func() { _ = out.Close() }()
 	file, err := openResume(filepath.Join(dir, "position"), &fullDisk{out, 2*bookmark.BatchBytes + 105})
-	mustWork(t, err)
+	must(t, err)
 	if err := printAll(n, sub, false, file); !errors.Is(err, syscall.ENOSPC) {
 		t.Fatalf("the first run ends with %v", err)
 	}
 
 	file, err = openResume(file.Path(), out)
-	mustWork(t, err)
+	must(t, err)
 	position, err := file.Start()
-	mustWork(t, err)
+	must(t, err)
 	sub, err = n.ResumeAll(position)
-	mustWork(t, err)
-	mustWork(t, printAll(n, sub, false, file))
+	must(t, err)
+	must(t, printAll(n, sub, false, file))
 	if got, err := os.ReadFile(out.Name()); err != nil || !bytes.Equal(got, want.Bytes()) {
 		t.Errorf("the output has %d lines of %d (%v)", bytes.Count(got, []byte("\n")), count, err)
 	}

@@ -4,7 +4,7 @@ import "testing"
 
 func TestThePeerProgramUsesHugePages(t *testing.T) {
 	c := runCmd{Group: "none", Links: 3, Serve: 6, Retain: 1, RetainBytes: new(byteSize(1)), SyncEvery: 1}
-	cfg, err := c.config(t.Context())
+	cfg, err := c.config(t.Context(), "")
 	if err != nil || !cfg.HugePages {
 		t.Errorf("HugePages is %v (%v)", cfg.HugePages, err)
 	}

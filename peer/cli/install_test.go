@@ -19,7 +19,7 @@ import (
 
 func callAs(name string, args ...string) (code int, output string) {
 	var out bytes.Buffer
-	code = MainAs(name, args, strings.NewReader(""), &out, &out)
+	code = mainAs(name, args, strings.NewReader(""), &out, &out)
 	return code, out.String()
 }
 

@@ -124,7 +124,7 @@ func (c *listenCmd) Run(k *kong.Context, s *streams) error {
 	}()
 	var tracer consumer.Tracer
 	if c.Exec != nil {
-		tel := startReaderTraces(interrupted, log)
+		tel := startReaderTraces(interrupted, s.version, log)
 		defer shutdown(tel, log)
 		tracer = tel
 	}

@@ -17,7 +17,7 @@ import (
 // gate is a file for which a command waits.
 type gate string
 
-func (sh shell) newGate() gate { return gate(filepath.Join(sh.tmp, "gate")) }
+func newGate(sh shell) gate { return gate(filepath.Join(sh.tmp, "gate")) }
 
 // await is the shell code that waits for the gate.
 func (g gate) await() string { return fmt.Sprintf("until [ -e '%s' ]; do sleep 0.05; done", g) }
@@ -25,7 +25,7 @@ func (g gate) await() string { return fmt.Sprintf("until [ -e '%s' ]; do sleep 0
 func (g gate) open(t *testing.T) { must(t, os.WriteFile(string(g), nil, 0o600)) }
 
 // sendJob returns the ID of the message.
-func (sh shell) sendJob(text string) string {
+func sendJob(sh shell, text string) string {
 	sh.t.Helper()
 	var sent api.Message
 	must(sh.t, json.Unmarshal([]byte(sh.want(`"id"`, "send", "--topic", "jobs", "--json", text)), &sent))
@@ -36,7 +36,7 @@ func TestADrainingMemberFinishesItsJobAndTakesNoOther(t *testing.T) {
 	t.Parallel()
 	sh := newShell(t)
 	sh.startPeer("ann")
-	done := sh.newGate()
+	done := newGate(sh)
 	// The job outlasts the second that it would get without the flag.
 	first := sh.member("--drain", "1h", "--exec", `echo "began $(cat)"; `+done.await()+`; sleep 1.2; echo done`)
 	sh.sendJobs("long\nnext\n")
@@ -51,7 +51,7 @@ func TestASecondSignalOrTheLimitEndsADrain(t *testing.T) {
 	t.Parallel()
 	sh := newShell(t)
 	sh.startPeer("ann")
-	id := sh.sendJob("long")
+	id := sendJob(sh, "long")
 	flags := []string{"--history", "--max-attempts", "1", "--exec", `echo "attempt $HEARSAY_ATTEMPT"; exec sleep 600`, "--drain"}
 	first := sh.member(append(flags, "1h")...).waitFor("attempt 1")
 	must(t, first.cmd.Process.Signal(syscall.SIGTERM))
@@ -107,7 +107,7 @@ func TestACommandStopsWithItsMembershipAndThatIsNoFailedAttempt(t *testing.T) {
 			sh := newShell(t)
 			data := t.TempDir()
 			peer := sh.startPeer("ann", "--data", data)
-			restarted := sh.newGate()
+			restarted := newGate(sh)
 			worker := sh.member("--max-attempts", "1", "--count", "1", "--exec", `echo "attempt $HEARSAY_ATTEMPT"; `+restarted.await()+`; echo done`)
 			sh.sendJobs("long\n")
 			worker.waitFor("attempt 1")
@@ -126,7 +126,7 @@ func TestSkipDropsOnlyTheJobThatReadersShows(t *testing.T) {
 	sh.startPeer("ann")
 	const command = `text=$(cat); [ "$text" != bad ] || exec sleep 600; echo "$text"`
 	stuck := sh.member("--share", "--exec", command)
-	id := sh.sendJob("bad")
+	id := sendJob(sh, "bad")
 	until(t, patience, "the job in the list", func() bool { return strings.Contains(sh.want("billing", "readers"), id) })
 	sh.sendJobs(strings.Repeat("good\n", 20))
 	stuck.end(syscall.SIGTERM)
@@ -138,7 +138,7 @@ func TestSkipMovesThePositionOfAnyReader(t *testing.T) {
 	t.Parallel()
 	sh := newShell(t)
 	sh.startPeer("ann")
-	bad := sh.sendJob("bad")
+	bad := sendJob(sh, "bad")
 	sh.sendJobs("a\nb\n")
 	flags := []string{"listen", "jobs", "--history", "--resume", filepath.Join(sh.tmp, "position"), "--count", "1"}
 	sh.start(append(flags, "--skip", bad)...).wantOutput("ann [jobs]: a\n")
@@ -192,7 +192,7 @@ func TestASkipThatIsPendingNamesTheMessageThatFails(t *testing.T) {
 	t.Parallel()
 	sh := newShell(t)
 	sh.startPeer("ann")
-	skipped, bad := sh.sendJob("skipped"), sh.sendJob("bad")
+	skipped, bad := sendJob(sh, "skipped"), sendJob(sh, "bad")
 	mistyped := bad + "0"
 	member := sh.member("--history", "--skip", skipped, "--skip", mistyped, "--exec", "false").waitFor("--skip is pending")
 	member.waitFor(fmt.Sprintf(`give its ID" id=%s topic=jobs skip=%s`, bad, mistyped)).end(syscall.SIGTERM)

@@ -46,7 +46,7 @@ func (j *joining) join(keyFile *string, keep bool, copies copiesFlag, s *streams
 	if err != nil {
 		return send, err
 	}
-	tel := startTraces(&cfg)
+	tel := startTraces(&cfg, s.version)
 	n, err := node.Start(cfg)
 	if err != nil {
 		shutdown(tel, log)
@@ -101,13 +101,13 @@ func notHandedOver(err error, transient bool) error {
 }
 
 // startTraces has the node's spans sent to the collector, if the environment names one.
-func startTraces(cfg *node.Config) *telemetry.Telemetry {
+func startTraces(cfg *node.Config, version string) *telemetry.Telemetry {
 	cfg.ID = node.NewID()
 	if cfg.Keys != nil {
 		cfg.ID = cfg.Keys.ID()
 	}
 	telemetry.Quiet(cfg.Log)
-	tel := telemetry.StartTraces(telemetry.Resource{ID: cfg.ID, Name: cfg.Name, Version: Version()}, cfg.Log)
+	tel := telemetry.StartTraces(telemetry.Resource{ID: cfg.ID, Name: cfg.Name, Version: version}, cfg.Log)
 	if tel.Enabled() {
 		cfg.Telemetry = tel
 	}

@@ -86,7 +86,7 @@ func (c *runCmd) Run(s *streams) error {
 	if err := c.nameData(ctx, hostName); err != nil {
 		return err
 	}
-	cfg, err := c.config(ctx)
+	cfg, err := c.config(ctx, s.version)
 	if err != nil {
 		return err
 	}
@@ -146,7 +146,7 @@ func (c *runCmd) Run(s *streams) error {
 	defer logs.close(flushFor)
 	stderr := c.stderrHandler(logs, s.program, typist)
 	telemetry.Quiet(slog.New(stderr))
-	tel := telemetry.Start(telemetry.Resource{ID: cfg.ID, Name: cfg.Name, Version: Version()}, slog.New(stderr))
+	tel := telemetry.Start(telemetry.Resource{ID: cfg.ID, Name: cfg.Name, Version: s.version}, slog.New(stderr))
 	log := slog.New(stderr)
 	if remote := tel.LogHandler(c.LogLevel.level()); remote != nil {
 		log = slog.New(slog.NewMultiHandler(stderr, remote))
@@ -257,13 +257,13 @@ func shutdown(tel *telemetry.Telemetry, log *slog.Logger) {
 }
 
 // config turns flags into a node's configuration.
-func (c *runCmd) config(ctx context.Context) (node.Config, error) {
+func (c *runCmd) config(ctx context.Context, version string) (node.Config, error) {
 	cfg := node.Config{
 		Name: c.Name, Listen: c.Listen, Advertise: c.Advertise, Interfaces: c.Interface, Join: c.Join,
 		Network: node.SystemNetwork(),
 		Links:   c.Links, Serve: c.Serve, Data: c.Data, Retain: c.Retain, RetainBytes64: int64(orZero(c.RetainBytes)), History: c.History,
 		ValueBytes:      int(min(orZero(c.ValueBytes), math.MaxInt/4)),
-		TransientTopics: c.TransientTopics, Release: Version(), HugePages: true, Copies: int(c.Copies), SyncEvery: c.SyncEvery,
+		TransientTopics: c.TransientTopics, Release: version, HugePages: true, Copies: int(c.Copies), SyncEvery: c.SyncEvery,
 		ExpectOpen: c.ExpectOpen,
 		Roster:     !c.Lab, // a lab knows its peers
 	}

@@ -64,7 +64,7 @@ func (t target) find() (target, error) {
 // serviceAddress reads the service's address and key file from its settings file. The argument err is the error from the
 // failed search for the user's own peers.
 func (t target) serviceAddress(err error) (target, error) {
-	settings, mistakes, readErr := readSettings(serviceSettings)
+	variables, mistakes, readErr := readSettings(serviceSettings)
 	if errors.Is(readErr, fs.ErrNotExist) {
 		return t, err
 	}
@@ -74,7 +74,7 @@ func (t target) serviceAddress(err error) (target, error) {
 	if len(mistakes) > 0 {
 		err = fmt.Errorf("%w. %s", err, strings.Join(mistakes, ". "))
 	}
-	t.Via = settings["PEER_HTTP"]
+	t.Via = variables["PEER_HTTP"]
 	if _, port, _ := net.SplitHostPort(t.Via); port == "" || port == "0" {
 		return t, fmt.Errorf("%w. To reach the service, give PEER_HTTP a fixed port in %s", err, serviceSettings)
 	}
@@ -83,7 +83,7 @@ func (t target) serviceAddress(err error) (target, error) {
 		return t, fmt.Errorf("%w. The service does not answer at %s: see `systemctl status hearsay`", err, t.Via)
 	}
 	_ = conn.Close() // the connection only tested that the service listens
-	if path, keyed := settings["PEER_KEY_FILE"]; keyed && t.KeyFile == nil {
+	if path, keyed := variables["PEER_KEY_FILE"]; keyed && t.KeyFile == nil {
 		t.KeyFile = &path
 		return t, mayReadKey(path)
 	}

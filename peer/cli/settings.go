@@ -33,12 +33,14 @@ type settings struct {
 	names    []string // the names of all variables in the file
 	added    []string // the variables that were not already in the environment
 	mistakes []string // a warning for each misleading line in the service's file
+
+	wholeGrammar func() *kong.Application // builds the grammar of all commands
 }
 
-// BeforeReset reads the settings file before the flags read their environment variables.
-func (c *commands) BeforeReset(k *kong.Context) error {
-	s := &c.settings
-	c.Doctor.settings = s
+// loadFor reads the settings file that applies to a command line. The function wholeGrammar returns
+// the grammar of all commands, since k may have only one.
+func (s *settings) loadFor(k *kong.Context, wholeGrammar func() *kong.Application) error {
+	s.wholeGrammar = wholeGrammar
 	path, named := settingsPath(k)
 	command := ""
 	if selected := k.Selected(); selected != nil {

@@ -47,7 +47,7 @@ func (s *settings) unusedVariables(parsed *kong.Application) []string {
 	if len(doubtful) == 0 {
 		return nil
 	}
-	app := wholeGrammar() // A variable may be meant for another command.
+	app := s.wholeGrammar() // A variable may be meant for another command.
 	sentences := mistypedVariables(app, doubtful)
 	known := slices.Concat(otherVariables, variablesOf(app.Node))
 	for _, entry := range doubtful {

@@ -132,10 +132,3 @@ func newKeyFile(t testing.TB) string {
 	must(t, os.WriteFile(path, []byte(keys.Generate()), 0o600))
 	return path
 }
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}

@@ -34,7 +34,7 @@ func (c *runCmd) findTypist(s *streams) (*typist, *streams) {
 		return nil, s
 	}
 	t := &typist{console: terminal, seesLog: console.IsTerminal(s.err), neighbors: map[wire.ID]bool{}}
-	shared := &streams{in: terminal, out: terminal, err: s.err, program: s.program}
+	shared := &streams{in: terminal, out: terminal, err: s.err, program: s.program, version: s.version}
 	if t.seesLog {
 		shared.err = terminal.Beside(s.err)
 		t.notices = startLogWriter(shared.err)
