@@ -6,18 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"hearsay/peer/internal/format/copies"
 	"hearsay/peer/node"
 )
-
-// copiesFlag is the value of --copies in the form of node.Post.Copies. It is zero if the flag is not given.
-type copiesFlag int
-
-func (c *copiesFlag) UnmarshalText(text []byte) error {
-	count, err := copies.Parse(string(text))
-	*c = copiesFlag(count)
-	return err
-}
 
 // awaitedAtOnce and awaitedBytesAtOnce limit how many messages and bytes `send --once --copies`
 // sends before it waits for acknowledgements. With higher limits, the neighbors could evict the

@@ -8,7 +8,11 @@ import (
 	"time"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/cmdflag"
 	"hearsay/peer/cli/internal/consumer"
+	"hearsay/peer/cli/internal/exit"
+	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/textinput"
 	"hearsay/peer/node"
 )
 
@@ -24,17 +28,17 @@ type announceCmd struct {
 	Text []string `arg:"" optional:"" help:"Data to attach to the name, at most 4 KiB. Write - to read it from standard input."`
 }
 
-func (c *announceCmd) Run(s *streams) (err error) {
-	data := joinWords(c.Text)
+func (c *announceCmd) Run(s *iostreams.Streams) (err error) {
+	data := cmdflag.JoinWords(c.Text)
 	if len(c.Text) == 1 && c.Text[0] == "-" {
-		if data, err = readMessage(s.in, false); err != nil {
+		if data, err = textinput.ReadMessage(s.In, false); err != nil {
 			return err
 		}
 	}
 	if err := node.CheckToken(c.Name, data); err != nil {
-		return usageError{err}
+		return exit.UsageError{Err: err}
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), listenSignals()...)
+	ctx, stop := signal.NotifyContext(context.Background(), iostreams.EndSignals()...)
 	defer stop()
 	peers := &locator{asked: c.target}
 	find := peers.Find
@@ -44,7 +48,7 @@ func (c *announceCmd) Run(s *streams) (err error) {
 	for {
 		ended, err := announceAt(ctx, find, c.Name, data)
 		if err == nil {
-			s.sayf("announced %q; it is held until this command ends", c.Name)
+			s.Sayf("announced %q; it is held until this command ends", c.Name)
 			find = peers.Relocate
 			held = true
 			told = false
@@ -56,7 +60,7 @@ func (c *announceCmd) Run(s *streams) (err error) {
 		case !triesAgain(err, held, c.Wait):
 			return err
 		case !told:
-			s.sayf("%q is not held; trying again until a peer answers: %v", c.Name, err)
+			s.Sayf("%q is not held; trying again until a peer answers: %v", c.Name, err)
 			told = true
 		}
 		select {

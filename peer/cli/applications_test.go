@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/iostreams"
 	"hearsay/peer/node"
 )
 
@@ -39,7 +40,7 @@ func TestSendingLinesWarnsOfABareCR(t *testing.T) {
 	accept := sender{one: func(node.Post) (api.Published, error) { return api.Published{}, nil }}
 	for input, want := range map[string]int{"a\rb\r": 1, strings.Repeat("a\r", 50_000): 1, "a\r\nb\r\n": 0} {
 		var said, result bytes.Buffer
-		err := new(sendCmd).sendLines(&streams{in: strings.NewReader(input), err: &said}, accept, node.Post{}, &result)
+		err := new(sendCmd).sendLines(&iostreams.Streams{In: strings.NewReader(input), Err: &said}, accept, node.Post{}, &result)
 		if strings.Count(said.String(), "bare CR") != want {
 			t.Errorf("for %.20q it says %q (%v)", input, &said, err)
 		}

@@ -13,6 +13,13 @@ import (
 
 	"hearsay/internal/core/doctor"
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/alone"
+	"hearsay/peer/cli/internal/cmdflag"
+	"hearsay/peer/cli/internal/display"
+	"hearsay/peer/cli/internal/exit"
+	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/textinput"
+	"hearsay/peer/cli/internal/traces"
 	"hearsay/peer/node"
 )
 
@@ -22,20 +29,20 @@ import (
 // `listen --exec` runs would inherit them, and send a request that it did not intend.
 type askCmd struct {
 	target
-	Topic   exactTexts    `short:"t" env:"-" help:"The request's topic, such as till/3/drawer." placeholder:"TOPIC"`
-	Header  exactTexts    `env:"-" help:"A header of the request. May be repeated." placeholder:"KEY=VALUE"`
-	All     bool          `env:"-" help:"Print every answer that arrives within --timeout, and not only the first."`
-	Timeout time.Duration `env:"-" default:"2s" help:"How long to wait for an answer, at most 30s. After this time the request expires, so no responder begins to handle it. Default: ${default}." placeholder:"DURATION"`
-	JSON    bool          `name:"json" help:"Print each answer as a line of JSON."`
-	Raw     bool          `env:"-" help:"Print only the answer, byte for byte. If the text is -, also send standard input byte for byte. It cannot be combined with --all."`
-	Jaeger  string        `help:"URL of the Jaeger UI, such as http://127.0.0.1:16686. The command then prints a link to the trace on standard error." placeholder:"URL"`
-	Text    []string      `arg:"" optional:"" help:"The message's text. Write - to read the text from standard input, without its last newline."`
+	Topic   cmdflag.ExactTexts `short:"t" env:"-" help:"The request's topic, such as till/3/drawer." placeholder:"TOPIC"`
+	Header  cmdflag.ExactTexts `env:"-" help:"A header of the request. May be repeated." placeholder:"KEY=VALUE"`
+	All     bool               `env:"-" help:"Print every answer that arrives within --timeout, and not only the first."`
+	Timeout time.Duration      `env:"-" default:"2s" help:"How long to wait for an answer, at most 30s. After this time the request expires, so no responder begins to handle it. Default: ${default}." placeholder:"DURATION"`
+	JSON    bool               `name:"json" help:"Print each answer as a line of JSON."`
+	Raw     bool               `env:"-" help:"Print only the answer, byte for byte. If the text is -, also send standard input byte for byte. It cannot be combined with --all."`
+	Jaeger  string             `help:"URL of the Jaeger UI, such as http://127.0.0.1:16686. The command then prints a link to the trace on standard error." placeholder:"URL"`
+	Text    []string           `arg:"" optional:"" help:"The message's text. Write - to read the text from standard input, without its last newline."`
 }
 
-func (c *askCmd) Run(s *streams) error {
+func (c *askCmd) Run(s *iostreams.Streams) error {
 	post, err := c.request(s)
 	if err != nil {
-		return usageError{err}
+		return exit.UsageError{Err: err}
 	}
 	client, err := c.client()
 	if err != nil {
@@ -43,11 +50,11 @@ func (c *askCmd) Run(s *streams) error {
 	}
 	trace, err := c.ask(client, post, s)
 	if refusal, ok := errors.AsType[*api.Refusal](err); err == nil || ok && refusal.Status == http.StatusGatewayTimeout && !saysWhyAlone(err) {
-		warnIfAlone(client, s, "only its own responders can answer")
+		alone.Warn(client, s, "only its own responders can answer")
 	}
 	// Print the trace URL to stderr. Standard output must have only the replies, even if a script inherits PEER_JAEGER.
 	if c.Jaeger != "" && trace != "" {
-		_, _ = fmt.Fprintln(s.err, traceURL(c.Jaeger, trace))
+		_, _ = fmt.Fprintln(s.Err, traces.URL(c.Jaeger, trace))
 	}
 	return err
 }
@@ -55,14 +62,14 @@ func (c *askCmd) Run(s *streams) error {
 func saysWhyAlone(err error) bool { return strings.Contains(err.Error(), doctor.NoLink) }
 
 // ask prints the answers as they come. It returns the request's trace, if the request was published.
-func (c *askCmd) ask(client *api.Client, post node.Post, s *streams) (trace string, err error) {
+func (c *askCmd) ask(client *api.Client, post node.Post, s *iostreams.Streams) (trace string, err error) {
 	options := api.AskOptions{Timeout: c.Timeout, All: c.All, Traceparent: os.Getenv("TRACEPARENT")}
-	for answer, err := range client.Ask(callersTrace(), post, options) {
+	for answer, err := range client.Ask(traces.OfCaller(), post, options) {
 		if err != nil {
 			return cmp.Or(trace, unansweredTrace(err)), err
 		}
 		trace = cmp.Or(trace, answer.TraceID)
-		if err := writeLines(s.out, c.format(&answer)); err != nil {
+		if err := iostreams.WriteLines(s.Out, c.format(&answer)); err != nil {
 			return trace, err
 		}
 	}
@@ -79,15 +86,7 @@ func unansweredTrace(err error) string {
 	return found[1]
 }
 
-// checkTimeout rejects a --timeout that every peer would reject.
-func checkTimeout(timeout time.Duration) error {
-	if timeout < time.Millisecond || timeout > node.MaxAskFor {
-		return fmt.Errorf("--timeout is %v; it must be from 1ms to %v", timeout, node.MaxAskFor)
-	}
-	return nil
-}
-
-func (c *askCmd) request(s *streams) (post node.Post, err error) {
+func (c *askCmd) request(s *iostreams.Streams) (post node.Post, err error) {
 	switch {
 	case len(c.Topic) == 0 && len(c.Text) > 0 && !strings.ContainsAny(c.Text[0], " \t\n") && c.Text[0] != "-":
 		return post, fmt.Errorf("a request needs a topic, and %.64q counts as its text: if that is the topic, write --topic before it", c.Text[0])
@@ -100,13 +99,13 @@ func (c *askCmd) request(s *streams) (post node.Post, err error) {
 	case c.Raw && c.All:
 		return post, errors.New("--raw prints one answer, and --all several: use --all --json")
 	}
-	if err := checkTimeout(c.Timeout); err != nil {
+	if err := cmdflag.CheckTimeout(c.Timeout); err != nil {
 		return post, err
 	}
-	hintAtTopic(c.Topic[0], s)
+	cmdflag.HintAtTopic(c.Topic[0], s)
 	message := sendCmd{Topic: c.Topic, Header: c.Header, Text: c.Text}
 	if post, err = message.post(); err == nil && message.readsInput() {
-		post.Text, err = readMessage(s.in, c.Raw)
+		post.Text, err = textinput.ReadMessage(s.In, c.Raw)
 	}
 	if err != nil {
 		return post, err
@@ -121,9 +120,9 @@ func (c *askCmd) format(answer *api.Message) []byte {
 		return answer.Payload()
 	case c.JSON:
 		var line bytes.Buffer
-		formatJSON(&line, answer)
+		display.FormatJSON(&line, answer)
 		return line.Bytes()
 	}
 	text := bytes.TrimSuffix(bytes.TrimSuffix(answer.Payload(), []byte("\n")), []byte("\r"))
-	return appendLine(nil, &node.Message{Name: answer.Name, Text: text})
+	return display.AppendLine(nil, &node.Message{Name: answer.Name, Text: text})
 }

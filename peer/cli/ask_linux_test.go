@@ -6,15 +6,10 @@ import (
 	"syscall"
 	"testing"
 
+	"hearsay/peer/cli/internal/exit"
 	libraryrelease "hearsay/peer/internal/release"
 	"hearsay/peer/node"
 )
-
-func TestTheLibraryKnowsItsRelease(t *testing.T) {
-	if libraryrelease.Number != release {
-		t.Errorf("peer/internal/release has %s, and version.go %s", libraryrelease.Number, release)
-	}
-}
 
 // twoPeers returns the shells of two linked peers, and the second peer.
 func twoPeers(t *testing.T, second string) (office, till shell, peer *job) {
@@ -37,7 +32,7 @@ func TestAskPrintsTheOutputOfAResponder(t *testing.T) {
 	if out := responder.waitFor("NO REQUEST").out.String(); out != "NO REQUEST\n" && out != "NO REQUEST" {
 		t.Errorf("the responder has printed %q", out)
 	}
-	office.refuses(exitFailed, "no answer", "ask", "--topic", "nobody", "--timeout", "1s")
+	office.refuses(exit.Failed, "no answer", "ask", "--topic", "nobody", "--timeout", "1s")
 }
 
 func TestAResponderThatWasPausedRunsNothingLate(t *testing.T) {
@@ -46,7 +41,7 @@ func TestAResponderThatWasPausedRunsNothingLate(t *testing.T) {
 	sh.startPeer("till")
 	responder := sh.listen("--topic", "drawer", "--exec", `echo "opened $(cat)" >&2`, "--reply")
 	must(t, responder.cmd.Process.Signal(syscall.SIGSTOP))
-	sh.refuses(exitFailed, "no answer", "ask", "--topic", "drawer", "--timeout", "1s", "late")
+	sh.refuses(exit.Failed, "no answer", "ask", "--topic", "drawer", "--timeout", "1s", "late")
 	must(t, responder.cmd.Process.Signal(syscall.SIGCONT))
 	sh.want("till: ", "ask", "--topic", "drawer", "--timeout", "30s", "in time")
 	if log := responder.waitFor("opened in time").errs.String(); strings.Contains(log, "opened late") {
@@ -59,7 +54,7 @@ func TestAFailingResponderStopsAtTheDeadline(t *testing.T) {
 	sh := newShell(t)
 	sh.startPeer("till")
 	responder := sh.listen("--topic", "drawer", "--exec", `echo half; test "$(cat)" = good`, "--reply")
-	sh.refuses(exitFailed, "no answer", "ask", "--topic", "drawer", "--timeout", "1s", "bad")
+	sh.refuses(exit.Failed, "no answer", "ask", "--topic", "drawer", "--timeout", "1s", "bad")
 	sh.start("ask", "--topic", "drawer", "--timeout", "30s", "good").wantOutput("till: half\n")
 	responder.end(os.Interrupt)
 	responder.wantOutput("")
@@ -71,10 +66,10 @@ func TestMembersWarnsOfTwoPeersWithOneName(t *testing.T) {
 	var members *job
 	until(t, patience, "two members", func() bool {
 		members = office.start("members")
-		return members.wait() == exitOK && strings.Count(members.out.String(), "\noffice ") == 2
+		return members.wait() == exit.OK && strings.Count(members.out.String(), "\noffice ") == 2
 	})
 	table, log := members.out.String(), members.errs.String()
-	if !strings.HasPrefix(table, "NAME ") || !strings.Contains(table, "v"+release) || !strings.Contains(log, "2 peers have the name office") || !strings.Contains(log, "do not answer") {
+	if !strings.HasPrefix(table, "NAME ") || !strings.Contains(table, "v"+libraryrelease.Number) || !strings.Contains(log, "2 peers have the name office") || !strings.Contains(log, "do not answer") {
 		t.Errorf("%s%s", table, log)
 	}
 }
@@ -102,12 +97,12 @@ func TestAnnounceHoldsANameAcrossARestartOfItsPeer(t *testing.T) {
 func TestBadRequestsAndNamesAreRefusedAtOnce(t *testing.T) {
 	t.Parallel()
 	sh := newShell(t)
-	sh.refuses(exitBadUsage, "--topic", "ask", "hello")
-	sh.refuses(exitBadUsage, "30s", "ask", "--topic", "a", "--timeout", "1m")
-	sh.refuses(exitBadUsage, "1ms", "members", "--timeout", "0s")
-	sh.refuses(exitBadUsage, "--exec", "listen", "--reply")
-	sh.refuses(exitBadUsage, "4096", "announce", "a", strings.Repeat("x", node.MaxTokenData+1))
-	sh.refuses(exitBadUsage, "wildcard", "announce", "a/#")
+	sh.refuses(exit.BadUsage, "--topic", "ask", "hello")
+	sh.refuses(exit.BadUsage, "30s", "ask", "--topic", "a", "--timeout", "1m")
+	sh.refuses(exit.BadUsage, "1ms", "members", "--timeout", "0s")
+	sh.refuses(exit.BadUsage, "--exec", "listen", "--reply")
+	sh.refuses(exit.BadUsage, "4096", "announce", "a", strings.Repeat("x", node.MaxTokenData+1))
+	sh.refuses(exit.BadUsage, "wildcard", "announce", "a/#")
 }
 
 func TestAskNamesItsTraceInJaegerAnsweredOrNot(t *testing.T) {
@@ -122,7 +117,7 @@ func TestAskNamesItsTraceInJaegerAnsweredOrNot(t *testing.T) {
 	if log := answered.errs.String(); !strings.HasSuffix(log, "http://jaeger/trace/"+trace+"\n") {
 		t.Errorf("standard error has %q", log)
 	}
-	caller.refuses(exitFailed, "http://jaeger/trace/"+trace, "ask", "--jaeger", "http://jaeger", "--topic", "nobody", "--timeout", "1s")
+	caller.refuses(exit.Failed, "http://jaeger/trace/"+trace, "ask", "--jaeger", "http://jaeger", "--topic", "nobody", "--timeout", "1s")
 }
 
 func TestMembersListsAMissingMachineUntilItIsForgotten(t *testing.T) {
@@ -131,7 +126,7 @@ func TestMembersListsAMissingMachineUntilItIsForgotten(t *testing.T) {
 	until(t, patience, "the till is on the roster", func() bool {
 		return strings.Contains(office.want("", "get", "$hearsay/member/#"), "member/till")
 	})
-	office.refuses(exitFailed, "no machine of that name is missing", "members", "--forget", "office")
+	office.refuses(exit.Failed, "no machine of that name is missing", "members", "--forget", "office")
 	till.end(os.Kill)
 	office.start("members").waitFor("missing: till, last at 127.0.0.1:")
 	office.want(`"missing":[{"name":"till"`, "members", "--json")

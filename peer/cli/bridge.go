@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"hearsay/internal/core/doctor"
+	"hearsay/peer/cli/internal/cmdflag"
 	"hearsay/peer/mqtt"
 	"hearsay/peer/node"
 )
@@ -36,7 +37,7 @@ var bridgeFlagOf = map[string]string{
 
 func bridgeError(err error) error {
 	if bad, ok := errors.AsType[*node.ConfigError](err); ok {
-		return flagError(bridgeFlagOf[bad.Field], bad.Err)
+		return cmdflag.Error(bridgeFlagOf[bad.Field], bad.Err)
 	}
 	return err
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/exit"
 )
 
 func TestAPeerDoesNotStartWithABridgeThatCannotWork(t *testing.T) {
@@ -35,7 +36,7 @@ func TestAPeerDoesNotStartWithABridgeThatCannotWork(t *testing.T) {
 		"name both files":                             "--bridge tls://127.0.0.1:1 --bridge-id a --bridge-in a --bridge-key " + empty,
 	} {
 		j := sh.preparePeer("shop", strings.Fields(flags)...).start()
-		if code := j.wait(); code != exitBadUsage || !strings.Contains(j.errs.String(), want) || strings.Contains(j.errs.String(), "hunter2") {
+		if code := j.wait(); code != exit.BadUsage || !strings.Contains(j.errs.String(), want) || strings.Contains(j.errs.String(), "hunter2") {
 			t.Errorf("%s: exit %d, %q", flags, code, j.errs.String())
 		}
 	}

@@ -3,6 +3,8 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"hearsay/peer/cli/internal/exit"
 )
 
 // comesToSay repeats a command until it has the text on standard error. So a slow machine may miss the command's own timeout.
@@ -24,7 +26,7 @@ func TestAskSaysHowItsResponderHasFailed(t *testing.T) {
 		"long":  {"head -c 70000 /dev/zero", "1m", "printed more than"},
 	} {
 		till.listen("--topic", topic, "--reply", "--exec", c.command, "--exec-timeout", c.limit)
-		j := office.comesToSay(t, exitFailed, c.why, "ask", "--topic", topic, "--timeout", "500ms")
+		j := office.comesToSay(t, exit.Failed, c.why, "ask", "--topic", topic, "--timeout", "500ms")
 		if said := j.errs.String(); !strings.Contains(said, "responder at till failed") || strings.Contains(said, "secret") || j.out.String() != "" {
 			t.Errorf("it prints %q, and says %q", j.out.String(), said)
 		}
@@ -40,10 +42,10 @@ func TestCommandsNameAForgottenKey(t *testing.T) {
 	office.startPeer("office", "--listen", seed, "--key-file", newKeyFile(t))
 	till.startPeer("till", "--join", seed)
 	const why = "it has a key, and this peer has none"
-	till.comesToSay(t, exitFailed, why, "ask", "--topic", "a", "--timeout", "200ms")
-	till.comesToSay(t, exitFailed, why, "send", "--once", "--group", "none", "--interface", "lo", "--join", seed, "--within", "500ms", "a")
-	till.comesToSay(t, exitFailed, why, "listen", "--count", "1", "--timeout", "500ms")
-	till.comesToSay(t, exitFailed, why, "get", "a")
-	till.comesToSay(t, exitOK, why, "send", "a")
-	till.comesToSay(t, exitOK, why, "who")
+	till.comesToSay(t, exit.Failed, why, "ask", "--topic", "a", "--timeout", "200ms")
+	till.comesToSay(t, exit.Failed, why, "send", "--once", "--group", "none", "--interface", "lo", "--join", seed, "--within", "500ms", "a")
+	till.comesToSay(t, exit.Failed, why, "listen", "--count", "1", "--timeout", "500ms")
+	till.comesToSay(t, exit.Failed, why, "get", "a")
+	till.comesToSay(t, exit.OK, why, "send", "a")
+	till.comesToSay(t, exit.OK, why, "who")
 }

@@ -10,6 +10,10 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"hearsay/peer/cli/internal/exit"
+	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/resume"
 )
 
 // refusedResume runs a peer that must refuse its resume file, and returns what it says.
@@ -23,7 +27,7 @@ func refusedResume(t *testing.T, path string) string {
 	}
 	defer time.AfterFunc(patience, func() { _ = cmd.Process.Kill() }).Stop()
 	err := cmd.Wait()
-	if cmd.ProcessState.ExitCode() != exitBadUsage {
+	if cmd.ProcessState.ExitCode() != exit.BadUsage {
 		t.Errorf("with %s it ends with %v: %s", path, err, errs.String())
 	}
 	return errs.String()
@@ -76,7 +80,7 @@ func TestNoLockBesideAnotherFile(t *testing.T) {
 	if err := os.WriteFile(path, []byte("Dear Ann, hello."), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, refused := claimResume(path, &streams{err: io.Discard})
+	_, refused := resume.Claim(path, &iostreams.Streams{Err: io.Discard})
 	if _, err := os.Stat(path + ".lock"); refused == nil || !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the claim gives %v, and the lock file %v", refused, err)
 	}

@@ -1,6 +1,10 @@
 // Package cli is the command line of a peer: flags and environment, the commands that run one and those that
 // talk to one. Command peer is nothing else; the lab is a peer too when it is told to, since it starts itself
 // again for each of its peers.
+//
+// This package has the grammar: the list of commands, their help, shell completion, and the errors
+// for a wrong command line. Each family of commands has a package under internal/cmd. The other
+// packages under internal have what those families share.
 package cli
 
 import (
@@ -11,29 +15,12 @@ import (
 	"strings"
 
 	"github.com/alecthomas/kong"
+
+	"hearsay/peer/cli/internal/exit"
+	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/progname"
+	"hearsay/peer/cli/internal/settings"
 )
-
-// The exit codes.
-const (
-	exitOK       = 0
-	exitFailed   = 1 // what was asked for could not be done
-	exitBadUsage = 2 // a flag, a taken port, a missing interface
-)
-
-// usageError is an error that its user mends by another command line; it exits with exitBadUsage.
-type usageError struct{ err error }
-
-func (e usageError) Error() string { return e.err.Error() }
-func (e usageError) Unwrap() error { return e.err }
-
-// flagError names the flag and its variable.
-func flagError(flag string, err error) error {
-	return usageError{fmt.Errorf("--%s (%s): %w", flag, envOf(flag), err)}
-}
-
-func envOf(flag string) string {
-	return "PEER_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
-}
 
 // commands is the command line.
 type commands struct {
@@ -60,7 +47,7 @@ type commands struct {
 
 	EnvFile string `help:"Read environment variables for the flags from this file of NAME=VALUE lines. Flags and the real environment override the file." placeholder:"FILE"`
 
-	settings settings
+	settings settings.Loaded
 
 	Version kong.VersionFlag `env:"-" help:"Print the release, the commit and the protocol version, and quit."`
 }
@@ -68,22 +55,22 @@ type commands struct {
 // BeforeReset reads the settings file before the flags read their environment variables.
 func (c *commands) BeforeReset(k *kong.Context) error {
 	c.Doctor.useSettings(&c.settings)
-	return c.settings.loadFor(k, wholeGrammar)
+	return c.settings.LoadFor(k, wholeGrammar)
 }
 
 // Main runs `peer` with these arguments and streams, and returns its exit code.
 func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	return MainAs(usualName, args, stdin, stdout, stderr)
+	return MainAs(progname.Usual, args, stdin, stdout, stderr)
 }
 
 // MainAs is Main for a program that help and errors call by this name.
 func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	var c commands
-	defer c.settings.unload()
+	defer c.settings.Unload()
 	exited := -1
 	parser := newParser(&c, name, stdout, stderr, func(code int) { exited = code }, onlyNamedCommand(args)...)
 	if Complete(parser.Model, args, stdout) {
-		return exitOK
+		return exit.OK
 	}
 	args = wordsAsFlags(args)
 	k, err := parser.Parse(markNumbers(parser.Model, args))
@@ -91,30 +78,30 @@ func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Write
 		return exited
 	}
 	if failed, ok := errors.AsType[*kong.ParseError](err); ok && failed.Context != nil {
-		for _, sentence := range c.settings.unexpanded(failed.Context) {
+		for _, sentence := range c.settings.Unexpanded(failed.Context) {
 			_, _ = fmt.Fprintf(stderr, "%s: %s\n", name, sentence)
 		}
 	}
 	if err != nil {
 		fmt.Fprintf(stderr, "%s: %s\n", name, explainUsage(parser.Model, args, err))
-		return exitBadUsage
+		return exit.BadUsage
 	}
-	s := &streams{in: stdin, out: stdout, err: stderr, program: name, version: Version()}
-	c.settings.warn(k, s)
-	if err = cmp.Or(checkEmptyFlags(k, s), expandHome(k)); err == nil {
+	s := &iostreams.Streams{In: stdin, Out: stdout, Err: stderr, Program: name, Version: Version()}
+	c.settings.Warn(k, s)
+	if err = cmp.Or(checkEmptyFlags(k, s), settings.ExpandHome(k)); err == nil {
 		err = k.Run(s)
 	}
 	if err == nil {
-		return exitOK
+		return exit.OK
 	}
-	if errors.Is(err, errReported) {
-		return exitFailed
+	if errors.Is(err, exit.ErrReported) {
+		return exit.Failed
 	}
-	fmt.Fprintf(stderr, "%s: %s\n", name, strings.ReplaceAll(withName(err.Error(), name), "\n", "; "))
-	if _, bad := errors.AsType[usageError](err); bad {
-		return exitBadUsage
+	fmt.Fprintf(stderr, "%s: %s\n", name, strings.ReplaceAll(progname.Replace(err.Error(), name), "\n", "; "))
+	if _, bad := errors.AsType[exit.UsageError](err); bad {
+		return exit.BadUsage
 	}
-	return exitFailed
+	return exit.Failed
 }
 
 // newParser returns a parser that fills c. It calls exit after --help and --version.
@@ -135,12 +122,4 @@ func newParser(c *commands, name string, stdout, stderr io.Writer, exit func(int
 		panic(err) // the struct tags of commands are wrong
 	}
 	return parser
-}
-
-// streams are a command's standard streams, and the name and version of its program.
-type streams struct {
-	in       io.Reader
-	out, err io.Writer
-	program  string // the name by which it was called
-	version  string // what cli.Version returns
 }

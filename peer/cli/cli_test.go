@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"math"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -17,11 +16,13 @@ import (
 	"syscall"
 	"testing"
 	"time"
-	"unicode"
 
 	"hearsay/internal/core/wire"
 	"hearsay/internal/nightly"
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/exit"
+	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/progname"
 	"hearsay/peer/telemetry"
 )
 
@@ -38,7 +39,7 @@ var mainAs entryPoint
 
 // callProgram runs the program in this process, as cli.Main does, and returns its exit code.
 func callProgram(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	return mainAs(usualName, args, stdin, stdout, stderr)
+	return mainAs(progname.Usual, args, stdin, stdout, stderr)
 }
 
 // runTests is the body of a TestMain. It runs the tests, or the program if a test has started this process.
@@ -295,7 +296,7 @@ func TestUnreadOutput(t *testing.T) {
 		if err != nil {
 			t.Error(err)
 		}
-	case <-time.After(3 * flushFor):
+	case <-time.After(3 * iostreams.FlushFor):
 		t.Fatal("a peer whose output is not read does not leave")
 	}
 	until(t, patience, "a word about what it did not print", func() bool { // which may arrive after its end
@@ -312,7 +313,7 @@ func TestBrokenOutput(t *testing.T) {
 	b.out.Close()
 	io.WriteString(a.stdin, "hello\n")
 	b.cmd.Wait()
-	if code := b.cmd.ProcessState.ExitCode(); code != exitFailed || !strings.Contains(b.stderr.String(), "peer: standard output: ") {
+	if code := b.cmd.ProcessState.ExitCode(); code != exit.Failed || !strings.Contains(b.stderr.String(), "peer: standard output: ") {
 		t.Errorf("exit %d, standard error %q", code, b.stderr.String())
 	}
 	until(t, patience, "a goodbye", func() bool { return strings.Contains(a.stderr.String(), "reason=goodbye") })
@@ -379,7 +380,7 @@ func TestBadUsage(t *testing.T) {
 			}
 			var out, errs bytes.Buffer
 			code := Main(args, strings.NewReader(""), &out, &errs)
-			if code != exitBadUsage || out.Len() > 0 {
+			if code != exit.BadUsage || out.Len() > 0 {
 				t.Errorf("exit %d, standard output %q", code, out.String())
 			}
 			if line := errs.String(); !strings.Contains(line, test.want) || strings.Count(line, "\n") != 1 {
@@ -404,80 +405,5 @@ func TestVersion(t *testing.T) {
 	}
 	if code := Main([]string{"health", "--to", "127.0.0.1:1"}, nil, &out, &errs); code == 0 {
 		t.Error("a variable had the version printed")
-	}
-}
-
-func TestAppendEscaped(t *testing.T) {
-	tests := []struct{ in, want string }{
-		{"plain text, \"quoted\" \\ back", "plain text, \"quoted\" \\ back"},
-		{"a\nb\r\tc", `a\nb\r\tc`},
-		{"\x1b]0;title\x07", `\x1b]0;title\x07`},
-		{"grüße 😀", "grüße 😀"},
-		{"\u0085\u202e\u2028", `\u0085\u202e\u2028`},
-		{"bad \xff\xc3", `bad \xff\xc3`},
-		{"\x7f\x00", `\x7f\x00`},
-		{"", ""},
-	}
-	for _, test := range tests {
-		if got := string(appendEscaped(nil, []byte(test.in))); got != test.want {
-			t.Errorf("%q is shown as %q, want %q", test.in, got, test.want)
-		}
-	}
-}
-
-// Nothing that a peer says drives a terminal or reorders a line, as text or as JSON.
-func TestHostileTexts(t *testing.T) {
-	tried := 0
-	for r := range rune(0x3000) {
-		if !unicode.IsControl(r) && !unicode.Is(unicode.Bidi_Control, r) {
-			continue
-		}
-		tried++
-		text := "a" + string(r) + "[31mb"
-		var asJSON bytes.Buffer
-		if err := api.NewEncoder(&asJSON).Encode(api.Message{Text: text}); err != nil {
-			t.Fatal(err)
-		}
-		for _, shown := range []string{string(appendEscaped(nil, []byte(text))), strings.TrimSuffix(asJSON.String(), "\n")} {
-			if strings.ContainsRune(shown, r) {
-				t.Errorf("%U is shown as it is: %q", r, shown)
-			}
-		}
-	}
-	if tried < 60 {
-		t.Errorf("only %d texts", tried)
-	}
-}
-
-func TestReadLine(t *testing.T) {
-	long := strings.Repeat("y", wire.MaxBody)
-	in := "one\n\r\n\ntwo\r\n" + long + "\n" + long + "y\n" + long + "\r\nend"
-	r := bufio.NewReaderSize(strings.NewReader(in), 64<<10)
-	for i, want := range []struct {
-		line string
-		size int
-	}{{"one", 3}, {"", 0}, {"", 0}, {"two", 3}, {long, wire.MaxBody}, {"", wire.MaxBody + 1}, {long, wire.MaxBody}, {"end", 3}} {
-		line, size, err := readLine(r)
-		if size != want.size || size <= wire.MaxBody && string(line) != want.line {
-			t.Errorf("line %d: %d bytes %.10q (%v), want %d bytes %.10q", i, size, line, err, want.size, want.line)
-		}
-	}
-}
-
-func TestByteSize(t *testing.T) {
-	for text, want := range map[string]int64{"64MiB": 64 << 20, "1KiB": 1024, "7": 7, "1.5MiB": 3 << 19, "1 MiB": 1 << 20, "64mb": 64e6, "2GiB": 2 << 30} {
-		if want > math.MaxInt {
-			continue // a 32-bit processor
-		}
-		var b byteSize
-		if err := b.UnmarshalText([]byte(text)); err != nil || int64(b) != want {
-			t.Errorf("%s is %d (%v), want %d", text, b, err, want)
-		}
-	}
-	for _, text := range []string{"", "MiB", "-1", "2TiB", "9999999GiB", "1x"} {
-		var b byteSize
-		if err := b.UnmarshalText([]byte(text)); err == nil {
-			t.Errorf("%q is taken for %d", text, b)
-		}
 	}
 }

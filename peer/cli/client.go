@@ -4,6 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+
+	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/progname"
 )
 
 // statusCmd prints a peer's status.
@@ -12,7 +15,7 @@ type statusCmd struct {
 	JSON bool `name:"json" env:"-" help:"Has no effect: the status is always JSON."`
 }
 
-func (c *statusCmd) Run(s *streams) error {
+func (c *statusCmd) Run(s *iostreams.Streams) error {
 	client, err := c.client()
 	if err != nil {
 		return err
@@ -21,7 +24,7 @@ func (c *statusCmd) Run(s *streams) error {
 	if err != nil {
 		return err
 	}
-	enc := json.NewEncoder(s.out)
+	enc := json.NewEncoder(s.Out)
 	enc.SetIndent("", "  ")
 	return enc.Encode(status)
 }
@@ -31,7 +34,7 @@ type healthCmd struct {
 	target
 }
 
-func (c *healthCmd) Run(s *streams) error {
+func (c *healthCmd) Run(s *iostreams.Streams) error {
 	client, err := c.client()
 	if err != nil {
 		return err
@@ -41,8 +44,8 @@ func (c *healthCmd) Run(s *streams) error {
 		return err
 	}
 	if warning != "" {
-		warning = ", but " + withName(warning, s.program)
+		warning = ", but " + progname.Replace(warning, s.Program)
 	}
-	fmt.Fprintln(s.out, "ok"+warning)
+	fmt.Fprintln(s.Out, "ok"+warning)
 	return nil
 }

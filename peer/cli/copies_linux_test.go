@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/internal/format/importline"
 )
 
@@ -22,10 +23,10 @@ func TestARepeatedImportWithKeysDoublesNothing(t *testing.T) {
 	j, code := sh.pipe(orders.String()+`{"text":"paid","idempotency_key":"more"}`, "send", "--import", "--json")
 	var got api.Imported
 	must(t, json.Unmarshal([]byte(j.out.String()), &got))
-	if code == exitOK || got.Count != 0 || got.Repeated != 100_000 || got.Line != 100_001 || !strings.Contains(got.Error, "may have 100000 lines") {
+	if code == exit.OK || got.Count != 0 || got.Repeated != 100_000 || got.Line != 100_001 || !strings.Contains(got.Error, "may have 100000 lines") {
 		t.Errorf("exit %d, with %+v", code, got)
 	}
-	if j, code = sh.pipe(`{"text":"paid","idempotency_key":null}`, "send", "--import"); code == exitOK {
+	if j, code = sh.pipe(`{"text":"paid","idempotency_key":null}`, "send", "--import"); code == exit.OK {
 		t.Errorf("a key that is null gives %q", j.out.String())
 	}
 	j, _ = sh.pipe(`{"id":17,"text":"paid"}`, "send", "--import")
@@ -62,12 +63,12 @@ func TestADeletionWithTooFewCopiesSaysTheCauseFirst(t *testing.T) {
 	j, code := sh.pipe("", "delete", "v", "--copies", "2")
 	_, failure, _ := strings.Cut(j.errs.String(), "\n") // The first line is the warning that every read at a lone peer gets.
 	_, said, _ := strings.Cut(failure, ": ")
-	if code != exitFailed || !strings.HasPrefix(said, "published with 1 of 2 copies: this peer has no neighbor") || len(said) > 160 {
+	if code != exit.Failed || !strings.HasPrefix(said, "published with 1 of 2 copies: this peer has no neighbor") || len(said) > 160 {
 		t.Errorf("exit %d, %s", code, said)
 	}
-	sh.refuses(exitFailed, "no kept value", "get", "v")
+	sh.refuses(exit.Failed, "no kept value", "get", "v")
 	for j, needsKeys := range map[*job]bool{values: false, events: true} {
-		if j.wait() != exitFailed || strings.Contains(j.errs.String(), "idempotency_key") != needsKeys {
+		if j.wait() != exit.Failed || strings.Contains(j.errs.String(), "idempotency_key") != needsKeys {
 			t.Errorf("an import that needs keys (%t) says %s", needsKeys, j.errs.String())
 		}
 	}

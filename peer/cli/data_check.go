@@ -11,6 +11,8 @@ import (
 
 	"hearsay/internal/core/log/segment"
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/display"
+	"hearsay/peer/cli/internal/iostreams"
 )
 
 // dataCheckCmd says how much of a data folder is intact.
@@ -41,7 +43,7 @@ type segmentReport struct {
 	Error         string `json:"error,omitempty"`
 }
 
-func (c *dataCheckCmd) Run(s *streams) error {
+func (c *dataCheckCmd) Run(s *iostreams.Streams) error {
 	content, err := c.read(nil)
 	if err != nil {
 		return err
@@ -54,7 +56,7 @@ func (c *dataCheckCmd) Run(s *streams) error {
 	} else {
 		err = report.write(&out)
 	}
-	return errors.Join(err, writeLines(s.out, out.Bytes()), content.damage())
+	return errors.Join(err, iostreams.WriteLines(s.Out, out.Bytes()), content.damage())
 }
 
 func (c *folderContent) report() *folderReport {
@@ -118,7 +120,7 @@ func (s *segmentReport) state() string {
 		words = append(words, fmt.Sprintf("%d bytes damaged", s.DamagedBytes))
 	}
 	if s.Error != "" {
-		words = append(words, string(appendEscaped(nil, []byte(s.Error))))
+		words = append(words, string(display.AppendEscaped(nil, []byte(s.Error))))
 	}
 	if len(words) == 0 {
 		words = append(words, "ok")

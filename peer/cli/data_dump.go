@@ -8,6 +8,9 @@ import (
 	"hearsay/internal/core/log/segment"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/cmdflag"
+	"hearsay/peer/cli/internal/display"
+	"hearsay/peer/cli/internal/iostreams"
 	"hearsay/peer/internal/shell/disk"
 	"hearsay/peer/node"
 )
@@ -27,21 +30,21 @@ type dumpedMessage struct {
 	CopyOf string `json:"copy_of,omitempty"` // if the message republishes a kept value, the ID of the message that first set it
 }
 
-func (c *dataDumpCmd) Run(s *streams) error {
-	times, err := parseWindow(c.Since, c.Until)
+func (c *dataDumpCmd) Run(s *iostreams.Streams) error {
+	times, err := cmdflag.ParseWindow(c.Since, c.Until)
 	if err != nil {
 		return err
 	}
 	if text := times.String(); text != "" {
-		s.sayf("reading %s", text)
+		s.Sayf("reading %s", text)
 	}
 	content, err := c.read(disk.Read(c.Dir).Sub(segment.IndexFolder))
 	if err != nil {
 		return err
 	}
-	out := bufio.NewWriter(s.out)
+	out := bufio.NewWriter(s.Out)
 	enc := api.NewEncoder(out)
-	for r := range content.messages(times.nanos()) {
+	for r := range content.messages(times.Nanos()) {
 		m, key, copyOf := unpackRecord(r)
 		if c.JSON {
 			err = enc.Encode(dumpedMessage{api.ToMessage(&m), cmp.Or(key, r.Key), copyOf})
@@ -95,5 +98,5 @@ func appendDumped(b []byte, m *node.Message) []byte {
 		kind = "value"
 	}
 	b = m.Published.UTC().AppendFormat(b, "2006-01-02T15:04:05.000Z")
-	return appendLine(fmt.Appendf(b, " %s %s ", m.ID(), kind), m)
+	return display.AppendLine(fmt.Appendf(b, " %s %s ", m.ID(), kind), m)
 }

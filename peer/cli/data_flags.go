@@ -8,6 +8,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"hearsay/peer/cli/internal/bookmark"
+	"hearsay/peer/cli/internal/settings"
 	"hearsay/peer/node"
 )
 
@@ -16,7 +17,7 @@ import (
 // folder.
 func (c *runCmd) AfterApply(k *kong.Context) error {
 	c.hasLogLevel = hasLogLevel(k)
-	if noData(c.Data) {
+	if settings.NoData(c.Data) {
 		c.Data = ""
 	}
 	for _, flag := range k.Flags() {

@@ -7,12 +7,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"hearsay/peer/cli/internal/exit"
 )
 
 const goldenFolders = "../testdata/data"
 
 func TestFoldersOfEarlierReleasesAreRead(t *testing.T) {
-	for name, wantCode := range map[string]int{"v1": exitOK, "v1-damaged": exitFailed, "v1-values": exitOK} {
+	for name, wantCode := range map[string]int{"v1": exit.OK, "v1-damaged": exit.Failed, "v1-values": exit.OK} {
 		for command, suffix := range map[string]string{"dump": ".dump.jsonl", "check": ".check.json"} {
 			golden, err := os.ReadFile(filepath.Join(goldenFolders, name+suffix))
 			must(t, err)

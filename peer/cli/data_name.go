@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"hearsay/internal/core/wire"
+	"hearsay/peer/cli/internal/cmdflag"
+	"hearsay/peer/cli/internal/hostname"
 )
 
 const (
@@ -26,21 +28,21 @@ func (c *runCmd) nameData(ctx context.Context, host func(context.Context) string
 	if !strings.Contains(c.Data, nameMark) {
 		return nil
 	}
-	if err := checkName(c.Name); err != nil {
+	if err := cmdflag.CheckName(c.Name); err != nil {
 		return err
 	}
 	for try := 0; c.Name == "" && try < nameTries; try++ {
 		// Reject a container ID, because it changes when the container is recreated. The peer would then silently abandon
 		// its stored messages.
-		if name := host(ctx); name != "" && !containerID.MatchString(name) {
+		if name := host(ctx); name != "" && !hostname.ContainerID.MatchString(name) {
 			c.Name = wire.SanitizeName(name)
 		}
 	}
 	if c.Name == "" {
-		return flagError("data", errors.New(nameMark+" needs a stable name, and none was found for this machine or container; set --name, or leave "+nameMark+" out"))
+		return cmdflag.Error("data", errors.New(nameMark+" needs a stable name, and none was found for this machine or container; set --name, or leave "+nameMark+" out"))
 	}
 	if strings.ContainsAny(c.Name, `/\`) || c.Name == "." || c.Name == ".." {
-		return flagError("data", fmt.Errorf("the name %q cannot be used as a folder name; choose another, or leave %s out", c.Name, nameMark))
+		return cmdflag.Error("data", fmt.Errorf("the name %q cannot be used as a folder name; choose another, or leave %s out", c.Name, nameMark))
 	}
 	c.dataPattern = c.Data
 	c.Data = strings.ReplaceAll(c.Data, nameMark, c.Name)

@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"hearsay/internal/core/log/segment"
+	"hearsay/peer/cli/internal/exit"
+	"hearsay/peer/cli/internal/settings"
 	"hearsay/peer/internal/shell/disk"
 )
 
@@ -36,15 +38,15 @@ type folderContent struct {
 // the index files there instead of scanning every segment.
 func (f *dataFolder) read(indexes segment.Disk) (*folderContent, error) {
 	if f.Dir == "" {
-		return nil, usageError{errors.New("name the data folder, or set PEER_DATA")}
+		return nil, exit.UsageError{Err: errors.New("name the data folder, or set PEER_DATA")}
 	}
 	switch info, err := os.Stat(f.Dir); {
-	case errors.Is(err, fs.ErrNotExist) && noData(f.Dir):
-		return nil, usageError{errors.New(`"none" means that the peer saves nothing, so there is no data folder to read; name one`)}
+	case errors.Is(err, fs.ErrNotExist) && settings.NoData(f.Dir):
+		return nil, exit.UsageError{Err: errors.New(`"none" means that the peer saves nothing, so there is no data folder to read; name one`)}
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, usageError{fmt.Errorf("the folder %q does not exist; %s", f.Dir, nameTheFolder)}
+		return nil, exit.UsageError{Err: fmt.Errorf("the folder %q does not exist; %s", f.Dir, nameTheFolder)}
 	case err == nil && !info.IsDir():
-		return nil, usageError{fmt.Errorf("%q is not a folder; %s", f.Dir, nameTheFolder)}
+		return nil, exit.UsageError{Err: fmt.Errorf("%q is not a folder; %s", f.Dir, nameTheFolder)}
 	}
 	var c folderContent
 	var err error
@@ -53,13 +55,13 @@ func (f *dataFolder) read(indexes segment.Disk) (*folderContent, error) {
 		err = c.values.read(f.Dir)
 	}
 	if errors.Is(err, fs.ErrPermission) {
-		return nil, usageError{fmt.Errorf("%w; run this as the peer's user", err)}
+		return nil, exit.UsageError{Err: fmt.Errorf("%w; run this as the peer's user", err)}
 	}
 	if err != nil {
-		return nil, usageError{err}
+		return nil, exit.UsageError{Err: err}
 	}
 	if _, err := os.Stat(filepath.Join(f.Dir, disk.LockName)); err != nil && len(c.Segments)+c.MissingAtEnd+len(c.values.Segments) == 0 {
-		return nil, usageError{fmt.Errorf("no peer has used the folder %q; %s", f.Dir, nameTheFolder)}
+		return nil, exit.UsageError{Err: fmt.Errorf("no peer has used the folder %q; %s", f.Dir, nameTheFolder)}
 	}
 	return &c, nil
 }

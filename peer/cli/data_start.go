@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/iostreams"
 	"hearsay/peer/cli/internal/systemd"
 	"hearsay/peer/internal/web"
 	"hearsay/peer/node"
@@ -156,7 +157,7 @@ func serveBorrowed(l net.Listener, secure *tls.Config, h http.Handler, log *slog
 	if secure != nil {
 		l = tls.NewListener(l, secure)
 	}
-	server := &http.Server{Handler: h, ReadTimeout: flushFor, MaxHeaderBytes: web.MaxHeaderBytes, ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug)}
+	server := &http.Server{Handler: h, ReadTimeout: iostreams.FlushFor, MaxHeaderBytes: web.MaxHeaderBytes, ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug)}
 	server.SetKeepAlivesEnabled(false)
 	web.Queue(server, startingClients, log)
 	done := make(chan struct{})

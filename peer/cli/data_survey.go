@@ -7,6 +7,7 @@ import (
 	"log/slog"
 
 	"hearsay/internal/core/doctor"
+	"hearsay/peer/cli/internal/cmdflag"
 	"hearsay/peer/internal/shell/disk"
 )
 
@@ -42,7 +43,7 @@ func (c *runCmd) explainStart(err error) error {
 	}
 	if folder := c.surveyData(); folder.ForeignFiles > 0 {
 		f := folder.Foreign()
-		return flagError("data", fmt.Errorf("%s (%w); %s", f.Text, fs.ErrPermission, f.Remedy))
+		return cmdflag.Error("data", fmt.Errorf("%s (%w); %s", f.Text, fs.ErrPermission, f.Remedy))
 	}
 	return err
 }

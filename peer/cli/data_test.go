@@ -18,6 +18,7 @@ import (
 
 	"hearsay/internal/nightly"
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/node"
 )
 
@@ -53,7 +54,7 @@ func TestDataCommandsReadTheFolderOfARunningPeer(t *testing.T) {
 		t.Errorf("check exits with %d, and prints %q", code, out)
 	}
 	code, _, complaint := runData("--data", dir, "--group", "none", "--listen", "127.0.0.1:0", "--socket", "none")
-	if code != exitBadUsage || strings.Count(complaint, "\n") != 1 || !strings.Contains(complaint, "--data (PEER_DATA): another running peer") {
+	if code != exit.BadUsage || strings.Count(complaint, "\n") != 1 || !strings.Contains(complaint, "--data (PEER_DATA): another running peer") {
 		t.Errorf("a second peer exits with %d, and says %q", code, complaint)
 	}
 }
@@ -73,7 +74,7 @@ func TestDataCheckCountsDeletedSegments(t *testing.T) {
 		{segments[1], "segments missing at the end: 3"},
 	} {
 		must(t, os.Remove(step.deleted))
-		if code, out, _ := runData("data", "check", dir); code != exitFailed || !strings.Contains(out, step.want) {
+		if code, out, _ := runData("data", "check", dir); code != exit.Failed || !strings.Contains(out, step.want) {
 			t.Errorf("check exits with %d, and prints %q, want %q", code, out, step.want)
 		}
 	}
@@ -99,7 +100,7 @@ func TestBadUsesOfData(t *testing.T) {
 		{append(run, "--data", later, "--retain", "0s"), "0 is not possible"},
 		{append(run, "--retain", "7d"), "with a data folder"},
 	} {
-		if code, _, complaint := runData(test.args...); code != exitBadUsage || !strings.Contains(complaint, test.want) {
+		if code, _, complaint := runData(test.args...); code != exit.BadUsage || !strings.Contains(complaint, test.want) {
 			t.Errorf("%q exits with %d, and says %q", test.args, code, complaint)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/node"
 )
 
@@ -22,7 +23,7 @@ func TestDumpHasEachValueOnceAlsoWithoutItsMessage(t *testing.T) {
 	for _, path := range log {
 		must(t, os.Remove(path))
 	}
-	if code, out, _ := runData("data", "dump", dir); code != exitOK || strings.Count(out, "\n") != 1 || !strings.HasSuffix(out, ".2 value anna [door]: closed\n") {
+	if code, out, _ := runData("data", "dump", dir); code != exit.OK || strings.Count(out, "\n") != 1 || !strings.HasSuffix(out, ".2 value anna [door]: closed\n") {
 		t.Errorf("without the log, dump exits with %d, and prints %q", code, out)
 	}
 }
@@ -38,11 +39,11 @@ func TestDataCommandsReportDamagedFilesOfValues(t *testing.T) {
 		files, err := filepath.Glob(filepath.Join(dir, "values", "*.seg"))
 		must(t, err)
 		must(t, harm(files[len(files)-1]))
-		if code, out, _ := runData("data", "check", dir); code != exitFailed || !strings.Contains(out, want) || strings.Contains(out, "no damage") {
+		if code, out, _ := runData("data", "check", dir); code != exit.Failed || !strings.Contains(out, want) || strings.Contains(out, "no damage") {
 			t.Errorf("check exits with %d, and prints %q, want %q", code, out, want)
 		}
 		code, out, complaint := runData("data", "dump", dir)
-		if code != exitFailed || !strings.Contains(out, "[door]: open") || !strings.Contains(complaint, "the files of values are damaged") {
+		if code != exit.Failed || !strings.Contains(out, "[door]: open") || !strings.Contains(complaint, "the files of values are damaged") {
 			t.Errorf("dump exits with %d, prints %q, and says %q", code, out, complaint)
 		}
 	}

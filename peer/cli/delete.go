@@ -10,6 +10,11 @@ import (
 	"strings"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/cmdflag"
+	"hearsay/peer/cli/internal/display"
+	"hearsay/peer/cli/internal/exit"
+	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/textinput"
 	"hearsay/peer/internal/format/copies"
 )
 
@@ -25,9 +30,9 @@ const (
 type deleteCmd struct {
 	target
 	valueFilters
-	Yes    bool       `env:"-" help:"Do not ask for confirmation, even if a filter has a wildcard."`
-	JSON   bool       `name:"json" help:"Print the result as JSON."`
-	Copies copiesFlag `env:"-" help:"When to acknowledge the deletion. The values are the same as for send --copies." placeholder:"N"`
+	Yes    bool           `env:"-" help:"Do not ask for confirmation, even if a filter has a wildcard."`
+	JSON   bool           `name:"json" help:"Print the result as JSON."`
+	Copies cmdflag.Copies `env:"-" help:"When to acknowledge the deletion. The values are the same as for send --copies." placeholder:"N"`
 }
 
 // deletion is a JSON line for POST /import that deletes a topic's kept value: Keep is true, and
@@ -41,7 +46,7 @@ type deletion struct {
 // Run lists the topics that match the filters and have a value, asks for confirmation if needed,
 // and deletes exactly those values. A topic that gets its first value after the listing is not
 // deleted.
-func (c *deleteCmd) Run(s *streams) error {
+func (c *deleteCmd) Run(s *iostreams.Streams) error {
 	filters, err := c.filters("as in `hearsay delete prices/milk`")
 	if err != nil {
 		return err
@@ -72,9 +77,9 @@ func (c *deleteCmd) Run(s *streams) error {
 		}
 	}
 	if c.JSON {
-		return json.NewEncoder(s.out).Encode(api.Imported{Count: im.done.Count, Deleted: im.done.Deleted})
+		return json.NewEncoder(s.Out).Encode(api.Imported{Count: im.done.Count, Deleted: im.done.Deleted})
 	}
-	return writeLines(s.out, fmt.Appendf(nil, "%d deleted\n", im.done.Deleted))
+	return iostreams.WriteLines(s.Out, fmt.Appendf(nil, "%d deleted\n", im.done.Deleted))
 }
 
 // deletionStopped explains a failure after which only some of the total deletions are acknowledged.
@@ -93,10 +98,10 @@ func deletionStopped(err error, acknowledged, total int) error {
 func hasWildcard(filter string) bool { return strings.ContainsAny(filter, "+#") }
 
 // confirmDeletion asks on standard error, and returns an error unless the answer is yes.
-func confirmDeletion(values []api.Message, s *streams) error {
+func confirmDeletion(values []api.Message, s *iostreams.Streams) error {
 	var question []byte
 	for _, value := range values[:min(len(values), topicsShown)] {
-		question = appendEscaped(append(question, "  "...), []byte(value.Topic))
+		question = display.AppendEscaped(append(question, "  "...), []byte(value.Topic))
 		question = append(question, '\n')
 	}
 	if len(values) > topicsShown {
@@ -106,14 +111,14 @@ func confirmDeletion(values []api.Message, s *streams) error {
 	if len(values) == 1 {
 		what = "this value"
 	}
-	_, _ = fmt.Fprintf(s.err, "%sDelete %s on all peers? [y/N] ", question, what) // read the answer even if the prompt cannot be written
-	answer, _, err := readLine(bufio.NewReader(decodeText(s.in)))
+	_, _ = fmt.Fprintf(s.Err, "%sDelete %s on all peers? [y/N] ", question, what) // read the answer even if the prompt cannot be written
+	answer, _, err := textinput.ReadLine(bufio.NewReader(textinput.DecodeText(s.In)))
 	switch word := strings.ToLower(strings.TrimSpace(string(answer))); {
 	case word == "y" || word == "yes":
 		return nil
 	case word == "" && err != nil:
-		_, _ = fmt.Fprintln(s.err)
-		return usageError{errors.New("nothing was deleted, since standard input has no answer; with a wildcard, a script needs --yes")}
+		_, _ = fmt.Fprintln(s.Err)
+		return exit.UsageError{Err: errors.New("nothing was deleted, since standard input has no answer; with a wildcard, a script needs --yes")}
 	}
 	return errors.New("nothing was deleted")
 }

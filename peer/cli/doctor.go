@@ -18,7 +18,13 @@ import (
 	"github.com/alecthomas/kong"
 
 	"hearsay/internal/core/doctor"
+	"hearsay/peer/cli/internal/cmdflag"
+	"hearsay/peer/cli/internal/display"
+	"hearsay/peer/cli/internal/exit"
+	"hearsay/peer/cli/internal/iostreams"
 	"hearsay/peer/cli/internal/probe"
+	"hearsay/peer/cli/internal/progname"
+	"hearsay/peer/cli/internal/settings"
 	"hearsay/peer/node"
 	"hearsay/peer/telemetry"
 )
@@ -35,40 +41,17 @@ const statusFor = 2 * time.Second
 type doctorCmd struct {
 	runCmd
 
-	settings *settings
+	settings *settings.Loaded
 }
 
 // useSettings gives the doctor the settings file that it reports on. Call it before Run.
-func (c *doctorCmd) useSettings(s *settings) { c.settings = s }
+func (c *doctorCmd) useSettings(s *settings.Loaded) { c.settings = s }
 
-// doctorFlags lists the flags that affect the doctor. The doctor's help hides all other flags.
-var doctorFlags = []string{"name", "listen", "advertise", "group", "interface", "join", "key-file", "require-key", "http", "metrics", "socket", "data", "resume", "json",
-	"mqtt", "mqtt-passwords", "mqtt-acl", "mqtt-anonymous", "mqtt-cert", "mqtt-key",
-	"bridge", "bridge-out", "bridge-in", "bridge-user", "bridge-password-file", "bridge-id", "bridge-ca", "bridge-cert", "bridge-key", "bridge-alpn"}
-
-// doctorHelp adapts the help text of `doctor`, which inherits all flags of `run`. It hides the
-// flags that are not in doctorFlags, and rewords the help of --json.
-func doctorHelp() kong.Option {
-	return kong.PostBuild(func(k *kong.Kong) error {
-		command := subcommand(k.Model.Node, "doctor")
-		if command == k.Model.Node {
-			return nil // The grammar has only another command.
-		}
-		for _, flag := range command.Flags {
-			flag.Hidden = !slices.Contains(doctorFlags, flag.Name)
-			if flag.Name == "json" {
-				flag.Help = "Print the report as JSON."
-			}
-		}
-		return nil
-	})
-}
-
-func (c *doctorCmd) Run(s *streams, k *kong.Context) error {
+func (c *doctorCmd) Run(s *iostreams.Streams, k *kong.Context) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	c.adoptService()
-	cfg, err := c.probeConfig(ctx, s.version)
+	cfg, err := c.probeConfig(ctx, s.Version)
 	if err != nil {
 		return err
 	}
@@ -111,9 +94,9 @@ func (c *doctorCmd) Run(s *streams, k *kong.Context) error {
 	seen.MQTT = mqtt
 	seen.Bridge = bridge
 	seen.Folder = folder
-	seen.Mistyped = c.settings.unusedVariables(k.Model)
+	seen.Mistyped = c.settings.UnusedVariables(k.Model)
 	seen.Settings = c.settings.Settings
-	seen.Settings.Doubts = c.settings.doubts(k)
+	seen.Settings.Doubts = c.settings.Doubts(k)
 	seen.KeyClosed = keyClosed
 	report := doctor.NewReport(seen)
 	if err := c.print(s, &report); err != nil {
@@ -122,25 +105,22 @@ func (c *doctorCmd) Run(s *streams, k *kong.Context) error {
 	if !report.OK {
 		// The report already has the error. Printing it again would corrupt the JSON if stdout and stderr go to the same
 		// place.
-		return errReported
+		return exit.ErrReported
 	}
 	return nil
 }
 
-// errReported makes a command exit with exitFailed and print no error.
-var errReported = errors.New("see the report")
-
-func (c *doctorCmd) print(s *streams, report *doctor.Report) error {
+func (c *doctorCmd) print(s *iostreams.Streams, report *doctor.Report) error {
 	for i := range report.Findings {
 		f := &report.Findings[i]
-		f.Text = withName(f.Text, s.program)
-		f.Remedy = withName(f.Remedy, s.program)
+		f.Text = progname.Replace(f.Text, s.Program)
+		f.Remedy = progname.Replace(f.Remedy, s.Program)
 	}
 	if !c.JSON {
-		_, err := fmt.Fprint(s.out, report.String(), report.Summary(), "\n")
+		_, err := fmt.Fprint(s.Out, report.String(), report.Summary(), "\n")
 		return err
 	}
-	out := json.NewEncoder(s.out)
+	out := json.NewEncoder(s.Out)
 	out.SetIndent("", "  ")
 	out.SetEscapeHTML(false)
 	return out.Encode(report)
@@ -150,7 +130,7 @@ func (c *doctorCmd) print(s *streams, report *doctor.Report) error {
 // file is unusable, it sets cfg.KeyErr for the report instead of returning an error.
 func (c *doctorCmd) probeConfig(ctx context.Context, version string) (cfg probe.Config, err error) {
 	flags := c.runCmd
-	_, cfg.KeyErr = openKeys(c.KeyFile)
+	_, cfg.KeyErr = cmdflag.OpenKeys(c.KeyFile)
 	if c.KeyFile == nil && c.RequireKey {
 		cfg.KeyErr = errors.New("--require-key is set, and --key-file is not")
 	}
@@ -162,7 +142,7 @@ func (c *doctorCmd) probeConfig(ctx context.Context, version string) (cfg probe.
 		return cfg, err
 	}
 	if !cfg.NoMulticast && (!cfg.Group.Addr().IsMulticast() || cfg.Group.Port() == 0) {
-		return cfg, flagError("group", fmt.Errorf("%s is not a multicast address and a port", cfg.Group))
+		return cfg, cmdflag.Error("group", fmt.Errorf("%s is not a multicast address and a port", cfg.Group))
 	}
 	cfg.Services = map[string]string{}
 	for flag, addr := range map[string]string{"http": c.HTTP, "metrics": c.Metrics} {
@@ -170,7 +150,7 @@ func (c *doctorCmd) probeConfig(ctx context.Context, version string) (cfg probe.
 			cfg.Services[flag] = addr
 		}
 	}
-	return cfg, nodeError(cfg.Check())
+	return cfg, cmdflag.NodeError(cfg.Check())
 }
 
 // runningStatus is what the doctor needs of a peer's status.
@@ -209,7 +189,7 @@ func (c *doctorCmd) findMissing(ctx context.Context) (missing []string, err erro
 		return nil, err
 	}
 	for _, m := range list.Missing {
-		missing = append(missing, string(appendEscaped(nil, []byte(missingText(m, time.Now())))))
+		missing = append(missing, string(display.AppendEscaped(nil, []byte(missingText(m, time.Now())))))
 	}
 	return missing, nil
 }

@@ -11,6 +11,7 @@ import (
 
 	"hearsay/internal/core/doctor"
 	"hearsay/peer/cli/internal/bookmark"
+	"hearsay/peer/cli/internal/hostname"
 	"hearsay/peer/node"
 )
 
@@ -38,7 +39,7 @@ func (c *doctorCmd) checkPaths(ctx context.Context) (paths []doctor.Path, err er
 		}
 		note("socket", c.Socket, checkSocketPath)
 	}
-	if err := c.nameData(ctx, hostName); err != nil {
+	if err := c.nameData(ctx, hostname.Find); err != nil {
 		return nil, err
 	}
 	note("data", c.Data, checkDataPath)

@@ -6,6 +6,8 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
+
+	"hearsay/peer/cli/internal/settings"
 )
 
 // serviceUser is the Unix user that the packaged systemd service runs as.
@@ -30,8 +32,8 @@ func (c *doctorCmd) adoptService() {
 	if _, set := os.LookupEnv("PEER_DATA"); !set && c.Data == "" && exists(serviceData) {
 		c.Data = serviceData
 	}
-	if c.Socket == "" && exists(filepath.Dir(serviceSocket)) {
-		c.Socket = serviceSocket
+	if c.Socket == "" && exists(filepath.Dir(settings.ServiceSocket)) {
+		c.Socket = settings.ServiceSocket
 	}
 	// The unit's socket path is not in use, and --socket-mode and --socket-group would be an error
 	// without a path.

@@ -7,6 +7,10 @@ import (
 	"slices"
 
 	"github.com/alecthomas/kong"
+
+	"hearsay/peer/cli/internal/cmdflag"
+	"hearsay/peer/cli/internal/exit"
+	"hearsay/peer/cli/internal/iostreams"
 )
 
 // emptyMeans lists the flags that may have an empty value, as in --name "", and describes the
@@ -34,7 +38,7 @@ var emptyTakers = []string{"run", "send", "status", "health", "doctor"}
 // a flag would silently disable what the user asked for, so it is an error. For the flags in
 // emptyMeans, on which existing scripts may rely, it is only a warning. Flags that are set by
 // environment variables are not checked.
-func checkEmptyFlags(k *kong.Context, s *streams) error {
+func checkEmptyFlags(k *kong.Context, s *iostreams.Streams) error {
 	for _, step := range k.Path {
 		flag := step.Flag
 		if flag == nil || !isEmpty(flag.Name, k.Value(step)) {
@@ -42,9 +46,9 @@ func checkEmptyFlags(k *kong.Context, s *streams) error {
 		}
 		effect, taken := emptyMeans[flag.Name]
 		if !taken || !slices.Contains(emptyTakers, k.Selected().Name) {
-			return usageError{fmt.Errorf("--%s is empty, perhaps from an unset shell variable: give it a value, or leave it out", flag.Name)}
+			return exit.UsageError{Err: fmt.Errorf("--%s is empty, perhaps from an unset shell variable: give it a value, or leave it out", flag.Name)}
 		}
-		s.sayf("warning: --%s is empty, so %s; give it a value, or leave it out", flag.Name, effect)
+		s.Sayf("warning: --%s is empty, so %s; give it a value, or leave it out", flag.Name, effect)
 	}
 	return nil
 }
@@ -64,7 +68,7 @@ func ignoreEmptyAddresses() kong.Option {
 	return kong.PostBuild(func(k *kong.Kong) error {
 		for _, command := range k.Model.Children {
 			for _, flag := range command.Flags {
-				value, set := os.LookupEnv(envOf(flag.Name))
+				value, set := os.LookupEnv(cmdflag.EnvOf(flag.Name))
 				if set && value == "" && (flag.Name == "http" || flag.Name == "metrics") {
 					flag.Tag.Envs = nil
 				}

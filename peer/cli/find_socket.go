@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/settings"
 )
 
 // FindSocket returns the socket path of a peer on this machine, found in the same way as by the commands. The argument via
@@ -26,7 +27,7 @@ func findSocket(via string) (string, error) {
 	if err == nil && found.Socket != "" {
 		return found.Socket, nil
 	}
-	if _, denied := api.Identify(serviceSocket); found.found == "" && errors.Is(denied, fs.ErrPermission) {
+	if _, denied := api.Identify(settings.ServiceSocket); found.found == "" && errors.Is(denied, fs.ErrPermission) {
 		return "", errServiceSocketDenied()
 	}
 	if err == nil {
@@ -39,5 +40,5 @@ func findSocket(via string) (string, error) {
 }
 
 func errServiceSocketDenied() error {
-	return fmt.Errorf("this user may not use the service's socket %s: use sudo, or join its group (sudo usermod -aG hearsay $USER) and log in again", serviceSocket)
+	return fmt.Errorf("this user may not use the service's socket %s: use sudo, or join its group (sudo usermod -aG hearsay $USER) and log in again", settings.ServiceSocket)
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"hearsay/peer/cli/internal/bookmark"
+	"hearsay/peer/cli/internal/resume"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
 )
@@ -78,13 +79,13 @@ func TestFullDiskRepeatsNothing(t *testing.T) {
 	out, err := os.OpenFile(filepath.Join(dir, "out"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	must(t, err)
 	defer func() { _ = out.Close() }()
-	file, err := openResume(filepath.Join(dir, "position"), &fullDisk{out, 2*bookmark.BatchBytes + 105})
+	file, err := resume.Open(filepath.Join(dir, "position"), &fullDisk{out, 2*bookmark.BatchBytes + 105})
 	must(t, err)
 	if err := printAll(n, sub, false, file); !errors.Is(err, syscall.ENOSPC) {
 		t.Fatalf("the first run ends with %v", err)
 	}
 
-	file, err = openResume(file.Path(), out)
+	file, err = resume.Open(file.Path(), out)
 	must(t, err)
 	position, err := file.Start()
 	must(t, err)

@@ -8,6 +8,11 @@ import (
 	"slices"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/alone"
+	"hearsay/peer/cli/internal/cmdflag"
+	"hearsay/peer/cli/internal/display"
+	"hearsay/peer/cli/internal/exit"
+	"hearsay/peer/cli/internal/iostreams"
 )
 
 // getCmd prints kept values.
@@ -18,13 +23,13 @@ type getCmd struct {
 	Raw  bool `env:"-" help:"Print the one value that matches, byte for byte and without its topic."`
 }
 
-func (c *getCmd) Run(s *streams) error {
+func (c *getCmd) Run(s *iostreams.Streams) error {
 	filters, err := c.filters("as in `hearsay get prices/milk`; `hearsay get '#'` prints all values")
 	if err != nil {
 		return err
 	}
 	if c.Raw && c.JSON {
-		return usageError{errors.New("--raw and --json (PEER_JSON) are two forms of output: choose one")}
+		return exit.UsageError{Err: errors.New("--raw and --json (PEER_JSON) are two forms of output: choose one")}
 	}
 	client, err := c.client()
 	if err != nil {
@@ -44,7 +49,7 @@ func (c *getCmd) Run(s *streams) error {
 		if err != nil {
 			return err
 		}
-		return writeLines(s.out, payload)
+		return iostreams.WriteLines(s.Out, payload)
 	case c.JSON:
 		warnOfMissingParts(values, s)
 	}
@@ -55,37 +60,37 @@ func (c *getCmd) Run(s *streams) error {
 			_ = enc.Encode(value) // encoding into a buffer cannot fail
 			continue
 		}
-		line := appendEscaped(lines.AvailableBuffer(), []byte(value.Topic))
-		line = appendEscaped(append(line, ": "...), value.Payload())
+		line := display.AppendEscaped(lines.AvailableBuffer(), []byte(value.Topic))
+		line = display.AppendEscaped(append(line, ": "...), value.Payload())
 		lines.Write(append(line, '\n'))
 	}
-	return writeLines(s.out, lines.Bytes())
+	return iostreams.WriteLines(s.Out, lines.Bytes())
 }
 
 // readValues returns the kept values that match the filters. It prints a warning if the peer has no
 // neighbor, and a hint if a filter looks like a mistake.
-func readValues(client *api.Client, filters []string, s *streams) ([]api.Message, error) {
+func readValues(client *api.Client, filters []string, s *iostreams.Streams) ([]api.Message, error) {
 	snapshot, err := client.Snapshot(context.Background(), filters...)
 	if err != nil {
 		return nil, err
 	}
 	if snapshot.Alone {
-		warnOfOlderValues(companyOf(client), s)
+		warnOfOlderValues(alone.CompanyOf(client), s)
 	}
 	values := snapshot.Values
 	for _, filter := range filters {
 		if !slices.ContainsFunc(values, func(m api.Message) bool { return m.Topic == filter }) {
-			hintAtWildcards(filter, s)
+			cmdflag.HintAtWildcards(filter, s)
 		}
 	}
 	return values, nil
 }
 
 // warnOfOlderValues explains why a peer has marked its values as alone.
-func warnOfOlderValues(peer company, s *streams) {
+func warnOfOlderValues(peer alone.Company, s *iostreams.Streams) {
 	if peer.Name != "" && peer.AloneMS == 0 {
-		s.sayf("warning: a machine that may have newer values, or more, has left during the catch-up; `%s members` lists the absent machines", s.program)
+		s.Sayf("warning: a machine that may have newer values, or more, has left during the catch-up; `%s members` lists the absent machines", s.Program)
 		return
 	}
-	s.sayf("warning: the peer has no neighbor, so other peers may have newer values, or more; %s", peer.advice(s))
+	s.Sayf("warning: the peer has no neighbor, so other peers may have newer values, or more; %s", peer.Advice(s))
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/iostreams"
 	"hearsay/peer/internal/format/parts"
 )
 
@@ -32,7 +33,7 @@ func wholePayload(client *api.Client, value *api.Message) ([]byte, error) {
 // warnOfMissingParts warns if the output of `get --json` is incomplete as a backup. A large MQTT
 // payload is stored in parts on separate topics, and its own topic has only a placeholder. If the
 // parts are not in values, an import would restore only the placeholder.
-func warnOfMissingParts(values []api.Message, s *streams) {
+func warnOfMissingParts(values []api.Message, s *iostreams.Streams) {
 	exported := map[string]bool{}
 	for i := range values {
 		exported[values[i].Topic] = true
@@ -44,7 +45,7 @@ func warnOfMissingParts(values []api.Message, s *streams) {
 		}
 	}
 	if len(heads) > 0 {
-		s.sayf("warning: the output lacks the content of large MQTT payloads (%d, such as %q); for a backup, add their parts: %s get --json '#' '%s#'",
-			len(heads), heads[0], s.program, parts.Topics)
+		s.Sayf("warning: the output lacks the content of large MQTT payloads (%d, such as %q); for a backup, add their parts: %s get --json '#' '%s#'",
+			len(heads), heads[0], s.Program, parts.Topics)
 	}
 }

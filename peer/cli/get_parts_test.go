@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/internal/format/parts"
 )
 
@@ -31,26 +32,26 @@ func TestALargeMQTTPayloadIsExportedImportedAndReadWhole(t *testing.T) {
 		return stdout.String(), stderr.String()
 	}
 	manifest := parts.Manifest{Count: 2, Checksum: crc32.ChecksumIEEE([]byte("onetwo")), Last: "gone"}
-	run(exitOK, fmt.Sprintf(`{"topic":"big","keep":true,"text":"head","headers":{%q:%q}}`, parts.Header, manifest), "send", "--import")
-	if out, said := run(exitFailed, "", "get", "--raw", "big"); out != "" || !strings.Contains(said, "parts of it are missing") {
+	run(exit.OK, fmt.Sprintf(`{"topic":"big","keep":true,"text":"head","headers":{%q:%q}}`, parts.Header, manifest), "send", "--import")
+	if out, said := run(exit.Failed, "", "get", "--raw", "big"); out != "" || !strings.Contains(said, "parts of it are missing") {
 		t.Errorf("without parts: %q, %s", out, said)
 	}
 	for i, text := range []string{"one", "two"} {
-		run(exitOK, fmt.Sprintf(`{"topic":"%s%d","keep":true,"text":%q}`, parts.Of("big"), i, text), "send", "--import")
+		run(exit.OK, fmt.Sprintf(`{"topic":"%s%d","keep":true,"text":%q}`, parts.Of("big"), i, text), "send", "--import")
 	}
-	if _, said := run(exitOK, "", "get", "--json", "#"); !strings.Contains(said, "get --json '#' '$hearsay/part/#'") {
+	if _, said := run(exit.OK, "", "get", "--json", "#"); !strings.Contains(said, "get --json '#' '$hearsay/part/#'") {
 		t.Errorf("an export without parts says %q", said)
 	}
-	backup, said := run(exitOK, "", "get", "--json", "#", "$hearsay/part/#")
+	backup, said := run(exit.OK, "", "get", "--json", "#", "$hearsay/part/#")
 	if strings.Count(backup, "\n") != 3 || strings.Contains(said, "MQTT") {
 		t.Errorf("the backup is %s, and says %q", backup, said)
 	}
-	run(exitOK, backup, "send", "--import")
-	if out, _ := run(exitOK, "", "get", "--raw", "big"); out != "onetwo" {
+	run(exit.OK, backup, "send", "--import")
+	if out, _ := run(exit.OK, "", "get", "--raw", "big"); out != "onetwo" {
 		t.Errorf("the payload is %q", out)
 	}
 	// The parts came first, and are hidden.
-	if out, said := run(exitOK, "", "listen", "--current", "--count", "1"); !strings.Contains(out, "head") || !strings.Contains(said, "large MQTT payload") {
+	if out, said := run(exit.OK, "", "listen", "--current", "--count", "1"); !strings.Contains(out, "head") || !strings.Contains(said, "large MQTT payload") {
 		t.Errorf("a reader gets %q, and says %q", out, said)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/alecthomas/kong"
+
+	"hearsay/peer/cli/internal/progname"
 )
 
 // needWholeGrammar lists the commands that refer to others: run is the default command, and the help
@@ -40,5 +42,5 @@ func onlyNamedCommand(args []string) []kong.Option {
 
 // wholeGrammar returns the grammar of all commands.
 func wholeGrammar() *kong.Application {
-	return newParser(new(commands), usualName, io.Discard, io.Discard, func(int) {}).Model
+	return newParser(new(commands), progname.Usual, io.Discard, io.Discard, func(int) {}).Model
 }

@@ -7,12 +7,14 @@ import (
 	"testing"
 
 	"github.com/alecthomas/kong"
+
+	"hearsay/peer/cli/internal/progname"
 )
 
 // parseWith returns everything that a user sees of a parse.
 func parseWith(args []string, options []kong.Option) string {
 	var out strings.Builder
-	parser := newParser(new(commands), installedName, &out, &out, func(int) {}, options...)
+	parser := newParser(new(commands), progname.Installed, &out, &out, func(int) {}, options...)
 	k, err := parser.Parse(args)
 	if err != nil {
 		return out.String() + explainUsage(parser.Model, args, err)
@@ -43,7 +45,7 @@ func TestACommandBuildsOnlyItsOwnGrammar(t *testing.T) {
 		if slices.Contains(needWholeGrammar, command.Name) {
 			want = len(all)
 		}
-		parser := newParser(new(commands), installedName, nil, nil, func(int) {}, onlyNamedCommand([]string{command.Name})...)
+		parser := newParser(new(commands), progname.Installed, nil, nil, func(int) {}, onlyNamedCommand([]string{command.Name})...)
 		if got := len(parser.Model.Children); got != want {
 			t.Errorf("%s builds %d commands, want %d", command.Name, got, want)
 		}
@@ -54,7 +56,7 @@ func TestACommandKnowsTheVariablesOfTheOthers(t *testing.T) {
 	t.Setenv("PEER_RETAIN_BYTES", "1GiB")
 	t.Setenv("PEER_MQTT_PASWORDS", "passwords")
 	var errs strings.Builder
-	MainAs(installedName, []string{"keygen"}, nil, new(strings.Builder), &errs)
+	MainAs(progname.Installed, []string{"keygen"}, nil, new(strings.Builder), &errs)
 	want := `hearsay: the variable "PEER_MQTT_PASWORDS" is unknown, and is ignored; did you mean PEER_MQTT_PASSWORDS?` + "\n"
 	if errs.String() != want {
 		t.Errorf("keygen says %q, want %q", errs.String(), want)

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"hearsay/peer/cli/internal/cmdflag"
+	"hearsay/peer/cli/internal/iostreams"
 	"hearsay/peer/hook"
 )
 
@@ -11,10 +13,10 @@ type handCmd struct {
 	KeyFile *string `help:"The peer's key file, if it has one." placeholder:"FILE"`
 }
 
-func (c *handCmd) Run(s *streams) error {
-	ring, err := openKeys(c.KeyFile)
+func (c *handCmd) Run(s *iostreams.Streams) error {
+	ring, err := cmdflag.OpenKeys(c.KeyFile)
 	if err != nil {
 		return err
 	}
-	return hook.RunHand(c.To, ring, s.in, s.out)
+	return hook.RunHand(c.To, ring, s.In, s.Out)
 }

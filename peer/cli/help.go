@@ -1,6 +1,13 @@
 package cli
 
-import "hearsay/internal/usage"
+import (
+	"slices"
+
+	"github.com/alecthomas/kong"
+
+	"hearsay/internal/usage"
+	"hearsay/peer/cli/internal/progname"
+)
 
 const description = "Hearsay is a message bus for one LAN that needs no server. Every machine runs a peer. " +
 	"The peers find each other, and deliver every message to all peers."
@@ -8,7 +15,7 @@ const description = "Hearsay is a message bus for one LAN that needs no server. 
 // manual arranges the help, and has its examples. The descriptions of commands and flags are in
 // their struct tags.
 var manual = &usage.Manual{
-	Program: installedName,
+	Program: progname.Installed,
 	Sections: []usage.Section{
 		{Title: "Common commands", Commands: []usage.Command{
 			{Name: "run", Summary: "Run a peer (the default command)"},
@@ -155,4 +162,27 @@ var listenPage = usage.Page{
 		{Title: "A command for each message", Flags: "exec exec-timeout max-attempts dead-letter reply drain"},
 		{Title: "Named readers and consumer groups", Flags: "name consumer-group share window"},
 	},
+}
+
+// doctorFlags lists the flags that affect the doctor. The doctor's help hides all other flags.
+var doctorFlags = []string{"name", "listen", "advertise", "group", "interface", "join", "key-file", "require-key", "http", "metrics", "socket", "data", "resume", "json",
+	"mqtt", "mqtt-passwords", "mqtt-acl", "mqtt-anonymous", "mqtt-cert", "mqtt-key",
+	"bridge", "bridge-out", "bridge-in", "bridge-user", "bridge-password-file", "bridge-id", "bridge-ca", "bridge-cert", "bridge-key", "bridge-alpn"}
+
+// doctorHelp adapts the help text of `doctor`, which inherits all flags of `run`. It hides the
+// flags that are not in doctorFlags, and rewords the help of --json.
+func doctorHelp() kong.Option {
+	return kong.PostBuild(func(k *kong.Kong) error {
+		command := subcommand(k.Model.Node, "doctor")
+		if command == k.Model.Node {
+			return nil // The grammar has only another command.
+		}
+		for _, flag := range command.Flags {
+			flag.Hidden = !slices.Contains(doctorFlags, flag.Name)
+			if flag.Name == "json" {
+				flag.Help = "Print the report as JSON."
+			}
+		}
+		return nil
+	})
 }

@@ -4,6 +4,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"hearsay/peer/cli/internal/exit"
 )
 
 func TestEveryFlagThatOffersNoneTakesIt(t *testing.T) {
@@ -21,7 +23,7 @@ func TestEveryFlagThatOffersNoneTakesIt(t *testing.T) {
 	peer := sh.preparePeer("ann", flags...)
 	peer.cmd.Dir = t.TempDir()
 	peer.start().waitFor("msg=listening")
-	if code := peer.end(os.Interrupt); code != exitOK || strings.Contains(peer.errs.String(), "--data") {
+	if code := peer.end(os.Interrupt); code != exit.OK || strings.Contains(peer.errs.String(), "--data") {
 		t.Errorf("exit %d: %s", code, peer.errs.String())
 	}
 	if made, err := os.ReadDir(peer.cmd.Dir); err != nil || len(made) > 0 {
@@ -34,7 +36,7 @@ func TestACurrentMeshHearsNothingOfOldReleases(t *testing.T) {
 	sh := newShell(t)
 	sh.startPeer("ann")
 	members := sh.start("members", "--timeout", "100ms")
-	if code := members.wait(); code != exitOK || strings.Contains(members.errs.String(), "release") {
+	if code := members.wait(); code != exit.OK || strings.Contains(members.errs.String(), "release") {
 		t.Errorf("members exits with %d, and says: %s", code, members.errs.String())
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/internal/format/importline"
 )
 
@@ -29,7 +30,7 @@ func TestAnImportNamesTheFormatThatItRefuses(t *testing.T) {
 		"[" + strings.Repeat("{},", importline.MaxBytes): "JSON array",
 	} {
 		j, code := sh.pipe(input, "send", "--import")
-		if said := j.errs.String(); code != exitFailed || !strings.Contains(said, format) || !strings.Contains(said, "line 1, with 0 sent") {
+		if said := j.errs.String(); code != exit.Failed || !strings.Contains(said, format) || !strings.Contains(said, "line 1, with 0 sent") {
 			t.Errorf("%.40q: exit %d, %s", input, code, said)
 		}
 		if done, err := api.NewClient(addr).Import(t.Context(), []byte(input), ""); err == nil || !strings.Contains(done.Error, format) {

@@ -17,6 +17,7 @@ import (
 	"unicode/utf16"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/internal/format/importline"
 )
 
@@ -93,13 +94,13 @@ func TestABadLineStopsTheImport(t *testing.T) {
 	}
 	for _, bad := range []string{"oops", strings.Repeat("x", 2*importline.MaxBytes)} {
 		j, code := sh.pipe(good.String()+bad+"\n"+setLine("many", "late"), "send", "--import", "--json")
-		if code != exitFailed || !strings.Contains(j.errs.String(), "line 6001, with 3000 set") || !strings.Contains(j.out.String(), `"line":6001`) {
+		if code != exit.Failed || !strings.Contains(j.errs.String(), "line 6001, with 3000 set") || !strings.Contains(j.out.String(), `"line":6001`) {
 			t.Errorf("exit %d: %s%s", code, j.out.String(), j.errs.String())
 		}
 		sh.want("02999\n", "get", "many")
 	}
 	j, code := sh.pipe(setLine("once", "1")+"{", "send", "--import", "--once", "--group", "none", "--interface", "lo", "--join", addr)
-	if code != exitFailed || !strings.Contains(j.errs.String(), "line 2, with 1 set") {
+	if code != exit.Failed || !strings.Contains(j.errs.String(), "line 2, with 1 set") {
 		t.Errorf("exit %d: %s", code, j.errs.String())
 	}
 	sh.want("once: 1", "get", "once")
@@ -108,8 +109,8 @@ func TestABadLineStopsTheImport(t *testing.T) {
 		t.Errorf("after a repeated line it says %s", j.errs.String())
 	}
 	sh.imports("", "0 sent")
-	sh.refuses(exitBadUsage, "--import < FILE", "send", "--import", "prices.jsonl")
-	sh.refuses(exitBadUsage, "its own topic", "send", "--import", "--keep")
+	sh.refuses(exit.BadUsage, "--import < FILE", "send", "--import", "prices.jsonl")
+	sh.refuses(exit.BadUsage, "its own topic", "send", "--import", "--keep")
 }
 
 func TestImportsGoThroughSlowAndEarlierPeers(t *testing.T) {
@@ -157,9 +158,9 @@ func TestDeleteAsksBeforeAWildcard(t *testing.T) {
 	sh.imports(input, "1025 set")
 	sh.start("delete", "p/0", "p/none").wantOutput("1 deleted\n")
 	sh.start("delete", "none/#").wantOutput("0 deleted\n")
-	sh.refuses(exitBadUsage, "--yes", "delete", "p/#")
+	sh.refuses(exit.BadUsage, "--yes", "delete", "p/#")
 	for _, answer := range []string{"n\n", "\n"} {
-		if j, code := sh.pipe(answer, "delete", "p/+"); code != exitFailed || !strings.Contains(j.errs.String(), "these 1023 values") {
+		if j, code := sh.pipe(answer, "delete", "p/+"); code != exit.Failed || !strings.Contains(j.errs.String(), "these 1023 values") {
 			t.Errorf("after %q: exit %d, %s", answer, code, j.errs.String())
 		}
 	}
@@ -181,7 +182,7 @@ func BenchmarkImport(b *testing.B) {
 		begin := time.Now()
 		j, code := sh.pipe(input, "send", flag)
 		sum.wall += time.Since(begin).Seconds()
-		if code != exitOK || !strings.HasPrefix(j.out.String(), fmt.Sprint(count)) {
+		if code != exit.OK || !strings.HasPrefix(j.out.String(), fmt.Sprint(count)) {
 			b.Fatalf("exit %d: %s%s", code, j.out.String(), j.errs.String())
 		}
 		then(sh)

@@ -8,11 +8,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/alecthomas/kong"
 
 	"hearsay/internal/core/wire"
+	"hearsay/peer/cli/internal/exit"
 )
 
 // sendTo runs `peer send` against an API that only records, and returns the bodies that it got.
@@ -39,25 +37,25 @@ func TestSendTakesInputAsItIsSaved(t *testing.T) {
 		want              []string
 		code              int
 	}{
-		{"a byte order mark", "--lines", "\ufeffa 1\r\na 2\r\n", []string{"a 1", "a 2"}, exitOK},
-		{"UTF-16", "--lines", "\xff\xfe\xfc\x00\r\x00\n\x00\x3d\xd8\x00\xde\r\x00\n\x00", []string{"ü", "😀"}, exitOK},
-		{"big-endian UTF-16", "-", "\xfe\xff\x00a\x00\r\x00\n", []string{"a"}, exitOK},
-		{"UTF-16 cut short", "--lines", "\xff\xfea\x00\n\x00b\x00c", []string{"a"}, exitFailed},
-		{"half a surrogate pair", "--lines", "\xff\xfe\x3d\xd8", nil, exitFailed},
-		{"binary that begins like UTF-16", "-", "\xff\xfe\x01", []string{"\xff\xfe\x01"}, exitOK},
-		{"CRLF", "-", "one\r\ntwo\r\n", []string{"one\r\ntwo"}, exitOK},
-		{"raw", "--raw", "\xff\xfe\r\n", []string{"\xff\xfe\r\n"}, exitOK},
-		{"raw with a hyphen", "--raw -", "\x00\x01\n", []string{"\x00\x01\n"}, exitOK},
-		{"raw with a text", "--raw hello", "", nil, exitBadUsage},
-		{"raw lines", "--raw --lines", "a\n", nil, exitBadUsage},
-		{"raw and too long", "--raw", longest + "\n", nil, exitBadUsage},
-		{"the longest", "-", longest + "\r\n", []string{longest}, exitOK},
-		{"the longest in UTF-16", "-", "\xff\xfe" + strings.Repeat("x\x00", wire.MaxBody) + "\r\x00\n\x00", []string{longest}, exitOK},
-		{"more after a newline at the limit", "-", longest + "\nmore", nil, exitBadUsage},
-		{"a negative number", "temp -18.5", "", []string{"temp -18.5"}, exitOK},
-		{"numbers and flags", "--json -3°C -.5 --lines=off", "", []string{"-3°C -.5"}, exitOK},
-		{"after two hyphens", "-- -1 --json", "", []string{"-1 --json"}, exitOK},
-		{"an unknown flag", "temp -x", "", nil, exitBadUsage},
+		{"a byte order mark", "--lines", "\ufeffa 1\r\na 2\r\n", []string{"a 1", "a 2"}, exit.OK},
+		{"UTF-16", "--lines", "\xff\xfe\xfc\x00\r\x00\n\x00\x3d\xd8\x00\xde\r\x00\n\x00", []string{"ü", "😀"}, exit.OK},
+		{"big-endian UTF-16", "-", "\xfe\xff\x00a\x00\r\x00\n", []string{"a"}, exit.OK},
+		{"UTF-16 cut short", "--lines", "\xff\xfea\x00\n\x00b\x00c", []string{"a"}, exit.Failed},
+		{"half a surrogate pair", "--lines", "\xff\xfe\x3d\xd8", nil, exit.Failed},
+		{"binary that begins like UTF-16", "-", "\xff\xfe\x01", []string{"\xff\xfe\x01"}, exit.OK},
+		{"CRLF", "-", "one\r\ntwo\r\n", []string{"one\r\ntwo"}, exit.OK},
+		{"raw", "--raw", "\xff\xfe\r\n", []string{"\xff\xfe\r\n"}, exit.OK},
+		{"raw with a hyphen", "--raw -", "\x00\x01\n", []string{"\x00\x01\n"}, exit.OK},
+		{"raw with a text", "--raw hello", "", nil, exit.BadUsage},
+		{"raw lines", "--raw --lines", "a\n", nil, exit.BadUsage},
+		{"raw and too long", "--raw", longest + "\n", nil, exit.BadUsage},
+		{"the longest", "-", longest + "\r\n", []string{longest}, exit.OK},
+		{"the longest in UTF-16", "-", "\xff\xfe" + strings.Repeat("x\x00", wire.MaxBody) + "\r\x00\n\x00", []string{longest}, exit.OK},
+		{"more after a newline at the limit", "-", longest + "\nmore", nil, exit.BadUsage},
+		{"a negative number", "temp -18.5", "", []string{"temp -18.5"}, exit.OK},
+		{"numbers and flags", "--json -3°C -.5 --lines=off", "", []string{"-3°C -.5"}, exit.OK},
+		{"after two hyphens", "-- -1 --json", "", []string{"-1 --json"}, exit.OK},
+		{"an unknown flag", "temp -x", "", nil, exit.BadUsage},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			got, code, stderr := sendTo(t, test.stdin, strings.Fields(test.args)...)
@@ -80,47 +78,12 @@ func TestPeerDecodesItsInput(t *testing.T) {
 	bob.wantLine("ann: hi")
 }
 
-// unreadable fails the test of an input that must not be waited for.
-type unreadable struct{ t *testing.T }
-
-func (u unreadable) Read([]byte) (int, error) {
-	u.t.Error("it waits for more input")
-	return 0, io.EOF
-}
-
-func TestShortFirstLineIsNotHeldBack(t *testing.T) {
-	for _, line := range []string{"\n", "a\n", "\xef\n", "\xff\n"} {
-		got := make([]byte, len(line))
-		_, err := io.ReadFull(decodeText(io.MultiReader(strings.NewReader(line), unreadable{t})), got)
-		if err != nil || string(got) != line {
-			t.Errorf("%q is read as %q (%v)", line, got, err)
-		}
-	}
-}
-
-func TestFlagsAsPeopleTypeThem(t *testing.T) {
-	t.Setenv("PEER_HISTORY", "on")
-	t.Setenv("PEER_QUIET", "OFF")
-	t.Setenv("PEER_LOG_LEVEL", "WARNING")
-	var c runCmd
-	parser, err := kong.New(&c, kong.DefaultEnvars("PEER"), Units())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := parser.Parse([]string{"--retain", "1d", "--retain-bytes", "1.5 GiB", "--json"}); err != nil {
-		t.Fatal(err)
-	}
-	if c.Retain != 24*time.Hour || *c.RetainBytes != 3<<29 || !c.History || c.Quiet || !c.JSON || c.LogLevel != "warn" {
-		t.Errorf("the flags are read as %+v", c)
-	}
-}
-
 func TestRefusedNameComesWithOneThatWouldDo(t *testing.T) {
 	for name, want := range map[string]string{"Kasse 3": "Kasse-3", "Büro": "Buro", " Straße  1 ": "Strasse-1", "東京": "peer"} {
 		for _, command := range [][]string{{"run", "--http", "none"}, {"send", "--once", "hello"}} {
 			var errs bytes.Buffer
 			code := Main(append(command, "--interface", "lo", "--name", name), nil, io.Discard, &errs)
-			if code != exitBadUsage || !strings.Contains(errs.String(), `"`+want+`" would do`) {
+			if code != exit.BadUsage || !strings.Contains(errs.String(), `"`+want+`" would do`) {
 				t.Errorf("%s as %q: exit %d, %s", command[0], name, code, errs.String())
 			}
 		}
@@ -133,14 +96,14 @@ func TestIDFromTheEnvironmentIsNamed(t *testing.T) {
 	}
 	t.Setenv("PEER_ID", "7")
 	got, code, stderr := sendTo(t, "", "hello")
-	if code != exitOK || len(got) != 1 || !strings.Contains(stderr, "PEER_ID is set") {
+	if code != exit.OK || len(got) != 1 || !strings.Contains(stderr, "PEER_ID is set") {
 		t.Errorf("exit %d, sent %q, and said %q", code, got, stderr)
 	}
 }
 
 func TestAnIDThatCannotBeSentIsBadUsage(t *testing.T) {
 	got, code, stderr := sendTo(t, "", "--id", "o1\r", "hello")
-	if code != exitBadUsage || len(got) != 0 || !strings.Contains(stderr, `--id "o1\r" has a control character`) {
+	if code != exit.BadUsage || len(got) != 0 || !strings.Contains(stderr, `--id "o1\r" has a control character`) {
 		t.Errorf("exit %d, sent %q, and said %q", code, got, stderr)
 	}
 }
@@ -157,7 +120,7 @@ func TestInputThatDeletesAValueIsNamed(t *testing.T) {
 		{"--lines", "", false},
 	} {
 		_, code, stderr := sendTo(t, test.stdin, "--topic", "p/a", "--keep", test.how)
-		if code != exitOK || strings.Contains(stderr, `deletes the value of "p/a"`) != test.deletes {
+		if code != exit.OK || strings.Contains(stderr, `deletes the value of "p/a"`) != test.deletes {
 			t.Errorf("%s with %q: exit %d, and said %q", test.how, test.stdin, code, stderr)
 		}
 	}

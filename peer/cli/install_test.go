@@ -15,8 +15,11 @@ import (
 
 	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/exit"
+	"hearsay/peer/cli/internal/settings"
 )
 
+// callAs runs the program in this process under a name, and returns both output streams as one.
 func callAs(name string, args ...string) (code int, output string) {
 	var out bytes.Buffer
 	code = mainAs(name, args, strings.NewReader(""), &out, &out)
@@ -54,7 +57,7 @@ func TestHelpAndErrorsUseTheNameOfTheCall(t *testing.T) {
 
 func TestVersionNamesReleaseCommitAndProtocol(t *testing.T) {
 	line := regexp.MustCompile(fmt.Sprintf(`^hearsay v\d+\.\d+\.\d+ \(commit \S+, protocol %d\)\n$`, wire.Version))
-	if code, output := callAs("hearsay", "--version"); code != exitOK || !line.MatchString(output) {
+	if code, output := callAs("hearsay", "--version"); code != exit.OK || !line.MatchString(output) {
 		t.Errorf("exit %d, %q", code, output)
 	}
 	for _, c := range []struct{ module, modified, want string }{
@@ -89,21 +92,21 @@ func TestCompletionOffersCommandsFlagsAndChoices(t *testing.T) {
 		"status --key-file s": nil, // a file
 	} {
 		code, output := callAs("hearsay", append([]string{completeWord}, strings.Fields(typed)...)...)
-		if got := strings.Fields(output); code != exitOK || !slices.Equal(got, want) {
+		if got := strings.Fields(output); code != exit.OK || !slices.Equal(got, want) {
 			t.Errorf("%q: exit %d, %q, want %q", typed, code, got, want)
 		}
 	}
 }
 
-// withService makes this a machine without peers of the user's, on which the package is installed with these settings.
-func withService(t *testing.T, settings string) {
+// withService makes this a machine without peers of the user's, on which the package is installed with this text as its settings.
+func withService(t *testing.T, text string) {
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
 	t.Setenv("TMPDIR", t.TempDir())
-	usual, usualSocket := serviceSettings, serviceSocket
-	t.Cleanup(func() { serviceSettings, serviceSocket = usual, usualSocket })
-	serviceSocket = filepath.Join(t.TempDir(), api.SocketName)
-	serviceSettings = filepath.Join(t.TempDir(), "hearsay.env")
-	if err := os.WriteFile(serviceSettings, []byte(settings), 0o600); err != nil {
+	usual, usualSocket := settings.ServiceFile, settings.ServiceSocket
+	t.Cleanup(func() { settings.ServiceFile, settings.ServiceSocket = usual, usualSocket })
+	settings.ServiceSocket = filepath.Join(t.TempDir(), api.SocketName)
+	settings.ServiceFile = filepath.Join(t.TempDir(), "hearsay.env")
+	if err := os.WriteFile(settings.ServiceFile, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"hearsay/internal/core/wire"
+	"hearsay/peer/cli/internal/exit"
 )
 
 func TestReadersSeeTheSendersID(t *testing.T) {
@@ -47,13 +48,13 @@ func TestAMessageWithoutRoomForItsIDIsSentWithAWarning(t *testing.T) {
 	const warning = `readers do not see the id "a"`
 	for range 2 { // the second is a retry
 		j, code := sh.pipe(strings.Repeat("x", largest), "send", "--raw", "--json", "--topic", "t", "--id", "a")
-		if code != exitOK || !strings.Contains(j.errs.String(), warning) || !strings.Contains(j.out.String(), "readers do not see") {
+		if code != exit.OK || !strings.Contains(j.errs.String(), warning) || !strings.Contains(j.out.String(), "readers do not see") {
 			t.Fatalf("exit code %d: %s%s", code, j.out.String(), j.errs.String())
 		}
 	}
 	peer.waitFor("readers do not see the id")
 	fitting := largest - len(" $key=b")
-	if j, code := sh.pipe(strings.Repeat("x", fitting), "send", "--raw", "--topic", "t", "--id", "b"); code != exitOK || strings.Contains(j.errs.String(), "readers") {
+	if j, code := sh.pipe(strings.Repeat("x", fitting), "send", "--raw", "--topic", "t", "--id", "b"); code != exit.OK || strings.Contains(j.errs.String(), "readers") {
 		t.Fatalf("exit code %d: %s", code, j.errs.String())
 	}
 	runner.wantOutput(fmt.Sprintf("%d []\n%d [b]\n", largest, fitting))

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/keys"
 )
 
@@ -20,14 +21,14 @@ func TestKeygen(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	if code := Main([]string{"keygen"}, nil, f, io.Discard); code != exitOK {
+	if code := Main([]string{"keygen"}, nil, f, io.Discard); code != exit.OK {
 		t.Fatalf("exit %d", code)
 	}
 	if _, err := keys.ReadFile(path); err != nil {
 		t.Error(err)
 	}
 	var a, b, errs bytes.Buffer
-	if Main([]string{"keygen"}, nil, &a, &errs); Main([]string{"keygen"}, nil, &b, &errs) != exitOK || a.String() == b.String() || errs.Len() > 0 {
+	if Main([]string{"keygen"}, nil, &a, &errs); Main([]string{"keygen"}, nil, &b, &errs) != exit.OK || a.String() == b.String() || errs.Len() > 0 {
 		t.Errorf("%q, %q, %q", a.String(), b.String(), errs.String())
 	}
 }
@@ -50,7 +51,7 @@ func TestKeyedPeers(t *testing.T) {
 		for _, test := range []struct {
 			keyed bool
 			want  int
-		}{{true, exitOK}, {false, exitFailed}} {
+		}{{true, exit.OK}, {false, exit.Failed}} {
 			args := []string{command, "--to", strings.TrimPrefix(a.api, "https://")}
 			if test.keyed {
 				args = append(args, "--key-file", path)
@@ -76,7 +77,7 @@ func TestKeyedPeers(t *testing.T) {
 	}
 	until(t, patience, "the open peer knows why it is alone", func() bool { return strings.Contains(open.stderr.String(), "--key-file") })
 	var health bytes.Buffer
-	if code := Main([]string{"health", "--to", strings.TrimPrefix(open.api, "http://")}, nil, &health, &health); code != exitOK || !strings.Contains(health.String(), "ok, but it is alone") {
+	if code := Main([]string{"health", "--to", strings.TrimPrefix(open.api, "http://")}, nil, &health, &health); code != exit.OK || !strings.Contains(health.String(), "ok, but it is alone") {
 		t.Errorf("the health of a peer that the others leave out: exit %d, %q", code, health.String())
 	}
 	secret := strings.TrimPrefix(key, "hearsay-key-1:")

@@ -15,8 +15,15 @@ import (
 	"github.com/alecthomas/kong"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/alone"
 	"hearsay/peer/cli/internal/bookmark"
+	"hearsay/peer/cli/internal/cmdflag"
 	"hearsay/peer/cli/internal/consumer"
+	"hearsay/peer/cli/internal/display"
+	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/progname"
+	"hearsay/peer/cli/internal/resume"
+	"hearsay/peer/cli/internal/traces"
 	"hearsay/peer/node"
 )
 
@@ -25,14 +32,14 @@ import (
 // Its flags have no environment variables, because PEER_RESUME and similar variables are often set for the peer itself.
 type listenCmd struct {
 	target
-	Topic   exactTexts `short:"t" env:"-" help:"Read only messages whose topic matches: + matches one level, and # matches all remaining levels. May be repeated. Default: all messages." placeholder:"FILTER"`
-	JSON    bool       `env:"-" name:"json" help:"Print messages as JSON lines. This command ignores PEER_JSON, which is often set for the peer itself."`
-	Resume  string     `env:"-" help:"File that keeps the position (offset), so that the next run continues from there." placeholder:"FILE"`
-	History bool       `env:"-" help:"Begin with all retained messages, unless --resume has a position."`
-	Current bool       `env:"-" help:"First read the current kept value of each matching topic. Values that an earlier run with the same --resume file has read are skipped."`
-	Wait    bool       `env:"-" help:"If no peer answers yet, wait for one, for example at boot."`
-	Count   *int       `env:"-" help:"End after N messages." placeholder:"N"`
-	Latest  bool       `env:"-" help:"Skip an update of a kept value if a later update has already replaced or deleted that value."`
+	Topic   cmdflag.ExactTexts `short:"t" env:"-" help:"Read only messages whose topic matches: + matches one level, and # matches all remaining levels. May be repeated. Default: all messages." placeholder:"FILTER"`
+	JSON    bool               `env:"-" name:"json" help:"Print messages as JSON lines. This command ignores PEER_JSON, which is often set for the peer itself."`
+	Resume  string             `env:"-" help:"File that keeps the position (offset), so that the next run continues from there." placeholder:"FILE"`
+	History bool               `env:"-" help:"Begin with all retained messages, unless --resume has a position."`
+	Current bool               `env:"-" help:"First read the current kept value of each matching topic. Values that an earlier run with the same --resume file has read are skipped."`
+	Wait    bool               `env:"-" help:"If no peer answers yet, wait for one, for example at boot."`
+	Count   *int               `env:"-" help:"End after N messages." placeholder:"N"`
+	Latest  bool               `env:"-" help:"Skip an update of a kept value if a later update has already replaced or deleted that value."`
 
 	NoTransient bool     `env:"-" help:"Leave transient messages out."`
 	Skip        []string `env:"-" help:"Count the message with this ID as handled, without printing it or running the command. May be repeated." placeholder:"ID"`
@@ -50,16 +57,16 @@ type listenCmd struct {
 	RequireComplete bool `env:"-" help:"Exit 1 if a read with --since or --until may be missing messages. Without this flag, that is only a warning."`
 	AllowAlone      bool `env:"-" help:"Do not warn or fail if the peer knows no other peer, as at a site with one peer."`
 
-	Exec        *string        `env:"-" help:"Run this shell command for each message, and retry it until it succeeds. It gets the payload on standard input, and the message's other fields in HEARSAY_ environment variables." placeholder:"COMMAND"`
-	ExecTimeout *time.Duration `env:"-" help:"Stop the --exec command if it runs longer than this. That counts as a failed attempt." placeholder:"DURATION"`
-	Drain       *time.Duration `env:"-" help:"After SIGTERM or Ctrl+C, take no new message, and let a running command finish for up to this time. A second signal stops it. Default: 1s." placeholder:"DURATION"`
-	MaxAttempts *int           `env:"-" help:"Discard a message after N failed attempts, and continue. With --resume or --consumer-group attempts are counted across restarts. Default: never." placeholder:"N"`
-	Reply       bool           `env:"-" help:"Answer each request with the standard output of the command."`
-	DeadLetter  exactTexts     `env:"-" help:"Publish each discarded message to this topic. Needs --max-attempts." placeholder:"TOPIC"`
+	Exec        *string            `env:"-" help:"Run this shell command for each message, and retry it until it succeeds. It gets the payload on standard input, and the message's other fields in HEARSAY_ environment variables." placeholder:"COMMAND"`
+	ExecTimeout *time.Duration     `env:"-" help:"Stop the --exec command if it runs longer than this. That counts as a failed attempt." placeholder:"DURATION"`
+	Drain       *time.Duration     `env:"-" help:"After SIGTERM or Ctrl+C, take no new message, and let a running command finish for up to this time. A second signal stops it. Default: 1s." placeholder:"DURATION"`
+	MaxAttempts *int               `env:"-" help:"Discard a message after N failed attempts, and continue. With --resume or --consumer-group attempts are counted across restarts. Default: never." placeholder:"N"`
+	Reply       bool               `env:"-" help:"Answer each request with the standard output of the command."`
+	DeadLetter  cmdflag.ExactTexts `env:"-" help:"Publish each discarded message to this topic. Needs --max-attempts." placeholder:"TOPIC"`
 
 	Filter []string `arg:"" optional:"" help:"The same as --topic."`
 
-	window window
+	window cmdflag.Window
 }
 
 // drainBeginsAfter is the delay between the first stop signal and the "draining" log line. If no
@@ -77,13 +84,13 @@ var errOutputClosed = errors.New("standard output is closed")
 // A tooFewError means that the peer responded, but --count was not reached before the timeout.
 type tooFewError struct{ error }
 
-func (c *listenCmd) Run(k *kong.Context, s *streams) error {
+func (c *listenCmd) Run(k *kong.Context, s *iostreams.Streams) error {
 	if err := c.checkFlags(); err != nil {
 		return err
 	}
 	c.hint(s, argumentsFollow(k, "exec"))
 	signals := make(chan os.Signal, 2) // the first signal starts --drain, and a second cuts it short
-	signal.Notify(signals, listenSignals()...)
+	signal.Notify(signals, iostreams.EndSignals()...)
 	defer signal.Stop(signals)
 	interrupted, stop := context.WithCancel(context.Background())
 	defer stop()
@@ -99,18 +106,18 @@ func (c *listenCmd) Run(k *kong.Context, s *streams) error {
 	// running --exec command may finish.
 	ctx, end := context.WithCancelCause(interrupted)
 	defer end(nil)
-	go whenClosed(ctx, s.out, func() { end(errOutputClosed) })
+	go iostreams.WhenClosed(ctx, s.Out, func() { end(errOutputClosed) })
 	reaping, endReaping := context.WithCancel(context.Background())
 	defer endReaping()
 	go consumer.ReapOrphans(reaping)
 
-	release, err := claimResume(c.Resume, s)
+	release, err := resume.Claim(c.Resume, s)
 	if err != nil {
-		return withoutResumeVariable(err)
+		return resume.WithoutVariable(err)
 	}
 	defer release()
-	log := slog.New(slog.NewTextHandler(s.err, &slog.HandlerOptions{ReplaceAttr: logWithName(s.program)}))
-	c.warnOfPipe(s.out, log)
+	log := slog.New(slog.NewTextHandler(s.Err, &slog.HandlerOptions{ReplaceAttr: progname.ReplaceInLog(s.Program)}))
+	c.warnOfPipe(s.Out, log)
 	drained, endDrain := context.WithCancel(context.Background())
 	defer endDrain()
 	go func() {
@@ -124,18 +131,18 @@ func (c *listenCmd) Run(k *kong.Context, s *streams) error {
 	}()
 	var tracer consumer.Tracer
 	if c.Exec != nil {
-		tel := startReaderTraces(interrupted, s.version, log)
-		defer shutdown(tel, log)
+		tel := traces.StartForReader(interrupted, s.Version, log)
+		defer traces.Shutdown(tel, log)
 		tracer = tel
 	}
 	r, err := c.newConsumer(drained, s, log, tracer)
 	if err != nil {
-		return withoutResumeVariable(err)
+		return resume.WithoutVariable(err)
 	}
 	done := make(chan error, 1)
 	go func() {
 		err := r.Run(ctx)
-		if err != nil && (isBrokenPipe(err) || errors.Is(context.Cause(ctx), errOutputClosed)) {
+		if err != nil && (iostreams.IsBrokenPipe(err) || errors.Is(context.Cause(ctx), errOutputClosed)) {
 			c.warnOfClosedPipe(log)
 		}
 		done <- c.outcome(ctx, r, err)
@@ -147,7 +154,7 @@ func (c *listenCmd) Run(k *kong.Context, s *streams) error {
 	}
 	if _, short := errors.AsType[tooFewError](err); short && !c.AllowAlone {
 		if client, absent := c.client(); absent == nil {
-			warnIfAlone(client, s, "it gets no messages of other peers")
+			alone.Warn(client, s, "it gets no messages of other peers")
 		}
 	}
 	return err
@@ -165,7 +172,7 @@ func (c *listenCmd) outcome(ctx context.Context, r *consumer.Consumer, err error
 		return tooFewError{fmt.Errorf("%d of %d messages within --timeout %v", *c.Count-r.Left(), *c.Count, *c.Timeout)}
 	case timedOut && c.Until != nil:
 		return fmt.Errorf("--until was not reached within --timeout %v; allow more time", *c.Timeout)
-	case stopped || isBrokenPipe(err):
+	case stopped || iostreams.IsBrokenPipe(err):
 		return c.stoppedEarly()
 	}
 	return err
@@ -188,17 +195,9 @@ func (c *listenCmd) waitForLast(done <-chan error) error {
 	select {
 	case err := <-done:
 		return err
-	case <-time.After(flushFor):
+	case <-time.After(iostreams.FlushFor):
 		return c.stoppedEarly()
 	}
-}
-
-// listenSignals returns the signals that end the command. They include SIGHUP, unless the command runs under nohup.
-func listenSignals() []os.Signal {
-	if signal.Ignored(syscall.SIGHUP) {
-		return []os.Signal{os.Interrupt, syscall.SIGTERM}
-	}
-	return []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP}
 }
 
 // drain implements --drain after a stop signal. It returns when the running --exec command must be
@@ -229,7 +228,7 @@ func (c *listenCmd) drain(ctx context.Context, signals <-chan os.Signal, log *sl
 }
 
 // newConsumer builds the consumer and loads its start position. A running command is stopped when drained ends.
-func (c *listenCmd) newConsumer(drained context.Context, s *streams, log *slog.Logger, tracer consumer.Tracer) (*consumer.Consumer, error) {
+func (c *listenCmd) newConsumer(drained context.Context, s *iostreams.Streams, log *slog.Logger, tracer consumer.Tracer) (*consumer.Consumer, error) {
 	cfg := consumer.Config{
 		Locator: &locator{asked: c.target},
 		Wait:    c.Wait,
@@ -239,7 +238,7 @@ func (c *listenCmd) newConsumer(drained context.Context, s *streams, log *slog.L
 		Latest:  c.Latest,
 		Span:    c.window.Span,
 		Name:    c.Name,
-		Count:   orZero(c.Count),
+		Count:   cmdflag.OrZero(c.Count),
 		Format:  formatText,
 		Log:     log,
 	}
@@ -249,21 +248,21 @@ func (c *listenCmd) newConsumer(drained context.Context, s *streams, log *slog.L
 	cfg.RequireComplete = c.RequireComplete
 	cfg.AllowAlone = c.AllowAlone
 	if c.JSON {
-		cfg.Format = formatJSON
+		cfg.Format = display.FormatJSON
 	}
-	out := s.out
+	out := s.Out
 	if c.Exec != nil {
-		cfg.Command = &consumer.Command{Line: *c.Exec, Stdout: s.out, Stderr: s.err, Interrupted: drained, Tracer: tracer}
+		cfg.Command = &consumer.Command{Line: *c.Exec, Stdout: s.Out, Stderr: s.Err, Interrupted: drained, Tracer: tracer}
 		cfg.Command.Reply = c.Reply
 		cfg.Command.Drains = c.Drain != nil
-		cfg.Command.Timeout = orZero(c.ExecTimeout)
-		cfg.Command.MaxAttempts = orZero(c.MaxAttempts)
+		cfg.Command.Timeout = cmdflag.OrZero(c.ExecTimeout)
+		cfg.Command.MaxAttempts = cmdflag.OrZero(c.MaxAttempts)
 		if len(c.DeadLetter) > 0 {
 			cfg.Command.DeadLetter = c.DeadLetter[0]
 		}
 		out = io.Discard
 	}
-	file, err := openResume(c.Resume, out)
+	file, err := resume.Open(c.Resume, out)
 	if err != nil {
 		return nil, err
 	}
@@ -277,10 +276,10 @@ func (c *listenCmd) newConsumer(drained context.Context, s *streams, log *slog.L
 		cfg.Store = file
 	}
 	reader, err := consumer.New(cfg)
-	return reader, resumeError(err)
+	return reader, resume.Error(err)
 }
 
 func formatText(lines *bytes.Buffer, m *api.Message) {
 	shown := node.Message{Name: m.Name, Topic: m.Topic, Headers: m.AllHeaders(), Text: m.Payload()}
-	lines.Write(appendLine(lines.AvailableBuffer(), &shown))
+	lines.Write(display.AppendLine(lines.AvailableBuffer(), &shown))
 }

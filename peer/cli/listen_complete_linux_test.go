@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"hearsay/peer/cli/internal/exit"
 )
 
 func TestListenSaysWhenItsAnswerMayBeShort(t *testing.T) {
@@ -21,22 +23,22 @@ func TestListenSaysWhenItsAnswerMayBeShort(t *testing.T) {
 		}
 	}
 	const paid = "till: paid\n"
-	wantRun(exitOK, paid, "", "--since", "5m", "--until", "now", "--require-complete")
-	wantRun(exitOK, paid, "raise --retain", "--since", "1h", "--until", "now")
-	wantRun(exitOK, paid, "incomplete=expired", "--since", "1h", "--count", "1")
-	wantRun(exitFailed, "paid", "raise --retain", "--since", "1h", "--until", "now", "--require-complete", "--exec", "cat")
-	wantRun(exitFailed, "", "raise --retain", "--since", "1h", "--require-complete")
+	wantRun(exit.OK, paid, "", "--since", "5m", "--until", "now", "--require-complete")
+	wantRun(exit.OK, paid, "raise --retain", "--since", "1h", "--until", "now")
+	wantRun(exit.OK, paid, "incomplete=expired", "--since", "1h", "--count", "1")
+	wantRun(exit.Failed, "paid", "raise --retain", "--since", "1h", "--until", "now", "--require-complete", "--exec", "cat")
+	wantRun(exit.Failed, "", "raise --retain", "--since", "1h", "--require-complete")
 
 	live := office.listen()
 	tillsPeer.end(os.Interrupt)
 	live.waitFor("state=alone")
-	wantRun(exitOK, paid, "incomplete=alone", "--history", "--until", "now")
-	wantRun(exitFailed, paid, "--allow-alone", "--history", "--until", "now", "--require-complete")
-	wantRun(exitOK, paid, "", "--history", "--until", "now", "--require-complete", "--allow-alone")
+	wantRun(exit.OK, paid, "incomplete=alone", "--history", "--until", "now")
+	wantRun(exit.Failed, paid, "--allow-alone", "--history", "--until", "now", "--require-complete")
+	wantRun(exit.OK, paid, "", "--history", "--until", "now", "--require-complete", "--allow-alone")
 
-	office.refuses(exitBadUsage, "add --since or --until", "listen", "--require-complete")
+	office.refuses(exit.BadUsage, "add --since or --until", "listen", "--require-complete")
 	stopped := office.listen("--until", time.Now().Add(time.Hour).Format(time.RFC3339), "--require-complete")
-	if code := stopped.end(os.Interrupt); code != exitFailed {
+	if code := stopped.end(os.Interrupt); code != exit.Failed {
 		t.Errorf("a read that is stopped before its end exits with %d", code)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"hearsay/internal/testkit"
+	"hearsay/peer/cli/internal/exit"
 )
 
 // A job ends only when all who hold its output have, so a command that lived on would fail the wait.
@@ -101,12 +102,12 @@ func TestLatestGetsPastValuesThatAreReplaced(t *testing.T) {
 func TestListenEndsAtItsTimeout(t *testing.T) {
 	t.Parallel()
 	sh := newShell(t)
-	sh.refuses(exitFailed, "no peer has answered within --timeout", "listen", "--wait", "--timeout", "100ms")
+	sh.refuses(exit.Failed, "no peer has answered within --timeout", "listen", "--wait", "--timeout", "100ms")
 	sh.startPeer("ann")
 	// On a busy machine the peer may need a longer one.
 	for _, limit := range []string{"1s", "5s", "30s"} {
 		quiet, counting := sh.start("listen", "--timeout", limit), sh.start("listen", "--timeout", limit, "--count", "2")
-		if quiet.wait() == exitOK && counting.wait() == exitFailed && strings.Contains(counting.errs.String(), "0 of 2 messages within") {
+		if quiet.wait() == exit.OK && counting.wait() == exit.Failed && strings.Contains(counting.errs.String(), "0 of 2 messages within") {
 			return
 		}
 		t.Log(quiet.errs.String(), counting.errs.String())
@@ -157,7 +158,7 @@ func TestListenHintsAtFiltersAndRefusesIdleFlags(t *testing.T) {
 		"--timeout must be above":  {"--timeout", "0s"},
 		"a duration above 0":       {"--since", "0s"},
 	} {
-		sh.refuses(exitBadUsage, text, append([]string{"listen"}, args...)...) // after a hint, for lack of a peer
+		sh.refuses(exit.BadUsage, text, append([]string{"listen"}, args...)...) // after a hint, for lack of a peer
 	}
 }
 
@@ -190,5 +191,5 @@ func TestASecondReaderOfAResumeFileIsToldOfTheFirst(t *testing.T) {
 	sh := newShell(t)
 	file := filepath.Join(t.TempDir(), "position")
 	sh.start("listen", "--wait", "--resume", file).waitFor("no peer answers yet")
-	sh.refuses(exitBadUsage, "--resume: another reader", "listen", "--resume", file)
+	sh.refuses(exit.BadUsage, "--resume: another reader", "listen", "--resume", file)
 }

@@ -12,7 +12,10 @@ import (
 
 	"hearsay/internal/core/read/lag"
 	"hearsay/internal/core/wire"
+	"hearsay/peer/cli/internal/cmdflag"
 	"hearsay/peer/cli/internal/consumer"
+	"hearsay/peer/cli/internal/exit"
+	"hearsay/peer/cli/internal/iostreams"
 )
 
 // filters returns the filters from --topic and from the arguments.
@@ -20,21 +23,21 @@ func (c *listenCmd) filters() []string { return slices.Concat(c.Topic, c.Filter)
 
 func (c *listenCmd) checkFlags() error {
 	if err := errors.Join(c.checkLimits(), c.checkExec(), c.checkGroup()); err != nil {
-		return usageError{err}
+		return exit.UsageError{Err: err}
 	}
-	return cmp.Or(c.checkWindow(), checkFilters(c.filters()))
+	return cmp.Or(c.checkWindow(), cmdflag.CheckFilters(c.filters()))
 }
 
 func (c *listenCmd) checkWindow() (err error) {
-	if c.window, err = parseWindow(c.Since, c.Until); err != nil {
+	if c.window, err = cmdflag.ParseWindow(c.Since, c.Until); err != nil {
 		return err
 	}
 	if c.RequireComplete && c.Since == nil && c.Until == nil {
-		return usageError{errors.New("--require-complete is for a read by time: add --since or --until")}
+		return exit.UsageError{Err: errors.New("--require-complete is for a read by time: add --since or --until")}
 	}
 	begins := c.Since != nil || c.History || c.Current || c.Resume != ""
 	if c.Until != nil && !begins && c.window.Until.Before(time.Now()) {
-		return usageError{errors.New("--until has passed, and the reader would begin now; add --history, --since or --resume")}
+		return exit.UsageError{Err: errors.New("--until has passed, and the reader would begin now; add --history, --since or --resume")}
 	}
 	return nil
 }
@@ -43,15 +46,15 @@ func (c *listenCmd) checkLimits() error {
 	switch {
 	case c.Name != "" && lag.CheckName(c.Name) != nil:
 		return fmt.Errorf("--name: %w", lag.CheckName(c.Name))
-	case isBelowOne(c.Count):
+	case cmdflag.IsBelowOne(c.Count):
 		return errors.New("--count must be 1 or more; leave it out to read without end")
-	case isBelowOne(c.Timeout):
+	case cmdflag.IsBelowOne(c.Timeout):
 		return errors.New("--timeout must be above 0; leave it out to read without end")
-	case isBelowOne(c.ExecTimeout):
+	case cmdflag.IsBelowOne(c.ExecTimeout):
 		return errors.New("--exec-timeout must be above 0; leave it out for no limit")
 	case c.Drain != nil && *c.Drain < consumer.FinishFor:
 		return fmt.Errorf("--drain must be %v or more, which is the default", consumer.FinishFor)
-	case isBelowOne(c.MaxAttempts):
+	case cmdflag.IsBelowOne(c.MaxAttempts):
 		return errors.New("--max-attempts must be 1 or more; leave it out to retry without end")
 	}
 	for _, id := range c.Skip {
@@ -91,40 +94,40 @@ func (c *listenCmd) checkExec() error {
 
 // hint warns about options that are valid but probably unintended. Without a warning, the reader might wait forever in
 // silence.
-func (c *listenCmd) hint(s *streams, filtersFollowExec bool) {
+func (c *listenCmd) hint(s *iostreams.Streams, filtersFollowExec bool) {
 	if c.Name != "" && c.Resume == "" {
-		s.sayf("hint: a name only lists this reader; add --resume FILE, so that the next run gets the messages published in between")
+		s.Sayf("hint: a name only lists this reader; add --resume FILE, so that the next run gets the messages published in between")
 	}
 	if c.ConsumerGroup != nil && c.Exec != nil && c.ExecTimeout == nil && !c.Reply {
-		s.sayf("hint: a command that hangs would keep its messages from the other members; add --exec-timeout, such as --exec-timeout 1m")
+		s.Sayf("hint: a command that hangs would keep its messages from the other members; add --exec-timeout, such as --exec-timeout 1m")
 	}
 	if c.ConsumerGroup != nil && c.window.Since.Relative {
-		s.sayf("hint: each start with this --since skips more of the group's messages; in a service, give a date and a time")
+		s.Sayf("hint: each start with this --since skips more of the group's messages; in a service, give a date and a time")
 	}
 	if c.Reply && c.ExecTimeout == nil {
-		s.sayf("hint: a command that hangs would block all requests; add --exec-timeout, such as --exec-timeout 10s")
+		s.Sayf("hint: a command that hangs would block all requests; add --exec-timeout, such as --exec-timeout 10s")
 	}
 	if c.Reply && c.MaxAttempts == nil {
-		s.sayf("hint: a failing message that is not a request would be retried for ever, and block all requests; add --max-attempts, such as --max-attempts 1")
+		s.Sayf("hint: a failing message that is not a request would be retried for ever, and block all requests; add --max-attempts, such as --max-attempts 1")
 	}
 	for _, filter := range c.filters() {
-		hintAtWildcards(filter, s)
+		cmdflag.HintAtWildcards(filter, s)
 		if strings.Contains(filter, ",") {
-			s.sayf("hint: a comma does not separate filters, so %q is one filter; for several, repeat the flag: --topic a --topic b", filter)
+			s.Sayf("hint: a comma does not separate filters, so %q is one filter; for several, repeat the flag: --topic a --topic b", filter)
 		}
 		if strings.HasSuffix(filter, "/") {
-			s.sayf("hint: %q matches only topics that end with that slash; for all beneath it, write %q", filter, filter+"#")
+			s.Sayf("hint: %q matches only topics that end with that slash; for all beneath it, write %q", filter, filter+"#")
 		}
 		if slices.Contains(c.DeadLetter, filter) {
-			s.sayf("hint: a reader skips its own --dead-letter topic, so %q gets nothing; give dead letters a topic of their own", filter)
+			s.Sayf("hint: a reader skips its own --dead-letter topic, so %q gets nothing; give dead letters a topic of their own", filter)
 		}
 	}
 	for _, word := range c.Filter {
 		switch {
 		case word == "true" || word == "false":
-			s.sayf("hint: %q counts as a filter, since a switch takes no value after a space", word)
+			s.Sayf("hint: %q counts as a filter, since a switch takes no value after a space", word)
 		case filtersFollowExec && !strings.ContainsAny(word, "+#"):
-			s.sayf("hint: %q counts as a filter; if it belongs to the command, put all of that in quotes, and if not, write --topic before it", word)
+			s.Sayf("hint: %q counts as a filter; if it belongs to the command, put all of that in quotes, and if not, write --topic before it", word)
 		}
 	}
 }
@@ -133,15 +136,4 @@ func (c *listenCmd) hint(s *streams, filtersFollowExec bool) {
 func argumentsFollow(k *kong.Context, flag string) bool {
 	at := slices.IndexFunc(k.Path, func(step *kong.Path) bool { return step.Flag != nil && step.Flag.Name == flag })
 	return at >= 0 && slices.ContainsFunc(k.Path[at:], func(step *kong.Path) bool { return step.Positional != nil })
-}
-
-// isBelowOne reports whether a flag is given, and is zero or negative.
-func isBelowOne[T int | time.Duration | byteSize](flag *T) bool { return flag != nil && *flag < 1 }
-
-// orZero is the value of a flag, or zero if it is not given.
-func orZero[T int | time.Duration | byteSize](flag *T) T {
-	if flag == nil {
-		return 0
-	}
-	return *flag
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"hearsay/internal/core/read/group"
+	"hearsay/peer/cli/internal/cmdflag"
 	"hearsay/peer/node"
 )
 
@@ -26,7 +27,7 @@ func (c *listenCmd) checkGroup() error {
 		return errors.New("--current is for a reader with its own copy of the values, and a consumer group has none: use --resume in its place")
 	case c.Until != nil || c.RequireComplete:
 		return errors.New("a consumer group has no end: leave --until and --require-complete out")
-	case isBelowOne(c.Unconfirmed) || orZero(c.Unconfirmed) > group.MaxWindow:
+	case cmdflag.IsBelowOne(c.Unconfirmed) || cmdflag.OrZero(c.Unconfirmed) > group.MaxWindow:
 		return fmt.Errorf("--window must be from 1 to %d", group.MaxWindow)
 	}
 	if err := group.CheckName(*c.ConsumerGroup); err != nil {
@@ -64,7 +65,7 @@ func (c *listenCmd) group() *node.GroupOptions {
 		return nil
 	}
 	options := &node.GroupOptions{
-		Name: *c.ConsumerGroup, Topics: c.filters(), Share: c.Share, History: c.History || c.Since != nil, Window: orZero(c.Unconfirmed),
+		Name: *c.ConsumerGroup, Topics: c.filters(), Share: c.Share, History: c.History || c.Since != nil, Window: cmdflag.OrZero(c.Unconfirmed),
 		Label: fmt.Sprint("pid ", os.Getpid()),
 	}
 	// Take one message at a time. A prefetched message would wait behind a slow command while other

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"hearsay/peer/cli/internal/exit"
 )
 
 // member returns when the command has joined the group billing.
@@ -78,8 +80,8 @@ func TestMembersThatShareEachGetSomeAndNoneTwice(t *testing.T) {
 	sh := newShell(t)
 	sh.startPeer("ann")
 	members := []*job{sh.member("--share").waitFor("msg=working"), sh.member("--share").waitFor("msg=working")}
-	sh.refuses(exitFailed, "shares its work", "listen", "jobs", "--consumer-group", "billing")
-	sh.refuses(exitFailed, "reads other topics", "listen", "more", "--consumer-group", "billing", "--share")
+	sh.refuses(exit.Failed, "shares its work", "listen", "jobs", "--consumer-group", "billing")
+	sh.refuses(exit.Failed, "reads other topics", "listen", "more", "--consumer-group", "billing", "--share")
 	var jobs []string
 	for i := range 100 {
 		jobs = append(jobs, strings.Repeat("x", i+1))
@@ -96,9 +98,9 @@ func TestMembersThatShareEachGetSomeAndNoneTwice(t *testing.T) {
 func TestFlagsThatAGroupCannotHaveAreRefused(t *testing.T) {
 	t.Parallel()
 	sh := newShell(t)
-	sh.refuses(exitBadUsage, "add --consumer-group", "listen", "--share")
-	sh.refuses(exitBadUsage, "not a valid name for a consumer group", "listen", "--consumer-group", "")
+	sh.refuses(exit.BadUsage, "add --consumer-group", "listen", "--share")
+	sh.refuses(exit.BadUsage, "not a valid name for a consumer group", "listen", "--consumer-group", "")
 	for _, flags := range [][]string{{"--resume", "file"}, {"--name", "n"}, {"--current"}, {"--until", "now"}, {"--drain", "1m"}, {"--skip", "7"}, {"--window", "0"}} {
-		sh.refuses(exitBadUsage, flags[0], append([]string{"listen", "--consumer-group", "billing"}, flags...)...)
+		sh.refuses(exit.BadUsage, flags[0], append([]string{"listen", "--consumer-group", "billing"}, flags...)...)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/peer/cli/internal/bookmark"
+	"hearsay/peer/cli/internal/exit"
 )
 
 // listen returns when the command reads.
@@ -33,7 +34,7 @@ func (sh shell) send(args ...string) {
 // wantOutput waits for a good end.
 func (j *job) wantOutput(want string) {
 	j.t.Helper()
-	if code := j.wait(); code != exitOK || j.out.String() != want {
+	if code := j.wait(); code != exit.OK || j.out.String() != want {
 		j.t.Errorf("%q: exit %d, printed %.500q, want %.500q\n%s", j.cmd.Args[1:], code, j.out.String(), want, j.errs.String())
 	}
 }
@@ -45,7 +46,7 @@ func TestListenGoesOnAcrossRestartsOfItsPeer(t *testing.T) {
 	office.startPeer("ann", "--listen", seed)
 	peer := till.startPeer("bob", "--join", seed).waitFor("link up")
 	office.send("--topic", "t/value", "--keep", "0")
-	until(t, patience, "the value at the till", func() bool { return till.start("get", "t/#").wait() == exitOK })
+	until(t, patience, "the value at the till", func() bool { return till.start("get", "t/#").wait() == exit.OK })
 	reader := till.listen("--topic", "t/#", "--current", "--count", "7").waitFor(": 0\n")
 	want := "ann [t/value]: 0\n"
 	for i, signal := range []os.Signal{syscall.SIGKILL, syscall.SIGTERM} {
@@ -81,7 +82,7 @@ func TestListenResumesBehindItsLastMessageAndValue(t *testing.T) {
 
 	must(t, os.WriteFile(file, []byte("damaged\n"), 0o600))
 	damaged := sh.listen("--resume", file, "--json", "--count", "1")
-	sh.refuses(exitBadUsage, "--resume", "listen", "--resume", file)
+	sh.refuses(exit.BadUsage, "--resume", "listen", "--resume", file)
 	sh.send("later")
 	damaged.waitFor(`"gap":true`)
 	sh.want(`"topic":"a"`, "listen", "--history", "--json", "--count", "1")
@@ -98,7 +99,7 @@ func TestListenSavesItsPositionWhileNothingMatches(t *testing.T) {
 		position, _ := bookmark.ReadFile(file)
 		return !journal.SamePlace(position, "")
 	})
-	if code := reader.end(os.Interrupt); code != exitOK {
+	if code := reader.end(os.Interrupt); code != exit.OK {
 		t.Errorf("exit %d", code)
 	}
 	sh.send("next")
@@ -159,7 +160,7 @@ func TestHostileTextsStayText(t *testing.T) {
 	printer := sh.listen("--count", "1")
 	runner := sh.listen("--count", "1", "--exec", `cat; echo; env | grep -a -e ^HEARSAY_HEADER -e ^HEARSAY_TOPIC -e ^LD_ | LC_ALL=C sort`)
 	const topic, payload = "$(echo x),`y`/\u202e", "\x00\x1b[2J\xff\n; echo z"
-	if j, code := sh.pipe(payload, "send", "--raw", "--keep", "--topic", topic, "--header", "LD_PRELOAD=a,b", "--header", "é\x1b;x=$(id)"); code != exitOK {
+	if j, code := sh.pipe(payload, "send", "--raw", "--keep", "--topic", topic, "--header", "LD_PRELOAD=a,b", "--header", "é\x1b;x=$(id)"); code != exit.OK {
 		t.Fatal(j.errs.String())
 	}
 	shown := "ann [$(echo x),`y`/" + `\u202e LD_PRELOAD=a,b é\x1b;x=$(id)]: \x00\x1b[2J\xff\n; echo z` + "\n"

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/cmdflag"
 	"hearsay/peer/internal/format/moment"
 )
 
@@ -201,7 +202,7 @@ func TestASkipThatIsPendingNamesTheMessageThatFails(t *testing.T) {
 
 func TestASinceInTheFutureAsksForADateOnlyIfItHasNone(t *testing.T) {
 	for _, since := range []string{time.Now().AddDate(1, 0, 0).Format("2006-01-02 15:04"), "in 1h"} {
-		if _, err := parseWindow(&since, nil); err == nil || !strings.Contains(err.Error(), "give a time before now") {
+		if _, err := cmdflag.ParseWindow(&since, nil); err == nil || !strings.Contains(err.Error(), "give a time before now") {
 			t.Errorf("%q gets %v", since, err)
 		}
 	}

@@ -14,6 +14,12 @@ import (
 	"hearsay/internal/core/doctor"
 	"hearsay/internal/paste"
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/alone"
+	"hearsay/peer/cli/internal/cmdflag"
+	"hearsay/peer/cli/internal/display"
+	"hearsay/peer/cli/internal/exit"
+	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/progname"
 	"hearsay/peer/node"
 )
 
@@ -25,9 +31,9 @@ type membersCmd struct {
 	Forget  *string       `name:"remove" aliases:"forget" env:"-" help:"Remove this missing or stopped machine from the list. Use it for a machine that will not return." placeholder:"NAME"`
 }
 
-func (c *membersCmd) Run(s *streams) error {
-	if err := checkTimeout(c.Timeout); err != nil {
-		return usageError{err}
+func (c *membersCmd) Run(s *iostreams.Streams) error {
+	if err := cmdflag.CheckTimeout(c.Timeout); err != nil {
+		return exit.UsageError{Err: err}
 	}
 	client, err := c.client()
 	if err != nil {
@@ -41,25 +47,25 @@ func (c *membersCmd) Run(s *streams) error {
 		return err
 	}
 	if c.JSON {
-		err = api.NewEncoder(s.out).Encode(list)
+		err = api.NewEncoder(s.Out).Encode(list)
 	} else {
-		err = writeLines(s.out, membersTable(list.Members))
-		s.sayf("%d answered within %v; peers that are paused or partitioned do not answer", len(list.Members), c.Timeout)
+		err = iostreams.WriteLines(s.Out, membersTable(list.Members))
+		s.Sayf("%d answered within %v; peers that are paused or partitioned do not answer", len(list.Members), c.Timeout)
 	}
 	for _, m := range list.Missing {
-		s.sayf("missing: %s", appendEscaped(nil, []byte(missingText(m, time.Now()))))
+		s.Sayf("missing: %s", display.AppendEscaped(nil, []byte(missingText(m, time.Now()))))
 	}
 	if len(list.Missing) > 0 {
-		s.sayf("check the power, the service and the network of each missing machine; `%s members --remove %s` is for a machine that is permanently gone",
-			s.program, paste.Word(list.Missing[0].Name, "NAME"))
+		s.Sayf("check the power, the service and the network of each missing machine; `%s members --remove %s` is for a machine that is permanently gone",
+			s.Program, paste.Word(list.Missing[0].Name, "NAME"))
 	}
 	for _, m := range list.Stopped {
-		s.sayf("note: %s was stopped %s ago, and has not returned", appendEscaped(nil, []byte(m.Name)), uptimeText(time.Duration(m.AwayMS)*time.Millisecond))
+		s.Sayf("note: %s was stopped %s ago, and has not returned", display.AppendEscaped(nil, []byte(m.Name)), uptimeText(time.Duration(m.AwayMS)*time.Millisecond))
 	}
 	for _, warning := range append(list.Warnings, lockedOut(list.Members)...) {
-		s.sayf("warning: %s; %s [%s]", appendEscaped(nil, []byte(warning.Text)), withName(warning.Remedy, s.program), appendEscaped(nil, []byte(warning.Cause)))
+		s.Sayf("warning: %s; %s [%s]", display.AppendEscaped(nil, []byte(warning.Text)), progname.Replace(warning.Remedy, s.Program), display.AppendEscaped(nil, []byte(warning.Cause)))
 	}
-	warnIfAlone(client, s, "it lists only itself")
+	alone.Warn(client, s, "it lists only itself")
 	return err
 }
 
@@ -74,13 +80,13 @@ func lockedOut(members []node.Member) []node.Warning {
 	return nil
 }
 
-func (c *membersCmd) forget(client *api.Client, s *streams) error {
+func (c *membersCmd) forget(client *api.Client, s *iostreams.Streams) error {
 	if err := client.ForgetMember(context.Background(), *c.Forget); err != nil {
 		return err
 	}
 	readers, _ := client.Readers(context.Background()) // the list is only for a hint, so an error does not matter
 	if text := leftBehind(readers, *c.Forget); text != "" {
-		s.sayf("%s", withName(text, s.program))
+		s.Sayf("%s", progname.Replace(text, s.Program))
 	}
 	return nil
 }
@@ -147,7 +153,7 @@ func alignColumns(rows [][]string) []byte {
 	for _, row := range rows {
 		var line []byte
 		for _, cell := range row {
-			line = append(appendEscaped(line, []byte(cell)), '\t')
+			line = append(display.AppendEscaped(line, []byte(cell)), '\t')
 		}
 		_, _ = w.Write(append(bytes.TrimRight(line, "\t"), '\n')) // writing to a buffer cannot fail
 	}

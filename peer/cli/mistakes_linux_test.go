@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"hearsay/peer/cli/internal/exit"
 )
 
 func TestResumeDestroysNoContent(t *testing.T) {
@@ -48,7 +50,7 @@ func TestEmptyFlagsAreNeverSilent(t *testing.T) {
 	sh := newShell(t)
 	for _, flag := range []string{"--data", "--advertise", "--socket", "--socket-mode", "--socket-group", "--allow-host", "--key-file", "--retain"} {
 		j := sh.preparePeer("ann", flag, "").start()
-		if code := j.wait(); code != exitBadUsage || !strings.Contains(j.errs.String(), flag) {
+		if code := j.wait(); code != exit.BadUsage || !strings.Contains(j.errs.String(), flag) {
 			t.Errorf("%s: exit %d, %s", flag, code, j.errs.String())
 		}
 	}
@@ -57,12 +59,12 @@ func TestEmptyFlagsAreNeverSilent(t *testing.T) {
 		t.Errorf("want one warning, and only loopback: %s", log)
 	}
 	for _, flag := range []string{"--resume", "--via", "--socket", "--exec", "--key-file"} {
-		sh.refuses(exitBadUsage, flag, "listen", flag, "")
+		sh.refuses(exit.BadUsage, flag, "listen", flag, "")
 	}
-	sh.refuses(exitBadUsage, "filter", "listen", "--topic", "")
-	sh.refuses(exitBadUsage, "--topic", "send", "--topic", "", "x")
-	sh.refuses(exitOK, "--id is empty, so a repeat", "send", "--id", "", "x")
-	sh.refuses(exitOK, "--via is empty", "status", "--to=")
+	sh.refuses(exit.BadUsage, "filter", "listen", "--topic", "")
+	sh.refuses(exit.BadUsage, "--topic", "send", "--topic", "", "x")
+	sh.refuses(exit.OK, "--id is empty, so a repeat", "send", "--id", "", "x")
+	sh.refuses(exit.OK, "--via is empty", "status", "--to=")
 }
 
 func TestListenFetchesTheValuesOfNewFilters(t *testing.T) {
@@ -94,8 +96,8 @@ func TestListenWaitsForItsFirstPeer(t *testing.T) {
 	sh := newShell(t)
 	addr := freeAddr(t)
 	socket := filepath.Join(sh.tmp, "s")
-	sh.refuses(exitBadUsage, "no running peer", "listen")
-	if code := sh.start("listen", "--wait").waitFor("waiting for it").end(os.Interrupt); code != exitOK {
+	sh.refuses(exit.BadUsage, "no running peer", "listen")
+	if code := sh.start("listen", "--wait").waitFor("waiting for it").end(os.Interrupt); code != exit.OK {
 		t.Errorf("exit %d after Ctrl+C", code)
 	}
 	var readers []*job
@@ -112,7 +114,7 @@ func TestListenWaitsForItsFirstPeer(t *testing.T) {
 			t.Errorf("want one warning: %s", log)
 		}
 	}
-	sh.refuses(exitFailed, "is open", "listen", "--wait", "--via", addr, "--key-file", newKeyFile(t))
+	sh.refuses(exit.Failed, "is open", "listen", "--wait", "--via", addr, "--key-file", newKeyFile(t))
 }
 
 func TestHabitsOfOtherToolsGetAHint(t *testing.T) {
@@ -120,10 +122,10 @@ func TestHabitsOfOtherToolsGetAHint(t *testing.T) {
 	sh := newShell(t)
 	sh.startPeer("ann")
 	for _, filter := range []string{"prices/*", "prices.>"} {
-		sh.refuses(exitFailed, "+ is one level", "get", filter)
+		sh.refuses(exit.Failed, "+ is one level", "get", filter)
 		sh.listen("--topic", filter).waitFor("+ is one level")
 	}
-	sh.refuses(exitOK, "--keep takes no value", "send", "--topic", "a*", "--keep", "true", "3")
+	sh.refuses(exit.OK, "--keep takes no value", "send", "--topic", "a*", "--keep", "true", "3")
 	j := sh.start("get", "a*")
 	if j.wantOutput("a*: true 3\n"); strings.Contains(j.errs.String(), "hint") {
 		t.Errorf("a hint for a topic that exists: %s", j.errs.String())
@@ -138,8 +140,8 @@ func TestATildeIsTheHomeFolder(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(home, "data", "lock")); err != nil {
 		t.Error(err)
 	}
-	sh.with("PEER_KEY_FILE=~/no.key").refuses(exitBadUsage, filepath.Join(home, "no.key"), "--interface", "lo")
-	sh.refuses(exitBadUsage, filepath.Join(home, "nothing"), "data", "check", "~/nothing")
+	sh.with("PEER_KEY_FILE=~/no.key").refuses(exit.BadUsage, filepath.Join(home, "no.key"), "--interface", "lo")
+	sh.refuses(exit.BadUsage, filepath.Join(home, "nothing"), "data", "check", "~/nothing")
 }
 
 func TestGetDeleteAndWhoTakeTheTopicFlag(t *testing.T) {
@@ -151,27 +153,27 @@ func TestGetDeleteAndWhoTakeTheTopicFlag(t *testing.T) {
 	}
 	sh.start("get", "-t", "a").wantOutput("a: 1\n")
 	sh.start("get", "--topic", "a", "b").wantOutput("a: 1\nb: 1\n")
-	sh.refuses(exitBadUsage, "name a topic", "delete", "--yes")
-	sh.refuses(exitBadUsage, "filter", "delete", "--topic", "")
-	sh.refuses(exitBadUsage, "needs --yes", "delete", "-t", "#")
+	sh.refuses(exit.BadUsage, "name a topic", "delete", "--yes")
+	sh.refuses(exit.BadUsage, "filter", "delete", "--topic", "")
+	sh.refuses(exit.BadUsage, "needs --yes", "delete", "-t", "#")
 	sh.start("delete", "-t", "a", "b").wantOutput("2 deleted\n")
 	sh.start("get", "-t", "#").wantOutput("c: 1\n")
-	sh.refuses(exitFailed, `no kept value matches "a" or "b"`, "get", "a", "b")
+	sh.refuses(exit.Failed, `no kept value matches "a" or "b"`, "get", "a", "b")
 
 	sh.start("announce", "till/1")
 	sh.start("who", "--watch", "-t", "till/+").waitFor("till/1 at ann")
 	sh.start("who", "-t", "till/+").wantOutput("till/1 at ann\n")
-	sh.refuses(exitOK, "no announced name matches", "who", "--topic", "office")
+	sh.refuses(exit.OK, "no announced name matches", "who", "--topic", "office")
 }
 
 func TestSendSaysWhenOnceHelpsAndWhatForbidsIt(t *testing.T) {
 	t.Parallel()
 	sh := newShell(t)
-	sh.refuses(exitBadUsage, "add --once", "send", "hi")
+	sh.refuses(exit.BadUsage, "add --once", "send", "hi")
 	once := []string{"send", "--once", "--group", "none", "--interface", "lo", "--timeout", "100ms", "hi"}
-	sh.with("PEER_VIA=ann").refuses(exitBadUsage, "PEER_VIA is set", once...)
-	sh.refuses(exitBadUsage, "--via names a running peer", append(once, "--via", "ann")...)
-	sh.refuses(exitFailed, "start a peer with", once...)
+	sh.with("PEER_VIA=ann").refuses(exit.BadUsage, "PEER_VIA is set", once...)
+	sh.refuses(exit.BadUsage, "--via names a running peer", append(once, "--via", "ann")...)
+	sh.refuses(exit.Failed, "start a peer with", once...)
 }
 
 func TestARefusedCommandLineNamesItsRemedy(t *testing.T) {
@@ -191,18 +193,18 @@ func TestARefusedCommandLineNamesItsRemedy(t *testing.T) {
 		"send --server x":    `did you mean "--via"?`,
 		"delete -y a":        `did you mean "--yes"?`,
 	} {
-		sh.refuses(exitBadUsage, want, strings.Fields(line)...)
+		sh.refuses(exit.BadUsage, want, strings.Fields(line)...)
 	}
-	sh.with("PEER_TIMEOUT=1s").refuses(exitBadUsage, "did you mean PEER_WITHIN?", "send", "x")
-	sh.refuses(exitBadUsage, "384 bytes that a kept or expiring message reserves", "send", "-t", "a", "--keep", strings.Repeat("x", 65200))
+	sh.with("PEER_TIMEOUT=1s").refuses(exit.BadUsage, "did you mean PEER_WITHIN?", "send", "x")
+	sh.refuses(exit.BadUsage, "384 bytes that a kept or expiring message reserves", "send", "-t", "a", "--keep", strings.Repeat("x", 65200))
 }
 
 func TestAPeerThatCannotBeSelectedIsExplained(t *testing.T) {
 	t.Parallel()
 	sh := newShell(t)
-	sh.refuses(exitFailed, "check that the peer runs, and that its --http has this address", "status", "--via", freeAddr(t))
+	sh.refuses(exit.Failed, "check that the peer runs, and that its --http has this address", "status", "--via", freeAddr(t))
 	for _, name := range []string{"ben", "ben", "ann"} {
 		sh.startPeer(name)
 	}
-	sh.refuses(exitBadUsage, "2 peers called ben run here; give each its own --name", "health", "--via", "ben")
+	sh.refuses(exit.BadUsage, "2 peers called ben run here; give each its own --name", "health", "--via", "ben")
 }

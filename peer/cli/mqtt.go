@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"slices"
 
+	"hearsay/peer/cli/internal/cmdflag"
 	"hearsay/peer/mqtt"
 	"hearsay/peer/node"
 )
@@ -27,7 +28,7 @@ var mqttFlagOf = map[string]string{"Listen": "mqtt", "Passwords": "mqtt-password
 
 func mqttError(err error) error {
 	if bad, ok := errors.AsType[*node.ConfigError](err); ok {
-		return flagError(mqttFlagOf[bad.Field], bad.Err)
+		return cmdflag.Error(mqttFlagOf[bad.Field], bad.Err)
 	}
 	return err
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/internal/format/access"
 )
 
@@ -21,13 +22,13 @@ func TestPasswdSetsAndRemovesAUser(t *testing.T) {
 		args  []string
 		want  int
 	}{
-		{"first\n", []string{"anna"}, exitOK},
-		{"other", []string{"bob"}, exitOK},
-		{"second\r\n", []string{"anna"}, exitOK},
-		{"\n", []string{"anna"}, exitBadUsage},
-		{"x\n", []string{"a:b"}, exitBadUsage},
-		{"", []string{"bob", "--delete"}, exitOK},
-		{"", []string{"bob", "--delete"}, exitFailed},
+		{"first\n", []string{"anna"}, exit.OK},
+		{"other", []string{"bob"}, exit.OK},
+		{"second\r\n", []string{"anna"}, exit.OK},
+		{"\n", []string{"anna"}, exit.BadUsage},
+		{"x\n", []string{"a:b"}, exit.BadUsage},
+		{"", []string{"bob", "--delete"}, exit.OK},
+		{"", []string{"bob", "--delete"}, exit.Failed},
 	} {
 		var errs bytes.Buffer
 		if code := Main(append([]string{"passwd", path}, step.args...), strings.NewReader(step.input), io.Discard, &errs); code != step.want {
@@ -53,7 +54,7 @@ func TestAPeerDoesNotStartWithUnsafeOrBrokenMQTTSettings(t *testing.T) {
 		"(PEER_MQTT_ACL): " + broken + ":": {"--mqtt", "127.0.0.1:0", "--mqtt-acl", broken},
 	} {
 		var errs bytes.Buffer
-		if code := Main(append([]string{"--interface", "lo"}, args...), nil, io.Discard, &errs); code != exitBadUsage || !strings.Contains(errs.String(), want) {
+		if code := Main(append([]string{"--interface", "lo"}, args...), nil, io.Discard, &errs); code != exit.BadUsage || !strings.Contains(errs.String(), want) {
 			t.Errorf("%q: exit %d, %q", args, code, errs.String())
 		}
 	}

@@ -12,6 +12,10 @@ import (
 	"hearsay/internal/core/doctor"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/cmdflag"
+	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/progname"
+	"hearsay/peer/cli/internal/traces"
 	"hearsay/peer/internal/diag/unanswered"
 	"hearsay/peer/node"
 	"hearsay/peer/telemetry"
@@ -30,8 +34,8 @@ type joining struct {
 // known to have everything. What may be wrong with the network or the key is said on standard error.
 //
 // A value must replace the one that the mesh has, so the node that keeps one receives too. So does one that needs several links.
-func (j *joining) join(keyFile *string, keep bool, copies copiesFlag, s *streams) (send sender, err error) {
-	log := slog.New(slog.NewTextHandler(s.err, &slog.HandlerOptions{Level: slog.LevelWarn, ReplaceAttr: logWithName(s.program)}))
+func (j *joining) join(keyFile *string, keep bool, copies cmdflag.Copies, s *iostreams.Streams) (send sender, err error) {
+	log := slog.New(slog.NewTextHandler(s.Err, &slog.HandlerOptions{Level: slog.LevelWarn, ReplaceAttr: progname.ReplaceInLog(s.Program)}))
 	host, _ := os.Hostname() // without one it is called peer
 	name := cmp.Or(j.Name, wire.SanitizeName(host))
 	cfg := node.Config{Name: name, Interfaces: j.Interface, Join: j.Join, SendOnly: !keep, ShortLived: keep, Log: log}
@@ -39,31 +43,31 @@ func (j *joining) join(keyFile *string, keep bool, copies copiesFlag, s *streams
 		// Each message waits for its own number of copies, which overrides the other peer's default.
 		cfg.Copies = node.Unsynced
 	}
-	err = errors.Join(checkName(j.Name), setGroup(&cfg, j.Group))
+	err = errors.Join(cmdflag.CheckName(j.Name), cmdflag.SetGroup(&cfg, j.Group))
 	if err == nil {
-		cfg.Keys, err = openKeys(keyFile)
+		cfg.Keys, err = cmdflag.OpenKeys(keyFile)
 	}
 	if err != nil {
 		return send, err
 	}
-	tel := startTraces(&cfg, s.version)
+	tel := startTraces(&cfg, s.Version)
 	n, err := node.Start(cfg)
 	if err != nil {
-		shutdown(tel, log)
-		return send, nodeError(err)
+		traces.Shutdown(tel, log)
+		return send, cmdflag.NodeError(err)
 	}
 	ctx, cancel := context.WithTimeoutCause(context.Background(), j.Within, fmt.Errorf("no other peer was found within %v", j.Within))
 	defer cancel()
 	if err = n.WaitForPeer(ctx); err != nil {
 		n.Close()
-		shutdown(tel, log)
+		traces.Shutdown(tel, log)
 		if !errors.As(err, new(*unanswered.Error)) { // the node does not know the cause
 			err = fmt.Errorf("%w; %s", err, doctor.StartAPeer)
 		}
 		return send, fmt.Errorf("not sent: %w", err)
 	}
 	transient := false
-	trace := callersTrace()
+	trace := traces.OfCaller()
 	pending := unacknowledged{node: n, within: j.Within}
 	send.one = func(post node.Post) (api.Published, error) {
 		post.Async = true
@@ -76,7 +80,7 @@ func (j *joining) join(keyFile *string, keep bool, copies copiesFlag, s *streams
 		return sent, pending.add(&post, receipt)
 	}
 	send.leave = func() error {
-		defer shutdown(tel, log)
+		defer traces.Shutdown(tel, log)
 		if err := pending.await(); err != nil {
 			return errors.Join(err, n.Close())
 		}

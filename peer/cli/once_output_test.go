@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"hearsay/internal/core/wire"
+	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
 )
@@ -29,7 +30,7 @@ func TestSendOnceIsQuietAndHasTheHostsName(t *testing.T) {
 	listener, args := onceListener(t)
 	heard := listener.Subscribe()
 	var out, errs bytes.Buffer
-	if code := Main(append(args, "hello"), nil, &out, &errs); code != exitOK || errs.Len() > 0 {
+	if code := Main(append(args, "hello"), nil, &out, &errs); code != exit.OK || errs.Len() > 0 {
 		t.Fatalf("exit %d, and on standard error %q", code, errs.String())
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -61,7 +62,7 @@ func TestUnconfirmedSendPrintsNothing(t *testing.T) {
 			in := io.MultiReader(stopsPeer{listener}, strings.NewReader("hello\n"))
 			var out, errs bytes.Buffer
 			code := Main(append(args, strings.Fields(form)...), in, &out, &errs)
-			if code != exitFailed || out.Len() > 0 || !strings.Contains(errs.String(), "may still arrive") {
+			if code != exit.Failed || out.Len() > 0 || !strings.Contains(errs.String(), "may still arrive") {
 				t.Errorf("exit %d, %q, %q", code, out.String(), errs.String())
 			}
 		})

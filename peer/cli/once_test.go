@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
@@ -26,7 +27,7 @@ func TestSendOnce(t *testing.T) {
 	for range 5 {
 		var out, errs bytes.Buffer
 		code := Main([]string{"send", "--once", "--group", "none", "--join", listener.Addr().String(), "--name", "backup", "-"}, strings.NewReader("a line\n"), &out, &errs)
-		if code != exitOK || !strings.HasPrefix(out.String(), "id ") {
+		if code != exit.OK || !strings.HasPrefix(out.String(), "id ") {
 			t.Fatalf("exit %d: %s%s", code, out.String(), errs.String())
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
@@ -47,7 +48,7 @@ func TestSendOnceAlone(t *testing.T) {
 	}
 	var out, errs bytes.Buffer
 	code := Main([]string{"send", "--once", "--key-file", path, "--group", "none", "--join", "127.0.0.1:1", "--within", "300ms", "hello"}, nil, &out, &errs)
-	if code != exitFailed || !strings.Contains(errs.String(), "no other peer was found") || out.Len() > 0 {
+	if code != exit.Failed || !strings.Contains(errs.String(), "no other peer was found") || out.Len() > 0 {
 		t.Errorf("exit %d, %q, %q", code, out.String(), errs.String())
 	}
 }
@@ -59,7 +60,7 @@ func TestSendAgain(t *testing.T) {
 	var first string
 	for range 3 {
 		var out, errs bytes.Buffer
-		if code := Main([]string{"send", "--to", p.api, "--id", "order-7", "hello"}, nil, &out, &errs); code != exitOK {
+		if code := Main([]string{"send", "--to", p.api, "--id", "order-7", "hello"}, nil, &out, &errs); code != exit.OK {
 			t.Fatalf("exit %d: %s", code, errs.String())
 		}
 		if first == "" {
@@ -70,7 +71,7 @@ func TestSendAgain(t *testing.T) {
 		}
 	}
 	var out, errs bytes.Buffer
-	if code := Main([]string{"send", "--to", p.api, "--id", "order-7", "another text"}, nil, &out, &errs); code != exitFailed || !strings.Contains(errs.String(), "use a new id") {
+	if code := Main([]string{"send", "--to", p.api, "--id", "order-7", "another text"}, nil, &out, &errs); code != exit.Failed || !strings.Contains(errs.String(), "use a new id") {
 		t.Errorf("another text with the same id: exit %d, %q, %q", code, out.String(), errs.String())
 	}
 	if n := p.status().Messages.Published; n != 1 {

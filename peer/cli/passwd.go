@@ -11,6 +11,8 @@ import (
 
 	"golang.org/x/term"
 
+	"hearsay/peer/cli/internal/exit"
+	"hearsay/peer/cli/internal/iostreams"
 	"hearsay/peer/internal/format/access"
 )
 
@@ -24,9 +26,9 @@ type passwdCmd struct {
 	Delete bool   `name:"remove" aliases:"delete" env:"-" help:"Remove the user."`
 }
 
-func (c *passwdCmd) Run(s *streams) error {
+func (c *passwdCmd) Run(s *iostreams.Streams) error {
 	if err := access.CheckUser(c.User); err != nil {
-		return usageError{err}
+		return exit.UsageError{Err: err}
 	}
 	var password string
 	var err error
@@ -50,7 +52,7 @@ func (c *passwdCmd) Run(s *streams) error {
 	}
 	if !c.Delete {
 		if text, err = access.SetPassword(text, c.User, password); err != nil {
-			return usageError{err}
+			return exit.UsageError{Err: err}
 		}
 	}
 	return overwrite(c.File, text)
@@ -68,13 +70,13 @@ func overwrite(path, text string) error {
 	return errors.Join(err, f.Close())
 }
 
-func readPassword(s *streams) (string, error) {
-	if f, ok := s.in.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
-		return askPassword(int(f.Fd()), s.err)
+func readPassword(s *iostreams.Streams) (string, error) {
+	if f, ok := s.In.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
+		return askPassword(int(f.Fd()), s.Err)
 	}
-	line, err := bufio.NewReader(io.LimitReader(s.in, maxPassword+1)).ReadString('\n')
+	line, err := bufio.NewReader(io.LimitReader(s.In, maxPassword+1)).ReadString('\n')
 	if len(line) > maxPassword {
-		return "", usageError{fmt.Errorf("the password has more than %d bytes", maxPassword)}
+		return "", exit.UsageError{Err: fmt.Errorf("the password has more than %d bytes", maxPassword)}
 	}
 	if err != nil && !errors.Is(err, io.EOF) {
 		return "", fmt.Errorf("read the password: %w", err)

@@ -4,14 +4,12 @@ import (
 	"bytes"
 	"context"
 	"log/slog"
-	"sync"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"hearsay/peer/api"
 	"hearsay/peer/cli/internal/bookmark"
-	"hearsay/peer/internal/format/jsonline"
+	"hearsay/peer/cli/internal/display"
+	"hearsay/peer/cli/internal/iostreams"
 	"hearsay/peer/node"
 )
 
@@ -50,9 +48,9 @@ func printAll(n *node.Node, sub *node.Subscription, asJSON bool, store bookmark.
 		if asJSON {
 			line := api.ToMessageAt(n, &m)
 			line.Position = sub.Position()
-			formatJSON(&lines, &line)
+			display.FormatJSON(&lines, &line)
 		} else {
-			lines.Write(appendLine(lines.AvailableBuffer(), &m))
+			lines.Write(display.AppendLine(lines.AvailableBuffer(), &m))
 		}
 		if !m.Transient && store.PrintedBefore(lines.Bytes()[before:], m.Published) {
 			lines.Truncate(before)
@@ -75,59 +73,13 @@ func printAll(n *node.Node, sub *node.Subscription, asJSON bool, store bookmark.
 	return store.Print(nil, sub)
 }
 
-var messageCodec = sync.OnceValue(jsonline.NewCodec[api.Message])
-
-func formatJSON(lines *bytes.Buffer, m *api.Message) {
-	lines.Write(messageCodec().Append(lines.AvailableBuffer(), m, api.NewEncoder))
-}
-
-// wait returns once everything is printed, after the node was closed; or after flushFor, if nobody reads.
+// wait returns once everything is printed, after the node was closed; or after iostreams.FlushFor, if nobody reads.
 func (p *printer) wait() error {
 	select {
 	case <-p.done:
 		return p.err
-	case <-time.After(flushFor):
+	case <-time.After(iostreams.FlushFor):
 		p.log.Error("standard output is not read: messages were delivered that it does not show")
 		return nil
 	}
-}
-
-// appendEscaped appends text so that it stays on its line and cannot drive a terminal: control
-// characters, and characters that reorder a line, as \n, \t, \xNN or \uNNNN; bytes that are not UTF-8
-// as \xNN.
-func appendEscaped(dst, text []byte) []byte {
-	const hex = "0123456789abcdef"
-	for len(text) > 0 {
-		if n := plain(text); n > 0 {
-			dst, text = append(dst, text[:n]...), text[n:]
-			continue
-		}
-		r, size := utf8.DecodeRune(text)
-		switch {
-		case r == '\n':
-			dst = append(dst, `\n`...)
-		case r == '\r':
-			dst = append(dst, `\r`...)
-		case r == '\t':
-			dst = append(dst, `\t`...)
-		case r == utf8.RuneError && size == 1, r < 0x80 && unicode.IsControl(r):
-			dst = append(dst, '\\', 'x', hex[text[0]>>4], hex[text[0]&15])
-		case unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) || r == '\u2028' || r == '\u2029':
-			dst = append(dst, '\\', 'u', hex[r>>12&15], hex[r>>8&15], hex[r>>4&15], hex[r&15])
-		default:
-			dst = append(dst, text[:size]...)
-		}
-		text = text[size:]
-	}
-	return dst
-}
-
-// plain is how many bytes at the beginning of text are printable ASCII: nearly all, nearly always.
-func plain(text []byte) int {
-	for i, c := range text {
-		if c < ' ' || c > '~' {
-			return i
-		}
-	}
-	return len(text)
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/iostreams"
 	"hearsay/peer/node"
 )
 
@@ -21,7 +22,7 @@ type readersCmd struct {
 	Remove *string `env:"-" help:"Remove this stopped reader from the list, or delete this MQTT session or consumer group." placeholder:"NAME"`
 }
 
-func (c *readersCmd) Run(s *streams) error {
+func (c *readersCmd) Run(s *iostreams.Streams) error {
 	client, err := c.client()
 	if err != nil {
 		return err
@@ -34,20 +35,20 @@ func (c *readersCmd) Run(s *streams) error {
 		return err
 	}
 	if len(list) == 0 {
-		s.sayf("no reader has a name (listen --name), and there is no persistent MQTT session or consumer group")
+		s.Sayf("no reader has a name (listen --name), and there is no persistent MQTT session or consumer group")
 		return nil
 	}
 	for _, name := range sharedNames(list) {
-		s.sayf("several connected readers have the name %q, and each gets every message: give each its own, or make them a consumer group", name)
+		s.Sayf("several connected readers have the name %q, and each gets every message: give each its own, or make them a consumer group", name)
 	}
 	if !c.JSON {
-		return writeLines(s.out, readersTable(list))
+		return iostreams.WriteLines(s.Out, readersTable(list))
 	}
 	var lines bytes.Buffer
 	for _, r := range list {
 		_ = api.NewEncoder(&lines).Encode(r) // encoding into a buffer cannot fail
 	}
-	return writeLines(s.out, lines.Bytes())
+	return iostreams.WriteLines(s.Out, lines.Bytes())
 }
 
 // sharedNames returns the names that several connected readers use. The list must be sorted by name.
@@ -157,7 +158,7 @@ func errorText(text string, ageMS int64) string {
 }
 
 // remove removes a reader, and reports any messages that are lost as a result.
-func (c *readersCmd) remove(client *api.Client, s *streams) error {
+func (c *readersCmd) remove(client *api.Client, s *iostreams.Streams) error {
 	list, _ := client.Readers(context.Background()) // if this fails, RemoveReader reports the same problem
 	if err := client.RemoveReader(context.Background(), *c.Remove); err != nil {
 		return err
@@ -165,9 +166,9 @@ func (c *readersCmd) remove(client *api.Client, s *streams) error {
 	list = slices.DeleteFunc(list, func(r node.Reader) bool { return r.Name != *c.Remove })
 	switch {
 	case len(list) > 1:
-		s.sayf("several readers have that name, and one is removed: a named reader first, then an MQTT session, then a consumer group")
+		s.Sayf("several readers have that name, and one is removed: a named reader first, then an MQTT session, then a consumer group")
 	case len(list) == 1 && removalText(&list[0]) != "":
-		s.sayf("%s", removalText(&list[0]))
+		s.Sayf("%s", removalText(&list[0]))
 	}
 	return nil
 }

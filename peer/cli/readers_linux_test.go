@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/node"
 )
 
@@ -24,7 +25,7 @@ func TestReadersFollowsANamedReaderFromAnotherPeer(t *testing.T) {
 	flags := []string{"--name", "billing", "--resume", filepath.Join(t.TempDir(), "position"), "orders/#"}
 	reader := till.listen(flags...)
 	lists("connected +0")
-	office.refuses(exitFailed, "stop it first", "readers", "--remove", "billing")
+	office.refuses(exit.Failed, "stop it first", "readers", "--remove", "billing")
 	reader.end(os.Interrupt)
 	lists("stopped +0")
 
@@ -42,7 +43,7 @@ func TestReadersFollowsANamedReaderFromAnotherPeer(t *testing.T) {
 	lists("stopped +0")
 	office.want("", "readers", "--remove", "billing")
 	office.start("readers").wantOutput("")
-	office.refuses(exitFailed, "no such named reader", "readers", "--remove", "billing")
+	office.refuses(exit.Failed, "no such named reader", "readers", "--remove", "billing")
 }
 
 func TestReadersShowsAFailingReaderBesideItsNamesake(t *testing.T) {
@@ -95,7 +96,7 @@ func TestReadersShowsWhoWorksInAGroupAndRemovesIt(t *testing.T) {
 	sh.sendJobs("a\nb\n")
 	table := regexp.MustCompile(`\nbilling +group +ann +failing +2 .* ago: exit status 3.*\n +pid \d+ +member +ann +working .*\n +pid \d+ +member +ann +standby .*\n$`)
 	until(t, patience, "the group is listed", func() bool { return table.MatchString(sh.want("", "readers")) })
-	sh.refuses(exitFailed, "stop it first", "readers", "--remove", "billing")
+	sh.refuses(exit.Failed, "stop it first", "readers", "--remove", "billing")
 	standby.end(os.Interrupt)
 	worker.end(os.Interrupt)
 	until(t, patience, "it has stopped", func() bool { return strings.Contains(sh.want("", "readers"), " stopped ") })
@@ -107,7 +108,7 @@ func TestListenChecksItsName(t *testing.T) {
 	t.Parallel()
 	sh := newShell(t)
 	sh.startPeer("ann")
-	sh.refuses(exitBadUsage, "--name", "listen", "--name", "a/#")
+	sh.refuses(exit.BadUsage, "--name", "listen", "--name", "a/#")
 	sh.listen("--name", "billing").waitFor("add --resume")
 }
 
@@ -151,7 +152,7 @@ func TestAServerThatACommandStartsCanWriteErrorsAfterTheReaderHasEnded(t *testin
 	sh.sendJobs("start\n")
 	reader := sh.prepare("listen", "--history", "--count", "1", "--exec", "(read -r _ <"+dir+"/go; echo still here >&2) >/dev/null &")
 	reader.cmd.Stderr = output
-	if code := reader.start().wait(); code != exitOK {
+	if code := reader.start().wait(); code != exit.OK {
 		t.Fatalf("the reader exits with %d", code)
 	}
 	must(t, os.WriteFile(filepath.Join(dir, "go"), []byte("\n"), 0o600))

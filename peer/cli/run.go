@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"math"
@@ -13,13 +12,19 @@ import (
 	"os"
 	"os/signal"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
 	"hearsay/internal/console"
 	"hearsay/peer/api"
 	"hearsay/peer/cli/internal/bookmark"
+	"hearsay/peer/cli/internal/cmdflag"
+	"hearsay/peer/cli/internal/exit"
+	"hearsay/peer/cli/internal/hostname"
+	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/progname"
+	"hearsay/peer/cli/internal/resume"
+	"hearsay/peer/cli/internal/traces"
 	"hearsay/peer/hook"
 	"hearsay/peer/node"
 	"hearsay/peer/telemetry"
@@ -27,35 +32,35 @@ import (
 
 // runCmd runs a peer.
 type runCmd struct {
-	Name        string        `help:"The peer's name: 1 to 63 printable ASCII characters without spaces. Default: the name of the container replica or of the host. The TCP port is appended unless it is 49152." placeholder:"NAME"`
-	Listen      string        `default:":0" help:"TCP address on which to accept connections from other peers. Port 0 selects the first free port from 49152 up. Default: ${default}." placeholder:"ADDR"`
-	Advertise   string        `help:"The address at which other peers can reach this peer, if it is behind NAT or a published container port. Write IP:PORT, IP or :PORT. The port must be 49152 or higher." placeholder:"ADDR"`
-	Group       string        `default:"239.255.77.77:49152" help:"Multicast group on which peers discover each other. On an IPv6-only network, use for example [ff12::4d4d]:49152. The value none turns multicast off. Default: ${default}." placeholder:"ADDR"`
-	Interface   []string      `help:"Network interfaces for multicast (lo for this machine only). Default: all." placeholder:"NAME"`
-	Join        []string      `help:"Addresses or DNS names of seed peers. The peer resolves the names repeatedly while it runs." placeholder:"HOST"`
-	KeyFile     *string       `help:"File with the keys of the mesh. Only peers that have one of these keys can join, and links are encrypted. Without it the mesh is open." placeholder:"FILE"`
-	RequireKey  bool          `help:"Refuse to start without a key."`
-	ExpectOpen  bool          `help:"Log that the mesh and the API have no key at the level info, and not as warnings."`
-	Links       int           `default:"3" help:"How many links (connections to other peers) this peer opens, from 1 to 255."`
-	Serve       int           `default:"6" help:"How many links this peer accepts from other peers: at least --links, and at most 255."`
-	HTTP        string        `name:"http" default:"127.0.0.1:0" help:"TCP address of the HTTP API. The value none serves the API only on the Unix socket. Default: ${default}, which selects a free port and logs it." placeholder:"ADDR"`
-	AllowHost   api.Hosts     `help:"Additional host names under which clients may call the HTTP API, for example through a proxy. Include the port if the URL of your web page has one." placeholder:"NAME"`
-	Metrics     string        `default:"none" help:"An additional address that serves only /metrics, /healthz and /readyz, for Prometheus and health probes. It requires no key. Default: ${default}." placeholder:"ADDR"`
-	Retain      time.Duration `help:"How long messages are kept: 1s to 24h, or to 90d with --data. Default: 10m, or 7d with --data." placeholder:"DURATION"`
-	RetainBytes *byteSize     `help:"Maximum size of the message log, at least 1MiB. Default: 64MiB. With --data, the default is a tenth of the file system's size, but between 64MiB and 1GiB." placeholder:"SIZE"`
-	ValueBytes  *byteSize     `help:"How many bytes the kept values may take, at least 256KiB. Default: a quarter of --retain-bytes if that is given, otherwise 16MiB. With --data, the default is at least 64MiB." placeholder:"SIZE"`
-	Data        string        `help:"Folder in which messages are saved, so that they survive a restart or a power cut. A message is acknowledged once it is synced to disk. After a restart, the peer resumes printing messages where it stopped. {name} in the path is replaced by the peer's name. The value none turns saving off." placeholder:"DIR"`
-	History     bool          `help:"Also print the retained messages from before this peer started."`
-	Resume      string        `help:"File that records how far this peer has printed, so that after a restart it continues from there. If the peer is killed, it may repeat the last lines on a pipe or terminal, but not when its output is a file." placeholder:"FILE"`
-	JSON        bool          `name:"json" help:"Print received messages as JSON lines."`
-	Quiet       bool          `help:"Do not print received messages."`
-	Lab         bool          `hidden:"" help:"Standard input and output are a lab's: see package hook."`
-	LogLevel    logLevel      `default:"info" enum:"debug,info,warn,error" help:"What is logged to standard error: debug, info, warn or error. Beside the prompt in a terminal, the default is warn."`
+	Name        string            `help:"The peer's name: 1 to 63 printable ASCII characters without spaces. Default: the name of the container replica or of the host. The TCP port is appended unless it is 49152." placeholder:"NAME"`
+	Listen      string            `default:":0" help:"TCP address on which to accept connections from other peers. Port 0 selects the first free port from 49152 up. Default: ${default}." placeholder:"ADDR"`
+	Advertise   string            `help:"The address at which other peers can reach this peer, if it is behind NAT or a published container port. Write IP:PORT, IP or :PORT. The port must be 49152 or higher." placeholder:"ADDR"`
+	Group       string            `default:"239.255.77.77:49152" help:"Multicast group on which peers discover each other. On an IPv6-only network, use for example [ff12::4d4d]:49152. The value none turns multicast off. Default: ${default}." placeholder:"ADDR"`
+	Interface   []string          `help:"Network interfaces for multicast (lo for this machine only). Default: all." placeholder:"NAME"`
+	Join        []string          `help:"Addresses or DNS names of seed peers. The peer resolves the names repeatedly while it runs." placeholder:"HOST"`
+	KeyFile     *string           `help:"File with the keys of the mesh. Only peers that have one of these keys can join, and links are encrypted. Without it the mesh is open." placeholder:"FILE"`
+	RequireKey  bool              `help:"Refuse to start without a key."`
+	ExpectOpen  bool              `help:"Log that the mesh and the API have no key at the level info, and not as warnings."`
+	Links       int               `default:"3" help:"How many links (connections to other peers) this peer opens, from 1 to 255."`
+	Serve       int               `default:"6" help:"How many links this peer accepts from other peers: at least --links, and at most 255."`
+	HTTP        string            `name:"http" default:"127.0.0.1:0" help:"TCP address of the HTTP API. The value none serves the API only on the Unix socket. Default: ${default}, which selects a free port and logs it." placeholder:"ADDR"`
+	AllowHost   api.Hosts         `help:"Additional host names under which clients may call the HTTP API, for example through a proxy. Include the port if the URL of your web page has one." placeholder:"NAME"`
+	Metrics     string            `default:"none" help:"An additional address that serves only /metrics, /healthz and /readyz, for Prometheus and health probes. It requires no key. Default: ${default}." placeholder:"ADDR"`
+	Retain      time.Duration     `help:"How long messages are kept: 1s to 24h, or to 90d with --data. Default: 10m, or 7d with --data." placeholder:"DURATION"`
+	RetainBytes *cmdflag.ByteSize `help:"Maximum size of the message log, at least 1MiB. Default: 64MiB. With --data, the default is a tenth of the file system's size, but between 64MiB and 1GiB." placeholder:"SIZE"`
+	ValueBytes  *cmdflag.ByteSize `help:"How many bytes the kept values may take, at least 256KiB. Default: a quarter of --retain-bytes if that is given, otherwise 16MiB. With --data, the default is at least 64MiB." placeholder:"SIZE"`
+	Data        string            `help:"Folder in which messages are saved, so that they survive a restart or a power cut. A message is acknowledged once it is synced to disk. After a restart, the peer resumes printing messages where it stopped. {name} in the path is replaced by the peer's name. The value none turns saving off." placeholder:"DIR"`
+	History     bool              `help:"Also print the retained messages from before this peer started."`
+	Resume      string            `help:"File that records how far this peer has printed, so that after a restart it continues from there. If the peer is killed, it may repeat the last lines on a pipe or terminal, but not when its output is a file." placeholder:"FILE"`
+	JSON        bool              `name:"json" help:"Print received messages as JSON lines."`
+	Quiet       bool              `help:"Do not print received messages."`
+	Lab         bool              `hidden:"" help:"Standard input and output are a lab's: see package hook."`
+	LogLevel    cmdflag.LogLevel  `default:"info" enum:"debug,info,warn,error" help:"What is logged to standard error: debug, info, warn or error. Beside the prompt in a terminal, the default is warn."`
 
 	TransientTopics []string `help:"Make messages on these topics transient (not stored on disk) when they are published through this peer. Use it for senders that cannot set that option themselves. It does not apply to a message whose sender sets an id or asks for copies." placeholder:"FILTER"`
 
-	Copies    copiesFlag    `help:"When to acknowledge a message. 0: once this peer has it in memory. 1: once it is on this peer's disk, but without --data 1 acts like 0. 2 or 3: once that many peers have it, on disk if this peer has --data. This also applies to MQTT clients. A sender can override it. Default: 1." placeholder:"N"`
-	SyncEvery time.Duration `default:"1s" help:"How often to sync the data folder to disk when no sender is waiting for a sync, at most 1h. To reduce wear on an SD card, set several minutes and use --copies 0. Default: ${default}." placeholder:"DURATION"`
+	Copies    cmdflag.Copies `help:"When to acknowledge a message. 0: once this peer has it in memory. 1: once it is on this peer's disk, but without --data 1 acts like 0. 2 or 3: once that many peers have it, on disk if this peer has --data. This also applies to MQTT clients. A sender can override it. Default: 1." placeholder:"N"`
+	SyncEvery time.Duration  `default:"1s" help:"How often to sync the data folder to disk when no sender is waiting for a sync, at most 1h. To reduce wear on an SD card, set several minutes and use --copies 0. Default: ${default}." placeholder:"DURATION"`
 
 	socketFlags
 	mqttFlags
@@ -65,12 +70,8 @@ type runCmd struct {
 	hasLogLevel bool   // LogLevel is the user's choice, and not the default
 }
 
-// flushFor is how long the last spans may take to leave, and how long the standard streams may take to
-// be read.
-const flushFor = 2 * time.Second
-
 // Run runs the peer until one of endSignals, or the end of its standard output.
-func (c *runCmd) Run(s *streams) error {
+func (c *runCmd) Run(s *iostreams.Streams) error {
 	ends := c.endSignals()
 	ctx, releaseSignals := signal.NotifyContext(context.Background(), ends...)
 	defer releaseSignals()
@@ -83,10 +84,10 @@ func (c *runCmd) Run(s *streams) error {
 		typist.leave()
 		releaseSignals()
 	}
-	if err := c.nameData(ctx, hostName); err != nil {
+	if err := c.nameData(ctx, hostname.Find); err != nil {
 		return err
 	}
-	cfg, err := c.config(ctx, s.version)
+	cfg, err := c.config(ctx, s.Version)
 	if err != nil {
 		return err
 	}
@@ -94,21 +95,21 @@ func (c *runCmd) Run(s *streams) error {
 		return err
 	}
 	if c.Resume != "" && c.Quiet {
-		return usageError{errors.New("--resume keeps how far this peer has printed, and with --quiet it prints nothing")}
+		return exit.UsageError{Err: errors.New("--resume keeps how far this peer has printed, and with --quiet it prints nothing")}
 	}
-	release, err := claimResume(c.Resume, s)
+	release, err := resume.Claim(c.Resume, s)
 	if err != nil {
 		return err
 	}
 	defer release()
-	file, err := openResume(c.Resume, s.out)
+	file, err := resume.Open(c.Resume, s.Out)
 	if err != nil {
 		return err
 	}
 	var apiListener net.Listener
 	if c.HTTP != "none" {
 		if apiListener, err = api.Listen(c.HTTP); err != nil {
-			return flagError("http", err)
+			return cmdflag.Error("http", err)
 		}
 		defer apiListener.Close()
 	}
@@ -120,7 +121,7 @@ func (c *runCmd) Run(s *streams) error {
 	var probeListener net.Listener
 	if c.Metrics != "none" {
 		if probeListener, err = api.Listen(c.Metrics); err != nil {
-			return flagError("metrics", err)
+			return cmdflag.Error("metrics", err)
 		}
 		defer probeListener.Close()
 	}
@@ -131,24 +132,24 @@ func (c *runCmd) Run(s *streams) error {
 	}
 	listener, err := cfg.Network.Listen(cfg.ListenAddr())
 	if err != nil {
-		return flagError("listen", err)
+		return cmdflag.Error("listen", err)
 	}
 	defer listener.Close()
 	cfg.Network = listening{cfg.Network, listener}
 	if cfg.Name == "" { // telemetry wants to know it before the node starts
 		at, _ := netip.ParseAddrPort(listener.Addr().String())
-		cfg.Name = node.NameAt(hostName(ctx), at)
+		cfg.Name = node.NameAt(hostname.Find(ctx), at)
 	}
 	// A broken pipe is an error like others: the peer says goodbye first. And a peer that a shell runs in the background has no
 	// input from the terminal, but is not stopped for asking.
 	signal.Ignore(syscall.SIGPIPE, console.SIGTTIN)
-	logs := typist.logQueue(s.err)
-	defer logs.close(flushFor)
-	stderr := c.stderrHandler(logs, s.program, typist)
+	logs := typist.logQueue(s.Err)
+	defer logs.close(iostreams.FlushFor)
+	stderr := c.stderrHandler(logs, s.Program, typist)
 	telemetry.Quiet(slog.New(stderr))
-	tel := telemetry.Start(telemetry.Resource{ID: cfg.ID, Name: cfg.Name, Version: s.version}, slog.New(stderr))
+	tel := telemetry.Start(telemetry.Resource{ID: cfg.ID, Name: cfg.Name, Version: s.Version}, slog.New(stderr))
 	log := slog.New(stderr)
-	if remote := tel.LogHandler(c.LogLevel.level()); remote != nil {
+	if remote := tel.LogHandler(c.LogLevel.Level()); remote != nil {
 		log = slog.New(slog.NewMultiHandler(stderr, remote))
 	}
 	cfg.Log = log
@@ -164,27 +165,27 @@ func (c *runCmd) Run(s *streams) error {
 		if apiListener != nil {
 			self.API = apiListener.Addr().String()
 		}
-		lab = hook.Open(self, s.in, s.out)
+		lab = hook.Open(self, s.In, s.Out)
 		cfg.Network, cfg.Watch = lab.Network(cfg.Network), lab.Tell
 	}
 	c.warnOfData(log)
 	typist.meet(&cfg)
 	n, err := c.start(ctx, cfg, listeners{apiListener, unix.listener, probeListener}, typist)
 	if n == nil {
-		shutdown(tel, log)
-		return c.explainStart(nodeError(err))
+		traces.Shutdown(tel, log)
+		return c.explainStart(cmdflag.NodeError(err))
 	}
 	stopMQTT, err := c.serveMQTT(n, cfg.Telemetry, log)
 	if err != nil {
 		_ = n.Close() // it has accepted no message
-		shutdown(tel, log)
+		traces.Shutdown(tel, log)
 		return err
 	}
 	stopBridge, err := c.startBridge(n, cfg.Telemetry, log)
 	if err != nil {
 		stopMQTT()
 		_ = n.Close() // the error of the bridge comes first
-		shutdown(tel, log)
+		traces.Shutdown(tel, log)
 		return err
 	}
 	tel.Observe(n.Status)
@@ -211,7 +212,7 @@ func (c *runCmd) Run(s *streams) error {
 		log.Warn("not all was sent", "err", err)
 	}
 	err = said()
-	shutdown(tel, log)
+	traces.Shutdown(tel, log)
 	return err
 }
 
@@ -224,18 +225,18 @@ type listening struct {
 func (l listening) Listen(string) (net.Listener, error) { return l.Listener, nil }
 
 // talk has the standard streams speak and hear for the peer: with a person, or with a lab if there is one. What it
-// returns waits until all is written, after the node was closed, or until nobody has read it for flushFor; the
+// returns waits until all is written, after the node was closed, or until nobody has read it for iostreams.FlushFor; the
 // error is that of standard output.
-func (c *runCmd) talk(ctx context.Context, n *node.Node, s *streams, typist *typist, lab *hook.Session, file *bookmark.File, log *slog.Logger, stop func()) (wait func() error) {
+func (c *runCmd) talk(ctx context.Context, n *node.Node, s *iostreams.Streams, typist *typist, lab *hook.Session, file *bookmark.File, log *slog.Logger, stop func()) (wait func() error) {
 	if lab == nil {
 		go func() {
-			publishLines(ctx, n, s.in, log)
+			publishLines(ctx, n, s.In, log)
 			typist.endInput()
 		}()
 		if c.Quiet {
 			return func() error { return nil }
 		}
-		return c.startPrinting(n, s.out, file, log, stop)
+		return c.startPrinting(n, s.Out, file, log, stop)
 	}
 	lab.Serve(n)
 	go func() {
@@ -243,16 +244,8 @@ func (c *runCmd) talk(ctx context.Context, n *node.Node, s *streams, typist *typ
 		stop()
 	}()
 	return func() error {
-		lab.Close(flushFor)
+		lab.Close(iostreams.FlushFor)
 		return nil
-	}
-}
-
-func shutdown(tel *telemetry.Telemetry, log *slog.Logger) {
-	ctx, cancel := context.WithTimeout(context.Background(), flushFor)
-	defer cancel()
-	if err := tel.Shutdown(ctx); err != nil {
-		log.Warn("the last traces, metrics or logs were not exported", "err", err)
 	}
 }
 
@@ -261,58 +254,32 @@ func (c *runCmd) config(ctx context.Context, version string) (node.Config, error
 	cfg := node.Config{
 		Name: c.Name, Listen: c.Listen, Advertise: c.Advertise, Interfaces: c.Interface, Join: c.Join,
 		Network: node.SystemNetwork(),
-		Links:   c.Links, Serve: c.Serve, Data: c.Data, Retain: c.Retain, RetainBytes64: int64(orZero(c.RetainBytes)), History: c.History,
-		ValueBytes:      int(min(orZero(c.ValueBytes), math.MaxInt/4)),
+		Links:   c.Links, Serve: c.Serve, Data: c.Data, Retain: c.Retain, RetainBytes64: int64(cmdflag.OrZero(c.RetainBytes)), History: c.History,
+		ValueBytes:      int(min(cmdflag.OrZero(c.ValueBytes), math.MaxInt/4)),
 		TransientTopics: c.TransientTopics, Release: version, HugePages: true, Copies: int(c.Copies), SyncEvery: c.SyncEvery,
 		ExpectOpen: c.ExpectOpen,
 		Roster:     !c.Lab, // a lab knows its peers
 	}
 	// The library takes zero for the default; here every value was meant.
-	for flag, bad := range map[string]bool{"links": c.Links == 0, "serve": c.Serve == 0, "retain": c.Retain == 0, "retain-bytes": isBelowOne(c.RetainBytes), "value-bytes": isBelowOne(c.ValueBytes), "sync-every": c.SyncEvery == 0} {
+	for flag, bad := range map[string]bool{"links": c.Links == 0, "serve": c.Serve == 0, "retain": c.Retain == 0, "retain-bytes": cmdflag.IsBelowOne(c.RetainBytes), "value-bytes": cmdflag.IsBelowOne(c.ValueBytes), "sync-every": c.SyncEvery == 0} {
 		if bad {
-			return cfg, flagError(flag, errors.New("0 is not possible"))
+			return cfg, cmdflag.Error(flag, errors.New("0 is not possible"))
 		}
 	}
-	err := checkName(c.Name)
+	err := cmdflag.CheckName(c.Name)
 	if err != nil {
 		return cfg, err
 	}
 	if err := c.AllowHost.Check(); err != nil {
-		return cfg, flagError("allow-host", err)
+		return cfg, cmdflag.Error("allow-host", err)
 	}
-	if cfg.Keys, err = openKeys(c.KeyFile); err != nil {
+	if cfg.Keys, err = cmdflag.OpenKeys(c.KeyFile); err != nil {
 		return cfg, err
 	}
 	if cfg.Keys == nil && c.RequireKey {
-		return cfg, flagError("require-key", errors.New("this peer has no key; name its key file with --key-file"))
+		return cfg, cmdflag.Error("require-key", errors.New("this peer has no key; name its key file with --key-file"))
 	}
-	return cfg, setGroup(&cfg, c.Group)
-}
-
-// setGroup sets the multicast group, or switches multicast off.
-func setGroup(cfg *node.Config, group string) (err error) {
-	if group == "none" {
-		cfg.NoMulticast = true
-		return nil
-	}
-	if cfg.Group, err = netip.ParseAddrPort(group); err != nil {
-		return flagError("group", fmt.Errorf("%q is not an address such as 239.255.77.77:49152, nor none", group))
-	}
-	return nil
-}
-
-// flagOf tells which flag sets a field of node.Config.
-var flagOf = map[string]string{
-	"Name": "name", "Listen": "listen", "Advertise": "advertise", "Group": "group", "Interfaces": "interface", "Join": "join",
-	"Links": "links", "Serve": "serve", "Retain": "retain", "RetainBytes": "retain-bytes", "Data": "data",
-	"TransientTopics": "transient-topics", "Copies": "copies", "SyncEvery": "sync-every", "ValueBytes": "value-bytes",
-}
-
-func nodeError(err error) error {
-	if ce, ok := errors.AsType[*node.ConfigError](err); ok {
-		return flagError(flagOf[ce.Field], ce.Err)
-	}
-	return err
+	return cfg, cmdflag.SetGroup(&cfg, c.Group)
 }
 
 // stderrHandler logs to standard error at --log-level. A typist who has not set that flag sees only warnings and errors.
@@ -320,11 +287,6 @@ func (c *runCmd) stderrHandler(stderr io.Writer, program string, typist *typist)
 	if typist != nil && typist.seesLog && !c.hasLogLevel {
 		return warningHandler{out: stderr, program: program}
 	}
-	level := c.LogLevel.level()
-	return telemetry.TraceIDs(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: level, ReplaceAttr: logWithName(program)}))
-}
-
-// traceURL is where Jaeger shows a trace.
-func traceURL(jaeger, traceID string) string {
-	return strings.TrimSuffix(jaeger, "/") + "/trace/" + traceID
+	level := c.LogLevel.Level()
+	return telemetry.TraceIDs(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: level, ReplaceAttr: progname.ReplaceInLog(program)}))
 }

@@ -6,6 +6,8 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+
+	"hearsay/peer/cli/internal/settings"
 )
 
 // endSignals returns the signals that stop the peer. SIGHUP is one, unless the peer has a key file,
@@ -13,7 +15,7 @@ import (
 // comes from a program that asks for a reload.
 func (c *runCmd) endSignals() []os.Signal {
 	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
-	if c.KeyFile != nil || signal.Ignored(syscall.SIGHUP) || isService() {
+	if c.KeyFile != nil || signal.Ignored(syscall.SIGHUP) || settings.IsService() {
 		return signals
 	}
 	return append(signals, syscall.SIGHUP)

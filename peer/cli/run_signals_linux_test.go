@@ -6,12 +6,14 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"hearsay/peer/cli/internal/settings"
 )
 
 func TestTheServiceSurvivesSIGHUPAndLogsEachSignal(t *testing.T) {
 	t.Parallel()
 	sh := newShell(t)
-	service := sh.with("RUNTIME_DIRECTORY=" + filepath.Dir(serviceSocket)).startPeer("ann")
+	service := sh.with("RUNTIME_DIRECTORY=" + filepath.Dir(settings.ServiceSocket)).startPeer("ann")
 	must(t, service.cmd.Process.Signal(syscall.SIGHUP))
 	service.waitFor("SIGHUP is ignored")
 	sh.want("ok\n", "health")

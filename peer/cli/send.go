@@ -5,16 +5,22 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/alecthomas/kong"
 
 	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/alone"
+	"hearsay/peer/cli/internal/cmdflag"
+	"hearsay/peer/cli/internal/exit"
+	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/textinput"
+	"hearsay/peer/cli/internal/traces"
 	"hearsay/peer/internal/diag/hint"
 	"hearsay/peer/internal/format/ttl"
 	"hearsay/peer/node"
@@ -26,22 +32,22 @@ import (
 // `listen --exec` runs would inherit them, and send a message that it did not intend.
 type sendCmd struct {
 	target
-	Topic  exactTexts `short:"t" env:"-" help:"The message's topic, such as prices/eu." placeholder:"TOPIC"`
-	Header exactTexts `env:"-" help:"A header of the message; needs --topic, and may be repeated." placeholder:"KEY=VALUE"`
-	Keep   bool       `env:"-" help:"Make the text the topic's current value. An empty text deletes the value."`
-	Jaeger string     `help:"URL of the Jaeger UI, such as http://127.0.0.1:16686. The command then prints a link to the trace." placeholder:"URL"`
-	JSON   bool       `name:"json" help:"Print each answer as JSON."`
-	ID     string     `name:"id" help:"An idempotency key of your own. If you send the same key several times, the peer publishes the message only once. It cannot be combined with --once or --lines." placeholder:"ID"`
-	Lines  bool       `help:"Send each line of standard input as a message."`
-	Raw    bool       `help:"Send standard input as one message, byte for byte."`
-	Import bool       `env:"-" help:"Read JSON lines from standard input, and send each as a message. A line can have its own topic, headers, keep and idempotency_key. The output of get --json and listen --json is valid input."`
-	Once   bool       `help:"Send without a peer on this machine: join the mesh, hand the text to another peer, and leave."`
-	Data   string     `hidden:"" env:"-" help:"Refused: a sender has no data folder."`
-	Text   []string   `arg:"" optional:"" help:"The message's text. Write - to read the text from standard input, without its last newline."`
+	Topic  cmdflag.ExactTexts `short:"t" env:"-" help:"The message's topic, such as prices/eu." placeholder:"TOPIC"`
+	Header cmdflag.ExactTexts `env:"-" help:"A header of the message; needs --topic, and may be repeated." placeholder:"KEY=VALUE"`
+	Keep   bool               `env:"-" help:"Make the text the topic's current value. An empty text deletes the value."`
+	Jaeger string             `help:"URL of the Jaeger UI, such as http://127.0.0.1:16686. The command then prints a link to the trace." placeholder:"URL"`
+	JSON   bool               `name:"json" help:"Print each answer as JSON."`
+	ID     string             `name:"id" help:"An idempotency key of your own. If you send the same key several times, the peer publishes the message only once. It cannot be combined with --once or --lines." placeholder:"ID"`
+	Lines  bool               `help:"Send each line of standard input as a message."`
+	Raw    bool               `help:"Send standard input as one message, byte for byte."`
+	Import bool               `env:"-" help:"Read JSON lines from standard input, and send each as a message. A line can have its own topic, headers, keep and idempotency_key. The output of get --json and listen --json is valid input."`
+	Once   bool               `help:"Send without a peer on this machine: join the mesh, hand the text to another peer, and leave."`
+	Data   string             `hidden:"" env:"-" help:"Refused: a sender has no data folder."`
+	Text   []string           `arg:"" optional:"" help:"The message's text. Write - to read the text from standard input, without its last newline."`
 
 	Transient bool           `env:"-" help:"Send a transient message: it is not stored on disk, and does not push ordinary messages out of the log. A disconnected reader misses it."`
 	TTL       *time.Duration `env:"-" name:"ttl" help:"Time to live, such as 30s. After that time the message is no longer delivered, and a kept value is deleted. The message must have a topic." placeholder:"DURATION"`
-	Copies    copiesFlag     `env:"-" help:"When to acknowledge the message. 0: once the peer has it in memory. 1: once it is on the peer's disk, but without --data 1 acts like 0. 2 or 3: once that many peers have it, on disk if the peer has --data. Default: the peer's --copies." placeholder:"N"`
+	Copies    cmdflag.Copies `env:"-" help:"When to acknowledge the message. 0: once the peer has it in memory. 1: once it is on the peer's disk, but without --data 1 acts like 0. 2 or 3: once that many peers have it, on disk if the peer has --data. Default: the peer's --copies." placeholder:"N"`
 
 	joining
 }
@@ -62,17 +68,17 @@ type sender struct {
 	leave   func() error // called after the last message
 }
 
-func (c *sendCmd) Run(k *kong.Context, s *streams) error {
+func (c *sendCmd) Run(k *kong.Context, s *iostreams.Streams) error {
 	if err := c.checkFlags(s); err != nil {
-		return usageError{err}
+		return exit.UsageError{Err: err}
 	}
 	isTimeout := func(step *kong.Path) bool { return step.Flag != nil && step.Flag.Name == "timeout" }
 	if !c.Once && slices.ContainsFunc(k.Path, isTimeout) {
-		s.sayf("warning: --timeout has no effect without --once")
+		s.Sayf("warning: --timeout has no effect without --once")
 	}
 	post, err := c.post()
 	if err != nil {
-		return usageError{err}
+		return exit.UsageError{Err: err}
 	}
 	send, err := c.open(s)
 	if err != nil {
@@ -92,22 +98,22 @@ func (c *sendCmd) Run(k *kong.Context, s *streams) error {
 	if unconfirmed := send.leave(); unconfirmed != nil {
 		return errors.Join(err, unconfirmed)
 	}
-	_, unwritten := result.WriteTo(s.out)
+	_, unwritten := result.WriteTo(s.Out)
 	return errors.Join(err, unwritten)
 }
 
-func (c *sendCmd) checkFlags(s *streams) error {
-	if c.ID != "" && c.ID == os.Getenv(envOf("id")) {
-		s.sayf("%s is set, and counts as --id: a text that was sent with it before is not published again; unset it if it is meant for another program", envOf("id"))
+func (c *sendCmd) checkFlags(s *iostreams.Streams) error {
+	if c.ID != "" && c.ID == os.Getenv(cmdflag.EnvOf("id")) {
+		s.Sayf("%s is set, and counts as --id: a text that was sent with it before is not published again; unset it if it is meant for another program", cmdflag.EnvOf("id"))
 	}
 	if c.Keep && len(c.Text) > 1 && (c.Text[0] == "true" || c.Text[0] == "false") {
-		s.sayf("warning: %q is the first word of the text, since --keep takes no value after a space", c.Text[0])
+		s.Sayf("warning: %q is the first word of the text, since --keep takes no value after a space", c.Text[0])
 	}
 	if sentence := hint.TopicAsWord(c.Text); sentence != "" && len(c.Topic) == 0 {
-		s.sayf("hint: %s", sentence)
+		s.Sayf("hint: %s", sentence)
 	}
 	for _, topic := range c.Topic {
-		hintAtTopic(topic, s)
+		cmdflag.HintAtTopic(topic, s)
 	}
 	switch {
 	case c.Import && (c.Lines || c.Raw || c.ID != "" || len(c.Text) > 0 && !c.readsInput()):
@@ -124,8 +130,8 @@ func (c *sendCmd) checkFlags(s *streams) error {
 		return fmt.Errorf("--id %q has a control character, as a line of a file with CRLF does: take it out", c.ID)
 	case c.Data != "":
 		return errSendData
-	case c.Once && c.Via != "" && c.Via == os.Getenv(envOf("via")):
-		return fmt.Errorf("%s is set, and names a running peer as --via does, but --once needs none: unset it, or leave --once out", envOf("via"))
+	case c.Once && c.Via != "" && c.Via == os.Getenv(cmdflag.EnvOf("via")):
+		return fmt.Errorf("%s is set, and names a running peer as --via does, but --once needs none: unset it, or leave --once out", cmdflag.EnvOf("via"))
 	case c.Once && c.Via != "":
 		return errors.New("--via names a running peer, and --once needs none: leave one of them out")
 	case len(c.Topic) > 1:
@@ -162,7 +168,7 @@ func (c *sendCmd) post() (node.Post, error) {
 	if c.Import {
 		return node.Post{}, nil
 	}
-	post := node.Post{Keep: c.Keep, Key: c.ID, Transient: c.Transient, TTL: orZero(c.TTL), Copies: int(c.Copies)}
+	post := node.Post{Keep: c.Keep, Key: c.ID, Transient: c.Transient, TTL: cmdflag.OrZero(c.TTL), Copies: int(c.Copies)}
 	if len(c.Topic) > 0 {
 		post.Topic = c.Topic[0]
 		if err := wire.CheckTopic(post.Topic); err != nil {
@@ -183,13 +189,13 @@ func (c *sendCmd) post() (node.Post, error) {
 		sample.Text = []byte("?")
 		return post, checkPost(sample)
 	}
-	post.Text = joinWords(c.Text)
+	post.Text = cmdflag.JoinWords(c.Text)
 	return post, checkPost(post)
 }
 
 func checkPost(post node.Post) error {
 	if len(post.Text) > wire.MaxBody {
-		return errTooLong
+		return textinput.ErrTooLong
 	}
 	return post.Check()
 }
@@ -201,13 +207,13 @@ func (c *sendCmd) readsInput() bool {
 
 // sendText sends one message. It writes the message's ID and trace ID to result, which the caller
 // prints once the send is confirmed.
-func (c *sendCmd) sendText(s *streams, send sender, post node.Post, result *bytes.Buffer) (err error) {
+func (c *sendCmd) sendText(s *iostreams.Streams, send sender, post node.Post, result *bytes.Buffer) (err error) {
 	if c.readsInput() {
-		if post.Text, err = readMessage(s.in, c.Raw); err != nil {
+		if post.Text, err = textinput.ReadMessage(s.In, c.Raw); err != nil {
 			return err
 		}
 		if err := checkPost(post); err != nil {
-			return usageError{err}
+			return exit.UsageError{Err: err}
 		}
 	}
 	post.Single = true
@@ -215,15 +221,15 @@ func (c *sendCmd) sendText(s *streams, send sender, post node.Post, result *byte
 	if err != nil {
 		return err
 	}
-	sayNotSampled(s, sent.NotSampled, c.Jaeger != "")
+	traces.SayNotSampled(s, sent.NotSampled, c.Jaeger != "")
 	if err := post.CheckKey(); err != nil {
-		s.sayf("warning: %v", err)
+		s.Sayf("warning: %v", err)
 	}
 	if c.Keep && c.readsInput() && len(post.Text) == 0 {
-		s.sayf("standard input was empty, which deletes the value of %q", post.Topic)
+		s.Sayf("standard input was empty, which deletes the value of %q", post.Topic)
 	}
 	if c.Keep && !c.readsInput() && len(post.Text) == 0 {
-		s.sayf("the text was empty, perhaps from an unset shell variable, which deletes the value of %q; `%s delete` does that without this warning", post.Topic, s.program)
+		s.Sayf("the text was empty, perhaps from an unset shell variable, which deletes the value of %q; `%s delete` does that without this warning", post.Topic, s.Program)
 	}
 	if c.JSON {
 		return json.NewEncoder(result).Encode(sent)
@@ -233,12 +239,12 @@ func (c *sendCmd) sendText(s *streams, send sender, post node.Post, result *byte
 		fmt.Fprintln(result, "kind  transient")
 	}
 	if c.Jaeger != "" {
-		fmt.Fprintln(result, traceURL(c.Jaeger, sent.TraceID))
+		fmt.Fprintln(result, traces.URL(c.Jaeger, sent.TraceID))
 	}
 	return nil
 }
 
-func (c *sendCmd) open(s *streams) (sender, error) {
+func (c *sendCmd) open(s *iostreams.Streams) (sender, error) {
 	if c.Once {
 		return c.join(c.KeyFile, c.Keep || c.Import || c.Copies > 1, c.Copies, s)
 	}
@@ -255,7 +261,7 @@ func (c *sendCmd) open(s *streams) (sender, error) {
 // senderThrough returns a sender that publishes through a running peer. If ids is true, a batch's result lists its message
 // IDs.
 func senderThrough(client *api.Client, ids bool) sender {
-	ctx := callersTrace()
+	ctx := traces.OfCaller()
 	parent := os.Getenv("TRACEPARENT")
 	return sender{
 		one: func(post node.Post) (api.Published, error) {
@@ -274,7 +280,26 @@ func senderThrough(client *api.Client, ids bool) sender {
 	}
 }
 
-// sayf writes a line to standard error.
-func (s *streams) sayf(format string, args ...any) {
-	_, _ = io.WriteString(s.err, s.program+": "+fmt.Sprintf(format, args...)+"\n") // an error on stderr cannot be reported anywhere
+// warningIfAlone returns a sender that warns after its first success if the peer has no neighbor. It does not wrap batch,
+// because the first send is never a batch.
+func (through sender) warningIfAlone(client *api.Client, s *iostreams.Streams) sender {
+	check := sync.OnceFunc(func() { alone.Warn(client, s, "no other peer of this site gets this until one links to it") })
+	warning := through
+	warning.one = func(post node.Post) (api.Published, error) {
+		sent, err := through.one(post)
+		// Support for batches shows that the peer is of release 0.3 or later, whose status format
+		// check can read.
+		if err == nil && client.TakesBatches() {
+			check()
+		}
+		return sent, err
+	}
+	warning.imports = func(lines []byte, options api.ImportOptions) (api.Imported, error) {
+		done, err := through.imports(lines, options)
+		if done.Count > 0 {
+			check()
+		}
+		return done, err
+	}
+	return warning
 }

@@ -9,6 +9,9 @@ import (
 	"io"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/cmdflag"
+	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/textinput"
 	"hearsay/peer/internal/format/importline"
 )
 
@@ -17,12 +20,12 @@ const importChunkBytes = 64 << 10
 
 // sendImport publishes one message for each JSON line of standard input. It writes a summary to
 // result, which the caller prints at the end.
-func (c *sendCmd) sendImport(s *streams, send sender, result *bytes.Buffer) error {
+func (c *sendCmd) sendImport(s *iostreams.Streams, send sender, result *bytes.Buffer) error {
 	im := importer{send: send}
-	im.done.Defaults = importline.Defaults{Transient: c.Transient, TTL: orZero(c.TTL), Copies: int(c.Copies)}
-	err := importAll(s.in, &im)
+	im.done.Defaults = importline.Defaults{Transient: c.Transient, TTL: cmdflag.OrZero(c.TTL), Copies: int(c.Copies)}
+	err := importAll(s.In, &im)
 	if im.done.IgnoredIDs > 0 {
-		s.sayf(`warning: the "id" of %d lines is ignored, so a repeated import sends them again; call it "idempotency_key" to prevent that`, im.done.IgnoredIDs)
+		s.Sayf(`warning: the "id" of %d lines is ignored, so a repeated import sends them again; call it "idempotency_key" to prevent that`, im.done.IgnoredIDs)
 	}
 	if c.JSON {
 		outcome := api.Imported{
@@ -75,7 +78,7 @@ func importAll(input io.Reader, im *importer) error {
 // readImport reads until the input ends or done is closed. A chunk may end within a line.
 func readImport(input io.Reader, chunks chan<- chunk, done <-chan struct{}) {
 	defer close(chunks)
-	in := bufio.NewReaderSize(decodeText(input), importChunkBytes)
+	in := bufio.NewReaderSize(textinput.DecodeText(input), importChunkBytes)
 	for {
 		line, err := in.ReadSlice('\n')
 		if errors.Is(err, bufio.ErrBufferFull) {

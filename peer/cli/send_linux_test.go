@@ -17,6 +17,7 @@ import (
 
 	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/node"
 )
 
@@ -25,13 +26,13 @@ func TestValuesAreSetReadAndDeleted(t *testing.T) {
 	sh := newShell(t)
 	addr := freeAddr(t)
 	sh.startPeer("ann", "--listen", addr)
-	sh.refuses(exitFailed, "no kept value", "get", "#")
+	sh.refuses(exit.Failed, "no kept value", "get", "#")
 	first := sh.want("id ", "send", "--topic", "temp/out", "--keep", "--id", "7", "-18.5")
 	sh.want(first, "send", "--topic", "temp/out", "--keep", "--id", "7", "-18.5")
-	sh.refuses(exitFailed, "use a new id", "send", "--topic", "temp/in", "--keep", "--id", "7", "-18.5")
+	sh.refuses(exit.Failed, "use a new id", "send", "--topic", "temp/in", "--keep", "--id", "7", "-18.5")
 	sh.pipe("19\n20\n", "send", "--topic", "temp/in", "--keep", "--lines")
 	sh.start("get", "temp/+").wantOutput("temp/in: 20\ntemp/out: -18.5\n")
-	sh.refuses(exitFailed, "2 match", "get", "--raw", "temp/+")
+	sh.refuses(exit.Failed, "2 match", "get", "--raw", "temp/+")
 
 	sh.send("--once", "--group", "none", "--interface", "lo", "--join", addr, "--topic", "temp/in", "--header", "unit=C", "--keep", "21")
 	sh.send("--topic", "temp/out", "--keep", "")
@@ -60,7 +61,7 @@ func TestBadTopicsAreRefusedWithoutAPeer(t *testing.T) {
 		"--count must be":          {"listen", "--count", "0"},
 		"--exec is empty":          {"listen", "--exec", ""},
 	} {
-		sh.refuses(exitBadUsage, says, append(args, "--socket", filepath.Join(sh.tmp, "none"))...)
+		sh.refuses(exit.BadUsage, says, append(args, "--socket", filepath.Join(sh.tmp, "none"))...)
 	}
 }
 
@@ -80,7 +81,7 @@ func TestManyLinesKeepTheirOrderAndNumbers(t *testing.T) {
 		want.WriteString("ann [t]: " + text + `\r` + "\n")
 	}
 	j, code := sh.pipe(input.String(), "send", "--lines", "--json", "--topic", "t")
-	if code != exitFailed || strings.Count(j.out.String(), "\n") != count || !strings.Contains(j.errs.String(), "line 20001 was not sent") {
+	if code != exit.Failed || strings.Count(j.out.String(), "\n") != count || !strings.Contains(j.errs.String(), "line 20001 was not sent") {
 		t.Errorf("exit %d, %d IDs: %s", code, strings.Count(j.out.String(), "\n"), j.errs.String())
 	}
 	reader.wantOutput(want.String())

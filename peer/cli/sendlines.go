@@ -12,6 +12,8 @@ import (
 
 	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/textinput"
 	"hearsay/peer/internal/diag/hint"
 	"hearsay/peer/internal/sys/pipe"
 	"hearsay/peer/node"
@@ -33,24 +35,24 @@ type chunk struct {
 
 // sendLines sends each line as soon as it arrives. Lines that arrive while a request is in flight are batched into the next
 // request. A line that is too long is reported and skipped, as a peer does with its own standard input.
-func (c *sendCmd) sendLines(s *streams, send sender, post node.Post, result *bytes.Buffer) error {
+func (c *sendCmd) sendLines(s *iostreams.Streams, send sender, post node.Post, result *bytes.Buffer) error {
 	limit := roomFor(post)
 	chunks := make(chan chunk, chunksAhead)
 	done := make(chan struct{})
 	defer close(done)
-	in := pipe.Pollable(s.in)
+	in := pipe.Pollable(s.In)
 	defer func() { _ = in.Close() }() // It was only read.
 	go readChunks(in, limit, chunks, done)
 
 	lines := lineSender{send: send, post: post}
 	if c.JSON {
-		lines.ids = s.out
+		lines.ids = s.Out
 	}
 	warned := false
 	for next := range chunks {
 		if next.warning != "" && !warned {
 			warned = true
-			s.sayf("%s", next.warning)
+			s.Sayf("%s", next.warning)
 		}
 		if err := lines.add(next); err != nil {
 			return err
@@ -66,11 +68,11 @@ func (c *sendCmd) sendLines(s *streams, send sender, post node.Post, result *byt
 		}
 		if next.tooLong > 0 {
 			lines.leftOut++
-			s.sayf("line %d was not sent: it has %d bytes, the limit is %d", lines.sent+lines.leftOut, next.tooLong, limit)
+			s.Sayf("line %d was not sent: it has %d bytes, the limit is %d", lines.sent+lines.leftOut, next.tooLong, limit)
 		}
 	}
 	if c.Keep && lines.endsEmpty {
-		s.sayf("the last line was empty, which deletes the value of %q", post.Topic)
+		s.Sayf("the last line was empty, which deletes the value of %q", post.Topic)
 	}
 	if !c.JSON {
 		fmt.Fprintln(result, lines.summary())
@@ -104,7 +106,7 @@ func readChunks(input io.Reader, limit int, chunks chan<- chunk, done <-chan str
 			return false
 		}
 	}
-	in := bufio.NewReaderSize(decodeText(input), 64<<10)
+	in := bufio.NewReaderSize(textinput.DecodeText(input), 64<<10)
 	for {
 		next, more := readChunk(in, limit)
 		if !pass(next) || !more {
@@ -128,7 +130,7 @@ func readChunk(in *bufio.Reader, limit int) (next chunk, more bool) {
 		_, _ = in.Discard(len(next.text)) // these bytes are already buffered, so this cannot fail
 		return next, true
 	}
-	line, size, end := readLine(in)
+	line, size, end := textinput.ReadLine(in)
 	warning := hint.BareCR(line)
 	switch {
 	case end != nil && !errors.Is(end, io.EOF):
@@ -239,5 +241,5 @@ func (l *lineSender) printIDs(batch api.Batch) error {
 	for _, published := range batch.Published {
 		_ = enc.Encode(published) // encoding strings into a buffer cannot fail
 	}
-	return writeLines(l.ids, lines.Bytes())
+	return iostreams.WriteLines(l.ids, lines.Bytes())
 }

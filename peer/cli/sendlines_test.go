@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/textinput"
 )
 
 // A peer gets the same messages from `peer send --lines` as from its own standard input.
@@ -26,7 +27,7 @@ func TestChunksHoldTheLinesOfTheInput(t *testing.T) {
 		limit := []int{3, 64 << 10}[random.IntN(2)]
 		var want, got []string
 		for in := bufio.NewReader(strings.NewReader(input)); ; {
-			line, size, err := readLine(in)
+			line, size, err := textinput.ReadLine(in)
 			if size > limit {
 				want = append(want, "too long")
 			} else if err == nil || size > 0 {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/cmdflag"
 	"hearsay/peer/cli/internal/systemd"
 	"hearsay/peer/internal/sys/socket"
 	"hearsay/peer/node"
@@ -71,20 +72,20 @@ func (f socketFlags) openSocket(byDefault bool) (apiSocket, error) {
 			return apiSocket{squatted: fmt.Errorf("%s belongs to user %d", f.Socket, user)}, nil
 		}
 		if !errors.Is(err, socket.ErrInUse) || time.Now().After(end) {
-			return apiSocket{}, flagError("socket", fmt.Errorf("%w; name a free path in a folder that this user can write to, or none", err))
+			return apiSocket{}, cmdflag.Error("socket", fmt.Errorf("%w; name a free path in a folder that this user can write to, or none", err))
 		}
 	}
 }
 
 func (f socketFlags) access() (mode fs.FileMode, group *int, err error) {
 	if f.Socket == "" && f.SocketMode+f.SocketGroup != "" {
-		return 0, nil, flagError("socket", errors.New("--socket-mode and --socket-group need a path, since the default folder is closed to other users"))
+		return 0, nil, cmdflag.Error("socket", errors.New("--socket-mode and --socket-group need a path, since the default folder is closed to other users"))
 	}
 	mode = 0o600
 	if f.SocketGroup != "" {
 		id, err := groupID(f.SocketGroup)
 		if err != nil {
-			return 0, nil, flagError("socket-group", err)
+			return 0, nil, cmdflag.Error("socket-group", err)
 		}
 		mode = 0o660
 		group = &id
@@ -92,7 +93,7 @@ func (f socketFlags) access() (mode fs.FileMode, group *int, err error) {
 	if f.SocketMode != "" {
 		bits, err := strconv.ParseUint(f.SocketMode, 8, 9)
 		if err != nil || bits&0o200 == 0 {
-			return 0, nil, flagError("socket-mode", fmt.Errorf("%q is not a mode that lets the owner write, such as 600 or 660", f.SocketMode))
+			return 0, nil, cmdflag.Error("socket-mode", fmt.Errorf("%q is not a mode that lets the owner write, such as 600 or 660", f.SocketMode))
 		}
 		mode = fs.FileMode(bits)
 	}

@@ -6,24 +6,12 @@ import (
 	"io/fs"
 	"net"
 	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/settings"
 )
-
-// The settings file and the socket of the packaged system service. They are variables for tests.
-var (
-	serviceSettings = "/etc/hearsay/hearsay.env"
-	serviceSocket   = "/run/hearsay/" + api.SocketName
-)
-
-// isService reports whether systemd runs this process as the packaged service.
-func isService() bool {
-	return slices.Contains(filepath.SplitList(os.Getenv("RUNTIME_DIRECTORY")), filepath.Dir(serviceSocket))
-}
 
 // serviceAnswersWithin is how long the service may take to accept a connection from its own machine.
 const serviceAnswersWithin = time.Second
@@ -38,8 +26,8 @@ func (t target) find() (target, error) {
 	if t.Via == "" && !errors.Is(err, api.ErrNoPeer) {
 		return t, err
 	}
-	service, socketErr := api.Identify(serviceSocket)
-	bySocket := target{Socket: serviceSocket}
+	service, socketErr := api.Identify(settings.ServiceSocket)
+	bySocket := target{Socket: settings.ServiceSocket}
 	if t.Via != "" {
 		if socketErr == nil && service.Name == t.Via {
 			return bySocket, nil
@@ -64,7 +52,7 @@ func (t target) find() (target, error) {
 // serviceAddress reads the service's address and key file from its settings file. The argument err is the error from the
 // failed search for the user's own peers.
 func (t target) serviceAddress(err error) (target, error) {
-	variables, mistakes, readErr := readSettings(serviceSettings)
+	variables, mistakes, readErr := settings.Read(settings.ServiceFile)
 	if errors.Is(readErr, fs.ErrNotExist) {
 		return t, err
 	}
@@ -76,7 +64,7 @@ func (t target) serviceAddress(err error) (target, error) {
 	}
 	t.Via = variables["PEER_HTTP"]
 	if _, port, _ := net.SplitHostPort(t.Via); port == "" || port == "0" {
-		return t, fmt.Errorf("%w. To reach the service, give PEER_HTTP a fixed port in %s", err, serviceSettings)
+		return t, fmt.Errorf("%w. To reach the service, give PEER_HTTP a fixed port in %s", err, settings.ServiceFile)
 	}
 	conn, dialErr := net.DialTimeout("tcp", t.Via, serviceAnswersWithin)
 	if dialErr != nil {

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"hearsay/internal/core/doctor"
+	"hearsay/peer/cli/internal/exit"
+	"hearsay/peer/cli/internal/settings"
 )
 
 func settingsFile(t *testing.T, text string) string {
@@ -32,10 +34,10 @@ func TestEveryCommandReadsASettingsFile(t *testing.T) {
 	}
 	elsewhere.want("id ", "--env-file", file, "send", "--topic", "a", "--keep", "kept")
 	elsewhere.with("PEER_ENV_FILE="+file).want("kept", "get", "a")
-	elsewhere.refuses(exitBadUsage, "no such file", "health", "--env-file", file+"x")
-	elsewhere.refuses(exitBadUsage, "line 2 is not NAME=VALUE", "keygen", "--env-file", settingsFile(t, "\ndata: /srv"))
-	elsewhere.refuses(exitBadUsage, "has more than", "keygen", "--env-file", "/dev/zero")
-	elsewhere.refuses(exitBadUsage, "is empty", "keygen", "--env-file", "")
+	elsewhere.refuses(exit.BadUsage, "no such file", "health", "--env-file", file+"x")
+	elsewhere.refuses(exit.BadUsage, "line 2 is not NAME=VALUE", "keygen", "--env-file", settingsFile(t, "\ndata: /srv"))
+	elsewhere.refuses(exit.BadUsage, "has more than", "keygen", "--env-file", "/dev/zero")
+	elsewhere.refuses(exit.BadUsage, "is empty", "keygen", "--env-file", "")
 }
 
 func TestANearMissGetsAWarning(t *testing.T) {
@@ -85,18 +87,6 @@ func TestDataNoneIsNoFolderUnlessOneHasThatName(t *testing.T) {
 	}
 }
 
-func TestADoubtfulPathGetsAHint(t *testing.T) {
-	for path, want := range map[string]string{
-		`"/srv/d"`: "quotes", "'d'": "quotes", "/srv/d\r": "line end", "/srv/d # SSD": "comment", "/srv/d ": "space",
-		"$HOME/d": "variable", "/srv/${SITE}": "variable", "off": "or --data none", "none": "exists already",
-		"/srv/ann's data": "", "/srv/#1": "", "./off": "", "/srv/{name}": "",
-	} {
-		if got := pathDoubt("data", path); !strings.Contains(got, want) || want == "" && got != "" {
-			t.Errorf("%q: got %q, want %q", path, got, want)
-		}
-	}
-}
-
 // findings runs the doctor in this process, and returns what it says by check.
 func findings(t *testing.T, flags ...string) map[string]string {
 	t.Helper()
@@ -121,7 +111,7 @@ func TestTheDoctorReadsTheSettingsOfTheService(t *testing.T) {
 	serviceData = t.TempDir()
 
 	got := findings(t)
-	if !strings.Contains(got["settings"], "from "+serviceSettings) || !strings.Contains(got["settings"], "does not get PEER_JOIN") ||
+	if !strings.Contains(got["settings"], "from "+settings.ServiceFile) || !strings.Contains(got["settings"], "does not get PEER_JOIN") ||
 		strings.Contains(got["keys"], "open") || !strings.Contains(got["paths"], serviceData) {
 		t.Errorf("for the service: %q", got)
 	}

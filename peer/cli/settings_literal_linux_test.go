@@ -3,6 +3,8 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"hearsay/peer/cli/internal/exit"
 )
 
 func TestASettingWithoutItsPrefixGetsAHint(t *testing.T) {
@@ -14,7 +16,7 @@ func TestASettingWithoutItsPrefixGetsAHint(t *testing.T) {
 	} {
 		j, code := sh.pipe("", "keygen", "--env-file", settingsFile(t, name+"=secret\n"))
 		said := j.errs.String()
-		if code != exitOK || meant == "" && said != "" || !strings.Contains(said, meant) || strings.Contains(said, "secret") {
+		if code != exit.OK || meant == "" && said != "" || !strings.Contains(said, meant) || strings.Contains(said, "secret") {
 			t.Errorf("%s: exit %d, %q; want the suggestion %q", name, code, said, meant)
 		}
 	}

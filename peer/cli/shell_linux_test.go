@@ -12,6 +12,7 @@ import (
 
 	"hearsay/internal/nightly"
 	"hearsay/internal/testkit"
+	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/keys"
 	"hearsay/peer/node/nodetest"
 )
@@ -111,7 +112,7 @@ func (j *job) end(signal os.Signal) int {
 func (sh shell) want(text string, args ...string) string {
 	sh.t.Helper()
 	j := sh.start(args...)
-	if code := j.wait(); code != exitOK || !strings.Contains(j.out.String(), text) {
+	if code := j.wait(); code != exit.OK || !strings.Contains(j.out.String(), text) {
 		sh.t.Fatalf("%q: exit %d, %q, %q; want %q", args, code, j.out.String(), j.errs.String(), text)
 	}
 	return j.out.String()

@@ -15,6 +15,8 @@ import (
 
 	"hearsay/internal/testkit"
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/exit"
+	"hearsay/peer/cli/internal/settings"
 )
 
 const nobody = 65534
@@ -38,7 +40,7 @@ func TestCommandsFindAPeerHoweverBothWereStarted(t *testing.T) {
 	session := login.startPeer("bob")
 	login.want("ok\n", "health")
 	cron.want("ok\n", "health", "--via", "bob")
-	otherSession.refuses(exitBadUsage, "no running peer", "health")
+	otherSession.refuses(exit.BadUsage, "no running peer", "health")
 	session.end(syscall.SIGTERM)
 	if left, _ := filepath.Glob(filepath.Join(cron.folder(), "*")); len(left) > 0 {
 		t.Errorf("left behind: %v", left)
@@ -65,7 +67,7 @@ func TestTheNoteOfAKilledPeerDoesNotLeadToAnotherProgram(t *testing.T) {
 	must(t, err)
 	defer func() { _ = other.Close() }()
 	for range 2 {
-		sh.refuses(exitBadUsage, "no running peer", "send", "secret")
+		sh.refuses(exit.BadUsage, "no running peer", "send", "secret")
 	}
 }
 
@@ -75,11 +77,11 @@ func TestSeveralPeersHaveASocketEach(t *testing.T) {
 	sh.startPeer("ann", "--http", "none")
 	sh.startPeer("bob", "--http", "none")
 	usual := filepath.Join(sh.folder(), api.SocketName)
-	sh.refuses(exitBadUsage, "several peers run here", "status")
+	sh.refuses(exit.BadUsage, "several peers run here", "status")
 	sh.want(`"name": "bob"`, "status", "--via", "bob")
 	sh.want(`"name": "ann"`, "status", "--via", usual)
 	sh.want(`"name": "ann"`, "status", "--socket", usual)
-	sh.refuses(exitBadUsage, "a running program listens there", "--socket", usual, "--interface", "lo")
+	sh.refuses(exit.BadUsage, "a running program listens there", "--socket", usual, "--interface", "lo")
 
 	cards, _ := filepath.Glob(filepath.Join(sh.folder(), "card-*"))
 	for _, card := range cards {
@@ -117,7 +119,7 @@ func TestTheSocketNeedsNoKeyAndKeepsOtherUsersOut(t *testing.T) {
 	sh.startPeer("ann", "--key-file", key, "--socket", closed)
 	sh.startPeer("bob", "--key-file", key, "--socket", shared, "--socket-group", "4242")
 	sh.want("id ", "send", "--via", "ann", "without a key")
-	sh.refuses(exitFailed, "none of the keys", "send", "--via", "ann", "--key-file", newKeyFile(t), "for another mesh")
+	sh.refuses(exit.Failed, "none of the keys", "send", "--via", "ann", "--key-file", newKeyFile(t), "for another mesh")
 	for _, c := range []struct {
 		gid        uint32
 		path, want string
@@ -138,7 +140,7 @@ func TestAFolderOfAnotherUserIsNotUsed(t *testing.T) {
 	sh := newShell(t)
 	planted := sh.startPeer("planted")
 	must(t, os.Chown(sh.folder(), nobody, nobody))
-	sh.refuses(exitBadUsage, "belongs to another user", "send", "secret")
+	sh.refuses(exit.BadUsage, "belongs to another user", "send", "secret")
 	planted.end(syscall.SIGKILL)
 	sh.startPeer("ann").waitFor("belongs to another user")
 }
@@ -155,15 +157,15 @@ func TestAPeerRunsWithoutItsDefaultFolder(t *testing.T) {
 		"--socket-mode (":  {"--socket", "/dev/null/s", "--socket-mode", "rw"},
 		"--socket-group (": {"--socket", "/dev/null/s", "--socket-group", "no-such-group"},
 	} {
-		sh.refuses(exitBadUsage, want, slices.Concat(flags, []string{"--interface", "lo"})...)
+		sh.refuses(exit.BadUsage, want, slices.Concat(flags, []string{"--interface", "lo"})...)
 	}
 }
 
 func TestCommandsUseTheSocketOfTheService(t *testing.T) {
 	withService(t, "PEER_HTTP=none")
-	newShell(t).startPeer("kitchen", "--socket", serviceSocket, "--key-file", newKeyFile(t))
+	newShell(t).startPeer("kitchen", "--socket", settings.ServiceSocket, "--key-file", newKeyFile(t))
 	for _, args := range [][]string{{"health"}, {"health", "--via", "kitchen"}} {
-		if code, out := callAs("hearsay", args...); code != exitOK {
+		if code, out := callAs("hearsay", args...); code != exit.OK {
 			t.Errorf("%v: exit %d: %s", args, code, out)
 		}
 	}

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/cmdflag"
+	"hearsay/peer/cli/internal/exit"
 )
 
 // target holds the flags with which client commands, such as send and status, select the peer to
@@ -66,7 +68,7 @@ func (t target) resolve() (target, error) {
 		err = errNoAPI
 	}
 	if err != nil {
-		return t, usageError{err}
+		return t, exit.UsageError{Err: err}
 	}
 	return found, nil
 }
@@ -107,7 +109,7 @@ func (t target) connect() (*api.Client, error) {
 	if t.Socket != "" {
 		return api.NewSocketClient(t.Socket), nil
 	}
-	ring, err := openKeys(t.KeyFile)
+	ring, err := cmdflag.OpenKeys(t.KeyFile)
 	if err != nil {
 		return nil, err
 	}

@@ -3,6 +3,8 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"hearsay/peer/cli/internal/exit"
 )
 
 const callersTraceID = "0123456789abcdef0123456789abcdef"
@@ -14,12 +16,12 @@ func TestSendSaysWhenItsMessageIsNotSampled(t *testing.T) {
 	sh.with(traced...).with("PEER_TRACE_LIMIT=0.0001").startPeer("ann")
 	send := func(sh shell, args ...string) (trace, errs string) {
 		j := sh.start(append([]string{"send", "hello"}, args...)...)
-		if code := j.wait(); code != exitOK {
+		if code := j.wait(); code != exit.OK {
 			t.Fatalf("exit %d: %s", code, j.errs.String())
 		}
 		return strings.Fields(j.out.String())[3], j.errs.String()
 	}
-	if _, code := sh.pipe(strings.Repeat("load\n", 1200), "send", "--lines"); code != exitOK {
+	if _, code := sh.pipe(strings.Repeat("load\n", 1200), "send", "--lines"); code != exit.OK {
 		t.Fatalf("exit %d", code)
 	}
 	trace, errs := send(sh)

@@ -7,6 +7,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"hearsay/peer/cli/internal/exit"
 )
 
 func TestTransientMessagesByCommand(t *testing.T) {
@@ -31,10 +33,10 @@ func TestTransientMessagesByCommand(t *testing.T) {
 	events.wantOutput("ann: sale\n")
 
 	for _, ttl := range []string{"0s", "-1s", "367d"} {
-		sh.refuses(exitBadUsage, "limits are 1ms and 366d", "send", "--topic", "a", "--ttl="+ttl, "x")
+		sh.refuses(exit.BadUsage, "limits are 1ms and 366d", "send", "--topic", "a", "--ttl="+ttl, "x")
 	}
-	sh.refuses(exitBadUsage, "cannot have an id", "send", "--transient", "--id", "1", "x")
-	sh.refuses(exitBadUsage, "--transient-topics", "--interface", "lo", "--group", "none", "--transient-topics", "a/#/b")
+	sh.refuses(exit.BadUsage, "cannot have an id", "send", "--transient", "--id", "1", "x")
+	sh.refuses(exit.BadUsage, "--transient-topics", "--interface", "lo", "--group", "none", "--transient-topics", "a/#/b")
 }
 
 func TestTransientMessagesWriteNoResumeFile(t *testing.T) {

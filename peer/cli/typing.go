@@ -7,6 +7,8 @@ import (
 
 	"hearsay/internal/console"
 	"hearsay/internal/core/wire"
+	"hearsay/peer/cli/internal/display"
+	"hearsay/peer/cli/internal/iostreams"
 	"hearsay/peer/node"
 )
 
@@ -25,19 +27,19 @@ type typist struct {
 }
 
 // findTypist returns the typist, if there is one, and the streams that the peer must use from now on.
-func (c *runCmd) findTypist(s *streams) (*typist, *streams) {
+func (c *runCmd) findTypist(s *iostreams.Streams) (*typist, *iostreams.Streams) {
 	if c.JSON || c.Lab {
 		return nil, s
 	}
-	terminal := console.Open(s.in, s.out, appendEscaped)
+	terminal := console.Open(s.In, s.Out, display.AppendEscaped)
 	if terminal == nil {
 		return nil, s
 	}
-	t := &typist{console: terminal, seesLog: console.IsTerminal(s.err), neighbors: map[wire.ID]bool{}}
-	shared := &streams{in: terminal, out: terminal, err: s.err, program: s.program, version: s.version}
+	t := &typist{console: terminal, seesLog: console.IsTerminal(s.Err), neighbors: map[wire.ID]bool{}}
+	shared := &iostreams.Streams{In: terminal, Out: terminal, Err: s.Err, Program: s.Program, Version: s.Version}
 	if t.seesLog {
-		shared.err = terminal.Beside(s.err)
-		t.notices = startLogWriter(shared.err)
+		shared.Err = terminal.Beside(s.Err)
+		t.notices = startLogWriter(shared.Err)
 	} else {
 		t.notices = startLogWriter(terminal)
 	}
@@ -54,7 +56,9 @@ func (t *typist) logQueue(stderr io.Writer) *logWriter {
 }
 
 // noticeLine returns the line of a notice. The text may have names that other peers have chosen.
-func noticeLine(text string) []byte { return append(appendEscaped([]byte("* "), []byte(text)), '\n') }
+func noticeLine(text string) []byte {
+	return append(display.AppendEscaped([]byte("* "), []byte(text)), '\n')
+}
 
 func (t *typist) notify(text string) {
 	if t != nil {
@@ -129,6 +133,6 @@ func (t *typist) leave() {
 func (t *typist) close() {
 	if t != nil {
 		t.leave()
-		t.notices.close(flushFor)
+		t.notices.close(iostreams.FlushFor)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
+	"hearsay/peer/cli/internal/exit"
 )
 
 const (
@@ -143,7 +144,7 @@ func TestEachEndRestoresTheTerminal(t *testing.T) {
 				t.Errorf("the exit code is %d, want %d", code, test.wantCode)
 			}
 			c.wantRestored()
-			if test.wantCode == exitOK {
+			if test.wantCode == exit.OK {
 				c.ben.waitFor("reason=goodbye")
 			}
 		})
@@ -152,7 +153,7 @@ func TestEachEndRestoresTheTerminal(t *testing.T) {
 
 func TestAFailedStartLeavesTheTerminalAlone(t *testing.T) {
 	c := newChat(t, "--links", "300")
-	if code := c.ann.start().wait(); code != exitBadUsage {
+	if code := c.ann.start().wait(); code != exit.BadUsage {
 		t.Errorf("the exit code is %d", code)
 	}
 	c.awaitText("--links")

@@ -9,13 +9,16 @@ import (
 	"strings"
 
 	"github.com/alecthomas/kong"
+
+	"hearsay/peer/cli/internal/cmdflag"
+	"hearsay/peer/cli/internal/progname"
 )
 
 // hasLogLevel reports whether the user has chosen the log level, by its flag or its variable.
 func hasLogLevel(k *kong.Context) bool {
 	const flag = "log-level"
 	typed := slices.ContainsFunc(k.Path, func(step *kong.Path) bool { return step.Flag != nil && step.Flag.Name == flag })
-	return typed || os.Getenv(envOf(flag)) != ""
+	return typed || os.Getenv(cmdflag.EnvOf(flag)) != ""
 }
 
 // warningHandler prints warnings and errors as plain lines, for a typist who has not asked for the log.
@@ -35,12 +38,12 @@ func (h warningHandler) Handle(_ context.Context, r slog.Record) error {
 	if r.Level >= slog.LevelError {
 		text = "Error: "
 	}
-	text += withName(r.Message, h.program)
+	text += progname.Replace(r.Message, h.program)
 	r = r.Clone()
 	r.AddAttrs(h.attrs...)
 	var details []string
 	for a := range r.Attrs {
-		a = logWithName(h.program)(nil, a)
+		a = progname.ReplaceInLog(h.program)(nil, a)
 		details = append(details, a.Key+": "+a.Value.Resolve().String())
 	}
 	if len(details) > 0 {

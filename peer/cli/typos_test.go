@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"strings"
 	"testing"
+
+	"hearsay/peer/cli/internal/exit"
 )
 
 // complaints is the standard error of a command that starts no peer and contacts none.
@@ -75,7 +77,7 @@ func TestARefusedCommandLineGetsOnlyUsefulAdvice(t *testing.T) {
 		"delete":     "name a topic or a filter",
 		"who -t a b": "who takes one filter",
 	} {
-		if code, said := callAs("hearsay", strings.Fields(typed)...); code != exitBadUsage || !strings.HasPrefix(said, "hearsay: "+want) {
+		if code, said := callAs("hearsay", strings.Fields(typed)...); code != exit.BadUsage || !strings.HasPrefix(said, "hearsay: "+want) {
 			t.Errorf("%s: exit %d, %q, want it to begin with %q", typed, code, said, want)
 		}
 	}

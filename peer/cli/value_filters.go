@@ -5,12 +5,15 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"hearsay/peer/cli/internal/cmdflag"
+	"hearsay/peer/cli/internal/exit"
 )
 
 // valueFilters selects the kept values that get and delete work on.
 type valueFilters struct {
-	Topic  exactTexts `short:"t" env:"-" help:"A topic, or a filter in which + matches one level and # matches all remaining levels. May be repeated." placeholder:"FILTER"`
-	Filter []string   `arg:"" optional:"" help:"The same as --topic. At least one of the two is required."`
+	Topic  cmdflag.ExactTexts `short:"t" env:"-" help:"A topic, or a filter in which + matches one level and # matches all remaining levels. May be repeated." placeholder:"FILTER"`
+	Filter []string           `arg:"" optional:"" help:"The same as --topic. At least one of the two is required."`
 }
 
 // filters returns the filters from --topic and from the arguments. It fails if there is none, because
@@ -18,9 +21,9 @@ type valueFilters struct {
 func (v *valueFilters) filters(advice string) ([]string, error) {
 	filters := slices.Concat(v.Topic, v.Filter)
 	if len(filters) == 0 {
-		return nil, usageError{errors.New("name a topic or a filter, " + advice)}
+		return nil, exit.UsageError{Err: errors.New("name a topic or a filter, " + advice)}
 	}
-	return filters, checkFilters(filters)
+	return filters, cmdflag.CheckFilters(filters)
 }
 
 // anyOf quotes the filters for a sentence, as in "a" or "b".

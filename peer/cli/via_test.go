@@ -13,6 +13,7 @@ import (
 
 	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
 )
@@ -62,7 +63,7 @@ func TestVia(t *testing.T) {
 		code = Main(args, strings.NewReader(stdin), &stdout, &stderr)
 		return code, stdout.String() + stderr.String()
 	}
-	if code, out := run("one\ntwo\nthr\xffee", "send", "--via", second.Name(), "--lines"); code != exitOK || out != "3 sent\n" {
+	if code, out := run("one\ntwo\nthr\xffee", "send", "--via", second.Name(), "--lines"); code != exit.OK || out != "3 sent\n" {
 		t.Fatalf("exit %d: %s", code, out)
 	}
 	want := []api.Message{{Text: "one"}, {Text: "two"}, {Text: "thr\xffee", Base64: "dGhy/2Vl"}}
@@ -79,7 +80,7 @@ func TestVia(t *testing.T) {
 		t.Errorf("%d messages did not come", len(want))
 	}
 	long := strings.Repeat("x", wire.MaxBody+1) + "\n"
-	if code, out := run(long+"four\n"+long, "send", "--via", second.Name(), "--lines"); code != exitFailed || strings.Count(out, "was not sent: it has 65537 bytes") != 2 ||
+	if code, out := run(long+"four\n"+long, "send", "--via", second.Name(), "--lines"); code != exit.Failed || strings.Count(out, "was not sent: it has 65537 bytes") != 2 ||
 		!strings.Contains(out, "1 sent\n") || !strings.Contains(out, "lines that were too long, and not sent: 2") {
 		t.Errorf("of three lines two are too long: exit %d: %s", code, out)
 	}
@@ -92,7 +93,7 @@ func TestVia(t *testing.T) {
 		{[]string{"send"}, "send: give a text, or - to read it from standard input, or --lines"},
 		{[]string{"send", "--lines", "text"}, "send: give a text, or - to read it from standard input, or --lines"},
 	} {
-		if code, out := run("", test.args...); code != exitBadUsage || !strings.Contains(out, test.says) {
+		if code, out := run("", test.args...); code != exit.BadUsage || !strings.Contains(out, test.says) {
 			t.Errorf("%v: exit %d, %q; want %q", test.args, code, out, test.says)
 		}
 	}

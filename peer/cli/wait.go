@@ -9,7 +9,12 @@ import (
 	"time"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/cmdflag"
 	"hearsay/peer/cli/internal/consumer"
+	"hearsay/peer/cli/internal/display"
+	"hearsay/peer/cli/internal/exit"
+	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/progname"
 	"hearsay/peer/node"
 )
 
@@ -40,22 +45,22 @@ type caughtUpCmd struct {
 
 type handedOverCmd struct{ waitFlags }
 
-func (c *caughtUpCmd) Run(s *streams) error {
-	w := waiter{streams: s, goal: "caught up", wait: (*api.Client).WaitCaughtUp, allowAlone: c.AllowAlone}
+func (c *caughtUpCmd) Run(s *iostreams.Streams) error {
+	w := waiter{Streams: s, goal: "caught up", wait: (*api.Client).WaitCaughtUp, allowAlone: c.AllowAlone}
 	if !c.AllowAlone {
 		w.ifAlone = "; if it is the only peer, add --allow-alone"
 	}
 	return w.run(&c.waitFlags)
 }
 
-func (c *handedOverCmd) Run(s *streams) error {
-	w := waiter{streams: s, goal: "handed over", wait: (*api.Client).WaitHandedOver}
+func (c *handedOverCmd) Run(s *iostreams.Streams) error {
+	w := waiter{Streams: s, goal: "handed over", wait: (*api.Client).WaitHandedOver}
 	return w.run(&c.waitFlags)
 }
 
 // waiter holds the state of one wait, which continues across restarts of the peer.
 type waiter struct {
-	*streams
+	*iostreams.Streams
 	goal       string // the condition's name in messages, such as "caught up"
 	wait       func(*api.Client, context.Context, node.WaitOptions) error
 	allowAlone bool
@@ -68,8 +73,8 @@ type waiter struct {
 }
 
 func (w *waiter) run(flags *waitFlags) error {
-	if isBelowOne(flags.Timeout) {
-		return usageError{errors.New("--timeout must be above 0; leave it out for no limit")}
+	if cmdflag.IsBelowOne(flags.Timeout) {
+		return exit.UsageError{Err: errors.New("--timeout must be above 0; leave it out for no limit")}
 	}
 	ctx := context.Background()
 	if flags.Timeout != nil {
@@ -83,7 +88,7 @@ func (w *waiter) run(flags *waitFlags) error {
 		err := w.try(ctx, peers)
 		switch {
 		case err == nil:
-			return writeLines(w.out, []byte(w.result+"\n"))
+			return iostreams.WriteLines(w.Out, []byte(w.result+"\n"))
 		case ctx.Err() != nil:
 		case !mayYetAnswer(err):
 			return err
@@ -107,12 +112,12 @@ func (w *waiter) try(ctx context.Context, peers *locator) error {
 }
 
 func (w *waiter) note(p node.WaitProgress) {
-	text := string(appendEscaped(nil, []byte(p.Text))) // escaped, because it includes names that other peers chose
+	text := string(display.AppendEscaped(nil, []byte(p.Text))) // escaped, because it includes names that other peers chose
 	if p.Done {
 		w.result = text
 		return
 	}
-	w.pending = text + "; " + string(appendEscaped(nil, []byte(p.Remedy)))
+	w.pending = text + "; " + string(display.AppendEscaped(nil, []byte(p.Remedy)))
 	if p.Cause == string(node.LogAlone) {
 		w.pending += w.ifAlone
 	}
@@ -129,7 +134,7 @@ func (w *waiter) print(line string) {
 		return
 	}
 	w.printed = line
-	w.sayf("waiting: %s", withName(line, w.program))
+	w.Sayf("waiting: %s", progname.Replace(line, w.Program))
 }
 
 // noAnswer is the client's error for a peer that is absent, silent, or has hung up.

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"testing"
+
+	"hearsay/peer/cli/internal/exit"
 )
 
 func TestABoxIsReplacedWithBothWaits(t *testing.T) {
@@ -47,16 +49,16 @@ func TestAWaitOutlastsARestartOfItsPeer(t *testing.T) {
 func TestAWaitSaysWhyItHasFailed(t *testing.T) {
 	t.Parallel()
 	sh := newShell(t)
-	sh.refuses(exitFailed, "not caught up within --timeout 50ms: no running peer", "wait", "caught-up", "--timeout", "50ms")
-	sh.refuses(exitBadUsage, "above 0", "wait", "caught-up", "--timeout", "0s")
-	sh.refuses(exitBadUsage, "handed-over", "wait")
+	sh.refuses(exit.Failed, "not caught up within --timeout 50ms: no running peer", "wait", "caught-up", "--timeout", "50ms")
+	sh.refuses(exit.BadUsage, "above 0", "wait", "caught-up", "--timeout", "0s")
+	sh.refuses(exit.BadUsage, "handed-over", "wait")
 
 	older := httptest.NewServer(http.NotFoundHandler())
 	defer older.Close()
-	sh.refuses(exitFailed, "before 0.6.0", "wait", "handed-over", "--via", older.Listener.Addr().String())
+	sh.refuses(exit.Failed, "before 0.6.0", "wait", "handed-over", "--via", older.Listener.Addr().String())
 
 	sh.startPeer("ann")
 	sh.want("no neighbor to catch up with", "wait", "caught-up", "--allow-alone")
-	sh.comesToSay(t, exitFailed, "if it is the only peer, add --allow-alone", "wait", "caught-up", "--timeout", "300ms")
-	sh.comesToSay(t, exitFailed, "not handed over within --timeout 300ms: the peer has no neighbor", "wait", "handed-over", "--timeout", "300ms")
+	sh.comesToSay(t, exit.Failed, "if it is the only peer, add --allow-alone", "wait", "caught-up", "--timeout", "300ms")
+	sh.comesToSay(t, exit.Failed, "not handed over within --timeout 300ms: the peer has no neighbor", "wait", "handed-over", "--timeout", "300ms")
 }

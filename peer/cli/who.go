@@ -9,39 +9,44 @@ import (
 	"time"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/alone"
+	"hearsay/peer/cli/internal/cmdflag"
+	"hearsay/peer/cli/internal/display"
+	"hearsay/peer/cli/internal/exit"
+	"hearsay/peer/cli/internal/iostreams"
 )
 
 // whoCmd implements `hearsay who`, which lists the names that running programs have registered with
 // `hearsay announce`.
 type whoCmd struct {
 	target
-	Topic  exactTexts `short:"t" env:"-" help:"A name, or a filter in which + matches one level and # matches all remaining levels. Default: all names." placeholder:"FILTER"`
-	Watch  bool       `env:"-" help:"Keep running, and print names as they appear and disappear."`
-	Wait   bool       `env:"-" help:"If no peer answers yet, wait for one. With --watch, also continue after the peer has restarted."`
-	JSON   bool       `name:"json" help:"Print each name or change as a line of JSON."`
-	Filter string     `arg:"" optional:"" help:"The same as --topic."`
+	Topic  cmdflag.ExactTexts `short:"t" env:"-" help:"A name, or a filter in which + matches one level and # matches all remaining levels. Default: all names." placeholder:"FILTER"`
+	Watch  bool               `env:"-" help:"Keep running, and print names as they appear and disappear."`
+	Wait   bool               `env:"-" help:"If no peer answers yet, wait for one. With --watch, also continue after the peer has restarted."`
+	JSON   bool               `name:"json" help:"Print each name or change as a line of JSON."`
+	Filter string             `arg:"" optional:"" help:"The same as --topic."`
 
 	view presenceView
 	away bool // the user has been warned that the peer is unreachable
 }
 
-func (c *whoCmd) Run(s *streams) error {
+func (c *whoCmd) Run(s *iostreams.Streams) error {
 	if err := c.chooseFilter(s); err != nil {
 		return err
 	}
 	if !c.Watch {
 		return c.untilDone(context.Background(), s)
 	}
-	interrupted, stop := signal.NotifyContext(context.Background(), listenSignals()...)
+	interrupted, stop := signal.NotifyContext(context.Background(), iostreams.EndSignals()...)
 	defer stop()
 	ctx, end := context.WithCancel(interrupted)
 	defer end()
-	go whenClosed(ctx, s.out, end)
+	go iostreams.WhenClosed(ctx, s.Out, end)
 	return c.untilDone(ctx, s)
 }
 
 // chooseFilter checks the filter from --topic or from the argument, and leaves it in c.Filter.
-func (c *whoCmd) chooseFilter(s *streams) error {
+func (c *whoCmd) chooseFilter(s *iostreams.Streams) error {
 	filters := c.Topic
 	if c.Filter != "" {
 		filters = append(filters, c.Filter)
@@ -50,13 +55,13 @@ func (c *whoCmd) chooseFilter(s *streams) error {
 		return nil
 	}
 	if len(filters) > 1 {
-		return usageError{errors.New("who takes one filter: give either --topic or the argument, and only once")}
+		return exit.UsageError{Err: errors.New("who takes one filter: give either --topic or the argument, and only once")}
 	}
-	if err := checkFilters(filters); err != nil {
+	if err := cmdflag.CheckFilters(filters); err != nil {
 		return err
 	}
 	c.Filter = filters[0]
-	hintAtWildcards(c.Filter, s)
+	cmdflag.HintAtWildcards(c.Filter, s)
 	return nil
 }
 
@@ -65,7 +70,7 @@ type outputError struct{ error }
 
 // untilDone lists or watches the announced names. With --wait, it retries while the peer is
 // unreachable.
-func (c *whoCmd) untilDone(ctx context.Context, s *streams) error {
+func (c *whoCmd) untilDone(ctx context.Context, s *iostreams.Streams) error {
 	peers := &locator{asked: c.target}
 	for {
 		err := c.try(ctx, peers, s)
@@ -78,7 +83,7 @@ func (c *whoCmd) untilDone(ctx context.Context, s *streams) error {
 		case !c.Wait:
 			return fmt.Errorf("%w; add --wait to continue when the peer is back", err)
 		case !c.away:
-			s.sayf("trying again until a peer answers: %v", err)
+			s.Sayf("trying again until a peer answers: %v", err)
 			c.away = true
 		}
 		select {
@@ -89,7 +94,7 @@ func (c *whoCmd) untilDone(ctx context.Context, s *streams) error {
 	}
 }
 
-func (c *whoCmd) try(ctx context.Context, peers *locator, s *streams) error {
+func (c *whoCmd) try(ctx context.Context, peers *locator, s *iostreams.Streams) error {
 	find := peers.Find
 	if c.view.live {
 		find = peers.Relocate
@@ -104,16 +109,16 @@ func (c *whoCmd) try(ctx context.Context, peers *locator, s *streams) error {
 	return c.list(ctx, peer.Client, s)
 }
 
-func (c *whoCmd) list(ctx context.Context, client *api.Client, s *streams) error {
+func (c *whoCmd) list(ctx context.Context, client *api.Client, s *iostreams.Streams) error {
 	tokens, warning, err := client.Tokens(ctx, c.Filter)
 	if err != nil {
 		return err
 	}
 	if warning != "" {
-		s.sayf("warning: %s; %s", warning, companyOf(client).advice(s))
+		s.Sayf("warning: %s; %s", warning, alone.CompanyOf(client).Advice(s))
 	}
 	if len(tokens) == 0 {
-		s.sayf("no announced name matches")
+		s.Sayf("no announced name matches")
 	}
 	var lines bytes.Buffer
 	for _, token := range tokens {
@@ -123,7 +128,7 @@ func (c *whoCmd) list(ctx context.Context, client *api.Client, s *streams) error
 			lines.Write(appendToken(nil, &token))
 		}
 	}
-	if err := writeLines(s.out, lines.Bytes()); err != nil {
+	if err := iostreams.WriteLines(s.Out, lines.Bytes()); err != nil {
 		return outputError{err}
 	}
 	return nil
@@ -132,15 +137,15 @@ func (c *whoCmd) list(ctx context.Context, client *api.Client, s *streams) error
 // appendToken appends one line of `hearsay who`: "NAME at PEER", or "NAME at PEER: DATA" if the
 // name has data.
 func appendToken(line []byte, token *api.Token) []byte {
-	line = appendEscaped(line, []byte(token.Name+" at "+token.PeerName))
+	line = display.AppendEscaped(line, []byte(token.Name+" at "+token.PeerName))
 	if data := token.Data(); len(data) > 0 {
-		line = appendEscaped(append(line, ": "...), data)
+		line = display.AppendEscaped(append(line, ": "...), data)
 	}
 	return append(line, '\n')
 }
 
 // watch prints the announced names and their changes until the connection to the peer ends.
-func (c *whoCmd) watch(ctx context.Context, client *api.Client, s *streams) error {
+func (c *whoCmd) watch(ctx context.Context, client *api.Client, s *iostreams.Streams) error {
 	c.view.begin()
 	for event, err := range client.Presence(ctx, c.Filter) {
 		if err != nil {
@@ -156,13 +161,13 @@ func (c *whoCmd) watch(ctx context.Context, client *api.Client, s *streams) erro
 	return nil
 }
 
-func (c *whoCmd) print(event *api.PresenceEvent, s *streams) error {
+func (c *whoCmd) print(event *api.PresenceEvent, s *iostreams.Streams) error {
 	switch {
 	case c.JSON:
-		return api.NewEncoder(s.out).Encode(event)
+		return api.NewEncoder(s.Out).Encode(event)
 	case event.Event == api.EventLive:
-		s.sayf("watching for arrivals and departures")
+		s.Sayf("watching for arrivals and departures")
 		return nil
 	}
-	return writeLines(s.out, appendToken(fmt.Appendf(nil, "%-8s ", event.Event), &event.Token))
+	return iostreams.WriteLines(s.Out, appendToken(fmt.Appendf(nil, "%-8s ", event.Event), &event.Token))
 }

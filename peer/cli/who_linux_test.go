@@ -7,12 +7,13 @@ import (
 	"testing"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/exit"
 )
 
 func TestWhoWaitsForItsPeerAndOutlastsARestart(t *testing.T) {
 	t.Parallel()
 	sh := newShell(t)
-	sh.refuses(exitBadUsage, "peer", "who", "--via", "ann")
+	sh.refuses(exit.BadUsage, "peer", "who", "--via", "ann")
 	list := sh.start("who", "--wait", "--via", "ann").waitFor("trying again")
 	patient := sh.start("who", "--watch", "--wait", "--via", "ann").waitFor("trying again")
 	peer := sh.startPeer("ann")
@@ -23,7 +24,7 @@ func TestWhoWaitsForItsPeerAndOutlastsARestart(t *testing.T) {
 	hasty := sh.start("who", "--watch").waitFor("watching")
 	peer.end(os.Kill)
 	holder.end(os.Kill)
-	if code := hasty.wait(); code != exitFailed || !strings.Contains(hasty.errs.String(), "add --wait") {
+	if code := hasty.wait(); code != exit.Failed || !strings.Contains(hasty.errs.String(), "add --wait") {
 		t.Errorf("without --wait: exit %d, %s", code, hasty.errs.String())
 	}
 	sh.startPeer("ann")

@@ -4,6 +4,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"hearsay/peer/cli/internal/exit"
 )
 
 func TestListenEndsAtUntil(t *testing.T) {
@@ -26,10 +28,10 @@ func TestListenEndsAtUntil(t *testing.T) {
 	sh.start(append(resumed, "now")...).wantOutput("ann: late\n")
 	sh.start(append(resumed, "now")...).wantOutput("")
 
-	sh.comesToSay(t, exitFailed, "--until was not reached", "listen", "--until", time.Now().Add(time.Hour).Format(time.RFC3339), "--timeout", "200ms")
-	sh.refuses(exitBadUsage, "add --history", "listen", "--until", "1h")
-	sh.refuses(exitBadUsage, "before --since", "listen", "--since", "1h", "--until", "2h")
-	sh.refuses(exitBadUsage, "--until: ", "listen", "--history", "--until", "teatime")
+	sh.comesToSay(t, exit.Failed, "--until was not reached", "listen", "--until", time.Now().Add(time.Hour).Format(time.RFC3339), "--timeout", "200ms")
+	sh.refuses(exit.BadUsage, "add --history", "listen", "--until", "1h")
+	sh.refuses(exit.BadUsage, "before --since", "listen", "--since", "1h", "--until", "2h")
+	sh.refuses(exit.BadUsage, "--until: ", "listen", "--history", "--until", "teatime")
 }
 
 func TestListenSaysHowItHasReadTheTimes(t *testing.T) {
@@ -38,5 +40,5 @@ func TestListenSaysHowItHasReadTheTimes(t *testing.T) {
 	sh.startPeer("ann")
 	const span = "reading since 2020-07-01 14:00:00 -04:00 EDT, until 2020-07-01 15:00:00 -04:00 EDT"
 	sh.with("TZ=America/New_York").start("listen", "--since", "1.7.2020 2pm", "--until", "15:00").waitFor(span)
-	sh.with("TZ=America/NewYork").refuses(exitBadUsage, "names no known zone", "listen", "--since", "yesterday")
+	sh.with("TZ=America/NewYork").refuses(exit.BadUsage, "names no known zone", "listen", "--since", "yesterday")
 }

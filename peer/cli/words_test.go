@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/exit"
 )
 
 func TestWordsOfOtherToolsLeadToACommand(t *testing.T) {
@@ -17,16 +18,16 @@ func TestWordsOfOtherToolsLeadToACommand(t *testing.T) {
 		code  int
 		says  string
 	}{
-		{"help", exitOK, "Usage: hearsay <command>"},
-		{"help send", exitOK, "Usage: hearsay send"},
-		{"help send -- text", exitOK, "Usage: hearsay send"},
-		{"help data check", exitOK, "Usage: hearsay data check"},
-		{"version", exitOK, "hearsay v"},
-		{"pub a/b text", exitBadUsage, "`hearsay send --topic TOPIC TEXT`"},
-		{"sub a/#", exitBadUsage, "`hearsay listen --topic FILTER`"},
-		{"peers", exitBadUsage, "`hearsay members`"},
-		{"set a b", exitBadUsage, "--keep"},
-		{"banana", exitBadUsage, "the commands are run, send, listen"},
+		{"help", exit.OK, "Usage: hearsay <command>"},
+		{"help send", exit.OK, "Usage: hearsay send"},
+		{"help send -- text", exit.OK, "Usage: hearsay send"},
+		{"help data check", exit.OK, "Usage: hearsay data check"},
+		{"version", exit.OK, "hearsay v"},
+		{"pub a/b text", exit.BadUsage, "`hearsay send --topic TOPIC TEXT`"},
+		{"sub a/#", exit.BadUsage, "`hearsay listen --topic FILTER`"},
+		{"peers", exit.BadUsage, "`hearsay members`"},
+		{"set a b", exit.BadUsage, "--keep"},
+		{"banana", exit.BadUsage, "the commands are run, send, listen"},
 	} {
 		if code, output := callAs("hearsay", strings.Fields(c.typed)...); code != c.code || !strings.Contains(output, c.says) {
 			t.Errorf("%s: exit %d, %.200q, want %q in it", c.typed, code, output, c.says)
@@ -64,21 +65,21 @@ func TestDoubtfulCommandsWorkAndSaySo(t *testing.T) {
 		code        int
 		prints, say string
 	}{
-		{linked, []string{"send", "hello", "world"}, exitOK, "<>", ""},
-		{linked, []string{"send", "-t", "a/b", "c/d", "-5"}, exitOK, "<a/b>", ""},
-		{linked, []string{"send", "sales/till1", `{"a":1}`}, exitOK, "<>", "write --topic sales/till1"},
-		{linked, []string{"send", "--topic", "T", "--keep", ""}, exitOK, "<T>", `deletes the value of "T"`},
-		{linked, []string{"status", "--json"}, exitOK, `"name": "ann"`, ""},
-		{linked, []string{"get", "$share/g/a"}, exitFailed, "", "only MQTT has shared subscriptions"},
-		{linked, []string{"send", "-t", "prices/*", "--keep", "1"}, exitOK, "<prices/*>", "not wildcards"},
-		{linked, []string{"send", "-t", "prices ", "1"}, exitOK, "<prices >", "white space"},
-		{linked, []string{"ask", "disk/free"}, exitBadUsage, "", "write --topic before it"},
-		{linked, []string{"listen", "--exec", "true", "--reply", "--no-transient"}, exitBadUsage, "", "would answer none"},
-		{alone, []string{"ask", "-t", "a"}, exitOK, "", "has no neighbor"},
-		{alone, []string{"members"}, exitOK, "NAME", "has no neighbor"},
-		{alone, []string{"send", "hello"}, exitOK, "<>", "has no neighbor"},
-		{alone, []string{"send", "--lines"}, exitOK, "", "has no neighbor"},
-		{alone, []string{"send", "--import"}, exitOK, "", "has no neighbor"},
+		{linked, []string{"send", "hello", "world"}, exit.OK, "<>", ""},
+		{linked, []string{"send", "-t", "a/b", "c/d", "-5"}, exit.OK, "<a/b>", ""},
+		{linked, []string{"send", "sales/till1", `{"a":1}`}, exit.OK, "<>", "write --topic sales/till1"},
+		{linked, []string{"send", "--topic", "T", "--keep", ""}, exit.OK, "<T>", `deletes the value of "T"`},
+		{linked, []string{"status", "--json"}, exit.OK, `"name": "ann"`, ""},
+		{linked, []string{"get", "$share/g/a"}, exit.Failed, "", "only MQTT has shared subscriptions"},
+		{linked, []string{"send", "-t", "prices/*", "--keep", "1"}, exit.OK, "<prices/*>", "not wildcards"},
+		{linked, []string{"send", "-t", "prices ", "1"}, exit.OK, "<prices >", "white space"},
+		{linked, []string{"ask", "disk/free"}, exit.BadUsage, "", "write --topic before it"},
+		{linked, []string{"listen", "--exec", "true", "--reply", "--no-transient"}, exit.BadUsage, "", "would answer none"},
+		{alone, []string{"ask", "-t", "a"}, exit.OK, "", "has no neighbor"},
+		{alone, []string{"members"}, exit.OK, "NAME", "has no neighbor"},
+		{alone, []string{"send", "hello"}, exit.OK, "<>", "has no neighbor"},
+		{alone, []string{"send", "--lines"}, exit.OK, "", "has no neighbor"},
+		{alone, []string{"send", "--import"}, exit.OK, "", "has no neighbor"},
 	} {
 		var out, errs bytes.Buffer
 		input := strings.NewReader(strings.Repeat(`{"text":"a"}`+"\n", 2))

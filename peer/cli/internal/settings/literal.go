@@ -1,4 +1,4 @@
-package cli
+package settings
 
 import (
 	"fmt"
@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/alecthomas/kong"
+
+	"hearsay/peer/cli/internal/cmdflag"
 )
 
 var (
@@ -18,10 +20,10 @@ var (
 	dollarTopic = regexp.MustCompile(`\$(SYS|share|hearsay)/`)
 )
 
-// unexpanded returns a warning for each setting in the environment whose value still has shell
+// Unexpanded returns a warning for each setting in the environment whose value still has shell
 // syntax, as in PEER_NAME=$HOSTNAME. A settings file does not expand such values. Warnings never
 // quote a value, because it may be a secret.
-func (s *settings) unexpanded(k *kong.Context) (sentences []string) {
+func (s *Loaded) Unexpanded(k *kong.Context) (sentences []string) {
 	names := slices.DeleteFunc(slices.Clone(s.names), func(name string) bool {
 		return !strings.HasPrefix(name, "OTEL_") && !slices.Contains(otherVariables, name)
 	})
@@ -39,7 +41,7 @@ func (s *settings) unexpanded(k *kong.Context) (sentences []string) {
 			continue
 		}
 		remedy := "write the value in full"
-		if name == envOf("name") {
+		if name == cmdflag.EnvOf("name") {
 			remedy += ", or leave it out for the host's name"
 		}
 		sentences = append(sentences, fmt.Sprintf("warning: %s is taken literally, since a settings file expands no variables or commands; %s", name, remedy))

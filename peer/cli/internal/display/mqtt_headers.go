@@ -1,4 +1,4 @@
-package cli
+package display
 
 // isBookkeeping reports whether key names a header that the MQTT server adds for its internal use.
 // The text output omits these headers, so that a will or a retained message looks as its client

@@ -1,6 +1,6 @@
 //go:build unix
 
-package cli
+package iostreams
 
 import (
 	"context"
@@ -13,11 +13,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// closedEvery is how often whenClosed checks the output.
+// closedEvery is how often WhenClosed checks the output.
 const closedEvery = 200 * time.Millisecond
 
-// whenClosed calls closed if the reader of a pipe, a socket or a terminal goes away before ctx ends.
-func whenClosed(ctx context.Context, out io.Writer, closed func()) {
+// WhenClosed calls closed if the reader of a pipe, a socket or a terminal goes away before ctx ends.
+func WhenClosed(ctx context.Context, out io.Writer, closed func()) {
 	file, ok := out.(*os.File)
 	if !ok {
 		return
@@ -39,4 +39,4 @@ func whenClosed(ctx context.Context, out io.Writer, closed func()) {
 	}
 }
 
-func isBrokenPipe(err error) bool { return errors.Is(err, syscall.EPIPE) }
+func IsBrokenPipe(err error) bool { return errors.Is(err, syscall.EPIPE) }

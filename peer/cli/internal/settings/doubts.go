@@ -1,4 +1,4 @@
-package cli
+package settings
 
 import (
 	"cmp"
@@ -11,6 +11,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"hearsay/peer/cli/internal/cmdflag"
 	"hearsay/peer/internal/shell/disk"
 )
 
@@ -34,9 +35,9 @@ var synonyms = map[string]string{
 	"SEEDS": "join", "PEERS": "join", "STORE": "data", "STORAGE": "data", "STATE_DIR": "data", "KEY": "key-file",
 }
 
-// unusedVariables returns a warning for each environment variable that looks like a setting of this
+// UnusedVariables returns a warning for each environment variable that looks like a setting of this
 // program but has no effect, such as HEARSAY_DATA for PEER_DATA. The grammar may have only one command.
-func (s *settings) unusedVariables(parsed *kong.Application) []string {
+func (s *Loaded) UnusedVariables(parsed *kong.Application) []string {
 	inHandler := slices.ContainsFunc(handlerVariables, func(name string) bool { return os.Getenv(name) != "" })
 	used := slices.Concat(otherVariables, variablesOf(parsed.Node))
 	doubtful := slices.DeleteFunc(os.Environ(), func(entry string) bool {
@@ -91,7 +92,7 @@ func settingWord(name string, inHandler bool) (word string, ours bool) {
 // DATE is not meant as PEER_DATA.
 func withPrefix(name string, known []string) (meant string, found bool) {
 	for _, word := range []string{name, kindSuffix.ReplaceAllString(name, "")} {
-		if meant := envOf(cmp.Or(synonyms[word], word)); slices.Contains(known, meant) && meant != envOf("lab") {
+		if meant := cmdflag.EnvOf(cmp.Or(synonyms[word], word)); slices.Contains(known, meant) && meant != cmdflag.EnvOf("lab") {
 			return meant, true
 		}
 	}
@@ -102,20 +103,20 @@ func withPrefix(name string, known []string) (meant string, found bool) {
 func meantVariable(word string, known []string) (meant string, found bool) {
 	for _, w := range []string{word, kindSuffix.ReplaceAllString(word, "")} {
 		if flag, found := synonyms[w]; found {
-			return envOf(flag), true
+			return cmdflag.EnvOf(flag), true
 		}
 		// Never suggest PEER_LAB. The lab (the test harness) sets variables with similar names for
 		// its child processes, and those are not typos.
-		if meant, found := closest(variablePrefix+w, known, variablePrefix); found && meant != envOf("lab") {
+		if meant, found := closest(variablePrefix+w, known, variablePrefix); found && meant != cmdflag.EnvOf("lab") {
 			return meant, true
 		}
 	}
 	return "", false
 }
 
-// doubts returns a warning for each setting that is in effect but probably unintended.
-func (s *settings) doubts(k *kong.Context) []string {
-	sentences := slices.Concat(s.mistakes, s.unexpanded(k))
+// Doubts returns a warning for each setting that is in effect but probably unintended.
+func (s *Loaded) Doubts(k *kong.Context) []string {
+	sentences := slices.Concat(s.mistakes, s.Unexpanded(k))
 	for _, flag := range k.Flags() {
 		value := reflect.Indirect(flag.Target)
 		if !slices.Contains(pathPlaceholders, flag.PlaceHolder) || value.Kind() != reflect.String {
@@ -163,6 +164,6 @@ func pathDoubt(flag, path string) string {
 	return ""
 }
 
-// noData reports whether --data disables the data folder. An earlier release treated "none" as a folder name, so an existing
+// NoData reports whether --data disables the data folder. An earlier release treated "none" as a folder name, so an existing
 // data folder with that name is still used.
-func noData(path string) bool { return path == "none" && !disk.IsDataFolder(path) }
+func NoData(path string) bool { return path == "none" && !disk.IsDataFolder(path) }

@@ -1,4 +1,4 @@
-package cli
+package display
 
 import (
 	"testing"
@@ -9,7 +9,7 @@ import (
 
 func TestALineLacksTheBookkeepingOfMQTT(t *testing.T) {
 	headers := []node.Header{{Key: values.WriterHeader, Value: "x"}, {Key: "room", Value: "hall"}, {Key: "mqtt-shown", Value: "will"}}
-	if got := appendLine(nil, &node.Message{Name: "a", Topic: "t", Headers: headers, Text: []byte("off")}); string(got) != "a [t room=hall]: off\n" {
+	if got := AppendLine(nil, &node.Message{Name: "a", Topic: "t", Headers: headers, Text: []byte("off")}); string(got) != "a [t room=hall]: off\n" {
 		t.Errorf("got %q", got)
 	}
 }

@@ -1,4 +1,4 @@
-package cli
+package settings
 
 import (
 	"fmt"
@@ -9,15 +9,17 @@ import (
 	"strings"
 
 	"github.com/alecthomas/kong"
+
+	"hearsay/peer/cli/internal/exit"
 )
 
 // pathPlaceholders are the placeholders in the help text, as in --data=DIR, by which we recognize a
 // flag whose value is a path.
 var pathPlaceholders = []string{"FILE", "DIR", "PATH"}
 
-// expandHome replaces the tilde in ~/path with the home folder. A shell does not expand it in --data=~/path, and neither do
+// ExpandHome replaces the tilde in ~/path with the home folder. A shell does not expand it in --data=~/path, and neither do
 // unit files or environment files. The peer would otherwise create a folder named "~".
-func expandHome(k *kong.Context) error {
+func ExpandHome(k *kong.Context) error {
 	var values []*kong.Value
 	for _, flag := range k.Flags() {
 		if slices.Contains(pathPlaceholders, flag.PlaceHolder) {
@@ -36,7 +38,7 @@ func expandHome(k *kong.Context) error {
 		}
 		home, err := os.UserHomeDir()
 		if err != nil {
-			return usageError{fmt.Errorf("%s: %w; write the path in full", path.String(), err)}
+			return exit.UsageError{Err: fmt.Errorf("%s: %w; write the path in full", path.String(), err)}
 		}
 		path.SetString(filepath.Join(home, path.String()[1:]))
 	}

@@ -1,4 +1,6 @@
-package cli
+// Package settings loads the environment file of --env-file or of the packaged service. It warns
+// about variables and paths that are probably mistakes.
+package settings
 
 import (
 	"bytes"
@@ -15,7 +17,10 @@ import (
 	"github.com/alecthomas/kong"
 
 	"hearsay/internal/core/doctor"
+	"hearsay/peer/cli/internal/cmdflag"
 	"hearsay/peer/cli/internal/envfile"
+	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/textinput"
 )
 
 // maxSettings bounds a settings file, so that a wrong path such as /dev/zero is an error.
@@ -26,9 +31,9 @@ const maxSettings = 1 << 20
 // settings file.
 var ownPeerFlags = []string{"name", "listen", "group", "interface", "http", "socket", "data", "resume"}
 
-// settings describes the environment file that a command has read. Its variables are added to the environment, so
+// Loaded describes the environment file that a command has read. Its variables are added to the environment, so
 // OpenTelemetry and --exec commands see them too.
-type settings struct {
+type Loaded struct {
 	doctor.Settings
 	names    []string // the names of all variables in the file
 	added    []string // the variables that were not already in the environment
@@ -37,9 +42,9 @@ type settings struct {
 	wholeGrammar func() *kong.Application // builds the grammar of all commands
 }
 
-// loadFor reads the settings file that applies to a command line. The function wholeGrammar returns
+// LoadFor reads the settings file that applies to a command line. The function wholeGrammar returns
 // the grammar of all commands, since k may have only one.
-func (s *settings) loadFor(k *kong.Context, wholeGrammar func() *kong.Application) error {
+func (s *Loaded) LoadFor(k *kong.Context, wholeGrammar func() *kong.Application) error {
 	s.wholeGrammar = wholeGrammar
 	path, named := settingsPath(k)
 	command := ""
@@ -54,11 +59,11 @@ func (s *settings) loadFor(k *kong.Context, wholeGrammar func() *kong.Applicatio
 		}
 	case command == "doctor":
 		s.loadForDoctor(k)
-	case command == "run" && isService():
+	case command == "run" && IsService():
 		// This process is the systemd service, so systemd has already loaded the settings file.
 		// Read it again only to warn about bad lines, which systemd skips with little explanation.
-		variables, mistakes, _ := readSettings(serviceSettings) // the file is optional
-		s.File = serviceSettings
+		variables, mistakes, _ := Read(ServiceFile) // the file is optional
+		s.File = ServiceFile
 		s.names = slices.Sorted(maps.Keys(variables))
 		s.mistakes = mistakes
 	}
@@ -81,8 +86,8 @@ func settingsPath(k *kong.Context) (path string, named bool) {
 }
 
 // load adds the variables in a file to the environment. It does not override variables that are already set.
-func (s *settings) load(path string) error {
-	variables, mistakes, err := readSettings(path)
+func (s *Loaded) load(path string) error {
+	variables, mistakes, err := Read(path)
 	if err != nil {
 		return err
 	}
@@ -107,37 +112,37 @@ func (s *settings) load(path string) error {
 // loadForDoctor loads the systemd service's settings file, so that `doctor` checks the service's
 // configuration. It does not if the file is missing, or if one of ownPeerFlags shows that the user
 // means another peer.
-func (s *settings) loadForDoctor(k *kong.Context) {
-	if _, err := os.Stat(serviceSettings); errors.Is(err, fs.ErrNotExist) {
+func (s *Loaded) loadForDoctor(k *kong.Context) {
+	if _, err := os.Stat(ServiceFile); errors.Is(err, fs.ErrNotExist) {
 		return
 	}
 	for _, flag := range ownPeerFlags {
 		typed := slices.ContainsFunc(k.Path, func(step *kong.Path) bool { return step.Flag != nil && step.Flag.Name == flag })
-		if typed || os.Getenv(envOf(flag)) != "" {
-			s.Settings = doctor.Settings{File: serviceSettings, OwnFlag: flag}
+		if typed || os.Getenv(cmdflag.EnvOf(flag)) != "" {
+			s.Settings = doctor.Settings{File: ServiceFile, OwnFlag: flag}
 			return
 		}
 	}
-	if err := s.load(serviceSettings); err != nil {
-		s.Settings = doctor.Settings{File: serviceSettings, Err: err.Error()}
+	if err := s.load(ServiceFile); err != nil {
+		s.Settings = doctor.Settings{File: ServiceFile, Err: err.Error()}
 	}
 }
 
-func (s *settings) add(name, value string) {
+func (s *Loaded) add(name, value string) {
 	if _, set := os.LookupEnv(name); !set && os.Setenv(name, value) == nil {
 		s.added = append(s.added, name)
 	}
 }
 
-// unload removes the variables that load added to the environment.
-func (s *settings) unload() {
+// Unload removes the variables that load added to the environment.
+func (s *Loaded) Unload() {
 	for _, name := range s.added {
 		_ = os.Unsetenv(name) // the name is valid, because Setenv accepted it
 	}
 }
 
-// readSettings reads an environment file. It parses the service's file by systemd's rules.
-func readSettings(path string) (variables map[string]string, mistakes []string, err error) {
+// Read reads an environment file. It parses the service's file by systemd's rules.
+func Read(path string) (variables map[string]string, mistakes []string, err error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, nil, err
@@ -150,7 +155,7 @@ func readSettings(path string) (variables map[string]string, mistakes []string, 
 	if len(raw) > maxSettings {
 		return nil, nil, fmt.Errorf("%s has more than %d bytes; name a file of NAME=VALUE lines", path, maxSettings)
 	}
-	text, err := io.ReadAll(decodeText(bytes.NewReader(raw)))
+	text, err := io.ReadAll(textinput.DecodeText(bytes.NewReader(raw)))
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", path, err)
 	}
@@ -173,16 +178,16 @@ const maxMistakes = 5
 
 func isServiceSettings(path string) bool {
 	named, err := os.Stat(path)
-	service, serviceErr := os.Stat(serviceSettings)
+	service, serviceErr := os.Stat(ServiceFile)
 	return err == nil && serviceErr == nil && os.SameFile(named, service)
 }
 
-// warn prints warnings about likely mistakes in the settings. It skips the doctor, whose report includes them.
-func (s *settings) warn(k *kong.Context, out *streams) {
+// Warn prints warnings about likely mistakes in the settings. It skips the doctor, whose report includes them.
+func (s *Loaded) Warn(k *kong.Context, out *iostreams.Streams) {
 	if k.Command() == "doctor" {
 		return
 	}
-	for _, sentence := range slices.Concat(s.unusedVariables(k.Model), s.doubts(k)) {
-		_, _ = fmt.Fprintf(out.err, "%s: %s\n", out.program, sentence)
+	for _, sentence := range slices.Concat(s.UnusedVariables(k.Model), s.Doubts(k)) {
+		_, _ = fmt.Fprintf(out.Err, "%s: %s\n", out.Program, sentence)
 	}
 }

@@ -1,4 +1,4 @@
-package cli
+package hostname
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 // millisecond; one that must first ask others may as well be silent.
 const replicaTimeout = 500 * time.Millisecond
 
-// hostName returns the name by which people know this machine: peer-3 in a replica that compose or
+// Find returns the name by which people know this machine: peer-3 in a replica that compose or
 // Swarm started, otherwise the host name without its domain.
 //
 // A replica's host name is its container's id, which tells nobody anything; its number is known only
@@ -23,12 +23,12 @@ const replicaTimeout = 500 * time.Millisecond
 // as well, so it must not be asked first: an image needs /etc/nsswitch.conf with "hosts: dns files".
 // Only a host name that looks like such an id is asked about, so other machines wait for nothing, and
 // a host name that somebody chose stands. Silent DNS takes half a second at most.
-func hostName(ctx context.Context) string {
+func Find(ctx context.Context) string {
 	host, err := os.Hostname()
 	if err != nil {
 		return ""
 	}
-	if containerID.MatchString(host) {
+	if ContainerID.MatchString(host) {
 		if name := reverseName(ctx, localAddrs(), net.DefaultResolver.LookupAddr); name != "" {
 			return name
 		}
@@ -111,8 +111,8 @@ func stripToService(name string, aliases []string) string {
 }
 
 var (
-	// containerID is a container's default host name: the beginning of its id, or all of it.
-	containerID = regexp.MustCompile(`^[0-9a-f]{12}([0-9a-f]{52})?$`)
+	// ContainerID is a container's default host name: the beginning of its id, or all of it.
+	ContainerID = regexp.MustCompile(`^[0-9a-f]{12}([0-9a-f]{52})?$`)
 	// swarmTask is a Swarm task's container: service, slot or node id, task id, network.
 	swarmTask = regexp.MustCompile(`^([^.]+)\.([0-9]+|[a-z0-9]{25})\.[a-z0-9]{25}\.(.+)$`)
 	// service is what follows the project in a container's name.
@@ -139,7 +139,7 @@ func stripReplica(ptr string) string {
 		return stripProject(t[1], t[3]) + "-" + slot
 	}
 	name, network, _ := strings.Cut(ptr, ".")
-	if containerID.MatchString(name) {
+	if ContainerID.MatchString(name) {
 		return ""
 	}
 	return numbered.ReplaceAllString(stripProject(name, network), "-$1")

@@ -1,4 +1,4 @@
-package cli
+package textinput
 
 import (
 	"bufio"
@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"hearsay/internal/core/wire"
+	"hearsay/peer/cli/internal/exit"
 )
 
 // maxInput limits how many bytes of standard input are read for one message. It allows for the
@@ -18,23 +19,23 @@ import (
 const maxInput = 2 * (1 + wire.MaxBody + 2)
 
 var (
-	errTooLong = usageError{fmt.Errorf("the text is longer than %d bytes", wire.MaxBody)}
+	ErrTooLong = exit.UsageError{Err: fmt.Errorf("the text is longer than %d bytes", wire.MaxBody)}
 	errUTF16   = errors.New("it begins as UTF-16, and is cut short or damaged; save it as UTF-8")
 )
 
-// readMessage reads all of in as one message. Unless raw is true, it decodes the text and removes the final line end.
-func readMessage(in io.Reader, raw bool) ([]byte, error) {
+// ReadMessage reads all of in as one message. Unless raw is true, it decodes the text and removes the final line end.
+func ReadMessage(in io.Reader, raw bool) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(in, maxInput+1))
 	if err != nil {
 		return nil, fmt.Errorf("standard input: %w", err)
 	}
 	if len(data) > maxInput {
-		return nil, errTooLong
+		return nil, ErrTooLong
 	}
 	if raw {
 		return data, nil
 	}
-	text, err := io.ReadAll(decodeText(bytes.NewReader(data)))
+	text, err := io.ReadAll(DecodeText(bytes.NewReader(data)))
 	if err != nil { // binary data that only happens to start with a UTF-16 byte order mark
 		text = data
 	}
@@ -45,10 +46,10 @@ func readMessage(in io.Reader, raw bool) ([]byte, error) {
 	return text, nil
 }
 
-// decodeText returns a reader that strips a leading byte order mark from in. If the mark says
+// DecodeText returns a reader that strips a leading byte order mark from in. If the mark says
 // UTF-16, the reader also converts the text to UTF-8. Other input passes through unchanged.
-// decodeText blocks until the first byte of in is available.
-func decodeText(in io.Reader) io.Reader {
+// DecodeText blocks until the first byte of in is available.
+func DecodeText(in io.Reader) io.Reader {
 	r := bufio.NewReader(in)
 	first, err := r.Peek(1)
 	if err != nil {
@@ -79,7 +80,7 @@ func skipMark(r *bufio.Reader, mark string) bool {
 	return true
 }
 
-// failedReader returns err on every read. decodeText uses it to pass on an EOF that it has already
+// failedReader returns err on every read. DecodeText uses it to pass on an EOF that it has already
 // consumed. A terminal reports EOF only once, so reading the terminal again would block.
 type failedReader struct{ err error }
 

@@ -1,4 +1,4 @@
-package cli
+package iostreams
 
 import (
 	"context"
@@ -10,9 +10,9 @@ import (
 // errNoData is ERROR_NO_DATA, which a write to a closed pipe gives, and for which package syscall has no name.
 const errNoData = syscall.Errno(232)
 
-// whenClosed does nothing on Windows. The next write detects a closed output.
-func whenClosed(context.Context, io.Writer, func()) {}
+// WhenClosed does nothing on Windows. The next write detects a closed output.
+func WhenClosed(context.Context, io.Writer, func()) {}
 
-func isBrokenPipe(err error) bool {
+func IsBrokenPipe(err error) bool {
 	return errors.Is(err, syscall.ERROR_BROKEN_PIPE) || errors.Is(err, errNoData)
 }

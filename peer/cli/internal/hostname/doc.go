@@ -1,0 +1,2 @@
+// Package hostname finds the name by which people know this machine or container.
+package hostname
