@@ -12,6 +12,7 @@ import (
 	"hearsay/peer/cli/internal/consumer"
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/target"
 	"hearsay/peer/cli/internal/textinput"
 	"hearsay/peer/node"
 )
@@ -22,7 +23,7 @@ const announceRetry = 250 * time.Millisecond
 // announceCmd implements `hearsay announce`. It registers a name that every peer lists as present
 // for as long as the command runs.
 type announceCmd struct {
-	target
+	target.Peer
 	Wait bool     `env:"-" help:"If no peer answers yet, wait for one, for example at boot."`
 	Name string   `arg:"" help:"The name, written like a topic, such as till/3."`
 	Text []string `arg:"" optional:"" help:"Data to attach to the name, at most 4 KiB. Write - to read it from standard input."`
@@ -40,7 +41,7 @@ func (c *announceCmd) Run(s *iostreams.Streams) (err error) {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), iostreams.EndSignals()...)
 	defer stop()
-	peers := &locator{asked: c.target}
+	peers := &target.Locator{Asked: c.Peer}
 	find := peers.Find
 	// held is true once the name has been announced. told is true once the user has been warned
 	// about the current outage.

@@ -18,6 +18,7 @@ import (
 	"hearsay/peer/cli/internal/display"
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/target"
 	"hearsay/peer/cli/internal/textinput"
 	"hearsay/peer/cli/internal/traces"
 	"hearsay/peer/node"
@@ -28,7 +29,7 @@ import (
 // The flags that define the request cannot be set by environment variables. Otherwise a script that
 // `listen --exec` runs would inherit them, and send a request that it did not intend.
 type askCmd struct {
-	target
+	target.Peer
 	Topic   cmdflag.ExactTexts `short:"t" env:"-" help:"The request's topic, such as till/3/drawer." placeholder:"TOPIC"`
 	Header  cmdflag.ExactTexts `env:"-" help:"A header of the request. May be repeated." placeholder:"KEY=VALUE"`
 	All     bool               `env:"-" help:"Print every answer that arrives within --timeout, and not only the first."`
@@ -44,7 +45,7 @@ func (c *askCmd) Run(s *iostreams.Streams) error {
 	if err != nil {
 		return exit.UsageError{Err: err}
 	}
-	client, err := c.client()
+	client, err := c.Client()
 	if err != nil {
 		return err
 	}

@@ -6,69 +6,62 @@ import (
 	"syscall"
 	"testing"
 
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 	libraryrelease "hearsay/peer/internal/release"
 	"hearsay/peer/node"
 )
 
-// twoPeers returns the shells of two linked peers, and the second peer.
-func twoPeers(t *testing.T, second string) (office, till shell, peer *job) {
-	office, till = newShell(t), newShell(t)
-	seed := freeAddr(t)
-	office.startPeer("office", "--listen", seed)
-	return office, till, till.startPeer(second, "--join", seed).waitFor("link up")
-}
-
 func TestAskPrintsTheOutputOfAResponder(t *testing.T) {
 	t.Parallel()
-	office, till, _ := twoPeers(t, "till")
-	responder := till.listen("--topic", "shout", "--exec", "tr a-z A-Z; echo", "--reply")
+	office, till, _ := clitest.TwoPeers(t, "till")
+	responder := till.Listen("--topic", "shout", "--exec", "tr a-z A-Z; echo", "--reply")
 	ask := []string{"ask", "--topic", "shout", "--timeout", "30s"}
-	office.start(append(ask, "hello", "there")...).wantOutput("till: HELLO THERE\n")
-	piped, _ := office.pipe("a\x00\n", append(ask, "--raw", "-")...)
-	piped.wantOutput("A\x00\n\n")
-	office.want(`"topic":"$hearsay/reply/`, append(ask, "--json")...)
-	office.send("--topic", "shout", "no request")
-	if out := responder.waitFor("NO REQUEST").out.String(); out != "NO REQUEST\n" && out != "NO REQUEST" {
+	office.Start(append(ask, "hello", "there")...).WantOutput("till: HELLO THERE\n")
+	piped, _ := office.Pipe("a\x00\n", append(ask, "--raw", "-")...)
+	piped.WantOutput("A\x00\n\n")
+	office.Want(`"topic":"$hearsay/reply/`, append(ask, "--json")...)
+	office.Send("--topic", "shout", "no request")
+	if out := responder.WaitFor("NO REQUEST").Out.String(); out != "NO REQUEST\n" && out != "NO REQUEST" {
 		t.Errorf("the responder has printed %q", out)
 	}
-	office.refuses(exit.Failed, "no answer", "ask", "--topic", "nobody", "--timeout", "1s")
+	office.Refuses(exit.Failed, "no answer", "ask", "--topic", "nobody", "--timeout", "1s")
 }
 
 func TestAResponderThatWasPausedRunsNothingLate(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
-	sh.startPeer("till")
-	responder := sh.listen("--topic", "drawer", "--exec", `echo "opened $(cat)" >&2`, "--reply")
-	must(t, responder.cmd.Process.Signal(syscall.SIGSTOP))
-	sh.refuses(exit.Failed, "no answer", "ask", "--topic", "drawer", "--timeout", "1s", "late")
-	must(t, responder.cmd.Process.Signal(syscall.SIGCONT))
-	sh.want("till: ", "ask", "--topic", "drawer", "--timeout", "30s", "in time")
-	if log := responder.waitFor("opened in time").errs.String(); strings.Contains(log, "opened late") {
+	sh := clitest.NewShell(t)
+	sh.StartPeer("till")
+	responder := sh.Listen("--topic", "drawer", "--exec", `echo "opened $(cat)" >&2`, "--reply")
+	clitest.Must(t, responder.Cmd.Process.Signal(syscall.SIGSTOP))
+	sh.Refuses(exit.Failed, "no answer", "ask", "--topic", "drawer", "--timeout", "1s", "late")
+	clitest.Must(t, responder.Cmd.Process.Signal(syscall.SIGCONT))
+	sh.Want("till: ", "ask", "--topic", "drawer", "--timeout", "30s", "in time")
+	if log := responder.WaitFor("opened in time").Errs.String(); strings.Contains(log, "opened late") {
 		t.Errorf("the drawer was opened after the deadline:\n%s", log)
 	}
 }
 
 func TestAFailingResponderStopsAtTheDeadline(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
-	sh.startPeer("till")
-	responder := sh.listen("--topic", "drawer", "--exec", `echo half; test "$(cat)" = good`, "--reply")
-	sh.refuses(exit.Failed, "no answer", "ask", "--topic", "drawer", "--timeout", "1s", "bad")
-	sh.start("ask", "--topic", "drawer", "--timeout", "30s", "good").wantOutput("till: half\n")
-	responder.end(os.Interrupt)
-	responder.wantOutput("")
+	sh := clitest.NewShell(t)
+	sh.StartPeer("till")
+	responder := sh.Listen("--topic", "drawer", "--exec", `echo half; test "$(cat)" = good`, "--reply")
+	sh.Refuses(exit.Failed, "no answer", "ask", "--topic", "drawer", "--timeout", "1s", "bad")
+	sh.Start("ask", "--topic", "drawer", "--timeout", "30s", "good").WantOutput("till: half\n")
+	responder.End(os.Interrupt)
+	responder.WantOutput("")
 }
 
 func TestMembersWarnsOfTwoPeersWithOneName(t *testing.T) {
 	t.Parallel()
-	office, _, _ := twoPeers(t, "office")
-	var members *job
-	until(t, patience, "two members", func() bool {
-		members = office.start("members")
-		return members.wait() == exit.OK && strings.Count(members.out.String(), "\noffice ") == 2
+	office, _, _ := clitest.TwoPeers(t, "office")
+	var members *clitest.Job
+	clitest.Until(t, clitest.Patience, "two members", func() bool {
+		members = office.Start("members")
+		return members.Wait() == exit.OK && strings.Count(members.Out.String(), "\noffice ") == 2
 	})
-	table, log := members.out.String(), members.errs.String()
+	table, log := members.Out.String(), members.Errs.String()
 	if !strings.HasPrefix(table, "NAME ") || !strings.Contains(table, "v"+libraryrelease.Number) || !strings.Contains(log, "2 peers have the name office") || !strings.Contains(log, "do not answer") {
 		t.Errorf("%s%s", table, log)
 	}
@@ -76,62 +69,62 @@ func TestMembersWarnsOfTwoPeersWithOneName(t *testing.T) {
 
 func TestAnnounceHoldsANameAcrossARestartOfItsPeer(t *testing.T) {
 	t.Parallel()
-	office, till := newShell(t), newShell(t)
-	seed := freeAddr(t)
-	office.startPeer("office", "--listen", seed)
-	watcher := office.start("who", "--watch", "till/+").waitFor("watching")
-	holder := till.start("announce", "--wait", "till/3", "lane\t3").waitFor("trying again")
-	peer := till.startPeer("till", "--join", seed)
-	watcher.waitFor(`arrived  till/3 at till: lane\t3`)
-	office.start("who").wantOutput("till/3 at till: lane\\t3\n")
-	peer.end(syscall.SIGTERM)
-	watcher.waitFor("released till/3 at till:")
-	till.startPeer("till2", "--join", seed)
-	watcher.waitFor("arrived  till/3 at till2")
-	holder.end(os.Interrupt)
-	holder.wantOutput("")
-	watcher.waitFor("released till/3 at till2")
-	office.start("who", "--json").wantOutput("")
+	office, till := clitest.NewShell(t), clitest.NewShell(t)
+	seed := clitest.FreeAddr(t)
+	office.StartPeer("office", "--listen", seed)
+	watcher := office.Start("who", "--watch", "till/+").WaitFor("watching")
+	holder := till.Start("announce", "--wait", "till/3", "lane\t3").WaitFor("trying again")
+	peer := till.StartPeer("till", "--join", seed)
+	watcher.WaitFor(`arrived  till/3 at till: lane\t3`)
+	office.Start("who").WantOutput("till/3 at till: lane\\t3\n")
+	peer.End(syscall.SIGTERM)
+	watcher.WaitFor("released till/3 at till:")
+	till.StartPeer("till2", "--join", seed)
+	watcher.WaitFor("arrived  till/3 at till2")
+	holder.End(os.Interrupt)
+	holder.WantOutput("")
+	watcher.WaitFor("released till/3 at till2")
+	office.Start("who", "--json").WantOutput("")
 }
 
 func TestBadRequestsAndNamesAreRefusedAtOnce(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
-	sh.refuses(exit.BadUsage, "--topic", "ask", "hello")
-	sh.refuses(exit.BadUsage, "30s", "ask", "--topic", "a", "--timeout", "1m")
-	sh.refuses(exit.BadUsage, "1ms", "members", "--timeout", "0s")
-	sh.refuses(exit.BadUsage, "--exec", "listen", "--reply")
-	sh.refuses(exit.BadUsage, "4096", "announce", "a", strings.Repeat("x", node.MaxTokenData+1))
-	sh.refuses(exit.BadUsage, "wildcard", "announce", "a/#")
+	sh := clitest.NewShell(t)
+	sh.Refuses(exit.BadUsage, "--topic", "ask", "hello")
+	sh.Refuses(exit.BadUsage, "30s", "ask", "--topic", "a", "--timeout", "1m")
+	sh.Refuses(exit.BadUsage, "1ms", "members", "--timeout", "0s")
+	sh.Refuses(exit.BadUsage, "--exec", "listen", "--reply")
+	sh.Refuses(exit.BadUsage, "4096", "announce", "a", strings.Repeat("x", node.MaxTokenData+1))
+	sh.Refuses(exit.BadUsage, "wildcard", "announce", "a/#")
 }
 
 func TestAskNamesItsTraceInJaegerAnsweredOrNot(t *testing.T) {
 	t.Parallel()
 	const trace = "4bf92f3577b34da6a3ce929d0e0e4736"
-	sh := newShell(t)
-	sh.startPeer("till")
-	sh.listen("--topic", "echo", "--exec", "cat", "--reply")
-	caller := sh.with("TRACEPARENT=00-" + trace + "-00f067aa0ba902b7-01")
-	answered := caller.start("ask", "--jaeger", "http://jaeger/", "--topic", "echo", "--timeout", "30s", "hello")
-	answered.wantOutput("till: hello\n")
-	if log := answered.errs.String(); !strings.HasSuffix(log, "http://jaeger/trace/"+trace+"\n") {
+	sh := clitest.NewShell(t)
+	sh.StartPeer("till")
+	sh.Listen("--topic", "echo", "--exec", "cat", "--reply")
+	caller := sh.With("TRACEPARENT=00-" + trace + "-00f067aa0ba902b7-01")
+	answered := caller.Start("ask", "--jaeger", "http://jaeger/", "--topic", "echo", "--timeout", "30s", "hello")
+	answered.WantOutput("till: hello\n")
+	if log := answered.Errs.String(); !strings.HasSuffix(log, "http://jaeger/trace/"+trace+"\n") {
 		t.Errorf("standard error has %q", log)
 	}
-	caller.refuses(exit.Failed, "http://jaeger/trace/"+trace, "ask", "--jaeger", "http://jaeger", "--topic", "nobody", "--timeout", "1s")
+	caller.Refuses(exit.Failed, "http://jaeger/trace/"+trace, "ask", "--jaeger", "http://jaeger", "--topic", "nobody", "--timeout", "1s")
 }
 
 func TestMembersListsAMissingMachineUntilItIsForgotten(t *testing.T) {
 	t.Parallel()
-	office, _, till := twoPeers(t, "till")
-	until(t, patience, "the till is on the roster", func() bool {
-		return strings.Contains(office.want("", "get", "$hearsay/member/#"), "member/till")
+	office, _, till := clitest.TwoPeers(t, "till")
+	clitest.Until(t, clitest.Patience, "the till is on the roster", func() bool {
+		return strings.Contains(office.Want("", "get", "$hearsay/member/#"), "member/till")
 	})
-	office.refuses(exit.Failed, "no machine of that name is missing", "members", "--forget", "office")
-	till.end(os.Kill)
-	office.start("members").waitFor("missing: till, last at 127.0.0.1:")
-	office.want(`"missing":[{"name":"till"`, "members", "--json")
-	office.want("", "members", "--forget", "till")
-	if list := office.want("office", "members", "--json"); strings.Contains(list, "missing") {
+	office.Refuses(exit.Failed, "no machine of that name is missing", "members", "--forget", "office")
+	till.End(os.Kill)
+	office.Start("members").WaitFor("missing: till, last at 127.0.0.1:")
+	office.Want(`"missing":[{"name":"till"`, "members", "--json")
+	office.Want("", "members", "--forget", "till")
+	if list := office.Want("office", "members", "--json"); strings.Contains(list, "missing") {
 		t.Errorf("it is still listed: %s", list)
 	}
 }

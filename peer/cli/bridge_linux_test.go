@@ -9,16 +9,17 @@ import (
 	"time"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 )
 
 func TestAPeerDoesNotStartWithABridgeThatCannotWork(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
+	sh := clitest.NewShell(t)
 	empty := filepath.Join(t.TempDir(), "empty")
-	must(t, os.WriteFile(empty, nil, 0o600))
+	clitest.Must(t, os.WriteFile(empty, nil, 0o600))
 	password := filepath.Join(t.TempDir(), "password")
-	must(t, os.WriteFile(password, []byte("hunter2"), 0o600))
+	clitest.Must(t, os.WriteFile(password, []byte("hunter2"), 0o600))
 	for want, flags := range map[string]string{
 		"(PEER_BRIDGE): the bridge has no address":    "--bridge-out a",
 		"(PEER_BRIDGE): an address cannot have":       "--bridge tls://shop:hunter2@127.0.0.1:1 --bridge-out a",
@@ -35,35 +36,35 @@ func TestAPeerDoesNotStartWithABridgeThatCannotWork(t *testing.T) {
 		"has no certificate":                          "--bridge tls://127.0.0.1:1 --bridge-id a --bridge-in a --bridge-ca " + empty,
 		"name both files":                             "--bridge tls://127.0.0.1:1 --bridge-id a --bridge-in a --bridge-key " + empty,
 	} {
-		j := sh.preparePeer("shop", strings.Fields(flags)...).start()
-		if code := j.wait(); code != exit.BadUsage || !strings.Contains(j.errs.String(), want) || strings.Contains(j.errs.String(), "hunter2") {
-			t.Errorf("%s: exit %d, %q", flags, code, j.errs.String())
+		j := sh.PreparePeer("shop", strings.Fields(flags)...).Start()
+		if code := j.Wait(); code != exit.BadUsage || !strings.Contains(j.Errs.String(), want) || strings.Contains(j.Errs.String(), "hunter2") {
+			t.Errorf("%s: exit %d, %q", flags, code, j.Errs.String())
 		}
 	}
 }
 
 func TestABridgeShowsThatItIsDownAndThenBringsMessagesWithTheirOrigin(t *testing.T) {
 	t.Parallel()
-	shop, office := newShell(t), newShell(t).with("HEARSAY_FROM_ID=inherited")
-	far := freeAddr(t)
-	shop.startPeer("till", "--bridge", far, "--bridge-id", "shop7", "--bridge-out", "sales/#=shops/7/").waitFor("cause=bridge-down")
-	shop.want("[bridge-down]\n", "health")
-	shop.send("--topic", "sales/1", "--id", "receipt 17", "tea")
+	shop, office := clitest.NewShell(t), clitest.NewShell(t).With("HEARSAY_FROM_ID=inherited")
+	far := clitest.FreeAddr(t)
+	shop.StartPeer("till", "--bridge", far, "--bridge-id", "shop7", "--bridge-out", "sales/#=shops/7/").WaitFor("cause=bridge-down")
+	shop.Want("[bridge-down]\n", "health")
+	shop.Send("--topic", "sales/1", "--id", "receipt 17", "tea")
 	for _, command := range [][]string{{"health"}, {"readers"}, {"doctor", "--interface", "lo", "--group", "none"}} {
-		until(t, time.Minute, command[0]+" has the error", func() bool {
-			j := shop.start(command...)
-			j.wait()
-			return strings.Contains(j.out.String()+j.errs.String(), "connection refused")
+		clitest.Until(t, time.Minute, command[0]+" has the error", func() bool {
+			j := shop.Start(command...)
+			j.Wait()
+			return strings.Contains(j.Out.String()+j.Errs.String(), "connection refused")
 		})
 	}
 
-	office.startPeer("hq", "--mqtt", far)
-	read := func(sh shell, flags ...string) string {
-		return sh.want("", append([]string{"listen", "#", "--history", "--count", "1"}, flags...)...)
+	office.StartPeer("hq", "--mqtt", far)
+	read := func(sh clitest.Shell, flags ...string) string {
+		return sh.Want("", append([]string{"listen", "#", "--history", "--count", "1"}, flags...)...)
 	}
 	var first, crossed api.Message
-	must(t, json.Unmarshal([]byte(read(shop, "--json")), &first))
-	must(t, json.Unmarshal([]byte(read(office, "--json")), &crossed))
+	clitest.Must(t, json.Unmarshal([]byte(read(shop, "--json")), &first))
+	clitest.Must(t, json.Unmarshal([]byte(read(office, "--json")), &crossed))
 	if f := crossed.From; f.ID != first.ID || f.Name != "till" || f.Key != "receipt 17" || len(crossed.AllHeaders()) > 0 || first.From.ID != "" {
 		t.Errorf("got %+v from %+v", crossed, first)
 	}

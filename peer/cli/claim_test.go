@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/cli/internal/iostreams"
 	"hearsay/peer/cli/internal/resume"
@@ -19,13 +20,13 @@ import (
 // refusedResume runs a peer that must refuse its resume file, and returns what it says.
 func refusedResume(t *testing.T, path string) string {
 	t.Helper()
-	cmd := peerCommand(t, freeGroup(), "cat", "--resume", path)
+	cmd := clitest.PeerCommand(t, clitest.FreeGroup(), "cat", "--resume", path)
 	var errs bytes.Buffer
 	cmd.Stderr = &errs
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	defer time.AfterFunc(patience, func() { _ = cmd.Process.Kill() }).Stop()
+	defer time.AfterFunc(clitest.Patience, func() { _ = cmd.Process.Kill() }).Stop()
 	err := cmd.Wait()
 	if cmd.ProcessState.ExitCode() != exit.BadUsage {
 		t.Errorf("with %s it ends with %v: %s", path, err, errs.String())
@@ -35,10 +36,10 @@ func refusedResume(t *testing.T, path string) string {
 
 func TestResumeFileServesOnePeer(t *testing.T) {
 	t.Parallel()
-	group := freeGroup()
+	group := clitest.FreeGroup()
 	path := filepath.Join(t.TempDir(), "position")
-	first := startPeer(t, group, "ann", "--resume", path)
-	until(t, patience, "the file is renamed into place", func() bool {
+	first := clitest.StartPeer(t, group, "ann", "--resume", path)
+	clitest.Until(t, clitest.Patience, "the file is renamed into place", func() bool {
 		_, err := os.Stat(path)
 		return err == nil
 	})
@@ -51,10 +52,10 @@ func TestResumeFileServesOnePeer(t *testing.T) {
 			t.Errorf("it says %q", said)
 		}
 	}
-	if err := first.cmd.Process.Kill(); err != nil {
+	if err := first.Cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	startPeer(t, group, "ann", "--resume", path)
+	clitest.StartPeer(t, group, "ann", "--resume", path)
 }
 
 func TestResumeFileNeedsAWritableFolder(t *testing.T) {

@@ -1,204 +1,48 @@
 package cli
 
 import (
-	"bufio"
 	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
-	"log/slog"
-	"math/rand/v2"
 	"net"
 	"os"
-	"os/exec"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
 
 	"hearsay/internal/core/wire"
-	"hearsay/internal/nightly"
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/cli/internal/iostreams"
-	"hearsay/peer/cli/internal/progname"
-	"hearsay/peer/telemetry"
 )
 
-// The test binary is also the program: with this variable it runs as `peer`.
-const asPeer = "HEARSAY_TEST_AS_PEER"
-
-func TestMain(m *testing.M) { runTests(m, MainAs) }
-
-// entryPoint is the type of cli.MainAs.
-type entryPoint func(name string, args []string, stdin io.Reader, stdout, stderr io.Writer) int
-
-// mainAs is the program under test.
-var mainAs entryPoint
-
-// callProgram runs the program in this process, as cli.Main does, and returns its exit code.
-func callProgram(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	return mainAs(progname.Usual, args, stdin, stdout, stderr)
-}
-
-// runTests is the body of a TestMain. It runs the tests, or the program if a test has started this process.
-func runTests(m *testing.M, program entryPoint) {
-	mainAs = program
-	if os.Getenv(asPeer) != "" {
-		os.Exit(callProgram(os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
-	}
-	telemetry.Quiet(slog.New(slog.DiscardHandler)) // before any test uses gRPC, as in the program
-	os.Exit(m.Run())
-}
-
-// process is a peer that runs as a process on this machine's loopback.
-type process struct {
-	t      *testing.T
-	cmd    *exec.Cmd
-	stdin  io.WriteCloser
-	stdout *bufio.Reader
-	out    io.Closer // what stdout reads from
-	stderr *syncBuffer
-	api    string
-}
-
-// peerCommand is a peer that multicasts on lo alone, in a group of the test's own.
-func peerCommand(t *testing.T, group, name string, args ...string) *exec.Cmd {
-	nightly.Long(t)
-	cmd := exec.Command(os.Args[0], append([]string{"--name", name, "--group", group, "--interface", "lo", "--listen", "127.0.0.1:0"}, args...)...)
-	cmd.Env = append(os.Environ(), asPeer+"=1", "XDG_RUNTIME_DIR="+t.TempDir(), "TMPDIR="+t.TempDir())
-	return cmd
-}
-
-// startPeer starts a peer and waits for its API.
-func startPeer(t *testing.T, group, name string, args ...string) *process {
-	t.Helper()
-	p := &process{t: t, cmd: peerCommand(t, group, name, args...), stderr: &syncBuffer{}}
-	var err error
-	if p.stdin, err = p.cmd.StdinPipe(); err != nil {
-		t.Fatal(err)
-	}
-	out, err := p.cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	p.stdout, p.out = bufio.NewReader(out), out
-	p.cmd.Stderr = p.stderr
-	if err := p.cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		p.cmd.Process.Kill()
-		p.cmd.Wait()
-		if t.Failed() {
-			t.Logf("%s said:\n%s", name, p.stderr.String())
-		}
-	})
-	until(t, patience, name+" names its API", func() bool {
-		for line := range strings.Lines(p.stderr.String()) {
-			if _, at, ok := strings.Cut(line, "msg=API addr="); ok {
-				p.api = strings.TrimSpace(at)
-				return true
-			}
-		}
-		return false
-	})
-	if !strings.Contains(p.stderr.String(), " addr=127.0.0.1:49") && !strings.Contains(p.stderr.String(), " addr=127.0.0.1:5") {
-		t.Errorf("%s keeps to this machine, and listens elsewhere", name)
-	}
-	return p
-}
-
-// status asks the peer's API.
-func (p *process) status() (s struct {
-	Links    []json.RawMessage
-	Messages struct{ Delivered, Published int }
-}) {
-	data, err := api.NewClient(p.api).Status(p.t.Context())
-	if err != nil {
-		p.t.Fatal(err)
-	}
-	if err := json.Unmarshal(data, &s); err != nil {
-		p.t.Fatal(err)
-	}
-	return s
-}
-
-func (p *process) wantLine(want string) {
-	p.t.Helper()
-	got, err := p.stdout.ReadString('\n')
-	if err != nil || strings.TrimSuffix(got, "\n") != want {
-		p.t.Fatalf("standard output says %q (%v), want %q", got, err, want)
-	}
-}
-
-// patience is how long a test waits for what must happen. A busy machine takes long, a broken one for ever.
-const patience = time.Minute
-
-func until(t *testing.T, limit time.Duration, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(limit); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
-		if ok() {
-			return
-		}
-	}
-	t.Fatalf("not within %v: %s", limit, what)
-}
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-// syncBuffer is a buffer that a process writes while a test reads.
-type syncBuffer struct {
-	mu  sync.Mutex
-	buf bytes.Buffer
-}
-
-func (b *syncBuffer) Write(p []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.buf.Write(p)
-}
-
-func (b *syncBuffer) String() string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.buf.String()
-}
-
-// freeGroup is a multicast group of the test's own, on a port below those that systems give to
-// programs that ask for any.
-func freeGroup() string {
-	return fmt.Sprintf("239.255.%d.%d:%d", rand.IntN(250), 1+rand.IntN(250), 20000+rand.IntN(12000))
-}
+func TestMain(m *testing.M) { clitest.Main(m, MainAs) }
 
 func TestTwoPeersFindEachOtherAndTalk(t *testing.T) {
 	t.Parallel()
-	group := freeGroup()
-	a := startPeer(t, group, "ann")
-	b := startPeer(t, group, "bob")
-	c := startPeer(t, group, "cat", "--json")
-	all := []*process{a, b, c}
-	until(t, patience, "three peers with two links each", func() bool {
+	group := clitest.FreeGroup()
+	a := clitest.StartPeer(t, group, "ann")
+	b := clitest.StartPeer(t, group, "bob")
+	c := clitest.StartPeer(t, group, "cat", "--json")
+	all := []*clitest.Process{a, b, c}
+	clitest.Until(t, clitest.Patience, "three peers with two links each", func() bool {
 		for _, p := range all {
-			if len(p.status().Links) != 2 {
+			if len(p.Status().Links) != 2 {
 				return false
 			}
 		}
 		return true
 	})
-	fmt.Fprintf(a.stdin, "hello\r\n\x1b[31mred\u009b0m\n%s\nlast", strings.Repeat("x", wire.MaxBody+1))
-	a.stdin.Close()
-	b.wantLine("ann: hello")
-	b.wantLine(`ann: \x1b[31mred\u009b0m`)
-	b.wantLine("ann: last")
+	fmt.Fprintf(a.Stdin, "hello\r\n\x1b[31mred\u009b0m\n%s\nlast", strings.Repeat("x", wire.MaxBody+1))
+	a.Stdin.Close()
+	b.WantLine("ann: hello")
+	b.WantLine(`ann: \x1b[31mred\u009b0m`)
+	b.WantLine("ann: last")
 	var m api.Message
-	line, err := c.stdout.ReadBytes('\n')
+	line, err := c.Stdout.ReadBytes('\n')
 	if err == nil {
 		err = json.Unmarshal(line, &m)
 	}
@@ -206,25 +50,25 @@ func TestTwoPeersFindEachOtherAndTalk(t *testing.T) {
 		len(m.TraceID) != 32 || len(m.Origin) != wire.IDLen || !strings.HasPrefix(m.ID, m.Origin) {
 		t.Fatalf("as JSON: %s (%v)", line, err)
 	}
-	if line, err := c.stdout.ReadBytes('\n'); err != nil || !bytes.Contains(line, []byte(`"\u001b[31mred\u009b0m"`)) {
+	if line, err := c.Stdout.ReadBytes('\n'); err != nil || !bytes.Contains(line, []byte(`"\u001b[31mred\u009b0m"`)) {
 		t.Errorf("as JSON: %q (%v), with control characters", line, err)
 	}
-	until(t, patience, "ann says that a line was too long", func() bool {
-		return strings.Contains(a.stderr.String(), "too long") && strings.Contains(a.stderr.String(), "line=3")
+	clitest.Until(t, clitest.Patience, "ann says that a line was too long", func() bool {
+		return strings.Contains(a.Stderr.String(), "too long") && strings.Contains(a.Stderr.String(), "line=3")
 	})
 
 	// The clients of a running peer.
 	var out, errs bytes.Buffer
-	if code := Main([]string{"send", "--to", a.api, "--jaeger", "http://127.0.0.1:16686/", "from", "a", "shell"}, nil, &out, &errs); code != 0 {
+	if code := Main([]string{"send", "--to", a.API, "--jaeger", "http://127.0.0.1:16686/", "from", "a", "shell"}, nil, &out, &errs); code != 0 {
 		t.Fatalf("send: exit %d: %s", code, errs.String())
 	}
-	b.wantLine("ann: from a shell")
+	b.WantLine("ann: from a shell")
 	if !strings.Contains(out.String(), "http://127.0.0.1:16686/trace/") {
 		t.Errorf("send printed %q, without the trace's address", out.String())
 	}
 	for _, command := range []string{"status", "health"} {
 		out.Reset()
-		if code := Main([]string{command, "--to", a.api}, nil, &out, &errs); code != 0 || out.Len() == 0 {
+		if code := Main([]string{command, "--to", a.API}, nil, &out, &errs); code != 0 || out.Len() == 0 {
 			t.Errorf("%s: exit %d, %q, %q", command, code, out.String(), errs.String())
 		}
 	}
@@ -233,16 +77,16 @@ func TestTwoPeersFindEachOtherAndTalk(t *testing.T) {
 	for i, sig := range []os.Signal{syscall.SIGTERM, os.Interrupt} {
 		p := all[i]
 		begin := time.Now()
-		p.cmd.Process.Signal(sig)
-		if err := p.cmd.Wait(); err != nil {
+		p.Cmd.Process.Signal(sig)
+		if err := p.Cmd.Wait(); err != nil {
 			t.Errorf("after %v: %v", sig, err)
 		}
 		if took := time.Since(begin); took > 2*time.Second {
 			t.Errorf("%v took %v", sig, took)
 		}
 	}
-	until(t, patience, "cat knows that both have left", func() bool { return len(c.status().Links) == 0 })
-	if !strings.Contains(c.stderr.String(), "reason=goodbye") {
+	clitest.Until(t, clitest.Patience, "cat knows that both have left", func() bool { return len(c.Status().Links) == 0 })
+	if !strings.Contains(c.Stderr.String(), "reason=goodbye") {
 		t.Error("cat did not hear a goodbye")
 	}
 }
@@ -250,10 +94,10 @@ func TestTwoPeersFindEachOtherAndTalk(t *testing.T) {
 func TestExpectOpenLowersBothWarningsToInfo(t *testing.T) {
 	t.Parallel()
 	for flag, level := range map[string]string{"--expect-open": "INFO", "--expect-open=false": "WARN"} {
-		p := startPeer(t, freeGroup(), "ann", flag, "--http", "0.0.0.0:0")
+		p := clitest.StartPeer(t, clitest.FreeGroup(), "ann", flag, "--http", "0.0.0.0:0")
 		for _, text := range []string{"this mesh is open", "the API is open"} {
 			line := "level=" + level + ` msg="` + text
-			until(t, patience, line, func() bool { return strings.Contains(p.stderr.String(), line) })
+			clitest.Until(t, clitest.Patience, line, func() bool { return strings.Contains(p.Stderr.String(), line) })
 		}
 	}
 }
@@ -261,18 +105,18 @@ func TestExpectOpenLowersBothWarningsToInfo(t *testing.T) {
 // A quiet peer prints no messages. One whose API others of the network reach says that in its log.
 func TestQuietWithOpenAPI(t *testing.T) {
 	t.Parallel()
-	group := freeGroup()
-	a, b := startPeer(t, group, "ann"), startPeer(t, group, "bob", "--quiet", "--http", "0.0.0.0:0")
-	until(t, patience, "a link", func() bool { return len(a.status().Links) == 1 })
-	io.WriteString(a.stdin, "hello\n")
-	until(t, patience, "bob has it", func() bool { return b.status().Messages.Delivered == 1 })
-	b.cmd.Process.Signal(os.Interrupt)
-	if printed, err := io.ReadAll(b.stdout); err != nil || len(printed) > 0 {
+	group := clitest.FreeGroup()
+	a, b := clitest.StartPeer(t, group, "ann"), clitest.StartPeer(t, group, "bob", "--quiet", "--http", "0.0.0.0:0")
+	clitest.Until(t, clitest.Patience, "a link", func() bool { return len(a.Status().Links) == 1 })
+	io.WriteString(a.Stdin, "hello\n")
+	clitest.Until(t, clitest.Patience, "bob has it", func() bool { return b.Status().Messages.Delivered == 1 })
+	b.Cmd.Process.Signal(os.Interrupt)
+	if printed, err := io.ReadAll(b.Stdout); err != nil || len(printed) > 0 {
 		t.Errorf("it prints %q (%v)", printed, err)
 	}
-	for p, times := range map[*process]int{a: 0, b: 1} {
-		if n := strings.Count(p.stderr.String(), "the API is open: anyone who can reach it"); n != times {
-			t.Errorf("%d lines say that the API at %s is open, want %d", n, p.api, times)
+	for p, times := range map[*clitest.Process]int{a: 0, b: 1} {
+		if n := strings.Count(p.Stderr.String(), "the API is open: anyone who can reach it"); n != times {
+			t.Errorf("%d lines say that the API at %s is open, want %d", n, p.API, times)
 		}
 	}
 }
@@ -280,17 +124,17 @@ func TestQuietWithOpenAPI(t *testing.T) {
 // A peer whose standard output nobody reads lives on, and leaves when it is told to.
 func TestUnreadOutput(t *testing.T) {
 	t.Parallel()
-	group := freeGroup()
-	a, b := startPeer(t, group, "ann"), startPeer(t, group, "bob")
-	until(t, patience, "a link", func() bool { return len(a.status().Links) == 1 })
+	group := clitest.FreeGroup()
+	a, b := clitest.StartPeer(t, group, "ann"), clitest.StartPeer(t, group, "bob")
+	clitest.Until(t, clitest.Patience, "a link", func() bool { return len(a.Status().Links) == 1 })
 	line := strings.Repeat("x", wire.MaxBody) + "\n"
 	for range 10 {
-		io.WriteString(a.stdin, line)
+		io.WriteString(a.Stdin, line)
 	}
-	until(t, patience, "bob has all", func() bool { return b.status().Messages.Delivered == 10 })
-	b.cmd.Process.Signal(os.Interrupt)
+	clitest.Until(t, clitest.Patience, "bob has all", func() bool { return b.Status().Messages.Delivered == 10 })
+	b.Cmd.Process.Signal(os.Interrupt)
 	ended := make(chan error, 1)
-	go func() { _, err := b.cmd.Process.Wait(); ended <- err }()
+	go func() { _, err := b.Cmd.Process.Wait(); ended <- err }()
 	select {
 	case err := <-ended:
 		if err != nil {
@@ -299,24 +143,24 @@ func TestUnreadOutput(t *testing.T) {
 	case <-time.After(3 * iostreams.FlushFor):
 		t.Fatal("a peer whose output is not read does not leave")
 	}
-	until(t, patience, "a word about what it did not print", func() bool { // which may arrive after its end
-		return strings.Contains(b.stderr.String(), "standard output is not read")
+	clitest.Until(t, clitest.Patience, "a word about what it did not print", func() bool { // which may arrive after its end
+		return strings.Contains(b.Stderr.String(), "standard output is not read")
 	})
 }
 
 // A peer whose standard output is gone says goodbye and exits with 1.
 func TestBrokenOutput(t *testing.T) {
 	t.Parallel()
-	group := freeGroup()
-	a, b := startPeer(t, group, "ann"), startPeer(t, group, "bob")
-	until(t, patience, "a link", func() bool { return len(a.status().Links) == 1 })
-	b.out.Close()
-	io.WriteString(a.stdin, "hello\n")
-	b.cmd.Wait()
-	if code := b.cmd.ProcessState.ExitCode(); code != exit.Failed || !strings.Contains(b.stderr.String(), "peer: standard output: ") {
-		t.Errorf("exit %d, standard error %q", code, b.stderr.String())
+	group := clitest.FreeGroup()
+	a, b := clitest.StartPeer(t, group, "ann"), clitest.StartPeer(t, group, "bob")
+	clitest.Until(t, clitest.Patience, "a link", func() bool { return len(a.Status().Links) == 1 })
+	b.Out.Close()
+	io.WriteString(a.Stdin, "hello\n")
+	b.Cmd.Wait()
+	if code := b.Cmd.ProcessState.ExitCode(); code != exit.Failed || !strings.Contains(b.Stderr.String(), "peer: standard output: ") {
+		t.Errorf("exit %d, standard error %q", code, b.Stderr.String())
 	}
-	until(t, patience, "a goodbye", func() bool { return strings.Contains(a.stderr.String(), "reason=goodbye") })
+	clitest.Until(t, clitest.Patience, "a goodbye", func() bool { return strings.Contains(a.Stderr.String(), "reason=goodbye") })
 }
 
 func TestBadUsage(t *testing.T) {

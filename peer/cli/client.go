@@ -7,16 +7,17 @@ import (
 
 	"hearsay/peer/cli/internal/iostreams"
 	"hearsay/peer/cli/internal/progname"
+	"hearsay/peer/cli/internal/target"
 )
 
 // statusCmd prints a peer's status.
 type statusCmd struct {
-	target
+	target.Peer
 	JSON bool `name:"json" env:"-" help:"Has no effect: the status is always JSON."`
 }
 
 func (c *statusCmd) Run(s *iostreams.Streams) error {
-	client, err := c.client()
+	client, err := c.Client()
 	if err != nil {
 		return err
 	}
@@ -31,11 +32,11 @@ func (c *statusCmd) Run(s *iostreams.Streams) error {
 
 // healthCmd says whether a peer is well.
 type healthCmd struct {
-	target
+	target.Peer
 }
 
 func (c *healthCmd) Run(s *iostreams.Streams) error {
-	client, err := c.client()
+	client, err := c.Client()
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 )
 
@@ -17,8 +18,8 @@ func TestFoldersOfEarlierReleasesAreRead(t *testing.T) {
 	for name, wantCode := range map[string]int{"v1": exit.OK, "v1-damaged": exit.Failed, "v1-values": exit.OK} {
 		for command, suffix := range map[string]string{"dump": ".dump.jsonl", "check": ".check.json"} {
 			golden, err := os.ReadFile(filepath.Join(goldenFolders, name+suffix))
-			must(t, err)
-			code, out, _ := runData("data", command, "--json", filepath.Join(goldenFolders, name))
+			clitest.Must(t, err)
+			code, out, _ := clitest.Capture("data", command, "--json", filepath.Join(goldenFolders, name))
 			got, want := strings.Split(strings.TrimSpace(out), "\n"), strings.Split(strings.TrimSpace(string(golden)), "\n")
 			if code != wantCode || len(got) != len(want) {
 				t.Fatalf("%s of %s exits with %d, and prints:\n%s", command, name, code, out)

@@ -18,24 +18,18 @@ import (
 
 	"hearsay/internal/nightly"
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/node"
 )
 
-// runData runs the program in this process.
-func runData(args ...string) (code int, out, complaint string) {
-	var stdout, stderr bytes.Buffer
-	code = Main(args, strings.NewReader(""), &stdout, &stderr)
-	return code, stdout.String(), stderr.String()
-}
-
 func startSaving(t *testing.T, dir string, posts ...node.Post) *node.Node {
 	n, err := node.Start(node.Config{Name: "anna", Listen: "127.0.0.1:0", NoMulticast: true, Data: dir})
-	must(t, err)
+	clitest.Must(t, err)
 	t.Cleanup(func() { _ = n.Close() }) // it is alone, so nobody else has its messages
 	for _, p := range posts {
 		_, err := n.Send(t.Context(), p)
-		must(t, errors.Join(err, n.Sync(t.Context())))
+		clitest.Must(t, errors.Join(err, n.Sync(t.Context())))
 	}
 	return n
 }
@@ -45,15 +39,15 @@ func TestDataCommandsReadTheFolderOfARunningPeer(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	startSaving(t, dir, node.Post{Text: []byte("red \x1b[31m\nline")}, node.Post{Topic: "a/b", Key: "k1", Text: []byte("\xff")})
-	code, out, _ := runData("data", "dump", dir)
+	code, out, _ := clitest.Capture("data", "dump", dir)
 	lines := strings.Split(out, "\n")
 	if code != 0 || len(lines) != 3 || !strings.HasSuffix(lines[0], `.1 message anna: red \x1b[31m\nline`) || !strings.HasSuffix(lines[1], `anna [a/b]: \xff`) {
 		t.Errorf("dump exits with %d, and prints %q", code, out)
 	}
-	if code, out, _ := runData("data", "check", dir); code != 0 || !strings.Contains(out, "messages: 2, publishers: 1") {
+	if code, out, _ := clitest.Capture("data", "check", dir); code != 0 || !strings.Contains(out, "messages: 2, publishers: 1") {
 		t.Errorf("check exits with %d, and prints %q", code, out)
 	}
-	code, _, complaint := runData("--data", dir, "--group", "none", "--listen", "127.0.0.1:0", "--socket", "none")
+	code, _, complaint := clitest.Capture("--data", dir, "--group", "none", "--listen", "127.0.0.1:0", "--socket", "none")
 	if code != exit.BadUsage || strings.Count(complaint, "\n") != 1 || !strings.Contains(complaint, "--data (PEER_DATA): another running peer") {
 		t.Errorf("a second peer exits with %d, and says %q", code, complaint)
 	}
@@ -67,14 +61,14 @@ func TestDataCheckCountsDeletedSegments(t *testing.T) {
 		_ = startSaving(t, dir, node.Post{Text: []byte("text")}).Close()
 	}
 	segments, err := filepath.Glob(filepath.Join(dir, "*.seg"))
-	must(t, err)
+	clitest.Must(t, err)
 	for _, step := range []struct{ deleted, want string }{
 		{segments[0], "segments missing before it: 1"},
 		{segments[2], "segments missing at the end: 1"},
 		{segments[1], "segments missing at the end: 3"},
 	} {
-		must(t, os.Remove(step.deleted))
-		if code, out, _ := runData("data", "check", dir); code != exit.Failed || !strings.Contains(out, step.want) {
+		clitest.Must(t, os.Remove(step.deleted))
+		if code, out, _ := clitest.Capture("data", "check", dir); code != exit.Failed || !strings.Contains(out, step.want) {
 			t.Errorf("check exits with %d, and prints %q, want %q", code, out, step.want)
 		}
 	}
@@ -83,7 +77,7 @@ func TestDataCheckCountsDeletedSegments(t *testing.T) {
 func TestBadUsesOfData(t *testing.T) {
 	t.Setenv("PEER_DATA", "")
 	later := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(later, "00000001-0123456789abcdef.v2.seg"), nil, 0o600))
+	clitest.Must(t, os.WriteFile(filepath.Join(later, "00000001-0123456789abcdef.v2.seg"), nil, 0o600))
 	run := []string{"--group", "none", "--listen", "127.0.0.1:0", "--socket", "none"}
 	for _, test := range []struct {
 		args []string
@@ -100,7 +94,7 @@ func TestBadUsesOfData(t *testing.T) {
 		{append(run, "--data", later, "--retain", "0s"), "0 is not possible"},
 		{append(run, "--retain", "7d"), "with a data folder"},
 	} {
-		if code, _, complaint := runData(test.args...); code != exit.BadUsage || !strings.Contains(complaint, test.want) {
+		if code, _, complaint := clitest.Capture(test.args...); code != exit.BadUsage || !strings.Contains(complaint, test.want) {
 			t.Errorf("%q exits with %d, and says %q", test.args, code, complaint)
 		}
 	}
@@ -108,25 +102,25 @@ func TestBadUsesOfData(t *testing.T) {
 
 func TestStandardOutputResumesByItself(t *testing.T) {
 	t.Parallel()
-	group, dir := freeGroup(), t.TempDir()
-	anna := startPeer(t, group, "anna")
-	say := func(p *process, text string) {
-		_, err := api.NewClient(p.api).Send(t.Context(), []byte(text), "")
-		must(t, err)
+	group, dir := clitest.FreeGroup(), t.TempDir()
+	anna := clitest.StartPeer(t, group, "anna")
+	say := func(p *clitest.Process, text string) {
+		_, err := api.NewClient(p.API).Send(t.Context(), []byte(text), "")
+		clitest.Must(t, err)
 	}
-	bert := startPeer(t, group, "bert", "--data", dir)
-	until(t, patience, "a link", func() bool { return len(bert.status().Links) > 0 })
+	bert := clitest.StartPeer(t, group, "bert", "--data", dir)
+	clitest.Until(t, clitest.Patience, "a link", func() bool { return len(bert.Status().Links) > 0 })
 	say(anna, "one")
-	bert.wantLine("anna: one")
+	bert.WantLine("anna: one")
 	say(bert, "its own")
-	anna.wantLine("bert: its own")
-	must(t, errors.Join(bert.cmd.Process.Signal(os.Interrupt), bert.cmd.Wait()))
+	anna.WantLine("bert: its own")
+	clitest.Must(t, errors.Join(bert.Cmd.Process.Signal(os.Interrupt), bert.Cmd.Wait()))
 	say(anna, "two")
-	bert = startPeer(t, group, "bert", "--data", dir)
-	bert.wantLine("anna: two")
+	bert = clitest.StartPeer(t, group, "bert", "--data", dir)
+	bert.WantLine("anna: two")
 	var status node.Status
-	answer, err := api.NewClient(bert.api).Status(t.Context())
-	must(t, errors.Join(err, json.Unmarshal(answer, &status)))
+	answer, err := api.NewClient(bert.API).Status(t.Context())
+	clitest.Must(t, errors.Join(err, json.Unmarshal(answer, &status)))
 	if status.Messages.RetainMS != (7*24*time.Hour).Milliseconds() || status.Disk.Restored != 2 {
 		t.Errorf("the status is %s", answer)
 	}
@@ -136,20 +130,20 @@ func TestProbesAreAnsweredDuringARestore(t *testing.T) {
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
 	t.Setenv("TMPDIR", t.TempDir())
 	tcp, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
+	clitest.Must(t, err)
 	socket, err := api.ListenSocket("", 0o600, nil)
-	must(t, err)
+	clitest.Must(t, err)
 	get := func(path string) (int, string) {
 		response, err := http.Get("http://" + tcp.Addr().String() + path)
-		must(t, err)
+		clitest.Must(t, err)
 		body, err := io.ReadAll(response.Body)
-		must(t, errors.Join(err, response.Body.Close()))
+		clitest.Must(t, errors.Join(err, response.Body.Close()))
 		return response.StatusCode, string(body)
 	}
 
 	manager, err := net.ListenPacket("unixgram", filepath.Join(t.TempDir(), "n"))
-	must(t, err)
-	defer func() { must(t, manager.Close()) }()
+	clitest.Must(t, err)
+	defer func() { clitest.Must(t, manager.Close()) }()
 	t.Setenv("NOTIFY_SOCKET", manager.LocalAddr().String())
 
 	// The restore is slow since its log is.
@@ -169,25 +163,25 @@ func TestProbesAreAnsweredDuringARestore(t *testing.T) {
 	if code, body := get("/readyz"); code != http.StatusServiceUnavailable || !strings.Contains(body, "restoring") {
 		t.Errorf("/readyz: %d %s", code, body)
 	}
-	if code, out, complaint := runData("health", "--socket", socket.Addr().String()); code != 0 || !strings.Contains(out, "restoring") {
+	if code, out, complaint := clitest.Capture("health", "--socket", socket.Addr().String()); code != 0 || !strings.Contains(out, "restoring") {
 		t.Errorf("health exits with %d: %s%s", code, out, complaint)
 	}
 
 	told := make([]byte, 256)
-	must(t, manager.SetReadDeadline(time.Now().Add(patience)))
+	clitest.Must(t, manager.SetReadDeadline(time.Now().Add(clitest.Patience)))
 	if size, _, err := manager.ReadFrom(told); err != nil || !bytes.Contains(told[:size], []byte("EXTEND_TIMEOUT_USEC=")) {
 		t.Errorf("systemd is told %q (%v)", told[:size], err)
 	}
 
 	close(finish)
-	must(t, <-started)
-	defer func() { must(t, n.Load().Close()) }()
+	clitest.Must(t, <-started)
+	defer func() { clitest.Must(t, n.Load().Close()) }()
 	defer api.Serve(n.Load(), tcp, log).Close()
 	defer api.Serve(n.Load(), socket, log).Close()
 	if code, body := get("/status"); code != http.StatusOK {
 		t.Errorf("/status afterwards: %d %s", code, body)
 	}
-	if code, out, complaint := runData("health", "--socket", socket.Addr().String()); code != 0 || out != "ok\n" {
+	if code, out, complaint := clitest.Capture("health", "--socket", socket.Addr().String()); code != 0 || out != "ok\n" {
 		t.Errorf("afterwards health exits with %d: %s%s", code, out, complaint)
 	}
 }

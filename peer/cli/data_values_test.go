@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/node"
 )
@@ -15,15 +16,15 @@ func TestDumpHasEachValueOnceAlsoWithoutItsMessage(t *testing.T) {
 	dir := t.TempDir()
 	door := func(text string) node.Post { return node.Post{Topic: "door", Keep: true, Text: []byte(text)} }
 	_ = startSaving(t, dir, door("open"), door("closed")).Close() // it is alone
-	if _, out, _ := runData("data", "dump", dir); strings.Count(out, "\n") != 2 {
+	if _, out, _ := clitest.Capture("data", "dump", dir); strings.Count(out, "\n") != 2 {
 		t.Errorf("with the log, dump prints %q", out)
 	}
 	log, err := filepath.Glob(filepath.Join(dir, "*seg*")) // with the marker
-	must(t, err)
+	clitest.Must(t, err)
 	for _, path := range log {
-		must(t, os.Remove(path))
+		clitest.Must(t, os.Remove(path))
 	}
-	if code, out, _ := runData("data", "dump", dir); code != exit.OK || strings.Count(out, "\n") != 1 || !strings.HasSuffix(out, ".2 value anna [door]: closed\n") {
+	if code, out, _ := clitest.Capture("data", "dump", dir); code != exit.OK || strings.Count(out, "\n") != 1 || !strings.HasSuffix(out, ".2 value anna [door]: closed\n") {
 		t.Errorf("without the log, dump exits with %d, and prints %q", code, out)
 	}
 }
@@ -35,14 +36,14 @@ func TestDataCommandsReportDamagedFilesOfValues(t *testing.T) {
 		"bytes damaged":                         func(path string) error { return os.Truncate(path, 100) },
 	} {
 		dir := t.TempDir()
-		must(t, os.CopyFS(dir, os.DirFS(filepath.Join(goldenFolders, "v1-values"))))
+		clitest.Must(t, os.CopyFS(dir, os.DirFS(filepath.Join(goldenFolders, "v1-values"))))
 		files, err := filepath.Glob(filepath.Join(dir, "values", "*.seg"))
-		must(t, err)
-		must(t, harm(files[len(files)-1]))
-		if code, out, _ := runData("data", "check", dir); code != exit.Failed || !strings.Contains(out, want) || strings.Contains(out, "no damage") {
+		clitest.Must(t, err)
+		clitest.Must(t, harm(files[len(files)-1]))
+		if code, out, _ := clitest.Capture("data", "check", dir); code != exit.Failed || !strings.Contains(out, want) || strings.Contains(out, "no damage") {
 			t.Errorf("check exits with %d, and prints %q, want %q", code, out, want)
 		}
-		code, out, complaint := runData("data", "dump", dir)
+		code, out, complaint := clitest.Capture("data", "dump", dir)
 		if code != exit.Failed || !strings.Contains(out, "[door]: open") || !strings.Contains(complaint, "the files of values are damaged") {
 			t.Errorf("dump exits with %d, prints %q, and says %q", code, out, complaint)
 		}

@@ -14,6 +14,7 @@ import (
 	"hearsay/peer/cli/internal/display"
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/target"
 	"hearsay/peer/cli/internal/textinput"
 	"hearsay/peer/internal/format/copies"
 )
@@ -28,7 +29,7 @@ const (
 
 // deleteCmd deletes kept values.
 type deleteCmd struct {
-	target
+	target.Peer
 	valueFilters
 	Yes    bool           `env:"-" help:"Do not ask for confirmation, even if a filter has a wildcard."`
 	JSON   bool           `name:"json" help:"Print the result as JSON."`
@@ -51,7 +52,7 @@ func (c *deleteCmd) Run(s *iostreams.Streams) error {
 	if err != nil {
 		return err
 	}
-	client, err := c.client()
+	client, err := c.Client()
 	if err != nil {
 		return err
 	}

@@ -25,6 +25,7 @@ import (
 	"hearsay/peer/cli/internal/probe"
 	"hearsay/peer/cli/internal/progname"
 	"hearsay/peer/cli/internal/settings"
+	"hearsay/peer/cli/internal/target"
 	"hearsay/peer/node"
 	"hearsay/peer/telemetry"
 )
@@ -163,7 +164,7 @@ type runningStatus struct {
 // silent is true if that peer did not answer in time. Errors are ignored, because the doctor also
 // looks for a local peer by dialling its ports.
 func (c *doctorCmd) findRunning(ctx context.Context) (status runningStatus, silent bool) {
-	client, err := target{Socket: c.Socket, KeyFile: c.KeyFile}.client()
+	client, err := target.Peer{Socket: c.Socket, KeyFile: c.KeyFile}.Client()
 	if err != nil {
 		return status, false
 	}
@@ -178,7 +179,7 @@ func (c *doctorCmd) findRunning(ctx context.Context) (status runningStatus, sile
 
 // findMissing describes the machines that `hearsay members` lists as missing.
 func (c *doctorCmd) findMissing(ctx context.Context) (missing []string, err error) {
-	client, err := target{Socket: c.Socket, KeyFile: c.KeyFile}.client()
+	client, err := target.Peer{Socket: c.Socket, KeyFile: c.KeyFile}.Client()
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"hearsay/internal/core/doctor"
+	"hearsay/peer/cli/internal/target"
 	"hearsay/peer/node"
 )
 
@@ -65,7 +66,7 @@ type mqttStatus struct {
 
 // runningStatus returns the status of the peer that `hearsay status` would find, or the zero value if that fails.
 func (c *doctorCmd) runningStatus(ctx context.Context) (status mqttStatus) {
-	client, err := target{Socket: c.Socket, KeyFile: c.KeyFile}.client()
+	client, err := target.Peer{Socket: c.Socket, KeyFile: c.KeyFile}.Client()
 	if err != nil {
 		return status
 	}

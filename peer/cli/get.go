@@ -13,11 +13,12 @@ import (
 	"hearsay/peer/cli/internal/display"
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/target"
 )
 
 // getCmd prints kept values.
 type getCmd struct {
-	target
+	target.Peer
 	valueFilters
 	JSON bool `name:"json" help:"Print each value as a line of JSON."`
 	Raw  bool `env:"-" help:"Print the one value that matches, byte for byte and without its topic."`
@@ -31,7 +32,7 @@ func (c *getCmd) Run(s *iostreams.Streams) error {
 	if c.Raw && c.JSON {
 		return exit.UsageError{Err: errors.New("--raw and --json (PEER_JSON) are two forms of output: choose one")}
 	}
-	client, err := c.client()
+	client, err := c.Client()
 	if err != nil {
 		return err
 	}

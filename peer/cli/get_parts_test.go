@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/internal/format/parts"
 )
@@ -21,11 +22,11 @@ func TestALargeMQTTPayloadIsExportedImportedAndReadWhole(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	socket := filepath.Join(dir, "s")
-	startPeer(t, freeGroup(), "broker", "--socket", socket)
+	clitest.StartPeer(t, clitest.FreeGroup(), "broker", "--socket", socket)
 	run := func(want int, input string, args ...string) (out, said string) {
 		t.Helper()
 		var stdout bytes.Buffer
-		var stderr syncBuffer
+		var stderr clitest.SyncBuffer
 		if code := Main(append(args, "--socket", socket), strings.NewReader(input), &stdout, &stderr); code != want {
 			t.Fatalf("%q: exit %d, %s", args, code, stderr.String())
 		}

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"hearsay/peer/cli/internal/clitest"
 )
 
 func TestOpenPeerSaysGoodbyeAtSIGHUP(t *testing.T) {
@@ -15,21 +17,21 @@ func TestOpenPeerSaysGoodbyeAtSIGHUP(t *testing.T) {
 		t.Skip("the tests run under nohup, and so would the peer")
 	}
 	t.Parallel()
-	p := startPeer(t, freeGroup(), "ann")
-	if err := p.cmd.Process.Signal(syscall.SIGHUP); err != nil {
+	p := clitest.StartPeer(t, clitest.FreeGroup(), "ann")
+	if err := p.Cmd.Process.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.cmd.Wait(); err != nil || !strings.Contains(p.stderr.String(), "msg=leaving") {
+	if err := p.Cmd.Wait(); err != nil || !strings.Contains(p.Stderr.String(), "msg=leaving") {
 		t.Errorf("it ended without a goodbye (%v)", err)
 	}
 }
 
 func TestPeerUnderNohupOutlivesSIGHUP(t *testing.T) {
 	t.Parallel()
-	peer := peerCommand(t, freeGroup(), "ann")
+	peer := clitest.PeerCommand(t, clitest.FreeGroup(), "ann")
 	cmd := exec.Command("sh", append([]string{"-c", `trap "" HUP; exec "$@"`, "sh"}, peer.Args...)...)
 	cmd.Env = peer.Env
-	var log syncBuffer
+	var log clitest.SyncBuffer
 	cmd.Stderr = &log
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -38,13 +40,13 @@ func TestPeerUnderNohupOutlivesSIGHUP(t *testing.T) {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 	}()
-	until(t, patience, "it has started", func() bool { return strings.Contains(log.String(), "msg=API") })
+	clitest.Until(t, clitest.Patience, "it has started", func() bool { return strings.Contains(log.String(), "msg=API") })
 	if err := cmd.Process.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
 	_, rest, _ := strings.Cut(log.String(), "msg=API addr=")
-	p := &process{t: t, api: strings.Fields(rest)[0]}
-	p.status()
+	p := &clitest.Process{T: t, API: strings.Fields(rest)[0]}
+	p.Status()
 	if strings.Contains(log.String(), "msg=leaving") {
 		t.Error("it has left")
 	}

@@ -5,45 +5,46 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 )
 
 func TestEveryFlagThatOffersNoneTakesIt(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
+	sh := clitest.NewShell(t)
 	var flags []string
 	for _, flag := range subcommand(quietParser(new(commands), nil).Model.Node, "run").Flags {
-		if strings.Contains(flag.Help, "value none") && flag.Name != "group" { // preparePeer sets that
+		if strings.Contains(flag.Help, "value none") && flag.Name != "group" { // PreparePeer sets that
 			flags = append(flags, "--"+flag.Name, "none")
 		}
 	}
 	if !strings.Contains(strings.Join(flags, " "), "--data none") {
 		t.Fatalf("the help offers only %v", flags)
 	}
-	peer := sh.preparePeer("ann", flags...)
-	peer.cmd.Dir = t.TempDir()
-	peer.start().waitFor("msg=listening")
-	if code := peer.end(os.Interrupt); code != exit.OK || strings.Contains(peer.errs.String(), "--data") {
-		t.Errorf("exit %d: %s", code, peer.errs.String())
+	peer := sh.PreparePeer("ann", flags...)
+	peer.Cmd.Dir = t.TempDir()
+	peer.Start().WaitFor("msg=listening")
+	if code := peer.End(os.Interrupt); code != exit.OK || strings.Contains(peer.Errs.String(), "--data") {
+		t.Errorf("exit %d: %s", code, peer.Errs.String())
 	}
-	if made, err := os.ReadDir(peer.cmd.Dir); err != nil || len(made) > 0 {
+	if made, err := os.ReadDir(peer.Cmd.Dir); err != nil || len(made) > 0 {
 		t.Errorf("the peer has made %v (%v)", made, err)
 	}
 }
 
 func TestACurrentMeshHearsNothingOfOldReleases(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
-	sh.startPeer("ann")
-	members := sh.start("members", "--timeout", "100ms")
-	if code := members.wait(); code != exit.OK || strings.Contains(members.errs.String(), "release") {
-		t.Errorf("members exits with %d, and says: %s", code, members.errs.String())
+	sh := clitest.NewShell(t)
+	sh.StartPeer("ann")
+	members := sh.Start("members", "--timeout", "100ms")
+	if code := members.Wait(); code != exit.OK || strings.Contains(members.Errs.String(), "release") {
+		t.Errorf("members exits with %d, and says: %s", code, members.Errs.String())
 	}
 }
 
 func TestSendWarnsThatTimeoutNeedsOnce(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
-	sh.startPeer("ann")
-	sh.start("send", "--timeout", "1s", "hello").waitFor("--timeout has no effect without --once")
+	sh := clitest.NewShell(t)
+	sh.StartPeer("ann")
+	sh.Start("send", "--timeout", "1s", "hello").WaitFor("--timeout has no effect without --once")
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"hearsay/internal/usage/usagetest"
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/iostreams"
 	"hearsay/peer/cli/internal/progname"
 )
@@ -36,7 +37,7 @@ func TestEveryHelpFitsATerminalAndItsExamplesParse(t *testing.T) {
 
 func TestEveryFlagOfTheLongHelpsHasASubject(t *testing.T) {
 	for _, command := range []string{"run", "send", "listen"} {
-		if _, help := callAs(progname.Installed, command, "--help"); strings.Contains(help, "Other flags:") {
+		if _, help := clitest.CallAs(progname.Installed, command, "--help"); strings.Contains(help, "Other flags:") {
 			t.Errorf("add the other flags of %s to a group in help.go:\n%s", command, help)
 		}
 	}
@@ -79,7 +80,7 @@ func TestTheNewSpellingsReadOnlyTheOldVariables(t *testing.T) {
 			t.Errorf("%s: the variables give %v, %v, %v and %v", line, c.Send.Within, c.Members.Forget, c.Passwd.Delete, c.Listen.JSON)
 		}
 	}
-	if _, help := callAs(progname.Installed, "listen", "--help"); !strings.Contains(help, "PEER_JSON") {
+	if _, help := clitest.CallAs(progname.Installed, "listen", "--help"); !strings.Contains(help, "PEER_JSON") {
 		t.Errorf("the help of listen does not say that it ignores PEER_JSON:\n%s", help)
 	}
 }
@@ -91,7 +92,7 @@ func TestTheHelpExplainsItsTerms(t *testing.T) {
 		"run":     {"without --data 1 acts like 0"},
 		"send":    {"without --data 1 acts like 0", "look for a peer on the network"},
 	} {
-		_, help := callAs(progname.Installed, command, "--help")
+		_, help := clitest.CallAs(progname.Installed, command, "--help")
 		for _, text := range texts {
 			if !strings.Contains(strings.Join(strings.Fields(help), " "), text) {
 				t.Errorf("the help of %s lacks %q", command, text)
@@ -103,7 +104,7 @@ func TestTheHelpExplainsItsTerms(t *testing.T) {
 func TestTheHelpOfDoctorOnlyNamesTheFlagsOfRun(t *testing.T) {
 	t.Setenv("PEER_ENV_FILE", "none")
 	t.Setenv("COLUMNS", "80")
-	_, help := callAs(progname.Installed, "doctor", "--help")
+	_, help := clitest.CallAs(progname.Installed, "doctor", "--help")
 	if !strings.Contains(help, `"hearsay run --help"`) || strings.Count(help, "\n") > 40 {
 		t.Errorf("want a short help that refers to that of run:\n%s", help)
 	}

@@ -7,30 +7,31 @@ import (
 	"testing"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/internal/format/importline"
 )
 
 func TestAnImportNamesTheFormatThatItRefuses(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
-	addr := freeAddr(t)
-	sh.startPeer("ann", "--http", addr).waitFor("msg=API")
-	sh.imports(setLine("a", "1")+setLine("b", "2"), "2 set")
+	sh := clitest.NewShell(t)
+	addr := clitest.FreeAddr(t)
+	sh.StartPeer("ann", "--http", addr).WaitFor("msg=API")
+	sh.Imports(setLine("a", "1")+setLine("b", "2"), "2 set")
 	resp, err := http.Get("http://" + addr + "/values")
-	must(t, err)
+	clitest.Must(t, err)
 	values, err := io.ReadAll(resp.Body)
-	must(t, err)
-	must(t, resp.Body.Close())
+	clitest.Must(t, err)
+	clitest.Must(t, resp.Body.Close())
 	for input, format := range map[string]string{
 		string(values):                                   "GET /values",
-		sh.want("a: 1", "get", "#"):                      "--json",
+		sh.Want("a: 1", "get", "#"):                      "--json",
 		"{\r\n  \"text\": \"a\"\r\n}\r\n":                "pretty-printed JSON",
 		"\ufefftopic,text\na,1\n":                        "CSV",
 		"[" + strings.Repeat("{},", importline.MaxBytes): "JSON array",
 	} {
-		j, code := sh.pipe(input, "send", "--import")
-		if said := j.errs.String(); code != exit.Failed || !strings.Contains(said, format) || !strings.Contains(said, "line 1, with 0 sent") {
+		j, code := sh.Pipe(input, "send", "--import")
+		if said := j.Errs.String(); code != exit.Failed || !strings.Contains(said, format) || !strings.Contains(said, "line 1, with 0 sent") {
 			t.Errorf("%.40q: exit %d, %s", input, code, said)
 		}
 		if done, err := api.NewClient(addr).Import(t.Context(), []byte(input), ""); err == nil || !strings.Contains(done.Error, format) {

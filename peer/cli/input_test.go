@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"hearsay/internal/core/wire"
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 )
 
@@ -68,14 +69,14 @@ func TestSendTakesInputAsItIsSaved(t *testing.T) {
 
 func TestPeerDecodesItsInput(t *testing.T) {
 	t.Parallel()
-	group := freeGroup()
-	ann := startPeer(t, group, "ann")
-	bob := startPeer(t, group, "bob")
-	until(t, patience, "a link", func() bool { return len(ann.status().Links) > 0 && len(bob.status().Links) > 0 })
-	if _, err := io.WriteString(ann.stdin, "\xff\xfeh\x00i\x00\r\x00\n\x00"); err != nil {
+	group := clitest.FreeGroup()
+	ann := clitest.StartPeer(t, group, "ann")
+	bob := clitest.StartPeer(t, group, "bob")
+	clitest.Until(t, clitest.Patience, "a link", func() bool { return len(ann.Status().Links) > 0 && len(bob.Status().Links) > 0 })
+	if _, err := io.WriteString(ann.Stdin, "\xff\xfeh\x00i\x00\r\x00\n\x00"); err != nil {
 		t.Fatal(err)
 	}
-	bob.wantLine("ann: hi")
+	bob.WantLine("ann: hi")
 }
 
 func TestRefusedNameComesWithOneThatWouldDo(t *testing.T) {

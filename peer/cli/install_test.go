@@ -1,11 +1,7 @@
 package cli
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
-	"net"
-	"os"
 	"path/filepath"
 	"regexp"
 	"runtime/debug"
@@ -14,17 +10,9 @@ import (
 	"testing"
 
 	"hearsay/internal/core/wire"
-	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
-	"hearsay/peer/cli/internal/settings"
 )
-
-// callAs runs the program in this process under a name, and returns both output streams as one.
-func callAs(name string, args ...string) (code int, output string) {
-	var out bytes.Buffer
-	code = mainAs(name, args, strings.NewReader(""), &out, &out)
-	return code, out.String()
-}
 
 func TestHelpAndErrorsUseTheNameOfTheCall(t *testing.T) {
 	missing := filepath.Join(t.TempDir(), "mesh.key")
@@ -44,7 +32,7 @@ func TestHelpAndErrorsUseTheNameOfTheCall(t *testing.T) {
 		{[]string{"status", "--queue", "a"}, "unknown flag --queue (hearsay status --help lists"},
 		{[]string{"--key-file", missing}, "`hearsay keygen > "},
 	} {
-		if _, output := callAs("hearsay", c.args...); !strings.Contains(output, c.want) {
+		if _, output := clitest.CallAs("hearsay", c.args...); !strings.Contains(output, c.want) {
 			t.Errorf("%q prints %q, want %q in it", c.args, output, c.want)
 		}
 	}
@@ -57,7 +45,7 @@ func TestHelpAndErrorsUseTheNameOfTheCall(t *testing.T) {
 
 func TestVersionNamesReleaseCommitAndProtocol(t *testing.T) {
 	line := regexp.MustCompile(fmt.Sprintf(`^hearsay v\d+\.\d+\.\d+ \(commit \S+, protocol %d\)\n$`, wire.Version))
-	if code, output := callAs("hearsay", "--version"); code != exit.OK || !line.MatchString(output) {
+	if code, output := clitest.CallAs("hearsay", "--version"); code != exit.OK || !line.MatchString(output) {
 		t.Errorf("exit %d, %q", code, output)
 	}
 	for _, c := range []struct{ module, modified, want string }{
@@ -91,69 +79,9 @@ func TestCompletionOffersCommandsFlagsAndChoices(t *testing.T) {
 		"--log-level = d":     {"debug"},
 		"status --key-file s": nil, // a file
 	} {
-		code, output := callAs("hearsay", append([]string{completeWord}, strings.Fields(typed)...)...)
+		code, output := clitest.CallAs("hearsay", append([]string{completeWord}, strings.Fields(typed)...)...)
 		if got := strings.Fields(output); code != exit.OK || !slices.Equal(got, want) {
 			t.Errorf("%q: exit %d, %q, want %q", typed, code, got, want)
-		}
-	}
-}
-
-// withService makes this a machine without peers of the user's, on which the package is installed with this text as its settings.
-func withService(t *testing.T, text string) {
-	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
-	t.Setenv("TMPDIR", t.TempDir())
-	usual, usualSocket := settings.ServiceFile, settings.ServiceSocket
-	t.Cleanup(func() { settings.ServiceFile, settings.ServiceSocket = usual, usualSocket })
-	settings.ServiceSocket = filepath.Join(t.TempDir(), api.SocketName)
-	settings.ServiceFile = filepath.Join(t.TempDir(), "hearsay.env")
-	if err := os.WriteFile(settings.ServiceFile, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func listenForAPI(t *testing.T) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = l.Close() })
-	return l.Addr().String()
-}
-
-func TestClientsFallBackToTheService(t *testing.T) {
-	service := listenForAPI(t)
-	key := filepath.Join(t.TempDir(), "mesh.key")
-	if err := os.WriteFile(key, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	withService(t, fmt.Sprintf("PEER_HTTP=%s\n#PEER_HTTP=127.0.0.1:1\n PEER_KEY_FILE = \"%s\"\r\n", service, key))
-
-	found, err := target{}.find()
-	if err != nil || found.Via != service || found.KeyFile == nil || *found.KeyFile != key {
-		t.Errorf("found %+v (%v), want the service and its key", found, err)
-	}
-	if found, err := (target{Via: "other"}).find(); err == nil {
-		t.Errorf("a peer that was asked for by name was taken for %+v", found)
-	}
-
-	own := listenForAPI(t)
-	defer api.Note("own", own)()
-	found, err = target{}.find()
-	if err != nil || found.Via != own || found.KeyFile != nil {
-		t.Errorf("found %+v (%v), want the user's own peer, without the service's key", found, err)
-	}
-}
-
-func TestClientsSayWhyTheServiceIsOutOfReach(t *testing.T) {
-	for settings, want := range map[string]string{
-		"PEER_HTTP=none":        "give PEER_HTTP a fixed port",
-		"PEER_HTTP=127.0.0.1:0": "give PEER_HTTP a fixed port",
-		"PEER_HTTP=127.0.0.1:1": "systemctl status hearsay",
-	} {
-		withService(t, settings)
-		_, err := target{}.find()
-		if !errors.Is(err, api.ErrNoPeer) || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, want %q in it", settings, err, want)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/keys"
 )
@@ -41,18 +42,18 @@ func TestKeyedPeers(t *testing.T) {
 	if err := os.WriteFile(path, []byte(key), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	group := freeGroup()
-	a, b := startPeer(t, group, "ann", "--key-file", path), startPeer(t, group, "bob", "--key-file", path)
-	open := startPeer(t, group, "eve")
-	fmt.Fprintln(a.stdin, "hello")
-	b.wantLine("ann: hello")
+	group := clitest.FreeGroup()
+	a, b := clitest.StartPeer(t, group, "ann", "--key-file", path), clitest.StartPeer(t, group, "bob", "--key-file", path)
+	open := clitest.StartPeer(t, group, "eve")
+	fmt.Fprintln(a.Stdin, "hello")
+	b.WantLine("ann: hello")
 
 	for _, command := range []string{"send", "status", "health"} {
 		for _, test := range []struct {
 			keyed bool
 			want  int
 		}{{true, exit.OK}, {false, exit.Failed}} {
-			args := []string{command, "--to", strings.TrimPrefix(a.api, "https://")}
+			args := []string{command, "--to", strings.TrimPrefix(a.API, "https://")}
 			if test.keyed {
 				args = append(args, "--key-file", path)
 			}
@@ -65,29 +66,29 @@ func TestKeyedPeers(t *testing.T) {
 			}
 		}
 	}
-	b.wantLine("ann: by the API")
+	b.WantLine("ann: by the API")
 
 	// SIGHUP asks for the key file to be read; it does not end the peer.
-	a.cmd.Process.Signal(syscall.SIGHUP)
-	fmt.Fprintln(a.stdin, "still here")
-	b.wantLine("ann: still here")
+	a.Cmd.Process.Signal(syscall.SIGHUP)
+	fmt.Fprintln(a.Stdin, "still here")
+	b.WantLine("ann: still here")
 
-	if first, _, _ := strings.Cut(open.stderr.String(), "msg=listening"); !strings.Contains(first, "this mesh is open") {
+	if first, _, _ := strings.Cut(open.Stderr.String(), "msg=listening"); !strings.Contains(first, "this mesh is open") {
 		t.Errorf("the log of an open peer begins with %q", first)
 	}
-	until(t, patience, "the open peer knows why it is alone", func() bool { return strings.Contains(open.stderr.String(), "--key-file") })
+	clitest.Until(t, clitest.Patience, "the open peer knows why it is alone", func() bool { return strings.Contains(open.Stderr.String(), "--key-file") })
 	var health bytes.Buffer
-	if code := Main([]string{"health", "--to", strings.TrimPrefix(open.api, "http://")}, nil, &health, &health); code != exit.OK || !strings.Contains(health.String(), "ok, but it is alone") {
+	if code := Main([]string{"health", "--to", strings.TrimPrefix(open.API, "http://")}, nil, &health, &health); code != exit.OK || !strings.Contains(health.String(), "ok, but it is alone") {
 		t.Errorf("the health of a peer that the others leave out: exit %d, %q", code, health.String())
 	}
 	secret := strings.TrimPrefix(key, "hearsay-key-1:")
-	for _, p := range []*process{a, b} {
+	for _, p := range []*clitest.Process{a, b} {
 		for _, file := range []string{"cmdline", "environ"} {
-			if data, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", p.cmd.Process.Pid, file)); err == nil && bytes.Contains(data, []byte(secret)) {
-				t.Errorf("the key stands in the %s of %d", file, p.cmd.Process.Pid)
+			if data, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", p.Cmd.Process.Pid, file)); err == nil && bytes.Contains(data, []byte(secret)) {
+				t.Errorf("the key stands in the %s of %d", file, p.Cmd.Process.Pid)
 			}
 		}
-		if said := p.stderr.String(); strings.Contains(said, secret) || strings.Contains(said, "this mesh is open") {
+		if said := p.Stderr.String(); strings.Contains(said, secret) || strings.Contains(said, "this mesh is open") {
 			t.Errorf("the log of a keyed peer says:\n%s", said)
 		}
 	}

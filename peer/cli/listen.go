@@ -23,6 +23,7 @@ import (
 	"hearsay/peer/cli/internal/iostreams"
 	"hearsay/peer/cli/internal/progname"
 	"hearsay/peer/cli/internal/resume"
+	"hearsay/peer/cli/internal/target"
 	"hearsay/peer/cli/internal/traces"
 	"hearsay/peer/node"
 )
@@ -31,7 +32,7 @@ import (
 //
 // Its flags have no environment variables, because PEER_RESUME and similar variables are often set for the peer itself.
 type listenCmd struct {
-	target
+	target.Peer
 	Topic   cmdflag.ExactTexts `short:"t" env:"-" help:"Read only messages whose topic matches: + matches one level, and # matches all remaining levels. May be repeated. Default: all messages." placeholder:"FILTER"`
 	JSON    bool               `env:"-" name:"json" help:"Print messages as JSON lines. This command ignores PEER_JSON, which is often set for the peer itself."`
 	Resume  string             `env:"-" help:"File that keeps the position (offset), so that the next run continues from there." placeholder:"FILE"`
@@ -153,7 +154,7 @@ func (c *listenCmd) Run(k *kong.Context, s *iostreams.Streams) error {
 		err = c.waitForLast(done)
 	}
 	if _, short := errors.AsType[tooFewError](err); short && !c.AllowAlone {
-		if client, absent := c.client(); absent == nil {
+		if client, absent := c.Client(); absent == nil {
 			alone.Warn(client, s, "it gets no messages of other peers")
 		}
 	}
@@ -230,7 +231,7 @@ func (c *listenCmd) drain(ctx context.Context, signals <-chan os.Signal, log *sl
 // newConsumer builds the consumer and loads its start position. A running command is stopped when drained ends.
 func (c *listenCmd) newConsumer(drained context.Context, s *iostreams.Streams, log *slog.Logger, tracer consumer.Tracer) (*consumer.Consumer, error) {
 	cfg := consumer.Config{
-		Locator: &locator{asked: c.target},
+		Locator: &target.Locator{Asked: c.Peer},
 		Wait:    c.Wait,
 		Topics:  c.filters(),
 		History: c.History,

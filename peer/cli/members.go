@@ -20,12 +20,13 @@ import (
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/cli/internal/iostreams"
 	"hearsay/peer/cli/internal/progname"
+	"hearsay/peer/cli/internal/target"
 	"hearsay/peer/node"
 )
 
 // membersCmd lists the peers in reach, and the machines that are missing.
 type membersCmd struct {
-	target
+	target.Peer
 	Timeout time.Duration `env:"-" default:"1s" help:"How long to wait for answers, at most 30s. Default: ${default}." placeholder:"DURATION"`
 	JSON    bool          `name:"json" help:"Print the list as JSON."`
 	Forget  *string       `name:"remove" aliases:"forget" env:"-" help:"Remove this missing or stopped machine from the list. Use it for a machine that will not return." placeholder:"NAME"`
@@ -35,7 +36,7 @@ func (c *membersCmd) Run(s *iostreams.Streams) error {
 	if err := cmdflag.CheckTimeout(c.Timeout); err != nil {
 		return exit.UsageError{Err: err}
 	}
-	client, err := c.client()
+	client, err := c.Client()
 	if err != nil {
 		return err
 	}

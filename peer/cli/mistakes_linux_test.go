@@ -7,77 +7,78 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 )
 
 func TestResumeDestroysNoContent(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
-	sh.startPeer("ann")
+	sh := clitest.NewShell(t)
+	sh.StartPeer("ann")
 	for _, test := range []struct{ suffix, content string }{
 		{"", "precious\n"},
 		{"", "torn\x00\x00"},
 		{".new", "a new\nversion\n"},
 		{".values", "1, 2, 3\n"},
 	} {
-		for _, start := range []func(file string) *job{
-			func(file string) *job { return sh.listen("--via", "ann", "--current", "--resume", file) },
-			func(file string) *job { return newShell(t).startPeer("bob", "--resume", file) },
+		for _, start := range []func(file string) *clitest.Job{
+			func(file string) *clitest.Job { return sh.Listen("--via", "ann", "--current", "--resume", file) },
+			func(file string) *clitest.Job { return clitest.NewShell(t).StartPeer("bob", "--resume", file) },
 		} {
 			file := filepath.Join(t.TempDir(), "notes")
-			must(t, os.WriteFile(file+test.suffix, []byte(test.content), 0o600))
+			clitest.Must(t, os.WriteFile(file+test.suffix, []byte(test.content), 0o600))
 			j := start(file)
-			j.end(os.Interrupt)
-			_, rest, _ := strings.Cut(j.errs.String(), "its content is kept in ")
+			j.End(os.Interrupt)
+			_, rest, _ := strings.Cut(j.Errs.String(), "its content is kept in ")
 			kept, _, _ := strings.Cut(rest, "\n")
 			if data, err := os.ReadFile(kept); string(data) != test.content {
-				t.Fatalf("%q is kept as %q (%v): %s", test.content, data, err, j.errs.String())
+				t.Fatalf("%q is kept as %q (%v): %s", test.content, data, err, j.Errs.String())
 			}
 		}
 	}
 	file := filepath.Join(t.TempDir(), "position")
-	must(t, os.WriteFile(file, make([]byte, 40), 0o600))
+	clitest.Must(t, os.WriteFile(file, make([]byte, 40), 0o600))
 	for range 2 {
-		j := sh.listen("--current", "--resume", file)
-		if j.end(os.Interrupt); strings.Contains(j.errs.String(), "is kept in") {
-			t.Errorf("a copy of zeros, or of its own files: %s", j.errs.String())
+		j := sh.Listen("--current", "--resume", file)
+		if j.End(os.Interrupt); strings.Contains(j.Errs.String(), "is kept in") {
+			t.Errorf("a copy of zeros, or of its own files: %s", j.Errs.String())
 		}
 	}
 }
 
 func TestEmptyFlagsAreNeverSilent(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
+	sh := clitest.NewShell(t)
 	for _, flag := range []string{"--data", "--advertise", "--socket", "--socket-mode", "--socket-group", "--allow-host", "--key-file", "--retain"} {
-		j := sh.preparePeer("ann", flag, "").start()
-		if code := j.wait(); code != exit.BadUsage || !strings.Contains(j.errs.String(), flag) {
-			t.Errorf("%s: exit %d, %s", flag, code, j.errs.String())
+		j := sh.PreparePeer("ann", flag, "").Start()
+		if code := j.Wait(); code != exit.BadUsage || !strings.Contains(j.Errs.String(), flag) {
+			t.Errorf("%s: exit %d, %s", flag, code, j.Errs.String())
 		}
 	}
-	peer := sh.with("PEER_DATA=", "PEER_RESUME=", "PEER_HTTP=", "PEER_METRICS=").startPeer("ann", "--join", "").waitFor("msg=API")
-	if log := peer.errs.String(); strings.Count(log, "is empty") != 1 || !strings.Contains(log, "--join is empty") || strings.Contains(log, "[::]") {
+	peer := sh.With("PEER_DATA=", "PEER_RESUME=", "PEER_HTTP=", "PEER_METRICS=").StartPeer("ann", "--join", "").WaitFor("msg=API")
+	if log := peer.Errs.String(); strings.Count(log, "is empty") != 1 || !strings.Contains(log, "--join is empty") || strings.Contains(log, "[::]") {
 		t.Errorf("want one warning, and only loopback: %s", log)
 	}
 	for _, flag := range []string{"--resume", "--via", "--socket", "--exec", "--key-file"} {
-		sh.refuses(exit.BadUsage, flag, "listen", flag, "")
+		sh.Refuses(exit.BadUsage, flag, "listen", flag, "")
 	}
-	sh.refuses(exit.BadUsage, "filter", "listen", "--topic", "")
-	sh.refuses(exit.BadUsage, "--topic", "send", "--topic", "", "x")
-	sh.refuses(exit.OK, "--id is empty, so a repeat", "send", "--id", "", "x")
-	sh.refuses(exit.OK, "--via is empty", "status", "--to=")
+	sh.Refuses(exit.BadUsage, "filter", "listen", "--topic", "")
+	sh.Refuses(exit.BadUsage, "--topic", "send", "--topic", "", "x")
+	sh.Refuses(exit.OK, "--id is empty, so a repeat", "send", "--id", "", "x")
+	sh.Refuses(exit.OK, "--via is empty", "status", "--to=")
 }
 
 func TestListenFetchesTheValuesOfNewFilters(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
-	sh.startPeer("ann")
-	set := func(topic, text string) { sh.send("--topic", topic, "--keep", text) }
+	sh := clitest.NewShell(t)
+	sh.StartPeer("ann")
+	set := func(topic, text string) { sh.Send("--topic", topic, "--keep", text) }
 	file := filepath.Join(t.TempDir(), "position")
 	run := func(want string, flags ...string) {
 		t.Helper()
-		j := sh.listen(append(flags, "--resume", file, "--topic", "a/#", "--count", fmt.Sprint(strings.Count(want, "\n")+1))...)
-		sh.send("--topic", "a/end", "end")
-		j.wantOutput(want + "ann [a/end]: end\n")
+		j := sh.Listen(append(flags, "--resume", file, "--topic", "a/#", "--count", fmt.Sprint(strings.Count(want, "\n")+1))...)
+		sh.Send("--topic", "a/end", "end")
+		j.WantOutput(want + "ann [a/end]: end\n")
 	}
 	set("a/1", "1")
 	set("a/2", "1")
@@ -93,92 +94,92 @@ func TestListenFetchesTheValuesOfNewFilters(t *testing.T) {
 
 func TestListenWaitsForItsFirstPeer(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
-	addr := freeAddr(t)
-	socket := filepath.Join(sh.tmp, "s")
-	sh.refuses(exit.BadUsage, "no running peer", "listen")
-	if code := sh.start("listen", "--wait").waitFor("waiting for it").end(os.Interrupt); code != exit.OK {
+	sh := clitest.NewShell(t)
+	addr := clitest.FreeAddr(t)
+	socket := filepath.Join(sh.Tmp, "s")
+	sh.Refuses(exit.BadUsage, "no running peer", "listen")
+	if code := sh.Start("listen", "--wait").WaitFor("waiting for it").End(os.Interrupt); code != exit.OK {
 		t.Errorf("exit %d after Ctrl+C", code)
 	}
-	var readers []*job
+	var readers []*clitest.Job
 	for _, via := range [][]string{nil, {"--via", "ann"}, {"--via", addr}, {"--socket", socket}} {
-		readers = append(readers, sh.start(append([]string{"listen", "--wait", "--history", "--count", "1"}, via...)...).waitFor("waiting for it"))
+		readers = append(readers, sh.Start(append([]string{"listen", "--wait", "--history", "--count", "1"}, via...)...).WaitFor("waiting for it"))
 	}
-	sh.startPeer("ann", "--http", addr, "--socket", socket)
-	sh.send("--socket", socket, "up")
+	sh.StartPeer("ann", "--http", addr, "--socket", socket)
+	sh.Send("--socket", socket, "up")
 	for _, reader := range readers {
-		reader.wantOutput("ann: up\n")
-		log := reader.errs.String()
+		reader.WantOutput("ann: up\n")
+		log := reader.Errs.String()
 		alone := strings.Count(log, "the peer has no neighbor") // only if the message takes seconds
 		if strings.Count(log, "level=WARN")-alone != 1 {
 			t.Errorf("want one warning: %s", log)
 		}
 	}
-	sh.refuses(exit.Failed, "is open", "listen", "--wait", "--via", addr, "--key-file", newKeyFile(t))
+	sh.Refuses(exit.Failed, "is open", "listen", "--wait", "--via", addr, "--key-file", clitest.NewKeyFile(t))
 }
 
 func TestHabitsOfOtherToolsGetAHint(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
-	sh.startPeer("ann")
+	sh := clitest.NewShell(t)
+	sh.StartPeer("ann")
 	for _, filter := range []string{"prices/*", "prices.>"} {
-		sh.refuses(exit.Failed, "+ is one level", "get", filter)
-		sh.listen("--topic", filter).waitFor("+ is one level")
+		sh.Refuses(exit.Failed, "+ is one level", "get", filter)
+		sh.Listen("--topic", filter).WaitFor("+ is one level")
 	}
-	sh.refuses(exit.OK, "--keep takes no value", "send", "--topic", "a*", "--keep", "true", "3")
-	j := sh.start("get", "a*")
-	if j.wantOutput("a*: true 3\n"); strings.Contains(j.errs.String(), "hint") {
-		t.Errorf("a hint for a topic that exists: %s", j.errs.String())
+	sh.Refuses(exit.OK, "--keep takes no value", "send", "--topic", "a*", "--keep", "true", "3")
+	j := sh.Start("get", "a*")
+	if j.WantOutput("a*: true 3\n"); strings.Contains(j.Errs.String(), "hint") {
+		t.Errorf("a hint for a topic that exists: %s", j.Errs.String())
 	}
 }
 
 func TestATildeIsTheHomeFolder(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	sh := newShell(t).with("HOME=" + home)
-	sh.startPeer("ann", "--data=~/data").waitFor("msg=API")
+	sh := clitest.NewShell(t).With("HOME=" + home)
+	sh.StartPeer("ann", "--data=~/data").WaitFor("msg=API")
 	if _, err := os.Stat(filepath.Join(home, "data", "lock")); err != nil {
 		t.Error(err)
 	}
-	sh.with("PEER_KEY_FILE=~/no.key").refuses(exit.BadUsage, filepath.Join(home, "no.key"), "--interface", "lo")
-	sh.refuses(exit.BadUsage, filepath.Join(home, "nothing"), "data", "check", "~/nothing")
+	sh.With("PEER_KEY_FILE=~/no.key").Refuses(exit.BadUsage, filepath.Join(home, "no.key"), "--interface", "lo")
+	sh.Refuses(exit.BadUsage, filepath.Join(home, "nothing"), "data", "check", "~/nothing")
 }
 
 func TestGetDeleteAndWhoTakeTheTopicFlag(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
-	sh.startPeer("ann")
+	sh := clitest.NewShell(t)
+	sh.StartPeer("ann")
 	for _, topic := range []string{"a", "b", "c"} {
-		sh.send("-t", topic, "--keep", "1")
+		sh.Send("-t", topic, "--keep", "1")
 	}
-	sh.start("get", "-t", "a").wantOutput("a: 1\n")
-	sh.start("get", "--topic", "a", "b").wantOutput("a: 1\nb: 1\n")
-	sh.refuses(exit.BadUsage, "name a topic", "delete", "--yes")
-	sh.refuses(exit.BadUsage, "filter", "delete", "--topic", "")
-	sh.refuses(exit.BadUsage, "needs --yes", "delete", "-t", "#")
-	sh.start("delete", "-t", "a", "b").wantOutput("2 deleted\n")
-	sh.start("get", "-t", "#").wantOutput("c: 1\n")
-	sh.refuses(exit.Failed, `no kept value matches "a" or "b"`, "get", "a", "b")
+	sh.Start("get", "-t", "a").WantOutput("a: 1\n")
+	sh.Start("get", "--topic", "a", "b").WantOutput("a: 1\nb: 1\n")
+	sh.Refuses(exit.BadUsage, "name a topic", "delete", "--yes")
+	sh.Refuses(exit.BadUsage, "filter", "delete", "--topic", "")
+	sh.Refuses(exit.BadUsage, "needs --yes", "delete", "-t", "#")
+	sh.Start("delete", "-t", "a", "b").WantOutput("2 deleted\n")
+	sh.Start("get", "-t", "#").WantOutput("c: 1\n")
+	sh.Refuses(exit.Failed, `no kept value matches "a" or "b"`, "get", "a", "b")
 
-	sh.start("announce", "till/1")
-	sh.start("who", "--watch", "-t", "till/+").waitFor("till/1 at ann")
-	sh.start("who", "-t", "till/+").wantOutput("till/1 at ann\n")
-	sh.refuses(exit.OK, "no announced name matches", "who", "--topic", "office")
+	sh.Start("announce", "till/1")
+	sh.Start("who", "--watch", "-t", "till/+").WaitFor("till/1 at ann")
+	sh.Start("who", "-t", "till/+").WantOutput("till/1 at ann\n")
+	sh.Refuses(exit.OK, "no announced name matches", "who", "--topic", "office")
 }
 
 func TestSendSaysWhenOnceHelpsAndWhatForbidsIt(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
-	sh.refuses(exit.BadUsage, "add --once", "send", "hi")
+	sh := clitest.NewShell(t)
+	sh.Refuses(exit.BadUsage, "add --once", "send", "hi")
 	once := []string{"send", "--once", "--group", "none", "--interface", "lo", "--timeout", "100ms", "hi"}
-	sh.with("PEER_VIA=ann").refuses(exit.BadUsage, "PEER_VIA is set", once...)
-	sh.refuses(exit.BadUsage, "--via names a running peer", append(once, "--via", "ann")...)
-	sh.refuses(exit.Failed, "start a peer with", once...)
+	sh.With("PEER_VIA=ann").Refuses(exit.BadUsage, "PEER_VIA is set", once...)
+	sh.Refuses(exit.BadUsage, "--via names a running peer", append(once, "--via", "ann")...)
+	sh.Refuses(exit.Failed, "start a peer with", once...)
 }
 
 func TestARefusedCommandLineNamesItsRemedy(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
+	sh := clitest.NewShell(t)
 	for line, want := range map[string]string{
 		"run --data":         "--data: a value is missing (",
 		"run --data --quiet": `--data: a value is missing: "--quiet" begins with a dash`,
@@ -193,18 +194,18 @@ func TestARefusedCommandLineNamesItsRemedy(t *testing.T) {
 		"send --server x":    `did you mean "--via"?`,
 		"delete -y a":        `did you mean "--yes"?`,
 	} {
-		sh.refuses(exit.BadUsage, want, strings.Fields(line)...)
+		sh.Refuses(exit.BadUsage, want, strings.Fields(line)...)
 	}
-	sh.with("PEER_TIMEOUT=1s").refuses(exit.BadUsage, "did you mean PEER_WITHIN?", "send", "x")
-	sh.refuses(exit.BadUsage, "384 bytes that a kept or expiring message reserves", "send", "-t", "a", "--keep", strings.Repeat("x", 65200))
+	sh.With("PEER_TIMEOUT=1s").Refuses(exit.BadUsage, "did you mean PEER_WITHIN?", "send", "x")
+	sh.Refuses(exit.BadUsage, "384 bytes that a kept or expiring message reserves", "send", "-t", "a", "--keep", strings.Repeat("x", 65200))
 }
 
 func TestAPeerThatCannotBeSelectedIsExplained(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
-	sh.refuses(exit.Failed, "check that the peer runs, and that its --http has this address", "status", "--via", freeAddr(t))
+	sh := clitest.NewShell(t)
+	sh.Refuses(exit.Failed, "check that the peer runs, and that its --http has this address", "status", "--via", clitest.FreeAddr(t))
 	for _, name := range []string{"ben", "ben", "ann"} {
-		sh.startPeer(name)
+		sh.StartPeer(name)
 	}
-	sh.refuses(exit.BadUsage, "2 peers called ben run here; give each its own --name", "health", "--via", "ben")
+	sh.Refuses(exit.BadUsage, "2 peers called ben run here; give each its own --name", "health", "--via", "ben")
 }

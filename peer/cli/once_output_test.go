@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"hearsay/internal/core/wire"
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
@@ -33,7 +34,7 @@ func TestSendOnceIsQuietAndHasTheHostsName(t *testing.T) {
 	if code := Main(append(args, "hello"), nil, &out, &errs); code != exit.OK || errs.Len() > 0 {
 		t.Fatalf("exit %d, and on standard error %q", code, errs.String())
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), clitest.Patience)
 	defer cancel()
 	got, err := heard.Next(ctx)
 	host, _ := os.Hostname()

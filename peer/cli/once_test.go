@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/keys"
 	"hearsay/peer/node"
@@ -56,11 +57,11 @@ func TestSendOnceAlone(t *testing.T) {
 // A text that is sent again with the same id is no second message.
 func TestSendAgain(t *testing.T) {
 	t.Parallel()
-	p := startPeer(t, freeGroup(), "ann")
+	p := clitest.StartPeer(t, clitest.FreeGroup(), "ann")
 	var first string
 	for range 3 {
 		var out, errs bytes.Buffer
-		if code := Main([]string{"send", "--to", p.api, "--id", "order-7", "hello"}, nil, &out, &errs); code != exit.OK {
+		if code := Main([]string{"send", "--to", p.API, "--id", "order-7", "hello"}, nil, &out, &errs); code != exit.OK {
 			t.Fatalf("exit %d: %s", code, errs.String())
 		}
 		if first == "" {
@@ -71,10 +72,10 @@ func TestSendAgain(t *testing.T) {
 		}
 	}
 	var out, errs bytes.Buffer
-	if code := Main([]string{"send", "--to", p.api, "--id", "order-7", "another text"}, nil, &out, &errs); code != exit.Failed || !strings.Contains(errs.String(), "use a new id") {
+	if code := Main([]string{"send", "--to", p.API, "--id", "order-7", "another text"}, nil, &out, &errs); code != exit.Failed || !strings.Contains(errs.String(), "use a new id") {
 		t.Errorf("another text with the same id: exit %d, %q, %q", code, out.String(), errs.String())
 	}
-	if n := p.status().Messages.Published; n != 1 {
+	if n := p.Status().Messages.Published; n != 1 {
 		t.Errorf("%d messages were published", n)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
 )
@@ -21,7 +22,7 @@ import (
 // spanLog is a collector that notes each span as TRACE/PARENT, on a line.
 type spanLog struct {
 	collector.UnimplementedTraceServiceServer
-	syncBuffer
+	clitest.SyncBuffer
 }
 
 func (l *spanLog) Export(_ context.Context, r *collector.ExportTraceServiceRequest) (*collector.ExportTraceServiceResponse, error) {
@@ -55,10 +56,10 @@ func TestSendOnceHasTheTraceThatItPrints(t *testing.T) {
 	const trace, parent = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
 	for traceparent, wantParent := range map[string]string{"": "", "00-" + trace + "-" + parent + "-01": parent} {
 		// A busy machine may use up the time that the last spans have to leave. Then the command is run again.
-		until(t, patience, "a run whose spans have left", func() bool {
+		clitest.Until(t, clitest.Patience, "a run whose spans have left", func() bool {
 			var errs strings.Builder
 			cmd := exec.Command(os.Args[0], "send", "--once", "--json", "--group", "none", "--interface", "lo", "--join", listener.Addr().String(), "hello")
-			cmd.Env = append(os.Environ(), asPeer+"=1", "TRACEPARENT="+traceparent, "OTEL_EXPORTER_OTLP_ENDPOINT=http://"+l.Addr().String())
+			cmd.Env = append(os.Environ(), clitest.AsPeer+"=1", "TRACEPARENT="+traceparent, "OTEL_EXPORTER_OTLP_ENDPOINT=http://"+l.Addr().String())
 			cmd.Stderr = &errs
 			out, err := cmd.Output()
 			var sent api.Published

@@ -13,56 +13,57 @@ import (
 	"golang.org/x/sys/unix"
 
 	"hearsay/internal/testkit"
+	"hearsay/peer/cli/internal/clitest"
 )
 
 // terminal is a pseudo-terminal, as the person in front of it sees it.
 type terminal struct {
 	t              *testing.T
 	master, device *os.File
-	output         syncBuffer
+	output         clitest.SyncBuffer
 	original       unix.Termios
 }
 
 func newTerminal(t *testing.T) *terminal {
 	master, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
-	must(t, err)
-	must(t, unix.IoctlSetPointerInt(int(master.Fd()), unix.TIOCSPTLCK, 0))
+	clitest.Must(t, err)
+	clitest.Must(t, unix.IoctlSetPointerInt(int(master.Fd()), unix.TIOCSPTLCK, 0))
 	number, err := unix.IoctlGetUint32(int(master.Fd()), unix.TIOCGPTN)
-	must(t, err)
+	clitest.Must(t, err)
 	device, err := os.OpenFile(fmt.Sprint("/dev/pts/", number), os.O_RDWR|unix.O_NOCTTY, 0)
-	must(t, err)
+	clitest.Must(t, err)
 	term := &terminal{t: t, master: master, device: device}
 	term.original = term.mode()
 	term.resize(80)
 	go func() { _, _ = io.Copy(&term.output, master) }() // it ends with an error when the device is closed
 	t.Cleanup(func() {
-		must(t, device.Close())
-		must(t, master.Close())
+		clitest.Must(t, device.Close())
+		clitest.Must(t, master.Close())
 	})
 	return term
 }
 
 // attach makes the terminal the job's controlling terminal, and all of its streams.
-func (term *terminal) attach(j *job) *job {
-	j.cmd.Stdin = term.device
-	j.cmd.Stdout = term.device
-	j.cmd.Stderr = term.device
-	j.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
+func (term *terminal) attach(j *clitest.Job) *clitest.Job {
+	j.Cmd.Stdin = term.device
+	j.Cmd.Stdout = term.device
+	j.Cmd.Stderr = term.device
+	j.Cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
 	return j
 }
 
 func (term *terminal) resize(columns uint16) {
-	must(term.t, unix.IoctlSetWinsize(int(term.master.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: 24, Col: columns}))
+	clitest.Must(term.t, unix.IoctlSetWinsize(int(term.master.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: 24, Col: columns}))
 }
 
 func (term *terminal) press(keys string) {
 	_, err := io.WriteString(term.master, keys)
-	must(term.t, err)
+	clitest.Must(term.t, err)
 }
 
 func (term *terminal) mode() unix.Termios {
 	mode, err := unix.IoctlGetTermios(int(term.master.Fd()), unix.TCGETS)
-	must(term.t, err)
+	clitest.Must(term.t, err)
 	return *mode
 }
 
@@ -103,7 +104,7 @@ func (term *terminal) awaitText(text string) {
 
 func (term *terminal) awaitScreen(what string, holds func(rows []string) bool) {
 	term.t.Helper()
-	if !testkit.Poll(patience, func() bool { return holds(term.rows()) }) {
+	if !testkit.Poll(clitest.Patience, func() bool { return holds(term.rows()) }) {
 		term.t.Fatalf("the screen does not %s:\n%.200q", what, term.rows())
 	}
 }

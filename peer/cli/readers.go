@@ -12,18 +12,19 @@ import (
 
 	"hearsay/peer/api"
 	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/target"
 	"hearsay/peer/node"
 )
 
 // readersCmd lists the mesh's readers and their lag.
 type readersCmd struct {
-	target
+	target.Peer
 	JSON   bool    `name:"json" help:"Print each reader as a line of JSON."`
 	Remove *string `env:"-" help:"Remove this stopped reader from the list, or delete this MQTT session or consumer group." placeholder:"NAME"`
 }
 
 func (c *readersCmd) Run(s *iostreams.Streams) error {
-	client, err := c.client()
+	client, err := c.Client()
 	if err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"hearsay/internal/testkit"
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/node"
 )
 
@@ -40,14 +41,14 @@ func TestResume(t *testing.T) {
 	})
 	t.Run("pipe", func(t *testing.T) {
 		t.Parallel()
-		var out syncBuffer
+		var out clitest.SyncBuffer
 		testResume(t, &out, 4<<10, out.String)
 	})
 }
 
 // testResume allows that a run begins with so many bytes that the one before has printed.
 func testResume(t *testing.T, out io.Writer, again int, printed func() string) {
-	group, position := freeGroup(), filepath.Join(t.TempDir(), "position")
+	group, position := clitest.FreeGroup(), filepath.Join(t.TempDir(), "position")
 	said := map[string]*int{"ann": new(int), "cat": new(int)}
 	ctx, stop := context.WithCancel(t.Context())
 	var speaking sync.WaitGroup
@@ -65,7 +66,7 @@ func testResume(t *testing.T, out io.Writer, again int, printed func() string) {
 		})
 	}
 	run := func(until func()) {
-		cmd := peerCommand(t, group, "bob", "--resume", position)
+		cmd := clitest.PeerCommand(t, group, "bob", "--resume", position)
 		cmd.Stdout = out
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
@@ -77,7 +78,7 @@ func testResume(t *testing.T, out io.Writer, again int, printed func() string) {
 	for range 50 {
 		run(func() {
 			before := len(printed())
-			until(t, patience, "it prints", func() bool { return len(printed()) > before })
+			clitest.Until(t, clitest.Patience, "it prints", func() bool { return len(printed()) > before })
 			time.Sleep(rand.N(10 * time.Millisecond))
 		})
 	}
@@ -85,7 +86,7 @@ func testResume(t *testing.T, out io.Writer, again int, printed func() string) {
 	speaking.Wait()
 	run(func() {
 		for name, count := range said {
-			until(t, patience, "all is printed", func() bool { return strings.Contains(printed(), fmt.Sprintf("%s: %d\n", name, *count)) })
+			clitest.Until(t, clitest.Patience, "all is printed", func() bool { return strings.Contains(printed(), fmt.Sprintf("%s: %d\n", name, *count)) })
 		}
 	})
 
@@ -109,34 +110,34 @@ func testResume(t *testing.T, out io.Writer, again int, printed func() string) {
 // A damaged resume file, and one whose folder is removed, are reported, and the peer goes on.
 func TestBadResumeFile(t *testing.T) {
 	t.Parallel()
-	group, damaged := freeGroup(), filepath.Join(t.TempDir(), "position")
+	group, damaged := clitest.FreeGroup(), filepath.Join(t.TempDir(), "position")
 	if err := os.WriteFile(damaged, []byte("AaBbCc\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	a := startPeer(t, group, "ann")
-	b := startPeer(t, group, "bob", "--resume", damaged)
+	a := clitest.StartPeer(t, group, "ann")
+	b := clitest.StartPeer(t, group, "bob", "--resume", damaged)
 	folder := t.TempDir()
-	c := startPeer(t, group, "cat", "--resume", filepath.Join(folder, "position"))
-	until(t, patience, "the first position", func() bool {
+	c := clitest.StartPeer(t, group, "cat", "--resume", filepath.Join(folder, "position"))
+	clitest.Until(t, clitest.Patience, "the first position", func() bool {
 		_, err := os.Stat(filepath.Join(folder, "position"))
 		return err == nil
 	})
 	if err := os.RemoveAll(folder); err != nil {
 		t.Fatal(err)
 	}
-	until(t, patience, "links", func() bool { return len(a.status().Links) == 2 })
-	fmt.Fprintln(a.stdin, "hello")
+	clitest.Until(t, clitest.Patience, "links", func() bool { return len(a.Status().Links) == 2 })
+	fmt.Fprintln(a.Stdin, "hello")
 	for _, test := range []struct {
-		p    *process
+		p    *clitest.Process
 		want string
 	}{{b, "the resume file is damaged"}, {c, "the resume file cannot be written"}} {
-		test.p.wantLine("ann: hello")
-		until(t, patience, test.want, func() bool { return strings.Contains(test.p.stderr.String(), test.want) })
-		if n := strings.Count(test.p.stderr.String(), test.want); n != 1 {
-			t.Errorf("%d lines with %q:\n%s", n, test.want, test.p.stderr.String())
+		test.p.WantLine("ann: hello")
+		clitest.Until(t, clitest.Patience, test.want, func() bool { return strings.Contains(test.p.Stderr.String(), test.want) })
+		if n := strings.Count(test.p.Stderr.String(), test.want); n != 1 {
+			t.Errorf("%d lines with %q:\n%s", n, test.want, test.p.Stderr.String())
 		}
 	}
-	until(t, patience, "the damaged file is replaced", func() bool {
+	clitest.Until(t, clitest.Patience, "the damaged file is replaced", func() bool {
 		data, _ := os.ReadFile(damaged)
 		return len(data) > 20
 	})

@@ -7,18 +7,19 @@ import (
 	"syscall"
 	"testing"
 
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/settings"
 )
 
 func TestTheServiceSurvivesSIGHUPAndLogsEachSignal(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
-	service := sh.with("RUNTIME_DIRECTORY=" + filepath.Dir(settings.ServiceSocket)).startPeer("ann")
-	must(t, service.cmd.Process.Signal(syscall.SIGHUP))
-	service.waitFor("SIGHUP is ignored")
-	sh.want("ok\n", "health")
-	service.end(syscall.SIGTERM)
-	if log := service.errs.String(); !strings.Contains(log, `msg=leaving reason="terminated`) {
+	sh := clitest.NewShell(t)
+	service := sh.With("RUNTIME_DIRECTORY=" + filepath.Dir(settings.ServiceSocket)).StartPeer("ann")
+	clitest.Must(t, service.Cmd.Process.Signal(syscall.SIGHUP))
+	service.WaitFor("SIGHUP is ignored")
+	sh.Want("ok\n", "health")
+	service.End(syscall.SIGTERM)
+	if log := service.Errs.String(); !strings.Contains(log, `msg=leaving reason="terminated`) {
 		t.Errorf("the log does not name SIGTERM:\n%s", log)
 	}
 }
@@ -28,9 +29,9 @@ func TestAPeerThatSIGHUPEndsLogsThatSignal(t *testing.T) {
 		t.Skip("the tests run under nohup, and so would the peer")
 	}
 	t.Parallel()
-	p := newShell(t).startPeer("ann")
-	p.end(syscall.SIGHUP)
-	if log := p.errs.String(); !strings.Contains(log, `msg=leaving reason="hangup`) {
+	p := clitest.NewShell(t).StartPeer("ann")
+	p.End(syscall.SIGHUP)
+	if log := p.Errs.String(); !strings.Contains(log, `msg=leaving reason="hangup`) {
 		t.Errorf("the log does not name SIGHUP:\n%s", log)
 	}
 }

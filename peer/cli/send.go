@@ -19,6 +19,7 @@ import (
 	"hearsay/peer/cli/internal/cmdflag"
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/target"
 	"hearsay/peer/cli/internal/textinput"
 	"hearsay/peer/cli/internal/traces"
 	"hearsay/peer/internal/diag/hint"
@@ -31,7 +32,7 @@ import (
 // The flags that define the message cannot be set by environment variables. Otherwise a script that
 // `listen --exec` runs would inherit them, and send a message that it did not intend.
 type sendCmd struct {
-	target
+	target.Peer
 	Topic  cmdflag.ExactTexts `short:"t" env:"-" help:"The message's topic, such as prices/eu." placeholder:"TOPIC"`
 	Header cmdflag.ExactTexts `env:"-" help:"A header of the message; needs --topic, and may be repeated." placeholder:"KEY=VALUE"`
 	Keep   bool               `env:"-" help:"Make the text the topic's current value. An empty text deletes the value."`
@@ -248,7 +249,7 @@ func (c *sendCmd) open(s *iostreams.Streams) (sender, error) {
 	if c.Once {
 		return c.join(c.KeyFile, c.Keep || c.Import || c.Copies > 1, c.Copies, s)
 	}
-	client, err := c.client()
+	client, err := c.Client()
 	if errors.Is(err, api.ErrNoPeer) && c.Via == "" && c.ID == "" { // --once takes neither of these flags
 		return sender{}, fmt.Errorf("%w; to send without a peer on this machine, add --once", err)
 	}

@@ -17,26 +17,27 @@ import (
 
 	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/node"
 )
 
 func TestValuesAreSetReadAndDeleted(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
-	addr := freeAddr(t)
-	sh.startPeer("ann", "--listen", addr)
-	sh.refuses(exit.Failed, "no kept value", "get", "#")
-	first := sh.want("id ", "send", "--topic", "temp/out", "--keep", "--id", "7", "-18.5")
-	sh.want(first, "send", "--topic", "temp/out", "--keep", "--id", "7", "-18.5")
-	sh.refuses(exit.Failed, "use a new id", "send", "--topic", "temp/in", "--keep", "--id", "7", "-18.5")
-	sh.pipe("19\n20\n", "send", "--topic", "temp/in", "--keep", "--lines")
-	sh.start("get", "temp/+").wantOutput("temp/in: 20\ntemp/out: -18.5\n")
-	sh.refuses(exit.Failed, "2 match", "get", "--raw", "temp/+")
+	sh := clitest.NewShell(t)
+	addr := clitest.FreeAddr(t)
+	sh.StartPeer("ann", "--listen", addr)
+	sh.Refuses(exit.Failed, "no kept value", "get", "#")
+	first := sh.Want("id ", "send", "--topic", "temp/out", "--keep", "--id", "7", "-18.5")
+	sh.Want(first, "send", "--topic", "temp/out", "--keep", "--id", "7", "-18.5")
+	sh.Refuses(exit.Failed, "use a new id", "send", "--topic", "temp/in", "--keep", "--id", "7", "-18.5")
+	sh.Pipe("19\n20\n", "send", "--topic", "temp/in", "--keep", "--lines")
+	sh.Start("get", "temp/+").WantOutput("temp/in: 20\ntemp/out: -18.5\n")
+	sh.Refuses(exit.Failed, "2 match", "get", "--raw", "temp/+")
 
-	sh.send("--once", "--group", "none", "--interface", "lo", "--join", addr, "--topic", "temp/in", "--header", "unit=C", "--keep", "21")
-	sh.send("--topic", "temp/out", "--keep", "")
-	out := sh.want(`"topic":"temp/in","headers":{"unit":"C"},"text":"21","kept":true`, "get", "--json", "temp/#")
+	sh.Send("--once", "--group", "none", "--interface", "lo", "--join", addr, "--topic", "temp/in", "--header", "unit=C", "--keep", "21")
+	sh.Send("--topic", "temp/out", "--keep", "")
+	out := sh.Want(`"topic":"temp/in","headers":{"unit":"C"},"text":"21","kept":true`, "get", "--json", "temp/#")
 	if strings.Count(out, "\n") != 1 {
 		t.Errorf("after the deletion: %s", out)
 	}
@@ -44,7 +45,7 @@ func TestValuesAreSetReadAndDeleted(t *testing.T) {
 
 func TestBadTopicsAreRefusedWithoutAPeer(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
+	sh := clitest.NewShell(t)
 	long := strings.Repeat("x", wire.MaxBody)
 	for says, args := range map[string][]string{
 		"the topic is empty":       {"send", "--topic", "", "x"},
@@ -61,16 +62,16 @@ func TestBadTopicsAreRefusedWithoutAPeer(t *testing.T) {
 		"--count must be":          {"listen", "--count", "0"},
 		"--exec is empty":          {"listen", "--exec", ""},
 	} {
-		sh.refuses(exit.BadUsage, says, append(args, "--socket", filepath.Join(sh.tmp, "none"))...)
+		sh.Refuses(exit.BadUsage, says, append(args, "--socket", filepath.Join(sh.Tmp, "none"))...)
 	}
 }
 
 func TestManyLinesKeepTheirOrderAndNumbers(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
-	sh.startPeer("ann")
+	sh := clitest.NewShell(t)
+	sh.StartPeer("ann")
 	const count = 2*api.MaxBatchLines + 1
-	reader := sh.listen("--count", fmt.Sprint(count))
+	reader := sh.Listen("--count", fmt.Sprint(count))
 	var input, want strings.Builder
 	for i := range count {
 		if i == 20000 {
@@ -80,11 +81,11 @@ func TestManyLinesKeepTheirOrderAndNumbers(t *testing.T) {
 		input.WriteString(text + "\r\r\n")
 		want.WriteString("ann [t]: " + text + `\r` + "\n")
 	}
-	j, code := sh.pipe(input.String(), "send", "--lines", "--json", "--topic", "t")
-	if code != exit.Failed || strings.Count(j.out.String(), "\n") != count || !strings.Contains(j.errs.String(), "line 20001 was not sent") {
-		t.Errorf("exit %d, %d IDs: %s", code, strings.Count(j.out.String(), "\n"), j.errs.String())
+	j, code := sh.Pipe(input.String(), "send", "--lines", "--json", "--topic", "t")
+	if code != exit.Failed || strings.Count(j.Out.String(), "\n") != count || !strings.Contains(j.Errs.String(), "line 20001 was not sent") {
+		t.Errorf("exit %d, %d IDs: %s", code, strings.Count(j.Out.String(), "\n"), j.Errs.String())
 	}
-	reader.wantOutput(want.String())
+	reader.WantOutput(want.String())
 }
 
 func TestLinesGoThroughSlowAndEarlierPeers(t *testing.T) {
@@ -115,8 +116,8 @@ func TestLinesGoThroughSlowAndEarlierPeers(t *testing.T) {
 			mux.HandleFunc("/publish/lines", takeOne)
 		}
 		server := httptest.NewServer(mux)
-		j, _ := newShell(t).pipe("a\nb\nc", "send", "--lines", "--via", server.URL)
-		j.wantOutput("3 sent\n")
+		j, _ := clitest.NewShell(t).Pipe("a\nb\nc", "send", "--lines", "--via", server.URL)
+		j.WantOutput("3 sent\n")
 		server.Close()
 	}
 	if want := []string{"a", "b", "c", "a", "b", "c"}; !slices.Equal(got, want) {
@@ -129,16 +130,16 @@ func TestLinesGoThroughSlowAndEarlierPeers(t *testing.T) {
 func BenchmarkSendLines(b *testing.B) {
 	const count = 500_000
 	input := strings.Repeat(strings.Repeat("x", 100)+"\n", count)
-	neighbor, err := node.Start(node.Config{Listen: freeAddr(b), NoMulticast: true})
-	must(b, err)
+	neighbor, err := node.Start(node.Config{Listen: clitest.FreeAddr(b), NoMulticast: true})
+	clitest.Must(b, err)
 	defer func() { _ = neighbor.Close() }()
 	sub := neighbor.Subscribe()
-	sh := newShell(b)
+	sh := clitest.NewShell(b)
 	stdin, toPeer, err := os.Pipe()
-	must(b, err)
-	peer := sh.preparePeer("ann", "--join", neighbor.Addr().String())
-	peer.cmd.Stdin = stdin
-	peer.start().waitFor("msg=API").waitFor("link up")
+	clitest.Must(b, err)
+	peer := sh.PreparePeer("ann", "--join", neighbor.Addr().String())
+	peer.Cmd.Stdin = stdin
+	peer.Start().WaitFor("msg=API").WaitFor("link up")
 	measure := func(send func()) time.Duration {
 		begin := time.Now()
 		var sender sync.WaitGroup
@@ -146,7 +147,7 @@ func BenchmarkSendLines(b *testing.B) {
 		sender.Go(send)
 		for got := 0; got < count; {
 			batch, err := sub.Next(b.Context())
-			must(b, err)
+			clitest.Must(b, err)
 			for _, m := range batch {
 				got += 1 + int(m.Missed)
 			}
@@ -158,7 +159,7 @@ func BenchmarkSendLines(b *testing.B) {
 	var direct, through time.Duration
 	for b.Loop() {
 		direct += measure(own)
-		through += measure(func() { sh.pipe(input, "send", "--lines") })
+		through += measure(func() { sh.Pipe(input, "send", "--lines") })
 	}
 	b.ReportMetric(float64(b.N*count)/direct.Seconds(), "stdin-msgs/s")
 	b.ReportMetric(float64(b.N*count)/through.Seconds(), "send-msgs/s")

@@ -10,6 +10,7 @@ import (
 
 	"hearsay/internal/testkit"
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/internal/sys/socket"
 	"hearsay/peer/node"
 )
@@ -20,19 +21,19 @@ func TestCommandsFindAPeerAgainAfterItsRuntimeFolderIsRemoved(t *testing.T) {
 	// The runtime folder is behind a link, so that the test can replace it in one step.
 	session := filepath.Join(t.TempDir(), "session")
 	replaceFolder := func(with string) {
-		must(t, os.Symlink(with, session+".new"))
-		must(t, os.Rename(session+".new", session))
+		clitest.Must(t, os.Symlink(with, session+".new"))
+		clitest.Must(t, os.Rename(session+".new", session))
 	}
 	replaceFolder(t.TempDir())
 	t.Setenv("XDG_RUNTIME_DIR", session)
 	t.Setenv("TMPDIR", t.TempDir())
 
 	n, err := node.Start(node.Config{Name: "ann", Listen: "127.0.0.1:0", NoMulticast: true})
-	must(t, err)
-	defer func() { must(t, n.Close()) }()
+	clitest.Must(t, err)
+	defer func() { clitest.Must(t, n.Close()) }()
 	var c runCmd
 	unix, err := c.openSocket(true)
-	must(t, err)
+	clitest.Must(t, err)
 	stop := c.serveAPI(n, nil, unix, http.NotFoundHandler(), slog.New(slog.DiscardHandler))
 	defer func() {
 		stop()
@@ -49,11 +50,11 @@ func TestCommandsFindAPeerAgainAfterItsRuntimeFolderIsRemoved(t *testing.T) {
 	}
 
 	replaceFolder(t.TempDir())
-	testkit.Eventually(t, patience, "the peer answers after a cleaner", answers)
+	testkit.Eventually(t, clitest.Patience, "the peer answers after a cleaner", answers)
 	replaceFolder(os.DevNull) // No user can create a folder there.
-	testkit.Eventually(t, patience, "the peer answers after a logout", answers)
+	testkit.Eventually(t, clitest.Patience, "the peer answers after a logout", answers)
 	replaceFolder(t.TempDir())
-	testkit.Eventually(t, patience, "the peer registers in the next session", func() bool {
+	testkit.Eventually(t, clitest.Patience, "the peer registers in the next session", func() bool {
 		cards, _ := filepath.Glob(filepath.Join(session, "hearsay", "card-*"))
 		return len(cards) == 1 && answers()
 	})
@@ -65,17 +66,17 @@ func TestTwoPeersKeepTheirSocketsPathsWhicheverNoticesTheRemovalFirst(t *testing
 	var peers [2]registration
 	for i := range peers {
 		opened, err := socketFlags{}.openSocket(true)
-		must(t, err)
+		clitest.Must(t, err)
 		peers[i] = registration{socket: socket.NewRenewable(opened.listener), log: slog.New(slog.DiscardHandler)}
 		peers[i].self.Socket = opened.listener.Addr().String()
 	}
-	must(t, os.RemoveAll(filepath.Join(session, "hearsay")))
+	clitest.Must(t, os.RemoveAll(filepath.Join(session, "hearsay")))
 	for _, r := range []registration{peers[1], peers[0]} {
 		want := r.self.Socket
 		r.restoreSocket()
 		if r.self.Socket != want || r.socket.Lost() {
 			t.Errorf("the socket %s is now %s, and is lost: %v", want, r.self.Socket, r.socket.Lost())
 		}
-		must(t, r.socket.Close())
+		clitest.Must(t, r.socket.Close())
 	}
 }

@@ -10,34 +10,35 @@ import (
 	"testing"
 
 	"hearsay/internal/core/doctor"
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/cli/internal/settings"
 )
 
 func settingsFile(t *testing.T, text string) string {
 	path := filepath.Join(t.TempDir(), "site.env")
-	must(t, os.WriteFile(path, []byte(text), 0o600))
+	clitest.Must(t, os.WriteFile(path, []byte(text), 0o600))
 	return path
 }
 
 func TestEveryCommandReadsASettingsFile(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
+	sh := clitest.NewShell(t)
 	socket := filepath.Join(t.TempDir(), "my peer.sock")
 	file := settingsFile(t, "\ufeffexport PEER_SOCKET='"+socket+"'\r\nPEER_RETAIN=1h # why\r\nPEER_LINKS=1\r\nPEER_NAME=file\r\nPEER_HTTP=\r\nPEER_COLOR=red\r\n")
-	peer := sh.with("PEER_LINKS=2").preparePeer("flag", "--env-file", file).start().waitFor("msg=API")
-	peer.waitFor(`"PEER_COLOR" in ` + file + " is unknown").waitFor("addr=http://127.0.0.1:")
+	peer := sh.With("PEER_LINKS=2").PreparePeer("flag", "--env-file", file).Start().WaitFor("msg=API")
+	peer.WaitFor(`"PEER_COLOR" in ` + file + " is unknown").WaitFor("addr=http://127.0.0.1:")
 
-	elsewhere := newShell(t)
+	elsewhere := clitest.NewShell(t)
 	for _, want := range []string{`"name": "flag"`, `"links": 2`, `"retain_ms": 3600000`} {
-		elsewhere.want(want, "status", "--env-file", file)
+		elsewhere.Want(want, "status", "--env-file", file)
 	}
-	elsewhere.want("id ", "--env-file", file, "send", "--topic", "a", "--keep", "kept")
-	elsewhere.with("PEER_ENV_FILE="+file).want("kept", "get", "a")
-	elsewhere.refuses(exit.BadUsage, "no such file", "health", "--env-file", file+"x")
-	elsewhere.refuses(exit.BadUsage, "line 2 is not NAME=VALUE", "keygen", "--env-file", settingsFile(t, "\ndata: /srv"))
-	elsewhere.refuses(exit.BadUsage, "has more than", "keygen", "--env-file", "/dev/zero")
-	elsewhere.refuses(exit.BadUsage, "is empty", "keygen", "--env-file", "")
+	elsewhere.Want("id ", "--env-file", file, "send", "--topic", "a", "--keep", "kept")
+	elsewhere.With("PEER_ENV_FILE="+file).Want("kept", "get", "a")
+	elsewhere.Refuses(exit.BadUsage, "no such file", "health", "--env-file", file+"x")
+	elsewhere.Refuses(exit.BadUsage, "line 2 is not NAME=VALUE", "keygen", "--env-file", settingsFile(t, "\ndata: /srv"))
+	elsewhere.Refuses(exit.BadUsage, "has more than", "keygen", "--env-file", "/dev/zero")
+	elsewhere.Refuses(exit.BadUsage, "is empty", "keygen", "--env-file", "")
 }
 
 func TestANearMissGetsAWarning(t *testing.T) {
@@ -64,15 +65,15 @@ func TestANearMissGetsAWarning(t *testing.T) {
 
 func TestDataNoneIsNoFolderUnlessOneHasThatName(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
+	sh := clitest.NewShell(t)
 	here := t.TempDir()
 	run := func(data string) (status, log string) {
-		j := sh.with("PEER_DATA=" + data).preparePeer("ann")
-		j.cmd.Dir = here
-		j.start().waitFor("msg=API")
-		status = sh.want("retain_ms", "status")
-		j.end(os.Interrupt)
-		return status, j.errs.String()
+		j := sh.With("PEER_DATA=" + data).PreparePeer("ann")
+		j.Cmd.Dir = here
+		j.Start().WaitFor("msg=API")
+		status = sh.Want("retain_ms", "status")
+		j.End(os.Interrupt)
+		return status, j.Errs.String()
 	}
 	status, _ := run("none")
 	if made, _ := os.ReadDir(here); len(made) > 0 || strings.Contains(status, `"disk"`) || !strings.Contains(status, `"retain_ms": 600000,`) {
@@ -104,8 +105,8 @@ func findings(t *testing.T, flags ...string) map[string]string {
 }
 
 func TestTheDoctorReadsTheSettingsOfTheService(t *testing.T) {
-	listen := freeAddr(t)
-	withService(t, "PEER_GROUP=none\nPEER_INTERFACE=lo\nPEER_LISTEN="+listen+"\nPEER_KEY_FILE="+newKeyFile(t)+"\nexport PEER_JOIN=127.0.0.1:1\n")
+	listen := clitest.FreeAddr(t)
+	clitest.WithService(t, "PEER_GROUP=none\nPEER_INTERFACE=lo\nPEER_LISTEN="+listen+"\nPEER_KEY_FILE="+clitest.NewKeyFile(t)+"\nexport PEER_JOIN=127.0.0.1:1\n")
 	usual := serviceData
 	t.Cleanup(func() { serviceData = usual })
 	serviceData = t.TempDir()
@@ -123,41 +124,41 @@ func TestTheDoctorReadsTheSettingsOfTheService(t *testing.T) {
 
 func TestAPeerAndTheDoctorNameAFolderThatIsNewUnderAnotherName(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
+	sh := clitest.NewShell(t)
 	pattern := filepath.Join(t.TempDir(), "disk", "{name}")
-	ann := sh.startPeer("ann", "--data", pattern).waitFor("perhaps its disk is not mounted")
-	sh.want("id ", "send", "saved")
-	ann.end(os.Interrupt)
+	ann := sh.StartPeer("ann", "--data", pattern).WaitFor("perhaps its disk is not mounted")
+	sh.Want("id ", "send", "saved")
+	ann.End(os.Interrupt)
 	const renamed = "unused messages under another peer name"
-	sh.want(renamed, "doctor", "--name", "bob", "--data", pattern, "--group", "none", "--interface", "lo", "--listen", freeAddr(t))
-	sh.startPeer("bob", "--data", pattern).waitFor(renamed)
+	sh.Want(renamed, "doctor", "--name", "bob", "--data", pattern, "--group", "none", "--interface", "lo", "--listen", clitest.FreeAddr(t))
+	sh.StartPeer("bob", "--data", pattern).WaitFor(renamed)
 }
 
 func TestHealthTellsOfDamageBesideOK(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
+	sh := clitest.NewShell(t)
 	data := t.TempDir()
-	ann := sh.startPeer("ann", "--data", data)
-	sh.want("id ", "send", "saved")
-	ann.end(os.Interrupt)
+	ann := sh.StartPeer("ann", "--data", data)
+	sh.Want("id ", "send", "saved")
+	ann.End(os.Interrupt)
 	segments, err := filepath.Glob(filepath.Join(data, "*.seg"))
-	must(t, err)
-	must(t, os.Remove(segments[0]))
-	sh.startPeer("ann", "--data", data)
-	sh.want("ok, but the peer has found damage", "health")
+	clitest.Must(t, err)
+	clitest.Must(t, os.Remove(segments[0]))
+	sh.StartPeer("ann", "--data", data)
+	sh.Want("ok, but the peer has found damage", "health")
 }
 
 func TestAnotherUserCannotKeepAPeerFromStartingByTakingItsSocket(t *testing.T) {
 	needRoot(t)
 	t.Parallel()
 	shared := t.TempDir()
-	must(t, os.Chmod(shared, 0o777|os.ModeSticky))
+	clitest.Must(t, os.Chmod(shared, 0o777|os.ModeSticky))
 	path := filepath.Join(shared, "s")
 	taken, err := net.Listen("unix", path)
-	must(t, err)
+	clitest.Must(t, err)
 	defer func() { _ = taken.Close() }()
-	must(t, os.Chown(path, nobody, nobody))
-	sh := newShell(t)
-	sh.startPeer("ann", "--socket", path).waitFor("another user has taken its path")
-	sh.want("ok", "health")
+	clitest.Must(t, os.Chown(path, nobody, nobody))
+	sh := clitest.NewShell(t)
+	sh.StartPeer("ann", "--socket", path).WaitFor("another user has taken its path")
+	sh.Want("ok", "health")
 }

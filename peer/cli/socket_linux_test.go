@@ -15,6 +15,7 @@ import (
 
 	"hearsay/internal/testkit"
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/cli/internal/settings"
 )
@@ -28,21 +29,21 @@ func needRoot(t *testing.T) {
 
 func TestCommandsFindAPeerHoweverBothWereStarted(t *testing.T) {
 	t.Parallel()
-	cron := newShell(t)
-	login := cron.with("XDG_RUNTIME_DIR=" + t.TempDir())
-	otherSession := cron.with("XDG_RUNTIME_DIR=" + t.TempDir())
+	cron := clitest.NewShell(t)
+	login := cron.With("XDG_RUNTIME_DIR=" + t.TempDir())
+	otherSession := cron.With("XDG_RUNTIME_DIR=" + t.TempDir())
 
-	service := cron.startPeer("ann")
-	cron.want("ok\n", "health")
-	login.want("ok\n", "health")
-	service.end(syscall.SIGTERM)
+	service := cron.StartPeer("ann")
+	cron.Want("ok\n", "health")
+	login.Want("ok\n", "health")
+	service.End(syscall.SIGTERM)
 
-	session := login.startPeer("bob")
-	login.want("ok\n", "health")
-	cron.want("ok\n", "health", "--via", "bob")
-	otherSession.refuses(exit.BadUsage, "no running peer", "health")
-	session.end(syscall.SIGTERM)
-	if left, _ := filepath.Glob(filepath.Join(cron.folder(), "*")); len(left) > 0 {
+	session := login.StartPeer("bob")
+	login.Want("ok\n", "health")
+	cron.Want("ok\n", "health", "--via", "bob")
+	otherSession.Refuses(exit.BadUsage, "no running peer", "health")
+	session.End(syscall.SIGTERM)
+	if left, _ := filepath.Glob(filepath.Join(cron.Folder(), "*")); len(left) > 0 {
 		t.Errorf("left behind: %v", left)
 	}
 }
@@ -50,62 +51,62 @@ func TestCommandsFindAPeerHoweverBothWereStarted(t *testing.T) {
 func TestAPeerThatWasKilledAndRestartedIsTheOnlyOne(t *testing.T) {
 	t.Parallel()
 	for _, flags := range [][]string{nil, {"--socket", "none"}, {"--socket", filepath.Join(t.TempDir(), "s")}} {
-		sh := newShell(t)
-		flags = append(flags, "--http", freeAddr(t))
-		sh.startPeer("ann", flags...).end(syscall.SIGKILL)
-		sh.startPeer("bob", flags...)
-		sh.want(`"name": "bob"`, "status")
+		sh := clitest.NewShell(t)
+		flags = append(flags, "--http", clitest.FreeAddr(t))
+		sh.StartPeer("ann", flags...).End(syscall.SIGKILL)
+		sh.StartPeer("bob", flags...)
+		sh.Want(`"name": "bob"`, "status")
 	}
 }
 
 func TestTheNoteOfAKilledPeerDoesNotLeadToAnotherProgram(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
-	addr := freeAddr(t)
-	sh.startPeer("ann", "--http", addr).end(syscall.SIGKILL)
+	sh := clitest.NewShell(t)
+	addr := clitest.FreeAddr(t)
+	sh.StartPeer("ann", "--http", addr).End(syscall.SIGKILL)
 	other, err := net.Listen("tcp", addr)
-	must(t, err)
+	clitest.Must(t, err)
 	defer func() { _ = other.Close() }()
 	for range 2 {
-		sh.refuses(exit.BadUsage, "no running peer", "send", "secret")
+		sh.Refuses(exit.BadUsage, "no running peer", "send", "secret")
 	}
 }
 
 func TestSeveralPeersHaveASocketEach(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
-	sh.startPeer("ann", "--http", "none")
-	sh.startPeer("bob", "--http", "none")
-	usual := filepath.Join(sh.folder(), api.SocketName)
-	sh.refuses(exit.BadUsage, "several peers run here", "status")
-	sh.want(`"name": "bob"`, "status", "--via", "bob")
-	sh.want(`"name": "ann"`, "status", "--via", usual)
-	sh.want(`"name": "ann"`, "status", "--socket", usual)
-	sh.refuses(exit.BadUsage, "a running program listens there", "--socket", usual, "--interface", "lo")
+	sh := clitest.NewShell(t)
+	sh.StartPeer("ann", "--http", "none")
+	sh.StartPeer("bob", "--http", "none")
+	usual := filepath.Join(sh.Folder(), api.SocketName)
+	sh.Refuses(exit.BadUsage, "several peers run here", "status")
+	sh.Want(`"name": "bob"`, "status", "--via", "bob")
+	sh.Want(`"name": "ann"`, "status", "--via", usual)
+	sh.Want(`"name": "ann"`, "status", "--socket", usual)
+	sh.Refuses(exit.BadUsage, "a running program listens there", "--socket", usual, "--interface", "lo")
 
-	cards, _ := filepath.Glob(filepath.Join(sh.folder(), "card-*"))
+	cards, _ := filepath.Glob(filepath.Join(sh.Folder(), "card-*"))
 	for _, card := range cards {
-		must(t, os.Remove(card)) // as a cleaner of /tmp does
+		clitest.Must(t, os.Remove(card)) // as a cleaner of /tmp does
 	}
-	sh.want(`"name": "ann"`, "status", "--via", "ann")
+	sh.Want(`"name": "ann"`, "status", "--via", "ann")
 }
 
 func TestTheSocketNeedsNoKeyAndKeepsOtherUsersOut(t *testing.T) {
 	needRoot(t)
 	t.Parallel()
-	sh := newShell(t)
+	sh := clitest.NewShell(t)
 	public, err := os.MkdirTemp("", "hearsay-test-")
-	must(t, err)
+	clitest.Must(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(public) })
-	must(t, os.Chmod(public, 0o755))
+	clitest.Must(t, os.Chmod(public, 0o755))
 	program, err := os.ReadFile(os.Args[0])
-	must(t, err)
-	must(t, os.WriteFile(filepath.Join(public, "peer"), program, 0o755))
+	clitest.Must(t, err)
+	clitest.Must(t, os.WriteFile(filepath.Join(public, "peer"), program, 0o755))
 	callAs := func(gid uint32, path string) string {
 		var out []byte
-		until(t, patience, "no other test's child has the new program open", func() bool {
+		clitest.Until(t, clitest.Patience, "no other test's child has the new program open", func() bool {
 			cmd := exec.Command(filepath.Join(public, "peer"), "health", "--socket", path)
-			cmd.Env = sh.env
+			cmd.Env = sh.Env
 			cmd.Dir = public
 			cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: gid}}
 			out, _ = cmd.CombinedOutput()
@@ -115,11 +116,11 @@ func TestTheSocketNeedsNoKeyAndKeepsOtherUsersOut(t *testing.T) {
 	}
 
 	closed, shared := filepath.Join(public, "closed"), filepath.Join(public, "shared")
-	key := newKeyFile(t)
-	sh.startPeer("ann", "--key-file", key, "--socket", closed)
-	sh.startPeer("bob", "--key-file", key, "--socket", shared, "--socket-group", "4242")
-	sh.want("id ", "send", "--via", "ann", "without a key")
-	sh.refuses(exit.Failed, "none of the keys", "send", "--via", "ann", "--key-file", newKeyFile(t), "for another mesh")
+	key := clitest.NewKeyFile(t)
+	sh.StartPeer("ann", "--key-file", key, "--socket", closed)
+	sh.StartPeer("bob", "--key-file", key, "--socket", shared, "--socket-group", "4242")
+	sh.Want("id ", "send", "--via", "ann", "without a key")
+	sh.Refuses(exit.Failed, "none of the keys", "send", "--via", "ann", "--key-file", clitest.NewKeyFile(t), "for another mesh")
 	for _, c := range []struct {
 		gid        uint32
 		path, want string
@@ -137,35 +138,35 @@ func TestTheSocketNeedsNoKeyAndKeepsOtherUsersOut(t *testing.T) {
 func TestAFolderOfAnotherUserIsNotUsed(t *testing.T) {
 	needRoot(t)
 	t.Parallel()
-	sh := newShell(t)
-	planted := sh.startPeer("planted")
-	must(t, os.Chown(sh.folder(), nobody, nobody))
-	sh.refuses(exit.BadUsage, "belongs to another user", "send", "secret")
-	planted.end(syscall.SIGKILL)
-	sh.startPeer("ann").waitFor("belongs to another user")
+	sh := clitest.NewShell(t)
+	planted := sh.StartPeer("planted")
+	clitest.Must(t, os.Chown(sh.Folder(), nobody, nobody))
+	sh.Refuses(exit.BadUsage, "belongs to another user", "send", "secret")
+	planted.End(syscall.SIGKILL)
+	sh.StartPeer("ann").WaitFor("belongs to another user")
 }
 
 func TestAPeerRunsWithoutItsDefaultFolder(t *testing.T) {
 	t.Parallel()
-	addr := freeAddr(t)
-	sh := newShell(t).with("TMPDIR=/dev/null/tmp")
-	sh.startPeer("ann", "--http", addr).waitFor("name a path with --socket")
-	sh.want("ok\n", "health", "--via", addr)
+	addr := clitest.FreeAddr(t)
+	sh := clitest.NewShell(t).With("TMPDIR=/dev/null/tmp")
+	sh.StartPeer("ann", "--http", addr).WaitFor("name a path with --socket")
+	sh.Want("ok\n", "health", "--via", addr)
 	for want, flags := range map[string][]string{
 		"--socket (":       {"--socket", "/dev/null/s"},
 		"need a path":      {"--socket-mode", "660"},
 		"--socket-mode (":  {"--socket", "/dev/null/s", "--socket-mode", "rw"},
 		"--socket-group (": {"--socket", "/dev/null/s", "--socket-group", "no-such-group"},
 	} {
-		sh.refuses(exit.BadUsage, want, slices.Concat(flags, []string{"--interface", "lo"})...)
+		sh.Refuses(exit.BadUsage, want, slices.Concat(flags, []string{"--interface", "lo"})...)
 	}
 }
 
 func TestCommandsUseTheSocketOfTheService(t *testing.T) {
-	withService(t, "PEER_HTTP=none")
-	newShell(t).startPeer("kitchen", "--socket", settings.ServiceSocket, "--key-file", newKeyFile(t))
+	clitest.WithService(t, "PEER_HTTP=none")
+	clitest.NewShell(t).StartPeer("kitchen", "--socket", settings.ServiceSocket, "--key-file", clitest.NewKeyFile(t))
 	for _, args := range [][]string{{"health"}, {"health", "--via", "kitchen"}} {
-		if code, out := callAs("hearsay", args...); code != exit.OK {
+		if code, out := clitest.CallAs("hearsay", args...); code != exit.OK {
 			t.Errorf("%v: exit %d: %s", args, code, out)
 		}
 	}
@@ -173,21 +174,21 @@ func TestCommandsUseTheSocketOfTheService(t *testing.T) {
 
 func TestSystemdIsToldOfReadinessAndOfTheEnd(t *testing.T) {
 	t.Parallel()
-	manager, err := net.ListenPacket("unixgram", fmt.Sprintf("@hearsay-test-%s", freeAddr(t)))
-	must(t, err)
+	manager, err := net.ListenPacket("unixgram", fmt.Sprintf("@hearsay-test-%s", clitest.FreeAddr(t)))
+	clitest.Must(t, err)
 	defer func() { _ = manager.Close() }()
 	want := func(state string) {
 		t.Helper()
-		must(t, manager.SetReadDeadline(time.Now().Add(patience)))
+		clitest.Must(t, manager.SetReadDeadline(time.Now().Add(clitest.Patience)))
 		got := make([]byte, 256)
 		if n, _, err := manager.ReadFrom(got); !bytes.HasPrefix(got[:n], []byte(state)) {
 			t.Fatalf("got %q (%v), want %s", got[:n], err, state)
 		}
 	}
-	sh := newShell(t)
-	p := sh.with("NOTIFY_SOCKET=" + manager.LocalAddr().String()).startPeer("ann")
+	sh := clitest.NewShell(t)
+	p := sh.With("NOTIFY_SOCKET=" + manager.LocalAddr().String()).StartPeer("ann")
 	want("READY=1\n")
-	sh.want(`"ready": true`, "status")
-	p.end(syscall.SIGTERM)
+	sh.Want(`"ready": true`, "status")
+	p.End(syscall.SIGTERM)
 	want("STOPPING=1\n")
 }

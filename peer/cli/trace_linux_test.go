@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 )
 
@@ -11,30 +12,30 @@ const callersTraceID = "0123456789abcdef0123456789abcdef"
 
 func TestSendSaysWhenItsMessageIsNotSampled(t *testing.T) {
 	t.Parallel()
-	spans, traced := collectSpans(t)
-	sh := newShell(t)
-	sh.with(traced...).with("PEER_TRACE_LIMIT=0.0001").startPeer("ann")
-	send := func(sh shell, args ...string) (trace, errs string) {
-		j := sh.start(append([]string{"send", "hello"}, args...)...)
-		if code := j.wait(); code != exit.OK {
-			t.Fatalf("exit %d: %s", code, j.errs.String())
+	spans, traced := clitest.CollectSpans(t)
+	sh := clitest.NewShell(t)
+	sh.With(traced...).With("PEER_TRACE_LIMIT=0.0001").StartPeer("ann")
+	send := func(sh clitest.Shell, args ...string) (trace, errs string) {
+		j := sh.Start(append([]string{"send", "hello"}, args...)...)
+		if code := j.Wait(); code != exit.OK {
+			t.Fatalf("exit %d: %s", code, j.Errs.String())
 		}
-		return strings.Fields(j.out.String())[3], j.errs.String()
+		return strings.Fields(j.Out.String())[3], j.Errs.String()
 	}
-	if _, code := sh.pipe(strings.Repeat("load\n", 1200), "send", "--lines"); code != exit.OK {
+	if _, code := sh.Pipe(strings.Repeat("load\n", 1200), "send", "--lines"); code != exit.OK {
 		t.Fatalf("exit %d", code)
 	}
 	trace, errs := send(sh)
 	if strings.Contains(errs, "sampled") {
 		t.Errorf("after other traffic it says %q", errs)
 	}
-	spans.await(t, "publish mesh "+trace)
-	if trace, errs := send(sh.with("TRACEPARENT=00-" + callersTraceID + "-00000000000000c7-00")); trace != callersTraceID || !strings.Contains(errs, "the sampler has not") {
+	spans.Await(t, "publish mesh "+trace)
+	if trace, errs := send(sh.With("TRACEPARENT=00-" + callersTraceID + "-00000000000000c7-00")); trace != callersTraceID || !strings.Contains(errs, "the sampler has not") {
 		t.Errorf("beneath a parent that is not sampled it has the trace %s, and says %q", trace, errs)
 	}
 
-	plain := newShell(t)
-	plain.startPeer("bob")
+	plain := clitest.NewShell(t)
+	plain.StartPeer("bob")
 	if _, errs := send(plain); strings.Contains(errs, "sampled") {
 		t.Errorf("without a collector it says %q", errs)
 	}
@@ -45,16 +46,16 @@ func TestSendSaysWhenItsMessageIsNotSampled(t *testing.T) {
 
 func TestAHandlerGetsTheSendersContextAndItsFailureNamesTheTrace(t *testing.T) {
 	t.Parallel()
-	_, traced := collectSpans(t)
-	sh := newShell(t)
-	sh.with(traced...).startPeer("ann")
+	_, traced := clitest.CollectSpans(t)
+	sh := clitest.NewShell(t)
+	sh.With(traced...).StartPeer("ann")
 	const show = `echo "$TRACESTATE $BAGGAGE"`
-	failing := sh.listen("orders/#", "--count", "1", "--max-attempts", "1", "--dead-letter", "dead", "--exec", show+"; exit 3")
-	letters := sh.listen("dead", "--count", "1", "--exec", show)
-	sh.with("TRACEPARENT=00-"+callersTraceID+"-00000000000000c7-01", "TRACESTATE=v=1", "BAGGAGE=shop=7").send("--topic", "orders/17", "paid")
-	letters.wantOutput("v=1 shop=7\n")
-	failing.wait()
-	if out, errs := failing.out.String(), failing.errs.String(); out != "v=1 shop=7\n" || !strings.Contains(errs, "trace_id="+callersTraceID) {
+	failing := sh.Listen("orders/#", "--count", "1", "--max-attempts", "1", "--dead-letter", "dead", "--exec", show+"; exit 3")
+	letters := sh.Listen("dead", "--count", "1", "--exec", show)
+	sh.With("TRACEPARENT=00-"+callersTraceID+"-00000000000000c7-01", "TRACESTATE=v=1", "BAGGAGE=shop=7").Send("--topic", "orders/17", "paid")
+	letters.WantOutput("v=1 shop=7\n")
+	failing.Wait()
+	if out, errs := failing.Out.String(), failing.Errs.String(); out != "v=1 shop=7\n" || !strings.Contains(errs, "trace_id="+callersTraceID) {
 		t.Errorf("the command printed %q, and the log is %q", out, errs)
 	}
 }

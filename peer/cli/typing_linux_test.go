@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 )
 
@@ -22,35 +23,35 @@ const (
 // chat is the peer ann on a terminal, and the peer ben on pipes.
 type chat struct {
 	*terminal
-	sh       shell
-	ann, ben *job
+	sh       clitest.Shell
+	ann, ben *clitest.Job
 	benAddr  string
 }
 
 // newChat starts ben, and prepares ann.
 func newChat(t *testing.T, annFlags ...string) *chat {
 	t.Parallel()
-	c := &chat{sh: newShell(t), terminal: newTerminal(t), benAddr: freeAddr(t)}
-	c.ben = c.sh.startPeer("ben", "--listen", c.benAddr)
-	c.ann = c.attach(c.sh.preparePeer("ann", append(annFlags, "--join", c.benAddr)...))
+	c := &chat{sh: clitest.NewShell(t), terminal: newTerminal(t), benAddr: clitest.FreeAddr(t)}
+	c.ben = c.sh.StartPeer("ben", "--listen", c.benAddr)
+	c.ann = c.attach(c.sh.PreparePeer("ann", append(annFlags, "--join", c.benAddr)...))
 	return c
 }
 
 func startChat(t *testing.T) *chat {
 	c := newChat(t)
-	c.ann.start()
+	c.ann.Start()
 	c.await(annGreets, "* ben is connected.", "> ")
 	return c
 }
 
 // startScript runs a script of a shell with job control in place of ann. "$@" is ann's command.
 func (c *chat) startScript(script string) {
-	c.ann.cmd.Args = slices.Concat([]string{"sh", "-c", "set -m; " + script, "sh"}, c.ann.cmd.Args)
-	c.ann.cmd.Path = "/bin/sh"
-	c.ann.start()
+	c.ann.Cmd.Args = slices.Concat([]string{"sh", "-c", "set -m; " + script, "sh"}, c.ann.Cmd.Args)
+	c.ann.Cmd.Path = "/bin/sh"
+	c.ann.Start()
 }
 
-func (c *chat) benSays(text string) { c.sh.want("", "send", "--via", "ben", text) }
+func (c *chat) benSays(text string) { c.sh.Want("", "send", "--via", "ben", text) }
 
 func TestOutputLeavesTheTypedLineIntact(t *testing.T) {
 	c := startChat(t)
@@ -59,10 +60,10 @@ func TestOutputLeavesTheTypedLineIntact(t *testing.T) {
 	c.benSays("\x1b[2J\x1b]0;title\a\u009b")
 	c.await(`ben: \x1b[2J\x1b]0;title\x07\u009b`, "> hello, b")
 	c.press("en\r")
-	c.ben.waitFor("ann: hello, ben\n")
+	c.ben.WaitFor("ann: hello, ben\n")
 	c.press("bye")
 	c.await("> bye")
-	c.ben.end(syscall.SIGTERM)
+	c.ben.End(syscall.SIGTERM)
 	c.await(annGreets, "* ben is connected.", `ben: \x1b[2J\x1b]0;title\x07\u009b`, "> hello, ben", "* ben has left.", "> bye")
 	if rows := c.rows(); !strings.HasPrefix(rows[0], "* Warning: this mesh is open") || rows[1] != annGreets {
 		t.Errorf("the screen begins with %q", rows[:2])
@@ -105,7 +106,7 @@ func TestPastesAndLongLinesArriveWhole(t *testing.T) {
 		fmt.Fprintf(&want, "ann: %d\\t€\n", i)
 	}
 	c.press(paste.String() + long + "\r")
-	c.ben.waitFor(want.String() + "ann: " + long + "\n")
+	c.ben.WaitFor(want.String() + "ann: " + long + "\n")
 
 	c.press(strings.Repeat("x", wire.MaxBody+1) + "\r" + strings.Repeat("0123456789", 3))
 	c.awaitText("* Error: a line of standard input is too long and was not published (line: 302, bytes: 65537, limit: 65536)")
@@ -119,7 +120,7 @@ func TestCtrlDEndsTheInputButNotThePeer(t *testing.T) {
 	c.press("last\x04\x04")
 	c.await("> last", inputEnded, "")
 	c.wantRestored()
-	c.ben.waitFor("ann: last\n")
+	c.ben.WaitFor("ann: last\n")
 	c.benSays("still there?")
 	c.await(inputEnded, "ben: still there?", "")
 }
@@ -140,12 +141,12 @@ func TestEachEndRestoresTheTerminal(t *testing.T) {
 			c.press("unsent")
 			c.await("> unsent")
 			c.press(test.keys)
-			if code := c.ann.end(test.signal); code != test.wantCode { // The signal 0 has no effect.
+			if code := c.ann.End(test.signal); code != test.wantCode { // The signal 0 has no effect.
 				t.Errorf("the exit code is %d, want %d", code, test.wantCode)
 			}
 			c.wantRestored()
 			if test.wantCode == exit.OK {
-				c.ben.waitFor("reason=goodbye")
+				c.ben.WaitFor("reason=goodbye")
 			}
 		})
 	}
@@ -153,7 +154,7 @@ func TestEachEndRestoresTheTerminal(t *testing.T) {
 
 func TestAFailedStartLeavesTheTerminalAlone(t *testing.T) {
 	c := newChat(t, "--links", "300")
-	if code := c.ann.start().wait(); code != exit.BadUsage {
+	if code := c.ann.Start().Wait(); code != exit.BadUsage {
 		t.Errorf("the exit code is %d", code)
 	}
 	c.awaitText("--links")
@@ -178,9 +179,9 @@ func TestCtrlZGivesTheTerminalBackUntilFg(t *testing.T) {
 	c.press("\r")
 	c.await("> half")
 	c.press(" and half\r")
-	c.ben.waitFor("ann: half and half\n")
+	c.ben.WaitFor("ann: half and half\n")
 	c.press("\x03")
-	c.ann.wait()
+	c.ann.Wait()
 	c.wantRestored()
 }
 
@@ -192,27 +193,27 @@ func TestABackgroundJobHasNoPromptUntilFg(t *testing.T) {
 	c.press("\r")
 	c.await("> ")
 	c.press("hello\r")
-	c.ben.waitFor("ann: hello\n")
+	c.ben.WaitFor("ann: hello\n")
 	c.press("\x03")
-	c.ann.wait()
+	c.ann.Wait()
 	c.wantRestored()
 }
 
 func TestCtrlZIsIgnoredWithoutAShell(t *testing.T) {
 	c := startChat(t)
 	c.press("a\x1ab\r")
-	c.ben.waitFor("ann: ab\n")
+	c.ben.WaitFor("ann: ab\n")
 }
 
 func TestAChosenLogLevelAppliesBesideThePrompt(t *testing.T) {
-	for name, choose := range map[string]func(*job){
-		"flag":     func(j *job) { j.cmd.Args = append(j.cmd.Args, "--log-level", "info") },
-		"variable": func(j *job) { j.cmd.Env = append(j.cmd.Env, "PEER_LOG_LEVEL=info") },
+	for name, choose := range map[string]func(*clitest.Job){
+		"flag":     func(j *clitest.Job) { j.Cmd.Args = append(j.Cmd.Args, "--log-level", "info") },
+		"variable": func(j *clitest.Job) { j.Cmd.Env = append(j.Cmd.Env, "PEER_LOG_LEVEL=info") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newChat(t)
 			choose(c.ann)
-			c.ann.start()
+			c.ann.Start()
 			c.awaitText("msg=listening")
 			c.await("> ")
 		})
@@ -221,30 +222,30 @@ func TestAChosenLogLevelAppliesBesideThePrompt(t *testing.T) {
 
 func TestARedirectedLogStaysComplete(t *testing.T) {
 	c := newChat(t)
-	c.ann.cmd.Stderr = &c.ann.errs
-	c.ann.start().waitFor("msg=listening")
+	c.ann.Cmd.Stderr = &c.ann.Errs
+	c.ann.Start().WaitFor("msg=listening")
 	c.await(annGreets, "* ben is connected.", "> ")
 }
 
 func TestOnlyAPersonGetsThePrompt(t *testing.T) {
-	for name, change := range map[string]func(*job){
-		"--json":           func(j *job) { j.cmd.Args = append(j.cmd.Args, "--json") },
-		"output to a pipe": func(j *job) { j.cmd.Stdout = &j.out },
-		"a dumb terminal":  func(j *job) { j.cmd.Env = append(j.cmd.Env, "TERM=dumb") },
-		"input from a pipe": func(j *job) {
-			j.cmd.Stdin = strings.NewReader("")
-			j.cmd.SysProcAttr.Ctty = syscall.Stdout
+	for name, change := range map[string]func(*clitest.Job){
+		"--json":           func(j *clitest.Job) { j.Cmd.Args = append(j.Cmd.Args, "--json") },
+		"output to a pipe": func(j *clitest.Job) { j.Cmd.Stdout = &j.Out },
+		"a dumb terminal":  func(j *clitest.Job) { j.Cmd.Env = append(j.Cmd.Env, "TERM=dumb") },
+		"input from a pipe": func(j *clitest.Job) {
+			j.Cmd.Stdin = strings.NewReader("")
+			j.Cmd.SysProcAttr.Ctty = syscall.Stdout
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newChat(t)
 			change(c.ann)
-			c.ann.start()
+			c.ann.Start()
 			c.awaitText(`msg="link up"`)
 			c.wantRestored()
-			c.ann.end(syscall.SIGTERM)
+			c.ann.End(syscall.SIGTERM)
 			c.awaitText("msg=leaving")
-			for line := range strings.Lines(c.output.String() + c.ann.out.String()) {
+			for line := range strings.Lines(c.output.String() + c.ann.Out.String()) {
 				if !strings.HasPrefix(line, "time=") {
 					t.Errorf("the peer prints %q", line)
 				}

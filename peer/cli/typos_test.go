@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 )
 
@@ -77,7 +78,7 @@ func TestARefusedCommandLineGetsOnlyUsefulAdvice(t *testing.T) {
 		"delete":     "name a topic or a filter",
 		"who -t a b": "who takes one filter",
 	} {
-		if code, said := callAs("hearsay", strings.Fields(typed)...); code != exit.BadUsage || !strings.HasPrefix(said, "hearsay: "+want) {
+		if code, said := clitest.CallAs("hearsay", strings.Fields(typed)...); code != exit.BadUsage || !strings.HasPrefix(said, "hearsay: "+want) {
 			t.Errorf("%s: exit %d, %q, want it to begin with %q", typed, code, said, want)
 		}
 	}

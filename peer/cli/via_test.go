@@ -13,6 +13,7 @@ import (
 
 	"hearsay/internal/core/wire"
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/node"
 	"hearsay/peer/node/nodetest"
@@ -20,7 +21,7 @@ import (
 
 // Two peers of one machine have different names, by which a command finds the one that it wants.
 func TestVia(t *testing.T) {
-	withService(t, "")
+	clitest.WithService(t, "")
 	var nodes []*node.Node
 	for range 2 {
 		cfg := node.Config{Listen: nodetest.Addr(t), NoMulticast: true}

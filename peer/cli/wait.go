@@ -15,6 +15,7 @@ import (
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/cli/internal/iostreams"
 	"hearsay/peer/cli/internal/progname"
+	"hearsay/peer/cli/internal/target"
 	"hearsay/peer/node"
 )
 
@@ -34,7 +35,7 @@ type waitCmd struct {
 
 // waitFlags are the flags that both wait commands share.
 type waitFlags struct {
-	target
+	target.Peer
 	Timeout *time.Duration `env:"-" help:"Exit 1 after this time, and report what the peer is waiting for. Default: no limit." placeholder:"DURATION"`
 }
 
@@ -83,7 +84,7 @@ func (w *waiter) run(flags *waitFlags) error {
 		defer cancel()
 	}
 	w.began = time.Now()
-	peers := &locator{asked: flags.target}
+	peers := &target.Locator{Asked: flags.Peer}
 	for ctx.Err() == nil {
 		err := w.try(ctx, peers)
 		switch {
@@ -103,8 +104,8 @@ func (w *waiter) run(flags *waitFlags) error {
 }
 
 // try finds the peer, and waits until the condition is met or the peer stops responding.
-func (w *waiter) try(ctx context.Context, peers *locator) error {
-	peer, err := peers.findSame()
+func (w *waiter) try(ctx context.Context, peers *target.Locator) error {
+	peer, err := peers.FindSame()
 	if err != nil {
 		return err
 	}

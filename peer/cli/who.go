@@ -14,12 +14,13 @@ import (
 	"hearsay/peer/cli/internal/display"
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/target"
 )
 
 // whoCmd implements `hearsay who`, which lists the names that running programs have registered with
 // `hearsay announce`.
 type whoCmd struct {
-	target
+	target.Peer
 	Topic  cmdflag.ExactTexts `short:"t" env:"-" help:"A name, or a filter in which + matches one level and # matches all remaining levels. Default: all names." placeholder:"FILTER"`
 	Watch  bool               `env:"-" help:"Keep running, and print names as they appear and disappear."`
 	Wait   bool               `env:"-" help:"If no peer answers yet, wait for one. With --watch, also continue after the peer has restarted."`
@@ -71,7 +72,7 @@ type outputError struct{ error }
 // untilDone lists or watches the announced names. With --wait, it retries while the peer is
 // unreachable.
 func (c *whoCmd) untilDone(ctx context.Context, s *iostreams.Streams) error {
-	peers := &locator{asked: c.target}
+	peers := &target.Locator{Asked: c.Peer}
 	for {
 		err := c.try(ctx, peers, s)
 		_, unwritten := errors.AsType[outputError](err)
@@ -94,7 +95,7 @@ func (c *whoCmd) untilDone(ctx context.Context, s *iostreams.Streams) error {
 	}
 }
 
-func (c *whoCmd) try(ctx context.Context, peers *locator, s *iostreams.Streams) error {
+func (c *whoCmd) try(ctx context.Context, peers *target.Locator, s *iostreams.Streams) error {
 	find := peers.Find
 	if c.view.live {
 		find = peers.Relocate

@@ -7,30 +7,31 @@ import (
 	"testing"
 
 	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 )
 
 func TestWhoWaitsForItsPeerAndOutlastsARestart(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
-	sh.refuses(exit.BadUsage, "peer", "who", "--via", "ann")
-	list := sh.start("who", "--wait", "--via", "ann").waitFor("trying again")
-	patient := sh.start("who", "--watch", "--wait", "--via", "ann").waitFor("trying again")
-	peer := sh.startPeer("ann")
-	list.wantOutput("")
-	patient.waitFor("watching")
-	holder := sh.start("announce", "old")
-	patient.waitFor("arrived  old")
-	hasty := sh.start("who", "--watch").waitFor("watching")
-	peer.end(os.Kill)
-	holder.end(os.Kill)
-	if code := hasty.wait(); code != exit.Failed || !strings.Contains(hasty.errs.String(), "add --wait") {
-		t.Errorf("without --wait: exit %d, %s", code, hasty.errs.String())
+	sh := clitest.NewShell(t)
+	sh.Refuses(exit.BadUsage, "peer", "who", "--via", "ann")
+	list := sh.Start("who", "--wait", "--via", "ann").WaitFor("trying again")
+	patient := sh.Start("who", "--watch", "--wait", "--via", "ann").WaitFor("trying again")
+	peer := sh.StartPeer("ann")
+	list.WantOutput("")
+	patient.WaitFor("watching")
+	holder := sh.Start("announce", "old")
+	patient.WaitFor("arrived  old")
+	hasty := sh.Start("who", "--watch").WaitFor("watching")
+	peer.End(os.Kill)
+	holder.End(os.Kill)
+	if code := hasty.Wait(); code != exit.Failed || !strings.Contains(hasty.Errs.String(), "add --wait") {
+		t.Errorf("without --wait: exit %d, %s", code, hasty.Errs.String())
 	}
-	sh.startPeer("ann")
-	sh.start("announce", "new")
-	patient.waitFor("arrived  new").end(os.Interrupt)
-	patient.wantOutput("arrived  old at ann\nsilent   old at ann\narrived  new at ann\n")
+	sh.StartPeer("ann")
+	sh.Start("announce", "new")
+	patient.WaitFor("arrived  new").End(os.Interrupt)
+	patient.WantOutput("arrived  old at ann\nsilent   old at ann\narrived  new at ann\n")
 }
 
 func TestWhoShowsOnlyWhatHasChangedBetweenStreams(t *testing.T) {

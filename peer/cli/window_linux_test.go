@@ -5,40 +5,41 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 )
 
 func TestListenEndsAtUntil(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
-	sh.startPeer("ann")
+	sh := clitest.NewShell(t)
+	sh.StartPeer("ann")
 	resumed := []string{"listen", "--history", "--resume", filepath.Join(t.TempDir(), "position"), "--until"}
-	sh.start("listen", "--history", "--until", "now").wantOutput("")
-	sh.send("early")
+	sh.Start("listen", "--history", "--until", "now").WantOutput("")
+	sh.Send("early")
 	// The reader ends by itself at this time, so what is sent afterwards is later.
 	between := time.Now().Add(time.Second).Format(time.RFC3339Nano)
-	sh.start("listen", "--history", "--until", between).wantOutput("ann: early\n")
-	sh.send("late")
+	sh.Start("listen", "--history", "--until", between).WantOutput("ann: early\n")
+	sh.Send("late")
 
-	sh.start("listen", "--history", "--until", "now").wantOutput("ann: early\nann: late\n")
-	sh.start("listen", "--since", between, "--until", "now").wantOutput("ann: late\n")
-	sh.start("listen", "--since", "2h", "--until", "1h").wantOutput("")
-	sh.start("listen", "--history", "--until", "now", "no/match").wantOutput("")
-	sh.start(append(resumed, between)...).wantOutput("ann: early\n")
-	sh.start(append(resumed, "now")...).wantOutput("ann: late\n")
-	sh.start(append(resumed, "now")...).wantOutput("")
+	sh.Start("listen", "--history", "--until", "now").WantOutput("ann: early\nann: late\n")
+	sh.Start("listen", "--since", between, "--until", "now").WantOutput("ann: late\n")
+	sh.Start("listen", "--since", "2h", "--until", "1h").WantOutput("")
+	sh.Start("listen", "--history", "--until", "now", "no/match").WantOutput("")
+	sh.Start(append(resumed, between)...).WantOutput("ann: early\n")
+	sh.Start(append(resumed, "now")...).WantOutput("ann: late\n")
+	sh.Start(append(resumed, "now")...).WantOutput("")
 
-	sh.comesToSay(t, exit.Failed, "--until was not reached", "listen", "--until", time.Now().Add(time.Hour).Format(time.RFC3339), "--timeout", "200ms")
-	sh.refuses(exit.BadUsage, "add --history", "listen", "--until", "1h")
-	sh.refuses(exit.BadUsage, "before --since", "listen", "--since", "1h", "--until", "2h")
-	sh.refuses(exit.BadUsage, "--until: ", "listen", "--history", "--until", "teatime")
+	sh.ComesToSay(t, exit.Failed, "--until was not reached", "listen", "--until", time.Now().Add(time.Hour).Format(time.RFC3339), "--timeout", "200ms")
+	sh.Refuses(exit.BadUsage, "add --history", "listen", "--until", "1h")
+	sh.Refuses(exit.BadUsage, "before --since", "listen", "--since", "1h", "--until", "2h")
+	sh.Refuses(exit.BadUsage, "--until: ", "listen", "--history", "--until", "teatime")
 }
 
 func TestListenSaysHowItHasReadTheTimes(t *testing.T) {
 	t.Parallel()
-	sh := newShell(t)
-	sh.startPeer("ann")
+	sh := clitest.NewShell(t)
+	sh.StartPeer("ann")
 	const span = "reading since 2020-07-01 14:00:00 -04:00 EDT, until 2020-07-01 15:00:00 -04:00 EDT"
-	sh.with("TZ=America/New_York").start("listen", "--since", "1.7.2020 2pm", "--until", "15:00").waitFor(span)
-	sh.with("TZ=America/NewYork").refuses(exit.BadUsage, "names no known zone", "listen", "--since", "yesterday")
+	sh.With("TZ=America/New_York").Start("listen", "--since", "1.7.2020 2pm", "--until", "15:00").WaitFor(span)
+	sh.With("TZ=America/NewYork").Refuses(exit.BadUsage, "names no known zone", "listen", "--since", "yesterday")
 }

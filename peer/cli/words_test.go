@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/clitest"
 	"hearsay/peer/cli/internal/exit"
 )
 
@@ -29,7 +29,7 @@ func TestWordsOfOtherToolsLeadToACommand(t *testing.T) {
 		{"set a b", exit.BadUsage, "--keep"},
 		{"banana", exit.BadUsage, "the commands are run, send, listen"},
 	} {
-		if code, output := callAs("hearsay", strings.Fields(c.typed)...); code != c.code || !strings.Contains(output, c.says) {
+		if code, output := clitest.CallAs("hearsay", strings.Fields(c.typed)...); code != c.code || !strings.Contains(output, c.says) {
 			t.Errorf("%s: exit %d, %.200q, want %q in it", c.typed, code, output, c.says)
 		}
 	}
@@ -88,22 +88,5 @@ func TestDoubtfulCommandsWorkAndSaySo(t *testing.T) {
 		if code != c.code || !strings.Contains(out.String(), c.prints) || !saidOnce {
 			t.Errorf("%q: exit %d, prints %q, says %q", c.args, code, &out, &errs)
 		}
-	}
-}
-
-func TestAnAddressWithoutAPortGetsTheUsualOne(t *testing.T) {
-	withService(t, "")
-	own := listenForAPI(t)
-	defer api.Note("192.0.2.9", own)()
-	for via, want := range map[string]string{
-		"192.0.2.2": "192.0.2.2:7070", "::1": "[::1]:7070", "[::1]": "[::1]:7070", "localhost": "localhost:7070",
-		"192.0.2.2:80": "192.0.2.2:80", "[::1]:80": "[::1]:80", "192.0.2.9": own,
-	} {
-		if got, err := (target{Via: via}).resolve(); err != nil || got.Via != want {
-			t.Errorf("%s leads to %q (%v), want %s", via, got.Via, err, want)
-		}
-	}
-	if _, err := (target{Via: "box.example"}).resolve(); err == nil || !strings.Contains(err.Error(), "--via box.example:7070") {
-		t.Errorf("a host's name without a port: %v", err)
 	}
 }

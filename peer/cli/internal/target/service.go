@@ -1,4 +1,4 @@
-package cli
+package target
 
 import (
 	"errors"
@@ -18,7 +18,7 @@ const serviceAnswersWithin = time.Second
 
 // find locates a local peer, by name if one is given. It prefers the user's own peers to the system service. It reaches the
 // service by its socket, or by its address if this user may not use the socket.
-func (t target) find() (target, error) {
+func (t Peer) find() (Peer, error) {
 	own, err := api.FindLocal(t.Via)
 	if err == nil {
 		return t.at(own), nil
@@ -27,7 +27,7 @@ func (t target) find() (target, error) {
 		return t, err
 	}
 	service, socketErr := api.Identify(settings.ServiceSocket)
-	bySocket := target{Socket: settings.ServiceSocket}
+	bySocket := Peer{Socket: settings.ServiceSocket}
 	if t.Via != "" {
 		if socketErr == nil && service.Name == t.Via {
 			return bySocket, nil
@@ -51,7 +51,7 @@ func (t target) find() (target, error) {
 
 // serviceAddress reads the service's address and key file from its settings file. The argument err is the error from the
 // failed search for the user's own peers.
-func (t target) serviceAddress(err error) (target, error) {
+func (t Peer) serviceAddress(err error) (Peer, error) {
 	variables, mistakes, readErr := settings.Read(settings.ServiceFile)
 	if errors.Is(readErr, fs.ErrNotExist) {
 		return t, err

@@ -1,4 +1,6 @@
-package cli
+// Package target chooses the running peer that a command talks to, and finds that peer again after
+// it has restarted.
+package target
 
 import (
 	"errors"
@@ -14,9 +16,9 @@ import (
 	"hearsay/peer/cli/internal/exit"
 )
 
-// target holds the flags with which client commands, such as send and status, select the peer to
+// Peer holds the flags with which client commands, such as send and status, select the peer to
 // talk to.
-type target struct {
+type Peer struct {
 	Via     string  `aliases:"to" help:"The peer to use. Give the name of a peer on this machine, the address of a peer's HTTP API, or the path of its socket. An IP address without a port means port 7070. Default: --socket, then PEER_HTTP, then the only peer running on this machine, then the system service." placeholder:"NAME|ADDR"`
 	Socket  string  `help:"Path of the peer's Unix socket, which needs no key." placeholder:"PATH"`
 	KeyFile *string `help:"The peer's key file. It is needed only if the peer has a key and you connect to it by its TCP address." placeholder:"FILE"`
@@ -26,8 +28,8 @@ type target struct {
 
 var errNoAPI = errors.New("PEER_HTTP is none, and no socket was found: the peer has no API to talk to; name one with --via")
 
-// client finds the peer that t selects, and returns an API client for it.
-func (t target) client() (*api.Client, error) {
+// Client finds the peer that t selects, and returns an API client for it.
+func (t Peer) Client() (*api.Client, error) {
 	t, err := t.resolve()
 	if err != nil {
 		return nil, err
@@ -36,12 +38,12 @@ func (t target) client() (*api.Client, error) {
 }
 
 // resolve returns a target that has either an address or a socket.
-func (t target) resolve() (target, error) {
+func (t Peer) resolve() (Peer, error) {
 	if path, ok := socketPath(t.Via); ok {
-		return target{Socket: path}, nil
+		return Peer{Socket: path}, nil
 	}
 	if t.Via == "" && t.Socket != "" && t.Socket != "none" {
-		return target{Socket: t.Socket}, nil
+		return Peer{Socket: t.Socket}, nil
 	}
 	t.Socket = ""
 	if t.Via == "" {
@@ -97,15 +99,15 @@ func socketPath(via string) (path string, ok bool) {
 // at returns the target for a local peer that a search has found. It normally uses the peer's
 // socket. With --key-file it prefers the TCP address, because only a TLS handshake can verify that
 // the peer has that key.
-func (t target) at(peer api.Local) target {
+func (t Peer) at(peer api.Local) Peer {
 	if peer.Socket == "" || t.KeyFile != nil && peer.Addr != "" {
-		return target{Via: peer.Addr, KeyFile: t.KeyFile, found: peer.Name}
+		return Peer{Via: peer.Addr, KeyFile: t.KeyFile, found: peer.Name}
 	}
-	return target{Socket: peer.Socket, found: peer.Name}
+	return Peer{Socket: peer.Socket, found: peer.Name}
 }
 
 // connect returns the client of a resolved target.
-func (t target) connect() (*api.Client, error) {
+func (t Peer) connect() (*api.Client, error) {
 	if t.Socket != "" {
 		return api.NewSocketClient(t.Socket), nil
 	}
