@@ -16,6 +16,9 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"hearsay/peer/cli/internal/cmd/read"
+	"hearsay/peer/cli/internal/cmd/send"
+	"hearsay/peer/cli/internal/cmd/site"
 	"hearsay/peer/cli/internal/exit"
 	"hearsay/peer/cli/internal/iostreams"
 	"hearsay/peer/cli/internal/progname"
@@ -24,26 +27,26 @@ import (
 
 // commands is the command line.
 type commands struct {
-	Run    runCmd    `cmd:"" default:"withargs" help:"Run a peer: publish the lines of standard input, and print other peers' messages. This is the default command."`
-	Send   sendCmd   `cmd:"" help:"Publish a text at a running peer, and print the message's id and trace."`
-	Listen listenCmd `cmd:"" help:"Print the messages that a running peer gets, or run a command for each."`
-	Get    getCmd    `cmd:"" help:"Print the kept values of a running peer. Exit 1 if none matches."`
-	Delete deleteCmd `cmd:"" help:"Delete kept values on all peers, and print how many."`
+	Run    runCmd         `cmd:"" default:"withargs" help:"Run a peer: publish the lines of standard input, and print other peers' messages. This is the default command."`
+	Send   send.Cmd       `cmd:"" help:"Publish a text at a running peer, and print the message's id and trace."`
+	Listen read.ListenCmd `cmd:"" help:"Print the messages that a running peer gets, or run a command for each."`
+	Get    read.GetCmd    `cmd:"" help:"Print the kept values of a running peer. Exit 1 if none matches."`
+	Delete send.DeleteCmd `cmd:"" help:"Delete kept values on all peers, and print how many."`
 
-	Ask      askCmd      `cmd:"" help:"Publish a request, and print the answer. Exit 1 if none arrives."`
-	Members  membersCmd  `cmd:"" help:"List the peers that a running peer can reach, and the machines that are missing. BEHIND is the number of messages that a peer knows about but has not received yet. STATE is complete if the peer has all messages that its neighbors have, loading while it catches up, or alone if it has no neighbor."`
-	Readers  readersCmd  `cmd:"" help:"List the named readers, MQTT sessions and consumer groups, with their lag."`
-	Announce announceCmd `cmd:"" help:"Announce a name as online for as long as this command runs."`
-	Who      whoCmd      `cmd:"" help:"List the names that are announced, or watch for changes."`
+	Ask      send.AskCmd      `cmd:"" help:"Publish a request, and print the answer. Exit 1 if none arrives."`
+	Members  site.MembersCmd  `cmd:"" help:"List the peers that a running peer can reach, and the machines that are missing. BEHIND is the number of messages that a peer knows about but has not received yet. STATE is complete if the peer has all messages that its neighbors have, loading while it catches up, or alone if it has no neighbor."`
+	Readers  site.ReadersCmd  `cmd:"" help:"List the named readers, MQTT sessions and consumer groups, with their lag."`
+	Announce site.AnnounceCmd `cmd:"" help:"Announce a name as online for as long as this command runs."`
+	Who      site.WhoCmd      `cmd:"" help:"List the names that are announced, or watch for changes."`
 
-	Status statusCmd `cmd:"" help:"Print the status of a running peer as JSON."`
-	Health healthCmd `cmd:"" help:"Exit 0 if a running peer is healthy, which means that it is alive and answers. A peer without neighbors, or with a failing disk, is healthy too, because a restart would not help. If the peer has a warning, it is printed after the word ok."`
-	Wait   waitCmd   `cmd:"" help:"Wait until a running peer has caught up, or has handed its data over."`
-	Doctor doctorCmd `cmd:"" help:"Check this machine and its network path to the other peers. It takes all flags of run, so pass the same ones as to the peer. Exit 1 if something is wrong."`
-	Data   dataCmd   `cmd:"" help:"Look into a data folder, without starting a peer."`
-	Keygen keygenCmd `cmd:"" help:"Print a new key. Peers that get it with --key-file encrypt their links, and admit only peers that have it too."`
-	Passwd passwdCmd `cmd:"" help:"Set or remove the password of an MQTT user, in a file for --mqtt-passwords."`
-	Hand   handCmd   `cmd:"" hidden:"" help:"Serve a lab beside a running peer, on standard input and output: see package hook."`
+	Status site.StatusCmd `cmd:"" help:"Print the status of a running peer as JSON."`
+	Health site.HealthCmd `cmd:"" help:"Exit 0 if a running peer is healthy, which means that it is alive and answers. A peer without neighbors, or with a failing disk, is healthy too, because a restart would not help. If the peer has a warning, it is printed after the word ok."`
+	Wait   site.WaitCmd   `cmd:"" help:"Wait until a running peer has caught up, or has handed its data over."`
+	Doctor doctorCmd      `cmd:"" help:"Check this machine and its network path to the other peers. It takes all flags of run, so pass the same ones as to the peer. Exit 1 if something is wrong."`
+	Data   dataCmd        `cmd:"" help:"Look into a data folder, without starting a peer."`
+	Keygen keygenCmd      `cmd:"" help:"Print a new key. Peers that get it with --key-file encrypt their links, and admit only peers that have it too."`
+	Passwd passwdCmd      `cmd:"" help:"Set or remove the password of an MQTT user, in a file for --mqtt-passwords."`
+	Hand   handCmd        `cmd:"" hidden:"" help:"Serve a lab beside a running peer, on standard input and output: see package hook."`
 
 	EnvFile string `help:"Read environment variables for the flags from this file of NAME=VALUE lines. Flags and the real environment override the file." placeholder:"FILE"`
 

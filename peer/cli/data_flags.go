@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"io"
 	"log/slog"
 
@@ -70,6 +69,3 @@ func subscribeAt(n *node.Node, store bookmark.Store) (*node.Subscription, error)
 	}
 	return n.Resume(position)
 }
-
-// errSendData is the error for `hearsay send --data`.
-var errSendData = errors.New("--data is for a peer that keeps running: start one with it, and send through that without --once")

@@ -18,6 +18,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"hearsay/internal/core/doctor"
+	"hearsay/peer/cli/internal/cmd/site"
 	"hearsay/peer/cli/internal/cmdflag"
 	"hearsay/peer/cli/internal/display"
 	"hearsay/peer/cli/internal/exit"
@@ -190,7 +191,7 @@ func (c *doctorCmd) findMissing(ctx context.Context) (missing []string, err erro
 		return nil, err
 	}
 	for _, m := range list.Missing {
-		missing = append(missing, string(display.AppendEscaped(nil, []byte(missingText(m, time.Now())))))
+		missing = append(missing, string(display.AppendEscaped(nil, []byte(site.MissingText(m, time.Now())))))
 	}
 	return missing, nil
 }

@@ -10,6 +10,8 @@ import (
 
 	"hearsay/internal/usage/usagetest"
 	"hearsay/peer/cli/internal/clitest"
+	"hearsay/peer/cli/internal/cmd/read"
+	"hearsay/peer/cli/internal/cmd/send"
 	"hearsay/peer/cli/internal/iostreams"
 	"hearsay/peer/cli/internal/progname"
 )
@@ -25,10 +27,10 @@ func TestEveryHelpFitsATerminalAndItsExamplesParse(t *testing.T) {
 		NewParser: func(out io.Writer) *kong.Kong { return quietParser(new(commands), out) },
 		Validate: func(k *kong.Context) error {
 			switch command := k.Selected().Target.Addr().Interface().(type) {
-			case *sendCmd:
-				return command.checkFlags(&iostreams.Streams{Err: io.Discard})
-			case *listenCmd:
-				return command.checkFlags()
+			case *send.Cmd:
+				return command.CheckFlags(&iostreams.Streams{Err: io.Discard})
+			case *read.ListenCmd:
+				return command.CheckFlags()
 			}
 			return nil
 		},

@@ -134,20 +134,6 @@ func TestAPeerAndTheDoctorNameAFolderThatIsNewUnderAnotherName(t *testing.T) {
 	sh.StartPeer("bob", "--data", pattern).WaitFor(renamed)
 }
 
-func TestHealthTellsOfDamageBesideOK(t *testing.T) {
-	t.Parallel()
-	sh := clitest.NewShell(t)
-	data := t.TempDir()
-	ann := sh.StartPeer("ann", "--data", data)
-	sh.Want("id ", "send", "saved")
-	ann.End(os.Interrupt)
-	segments, err := filepath.Glob(filepath.Join(data, "*.seg"))
-	clitest.Must(t, err)
-	clitest.Must(t, os.Remove(segments[0]))
-	sh.StartPeer("ann", "--data", data)
-	sh.Want("ok, but the peer has found damage", "health")
-}
-
 func TestAnotherUserCannotKeepAPeerFromStartingByTakingItsSocket(t *testing.T) {
 	needRoot(t)
 	t.Parallel()

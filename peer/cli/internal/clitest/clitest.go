@@ -28,8 +28,8 @@ type EntryPoint func(name string, args []string, stdin io.Reader, stdout, stderr
 // mainAs is the program under test.
 var mainAs EntryPoint
 
-// callProgram runs the program in this process, as cli.Main does, and returns its exit code.
-func callProgram(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+// Call runs the program in this process, as cli.Main does, and returns its exit code.
+func Call(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	return mainAs(progname.Usual, args, stdin, stdout, stderr)
 }
 
@@ -37,7 +37,7 @@ func callProgram(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 func Main(m *testing.M, program EntryPoint) {
 	mainAs = program
 	if os.Getenv(AsPeer) != "" {
-		os.Exit(callProgram(os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
+		os.Exit(Call(os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 	}
 	telemetry.Quiet(slog.New(slog.DiscardHandler)) // before any test uses gRPC, as in the program
 	os.Exit(m.Run())
@@ -53,7 +53,7 @@ func CallAs(name string, args ...string) (code int, output string) {
 // Capture runs the program in this process.
 func Capture(args ...string) (code int, out, complaint string) {
 	var stdout, stderr bytes.Buffer
-	code = callProgram(args, strings.NewReader(""), &stdout, &stderr)
+	code = Call(args, strings.NewReader(""), &stdout, &stderr)
 	return code, stdout.String(), stderr.String()
 }
 

@@ -1,0 +1,245 @@
+package send
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"sort"
+
+	"hearsay/internal/core/wire"
+	"hearsay/peer/api"
+	"hearsay/peer/cli/internal/iostreams"
+	"hearsay/peer/cli/internal/textinput"
+	"hearsay/peer/internal/diag/hint"
+	"hearsay/peer/internal/sys/pipe"
+	"hearsay/peer/node"
+)
+
+// chunksAhead is how many chunks, of at most 64 KiB each, are read while a batch is in flight. At the limit, reading blocks.
+const chunksAhead = 64
+
+var newline = []byte("\n")
+
+// chunk holds either lines of standard input that arrived together, or one error.
+type chunk struct {
+	text    []byte // the lines, including their line ends
+	count   int
+	tooLong int    // the size of a line that is too long to send; otherwise 0
+	warning string // why the first line may not be what the user meant
+	err     error  // the error from reading standard input
+}
+
+// sendLines sends each line as soon as it arrives. Lines that arrive while a request is in flight are batched into the next
+// request. A line that is too long is reported and skipped, as a peer does with its own standard input.
+func (c *Cmd) sendLines(s *iostreams.Streams, send sender, post node.Post, result *bytes.Buffer) error {
+	limit := roomFor(post)
+	chunks := make(chan chunk, chunksAhead)
+	done := make(chan struct{})
+	defer close(done)
+	in := pipe.Pollable(s.In)
+	defer func() { _ = in.Close() }() // It was only read.
+	go readChunks(in, limit, chunks, done)
+
+	lines := lineSender{send: send, post: post}
+	if c.JSON {
+		lines.ids = s.Out
+	}
+	warned := false
+	for next := range chunks {
+		if next.warning != "" && !warned {
+			warned = true
+			s.Sayf("%s", next.warning)
+		}
+		if err := lines.add(next); err != nil {
+			return err
+		}
+		if next.count > 0 && len(chunks) > 0 {
+			continue
+		}
+		if err := lines.flush(); err != nil {
+			return err
+		}
+		if next.err != nil {
+			return fmt.Errorf("standard input, after %d lines were sent: %w", lines.sent, next.err)
+		}
+		if next.tooLong > 0 {
+			lines.leftOut++
+			s.Sayf("line %d was not sent: it has %d bytes, the limit is %d", lines.sent+lines.leftOut, next.tooLong, limit)
+		}
+	}
+	if c.Keep && lines.endsEmpty {
+		s.Sayf("the last line was empty, which deletes the value of %q", post.Topic)
+	}
+	if !c.JSON {
+		fmt.Fprintln(result, lines.summary())
+	}
+	if lines.leftOut > 0 {
+		return fmt.Errorf("lines that were too long, and not sent: %d", lines.leftOut)
+	}
+	return nil
+}
+
+// roomFor returns the maximum text length that fits in a message with the post's topic and headers.
+func roomFor(post node.Post) int {
+	longest := make([]byte, wire.MaxBody)
+	return sort.Search(wire.MaxBody, func(size int) bool {
+		post.Text = longest[:size+1]
+		return post.Check() != nil
+	})
+}
+
+// readChunks reads until the input ends or done is closed.
+func readChunks(input io.Reader, limit int, chunks chan<- chunk, done <-chan struct{}) {
+	defer close(chunks)
+	pass := func(c chunk) bool {
+		if c.count == 0 && c.tooLong == 0 && c.err == nil {
+			return true
+		}
+		select {
+		case chunks <- c:
+			return true
+		case <-done:
+			return false
+		}
+	}
+	in := bufio.NewReaderSize(textinput.DecodeText(input), 64<<10)
+	for {
+		next, more := readChunk(in, limit)
+		if !pass(next) || !more {
+			return
+		}
+	}
+}
+
+// readChunk returns the complete lines that are already buffered, or else waits for one line.
+func readChunk(in *bufio.Reader, limit int) (next chunk, more bool) {
+	// Take at most limit bytes, so that no line among them can be too long. The lines keep their
+	// line ends, which the peer strips.
+	lines, _ := in.Peek(min(in.Buffered(), limit))
+	count := bytes.Count(lines, newline)
+	if count > api.MaxBatchLines {
+		lines = lines[:api.MaxBatchLines]
+		count = bytes.Count(lines, newline)
+	}
+	if count > 0 {
+		next = chunk{text: bytes.Clone(lines[:bytes.LastIndexByte(lines, '\n')+1]), count: count}
+		_, _ = in.Discard(len(next.text)) // these bytes are already buffered, so this cannot fail
+		return next, true
+	}
+	line, size, end := textinput.ReadLine(in)
+	warning := hint.BareCR(line)
+	switch {
+	case end != nil && !errors.Is(end, io.EOF):
+		next.err = end
+	case size > limit:
+		next.tooLong = size
+	case end == nil || size > 0:
+		// End the line with CRLF. The peer strips one LF or CRLF, so with a plain LF it would also
+		// strip a CR that ends the text.
+		next = chunk{text: append(line, "\r\n"...), count: 1}
+	}
+	next.warning = warning
+	return next, end == nil
+}
+
+// lineSender gathers lines, and sends them in batches.
+type lineSender struct {
+	send sender
+	post node.Post // the topic, headers and options for every line
+	ids  io.Writer // receives each published line's IDs as JSON; may be nil
+
+	waiting   chunk
+	sent      int
+	transient int // how many of the sent lines were transient
+	leftOut   int
+	endsEmpty bool // the last line passed to add was empty
+}
+
+func (l *lineSender) summary() string {
+	if l.transient == 0 {
+		return fmt.Sprintf("%d sent", l.sent)
+	}
+	return fmt.Sprintf("%d sent (%d transient)", l.sent, l.transient)
+}
+
+func (l *lineSender) add(c chunk) error {
+	if len(l.waiting.text)+len(c.text) > api.MaxBatchBytes || l.waiting.count+c.count > api.MaxBatchLines {
+		if err := l.flush(); err != nil {
+			return err
+		}
+	}
+	l.waiting.text = append(l.waiting.text, c.text...)
+	l.waiting.count += c.count
+	if c.count > 0 {
+		last := bytes.LastIndexByte(c.text[:len(c.text)-1], '\n') + 1
+		l.endsEmpty = len(api.LineText(c.text[last:])) == 0
+	}
+	return nil
+}
+
+// flush sends the buffered lines.
+func (l *lineSender) flush() error {
+	for rest := l.waiting.text; len(rest) > 0; {
+		batch, err := l.sendSome(rest)
+		l.sent += batch.Count
+		if batch.Transient {
+			l.transient += batch.Count
+		}
+		if unwritten := l.printIDs(batch); unwritten != nil {
+			return fmt.Errorf("after %d lines were sent: %w", l.sent, unwritten)
+		}
+		// A 503 means that the peer's timeout for the whole request expired under backpressure. If
+		// the peer published some lines first, the mesh is only slow, so send the remaining lines.
+		refusal, refused := errors.AsType[*api.Refusal](err)
+		slow := refused && refusal.Status == http.StatusServiceUnavailable && batch.Count > 0
+		if err == nil && batch.Count == 0 {
+			err = errors.New("the answer is not from a peer")
+		}
+		if err != nil && !slow {
+			return fmt.Errorf("stopped at line %d: %w", l.sent+l.leftOut+1, err)
+		}
+		if batch.Count == l.waiting.count {
+			break
+		}
+		for range batch.Count {
+			_, rest, _ = bytes.Cut(rest, newline)
+		}
+	}
+	l.waiting = chunk{text: l.waiting.text[:0]}
+	return nil
+}
+
+// sendSome sends all lines as one batch if the sender supports batches. Otherwise it sends only the
+// first line.
+func (l *lineSender) sendSome(lines []byte) (api.Batch, error) {
+	post := l.post
+	if l.send.batch != nil {
+		post.Text = lines
+		batch, err := l.send.batch(post)
+		if !errors.Is(err, errNoBatches) {
+			return batch, err
+		}
+	}
+	post.Text = api.LineText(lines[:bytes.IndexByte(lines, '\n')+1])
+	published, err := l.send.one(post)
+	if err != nil {
+		return api.Batch{}, err
+	}
+	return api.Batch{Count: 1, Published: []api.Published{published}, Transient: published.Transient}, nil
+}
+
+func (l *lineSender) printIDs(batch api.Batch) error {
+	if l.ids == nil {
+		return nil
+	}
+	var lines bytes.Buffer
+	enc := json.NewEncoder(&lines)
+	for _, published := range batch.Published {
+		_ = enc.Encode(published) // encoding strings into a buffer cannot fail
+	}
+	return iostreams.WriteLines(l.ids, lines.Bytes())
+}
