@@ -16,7 +16,11 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"hearsay/peer/cli/internal/cmd/data"
+	"hearsay/peer/cli/internal/cmd/doctor"
 	"hearsay/peer/cli/internal/cmd/read"
+	"hearsay/peer/cli/internal/cmd/run"
+	"hearsay/peer/cli/internal/cmd/secrets"
 	"hearsay/peer/cli/internal/cmd/send"
 	"hearsay/peer/cli/internal/cmd/site"
 	"hearsay/peer/cli/internal/exit"
@@ -27,7 +31,7 @@ import (
 
 // commands is the command line.
 type commands struct {
-	Run    runCmd         `cmd:"" default:"withargs" help:"Run a peer: publish the lines of standard input, and print other peers' messages. This is the default command."`
+	Run    run.Cmd        `cmd:"" default:"withargs" help:"Run a peer: publish the lines of standard input, and print other peers' messages. This is the default command."`
 	Send   send.Cmd       `cmd:"" help:"Publish a text at a running peer, and print the message's id and trace."`
 	Listen read.ListenCmd `cmd:"" help:"Print the messages that a running peer gets, or run a command for each."`
 	Get    read.GetCmd    `cmd:"" help:"Print the kept values of a running peer. Exit 1 if none matches."`
@@ -39,14 +43,14 @@ type commands struct {
 	Announce site.AnnounceCmd `cmd:"" help:"Announce a name as online for as long as this command runs."`
 	Who      site.WhoCmd      `cmd:"" help:"List the names that are announced, or watch for changes."`
 
-	Status site.StatusCmd `cmd:"" help:"Print the status of a running peer as JSON."`
-	Health site.HealthCmd `cmd:"" help:"Exit 0 if a running peer is healthy, which means that it is alive and answers. A peer without neighbors, or with a failing disk, is healthy too, because a restart would not help. If the peer has a warning, it is printed after the word ok."`
-	Wait   site.WaitCmd   `cmd:"" help:"Wait until a running peer has caught up, or has handed its data over."`
-	Doctor doctorCmd      `cmd:"" help:"Check this machine and its network path to the other peers. It takes all flags of run, so pass the same ones as to the peer. Exit 1 if something is wrong."`
-	Data   dataCmd        `cmd:"" help:"Look into a data folder, without starting a peer."`
-	Keygen keygenCmd      `cmd:"" help:"Print a new key. Peers that get it with --key-file encrypt their links, and admit only peers that have it too."`
-	Passwd passwdCmd      `cmd:"" help:"Set or remove the password of an MQTT user, in a file for --mqtt-passwords."`
-	Hand   handCmd        `cmd:"" hidden:"" help:"Serve a lab beside a running peer, on standard input and output: see package hook."`
+	Status site.StatusCmd    `cmd:"" help:"Print the status of a running peer as JSON."`
+	Health site.HealthCmd    `cmd:"" help:"Exit 0 if a running peer is healthy, which means that it is alive and answers. A peer without neighbors, or with a failing disk, is healthy too, because a restart would not help. If the peer has a warning, it is printed after the word ok."`
+	Wait   site.WaitCmd      `cmd:"" help:"Wait until a running peer has caught up, or has handed its data over."`
+	Doctor doctor.Cmd        `cmd:"" help:"Check this machine and its network path to the other peers. It takes all flags of run, so pass the same ones as to the peer. Exit 1 if something is wrong."`
+	Data   data.Cmd          `cmd:"" help:"Look into a data folder, without starting a peer."`
+	Keygen secrets.KeygenCmd `cmd:"" help:"Print a new key. Peers that get it with --key-file encrypt their links, and admit only peers that have it too."`
+	Passwd secrets.PasswdCmd `cmd:"" help:"Set or remove the password of an MQTT user, in a file for --mqtt-passwords."`
+	Hand   run.HandCmd       `cmd:"" hidden:"" help:"Serve a lab beside a running peer, on standard input and output: see package hook."`
 
 	EnvFile string `help:"Read environment variables for the flags from this file of NAME=VALUE lines. Flags and the real environment override the file." placeholder:"FILE"`
 
@@ -57,7 +61,7 @@ type commands struct {
 
 // BeforeReset reads the settings file before the flags read their environment variables.
 func (c *commands) BeforeReset(k *kong.Context) error {
-	c.Doctor.useSettings(&c.settings)
+	c.Doctor.UseSettings(&c.settings)
 	return c.settings.LoadFor(k, wholeGrammar)
 }
 

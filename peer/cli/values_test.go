@@ -5,13 +5,15 @@ import (
 	"time"
 
 	"github.com/alecthomas/kong"
+
+	"hearsay/peer/cli/internal/cmd/run"
 )
 
 func TestFlagsAsPeopleTypeThem(t *testing.T) {
 	t.Setenv("PEER_HISTORY", "on")
 	t.Setenv("PEER_QUIET", "OFF")
 	t.Setenv("PEER_LOG_LEVEL", "WARNING")
-	var c runCmd
+	var c run.Cmd
 	parser, err := kong.New(&c, kong.DefaultEnvars("PEER"), Units())
 	if err != nil {
 		t.Fatal(err)

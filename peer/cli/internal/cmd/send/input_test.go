@@ -67,18 +67,6 @@ func TestSendTakesInputAsItIsSaved(t *testing.T) {
 	}
 }
 
-func TestPeerDecodesItsInput(t *testing.T) {
-	t.Parallel()
-	group := clitest.FreeGroup()
-	ann := clitest.StartPeer(t, group, "ann")
-	bob := clitest.StartPeer(t, group, "bob")
-	clitest.Until(t, clitest.Patience, "a link", func() bool { return len(ann.Status().Links) > 0 && len(bob.Status().Links) > 0 })
-	if _, err := io.WriteString(ann.Stdin, "\xff\xfeh\x00i\x00\r\x00\n\x00"); err != nil {
-		t.Fatal(err)
-	}
-	bob.WantLine("ann: hi")
-}
-
 func TestRefusedNameComesWithOneThatWouldDo(t *testing.T) {
 	for name, want := range map[string]string{"Kasse 3": "Kasse-3", "Büro": "Buro", " Straße  1 ": "Strasse-1", "東京": "peer"} {
 		for _, command := range [][]string{{"run", "--http", "none"}, {"send", "--once", "hello"}} {

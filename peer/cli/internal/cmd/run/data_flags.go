@@ -1,0 +1,71 @@
+package run
+
+import (
+	"io"
+	"log/slog"
+
+	"github.com/alecthomas/kong"
+
+	"hearsay/peer/cli/internal/bookmark"
+	"hearsay/peer/cli/internal/settings"
+	"hearsay/peer/node"
+)
+
+// AfterApply is a Kong hook that runs after the flags are parsed. It treats `--data none` as no
+// data folder. It also sets the default of --retain, which depends on whether there is a data
+// folder.
+func (c *Cmd) AfterApply(k *kong.Context) error {
+	c.hasLogLevel = hasLogLevel(k)
+	if settings.NoData(c.Data) {
+		c.Data = ""
+	}
+	for _, flag := range k.Flags() {
+		if flag.Name == "retain" && flag.Set {
+			return nil
+		}
+	}
+	c.Retain = node.DefaultRetain
+	if c.Data != "" {
+		c.Retain = node.DefaultRetainWithData
+	}
+	return nil
+}
+
+// startPrinting prints the messages that other peers publish. It stores the position in the resume file or data folder, if
+// there is one.
+func (c *Cmd) startPrinting(n *node.Node, out io.Writer, file *bookmark.File, log *slog.Logger, stop func()) (wait func() error) {
+	store := bookmark.None(out)
+	damaged := "the resume file is damaged: what was published since the last run may not be printed"
+	switch {
+	case file != nil:
+		file.Log = log
+		store = file
+	case c.Data != "":
+		slots := bookmark.OpenSlots(c.Data, out, c.JSON, log)
+		slots.SyncEvery = c.SyncEvery
+		store = slots
+		damaged = "the position of standard output is damaged: what was published since the last run may not be printed"
+	}
+	sub, err := subscribeAt(n, store)
+	if err != nil {
+		log.Error(damaged, "file", store.Path(), "err", err)
+		sub = n.SubscribeWith(node.SubscribeOptions{History: c.History, Gap: true})
+	}
+	p := startPrinter(n, sub, c.JSON, store, log, stop)
+	return func() error {
+		defer store.Close()
+		return p.wait()
+	}
+}
+
+// subscribeAt subscribes at the position where the last run ended. An error means that the position is damaged.
+func subscribeAt(n *node.Node, store bookmark.Store) (*node.Subscription, error) {
+	position, err := store.Start()
+	switch {
+	case err != nil:
+		return nil, err
+	case position == "":
+		return n.Subscribe(), nil
+	}
+	return n.Resume(position)
+}
