@@ -9,7 +9,8 @@ import (
 )
 
 // Pollable returns a reader of the same bytes as in. If in is a pipe that this process may open
-// again, a read blocks no thread. Closing the result leaves in open.
+// again, a read blocks no thread, and only then is the result an *os.File.
+// Closing the result leaves in open.
 func Pollable(in io.Reader) io.ReadCloser {
 	reader := io.NopCloser(in)
 	file, ok := in.(*os.File)

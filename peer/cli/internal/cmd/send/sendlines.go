@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
+	"runtime"
 	"sort"
 
 	"hearsay/internal/core/wire"
@@ -42,6 +44,11 @@ func (c *Cmd) sendLines(s *iostreams.Streams, send sender, post node.Post, resul
 	defer close(done)
 	in := pipe.Pollable(s.In)
 	defer func() { _ = in.Close() }() // It was only read.
+	if _, polled := in.(*os.File); polled && !c.Once {
+		// Each line passes through several goroutines that take turns. On one thread, these
+		// hand-overs wake no other. A blocking read would hold up that thread, and so would a node.
+		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	}
 	go readChunks(in, limit, chunks, done)
 
 	lines := lineSender{send: send, post: post}
