@@ -33,7 +33,7 @@ import (
 // Its flags have no environment variables, because PEER_RESUME and similar variables are often set for the peer itself.
 type ListenCmd struct {
 	target.Peer
-	Topic   cmdflag.ExactTexts `short:"t" env:"-" help:"Read only messages whose topic matches: + matches one level, and # matches all remaining levels. May be repeated. Default: all messages." placeholder:"FILTER"`
+	Topic   cmdflag.ExactTexts `short:"t" env:"-" help:"Read only messages whose topic matches: + matches one level, and # matches all remaining levels. May be repeated. Default: all messages that are not hidden." placeholder:"FILTER"`
 	JSON    bool               `env:"-" name:"json" help:"Print messages as JSON lines. This command ignores PEER_JSON, which is often set for the peer itself."`
 	Resume  string             `env:"-" help:"File that keeps the position (offset), so that the next run continues from there." placeholder:"FILE"`
 	History bool               `env:"-" help:"Begin with all retained messages, unless --resume has a position."`
