@@ -78,6 +78,8 @@ type conn struct {
 	gate       gate           // nil unless a simulated network must approve the connection's first frame
 	quick      quickio.Writer // writes from the event loop without blocking
 	joined     []byte         // a buffer in which writeQuickly concatenates the unflushed frames
+	flushedAt  time.Time      // when a keyed connection was last flushed
+	inBurst    bool           // that flush followed the previous one within burstGap
 
 	// handedOver counts this connection's reads that are waiting for the event loop.
 	// While it is positive, the reader goroutine must not process a later read itself (quickTurn), because that would reorder the data.

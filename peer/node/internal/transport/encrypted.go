@@ -2,6 +2,7 @@ package transport
 
 import (
 	"net"
+	"time"
 
 	"hearsay/internal/core/wire"
 	"hearsay/peer/internal/sys/quickio"
@@ -13,6 +14,11 @@ import (
 // Invariant: while the writer goroutine is idle, the socket beneath TLS is in non-blocking mode, so
 // no goroutine waits for it with a lock of TLS held. That begins after the writer's first batch,
 // which has waited for the handshake.
+
+// burstGap is the time within which a second flush counts as part of a burst. The writer goroutine
+// then takes over, and puts the frames of several turns into one record. If the loop wrote each turn's
+// frames itself, a burst of MQTT's retained messages would take two thirds longer.
+const burstGap = 100 * time.Microsecond
 
 // newKeyedConn returns a connection on which secure has put TLS.
 func newKeyedConn(id wire.Conn, socket net.Conn, secure func(net.Conn) net.Conn) *conn {
@@ -26,10 +32,16 @@ func newKeyedConn(id wire.Conn, socket net.Conn, secure func(net.Conn) net.Conn)
 	return c
 }
 
+// noteFlush must precede each flush of a keyed TCP connection.
+func (c *conn) noteFlush(now time.Time) {
+	c.inBurst = now.Sub(c.flushedAt) < burstGap
+	c.flushedAt = now
+}
+
 // encryptQuickly writes c.joined, which holds the unflushed frames, without blocking. The writer
 // goroutine must be idle. Whatever is left for it to do remains in c.unflushed.
 func (c *conn) encryptQuickly() {
-	if !c.underlay.Nonblocking() {
+	if c.inBurst || !c.underlay.Nonblocking() {
 		return
 	}
 	if _, err := c.net.Write(c.joined); err != nil {

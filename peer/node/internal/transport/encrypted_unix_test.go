@@ -86,6 +86,25 @@ func TestASmallFrameCrossesAKeyedLinkWithoutTheWriter(t *testing.T) {
 	expectBytes(t, remote, []byte("PING"))
 }
 
+func TestTheWriterTakesOverInABurst(t *testing.T) {
+	c, remote := keyedPair(t)
+	now := time.Now()
+	flushAfter := func(gap time.Duration, frame string) (queued int) {
+		now = now.Add(gap)
+		c.unflushed.push([]byte(frame))
+		c.noteFlush(now)
+		return c.flush(false)
+	}
+	if queued := flushAfter(0, "ONE") + flushAfter(burstGap, "TWO"); queued != 0 {
+		t.Errorf("%d bytes of single frames wait for the writer", queued)
+	}
+	if queued := flushAfter(burstGap/2, "THREE"); queued != len("THREE") {
+		t.Errorf("%d bytes of a burst wait for the writer, want its whole frame", queued)
+	}
+	startWriter(t, c)
+	expectBytes(t, remote, []byte("ONETWOTHREE"))
+}
+
 func TestTheLoopLeavesTheHandshakeToTheWriter(t *testing.T) {
 	near, _ := socketPair(t)
 	c := newKeyedConn(1, near, keys.New(testKey(t)).Client)

@@ -68,6 +68,9 @@ func (l *Links) Flush() (ended bool) {
 	for i, c := range l.dirty {
 		l.dirty[i] = nil
 		c.dirty = false
+		if c.underlay != nil {
+			c.noteFlush(l.shell.Now())
+		}
 		queued := c.flush(c.hungUp)
 		if c.hungUp {
 			continue
