@@ -14,7 +14,7 @@ import (
 const Topic = "$hearsay/here"
 
 const (
-	// MaxTokens is the maximum number of tokens at one peer: twice the number of clients of an MQTT server. Further tokens are
+	// MaxTokens is the maximum number of tokens at one peer, which is more than an MQTT server has clients. Further tokens are
 	// refused.
 	MaxTokens = 2000
 	// MaxData is the maximum size of a token's data in bytes. Every peer that watches presence keeps the data in memory.
