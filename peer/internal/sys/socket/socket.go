@@ -91,7 +91,11 @@ func removeStale(path string) error {
 	}
 	switch err := probe(path); {
 	case Dead(err):
-		return os.Remove(path)
+		// A process that was stopping during the probe has removed its socket itself.
+		if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		return nil
 	case err == nil || errors.Is(err, syscall.EAGAIN):
 		return fmt.Errorf("%s: %w", path, ErrInUse)
 	default:

@@ -10,6 +10,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
+
+	"hearsay/internal/testkit"
 )
 
 var ownerOnly = Access{Mode: 0o600}
@@ -94,4 +97,24 @@ func TestWhatIsNotOursStays(t *testing.T) {
 	if data, err := os.ReadFile(path + ".txt"); string(data) != "precious" {
 		t.Errorf("the file has %q (%v)", data, err)
 	}
+}
+
+func TestAListenerThatEndsDuringTheProbeLeavesItsPathFree(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "s")
+	stopping := listen(t, path)
+	go func() {
+		probing, err := stopping.Accept()
+		_ = stopping.Close()
+		if err == nil {
+			_ = probing.Close()
+		}
+	}()
+	testkit.Succeeds(t, time.Minute, "the path is free", func() error {
+		l, err := Listen(path, ownerOnly)
+		if errors.Is(err, ErrInUse) { // On a busy machine, the probe may end first.
+			return err
+		}
+		must(t, err)
+		return l.Close()
+	})
 }
