@@ -78,7 +78,7 @@ func TestLatestSkipsOnlyWhatIsKnownToBeReplaced(t *testing.T) {
 		"the current value":               {"a", []string{`[{"id":"1","topic":"x"}]`}, "a "},
 		"a replaced value":                {"a", []string{`[{"id":"2","topic":"x"}]`}, "next "},
 		"a peer that restarts meanwhile":  {"a", []string{"down", `[{"id":"2","topic":"x"}]`}, "next "},
-		"a deleted value":                 {"a", []string{`[]`, value("2", "x", "")}, "next "},
+		"a deleted value":                 {"a", []string{`[]`, `{"id":"2","topic":"x","kept":true,"version":"2"}` + "\n"}, "next "},
 		"a value that the table lacks":    {"a", []string{`[]`, message("plain", "p1")}, "a "},
 		"a deletion":                      {"", []string{`[]`}, " "},
 		"a deletion that a value follows": {"", []string{`[{"id":"2","topic":"x"}]`}, "next "},

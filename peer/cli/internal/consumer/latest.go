@@ -57,21 +57,25 @@ func (v currentValues) replace(ctx context.Context, conn *connection, m *api.Mes
 // deletionFollows reports whether the peer's log has a deletion of m's topic after m. It is not
 // enough that the peer has no value for the topic: the peer may have had no room for the value, or
 // may have restarted. Skipping m in those cases would lose it.
+//
+// The message of a consumer group has no position from which to search. The peer's table then shows
+// the deletion, as a tombstone with a higher version.
 func deletionFollows(ctx context.Context, peer *api.Client, m *api.Message) bool {
 	ctx, cancel := context.WithTimeout(ctx, deletionWithin)
 	defer cancel()
-	feed, err := peer.Subscribe(ctx, node.ListenOptions{Topics: []string{m.Topic}, Position: m.Position})
+	inTable := m.Position == ""
+	feed, err := peer.Subscribe(ctx, node.ListenOptions{Topics: []string{m.Topic}, Position: m.Position, Current: inTable, Deletions: inTable})
 	if err != nil {
 		return false
 	}
 	defer feed.Close()
 	for {
 		line, err := feed.Next()
-		if err != nil {
+		if err != nil || line.Live {
 			return false
 		}
 		if line.Kept && line.Text == "" {
-			return true
+			return !inTable || line.Version > m.Version
 		}
 	}
 }

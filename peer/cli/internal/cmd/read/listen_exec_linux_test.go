@@ -194,3 +194,13 @@ func TestASecondReaderOfAResumeFileIsToldOfTheFirst(t *testing.T) {
 	sh.Start("listen", "--wait", "--resume", file).WaitFor("no peer answers yet")
 	sh.Refuses(exit.BadUsage, "--resume: another reader", "listen", "--resume", file)
 }
+
+func TestLatestSkipsADeletedValueInAConsumerGroup(t *testing.T) {
+	t.Parallel()
+	sh := clitest.NewShell(t)
+	sh.StartPeer("ann")
+	sh.Send("--topic", "v/a", "--keep", "gone")
+	sh.Want("1 deleted", "delete", "v/a")
+	sh.Send("--topic", "v/b", "event")
+	sh.Start("listen", "v/#", "--consumer-group", "g", "--history", "--latest", "--count", "2").WantOutput("ann [v/a]: \nann [v/b]: event\n")
+}
