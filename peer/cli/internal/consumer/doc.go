@@ -5,6 +5,9 @@
 // # The parts
 //
 //	consumer.go     the main loop: read a line from the feed, handle it, commit the position
+//	message.go      decides whether a message is skipped, printed or given to the command
+//	position.go     advances the position, and commits it together with the printed lines
+//	losses.go       warns of lost messages, and carries their counts past skipped messages
 //	connection.go   reconnects with backoff when the peer restarts
 //	handler.go      --exec: retries with backoff, and decides when to discard a message
 //	deadletter.go   discards a message and publishes its dead letter

@@ -1,0 +1,62 @@
+package consumer
+
+import (
+	"cmp"
+
+	"hearsay/internal/core/log/journal"
+	"hearsay/peer/api"
+)
+
+// Position returns the position after all handled messages, including those that are formatted but not yet printed.
+func (c *Consumer) Position() string { return c.options.Position }
+
+func (c *Consumer) moveTo(position string) {
+	if position != "" {
+		c.options.Position = position
+		c.unsettled = ""
+	}
+}
+
+// movePast advances the position past m.
+//
+// A transient message has no place in the log, so it normally leaves the position alone. Its
+// position is ahead of ours only if the peer has filtered out ordinary messages in between.
+// Comparing positions means parsing them, so settle does that only for the last one of a batch.
+func (c *Consumer) movePast(m *api.Message) {
+	if m.Transient {
+		c.unsettled = m.Position
+		return
+	}
+	c.moveTo(m.Position)
+}
+
+// settle takes the position of the last transient message if it is at another place than ours.
+func (c *Consumer) settle() {
+	if c.unsettled != "" && !journal.SamePlace(c.unsettled, c.options.Position) {
+		c.options.Position = c.unsettled
+	}
+	c.unsettled = ""
+}
+
+// commit prints the buffered lines and saves the position after them.
+func (c *Consumer) commit() (err error) {
+	c.settle()
+	if !c.unsaved && c.lines.Len() > 0 { // all buffered lines belong to transient messages
+		if err := c.cfg.Store.Show(c.lines.Bytes()); err != nil {
+			return err
+		}
+	}
+	switch {
+	case c.unsaved:
+		err = c.cfg.Store.Print(c.lines.Bytes(), c)
+	case c.saved != c.Position():
+		err = c.cfg.Store.Pass(c)
+	}
+	if err != nil {
+		return err
+	}
+	c.lines.Reset()
+	c.unsaved = false
+	c.saved = c.Position()
+	return cmp.Or(c.reporter.committed(c.saved), c.values.save())
+}
