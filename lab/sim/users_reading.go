@@ -57,7 +57,7 @@ func (u *Users) reconnect(h *Host) {
 		return
 	}
 	if u.stations[h] == nil {
-		u.stations[h] = &station{record: u.oracle.Machine(h.Name)}
+		u.stations[h] = &station{record: u.oracle.Machine(h.Name, int(h.retainBytes()))}
 	}
 	u.w.survey()
 	u.keepAsking()
@@ -203,6 +203,9 @@ func (k *handler) setAdmitted(admitted bool) {
 	if admitted != k.admitted {
 		k.admitted = admitted
 		k.since = k.home.w.Now()
+	}
+	if admitted {
+		k.users.stations[k.home].record.Admit()
 	}
 }
 

@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -12,6 +13,7 @@ type History struct {
 	sends   int      // The number of sends that had begun before the read.
 	before  *History // The previous read at the machine, or nil.
 	got     map[*Message]bool
+	bytes   int // The total size of the messages in got.
 }
 
 // ReadHistory records that a read of history begins.
@@ -33,6 +35,7 @@ func (h *History) Get(text string) *Breach {
 		return &Breach{"twice", fmt.Sprintf("a read of history returns %.40q twice", text)}
 	}
 	h.got[m] = true
+	h.bytes += m.size
 	return nil
 }
 
@@ -50,11 +53,22 @@ func (h *History) Repeats() bool {
 	return before != nil && len(before.got) > 0 && before.sends == h.machine.oracle.sends && !h.machine.hasRunSince(before.beganAt)
 }
 
+// hasMadeRoom reports whether a full log has evicted messages for a backlog since the previous read
+// began. A read follows the backlog as it arrives, so it can return more than the log holds.
+func (h *History) hasMadeRoom() bool {
+	o := h.machine.oracle
+	if h.before.bytes > h.machine.logBytes {
+		return true
+	}
+	mayBeFull := o.allBytes() > h.machine.logBytes/2 // The other half allows for the records' overhead.
+	isNew := func(m *Message) bool { return h.got[m] && !h.before.got[m] }
+	return mayBeFull && slices.ContainsFunc(o.events, isNew)
+}
+
 // End records that the read has ended or timed out.
 func (h *History) End() *Breach {
 	h.machine.history = h
-	hasGrown := h.before != nil && len(h.got) > len(h.before.got) // A backlog has arrived, and a full log has made room.
-	if !h.Repeats() || hasGrown {
+	if !h.Repeats() || h.hasMadeRoom() {
 		return nil
 	}
 	for _, m := range h.machine.oracle.events {

@@ -47,6 +47,7 @@ type Message struct {
 	HadNeighbor bool // The publisher had a living neighbor when it acknowledged the message.
 
 	text           string
+	size           int
 	publisher      *Machine // It is nil for `send --once`.
 	run            run      // It is zero if the message has no place in the order of a run.
 	index          int      // The message's place in Oracle.events.
@@ -81,7 +82,7 @@ type Reader struct {
 
 // Send records that the sending of an event begins. The publisher is nil for `send --once`.
 func (o *Oracle) Send(publisher *Machine, text string, size int) *Message {
-	m := &Message{text: text, publisher: publisher, index: len(o.events), sentAt: o.now()}
+	m := &Message{text: text, size: size, publisher: publisher, index: len(o.events), sentAt: o.now()}
 	if publisher != nil {
 		m.run = run{publisher, publisher.state.Run}
 	}

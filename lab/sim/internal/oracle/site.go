@@ -1,6 +1,9 @@
 package oracle
 
-import "time"
+import (
+	"math"
+	"time"
+)
 
 // This file records what users have done to the machines, and derives the time limits from that.
 
@@ -40,6 +43,12 @@ type Machine struct {
 	state  State
 	since  time.Duration // When the peer last began or ceased to run.
 
+	logBytes int // The limit of its log, which is --retain-bytes.
+
+	// groupFrom is the index of the first event of the earliest start of the group that the peer can
+	// have heard of. It is math.MaxInt if there is none.
+	groupFrom int
+
 	table   table
 	history *History // The last read of history, unless the peer has crashed since.
 }
@@ -51,8 +60,8 @@ type period struct {
 }
 
 // Machine records that a machine with an empty data folder is about to start.
-func (o *Oracle) Machine(name string) *Machine {
-	m := &Machine{oracle: o, name: name, table: o.newTable()}
+func (o *Oracle) Machine(name string, logBytes int) *Machine {
+	m := &Machine{oracle: o, name: name, logBytes: logBytes, groupFrom: math.MaxInt, table: o.newTable()}
 	o.machines = append(o.machines, m)
 	return m
 }
@@ -72,6 +81,28 @@ func (m *Machine) Set(state State) {
 	}
 	m.state = state
 	o.periods = append(o.periods, period{o.now(), o.leastRate()})
+	m.shareGroupStart()
+}
+
+// Admit records that the peer has admitted a member of the group. If it has heard of no start of the
+// group, it has written one.
+func (m *Machine) Admit() {
+	m.groupFrom = min(m.groupFrom, len(m.oracle.events))
+	m.shareGroupStart()
+}
+
+// shareGroupStart gives the earliest start among the peers that m can reach to all of them.
+func (m *Machine) shareGroupStart() {
+	for _, other := range m.oracle.machines {
+		if m.reaches(other) {
+			m.groupFrom = min(m.groupFrom, other.groupFrom)
+		}
+	}
+	for _, other := range m.oracle.machines {
+		if m.reaches(other) {
+			other.groupFrom = m.groupFrom
+		}
+	}
 }
 
 func (m *Machine) reaches(other *Machine) bool {

@@ -6,6 +6,9 @@ import (
 	"time"
 )
 
+// logBytes has room for three sales.
+const logBytes = 3000
+
 // site is an oracle with a clock and two running machines.
 type site struct {
 	*Oracle
@@ -22,7 +25,7 @@ func newSite() *site {
 }
 
 func (s *site) install(name string) *Machine {
-	m := s.Machine(name)
+	m := s.Machine(name, logBytes)
 	m.Set(State{Run: 1, Running: true})
 	return m
 }
@@ -66,7 +69,7 @@ func TestTheRulesForWaitsDependOnWhatWasDoneToThePublisher(t *testing.T) {
 		s.sell(s.till, "lonely sale")
 		s.set("price", "new")
 		want(t, c.name, s.office.Answer(nil, false), "")
-		newcomer := s.Machine("newcomer")
+		newcomer := s.Machine("newcomer", logBytes)
 		want(t, c.name, newcomer.Answer(nil, true), "")
 		s.clock = time.Second
 		s.till.Set(c.till)
@@ -134,6 +137,63 @@ func TestHistoryMustRepeatAfterACleanRestartWithoutASend(t *testing.T) {
 		read = s.office.ReadHistory()
 		want(t, c.name, read.End(), c.rule)
 		want(t, c.name, cmp.Or(read.Get("sale"), read.End()), "")
+	}
+}
+
+func TestOnlyAFullLogMayEvictHistoryForABacklog(t *testing.T) {
+	for _, c := range []struct {
+		name                string
+		logBytes            int
+		before, after, rule string // Each letter is a sale.
+	}{
+		{"the first read has followed a backlog", logBytes, "abcd", "bcd", ""},
+		{"a backlog has come between the reads", logBytes, "abc", "cd", ""},
+		{"a full log has fetched nothing", logBytes, "abc", "bc", "forgotten"},
+		{"the log has room for the backlog", 1 << 20, "ab", "bcd", "forgotten"},
+	} {
+		s := newSite()
+		for _, sale := range "abcd" {
+			s.sell(s.till, string(sale))
+		}
+		archive := s.Machine("archive", c.logBytes)
+		read := func(run int, sales string) *Breach {
+			s.clock += time.Second
+			archive.Set(State{Run: run, Running: true})
+			history := archive.ReadHistory()
+			for _, sale := range sales {
+				want(t, c.name, history.Get(string(sale)), "")
+			}
+			return history.End()
+		}
+		want(t, c.name, read(1, c.before), "")
+		want(t, c.name, read(2, c.after), c.rule)
+	}
+}
+
+func TestAGroupIsDueWhatFollowsAStartThatItsPeerCanHaveHeardOf(t *testing.T) {
+	for _, c := range []struct {
+		name  string
+		later func(s *site, newcomer *Machine)
+		rule  string
+	}{
+		{"the newcomer has met nobody", func(*site, *Machine) {}, ""},
+		{"it sells after its own start", func(s *site, newcomer *Machine) { s.sell(newcomer, "later sale") }, "delayed"},
+		{"the founder returns", func(s *site, _ *Machine) { s.till.Set(State{Run: 2, Running: true}) }, "delayed"},
+		{"the founder's neighbor returns", func(s *site, _ *Machine) { s.office.Set(State{Run: 2, Running: true}) }, "delayed"},
+		{"that neighbor is partitioned", func(s *site, _ *Machine) { s.office.Set(State{Run: 2, Running: true, Side: 1}) }, ""},
+	} {
+		s := newSite()
+		group := s.Subscribe("group", true, 0)
+		s.till.Admit()
+		s.till.Set(State{Run: 1})
+		s.office.Set(State{Run: 1})
+		newcomer := s.install("newcomer")
+		s.sell(newcomer, "sale")
+		newcomer.Admit()
+		c.later(s, newcomer)
+		s.clock += time.Minute
+		want(t, c.name, group.Waits(newcomer, 0), c.rule)
+		want(t, c.name, s.Lost(), "undone")
 	}
 }
 

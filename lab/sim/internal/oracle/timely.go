@@ -52,8 +52,12 @@ func (r *Reader) Waits(home *Machine, since time.Duration) *Breach {
 		if !m.acknowledged || m.publisher == nil || behind[m.publisher] {
 			continue
 		}
+		inReach := m.publisher.hasRunSince(m.sentAt) && m.publisher.reaches(home)
+		if inReach && r.isGroup && m.index < home.groupFrom {
+			continue // The message is due once home has met a peer with the group's earlier start.
+		}
 		behind[m.publisher] = true
-		if !m.publisher.hasRunSince(m.sentAt) || !m.publisher.reaches(home) {
+		if !inReach {
 			continue
 		}
 		limit, passed := o.overdue(max(since, m.acknowledgedAt), o.allBytes())
