@@ -169,7 +169,7 @@ func TestALoadingPageIsConnectingAndNotRed(t *testing.T) {
 	must(t, err)
 	p.visit(l, rooms[0], "")
 	p.shows("#live", "● live")
-	if got := eval[string](p, `[...said].join()`); got != "○ connecting…,● live" {
+	if got := eval[string](p, `[...said].join()`); got != "○ connecting… (reload if this stays),○ connecting…,● live" {
 		t.Errorf("the page said %s", got)
 	}
 	p.quiet()

@@ -131,7 +131,7 @@ func TestTheBlackoutButtonAsksAndThePeersComeBack(t *testing.T) {
 	p.until("asked", `document.getElementById("sure").open && document.getElementById("sure-what").textContent.includes("keep their data")`)
 	p.click("#sure-yes")
 	runs(2, 2, 2, 2)
-	p.until("told of the links", `[...hearsay.store.faults.values()].some((f) => f.what.startsWith("blackout") && / links ended;/.test(f.text))`)
+	p.until("told that no peer is left", `[...hearsay.store.faults.values()].some((f) => f.what.startsWith("blackout") && f.text === "no peer is running any more")`)
 	p.do(chromedp.Evaluate[chromedp.Void](fmt.Sprintf(`document.querySelector('%s').click()`, dot(3))))
 	p.click("#blackout")
 	runs(2, 2, 3, 2)
