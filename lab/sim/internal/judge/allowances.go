@@ -137,6 +137,15 @@ var (
 		told: told,
 	})
 
+	// A restart may have moved the date of a missing message by the downtime, so the message may be older than the
+	// reader. Its peer then reports a gap in place of a count, unless the reader has an earlier message of that publisher.
+	doubtGivesGap = declare(allowance{
+		name: "doubtGivesGap",
+		page: lossesPage,
+		row:  "A reader's peer lacks the first messages that the reader expects from a publisher, and a machine has restarted since they were published",
+		told: told,
+	})
+
 	// If a consumer group has two starting points, the earlier one should win. A peer that has evicted the mesh clock of
 	// one of them cannot compare them, so the later one may win.
 	startsNotComparable = declare(allowance{

@@ -338,7 +338,7 @@ func (w *World) Hidden() func() *Violation {
 }
 
 func (r *Reader) hasOrMayPass(x sentMessage) bool {
-	return r.has(x.speaker, x.seq) || r.evictedBeforeStart(x) || r.hasGapForClock(x)
+	return r.has(x.speaker, x.seq) || r.evictedBeforeStart(x) || r.hasGapForClock(x) || r.hasGapForDoubt(x)
 }
 
 // mustRead reports whether atStake selects at least one message that the reader must receive, with no exception.

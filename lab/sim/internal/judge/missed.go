@@ -29,6 +29,8 @@ type counts struct {
 	// passable holds the messages that the reader may rightly have been told it missed. At the time of a report, the
 	// reader lacked these messages and its peer could not deliver them.
 	passable map[sentMessage]bool
+	// lackedAtGap is like passable, for the gaps that say that messages are gone.
+	lackedAtGap map[sentMessage]bool
 	// had holds, for each publisher, the last sequence number that the reader's first peer had at the reader's start.
 	had []uint64
 	// firstPeer is the peer at which the reader started.
@@ -63,6 +65,13 @@ func (r *Reader) noteStart(h *Host) {
 // noteMissed records which messages a report of missed messages may refer to. It is called after the reader has got the
 // report, and has read the messages that came with it.
 func (r *Reader) noteMissed() { r.passable = r.passableNow() }
+
+// noteGone records which messages a gap with the cause journal.GapGone may refer to.
+func (r *Reader) noteGone() {
+	lacked := r.passableNow()
+	maps.Copy(lacked, r.lackedAtGap)
+	r.lackedAtGap = lacked
+}
 
 // passableNow returns the messages that the reader could rightly be told it missed, if it got such a report now. These
 // are r.passable, plus the unread messages that its peer lacks or that may have expired.

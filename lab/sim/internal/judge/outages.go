@@ -137,6 +137,21 @@ func (r *Reader) hasGapForClock(x sentMessage) bool {
 	return clockGivesGap.grants(r.gapAt >= r.w.message(x).At && r.w.ages.isMisjudged(x))
 }
 
+// hasGapForDoubt reports whether the reader has got a gap while its peer lacked x, and the peer may have been unable to
+// tell whether x is older than the reader.
+func (r *Reader) hasGapForDoubt(x sentMessage) bool {
+	if !r.lackedAtGap[x] {
+		return false
+	}
+	for seq := uint64(1); seq < x.seq; seq++ {
+		if r.has(x.speaker, seq) {
+			return false
+		}
+	}
+	followsMessage := func(c comeback) bool { return c.at >= r.w.message(x).At }
+	return doubtGivesGap.grants(slices.ContainsFunc(r.w.disks.power.comebacks, followsMessage))
+}
+
 // judgeFolder checks that an undamaged data folder has every message that its host has acknowledged, and that the
 // restarted peer retains these messages. If a neighbor may have received a message, the message is exempt once a wrong
 // clock may have made it expire.

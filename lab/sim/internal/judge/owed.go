@@ -382,7 +382,9 @@ func (w *World) Uncounted() (h *Host, missed int) {
 					continue
 				}
 				for seq := g.first; seq <= g.last; seq++ {
-					if w.ages.afterStart(h, s.Messages[seq-1].accepted()) {
+					// A wrong clock may date the message before the peer's start, so its loss is only possible.
+					isPossibleLoss := h.peer.Gaps() > 0 && h.mayExpireEarly(sentMessage{k, seq})
+					if !isPossibleLoss && w.ages.afterStart(h, s.Messages[seq-1].accepted()) {
 						missed++
 					}
 				}

@@ -40,6 +40,8 @@ type Log interface {
 	Catalog() *files.Catalog
 	// Missed is the number of messages that the peer has reported as missed among its deliveries.
 	Missed() uint64
+	// Gaps is how often the peer has reported that an unknown number of its deliveries may be missing.
+	Gaps() uint64
 	// Limits counts how often the log has reached each of its limits.
 	Limits() map[string]uint64
 }

@@ -122,6 +122,9 @@ func (r *Reader) NoteGaps(total uint64, cause journal.GapCause) bool {
 	r.gapAt = r.w.now
 	r.gapDue = true
 	r.noteGap(cause)
+	if cause == journal.GapGone {
+		r.noteGone()
+	}
 	return true
 }
 
