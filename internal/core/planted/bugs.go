@@ -103,6 +103,7 @@ const (
 	AwaitBriefly
 	TrustPartialTable
 	SkipAfterKey
+	DoubtAllDates
 	count
 )
 
@@ -202,6 +203,7 @@ var infos = [...]Info{
 	{AwaitBriefly, "await-briefly", "the wait for the messages of an absent machine ends after 15 minutes"},
 	{TrustPartialTable, "trust-partial-table", "a new peer that has lost its source declares its partial table of values complete"},
 	{SkipAfterKey, "skip-after-key", "the message after one with an id is acknowledged, but not saved"},
+	{DoubtAllDates, "doubt-all-dates", "a reader gets no count for a publisher's first messages, although they are clearly newer than its start"},
 }
 
 // All lists the bugs.

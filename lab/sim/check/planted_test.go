@@ -24,7 +24,7 @@ var tooRare = map[planted.Bug]bool{
 	planted.EndWithoutVerdict: true, planted.AwaitForEver: true, planted.CatchUpUnsaved: true, planted.HandOverAtOnce: true,
 	planted.TrustSmallLogs: true, planted.IgnoreProgress: true, planted.IgnoreFullLine: true, planted.JoinOtherStarts: true,
 	planted.IgnoreRoster: true, planted.JoinDroppedMarks: true, planted.ForgetAbsent: true,
-	planted.AwaitBriefly: true, planted.TrustPartialTable: true, planted.SkipAfterKey: true,
+	planted.AwaitBriefly: true, planted.TrustPartialTable: true, planted.SkipAfterKey: true, planted.DoubtAllDates: true,
 }
 
 // foundAt are seeds that find the bugs which the first few do not. A landing begins each search there. After a change of the
@@ -165,6 +165,7 @@ func TestPlantedBugsInKeptSchedules(t *testing.T) {
 		{planted.JoinOtherStarts, "jobs_wait_while_a_newcomer_starts_cut_off", "undone"},
 		{planted.UnsavedStart, "only_machine_dies_just_after_a_group_begins", "undone"},
 		{planted.JoinDroppedMarks, "full_position_joins_an_older_record", "repeated"},
+		{planted.DoubtAllDates, "hole_long_after_the_readers_start", "hidden"},
 	} {
 		text, err := os.ReadFile(filepath.Join("testdata", "found", c.file+".txt"))
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"hearsay/internal/core/log/lack"
 	"hearsay/internal/core/log/loss"
 	"hearsay/internal/core/log/timing"
+	"hearsay/internal/core/planted"
 )
 
 // Reader is a cursor for somebody on this machine who reads what is delivered here. It may be as slow as the log is long.
@@ -143,7 +144,7 @@ func (r *Reader) miss(m *readUpTo, seq uint64, published time.Duration) {
 // mayPredateStart reports whether r is owed missing messages of that date only because their date or
 // its own start is in doubt. Their loss is then possible, and not known.
 func (r *Reader) mayPredateStart(m *readUpTo, published time.Duration) bool {
-	redated := published-m.origin.lastHeld < r.sinceFor(m.origin)
+	redated := published-m.origin.lastHeld < r.sinceFor(m.origin) || planted.On(planted.DoubtAllDates)
 	return !m.marked && (redated || r.loss.HasUnknownStartFor(published))
 }
 

@@ -148,8 +148,22 @@ func (r *Reader) hasGapForDoubt(x sentMessage) bool {
 			return false
 		}
 	}
-	followsMessage := func(c comeback) bool { return c.at >= r.w.message(x).At }
-	return doubtGivesGap.grants(slices.ContainsFunc(r.w.disks.power.comebacks, followsMessage))
+	moved := r.w.ages.mostMoved(x)
+	return doubtGivesGap.grants(moved > 0 && r.w.message(x).accepted()-moved < r.began+startSlack)
+}
+
+// mostMoved returns the most by which restarts may have moved the date of x, or of a later message of its publisher. A peer
+// that lacks x can only estimate its date from those.
+func (j *ageJudge) mostMoved(x sentMessage) time.Duration {
+	var most time.Duration
+	messages := j.w.Ledger.Speakers[x.speaker].Messages[x.seq-1:]
+	for i := range messages {
+		m := &messages[i]
+		if date := j.youngest(m); date > m.At {
+			most = max(most, date-m.accepted())
+		}
+	}
+	return most
 }
 
 // judgeFolder checks that an undamaged data folder has every message that its host has acknowledged, and that the
