@@ -13,6 +13,7 @@ releases=(
 	6c74dd13   # 0.7.0
 	06f02c6b   # 0.8.0
 	d1380f84   # 0.9.0
+	4d2d398f   # 0.10.0
 )
 last_release=${releases[${#releases[@]} - 1]}
 

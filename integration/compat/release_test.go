@@ -33,6 +33,7 @@ var releases = []struct {
 	{"6c74dd13", withoutBundles},
 	{"06f02c6b", withBundlesAndBridgeNames},
 	{"d1380f84", withBundlesAndBridgeNames},
+	{"4d2d398f", withBundlesAndBridgeNames},
 }
 
 // build is the peer and the lab of one commit.

@@ -10,7 +10,7 @@ import (
 
 // release is the version number of this source tree. The Makefile parses this line, so keep its
 // form.
-var release = "0.10.0"
+var release = "0.11.0"
 
 // commit is the Git commit of this build. The Makefile and the Dockerfiles set it with a linker
 // flag. If it is empty, builtFrom uses the VCS information that Go embeds.
@@ -20,7 +20,7 @@ var commit string
 const commitDigits = 12
 
 // Version identifies this build without spaces: the release and, if it is known, the commit, as in
-// v0.10.0+0123456789ab. It is recorded in telemetry and in the results of lab runs.
+// v0.11.0+0123456789ab. It is recorded in telemetry and in the results of lab runs.
 func Version() string {
 	if c := builtFrom(); c != "" {
 		return "v" + release + "+" + c
