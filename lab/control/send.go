@@ -41,6 +41,11 @@ type SendRequest struct {
 	TTLMS int64 `json:"ttl_ms,omitempty"`
 	// NoWait answers as soon as the message is accepted.
 	NoWait bool `json:"no_wait,omitempty"`
+	// Title puts the first words of Text into the title of the trace. It is for a message that a
+	// person sends, because each title is one more operation in Jaeger.
+	Title bool `json:"title,omitempty"`
+	// Background marks the trace as one of background traffic. It overrides Title.
+	Background bool `json:"background,omitempty"`
 }
 
 type Sent struct {

@@ -42,6 +42,7 @@ type feed struct {
 	figuresAt time.Time   // when the figures were last computed for a batch
 	exact     bool        // The next update must recompute everything, because the user may pause the simulation at that point.
 	pace      *fleet.Pace // the fleet's pace now; nil unless the fleet can be paused
+	welcome   Welcome     // what the page needs for its first view
 }
 
 // sent is the state that the web page has received.
@@ -55,6 +56,7 @@ type sent struct {
 	tables  *Tables
 	pace    fleet.Pace
 	paceAt  time.Time // when the pace was sent
+	welcome Welcome
 }
 
 func newFeed(env *environment, topo *topology, tables *valueTables, messages *messageLog, inv *inventory, xp *explainer) *feed {
@@ -80,6 +82,7 @@ func (fd *feed) addSent(s *State) {
 	s.Grid = fd.sent.grid
 	s.Tables = fd.sent.tables
 	s.Pace = fd.pace
+	s.Welcome = fd.welcome
 }
 
 // addTopology adds the changed peers, the changed links and a changed partition to a batch.
@@ -174,6 +177,7 @@ func (fd *feed) finish(b *Batch, now time.Time) *Batch {
 		fd.sent.pace = *fd.pace
 		fd.sent.paceAt = now
 	}
+	fd.addWelcome(b)
 	if b.empty() {
 		return nil
 	}
@@ -184,7 +188,8 @@ func (fd *feed) finish(b *Batch, now time.Time) *Batch {
 
 func (b *Batch) empty() bool {
 	return len(b.Peers)+len(b.Links)+len(b.Gone)+len(b.Messages)+len(b.Events)+len(b.Discoveries)+len(b.Heals)+len(b.Faults) == 0 &&
-		b.Cut == nil && b.Figures.Roots == nil && b.Grid == nil && b.Tables == nil && b.Pace == nil && b.Workload == nil
+		b.Cut == nil && b.Figures.Roots == nil && b.Grid == nil && b.Tables == nil && b.Pace == nil && b.Workload == nil &&
+		b.Welcome == Welcome{}
 }
 
 // changedMessages returns the messages whose views have changed since they were last sent. If there are too many, it returns

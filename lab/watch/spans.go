@@ -6,7 +6,6 @@ import (
 
 	commonpb "go.opentelemetry.io/proto/otlp/common/v1"
 
-	"hearsay/lab/internal/hello"
 	"hearsay/lab/quantity"
 )
 
@@ -77,8 +76,7 @@ func (a attrs) ms(key string) time.Duration { return quantity.Duration(a.value(k
 // history reports whether a span is the hop of a message from before the peer started. The lab expects no such delivery.
 func (a attrs) history() bool { return a.text(attrReason) == "history" }
 
-// hidden reports whether a span is about a message of the peers themselves, or the lab's hidden one.
+// hidden reports whether a span is about a message of the peers themselves.
 func (a attrs) hidden() bool {
-	topic := a.text(attrTopic)
-	return a.flag(attrTransient) && (strings.HasPrefix(topic, ownTopics) || topic == hello.Topic)
+	return a.flag(attrTransient) && strings.HasPrefix(a.text(attrTopic), ownTopics)
 }

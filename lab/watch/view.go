@@ -75,6 +75,7 @@ type State struct {
 	Grid        *Grid         `json:"grid,omitempty"`
 	Tables      *Tables       `json:"tables,omitempty"`
 	Pace        *fleet.Pace   `json:"pace,omitempty"` // nil unless the fleet can be paused
+	Welcome     Welcome       `json:"welcome,omitzero"`
 
 	// Only of a user's own nodes.
 	Answers  []answer      `json:"answers,omitempty"`

@@ -35,7 +35,11 @@ func (l *lab) greet(ctx context.Context, con *console) {
 	if state := l.Watch.State(); ctx.Err() != nil || !untouched(state) {
 		return
 	}
-	sent, err := l.server.Send(ctx, control.SendRequest{Text: greeting})
+	sent, err := l.server.Send(ctx, control.SendRequest{Text: greeting, Title: true, NoWait: true})
+	if err == nil {
+		l.Watch.Welcome(func(w *watch.Welcome) { w.Greeting = sent.ID })
+		l.server.Fared(ctx, greeting, sent)
+	}
 	if ctx.Err() != nil {
 		return
 	}

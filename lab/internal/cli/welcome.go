@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -30,6 +31,9 @@ func (c *upCmd) welcome(ctx context.Context, l *lab, con *console) {
 	if c.Node != nil {
 		return
 	}
+	if c.Stack != "" {
+		l.Watch.Welcome(func(w *watch.Welcome) { w.KillPrefix = killPrefix(c.Stack) })
+	}
 	if c.Engine == "compose" && l.meshIsOpen(ctx) {
 		con.said(openMeshWarning)
 	}
@@ -37,10 +41,16 @@ func (c *upCmd) welcome(ctx context.Context, l *lab, con *console) {
 		return
 	}
 	page := cmp.Or(c.Jaeger, l.traces.URL())
-	formed := ""
+	trace := ""
 	if page != "" && !c.JSON { // Otherwise the log could not show the trace's address.
-		formed = jaeger.TraceURL(page, l.Watch.TraceFormation(ctx))
+		trace = l.Watch.TraceFormation(ctx)
 	}
+	victim, _ := news.Victim(l.Watch.State()) // Without a victim, the number is zero.
+	l.Watch.Welcome(func(w *watch.Welcome) {
+		w.Formed = trace
+		w.Victim = victim.Number
+	})
+	formed := jaeger.TraceURL(page, trace)
 	text := ""
 	if c.Hello || c.Stack != "" {
 		text = c.firstSteps(ctx, l, page, formed)
@@ -130,7 +140,8 @@ func (l *lab) sayHello(ctx context.Context, page string) string {
 	ctx, cancel := context.WithTimeout(ctx, answerWithin)
 	defer cancel()
 	state := l.Watch.State()
-	sent, err := fleet.Send(ctx, l.Fleet, leafOf(state), hello.Post())
+	post := hello.Post()
+	sent, err := fleet.Send(ctx, l.Fleet, leafOf(state), post)
 	if err != nil {
 		return "not sent: " + err.Error()
 	}
@@ -138,6 +149,8 @@ func (l *lab) sayHello(ctx context.Context, page string) string {
 	if err != nil {
 		return "sent, but not traced: the peers' tracing is off, or at its limit"
 	}
+	l.Watch.Describe(sent.ID, &post)
+	l.Watch.Welcome(func(w *watch.Welcome) { w.Greeting = sent.ID })
 	// The address is right even if some spans arrive only after the timeout.
 	store := l.Watch.Store()
 	_ = l.Watch.Until(ctx, func(m *watch.Model) bool { return len(store.Spans(trace)) >= m.Running() })
@@ -165,7 +178,10 @@ func leafOf(state *watch.State) (leaf int) {
 // number, because a peer chooses its own name, and the user pastes this text into a shell.
 func killCommand(project string, state *watch.State) string {
 	if victim, ok := news.Victim(state); ok {
-		return fmt.Sprintf("docker kill %s-peer-%d", project, victim.Number)
+		return killPrefix(project) + strconv.Itoa(victim.Number)
 	}
 	return "all peers are linked to each other, so start more to see a new link: --scale peer=6"
 }
+
+// killPrefix returns the command that kills a peer's container, up to the peer's number.
+func killPrefix(project string) string { return "docker kill " + project + "-peer-" }
