@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/integration/internal/manual"
 	"hearsay/integration/testimage"
 	"hearsay/internal/nightly"
 	"hearsay/internal/testkit"
@@ -24,7 +25,7 @@ const buildTimeout = 25 * time.Minute
 //	docker compose up --scale peer=6  ─►  two traces, a command that sends, a command that kills
 func TestBareCommand(t *testing.T) {
 	t.Parallel()
-	followBareCommand(t, newPageRun(t, "hearsay-compose-"+run+"-bare"), blockTimeout)
+	followBareCommand(t, newPageRun(t, "hearsay-compose-"+run+"-bare"), manual.BlockTimeout)
 }
 
 // The same in a clone of the last commit, where the command must first build both images.
@@ -45,7 +46,7 @@ func TestBareCommandInACleanClone(t *testing.T) {
 	// Other names and ports let the test run beside a user's own stack.
 	files := filepath.Join(clone, "compose.yaml") + string(os.PathListSeparator) + composeOverride(t)
 	term := newTerminal(t, "COMPOSE_PROJECT_NAME="+project, "COMPOSE_FILE="+files, "PEER_IMAGE="+project+"-peer", "LAB_IMAGE="+project+"-lab")
-	term.dir = clone
+	term.Dir = clone
 	followBareCommand(t, &pageRun{term: term, project: project}, buildTimeout)
 }
 
@@ -57,16 +58,16 @@ var closingBlock = regexp.MustCompile(`The mesh is ready\.
 `)
 
 func followBareCommand(t *testing.T, r *pageRun, within time.Duration) {
-	up := r.term.start(t.Context(), t, manualStep{script: "docker compose up --scale peer=6\n"})
+	up := r.term.Start(t.Context(), t, manual.Step{Script: "docker compose up --scale peer=6\n"})
 	eventually(t, within, "the log's closing block", func() error {
-		if up.ended() {
-			t.Fatalf("the command has ended:\n%s", up.output())
+		if up.Ended() {
+			t.Fatalf("the command has ended:\n%s", up.Output())
 		}
-		return up.printed("Kill a peer")
+		return up.Printed("Kill a peer")
 	})
-	block := closingBlock.FindStringSubmatch(up.output())
+	block := closingBlock.FindStringSubmatch(up.Output())
 	if block == nil {
-		t.Fatalf("the log has no complete block:\n%s", up.output())
+		t.Fatalf("the log has no complete block:\n%s", up.Output())
 	}
 	formed, message, send, kill, victim := block[1], block[2], block[3], block[4], block[5]
 	j := r.jaeger(t)
@@ -75,19 +76,19 @@ func followBareCommand(t *testing.T, r *pageRun, within time.Duration) {
 	r.follow(t, message, nil)
 	must(t, "search for a message", traceWith(j, []string{publishSpan, processSpan}))
 	for text, want := range map[string]int{"has no key": 1, "is open": 0, "hello from the lab": 0, "variable is not set": 0} {
-		if n := strings.Count(up.output(), text); n != want {
+		if n := strings.Count(up.Output(), text); n != want {
 			t.Errorf("the log has %q %d times, want %d", text, n, want)
 		}
 	}
 
-	r.do(t, "the log's command to send", manualStep{script: send + "\n", text: "/trace/"})
-	r.do(t, "the log's command to kill", manualStep{script: kill + "\n"})
-	healed := awaitLogLine(t, up.output, "healed without "+victim)
+	r.do(t, manual.Step{Page: "the log's command to send", Script: send + "\n", Text: "/trace/"})
+	r.do(t, manual.Step{Page: "the log's command to kill", Script: kill + "\n"})
+	healed := awaitLogLine(t, up.Output, "healed without "+victim)
 	if !strings.Contains(healed, "new link") {
 		t.Errorf("the kill has led to no new link: %s", healed)
 	}
 	awaitFaultTrace(t, j, healed, "crash", victim)
-	t.Log(up.output())
+	t.Log(up.Output())
 
 	containers := strings.Fields(command{}.must(t, "docker", "compose", "--project-name", r.project, "ps", "--all", "--quiet"))
 	inspect := append([]string{"inspect", "--format", "{{.Name}} {{range .Mounts}}{{.Type}} {{end}}"}, containers...)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/integration/internal/manual"
 	"hearsay/internal/nightly"
 )
 
@@ -19,7 +20,7 @@ const (
 )
 
 // inExperiment tells the steps under a heading from the others of a page. Such an experiment has a stack of its own.
-func inExperiment(t *testing.T, page, heading string) func(manualStep) bool {
+func inExperiment(t *testing.T, page, heading string) func(manual.Step) bool {
 	t.Helper()
 	source, err := os.ReadFile(filepath.Join(repo, page))
 	must(t, "read the page", err)
@@ -27,7 +28,7 @@ func inExperiment(t *testing.T, page, heading string) func(manualStep) bool {
 	section, _, _ := strings.Cut(rest, "\n## ")
 	first := 1 + strings.Count(before, "\n")
 	last := first + strings.Count(section, "\n")
-	return func(s manualStep) bool { return found && first < s.line && s.line <= last }
+	return func(s manual.Step) bool { return found && first < s.Line && s.Line <= last }
 }
 
 // The tutorial's experiment, as it is written. Then a peer restarts, and stays one service.
@@ -39,7 +40,7 @@ func TestManualTracesIntoAHandler(t *testing.T) {
 	t.Parallel()
 	const page = "docs/tutorial.md"
 	belongs := inExperiment(t, page, handlerHeading)
-	steps := slices.DeleteFunc(stepsOf(t, page), func(s manualStep) bool { return !belongs(s) })
+	steps := slices.DeleteFunc(manual.Steps(t, repo, page), func(s manual.Step) bool { return !belongs(s) })
 	if len(steps) == 0 {
 		t.Fatalf("%s lacks the experiment", page)
 	}
@@ -51,13 +52,12 @@ func TestManualTracesIntoAHandler(t *testing.T) {
 	})
 	var id string
 	for _, step := range steps[:len(steps)-1] {
-		where := fmt.Sprintf("%s:%d", page, step.line)
-		if !traceAddress.MatchString(step.text + "0") {
-			r.do(t, where, step)
+		if !traceAddress.MatchString(step.Text + "0") {
+			r.do(t, step)
 			continue
 		}
-		out, err := r.term.run(t, step, step.text)
-		must(t, where, err)
+		out, err := r.term.Run(t, step, step.Text)
+		must(t, step.Where(), err)
 		id = traceAddress.FindStringSubmatch(out)[1]
 	}
 	j := r.jaeger(t)
@@ -72,7 +72,7 @@ func TestManualTracesIntoAHandler(t *testing.T) {
 
 	command{}.must(t, "docker", "restart", runningReplicas(t, r.project)[0].id)
 	eventually(t, patience, "both runs of peer-1 in one service", func() error { return hasTwoRuns(j, "peer-1") })
-	r.do(t, "the last step", steps[len(steps)-1])
+	r.do(t, steps[len(steps)-1])
 }
 
 // reachesHandler says what a trace lacks of the tree that the tutorial shows.

@@ -10,47 +10,49 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
+	"hearsay/integration/internal/manual"
 	"hearsay/internal/nightly"
 )
 
-// The commands of the README and the tutorial, as they are written.
-//
-//	docker compose …  ─►  a compose project of the page's own
-//	all others        ─►  a network namespace of the page's own
+// The docker commands of the README and the tutorial, as they are written, in a compose project for each page.
+// Package nodocker runs the other commands.
 //
 // Only the environment differs from a reader's: the project's name, free ports for the pages, longer health checks, and
 // the images that these tests build. With -v it prints each block's output, from which the pages' examples are taken.
 func TestManual(t *testing.T) {
 	t.Parallel()
-	for _, page := range runPages {
+	for _, page := range manual.Pages {
 		name := strings.ToLower(strings.TrimSuffix(filepath.Base(page), ".md"))
 		t.Run(name, func(t *testing.T) {
 			if name != "readme" {
 				nightly.Only(t)
 			}
 			t.Parallel()
-			steps := slices.DeleteFunc(stepsOf(t, page), inExperiment(t, page, handlerHeading))
+			steps := slices.DeleteFunc(manual.Steps(t, repo, page), inExperiment(t, page, handlerHeading))
 			steps = slices.DeleteFunc(steps, inExperiment(t, page, programsHeading))
 			r := newPageRun(t, "hearsay-compose-"+run+"-"+name)
 			for _, step := range steps {
-				r.do(t, fmt.Sprintf("%s:%d", page, step.line), step)
-			}
-			for _, j := range r.running {
-				if j.ended() {
-					t.Errorf("a command that should keep running has ended with code %d:\n%s", j.code, j.output())
+				if step.UsesDocker() {
+					r.do(t, step)
 				}
 			}
+			r.term.WantRunning(t)
 		})
 	}
 }
 
 // A pageRun is the state of a reader who follows one page.
 type pageRun struct {
-	term    *terminal
+	term    *manual.Terminal
 	project string
-	running []*job // the blocks that keep running
+}
+
+func newTerminal(t *testing.T, env ...string) *manual.Terminal {
+	t.Helper()
+	clean, err := cleanEnvironment()
+	must(t, "prepare the environment", err)
+	return manual.NewTerminal(t, repo, append(clean, env...))
 }
 
 func newPageRun(t *testing.T, project string) *pageRun {
@@ -75,43 +77,14 @@ func patientHealthChecks(t *testing.T) string {
 	return file
 }
 
-func (r *pageRun) do(t *testing.T, where string, step manualStep) {
+// do runs a step, and follows each address of a trace that it prints.
+func (r *pageRun) do(t *testing.T, step manual.Step) {
 	t.Helper()
-	begun := time.Now()
-	var out string
-	var err error
-	switch step.kind {
-	case jaegerHas:
-		eventually(t, patience, where, func() error { return traceWith(r.jaeger(t), strings.Fields(step.text)) })
-	case keepsRunning:
-		j := r.term.start(t.Context(), t, step)
-		r.running = append(r.running, j)
-		eventually(t, blockTimeout, where, func() error {
-			if j.ended() {
-				t.Fatalf("%s has ended with code %d:\n%s", where, j.code, j.output())
-			}
-			return j.printed(step.text)
-		})
-		out = j.output()
-	case printsSoon:
-		eventually(t, patience, where, func() error {
-			out, err = r.term.run(t, step, step.text)
-			return err
-		})
-	case delivers:
-		out, err = r.term.run(t, step, "")
-		must(t, where, err)
-		eventually(t, patience, where, func() error {
-			if !slices.ContainsFunc(r.running, func(j *job) bool { return j.printed(step.text) == nil }) {
-				return fmt.Errorf("no running command has printed %q", step.text)
-			}
-			return nil
-		})
-	default:
-		out, err = r.term.run(t, step, step.text)
-		must(t, where, err)
+	if step.Kind == manual.JaegerHas {
+		eventually(t, patience, step.Where(), func() error { return traceWith(r.jaeger(t), strings.Fields(step.Text)) })
+		return
 	}
-	t.Logf("%s, %.1f s\n%s\n%s", where, time.Since(begun).Seconds(), step.script, out)
+	out := r.term.Do(t, step)
 	for _, m := range traceAddress.FindAllStringSubmatch(out, -1) {
 		r.follow(t, m[1], missedBy(out))
 	}

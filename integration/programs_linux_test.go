@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"hearsay/integration/internal/manual"
 	"hearsay/internal/nightly"
 )
 
@@ -17,7 +18,7 @@ func TestManualTracesThroughTwoPrograms(t *testing.T) {
 	t.Parallel()
 	const page = "docs/tutorial.md"
 	belongs := inExperiment(t, page, programsHeading)
-	steps := slices.DeleteFunc(stepsOf(t, page), func(s manualStep) bool { return !belongs(s) })
+	steps := slices.DeleteFunc(manual.Steps(t, repo, page), func(s manual.Step) bool { return !belongs(s) })
 	if len(steps) == 0 {
 		t.Fatalf("%s lacks the experiment", page)
 	}
@@ -29,13 +30,12 @@ func TestManualTracesThroughTwoPrograms(t *testing.T) {
 	})
 	var trace Trace
 	for _, step := range steps {
-		where := fmt.Sprintf("%s:%d", page, step.line)
-		if !traceAddress.MatchString(step.text + "0") {
-			r.do(t, where, step)
+		if !traceAddress.MatchString(step.Text + "0") {
+			r.do(t, step)
 			continue
 		}
-		out, err := r.term.run(t, step, step.text)
-		must(t, where, err)
+		out, err := r.term.Run(t, step, step.Text)
+		must(t, step.Where(), err)
 		eventually(t, patience, "one trace through both programs", func() (err error) {
 			if trace, err = r.jaeger(t).trace(traceAddress.FindStringSubmatch(out)[1]); err != nil {
 				return err

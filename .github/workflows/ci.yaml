@@ -8,7 +8,24 @@ permissions:
 concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: true
+env:
+  HEARSAY_OFFLINE: "0"   # If an image cannot be pulled, the checks fail, and build no stand-in.
 jobs:
+  # The README's test command, on the images that the Dockerfiles build. It needs nothing else from this file.
+  integration:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    env:   # The tests find the images by this tag. Without it, they make their own from programs that they compile.
+      HEARSAY_TEST_IMAGE_TAG: ci
+      PEER_IMAGE: hearsay-test-peer:ci
+      LAB_IMAGE: hearsay-test-lab:ci
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+      - run: docker compose build
+      - run: go test -count=1 ./integration
   linux:
     strategy:
       fail-fast: false
@@ -31,7 +48,7 @@ jobs:
           HEARSAY_EVIDENCE: ${{ runner.temp }}/evidence
       # The links, logs and traces of each container test that has failed.
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: evidence-${{ matrix.group }}
           path: ${{ runner.temp }}/evidence

@@ -6,6 +6,8 @@ on:
   workflow_dispatch:
 permissions:
   contents: read
+env:
+  HEARSAY_OFFLINE: "0"   # If an image cannot be pulled, the checks fail, and build no stand-in.
 jobs:
   linux:
     strategy:
@@ -24,7 +26,7 @@ jobs:
       # Without CI, a test skips itself if it lacks a tool that only .ci/run installs.
       - run: env -u CI make ${{ matrix.target }} FOR=30m KEEP="$RUNNER_TEMP/finds"
       - if: failure() && matrix.target == 'explore'
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: finds
           path: ${{ runner.temp }}/finds

@@ -8,6 +8,8 @@ permissions:
 concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: true
+env:
+  HEARSAY_OFFLINE: "0"   # If an image cannot be pulled, the checks fail, and build no stand-in.
 jobs:
   linux:
     strategy:
@@ -31,7 +33,7 @@ jobs:
           HEARSAY_EVIDENCE: ${{ runner.temp }}/evidence
       # The links, logs and traces of each container test that has failed.
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: evidence-${{ matrix.group }}
           path: ${{ runner.temp }}/evidence
