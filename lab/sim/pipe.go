@@ -159,6 +159,7 @@ func (p *pipe) stalled(w *World) {
 }
 
 func (p *pipe) kill() {
+	p.to.w.tapDiscard(p.segments[p.head:])
 	p.dead = true
 	p.segments, p.head, p.bytes, p.partial = nil, 0, 0, nil
 }

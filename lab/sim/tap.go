@@ -16,6 +16,11 @@ type Tap interface {
 	Arrived(ticket uint64, to int, now time.Time)
 }
 
+// A discardTap is a Tap that is also told of the writes that a connection still holds when it ends.
+type discardTap interface {
+	Discarded(ticket uint64, now time.Time)
+}
+
 // SetTap makes t observe everything that is sent from now on.
 func (w *World) SetTap(t Tap) { w.tap = t }
 
@@ -46,6 +51,18 @@ func (w *World) tapDatagram(from *Host, to int, data []byte) uint64 {
 func (w *World) tapArrival(ticket uint64, to *Host) {
 	if ticket != 0 {
 		w.tap.Arrived(ticket, to.Number, w.Time())
+	}
+}
+
+func (w *World) tapDiscard(unread []segment) {
+	tap, wanted := w.tap.(discardTap)
+	if !wanted {
+		return
+	}
+	for _, s := range unread {
+		if s.ticket != 0 {
+			tap.Discarded(s.ticket, w.Time())
+		}
 	}
 }
 

@@ -39,6 +39,8 @@ type Packet struct {
 	Arrivals []Arrival `json:"arrivals"`
 	Frames   []Frames  `json:"frames"`
 	Lost     string    `json:"lost,omitempty"` // why the packet will never arrive, if that is known
+	// Discarded is when the packet's connection ended before the packet was read. It is 0 otherwise.
+	Discarded float64 `json:"discarded,omitempty"`
 	// Client names the client at one end of the packet, such as c7. Older recordings lack it.
 	Client string `json:"client,omitempty"`
 
@@ -120,6 +122,15 @@ func (l *Log) Arrived(number uint64, to int, now time.Time) {
 	p.Arrivals = append(p.Arrivals, Arrival{to, Millis(now)})
 	if l.awaited != nil && len(p.Arrivals) == 1 && l.awaited.selects(p) {
 		l.arrived = true
+	}
+}
+
+// Discarded records that a packet's connection has ended, so that it will never arrive.
+func (l *Log) Discarded(number uint64, now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if number > l.dropped {
+		l.packets[number-l.dropped-1].Discarded = Millis(now)
 	}
 }
 

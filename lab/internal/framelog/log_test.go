@@ -62,6 +62,16 @@ func TestAWindowDoesNotKnowTheFuture(t *testing.T) {
 	}
 }
 
+func TestAPacketWaitsOnlyUntilItsConnectionEnds(t *testing.T) {
+	var l Log
+	l.Discarded(l.Sent(1, 2, []byte("PRUNE\n"), ms(10), ms(11)), ms(30))
+	for at, want := range map[float64]float64{20: 0, 30: 30, 40: 30} {
+		if got := l.Window(at, 10, 12, Filter{}).Packets[0].Discarded; got != want {
+			t.Errorf("at %v the packet was discarded at %v, want %v", at, got, want)
+		}
+	}
+}
+
 func TestAPreludeArrivesWithItsFrame(t *testing.T) {
 	var l Log
 	clock := l.Sent(1, 2, []byte("CLOCK 5\n"), ms(10), ms(11))

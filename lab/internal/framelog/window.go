@@ -60,13 +60,16 @@ func (p *Packet) end() float64 {
 	return p.Due
 }
 
-// asOf returns the packet without the arrivals after the time at.
+// asOf returns the packet without what happened to it after the time at.
 func (p Packet) asOf(at float64) Packet {
 	n := len(p.Arrivals)
 	for n > 0 && p.Arrivals[n-1].At > at {
 		n--
 	}
 	p.Arrivals = p.Arrivals[:n:n] // the log only appends, so these can be shared
+	if p.Discarded > at {
+		p.Discarded = 0
+	}
 	return p
 }
 

@@ -11,17 +11,18 @@ import (
 
 // Place is the position of a scenario in the course. The zero value means that the scenario is not part of the course.
 type Place struct {
-	Number  int    `json:"number,omitempty"`  // the lesson number, from 1; 0 for a lesson with a letter
-	Label   string `json:"label,omitempty"`   // the lesson's letter or number
-	Order   int    `json:"order,omitempty"`   // the position among all lessons, from 1
+	Order   int    `json:"order,omitempty"`   // the lesson's number, from 1
 	Teaches string `json:"teaches,omitempty"` // a one-line summary of the lesson
 	Next    string `json:"next,omitempty"`    // the scenario of the next lesson
+
+	// Programs may identify a lesson by these two. The page does not show them.
+	Label  string `json:"label,omitempty"`
+	Number int    `json:"number,omitempty"` // the label, if that is a number
 }
 
 type unit struct{ label, scenario, teaches string }
 
-// course is the lessons that build on each other, in their order. Those about links have letters, and those
-// about messages have numbers.
+// course is the lessons that build on each other, in their order.
 var course = []unit{
 	{"A", "discovery", "A new peer announces itself by multicast, and gets its links without any server."},
 	{"B", "healing", "The neighbors of a killed peer notice immediately, and a dial closes the gap."},

@@ -69,6 +69,19 @@ func TestTheCaptionsOfTheCourseAreTrue(t *testing.T) {
 	}
 }
 
+// These lessons have no pause and no network fault, so nothing can hold up a frame.
+func TestNoFrameWaitsOnASoundLink(t *testing.T) {
+	for _, name := range []string{"discovery", "healing"} {
+		l, err := NewLibrary("").Open(t.Context(), name, 1)
+		must(t, err)
+		for _, p := range l.Frames.Window(l.Ended, 10_000, 0, framelog.Filter{}).Packets {
+			if p.To != 0 && len(p.Arrivals) == 0 && p.Discarded == 0 && p.Frames[0].Verb != "HEARSAY" {
+				t.Errorf("%s: this packet still waits: %+v", name, p)
+			}
+		}
+	}
+}
+
 func TestCaptionsOfOneInstantAreJoined(t *testing.T) {
 	var l Lesson
 	l.addCaption(Caption{At: 1, Text: "One.", Frames: []string{"messages"}})

@@ -39,6 +39,8 @@ type Lesson struct {
 	Steps    []Step       `json:"steps"`
 	Captions []Caption    `json:"captions,omitempty"`
 	State    *watch.State `json:"state"` // the state at the end of the run
+	// Ring lists the peers along their links, if those form one ring at the first caption.
+	Ring []int `json:"ring,omitempty"`
 	Place
 
 	Watch  *watch.Watch  `json:"-"` // already closed, so it only answers queries
@@ -83,7 +85,12 @@ func record(ctx context.Context, name string, sc *scenario.Scenario, seed uint64
 
 	l := &Lesson{Scenario: name, Title: sc.Name, Seed: seed, Data: sc.Data, Began: framelog.Millis(f.Now()), Watch: w, Frames: f.Frames()}
 	progress := func(_ time.Duration, text string) { l.Steps = append(l.Steps, Step{framelog.Millis(f.Now()), text}) }
-	caption := func(text string, frames []string) { l.addCaption(Caption{framelog.Millis(f.Now()), text, frames}) }
+	caption := func(text string, frames []string) {
+		if len(l.Captions) == 0 {
+			l.Ring = ring(w.State().Links)
+		}
+		l.addCaption(Caption{framelog.Millis(f.Now()), text, frames})
+	}
 	result, err := scenario.Run(ctx, sc, e, scenario.Config{Seed: seed, Progress: progress, Caption: caption})
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)

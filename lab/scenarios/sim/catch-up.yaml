@@ -1,4 +1,4 @@
-# The fourth lesson of the page: each side of a cut gets the other's message when they meet again.
+# Lesson 6 of the page: each side of a cut gets the other's message when they meet again.
 name: A cut, and catching up
 peers: 6
 steps:

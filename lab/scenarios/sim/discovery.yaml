@@ -1,4 +1,4 @@
-# Lesson A of the page: a peer that knows no address finds the mesh.
+# Lesson 1 of the page: a peer that knows no address finds the mesh.
 name: Peers find each other
 peers: 3
 options: {links: 1}

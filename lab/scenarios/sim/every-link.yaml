@@ -1,4 +1,4 @@
-# The first lesson of the page: one message under flooding, short enough to step through.
+# Lesson 3 of the page: one message under flooding, short enough to step through.
 name: Flooding
 peers: 6
 options: {broadcast: flood}
@@ -10,7 +10,7 @@ steps:
       frames: messages
   - sleep: 1s
   - caption:
-      text: Peer 1 sends “hello” to every neighbor, and each passes it on over all its other links. A dot is a frame on its way. A peer turns green when it has the message.
+      text: Peer 1 sends “hello” to every neighbor, and each passes it on over all its other links. A dot is a frame on its way. A peer fills with color when it has the message.
       frames: messages
   - send: {from: 1, text: hello}
   - wait: delivered

@@ -1,4 +1,4 @@
-# The third lesson of the page: the root hangs, and a message finds a way around it before any peer knows.
+# Lesson 5 of the page: the root hangs, and a message finds a way around it before any peer knows.
 name: A peer hangs
 peers: 6
 steps:

@@ -1,4 +1,4 @@
-# Lesson B of the page: a peer of a ring is killed, and a dial closes the ring again.
+# Lesson 2 of the page: a peer of a ring is killed, and a dial closes the ring again.
 name: A kill, and the dial that heals it
 peers: 5
 options: {links: 1, serve: 1}

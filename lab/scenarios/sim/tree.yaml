@@ -1,4 +1,4 @@
-# The second lesson of the page: the peers stop flooding, and one message takes the tree.
+# Lesson 4 of the page: the peers stop flooding, and one message takes the tree.
 name: The tree
 peers: 6
 options: {broadcast: flood}

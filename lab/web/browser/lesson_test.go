@@ -35,14 +35,13 @@ func TestEachStepOfTheCourseShowsSomething(t *testing.T) {
 	p := l.open(screen{width: rooms[1].width, height: rooms[1].height, still: true})
 	p.visit(l, rooms[1], "")
 	p.click("#lessons-open")
-	const labels = "AB123456"
-	const lessons = len(labels)
+	const lessons = 8
 	p.counts("#lessons-course li p", lessons)
 	p.do(chromedp.Navigate(eval[string](p, `document.querySelector("#lessons-course a").href`)))
 	const caption = `document.querySelector("#captions .current").textContent`
 	for number := 1; number <= lessons; number++ {
 		p.shows("#lesson-part", "1 of")
-		p.shows("#lesson-title", "Lesson "+labels[number-1:number])
+		p.shows("#lesson-title", fmt.Sprintf("Lesson %d:", number))
 		presses := 0
 		for eval[bool](p, `!document.getElementById("caption-on").hidden`) {
 			before := eval[string](p, caption)
@@ -59,6 +58,33 @@ func TestEachStepOfTheCourseShowsSomething(t *testing.T) {
 		t.Logf("lesson %d takes %d presses", number, presses)
 		if number < lessons {
 			p.do(chromedp.Navigate(eval[string](p, `document.querySelector("#lesson-next:not([hidden])").href`)))
+		}
+	}
+	p.quiet()
+}
+
+// crossings counts the pairs of links that cross in the picture.
+const crossings = `(() => {
+	const { layout, replay } = hearsay;
+	const lines = [...replay.store.links.values()].map((l) => [layout.places.get(l.from), layout.places.get(l.to)]);
+	const side = (a, b, p) => Math.sign((b.x - a.x) * (p.y - a.y) - (b.y - a.y) * (p.x - a.x));
+	const parts = ([a, b], [c, d]) => side(a, b, c) * side(a, b, d) < 0;
+	return lines.flatMap((x, i) => lines.slice(0, i).filter((y) => parts(x, y) && parts(y, x))).length;
+})()`
+
+func TestTheLessonsOnLinksShowOnlyWhatIsThere(t *testing.T) {
+	l := start(t, 0, 1)
+	p := l.open(desk)
+	for _, scenario := range []string{"discovery", "healing"} {
+		p.visit(l, rooms[0], "scenario="+scenario)
+		p.shows("#lesson-part", "1 of")
+		for eval[bool](p, `!document.getElementById("caption-on").hidden`) && p.step(1) {
+			if eval[bool](p, `document.querySelector("#flights .stuck") !== null`) {
+				t.Fatalf("%s shows a frame as held up", scenario)
+			}
+			if scenario == "healing" && eval[int](p, crossings) != 0 {
+				t.Fatal("the links of the ring cross")
+			}
 		}
 	}
 	p.quiet()

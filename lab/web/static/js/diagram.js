@@ -206,7 +206,7 @@ const listsOf = ({ names }) => names.map((_, left) => names.slice(0, names.lengt
 export function aboutPacket(p, name) {
   const end = (n) => short(n === client && p.client ? `${name(n)} ${plain(p.client)}` : name(n), 30);
   const arrived = p.to && p.end === p.sent ? "arrived at once" : p.to ? `arrived after ${span(p.end - p.sent)}` : `received by ${count(p.arrivals.length, "peer")}`;
-  const how = { arrived, flying: "in flight", stuck: "has not arrived: a fault holds it up, or the connection has ended" }[p.state];
+  const how = { arrived, flying: "in flight", stuck: p.discarded ? "never read: its connection has ended" : "has not arrived: a fault holds it up, or the connection has ended" }[p.state];
   return [
     el("h2", {}, `${end(p.from)} to ${p.to ? end(p.to) : "all, by multicast"}`),
     el("p", {}, `sent at ${clock(p.sent, 6)}; ${p.lost ? "dropped: " + plain(p.lost) : how}`),

@@ -82,6 +82,7 @@ export class Flights extends EventTarget {
       if (arrival) return [];
       if (packet.due > at) return { packet, share: Math.max(0, (at - packet.sent) / (packet.due - packet.sent)), state: "flying" };
       if (packet.lost) return packet.due === at ? { packet, share: 0.6, state: "stuck" } : [];
+      if (packet.discarded) return [];
       // It was overdue when the lab answered. It waits for as long as its link lasts.
       const waits = packet.due <= this.#view.at && store.links.get(key(packet.from, packet.to))?.since <= packet.sent;
       return waits ? { packet, share: 0.85, state: "stuck" } : [];

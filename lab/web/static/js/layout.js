@@ -17,6 +17,7 @@ export class Layout {
   height = 0;
   places = new Map(); // by number: {x, y, from: {x, y}, to: {x, y}, began}
   cells = []; // of parts: {x, y, rx, ry, peers, part}
+  order = []; // the peers that come first on a ring, in their order; the others follow by number
   top = 0; // what lies above belongs to the toolbar
   parents = new Map(); // by number, in the tree layout: the peer above it
   #chosen = ""; // the kind that the user wants
@@ -176,7 +177,8 @@ export class Layout {
 
   #rings(numbers, parts, whole) {
     const home = new Map();
-    rings(numbers.length, whole, this.radius).at.forEach((spot, i) => home.set(numbers[i], spot));
+    const ordered = [...new Set([...this.order.filter((n) => numbers.includes(n)), ...numbers])];
+    rings(numbers.length, whole, this.radius).at.forEach((spot, i) => home.set(ordered[i], spot));
     return parts.length > 1 ? this.#apart(parts, whole, home) : home;
   }
 

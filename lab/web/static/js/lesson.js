@@ -18,11 +18,12 @@ export class Lesson {
   #captions = [];
   #timer = 0;
 
-  constructor({ lab, replay, lists, kinds }) {
+  constructor({ lab, replay, lists, kinds, layout }) {
     this.lab = lab;
     this.replay = replay;
     this.lists = lists;
     this.kinds = kinds;
+    this.layout = layout;
     $("lessons-open").addEventListener("click", () => this.#choose());
     $("lesson-copy").addEventListener("click", () => this.#copy());
     $("lesson-steps-open").addEventListener("click", () => $dialog("steps").showModal());
@@ -39,7 +40,7 @@ export class Lesson {
       const all = await this.lab.lessons();
       const link = (s) => el("a", { href: addressOf(s.scenario) }, plain(s.title));
       const course = all.filter((s) => s.order).sort((a, b) => a.order - b.order);
-      fill($("lessons-course"), course.map((s) => el("li", s.number ? { value: s.number } : { type: "A" }, link(s), el("p", {}, plain(s.teaches)))));
+      fill($("lessons-course"), course.map((s) => el("li", { value: s.order }, link(s), el("p", {}, plain(s.teaches)))));
       fill($("lessons-list"), all.filter((s) => !s.order).map((s) => el("li", {}, link(s), " ", el("code.dim", {}, plain(s.scenario)))));
     } catch (e) {
       fill($("lessons-list"), el("li.bad", {}, plain(e.message)));
@@ -50,10 +51,12 @@ export class Lesson {
     const lesson = this.lab.lesson;
     const asked = new URLSearchParams(location.search);
     countFrom(lesson.began);
+    this.layout.order = lesson.ring ?? [];
+    this.layout.clear();
     // A scenario without captions is explained by its steps.
     this.#captions = lesson.captions ?? byInstant(lesson.steps);
     document.title = `${plain(lesson.title)} · hearsay lab`;
-    set($("lesson-title"), (lesson.label ? `Lesson ${lesson.label}: ` : "") + plain(lesson.title));
+    set($("lesson-title"), (lesson.order ? `Lesson ${lesson.order}: ` : "") + plain(lesson.title));
     $("lesson-title").title = plain(lesson.teaches);
     set($("lesson-about"), `seed ${lesson.seed}, ${lesson.passed ? "passes" : "fails"}`);
     $link("lesson-leave").href = "/" + location.hash;

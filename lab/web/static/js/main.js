@@ -51,7 +51,7 @@ const broadcast = new Broadcast(lab, now, hands);
 const grid = new StateGrid();
 const diagram = new Diagram(lab, replay, dots, now, kinds);
 lab.addEventListener("lesson", () => pace.show()); // before the lesson opens the tab of its address
-const lesson = new Lesson({ lab, replay, lists, kinds });
+const lesson = new Lesson({ lab, replay, lists, kinds, layout });
 const pace = new Pace({ lab, store: now, replay, kinds, hands, route, detail, lesson });
 new Nodes({ lab, store: now, replay, kinds, dots, lists, layout, strip });
 new Run({ lab, store: now, replay, lists, kinds, detail, pace });
