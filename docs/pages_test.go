@@ -149,14 +149,15 @@ func TestLinksAndAnchorsResolve(t *testing.T) {
 	}
 }
 
-func TestREADMEListsEveryPage(t *testing.T) {
-	listed := map[string]bool{"README.md": true}
-	for _, target := range localLinks(t, "README.md") {
+func TestTheIndexListsEveryPage(t *testing.T) {
+	const index = "docs/README.md"
+	listed := map[string]bool{index: true}
+	for _, target := range localLinks(t, index) {
 		listed[target.Path] = true
 	}
 	for _, name := range allPages(t) {
 		if !listed[name] {
-			t.Errorf("add %s to the table of pages in README.md", name)
+			t.Errorf("add %s to the table of pages in %s", name, index)
 		}
 	}
 }
