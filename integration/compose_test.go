@@ -96,12 +96,12 @@ func TestCompose(t *testing.T) {
 
 	// What others do the lab sees, and with the socket it does it itself.
 	page.awaitPeers(t, 3)
-	if out := do("exec", "--no-TTY", "lab", "/lab", "status"); strings.Contains(out, "peer-8") || strings.Contains(labLog(), "without a goodbye") {
+	if out := do("exec", "--no-TTY", "lab", "/lab", "status"); strings.Contains(out, "peer-8") || strings.Contains(labLog(), " died") {
 		t.Errorf("after scaling down, the lab says %s%s", out, labLog())
 	}
 	c.must(t, "docker", "kill", three[1].id)
 	page.awaitPeers(t, 2)
-	awaitFaultTrace(t, j, awaitLogLine(t, labLog, "healed without peer-2"), "crash", "peer-2", "peer-1", "peer-3")
+	awaitFaultTrace(t, j, awaitLogLine(t, labLog, "without peer-2"), "crash", "peer-2", "peer-1", "peer-3")
 	t.Log(labLog())
 	if out := do("exec", "--no-TTY", "lab", "/lab", "status"); !regexp.MustCompile(`peer-2 +ended`).MatchString(out) {
 		t.Errorf("the lab says of one that was killed: %s", out)

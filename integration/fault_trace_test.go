@@ -9,7 +9,8 @@ import (
 )
 
 // awaitFaultTrace waits until Jaeger has the trace whose address a text names, and wants it to tell of the loss of a peer:
-// the fault, each of its neighbors that noticed, under that neighbor's service, and the moment at which the mesh was whole.
+// a title with its name, the fault, each of its neighbors that noticed, under that neighbor's service, and the moment at which
+// the mesh was whole.
 func awaitFaultTrace(t *testing.T, j jaeger, text, fault, lost string, neighbors ...string) {
 	t.Helper()
 	found := regexp.MustCompile(`/trace/([0-9a-f]{32})`).FindStringSubmatch(text)
@@ -26,9 +27,10 @@ func awaitFaultTrace(t *testing.T, j jaeger, text, fault, lost string, neighbors
 			return err
 		}
 		t.Log(trace)
-		root := slices.IndexFunc(trace.Spans, func(s Span) bool { return s.Name == "fault "+fault && s.parent() == "" })
-		if root < 0 {
-			return fmt.Errorf("no fault %s is the root of %v", fault, trace)
+		title := slices.IndexFunc(trace.Spans, func(s Span) bool { return strings.HasPrefix(s.Name, lost+" ") && s.parent() == "" })
+		root := slices.IndexFunc(trace.Spans, func(s Span) bool { return s.Name == "fault "+fault })
+		if title < 0 || root < 0 || trace.Spans[root].parent() != trace.Spans[title].SpanID {
+			return fmt.Errorf("no fault %s is beneath a title with %s in %v", fault, lost, trace)
 		}
 		for name, service := range want {
 			step := slices.IndexFunc(trace.Spans, func(s Span) bool { return s.Name == name && s.Service == service })

@@ -8,9 +8,11 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
+	"hearsay/lab/fleet"
 	"hearsay/lab/quantity"
 	"hearsay/lab/watch"
 )
@@ -36,16 +38,21 @@ func (l labPage) state() (state watch.State, err error) {
 
 // newsOf has the lines that the log owes to each peer of a step. NAMES is a list with that peer in it.
 var newsOf = map[string][]string{
-	"kill":       {"NAMES ended without a goodbye"},
+	"kill":       {"NAMES (died|was killed|were killed)"},
 	"stop":       {"NAMES left"},
-	"start":      {"NAMES joined again", "healed with NAMES"},
-	"restart":    {"NAMES left", "NAMES joined again", "healed with NAMES"},
+	"start":      {"NAMES joined\n", hasLinks},
+	"restart":    {"NAMES left", "NAMES joined\n", hasLinks},
 	"pause":      {"NAMES stopped answering"},
-	"unpause":    {"NAMES answered again", "healed with NAMES"},
-	"disconnect": {"NAMES (went out of reach|lost the connection)"},
-	"connect":    {"NAMES came back within reach", "healed with NAMES"},
+	"unpause":    {isBack, hasLinks},
+	"disconnect": {"NAMES (went silent|was disconnected|were disconnected)"},
+	"connect":    {isBack, hasLinks},
 	scaleDown:    {"NAMES left"},
 }
+
+const (
+	isBack   = "NAMES (is|are) back"
+	hasLinks = `NAMES (has|have) \d+ link`
+)
 
 func matchesFor(peer int, pattern, log string) bool {
 	names := `(peer-\d, )*` + peerName(peer) + `(, peer-\d)*`
@@ -60,7 +67,7 @@ func (a *audit) checkRest(step dockerStep, news string) error {
 		case !a.seen[peer] && step.verb == "kill":
 			continue
 		case !a.seen[peer] || step.verb == scaleUp:
-			lines = []string{"NAMES (joined|answered again|came back)"}
+			lines = []string{"NAMES (joined|is back|are back)"}
 		}
 		if pattern := strings.Join(lines, ".*") + ".*meshed: "; !matchesFor(peer, pattern, news) {
 			return fmt.Errorf("the log lacks %q for %s:\n%s", pattern, peerName(peer), news)
@@ -72,10 +79,11 @@ func (a *audit) checkRest(step dockerStep, news string) error {
 	return nil
 }
 
-// checkNews looks for false lines among those about a step. The mesh heals after each step.
+// checkNews looks for false lines among those about a step. The mesh is whole after each step.
 func (a *audit) checkNews(step dockerStep, news string, all truth) error {
 	for _, p := range all {
-		for _, falsehood := range []string{"not healed", "NAMES joined.*healed without NAMES"} {
+		// Only Docker knows whether a container is new, so the lab must not speak of a restart.
+		for _, falsehood := range []string{"not (healed|meshed)", "NAMES joined.*without NAMES", "healed with ", "restart"} {
 			if matchesFor(p.number, falsehood, news) {
 				a.t.Fatalf("after %v, the log has %q:\n%s", step, falsehood, news)
 			}
@@ -97,6 +105,9 @@ func (a *audit) checkFaults() error {
 		return err
 	}
 	log := a.labLog()
+	if err := checkCauses(&state); err != nil {
+		return err
+	}
 	for _, f := range state.Faults {
 		if said, checked := a.said[f.Number]; checked && said != f.Text {
 			a.t.Fatalf("the page said %q of %s, and now says %q", said, f.What, f.Text)
@@ -116,47 +127,93 @@ func (a *audit) checkFaults() error {
 	return nil
 }
 
-var (
-	subjectOfLine = regexp.MustCompile(` with(out)? peer-\d(, peer-\d)*`)
-	timeOfResult  = regexp.MustCompile(`(?:healed|linked) in ([\d.]+) (m?s)`)
-)
+// checkCauses wants no heal to be blamed on a fault if a later one took away a peer whose link it
+// replaced.
+func checkCauses(state *watch.State) error {
+	for _, h := range state.Heals {
+		for _, f := range state.Faults {
+			lostIt := slices.ContainsFunc(f.Peers, func(n int) bool { return slices.Contains(h.Lost, peerName(n)) })
+			// The lab dates a silence up to a second early, and the neighbors notice after three.
+			followed := h.At-h.Took > f.At+quantity.MS(time.Second)
+			breaks := watch.Aftermath{Kind: f.Kind}.Breaks()
+			if h.Fault != 0 && h.Fault < f.Number && breaks && lostIt && followed {
+				return fmt.Errorf("%+v is blamed on a fault before %q", h, f.Title)
+			}
+		}
+	}
+	return nil
+}
 
+// checkLogLine wants the fault's result in the line that has the address of its trace.
 func checkLogLine(f watch.Fault, log string) error {
-	for line := range strings.Lines(subjectOfLine.ReplaceAllString(log, "")) {
-		if strings.Contains(line, f.Trace) && strings.Contains(strings.ToLower(line), f.Text+". trace: ") {
+	result := regexp.MustCompile(`^(it|they) `).ReplaceAllString(f.Text, "")
+	log = regexp.MustCompile(` without peer-\d(, peer-\d)*`).ReplaceAllString(log, "")
+	for line := range strings.Lines(log) {
+		if strings.Contains(line, f.Trace) && strings.Contains(strings.ToLower(line), result+". trace: ") {
 			return nil
 		}
 	}
 	return fmt.Errorf("the log has no such line:\n%s", log)
 }
 
-// checkFaultTrace compares the sentence about a fault with the spans of its trace.
+// checkFaultTrace compares the title and the sentence of a fault with the spans of its trace.
 func checkFaultTrace(f watch.Fault, trace Trace) error {
-	var root Span
+	var title, fault Span
 	diallers := map[string]bool{}
 	for _, s := range trace.Spans {
 		switch {
 		case s.parent() == "":
-			root = s
+			title = s
+		case s.Name == "fault "+string(f.Kind):
+			fault = s
 		case s.tag("hearsay.outcome") == "linked":
 			diallers[s.Service] = true
 		case s.tag("hearsay.step") == "dial" && !strings.Contains(s.Name, s.tag("hearsay.reason")):
 			return fmt.Errorf("%q lacks its reason", s.Name)
 		}
 	}
-	if said := root.tag("hearsay.explanation"); said != f.Text {
-		return fmt.Errorf("its trace says %q", said)
+	if said := fault.tag("hearsay.explanation"); said != f.Text || title.Name != f.Title {
+		return fmt.Errorf("its trace says %q under the title %q", said, title.Name)
 	}
-	counted := strings.Contains(f.Text, quantity.Count(len(diallers), "peer")+" opened")
-	if !counted && (len(diallers) > 0 || strings.Contains(f.Text, "new link")) {
-		return fmt.Errorf("%d peers open a link in %v", len(diallers), trace)
+	lasts := time.Duration(fault.Duration) * time.Microsecond
+	return errors.Join(checkNewLinks(f, len(diallers)), checkTime(f, lasts), checkBeginning(f, trace))
+}
+
+// checkNewLinks wants "healed" only where lost links were replaced, and the right count of dialers.
+func checkNewLinks(f watch.Fault, diallers int) error {
+	returned := !watch.Aftermath{Kind: f.Kind}.Breaks() && len(f.Peers) > 0
+	counted := strings.Contains(f.Text, quantity.Count(diallers, "peer")+" opened")
+	switch {
+	case strings.HasPrefix(f.Text, "healed") && (returned || diallers == 0):
+		return errors.New("no lost link was replaced")
+	case !returned && !counted && (diallers > 0 || strings.Contains(f.Text, "new link")):
+		return fmt.Errorf("%d peers open a link in its trace", diallers)
 	}
-	if found := timeOfResult.FindStringSubmatch(f.Text); found != nil {
-		said, err := time.ParseDuration(found[1] + found[2])
-		lasts := time.Duration(root.Duration) * time.Microsecond
-		if rounding := lasts/20 + time.Millisecond; err != nil || said > lasts+rounding {
-			return fmt.Errorf("its trace lasts %v", lasts)
+	return nil
+}
+
+func checkTime(f watch.Fault, lasts time.Duration) error {
+	found := regexp.MustCompile(`(?:healed in|about|whole after) ([\d.]+) (m?s)`).FindStringSubmatch(f.Text)
+	if found == nil {
+		return nil
+	}
+	said, err := time.ParseDuration(found[1] + found[2])
+	if rounding := lasts/20 + time.Millisecond; err != nil || said > lasts+rounding {
+		return fmt.Errorf("its trace lasts %v", lasts)
+	}
+	return nil
+}
+
+// checkBeginning wants a kill to begin with its first effect, and not with the request to Docker.
+func checkBeginning(f watch.Fault, trace Trace) error {
+	var noticed []float64
+	for _, s := range trace.Spans {
+		if ms, err := strconv.ParseFloat(s.tag("hearsay.noticed_ms"), 64); err == nil {
+			noticed = append(noticed, ms)
 		}
+	}
+	if f.Kind == fleet.Kill && !f.Observed && len(noticed) > 0 && slices.Min(noticed) > 1 {
+		return fmt.Errorf("%v ms pass before a neighbor notices", slices.Min(noticed))
 	}
 	return nil
 }

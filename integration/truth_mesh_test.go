@@ -159,7 +159,8 @@ func (a *audit) checkDeliveries(all truth) error {
 		if newest := i == len(a.sent)-1; newest && account.Heard != len(connected)-1 {
 			return fmt.Errorf("%d peers are connected, and the lab says: %v", len(connected), &account)
 		}
-		if err := checkAccount(&account, connected, state.Messages); err != nil {
+		err := errors.Join(checkAccount(&account, connected, state.Messages), checkCounted(&account, connected, a.alive[id]))
+		if err != nil {
 			return fmt.Errorf("%w: %v", err, &account)
 		}
 	}
@@ -173,6 +174,17 @@ func (a *audit) checkDeliveries(all truth) error {
 		}
 		return err
 	})
+}
+
+// checkCounted wants each process to count that ran when the message was sent, and has it now.
+func checkCounted(account *watch.Account, connected []replica, alive []string) error {
+	for _, p := range connected {
+		counted := slices.ContainsFunc(account.Tree, func(t watch.Telling) bool { return t.Peer == p.number && !t.Extra })
+		if slices.Contains(alive, p.status.ID) && !counted {
+			return fmt.Errorf("%s was running and has it, but is not counted", p.status.Name)
+		}
+	}
+	return nil
 }
 
 func checkAccount(account *watch.Account, connected []replica, page []watch.MessageView) error {

@@ -43,9 +43,11 @@ func TestTheLabTellsTheTruth(t *testing.T) {
 type audit struct {
 	*stack
 	socket bool
-	sent   []string       // The IDs of the messages that the present lab has seen.
-	said   map[int]string // The result of each fault, when the page first had it as final.
-	seen   map[int]bool   // The peers that the present lab has had a chance to see running.
+	sent   []string            // The IDs of the messages that the present lab has seen.
+	said   map[int]string      // The result of each fault, when the page first had it as final.
+	alive  map[string][]string // For each message, the IDs of the processes that the lab had seen when it was sent.
+	ids    []string            // The IDs of the processes that the present lab has had a chance to see.
+	seen   map[int]bool        // The peers that the present lab has had a chance to see running.
 }
 
 func startAudit(t *testing.T, name string, socket bool) *audit {
@@ -83,6 +85,8 @@ func (a *audit) startLab(socket bool, arguments ...string) {
 	a.lab = labPage{"http://" + strings.TrimSpace(a.do("port", "lab", "7700"))}
 	a.socket = socket
 	a.sent = nil
+	a.ids = nil
+	a.alive = map[string][]string{}
 	a.seen = map[int]bool{}
 	a.said = map[int]string{}
 }
@@ -145,11 +149,14 @@ func (a *audit) settle(step dockerStep, logged string) {
 	})
 	await("log, page and traces agree", a.checkFaults)
 	await("the log is true", func() error { return a.checkNews(step, strings.TrimPrefix(a.labLog(), logged), now) })
-	a.sent = append(a.sent, a.send(now.connected()[0], "after "+step.verb).ID)
-	await("the lab has the true deliveries", func() error { return a.checkDeliveries(now) })
 	for _, p := range now.connected() {
 		a.seen[p.number] = true
+		a.ids = append(a.ids, p.status.ID)
 	}
+	id := a.send(now.connected()[0], "after "+step.verb).ID
+	a.sent = append(a.sent, id)
+	a.alive[id] = a.ids
+	await("the lab has the true deliveries", func() error { return a.checkDeliveries(now) })
 	rememberLinks(a.project, now.connected())
 }
 
@@ -169,6 +176,7 @@ func TestPeersThatStartDuringAPartitionDoNotBridgeIt(t *testing.T) {
 	a.send(a.peers[0], "only on the left")
 	order("kill", "5")
 	order("start", "5")
+	a.restartWithNewMAC(4, 3, 1)
 	order("scale", "6")
 	a.do("up", "--detach", "--no-build", "--no-recreate", "--scale", "peer=7", "peer")
 	a.awaitMesh(7)
@@ -182,4 +190,27 @@ func TestPeersThatStartDuringAPartitionDoNotBridgeIt(t *testing.T) {
 	order("heal")
 	awaitText(t, a.peers[2:4], "peer-1", "only on the left")
 	eventually(t, patience, "log, page and traces agree", a.checkFaults)
+}
+
+// restartWithNewMAC restarts a peer during a partition, while the lab cannot react. Docker 28 gives
+// it a new MAC address then. To cover older engines too, a container with another MAC address first
+// takes the peer's IP address. It must reach the peer near, but not the peer far.
+func (a *audit) restartWithNewMAC(peer, near, far int) {
+	a.t.Helper()
+	image := strings.TrimSpace(a.docker.must(a.t, "docker", "inspect", "--format", "{{.Image}}", a.container(peer)))
+	reach := func(other int) error {
+		_, err := a.docker.run(a.t.Context(), "docker", "run", "--rm", "--network", a.project+"_default",
+			"--mac-address", "02:00:00:00:00:28", image, "health", "--via", a.container(other)+":7070")
+		return err
+	}
+	a.do("pause", "lab")
+	a.docker.must(a.t, "docker", "kill", a.container(peer))
+	a.docker.must(a.t, "docker", "wait", a.container(peer))
+	eventually(a.t, patience, "the new MAC address reaches its own side", func() error { return reach(near) })
+	if reach(far) == nil {
+		a.t.Error("a new MAC address crosses the partition")
+	}
+	a.docker.must(a.t, "docker", "start", a.container(peer))
+	a.do("unpause", "lab")
+	awaitLogLine(a.t, a.labLog, peerName(peer)+" joined")
 }

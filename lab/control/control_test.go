@@ -85,6 +85,25 @@ func want(t *testing.T, o *control.Outcome, err error, says ...string) {
 	}
 }
 
+// wantHealedOrHeld wants "Healed" exactly if there is a new link. That depends on which peer had dialled which.
+func wantHealedOrHeld(t *testing.T, o *control.Outcome) {
+	t.Helper()
+	want := "The remaining links held"
+	if strings.Contains(o.Text, "new link") {
+		want = "Healed in "
+	}
+	if !strings.Contains(o.Text, want) || o.Noticed < 0 {
+		t.Errorf("want %q in %+v", want, o)
+	}
+}
+
+func wantFlowed(t *testing.T, o *control.Outcome) {
+	t.Helper()
+	if o.Flowed < 0 {
+		t.Errorf("no message reached all peers: %+v", o)
+	}
+}
+
 func wantError(t *testing.T, err error, exit int, says string) {
 	t.Helper()
 	e, ok := errors.AsType[*control.Error](err)
@@ -109,7 +128,8 @@ func TestASessionWithFaults(t *testing.T) {
 		return l.Client.Fault(ctx, q)
 	}
 	o, err := fault(control.FaultRequest{Order: fleet.Order{Fault: "kill", Peers: "root"}})
-	want(t, o, err, "(root) killed.", "Healed in ", "neighbors noticed", "is root.")
+	want(t, o, err, "(root) killed.", "is root.")
+	wantHealedOrHeld(t, o)
 	if o.Neighbors == 0 || o.Noticed < 0 || o.Flowed < 0 || o.Healed < 0 || o.Root == 0 || slices.Contains(o.Peers, o.Root) {
 		t.Errorf("%+v", o)
 	}
@@ -117,9 +137,10 @@ func TestASessionWithFaults(t *testing.T) {
 	_, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "kill", Peers: strconv.Itoa(victim)}})
 	wantError(t, err, 2, "has ended")
 	o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "start", Peers: "dead"}})
-	want(t, o, err, "started.", "Linked in ", "a message was everywhere")
+	want(t, o, err, "started. It has ")
+	wantFlowed(t, o)
 	o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "partition", Groups: "1, 2, 3/4, 5, 6"}})
-	want(t, o, err, "peer-1, peer-2, peer-3 | peer-4, peer-5, peer-6", "links across", "Each side healed in ")
+	want(t, o, err, "peer-1, peer-2, peer-3 | peer-4, peer-5, peer-6", "Each side is whole after ")
 	st, err := l.Client.Status(ctx)
 	if err != nil || len(st.Cut) != 2 || len(st.Parts) != 2 || !st.Figures.Meshed || len(st.Peers) != 6 {
 		t.Errorf("cut: %+v, %v", st, err)
@@ -129,12 +150,14 @@ func TestASessionWithFaults(t *testing.T) {
 		t.Errorf("through the cut: %+v, %v", sent, err)
 	}
 	o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "kill", Peers: "3"}})
-	want(t, o, err, "killed.", "Healed in ") // on its side
+	want(t, o, err, "killed.")
+	wantHealedOrHeld(t, o) // on its side
 	o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "start", Peers: "3"}})
-	want(t, o, err, "started. Linked in ", "a message was at every peer that it can reach now")
+	want(t, o, err, "started. It has 2 links.")
+	wantFlowed(t, o)
 	o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "heal"}})
-	want(t, o, err, "All network faults are removed", "Healed ") // after some time, or at once
-	if strings.Contains(o.Text, "already") {
+	want(t, o, err, "All network faults are removed")
+	if !strings.Contains(o.Text, "Healed in ") && !strings.Contains(o.Text, "The mesh is whole") { // after some time, or at once
 		t.Errorf("two parts were whole: %s", o.Text)
 	}
 	if a, err := l.Client.Explain(ctx, sent.ID); err != nil || len(a.Missing) > 0 {
@@ -152,9 +175,11 @@ func TestASessionWithFaults(t *testing.T) {
 	want(t, o, err, "peer-6, peer-7, peer-8 stopped. Running now: 5 peers.")
 	if l.mesh.Fleet.Can(fleet.Pause) == nil {
 		o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "pause", Peers: "5"}})
-		want(t, o, err, "paused. Healed in ", "noticed")
+		want(t, o, err, "paused.")
+		wantHealedOrHeld(t, o)
 		o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "resume", Peers: "5"}})
-		want(t, o, err, "peer-5 resumed.", "a message was everywhere")
+		want(t, o, err, "peer-5 resumed. It has ")
+		wantFlowed(t, o)
 	}
 	o, err = fault(control.FaultRequest{Order: fleet.Order{Fault: "restart", Peers: "2"}})
 	want(t, o, err, "restarted.")

@@ -56,7 +56,8 @@ func (l *lab) fault(t *testing.T, q control.FaultRequest) (*control.Outcome, err
 func TestFaultsInSequence(t *testing.T) {
 	l := startLive(t, 3)
 	o, err := l.fault(t, control.FaultRequest{Order: fleet.Order{Fault: "scale", Count: 20}})
-	want(t, o, err, "peer-4, ", " and 11 more started. Running now: 20 peers.", "a message was everywhere")
+	want(t, o, err, "peer-4, ", " and 11 more started. Running now: 20 peers. They have ")
+	wantFlowed(t, o)
 	if st, err := l.Client.Status(t.Context()); err != nil || !st.Figures.Meshed || len(st.Parts) != 1 || len(st.Peers) != 20 {
 		t.Errorf("whole, but %+v, %v", st, err)
 	}
@@ -84,5 +85,6 @@ func TestKillAll(t *testing.T) {
 		t.Errorf("all are dead: %+v, %v", st, err)
 	}
 	o, err = l.fault(t, control.FaultRequest{Order: fleet.Order{Fault: "start", Peers: "dead"}})
-	want(t, o, err, "started.", "a message was everywhere")
+	want(t, o, err, "started. They have ")
+	wantFlowed(t, o)
 }

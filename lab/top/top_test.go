@@ -40,7 +40,7 @@ func newFake(n int) (*fakeLab, *model) {
 	for i := 1; i <= n; i++ {
 		f.status.Peers = append(f.status.Peers, watch.PeerView{Peer: fleet.Peer{Number: i, Name: fmt.Sprintf("peer-%d", i), ID: "abcdef", Addr: "127.0.0.1:49152", Alive: true}, Part: 1})
 	}
-	f.status.Figures = watch.Figures{Peers: n, Parts: 1, Meshed: true, Quality: quantity.Quality{RMR: -1, HealedMS: 4.2}}
+	f.status.Figures = watch.Figures{Peers: n, Parts: 1, Meshed: true, RelinkedMS: 4.2, Quality: quantity.Quality{RMR: -1, HealedMS: 3}}
 	return f, newModel(context.Background(), f, &f.status)
 }
 
@@ -85,7 +85,8 @@ func TestSummaryOfACut(t *testing.T) {
 		t.Errorf("whole: %s", s)
 	}
 	f.status.Figures.Parts, f.status.Cut = 2, [][]int{{1, 2}, {3, 4}}
-	if s := Summary(&f.status); !strings.Contains(s, "2 parts · each side meshed · cut 1,2/3,4") || !strings.Contains(s, "each side healed in 4.2 ms") {
+	f.status.Figures.RelinkedMS = 0
+	if s := Summary(&f.status); !strings.Contains(s, "2 parts · each side meshed · cut 1,2/3,4") || strings.Contains(s, "healed") {
 		t.Errorf("cut: %s", s)
 	}
 }

@@ -1,7 +1,6 @@
 package top
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"text/tabwriter"
@@ -289,13 +288,8 @@ func Summary(st *control.Status) string {
 	if n := copies(st); n > 0 {
 		parts = append(parts, fmt.Sprintf("%.2f copies", n))
 	}
-	healed := cmp.Or(f.RecoveredMS, f.HealedMS) // A lab of an earlier release reports only the second.
-	switch {
-	case healed < 0 || !f.Meshed || unlinked != "":
-	case cut:
-		parts = append(parts, "each side healed in "+quantity.Millis(healed))
-	default:
-		parts = append(parts, "healed in "+quantity.Millis(healed))
+	if f.RelinkedMS > 0 && f.Meshed && unlinked == "" {
+		parts = append(parts, "healed in "+quantity.Millis(f.RelinkedMS))
 	}
 	return strings.Join(parts, " · ")
 }

@@ -23,8 +23,8 @@
 //	fault      something that was done to peers or to the network. An observed fault is one that the lab did not inject
 //	heal       one peer's repair, from the loss of a link until its outgoing slots are full or no peer is left to dial.
 //	           It is also called a healing. It is unrelated to the fault fleet.Heal, which ends the network's faults
-//	healed     in displayed text, messages flow again after a fault. Figures.RecoveredMS measures this. Recovery.Healed and
-//	           the figure healed_ms measure when the mesh was whole again
+//	healed     in displayed text, new links have replaced lost ones. Figures.RelinkedMS measures this. Recovery.Healed and
+//	           the figure healed_ms measure when the mesh was whole again, with or without new links
 //	steady     no fault has happened for a while, and the tree of eager links has formed
 //	hop        what is known about one message at one run: its delivery or why it was dropped, and its duplicates
 //	expected   a message is expected at a peer if the peer should receive it. Exported names call this owed

@@ -17,6 +17,8 @@ type Event struct {
 	Far    int       `json:"far,omitempty"`
 	Peers  []int     `json:"peers,omitempty"`
 	Text   string    `json:"text"`
+	Title  string    `json:"title,omitempty"` // the fault's Title, if the event is a fault
+	Fault  int       `json:"fault,omitempty"` // the fault's number, if the event is a fault
 	Took   float64   `json:"took_ms,omitempty"`
 	Trace  string    `json:"trace,omitempty"`
 }

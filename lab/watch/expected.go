@@ -111,6 +111,9 @@ func (ex *expectations) standingOf(msg *message, p *place) (r *run, what standin
 			return r, hasIt
 		}
 	}
+	if unseen := ex.deliveredUnseen(msg, p); unseen != nil {
+		return unseen, hasIt
+	}
 	if c := p.current(); c != nil && c != r {
 		if h := msg.hopTo(runRef{p.Number, c.number}); h != nil && h.delivery() {
 			return c, hasExtra
@@ -129,6 +132,21 @@ func (ex *expectations) standingOf(msg *message, p *place) (r *run, what standin
 		return r, isUnserved
 	}
 	return r, isDue
+}
+
+// deliveredUnseen returns the run that delivered msg, if its process was already running at the publication. The lab ends a
+// run when the peer goes out of reach, and begins another when the same process answers again.
+func (ex *expectations) deliveredUnseen(msg *message, p *place) *run {
+	if ex.env.cfg.Own {
+		return nil
+	}
+	for i := range p.runs {
+		h := msg.hopTo(runRef{p.Number, p.runs[i].number})
+		if h != nil && h.delivery() && p.processPredates(i, msg.publishedAt) {
+			return &p.runs[i]
+		}
+	}
+	return nil
 }
 
 // mayBeOld reports whether a peer that has just started may correctly treat a message as published before its start.

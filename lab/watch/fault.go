@@ -17,8 +17,9 @@ const silence fleet.FaultKind = "silence"
 type Fault struct {
 	Number int             `json:"n"`
 	At     float64         `json:"at"`
-	Kind   fleet.FaultKind `json:"kind"` // one of the fleet's kinds, or crash, or silence
-	What   string          `json:"what"` // the fault as a user would type it
+	Kind   fleet.FaultKind `json:"kind"`  // one of the fleet's kinds, or crash, or silence
+	What   string          `json:"what"`  // the fault as a user would type it
+	Title  string          `json:"title"` // what happened, in a few plain words: peer-3 was killed
 	Peers  []int           `json:"peers"`
 	Cut    bool            `json:"cut"` // the network is partitioned after the fault, so each side recovers separately
 	Recovery
@@ -40,6 +41,10 @@ type Fault struct {
 
 	probed  bool // the lab published a message to see when messages flow again
 	hitRoot bool // the fault ended or paused the root of the broadcast tree
+
+	orderedAt   time.Time // when the lab asked its engine for the fault; zero for an observed fault
+	endedAt     time.Time // when the engine reported the first end of an affected peer
+	concludedAt time.Time // when the trace was written
 
 	knownAt time.Time  // when the lab knew that the fault had taken effect; its waits count from then
 	back    []int      // the peers that returned before the lab had timed a recovery without them

@@ -52,6 +52,7 @@ const (
 // madeFault describes a fault that the fleet has made. WasCut says that the network was cut before it.
 func (fl *faultLog) madeFault(at time.Time, did fleet.Fault, wasCut bool) Fault {
 	f := Fault{Kind: did.Kind, What: did.String(), Peers: slices.Clone(did.Peers), Leave: did.Leave, at: at, did: did, wasCut: wasCut}
+	f.orderedAt = at
 	if fl.env.nodes {
 		f.What = protocol.FaultText(did)
 	}
@@ -72,6 +73,7 @@ func (fl *faultLog) add(f Fault) *Fault {
 	if f.Peers == nil {
 		f.Peers = []int{}
 	}
+	f.Title = fl.title(&f, f.Peers)
 	f.Heals = []int{}
 	f.knownAt = fl.env.now
 	fl.noteReturn(&f)
@@ -93,7 +95,7 @@ func (fl *faultLog) add(f Fault) *Fault {
 		had.Trace = had.span.Trace.String()
 	}
 	if !had.leaves() {
-		fl.events.note(Event{At: had.at, Kind: string(fleet.Faulted), Text: had.What, Peers: had.Peers})
+		fl.events.note(Event{At: had.at, Kind: string(fleet.Faulted), Text: had.What, Title: had.Title, Fault: had.Number, Peers: had.Peers})
 	}
 	fl.faults.touch(had.Number)
 	return had
@@ -185,9 +187,40 @@ func (fl *faultLog) noticed(p *place, link lostLink) {
 			delete(f.unnoticed, e)
 			f.take(notice{p.Number, link})
 			fl.backdate(f, notice{p.Number, link})
+			fl.dateInjectedEnd(f)
 			fl.allNoticed(f)
 		}
 	})
+}
+
+// noteEnd records that the engine has reported the end of a peer of an injected fault.
+func (fl *faultLog) noteEnd(f *Fault, at time.Time) {
+	if f.endedAt.IsZero() || at.Before(f.endedAt) {
+		f.endedAt = at
+	}
+	fl.dateInjectedEnd(f)
+	fl.allNoticed(f)
+}
+
+// dateInjectedEnd begins a kill or a stop with the first sign that it has taken effect. Docker needs
+// tens of milliseconds to deliver a signal, which are no part of the recovery.
+func (fl *faultLog) dateInjectedEnd(f *Fault) {
+	if f.Observed || !f.deadly() {
+		return
+	}
+	var first time.Time
+	for _, n := range f.notices {
+		if n.endedWithPeer() && (first.IsZero() || n.at.Before(first)) {
+			first = n.at
+		}
+	}
+	if first.IsZero() {
+		return // The engine's report alone may be seconds late.
+	}
+	if !f.endedAt.IsZero() {
+		first = earlier(first, f.endedAt)
+	}
+	fl.moveStart(f, later(first, f.orderedAt))
 }
 
 // allNoticed says when the last neighbor has noticed, once all have.
@@ -255,6 +288,7 @@ func (fl *faultLog) awaitEffect(f *Fault) {
 // system's fault has no result, and is written immediately, so the lab keeps timing that recovery.
 func (fl *faultLog) conclude(f *Fault, result Aftermath) {
 	f.Traced = true
+	f.concludedAt = fl.env.now
 	if !fl.env.foreign && f.changesLinks() {
 		f.outcome = &result
 	}

@@ -26,6 +26,7 @@ type Heal struct {
 
 	start, end time.Time
 	span       SpanRef // zero until the peer's span has arrived
+	lost       []int   // the peers whose links were lost, according to that span
 }
 
 // healMatch is a tolerance for deduplication. A peer's link repair is reported twice, as an event and as a trace span.
@@ -73,6 +74,7 @@ func (fl *faultLog) findCause(h *Heal, start time.Time, lost []int) *Fault {
 	}
 	if was := fl.faults.at(h.Fault); was != nil && was != f {
 		was.Heals = slices.DeleteFunc(slices.Clone(was.Heals), func(n int) bool { return n == h.Number })
+		fl.timeHeals(was)
 	}
 	if h.Fault = f.Number; !slices.Contains(f.Heals, h.Number) && len(f.Heals) < MaxPlaces {
 		f.Heals = append(f.Heals, h.Number)
@@ -90,6 +92,9 @@ func (fl *faultLog) cause(start, end time.Time, healer int, lost []int) *Fault {
 		f := &list[i]
 		if f.at.After(end) || start.Before(f.at.Add(-causeSlack)) || start.Sub(f.at) > causeBefore || !f.changesLinks() {
 			continue
+		}
+		if f.Traced && start.After(f.concludedAt) {
+			continue // The mesh had come to rest after that fault.
 		}
 		if !f.cuts() && slices.Contains(f.Peers, healer) || slices.ContainsFunc(lost, func(n int) bool {
 			return f.cuts() && f.network.Apart(healer, n) || !f.cuts() && slices.Contains(f.Peers, n)
@@ -131,6 +136,7 @@ func (fl *faultLog) spanHealed(by runRef, a attrs, s *tracepb.Span, start, end t
 	}
 	h.Lost, h.Outcome, h.Trace = names, a.text(attrOutcome), hex.EncodeToString(s.TraceId)
 	h.span = refOf(s)
+	h.lost = lost
 	fl.redate(h, start, end)
 	if h.Why == "" {
 		h.Why = a.text(attrReason)
@@ -151,11 +157,15 @@ func (fl *faultLog) redate(h *Heal, start, end time.Time) {
 	h.end = end
 	h.At = millis(end)
 	h.Took = quantity.MS(end.Sub(start))
-	f := fl.faults.at(h.Fault)
-	if f == nil {
-		return
+	if f := fl.faults.at(h.Fault); f != nil {
+		fl.timeHeals(f)
 	}
-	f.Slots = 0
+}
+
+// timeHeals sets the time until the last heal of a fault ended.
+func (fl *faultLog) timeHeals(f *Fault) {
+	fl.faults.touch(f.Number)
+	f.Slots = unknownTime
 	for _, number := range f.Heals {
 		if other := fl.heals.at(number); other != nil {
 			f.Slots = max(f.Slots, sinceMS(f.at, other.end))

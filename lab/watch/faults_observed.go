@@ -49,6 +49,7 @@ func (fl *faultLog) extendObserved(p *place, how fleet.FaultKind, at time.Time) 
 	}
 	f.Peers = slices.Compact(slices.Sorted(slices.Values(append(f.Peers, p.Number))))
 	f.What = fl.observedText(how, f.Peers)
+	f.Title = fl.title(f, f.Peers)
 	f.at = earlier(f.at, at)
 	f.At = millis(f.at)
 	f.hitRoot = fl.hitsRoot(f)
@@ -104,13 +105,17 @@ func (fl *faultLog) noticedEarly(f *Fault, notices []notice) {
 // A silence moves to when the neighbors last heard the peer.
 func (fl *faultLog) backdate(f *Fault, n notice) {
 	early := f.at.Sub(n.at)
-	endedWithPeer := endedAbruptly([]notice{n}) || wire.Reason(n.reason) == wire.ReasonGoodbye
 	switch {
 	case f.estimated():
 		fl.moveStart(f, lastHeard(f.notices))
-	case f.Observed && f.deadly() && early > 0 && early < announcedFor && endedWithPeer:
+	case f.Observed && f.deadly() && early > 0 && early < announcedFor && n.endedWithPeer():
 		fl.moveStart(f, n.at)
 	}
+}
+
+// endedWithPeer reports whether the link was closed by the end of the remote peer.
+func (n notice) endedWithPeer() bool {
+	return endedAbruptly([]notice{n}) || wire.Reason(n.reason) == wire.ReasonGoodbye
 }
 
 // lastHeard estimates when a peer fell silent: one timeout before the last of its links timed out,
@@ -151,14 +156,22 @@ func (fl *faultLog) wholeAt(f *Fault, lastChange time.Time) time.Time {
 	return lastChange
 }
 
-// findEarlyHeals attaches to f the link repairs that it caused, but that ended before the lab knew of the fault.
+// findEarlyHeals attaches to f the link repairs that it caused, but that ended before the lab knew of the fault. Until
+// then, such a repair may have been attributed to an older fault.
 func (fl *faultLog) findEarlyHeals(f *Fault) {
 	for i := range slices.Backward(fl.heals.list) {
 		h := &fl.heals.list[i]
 		if h.end.Before(f.at) {
 			continue
 		}
-		if h.Fault == 0 && fl.findCause(h, h.start, fl.roster.lostSince(h.Peer, h.start.Add(-healMatch))) != nil {
+		was := h.Fault
+		switch {
+		case len(h.lost) > 0:
+			fl.findCause(h, h.start, h.lost)
+		case was == 0:
+			fl.findCause(h, h.start, fl.roster.lostSince(h.Peer, h.start.Add(-healMatch)))
+		}
+		if h.Fault != was {
 			fl.heals.touch(h.Number)
 		}
 	}

@@ -2,7 +2,6 @@ package watch
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"hearsay/lab/fleet"
@@ -62,7 +61,7 @@ func TestWhoNotices(t *testing.T) {
 			x.unlink(110+float64(ms), n, far, "reset")
 		}
 	}
-	if f := x.lastFault(); f.Neighbors != 3 || f.Noticed != 12 {
+	if f := x.lastFault(); f.Neighbors != 3 || f.Noticed != 11 {
 		t.Errorf("after it: %+v", f)
 	}
 	x.fault(200, fleet.Of(fleet.Kill, 1, 2, 3))
@@ -138,12 +137,12 @@ func TestLinksThatNobodyIsLeftToMissAreStillLost(t *testing.T) {
 	for name, test := range map[string]struct {
 		paused []int
 		fault  fleet.Fault
-		want   string
+		links  int
 	}{
-		"all are killed":           {nil, all, "10 links ended; no neighbor is left to notice"},
-		"all lose power":           {nil, blackout, "10 links ended; no neighbor is left to notice"},
-		"its neighbors are paused": {[]int{2, 3, 4, 5}, fleet.Of(fleet.Kill, 1), "4 links ended; no neighbor is left to notice"},
-		"it had no link":           {nil, fleet.Of(fleet.Kill, 6), "no link was lost"},
+		"all are killed":           {nil, all, 10},
+		"all lose power":           {nil, blackout, 10},
+		"its neighbors are paused": {[]int{2, 3, 4, 5}, fleet.Of(fleet.Kill, 1), 4},
+		"it had no link":           {nil, fleet.Of(fleet.Kill, 6), 0},
 	} {
 		x := circle(t, 5)
 		x.start(20, 6)
@@ -155,8 +154,9 @@ func TestLinksThatNobodyIsLeftToMissAreStillLost(t *testing.T) {
 			x.event(101, fleet.Ended, n, "", "kill")
 		}
 		faults := x.m.State().Faults // a pause that nobody announced is one too
-		if got := faults[len(faults)-1].Text; !strings.HasPrefix(got, test.want) {
-			t.Errorf("%s: the page is told %q, want %q", name, got, test.want)
+		f := &faults[len(faults)-1]
+		if ended := x.m.Aftermath(f).Severed; ended != test.links || f.Text != "no running peer lost a link" {
+			t.Errorf("%s: %d links ended, want %d, and the page is told %q", name, ended, test.links, f.Text)
 		}
 	}
 }

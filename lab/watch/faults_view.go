@@ -58,10 +58,47 @@ func (fl *faultLog) addFigures(f *Figures) {
 	if newest == nil || !f.Meshed || fl.env.nodes { // nodes have no links to heal
 		return
 	}
-	if a := fl.aftermath(newest); a.timed() {
+	a := fl.aftermath(newest)
+	f.RelinkedMS = a.healedInMS()
+	if a.timed() {
 		f.HealedMS = a.Healed
 		f.RecoveredMS = a.tookMS()
 	}
+}
+
+// countLinks counts the links that are not broken, and those among them that one of the peers has.
+func (fl *faultLog) countLinks(peers []int) (all, own int) {
+	for k, l := range fl.topology.allLinks() {
+		if l.State == LinkDying {
+			continue
+		}
+		all++
+		if slices.Contains(peers, k.low) || slices.Contains(peers, k.high) {
+			own++
+		}
+	}
+	return all, own
+}
+
+// next returns the first fault that began after f and changes links, or nil.
+func (fl *faultLog) next(f *Fault) *Fault {
+	next := fl.faults.at(f.Number + 1)
+	for next != nil && (!next.changesLinks() || !next.at.After(f.at)) {
+		next = fl.faults.at(next.Number + 1)
+	}
+	return next
+}
+
+// overtaken reports whether the present links are the result of a later fault, and not of f.
+func (fl *faultLog) overtaken(f *Fault) bool {
+	next := fl.next(f)
+	if next == nil {
+		return false
+	}
+	if returns(f.Kind) && len(f.Peers) > 0 {
+		return !returns(next.Kind) && slices.ContainsFunc(f.Peers, func(n int) bool { return slices.Contains(next.Peers, n) })
+	}
+	return f.Healed > sinceMS(f.at, next.at)
 }
 
 // aftermath returns the result of a fault. Until that is final, it lacks what faultTracer.aftermath
@@ -75,7 +112,8 @@ func (fl *faultLog) aftermath(f *Fault) Aftermath {
 	a.late = f.Observed && (f.Healed == 0 || !f.dated())
 	a.estimated = f.estimated()
 	a.Probed = f.probed
-	a.onlyIncoming = len(f.notices) > 0 && !slices.ContainsFunc(f.notices, func(n notice) bool { return n.out })
+	a.linksLeft, a.ownLinks = fl.countLinks(f.Peers)
+	a.overtaken = fl.overtaken(f)
 	a.Relinking = fl.awaitsHeals(f)
 	a.back = len(f.back)
 	a.backNames = quantity.Join(slices.Sorted(slices.Values(f.back)), ", ", fl.roster.name)

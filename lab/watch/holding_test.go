@@ -217,7 +217,7 @@ func TestAFaultThatTheLabMissedIsNotTimed(t *testing.T) {
 		end.At = s.Now()
 		end.Reason = reason
 		m.Event(end)
-		if state := m.State(); !state.Figures.Meshed || state.Figures.HealedMS >= 0 || !strings.Contains(state.Faults[0].Text, "too late to time") {
+		if state := m.State(); !state.Figures.Meshed || state.Figures.HealedMS >= 0 || strings.Contains(state.Faults[0].Text, "healed in") {
 			t.Errorf("%s: healed in %v; %q", reason, state.Figures.HealedMS, state.Faults[0].Text)
 		}
 	}

@@ -60,9 +60,6 @@ func (m *Model) Event(e fleet.Event) {
 		m.startedAs(p, run, e.Far, e.At) // the fleet's list of peers may have reported this start already
 		m.identify(p, e.Far)
 		note.Text = "started"
-		if p.Run > 1 {
-			note.Text = "started again"
-		}
 		if n := len(p.runs); n > 1 && e.Far != "" && p.runs[n-2].id == e.Far {
 			note.Text = "answers again: it was unreachable, but did not restart"
 		}

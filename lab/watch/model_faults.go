@@ -46,6 +46,7 @@ func (m *Model) died(p *place, how fleet.FaultKind, at time.Time) fleet.FaultKin
 				at = earlier(at, n.at)
 			}
 		}
+		m.faults.noteEnd(f, at)
 		m.roster.describeEnd(p, how, f.did.Leave)
 		m.endRun(p, at, string(how))
 		return how

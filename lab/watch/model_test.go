@@ -269,7 +269,7 @@ func TestFaultsThatAreOnlyAnnounced(t *testing.T) {
 	}
 	x.unlink(102, 1, 3, "reset")
 	x.unlink(105, 2, 3, "reset")
-	if healed() != 5 {
+	if healed() != 4 {
 		t.Errorf("it healed after %v ms", healed())
 	}
 	x.fault(200, fleet.Of(fleet.Pause, 2))

@@ -42,6 +42,9 @@ func (m *Model) FaultNumber(number int) *Fault { return m.faults.at(number) }
 // Fault returns the newest fault whose What field equals what, or nil. To track one specific fault, use Made and FaultNumber.
 func (m *Model) Fault(what string) *Fault { return m.faults.named(what) }
 
+// FaultTitle returns a fault's Title, as if the fault had affected only the given peers.
+func (m *Model) FaultTitle(f *Fault, peers []int) string { return m.faults.title(f, peers) }
+
 // Aftermath returns what is known about the recovery from a fault. It is final once the fault is Traced.
 func (m *Model) Aftermath(f *Fault) Aftermath { return m.tracer.aftermath(f) }
 

@@ -35,8 +35,8 @@ func TestASlowEngineDoesNotLengthenTheHealingOfAKill(t *testing.T) {
 	x.unlink(103, 2, 6, "reset")
 	x.unlink(107, 5, 6, "reset")
 	x.event(1400, fleet.Ended, 6, "", "kill")
-	if f := x.lastFault(); f.Observed || f.Noticed != 7 || f.Healed != 7 {
-		t.Errorf("noticed after %v ms and whole after %v, want 7 for both", f.Noticed, f.Healed)
+	if f := x.lastFault(); f.Observed || f.Noticed != 6 || f.Healed != 6 {
+		t.Errorf("noticed after %v ms and whole after %v, want 6 for both", f.Noticed, f.Healed)
 	}
 }
 
@@ -106,7 +106,7 @@ func TestASilenceBeginsWhenTheNeighborsLastHeardThePeer(t *testing.T) {
 		}
 		x.m.begin(at(14000).Add(healsWithin))
 		f := x.m.State().Faults[0]
-		const want = "healed in 3.0 s (estimated from the last heartbeat); its 4 neighbors noticed; 1 peer opened a new link"
+		const want = "healed in about 3.0 s; 1 peer opened a new link"
 		if f.At != millis(at(9400)) || f.Text != want {
 			t.Errorf("after %d neighbors: it began at %v ms: %s", early, f.At-millis(at(0)), f.Text)
 		}

@@ -101,6 +101,15 @@ func (p *place) ranUnseen(i int, t time.Time) bool {
 	return returned || !r.visited.IsZero() && r.visited.Before(t)
 }
 
+// processPredates reports whether the lab knew the process of p.runs[i] before t.
+func (p *place) processPredates(i int, t time.Time) bool {
+	for i > 0 && p.runs[i].id != "" && p.runs[i-1].id == p.runs[i].id {
+		i--
+	}
+	first := &p.runs[i]
+	return first.began.Before(t) || !first.visited.IsZero() && first.visited.Before(t)
+}
+
 // runAt returns the run that was alive at t, or nil.
 func (p *place) runAt(t time.Time) *run {
 	for i := len(p.runs) - 1; i >= 0; i-- {

@@ -18,33 +18,45 @@ func TestAftermathIsDescribedTruly(t *testing.T) {
 		recovered bool
 	}{
 		"the root is killed": {
-			Aftermath{Kind: fleet.Kill, Peers: 1, Recovery: done, relinkers: 2, newLinks: 2, Waited: waited, Probed: true, NewRoot: "peer-2"},
-			"healed in 8.0 ms; its 3 neighbors noticed; 2 peers opened new links; peer-2 is root", true,
+			Aftermath{Kind: fleet.Kill, Peers: 1, Recovery: done, relinkers: 2, newLinks: 2, relinkedMS: 12, Probed: true, NewRoot: "peer-2"},
+			"healed in 12 ms; 2 peers opened new links; peer-2 is root", true,
 		},
 		"too few peers are left to dial": {
-			Aftermath{Kind: fleet.Kill, Peers: 2, Recovery: done, Saturated: 1, Waited: waited},
-			"healed in 8.0 ms; their 3 neighbors noticed; no further link was possible", true,
+			Aftermath{Kind: fleet.Kill, Peers: 2, Recovery: done, Saturated: 1, linksLeft: 3},
+			"the remaining links held", true,
 		},
-		"the newest peer is killed, which no other had dialled": {
-			Aftermath{Kind: fleet.Kill, Peers: 1, Recovery: done, onlyIncoming: true},
-			"healed in 8.0 ms; its 3 neighbors noticed; they had opened none of the lost links, so they replace none", true,
+		"a peer is still dialling": {Aftermath{Kind: fleet.Kill, Peers: 1, Recovery: done, Relinking: true, linksLeft: 3}, "", true},
+		"the peers do not dial": {
+			Aftermath{Kind: fleet.Kill, Peers: 1, Recovery: done, Relinking: true, final: true, linksLeft: 3},
+			"the remaining links held; no peer has replaced its lost link", true,
 		},
+		"one peer is left": {Aftermath{Kind: fleet.Kill, Peers: 1, Recovery: done, Alone: 1}, "no link is left", true},
 		"an isolated peer gets no link back": {
-			Aftermath{Kind: fleet.Isolate, Peers: 1, Cut: true, Recovery: done, Alone: 1},
-			"each side healed in 8.0 ms; the 3 links across were closed at both ends; 1 peer had no link left", true,
+			Aftermath{Kind: fleet.Isolate, Peers: 1, Cut: true, Recovery: done, Alone: 1, linksLeft: 3},
+			"the remaining links held; 1 peer had no link left", true,
 		},
-		"a paused peer does not get the probe": {
-			Aftermath{Kind: fleet.Start, Peers: 1, Paused: true, Recovery: done, Waited: waited, Probed: true},
-			"linked in 8.0 ms, and a message was at every peer that it can reach now", true,
+		"a partition lasts": {
+			Aftermath{Kind: fleet.Partition, Peers: 3, Cut: true, Recovery: done, relinkers: 1, newLinks: 1, relinkedMS: 8},
+			"each side is whole after 8.0 ms; 1 peer opened a new link", true,
 		},
+		"a partition ends": {
+			Aftermath{Kind: fleet.Heal, WasCut: true, Recovery: done, relinkers: 1, newLinks: 1, relinkedMS: 8},
+			"healed in 8.0 ms; 1 peer opened a new link", true,
+		},
+		"a partition ends before a link is lost": {Aftermath{Kind: fleet.Heal, WasCut: true}, "the mesh is whole", true},
+		"a peer is reconnected": {
+			Aftermath{Kind: fleet.Heal, Peers: 1, WasCut: true, observed: true, Recovery: done, relinkers: 1, newLinks: 3, ownLinks: 3},
+			"it has 3 links", true,
+		},
+		"a peer starts alone":  {Aftermath{Kind: fleet.Start, Peers: 1, Recovery: done}, "it has no link", true},
 		"nothing is known yet": {Aftermath{Kind: fleet.Kill, Peers: 1, Recovery: open}, "", false},
 		"nothing happened in time": {
 			Aftermath{Kind: fleet.Kill, Peers: 1, Recovery: open, Waited: waited, Probed: true, Flaw: "peer-1 has 0 neighbors"},
-			"not healed after 15s: peer-1 has 0 neighbors; not all of its 3 neighbors noticed within 15s", false,
+			"not healed after 15s: peer-1 has 0 neighbors", false,
 		},
 		"the mesh is whole and the probe is stuck": {
 			Aftermath{Kind: fleet.Heal, WasCut: true, Recovery: Recovery{Flowed: -1}, Waited: waited, Probed: true},
-			"not healed after 15s: a message was not everywhere", false,
+			"a message was not everywhere after 15s", false,
 		},
 		"all are dead": {Aftermath{Kind: fleet.Kill, Recovery: Unknown, Deserted: true}, "no peer is running any more", true},
 	} {

@@ -31,11 +31,12 @@ func (x *tale) results(ms float64) (texts []string) {
 	return texts
 }
 
-func TestTheTimeOfAKillExcludesTheEnginesTeardown(t *testing.T) {
+func TestTheTimeOfAKillExcludesTheEnginesOwnTime(t *testing.T) {
 	x := circle(t, 6)
 	x.fault(100, fleet.Of(fleet.Kill, 6))
 	x.event(1400, fleet.Ended, 6, "", "kill")
 	x.loseSix(120, "eof") // The lab polls for these, so it may learn of them last.
+	x.link(125, 5, 2)
 	probe := x.say(1500, 1, "are you there?")
 	x.m.ledger.markProbe(probe.ID)
 	x.m.faults.noteProbe()
@@ -43,9 +44,10 @@ func TestTheTimeOfAKillExcludesTheEnginesTeardown(t *testing.T) {
 		x.hear(1501, n, 1, "eager", probe)
 	}
 	x.now(1600)
-	require.Equal(t, 1401.0, x.lastFault().Flowed)
-	require.Contains(t, x.results(9000)[0], "healed in 23 ms;")
-	require.Equal(t, 23.0, x.m.Figures().RecoveredMS)
+	require.Equal(t, 1381.0, x.lastFault().Flowed)
+	require.Contains(t, x.results(9000)[0], "healed in 5.0 ms;")
+	require.Equal(t, 5.0, x.m.Figures().RelinkedMS)
+	require.Equal(t, 3.0, x.m.Figures().RecoveredMS)
 }
 
 func TestANewLinkCountsAlthoughItsPeerWantedMore(t *testing.T) {
@@ -54,7 +56,7 @@ func TestANewLinkCountsAlthoughItsPeerWantedMore(t *testing.T) {
 	x.loseSix(101, "eof")
 	x.link(106, 5, 2)
 	x.m.Event(fleet.Event{At: at(107), Kind: fleet.Healed, Peer: 5, Took: 3 * time.Millisecond, Reason: healSaturated})
-	require.Equal(t, []string{"kill 6: healed in 4.0 ms; its 4 neighbors noticed; 1 peer opened a new link"}, x.results(9000))
+	require.Equal(t, []string{"kill 6: healed in 6.0 ms; 1 peer opened a new link"}, x.results(9000))
 }
 
 func TestARestartThatTheLabSeesLateIsALossAndAReturn(t *testing.T) {
@@ -67,7 +69,7 @@ func TestARestartThatTheLabSeesLateIsALossAndAReturn(t *testing.T) {
 	x.event(8000, fleet.Started, 6, x.id(6), "")
 	x.link(500, 6, 1)
 	x.link(501, 6, 2)
-	want := []string{"stop 6: peer-6 is already back; its 4 neighbors noticed", "start 6: healed; 1 peer opened new links"}
+	want := []string{"stop 6: peer-6 is already back", "start 6: it has 2 links"}
 	require.Equal(t, want, x.results(10000))
 }
 
@@ -87,7 +89,7 @@ func TestTheWaitForARecoveryBeginsWhenTheEngineIsDone(t *testing.T) {
 	require.Empty(t, x.results(30000))
 	x.start(30000, 7)
 	require.Empty(t, x.results(44000))
-	require.Contains(t, x.results(45000)[0], "not healed after 15s: peer-7 has 0 neighbors")
+	require.Contains(t, x.results(45000)[0], "not meshed after 15s: peer-7 has 0 neighbors")
 }
 
 func TestTheLabsHealDoesNotReconnectAContainer(t *testing.T) {
@@ -99,7 +101,7 @@ func TestTheLabsHealDoesNotReconnectAContainer(t *testing.T) {
 	six.Disconnected = false
 	x.m.Peers(at(300), []fleet.Peer{six})
 	require.False(t, x.m.Apart(1, 6))
-	require.Equal(t, "isolate 6: the cut has already ended", x.results(9000)[0])
+	require.Equal(t, "isolate 6: peer-6 is already back", x.results(9000)[0])
 }
 
 func TestALinkAcrossAPartitionIsReported(t *testing.T) {
@@ -160,7 +162,8 @@ func TestAGoodbyeThatIsPolledLateStillDatesAStop(t *testing.T) {
 	x := circle(t, 6)
 	x.event(200, fleet.Ended, 6, "", "stop")
 	x.loseSix(100, "goodbye")
-	require.Contains(t, x.results(9000)[0], "healed in 3.0 ms;")
+	x.link(104, 5, 2)
+	require.Contains(t, x.results(9000)[0], "healed in 4.0 ms;")
 }
 
 func TestACopyThatAPeerAcceptsAgainIsShown(t *testing.T) {
@@ -175,4 +178,38 @@ func TestACopyThatAPeerAcceptsAgainIsShown(t *testing.T) {
 		require.Contains(t, a.String(), "in 2.0 ms; 1 duplicate copy")
 		require.Contains(t, a.String(), "second copy from peer-1 at 5.0 ms (wrongly accepted as new)")
 	}
+}
+
+func TestAKillWithoutANewLinkHasNotHealed(t *testing.T) {
+	x := circle(t, 6)
+	x.kill(100, 6)
+	x.loseSix(101, "eof")
+	require.Empty(t, x.m.State().Faults[0].Text, "the neighbors may still dial")
+	require.Equal(t, []string{"kill 6: the remaining links held; no peer has replaced its lost link"}, x.results(9000))
+	figures := x.m.Figures()
+	require.Zero(t, figures.RelinkedMS)
+	require.Equal(t, []float64{4, 4}, []float64{figures.HealedMS, figures.RecoveredMS})
+}
+
+func TestALonePeerHasNotHealed(t *testing.T) {
+	x := newTale(t, 1)
+	x.event(100, fleet.Ended, 1, "", "stop")
+	x.results(9000)
+	x.start(10000, 1)
+	require.Equal(t, "start 1: it has no link", x.results(19000)[1])
+}
+
+func TestLinksHaveNotHeldIfALaterFaultMadeTheMeshWhole(t *testing.T) {
+	x := circle(t, 6)
+	x.kill(100, 6)
+	x.loseSix(101, "eof")
+	x.kill(9000, 5)
+	for _, neighbor := range []int{1, 3} {
+		x.unlink(9001, neighbor, 5, "eof")
+	}
+	x.kill(10000, 4) // It had not noticed that peer 5 is dead.
+	for _, neighbor := range []int{2, 3} {
+		x.unlink(10001, neighbor, 4, "eof")
+	}
+	require.Equal(t, "kill 5: another fault followed", strings.Split(x.results(19000)[1], ";")[0])
 }

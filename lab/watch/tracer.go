@@ -26,8 +26,8 @@ const (
 	maxSteps = 500
 )
 
-// faultTracer is the part of the Model that writes a trace for each fault. The fault is the root span, and the steps of the
-// recovery are nested beneath it.
+// faultTracer is the part of the Model that writes a trace for each fault. The root span is the fault's title. Beneath it
+// is the fault's own span, and beneath that are the steps of the recovery.
 type faultTracer struct {
 	env      *environment
 	roster   *roster

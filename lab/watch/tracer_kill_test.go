@@ -67,20 +67,21 @@ func TestAKillThatTheLabOnlyObservesReadsFromCauseToEffect(t *testing.T) {
 	}
 	spans := x.m.tracer.finishTraces(true)
 	const want = `
-lab: fault crash 0.0-205.0
-  peer-5: peer-5 lost peer-6 0.0-2.0
-    peer-5: peer-5 dialled peer-3: refused 0.1-0.5
-    peer-5: peer-5 dialled peer-2: linked 0.5-2.0
-  peer-1: peer-1 lost peer-6 0.0-0.2
-  peer-4: peer-4 lost peer-6 0.0-0.4
-  peer-2: peer-2 lost peer-6 0.0-0.6
-  peer-1: peer-1 is root 0.0-205.0
-  lab: the mesh is whole 0.6-205.0`
+lab: peer-6 died 0.0-205.0
+  lab: fault crash 0.0-205.0
+    peer-5: peer-5 lost peer-6 0.0-2.0
+      peer-5: peer-5 dialled peer-3: refused 0.1-0.5
+      peer-5: peer-5 dialled peer-2: linked 0.5-2.0
+    peer-1: peer-1 lost peer-6 0.0-0.2
+    peer-4: peer-4 lost peer-6 0.0-0.4
+    peer-2: peer-2 lost peer-6 0.0-0.6
+    peer-1: peer-1 is root 0.0-205.0
+    lab: the mesh is whole 0.6-205.0`
 	if got := outline(spans); got != want {
 		t.Errorf("the trace is%s\nand should be%s", got, want)
 	}
-	root := attrs(spans[0].Attributes)
-	if text := root.text("hearsay.explanation"); text != "healed in 2.0 ms; its 4 neighbors noticed; 1 peer opened a new link; peer-1 is root" {
+	root := attrs(spans[1].Attributes)
+	if text := root.text("hearsay.explanation"); text != "healed in 2.0 ms; 1 peer opened a new link; peer-1 is root" {
 		t.Errorf("the explanation is %q", text)
 	}
 	if omitted := root.text("hearsay.omitted"); omitted != "1" {
@@ -98,13 +99,14 @@ func TestLossesThatArePolledAfterTheCrashStillDateIt(t *testing.T) {
 	x.link(110, 5, 2)
 	x.unlink(106, 2, 6, "eof")
 	const want = `
-lab: fault crash 0.0-10.0
-  peer-5: peer-5 lost peer-6 0.0-10.0
-    peer-5: peer-5 dialled peer-2: linked 1.0-10.0
-  peer-1: peer-1 lost peer-6 0.0-2.0
-  peer-4: peer-4 lost peer-6 0.0-4.0
-  peer-2: peer-2 lost peer-6 0.0-6.0
-  lab: the mesh is whole 6.0-10.0`
+lab: peer-6 died 0.0-10.0
+  lab: fault crash 0.0-10.0
+    peer-5: peer-5 lost peer-6 0.0-10.0
+      peer-5: peer-5 dialled peer-2: linked 1.0-10.0
+    peer-1: peer-1 lost peer-6 0.0-2.0
+    peer-4: peer-4 lost peer-6 0.0-4.0
+    peer-2: peer-2 lost peer-6 0.0-6.0
+    lab: the mesh is whole 6.0-10.0`
 	if got := outline(x.m.tracer.finishTraces(true)); got != want {
 		t.Errorf("the trace is%s\nand should be%s", got, want)
 	}
@@ -129,13 +131,15 @@ func TestTheHeaderAndTheSentenceHaveTheSameFigure(t *testing.T) {
 	s.must(s.Do(t.Context(), fleet.Of(fleet.Pause, 3)))
 	s.say(1, "are you there?")
 	s.m.faults.noteProbe()
-	s.sleep(10 * time.Second)
+	s.awaitTrace()
 	state := s.m.State()
 	f := state.Faults[len(state.Faults)-1]
 	if f.Flowed <= 0 || f.Healed < 1000 || state.Figures.RecoveredMS != f.Flowed {
 		t.Fatalf("the header has %v ms, and the recovery is %+v", state.Figures.RecoveredMS, f.Recovery)
 	}
-	if want := "healed in " + quantity.Millis(f.Flowed) + ";"; !strings.HasPrefix(f.Text, want) || strings.Contains(f.Text, " s") {
-		t.Errorf("the sentence is %q, want only the time in %q", f.Text, want)
+	// Messages flowed long before the neighbors replaced their links.
+	relinked := state.Figures.RelinkedMS
+	if want := "healed in " + quantity.Millis(relinked) + ";"; !strings.HasPrefix(f.Text, want) || relinked < 1000 {
+		t.Errorf("the sentence is %q, and the header has %v ms", f.Text, relinked)
 	}
 }

@@ -19,6 +19,7 @@ func (tr *faultTracer) aftermath(f *Fault) Aftermath {
 			if dial.outcome == dialLinked {
 				diallers[dial.actor] = true
 				a.newLinks++
+				a.relinkedMS = max(a.relinkedMS, sinceMS(f.at, dial.end))
 			}
 		}
 		if s.kind == stepRoot && f.hitRoot && tr.succeeds(f, s.actor) {

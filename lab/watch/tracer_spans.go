@@ -30,12 +30,22 @@ type traceWriter struct {
 	omitted int         // the number of steps that have no span
 }
 
-// traceOf returns the fault's span, followed by one span for each step of the recovery.
+// traceOf returns the title's span, the fault's span, and one span for each step of the recovery.
 func (tr *faultTracer) traceOf(f *Fault, result Aftermath) []faultSpan {
 	root := tr.rootSpan(f, result)
 	steps, omitted := tr.steps(f)
 	w := traceWriter{roster: tr.roster, ref: f.span, began: f.at, omitted: omitted}
-	return w.write(root, steps)
+	spans := w.write(root, steps)
+	return slices.Insert(spans, 0, faultSpan{addTitle(root, f), labService})
+}
+
+// addTitle gives the fault's span a parent of the same length, and returns that. Jaeger names a trace after its topmost span.
+func addTitle(fault *tracepb.Span, f *Fault) *tracepb.Span {
+	ref := f.span
+	binary.BigEndian.PutUint64(ref.Span[:], binary.BigEndian.Uint64(ref.Span[:])-1) // The steps count upward.
+	title := labSpan(ref, f.Title, f.at, unixNano(fault.EndTimeUnixNano))
+	fault.ParentSpanId = title.SpanId
+	return title
 }
 
 // write returns root, followed by the spans of the steps.

@@ -80,10 +80,7 @@ func (tr *faultTracer) steps(f *Fault) (list []step, omitted int) {
 
 // movesAfter returns the dials and root changes between f and the next fault that affects links.
 func (tr *faultTracer) movesAfter(f *Fault) (list []move) {
-	next := tr.faults.at(f.Number + 1)
-	for next != nil && (!next.changesLinks() || !next.at.After(f.at)) {
-		next = tr.faults.at(next.Number + 1)
-	}
+	next := tr.faults.next(f)
 	for _, x := range tr.moves.list {
 		// Times that come from a status have a resolution of one millisecond.
 		since := !x.end.Before(f.at.Add(-time.Millisecond))

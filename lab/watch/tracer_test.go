@@ -35,11 +35,19 @@ func byStep(t *testing.T, f *Fault, spans []faultSpan) map[string][]*tracepb.Spa
 		if !bytes.Equal(span.TraceId, f.span.Trace[:]) {
 			continue
 		}
+		if len(span.ParentSpanId) == 0 && f.Title != "" {
+			if span.Name != f.Title || len(ids) > 0 {
+				t.Errorf("%q is a root, and the title is %q", span.Name, f.Title)
+			}
+			ids[string(span.SpanId)] = true
+			continue
+		}
 		step := attrs(span.Attributes).text("hearsay.step")
 		steps[step] = append(steps[step], span.Span)
 		root := steps[""][0]
 		inside := span.StartTimeUnixNano >= root.StartTimeUnixNano && span.EndTimeUnixNano <= root.EndTimeUnixNano
-		if ids[string(span.SpanId)] || step != "" && (!inside || !ids[string(span.ParentSpanId)]) {
+		isChild := step != "" || f.Title != ""
+		if ids[string(span.SpanId)] || isChild && (!inside || !ids[string(span.ParentSpanId)]) {
 			t.Errorf("%v is no new descendant within %v", span, root)
 		}
 		ids[string(span.SpanId)] = true
@@ -139,7 +147,7 @@ func TestAMeshThatStaysBrokenGetsAFailedTrace(t *testing.T) {
 		t.Fatalf("before any neighbor has noticed, there are %v", spans)
 	}
 	x.m.begin(at(100).Add(traceWithin))
-	if spans := x.m.tracer.finishTraces(false); len(spans) != 1 || spans[0].Status.GetCode() != tracepb.Status_STATUS_CODE_ERROR {
+	if spans := x.m.tracer.finishTraces(false); len(spans) != 2 || spans[1].Status.GetCode() != tracepb.Status_STATUS_CODE_ERROR {
 		t.Errorf("the trace is %v", spans)
 	}
 }
@@ -151,7 +159,7 @@ func TestATraceIsBounded(t *testing.T) {
 		x.m.tracer.moves.add(move{kind: stepDial, peer: 1, start: at(float64(101 + n)), end: at(float64(102 + n)), outcome: "failed"})
 	}
 	spans := x.m.tracer.finishTraces(true)
-	if omitted := attrs(spans[0].Attributes).text("hearsay.omitted"); len(spans) != maxSteps+1 || omitted != "7" {
+	if omitted := attrs(spans[1].Attributes).text("hearsay.omitted"); len(spans) != maxSteps+2 || omitted != "7" {
 		t.Errorf("there are %d spans, and %q are omitted", len(spans), omitted)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"hearsay/lab/fleet"
 )
 
@@ -62,5 +64,28 @@ func TestAPeerThatWasPausedBeforeTheLabStartedIsListedOnce(t *testing.T) {
 func TestTheLabKnowsOnlyOfMessagesSinceItsStart(t *testing.T) {
 	if _, err := newTale(t, 1).m.Account("hello"); err == nil || !strings.Contains(err.Error(), "since the lab started") {
 		t.Errorf("the error is %v", err)
+	}
+}
+
+func TestAPeerThatWasOutOfReachCountsOnceItHasTheMessage(t *testing.T) {
+	// The message may precede the lab's notice of the silence, and its span the notice of the return.
+	for _, publishedAt := range []float64{900, 5000} {
+		for _, spanFirst := range []bool{false, true} {
+			x := newTale(t, 3)
+			hello := x.say(publishedAt, 1, "hello")
+			x.hear(publishedAt+1, 3, 1, "eager", hello)
+			x.event(1000, fleet.Ended, 2, "", fleet.Silent)
+			span := x.spanOf(hello, spanProcess, 6900, 6900, textAttr(attrPeer, x.id(1)), textAttr(attrOutcome, "delivered"))
+			if spanFirst {
+				x.m.Span(x.id(2), span)
+			}
+			x.m.Event(fleet.Event{At: at(7000), Kind: fleet.Started, Peer: 2, Run: 2, Far: x.id(2)})
+			if !spanFirst {
+				x.m.Span(x.id(2), span)
+			}
+			got := x.account().String()
+			require.Contains(t, got, "received by 2 of 2")
+			require.NotContains(t, got, "not counted")
+		}
 	}
 }

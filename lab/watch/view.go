@@ -111,8 +111,11 @@ type Figures struct {
 	Gone        int    `json:"gone,omitempty"`      // messages that ended with the last peer that had them; counted only for a page
 	Transient   int    `json:"transient,omitempty"` // transient messages that were published; the counts above leave them out
 	quantity.Quality
-	// RecoveredMS is the time from the newest fault until messages flowed again. It is displayed as "healed in".
+	// RecoveredMS is the time from the newest fault until messages flowed again.
 	RecoveredMS float64 `json:"recovered_ms"`
+	// RelinkedMS is the time from the newest fault until the last lost link was replaced. It is displayed as "healed in".
+	// It is zero if no link was replaced, and until the fault's result is final.
+	RelinkedMS float64 `json:"relinked_ms,omitempty"`
 
 	Rate      float64 `json:"messages_per_s"`
 	Forgotten uint64  `json:"forgotten"` // messages that newer ones have pushed out of the model

@@ -113,7 +113,8 @@ func TestWatch(t *testing.T) {
 	f := s.Faults[len(s.Faults)-1]
 	spans := l.spans(f.Trace)
 	root := slices.IndexFunc(spans, func(span *tracepb.Span) bool { return len(span.ParentSpanId) == 0 })
-	if len(spans) < 2 || root < 0 || spans[root].Name != "fault kill" || !strings.Contains(fmt.Sprint(spans[root].Attributes), "kill 4") {
+	kill := slices.IndexFunc(spans, func(span *tracepb.Span) bool { return span.Name == "fault kill" })
+	if root < 0 || spans[root].Name != "peer-4 was killed" || kill < 0 || !strings.Contains(fmt.Sprint(spans[kill].Attributes), "kill 4") {
 		t.Errorf("the fault's trace is %+v", spans)
 	}
 	heal := s.Heals[slices.IndexFunc(s.Heals, func(h watch.Heal) bool { return h.Number == f.Heals[0] })]

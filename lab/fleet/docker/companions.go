@@ -42,7 +42,7 @@ const probeWithin = 100 * time.Millisecond
 type companion struct {
 	name      string
 	container string
-	mac       string
+	station   station
 	with      int // the number of the peer or visitor whose side the container is on
 }
 
@@ -50,7 +50,6 @@ type companion struct {
 type bystander struct {
 	companion
 	endpoint string
-	ip       netip.Addr
 	labels   map[string]string
 }
 
@@ -122,7 +121,7 @@ func (f *Fleet) companyOf(v base.Visitor, others []bystander) (int, error) {
 			return p.Number, nil
 		}
 	}
-	i := slices.IndexFunc(others, func(c bystander) bool { return c.ip == at.Addr() })
+	i := slices.IndexFunc(others, func(c bystander) bool { return c.station.ip == at.Addr() })
 	switch {
 	case i < 0 && v.Neighbor == 0: // the visitor has ended
 		return 0, nil
@@ -181,22 +180,12 @@ func (f *Fleet) bystanders(ctx context.Context) (found []bystander, err error) {
 		}
 		for _, e := range c.NetworkSettings.Networks {
 			if e.NetworkID == network && e.IPAddress.IsValid() {
-				known := companion{name: strings.TrimPrefix(c.Names[0], "/"), container: c.ID, mac: e.MacAddress.String()}
-				found = append(found, bystander{known, e.EndpointID, e.IPAddress, c.Labels})
+				known := companion{name: strings.TrimPrefix(c.Names[0], "/"), container: c.ID, station: stationOf(e)}
+				found = append(found, bystander{known, e.EndpointID, c.Labels})
 			}
 		}
 	}
 	return found, nil
-}
-
-// companionsApart returns the MAC addresses of the users' containers that a peer or visitor is partitioned from.
-func (f *Fleet) companionsApart(number int) (macs []string) {
-	for _, c := range f.companions.placed {
-		if f.Network.Apart(number, c.with) {
-			macs = append(macs, c.mac)
-		}
-	}
-	return macs
 }
 
 // cutCompanions applies the current partition to the users' containers. It removes the helpers that are no longer needed.
@@ -232,11 +221,10 @@ func (f *Fleet) cutCompanion(ctx context.Context, endpoint string, c companion) 
 	if err != nil {
 		return err
 	}
-	rules := &hook.Rules{Cut: f.companionsApart(c.with), CutRanges: f.unknown}
+	rules := f.cutRules(c.with)
 	var apart fleet.Peer
 	for _, p := range present {
-		if f.Network.Apart(c.with, p.Info.Number) && p.Run.mac != "" {
-			rules.Cut = append(rules.Cut, p.Run.mac)
+		if f.Network.Apart(c.with, p.Info.Number) && p.Run.station.mac != "" {
 			apart, _ = fleet.Find(f.Peers(), p.Info.Number)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // A container that is disconnected from its network and reconnected gets a new interface. Its IP address may change. From
-// Docker 28 on, its MAC address always changes, and the helpers filter packets by MAC address.
+// Docker 28 on, its MAC address always changes, and the helpers filter packets by both addresses.
 
 // endpointOf picks a container's endpoint in the fleet's network, or else its first. It returns nil if there is none.
 func (f *Fleet) endpointOf(networks map[string]*mobynet.EndpointSettings) *mobynet.EndpointSettings {
@@ -59,16 +59,16 @@ func (f *Fleet) relocate(ctx context.Context) (moved bool, err error) {
 			continue
 		}
 		p, endpoint := present[i], f.endpointOf(c.NetworkSettings.Networks)
-		if endpoint == nil && p.Run.mac != "" {
+		if endpoint == nil && p.Run.station.mac != "" {
 			moved = true
-			p.Run.mac = "" // The engine may give that address to another container.
+			p.Run.station = station{} // The engine may give those addresses to another container.
 		}
 		if endpoint == nil || endpoint.EndpointID == p.Run.endpoint {
 			continue
 		}
 		moved = true
 		p.Run.endpoint = endpoint.EndpointID
-		p.Run.mac = endpoint.MacAddress.String()
+		p.Run.station = stationOf(endpoint)
 		p.Info.API = reachedAt(p.Run.api, endpoint.IPAddress)
 		if old, err := netip.ParseAddrPort(p.Info.Addr); err == nil {
 			p.Info.Addr = netip.AddrPortFrom(endpoint.IPAddress, old.Port()).String()

@@ -26,9 +26,9 @@ type run struct {
 	place    *place
 	number   int
 	image    peerImage
-	api      string // where the peer serves HTTP, in its own namespace
-	keyFile  string // in its container; empty for an open mesh
-	mac      string
+	api      string   // where the peer serves HTTP, in its own namespace
+	keyFile  string   // in its container; empty for an open mesh
+	station  station  // zero while the container is in no network
 	endpoint string   // the engine's ID of its connection to the network
 	talk     *session // with the peer, or with a helper that speaks for it
 	began    bool     // it is ours, and was let begin
@@ -198,7 +198,7 @@ func (r *run) locate(ctx context.Context) error {
 	if endpoint == nil {
 		return nil
 	}
-	r.mac = endpoint.MacAddress.String()
+	r.station = stationOf(endpoint)
 	r.endpoint = endpoint.EndpointID
 	r.polledEndpoint = endpoint.EndpointID
 	info := &r.place.Info
@@ -308,18 +308,17 @@ func (r *run) filter(ctx context.Context) error {
 // filters are the rules of a helper: which peers it cuts off, and what it loses or delays for peers that cannot do so themselves.
 func (r *run) filters() *hook.Rules {
 	f, number := r.fleet, r.place.Info.Number
-	rules := &hook.Rules{Cut: f.companionsApart(number), CutRanges: f.unknown, Lossy: map[string]float64{}}
+	rules := f.cutRules(number)
+	rules.Lossy = map[string]float64{}
 	if f.attached {
 		rules.Delay, rules.Jitter = f.Network.Delay[number].Mean, f.Network.Delay[number].By
 	}
 	for _, other := range f.Present() {
 		loss := f.Network.Loss[other.Info.Number]
 		switch {
-		case other == r.place, other.Run.mac == "":
-		case f.Network.Apart(number, other.Info.Number):
-			rules.Cut = append(rules.Cut, other.Run.mac)
+		case other == r.place, other.Run.station.mac == "", f.Network.Apart(number, other.Info.Number):
 		case loss > 0 && (f.attached || f.foreign):
-			rules.Lossy[other.Run.mac] = float64(loss)
+			rules.Lossy[other.Run.station.mac] = float64(loss)
 		}
 	}
 	return rules

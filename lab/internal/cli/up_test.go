@@ -188,7 +188,7 @@ func TestTheFirstMinute(t *testing.T) {
 		t.Errorf("without a slash, partition says %q and %q", made, hint)
 	}
 	want(t, "heal", "All network faults are removed.")
-	want(t, "partition 1 2 / 3,4,5", "peer-1, peer-2 | peer-3, peer-4, peer-5", "Each side healed in ")
+	want(t, "partition 1 2 / 3,4,5", "peer-1, peer-2 | peer-3, peer-4, peer-5", "Each side is whole after ")
 	code, out, errs := command(t, "send", "--from", "peer-1", "half")
 	if code != 1 || !strings.Contains(out, "missed by") || errs != "" {
 		t.Errorf("through a cut: exit %d, %q, %q", code, out, errs)

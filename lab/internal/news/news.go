@@ -140,7 +140,7 @@ func (l *Log) losses(now time.Time, m *watch.Model, peers []watch.PeerView) (lin
 		}
 		fresh := slices.DeleteFunc(slices.Clone(f.Peers), func(n int) bool { return slices.Contains(p.reported, n) })
 		if len(fresh) > 0 {
-			lines = append(lines, namesOf(peers, fresh)+" "+happened(f))
+			lines = append(lines, m.FaultTitle(f, fresh))
 			p.reported = append(p.reported, fresh...)
 		}
 		switch {
@@ -165,42 +165,19 @@ func namesOf(peers []watch.PeerView, numbers []int) string {
 	return strings.Join(names, ", ")
 }
 
-// happened describes an observed fault. It claims only what the lab has seen. The wording fits both one peer and several.
-func happened(f *watch.Fault) string {
-	switch f.Kind {
-	case fleet.Stop:
-		return "left"
-	case fleet.Pause:
-		return "stopped answering: paused, or too busy"
-	case fleet.Resume:
-		return "answered again"
-	case fleet.Start:
-		return "joined again after a restart"
-	case fleet.Isolate:
-		return "lost the connection to the network"
-	case fleet.Heal:
-		return "came back within reach, and did not restart"
-	case "silence":
-		return "went out of reach: the network is cut, or the machine is down"
-	default:
-		return "ended without a goodbye"
-	}
-}
-
 // recovery presents the result of a fault. It adds only the names of the fault's peers, and the trace.
 func (l *Log) recovery(names string, f *watch.Fault, a watch.Aftermath) string {
-	subject := "with " + names
-	event := "return"
-	if a.Breaks() {
-		event = "loss"
-		subject = "without " + names
-	}
-	line := a.String()
-	switch {
+	line := cmp.Or(a.String(), "another fault followed")
+	switch first, rest, _ := strings.Cut(line, " "); {
 	case strings.HasPrefix(line, "healed"), strings.HasPrefix(line, "not healed"):
-		line = strings.Replace(line, "healed", "healed "+subject, 1)
-	case !strings.HasPrefix(line, names+" "):
-		line = "after the " + event + " of " + names + ": " + cmp.Or(line, "further faults followed before the mesh had healed")
+		line = strings.Replace(line, "healed", "healed without "+names, 1)
+	case first == "it" || first == "they":
+		line = names + " " + rest
+	case strings.HasPrefix(line, names+" "):
+	case a.Breaks():
+		line = "without " + names + ", " + line
+	default:
+		line = "with " + names + ", " + line
 	}
 	if url := jaeger.TraceURL(cmp.Or(l.Jaeger, l.TracePage), f.Trace); url != "" {
 		line += ". Trace: " + url

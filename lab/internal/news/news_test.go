@@ -78,7 +78,7 @@ func TestTheLogRestsOnATrueLine(t *testing.T) {
 	s.end(4, "stop", "goodbye")
 	s.want(time.Minute, "peer-4, peer-5 left", rest(3))
 	s.end(3, fleet.Gone, "reset")
-	s.want(time.Second, "peer-3 ended without a goodbye")
+	s.want(time.Second, "peer-3 died")
 }
 
 func TestWhatTheLabDoesItselfChangesOnlyTheLineOnTheMesh(t *testing.T) {
