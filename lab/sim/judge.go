@@ -1,6 +1,9 @@
 package sim
 
-import "hearsay/lab/sim/internal/judge"
+import (
+	"hearsay/lab/internal/budget"
+	"hearsay/lab/sim/internal/judge"
+)
 
 // This file introduces the World and its hosts to the judge, and translates the judge's violations.
 
@@ -19,6 +22,16 @@ func (w *World) startJudge() {
 		}
 	})
 	w.Ledger.original = &w.judge.Ledger
+}
+
+// Burden returns what users have put up with in a run that has ended without a violation.
+func (w *World) Burden() budget.Counts {
+	if w.users == nil {
+		return w.judge.Burden()
+	}
+	counts := w.users.oracle.Burden()
+	counts[budget.FalseAlarms] = int64(len(w.users.Warnings)) // An ordinary site loses nothing.
+	return counts
 }
 
 // introduce reports a new host to the judge.

@@ -125,6 +125,7 @@ func (l *listener) connect() {
 		l.record = l.users.oracle.Subscribe(l.name, false, h.w.Now())
 	} else {
 		l.sub, err = h.resume(l.position, options)
+		l.record.Connect()
 	}
 	if err != nil {
 		h.w.violate("position", fmt.Sprintf("%s cannot resume: %v", l.name, err))
@@ -225,6 +226,9 @@ func (k *handler) connect() {
 	if k.member == nil {
 		k.jobs = nil
 		k.member, _ = h.join(k.options, func() { h.after(0, k.look) }) // It fails if the peer does not run.
+		if k.member != nil && k.users.group != nil {
+			k.users.group.Connect()
+		}
 		h.perform()
 	}
 	k.finish()

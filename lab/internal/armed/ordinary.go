@@ -38,22 +38,13 @@ var situationFloors = map[string]int{
 	FullLog: 6, Retired: 10, Removed: 4, Replaced: 2,
 }
 
-// falseAlarmCeiling is the highest share of schedules with a false alarm, in percent. It is a
-// margin above the usual share, which the README of lab/sim/check explains.
-const falseAlarmCeiling = 15
-
-// OutOfBounds returns a message for each situation that an ordinary search has met too rarely or too
-// often.
+// OutOfBounds returns a message for each situation that an ordinary search has met too rarely.
 func (t Tally) OutOfBounds() (list []string) {
 	for _, name := range Situations {
 		c := t[name]
 		if c.Percent() < situationFloors[name] {
 			list = append(list, fmt.Sprintf("%s occurred in only %d of %d schedules, which is below its minimum of %d %%", name, c.Armed, c.Subject, situationFloors[name]))
 		}
-	}
-	alarms := t[FalseAlarm]
-	if 100*alarms.Armed > falseAlarmCeiling*alarms.Subject {
-		list = append(list, fmt.Sprintf("%d of %d schedules had a false alarm, which is above the maximum of %d %%", alarms.Armed, alarms.Subject, falseAlarmCeiling))
 	}
 	return list
 }

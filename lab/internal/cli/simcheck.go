@@ -13,6 +13,7 @@ import (
 
 	"hearsay/internal/core/planted"
 	"hearsay/lab/internal/armed"
+	"hearsay/lab/internal/budget"
 	"hearsay/lab/quantity"
 	"hearsay/lab/sim"
 	"hearsay/lab/sim/check"
@@ -31,7 +32,8 @@ type simCheckCmd struct {
 	All      bool           `help:"With --replay or one seed: print every event, not only what led to the violation."`
 	Planted  string         `help:"Enable this deliberate bug, to check that the search finds it. This needs a build with -tags planted." placeholder:"NAME"`
 	Digest   bool           `help:"Print one hash of everything that the peers sent, read, reported and saved. Use it to check that a refactoring does not change behavior."`
-	Floor    bool           `help:"Fail if the schedules exercised any of the checked rules too rarely. The minimum is the rule's usual count in 2,000 schedules of 6..12 peers, minus a margin. With --ordinary, the bounds are for 1,000 schedules or more, and also limit false alarms."`
+	Floor    bool           `help:"Fail if the schedules exercised any of the checked rules too rarely. The minimum is the rule's usual count in 2,000 schedules of 6..12 peers, minus a margin. With --ordinary, the bounds are for 1,000 schedules or more."`
+	Budget   string         `help:"Fail if users put up with over a tenth more than this file allows: old messages, duplicates, false alarms, waits and the like. The file has the table that an earlier search printed." placeholder:"FILE"`
 	JSON     bool           `help:"Print one JSON object on standard output."`
 }
 
@@ -51,6 +53,8 @@ type simCheckResult struct {
 	Interrupted bool           `json:"interrupted"`        // seeds are those that were run until then
 	Digest      string         `json:"digest,omitempty"`   // with --digest
 	Ordinary    bool           `json:"ordinary,omitempty"` // armed then counts situations
+
+	burden budget.Table
 }
 
 type simViolation struct {
@@ -79,6 +83,8 @@ func (c *simCheckCmd) check() error {
 		return fmt.Errorf("--parallel %d: 1 to %d", c.Parallel, maxParallel)
 	case c.Floor && (c.Replay != "" || c.Trace != "" || c.All):
 		return errors.New("--floor is for a search, and not for one run")
+	case c.Budget != "" && (c.Replay != "" || c.Trace != "" || c.All):
+		return errors.New("--budget is for a search, and not for one run")
 	case c.Seeds > 1 && c.Replay == "" && (c.Trace != "" || c.All):
 		return errors.New("--trace and --all are for one run: use --replay FILE, or --seeds 1 --from SEED")
 	}
@@ -122,6 +128,10 @@ func (c *simCheckCmd) Run(ctx context.Context, s streams) error {
 }
 
 func (c *simCheckCmd) search(ctx context.Context, s streams) error {
+	allowed, err := c.readBudget()
+	if err != nil {
+		return misused(fmt.Errorf("--budget %s: %w", c.Budget, err))
+	}
 	if c.Peers.Last <= smallWorld {
 		// Worlds of a few megabytes come and go: a fifth of the time went into collecting them.
 		defer debug.SetGCPercent(debug.SetGCPercent(400))
@@ -168,7 +178,11 @@ func (c *simCheckCmd) search(ctx context.Context, s streams) error {
 	if c.Floor && !r.Stopped && len(below) > 0 {
 		unarmed = errors.New(strings.Join(below, "\n"))
 	}
-	return errors.Join(broken, interrupted, unarmed, printed(s.out, c.JSON, &out, func(w io.Writer) { summary(w, &out) }))
+	var over error
+	if c.Budget != "" && !r.Stopped {
+		over = overBudget(out.burden, allowed)
+	}
+	return errors.Join(broken, interrupted, unarmed, over, printed(s.out, c.JSON, &out, func(w io.Writer) { summary(w, &out) }))
 }
 
 func (c *simCheckCmd) result(r *check.Result, began time.Time) simCheckResult {
@@ -179,6 +193,7 @@ func (c *simCheckCmd) result(r *check.Result, began time.Time) simCheckResult {
 	return simCheckResult{
 		Ordinary: c.Ordinary, Digest: digest, Result: *r, Violations: []simViolation{}, Planted: c.bug(),
 		VirtualMS: r.Virtual.Milliseconds(), HealedMS: r.Healed.Milliseconds(), WallMS: time.Since(began).Milliseconds(),
+		burden: budget.Table{Search: c.kind(), From: c.From, Seeds: r.Seeds, Peers: c.Peers.String(), Figures: r.Burden},
 	}
 }
 
@@ -223,6 +238,7 @@ func summary(w io.Writer, r *simCheckResult) {
 	} else {
 		printArmed(w, r.Armed)
 	}
+	fmt.Fprint(w, r.burden)
 	for _, v := range r.Violations {
 		fmt.Fprintf(w, "seed %d: %s: %s\n    %s\n", v.Seed, v.Rule, v.What, v.Replay)
 	}

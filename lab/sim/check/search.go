@@ -25,6 +25,7 @@ import (
 	"time"
 
 	"hearsay/lab/internal/armed"
+	"hearsay/lab/internal/budget"
 	"hearsay/lab/sim"
 )
 
@@ -45,20 +46,21 @@ type Search struct {
 const MaxFound = 20
 
 type Result struct {
-	Seeds    uint64        `json:"seeds"`    // that were run
-	Idle     uint64        `json:"idle"`     // of these, the runs that prove nothing, since nothing was at stake
-	Faults   int           `json:"faults"`   // that took effect
-	AtStake  int           `json:"at_stake"` // messages that were under way while one did
-	Messages int           `json:"messages"` // all that were said, in act two as well
-	Events   uint64        `json:"events"`
-	Virtual  time.Duration `json:"-"`
-	Healed   time.Duration `json:"-"`           // how long a mesh took to be whole after the last fault, at most
-	Slowest  uint64        `json:"healed_seed"` // that it was, if Healed is not 0
-	Found    []Found       `json:"-"`           // in the order of their seeds
-	Stopped  bool          `json:"-"`           // before all seeds were run
-	Enough   bool          `json:"enough"`      // since there were violations enough
-	Armed    armed.Tally   `json:"armed"`       // how often each rule with exemptions applied
-	Digest   uint64        `json:"-"`           // the sum of the digests of all runs, so their order does not matter
+	Seeds    uint64         `json:"seeds"`    // that were run
+	Idle     uint64         `json:"idle"`     // of these, the runs that prove nothing, since nothing was at stake
+	Faults   int            `json:"faults"`   // that took effect
+	AtStake  int            `json:"at_stake"` // messages that were under way while one did
+	Messages int            `json:"messages"` // all that were said, in act two as well
+	Events   uint64         `json:"events"`
+	Virtual  time.Duration  `json:"-"`
+	Healed   time.Duration  `json:"-"`           // how long a mesh took to be whole after the last fault, at most
+	Slowest  uint64         `json:"healed_seed"` // that it was, if Healed is not 0
+	Found    []Found        `json:"-"`           // in the order of their seeds
+	Stopped  bool           `json:"-"`           // before all seeds were run
+	Enough   bool           `json:"enough"`      // since there were violations enough
+	Armed    armed.Tally    `json:"armed"`       // how often each rule with exemptions applied
+	Burden   budget.Figures `json:"burden"`      // What users put up with in the runs without a violation.
+	Digest   uint64         `json:"-"`           // the sum of the digests of all runs, so their order does not matter
 }
 
 type Found struct {
@@ -117,6 +119,9 @@ func (r *Result) add(seed uint64, s *Schedule, o *Outcome) {
 	}
 	if o.World != nil {
 		r.Armed.Add(o.World.Armed)
+	}
+	if o.World != nil && o.Violation == nil {
+		r.Burden.Add(o.World.Burden())
 	}
 	r.Faults += o.Faults
 	r.AtStake += o.AtStake

@@ -13,6 +13,7 @@ import (
 	"hearsay/internal/core/read/group"
 	"hearsay/internal/core/send/outbox"
 	"hearsay/internal/core/wire"
+	"hearsay/lab/internal/budget"
 )
 
 // This file checks one consumer group. The checker keeps its own record of every delivery and acknowledgement. The only
@@ -46,6 +47,9 @@ type crew struct {
 	missed     uint64        // The total of missed messages that the group has reported.
 	reportedAt time.Duration // When the group last reported a loss. It is negative if the group never has.
 	overflowed bool          // The position in one of the group's records was full.
+
+	warnings int64             // How many losses the group has reported.
+	waits    budget.Waits[int] // By the index of the publisher.
 }
 
 // handling records one delivery of a job to a worker.
@@ -125,6 +129,7 @@ func (w *World) NoteGroupLosses(missed, gaps uint64) {
 	c := w.crew
 	c.missed += missed
 	if missed+gaps > 0 {
+		c.warnings++
 		c.reportedAt = c.w.now
 	}
 }
@@ -183,6 +188,7 @@ func (k *Worker) NoteTaken(jobs []journal.Message) (names []string) {
 		}
 		names = append(names, c.name(x))
 		next := &handling{by: k, start: k.host.groupStart, taken: c.w.now, confirmed: -1, late: jobs[i].Late}
+		c.countJob(x, next)
 		c.judgeOrder(x, next)
 		c.noteArmed(x, next)
 		for _, earlier := range c.work[x] {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"hearsay/internal/core/log/journal"
+	"hearsay/lab/internal/budget"
 )
 
 // mirror is the judge's record of a program that keeps a copy of all values, and moves from peer to peer. The program
@@ -25,7 +26,11 @@ func (h *Host) NoteMirrored(message *journal.Message) {
 	if rises != x.beats(m.writes[x.topic]) {
 		h.w.violateAt(h, nil, 0, "rollback", fmt.Sprintf("the versions of %v and %v are in the wrong order", x, m.writes[x.topic]))
 	}
+	if message.Version() < m.versions[x.topic] {
+		h.w.burden[budget.BackwardValues]++
+	}
 	if rises {
+		h.w.countSkipped(m.writes[x.topic], x)
 		m.versions[x.topic] = message.Version()
 		m.writes[x.topic] = x
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/log/journal"
+	"hearsay/lab/internal/budget"
 )
 
 // Reader is the judge's record of a program that reads at one peer after another, and resumes from its saved position.
@@ -24,6 +25,9 @@ type Reader struct {
 	gaps    uint64         // The number of gaps that the current peer has reported.
 	gapAt   time.Duration  // When the reader last got a gap. It is negative if it never has.
 	gapDue  bool           // No delivered message has had its Gap flag set since that gap, so the next peer must report the gap again.
+
+	warnings int64             // How many gaps and counts of missed messages the reader has got.
+	waits    budget.Waits[int] // By the index of the publisher.
 
 	counts
 	evidence
@@ -99,6 +103,7 @@ func (r *Reader) NoteDisconnect() {
 func (r *Reader) NoteMissed(total uint64) uint64 {
 	n := max(total, r.counted) - r.counted
 	if n > 0 {
+		r.warnings++
 		r.counted += n
 		r.missed += n
 		r.countedIn = len(r.stays)
@@ -118,6 +123,7 @@ func (r *Reader) NoteGaps(total uint64, cause journal.GapCause) bool {
 	if total <= r.gaps {
 		return false
 	}
+	r.warnings++
 	r.gaps = total
 	r.gapAt = r.w.now
 	r.gapDue = true
@@ -141,6 +147,7 @@ func (r *Reader) NoteRead(m *journal.Message) (speaker int, ok bool) {
 	if k >= len(r.heard) {
 		r.heard = append(r.heard, make([]hearing, len(l.Speakers)-len(r.heard))...)
 	}
+	r.countRead(sentMessage{k, m.Seq}, m)
 	heard := &r.heard[k]
 	switch {
 	case s.Messages[m.Seq-1].text != maphash.Bytes(l.seed, m.Text):

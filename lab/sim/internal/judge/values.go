@@ -9,6 +9,7 @@ import (
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/wire"
+	"hearsay/lab/internal/budget"
 )
 
 // This file checks kept values, which are like MQTT's retained messages: each topic has one current value. The checker
@@ -54,8 +55,9 @@ func (x *write) live() *write {
 
 // valueJudge is a World's record of writes.
 type valueJudge struct {
-	byID   map[string]*write
-	topics []string
+	byID    map[string]*write
+	byTopic map[string][]*write
+	topics  []string
 
 	misdated map[string]bool   // The topics that a peer with a wrong clock has written.
 	newest   map[string]*write // The winning write of each topic.
@@ -85,18 +87,21 @@ type ValueReader struct {
 
 	current bool
 	last    map[string]*write // The last write read for each topic.
+
+	began time.Duration
+	waits budget.Waits[string] // By topic.
 }
 
 // JudgeValues enables the checks of kept values.
 func (w *World) JudgeValues() {
-	w.values = &valueJudge{byID: map[string]*write{}, misdated: map[string]bool{}, newest: map[string]*write{}}
+	w.values = &valueJudge{byID: map[string]*write{}, byTopic: map[string][]*write{}, misdated: map[string]bool{}, newest: map[string]*write{}}
 	w.values.mirror = mirror{versions: map[string]string{}, writes: map[string]*write{}}
 }
 
 // NewValueReader records that a program begins to read values at the host. The argument current says whether it asks
 // for the values that the peer already has.
 func (h *Host) NewValueReader(current bool) *ValueReader {
-	r := &ValueReader{host: h, current: current, last: map[string]*write{}}
+	r := &ValueReader{host: h, current: current, last: map[string]*write{}, began: h.w.now}
 	h.values.valueReaders = append(h.values.valueReaders, r)
 	return r
 }
@@ -117,6 +122,7 @@ func (h *Host) NoteWrite(head *wire.Head, origin wire.Origin, seq uint64, text [
 		values.byID[wire.MessageID(x.origin, seq)+expiredMark] = &end
 	}
 	values.byID[wire.MessageID(x.origin, seq)] = x
+	values.byTopic[x.topic] = append(values.byTopic[x.topic], x)
 	if !slices.Contains(values.topics, x.topic) {
 		values.topics = append(values.topics, x.topic)
 	}
@@ -155,6 +161,7 @@ func (r *ValueReader) NoteRead(m *journal.Message) (later *FollowUp) {
 		h.w.violateAt(h, nil, 0, "rollback", fmt.Sprintf("a reader at %s gets %v after %v", h.Name, x, r.last[x.topic]))
 	default:
 		later = h.values.judgeSeries(r, x, m)
+		r.countValue(x)
 		r.last[x.topic] = x
 	}
 	return later

@@ -8,6 +8,7 @@ import (
 	"hearsay/internal/core/send/outbox"
 	"hearsay/internal/core/wire"
 	"hearsay/lab/internal/armed"
+	"hearsay/lab/internal/budget"
 	"hearsay/lab/quantity"
 )
 
@@ -57,6 +58,7 @@ type World struct {
 	cfg    Config
 	armed  *armed.Tally
 	broken func(Violation)
+	burden budget.Counts // What users have put up with, except for false alarms.
 
 	now     time.Duration
 	network Network

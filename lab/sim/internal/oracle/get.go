@@ -23,6 +23,7 @@ type table struct {
 	wasComplete bool          // The peer has once answered without `alone`.
 	completeAt  time.Duration // When it first did.
 	refuses     bool          // The peer has not answered the last request.
+	askedAt     time.Duration // The time of that request.
 
 	given  map[*topic]sighting // The newest version that the peer has given.
 	saved  map[*topic]int      // The newest version that it has given for savedWithin.
@@ -73,6 +74,7 @@ func (o *Oracle) Remove() {
 
 // Answer records an answer to `get`, which maps topics to their texts.
 func (m *Machine) Answer(values map[string]string, alone bool) *Breach {
+	m.countAnswer(values)
 	b := &m.table
 	b.refuses = false
 	if !alone && !b.wasComplete {
@@ -137,6 +139,7 @@ func (m *Machine) checkFresh(t *topic, version int) *Breach {
 
 // Refuse records that the peer does not answer `get`.
 func (m *Machine) Refuse() *Breach {
+	m.countGet(true)
 	m.table.refuses = true
 	limit, passed := m.oracle.overdue(m.since, m.oracle.urgentBytes())
 	if !passed || !m.table.wasComplete {

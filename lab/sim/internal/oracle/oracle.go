@@ -11,6 +11,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"hearsay/lab/internal/budget"
 )
 
 // Breach describes how the promise was broken.
@@ -37,6 +39,8 @@ type Oracle struct {
 	sends      int // The number of events and values whose sending has begun, including retries.
 	eventBytes int // The total size of those events.
 	valueBytes int // The total size of those values.
+
+	burden budget.Counts
 }
 
 // New returns an oracle that reads the time from now.
@@ -78,6 +82,9 @@ type Reader struct {
 	lacks   []*Message    // The result of the last call of lacking.
 	got     map[*Message]bool
 	last    map[run]*Message // The last message from each run of a publisher.
+
+	connectedAt time.Duration          // When it last subscribed again.
+	waits       budget.Waits[*Machine] // By publisher.
 }
 
 // Send records that the sending of an event begins. The publisher is nil for `send --once`.
@@ -140,6 +147,7 @@ func (r *Reader) Get(text string, late bool) *Breach {
 	if m == nil {
 		return &Breach{"unexpected", fmt.Sprintf("%s gets %.40q, which no sender has sent", r.name, text)}
 	}
+	r.count(m, late)
 	last := r.last[m.run]
 	switch {
 	case r.isGroup:

@@ -156,9 +156,7 @@ func (o *Oracle) allBytes() int { return o.eventBytes + 2*o.valueBytes }
 // overdue returns the time limit for a wait behind a number of bytes, and whether it has passed.
 // The limit counts from since, or from the last change of a machine if that is later.
 func (o *Oracle) overdue(since time.Duration, bytes int) (limit time.Duration, passed bool) {
-	if len(o.periods) > 0 {
-		since = max(since, o.periods[len(o.periods)-1].from)
-	}
+	since = max(since, o.changedAt())
 	limit = soon + o.transfer(bytes, since)
 	return limit, o.now()-since > limit
 }
