@@ -193,36 +193,6 @@ func (fl *faultLog) noticed(p *place, link lostLink) {
 	})
 }
 
-// noteEnd records that the engine has reported the end of a peer of an injected fault.
-func (fl *faultLog) noteEnd(f *Fault, at time.Time) {
-	if f.endedAt.IsZero() || at.Before(f.endedAt) {
-		f.endedAt = at
-	}
-	fl.dateInjectedEnd(f)
-	fl.allNoticed(f)
-}
-
-// dateInjectedEnd begins a kill or a stop with the first sign that it has taken effect. Docker needs
-// tens of milliseconds to deliver a signal, which are no part of the recovery.
-func (fl *faultLog) dateInjectedEnd(f *Fault) {
-	if f.Observed || !f.deadly() {
-		return
-	}
-	var first time.Time
-	for _, n := range f.notices {
-		if n.endedWithPeer() && (first.IsZero() || n.at.Before(first)) {
-			first = n.at
-		}
-	}
-	if first.IsZero() {
-		return // The engine's report alone may be seconds late.
-	}
-	if !f.endedAt.IsZero() {
-		first = earlier(first, f.endedAt)
-	}
-	fl.moveStart(f, later(first, f.orderedAt))
-}
-
 // allNoticed says when the last neighbor has noticed, once all have.
 func (fl *faultLog) allNoticed(f *Fault) {
 	if len(f.unnoticed) == 0 && !f.lastNoticeAt.IsZero() {
