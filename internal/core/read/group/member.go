@@ -66,6 +66,11 @@ func (m *Member) State() State { return m.state }
 // Unconfirmed returns the number of messages that the member has received but not acknowledged.
 func (m *Member) Unconfirmed() int { return len(m.unconfirmed) }
 
+// DelaysMessages reports whether messages that have arrived late may be waiting for restFor.
+func (m *Member) DelaysMessages() bool {
+	return slices.ContainsFunc(m.group.shards[:], func(s *shard) bool { return m.reads(s) && !s.restUntil.IsZero() })
+}
+
 // Take appends the member's next messages to list, until the window of unacknowledged messages is full.
 func (m *Member) Take(now time.Time, list []journal.Message) []journal.Message {
 	m.state.Ready = false

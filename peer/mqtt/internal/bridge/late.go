@@ -3,8 +3,9 @@ package bridge
 import (
 	"time"
 
-	"hearsay/internal/core/mqtt/bridging"
+	"hearsay/internal/core/kv/values"
 	"hearsay/peer/mqtt/internal/convert"
+	"hearsay/peer/mqtt/internal/gate"
 )
 
 // This file keeps the retained messages at a third-party broker correct after this peer was paused or partitioned.
@@ -20,35 +21,26 @@ import (
 // A message from another peer can seem newer than it is. The cost is that a retained message from within the margin is sent twice.
 const lateMargin = 2 * time.Second
 
-// compareLate queues the retained messages that other peers published before this connection began, but that reached this peer later.
-// The resync at the start of the connection has missed them. Call it on each tick.
+// compareLate begins a resync of the retained messages that other peers published before this
+// connection began, but that reached this peer since the last resync. Call it on each tick.
+//
+// Like each resync, it waits for the group's backlog. Suppose that the prices 1 to 8 arrive within
+// one tick, and the group has delivered only 1 and 2. A resync now would send 8, and the group would
+// then send 3.
 func (c *bridgeConnection) compareLate() {
-	if !c.comparesLate() || !c.comparison.Done() {
+	if !c.comparesLate() || c.unfinishedComparison() != nil {
 		return
 	}
 	s := c.bridge.gate
-	var late []outgoing
-	s.OnLoop(func(time.Time) {
+	s.OnLoop(func(now time.Time) {
 		before := s.Core.Log.Instant(c.began) + lateMargin
-		for _, v := range s.Table.Since(max(c.lateAfter, c.comparison.Until)) {
-			if c.compared+len(late) >= bridging.MaxWindow { // The send window is full, so continue on the next tick.
-				return
-			}
-			c.lateAfter = v.Revision
-			if v.Replaced || v.Own || v.Published >= before {
-				continue
-			}
-			if _, crosses := c.bridge.dialer.out.Map(v.Topic); crosses {
-				m := s.Core.Log.MessageOf(v)
-				m.Current = true
-				late = append(late, outgoing{Message: m, compared: true})
-			}
+		c.late = gate.Comparison{
+			After: max(c.late.Until, c.comparison.Until),
+			Until: s.Table.Revision(),
+			Only:  func(v *values.Value) bool { return !v.Own && v.Published < before },
 		}
+		c.awaitBacklog(now)
 	})
-	for _, l := range late {
-		c.window.Add(l, l.Topic)
-		c.compared++
-	}
 }
 
 func (c *bridgeConnection) comparesLate() bool {

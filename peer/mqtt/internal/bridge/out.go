@@ -8,6 +8,7 @@ import (
 
 	"hearsay/internal/core/mqtt/bridging"
 	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/read/group"
 	"hearsay/peer/mqtt/internal/convert"
 	"hearsay/peer/mqtt/internal/gate"
 	"hearsay/peer/mqtt/internal/transport"
@@ -35,16 +36,20 @@ type departures struct {
 	properties packet.Properties
 	probeSize  int // the payload size of the last message if it was retried alone after a failure, or else 0
 
-	caughtUp bool // The bridge has sent its queued messages, so it may start to resend all retained messages.
-	quiet    bool // No message from the log has been in the send window since the last tick.
+	// A resync waits until the group has delivered the messages that were in the log at backlogEnd.
+	// A message that was published later proves that, and so does a whole tick without a message.
+	backlogEnd time.Time
+	caughtUp   bool // The group has delivered that backlog.
+	quiet      bool // No message from the log has waited in the group or the send window since the last tick.
 
-	lateAfter uint64 // compareLate has examined the table up to this revision.
+	late gate.Comparison // the latest resync of compareLate
 }
 
 // send forwards messages to the far end until the connection ends, and returns the reason.
 func (c *bridgeConnection) send() error {
 	c.began = c.bridge.gate.Core.Now()
 	c.heldUntil = c.began
+	c.awaitBacklog(c.began)
 	c.maxPacket = c.line.connack.Properties.Number(packet.MaximumPacketSize, math.MaxUint32)
 	c.window.Connect(c.far)
 	c.beginComparison()
@@ -88,11 +93,27 @@ func (c *bridgeConnection) beginComparison() {
 	c.resumesComparison = false
 }
 
+func (c *bridgeConnection) awaitBacklog(end time.Time) {
+	c.backlogEnd = end
+	c.caughtUp = false
+}
+
+// unfinishedComparison returns the resync that has retained messages left to send, or nil.
+func (c *bridgeConnection) unfinishedComparison() *gate.Comparison {
+	switch {
+	case !c.comparison.Done():
+		return &c.comparison
+	case !c.late.Done():
+		return &c.late
+	}
+	return nil
+}
+
 func (c *bridgeConnection) onTick() {
 	report := &c.bridge.report
 	c.noteLosses()
 	c.caughtUp = c.caughtUp || c.quiet
-	c.quiet = !c.holdsLogged()
+	c.quiet = !c.holdsLogged() && !c.groupDelaysMessages()
 	c.compareLate()
 	c.unsaved.failed = false
 	if c.bridge.gate.Core.Now().Sub(c.began) > unblockedAfter {
@@ -118,6 +139,14 @@ func (c *bridgeConnection) holdsLogged() bool {
 	return false
 }
 
+func (c *bridgeConnection) groupDelaysMessages() (delays bool) {
+	s := c.bridge.gate
+	s.OnLoop(func(time.Time) {
+		s.Core.WithMember(c.member, func(m *group.Member) { delays = m.DelaysMessages() })
+	})
+	return delays
+}
+
 func (c *bridgeConnection) add(batch []node.Message) {
 	c.noteLosses()
 	for i := range batch {
@@ -125,7 +154,7 @@ func (c *bridgeConnection) add(batch []node.Message) {
 		c.window.Add(outgoing{Message: *m}, valueTopic(m))
 		if convert.IsLogged(m) {
 			c.quiet = false
-			c.caughtUp = c.caughtUp || convert.AgeOf(m, c.began) < 0
+			c.caughtUp = c.caughtUp || convert.AgeOf(m, c.backlogEnd) < 0
 		}
 	}
 }
@@ -159,10 +188,11 @@ func (c *bridgeConnection) pump(onHold bool) {
 		if c.window.Len() < held {
 			continue
 		}
-		if !c.caughtUp || c.comparison.Done() || c.compared >= bridging.MaxWindow {
+		comparison := c.unfinishedComparison()
+		if !c.caughtUp || comparison == nil || c.compared >= bridging.MaxWindow {
 			break
 		}
-		for _, m := range c.bridge.gate.Compare(&c.comparison, crosses) {
+		for _, m := range c.bridge.gate.Compare(comparison, crosses) {
 			c.window.Add(outgoing{Message: m, compared: true}, m.Topic)
 			c.compared++
 		}

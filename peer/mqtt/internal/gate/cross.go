@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/core/kv/values"
 	"hearsay/internal/core/log/crossing"
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/wire"
@@ -90,6 +91,8 @@ func (s *Gate) AppendCrossing(list packet.Properties, m *node.Message, r Route) 
 // It covers the entries that were in the table when it began. Later changes are forwarded like any other new message.
 type Comparison struct {
 	After, Until uint64 // the table revisions in (after, until] remain to be sent
+	// Only selects the entries to send. If it is nil, all are sent. It runs on the node's event loop.
+	Only func(*values.Value) bool
 }
 
 // Done reports whether nothing remains to be sent.
@@ -111,7 +114,8 @@ func (s *Gate) Compare(c *Comparison, crosses func(topic string) bool) (list []n
 				after = v.Revision - 1
 				return
 			case v.Early: // It follows as a message, after the topic's earlier updates.
-			case !v.Replaced && crosses(v.Topic):
+			case v.Replaced, c.Only != nil && !c.Only(v):
+			case crosses(v.Topic):
 				m := s.Core.Log.MessageOf(v)
 				m.Current = true
 				list = append(list, m)
