@@ -1,6 +1,9 @@
 package journal
 
-import "hearsay/internal/core/kv/values"
+import (
+	"hearsay/internal/core/kv/values"
+	"hearsay/internal/core/log/loss"
+)
 
 // An early value has reached the table before its message has reached the log (package values). This
 // file decides which readers wait for the message.
@@ -19,7 +22,9 @@ func (pr *presenter) awaitsMessage(r *Reader, v *values.Value) bool {
 	}
 	o := pr.store.origins.byPublisher[Publisher(v.Origin)]
 	if o == nil {
-		return v.Published >= r.Since
+		facts := r.loss.ExpectFacts(loss.Available, v.Published)
+		facts.Since = r.Since
+		return loss.Expects(&facts)
 	}
 	return r.owed(r.upTo(o), v.Published+o.lastHeld)
 }

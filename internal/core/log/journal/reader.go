@@ -6,7 +6,6 @@ import (
 	"hearsay/internal/core/log/lack"
 	"hearsay/internal/core/log/loss"
 	"hearsay/internal/core/log/timing"
-	"hearsay/internal/core/planted"
 )
 
 // Reader is a cursor for somebody on this machine who reads what is delivered here. It may be as slow as the log is long.
@@ -82,7 +81,7 @@ func (r *Reader) raiseMark(o *Origin, seq uint64) {
 
 // owed reports whether r is owed a message that it has not read, and that was published at the given time.
 func (r *Reader) owed(m *readUpTo, published time.Duration) bool {
-	return m.marked || published >= r.sinceFor(m.origin)
+	return r.expects(loss.Available, m, published)
 }
 
 // sinceFor is the date from which r is owed the messages of an origin of which it has read nothing. A hold can move messages that
@@ -103,49 +102,6 @@ func (r *Reader) readableUpTo(o *Origin) uint64 {
 		}
 	}
 	return o.Upto
-}
-
-// miss counts messages up to seq as missed, if r has not read them and is owed them. The last of them was published at the
-// given time.
-func (r *Reader) miss(m *readUpTo, seq uint64, published time.Duration) {
-	if !r.owed(m, published) || !m.marked && r.loss.Predates(published) {
-		return
-	}
-	if !m.marked && r.Since >= 0 {
-		m.seq = max(m.seq, m.origin.Early)
-	}
-	if !m.marked {
-		r.skipOlderRuns(m, seq)
-	}
-	if seq > m.seq && r.bounds.endsBefore(published) { // some of them may lie before its end
-		if !m.stopped {
-			r.loss.Flag(loss.Gone)
-		}
-		r.stop(m)
-		return
-	}
-	if seq > m.seq {
-		switch {
-		case m.seq < m.origin.sureFrom:
-			r.loss.Flag(loss.Gone) // it may have read them
-		case m.seq == 0 && r.loss.DroppedOld():
-			r.loss.Flag(loss.Gone) // it may have read the older ones
-			r.loss.ProveGap(m.origin.publisher, published)
-		case r.mayPredateStart(m, published) && !r.loss.WasToldOf(m.origin.publisher, seq):
-			r.loss.Flag(loss.Gone)
-		default:
-			r.loss.Miss(m.origin.publisher, m.seq, seq)
-		}
-		r.pass(m.origin.publisher, seq, published)
-		m.seq, m.marked = seq, true
-	}
-}
-
-// mayPredateStart reports whether r is owed missing messages of that date only because their date or
-// its own start is in doubt. Their loss is then possible, and not known.
-func (r *Reader) mayPredateStart(m *readUpTo, published time.Duration) bool {
-	redated := published-m.origin.lastHeld < r.sinceFor(m.origin) || planted.On(planted.DoubtAllDates)
-	return !m.marked && (redated || r.loss.HasUnknownStartFor(published))
 }
 
 // expectsHistory reports whether messages have yet to come that r is owed, and that were published before this peer started.
@@ -173,15 +129,6 @@ func (r *Reader) need(o *Origin) (after uint64, since time.Duration) {
 		return m.seq, timing.LongAgo
 	default:
 		return m.seq, r.sinceFor(o)
-	}
-}
-
-// skipOlderRuns moves r behind the runs in the files that lie before its time, as it would pass them in memory.
-func (r *Reader) skipOlderRuns(m *readUpTo, below uint64) {
-	for _, run := range m.origin.stock.From(m.seq + 1) {
-		if run.Last <= below && !r.owed(m, time.Duration(run.Newest-r.started.UnixNano())) {
-			m.seq = run.Last
-		}
 	}
 }
 

@@ -49,6 +49,13 @@ func (a absence) fact(kind wire.NoteKind) fact {
 
 func (f fact) absence() absence { return absence{publisher: f.subject, seq: f.count, published: f.at} }
 
+func (a absence) kind() Kind {
+	if a.publisher == outagePublisher {
+		return Outage
+	}
+	return NeverArrived
+}
+
 // last returns the ID and the publication time of the last message that arrived from the publisher.
 func (p Publisher) last() absence {
 	return absence{publisher: p.ID, seq: p.Last, published: p.Published}

@@ -6,20 +6,6 @@ import (
 	"hearsay/internal/core/log/timing"
 )
 
-// Cause is the reason why messages may be missing. Package journal describes each cause.
-type Cause string
-
-// The causes of a gap.
-const (
-	Damaged    Cause = "damaged"
-	Unknown    Cause = "unknown"
-	WrongClock Cause = "clock"
-	Gone       Cause = "gone"
-	Crowded    Cause = "crowded"
-	Earlier    Cause = "earlier"
-	Restored   Cause = "restored"
-)
-
 // Cursor is one reader's state for loss detection: which messages the reader expects, and which losses were reported to it.
 type Cursor struct {
 	timing.Window
@@ -31,6 +17,8 @@ type Cursor struct {
 	proofs     proofs // which gaps are known losses
 	shown      uint64 // the part of Missed that was already reported with delivered messages
 	gapPending bool   // the next delivered message must report a gap
+
+	flaggedCrowded bool // the reader has had a gap with the cause Crowded
 
 	seen       int                 // how many entries of the Evidence's loss queue the cursor has processed
 	reported   map[uint64]reported // the absent messages that were reported to the reader, by publisher
@@ -78,16 +66,10 @@ func (c *Cursor) Update(e *Evidence, log Log, r Reader) (mayRead bool) {
 		return true
 	}
 	if e.late.RecentSpans(c.Since, c.resumed.uncertainFrom) {
-		c.flagCrowded()
+		c.Flag(Crowded)
 	}
 	c.reportSuspicions(e)
 	return true
-}
-
-// Predates reports whether a message was published before the time from which the reader is notified of losses. The eviction of
-// such a message is not reported to the reader.
-func (c *Cursor) Predates(published time.Duration) bool {
-	return c.FromPast && published < c.ReportFrom-c.Margin
 }
 
 // HasMarks reports whether the reader has resumed from a position that has a sequence number for at least one publisher.
@@ -96,21 +78,3 @@ func (c *Cursor) HasMarks() bool { return len(c.marks) > 0 }
 // Cleared returns a publication time that concerns the publishers that the log has removed from its table. Each of their
 // messages before that time was either read by the reader or reported to it as lost.
 func (c *Cursor) Cleared() time.Duration { return c.cleared }
-
-// Flag records a gap: an unknown number of messages may be missing. The next delivered message reports the gap to the reader.
-func (c *Cursor) Flag(cause Cause) {
-	c.Gaps++
-	c.Cause = cause
-	c.gapPending = true
-}
-
-// Pending returns the losses that the next delivered message will report.
-func (c *Cursor) Pending() (missed uint64, gap bool) { return c.Missed - c.shown, c.gapPending }
-
-// Show returns the pending losses and marks them as reported. Call it when a message is delivered to the reader.
-func (c *Cursor) Show() (missed uint64, gap bool) {
-	missed, gap = c.Pending()
-	c.shown = c.Missed
-	c.gapPending = false
-	return missed, gap
-}

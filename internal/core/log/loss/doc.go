@@ -45,13 +45,16 @@
 //
 // # Cursors
 //
-// Each reader has one [Cursor]. The cursor's [timing.Window] defines which messages the reader expects. If an expected message is
-// gone, the reader gets one of two reports (report.go):
+// Each reader has one [Cursor]. Two pure functions decide what the reader gets, and their table tests
+// are the specification:
 //
-//   - A count, Missed, if the reader or its peer knows an earlier sequence number of the publisher.
-//   - A gap otherwise.
+//   - [Expects] says whether the reader expects a message (expects.go).
+//   - [Classify] says what the reader is told if an expected message is gone: a count, a known loss
+//     or a possible loss (classify.go).
 //
-// A count is a known loss. So is a gap for which the peer can name a lost message (proof.go). Any other gap is a possible loss.
+// Their callers only gather facts and apply the answer. They are in report.go for the messages that
+// never arrived, and in package journal (missed.go) for those that the log has removed. A count is
+// added to Cursor.Missed, and any other report becomes a gap (gap.go).
 //
 // The reader's position records each report, so no loss is reported twice.
 //

@@ -5,11 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/planted"
 )
-
-// oneGap is the period within which several detected losses are merged into one warning to the reader.
-const oneGap = time.Second
 
 // reported describes which absent messages of one publisher were already reported to a reader.
 type reported struct {
@@ -21,13 +19,18 @@ type reported struct {
 	ahead   bool // the reader had yet to reach low, so its position must store low too
 }
 
-// FlagGone records a gap with the cause Gone: messages are lost, and their number is unknown. It does nothing if such a gap was
-// recorded within the last second (oneGap) and has not been delivered to the reader yet.
-func (c *Cursor) FlagGone(e *Evidence) {
-	if !c.gapPending || e.Now()-c.lastGoneAt > oneGap {
-		c.Flag(Gone)
-		c.lastGoneAt = e.Now()
+// unknownDate is the argument of ReportUnnamed for messages that may have any date.
+const unknownDate = timing.Never
+
+// ReportUnnamed handles lost messages of which the peer knows only that none is newer than latest.
+// It reports whether the reader may expect one of them, and was therefore warned.
+func (c *Cursor) ReportUnnamed(e *Evidence, latest time.Duration) (warned bool) {
+	facts := c.ExpectFacts(Unnamed, latest)
+	if !Expects(&facts) {
+		return false
 	}
+	c.mergeLoss(e, Classify(LossFacts{Kind: Unnamed}))
+	return true
 }
 
 // ReportLosses reports to the reader the losses that the peer has detected since the last call. Call it before the reader looks
@@ -41,14 +44,14 @@ func (c *Cursor) ReportLosses(e *Evidence, log Log, r Reader) {
 	if c.seen < all.trimmed {
 		c.seen = all.trimmed
 		e.overflow(limitLosses)
-		c.FlagGone(e)
+		c.ReportUnnamed(e, unknownDate)
 	}
 	for _, event := range all.queue[c.seen-all.trimmed:] {
 		switch {
 		case event.forgotten != nil:
 			c.reportForgotten(e, r, event.forgotten)
 		case event.unnamed:
-			c.reportUnnamed(e, event.published)
+			c.reportWatermark(e, event.published)
 		default:
 			c.reportAbsent(e, log, r, event)
 		}
@@ -67,7 +70,7 @@ func (c *Cursor) reportPast(e *Evidence, log Log, r Reader) {
 	for _, a := range e.absences.gone {
 		c.reportAbsent(e, log, r, lossEvent{absence: a})
 	}
-	c.reportUnnamed(e, e.watermark.at)
+	c.reportWatermark(e, e.watermark.at)
 	c.seen = e.absences.losses.total()
 }
 
@@ -89,38 +92,46 @@ func (c *Cursor) reportAbsent(e *Evidence, log Log, r Reader, a lossEvent) {
 	}
 }
 
-// report notifies the reader that a publisher's messages from low+1 to a.seq are lost, unless the loss is from before the
-// reader's start. The reader gets a gap instead of a count if it is unknown how many of them it lacks. That is so if low is 0, or
-// if the reader may have read them at another peer and its position has dropped the mark since.
+// report notifies the reader that a publisher's messages from low+1 to a.seq are lost, if it expects
+// them and has not been notified yet.
 func (c *Cursor) report(e *Evidence, r Reader, a lossEvent, low uint64) {
 	if c.skipOutage(e, a.absence) {
 		r.Mark(reportKey(outagePublisher), a.seq, e.Now())
 	}
-	mayHaveRead := c.MayHaveDropped(a.published) && c.Mark(a.publisher) == 0
-	exact := low > 0 && !mayHaveRead
 	before := c.reportedOf(a.publisher)
 	if !c.expects(a) || a.seq <= max(low, before.high) || planted.On(planted.IgnoreGone) {
 		return
 	}
-	now := reported{low: low, high: a.seq, at: e.Now(), counted: (exact || before.counted) && !c.forgotReports}
-	if now.counted {
+	facts := c.LossFacts(a.kind(), a.publisher, a.published)
+	facts.HasLowerBound = low > 0
+	facts.MayHaveCopy = isFork(a.publisher) && a.published < 0
+	facts.CountedBefore = before.counted
+	facts.ForgotReports = c.forgotReports
+	report := Classify(facts)
+	if report == Count {
 		c.Missed += a.seq - max(low, before.high)
 	} else {
-		c.FlagGone(e)
-		c.ProveGap(a.publisher, a.published)
+		c.mergeLoss(e, report)
 	}
+	c.record(e, r, a.publisher, reported{low: low, high: a.seq, at: e.Now(), counted: report == Count})
+}
+
+// record stores a new report in the cursor and in the reader's position, so that it is not repeated.
+func (c *Cursor) record(e *Evidence, r Reader, publisher uint64, now reported) {
+	before := c.reportedOf(publisher)
 	switch {
 	case !before.counted:
-	case low <= before.high:
+	case now.low <= before.high:
 		now.low = before.low
-	case c.isBefore(r, a.publisher, before.high):
-		// One range must stand for both reports, so a loss in between would go uncounted.
+	case c.isBefore(r, publisher, before.high):
+		// The cursor keeps one range for each publisher. If 3 to 5 and then 9 to 12 were counted, it
+		// keeps 3 to 12. A later loss of 7 would go uncounted, so the reader is warned now.
 		now.low = before.low
-		c.FlagGone(e)
+		c.ReportUnnamed(e, unknownDate)
 	}
-	now.ahead = now.counted && c.isBefore(r, a.publisher, now.low)
-	c.remember(e, a.publisher, now)
-	now.mark(a.publisher, r.Mark)
+	now.ahead = now.counted && c.isBefore(r, publisher, now.low)
+	c.remember(e, publisher, now)
+	now.mark(publisher, r.Mark)
 }
 
 // isBefore reports whether the reader has yet to read or miss a publisher's message seq.
@@ -163,22 +174,15 @@ func (c *Cursor) skipOutage(e *Evidence, a absence) bool {
 	return true
 }
 
-// expects reports whether the loss of an absent message must be reported to the reader.
+// expects reports whether the reader expects a message that never reached this peer.
 func (c *Cursor) expects(a lossEvent) bool {
-	if a.publisher == outagePublisher && c.precedesOutage(a.seq) {
-		return true
-	}
-	from := c.ReportFrom - c.Margin
-	// A reader may have started right after the outage, when the peers restarted. With the margin it would be warned falsely.
-	if a.publisher == outagePublisher {
-		from = c.ReportFrom
-	}
-	// For a publisher that it does not list, a position assumes that all messages before c.UnmarkedFrom were read. That cannot
-	// be true for a message that the mesh learned of late.
-	takenForRead := a.published < c.UnmarkedFrom && (!a.late || a.published < c.ReportFrom)
-	// Check whether the position lists the publisher, not whether this peer knows it. If the position has dropped the
-	// publisher, it may also have dropped the entry which says that this loss was already reported.
-	return a.published >= from && (!takenForRead || c.Mark(a.publisher) > 0)
+	facts := c.ExpectFacts(a.kind(), a.published)
+	// Ask the position for the mark, not the peer. A position that has dropped the publisher may also
+	// have dropped its record that this loss was reported.
+	facts.HasMark = c.Mark(a.publisher) > 0
+	facts.Late = a.late
+	facts.SavedBeforeOutage = c.precedesOutage(a.seq)
+	return Expects(&facts)
 }
 
 // reportKey returns the key under which a position records that a publisher's losses up to some sequence number were reported.

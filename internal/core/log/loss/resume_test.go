@@ -245,13 +245,13 @@ func TestAReaderIsToldOfForgottenPublishersOfItsOwnTimeAndKind(t *testing.T) {
 		live := p.tail()
 		p.Forget(p, final{ID: 7, Own: own, Last: 4, Published: time.Minute, Claim: new(Claim)})
 		live.Update(&p.Evidence, p, othersOnly{live})
-		if (live.Missed == 4) == own || live.Cleared() != time.Minute+testRetain/2 || live.Predates(0) {
+		if (live.Missed == 4) == own || live.Cleared() != time.Minute+testRetain/2 || live.FromPast {
 			t.Errorf("own: %t, and it has missed %d, cleared until %v", own, live.Missed, live.Cleared())
 		}
 		for _, since := range []time.Duration{time.Minute, time.Minute + 1} {
 			r := &reader{Cursor: p.Tail(since, since), at: p}
 			r.Rewind(&p.Evidence, p, othersOnly{r})
-			if (r.Gaps == 1) != (!own && since == time.Minute) || !r.Predates(since-1) || r.Predates(since) {
+			if (r.Gaps == 1) != (!own && since == time.Minute) || !r.FromPast || r.ReportFrom-r.Margin != since {
 				t.Errorf("own: %t, and a reader since %v has %d gaps", own, since, r.Gaps)
 			}
 		}
@@ -381,7 +381,7 @@ func TestAPositionThatHasDroppedMarksIsToldOfAGoneMessageOnlyIfItCameLate(t *tes
 		r := p.resume(from)
 		r.UnmarkedFrom = 3 * time.Minute
 		p.hear(gone(7, 1, c.learned-c.published))
-		if r.want(t, 0, c.gaps); !r.Predates(time.Minute-timing.Slack-1) || r.Predates(time.Minute-timing.Slack) || p.tail().Move() != (Move{}) {
+		if r.want(t, 0, c.gaps); !r.FromPast || r.ReportFrom-r.Margin != time.Minute-timing.Slack || p.tail().Move() != (Move{}) {
 			t.Errorf("%+v: it has the window %+v", c, r.Window)
 		}
 	}
