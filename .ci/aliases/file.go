@@ -15,8 +15,8 @@ import (
 // file is the one file of a public package.
 type file struct {
 	core    *types.Package
-	names   []string // what the public package exports
-	imports map[string]bool
+	names   []string          // what the public package exports
+	imports map[string]string // the name for each import path; empty for the default name
 	body    bytes.Buffer
 }
 
@@ -25,24 +25,44 @@ func (f *file) qualify(p *types.Package) string {
 	if p == f.core {
 		return "core"
 	}
-	f.imports[p.Path()] = true
+	f.imports[p.Path()] = ""
 	return p.Name()
 }
 
-// forwardingType returns the name of the forwarding type that t points to, or the empty string.
+// forwardingType returns the public spelling of t if that is a forwarding type or a pointer to one,
+// and otherwise the empty string. The type may belong to another package, which is then imported.
 func (f *file) forwardingType(t types.Type) string {
-	for _, name := range forwardingTypes[f.core.Name()] {
-		if types.Identical(t, types.NewPointer(f.core.Scope().Lookup(name).Type())) {
-			return name
-		}
+	star := ""
+	if pointer, ok := t.(*types.Pointer); ok {
+		star = "*"
+		t = pointer.Elem()
 	}
-	return ""
+	named, ok := t.(*types.Named)
+	if !ok || named.Obj().Pkg() == nil {
+		return ""
+	}
+	name := named.Obj().Name()
+	pkg := named.Obj().Pkg()
+	switch {
+	case !slices.Contains(forwardingTypes[pkg.Name()], name):
+		return ""
+	case pkg == f.core:
+		return star + name
+	}
+	f.imports[publicRoot+pkg.Name()] = "public" + pkg.Name()
+	return star + "public" + pkg.Name() + "." + name
 }
+
+// publicRoot begins the import paths of the public packages.
+const publicRoot = "hearsay/peer/"
 
 var nameInCore = regexp.MustCompile(`\bcore\.\w+`)
 
 // spell writes a type with the public package's own names, where it has them.
 func (f *file) spell(t types.Type) string {
+	if public := f.forwardingType(t); public != "" {
+		return public
+	}
 	return nameInCore.ReplaceAllStringFunc(types.TypeString(t, f.qualify), func(qualified string) string {
 		if name := strings.TrimPrefix(qualified, "core."); slices.Contains(f.names, name) {
 			return name
@@ -85,8 +105,8 @@ func (f *file) declareFunction(head, target string, s *types.Signature) {
 	for p := range s.Params().Variables() {
 		argument := cmp.Or(strings.Trim(p.Name(), "_"), fmt.Sprint("p", len(arguments)))
 		parameters = append(parameters, argument+" "+f.spell(p.Type()))
-		if name := f.forwardingType(p.Type()); name != "" {
-			argument = fmt.Sprintf("(*core.%s)(%s)", name, argument)
+		if f.forwardingType(p.Type()) != "" {
+			argument = fmt.Sprintf("(%s)(%s)", types.TypeString(p.Type(), f.qualify), argument)
 		}
 		arguments = append(arguments, argument)
 	}
@@ -110,8 +130,8 @@ func (f *file) returning(call string, results *types.Tuple) string {
 	for r := range results.Variables() {
 		value := fmt.Sprint("r", len(names))
 		names = append(names, value)
-		if name := f.forwardingType(r.Type()); name != "" {
-			value = fmt.Sprintf("(*%s)(%s)", name, value)
+		if public := f.forwardingType(r.Type()); public != "" {
+			value = fmt.Sprintf("(%s)(%s)", public, value)
 		}
 		converted = append(converted, value)
 	}
@@ -136,7 +156,7 @@ import (
 func (f *file) source() ([]byte, error) {
 	source := fmt.Appendf(nil, header, f.core.Name(), f.core.Path())
 	for _, imported := range slices.Sorted(maps.Keys(f.imports)) {
-		source = fmt.Appendf(source, "\t%q\n", imported)
+		source = fmt.Appendf(source, "\t%s %q\n", f.imports[imported], imported)
 	}
 	return format.Source(fmt.Appendf(source, ")\n\n%s", f.body.Bytes()))
 }

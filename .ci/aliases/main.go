@@ -24,7 +24,11 @@ var forwarded = []string{"wire", "plumtree", "mesh", "planted", "member/overlay"
 
 // forwardingTypes are the types that are not aliases. No field or method of an alias may mention one of them, because
 // programs cannot name the core's type.
-var forwardingTypes = map[string][]string{"mesh": {"Mesh", "ValueFiles"}, "plumtree": {"Tree"}}
+var forwardingTypes = map[string][]string{
+	"journal":  {"Log", "Pages", "Router"},
+	"mesh":     {"Mesh", "ValueFiles"},
+	"plumtree": {"Tree"},
+}
 
 func main() {
 	log.SetFlags(0)
@@ -59,7 +63,7 @@ func forward(core *types.Package) error {
 	if err != nil {
 		return err
 	}
-	f := file{core: core, names: names, imports: map[string]bool{}}
+	f := file{core: core, names: names, imports: map[string]string{}}
 	for _, name := range names {
 		object := core.Scope().Lookup(name)
 		if object == nil {

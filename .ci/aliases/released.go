@@ -16,7 +16,8 @@ import (
 const (
 	// lastWithCode is the last release that had the code in the public packages.
 	lastWithCode = "5f24790d"
-	// lastWithAliases is the last release in which the forwarding types were aliases.
+	// lastWithAliases is a release that exports every released method of the forwarding types. Those of
+	// package journal were aliases in the next release too, but gained no method there.
 	lastWithAliases = "d1380f84"
 )
 

@@ -7,8 +7,15 @@
 package journal
 
 import (
+	"hearsay/internal/core/kv/valuefile"
+	"hearsay/internal/core/kv/values"
 	core "hearsay/internal/core/log/journal"
+	"hearsay/internal/core/log/lack"
+	"hearsay/internal/core/log/loss"
+	"hearsay/internal/core/log/segment"
+	"hearsay/internal/core/log/timing"
 	"hearsay/internal/core/wire"
+	"iter"
 	"math/rand/v2"
 	"time"
 )
@@ -77,7 +84,7 @@ type Horizon = core.Horizon
 
 const Late = core.Late
 
-type Log = core.Log
+type Log core.Log
 
 const MaxNotes = core.MaxNotes
 
@@ -88,7 +95,8 @@ type Message = core.Message
 type Need = core.Need
 
 func New(started time.Time, limit int, retain time.Duration) Log {
-	return core.New(started, limit, retain)
+	r0 := core.New(started, limit, retain)
+	return (Log)(r0)
 }
 
 func NewPosition(since time.Time, kept time.Duration) Position { return core.NewPosition(since, kept) }
@@ -103,7 +111,7 @@ type Origin = core.Origin
 
 const Own = core.Own
 
-type Pages = core.Pages
+type Pages core.Pages
 
 func ParsePosition(text string) (Position, error) { return core.ParsePosition(text) }
 
@@ -127,7 +135,7 @@ type Restored = core.Restored
 
 const RetryInterval = core.RetryInterval
 
-type Router = core.Router
+type Router core.Router
 
 func SamePlace(a string, b string) bool { return core.SamePlace(a, b) }
 
@@ -158,3 +166,314 @@ const ValuesComplete = core.ValuesComplete
 const ValuesLoading = core.ValuesLoading
 
 const ValuesOverflowed = core.ValuesOverflowed
+
+func (x *Log) Advance(now time.Time) { (*core.Log)(x).Advance(now) }
+
+func (x *Log) AllNotes() []wire.Note { return (*core.Log)(x).AllNotes() }
+
+func (x *Log) AmongDisks() bool { return (*core.Log)(x).AmongDisks() }
+
+func (x *Log) Append(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
+	(*core.Log)(x).Append(o, e, m, now)
+}
+
+func (x *Log) AppendBeyond(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
+	(*core.Log)(x).AppendBeyond(o, e, m, now)
+}
+
+func (x *Log) AppendBeyondLost(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
+	(*core.Log)(x).AppendBeyondLost(o, e, m, now)
+}
+
+func (x *Log) AppendCopy(b []byte, due *Due) ([]byte, bool) { return (*core.Log)(x).AppendCopy(b, due) }
+
+func (x *Log) AppendValues(r *Reader, list []Message, has func(values.Stamp) bool) []Message {
+	return (*core.Log)(x).AppendValues(r, list, has)
+}
+
+func (x *Log) At(p Place) (*Chunk, *Entry) { return (*core.Log)(x).At(p) }
+
+func (x *Log) Attach(lane *Log) { (*core.Log)(x).Attach((*core.Log)(lane)) }
+
+func (x *Log) Back(o *Origin) iter.Seq2[Place, *Entry] { return (*core.Log)(x).Back(o) }
+
+func (x *Log) Backfilled() int { return (*core.Log)(x).Backfilled() }
+
+func (x *Log) Behind(p Place) int { return (*core.Log)(x).Behind(p) }
+
+func (x *Log) Brink() time.Duration { return (*core.Log)(x).Brink() }
+
+func (x *Log) Check(now time.Duration, retain time.Duration, grace time.Duration) error {
+	return (*core.Log)(x).Check(now, retain, grace)
+}
+
+func (x *Log) Company() *loss.Company { return (*core.Log)(x).Company() }
+
+func (x *Log) Consult(judge func(lack.Query) lack.Verdict) { (*core.Log)(x).Consult(judge) }
+
+func (x *Log) Count() uint64 { return (*core.Log)(x).Count() }
+
+func (x *Log) Date(theirs *timing.Doubts, o *Origin, seq uint64, published time.Duration) time.Duration {
+	return (*core.Log)(x).Date(theirs, o, seq, published)
+}
+
+func (x *Log) DateClock(note wire.Note, onItsWay time.Duration) wire.Note {
+	return (*core.Log)(x).DateClock(note, onItsWay)
+}
+
+func (x *Log) DateNote(theirs *timing.Doubts, note wire.Note, arrived time.Time) wire.Note {
+	return (*core.Log)(x).DateNote(theirs, note, arrived)
+}
+
+func (x *Log) Dated(o *Origin, seq uint64, date time.Duration, moved time.Duration) {
+	(*core.Log)(x).Dated(o, seq, date, moved)
+}
+
+func (x *Log) Deadline() time.Time { return (*core.Log)(x).Deadline() }
+
+func (x *Log) DeletionsDigest() uint64 { return (*core.Log)(x).DeletionsDigest() }
+
+func (x *Log) Delivered(own bool) Reader { return (*core.Log)(x).Delivered(own) }
+
+func (x *Log) Differs(o *Origin, seq uint64, text []byte) bool {
+	return (*core.Log)(x).Differs(o, seq, text)
+}
+
+func (x *Log) Digest() (uint64, uint64) { return (*core.Log)(x).Digest() }
+
+func (x *Log) DiskBehind() bool { return (*core.Log)(x).DiskBehind() }
+
+func (x *Log) DueValues(h Horizon) Due { return (*core.Log)(x).DueValues(h) }
+
+func (x *Log) Earlier(m *Message, filter wire.Filter, most int) []Message {
+	return (*core.Log)(x).Earlier(m, filter, most)
+}
+
+func (x *Log) EarlierStored(m *Message, filter wire.Filter, ran *Fetch) ([]Message, *Fetch) {
+	return (*core.Log)(x).EarlierStored(m, filter, ran)
+}
+
+func (x *Log) End() Place { return (*core.Log)(x).End() }
+
+func (x *Log) Ended(r *Reader) bool { return (*core.Log)(x).Ended(r) }
+
+func (x *Log) Ends() map[wire.Origin]uint64 { return (*core.Log)(x).Ends() }
+
+func (x *Log) Evicted() uint64 { return (*core.Log)(x).Evicted() }
+
+func (x *Log) Expected() iter.Seq[loss.Expected] { return (*core.Log)(x).Expected() }
+
+func (x *Log) Expire(then time.Duration) { (*core.Log)(x).Expire(then) }
+
+func (x *Log) Fetched(f *Fetch) *segment.Extent { return (*core.Log)(x).Fetched(f) }
+
+func (x *Log) Fetches() []*Fetch { return (*core.Log)(x).Fetches() }
+
+func (x *Log) FollowClock(ahead time.Duration) { (*core.Log)(x).FollowClock(ahead) }
+
+func (x *Log) FollowValues(r *Reader) { (*core.Log)(x).FollowValues(r) }
+
+func (x *Log) Forget(o *Origin) { (*core.Log)(x).Forget(o) }
+
+func (x *Log) Forgotten() string { return (*core.Log)(x).Forgotten() }
+
+func (x *Log) HasNeighbors(linked bool) { (*core.Log)(x).HasNeighbors(linked) }
+
+func (x *Log) HeldUp(published time.Duration, now time.Duration) {
+	(*core.Log)(x).HeldUp(published, now)
+}
+
+func (x *Log) History(own bool) Reader { return (*core.Log)(x).History(own) }
+
+func (x *Log) HistorySince(own bool, t time.Time) Reader { return (*core.Log)(x).HistorySince(own, t) }
+
+func (x *Log) Holed() []*Origin { return (*core.Log)(x).Holed() }
+
+func (x *Log) Horizon() time.Duration { return (*core.Log)(x).Horizon() }
+
+func (x *Log) InFiles(o *Origin, after uint64, since time.Duration) bool {
+	return (*core.Log)(x).InFiles(o, after, since)
+}
+
+func (x *Log) Instant(t time.Time) time.Duration { return (*core.Log)(x).Instant(t) }
+
+func (x *Log) IsGone(o *Origin, seq uint64) bool { return (*core.Log)(x).IsGone(o, seq) }
+
+func (x *Log) Join(self wire.Origin) { (*core.Log)(x).Join(self) }
+
+func (x *Log) KeepsBefore(o *Origin, e *Entry, after uint64, since time.Duration) bool {
+	return (*core.Log)(x).KeepsBefore(o, e, after, since)
+}
+
+func (x *Log) KeptFrom(o *Origin, seq uint64) (uint64, time.Duration) {
+	return (*core.Log)(x).KeptFrom(o, seq)
+}
+
+func (x *Log) Knows(p *Position) bool { return (*core.Log)(x).Knows(p) }
+
+func (x *Log) Lane() *Log {
+	r0 := (*core.Log)(x).Lane()
+	return (*Log)(r0)
+}
+
+func (x *Log) LateAt() time.Time { return (*core.Log)(x).LateAt() }
+
+func (x *Log) Learn(note wire.Note, arrived time.Time) { (*core.Log)(x).Learn(note, arrived) }
+
+func (x *Log) LearnDoubt(theirs *timing.Doubts, note wire.Note, arrived time.Time) {
+	(*core.Log)(x).LearnDoubt(theirs, note, arrived)
+}
+
+func (x *Log) LearnGoneThere(note wire.Note, arrived time.Time) {
+	(*core.Log)(x).LearnGoneThere(note, arrived)
+}
+
+func (x *Log) LearnUptime(started time.Time) { (*core.Log)(x).LearnUptime(started) }
+
+func (x *Log) Limits() map[string]uint64 { return (*core.Log)(x).Limits() }
+
+func (x *Log) Meet(o *Origin) { (*core.Log)(x).Meet(o) }
+
+func (x *Log) MessageOf(v *values.Value) Message { return (*core.Log)(x).MessageOf(v) }
+
+func (x *Log) Met(hasDisk bool) { (*core.Log)(x).Met(hasDisk) }
+
+func (x *Log) News() []wire.Note { return (*core.Log)(x).News() }
+
+func (x *Log) Next(p *Place) (*Chunk, *Entry) { return (*core.Log)(x).Next(p) }
+
+func (x *Log) NextUnsaved(u *Unsaved, r *Record) bool { return (*core.Log)(x).NextUnsaved(u, r) }
+
+func (x *Log) NextVersion(now time.Time, h *wire.Head, text int) (uint64, error) {
+	return (*core.Log)(x).NextVersion(now, h, text)
+}
+
+func (x *Log) Notes() []wire.Note { return (*core.Log)(x).Notes() }
+
+func (x *Log) Now() time.Time { return (*core.Log)(x).Now() }
+
+func (x *Log) Of(e *Entry) *Origin { return (*core.Log)(x).Of(e) }
+
+func (x *Log) OldestCarried() (time.Time, bool) { return (*core.Log)(x).OldestCarried() }
+
+func (x *Log) OnBurst(prepare func(buf []byte)) { (*core.Log)(x).OnBurst(prepare) }
+
+func (x *Log) OriginOf(publisher uint64) *Origin { return (*core.Log)(x).OriginOf(publisher) }
+
+func (x *Log) Overdue(overdue bool) { (*core.Log)(x).Overdue(overdue) }
+
+func (x *Log) Peek(p *Position) Reader { return (*core.Log)(x).Peek(p) }
+
+func (x *Log) Position(r *Reader, unread ...Message) Position {
+	return (*core.Log)(x).Position(r, unread...)
+}
+
+func (x *Log) Prepend(o *Origin, e Entry, m *wire.Msg, now time.Duration) {
+	(*core.Log)(x).Prepend(o, e, m, now)
+}
+
+func (x *Log) Previous(p *Place) (*Chunk, *Entry) { return (*core.Log)(x).Previous(p) }
+
+func (x *Log) Reach(now time.Time) Reach { return (*core.Log)(x).Reach(now) }
+
+func (x *Log) Read(r *Reader, list []Message, most int) []Message {
+	return (*core.Log)(x).Read(r, list, most)
+}
+
+func (x *Log) ReplacedBy(h *wire.Head, origin wire.Origin, seq uint64) string {
+	return (*core.Log)(x).ReplacedBy(h, origin, seq)
+}
+
+func (x *Log) Restore(s *Saved, table Table) Restored { return (*core.Log)(x).Restore(s, table) }
+
+func (x *Log) Resume(now time.Time, p *Position, own bool) Reader {
+	return (*core.Log)(x).Resume(now, p, own)
+}
+
+func (x *Log) Review() { (*core.Log)(x).Review() }
+
+func (x *Log) Runs(o *Origin) [][2]uint64 { return (*core.Log)(x).Runs(o) }
+
+func (x *Log) Saves() bool { return (*core.Log)(x).Saves() }
+
+func (x *Log) Saving() *lack.Saving { return (*core.Log)(x).Saving() }
+
+func (x *Log) Select(r *Reader, filters []wire.Filter, current bool) {
+	(*core.Log)(x).Select(r, filters, current)
+}
+
+func (x *Log) Settle() { (*core.Log)(x).Settle() }
+
+func (x *Log) Shared(until time.Duration, leaving bool) { (*core.Log)(x).Shared(until, leaving) }
+
+func (x *Log) ShrinkLimits(entries int) { (*core.Log)(x).ShrinkLimits(entries) }
+
+func (x *Log) Size() (int64, int64) { return (*core.Log)(x).Size() }
+
+func (x *Log) Slots() int { return (*core.Log)(x).Slots() }
+
+func (x *Log) Stored(c *segment.Catalog) []*Origin { return (*core.Log)(x).Stored(c) }
+
+func (x *Log) Tail(own bool) Reader { return (*core.Log)(x).Tail(own) }
+
+func (x *Log) Traffic() uint64 { return (*core.Log)(x).Traffic() }
+
+func (x *Log) Unread(r *Reader) uint64 { return (*core.Log)(x).Unread(r) }
+
+func (x *Log) Unsaved() Unsaved { return (*core.Log)(x).Unsaved() }
+
+func (x *Log) UnsavedBytes(u *Unsaved) int { return (*core.Log)(x).UnsavedBytes(u) }
+
+func (x *Log) UnsavedHistory(u *Unsaved) int { return (*core.Log)(x).UnsavedHistory(u) }
+
+func (x *Log) Unshared() time.Time { return (*core.Log)(x).Unshared() }
+
+func (x *Log) Until(r *Reader, t time.Time) time.Duration { return (*core.Log)(x).Until(r, t) }
+
+func (x *Log) ValueFeeder() *valuefile.Feeder { return (*core.Log)(x).ValueFeeder() }
+
+func (x *Log) ValueStats() ValueStats { return (*core.Log)(x).ValueStats() }
+
+func (x *Log) ValueTable() *values.Table { return (*core.Log)(x).ValueTable() }
+
+func (x *Log) Values(filters []wire.Filter) []Message { return (*core.Log)(x).Values(filters) }
+
+func (x *Log) ValuesOfMany(filters []wire.Filter) []Message {
+	return (*core.Log)(x).ValuesOfMany(filters)
+}
+
+func (x *Log) Wants(o *Origin, seq uint64) uint64 { return (*core.Log)(x).Wants(o, seq) }
+
+func (x *Log) WasLinked() bool { return (*core.Log)(x).WasLinked() }
+
+func (x *Pages) AskBackward(g *Log, upto func(*Origin) uint64) bool {
+	return (*core.Pages)(x).AskBackward((*core.Log)(g), upto)
+}
+
+func (x *Pages) AskForward(g *Log, need Need) bool {
+	return (*core.Pages)(x).AskForward((*core.Log)(g), need)
+}
+
+func (x *Pages) Moved(g *Log) bool { return (*core.Pages)(x).Moved((*core.Log)(g)) }
+
+func (x *Pages) Next(g *Log) (*Chunk, *Entry) { return (*core.Pages)(x).Next((*core.Log)(g)) }
+
+func (x *Pages) Open() bool { return (*core.Pages)(x).Open() }
+
+func (x *Pages) Waits(g *Log) bool { return (*core.Pages)(x).Waits((*core.Log)(g)) }
+
+func (x *Router) Add(r *Reader) { (*core.Router)(x).Add(r) }
+
+func (x *Router) Busy(g *Log) []*Reader { return (*core.Router)(x).Busy((*core.Log)(g)) }
+
+func (x *Router) Done() { (*core.Router)(x).Done() }
+
+func (x *Router) Extend(g *Log) { (*core.Router)(x).Extend((*core.Log)(g)) }
+
+func (x *Router) Idle(g *Log, r *Reader) bool { return (*core.Router)(x).Idle((*core.Log)(g), r) }
+
+func (x *Router) Remove(r *Reader) { (*core.Router)(x).Remove(r) }
+
+func (x *Router) Route(g *Log) { (*core.Router)(x).Route((*core.Log)(g)) }
+
+func (x *Router) Spares(g *Log) bool { return (*core.Router)(x).Spares((*core.Log)(g)) }

@@ -15,6 +15,7 @@ import (
 	core "hearsay/internal/core/mesh"
 	"hearsay/internal/core/send/replica"
 	"hearsay/internal/core/wire"
+	publicjournal "hearsay/peer/journal"
 	"math/rand/v2"
 	"net/netip"
 	"time"
@@ -138,7 +139,10 @@ func (x *Mesh) Leaving(now time.Time) { (*core.Mesh)(x).Leaving(now) }
 
 func (x *Mesh) Line() gauge.Reading { return (*core.Mesh)(x).Line() }
 
-func (x *Mesh) Log() *journal.Log { return (*core.Mesh)(x).Log() }
+func (x *Mesh) Log() *publicjournal.Log {
+	r0 := (*core.Mesh)(x).Log()
+	return (*publicjournal.Log)(r0)
+}
 
 func (x *Mesh) Measure(now time.Time, conn wire.Conn, bytes int, waited time.Duration) {
 	(*core.Mesh)(x).Measure(now, conn, bytes, waited)

@@ -5,8 +5,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"hearsay/internal/core/log/journal"
 )
 
 func TestFrequentSendersAreNamedAsTheCauseOfAShortRetention(t *testing.T) {
@@ -14,7 +12,7 @@ func TestFrequentSendersAreNamedAsTheCauseOfAShortRetention(t *testing.T) {
 	withMachines(t, 1, 1, func(t *testing.T, l *lan, _ []*machine) {
 		n := l.nodes[0]
 		must(t, n.shell.Call(t.Context(), func(time.Time) {
-			journal.LimitOrigins(n.shell.Mesh.Log(), func() (int, int) { return room, 0 })
+			n.shell.Mesh.Log().LimitOrigins(func() (int, int) { return room, 0 })
 		}))
 		for i := range room - 1 {
 			must(t, l.visit(100, i, true))

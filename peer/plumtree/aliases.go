@@ -12,6 +12,7 @@ import (
 	"hearsay/internal/core/log/segment"
 	core "hearsay/internal/core/plumtree"
 	"hearsay/internal/core/wire"
+	publicjournal "hearsay/peer/journal"
 	"math/rand/v2"
 	"time"
 )
@@ -125,7 +126,10 @@ func (x *Tree) LinkUp(now time.Time, conn wire.Conn, uptime time.Duration) {
 	(*core.Tree)(x).LinkUp(now, conn, uptime)
 }
 
-func (x *Tree) Log() *journal.Log { return (*core.Tree)(x).Log() }
+func (x *Tree) Log() *publicjournal.Log {
+	r0 := (*core.Tree)(x).Log()
+	return (*publicjournal.Log)(r0)
+}
 
 func (x *Tree) Next() uint64 { return (*core.Tree)(x).Next() }
 

@@ -6,7 +6,6 @@ import (
 
 	"hearsay/internal/core/kv/values"
 	"hearsay/internal/core/log/bundle"
-	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/log/lack"
 	"hearsay/internal/core/member/roll"
 	"hearsay/internal/core/send/outbox"
@@ -26,7 +25,7 @@ type Bundler struct {
 // publishes a kept value, like roll.Config.Set.
 func (m *Mesh) StartBundler(set func(outbox.Post, outbox.Dater) error) *Bundler {
 	b := &Bundler{mesh: m, set: set}
-	b.writer = journal.NewBundleWriter(m.Log(), m.cfg.Name, (*bundleStore)(b))
+	b.writer = m.Log().NewBundleWriter(m.cfg.Name, (*bundleStore)(b))
 	m.bundler = b
 	return b
 }

@@ -64,7 +64,7 @@ func New(cfg Config, now time.Time, rng *rand.Rand) *Mesh {
 		Admit: cfg.Admit, SendOnly: cfg.SendOnly, Clock: cfg.Clock,
 	}, rng)
 	m.Log().Join(m.Self())
-	journal.JoinSite(m.Log(), (*site)(m))
+	m.Log().JoinSite((*site)(m))
 	m.catchUp = catchUp{savedAsOf: timing.LongAgo, hasAsOf: timing.LongAgo}
 	m.rounds = rounds.New(cfg.Name, m.Log().ValueTable(), (*trees)(m), cfg.ShortLived)
 	m.keeper = newKeeper(m.Self())

@@ -18,7 +18,7 @@ func (m *Mesh) Restore(now time.Time, s *journal.Saved) journal.Restored {
 	damaged := journal.MayLackValues(s)
 	restored := m.tree.Restore(now, s)
 	m.rounds.Restore(m.uptime(), m.pastOfValues(damaged))
-	journal.EvidenceOf(m.Log()).SetPartialTable(!m.rounds.WasComplete())
+	m.Log().Evidence().SetPartialTable(!m.rounds.WasComplete())
 	return restored
 }
 

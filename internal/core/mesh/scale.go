@@ -1,12 +1,8 @@
 package mesh
 
-import (
-	"hearsay/internal/core/log/journal"
-)
-
 // ScaleTables divides the limits of the tables that grow with the number of publishers: the table of origins, and the evidence
 // of losses. Simulators use it to reach an old site's state with fewer publishers. Call it before any other method.
 func (m *Mesh) ScaleTables(divisor int) {
 	m.tree.ScaleOrigins(divisor)
-	journal.ScaleEvidence(m.Log(), divisor)
+	m.Log().ScaleEvidence(divisor)
 }

@@ -67,7 +67,7 @@ func (m *Mesh) PublishHeadedSince(now, accepted time.Time, body []byte, parent w
 }
 
 // uptime returns this peer's uptime, as of the last call that passed the time to the Mesh.
-func (m *Mesh) uptime() time.Duration { return journal.EvidenceOf(m.Log()).Now() }
+func (m *Mesh) uptime() time.Duration { return m.Log().Evidence().Now() }
 
 // tendValues expires, compares and copies values as far as that is due. It runs before the broadcast layer advances.
 func (m *Mesh) tendValues() {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"hearsay/internal/core/kv/rounds"
-	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/log/timing"
 )
 
@@ -14,7 +13,7 @@ import (
 // pastOfValues returns what the restored folder says of its table.
 func (m *Mesh) pastOfValues(damaged bool) rounds.Past {
 	log := m.Log()
-	evidence := journal.EvidenceOf(log)
+	evidence := log.Evidence()
 	isNew := evidence.LastSaved() <= timing.LongAgo
 	switch {
 	case damaged:
@@ -30,7 +29,7 @@ func (m *Mesh) pastOfValues(damaged bool) rounds.Past {
 // savePastOfValues keeps the record up to date. It removes the record only after the values are on disk.
 func (m *Mesh) savePastOfValues() {
 	log := m.Log()
-	evidence := journal.EvidenceOf(log)
+	evidence := log.Evidence()
 	switch {
 	case !log.Saves():
 	case !m.rounds.WasComplete():

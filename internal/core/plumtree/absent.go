@@ -41,7 +41,7 @@ type Suspension struct {
 // UseSite gives t the peer's roster. Without one, t waits for no machine.
 func (t *Tree) UseSite(site loss.Site) {
 	t.backfill.site = site
-	journal.EvidenceOf(&t.log).UseSite(site)
+	t.log.Evidence().UseSite(site)
 }
 
 // Suspended returns what t waits for.
@@ -87,7 +87,7 @@ func (b *backfill) absentHolders(o *origin) []string {
 	}
 	names := b.site.AbsentFolders(b.when(b.now))
 	intact := !b.damaged && !o.Top().Damage
-	if intact && !o.Local && journal.EvidenceOf(&b.log).OnlyFolders() && !b.site.Knows(o.Name, o.Published-journal.LastHeld(&o.Origin)) {
+	if intact && !o.Local && b.log.Evidence().OnlyFolders() && !b.site.Knows(o.Name, o.Published-journal.LastHeld(&o.Origin)) {
 		names = append(names, o.Name)
 	}
 	return names
@@ -156,7 +156,7 @@ func (b *backfill) isEvictedNearby(o *origin, h *journal.Hole) bool {
 	return b.anyView(o, func(v *view) bool { return v.backfill.evicted(h) })
 }
 
-// originBrink caches journal.OriginBrink, which sorts the whole table.
+// originBrink caches journal.Log.OriginBrink, which sorts the whole table.
 type originBrink struct {
 	date  instant
 	until instant // when to compute date again
@@ -168,7 +168,7 @@ func (b *backfill) keepsEntry(o *origin) bool {
 		return true
 	}
 	if b.now >= b.brink.until {
-		b.brink = originBrink{journal.OriginBrink(&b.log), b.now + suspendedCheckEvery}
+		b.brink = originBrink{b.log.OriginBrink(), b.now + suspendedCheckEvery}
 	}
 	return o.Published > b.brink.date
 }

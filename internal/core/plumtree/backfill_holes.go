@@ -91,7 +91,7 @@ func (b *backfill) reviewHoles() (copied bool) {
 				b.repair.announce.soon()
 			}
 			if !h.Awaited || b.isEvictedNearby(o, h) && !b.claimed(o, h) {
-				journal.Abandon(&b.log, &o.Origin, h.High)
+				b.log.Abandon(&o.Origin, h.High)
 			}
 		}
 		if o.backfill.suspended {
@@ -112,7 +112,7 @@ func (b *backfill) reviewHoles() (copied bool) {
 			b.askIn(givenUpCheckEvery)
 		}
 	}
-	journal.Suspend(&b.log, done && suspended)
+	b.log.Suspend(done && suspended)
 	return copied
 }
 

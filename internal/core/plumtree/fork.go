@@ -89,7 +89,7 @@ func (t *Tree) TakeForkNote(conn wire.Conn, note wire.Note) bool {
 		l.fork.onAnswer(note)
 	case note.Kind == noteForked:
 		if o := t.log.OriginOf(note.Subject); o != nil {
-			journal.Forked(&t.log, o)
+			t.log.Forked(o)
 		}
 	case note.Kind == noteHeld && l.sender: // A send-only peer marks its repeats as late.
 		return t.TakeNote(conn, note)
@@ -217,7 +217,7 @@ func (f *fork) onFork(l *link, b *branch, theirs uint64) {
 		b.foundAt = l.transit.linkedAt
 		f.found = append(f.found, Fork{l.conn, o.ID, theirs})
 		f.stats.Limits["forked"]++
-		journal.Forked(&f.log, &o.Origin)
+		f.log.Forked(&o.Origin)
 	}
 	l.far.TakesHeld = true // Nothing else describes the neighbor of a send-only peer.
 	b.taken.Last = max(b.taken.Last, theirs)

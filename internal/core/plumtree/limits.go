@@ -1,7 +1,6 @@
 package plumtree
 
 import (
-	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/planted"
 )
 
@@ -21,7 +20,7 @@ func (r *repair) expireRumor(o *origin) (again instant) {
 	switch {
 	case lacks == 0:
 		return never
-	case r.expired(o.RumorAt), r.outwaited(news) && !journal.EvidenceOf(&r.log).AwaitsMachine():
+	case r.expired(o.RumorAt), r.outwaited(news) && !r.log.Evidence().AwaitsMachine():
 	case r.now-news < unclaimedPatience:
 		return news + unclaimedPatience
 	case r.offered(o) || !r.anyView(o, goneThere) && !r.log.IsGone(&o.Origin, o.Rumor):

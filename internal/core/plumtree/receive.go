@@ -279,7 +279,7 @@ func (t *Tree) accept(o *origin, a *arrival) {
 	if a.jumps(o) && !opensHole {
 		t.lose(o, o.Lacks(a.Seq-1, e.Before), a.Seq-1)
 		t.repair.onGivenUp(a.link, o)
-		journal.Abandon(&t.log, &o.Origin, a.Seq-1)
+		t.log.Abandon(&o.Origin, a.Seq-1)
 	}
 	e.Flags |= t.count(o, a)
 	t.noteLateness(o, a, &e)

@@ -44,7 +44,7 @@ func (t *Tree) Restore(now time.Time, s *journal.Saved) journal.Restored {
 		return &o.Origin
 	}
 	t.room = maxSavedOrigins / t.scale
-	journal.LimitOrigins(&t.log, func() (room, reserved int) { return t.room, t.seated })
+	t.log.LimitOrigins(func() (room, reserved int) { return t.room, t.seated })
 	t.word.startedAt = t.now
 	damaged := s.Damaged
 	t.backfill.damaged = damaged
@@ -72,8 +72,8 @@ const noteAway wire.NoteKind = "away"
 // AwayNotes returns the noteAway for a new link of t. A new machine has none, so its live messages
 // do not queue behind the history.
 func (t *Tree) AwayNotes() []wire.Note {
-	stopped := journal.EvidenceOf(&t.log).LastSaved()
-	now := journal.EvidenceOf(&t.log).Now()
+	stopped := t.log.Evidence().LastSaved()
+	now := t.log.Evidence().Now()
 	if now-stopped > t.cfg.Retain {
 		return nil
 	}
@@ -84,7 +84,7 @@ func (t *Tree) AwayNotes() []wire.Note {
 // marks, before it read our noteAway. If we believed it, backfill would race the neighbor's push. A
 // neighbor that will not push the messages after all answers our GRAFT with another SKIP.
 func (t *Tree) crossesAway(l *link, o *origin, published instant) bool {
-	stopped := journal.EvidenceOf(&t.log).LastSaved()
+	stopped := t.log.Evidence().LastSaved()
 	knowsAway := l.fork.compares // Both came with the same release.
 	return !l.ready && knowsAway && o.Upto == 0 && published > stopped && !t.expired(stopped)
 }

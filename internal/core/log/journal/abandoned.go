@@ -12,7 +12,7 @@ type abandonment struct {
 }
 
 // Abandon records that the peer has stopped waiting for the missing range of o that ends at seq.
-func Abandon(g *Log, o *Origin, seq uint64) {
+func (g *Log) Abandon(o *Origin, seq uint64) {
 	if o.abandon(seq) {
 		g.evidence.Evicted()
 	}

@@ -38,7 +38,7 @@ func (r *Reader) needsToFinish(v *values.Value) bool {
 
 // BeginWith records that the owner of r has got these current values for filters that it is about to
 // add. If one is early, r then gets none of the older updates that are still in flight.
-func BeginWith(g *Log, r *Reader, current []Message) {
+func (g *Log) BeginWith(r *Reader, current []Message) {
 	table := g.values.table
 	for i := range current {
 		v := table.Get(current[i].Topic)

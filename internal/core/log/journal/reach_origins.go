@@ -12,20 +12,20 @@ import (
 type OriginLimit func() (room, reserved int)
 
 // LimitOrigins makes [Log.Reach] account for the size of the table of origins.
-func LimitOrigins(g *Log, limit OriginLimit) { g.store.origins.limit = limit }
+func (g *Log) LimitOrigins(limit OriginLimit) { g.store.origins.limit = limit }
 
 // OriginsMet returns a counter that grows with each origin that is added to the log.
-func OriginsMet(g *Log) uint32 { return g.store.origins.met }
+func (g *Log) OriginsMet() uint32 { return g.store.origins.met }
 
 // OriginReach estimates how long the table of origins keeps a publisher after its last message, at
 // the current rate of new publishers. It uses the same margins as [Log.Reach].
-func OriginReach(g *Log, now time.Time) time.Duration {
+func (g *Log) OriginReach(now time.Time) time.Duration {
 	return g.store.origins.reach(g.Instant(now), g.clock.retain)
 }
 
 // OriginBrink is like [Log.Brink], for the table of origins. An origin whose last message is no
 // newer than the result is close to eviction: newer ones fill seven eighths of the unreserved entries.
-func OriginBrink(g *Log) time.Duration {
+func (g *Log) OriginBrink() time.Duration {
 	t := &g.store.origins
 	if t.limit == nil {
 		return timing.LongAgo

@@ -32,8 +32,8 @@ type logOutlook struct {
 	suspended bool
 }
 
-// OutlookOf returns the current Outlook of g.
-func OutlookOf(g *Log) Outlook {
+// Outlook returns the current Outlook of g.
+func (g *Log) Outlook() Outlook {
 	o := Outlook{main: g.outlook(), site: g.reading.tracker.surveyor.view()}
 	if g.lane != nil {
 		o.lane = g.lane.outlook()
@@ -59,14 +59,14 @@ func Wake(r *Reader) {
 
 // IsUnsettled reports whether the idle readers of t must read soon, although the batch has no match
 // for them. Call it after [Router.Busy]. The result stays true until the next batch.
-func IsUnsettled(t *Router) bool {
+func (t *Router) IsUnsettled() bool {
 	if fresh := t.runs[t.checkedRuns:]; len(fresh) > 0 && !t.unsettled {
 		t.checkedRuns = len(t.runs)
 		t.unsettled = slices.ContainsFunc(t.readers, func(r *Reader) bool {
 			return r.selection.atEnd && !t.canSkip(r, fresh)
 		})
 	}
-	return t.unsettled || t.messages >= maxIdleBatch || t.lane != nil && IsUnsettled(t.lane)
+	return t.unsettled || t.messages >= maxIdleBatch || t.lane != nil && t.lane.IsUnsettled()
 }
 
 // noteIdle is called when r becomes idle. A reader that waits for backfill depends on the state of

@@ -70,10 +70,10 @@ type surveyor struct {
 }
 
 // JoinSite connects the positions of a log with its mesh.
-func JoinSite(g *Log, site Site) { g.reading.tracker.surveyor.site = site }
+func (g *Log) JoinSite(site Site) { g.reading.tracker.surveyor.site = site }
 
 // NewBundleWriter returns the writer of bundles for the peer with this log and name.
-func NewBundleWriter(g *Log, name string, store bundle.Store) *bundle.Writer {
+func (g *Log) NewBundleWriter(name string, store bundle.Store) *bundle.Writer {
 	s := g.reading.tracker.surveyor
 	return bundle.NewWriter(bundle.WriterConfig{Name: name, Retain: s.clock.retain, Size: s.bundleSize, Catalog: &s.catalog, Log: s, Store: store})
 }
@@ -145,14 +145,14 @@ func (s *surveyor) LongestRetention() (retain time.Duration, sure bool) {
 
 // HasRead is like [Position.Covers], but resolves the citations of p with the bundles that the log has now. It is for positions
 // that have been merged with others, or that have no reader.
-func HasRead(g *Log, p *Position, m *Message) bool {
+func (g *Log) HasRead(p *Position, m *Message) bool {
 	p.see(g.reading.tracker.surveyor.view())
 	return p.Covers(m)
 }
 
 // LacksMarks reports whether a reader may have read more than p can show at this peer. That is so if p had no room for some marks,
 // or cites a bundle that the log lacks.
-func LacksMarks(g *Log, p *Position) bool {
+func (g *Log) LacksMarks(p *Position) bool {
 	fields := p.fields()
 	return fields.HasLeftOut() || fields.NeedsBundles() && g.reading.tracker.surveyor.catalog.Dictionary().Lacks(p.marks)
 }

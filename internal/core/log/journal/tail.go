@@ -72,12 +72,12 @@ func (g *Log) noteAge(published, now time.Duration) {
 
 // Backlog returns when the latest message of a backlog was published, and when that backlog counts as
 // finished unless another old message arrives.
-func Backlog(g *Log) (reached, ends time.Time) {
+func (g *Log) Backlog() (reached, ends time.Time) {
 	return g.clock.started.Add(g.store.backlogAt), g.clock.started.Add(g.store.backlogUntil)
 }
 
 // IsInSync reports whether g has all that the neighbors of its peer have.
-func IsInSync(g *Log) bool {
+func (g *Log) IsInSync() bool {
 	site := g.reading.tracker.surveyor.site
 	return site == nil || site.IsInSync()
 }

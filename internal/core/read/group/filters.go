@@ -178,7 +178,7 @@ func (p partials) add(e *entry, filters []string) {
 // covers reports whether a member with other filters has already handled m.
 func (p partials) covers(log *journal.Log, m *journal.Message) bool {
 	for _, other := range p {
-		if journal.HasRead(log, other.position, m) && slices.ContainsFunc(other.filters, func(f wire.Filter) bool { return f.Match(m.Topic) }) {
+		if log.HasRead(other.position, m) && slices.ContainsFunc(other.filters, func(f wire.Filter) bool { return f.Match(m.Topic) }) {
 			return true
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/planted"
 )
 
@@ -118,7 +117,7 @@ func (m *Member) mayWork(now time.Time) bool {
 func (m *Member) awaitsCatchUp(now time.Time) bool {
 	peer, p := m.group.peer, &m.pausing
 	p.hasSeenWorker = p.hasSeenWorker || m.anyOtherActive(func(*token) bool { return true })
-	reached, ends := journal.Backlog(peer.cfg.Log)
+	reached, ends := peer.cfg.Log.Backlog()
 	return p.hasSeenWorker && reached.Before(m.joinedAt) && !peer.passed(now, ends)
 }
 

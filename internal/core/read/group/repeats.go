@@ -10,7 +10,7 @@ import (
 
 // noteLackingMarks is called for each record whose progress the shard takes into account.
 func (s *shard) noteLackingMarks(e *entry) {
-	if log := s.group.peer.cfg.Log; journal.LacksMarks(log, e.position()) {
+	if log := s.group.peer.cfg.Log; log.LacksMarks(e.position()) {
 		s.mayRepeatBefore = log.Now().Add(timing.Slack)
 	}
 }

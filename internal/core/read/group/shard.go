@@ -224,7 +224,7 @@ func (s *shard) ready(now time.Time) bool {
 		}
 		m := &s.cursor.Rest()[0]
 		expired := m.TTL > 0 && m.TimeLeft(now) <= 0
-		if ShardOf(m, s.holder.token.Shards) == s.index && !journal.HasRead(peer.cfg.Log, s.position, m) && !expired && !s.transients.covers(m) {
+		if ShardOf(m, s.holder.token.Shards) == s.index && !peer.cfg.Log.HasRead(s.position, m) && !expired && !s.transients.covers(m) {
 			if !s.partials.covers(peer.cfg.Log, m) {
 				return true
 			}

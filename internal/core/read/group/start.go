@@ -253,7 +253,7 @@ func (g *group) admit(now time.Time, m *Member) error {
 	}
 	// A member with StandBy starts paused if the group has any other member. It has just left its work to that member, which
 	// may not have announced yet that it is active. So does a member whose peer may be about to get a backlog.
-	isReady := m.options.StandBy == 0 && journal.IsInSync(cfg.Log)
+	isReady := m.options.StandBy == 0 && cfg.Log.IsInSync()
 	if m.mayWork(now) && (isReady || len(g.admitted) == 0) {
 		m.activate()
 	} else {

@@ -86,7 +86,7 @@ func (g *Gauge) Step(log *journal.Log) (done bool) {
 	if !g.open(log) {
 		return true
 	}
-	list, more := journal.Skim(log, g.cursor, step, stepScan)
+	list, more := log.Skim(g.cursor, step, stepScan)
 	g.waits = !more
 	g.Exact = g.cursor.AtEnd() && !journal.IsHeldBack(g.cursor)
 	g.add(log, list)

@@ -206,7 +206,7 @@ func (r *Reader) Absent() lack.Absent { return r.cursor.Absent() }
 // Refilter adds and removes topic filters of a reader with Options.Feed. Only the event loop may call it.
 func (r *Reader) Refilter(add, remove []wire.Filter) { r.cursor.Refilter(add, remove) }
 
-// BeginWith calls journal.BeginWith. Only the event loop may call it.
+// BeginWith calls journal.Log.BeginWith. Only the event loop may call it.
 func (r *Reader) BeginWith(log *journal.Log, current []journal.Message) {
-	journal.BeginWith(log, &r.cursor, current)
+	log.BeginWith(&r.cursor, current)
 }

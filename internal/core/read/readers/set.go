@@ -108,8 +108,8 @@ func (s *Set[Owner]) Turn(log *journal.Log, now func() time.Time, fill func(Owne
 // plan reports whether this turn may skip the idle readers. It wakes the followers if they are due.
 func (s *Set[Owner]) plan(log *journal.Log, now time.Time) (spares bool) {
 	s.router.Busy(log) // This finds the readers that have become idle.
-	outlook := journal.OutlookOf(log)
-	pending := s.postponed || outlook != s.outlook || journal.IsUnsettled(&s.router)
+	outlook := log.Outlook()
+	pending := s.postponed || outlook != s.outlook || s.router.IsUnsettled()
 	if s.fillsAll || !s.router.Spares(log) || pending && s.isDue(now, s.filledAt) {
 		s.fillsAll = false
 		s.postponed = false

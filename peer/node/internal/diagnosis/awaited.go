@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/plumtree"
 	"hearsay/internal/paste"
 )
@@ -20,7 +19,7 @@ const (
 
 // watchAwaited logs when readers begin to wait for an absent machine.
 func (m *Monitor) watchAwaited() {
-	suspended := journal.IsSuspended(m.shell.Mesh.Log()) || m.shell.Mesh.AwaitsValues()
+	suspended := m.shell.Mesh.Log().IsSuspended() || m.shell.Mesh.AwaitsValues()
 	if suspended == m.wasSuspended {
 		return
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"hearsay/internal/core/log/journal"
 	"hearsay/peer/node/internal/shell"
 )
 
@@ -33,7 +32,7 @@ func (m *Monitor) watchRetention(now time.Time) {
 	w := &m.retention
 	log := m.shell.Mesh.Log()
 	taken := log.Evicted() + uint64(log.Bytes)
-	origins := journal.OriginsMet(log)
+	origins := log.OriginsMet()
 	if taken < w.nextLook && origins-w.origins < originsPerLook {
 		return
 	}
@@ -56,7 +55,7 @@ func (m *Monitor) RetentionWarning(now time.Time, expected time.Duration) (w War
 	}
 	limit := "at this traffic --retain-bytes"
 	remedy := "raise --retain-bytes on all peers, publish less, or lower --retain to what you need"
-	if journal.OriginReach(m.shell.Mesh.Log(), now) <= expected {
+	if m.shell.Mesh.Log().OriginReach(now) <= expected {
 		limit = "each `send --once` and each start of a peer is a new publisher, and at this rate the table of publishers"
 		remedy = "send through a running peer and not with `send --once`, send several messages in one run with --lines, or lower --retain to what you need"
 	}
