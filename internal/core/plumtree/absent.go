@@ -9,42 +9,52 @@ import (
 	"hearsay/internal/core/planted"
 )
 
-// A hole that no neighbor can fill may still be in the data folder of an absent machine. A peer with
-// a data folder does not move its readers past such a hole.
+// Messages that no neighbor has may still be in the data folder of a machine that is off or
+// unreachable. A peer with a data folder waits for that machine, and does not move its readers past
+// the missing range (the hole).
 //
-//   - The hole has no timeout while a machine with a data folder is missing or stopped. A publisher
-//     that the roster does not know counts as such a machine, unless some peers have no folder or ours
-//     is damaged. Its record may just not have arrived.
+// For example, a till publishes messages 1 to 90. We have 51 to 90, and the only machine with 1 to
+// 50 is off for the weekend. Our readers get the till's messages in order on Monday, and those of
+// other publishers meanwhile.
+//
+//   - The hole has no timeout while the roster lists a machine with a data folder as missing or
+//     stopped. A publisher that the roster does not know counts as such a machine, because its
+//     entry may not have arrived yet. That does not apply if some peers have no folder, or if ours
+//     is damaged.
 //   - After 30 seconds the hole is suspended: it then holds back only the later messages of its
 //     origin. Values, reads by time and the state "complete" no longer wait for it.
-//   - The wait ends 30 seconds after the last such machine has returned or was removed. It also ends
-//     before the later messages would leave the log, and when a neighbor reports the hole as gone.
-//   - A peer does not wait for messages that a retention has deleted, or that it has given up before a
-//     restart (journal.IsAbandoned).
+//   - The wait ends 30 seconds after the last such machine has returned or was removed. It also
+//     ends before the later messages would leave the log, and when a neighbor reports the hole as
+//     gone.
+//   - A peer does not wait for messages that it has deleted for their age or for lack of space, or
+//     that it has given up before a restart (journal.IsAbandoned).
 //   - A peer does not wait for the messages of its own run. So a publisher that is running and
 //     reachable is never held back for long.
 
-// lastCallShare sets when the wait for a machine ends at the latest: this fraction of the retention
-// time before the hole expires. That leaves readers 39 minutes of seven days for the later messages.
+// lastCallShare sets the latest end of the wait for a machine: 1/256 of the retention time before
+// the missing messages expire. With a retention of seven days, readers then have 39 minutes to get
+// the later messages before those expire too.
 const lastCallShare = 256
 
-// suspendedCheckEvery is the interval between reviews of suspended holes.
+// suspendedCheckEvery is how often we check the holes that wait for a switched-off machine.
 const suspendedCheckEvery = time.Second
 
-// Suspension describes the holes that wait for absent machines. The zero value means that none does.
+// Suspension describes the missing messages that the peer waits for, because machines that are off
+// or unreachable may have them. The zero value means that there are none.
 type Suspension struct {
 	Machines   []string // The sorted names of the machines.
 	Publishers []string // The sorted names of the publishers whose later messages are held back.
 	Messages   uint64   // The number of messages in the holes.
 }
 
-// UseSite gives t the peer's roster. Without one, t waits for no machine.
+// UseSite gives t the roster, the list of the mesh's machines. Without it, t never extends a wait
+// for missing messages because a machine is off.
 func (t *Tree) UseSite(site loss.Site) {
 	t.backfill.site = site
 	t.log.Evidence().UseSite(site)
 }
 
-// Suspended returns what t waits for.
+// Suspended returns the machines that t waits for, and the publishers whose messages are held back.
 func (t *Tree) Suspended() Suspension {
 	var s Suspension
 	for _, o := range t.backfill.incomplete.list {
@@ -62,8 +72,9 @@ func (t *Tree) Suspended() Suspension {
 	return Suspension{slices.Compact(s.Machines), slices.Compact(s.Publishers), s.Messages}
 }
 
-// Unoffered returns the holes that no neighbor has offered for long, and that wait only for their
-// timeout. The machine that has them runs an earlier release, or one of the two has no data folder.
+// Unoffered returns the missing messages that no neighbor has offered for over 30 seconds, and for
+// which the peer waits for no particular machine. They hold readers back until their timeout. The
+// machine that has them runs an earlier release, or it or this peer has no data folder.
 func (t *Tree) Unoffered() Suspension {
 	var s Suspension
 	for _, o := range t.backfill.incomplete.list {
@@ -93,8 +104,9 @@ func (b *backfill) absentHolders(o *origin) []string {
 	return names
 }
 
-// notePause is called when a review is due. If it is long overdue, this process was paused. All
-// machines were then absent for it, and the roster has yet to find out which still are.
+// notePause detects that this process was suspended, from a periodic check that is five seconds
+// late or more. No message could arrive during the pause, and the roster does not know yet which
+// machines are reachable now. So all holes get another 30 seconds before they may time out.
 func (b *backfill) notePause() {
 	if b.now-b.due < briefPatience || !b.policy().keepsForDays {
 		return
@@ -104,7 +116,9 @@ func (b *backfill) notePause() {
 	}
 }
 
-// followMachines records whether the holes of o wait for an absent machine.
+// followMachines extends the wait for the holes of o while a machine that may have them is off or
+// unreachable. It also marks o as suspended if all its holes have waited for 30 seconds, and no
+// neighbor offers them. Readers then no longer count them as about to arrive.
 func (b *backfill) followMachines(o *origin) {
 	absent := o.Pending() > 0 && len(b.absentHolders(o)) > 0
 	if absent {
@@ -120,9 +134,10 @@ func (b *backfill) followMachines(o *origin) {
 
 // awaitsMachine reports whether hole h must not time out, because another machine may have it.
 //
-// A reachable machine may be behind a slow line, and have much else to send first. So we wait for a
-// neighbor that claims the hole, or for its distant publisher, until no history has arrived for
-// maxWait. If the publisher lacks the hole too, it gives up first, and its GAP reaches us.
+// Even a reachable machine may be behind a slow line, and have much else to send first. So if a
+// neighbor offers the messages, or their publisher is reachable through other peers and has a data
+// folder, we wait until no backfill has arrived for ten minutes (maxWait). If the publisher lacks
+// the messages too, it gives up first, and its GAP frame reaches us.
 func (b *backfill) awaitsMachine(o *origin, h *journal.Hole) bool {
 	if b.site == nil || !b.policy().keepsForDays || !b.mayOutlast(o, h) {
 		return false
@@ -134,12 +149,18 @@ func (b *backfill) awaitsMachine(o *origin, h *journal.Hole) bool {
 	return b.now < until
 }
 
-// wasLeftAlone reports whether o has waited for machines, and this peer has no link. Once those
-// machines are removed, it must not go on to wait for a neighbor.
+// wasLeftAlone reports whether the holes of o have waited for machines that were off, and this peer
+// has no link at all. If the operator then removes those machines from the roster, the wait must
+// end, and not continue until some neighbor appears.
 func (b *backfill) wasLeftAlone(o *origin) bool { return o.backfill.wasSuspended && len(b.links) == 0 }
 
-// mayOutlast reports whether hole h may wait beyond its timeout. It may not if it has reached the
-// retention limits of a neighbor, or is close to ours, or was abandoned before.
+// mayOutlast reports whether hole h may wait beyond its usual timeout, for a machine that is off.
+// It may not in these cases:
+//
+//   - We have given the messages up before, and no neighbor offers them.
+//   - They are about to expire, or the later messages or their origin are close to eviction here.
+//     Readers would then lose those too.
+//   - A neighbor with a shorter retention or a smaller log has reported them as gone.
 func (b *backfill) mayOutlast(o *origin, h *journal.Hole) bool {
 	if journal.IsAbandoned(&o.Origin, h) && !b.claimed(o, h) {
 		return false
@@ -151,12 +172,14 @@ func (b *backfill) mayOutlast(o *origin, h *journal.Hole) bool {
 	return hasTime && h.At > b.log.Brink() && b.keepsEntry(o) && !b.isEvictedNearby(o, h)
 }
 
-// isEvictedNearby reports whether a neighbor with lower retention limits has dropped hole h.
+// isEvictedNearby reports whether a neighbor with a shorter retention or a smaller log than ours
+// has reported the messages of hole h as gone.
 func (b *backfill) isEvictedNearby(o *origin, h *journal.Hole) bool {
 	return b.anyView(o, func(v *view) bool { return v.backfill.evicted(h) })
 }
 
-// originBrink caches journal.Log.OriginBrink, which sorts the whole table.
+// originBrink caches the date up to which origins are close to eviction. Computing it sorts the
+// whole table of origins.
 type originBrink struct {
 	date  instant
 	until instant // when to compute date again

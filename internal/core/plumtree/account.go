@@ -92,18 +92,21 @@ func (t *Tree) Judge(q lack.Query) lack.Verdict {
 	return heard
 }
 
-// mayOfferOfTime reports whether the next message of o on l may lie in the time range of q.
+// mayOfferOfTime reports whether the next message of o that the neighbor on l offers may lie in the
+// time range of q.
 //
-// The next message is never older than the last one that we have. But our estimate of a publish time errs on the late side
-// with each hop, and by seconds on a slow link. So if q reaches up to the present, we also check the high-water mark that
-// the neighbor reported on request (view.atWord).
+// That message is never older than the last one that we have. So if our last one is from 10:00 and
+// q ends at 9:00, it does not. But our estimate of a publish time errs on the late side with each
+// hop, and by seconds on a slow link. So if q reaches up to the present, we also wait for every
+// message that the neighbor had when we asked it (view.atWord).
 func mayOfferOfTime(l *link, o *origin, q lack.Query) bool {
 	return o.Published-clockError <= q.Until || q.Until >= q.AsOf-clockError && l.view(o).atWord > l.after(o)
 }
 
-// judgeAlone implements Judge for a peer without neighbors. If the log has a recent hole, the verdict is Wait until the
-// timeout for that hole has passed (restore.go). The cause is NoNeighbor only if no message is known to be missing. So at a
-// site with only one peer, NoNeighbor means that the result is complete.
+// judgeAlone implements Judge for a peer without neighbors. If messages went missing in the last 30
+// seconds, the verdict is Wait, because a neighbor may yet appear. The cause is NoNeighbor only if
+// no message is known to be missing. So at a site with only one peer, NoNeighbor means that the
+// result is complete.
 func (t *Tree) judgeAlone(q lack.Query) lack.Verdict {
 	lacksHistory := t.lacksHistory(q)
 	isNew := func(o *origin) bool {
@@ -128,8 +131,8 @@ func (t *Tree) Drained() bool {
 	return len(t.repair.behind) == 0 && !slices.ContainsFunc(t.backfill.incomplete.list, t.backfill.isClaimed)
 }
 
-// counts reports whether the remote peer is a full neighbor: it has sent its initial high-water marks, and is neither
-// send-only nor short-lived.
+// counts reports whether the remote peer is a full neighbor, on whose reports we rely. It must have
+// sent its initial high-water marks, and be neither send-only nor short-lived.
 func (l *link) counts() bool { return l.ready && !l.sender && !l.far.Visitor }
 
 func (t *Tree) hasNeighbor() bool { return slices.ContainsFunc(t.links, (*link).counts) }

@@ -37,7 +37,9 @@ type announcer struct {
 	delay   instant   // delay is the wait between a single message and its announcement.
 	streams []*origin // streams lists the origins whose next message is expected soon.
 
-	confirmAt instant // confirmAt is when we next send the marks that neighbors need only for their own records.
+	// confirmAt is when we next tell neighbors that we have messages which they have too. They need
+	// that only to avoid sending us duplicates later.
+	confirmAt instant
 }
 
 // stream tracks the intervals between an origin's messages, to detect when the next message is overdue.
@@ -52,12 +54,14 @@ const (
 	// Announcements matter only when a peer fails silently, but cost as much to send as messages. The wait lets the messages
 	// go out first.
 	ihaveDelayMin = 2 * time.Millisecond
-	// ihaveLate is the threshold for detecting CPU load. If marks are sent this much later than planned, the delay grows.
+	// ihaveLate is the threshold for detecting CPU load. If an announcement goes out this much
+	// later than planned, the processors are busy, and we wait longer before the next ones.
 	ihaveLate = 2 * time.Millisecond
 	// ihaveDelayMax is the upper limit of the delay before marks are announced.
 	ihaveDelayMax = 100 * time.Millisecond
-	// confirmDelay is how long a mark may stay unknown to a neighbor that has the same messages. It limits the age of the
-	// duplicates after a change of the tree, and the cost of confirmations to one IHAVE a second on each link.
+	// confirmDelay is how soon we tell a neighbor that we have messages which it has too. If its
+	// link becomes eager before it knows, it sends us those messages again. So this limits such
+	// duplicates to the last second, at the cost of one IHAVE a second on each link.
 	confirmDelay = time.Second
 	// streamPause is the longest interval between two messages of a stream. With longer intervals, announcing marks only
 	// every ihaveDelayMax would save little.
@@ -233,8 +237,9 @@ func (a *announcer) tell(l *link, all bool) {
 	a.sendHighWaterMarks(l, marks)
 }
 
-// prepareMark reports whether the caller should announce our mark of o on l. If a SKIP must precede the mark, or a GAP must
-// replace it, prepareMark sends that frame.
+// prepareMark reports whether the caller should announce our high-water mark of o on l. It first
+// sends a SKIP frame if the neighbor must fetch those messages by backfill. If our log no longer
+// has the last message, it sends a GAP frame instead, and returns false.
 func (a *announcer) prepareMark(l *link, o *origin, all bool) bool {
 	v := l.view(o)
 	if v.told >= o.Upto || !all && v.sent >= o.Upto && !a.mayWithhold(l) {
@@ -263,6 +268,8 @@ func (a *announcer) prepareMark(l *link, o *origin, all bool) bool {
 // mayWithhold reports whether the neighbor on l may hold back later messages until it knows that we have the earlier ones.
 func (a *announcer) mayWithhold(l *link) bool { return l.far.Withholds && a.push.eager(l) }
 
+// tellRumor forwards to l, once, a sequence number of o that we have only heard of. If that number
+// is forged, it thus reaches the publisher, which detects the forgery.
 func (a *announcer) tellRumor(l *link, o *origin) {
 	v := l.view(o)
 	if v.sent > 0 && o.Rumor > max(v.sent, v.repair.rumor) {
@@ -272,13 +279,15 @@ func (a *announcer) tellRumor(l *link, o *origin) {
 	}
 }
 
+// tellChangedHoles sends l an update if we have told it of messages of o that we lack, and our
+// missing ranges have changed since. The neighbor may then ask us again.
 func (a *announcer) tellChangedHoles(l *link, o *origin) {
 	told := l.view(o).toldHoles
 	if told > 0 && told != o.Changes {
 		lowest := o.Hole(1)
 		a.tellLack(l, &o.Origin, lowest.High, lowest.At)
-		// Announce what we have below the hole. Otherwise the neighbor's search of our history would delay the request that
-		// we answer with GAP.
+		// Also announce our newest message below the highest hole. Otherwise the neighbor would
+		// first search our history for it, which would delay the request that we answer with GAP.
 		if top := o.Top(); top.Awaited {
 			a.tellBelow(l, &o.Origin, top.High)
 		}

@@ -66,11 +66,16 @@ type backfill struct {
 	cameAt   instant // cameAt is when we last accepted a backfilled message, or a first message that left a hole below it.
 	due      instant // due is when to ask the next neighbor, or to review the awaited holes.
 	linkedAt instant // linkedAt is when a neighbor last sent its initial marks on a new link.
-	hopedAt  instant // hopedAt is the latest readyAt of a link that has ended, or that was our only link when it came up.
+	// hopedAt is the earliest time from which a hole's timeout counts, because a new neighbor might
+	// have had the messages. It is the latest readyAt of a link that has ended, or that was our
+	// only link when it came up.
+	hopedAt  instant
 	pausedAt instant // pausedAt is when backfill paused because the disk is behind. It is never if backfill is not paused.
 
-	damaged       bool // damaged is true if the data folder is newly damaged.
-	mayHaveLinked bool // mayHaveLinked is true if the data folder is newly damaged and holds messages of other peers.
+	damaged bool // damaged is true if the data folder is newly damaged.
+	// mayHaveLinked is true if the data folder is newly damaged and has messages of other peers.
+	// The damage may have destroyed the record that this peer had neighbors.
+	mayHaveLinked bool
 }
 
 // backfillLink is the backfill state of one link.
@@ -97,7 +102,7 @@ type backfillView struct {
 	// candidate for our next history request.
 	below uint64
 	asked uint64 // asked is the value of below in our last request, or 0 if that request was for something else.
-	again uint64 // again is the sequence number at which to search the neighbor's history once more, or 0.
+	again uint64 // again is where the next search of the neighbor's history starts, or 0.
 	// older is the sequence number down to which we have searched the neighbor's history. The neighbor may have any message
 	// up to older, even if it has sent GAP.
 	older uint64
@@ -218,11 +223,13 @@ func (b *backfill) onIHave(l *link, o *origin, seq uint64) {
 	}
 }
 
-// searchFrom starts a downward search of a neighbor's history at message seq, which that neighbor has.
+// searchFrom starts a downward search of a neighbor's history at message seq, which that neighbor
+// has.
 //
-// If some peer of the mesh has a data folder, a search that is already below seq finishes first, and the new search follows
-// it. Peers that repair each other announce messages repeatedly. If each announcement restarted the search at the top, the
-// search would reach the lowest holes very late.
+// If some peer of the mesh has a data folder, a search that is already below seq finishes first,
+// and the new search follows it. For example, a search has got down to 200 when the neighbor
+// announces 900. Peers that repair each other make such announcements all the time. If each
+// restarted the search at the top, it would reach the lowest holes very late.
 func (b *backfill) searchFrom(v *backfillView, o *origin, seq uint64) {
 	at := max(v.below, v.asked)
 	if b.policy().holesMayFill && seq > at && b.log.Wants(&o.Origin, at) > 0 {
@@ -234,8 +241,10 @@ func (b *backfill) searchFrom(v *backfillView, o *origin, seq uint64) {
 
 // onLack handles a GAP or FLOOR frame, in which the neighbor reports messages of o that it lacks.
 //
-// A neighbor with a smaller log than ours sends a final GAP when our requests reach the oldest message that it keeps. That
-// GAP must not replace an earlier GAP for higher sequence numbers. Otherwise we would request the two ranges alternately.
+// A neighbor with a smaller log than ours sends a final GAP when our requests reach the oldest
+// message that it keeps. That GAP must not replace an earlier one for higher sequence numbers.
+// Suppose that it has only 6 to 10, and has sent GAP 20. If GAP 5 replaced that, we would request
+// 20 again, and then alternate between the two ranges forever.
 func (b *backfill) onLack(l *link, o *origin, said shortfall) {
 	v := &l.view(o).backfill
 	endsSearch := l == b.from && v.asked > 0 && (said.gone || said.limited)
@@ -320,7 +329,9 @@ func (b *backfill) advance() {
 	}
 }
 
-// splits reports whether we may request message seq even from the middle of its hole, which splits the hole.
+// splits reports whether we may request message seq even from the middle of a missing range. If we
+// lack 1 to 20, message 10 splits that hole into 1 to 9 and 11 to 20. Holes are limited, so we
+// first wait 200 ms for a neighbor that can fill this one from the top.
 func (b *backfill) splits(o *origin, seq uint64) bool {
 	h := o.Hole(seq)
 	repairs := h.High > 0 && !b.expired(h.At) // A neighbor may have part of a hole that we abandoned.

@@ -58,7 +58,8 @@ func (b *backfill) highestWanted(o *origin) uint64 {
 	return top
 }
 
-// mayRegain reports whether a neighbor that we have not asked yet may have messages of o that we have abandoned.
+// mayRegain reports whether we may yet get messages of o that we have given up, because a neighbor
+// that may have them has not answered our request yet.
 func (b *backfill) mayRegain(o *origin) bool {
 	top := b.log.Wants(&o.Origin, o.Upto)
 	if top == 0 || b.expired(o.Top().At) {
@@ -77,8 +78,8 @@ func (b *backfill) searchesSmallLog(l *link, o *origin) bool {
 	return l.far.LessRoom && (l == b.from && v.asked > 0 || b.splits(o, b.log.Wants(&o.Origin, v.below)))
 }
 
-// reviewHoles abandons the holes that can no longer be filled. It reports whether neighbors may count on our copy of the
-// history.
+// reviewHoles abandons the holes that can no longer be filled. It reports whether we have copied
+// all the history that we can get. A neighbor that wants to stop relies on that (the DONE frame).
 func (b *backfill) reviewHoles() (copied bool) {
 	copied = true
 	done := true
@@ -116,8 +117,10 @@ func (b *backfill) reviewHoles() (copied bool) {
 	return copied
 }
 
-// awaitsOnlyExpired reports whether we await the holes of o only in case a clock was wrong: they have expired if the
-// publisher's downtime counts, and no neighbor offers them. Readers wait for such holes, but the neighbors' handoff does not.
+// awaitsOnlyExpired reports whether we await the holes of o only in case a clock was wrong. No
+// neighbor offers their messages, and by the best estimate those have expired. They seem newer only
+// because a restart has moved their dates forward by the downtime. Readers wait for such holes, but
+// a neighbor that wants to stop need not.
 func (b *backfill) awaitsOnlyExpired(o *origin) bool {
 	held := journal.LastHeld(&o.Origin)
 	if held == 0 {
@@ -134,7 +137,8 @@ func (b *backfill) awaitsOnlyExpired(o *origin) bool {
 // hopeless reports whether readers should continue without the messages of hole h.
 func (b *backfill) hopeless(o *origin, h *journal.Hole) bool {
 	timedOut := b.outwaited(o.waitsSince(h)) || b.unclaimedTooLong(o, h) || b.wasLeftAlone(o)
-	// The awaited machine has returned. Its other messages may fill our log before we have asked for these.
+	// A machine that was off has returned, and offers the messages. It may have so many others to
+	// send first that we have not asked for these yet.
 	hasReturned := b.now < o.backfill.awaitedUntil && b.claimed(o, h)
 	switch {
 	case timedOut && !hasReturned && !b.awaitsMachine(o, h):
@@ -149,7 +153,8 @@ func (b *backfill) hopeless(o *origin, h *journal.Hole) bool {
 	return b.anyView(o, func(v *view) bool { return b.believes(v, o, h) })
 }
 
-// claimed reports whether some neighbor may have a message of a hole.
+// claimed reports whether some neighbor may have a message of hole h: its high-water mark reaches
+// into the hole, and it has not reported those messages as missing.
 func (b *backfill) claimed(o *origin, h *journal.Hole) bool {
 	return b.anyView(o, func(v *view) bool { return min(v.has, h.High) > max(v.backfill.lack.upto, h.Low) })
 }
@@ -175,10 +180,12 @@ func (b *backfill) unoffered(o *origin) (n uint64) {
 	return n
 }
 
-// unsearched reports whether a neighbor may have a message of hole h that it has not announced yet, because we have not
-// searched its history that far down. That happens only if some peer has a data folder. The result is false after
-// holeClaimPatience without progress. Otherwise a neighbor that sends GAP only after its own 30 s timeout would make us
-// start a second wait.
+// unsearched reports whether a neighbor may have a message of hole h that it has not announced yet,
+// because we have not searched its history that far down. That happens only if some peer has a data
+// folder.
+//
+// The result is false after 20 seconds without progress (holeClaimPatience). Otherwise a neighbor
+// that sends GAP only after its own 30 s timeout would make us start a second wait.
 func (b *backfill) unsearched(o *origin, h *journal.Hole) bool {
 	recent := b.now-max(o.waitsSince(h), b.linkedAt) < holeClaimPatience
 	return b.policy().holesMayFill && recent && slices.ContainsFunc(b.links, func(l *link) bool {
@@ -186,7 +193,9 @@ func (b *backfill) unsearched(o *origin, h *journal.Hole) bool {
 	})
 }
 
-// believes reports whether the neighbor with view v says that the messages of hole h are gone, and we accept that as true.
+// believes reports whether the neighbor with view v says that the messages of hole h are gone, and
+// we accept that as true. One neighbor may be wrong or lying. So we accept it after a second, or
+// when a second neighbor agrees. While another neighbor may have the messages, we wait 20 seconds.
 func (b *backfill) believes(v *view, o *origin, h *journal.Hole) bool {
 	said := &v.backfill.lack
 	if !said.gone || said.upto < h.High {

@@ -33,7 +33,9 @@ func (b *backfill) onHistoryMark(l *link, o *origin, seq uint64) {
 	if o.Hole(seq).High == o.Upto && l.view(o).has == 0 {
 		seq = cmp.Or(o.Had(seq), seq)
 	}
-	inLowerHole := seq <= o.Top().Low && o.Had(seq) != seq // If told of such a hole, the neighbor would graft in vain.
+	// The request is ignored if seq lies in a hole other than our highest. An answer would make the
+	// neighbor graft us in vain.
+	inLowerHole := seq <= o.Top().Low && o.Had(seq) != seq
 	if seq <= o.Upto && !inLowerHole {
 		l.view(o).backfill.wants = seq
 		// Decide whether to keep sending when we reach one of our own holes. We do not if we lack the requested message,
@@ -129,8 +131,9 @@ func (b *backfill) appendOld(slice []byte, l *link, chunk *journal.Chunk, e *jou
 	return slice
 }
 
-// passHole is called when we lack the message that the neighbor on l wants. In a mesh with disks, it announces the next
-// lower message that we have. Serving continues from there if passesHoles is set.
+// passHole is called when we lack the message that the neighbor on l wants. In a mesh with disks,
+// it announces the next lower message that we have: if we lack 11 to 20, that is 10. Serving
+// continues from there if the neighbor accepts messages that it has not asked for (passesHoles).
 func (b *backfill) passHole(l *link, o *journal.Origin) {
 	v := &l.views[o.Slot].backfill
 	lacked := v.wants
@@ -147,8 +150,10 @@ func (b *backfill) passHole(l *link, o *journal.Origin) {
 	}
 }
 
-// tellStoredBelow announces the newest message of o in the data folder whose sequence number is below evicted. It does so
-// only to a neighbor with a larger log. See tellsKept for the same rule for a log in memory.
+// tellStoredBelow announces the newest message of o in the data folder whose sequence number is
+// below evicted. A full folder may keep 1 to 10 after it has evicted 11 to 20, and the neighbor
+// would not learn of 10 otherwise. Only a neighbor with a larger log is told, since only it has
+// room for them.
 func (b *backfill) tellStoredBelow(l *link, o *journal.Origin, evicted uint64) {
 	if !l.far.MoreRoom || !l.far.Answers || !b.log.Saves() {
 		return
@@ -161,8 +166,8 @@ func (b *backfill) tellStoredBelow(l *link, o *journal.Origin, evicted uint64) {
 	}
 }
 
-// keptBelow returns the number of the next retained message below e, if tellsKept allows announcing it on l. Otherwise it
-// returns 0.
+// keptBelow returns the sequence number of the next older message that we still have below e, if
+// the neighbor on l should be told of it (see tellsKept). Otherwise it returns 0.
 func (b *backfill) keptBelow(l *link, e *journal.Entry) uint64 {
 	if _, lower := b.log.At(e.Prev); b.tellsKept(l, lower) {
 		return lower.Seq
@@ -170,8 +175,8 @@ func (b *backfill) keptBelow(l *link, e *journal.Entry) uint64 {
 	return 0
 }
 
-// keptLast returns the highest retained message of o, if we have evicted the last message of o and tellsKept allows
-// announcing it on l. Otherwise it returns nil.
+// keptLast returns the newest message of o that we still have, if we have evicted later ones and
+// the neighbor on l should be told of it (see tellsKept). Otherwise it returns nil.
 func (s *shared) keptLast(l *link, o *origin) *journal.Entry {
 	for _, e := range s.log.Back(&o.Origin) {
 		if e.Seq < o.Upto && s.tellsKept(l, e) {

@@ -7,8 +7,9 @@ import (
 )
 
 // A PONG shows only that a neighbor has our messages in memory. That is too little for a peer that
-// has no disk and exits soon. If its neighbor offers commits (package replica), it requests one
-// after each PONG, and counts only the committed messages as acknowledged.
+// has no disk and exits soon. A neighbor may offer commits: it then confirms on request that the
+// messages are on enough disks (package replica). Such a peer requests a commit after each PONG,
+// and counts only the committed messages as acknowledged.
 
 // commitLink is the state of our requests for commits at one neighbor.
 type commitLink struct {
@@ -46,7 +47,8 @@ func (t *Tree) Uncommitted() (conn wire.Conn, disks int) {
 	return 0, 0
 }
 
-// acknowledged counts our own messages that the neighbor has stored as durably as it ever confirms.
+// acknowledged counts our own messages that the neighbor has confirmed. If it offers commits, they
+// must be on disk. Otherwise it is enough that the neighbor has read them.
 func (n *handoffLink) acknowledged() uint64 {
 	if n.commit.disks == 0 {
 		return n.answeredOwn
@@ -54,7 +56,9 @@ func (n *handoffLink) acknowledged() uint64 {
 	return min(n.answeredOwn, n.commit.committed)
 }
 
-// inEarlierEpochs counts the messages that this run has published under other origins.
+// inEarlierEpochs counts the messages that this process has published under earlier origin IDs. A
+// peer takes a new ID, and numbers its messages from 1 again, after a forgery or a revert to a
+// snapshot.
 func (h *handoff) inEarlierEpochs() uint64 { return h.stats.Published - h.self.Upto }
 
 // requestCommit asks the neighbor on l to commit the unacknowledged messages that it has read. Pings

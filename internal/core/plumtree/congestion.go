@@ -45,8 +45,10 @@ func (r *repair) heldUntil(o *origin) instant {
 	return min(r.congestedAt+congestedFor, o.repair.since+maxHeld)
 }
 
-// passesGap reports whether, because of local congestion, we accept message seq of o now. The neighbor on l has reported
-// that it lacks the messages before seq.
+// passesGap reports whether we accept message seq of o without the usual wait, although the
+// neighbor on l lacks the messages before it. We do so while our own connection is saturated,
+// because a dropped message would have to cross it again. If we have a second neighbor, it must
+// have announced seq too, so that one forged message cannot make us skip the real ones.
 func (r *repair) passesGap(l *link, o *origin, seq uint64) bool {
 	if r.now >= r.congestedAt+passGapsFor || !o.MaySplit() && !l.view(o).repair.lack.gone {
 		return false

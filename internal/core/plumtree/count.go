@@ -63,9 +63,12 @@ func (t *Tree) traceHistory(a *arrival) {
 	a.span = wire.Context{}
 }
 
-// dateAsCounted makes the timestamps of log entry e agree with how the message was counted. A message that counted as
-// history is dated before this peer's start, and a delivered message after it. Readers decide by these timestamps, which are
-// only estimates: an old message from a slow link can seem newer than its successor.
+// dateAsCounted corrects the date of a message from within a second of this peer's start, so that
+// readers agree with the statistics. A message that was counted as history is dated before the
+// start, and a delivered one after it.
+//
+// Dates are only estimates. Over a slow link, message 4 may seem to be from 0.1 s after the start,
+// although message 5 was from 0.1 s before it. Readers go by the dates, and would get 4 but not 5.
 func (t *Tree) dateAsCounted(o *origin, a *arrival, e *journal.Entry) {
 	const start instant = 0
 	if e.Published.Abs() > clockError || t.cfg.History {

@@ -14,7 +14,8 @@ const (
 	driftMemory = 8 * time.Second
 )
 
-// drift measures how much faster our clock runs than a neighbor's clock. The zero value has no measurements.
+// drift measures how much faster our clock runs than a neighbor's clock. The zero value has no
+// measurements.
 type drift struct {
 	gained  time.Duration
 	watched time.Duration // watched is the length of the measurement, on the neighbor's clock.

@@ -9,40 +9,53 @@ import (
 )
 
 // fork detects that this peer has used sequence numbers twice. That happens when a virtual machine
-// is cloned with its memory, or reverted to such a snapshot. The neighbors then take its new messages
-// for duplicates, and confirm them.
+// is cloned with its memory, or reverted to such a snapshot.
 //
-//   - A revert breaks all links to other machines. So only the messages since the last answered ping
-//     of a broken link are in doubt. After a restart, those that no neighbor had confirmed are.
-//   - When a link opens, the neighbor's mark proves a fork if we have never sent that many messages.
-//     Otherwise both ends compare the last messages that they share (fork_compare.go).
-//   - After a fork, the caller renews the origin. It then publishes the messages in doubt again, up
-//     to the neighbor's mark and each at most once (fork_repeat.go). Our own readers get a gap, and
-//     so do those of each neighbor that has taken our version of the messages.
-//   - A neighbor confirms nothing during its comparison, and none does until the repeats are queued.
+// For example, the snapshot is taken after message 5, and the peer publishes 6 to 9 before the
+// revert. Afterward it publishes a different message 6. The neighbors would discard that as a
+// duplicate, and still acknowledge it.
+//
+//   - A revert breaks all links to other machines. So only the messages since the last answered
+//     ping of a broken link can be affected. They are called "in doubt". After a restart, the
+//     messages that no neighbor had acknowledged are in doubt.
+//   - When a link opens, the neighbor's high-water mark proves a fork if we have never sent that
+//     many messages. Otherwise both ends compare checksums of their last messages
+//     (fork_compare.go).
+//   - After a fork, the caller takes a new origin ID. It then publishes the messages in doubt
+//     again, up to the neighbor's mark and each at most once (fork_repeat.go). Our own readers are
+//     warned of a loss, and so are those of each neighbor that has taken our version of the
+//     messages.
+//   - A neighbor's acknowledgments do not count during its comparison. After a fork, none counts
+//     until the messages to publish again are queued.
 type fork struct {
 	*shared
 	handoff  *handoff
 	branches []*branch // branches has our latest origins, the oldest first.
 
 	pingedAt   instant // pingedAt is when we sent the last ping that a neighbor has answered.
-	brokeAt    instant // brokeAt is the same for the links that have ended.
+	brokeAt    instant // brokeAt is the latest such time among the links that have ended.
 	relinkedAt instant // relinkedAt is when a ping was first answered after a link had ended.
 
 	aloneAt instant // aloneAt is when our last link ended.
-	sent    uint64  // No message after this one of the run was sent. It is MaxSeq while we have a link.
+	// sent is how many messages we had published when our last link ended. No neighbor can have got
+	// a later one from us. It is MaxSeq while we have a link.
+	sent uint64
 
 	found   []Fork   // found has the forks that the caller has yet to report, one for each branch.
 	repeats []Repeat // repeats has the messages that the caller has yet to publish again.
 }
 
-// branch is our version of the messages of an origin of this machine.
+// branch is the state for one origin under which this machine has published. After a fork,
+// neighbors have different messages than ours under some of its sequence numbers.
 type branch struct {
 	origin   *origin
-	restored uint64       // restored is the last message in the folder, if an earlier run had the origin.
-	taken    journal.Scan // taken has the messages whose numbers a neighbor has for other messages.
-	foundAt  instant      // foundAt is when the link opened that revealed the fork.
-	dated    bool         // taken.Since is set.
+	restored uint64 // restored is the last message in the folder, if an earlier run had the origin.
+	// taken reads our messages whose sequence numbers were used twice. taken.Last is 0 until a fork
+	// is found.
+	taken   journal.Scan
+	foundAt instant // foundAt is when the link opened that revealed the fork.
+	// dated is true once the time of the first message to publish again is fixed.
+	dated bool
 }
 
 // forkLink is the state of one link.
@@ -51,8 +64,8 @@ type forkLink struct {
 	pingedAt  instant // pingedAt is when we sent the last ping that the neighbor has answered.
 	checks    []check // checks has our branches that are not yet compared with the neighbor's.
 	answers   []sum   // answers has the checksums that we are computing for the neighbor.
-	warned    bool    // We have sent noteForked.
-	questions int     // questions counts how many of them the neighbor has asked for.
+	warned    bool    // We have told the neighbor that it has our version of a fork.
+	questions int     // questions counts the checksums that the neighbor has asked for.
 }
 
 // Fork describes a fork for the operator.
@@ -63,11 +76,13 @@ type Fork struct {
 }
 
 const (
-	// maxBranches is how many of our origins are checked, and how many questions a link may ask. It
-	// allows for a few restarts between a revert and the next link.
+	// maxBranches is how many of this machine's latest origins are checked for a fork, and how many
+	// checksums a neighbor may ask for. It allows for a few restarts between a revert and the next
+	// link.
 	maxBranches = 8
-	// doubtFor is how long the messages since a broken link stay in doubt while other links work. Those
-	// may lead to peers that were reverted too. It also limits what a lying neighbor can have repeated.
+	// doubtFor is how long after a link has broken we still allow that the cause was a revert,
+	// although other links work. Those may lead to peers that were reverted together with us. The
+	// limit also bounds how many old messages a lying neighbor can make us publish again.
 	doubtFor = time.Hour
 )
 
@@ -109,7 +124,9 @@ func (t *Tree) TakeForks() []Fork {
 // HasForks reports whether TakeForks would return any.
 func (t *Tree) HasForks() bool { return len(t.fork.found) > 0 }
 
-// MayConfirm reports whether the neighbor on conn has our messages if it has their numbers.
+// MayConfirm reports whether an acknowledgment from the neighbor on conn can be trusted. It cannot
+// while we are checking whether the neighbor has different messages under our sequence numbers, or
+// are about to publish such messages again.
 func (t *Tree) MayConfirm(conn wire.Conn) bool {
 	l := t.link(conn)
 	return l == nil || t.mayConfirm(l)
@@ -117,7 +134,9 @@ func (t *Tree) MayConfirm(conn wire.Conn) bool {
 
 func (s *shared) mayConfirm(l *link) bool { return len(l.fork.checks) == 0 && !s.repeating }
 
-// watch adds an origin of this machine. A branch that is dropped with repeats to do is counted.
+// watch adds an origin of this machine to those that are checked for a fork. If the list is full,
+// the oldest is dropped. That is counted in Stats.Limits["fork-unchecked"] if it still had messages
+// to publish again.
 func (f *fork) watch(o *origin) {
 	if len(f.branches) == maxBranches {
 		if f.branches[0].hasRepeats() {
@@ -128,8 +147,9 @@ func (f *fork) watch(o *origin) {
 	f.branches = append(f.branches, &branch{origin: o, restored: o.Upto, taken: journal.Scan{Origin: &o.Origin}})
 }
 
-// restore watches the earlier runs of this machine whose last messages no neighbor has confirmed.
-// It prefers the first ones, since a revert is likely to have begun the time without neighbors.
+// restore selects the earlier runs of this machine that must be checked for a fork: those whose
+// last messages no neighbor has acknowledged. If there are too many, it prefers the oldest. A
+// revert breaks all links, so it probably happened in the first run that had no neighbor.
 func (f *fork) restore() {
 	f.brokeAt = min(f.at(f.log.Unshared()), 0)
 	f.branches = nil
@@ -150,7 +170,8 @@ func (f *fork) doubtedSince() instant {
 	return f.brokeAt
 }
 
-// isInDoubt reports whether b has messages in doubt.
+// isInDoubt reports whether b has messages that may have been published after a revert to a
+// snapshot.
 func (f *fork) isInDoubt(b *branch) bool {
 	return b.origin.Published >= f.doubtedSince()
 }
@@ -178,7 +199,8 @@ func (f *fork) linkDown(l *link) {
 
 func (l *link) getsMessages() bool { return l.ready && !l.sender }
 
-// onMark is called for each number that a neighbor names among its initial marks.
+// onMark is called for each sequence number that a new neighbor reports in its initial high-water
+// marks. If the origin is one of ours, it either detects a fork or plans a comparison of checksums.
 func (f *fork) onMark(l *link, o *origin, seq uint64) {
 	i := slices.IndexFunc(f.branches, func(b *branch) bool { return b.origin == o })
 	if i < 0 || !l.fork.compares || l.sender {
@@ -196,8 +218,10 @@ func (f *fork) onMark(l *link, o *origin, seq uint64) {
 	}
 }
 
-// wasNeverSent reports whether the neighbor on l cannot have our message seq. One that has started
-// while we were alone may have it from a copy of our data folder.
+// wasNeverSent reports whether the neighbor on l cannot have got our message seq from us, because
+// we published it while we had no link. If the neighbor has that number anyway, there was a fork.
+// The exception is a neighbor that started while we had no link, because it may have a copy of our
+// data folder.
 func (f *fork) wasNeverSent(l *link, seq uint64) bool {
 	return f.handoff.inEarlierEpochs()+seq > f.sent && l.started < f.aloneAt
 }
@@ -210,7 +234,8 @@ func (f *fork) onReady(l *link) {
 	f.ask(l)
 }
 
-// onFork records that the neighbor on l has other messages than b, up to the number theirs.
+// onFork records that the neighbor on l has different messages than ours under the origin of b, up
+// to the sequence number theirs.
 func (f *fork) onFork(l *link, b *branch, theirs uint64) {
 	o := b.origin
 	if b.taken.Last == 0 {
@@ -219,7 +244,9 @@ func (f *fork) onFork(l *link, b *branch, theirs uint64) {
 		f.stats.Limits["forked"]++
 		f.log.Forked(&o.Origin)
 	}
-	l.far.TakesHeld = true // Nothing else describes the neighbor of a send-only peer.
+	// The repeats must be marked as late. A send-only peer does not learn in any other way that its
+	// neighbor understands that mark.
+	l.far.TakesHeld = true
 	b.taken.Last = max(b.taken.Last, theirs)
 	f.repeating = true
 }

@@ -10,8 +10,11 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// This file compares our last messages with a neighbor's messages of the same numbers (fork.go). In
-// both notes, Subject is the publisher, and Age is a number of messages, as milliseconds.
+// This file compares the checksum of our last messages with that of a neighbor's messages under the
+// same sequence numbers. A difference reveals that this peer was reverted to a snapshot (fork.go).
+//
+// In both notes, Subject is the publisher. Age is no time here, but encodes a number of messages as
+// milliseconds.
 
 const (
 	// noteCompare asks for the checksum of the messages up to the number Count.
@@ -24,7 +27,7 @@ const (
 	maxCompared = 256
 )
 
-// check is the comparison of one branch with one neighbor.
+// check is the comparison of our last messages of one origin with one neighbor's.
 type check struct {
 	branch *branch
 	last   uint64 // last is the highest number that both have.
@@ -73,7 +76,7 @@ func (s *sum) add(c *journal.Chunk, e *journal.Entry) bool {
 	return true
 }
 
-// plan makes the link compare b up to the number last.
+// plan schedules a comparison of the messages of b up to the sequence number last.
 func (k *forkLink) plan(b *branch, last uint64) {
 	for i := range k.checks {
 		if c := &k.checks[i]; c.branch == b {
@@ -84,7 +87,8 @@ func (k *forkLink) plan(b *branch, last uint64) {
 	k.checks = append(k.checks, check{branch: b, last: last})
 }
 
-// ask sends the questions of a new link. It leaves out the messages that are known to differ.
+// ask requests the planned checksums from a new neighbor. It leaves out the messages that are
+// already known to differ.
 func (f *fork) ask(l *link) {
 	l.fork.checks = slices.DeleteFunc(l.fork.checks, func(c check) bool { return c.last <= c.branch.taken.Last })
 	for _, c := range l.fork.checks {
@@ -138,8 +142,9 @@ func (f *fork) compare(l *link) {
 	}
 }
 
-// decide reports whether a comparison has ended. A disk that hangs ends it after unclaimedPatience,
-// because the link would otherwise never confirm a message.
+// decide finishes the comparison c if both checksums are ready, and records a fork if they differ.
+// It reports whether c has ended. A comparison also ends after 30 seconds, for example if a disk
+// hangs, because the neighbor's acknowledgments do not count until then.
 func (f *fork) decide(l *link, c *check) (ended bool) {
 	if c.answered && c.ours.read(&f.log) {
 		if c.count > 0 && c.ours.count == c.count && c.ours.value != c.theirs {

@@ -9,14 +9,17 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// This file reads the messages that must be published again after a fork (fork.go). The caller
-// publishes them, because it assigns their numbers among those of its new messages.
+// After a revert to a snapshot, neighbors have discarded some of our messages as duplicates
+// (fork.go). This file reads those messages from the log, so that they can be published again under
+// a new origin. They are called repeats. The caller publishes them, because it assigns the sequence
+// numbers.
 
 // repeatBytes limits the repeats that are read ahead of the caller. The rest stays in the log.
 const repeatBytes = 256 << 10
 
-// noteForked tells a neighbor that other peers have other messages of the publisher Subject than it
-// has got from us. That neighbor was reverted with us, or was off meanwhile.
+// noteForked warns a neighbor that the publisher Subject has used sequence numbers twice, and that
+// the neighbor has got only the second version of those messages. That neighbor was reverted with
+// us, or was off while the first version was published.
 const noteForked wire.NoteKind = "forked"
 
 // Repeat is a message that must be published again.
@@ -62,7 +65,8 @@ func (f *fork) readRepeats() {
 
 // readBranch reports whether all repeats of b are read.
 func (f *fork) readBranch(b *branch) (done bool) {
-	// An older link may yet turn out to be broken, and so show when the snapshot was taken.
+	// Wait until each older link has answered a ping or has closed. A link that turns out to be
+	// broken shows when the snapshot was taken, and so which messages must be published again.
 	unproven := func(l *link) bool {
 		return l.fork.pingedAt > unknown && max(l.transit.linkedAt, l.transit.sentAfter) < b.foundAt
 	}
@@ -79,7 +83,9 @@ func (f *fork) readBranch(b *branch) (done bool) {
 		f.warnMisled(b.origin, e.Seq)
 		body := c.Text(e)
 		size := sealer.HeadLen(body, e.Seq)
-		isRepeat := b.origin.Own && e.Flags&journal.Delayed != 0 // Otherwise a liar could have it repeated for ever.
+		// A message that is itself a repeat is not published a third time. Otherwise a lying
+		// neighbor could have it repeated forever.
+		isRepeat := b.origin.Own && e.Flags&journal.Delayed != 0
 		if !isRepeat && (size == 0 || isForReaders(body[:size])) {
 			f.repeats = append(f.repeats, Repeat{bytes.Clone(body), size > 0, f.when(e.Published - e.Held)})
 			room -= len(body) + journal.EntryBytes
@@ -88,8 +94,8 @@ func (f *fork) readBranch(b *branch) (done bool) {
 	})
 }
 
-// warnMisled sends noteForked to the neighbors that have got message seq of o from us, before the fork
-// was known.
+// warnMisled warns the neighbors that have got message seq of o from us before the fork was known.
+// They will never get the other message with that number, so their readers must be told of a loss.
 func (f *fork) warnMisled(o *origin, seq uint64) {
 	for _, l := range f.links {
 		k := &l.fork
@@ -100,8 +106,9 @@ func (f *fork) warnMisled(o *origin, seq uint64) {
 	}
 }
 
-// isForReaders reports whether a message with this head does more than carry a value. Values reach
-// the neighbors through the comparison of their tables.
+// isForReaders reports whether a message with this head must be published again after a fork. A
+// hidden or republished value need not be, because neighbors synchronize their tables of values
+// anyway.
 func isForReaders(head []byte) bool {
 	h, _ := wire.ParseHead(head)
 	return h.Version == 0 || h.Of.Seq == 0 && !h.Hidden

@@ -69,7 +69,8 @@ func (h *handoff) linkUp(l *link) {
 	l.handoff.lacksHistory = newcomer || keepsOthers
 }
 
-// takeResponsibility makes this peer responsible for handing over everything that is in the log now.
+// takeResponsibility records that this peer must not stop before a neighbor has everything that is
+// in the log now.
 func (h *handoff) takeResponsibility() { h.end = h.log.End() }
 
 func (h *handoff) leave() {

@@ -9,19 +9,21 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// A message is late if it could not be sent because its publisher was down or had no neighbors. Readers resume by timestamp,
-// so a wrong clock could make them skip such a message. To prevent that, its TIME field may be set later than the best
-// estimate of its publish time (package journal).
+// A message is late if it could not be sent because its publisher was down or had no neighbors.
+// Readers resume by timestamp, so a wrong clock could make them skip such a message. To prevent
+// that, its TIME field may be set later than the best estimate of its publish time. Package journal
+// calls the difference a hold.
 //
-//   - Our messages count as sent once a neighbor answers a ping. Before that ping we must have pushed everything that the
-//     neighbor lacked, and the neighbor must await no history.
-//   - The note "held" says that the following MSG frames are late, and how much later their TIME is than the best estimate.
-//     It applies until the next such note.
-//   - A neighbor of an earlier release does not get that note. We shorten the message's TTL instead, so that it still expires
-//     on time there.
-//   - Every timestamp from a neighbor is adjusted by the clock uncertainty that the neighbor has reported (timing.Doubts).
-//   - A stored message is sent as late if we could not measure our downtime. It then seems new, so a neighbor's reader could
-//     not tell that it may be a repeat.
+//   - Our messages count as sent once a neighbor answers a ping. Before that ping we must have
+//     pushed everything that the neighbor lacked, and the neighbor must await no history.
+//   - The note "held" says that the following MSG frames are late, and how much later their TIME is
+//     than the best estimate. It applies until the next such note.
+//   - A neighbor of an earlier release does not get that note. We shorten the message's TTL
+//     instead, so that it still expires on time there.
+//   - Every timestamp from a neighbor is adjusted by the clock uncertainty that the neighbor has
+//     reported (timing.Doubts).
+//   - A stored message is sent as late if we could not measure our downtime. It then seems new, so
+//     a neighbor's reader could not tell otherwise that it may be a duplicate.
 
 const (
 	// noteHeld is a control frame that says whether the following messages on the link are late. Its Count is 1 if they are,
@@ -66,9 +68,12 @@ func (s *shared) date(l *link, o *origin, seq uint64, published instant) instant
 	return s.log.Date(&l.late.doubts, &o.Origin, seq, published)
 }
 
-// dateBefore returns the date that we report for the predecessor of message e. If e was held across
-// a downtime, a wrong clock may make e.Before seem expired, although we still await that message or
-// have fetched it again. The neighbor then gets a later date, so that its readers wait for it.
+// dateBefore returns the date that we report for the message before e. The neighbor's readers wait
+// for that message only if it has not expired.
+//
+// A restart moves the date of an unacknowledged message e forward by the downtime, but not
+// e.Before. If a wrong clock has added a year to the downtime, the previous message then seems
+// expired. So if we have that message or still await it, we report a later date.
 func (s *shared) dateBefore(o *journal.Origin, e *journal.Entry) instant {
 	if e.Held == 0 || e.Seq == 1 || !s.expired(e.Before) {
 		return e.Before

@@ -7,15 +7,17 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// A peer with a disk evicts the origin whose last message is oldest. It must decide when a neighbor
-// names a new origin, which is before any message of that origin has arrived. So it goes by the dates
-// of the neighbor's offers. Without them, two full tables would evict each other's newest origins.
+// When its table of origins is full, a peer with a disk evicts the origin whose last message is
+// oldest. It must decide when a neighbor first names a new origin, which is before any message of
+// that origin has arrived. So neighbors say how old the messages are that they announce. Without
+// those dates, two peers with full tables would evict each other's newest origins.
 
 const (
 	// noteAged says that the messages of the marks in the next IHAVE are at least Age old.
 	noteAged wire.NoteKind = "aged"
-	// marksPerDate is how many marks share one noteAged. It bounds the number of origins that a
-	// neighbor evicts out of turn. A shorter list of marks is not dated.
+	// marksPerDate is how many announced origins share one date, which is that of the newest of
+	// them. So the neighbor misjudges the order of at most this many origins. A list that is no
+	// longer than this is sent without dates.
 	marksPerDate = min(32, wire.MaxMarks)
 )
 
@@ -25,8 +27,9 @@ type datedOffer struct {
 	published instant
 }
 
-// sendHighWaterMarks announces our high-water marks on l. A long list is dated, and begins with
-// the newest origins, so that the neighbor's reserved entries go to them.
+// sendHighWaterMarks announces our high-water marks on l. In a mesh with disks, a long list is sent
+// with dates, and begins with the newest origins. The neighbor protects the first origins that a
+// link names from eviction, and the newest deserve that most.
 func (s *shared) sendHighWaterMarks(l *link, marks []wire.Mark) {
 	if len(marks) <= marksPerDate || !s.policy().holesMayFill {
 		s.sendMarks(l, wire.AppendIHave, marks)
@@ -56,16 +59,22 @@ func (in *inbound) dateOffer(m wire.Mark, published instant) {
 	}
 }
 
-// offeredOrigin is like originOf, for a frame that offers messages of the origin.
+// offeredOrigin returns the origin to which the neighbor on l has assigned the given number, as
+// originOf does. It also records the date of the neighbor's last announced message, which decides
+// when the origin is evicted.
 func (t *Tree) offeredOrigin(l *link, number int) *origin {
 	o := t.originOf(l, number)
 	l.view(o).offer = l.in.names[number].offer
 	return o
 }
 
-// oldestEvictable returns the origin whose last known message is oldest, and that message's date. It
-// spares an origin with a seat until the last eighth of the retention time, on which readers of old
-// messages do not rely.
+// oldestEvictable returns the origin to evict from a full table, and the date of its last known
+// message. That is the origin whose last message is oldest.
+//
+// Each link reserves entries for the first origins that it names, so that a flood of invented
+// origins on one link cannot evict those of the others. Such an origin is spared until its last
+// message is in the last eighth of the retention time: with 8 days, until it is 7 days old. Readers
+// of old messages are not promised that eighth, so they lose nothing that they rely on.
 func (t *Tree) oldestEvictable() (oldest *origin, date instant) {
 	nearlyExpired := t.now - t.cfg.Retain + t.cfg.Retain/8
 	date = never
@@ -84,8 +93,9 @@ func (t *Tree) oldestEvictable() (oldest *origin, date instant) {
 	return oldest, date
 }
 
-// isOutdated reports whether a named origin is known to be no newer than one that was evicted for
-// its age. Such an origin gets no seat, because it would displace a newer one for days.
+// isOutdated reports whether the last message of an origin that a neighbor names is no newer than
+// that of an origin which we have already evicted. Such an origin gets no reserved entry in the
+// table, because it would keep a newer one out for days.
 func (t *Tree) isOutdated(n *named) bool {
 	published := n.origin.lastPublished()
 	if n.offer.seq > n.origin.Upto {

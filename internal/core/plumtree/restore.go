@@ -64,13 +64,14 @@ func (t *Tree) Restore(now time.Time, s *journal.Saved) journal.Restored {
 	return did
 }
 
-// noteAway tells a new neighbor when our data folder was last written before this run. The neighbor
-// then pushes all that was published since, from the oldest message on. Backfill would fetch the
-// newest first, and leave a hole if the neighbor vanished meanwhile.
+// noteAway tells a new neighbor when our data folder was last written before this run. If we were
+// off from 10:00 to 12:00, the neighbor then pushes all messages since 10:00, the oldest first.
+// Backfill would fetch the newest first, and leave a hole if the neighbor vanished meanwhile.
 const noteAway wire.NoteKind = "away"
 
-// AwayNotes returns the noteAway for a new link of t. A new machine has none, so its live messages
-// do not queue behind the history.
+// AwayNotes returns the note that tells a new neighbor since when this peer was off. It returns
+// nothing for a new machine, or after a downtime longer than the retention time. Such a peer gets
+// the old messages by backfill, so live messages do not queue behind them.
 func (t *Tree) AwayNotes() []wire.Note {
 	stopped := t.log.Evidence().LastSaved()
 	now := t.log.Evidence().Now()
@@ -80,12 +81,13 @@ func (t *Tree) AwayNotes() []wire.Note {
 	return []wire.Note{{Kind: noteAway, Age: now - stopped}}
 }
 
-// crossesAway reports whether a SKIP of o is out of date, because the neighbor sent it with its initial
-// marks, before it read our noteAway. If we believed it, backfill would race the neighbor's push. A
-// neighbor that will not push the messages after all answers our GRAFT with another SKIP.
+// crossesAway reports whether to ignore a SKIP frame, which says that we must fetch the messages of
+// o by backfill. The neighbor may have sent it before it read our noteAway, and will now push those
+// messages after all. Backfill would then fetch them a second time. If the neighbor does not push
+// them, it answers our GRAFT with another SKIP.
 func (t *Tree) crossesAway(l *link, o *origin, published instant) bool {
 	stopped := t.log.Evidence().LastSaved()
-	knowsAway := l.fork.compares // Both came with the same release.
+	knowsAway := l.fork.compares // A release that compares checksums also knows noteAway.
 	return !l.ready && knowsAway && o.Upto == 0 && published > stopped && !t.expired(stopped)
 }
 
@@ -115,9 +117,10 @@ func (b *backfill) unclaimedTooLong(o *origin, h *journal.Hole) bool {
 	case !linked && !lone && !abandoned:
 		return false
 	}
-	// A new link restarts the wait, because its neighbor may yet get the messages. A neighbor that has evicted them never will.
-	// Its link only shows that the mesh is changing, so it leaves just the time to find the other running peers. New links
-	// cannot extend the wait forever, because maxWait counts from the last progress.
+	// A new link restarts the wait, because its neighbor may yet get the messages. That does not
+	// apply to a neighbor that has evicted them. Its link only shows that the mesh is changing, so
+	// we wait just five more seconds to find the other running peers. New links cannot extend the
+	// wait forever, because the limit of ten minutes (maxWait) counts from the last progress.
 	since := max(o.waitsSince(h), b.hopedAt)
 	for _, l := range b.links {
 		if !goneThere(l.view(o)) {

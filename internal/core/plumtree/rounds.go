@@ -20,8 +20,8 @@ func (t *Tree) Expects(name wire.Origin, seq uint64, since time.Duration) bool {
 	return t.repair.brings(o, seq) || t.backfill.brings(o, seq)
 }
 
-// Approaches reports whether t has messages of the named origin, all of them before message seq, and
-// has got one since the given time.
+// Approaches reports whether we are catching up on the named origin, and have not reached message
+// seq yet. A message of that origin must have arrived since the given time.
 func (t *Tree) Approaches(name wire.Origin, seq uint64, since time.Duration) bool {
 	o := t.byName[name]
 	return o != nil && 0 < o.Upto && o.Upto < seq && o.movedAt >= since

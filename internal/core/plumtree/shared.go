@@ -36,7 +36,9 @@ type shared struct {
 	self    *origin   // self is the origin of the messages that this peer publishes.
 	links   []*link   // links is in the order in which the links came up.
 
-	repeating bool // A fork was detected, and the caller has yet to take some repeats (fork.go).
+	// repeating is true after a revert to a snapshot was detected, until the caller has taken all
+	// messages that it must publish again (fork.go).
+	repeating bool
 
 	stats Stats
 	out   Effects // out collects the effects since the last call of Tree.Effects.

@@ -24,16 +24,20 @@ const (
 	// messages are blocked meanwhile. Each downstream peer waits this long again after our own report, so the delay adds up
 	// per hop.
 	gapPatience = time.Second
-	// staleAfter is the age from which we skip a transient message without gapPatience. It is the timeout of a dead link, so a
-	// present neighbor has normally announced the message by then. A link that comes up later cannot fill the hole.
+	// staleAfter is the age from which we skip a missing transient message without waiting a second
+	// for other neighbors. It equals the timeout of a dead link, so a working neighbor has normally
+	// announced the message by then. A link that comes up later cannot bring it.
 	staleAfter = 3 * time.Second
 	// claimPatience replaces gapPatience when another neighbor claims to have the message.
 	claimPatience = 20 * time.Second
 )
 
-// update records a GAP or FLOOR frame, and reports whether it has new information. mark is our high-water mark. Reports
-// about messages above mark may alternate with reports about older messages. v.ahead preserves the former, so that the
-// latter do not restart the wait for message mark+1.
+// update records a GAP or FLOOR frame, and reports whether it has new information. mark is our
+// high-water mark.
+//
+// Reports about messages above mark may alternate with reports about older ones. If mark is 50, the
+// neighbor may send GAP 60, then GAP 10 in answer to backfill, and then GAP 60 again. v.ahead
+// preserves the first, so that the wait for message 51 does not restart.
 func (v *repairView) update(said shortfall, mark uint64, now instant) (news bool) {
 	if said.upto > mark && v.ahead.upto > mark {
 		v.lack = v.ahead
@@ -54,8 +58,9 @@ func (r *repair) onGivenUp(l *link, o *origin) {
 	v.repair.believed = v.has
 }
 
-// believes reports whether we may skip the messages of o that the neighbor on l lacks. The result is not stored, so a false
-// report from one neighbor does not affect other links.
+// believes reports whether we may accept the later messages of o from the neighbor on l, although
+// it lacks the next one that we need. Either we give the missing ones up, or backfill awaits them.
+// The result is not stored, so a false report from one neighbor does not affect other links.
 func (r *repair) believes(l *link, o *origin) bool { return r.givesUp(l, o) || r.goesAhead(l, o) }
 
 // givesUp reports whether we treat as lost the messages of o that both we and the neighbor on l lack. It also returns true

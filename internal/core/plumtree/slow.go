@@ -39,8 +39,9 @@ func (g *lag) add(age, now instant) {
 	g.until = max(g.until, now+min(age, stallMax))
 }
 
-// outwaitedAt returns when a wait that began at since has lasted lagFactor times the lag. The lag shrinks as time passes, so
-// this solves t - since = lagFactor * (endsAt - t).
+// outwaitedAt returns when a wait that began at since has lasted four times (lagFactor) the lag.
+// The lag shrinks as time passes, so this solves t - since = lagFactor * (endsAt - t). If the lag
+// is 1 s when the wait begins, the wait ends after 0.8 s, when 0.2 s of lag remain.
 func (g *lag) outwaitedAt(since instant) instant {
 	return (since + lagFactor*g.endsAt) / (1 + lagFactor)
 }

@@ -35,8 +35,9 @@ const (
 	headerBytes = 32
 )
 
-// onDescribed is called when the neighbor on l has reported its properties. If an eager neighbor needs no send window,
-// because its connection is fast, the withheld messages are released.
+// onDescribed is called when the neighbor on l has reported its properties. If it is an eager
+// neighbor and has measured a fast connection, it needs no send window, so the messages that were
+// held back are sent.
 func (p *push) onDescribed(l *link) {
 	if !l.far.Windowed && l.push.withholds && p.eager(l) {
 		p.release(l)

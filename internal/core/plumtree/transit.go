@@ -7,21 +7,23 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// We compute a message's age from the neighbor's CLOCK frames. A CLOCK does not show how long it was in transit, for example
-// in a stalled link or in the socket buffer of a paused peer. Delayed messages would then seem newer than later messages
-// from another link. So if a CLOCK arrives later than drift can explain, the offset between the two clocks moves only by the
-// usual drift. The first CLOCK after the stall corrects that estimate.
+// We compute a message's age from the neighbor's CLOCK frames, which give the offset between its
+// clock and ours. A CLOCK does not show how long it was in transit, for example in a stalled link
+// or in the socket buffer of a paused peer. If it is delayed by 2 s, the messages behind it seem 2
+// s newer than they are. So if a CLOCK arrives later than drift can explain, the offset moves only
+// by the usual drift. The first CLOCK after the stall corrects that estimate.
 //
-// The offset from a CLOCK's arrival time is an upper bound, so errors make a message seem newer. A message with a TTL must
-// never seem too new, so it needs a lower bound instead.
+// The offset from a CLOCK's arrival time is an upper bound, so errors make a message seem newer. A
+// message with a TTL must never seem too new, so it needs a lower bound instead.
 //
-// A frame that follows a PONG was sent after our PING. So each CLOCK gives two bounds on the offset: one from its arrival
-// time, and one from the send time of that PING. We keep the highest lower bound, which never makes a message seem too new,
-// however the clocks drift. To keep that bound tight, a timed link (see Tree.Time) periodically gets a CLOCK after a PONG.
+// A frame that follows a PONG was sent after our PING. For example, we send a PING at 100, and a
+// CLOCK that shows 40 arrives behind the PONG at 103. The offset is then between 60 and 63. We keep
+// the highest lower bound, which never makes a message seem too new, however the clocks drift. To
+// keep that bound tight, a timed link (see Tree.Time) periodically gets a CLOCK after a PONG.
 //
-// The first bound is set before the first message. A second empty IHAVE acknowledges a link's initial marks, as a PONG
-// would, and a CLOCK follows it. An earlier CLOCK gives no bound, because it may have been sent before our end of the link
-// came up.
+// The first bound is set before the first message. A second empty IHAVE acknowledges a link's
+// initial marks, as a PONG would, and a CLOCK follows it. An earlier CLOCK gives no bound, because
+// it may have been sent before our end of the link came up.
 
 const (
 	// tightenEvery is how often we send a CLOCK frame right after a PONG, which refreshes the neighbor's bounds on our clock

@@ -79,8 +79,10 @@ func (t *Tree) TakeNote(conn wire.Conn, note wire.Note) bool {
 	return true
 }
 
-// noteMarks saves the marks that the neighbor on l has just reported. It keeps an earlier saved mark that we have not
-// reached yet. Otherwise each new request would raise the target, and a lagging peer would never reach it.
+// noteMarks saves the high-water marks that the neighbor on l has just reported, as the targets
+// that a complete read must reach. It keeps an earlier target that we have not reached yet. If we
+// are at 70 and the target is 80, a new report of 95 changes nothing. Otherwise each request would
+// raise the target, and a lagging peer would never reach it.
 func (w *word) noteMarks(l *link) {
 	for _, o := range w.origins {
 		if v := l.view(o); v.atWord <= l.after(o) {
@@ -106,8 +108,9 @@ func (w *word) linkDown(l *link) {
 	}
 }
 
-// heardSince returns a verdict on whether every neighbor has reported its marks since time at. It schedules a request to
-// each neighbor that has not.
+// heardSince checks whether every neighbor has reported its high-water marks since time at, and
+// asks those that have not. The verdict is Wait while an answer is outstanding. It has the cause
+// Unreached if a neighbor has not answered within 30 seconds, or has disconnected first.
 func (w *word) heardSince(at instant) (v lack.Verdict) {
 	if w.cutOffAt >= at {
 		v.Cause = lack.Unreached

@@ -1,14 +1,17 @@
 package journal
 
-// After a restart, each range of numbers that the data folder lacks becomes a hole. The files do not
-// show whether its messages have yet to arrive, or whether a retention has deleted them. So the peer
-// saves, for each origin, the number up to which it has abandoned all that it lacks. It still asks
-// its neighbors for such messages, but waits for no absent machine.
+// After a restart, each range of sequence numbers that the data folder lacks becomes a hole. If the
+// files have messages 51 to 90, they do not show whether 1 to 50 have yet to arrive, or were
+// deleted for their age. So the peer saves, for each origin, the number up to which it has
+// abandoned the missing messages. It still asks its neighbors for them. But it does not keep
+// readers waiting for a switched-off machine that might have them.
 
-// abandonment is what the peer has abandoned of one origin.
+// abandonment records up to where the peer has stopped waiting for one origin's missing messages.
 type abandonment struct {
 	highest uint64 // highest is the last message that was deleted here, or that the peer has given up.
-	upto    uint64 // upto is like highest, but stays below the holes that the peer still waits for.
+	// upto is the number that is saved. It stays below any hole for which the peer still waits: if
+	// 21 to 30 are awaited and highest is 50, upto is 20.
+	upto uint64
 }
 
 // Abandon records that the peer has stopped waiting for the missing range of o that ends at seq.
@@ -18,7 +21,9 @@ func (g *Log) Abandon(o *Origin, seq uint64) {
 	}
 }
 
-// IsAbandoned reports whether h is a hole of o for which no absent machine is awaited.
+// IsAbandoned reports whether the peer has deleted or given up the messages in hole h of o, in this
+// run or an earlier one. Readers then do not wait for a switched-off machine that might have them.
+// Messages that a damaged disk has lost never count as abandoned.
 func IsAbandoned(o *Origin, h *Hole) bool { return h.High <= o.abandoned.upto && !h.Damage }
 
 // abandon implements Abandon, and reports whether the number to save has changed.
@@ -40,8 +45,9 @@ func (o *Origin) abandon(seq uint64) (changed bool) {
 	return changed
 }
 
-// reviewAbandoned is called after message seq has entered a hole. Some machine has had that message, so
-// the rest of the hole is worth a wait. It reports whether the number to save has changed.
+// reviewAbandoned is called after backfill has brought message seq. Some machine evidently still
+// has messages of that age, so the missing ones just below seq no longer count as abandoned. It
+// reports whether the number to save has changed.
 func (o *Origin) reviewAbandoned(seq uint64) (changed bool) {
 	if rest := o.Hole(seq - 1); rest.High > 0 && rest.Low < o.abandoned.upto {
 		o.abandoned.upto = rest.Low
@@ -50,7 +56,9 @@ func (o *Origin) reviewAbandoned(seq uint64) (changed bool) {
 	return o.abandon(0)
 }
 
-// restoreAbandoned applies the saved number to the holes of a restored origin.
+// restoreAbandoned is called at startup with the sequence number up to which the previous run had
+// stopped waiting for missing messages. It marks the holes up to that number as given up, so that
+// they are not counted as lost a second time.
 func (o *Origin) restoreAbandoned(upto uint64) {
 	upto = min(upto, o.Upto)
 	o.abandoned.upto = upto

@@ -25,7 +25,7 @@ func (g *Log) Expected() iter.Seq[loss.Expected] { return g.evidence.Expected(g.
 // IsGone reports whether readers have been notified that the messages of o up to seq will not arrive.
 func (g *Log) IsGone(o *Origin, seq uint64) bool { return g.evidence.IsGone(o.publisher, seq) }
 
-// Company returns an empty Company, which lists no neighbor.
+// Company returns an empty list of neighbors. It exists only so that old programs still compile.
 //
 // Deprecated: Use node.Node.Members, which lists the machines that are missing.
 func (g *Log) Company() *loss.Company { return new(loss.Company) }

@@ -34,8 +34,9 @@ func (pr *presenter) appendValues(r *Reader, list []Message, has func(values.Sta
 	return list
 }
 
-// Substitute overwrites m with other, but keeps the fields of m that report losses and that update the reader's position.
-// m.Current must be true.
+// Substitute replaces the content of m with other, but keeps the fields of m that report losses and
+// that update the reader's position. m must be a value from the table (m.Current), because a
+// position advances by the sequence number of any other message.
 func (m *Message) Substitute(other Message) {
 	other.Missed = m.Missed
 	other.Gap = m.Gap

@@ -13,8 +13,9 @@ type timeBounds struct {
 	// end is the reader's end time, as a duration since the peer started. For each publisher, the reader stops before the first
 	// message that was published after end.
 	end time.Duration
-	// asOf is the moment for which the read must be complete: the reader gets all messages in its range that the neighbors have
-	// at asOf. It equals end, or the time of the request if end was already in the past.
+	// asOf is the moment for which the read must be complete: the reader gets all messages in its
+	// range that the neighbors have at asOf. If a reader asks at 10:00 for the messages up to 9:00,
+	// asOf is 10:00. If it asks for those up to 11:00, asOf is 11:00.
 	asOf        time.Duration
 	someStopped bool // the reader has reached the end time in at least one origin; see readUpTo.stopped
 
@@ -22,7 +23,7 @@ type timeBounds struct {
 	start    time.Duration // the start time, as a duration since the peer started
 	askedAt  time.Duration // when the reader was created with its start time
 
-	hasVerdict bool        // reading.judge has been asked at least once whether more messages may arrive
+	hasVerdict bool        // the peer was asked at least once whether more messages may arrive
 	drained    bool        // the last Read returned all available messages; the reader may still wait for more
 	incomplete lack.Cause  // why the reader may have missed messages of its range; empty if it missed none
 	absent     lack.Absent // the unreachable peers, if incomplete is lack.Unreached
@@ -35,9 +36,13 @@ func (b *timeBounds) setEnd(end, now time.Duration) {
 	b.asOf = max(end, now)
 }
 
-// beginsAfter reports whether e was probably published before the reader's start time, so that the reader skips it. It is for a
-// message whose publication time is only an estimate (e.Held > 0). If e may have been published after the reader was created,
-// beginsAfter returns false, so that a wrong estimate cannot hide a new message.
+// beginsAfter reports whether a reader with a start time skips e, a message whose publication time
+// is only an estimate (e.Held > 0). It skips e if the estimate is before its start, unless e may
+// have been published after the reader was created. So a wrong estimate cannot hide a new message.
+//
+// For example, a reader asks at 10:00 for the messages since 9:00. It skips one that is probably
+// from 8:00 and certainly from before 9:30. It gets one that is probably from 8:00 but may be from
+// 10:05.
 func (b *timeBounds) beginsAfter(e *Entry) bool {
 	return b.hasStart && e.estimatedPublished() < b.start && e.Published < b.askedAt
 }
@@ -47,15 +52,17 @@ func (b *timeBounds) endsBefore(published time.Duration) bool {
 	return b.hasEnd && published > b.end
 }
 
-// needsVerdict reports whether the caller should now ask reading.judge if more messages of the reader's time range may arrive.
-// The first query is due as soon as the end time has passed, because a neighbor may leave before a long read finishes. Later
-// queries wait until the reader has read all available messages.
+// needsVerdict reports whether the caller should now ask the broadcast layer if more messages of
+// the reader's time range may arrive. The first query is due as soon as the end time has passed,
+// because a neighbor may leave before a long read finishes. Later queries wait until the reader has
+// read all available messages.
 func (b *timeBounds) needsVerdict(now time.Duration) bool {
 	return b.hasEnd && now >= b.end && (!b.hasVerdict || b.drained)
 }
 
-// takeVerdict applies an answer of reading.judge, and reports whether the read has ended. If so, it records why the result may
-// be incomplete. atEnd means that the reader is not waiting for backfill. lost means that the reader was notified of a loss.
+// takeVerdict applies the broadcast layer's answer to whether more messages may arrive, and reports
+// whether the read has ended. If so, it records why the result may be incomplete. atEnd means that
+// the reader is not waiting for backfill. lost means that the reader was notified of a loss.
 func (b *timeBounds) takeVerdict(verdict lack.Verdict, atEnd, lost bool) (ended bool) {
 	b.hasVerdict = true
 	// A reader that waits for backfill normally does not end. But if verdict.Cause says that the backfill cannot arrive, the

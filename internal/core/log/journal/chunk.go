@@ -26,7 +26,7 @@ type Entry struct {
 	Seq       uint64
 	Published time.Duration
 	Before    time.Duration // the latest possible publication time of the origin's previous message
-	Held      time.Duration // how much later Published is than the estimated publication time; see custody.go
+	Held      time.Duration // the safety margin in Published, beyond the estimate; see custody.go
 	Prev      Place         // where the same publisher's previous message is in the log
 	off, size uint32        // the offset and length of the message's frame in Chunk.buf
 	body      uint32        // the length of the message's body
@@ -52,7 +52,8 @@ const (
 	Delayed // the message was delayed while its publisher was down or isolated, so readers get it with Message.Late
 )
 
-// Late is the name under which package peer/journal exports Expired. Everywhere else, a late message is one that was delayed.
+// Late is an old name of the flag Expired, which package peer/journal still exports. It has nothing
+// to do with Message.Late, which comes from the flag Delayed.
 const Late = Expired
 
 // weight returns the number of bytes that the chunk counts toward the log's size limit.
@@ -84,7 +85,8 @@ func EntriesFrom(c *Chunk, p Place) []Entry {
 	return c.entries[p.Index:]
 }
 
-// SameBurst reports whether next is the successor of e at its origin, with the same date and flags.
+// SameBurst reports whether next is the next message of the publisher of e, and has the same date
+// and flags. A link can then send both without checking each.
 func SameBurst(e, next *Entry) bool {
 	return next.Seq == e.Seq+1 && next.Slot == e.Slot && next.serial == e.serial &&
 		next.Published == e.Published && next.Held == e.Held && next.Flags == e.Flags
@@ -153,13 +155,16 @@ const (
 	// a second. The first messages of a short burst cost the most, so burstBytes is small.
 	burstBytes = 16 << 10
 	burstRate  = 1 << 20
-	// While the log has less than youngLogBytes, slowBurstRate is enough, because page faults slow a
-	// busy machine's first burst down. In a full log, that rate would only cost memory.
+	// While the log has less than youngLogBytes, a quarter of that rate counts as a burst, because
+	// page faults slow the first burst on a busy machine down. In a larger log, the lower rate
+	// would only waste memory.
 	youngLogBytes = 4 << 20
 	slowBurstRate = burstRate / 4
 )
 
-// filledInBurst reports whether the messages of c, which ends now, were a burst in a log of logBytes.
+// filledInBurst reports whether c, which has just become full, was filled fast enough to count as a
+// burst. logBytes is the size of the log. The next chunk's memory is then prepared in advance
+// (Log.OnBurst).
 func (c *Chunk) filledInBurst(now time.Duration, logBytes int) bool {
 	rate := time.Duration(burstRate)
 	if logBytes < youngLogBytes {

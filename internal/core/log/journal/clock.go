@@ -13,7 +13,7 @@ type logClock struct {
 	retain    time.Duration    // the retention time of messages
 	wallAhead time.Duration    // how far the wall clock has been set forward since the peer started
 	timeline  *timing.Timeline // stores the current time
-	lastEntry lastDate         // for dateEntry
+	lastEntry lastDate         // caches the last conversion in dateEntry
 }
 
 // lastDate remembers the last conversion of a log time. The messages of a burst have the same

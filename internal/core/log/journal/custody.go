@@ -8,16 +8,21 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Each message in the log has a date, Entry.Published. The date decides which readers get the message and when it expires.
-// Usually the date is the estimated publication time. Where a wrong estimate could make a reader skip the message, the date is
-// later than the estimate, by Entry.Held. There are two such cases:
+// Each message in the log has a date, Entry.Published. The date decides which readers get the
+// message and when it expires. Usually the date is the estimated publication time. Where a wrong
+// estimate could make a reader skip the message, the date is later than the estimate, by
+// Entry.Held. There are two such cases:
 //
-//   - A peer restarts from its data folder. It moves the dates of the local messages that no neighbor had acknowledged forward
-//     by the downtime. This is called a hold (package segment).
-//   - A neighbor's date for a message is only an estimate. The peer then uses the latest possible date (timing.Doubts).
+//   - A peer restarts from its data folder. It moves the dates of the local messages that no
+//     neighbor had acknowledged forward by the downtime. This is called a hold (package segment).
+//   - A neighbor's date for a message is only an estimate. The peer then uses the latest possible
+//     date (timing.Doubts).
 //
-// Readers see the estimated publication time, not the date. The order of delivery, reads by time, TTLs and the table of values
-// also use the estimate.
+// For example, a peer publishes a message at 9:59, stops at 10:00 and restarts at 12:00. The
+// message's date becomes 11:59, and Entry.Held is two hours.
+//
+// Readers see the estimated publication time, 9:59. The order of delivery, reads by time, TTLs and
+// the table of values also use the estimate.
 
 // catchUpAfter is a threshold for Log.Shared. Neighbors acknowledge messages up to a point in time, which on a healthy link
 // advances by one second with each ping. If that point jumps by more than catchUpAfter, a neighbor has caught up on a backlog,
@@ -40,8 +45,9 @@ func (o *Origin) estimatedPublished() time.Duration { return o.Published - o.las
 // LastHeld returns how much later the date of the last message of o is than its estimated publication time.
 func LastHeld(o *Origin) time.Duration { return o.lastHeld }
 
-// HasUnknownAge reports whether message e of o was in the data folder when the peer started with its wall clock behind. That
-// downtime counts as zero, so the message may be much older than its date says.
+// HasUnknownAge reports whether message e of o may be much older than its date says. That is so if
+// it was in the data folder when the peer started with a wall clock that had gone back, as on a
+// machine without a clock battery. The peer cannot measure such a downtime, and counts it as zero.
 func HasUnknownAge(o *Origin, e *Entry) bool { return e.Seq <= o.undated }
 
 // Unshared returns the time up to which neighbors have acknowledged the messages that entered the mesh at this peer. Any such
@@ -82,8 +88,8 @@ func (c *custody) isUnshared(o *Origin) bool { return o.Local && o.Published >= 
 // HasNeighbors records whether the peer currently has a neighbor.
 func (g *Log) HasNeighbors(linked bool) { g.evidence.HasNeighbors(linked) }
 
-// LearnDoubt processes a loss.NoteDoubt, in which a neighbor reports that some of its message timestamps are only estimates. It
-// adds the report to theirs, the list of such reports from that neighbor.
+// LearnDoubt processes a note in which a neighbor reports that some of its message timestamps are
+// only estimates. It adds the report to theirs, the list of such reports from that neighbor.
 func (g *Log) LearnDoubt(theirs *timing.Doubts, note wire.Note, arrived time.Time) {
 	g.evidence.LearnDoubt(theirs, note, arrived)
 }
@@ -123,9 +129,12 @@ func (g *Log) Dated(o *Origin, seq uint64, date, moved time.Duration) {
 	}
 }
 
-// followStep notifies loss.Evidence that the wall clock was set forward by ahead, which means that the last downtime was longer
-// than estimated. It first subtracts the amount by which the clock was already known to be behind at startup. It ignores a
-// remainder below segment.ClockStepMin, as segment.Saver does.
+// followStep is called when the wall clock was set forward by ahead since the start. The last
+// downtime was then longer than estimated, and followStep records by how much.
+//
+// For example, the folder ends at 10:00, the clock shows 7:00 at startup, and NTP then sets it
+// forward by five hours. Three of those only make up for the known error, so the downtime was two
+// hours. A remainder below segment.ClockStepMin is ignored, as segment.Saver does.
 func (g *Log) followStep(ahead time.Duration) {
 	if step := ahead - g.store.custody.behind; step >= segment.ClockStepMin {
 		g.evidence.OutageWasLonger(step.Round(time.Second))

@@ -58,8 +58,8 @@ func (pr *presenter) earlierStored(m *Message, filter wire.Filter, ran *Fetch) (
 	if begun == 0 {
 		return list, nil
 	}
-	// run is the last range of saved messages that starts at or below upto. It can end below upto, if the messages in between
-	// are missing or not saved yet.
+	// run is the last range of saved messages that starts at or below upto. It can end below upto,
+	// if the messages in between are missing or not saved yet.
 	run := runs[begun-1]
 	next = pr.store.files.newFetch()
 	next.query.Backward = true

@@ -5,11 +5,17 @@ import (
 	"hearsay/internal/core/log/loss"
 )
 
-// An early value has reached the table before its message has reached the log (package values). This
-// file decides which readers wait for the message.
+// Neighbors synchronize their tables of values independently of the log. So a topic's newest value
+// can reach the table before its message reaches the log, and is then called early.
+//
+// For example, a price changes from 1 to 8 during a partition. Afterward the table has 8
+// immediately, while the messages 2 to 8 are still in flight. A reader that got 8 from the table
+// would skip 2 to 7, because it never gets an older value. This file decides which readers wait for
+// the messages instead.
 
-// awaitsMessage reports whether v is early, and r will get it from the log after the topic's earlier
-// updates. A reader that begins with the current values does not wait for those.
+// awaitsMessage reports whether r must not get v from the table yet, because it will get the
+// message of v from the log, after the topic's earlier updates. A reader that has asked for the
+// current values first gets those immediately.
 func (pr *presenter) awaitsMessage(r *Reader, v *values.Value) bool {
 	s := &r.selection
 	switch {
@@ -29,15 +35,17 @@ func (pr *presenter) awaitsMessage(r *Reader, v *values.Value) bool {
 	return r.owed(r.upTo(o), v.Published+o.lastHeld)
 }
 
-// needsToFinish reports whether the initial values of r, or its read by time, are incomplete without v.
+// needsToFinish reports whether r is incomplete without v: v is one of the current values that r
+// has asked for, or lies in the time range of a reader with an end time.
 func (r *Reader) needsToFinish(v *values.Value) bool {
 	s := &r.selection
 	inRange := r.bounds.hasEnd && !r.bounds.endsBefore(v.Published)
 	return (inRange || v.Revision <= s.closing) && s.selects(v.Topic, v.Hidden)
 }
 
-// BeginWith records that the owner of r has got these current values for filters that it is about to
-// add. If one is early, r then gets none of the older updates that are still in flight.
+// BeginWith records that the owner of r has got these current values, for filters that it is about
+// to add to r. The messages that led to such a value may still be in flight. r then skips them, so
+// that the topic does not go back to an older value.
 func (g *Log) BeginWith(r *Reader, current []Message) {
 	table := g.values.table
 	for i := range current {

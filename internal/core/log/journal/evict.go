@@ -48,9 +48,10 @@ type demand struct {
 	noRoom        uint64        // how many backfilled messages were refused, or evicted before the backfill ended
 
 	settles int // counts the calls of Log.Settle; when it changes, readers check for backfilled messages
-	// A reader that waits for backfill must call await again after each Log.Settle, or its wait expires. slack is the number of
-	// extra Log.Settle calls that a wait survives. It is 1 for a log with a data folder, because such a peer requests backfill
-	// before its readers have had a chance to call await again. Otherwise it is 0.
+	// A reader that waits for backfill must call await again after each Log.Settle, or its wait
+	// expires. slack is the number of extra Log.Settle calls that a wait survives. It is 1 for a
+	// log with a data folder, because such a peer requests backfill before its readers have had a
+	// chance to call await again. Otherwise it is 0.
 	slack int
 }
 
@@ -58,7 +59,7 @@ type demand struct {
 type awaited struct {
 	above uint64        // readers need only messages with a higher sequence number
 	since time.Duration // readers need only messages published at or after this time
-	round int           // demand.settles + 1, as of the last time that a reader waited
+	round int           // dates the wait, in calls of Log.Settle; 0 if no reader has waited
 }
 
 var endOfAll = Place{math.MaxUint32, 0}
@@ -161,7 +162,8 @@ func (d *demand) countNoRoom(mem *memory, c *Chunk, now time.Duration) {
 	}
 }
 
-// countRefused adds messages to d.noRoom that are not backfilled because the data folder has no room for them.
+// countRefused counts messages that are not backfilled because the data folder has no room for
+// them.
 func (d *demand) countRefused(messages uint64) { d.noRoom += messages }
 
 // closeIfKindChanges keeps messages that arrived with a delay out of the chunks of those that arrived on time, so that each

@@ -2,9 +2,9 @@ package journal
 
 import "time"
 
-// fileCursor is a reader's state for reading from the data folder. While the cursor is active, walker.plan chooses each next
-// batch. A batch is either a page from disk, or a list of in-memory messages that precede the next page. The zero value is
-// inactive.
+// fileCursor is a reader's state for reading from the data folder. While the cursor is active, the
+// reader alternates between pages from disk and lists of in-memory messages, so that it gets both
+// in order of publication. walker.plan chooses each batch. The zero value is inactive.
 type fileCursor struct {
 	pages  Pages // the page that the reader is reading or waiting for
 	active bool  // walker.plan picks the next messages, and Reader.memory.place is not used

@@ -47,7 +47,8 @@ type originInFiles struct {
 	droppedSeq       uint64        // the highest sequence number that has been dropped from memory
 	droppedPublished time.Duration // the latest publication time among the messages dropped from memory
 	expiredUpto      uint64        // the highest sequence number of a message with the flag Expired
-	hadNoRoom        bool          // demand.noRoom already includes the refused backfill of this origin
+	// the backfill that the folder had no room for was already counted
+	hadNoRoom bool
 }
 
 // instant converts a timestamp on disk (Unix nanoseconds) to a duration since the peer started.
@@ -146,8 +147,9 @@ func (fs *fileStore) replaceParts(o *Origin, former, added []*segment.Part, gone
 	return o.Changes != before
 }
 
-// abandonDeleted is called after the retention has deleted a segment. had lists the messages of o that
-// the segment contained.
+// abandonDeleted is called after a segment was deleted for its age or for lack of space. had lists
+// the messages of o that it contained. They are recorded as given up, so that the peer does not
+// wait for them after a restart.
 func (fs *fileStore) abandonDeleted(o *Origin, had *segment.Part) {
 	for _, run := range had.Runs {
 		for _, last := range o.stock.Lacks(run) {
@@ -244,8 +246,9 @@ func (fs *fileStore) noteLeaving(c *Chunk) (lost bool) {
 	return lost
 }
 
-// hasRoom reports whether the data folder has room to backfill the missing range h. It has if the messages are recent enough to
-// be retained under the size limit. If readers are waiting for them, the folder may also grow to 1.75 times its limit.
+// hasRoom reports whether the data folder has room to backfill the missing range h. It has if the
+// messages are newer than those that the size limit has evicted. If readers are waiting for older
+// ones, the folder may grow to 1.75 times its limit to take them.
 func (fs *fileStore) hasRoom(o *Origin, h *Hole) bool {
 	c := fs.catalog
 	if fs.date(h.At) >= c.Horizon {

@@ -36,9 +36,10 @@ func (c *memoryCursor) popBacklog() Place {
 // waitsForHistory reports whether the reader cannot catch up until more backfill has arrived or has been abandoned.
 func (c *memoryCursor) waitsForHistory() bool { return c.awaitsHistory || c.blocked }
 
-// beginLookBack empties the backlog, and reports whether the reader should search for backfilled messages. A search is due if
-// Log.Settle was called since the last search, or if backfill has arrived while the reader was blocked. The arguments are the
-// current values of demand.settles and memory.prepended.
+// beginLookBack empties the backlog, and reports whether the reader should search for backfilled
+// messages. A search is due if backfill has paused or ended since the last search (Log.Settle), or
+// if it has brought messages while the reader was waiting for some. The arguments are the current
+// values of demand.settles and memory.prepended.
 func (c *memoryCursor) beginLookBack(settles, prepended int) (due, hasSettled bool) {
 	c.backlog = nil
 	hasSettled = c.settlesSeen != settles
@@ -58,8 +59,10 @@ func (c *memoryCursor) jumpTo(end Place, settles int) {
 	c.settlesSeen = settles - 1
 }
 
-// noteSkip is called after a Router may have moved the cursor from the given place. A new chunk may have evicted messages
-// that wait behind the cursor, so the reader must count its missed messages, as it does in a scan.
+// noteSkip is called after a Router may have moved the cursor past messages that the reader does
+// not want. from is the cursor's earlier place. If the cursor has entered a new chunk, that chunk
+// may have evicted earlier messages that the reader has yet to read. So the reader must count its
+// missed messages, as it does whenever it enters a chunk by itself.
 func (c *memoryCursor) noteSkip(from Place, prepended int) {
 	if c.place.chunk != from.chunk && (c.blocked || c.prependedSeen != prepended) {
 		c.uncounted = true

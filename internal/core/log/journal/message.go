@@ -18,9 +18,10 @@ type Message struct {
 	Text      []byte       // the payload; it points into the log's memory and must not be modified
 	Missed    uint64       // how many messages the reader missed before this one, because they are no longer retained
 	Gap       bool         // an unknown number of messages before this one may be missing
-	// Late means that the message was delayed while its publisher was down or isolated. Published may then be an estimate that
-	// is based on a wall clock. Late is also set if the reader may have read the message before it resumed, because its position
-	// lacks marks at this peer.
+	// Late means that the message was delayed while its publisher was down or isolated. Published
+	// may then be an estimate that is based on a wall clock. Late is also set if the message may be
+	// a duplicate, because the reader has resumed from a position that does not show all of its
+	// progress.
 	Late bool
 
 	TransientMissed uint64 // how many transient messages the reader missed before this transient message

@@ -54,8 +54,8 @@ func (t *originTable) all(yield func(*Origin) bool) {
 	}
 }
 
-// serves reports whether the origin that c identifies is still in the table. Only the messages of such origins are sent to other
-// peers.
+// serves reports whether the publisher of the log message c, which carries a kept value, is still
+// in the table. Only the messages of such publishers are sent to other peers.
 func (t *originTable) serves(c values.Carrier) bool {
 	if c.Serial == 0 {
 		return false
@@ -64,7 +64,8 @@ func (t *originTable) serves(c values.Carrier) bool {
 	return o != nil && o.serial == c.Serial
 }
 
-// allowSavedSplits raises every origin's limit on holes to maxSavedSplits. It is called once some peer of the mesh has a disk.
+// allowSavedSplits raises the number of holes that each origin may have from 32 to 4,096. It is
+// called once some peer of the mesh has a disk, because each damaged record makes a hole.
 func (t *originTable) allowSavedSplits() {
 	for o := range t.all {
 		o.roomy = true

@@ -37,7 +37,9 @@ type pagedOrigin struct {
 	entry       Entry // the template for the origin's entries in the page
 	sealer      wire.Sealer
 	expiredUpto uint64
-	passing     int // if the origin's last entry in the page is a spanPassed, its index plus 1; otherwise 0
+	// passing lets adjacent ranges of skipped messages merge. If the origin's last entry in the
+	// page is such a range, passing is its index plus 1. Otherwise it is 0.
+	passing int
 }
 
 // span describes one entry of a page that was read from disk. An entry is usually one message, but it can also stand for a
@@ -222,8 +224,10 @@ func (f *pageSink) Pass(want int, r segment.Run) {
 	o.passing = len(f.spans)
 }
 
-// keepBeforeEnd corrects the estimated publication time of e, a range of skipped messages, if
-// restarts have moved its date beyond the query's end. Otherwise the reader would stop there.
+// keepBeforeEnd keeps a reader with an end time from stopping too early at e, a range of skipped
+// messages. A restart may have moved the range's date from 9:00 to 11:00, although the pager has
+// found it to be before the end of 10:00. keepBeforeEnd sets e.Held to one hour, so that the
+// estimated publication time is not after the end.
 func (f *pageSink) keepBeforeEnd(e *Entry, since int64) {
 	if date := int64(e.Published) + f.zero; date >= since && date > f.query.Until {
 		e.Held = time.Duration(date - f.query.Until)

@@ -10,19 +10,26 @@ import (
 	"hearsay/internal/core/log/timing"
 )
 
-// This file keeps a position short. It has three means, and none of them makes the reader skip a message:
+// A position has one mark (the last sequence number read) for each publisher, and its text has room
+// for about 500. This file keeps it short. It has three means, and none of them makes the reader
+// skip a message:
 //
-//   - Folding replaces marks with the citation of a bundle that lists them.
+//   - Folding replaces 32 marks with one citation: the ID of a bundle, which is a shared list of
+//     those marks (package bundle). A mark that is no citation is called plain.
 //   - Expiry drops the marks of publishers whose messages are long gone.
-//   - If the text still has no room, it leaves out marks. A reader that resumes from it gets those messages again.
+//   - If the text still has no room, it leaves out marks. A reader that resumes from it gets those
+//     messages again.
 
 const (
-	// markSpareShare of a position's room is never freed. So a small position has only plain marks, which every release knows.
+	// A position is shortened only while it uses more than an eighth (1/markSpareShare) of its
+	// room. So a small position cites no bundles, and every release can read it in full.
 	markSpareShare = 8
-	// maxMarksInMemory limits the marks that wait to be folded. It exceeds the table of origins, so that the marks of a whole
-	// backlog fit. At the limit, a quarter of them is left out.
+	// maxMarksInMemory limits the marks of a position in memory, before bundles replace them. It
+	// exceeds the size of the table of origins, so that the marks of a whole backlog fit. At the
+	// limit, a quarter of them is left out.
 	maxMarksInMemory = 16 << 10
-	// ownMarksKept is for how many of its latest peers a large position keeps the mark All.
+	// ownMarksKept is how many of the reader's own former peers a large position keeps skipping
+	// entirely. See settleOwnMarks.
 	ownMarksKept = 16
 )
 
@@ -33,7 +40,7 @@ func (p *Position) site() *siteView { return cmp.Or(p.view, noSite) }
 // retention is the longest time for which a peer of the mesh is known to keep messages.
 func (p *Position) retention() time.Duration { return max(p.kept, p.site().retain) }
 
-// see gives the position a snapshot of its peer.
+// see gives the position the current snapshot of its peer's bundles and publishers.
 func (p *Position) see(view *siteView) {
 	p.mayFold = p.mayFold || p.view != view
 	p.view = view
@@ -55,7 +62,8 @@ func (p *Position) cites(id uint64) bool {
 	return ok && p.marks[i].IsCitation()
 }
 
-// citationFor returns the index of a citation that stands for a publisher's messages up to seq.
+// citationFor returns the index of the entry that cites a bundle in which the publisher has at
+// least the sequence number seq.
 func (p *Position) citationFor(publisher, seq uint64) (index int, ok bool) {
 	highest, id := p.site().bundles.Highest(publisher, p.cites)
 	if highest == 0 || highest < seq {
@@ -78,8 +86,9 @@ func (p *Position) has(publisher, seq uint64) bool {
 	return ok
 }
 
-// fold cites bundles, the oldest first, until the position is small. A release without bundles takes a folded position for a full
-// one. So while the mesh has such a peer, fold only makes the marks fit into the text.
+// fold replaces marks with citations of bundles, the oldest first, until the position is small. A
+// release up to 0.7.0 cannot look bundles up, and may warn the reader of a loss instead. So while
+// the mesh has such a peer, fold replaces only as many marks as it must to fit the text.
 func (p *Position) fold() {
 	target := p.spareMarks()
 	if p.site().older {
@@ -106,8 +115,9 @@ func (p *Position) fold() {
 	p.dropCited()
 }
 
-// match reports whether the position has all entries of b. It returns the date for a citation of b, and how many marks that
-// citation would replace.
+// match reports whether the position may cite the bundle b, because the reader has read at least as
+// far as each entry of b. It returns the date for that citation, and how many marks it would
+// replace.
 func (p *Position) match(b *bundle.Bundle) (date time.Time, replaced int, ok bool) {
 	for _, e := range b.Entries {
 		i, ok := p.markFor(e.Publisher, e.Seq)
@@ -117,7 +127,8 @@ func (p *Position) match(b *bundle.Bundle) (date time.Time, replaced int, ok boo
 		m := p.marks[i]
 		if m.Publisher == e.Publisher && m.Seq == e.Seq {
 			replaced++
-		} else if m.Publisher == e.Publisher { // The publisher has spoken since, so its mark stays.
+			// The reader has read further than b says, so this mark stays.
+		} else if m.Publisher == e.Publisher {
 			m.Published = b.Written
 		}
 		date = later(date, m.Published)
@@ -125,7 +136,8 @@ func (p *Position) match(b *bundle.Bundle) (date time.Time, replaced int, ok boo
 	return date, replaced, true
 }
 
-// dropCited removes the marks for which a citation stands.
+// dropCited removes the marks that are redundant, because a cited bundle has the same or a higher
+// sequence number for their publisher.
 func (p *Position) dropCited() {
 	var kept []position.Mark
 	for _, m := range p.marks {
@@ -138,8 +150,12 @@ func (p *Position) dropCited() {
 	p.setMarks(kept)
 }
 
-// settleOwnMarks is for a reader that starts a peer of its own each time. Each of those peers leaves the mark All, which no bundle
-// can list. In a large position, all but the latest become ordinary marks, or are dropped if the peer never published.
+// settleOwnMarks is for a reader that starts a peer of its own each time, such as a cron job. The
+// reader skips its own peer's messages, so each run leaves a mark with the special number All. No
+// bundle can list such a mark, and a thousand runs would fill the position.
+//
+// So in a large position only the latest 16 stay. The others get the last sequence number that
+// their peer really published, or are dropped if it published nothing.
 func (p *Position) settleOwnMarks() {
 	census := p.site().census
 	if census == nil || len(p.marks) <= p.spareMarks() {
@@ -160,11 +176,12 @@ func (p *Position) settleOwnMarks() {
 	}
 }
 
-// expire drops the marks whose messages had long expired when the newest message was published. It drops plain marks only while the
-// position is large. It drops citations in any case, because their bundles will be deleted.
+// expire drops the marks that are two retention times older than the newest message read. Their
+// messages expired long ago. It drops a publisher's own mark only while the position is large. It
+// drops the citation of a bundle in any case, because the bundle will be deleted.
 //
-// In a mesh with data folders, a mark's date may come from a wrong wall clock. So there the peer must also be in sync with its
-// neighbors, and have no message of that publisher.
+// In a mesh with data folders, a mark's date may come from a wrong wall clock. So there the peer
+// must also be in sync with its neighbors, and have no message of that publisher.
 func (p *Position) expire() {
 	if p.amongDisks && (p.site().census == nil || p.resumed) {
 		return
@@ -192,8 +209,10 @@ func (p *Position) expire() {
 	p.setMarks(kept)
 }
 
-// passExpired moves the position's start past the expired messages of a dropped mark. It moves far beyond the mark, so that those
-// messages stay behind it however the peers' clocks drift. All messages in between have expired too.
+// passExpired moves the position's start time past the messages of a dropped mark, so that they are
+// not delivered again. With a retention of ten minutes, a mark of 9:00 moves the start to 9:05. The
+// extra half of the retention time allows for clocks that drift. It skips nothing, because the
+// messages up to 9:05 have expired too.
 func (p *Position) passExpired(m position.Mark) {
 	if since := m.Published.Add(max(timing.Slack, p.retention()/2)); since.After(p.since) {
 		p.since = since
@@ -201,7 +220,8 @@ func (p *Position) passExpired(m position.Mark) {
 	}
 }
 
-// isRetained reports whether the peer has a message for which m stands. Without a census, it assumes so.
+// isRetained reports whether the peer has an unexpired message of the publisher of m, or of any
+// publisher in the bundle that m cites. If the peer may not know all publishers yet, it assumes so.
 func (p *Position) isRetained(m position.Mark) bool {
 	site := p.site()
 	switch {
@@ -213,11 +233,15 @@ func (p *Position) isRetained(m position.Mark) bool {
 	return site.census.retains(m.Publisher)
 }
 
-// leaveOut limits the marks of f to the given number, and records that in f. The start does not move, so a reader that resumes
-// without those marks gets their messages again.
+// leaveOut limits the marks of f to the given number, and records that in f. The start time does
+// not move, so a reader that resumes without those marks gets their messages again.
 //
-// It first leaves out the marks that are unlikely to cause repeats: reports of losses, the reader's earlier peers, and publishers
-// of which the peer has no message. Then follow the oldest plain marks, and last the citations and the reader's current peer.
+// It leaves marks out in the order of the harm that this does:
+//
+//   - Those that are unlikely to cause duplicates: records of reported losses, the reader's own
+//     former peers, and publishers of which the peer has no message.
+//   - The other publishers' marks, the oldest first.
+//   - The citations of bundles, and the mark of the reader's current peer.
 func (p *Position) leaveOut(f *position.Fields, most int) {
 	excess := len(f.Marks) - most
 	if excess <= 0 {
@@ -255,7 +279,8 @@ func (p *Position) repeatsUntil(m position.Mark) time.Time {
 	return date.Add(timing.Slack)
 }
 
-// makeRoom is called when the position has maxMarksInMemory marks.
+// makeRoom frees a quarter of the marks. It is called when the position has maxMarksInMemory of
+// them.
 func (p *Position) makeRoom() {
 	p.compact()
 	p.sort()

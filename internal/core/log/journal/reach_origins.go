@@ -18,13 +18,16 @@ func (g *Log) LimitOrigins(limit OriginLimit) { g.store.origins.limit = limit }
 func (g *Log) OriginsMet() uint32 { return g.store.origins.met }
 
 // OriginReach estimates how long the table of origins keeps a publisher after its last message, at
-// the current rate of new publishers. It uses the same margins as [Log.Reach].
+// the current rate of new publishers. For example, a table of 10,000 lasts about a day at 10,000
+// new publishers a day, even if the retention time is a week. Like [Log.Reach], it returns the full
+// retention time while the table is less than three quarters full.
 func (g *Log) OriginReach(now time.Time) time.Duration {
 	return g.store.origins.reach(g.Instant(now), g.clock.retain)
 }
 
-// OriginBrink is like [Log.Brink], for the table of origins. An origin whose last message is no
-// newer than the result is close to eviction: newer ones fill seven eighths of the unreserved entries.
+// OriginBrink returns the time up to which publishers are close to eviction from the table of
+// origins. The publishers with a newer last message fill seven eighths of the entries that are not
+// reserved. If the table is not that full, the result is far in the past.
 func (g *Log) OriginBrink() time.Duration {
 	t := &g.store.origins
 	if t.limit == nil {
@@ -69,6 +72,6 @@ func (t *originTable) reach(present, retain time.Duration) time.Duration {
 	if time.Duration(lasts) >= retain-retain/8 {
 		return retain
 	}
-	// The reserved entries outlast their turn, so a new publisher has only the others.
+	// Reserved entries are not evicted in order of age, so new publishers share only the others.
 	return time.Duration(lasts * float64(room-reserved) / float64(room))
 }

@@ -144,8 +144,10 @@ func (fs *fileStore) restoreOrigin(o, found *Origin) (between int) {
 			o.Changes++
 			at := max(fs.instant(run.Before), previous)
 			heldFromHere := at+o.held <= fs.instant(run.Oldest)
-			// The missing messages may only seem expired because a wrong clock overstated the downtime. Neighbors would then
-			// still have them. So move their time forward by o.held, as was done for the saved messages that follow them.
+			// The missing messages may only seem expired, because a wrong clock has overstated the
+			// downtime. Neighbors would then still have them. The saved messages that follow them
+			// were moved forward by the downtime (o.held), so move the missing ones by the same
+			// amount.
 			var moved time.Duration
 			if heldFromHere && fs.evidence.HasExpired(at) {
 				moved = o.held

@@ -30,8 +30,8 @@ type Router struct {
 
 	examined    Place  // where the runs end; it equals to while the batch is usable
 	messages    int    // the number of messages in the runs
-	checkedRuns int    // how many runs IsUnsettled has compared with the readers
-	unsettled   bool   // see IsUnsettled
+	checkedRuns int    // how many of runs IsUnsettled has checked so far
+	unsettled   bool   // some idle reader cannot skip the batch, and must read
 	revision    uint64 // the table's changes up to this revision have been matched
 }
 
@@ -57,7 +57,7 @@ type routing struct {
 	router     *Router // the router that serves the reader; nil if there is none
 	routed     []Place // the messages of the router's batch that match the reader's filters
 	routedFrom Place   // the place from which the router has been matching messages for the reader
-	lastValue  uint64  // no later change of the table, up to Router.revision, matches the reader's filters
+	lastValue  uint64  // the revision of the last change of a value that matches its filters
 	woken      bool    // Wake was called since the last Read
 	awake      bool    // the reader is in Router.awake
 	owner      *Reader // for a cursor in the transient log, the reader that owns it; otherwise nil
@@ -147,8 +147,9 @@ func (t *Router) Extend(g *Log) {
 	t.route(&g.reading)
 }
 
-// Spares reports whether the caller may call Extend instead of Route. After Extend, only the readers that are not Idle need to
-// read. After Route, all readers must.
+// Spares reports whether the current batch may grow, so that the caller may call Extend instead of
+// Route. That saves work: after Extend only the readers that are not Idle need to read, but after
+// Route all must.
 func (t *Router) Spares(g *Log) bool {
 	at := t.from
 	g.store.memory.next(&at)

@@ -8,18 +8,20 @@ import (
 
 // This file lets an idle reader go without a Read for any length of time. Three things end that:
 //
-//   - The Router finds a message or a value for the reader, which is then Busy.
-//   - The log's Outlook changes.
-//   - The Router is unsettled, because some idle reader cannot simply skip the batch.
+//   - The Router finds a message or a value for the reader ([Router.Busy]).
+//   - Something changes that concerns all readers, such as a newly detected loss ([Log.Outlook]).
+//   - Some idle reader cannot simply skip the new messages, for example because they are from a
+//     publisher that is new to it ([Router.IsUnsettled]).
 //
-// Whatever else a Read comes to depend on must be added to one of them.
+// If Read comes to depend on any other state, one of these three must cover that state.
 
-// maxIdleBatch is the number of messages at which a batch unsettles its Router. It bounds the work
-// if all readers must scan the batch after all.
+// maxIdleBatch is the number of new messages after which even the idle readers must read. It bounds
+// the work if it turns out that they must all examine those messages themselves.
 const maxIdleBatch = 1024
 
-// Outlook summarizes what can change for a caught-up reader without a new message or value. Compare
-// two with ==.
+// Outlook is a comparable summary of all that can change for a caught-up reader without a new
+// message or value, such as detected losses. If it differs from the last one, idle readers must
+// read.
 type Outlook struct {
 	main, lane logOutlook
 	site       *siteView
@@ -57,8 +59,9 @@ func Wake(r *Reader) {
 	r.routing.router.wake(r)
 }
 
-// IsUnsettled reports whether the idle readers of t must read soon, although the batch has no match
-// for them. Call it after [Router.Busy]. The result stays true until the next batch.
+// IsUnsettled reports whether the idle readers of t must read soon, although no new message matches
+// their filters. Either one of them cannot skip the new messages unseen, or 1,024 messages have
+// accumulated. Call it after [Router.Busy]. The result stays true until the next call of Route.
 func (t *Router) IsUnsettled() bool {
 	if fresh := t.runs[t.checkedRuns:]; len(fresh) > 0 && !t.unsettled {
 		t.checkedRuns = len(t.runs)
@@ -69,8 +72,8 @@ func (t *Router) IsUnsettled() bool {
 	return t.unsettled || t.messages >= maxIdleBatch || t.lane != nil && t.lane.IsUnsettled()
 }
 
-// noteIdle is called when r becomes idle. A reader that waits for backfill depends on the state of
-// each hole, which the Outlook does not cover.
+// noteIdle is called when r becomes idle, and checks whether r may stay so. A reader that waits for
+// backfill may not. It depends on the state of each missing range, and no change of those wakes it.
 func (t *Router) noteIdle(r *Reader) {
 	waits := r.memory.waitsForHistory() || r.memory.uncounted
 	t.unsettled = t.unsettled || waits || !t.canSkip(r, t.runs)
@@ -79,8 +82,11 @@ func (t *Router) noteIdle(r *Reader) {
 	}
 }
 
-// canSkip reports whether r can pass the runs without a look at their messages. It does not call
-// Reader.upTo, which may overwrite the progress in a forgotten origin.
+// canSkip reports whether r can skip the given ranges of new messages without examining them. For
+// that, r must already be reading each of their publishers, and lack no earlier message.
+//
+// It does not call Reader.upTo. The log may have reused a publisher's slot, and upTo would then
+// erase the progress that is needed to count that publisher's losses.
 func (t *Router) canSkip(r *Reader, runs []originRun) bool {
 	if len(runs) > 0 && !t.hasMatchedFor(r) {
 		return false

@@ -8,8 +8,8 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Scan is a cursor over a range of one origin's messages, in memory and on disk. It passes over
-// those that the log lacks.
+// Scan is a cursor over a range of one origin's messages, in memory and on disk. It silently skips
+// the messages that the log lacks.
 type Scan struct {
 	Origin *Origin
 	After  uint64        // the range begins after this sequence number, which Read advances

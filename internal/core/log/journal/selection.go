@@ -26,13 +26,13 @@ type selection struct {
 	revision uint64      // the reader has processed the table's changes up to this revision
 	expired  uint64      // the reader has received the expiries of its values up to this revision, which may be ahead of revision
 	opening  uint64      // the table revision up to which the reader gets values before any log message
-	closing  uint64      // like opening, but the values follow the log's messages; see Reader.CatchUp
+	closing  uint64      // like opening, but it gets them after its backlog; see Reader.CatchUp
 
 	skips   bool      // the reader has skipped at least one message
 	skipped []skipped // for each origin, the last skipped message that is not yet in a checkpoint
 	newest  time.Time // the publication time of the newest skipped message
 
-	awaitsEarly bool // the reader cannot finish without an early value (early.go)
+	awaitsEarly bool // the reader waits for the message of a value in the table (early.go)
 	atEnd       bool // the last Read returned all remaining messages
 }
 

@@ -6,8 +6,9 @@ import (
 	"hearsay/internal/core/log/topic"
 )
 
-// maxScanRuns limits the runs of one origin in a SharedScan, because each match searches them. Only
-// a gap in the log begins a new run. At the limit the scan ends, and its readers continue alone.
+// maxScanRuns limits how many ranges of consecutive messages a SharedScan records for one origin,
+// because it searches them for each match. Only missing messages begin a new range. At the limit
+// the scan ends, and each reader continues alone.
 const maxScanRuns = 64
 
 // SharedScan reads a backlog once for many readers that have filters, as a [Router] does for new
@@ -17,7 +18,7 @@ const maxScanRuns = 64
 // It affects only performance: a reader that has left gets the rest from [Log.Read]. The zero value
 // is ready to use.
 type SharedScan struct {
-	lead    *Reader // starts no later than any follower; nil before the first Add
+	lead    *Reader // the shared cursor; nil before the first Add
 	filters topic.Tree[*Follower]
 	runs    map[*Origin][]scannedRun // what lead has passed, in the order of sequence numbers
 	full    bool                     // an origin has maxScanRuns runs
@@ -32,7 +33,8 @@ type Follower struct {
 	// empty if the reader does not get it. It is valid only during the call.
 	Take func([]Message)
 
-	// detached is set once the reader had to leave a match unread. It must then skip nothing more.
+	// detached is set once the reader could not take a matching message, for example because an
+	// earlier one is missing. The scan must then not move it any further.
 	detached bool
 }
 

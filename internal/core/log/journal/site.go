@@ -8,8 +8,10 @@ import (
 	"hearsay/internal/core/log/position"
 )
 
-// A position stays short because it cites bundles and drops expired marks (position_compact.go). Both depend on the state of the
-// peer and its mesh, but a position may live on another goroutine. So the log gives its positions immutable snapshots.
+// A position stays short by replacing its entries with references to shared lists (bundles), and by
+// dropping the publishers whose messages have expired (position_compact.go). Both depend on the
+// state of the peer and its mesh, but a position may live on another goroutine. So the log gives
+// its positions immutable snapshots of that state.
 
 // surveyEvery is the minimum interval at which a log asks its Site for news, unless the bundles have changed. It is short, because
 // a reader that a cron job starts may run for less than a second.
@@ -19,7 +21,8 @@ const surveyEvery = 100 * time.Millisecond
 type Site interface {
 	// LoadsValues reports whether the peer is still fetching the mesh's values, so that a missing bundle may arrive soon.
 	LoadsValues() bool
-	// HasOlder reports whether some peer may run a release that knows no bundles.
+	// HasOlder reports whether some peer may run a release up to 0.7.0, which cannot look bundles
+	// up.
 	HasOlder() bool
 	// LongestRetention returns the longest retention time that another peer has reported, or 0.
 	LongestRetention() time.Duration
@@ -55,7 +58,8 @@ type lastMessage struct {
 
 func (c *census) retains(publisher uint64) bool { return c.last[publisher].retained }
 
-// surveyor makes the snapshots for a log's positions. It also implements bundle.Log.
+// surveyor makes the snapshots of the peer's bundles and publishers that positions need. It also
+// implements bundle.Log.
 type surveyor struct {
 	store    *store
 	clock    *logClock
@@ -94,7 +98,9 @@ func (s *surveyor) view() *siteView {
 	return s.current
 }
 
-// renew returns c if it is still up to date, and otherwise a new census or nil.
+// renew returns the list of the peer's publishers. It reuses c unless a publisher was added, or c
+// is older than an eighth of the retention time. It returns nil if the list may be incomplete, so
+// that no position drops a publisher merely because this peer does not know it yet.
 func (s *surveyor) renew(c *census) *census {
 	origins := &s.store.origins
 	if c != nil && c.met == origins.met && s.clock.now()-c.takenAt < s.clock.retain/8 {
@@ -133,8 +139,10 @@ func (s *surveyor) CountPublishers() (known int, met uint32) {
 	return len(s.store.origins.byPublisher), s.store.origins.met
 }
 
-// LongestRetention is not sure at a peer without a data folder that knows of folders, but of no longer retention than its own.
-// Folders usually keep messages for days, and such a peer for minutes.
+// LongestRetention returns the longest retention time of any peer, and whether that result is
+// reliable. It is not if this peer has no data folder, knows that others have one, and has heard of
+// no retention longer than its own. Folders usually keep messages for days and such a peer for
+// minutes, so their reports have probably not arrived yet.
 func (s *surveyor) LongestRetention() (retain time.Duration, sure bool) {
 	retain = s.clock.retain
 	if s.site != nil {
@@ -143,15 +151,16 @@ func (s *surveyor) LongestRetention() (retain time.Duration, sure bool) {
 	return retain, retain > s.clock.retain || s.evidence.Saves() || !s.evidence.AmongDisks()
 }
 
-// HasRead is like [Position.Covers], but resolves the citations of p with the bundles that the log has now. It is for positions
+// HasRead reports whether the position p is at or past m. Unlike [Position.Covers], it first gives
+// p the log's current bundles, in which p may have to look the publisher up. It is for positions
 // that have been merged with others, or that have no reader.
 func (g *Log) HasRead(p *Position, m *Message) bool {
 	p.see(g.reading.tracker.surveyor.view())
 	return p.Covers(m)
 }
 
-// LacksMarks reports whether a reader may have read more than p can show at this peer. That is so if p had no room for some marks,
-// or cites a bundle that the log lacks.
+// LacksMarks reports whether a reader that resumes from p at this peer may get duplicates. That is
+// so if the text of p had no room for some publishers, or refers to a bundle that the log lacks.
 func (g *Log) LacksMarks(p *Position) bool {
 	fields := p.fields()
 	return fields.HasLeftOut() || fields.NeedsBundles() && g.reading.tracker.surveyor.catalog.Dictionary().Lacks(p.marks)

@@ -7,22 +7,26 @@ import (
 )
 
 // A new reader without history gets only new messages. At a peer that is up to date, those are all
-// that follow the last one of each origin, so no date matters. At a peer that may be behind, the next
-// messages can be hours old. The reader then begins each origin by date. Dates err on the late side,
-// so a message whose age is in doubt is delivered.
+// that follow the last one of each origin, so no date matters.
+//
+// At a peer that may be behind, the next messages can be hours old. For example, the peer has
+// message 7 of 8:00, and the reader starts at 10:00 while 8 to 90 are still in flight. The reader
+// then goes by date, and skips those from before 9:59:55. Uncertain dates are set late, so a
+// message whose age is in doubt is delivered.
 
 // backlogAge is how much older than a new reader a message must be to count as backlog. It is well
 // above the error of a date.
 const backlogAge = 5 * time.Second
 
-// backlogPause is how long a backlog may pause, and still count as arriving. A dead link is replaced sooner.
+// backlogPause is how long after its last old message a peer still counts as catching up. The time
+// is enough to replace a dead link.
 const backlogPause = 5 * time.Second
 
 // tailStart describes the start of a reader from Log.Tail. It is zero for other readers.
 type tailStart struct {
 	behind    bool          // The peer may have lacked older messages when the reader began.
 	raised    bool          // Reader.Since is later than the peer's start.
-	passed    bool          // The reader has passed over a message for that reason.
+	passed    bool          // The reader has skipped a message as older than its start.
 	wallAhead time.Duration // wallAhead is logClock.wallAhead when the reader began.
 }
 
@@ -52,7 +56,9 @@ func (d *reading) tail(own bool, logSince time.Duration) Reader {
 	return r
 }
 
-// beginsByDate reports whether the message after the last one of o may be too old for a new reader r.
+// beginsByDate reports whether a new reader r must check the dates of the next messages of o,
+// instead of taking all that follow the last one here. They may be old if the last one came from
+// the data folder, or if the peer is catching up.
 func (r *Reader) beginsByDate(o *Origin, logSince time.Duration) bool {
 	if o.restored && o.Published < logSince {
 		return true
@@ -70,8 +76,9 @@ func (g *Log) noteAge(published, now time.Duration) {
 	}
 }
 
-// Backlog returns when the latest message of a backlog was published, and when that backlog counts as
-// finished unless another old message arrives.
+// Backlog describes the peer's progress in catching up. reached is the publication time of the last
+// old message that has arrived. ends is when the catch-up counts as finished, unless another old
+// message arrives.
 func (g *Log) Backlog() (reached, ends time.Time) {
 	return g.clock.started.Add(g.store.backlogAt), g.clock.started.Add(g.store.backlogUntil)
 }
@@ -82,8 +89,10 @@ func (g *Log) IsInSync() bool {
 	return site == nil || site.IsInSync()
 }
 
-// followWallClock moves the start of r back to that of its peer if the wall clock has jumped. The
-// machine may have slept unnoticed, and the messages of that time would seem older than r.
+// followWallClock makes a new reader accept all messages since its peer's start, if the wall clock
+// has jumped forward since the reader began. The machine may have been asleep for an hour, without
+// its monotonic clock noticing. The messages of that hour would then seem older than r, and be
+// skipped.
 func (r *Reader) followWallClock(clock *logClock) {
 	if r.tail.raised && clock.wallAhead > r.tail.wallAhead+timing.Slack {
 		r.tail.raised = false
@@ -91,8 +100,9 @@ func (r *Reader) followWallClock(clock *logClock) {
 	}
 }
 
-// valuesSince returns the date from which r must get the values of the table. A new reader gets the
-// last value of a backlog, because its program may have read the one before.
+// valuesSince returns the date from which r must get the values of the table. A new reader skips
+// the old messages of a catch-up, but does get the value that they end on. Its program may have
+// just read an outdated value from this peer, and would otherwise keep it.
 func (r *Reader) valuesSince() time.Duration {
 	if r.tail.raised {
 		return 0

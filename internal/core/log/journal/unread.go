@@ -71,8 +71,8 @@ func (w *walker) unreadInFiles(r *Reader) (count uint64) {
 	return count + w.unreadHistory(r)
 }
 
-// unreadHistory counts the unread messages that unreadInFiles overlooks. unreadInFiles assumes that a message up to
-// Origin.droppedSeq can only be on disk. But backfill may have put such a message into memory without it being saved yet.
+// unreadHistory counts the unread messages that backfill has put into memory, and that are not
+// saved yet. unreadInFiles overlooks them, because it looks for such old messages only on disk.
 func (w *walker) unreadHistory(r *Reader) (count uint64) {
 	for _, c := range w.store.memory.chunks[:w.store.memory.find(middle)] {
 		for i := range c.entries {

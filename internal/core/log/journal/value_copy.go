@@ -9,7 +9,8 @@ import (
 // This file finds the values that must be republished as copies, because their last message will soon be evicted from the log.
 // Only neighbors that run earlier releases need those copies.
 
-// Horizon defines when a value must be republished as a copy. Either condition is enough.
+// Horizon defines when a value must be republished, because its last message will soon leave the
+// log. Either condition is enough.
 type Horizon struct {
 	Age   time.Duration // the value's last message is at least this old
 	Bytes int           // this many bytes were added to the log after the value's last message

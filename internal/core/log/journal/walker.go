@@ -88,7 +88,7 @@ func (w *walker) tryAdvance(r *Reader, o *Origin, e *Entry) bool {
 	if e.Seq != m.seq+1 && r.owed(m, e.Before) {
 		hole := o.Hole(e.Seq - 1)
 		if o.blocksReaders(hole) {
-			m.waitsFor = hole.High // Otherwise walker.plan could offer e again and again.
+			m.waitsFor = hole.High // Otherwise r could be offered e in an endless loop.
 		}
 		if after, since := r.need(o); w.store.keepsBefore(o, e, after, since) || o.blocksReaders(hole) {
 			r.memory.blocked = true

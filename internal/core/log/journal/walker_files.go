@@ -7,11 +7,13 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// If a reader's next message of some origin is no longer in memory, the reader reads pages from disk until it needs nothing
-// more from there. Then it reads the messages in memory, in order of publication.
+// If a reader's next message of some origin is no longer in memory, the reader reads pages from
+// disk until it needs nothing more from there. Then it reads the messages in memory, in order of
+// publication.
 //
-// One rule spans both memory and disk. If origin A published its last message before origin B published message m, the reader
-// gets all of A before m.
+// One rule spans both memory and disk. If origin A published its last message before origin B
+// published message m, the reader gets all of A before m. So when a machine restarts, the messages
+// of its first run precede those of its second.
 
 // hasInFiles reports whether the disk has a message of o that r may read, either now or after some in-memory messages.
 func (w *walker) hasInFiles(r *Reader, o *Origin) bool {
@@ -129,9 +131,11 @@ func (w *walker) nextPaged(r *Reader) (*Chunk, *Entry) {
 	}
 }
 
-// skipOlderInMemory is called before r reads message number below of o from disk. Earlier messages of o may be in memory. If
-// they were published before the reader's start time, skipOlderInMemory advances r past them. Otherwise r could count them as
-// missed, together with a missing range that follows them.
+// skipOlderInMemory is called before r reads message number below of o from disk. It advances r
+// past earlier messages in memory that are older than the reader's start time.
+//
+// For example, 1 to 5 are in memory and too old for r, 6 and 7 are lost, and 8 is on disk. Without
+// this step, r would count seven messages as missed instead of two.
 func (w *walker) skipOlderInMemory(r *Reader, o *Origin, below uint64) {
 	m := r.upTo(o)
 	if m.marked || below <= m.seq+1 {

@@ -2,12 +2,16 @@ package loss
 
 import "hearsay/internal/core/wire"
 
-// noteAbandoned is saved, and never sent. Its Count is the Publisher.Abandoned of the publisher Subject.
+// noteAbandoned is a note that is only written to the data folder. It says that the peer has
+// stopped waiting for the missing messages of the publisher Subject, up to the sequence number
+// Count.
 const noteAbandoned wire.NoteKind = "abandoned"
 
-// abandonedFacts returns a fact for each publisher of which the log has abandoned some messages. That excludes
-// a short-lived sender's only message. Beyond the limit it leaves the oldest publishers out,
-// whose holes a restart then awaits again.
+// abandonedFacts lists, for each publisher, the sequence number up to which the peer no longer
+// waits for missing messages. Without these facts, each restart would begin that wait again.
+//
+// Publishers with only one message are left out, because they have no earlier message to wait for.
+// If there are too many publishers, the oldest are left out too.
 func (e *Evidence) abandonedFacts(log Log) (facts []fact) {
 	var all []absence
 	for p := range log.Publishers {
@@ -25,5 +29,6 @@ func (e *Evidence) abandonedFacts(log Log) (facts []fact) {
 	return facts
 }
 
-// SavedAbandoned returns the Publisher.Abandoned that the data folder had at the start.
+// SavedAbandoned returns the sequence number up to which the previous run had stopped waiting for a
+// publisher's missing messages. It returns 0 if the data folder has no such record.
 func (e *Evidence) SavedAbandoned(publisher uint64) uint64 { return e.disks.abandoned.seq(publisher) }

@@ -19,24 +19,29 @@ type absence struct {
 
 	waitingSince   time.Duration // when this peer started to wait for the message; set only for expected messages
 	goneAtNeighbor bool          // a neighbor with a shorter retention has reported the message as gone
-	lastHere       uint64        // if goneAtNeighbor is set, the last sequence number received as of waitingSince
+	// lastHere is the last sequence number that had arrived from the publisher at waitingSince. If
+	// a later message arrives, the wait restarts. It is used only if goneAtNeighbor is set.
+	lastHere uint64
 }
 
 // absences tracks the messages that a peer knows of but cannot deliver to its readers.
 type absences struct {
 	gone     absenceList // messages that are no longer available
 	expected absenceList // messages that this peer or a neighbor lacks, and that may still arrive
-	lacking  bool        // reviewAbsences last found a message that may still arrive
+	lacking  bool        // the last periodic check found a message that may still arrive
 	overdue  bool        // a neighbor offers messages that should have arrived by now
 	losses   losses      // the queue of losses that the connected readers must process
 
-	copiedAt     time.Duration // when backfill last delivered a message
-	awaitedUntil time.Duration // see Evidence.AwaitsMachine
+	copiedAt time.Duration // when backfill last delivered a message
+	// awaitedUntil suspends the timeout for missing messages until this time, because a machine
+	// that is switched off or unreachable may have them.
+	awaitedUntil time.Duration
 }
 
 const (
-	// maxWait is how long a peer waits for an announced message, unless the message expires sooner or
-	// an absent machine may have it (site.go).
+	// maxWait is how long a peer waits for a message that a neighbor has announced, before it
+	// reports the message as lost. The wait ends sooner if the message expires. It lasts longer
+	// while a machine that may have the message on its disk is off or unreachable (site.go).
 	maxWait = 10 * time.Minute
 	// goneAtNeighborWait is how long a peer waits for a message that a neighbor has reported as gone. The wait restarts whenever
 	// another message of the same publisher arrives.
@@ -64,8 +69,9 @@ func (p Publisher) last() absence {
 // absenceList is a list of missing messages, sorted by byImportance. It has at most one entry per publisher.
 type absenceList []absence
 
-// byImportance sorts missing messages newest first, so that a full list drops the oldest. The entry of outagePublisher sorts
-// before all others. Its sequence number counts the mesh-wide outages, and must never be dropped.
+// byImportance sorts missing messages newest first, so that a full list drops the oldest. The entry
+// that counts the outages of the whole mesh (outage.go) always sorts first, because that count must
+// never be lost.
 func byImportance(a, b absence) int {
 	switch {
 	case a.publisher == b.publisher:
@@ -138,7 +144,7 @@ type losses struct {
 // lossEvent is one entry of losses.
 type lossEvent struct {
 	absence
-	forgotten Forgotten // set if the log had the message, but has removed its publisher
+	forgotten Forgotten // set if the messages did arrive, but the log has removed their publisher
 	late      bool      // the peer learned of the message late, for example after a partition
 	unnamed   bool      // the publisher and sequence number are unknown; only the publication time is set
 }
@@ -156,8 +162,8 @@ func (e *Evidence) addLoss(event lossEvent) {
 // total returns the number of losses so far, including those that were trimmed.
 func (l *losses) total() int { return l.trimmed + len(l.queue) }
 
-// Lacking reports whether the peer is waiting for a message that it knows to exist. That is so if the last periodic check found
-// such a message, or if Overdue was last called with true.
+// Lacking reports whether the peer is waiting for a message that it knows to exist. Readers do not
+// count as caught up meanwhile.
 func (e *Evidence) Lacking() bool { return e.absences.lacking || e.absences.overdue }
 
 // Overdue records whether a neighbor offers messages that should have arrived by now.
@@ -227,13 +233,16 @@ func (e *Evidence) learnGone(log Log, a absence) {
 	}
 }
 
-// reopenMisdated is called with a message that is gone. The list may have that message, or a later
-// one, with a clearly earlier date. Some data folder has then overestimated its downtime. In that
-// case reopenMisdated removes the entry, and returns it with the later date, to be learned again.
-// Otherwise it returns a.
+// reopenMisdated handles a second report of a loss that has a much later date than the first. A
+// peer that overestimates its downtime makes its messages seem too old, so the later date is the
+// safer one.
 //
-// Only a date from before the peer's start is corrected. Dates grow with each hop, so without that
-// bound the notes could go round for ever.
+// For example, message 9 is listed as lost with the date 8:00, so a reader that started at 9:00 was
+// not warned. Now a neighbor dates it 10:00. reopenMisdated removes the old entry and returns it
+// with the date 10:00, and the caller reports the loss again. In all other cases it returns a.
+//
+// Only a date from before this peer's start is corrected. Dates grow a little with each hop, so
+// without that bound peers would correct each other forever.
 func (e *Evidence) reopenMisdated(a absence) absence {
 	gone := &e.absences.gone
 	i := slices.IndexFunc(*gone, func(known absence) bool { return known.publisher == a.publisher })
@@ -249,8 +258,9 @@ func (e *Evidence) reopenMisdated(a absence) absence {
 	return known
 }
 
-// keepGone adds a to the list of messages that will never arrive. If the list is full, it drops the oldest entry and raises
-// e.watermark to that entry's time. It reports whether the list or the watermark has changed.
+// keepGone adds a to the list of messages that will never arrive. If the list is full, it drops the
+// oldest entry, and keeps only that entry's date, in e.watermark. It reports whether anything has
+// changed that the neighbors should learn.
 func (e *Evidence) keepGone(a absence) bool {
 	if e.absences.gone.has(a) {
 		return false
@@ -265,9 +275,11 @@ func (e *Evidence) keepGone(a absence) bool {
 	return isNews
 }
 
-// expect records that a message exists but has not arrived, and notifies the neighbors. If the list of such messages is full,
-// expect drops the oldest entry and reports it to readers as lost. It makes no report if the publisher's Claim still tracks
-// that message.
+// expect records that a message exists but has not arrived, and notifies the neighbors.
+//
+// If the list of such messages is full, expect drops the oldest entry. Nothing would then notice if
+// that message never arrives, so readers are warned immediately. The warning is not needed if a
+// neighbor has announced that message, because reviewClaim then still watches for it.
 func (e *Evidence) expect(log Log, a absence) {
 	all := &e.absences
 	a.waitingSince = e.Now()
@@ -275,7 +287,8 @@ func (e *Evidence) expect(log Log, a absence) {
 		return
 	}
 	dropped, full := all.expected.add(a, e.limits.absences)
-	// The full list of gone messages may already have dropped this one. Peers would then pass the note around for ever.
+	// Do not forward a note about an expired message that is older than the watermark. It may be a
+	// known loss that a full list has dropped, and peers would pass it around forever.
 	belowWatermark := e.HasExpired(a.published) && a.published <= e.watermark.at+timing.DateError
 	if (!full || dropped != a) && !belowWatermark {
 		e.share(a.fact(wire.NoteLacks))
@@ -335,6 +348,7 @@ func (e *Evidence) redateGone(log Log) {
 	}
 }
 
+// isOverdue reports whether the peer should stop waiting for a message, and declare it lost.
 func (e *Evidence) isOverdue(a absence) bool {
 	waited := e.Now() - a.waitingSince
 	// Backfill delivers the newest messages first, so a message from before the peer's start may arrive at the end of a long
@@ -345,8 +359,9 @@ func (e *Evidence) isOverdue(a absence) bool {
 	return e.HasExpired(a.published) || waited > maxWait && !e.AwaitsMachine() || a.goneAtNeighbor && waited > goneAtNeighborWait
 }
 
-// goneHere lists the messages that a new neighbor can never get from this peer. It returns the newest ones, at most limit of
-// them. The watermark is a time that no omitted message is newer than.
+// goneHere lists, for each publisher, the last message if a new neighbor can never get it from this
+// peer. It returns at most limit entries, the newest first. The second result stands for the
+// entries that were left out: none of them is newer than that time.
 func (e *Evidence) goneHere(log Log, limit int) (absenceList, watermark) {
 	var all []absence
 	for _, a := range e.absences.gone {

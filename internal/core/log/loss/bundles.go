@@ -8,8 +8,10 @@ import (
 	"hearsay/internal/core/log/timing"
 )
 
-// The position from which a reader resumes may cite bundles, which stand for many marks. A cursor looks those marks up in its
-// peer's dictionary.
+// A position has one mark (the last sequence number read) for each publisher, and an old site has
+// thousands of publishers. To stay short, a position replaces 32 marks with a citation: the ID of a
+// bundle, which is a shared list of those marks. Peers replicate the bundles. This file looks up
+// the marks that a resumed reader's position cites.
 
 // citations is a cursor's state for the bundles that its position cites.
 type citations struct {
@@ -28,7 +30,9 @@ func citationsOf(p *position.Fields) (c citations) {
 	return c
 }
 
-// UseBundles gives the cursor the peer's current bundles. It reports whether [Cursor.Mark] may have risen for some publishers.
+// UseBundles gives the cursor the bundles that the peer has now. It returns true if the reader was
+// missing a bundle. [Cursor.Mark] may then return higher numbers than before, so the caller must
+// ask again for each publisher.
 func (c *Cursor) UseBundles(d *bundle.Dictionary) (risen bool) {
 	if c.resumed == nil || c.resumed.cited.bundles == d {
 		return false
@@ -46,8 +50,9 @@ func (c *Cursor) UseBundles(d *bundle.Dictionary) (risen bool) {
 // LacksBundles reports whether the reader has resumed from a position that cites a bundle which the peer does not have.
 func (c *Cursor) LacksBundles() bool { return c.resumed != nil && c.resumed.cited.missing }
 
-// AwaitsNews reports whether the reader has resumed so recently that data from its previous peer may still be in flight. If so, it
-// makes sure that the reader is woken at the end of that time.
+// AwaitsNews reports whether a resumed reader should wait for data that may still be in flight from
+// its previous peer. That is so for 200 ms after it has resumed, and in this peer's first second.
+// AwaitsNews also schedules the reader's wake-up for the end of that time.
 func (c *Cursor) AwaitsNews(e *Evidence) bool {
 	if e.Now() >= discoveryFor && e.Now() >= c.resumed.at+newsFor {
 		return false
@@ -65,30 +70,48 @@ func (c *Cursor) Mark(publisher uint64) uint64 {
 	return max(c.marks[publisher], bundled)
 }
 
-// LacksMarks reports whether the reader may have read more than its position shows at this peer.
+// LacksMarks reports whether this peer cannot see all of a resumed reader's progress. Either the
+// position cites a bundle that the peer lacks, or its text had no room for some publishers.
 func (c *Cursor) LacksMarks() bool {
 	return c.resumed != nil && (c.resumed.cited.missing || c.resumed.position.HasLeftOut())
 }
 
-// MayRepeat reports whether the reader may already have read a message, because its position lacks marks. That is so for every
-// message from before the resume. The dates of the missing marks are of no use here, because another peer gave them.
+// MayRepeat reports whether a message may be a duplicate for a resumed reader, because this peer
+// cannot see all of the reader's progress. That applies to every message that was published before
+// the reader resumed. The position does say how old the missing entries are, but another peer
+// estimated those dates, and this peer may date the same messages differently.
 func (c *Cursor) MayRepeat(published time.Duration) bool {
 	return c.LacksMarks() && published < c.resumed.at+timing.Slack
 }
 
-// IsAged reports whether the reader has resumed from a position that is old enough to have dropped marks. DroppedOld is not enough
-// to tell: it compares the position's start with the time from which losses are reported, and a gap moves that time forward.
+// IsAged reports whether the position from which the reader resumed may have dropped the sequence
+// numbers of idle publishers. It errs on the side of true: it holds for any position whose start
+// time is more than one retention time before the position was saved.
+//
+// [Cursor.DroppedOld] can overlook such a position. Suppose that dropping entries has moved the
+// start time from 8:00 to 9:00. DroppedOld sees that only while losses are still reported from
+// 8:00, and a warning at 9:30 moves that time to 9:30.
 func (c *Cursor) IsAged() bool { return c.resumed != nil && c.resumed.aged }
 
-// MayHaveDropped reports whether the position may have dropped the mark of a message with that date. It
-// drops the marks of expired messages, but a wrong clock can make a message seem expired too soon.
-// If such a message has no mark, it is either a repeat or a late arrival.
+// MayHaveDropped reports whether the reader may have read a message with this date, even if its
+// position does not list the message's publisher.
+//
+// A position drops a publisher once its messages have expired, but a wrong clock can make them seem
+// expired too soon. For example, an old position says that the reader had read everything up to
+// 10:00. A message of 9:00 from an unlisted publisher is then either a duplicate or a late arrival,
+// and the peer cannot tell which.
 func (c *Cursor) MayHaveDropped(published time.Duration) bool {
 	return c.IsAged() && published < c.resumed.readUntil
 }
 
-// hadReadAll reports whether the reader's position shows that it had read every message up to a time before the position's cutoff.
-// A peer can name only its latest expired messages. So it cannot look the older ones up in a position with many publishers.
+// hadReadAll reports whether a resumed reader has certainly read all messages up to the given time.
+// It prevents a false warning at a site with thousands of publishers. There the peer has room to
+// list only the latest expired messages, and knows just one date for all older ones. So it cannot
+// compare their sequence numbers with the position, and goes by time instead.
+//
+// For example, the unlisted messages end at 9:00, and the reader had read everything up to 10:00.
+// It gets no warning, unless a message from before 9:00 has arrived late, after 10:00. The rule
+// applies only to a position that is large enough to cite bundles, and only up to its Cutoff.
 func (c *Cursor) hadReadAll(e *Evidence, published time.Duration) bool {
 	if c.resumed == nil || !c.resumed.position.NeedsBundles() {
 		return false

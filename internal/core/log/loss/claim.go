@@ -14,10 +14,12 @@ type Claim struct {
 	waitingSince time.Duration // when reviewClaim first saw the announcement
 	reviewed     bool          // waitingSince is set
 	shared       bool          // the neighbors know that this peer lacks the announced message
-	suspended    bool          // see Suspended
+	suspended    bool          // the message may be on a machine that is off or unreachable
 	givenUp      uint64        // the messages up to this sequence number were reported to readers as gone
 
-	old      uint64 // Evidence.Date leaves the timestamps up to this sequence number uncorrected
+	// old is the highest sequence number that was accepted as an old message, which no new reader
+	// expects. Evidence.Date must not move an earlier message's date forward, past that one's.
+	old      uint64
 	restored uint64 // at startup, the data folder had the messages up to this sequence number, or knew that they are gone
 }
 
@@ -49,7 +51,9 @@ func (c *Claim) Pending(last uint64) (seq uint64, published time.Duration, pendi
 	return c.seq, c.published, c.seq > max(last, c.givenUp)
 }
 
-// Suspended reports whether the announced message waits for an absent machine, which may take days.
+// Suspended reports whether the announced message has been missing for 30 seconds, and may be on a
+// machine that is off or unreachable. The peer may then wait for days, so readers continue with the
+// other publishers.
 func (c *Claim) Suspended() bool { return c.suspended }
 
 // claimed returns the highest message of p that a neighbor has announced, and whether this peer is still waiting for it.

@@ -8,7 +8,9 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Package timing has the rules of the mesh clocks. This file exchanges the clocks with the neighbors.
+// A mesh clock counts the time since some peer started, and all peers share it. A saved position
+// names such a clock, so that another peer can convert its times although their wall clocks differ.
+// Package timing has the rules. This file exchanges the clocks' readings with the neighbors.
 
 func clockFact(kind wire.NoteKind, c timing.Clock) fact {
 	return fact{kind: kind, subject: c.ID, at: c.Zero, second: c.LastUsed}
@@ -26,7 +28,9 @@ func (e *Evidence) trustedClock(id uint64) (timing.Clock, bool) {
 	return e.clocks.Trusted(id, e.limits.clocks, e.disks.inMesh)
 }
 
-// keepPrivate stores a clock that only this peer's readers use. If the list is full, the new clock is dropped and counted.
+// keepPrivate stores an unreliable reading of a clock, such as one restored after a very long
+// downtime. This peer converts positions with it, but does not send it to neighbors. If the list is
+// full, the new clock is dropped and counted.
 func (e *Evidence) keepPrivate(c timing.Clock) {
 	if full := e.clocks.KeepPrivate(c, maxClocks); full {
 		e.overflow(limitClocks)
@@ -35,7 +39,8 @@ func (e *Evidence) keepPrivate(c timing.Clock) {
 
 // learnClock processes a neighbor's report of the oldest clock that it knows, and forwards the report if this peer adopts it.
 func (e *Evidence) learnClock(c timing.Clock) {
-	// Existing positions that refer to the clock must use the new reading too. The report is no use of the clock.
+	// If saved positions refer to this clock, update the reading that is kept for them. Do not
+	// update LastUsed, because no new position was made.
 	if e.clocks.IsUsed(c.ID) {
 		e.keepClock(timing.Clock{ID: c.ID, Zero: c.Zero, LastUsed: math.MinInt64})
 	}
@@ -44,8 +49,10 @@ func (e *Evidence) learnClock(c timing.Clock) {
 	}
 }
 
-// DateClock corrects a wire.NoteUsed for its time in transit, which may have been as long as onItsWay. It changes the note only
-// if this peer does not know the note's clock yet.
+// DateClock corrects a neighbor's reading of a clock (wire.NoteUsed) for the note's time in
+// transit, which was at most onItsWay. A delayed reading is too low, so positions would seem too
+// recent, and their readers would skip messages. The note changes only if the clock is new to this
+// peer.
 func (e *Evidence) DateClock(note wire.Note, onItsWay time.Duration) wire.Note {
 	if note.Kind == wire.NoteUsed {
 		note.Age += e.clocks.TransitAllowance(note.Subject, onItsWay)
@@ -78,7 +85,8 @@ func (e *Evidence) keepClock(c timing.Clock) {
 	}
 }
 
-// repeatClocks sends the clocks that are due to the neighbors a second time, and returns when the next repeat is due.
+// repeatClocks sends some clocks' readings to the neighbors a second time, in case the first note
+// was delayed. It returns when to call it again.
 func (e *Evidence) repeatClocks() (next time.Duration) {
 	due, next := e.clocks.Repeats(e.Now(), e.disks.inMesh)
 	for _, c := range due {
@@ -87,8 +95,9 @@ func (e *Evidence) repeatClocks() (next time.Duration) {
 	return next
 }
 
-// takeJump adopts a neighbor's reading of a clock if the clock has jumped forward. Positions depend on the reading, so the peer
-// sends and saves a jump immediately.
+// takeJump adopts a neighbor's reading of a clock if it is clearly ahead of this peer's reading.
+// That happens when this peer has underestimated a downtime. Resuming readers depend on the
+// reading, so the peer forwards and saves the correction immediately.
 func (e *Evidence) takeJump(kind wire.NoteKind, c timing.Clock) {
 	if e.clocks.TakeJump(c, e.disks.inMesh) {
 		e.SaveAgain()

@@ -8,17 +8,23 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// A peer that returns from its data folder must find out whether its mesh has kept running. Times cannot prove that: if the wall
-// clock has lost the downtime, a peer that started during the downtime seems to be older than the stop.
+// A peer that restarts from its data folder must find out whether any other peer has kept running
+// meanwhile. If none has, the messages of peers without a disk may be lost.
 //
-// So running peers pass a few random numbers on, called nonces. A peer saves them, but never sends one that it has only read from
-// its disk. If a neighbor knows a saved nonce, an unbroken chain of running peers has therefore carried it through the downtime.
+// Times cannot prove it. Suppose that the peer stops at 10:00 and restarts at 12:00, but its wall
+// clock still shows 10:00. A neighbor that started at 11:00 has run for an hour, so it seems to
+// have run since 9:00.
+//
+// So running peers share a few random numbers, called nonces. A peer saves them, but never sends
+// one that it has only read from its disk. If a neighbor knows a saved nonce, an unbroken chain of
+// running peers must have carried it through the downtime.
 
 // NoteNonce is the kind of note whose Subject is a nonce.
 const NoteNonce wire.NoteKind = "nonce"
 
-// maxNonces is how many nonces a peer keeps. All peers keep the lowest, so they agree. One would prove as much, but it would often
-// be displaced when two meshes merge. If all are displaced during a peer's downtime, readers get a needless gap.
+// maxNonces is how many nonces a peer keeps. All peers keep the lowest, so they agree on the set.
+// One nonce would be enough as a proof, but another would often displace it when two meshes merge.
+// If all eight are displaced during a peer's downtime, its readers get a needless warning.
 const maxNonces = 8
 
 // nonces is a sorted set of at most maxNonces nonces.
@@ -51,8 +57,10 @@ type continuity struct {
 	saved nonces // the nonces that the peer knew when it stopped
 
 	savedClock timing.Clock // the oldest mesh clock that the peer knew when it stopped
-	// foreignSince is the earliest start of a clock that a neighbor has used in place of savedClock. It is 0 if none started
-	// before this run.
+	// foreignSince is the earliest start of a mesh clock, other than savedClock, that a neighbor
+	// has reported as its oldest. It is 0 if no such clock started before this run. Peers that had
+	// kept running would still know savedClock, so a different clock suggests that they have
+	// restarted.
 	foreignSince time.Duration
 }
 
@@ -67,8 +75,11 @@ func (e *Evidence) learnNonce(nonce uint64) {
 	}
 }
 
-// reviewNonces creates a nonce if this peer would need one after a stop, and its first neighbor had none. Only a mesh of peers
-// with and without disks needs nonces. A peer that may yet declare an outage creates none: see NextOutage.
+// reviewNonces creates the mesh's first nonce, if this peer has a disk and its first neighbor had
+// no nonce. Only a mesh of peers with and without disks needs nonces.
+//
+// A peer creates none while it is undecided whether its own last stop lost messages. NextOutage
+// relies on that: a nonce shows that no outage from before its creation is still to be declared.
 func (e *Evidence) reviewNonces() {
 	needed := e.disks.saves && e.amongDiskless() && !e.mayDeclareOutage()
 	if needed && e.informedAt != timing.Never && len(e.continuity.live) == 0 {
@@ -76,8 +87,9 @@ func (e *Evidence) reviewNonces() {
 	}
 }
 
-// noncesToSave returns the nonces that must have survived when this peer next returns. While its last stop is undecided, the
-// nonces of this run would prove nothing about that stop.
+// noncesToSave returns the nonces to look for after the next restart. They are normally those of
+// this run. But while it is undecided whether the mesh kept running during the previous downtime,
+// the old ones are saved again, because only they can decide that.
 func (e *Evidence) noncesToSave() nonces {
 	if e.disks.stop.diskless {
 		return e.continuity.saved
@@ -85,8 +97,9 @@ func (e *Evidence) noncesToSave() nonces {
 	return e.continuity.live
 }
 
-// compareClock processes a neighbor's report of its oldest clock. Peers that started at the same moment may each take their own
-// clock for the oldest, so a clock with the reading of the saved one is not foreign.
+// compareClock records whether a neighbor's oldest mesh clock differs from the one that this peer
+// had before it stopped. Peers that started at the same moment may each take their own clock for
+// the oldest. So two clocks whose readings are within half a second count as the same.
 func (c *continuity) compareClock(theirs timing.Clock) {
 	if theirs.ID != c.savedClock.ID && (theirs.Zero-c.savedClock.Zero).Abs() > timing.DateError {
 		c.foreignSince = min(c.foreignSince, theirs.Zero)
@@ -104,7 +117,9 @@ func (e *Evidence) keptRunning(stopped time.Duration) bool {
 	case len(c.saved) > 0 && !e.coverage.dropsNonces:
 		return false
 	}
-	// An older release has dropped the nonces, or has written the data folder. Its clocks give a weaker proof: a peer that started
-	// during the downtime has a foreign clock, which is as old as its coverage.
+	// There are no nonces to compare, because an older release has failed to forward or to save
+	// them. The clocks give a weaker proof. A neighbor that started during the downtime has a new
+	// mesh clock, and knows nothing from before that clock began. So if the mesh's knowledge goes
+	// back further than any new clock, some peer has kept running.
 	return e.coverage.since < c.foreignSince-timing.ClockTolerance
 }

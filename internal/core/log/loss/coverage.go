@@ -7,14 +7,17 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// coverage says since when the peer can account for every message of the mesh.
+// coverage says how far back an unbroken chain of running peers leads. For example, A runs from
+// 8:00 to 10:00, and B joins it at 9:00. B's coverage then begins at 8:00: for any message since
+// then, B either has the message or knows that it is missing.
 type coverage struct {
 	since       time.Duration // every message published since this time is either available or known to be absent
 	mixed       bool          // the mesh has had a peer of an older release, which does not pass shared clocks on
 	dropsNonces bool          // the mesh has had a peer of an older release, which does not pass nonces on
 }
 
-// allPassNonces is the Subject of a wire.NoteCovers if coverage.dropsNonces is false.
+// allPassNonces is a flag in the Subject of a wire.NoteCovers. It says that every peer of the mesh
+// forwards nonces (continuity.go). Older releases leave the Subject 0.
 const allPassNonces = 1
 
 func (c coverage) fact() fact {

@@ -14,7 +14,7 @@ type Cursor struct {
 	Cause    Cause  // the cause of the last gap
 	FromPast bool   // the reader started with old messages, or resumed from a position
 
-	proofs     proofs // which gaps are known losses
+	proofs     proofs // counts the gaps that are known losses, and not only possible ones
 	shown      uint64 // the part of Missed that was already reported with delivered messages
 	gapPending bool   // the next delivered message must report a gap
 
@@ -24,9 +24,11 @@ type Cursor struct {
 	reported   map[uint64]reported // the absent messages that were reported to the reader, by publisher
 	lastGoneAt time.Duration       // when the reader last got a gap for absent messages
 	toldUntil  time.Duration       // the reader was already warned of all losses before this time
-	cleared    time.Duration       // the result of Cleared
+	cleared    time.Duration       // see Cursor.Cleared
 
-	forgotReports bool // the map in the field reported has overflowed, so counting losses could count some twice
+	// forgotReports is set once the map of reported losses has overflowed. From then on, messages
+	// that never arrived are reported as gaps, because a count might include some twice.
+	forgotReports bool
 
 	marks   map[uint64]uint64 // the sequence numbers in the position from which the reader resumed, by publisher
 	resumed *resumption       // the other data of the position from which the reader resumed; nil if it has not resumed
@@ -47,12 +49,13 @@ func (e *Evidence) Tail(since, reportFrom time.Duration) Cursor {
 	return c
 }
 
-// Rewind prepares a new cursor for a reader that starts with old messages. It reports the losses that the peer detected before
-// the reader connected.
+// Rewind prepares a new cursor for a reader that asks for old messages. It reports the losses that
+// the peer detected before the reader connected. Their gaps count only as possible losses, because
+// nothing was promised to a reader that did not exist yet.
 func (c *Cursor) Rewind(e *Evidence, log Log, r Reader) {
 	c.FromPast = true
 	c.reportPast(e, log, r)
-	c.proofs = proofs{} // Nothing was promised to the reader before it existed.
+	c.proofs = proofs{} // None of the gaps so far is a known loss.
 }
 
 // Update reports to the reader the losses that the peer has detected since the last call. It returns false while a resumed
@@ -75,6 +78,7 @@ func (c *Cursor) Update(e *Evidence, log Log, r Reader) (mayRead bool) {
 // HasMarks reports whether the reader has resumed from a position that has a sequence number for at least one publisher.
 func (c *Cursor) HasMarks() bool { return len(c.marks) > 0 }
 
-// Cleared returns a publication time that concerns the publishers that the log has removed from its table. Each of their
-// messages before that time was either read by the reader or reported to it as lost.
+// Cleared returns a time before which the reader needs no further reports about publishers that the
+// log has removed. It has read their messages, or was told of their loss. A new position starts its
+// loss reports at that time, so that they are not repeated at another peer.
 func (c *Cursor) Cleared() time.Duration { return c.cleared }

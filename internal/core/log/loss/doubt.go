@@ -7,9 +7,13 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// A peer tells its neighbors of its doubts (timing.Doubt). When a neighbor first learns of a message from that peer, it
-// calculates the latest possible publication time. If one of the neighbor's readers may have started before that time, the
-// neighbor uses it as the message's date, so the reader gets the message.
+// A restarted peer estimates its downtime from the wall clock, so the dates of its saved messages
+// may be too early. It tells its neighbors the possible error, which is called a doubt
+// (timing.Doubt).
+//
+// For example, a peer reports a message of 8:00, with an error of up to two hours. The neighbor has
+// a reader that started at 9:00, and would skip that message. So the neighbor dates it 10:00, the
+// latest possible time, and the reader gets it.
 
 // NoteDoubt is the kind of note in which a peer reports that its older message timestamps are only estimates. The note encodes
 // a timing.Doubt. Age is the age of Until. Count is By in milliseconds. Subject is the time from Until to Latest in milliseconds.
@@ -41,8 +45,9 @@ func (e *Evidence) doubtFacts(outage time.Duration) (facts []fact) {
 	return facts
 }
 
-// LearnDoubt processes a NoteDoubt that arrived from a neighbor at the given time. It adds the note's content to theirs, which
-// records how uncertain that neighbor's timestamps are.
+// LearnDoubt processes a note in which a neighbor reports that some of its dates are only
+// estimates. theirs is the list of that neighbor's earlier reports, and LearnDoubt adds the new
+// one.
 func (e *Evidence) LearnDoubt(theirs *timing.Doubts, note wire.Note, arrived time.Time) {
 	e.addDoubt(theirs, asFact(note, min(e.Instant(arrived), e.Now())).doubt())
 }
@@ -59,8 +64,10 @@ func (e *Evidence) adopt(theirs *timing.Doubts) {
 	}
 }
 
-// horizon returns the time since which this peer would have received every message in its part of the mesh. The peer needs some
-// time to catch up with its first neighbors. Until then, horizon returns 0, which is the peer's start.
+// horizon returns the time back to which this peer has received every message of its part of the
+// mesh. A message that is new to this peer and may be newer than that time may be expected by a
+// reader. For 30 seconds after its first neighbor, the peer is still catching up, so the result is
+// 0, its own start.
 func (e *Evidence) horizon() time.Duration {
 	if e.informedAt < e.Now()-goneAtNeighborWait {
 		return e.coverage.since
@@ -68,11 +75,13 @@ func (e *Evidence) horizon() time.Duration {
 	return 0
 }
 
-// Date returns the publication time that this peer assigns to a message that a neighbor announces or sends. Normally that is
-// published, the neighbor's timestamp.
+// Date returns the publication time that this peer assigns to a message that a neighbor announces
+// or sends. Normally that is published, the neighbor's timestamp.
 //
-// If theirs says that published is only an estimate, the message may really be newer. If it could be newer than e.horizon(),
-// some reader may expect it. Date then returns the latest possible publication time, so that no reader skips it as too old.
+// theirs may say that published is only an estimate, and that the message may be newer. If it may
+// be so new that a reader expects it (see horizon), Date returns the latest possible time, so that
+// no reader skips it as too old. Otherwise Date keeps the estimate, and this peer warns its own
+// neighbors of the same error.
 func (e *Evidence) Date(theirs *timing.Doubts, p Publisher, seq uint64, published time.Duration) time.Duration {
 	if seq <= p.Claim.old {
 		return published
@@ -94,7 +103,9 @@ func (e *Evidence) Date(theirs *timing.Doubts, p Publisher, seq uint64, publishe
 	return published
 }
 
-// DateNote applies Date to a note about messages that are gone or missing. It returns other notes unchanged.
+// DateNote corrects the date in a neighbor's note about lost or missing messages, as
+// [Evidence.Date] corrects that of a message. Otherwise a loss could seem older than a reader,
+// which would then not be warned. Other notes are returned unchanged.
 func (e *Evidence) DateNote(log Log, theirs *timing.Doubts, note wire.Note, arrived time.Time) wire.Note {
 	if note.Kind == wire.NoteDropped {
 		return e.dateWatermark(log, theirs, note, arrived)
@@ -114,9 +125,10 @@ func (e *Evidence) DateNote(log Log, theirs *timing.Doubts, note wire.Note, arri
 	return note
 }
 
-// OutageWasLonger records how far the wall clock has been set forward since the peer started. The clock was behind by that
-// much, so the last downtime was longer than estimated. At the next start, the saved messages of earlier runs will seem older
-// by that amount. So the clock readings and error bounds that are saved from now on get the same correction.
+// OutageWasLonger records that the wall clock was set forward after the peer started, for example
+// by NTP. If it jumps from 10:00 to 12:00, the last downtime was two hours longer than estimated.
+// At the next start, the saved messages of earlier runs will seem two hours older. So the clock
+// readings and error bounds that are saved from now on get the same correction.
 func (e *Evidence) OutageWasLonger(by time.Duration) {
 	if e.correction.Lengthen(by) {
 		e.revision++

@@ -11,8 +11,10 @@ import (
 type Evidence struct {
 	timing.Timeline
 
-	informedAt time.Duration // when a neighbor first reported its coverage; timing.Never until then
-	joined     bool          // the peer is part of a mesh; if false, every position is trusted without checks
+	// informedAt is when a neighbor first told this peer how far back the mesh's knowledge goes. It
+	// is timing.Never until then.
+	informedAt time.Duration
+	joined     bool // the peer is part of a mesh; if false, every position is trusted without checks
 
 	limits    limits            // the size limits of the tables in this struct
 	overflows map[string]uint64 // how often each limit was reached
@@ -23,8 +25,8 @@ type Evidence struct {
 	forgotten lastNumbers // the last sequence numbers of the publishers that the log has forgotten
 	disks     disks       // which peers have a data folder, and whether this peer's last stop may have lost messages
 
-	site       Site       // where the other data folders are; nil without a roster
-	continuity continuity // whether the mesh has kept running since that stop
+	site       Site       // tells which machines are missing; nil if that is unknown
+	continuity continuity // whether other peers kept running while this one was down
 
 	clocks     timing.Clocks       // the mesh clocks, which convert the times in readers' positions
 	late       timing.LateArrivals // messages that arrived long after they were published

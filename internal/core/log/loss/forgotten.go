@@ -16,7 +16,7 @@ type LastNumber struct {
 	Lost      uint64        // the broadcast layer had stopped waiting for the messages up to this sequence number
 	Uncertain bool          // the publisher is unknown, but its entry may have been dropped when the table was full
 	own       bool          // the publisher was this peer
-	old       uint64        // see Claim.old
+	old       uint64        // the value of Claim.old, in case the publisher returns
 }
 
 // lastNumbers remembers the last sequence number of each publisher that the log has removed. It uses two maps, so that it can
@@ -68,8 +68,9 @@ func (t *lastNumbers) since(since time.Duration, own bool) []absence {
 	return list
 }
 
-// Meet is called when the log adds a publisher. It initializes the publisher's claim. If the log had forgotten the publisher
-// earlier, Meet returns the publisher's state at that time.
+// Meet is called when the log adds a publisher to its table, and initializes claim, the record of
+// what neighbors announce of that publisher. If the log has had the publisher before, Meet returns
+// its last sequence number, so that its messages are not delivered twice.
 func (e *Evidence) Meet(publisher uint64, claim *Claim) LastNumber {
 	before := e.forgotten.find(publisher)
 	claim.givenUp = before.Lost

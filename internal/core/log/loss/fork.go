@@ -2,12 +2,13 @@ package loss
 
 import "hearsay/internal/core/log/timing"
 
-// A peer that was reverted to a snapshot lacks the messages that it published between the snapshot
-// and the revert. It has used their sequence numbers again, so no reader can notice that. The peer
-// therefore records a lost message of a fictitious publisher, and its readers get a gap.
+// A fork happens when a virtual machine is reverted to a snapshot of its memory. Suppose that its
+// peer had published messages 1 to 5 at the snapshot, and 6 to 9 before the revert. It now lacks 6
+// to 9, and uses those numbers again, so its readers see no jump in the sequence. To warn them, the
+// peer records a lost message of a fictitious publisher.
 //
-// The other peers have those messages, and ignore the record. Only a peer that starts later with an
-// empty log adopts it, because it may copy the history from the reverted peer.
+// The other peers have the original messages, and ignore that record. Only a peer that starts later
+// with an empty log adopts it, because it may copy its history from the reverted peer.
 
 const (
 	// forkPrefix is the upper part of the ID of such a fictitious publisher. The bits of forkSuffix
@@ -21,7 +22,8 @@ func (e *Evidence) Forked(log Log, publisher uint64) {
 	e.Gone(log, forkPrefix|publisher&forkSuffix, 1, e.Now())
 }
 
-// isUnaffectedBy reports whether a is another peer's record of a fork that does not concern this peer.
+// isUnaffectedBy reports whether a is the record of another peer's revert to a snapshot, and can be
+// ignored here. It matters only to a peer that started after the revert, without saved messages.
 func (e *Evidence) isUnaffectedBy(a absence) bool {
 	copiesHistory := a.published < 0 && e.disks.lastSaved <= timing.LongAgo
 	return isFork(a.publisher) && !copiesHistory

@@ -7,7 +7,10 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// This file decides which messages count as late, and exchanges the late arrivals (timing.LateArrival) with the neighbors.
+// A message is late if it reaches a peer more than a second after its publication, for example
+// after a partition. A position that says "everything before 10:00 was read" is wrong for a message
+// of 9:00 that arrives at 11:00. So peers record such arrivals (timing.LateArrival), and tell each
+// other.
 
 func lateFact(l timing.LateArrival) fact {
 	return fact{kind: wire.NoteLate, at: l.Published, second: l.Arrived}
@@ -20,9 +23,9 @@ func (e *Evidence) lateFacts() (facts []fact) {
 	return facts
 }
 
-// isLate reports whether a message counts as late if this peer first learns of it now. A newly started peer is expected to
-// backfill old messages. So messages from before its start do not count until goneAtNeighborWait after its first contact with a
-// neighbor.
+// isLate reports whether a message counts as late if this peer first learns of it now. A new peer
+// fetches old messages as a matter of course. So messages from before its start count only from 30
+// seconds after its first contact with a neighbor.
 func (e *Evidence) isLate(published, now time.Duration) bool {
 	informed := e.informedAt < now-goneAtNeighborWait
 	return now-published > timing.LateAfter && (published >= 0 || informed)

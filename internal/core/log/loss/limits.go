@@ -15,9 +15,10 @@ const (
 	// maxForgotten is the number of publishers whose last sequence number the peer remembers after the log has removed them. At
 	// the limit, the older half is dropped, and Evidence.watermark rises to the newest publication time among them.
 	maxForgotten = 1 << 16
-	// maxClocks limits the table of clocks that positions use. At the limit, the least recently used clock is evicted. A reader
-	// whose position refers to that clock gets a gap when it resumes: see trustedClock. Most positions refer to the oldest
-	// clock, which is never evicted.
+	// maxClocks limits the table of the mesh clocks to which saved positions refer. At the limit,
+	// the least recently used clock is evicted. A reader whose position refers to that clock is
+	// warned of a possible loss when it resumes. Most positions refer to the oldest clock, which is
+	// never evicted.
 	maxClocks = 64
 	// maxLate limits the list of recent late arrivals. At the limit, the two entries with the closest arrival times are merged.
 	maxLate = 16

@@ -113,8 +113,8 @@ func (e *Evidence) ShortNotes(log Log) []wire.Note {
 	return e.asNotes(slices.Concat(e.openingFacts(), gone.facts(wire.NoteGone), lacking.facts(wire.NoteLacks), mark.facts()))
 }
 
-// openingFacts returns what a new neighbor is sent before the lists of missing messages: which peers have disks, the shared
-// clocks, e.coverage, and the late arrivals.
+// openingFacts returns what a new neighbor is sent before the lists of missing messages: which
+// peers have disks, the mesh clocks, how far back the mesh's knowledge goes, and the late arrivals.
 func (e *Evidence) openingFacts() []fact {
 	single := []fact{clockFact(wire.NoteClock, e.clocks.Oldest()), e.coverage.fact()}
 	return slices.Concat(e.diskFacts(), single, e.lateFacts(), e.usedClockFacts())

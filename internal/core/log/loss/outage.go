@@ -8,27 +8,27 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// After all peers have stopped, a shared clock that was restored from disk still lets a reader resume from its position. But
-// the disks may not have every message since that position. Messages may have been lost with peers that have no disk, or in
-// damaged records.
+// An outage is a stop of all peers that may have lost messages. After such a stop, a reader can
+// still resume from its position, but the disks may not have every message since then. Some may
+// have been only in the memory of peers without a disk, or in records that are now damaged.
 //
-// In that case the peer declares an outage. It records the outage as a lost message of the fictitious outagePublisher, so the
-// normal loss reporting applies. Every reader that started before the outage is warned once. A reader that started later stores
-// the outage's sequence number in its position, so that no peer warns it.
+// The peer records outage number n as the lost message n of a fictitious publisher, so the normal
+// loss reporting applies. Every reader that started before the outage is warned once. A reader that
+// started later stores the number n in its position, so that no peer warns it.
 
 // disks is what a peer knows about its own data folder and the data folders of other peers.
 type disks struct {
 	saves  bool // this peer has a data folder
 	inMesh bool // some peer of the mesh has a data folder
 
-	abandoned    absenceList // the saved notes of the kind noteAbandoned
-	partialTable bool        // see Evidence.HasPartialTable
+	abandoned    absenceList // the missing messages that the previous run had given up
+	partialTable bool        // the table of values has never been complete
 
 	linked     bool          // this peer has had a neighbor in this run
 	wasLinked  bool          // this peer had a neighbor in its previous run
 	joinedAt   time.Duration // when this peer first had a neighbor in a mesh with disks
 	disklessAt time.Duration // the last known time at which a peer without a disk was in the mesh
-	stampAt    time.Duration // the earliest time at which a backlog causes the next record
+	stampAt    time.Duration // limits the saves during a catch-up; see BacklogArrived
 	lastSaved  time.Duration // when the previous run wrote its newest record
 	stop       suspectStop   // this peer's last stop, until it is known whether that stop lost messages
 }
@@ -132,8 +132,12 @@ func (e *Evidence) outages() uint64 {
 	return gone[:min(len(gone), 1)].seq(outagePublisher)
 }
 
-// NextOutage returns the number that the next outage will get, for a reader's position. It returns 0 while the peer may yet learn
-// of an outage from before its start. A nonce rules that out, because its creator had decided about its own stop.
+// NextOutage returns the number that the next stop of all peers will get. A position stores it, so
+// that its reader is warned of exactly the later outages, whatever the clocks say.
+//
+// It returns 0, for unknown, while the peer may yet learn of an outage from before its own start. A
+// nonce (continuity.go) rules that out, because a peer creates one only after it has decided
+// whether its own last stop was an outage.
 func (e *Evidence) NextOutage() uint64 {
 	if len(e.continuity.live) == 0 || e.mayDeclareOutage() {
 		return 0
@@ -141,10 +145,12 @@ func (e *Evidence) NextOutage() uint64 {
 	return e.outages() + 1
 }
 
-// precedesOutage reports whether the reader has resumed from a position that was written before the outage with this number.
+// precedesOutage reports whether the reader has resumed from a position that was written before the
+// outage with this number.
 //
-// Dates cannot always tell. If a peer's wall clock has lost the downtime, the mesh clock continues from that peer's last record. A
-// reader that started after that record then seems to have started after the outage.
+// Dates cannot always tell. Suppose that a peer writes its last record at 10:00, a reader starts at
+// 10:05, and all peers stop at 10:10. If the peer restarts with its wall clock at 10:00, it dates
+// the outage before the reader's start.
 func (c *Cursor) precedesOutage(number uint64) bool {
 	if c.resumed == nil {
 		return false
@@ -157,9 +163,10 @@ func (s suspectStop) isSuspect() bool {
 	return (s.diskless || s.damaged) && !planted.On(planted.TrustDisks)
 }
 
-// unclearedStop returns e.disks.stop, updated with what neighbors have reported since. It clears diskless if some peer kept
-// running during the stop, or if another peer has already declared an outage. It clears damaged if a neighbor has connected,
-// because the neighbor repairs the damage.
+// unclearedStop returns the reasons that remain to fear that this peer's last stop has lost
+// messages. Peers without a disk are no longer a reason if some peer kept running, or if another
+// peer has already declared the outage. Damaged records are no longer a reason once a neighbor has
+// connected, because the neighbor repairs them.
 func (e *Evidence) unclearedStop() suspectStop {
 	s := e.disks.stop
 	at := s.at
@@ -171,15 +178,15 @@ func (e *Evidence) unclearedStop() suspectStop {
 	return s
 }
 
-// mayDeclareOutage reports whether it is still undecided if this peer's last stop lost messages. reviewStop decides that once
-// the peer has run for evidenceFor.
+// mayDeclareOutage reports whether it is still undecided if this peer's last stop lost messages.
+// The peer decides that at the latest five seconds after its start (reviewStop).
 func (e *Evidence) mayDeclareOutage() bool {
 	return e.disks.stop.isSuspect() && e.unclearedStop().isSuspect()
 }
 
-// reviewStop decides whether messages may have been lost when this peer last stopped. Neighbors have until evidenceFor to
-// connect and rule that out. If they do not, reviewStop records an outage, of which readers are warned. It returns true if it
-// is too early to decide.
+// reviewStop decides whether messages may have been lost when this peer last stopped. Neighbors
+// have five seconds (evidenceFor) to connect and rule that out. If they do not, reviewStop records
+// an outage, of which readers are warned. It returns true if it is too early to decide.
 func (e *Evidence) reviewStop(log Log) (undecided bool) {
 	s := &e.disks.stop
 	if !s.isSuspect() {

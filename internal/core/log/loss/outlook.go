@@ -2,10 +2,11 @@ package loss
 
 import "time"
 
-// Outlook summarizes the evidence on which a caught-up reader depends. While it stays the same,
-// Cursor.Update has nothing new to report to such a reader.
+// Outlook is a comparable summary of what the peer knows about losses and clocks. While it stays
+// the same, Cursor.Update has nothing new to report to a caught-up reader, so idle readers need not
+// be woken.
 type Outlook struct {
-	revision   uint64 // It rises with each new clock, late arrival, suspicion and sweep.
+	revision   uint64 // The revision rises whenever the saved evidence may have changed.
 	losses     int
 	lacking    bool
 	amongDisks bool
@@ -14,7 +15,8 @@ type Outlook struct {
 	clockZero  time.Duration
 }
 
-// WithoutPositions returns the part of o that concerns a log from which no reader resumes.
+// WithoutPositions returns o without the fields that matter only to resuming readers. It is for the
+// log of transient messages, in which no reader resumes.
 func (o Outlook) WithoutPositions() Outlook { return Outlook{losses: o.losses} }
 
 // Outlook returns the current Outlook.

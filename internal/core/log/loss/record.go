@@ -15,9 +15,12 @@ import (
 // These kinds of note are only saved, and never sent.
 const (
 	noteLinked  wire.NoteKind = "linked"  // the peer has had a neighbor
-	notePrivate wire.NoteKind = "dormant" // like wire.NoteUsed, for a private clock (timing.Clocks.Private)
-	noteStopped wire.NoteKind = "stopped" // stores suspectStop.diskless; Age encodes at, and Count is outages
-	noteDamaged wire.NoteKind = "damaged" // stores suspectStop.damaged; Age encodes at, and Count is outages
+	notePrivate wire.NoteKind = "dormant" // an unreliable reading of a mesh clock; see keepPrivate
+	// noteStopped and noteDamaged say that the previous run ended before it had decided whether an
+	// earlier stop lost messages. They store suspectStop.diskless and suspectStop.damaged. Age
+	// encodes the time of that stop, and Count is the number of outages before it.
+	noteStopped wire.NoteKind = "stopped"
+	noteDamaged wire.NoteKind = "damaged"
 	notePartial wire.NoteKind = "partial" // the table of values has never been complete
 )
 
@@ -103,7 +106,8 @@ func (e *Evidence) savedFacts(log Log) []fact {
 	return facts
 }
 
-// HasPartialTable reports whether the record says that the table of values has never been complete.
+// HasPartialTable reports whether this peer has never finished copying the mesh's kept values, in
+// this run or an earlier one.
 func (e *Evidence) HasPartialTable() bool { return e.disks.partialTable }
 
 // SetPartialTable sets the result of HasPartialTable, for this run and the next.
@@ -145,8 +149,9 @@ func (e *Evidence) Restore(log Log, s Saved) {
 	}
 	d.stop = suspectStop{damaged: s.Damaged, at: d.lastSaved, outages: wire.MaxSeq}
 	if s.Returns {
-		// A message that no neighbor had acknowledged is dated forward by the downtime. With its date, a peer that started during
-		// the downtime would seem to have kept running.
+		// The newest message may be dated after the stop, because a restart moves the dates of
+		// unacknowledged messages forward. With that date as the time of the stop, a neighbor that
+		// started during the downtime would seem to have kept running.
 		d.stop.at = min(d.stop.at, s.Stopped)
 	}
 	e.exposure.until = d.lastSaved

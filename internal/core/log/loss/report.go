@@ -12,11 +12,15 @@ import (
 // reported describes which absent messages of one publisher were already reported to a reader.
 type reported struct {
 	low, high uint64 // the range of sequence numbers; low is exclusive and high is inclusive
-	// at is the time of the report. The position's entry for the report gets this time, not the publication time. A full
-	// position drops its oldest entries first, so it keeps the report for longer than the publisher's own entry.
+	// at is the time of the report. The position's entry for the report gets this time, not the
+	// publication time. A full position drops its oldest entries first, so it keeps the report for
+	// longer than the publisher's own entry.
 	at      time.Duration
 	counted bool // the messages were added to Missed; if false, they were reported as a gap
-	ahead   bool // the reader had yet to reach low, so its position must store low too
+	// ahead means that the reader still had earlier messages to read. If it is at 2 and the
+	// messages 6 to 9 are lost, its position must store 5 as well as 9. Otherwise 3 to 5 would seem
+	// reported too.
+	ahead bool
 }
 
 // unknownDate is the argument of ReportUnnamed for messages that may have any date.
@@ -84,8 +88,9 @@ func (c *Cursor) reportForgotten(e *Evidence, r Reader, handle Forgotten) {
 	}
 }
 
-// reportAbsent reports messages that never reached this peer. It covers only those after the publisher's last message that did
-// arrive. The reader counts earlier missing messages itself when it skips them.
+// reportAbsent reports messages that never reached this peer. It covers only those after the
+// publisher's last message that did arrive. If that was 7 and message 10 is lost, it reports 8 to
+// 10. The reader counts a missing message 5 itself, when it moves from 4 to 6.
 func (c *Cursor) reportAbsent(e *Evidence, log Log, r Reader, a lossEvent) {
 	if last := e.lastHere(log, a.publisher); a.seq > last {
 		c.report(e, r, a, max(last, c.Mark(a.publisher)))
@@ -139,7 +144,7 @@ func (c *Cursor) isBefore(r Reader, publisher, seq uint64) bool {
 	return c.Mark(publisher) < seq && r.Progress(publisher) < seq
 }
 
-// mark passes the report to a position.
+// mark stores the report in the reader's position, by calling store for its one or two entries.
 func (told reported) mark(publisher uint64, store func(key, seq uint64, published time.Duration)) {
 	if told.ahead {
 		store(reportStartKey(publisher), told.low, told.at)
@@ -159,12 +164,13 @@ func (c *Cursor) remember(e *Evidence, publisher uint64, told reported) {
 	c.reported[publisher] = told
 }
 
-// skipOutage prevents a false warning about a mesh-wide outage that happened shortly before the reader's start. It marks such
-// an outage as already reported, and returns whether it did.
+// skipOutage prevents a false warning about a stop of all peers that happened shortly before the
+// reader's start. It records such an outage as already reported, and returns whether it did.
 //
-// Transit delays make the outage's time slightly later at each hop. So if the reader moves to another peer, the outage may seem
-// to be after its start. The mark prevents a warning there, because it uses the outage's sequence number, which is the same at
-// all peers.
+// Transit delays make the outage's time slightly later at each hop. An outage of 10:00:00.0 here
+// may be one of 10:00:00.2 at the next peer. A reader that started at 10:00:00.1 would be warned if
+// it moved there. The record prevents that, because it uses the outage's number, which is the same
+// at all peers.
 func (c *Cursor) skipOutage(e *Evidence, a absence) bool {
 	justBefore := c.ReportFrom-maxWait < a.published && !c.expects(lossEvent{absence: a})
 	if a.publisher != outagePublisher || !justBefore || a.seq <= c.reportedOf(outagePublisher).high {
@@ -190,8 +196,9 @@ func (c *Cursor) expects(a lossEvent) bool {
 // reader still gets it.
 func reportKey(publisher uint64) uint64 { return ^publisher }
 
-// reportStartKey returns the key under which a position records where a report begins. Without it, a report covers all that
-// follows the reader's progress.
+// reportStartKey returns the key under which a position records the sequence number after which a
+// reported loss begins. If the position has no such entry, the loss begins right after the last
+// message that the reader has read.
 func reportStartKey(publisher uint64) uint64 { return reportKey(publisher) ^ 1 }
 
 func (c *Cursor) reportedOf(publisher uint64) reported {

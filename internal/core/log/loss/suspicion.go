@@ -9,21 +9,23 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// A reader skips the messages that are older than its start time. After a restart, timestamps depend on an estimate of the
-// downtime, so a new message can wrongly seem that old. Evidence.Date corrects the timestamp, but that is not always enough.
-// The reader may resume at a peer that has the uncorrected timestamp. Or the reader's own start time may be wrong, because a
-// later downtime was underestimated.
+// A reader skips the messages that are older than its start time. After a restart, timestamps
+// depend on an estimate of the downtime, so a new message can wrongly seem that old. Evidence.Date
+// corrects the timestamp, but that is not always enough. The reader may resume at a peer that has
+// the uncorrected timestamp. Or the reader's own start time may be wrong, because a later downtime
+// was underestimated.
 //
-// So when a peer receives a message that such a reader might skip, it sends the affected range of start times to the mesh. This
-// range is called a suspicion. A resumed reader that started in the range is warned that it may have lost messages.
+// So a peer that receives such a message tells the mesh which start times are affected. This range
+// is called a suspicion. For example, a message is dated 8:00 but may be from 10:00. A resumed
+// reader that started between 8:00 and 10:00 is then warned of a possible loss.
 
 const (
 	// noteSuspect is the kind of note that warns of a message that readers may skip because its timestamp is wrong. The note
 	// encodes a timing.Suspicion. Age is the age of Until. Count is the age of Arrived in milliseconds.
 	// Subject is the time from From to Until in milliseconds.
 	noteSuspect wire.NoteKind = "suspect"
-	// noteAlone is only saved, and never sent. It means that no reader has started at this peer or its neighbors for the
-	// duration Age.
+	// noteAlone is only saved, and never sent. Its Age says for how long this peer has had neither
+	// a neighbor nor a reader with a position. No reader can have started here in that time.
 	noteAlone wire.NoteKind = "alone"
 )
 
@@ -77,8 +79,9 @@ type exposure struct {
 	endedAt   time.Duration   // when the peer last had a neighbor, or when the last run that had a reader with a position ended
 }
 
-// facts returns x.endedAt in the form in which it is saved. It returns nil while the peer has a neighbor or a reader with a
-// position. After a restart, the peer then assumes that readers may have started until the folder's last record.
+// facts returns the note that says since when no reader can have started here. It returns nil while
+// the peer has a neighbor or a reader with a position. After a restart, the peer then assumes that
+// readers may have started until the folder's last record.
 func (x *exposure) facts() []fact {
 	if x.linked || x.hasReader {
 		return nil
@@ -104,18 +107,27 @@ func (e *Evidence) ReaderBegins() {
 	}
 }
 
-// maxStarts limits the start times that a peer remembers. A reader whose start was dropped is treated
-// like one from another peer, so it may get a false gap.
+// maxStarts limits how many start times of new readers a peer remembers. A reader whose start time
+// was dropped is treated like one that began at another peer. It may get a false warning when it
+// resumes.
 const maxStarts = 1024
 
-// NoteStart records the start time in a new reader's first position.
+// NoteStart records the start time in a new reader's first position. If the reader later resumes in
+// the same run, the peer recognizes that time, and knows that no estimate of a downtime has
+// affected it.
 func (e *Evidence) NoteStart(since time.Duration) {
 	x := &e.exposure
 	x.starts = append(x.starts[max(len(x.starts)+1-maxStarts, 0):], since)
 }
 
-// Dated records that this peer stores a message under the timestamp date. moved is how far Date has moved that timestamp
-// forward. If some readers may skip the message as older than their start, Dated arranges for them to be warned.
+// Dated records that this peer stores a message under the timestamp date, which is later by moved
+// than the neighbor's timestamp. It arranges a warning for the resumed readers that may skip the
+// message:
+//
+//   - If the timestamp was moved from 8:00 to 10:00, those that started in between. Other peers may
+//     still have the message under 8:00.
+//   - If the message is from before this peer's last stop but is new to the peer, those that
+//     started here between the message and that stop.
 func (e *Evidence) Dated(claim *Claim, seq uint64, date, moved time.Duration) {
 	if moved > 0 {
 		e.suspect(timing.Suspicion{From: date - moved, Until: date, Arrived: e.Now(), Redated: true})
@@ -128,18 +140,19 @@ func (e *Evidence) Dated(claim *Claim, seq uint64, date, moved time.Duration) {
 	}
 }
 
-// Redated records that a neighbor dates a missing message, which this peer took to be no newer than
-// assumed. If the date is clearly later, a downtime was overestimated. Readers that started in
-// between may have passed over the message, so they are warned.
+// Redated records that a missing message has turned out to be newer than this peer assumed, because
+// a downtime was overestimated. If it was taken to be from 8:00 and is from 10:00, a reader that
+// started at 9:00 has not waited for it. Such readers are warned.
 func (e *Evidence) Redated(assumed, date time.Duration) {
 	if e.disks.inMesh && assumed < 0 && date > assumed+timing.Slack {
 		e.suspect(timing.Suspicion{From: assumed, Until: date, Arrived: e.Now()})
 	}
 }
 
-// maySkip reports whether a resumed reader may overlook the message that s describes, because the message's timestamp is too
-// early. There are two ways. The message may seem older than c.Since, so that it is not delivered. Or it may be lost and seem
-// older than c.ReportFrom, so that the loss is not reported.
+// maySkip reports whether a resumed reader may overlook the message that s describes, because the
+// message's timestamp is too early. There are two ways. The message may seem older than the
+// reader's start, so that it is not delivered. Or it may be lost, and seem older than the time from
+// which losses are reported.
 func (c *Cursor) maySkip(e *Evidence, s timing.Suspicion) bool {
 	ahead := c.resumed.ahead
 	if s.From < c.Since+ahead {
@@ -152,10 +165,12 @@ func (c *Cursor) maySkip(e *Evidence, s timing.Suspicion) bool {
 	return c.ReportFrom-c.Margin <= s.Until && slices.ContainsFunc(e.absences.gone, untold)
 }
 
-// beganInThisRun reports whether a resumed reader's first subscription was at this run of the peer, as
-// that of a new consumer group is. Its position then names the peer's start, or one that NoteStart has
-// recorded, to the millisecond. Like a reader that has never resumed, it depends on no estimate:
-// Evidence.Date gives it every message that may be newer than that start.
+// beganInThisRun reports whether a resumed reader first subscribed at this peer, and since the
+// peer's last start. That is usual for a new consumer group. The start time in its position then
+// equals the peer's own start, or a time that NoteStart has recorded, to the millisecond.
+//
+// Such a reader needs no warning about wrong dates. Its start time depends on no estimate of a
+// downtime, and Evidence.Date gives it every message that may be newer than that time.
 func (c *Cursor) beganInThisRun(e *Evidence) bool {
 	const rounding = 2 * time.Millisecond
 	move := c.resumed.move
@@ -169,9 +184,10 @@ func (c *Cursor) reportSuspicions(e *Evidence) {
 	if len(e.suspicions.All()) == 0 || from.method == timing.AtStart || planted.On(planted.SilentSuspicion) {
 		return
 	}
-	// The position may seem newer than it is. An idle peer does not save its clock reading. If it then restarts and
-	// underestimates its downtime, its shared clock goes back and repeats earlier readings. The error is at most that of the
-	// wall clock, which move.Shift measures, so subtract that.
+	// The position may seem newer than it is. An idle peer does not save its reading of the mesh
+	// clock. If it restarts and underestimates its downtime, that clock goes back and repeats
+	// earlier readings. The error is at most the difference between the mesh clock and the wall
+	// clock, which is move.Shift, so subtract that.
 	readUntil := c.ReadUntil(e) - timing.Bounded(from.move.Shift).Abs()
 	told := max(readUntil-timing.LateAfter, from.suspectedUntil)
 	for _, s := range e.suspicions.All() {
