@@ -196,5 +196,6 @@ func (b *backfill) keepsEntry(o *origin) bool {
 	return o.Published > b.brink.date
 }
 
-// evicted reports whether the neighbor has dropped hole h, and has lower retention limits than ours.
+// evicted reports whether the neighbor has dropped hole h, and has lower retention limits than
+// ours.
 func (v *backfillView) evicted(h *journal.Hole) bool { return v.lack.limited && v.lack.upto >= h.High }

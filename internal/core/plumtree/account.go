@@ -9,21 +9,26 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// This file works out which messages this peer is missing. It has no state of its own, and reads that of repair and
-// backfill.
+// This file works out which messages this peer is missing. It has no state of its own, and reads
+// that of repair and backfill.
 //
 //   - A message above our high-water mark for its publisher is missing if a neighbor offers it.
-//   - A hole is a range below that mark that we lack. Its messages are missing while we wait for them. After we have
-//     abandoned a hole, they still count until we have asked each neighbor for them.
-//   - A message that no neighbor offers, but that is known to exist, is expected for 30 seconds after the last news of it.
-//   - We learn of messages only from neighbors. So before Judge says that nothing is missing, it waits for each neighbor's
-//     current high-water marks (word.go).
-//   - For two seconds after the start, or after the last link has ended, we may not have found the neighbors that have more.
+//   - A hole is a range below that mark that we lack. Its messages are missing while we wait for
+//     them. After we have abandoned a hole, they still count until we have asked each neighbor for
+//     them.
+//   - A message that no neighbor offers, but that is known to exist, is expected for 30 seconds
+//     after the last news of it.
+//   - We learn of messages only from neighbors. So before Judge says that nothing is missing, it
+//     waits for each neighbor's current high-water marks (word.go).
+//   - For two seconds after the start, or after the last link has ended, we may not have found the
+//     neighbors that have more.
 
 const (
-	// searchFor is how long a peer looks for neighbors before it relies on having none, or only new ones.
+	// searchFor is how long a peer looks for neighbors before it relies on having none, or only new
+	// ones.
 	searchFor = 2 * time.Second
-	// underWayFor is how long a missing message may be in flight before this peer reports its state as loading.
+	// underWayFor is how long a missing message may be in flight before this peer reports its state
+	// as loading.
 	underWayFor = time.Second
 )
 
@@ -64,8 +69,9 @@ func (t *Tree) state() lack.State {
 	return lack.Complete
 }
 
-// Judge reports whether this peer has all messages in the time range of q. It may need to ask the neighbors for their
-// high-water marks first. The verdict is then Wait, and the caller must call Judge again later.
+// Judge reports whether this peer has all messages in the time range of q. It may need to ask the
+// neighbors for their high-water marks first. The verdict is then Wait, and the caller must call
+// Judge again later.
 func (t *Tree) Judge(q lack.Query) lack.Verdict {
 	wait := lack.Verdict{Wait: true}
 	heard := t.word.heardSince(q.AsOf)
@@ -137,8 +143,8 @@ func (l *link) counts() bool { return l.ready && !l.sender && !l.far.Visitor }
 
 func (t *Tree) hasNeighbor() bool { return slices.ContainsFunc(t.links, (*link).counts) }
 
-// isSearching reports whether this peer started less than searchFor ago, and has no neighbor that has run for at least that
-// long.
+// isSearching reports whether this peer started less than searchFor ago, and has no neighbor that
+// has run for at least that long.
 func (t *Tree) isSearching() bool {
 	if t.now >= t.word.startedAt+searchFor {
 		return false
@@ -174,7 +180,8 @@ func (t *Tree) lacksHistory(q lack.Query) bool {
 	})
 }
 
-// expected returns the verdict on messages in the time range of q that are known to exist, even if no neighbor offers them.
+// expected returns the verdict on messages in the time range of q that are known to exist, even if
+// no neighbor offers them.
 func (t *Tree) expected(q lack.Query) (v lack.Verdict) {
 	for _, o := range t.backfill.incomplete.list {
 		if o.backfill.suspended && o.Top().At >= q.Since {

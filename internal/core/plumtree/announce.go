@@ -10,26 +10,33 @@ import (
 
 // announcer is the part of repair that sends our high-water marks to neighbors.
 //
-//   - On a new link we send all our marks, and then an empty IHAVE to end the list. Before a FOLLOW or a GRAFT, and in
-//     answer to a FOLLOW, we send all marks that the neighbor does not know yet. Otherwise it would push messages that we
-//     already got from other neighbors.
-//   - At other times we announce only messages that the neighbor lacks and that we will not push. So marks mostly go to lazy
-//     links. There is one exception. If an eager neighbor announced a message and we got it from another link, we tell that
-//     neighbor, because it may withhold later messages until it knows.
-//   - A neighbor that announced a message first does not know that we have it too. We confirm such marks within a second.
-//     Otherwise it would push all those messages when the link becomes eager, or when it stops, however old they are.
-//   - A single message is announced 2 to 3 ms after it arrives, and later if the processors are busy.
-//   - Messages of one origin (publisher) that arrive within 50 ms of each other form a stream. A stream's marks are sent
-//     only every 100 ms, because an IHAVE costs as much as a message. To detect a loss sooner, a peer reports when the
-//     stream's next message is overdue. With a message every 10 ms, that is after 17 ms: one and a half intervals plus 2 ms.
-//     The peer then sends its mark on all lazy links, even to neighbors that know it, and the stream ends.
-//   - If a neighbor's IHAVE is behind our mark, we answer immediately with the marks that the neighbor lacks.
-//   - If the neighbor would treat our last message of an origin as history, a SKIP precedes the IHAVE. If that message is no
-//     longer in our log, we send GAP instead, so that the loss is visible.
+//   - On a new link we send all our marks, and then an empty IHAVE to end the list. Before a FOLLOW
+//     or a GRAFT, and in answer to a FOLLOW, we send all marks that the neighbor does not know yet.
+//     Otherwise it would push messages that we already got from other neighbors.
+//   - At other times we announce only messages that the neighbor lacks and that we will not push.
+//     So marks mostly go to lazy links. There is one exception. If an eager neighbor announced a
+//     message and we got it from another link, we tell that neighbor, because it may withhold later
+//     messages until it knows.
+//   - A neighbor that announced a message first does not know that we have it too. We confirm such
+//     marks within a second. Otherwise it would push all those messages when the link becomes
+//     eager, or when it stops, however old they are.
+//   - A single message is announced 2 to 3 ms after it arrives, and later if the processors are
+//     busy.
+//   - Messages of one origin (publisher) that arrive within 50 ms of each other form a stream. A
+//     stream's marks are sent only every 100 ms, because an IHAVE costs as much as a message. To
+//     detect a loss sooner, a peer reports when the stream's next message is overdue. With a
+//     message every 10 ms, that is after 17 ms: one and a half intervals plus 2 ms. The peer then
+//     sends its mark on all lazy links, even to neighbors that know it, and the stream ends.
+//   - If a neighbor's IHAVE is behind our mark, we answer immediately with the marks that the
+//     neighbor lacks.
+//   - If the neighbor would treat our last message of an origin as history, a SKIP precedes the
+//     IHAVE. If that message is no longer in our log, we send GAP instead, so that the loss is
+//     visible.
 //   - After sending FLOOR or GAP to a neighbor, we send an update when our holes change.
-//   - A GAP, FLOOR or SKIP frame may name a sequence number above our mark. We call that number a rumor. We forward it once,
-//     as a SKIP, to each neighbor that has some messages of the origin but has not reached that number. If the number is
-//     forged, it thus reaches the publisher, which detects the forgery.
+//   - A GAP, FLOOR or SKIP frame may name a sequence number above our mark. We call that number a
+//     rumor. We forward it once, as a SKIP, to each neighbor that has some messages of the origin
+//     but has not reached that number. If the number is forged, it thus reaches the publisher,
+//     which detects the forgery.
 type announcer struct {
 	*shared
 	push    *push
@@ -42,7 +49,8 @@ type announcer struct {
 	confirmAt instant
 }
 
-// stream tracks the intervals between an origin's messages, to detect when the next message is overdue.
+// stream tracks the intervals between an origin's messages, to detect when the next message is
+// overdue.
 type stream struct {
 	running   bool    // the origin is in announcer.streams
 	pause     instant // pause is the longest interval between the origin's recent messages.
@@ -50,9 +58,9 @@ type stream struct {
 }
 
 const (
-	// ihaveDelayMin is the shortest wait before we announce our high-water marks after a message or a tree change.
-	// Announcements matter only when a peer fails silently, but cost as much to send as messages. The wait lets the messages
-	// go out first.
+	// ihaveDelayMin is the shortest wait before we announce our high-water marks after a message or
+	// a tree change. Announcements matter only when a peer fails silently, but cost as much to send
+	// as messages. The wait lets the messages go out first.
 	ihaveDelayMin = 2 * time.Millisecond
 	// ihaveLate is the threshold for detecting CPU load. If an announcement goes out this much
 	// later than planned, the processors are busy, and we wait longer before the next ones.
@@ -63,27 +71,30 @@ const (
 	// link becomes eager before it knows, it sends us those messages again. So this limits such
 	// duplicates to the last second, at the cost of one IHAVE a second on each link.
 	confirmDelay = time.Second
-	// streamPause is the longest interval between two messages of a stream. With longer intervals, announcing marks only
-	// every ihaveDelayMax would save little.
+	// streamPause is the longest interval between two messages of a stream. With longer intervals,
+	// announcing marks only every ihaveDelayMax would save little.
 	streamPause = ihaveDelayMax / 2
-	// maxStreams limits the number of streams, because each turn of the event loop scans them all. At the limit, the
-	// messages of further origins are announced one by one, and Stats.Limits["streams"] is incremented.
+	// maxStreams limits the number of streams, because each turn of the event loop scans them all.
+	// At the limit, the messages of further origins are announced one by one, and
+	// Stats.Limits["streams"] is incremented.
 	maxStreams = 128
 )
 
 // within schedules an announcement of our marks no later than d from now.
 func (a *announcer) within(d instant) { a.due = min(a.due, a.now+d) }
 
-// soon schedules an announcement of our marks, late enough that the tree can deliver the messages first.
+// soon schedules an announcement of our marks, late enough that the tree can deliver the messages
+// first.
 func (a *announcer) soon() { a.within(a.delay + a.jitter(a.delay/2)) }
 
-// afterTreeChange schedules an announcement of our marks with the shortest delay. afterHistory uses the longest delay,
-// because more backfilled messages are likely to follow.
+// afterTreeChange schedules an announcement of our marks with the shortest delay. afterHistory uses
+// the longest delay, because more backfilled messages are likely to follow.
 func (a *announcer) afterTreeChange() { a.within(ihaveDelayMin) }
 func (a *announcer) afterHistory()    { a.within(ihaveDelayMax) }
 
-// onMessage schedules the announcement of a message that has just raised our high-water mark of o. It must be called before
-// o.movedAt is updated. direct is true if the message arrived over the broadcast tree.
+// onMessage schedules the announcement of a message that has just raised our high-water mark of o.
+// It must be called before o.movedAt is updated. direct is true if the message arrived over the
+// broadcast tree.
 func (a *announcer) onMessage(o *origin, direct bool) {
 	s := &o.repair.stream
 	pause := a.now - o.movedAt
@@ -115,8 +126,8 @@ func (a *announcer) onMessage(o *origin, direct bool) {
 	a.streams = append(a.streams, o)
 }
 
-// onBehind is called when the neighbor on l announces a high-water mark that is below ours. It answers with the marks that
-// the neighbor lacks.
+// onBehind is called when the neighbor on l announces a high-water mark that is below ours. It
+// answers with the marks that the neighbor lacks.
 func (a *announcer) onBehind(l *link) {
 	if l.ready && !l.full && a.now >= l.repair.answerAt {
 		l.repair.answerAt = a.now + a.delay // Without this limit, two peers would answer each other as long as messages flow.
@@ -132,7 +143,8 @@ func (a *announcer) deadline() instant {
 	return d
 }
 
-// endOverdueStreams ends each stream whose next message is overdue, and announces its mark on the lazy links.
+// endOverdueStreams ends each stream whose next message is overdue, and announces its mark on the
+// lazy links.
 func (a *announcer) endOverdueStreams() {
 	var overdue []*origin
 	a.streams = slices.DeleteFunc(a.streams, func(o *origin) bool {
@@ -186,7 +198,8 @@ func (a *announcer) advance() {
 	}
 }
 
-// confirm sends each neighbor the marks that it does not know, although it has those messages itself.
+// confirm sends each neighbor the marks that it does not know, although it has those messages
+// itself.
 func (a *announcer) confirm() {
 	a.confirmAt = never
 	for _, l := range a.links {
@@ -210,7 +223,8 @@ func (a *announcer) confirm() {
 
 func (a *announcer) confirmSoon() { a.confirmAt = min(a.confirmAt, a.now+confirmDelay) }
 
-// isUnconfirmed reports whether the neighbor has all our messages of o, and does not know that we have them.
+// isUnconfirmed reports whether the neighbor has all our messages of o, and does not know that we
+// have them.
 func (l *link) isUnconfirmed(o *origin) bool {
 	v := l.view(o)
 	return v.told < o.Upto && v.sent >= o.Upto
@@ -247,8 +261,9 @@ func (a *announcer) prepareMark(l *link, o *origin, all bool) bool {
 	}
 	_, last := a.log.At(o.Last)
 	if last == nil && !a.log.InFiles(&o.Origin, 0, unknown) && !o.Hole(o.Upto).Awaited {
-		// Our last message of o has left the log. Do not send GAP to a neighbor that never had this origin and was not meant
-		// to get that message. Otherwise peers would remind each other of the origin forever.
+		// Our last message of o has left the log. Do not send GAP to a neighbor that never had this
+		// origin and was not meant to get that message. Otherwise peers would remind each other of
+		// the origin forever.
 		notDue := o.Published < l.since() || o.taken == 0 && !o.Own
 		if !v.fresh() || !notDue {
 			a.sendUpTo(l, wire.AppendGap, &o.Origin, o.Upto, o.Published)
@@ -265,7 +280,8 @@ func (a *announcer) prepareMark(l *link, o *origin, all bool) bool {
 	return all || !a.push.brings(l, o)
 }
 
-// mayWithhold reports whether the neighbor on l may hold back later messages until it knows that we have the earlier ones.
+// mayWithhold reports whether the neighbor on l may hold back later messages until it knows that we
+// have the earlier ones.
 func (a *announcer) mayWithhold(l *link) bool { return l.far.Withholds && a.push.eager(l) }
 
 // tellRumor forwards to l, once, a sequence number of o that we have only heard of. If that number

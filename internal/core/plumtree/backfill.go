@@ -10,49 +10,57 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// backfill fetches the messages that are missing below our high-water marks. Such a range is a hole: the history that a
-// joining peer lacks, or messages that repair skipped. A joining peer copies everything that its neighbors retain. So any
-// peer can serve any other, and no peer has to look beyond its neighbors.
+// backfill fetches the messages that are missing below our high-water marks. Such a range is a
+// hole: the history that a joining peer lacks, or messages that repair skipped. A joining peer
+// copies everything that its neighbors retain. So any peer can serve any other, and no peer has to
+// look beyond its neighbors.
 //
-// "Among disks" below means that some peer of the mesh has a data folder. A "search" is a series of requests to one neighbor
-// that fetches its messages from the newest to the oldest, one hole at a time.
+// "Among disks" below means that some peer of the mesh has a data folder. A "search" is a series of
+// requests to one neighbor that fetches its messages from the newest to the oldest, one hole at a
+// time.
 //
 // Ask.
-//   - We ask one neighbor at a time, on a link that is at least 20 ms old. For each origin, HISTORY names the top of our
-//     highest hole, or the mark of the SKIP if we have no message of that origin. An empty HISTORY then requests a slice,
-//     which is one batch of messages. Each MORE 1 is answered with another empty HISTORY.
-//   - We move to the next neighbor when the current one says MORE 0, is silent for 1 s, or has been used for 5 s. A neighbor
-//     that sent nothing gets a backoff of 200 ms. Among disks there is no backoff between the holes of a search, unless the
-//     neighbor has been searched twice without a result.
-//   - We do not ask a neighbor for messages that it reports as missing. We stop asking for a hole once our log has evicted
-//     the message above it.
-//   - The message at the top of a hole may be lost, because all peers that had it have stopped. So a neighbor that lacks it
-//     announces the next lower message that it has. We request that message only once the hole is 200 ms old, since another
-//     neighbor may fill the hole from the top. That message splits the hole in two. An origin allows 32 such splits, or
-//     4,096 among disks (Stats.Limits["splits"]).
-//   - We request nothing while half of our memory is waiting to be written to disk (Stats.Limits["disk-behind"]), so a slow
-//     disk slows backfill down. No hole is given up during that pause, but after 30 s readers continue without the missing
-//     messages.
-//   - We send DONE 1 to the neighbors when we await no history, and DONE 0 when we await some again. A hole that we await
-//     only in case a clock was wrong does not count until a neighbor offers it.
+//   - We ask one neighbor at a time, on a link that is at least 20 ms old. For each origin, HISTORY
+//     names the top of our highest hole, or the mark of the SKIP if we have no message of that
+//     origin. An empty HISTORY then requests a slice, which is one batch of messages. Each MORE 1
+//     is answered with another empty HISTORY.
+//   - We move to the next neighbor when the current one says MORE 0, is silent for 1 s, or has been
+//     used for 5 s. A neighbor that sent nothing gets a backoff of 200 ms. Among disks there is no
+//     backoff between the holes of a search, unless the neighbor has been searched twice without a
+//     result.
+//   - We do not ask a neighbor for messages that it reports as missing. We stop asking for a hole
+//     once our log has evicted the message above it.
+//   - The message at the top of a hole may be lost, because all peers that had it have stopped. So
+//     a neighbor that lacks it announces the next lower message that it has. We request that
+//     message only once the hole is 200 ms old, since another neighbor may fill the hole from the
+//     top. That message splits the hole in two. An origin allows 32 such splits, or 4,096 among
+//     disks (Stats.Limits["splits"]).
+//   - We request nothing while half of our memory is waiting to be written to disk
+//     (Stats.Limits["disk-behind"]), so a slow disk slows backfill down. No hole is given up during
+//     that pause, but after 30 s readers continue without the missing messages.
+//   - We send DONE 1 to the neighbors when we await no history, and DONE 0 when we await some
+//     again. A hole that we await only in case a clock was wrong does not count until a neighbor
+//     offers it.
 //
-// Give up. A reader that needs the messages in a hole blocks until they arrive. So we abandon a hole, and count the messages
-// that readers needed as lost:
-//   - one second after a neighbor sent GAP for it, or as soon as two neighbors have. The wait is 20 s while another neighbor
-//     claims to have part of the hole. Among disks it is also 20 s until each neighbor has been searched, because a disk can
-//     have holes anywhere and a GAP describes only one;
-//   - just before it expires, if no neighbor has any of its messages. Otherwise, once it has expired and no history has
-//     arrived for 20 s;
-//   - after ten minutes without progress, or sooner at a peer with a disk (restore.go). These timeouts do not
-//     apply while an absent machine may have the messages (absent.go).
+// Give up. A reader that needs the messages in a hole blocks until they arrive. So we abandon a
+// hole, and count the messages that readers needed as lost:
+//   - one second after a neighbor sent GAP for it, or as soon as two neighbors have. The wait is 20
+//     s while another neighbor claims to have part of the hole. Among disks it is also 20 s until
+//     each neighbor has been searched, because a disk can have holes anywhere and a GAP describes
+//     only one;
+//   - just before it expires, if no neighbor has any of its messages. Otherwise, once it has
+//     expired and no history has arrived for 20 s;
+//   - after ten minutes without progress, or sooner at a peer with a disk (restore.go). These
+//     timeouts do not apply while an absent machine may have the messages (absent.go).
 //
-// After we give a hole up, we report it with GAP instead of FLOOR. If its messages still arrive, we accept them and await
-// the rest of the hole again.
+// After we give a hole up, we report it with GAP instead of FLOOR. If its messages still arrive, we
+// accept them and await the rest of the hole again.
 //
-// Serve. A second cursor moves backward through the log. Each request is answered with 64 KiB of messages, each preceded by
-// an OLD, and then with MORE. If we lack the next message, we send FLOOR or GAP and no more messages of that origin. Among
-// disks, and to a neighbor with a larger log, we also announce the next lower message that we have. Among disks we continue
-// from that message, unless the neighbor asked for a message in one of our holes.
+// Serve. A second cursor moves backward through the log. Each request is answered with 64 KiB of
+// messages, each preceded by an OLD, and then with MORE. If we lack the next message, we send FLOOR
+// or GAP and no more messages of that origin. Among disks, and to a neighbor with a larger log, we
+// also announce the next lower message that we have. Among disks we continue from that message,
+// unless the neighbor asked for a message in one of our holes.
 type backfill struct {
 	*shared
 	repair     *repair
@@ -98,13 +106,13 @@ type backfillLink struct {
 // backfillView is the backfill state for one publisher (origin) at one neighbor.
 type backfillView struct {
 	lack shortfall // lack is the history that the neighbor has reported as missing.
-	// below is the sequence number of a message that the neighbor has, according to its last IHAVE or OLD frame. It is a
-	// candidate for our next history request.
+	// below is the sequence number of a message that the neighbor has, according to its last IHAVE
+	// or OLD frame. It is a candidate for our next history request.
 	below uint64
 	asked uint64 // asked is the value of below in our last request, or 0 if that request was for something else.
 	again uint64 // again is where the next search of the neighbor's history starts, or 0.
-	// older is the sequence number down to which we have searched the neighbor's history. The neighbor may have any message
-	// up to older, even if it has sent GAP.
+	// older is the sequence number down to which we have searched the neighbor's history. The
+	// neighbor may have any message up to older, even if it has sent GAP.
 	older uint64
 	steps int    // steps counts the holes requested from the neighbor since either side last had something new.
 	wants uint64 // wants is the next message that the neighbor has requested from us.
@@ -125,41 +133,50 @@ type backfillOrigin struct {
 }
 
 const (
-	// liveFirst is how long we wait before requesting history on a new link. By then the neighbor has pushed a live message
-	// of each origin. So we know where each origin's history ends, and can fetch all of it in one pass.
+	// liveFirst is how long we wait before requesting history on a new link. By then the neighbor
+	// has pushed a live message of each origin. So we know where each origin's history ends, and
+	// can fetch all of it in one pass.
 	liveFirst = 20 * time.Millisecond
-	// historyBytes is the size of a slice, which is one batch of history. Live messages never wait behind more than one
-	// slice.
+	// historyBytes is the size of a slice, which is one batch of history. Live messages never wait
+	// behind more than one slice.
 	historyBytes = 64 << 10
-	// historySkipCost is the number of bytes that each examined log entry counts against historyBytes, even if it is not
-	// sent. So a scan over many unwanted messages cannot block the event loop for long.
+	// historySkipCost is the number of bytes that each examined log entry counts against
+	// historyBytes, even if it is not sent. So a scan over many unwanted messages cannot block the
+	// event loop for long.
 	historySkipCost = 4
-	// historyPause is the pause between two slices on one link. It limits a neighbor to 64 MiB per second.
+	// historyPause is the pause between two slices on one link. It limits a neighbor to 64 MiB per
+	// second.
 	historyPause = time.Millisecond
-	// historyPatience is the timeout for a neighbor to send any history. historyTurn is how long we use one neighbor before
-	// we try the next. Without these limits, a malicious neighbor could keep us busy with invented messages.
+	// historyPatience is the timeout for a neighbor to send any history. historyTurn is how long we
+	// use one neighbor before we try the next. Without these limits, a malicious neighbor could
+	// keep us busy with invented messages.
 	historyPatience = time.Second
 	historyTurn     = 5 * time.Second
-	// historyRest is the backoff for a neighbor that sent no history. It equals tens of round trips.
+	// historyRest is the backoff for a neighbor that sent no history. It equals tens of round
+	// trips.
 	historyRest = 200 * time.Millisecond
 	// holeCheckEvery is the interval between reviews of the remaining holes.
 	holeCheckEvery = 200 * time.Millisecond
-	// lastCall is a safety margin: a hole that no neighbor can fill is abandoned this long before its messages expire.
-	// Readers are blocked at the hole, and must get the messages after it before those expire too. lastCall exceeds
-	// holeCheckEvery, so that a check always falls within the margin.
+	// lastCall is a safety margin: a hole that no neighbor can fill is abandoned this long before
+	// its messages expire. Readers are blocked at the hole, and must get the messages after it
+	// before those expire too. lastCall exceeds holeCheckEvery, so that a check always falls within
+	// the margin.
 	lastCall = holeCheckEvery + 50*time.Millisecond
-	// holeCheckAfter is how soon we review the holes after receiving history that we did not request.
+	// holeCheckAfter is how soon we review the holes after receiving history that we did not
+	// request.
 	holeCheckAfter = 4 * time.Millisecond
-	// splitAfter is how long we wait before we request a message from the middle of a hole, which splits the hole in two.
-	// The wait counts from when the hole opened or when its origin's last message arrived, whichever is earlier.
+	// splitAfter is how long we wait before we request a message from the middle of a hole, which
+	// splits the hole in two. The wait counts from when the hole opened or when its origin's last
+	// message arrived, whichever is earlier.
 	splitAfter = 200 * time.Millisecond
-	// holePatience is how long we await a hole after one neighbor reports that its messages are gone. holeClaimPatience
-	// applies instead if another neighbor claims to have some of them.
+	// holePatience is how long we await a hole after one neighbor reports that its messages are
+	// gone. holeClaimPatience applies instead if another neighbor claims to have some of them.
 	holePatience      = time.Second
 	holeClaimPatience = 20 * time.Second
 )
 
-// askIn schedules the next history request no later than d from now, unless a request is in progress.
+// askIn schedules the next history request no later than d from now, unless a request is in
+// progress.
 func (b *backfill) askIn(d instant) {
 	if b.from == nil {
 		b.due = min(b.due, b.now+d)
@@ -278,11 +295,12 @@ func (b *backfill) onHole(o *origin) {
 	b.askIn(0)
 }
 
-// onJump is called when we have skipped messages of o, which opens a hole above our previous high-water mark.
+// onJump is called when we have skipped messages of o, which opens a hole above our previous
+// high-water mark.
 //
-// We normally do not ask a neighbor for a hole if it has reported that it lacks the hole's newest message. But a neighbor
-// with a damaged disk may still have the older ones. So if some peer has a data folder, we search each neighbor's history
-// again, starting from its newest message.
+// We normally do not ask a neighbor for a hole if it has reported that it lacks the hole's newest
+// message. But a neighbor with a damaged disk may still have the older ones. So if some peer has a
+// data folder, we search each neighbor's history again, starting from its newest message.
 func (b *backfill) onJump(o *origin) {
 	if b.policy().holesMayFill {
 		for _, l := range b.links {
@@ -294,8 +312,8 @@ func (b *backfill) onJump(o *origin) {
 	b.onHole(o)
 }
 
-// advance requests history from the next neighbor that may have some, if a request is due. If a request is still open at
-// that time, it has timed out.
+// advance requests history from the next neighbor that may have some, if a request is due. If a
+// request is still open at that time, it has timed out.
 func (b *backfill) advance() {
 	if b.now < b.due {
 		return
@@ -375,11 +393,12 @@ func (b *backfill) ask(l *link) bool {
 	return true
 }
 
-// stepsDown counts one more request in the downward search of the neighbor's history. It reports whether the next request
-// may follow without a backoff.
+// stepsDown counts one more request in the downward search of the neighbor's history. It reports
+// whether the next request may follow without a backoff.
 //
-// Damaged disks often lack the same messages, and each such hole costs a request that fetches nothing. We allow two requests
-// per hole: one to finish the current search, and one for the search that new information starts.
+// Damaged disks often lack the same messages, and each such hole costs a request that fetches
+// nothing. We allow two requests per hole: one to finish the current search, and one for the search
+// that new information starts.
 func (b *backfill) stepsDown(l *link, o *origin) bool {
 	v := &l.view(o).backfill
 	if !b.policy().holesMayFill || v.asked == 0 {
@@ -428,8 +447,8 @@ func (b *backfill) wantedFrom(l *link, o *origin) uint64 {
 	return 0
 }
 
-// takes reports whether we accept a backfilled message. It must be unexpired, and be our first of its origin or lie in a
-// hole.
+// takes reports whether we accept a backfilled message. It must be unexpired, and be our first of
+// its origin or lie in a hole.
 func (b *backfill) takes(o *origin, a *arrival) bool {
 	if b.expired(a.published) {
 		return false
@@ -440,8 +459,8 @@ func (b *backfill) takes(o *origin, a *arrival) bool {
 	return b.log.Wants(&o.Origin, a.Seq) == a.Seq
 }
 
-// onOld is called for each message that arrives as history. taken says whether we accepted it. Rejections are counted in
-// Stats.Limits["history"].
+// onOld is called for each message that arrives as history. taken says whether we accepted it.
+// Rejections are counted in Stats.Limits["history"].
 func (b *backfill) onOld(o *origin, a *arrival, taken bool) {
 	l := a.link
 	l.view(o).backfill.below = a.Seq
@@ -476,7 +495,8 @@ func (b *backfill) onOld(o *origin, a *arrival, taken bool) {
 	b.due = min(b.now, b.turnEnds) + historyPatience
 }
 
-// onMore handles a MORE frame. It requests the next slice, if there is one and this neighbor's turn has not ended.
+// onMore handles a MORE frame. It requests the next slice, if there is one and this neighbor's turn
+// has not ended.
 func (b *backfill) onMore(l *link, more bool) {
 	if l != b.from {
 		return

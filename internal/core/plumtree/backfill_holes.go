@@ -8,13 +8,14 @@ import (
 
 // This file decides whether a hole may still be filled, and when backfill abandons it.
 
-// waitsSince returns when hole h opened or when backfill of o last made progress, whichever is later. A newer hole does not
-// restart this wait. Otherwise a peer that repeatedly falls behind would never abandon a hole.
+// waitsSince returns when hole h opened or when backfill of o last made progress, whichever is
+// later. A newer hole does not restart this wait. Otherwise a peer that repeatedly falls behind
+// would never abandon a hole.
 func (o *origin) waitsSince(h *journal.Hole) instant { return max(h.Opened, o.backfill.progressAt) }
 
-// dateHole is called when we reject message seq because it has expired. If seq is the newest message of a hole, the hole
-// takes its publish time, and so counts as expired too. Otherwise the hole would keep a later, estimated time, and block
-// readers until that time expires.
+// dateHole is called when we reject message seq because it has expired. If seq is the newest
+// message of a hole, the hole takes its publish time, and so counts as expired too. Otherwise the
+// hole would keep a later, estimated time, and block readers until that time expires.
 func (o *origin) dateHole(seq uint64, published instant) {
 	for h := range o.Awaited {
 		if h.High == seq {
@@ -23,7 +24,8 @@ func (o *origin) dateHole(seq uint64, published instant) {
 	}
 }
 
-// followDisk pauses backfill while disk writes are behind. The pause does not count toward a hole's timeout.
+// followDisk pauses backfill while disk writes are behind. The pause does not count toward a hole's
+// timeout.
 func (b *backfill) followDisk() {
 	wasPaused := b.pausedAt != never
 	switch {
@@ -42,11 +44,13 @@ func (b *backfill) followDisk() {
 	}
 }
 
-// isStalled reports whether a slow disk has paused backfill for so long that readers should stop waiting.
+// isStalled reports whether a slow disk has paused backfill for so long that readers should stop
+// waiting.
 func (b *backfill) isStalled() bool { return b.pausedAt <= b.now-unclaimedPatience }
 
-// highestWanted returns the message of o at which backfill continues, or 0. That is normally the top of the highest hole. But the
-// dates of holes are estimates, so a full log may refuse that hole as too old while it still awaits a lower one.
+// highestWanted returns the message of o at which backfill continues, or 0. That is normally the
+// top of the highest hole. But the dates of holes are estimates, so a full log may refuse that hole
+// as too old while it still awaits a lower one.
 func (b *backfill) highestWanted(o *origin) uint64 {
 	top := b.log.Wants(&o.Origin, o.Upto)
 	if top > 0 {
@@ -71,8 +75,9 @@ func (b *backfill) mayRegain(o *origin) bool {
 	})
 }
 
-// searchesSmallLog reports whether the neighbor on l has a smaller log than ours and may still send us a message of o. Such
-// a neighbor may have evicted a range of messages but announced an older one that it kept.
+// searchesSmallLog reports whether the neighbor on l has a smaller log than ours and may still send
+// us a message of o. Such a neighbor may have evicted a range of messages but announced an older
+// one that it kept.
 func (b *backfill) searchesSmallLog(l *link, o *origin) bool {
 	v := &l.view(o).backfill
 	return l.far.LessRoom && (l == b.from && v.asked > 0 || b.splits(o, b.log.Wants(&o.Origin, v.below)))
@@ -105,7 +110,8 @@ func (b *backfill) reviewHoles() (copied bool) {
 			done = false
 			copied = copied && b.awaitsOnlyExpired(o)
 		}
-		// A GAP may be false, so we keep requesting the highest hole as long as the log can accept its messages.
+		// A GAP may be false, so we keep requesting the highest hole as long as the log can accept
+		// its messages.
 		switch wants := b.log.Wants(&o.Origin, o.Upto) > 0; {
 		case !done, wants && !b.policy().keepsForDays:
 			b.askIn(holeCheckEvery)

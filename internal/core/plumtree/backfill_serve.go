@@ -8,10 +8,11 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// This file has the serving side of backfill. A neighbor requests history, and we send it in batches called slices.
+// This file has the serving side of backfill. A neighbor requests history, and we send it in
+// batches called slices.
 
-// onHistory handles a HISTORY frame, before its marks are handled. A frame without marks requests the next slice. A frame
-// with marks starts a new request.
+// onHistory handles a HISTORY frame, before its marks are handled. A frame without marks requests
+// the next slice. A frame with marks starts a new request.
 func (b *backfill) onHistory(l *link, hasMarks bool) {
 	c := &l.backfill
 	c.wantsSlice = !hasMarks
@@ -28,8 +29,8 @@ func (b *backfill) onHistory(l *link, hasMarks bool) {
 // onHistoryMark handles one mark of a HISTORY frame.
 func (b *backfill) onHistoryMark(l *link, o *origin, seq uint64) {
 	b.tellBelow(l, &o.Origin, seq)
-	// If disk damage destroyed our newest messages and the neighbor has none of o, serve it from the newest message that we
-	// still have.
+	// If disk damage destroyed our newest messages and the neighbor has none of o, serve it from
+	// the newest message that we still have.
 	if o.Hole(seq).High == o.Upto && l.view(o).has == 0 {
 		seq = cmp.Or(o.Had(seq), seq)
 	}
@@ -38,9 +39,10 @@ func (b *backfill) onHistoryMark(l *link, o *origin, seq uint64) {
 	inLowerHole := seq <= o.Top().Low && o.Had(seq) != seq
 	if seq <= o.Upto && !inLowerHole {
 		l.view(o).backfill.wants = seq
-		// Decide whether to keep sending when we reach one of our own holes. We do not if we lack the requested message,
-		// because the neighbor may already have all the others. We also do not for a neighbor of an earlier release, which
-		// accepts only the messages that it requested.
+		// Decide whether to keep sending when we reach one of our own holes. We do not if we lack
+		// the requested message, because the neighbor may already have all the others. We also do
+		// not for a neighbor of an earlier release, which accepts only the messages that it
+		// requested.
 		l.view(o).backfill.passesHoles = o.Had(seq) == seq && l.far.Answers
 		b.tellIfGone(l, o, seq)
 		if e := b.keptLast(l, o); e != nil && e.Seq < seq {
@@ -187,12 +189,13 @@ func (s *shared) keptLast(l *link, o *origin) *journal.Entry {
 	return nil
 }
 
-// tellsKept reports whether we announce message e, which lies below evicted messages. We do so only to a neighbor with a
-// larger log.
+// tellsKept reports whether we announce message e, which lies below evicted messages. We do so only
+// to a neighbor with a larger log.
 //
-// A full log evicts messages in arrival order, and backfilled messages arrive last. So it may keep messages 1 to 10 of an
-// origin after it has evicted 11 to 20. A GAP names only the end of that range, so the neighbor would not learn of message
-// 10. A neighbor of an earlier release is not told, because it would request messages 10 and 20 alternately (see onLack).
+// A full log evicts messages in arrival order, and backfilled messages arrive last. So it may keep
+// messages 1 to 10 of an origin after it has evicted 11 to 20. A GAP names only the end of that
+// range, so the neighbor would not learn of message 10. A neighbor of an earlier release is not
+// told, because it would request messages 10 and 20 alternately (see onLack).
 func (s *shared) tellsKept(l *link, e *journal.Entry) bool {
 	return e != nil && !s.expired(e.Published) && l.far.MoreRoom && l.far.Answers && !s.log.Saves()
 }

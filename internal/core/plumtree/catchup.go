@@ -2,8 +2,8 @@ package plumtree
 
 import "hearsay/internal/core/wire"
 
-// A catch-up is a trace span that records how we fetched missing messages from a new neighbor. It does not affect the
-// protocol.
+// A catch-up is a trace span that records how we fetched missing messages from a new neighbor. It
+// does not affect the protocol.
 
 // catchUp is a catch-up in progress. The zero value means that there is none.
 type catchUp struct {
@@ -11,7 +11,8 @@ type catchUp struct {
 	asked, got uint64 // The numbers of messages that we expect and have received.
 }
 
-// beginCatchUp starts the catch-up span of l. It is called when the neighbor has sent its initial marks.
+// beginCatchUp starts the catch-up span of l. It is called when the neighbor has sent its initial
+// marks.
 func (s *shared) beginCatchUp(l *link) {
 	l.catchUp = catchUp{start: s.now}
 	for _, o := range s.origins {
@@ -20,8 +21,9 @@ func (s *shared) beginCatchUp(l *link) {
 	}
 }
 
-// countCatchUp adds a newly accepted message to the catch-up span of its link. first is true for our first message of its
-// origin. The origin's earlier messages are then left to backfill, so the span stops expecting them.
+// countCatchUp adds a newly accepted message to the catch-up span of its link. first is true for
+// our first message of its origin. The origin's earlier messages are then left to backfill, so the
+// span stops expecting them.
 func countCatchUp(a *arrival, first bool) {
 	c := &a.link.catchUp
 	if a.old {
@@ -35,7 +37,8 @@ func countCatchUp(a *arrival, first bool) {
 	}
 }
 
-// endCatchUps ends all catch-up spans. It is called when we have every message that the neighbors offer.
+// endCatchUps ends all catch-up spans. It is called when we have every message that the neighbors
+// offer.
 func (s *shared) endCatchUps() {
 	for _, l := range s.links {
 		if l.catchUp.asked == 0 {

@@ -17,8 +17,8 @@ type commitLink struct {
 	committed uint64 // committed counts our own messages that the neighbor has committed.
 }
 
-// TakeCommitNote handles a neighbor's offer of commits, or its answer to a request. Only a peer that
-// waits for commits calls it.
+// TakeCommitNote handles a neighbor's offer of commits, or its answer to a request. Only a peer
+// that waits for commits calls it.
 func (t *Tree) TakeCommitNote(conn wire.Conn, note wire.Note) {
 	h := &t.handoff
 	l := t.link(conn)
@@ -61,8 +61,8 @@ func (n *handoffLink) acknowledged() uint64 {
 // snapshot.
 func (h *handoff) inEarlierEpochs() uint64 { return h.stats.Published - h.self.Upto }
 
-// requestCommit asks the neighbor on l to commit the unacknowledged messages that it has read. Pings
-// go out every second, so a request that has failed is repeated without a timer.
+// requestCommit asks the neighbor on l to commit the unacknowledged messages that it has read.
+// Pings go out every second, so a request that has failed is repeated without a timer.
 func (h *handoff) requestCommit(l *link) {
 	n := &l.handoff
 	earlier := h.inEarlierEpochs()

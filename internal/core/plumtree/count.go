@@ -7,13 +7,15 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// This file decides whether an accepted message is delivered to readers, or is history from before this peer started.
+// This file decides whether an accepted message is delivered to readers, or is history from before
+// this peer started.
 
 // clockError is an upper bound on the error in a peer's estimate of a message's publish time.
 const clockError = time.Second
 
-// isHistory reports whether a message was published before this peer started, so that readers skip it. Once readers have
-// received one message of an origin, they get all later ones, even if a faster link makes those seem older.
+// isHistory reports whether a message was published before this peer started, so that readers skip
+// it. Once readers have received one message of an origin, they get all later ones, even if a
+// faster link makes those seem older.
 func (t *Tree) isHistory(o *origin, a *arrival) bool {
 	return a.published < t.log.Since && (o.firstDelivered == 0 || a.Seq < o.firstDelivered)
 }
@@ -52,8 +54,9 @@ func (t *Tree) count(o *origin, a *arrival) journal.Flags {
 // then history, however it has arrived, and even if readers get it.
 func (a *arrival) precedesStart() bool { return a.published < 0 }
 
-// traceHistory records the span for receiving a traced message that was published before this peer started. Telemetry may
-// merge such spans into a summary, so a.span is cleared: the next peer must not name it as its parent.
+// traceHistory records the span for receiving a traced message that was published before this peer
+// started. Telemetry may merge such spans into a summary, so a.span is cleared: the next peer must
+// not name it as its parent.
 func (t *Tree) traceHistory(a *arrival) {
 	if !a.Context.Sampled {
 		return

@@ -2,8 +2,8 @@ package plumtree
 
 import "hearsay/internal/core/wire"
 
-// describe fills in the fields of e that come from the message body, such as size and topic. e must have its Origin and Seq
-// set.
+// describe fills in the fields of e that come from the message body, such as size and topic. e must
+// have its Origin and Seq set.
 func (t *Tree) describe(e Event, body []byte) Event {
 	e.Size = len(body)
 	if len(body) == 0 || body[0] != '@' {

@@ -3,14 +3,15 @@ package plumtree
 import "time"
 
 const (
-	// driftShare limits what we accept as clock drift: at most 1/driftShare of the time between two CLOCK frames. chrony
-	// slews a clock by up to a twelfth, so two clocks that it slews in opposite directions differ in rate by 18 %.
+	// driftShare limits what we accept as clock drift: at most 1/driftShare of the time between two
+	// CLOCK frames. chrony slews a clock by up to a twelfth, so two clocks that it slews in
+	// opposite directions differ in rate by 18 %.
 	driftShare = 4
-	// leastDrift is the drift rate that we always assume, because jitter would hide such a small drift. It is twice ntpd's
-	// maximum correction rate.
+	// leastDrift is the drift rate that we always assume, because jitter would hide such a small
+	// drift. It is twice ntpd's maximum correction rate.
 	leastDrift = 0.001
-	// driftMemory is the length of the measurement window. It is long compared with jitter, and short compared with a clock
-	// slew.
+	// driftMemory is the length of the measurement window. It is long compared with jitter, and
+	// short compared with a clock slew.
 	driftMemory = 8 * time.Second
 )
 
@@ -21,7 +22,8 @@ type drift struct {
 	watched time.Duration // watched is the length of the measurement, on the neighbor's clock.
 }
 
-// add records that our clock gained gain during elapsed, between two CLOCK frames that were not delayed.
+// add records that our clock gained gain during elapsed, between two CLOCK frames that were not
+// delayed.
 func (d *drift) add(gain, elapsed time.Duration) {
 	if d.watched > driftMemory {
 		d.gained /= 2
@@ -31,8 +33,8 @@ func (d *drift) add(gain, elapsed time.Duration) {
 	d.watched += elapsed
 }
 
-// over estimates how far our clock runs ahead of the neighbor's during elapsed. It errs on the high side, so that the
-// neighbor's messages seem too new rather than too old.
+// over estimates how far our clock runs ahead of the neighbor's during elapsed. It errs on the high
+// side, so that the neighbor's messages seem too new rather than too old.
 func (d *drift) over(elapsed time.Duration) time.Duration {
 	rate := float64(d.gained) / float64(max(d.watched, 1))
 	return time.Duration(min(max(rate, leastDrift), 1.0/driftShare) * float64(elapsed))

@@ -8,15 +8,18 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// flow applies backpressure: it slows publishers down while some peer cannot keep up. So even a burst that is larger than a
-// log loses nothing. The log must only hold what is sent before the HOLD frame arrives, which is a few megabytes per link.
+// flow applies backpressure: it slows publishers down while some peer cannot keep up. So even a
+// burst that is larger than a log loses nothing. The log must only hold what is sent before the
+// HOLD frame arrives, which is a few megabytes per link.
 //
-//   - A link starts to lag when its cursor is a sixteenth of the log behind, and stops at half that distance. History does
-//     not count.
-//   - While a link lags, we send HOLD 31 on every other eager link. A peer that receives HOLD n sends HOLD n-1 on its other
-//     eager links, so the signal dies out in a cycle. HOLD 0 ends the backpressure. Only changes are sent.
-//   - While one of our links lags or has sent HOLD, this peer is throttled (Stats.Limits["hold"]). All publishers together
-//     then publish 1 MiB per second. The rate is divided equally among those that published in the last second.
+//   - A link starts to lag when its cursor is a sixteenth of the log behind, and stops at half that
+//     distance. History does not count.
+//   - While a link lags, we send HOLD 31 on every other eager link. A peer that receives HOLD n
+//     sends HOLD n-1 on its other eager links, so the signal dies out in a cycle. HOLD 0 ends the
+//     backpressure. Only changes are sent.
+//   - While one of our links lags or has sent HOLD, this peer is throttled (Stats.Limits["hold"]).
+//     All publishers together then publish 1 MiB per second. The rate is divided equally among
+//     those that published in the last second.
 //   - Publishers never stop completely, so a stalled or lying peer does limited harm to the others.
 type flow struct {
 	*shared
@@ -33,18 +36,21 @@ type flowLink struct {
 }
 
 const (
-	// A link throttles publishers when it is more than 1/holdShare of the log behind. That is seconds before messages would
-	// be lost, and little enough that other messages do not wait long behind a burst.
+	// A link throttles publishers when it is more than 1/holdShare of the log behind. That is
+	// seconds before messages would be lost, and little enough that other messages do not wait long
+	// behind a burst.
 	holdShare = 16
-	// maxHold is the hop limit of a HOLD frame. A tree of ten thousand peers is less than half as deep.
+	// maxHold is the hop limit of a HOLD frame. A tree of ten thousand peers is less than half as
+	// deep.
 	maxHold = 32
-	// holdRate is the combined rate of all publishers while throttled, in bytes per second: about 6,000 short messages. A
-	// peer that reads more slowly than this loses messages once the logs are full.
+	// holdRate is the combined rate of all publishers while throttled, in bytes per second: about
+	// 6,000 short messages. A peer that reads more slowly than this loses messages once the logs
+	// are full.
 	holdRate = 1 << 20
 	// sharerFor is how long a publisher keeps its share of holdRate after its last message.
 	sharerFor = time.Second
-	// maxSharers limits the number of publishers that share holdRate. A neighbor could otherwise invent thousands of
-	// publishers and starve the real ones.
+	// maxSharers limits the number of publishers that share holdRate. A neighbor could otherwise
+	// invent thousands of publishers and starve the real ones.
 	maxSharers = 256
 	// maxPause is the longest that a throttled publisher waits after one message.
 	maxPause = 500 * time.Millisecond
@@ -52,8 +58,8 @@ const (
 	paceSlack = 10 * time.Millisecond
 )
 
-// hops returns the remaining hop count of the backpressure from this link. It is 0 if the neighbor and all peers behind it
-// keep up.
+// hops returns the remaining hop count of the backpressure from this link. It is 0 if the neighbor
+// and all peers behind it keep up.
 func (f *flowLink) hops() int {
 	if f.lags {
 		return maxHold
@@ -75,8 +81,8 @@ func (f *flow) measure(l *link) {
 	l.flow.lags = f.push.backlog(l) > most
 }
 
-// advance sends HOLD on each eager link whose hop count has changed. HOLD says that a peer on our side of the link cannot
-// keep up.
+// advance sends HOLD on each eager link whose hop count has changed. HOLD says that a peer on our
+// side of the link cannot keep up.
 func (f *flow) advance() {
 	wasHeld := f.held
 	f.held = slices.ContainsFunc(f.links, func(l *link) bool { return l.flow.hops() > 0 })
@@ -108,8 +114,8 @@ func (f *flow) hopsFor(l *link) (hops int) {
 	return hops
 }
 
-// admit reports whether a message of size bytes may be published now. If so, it charges the message to our share of
-// holdRate.
+// admit reports whether a message of size bytes may be published now. If so, it charges the message
+// to our share of holdRate.
 func (f *flow) admit(size int) bool {
 	if !f.held {
 		return true

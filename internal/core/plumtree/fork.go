@@ -114,7 +114,8 @@ func (t *Tree) TakeForkNote(conn wire.Conn, note wire.Note) bool {
 	return true
 }
 
-// TakeForks returns the forks that were detected since the last call. The caller then checks Forged.
+// TakeForks returns the forks that were detected since the last call. The caller then checks
+// Forged.
 func (t *Tree) TakeForks() []Fork {
 	found := t.fork.found
 	t.fork.found = nil

@@ -19,8 +19,8 @@ import (
 const (
 	// noteCompare asks for the checksum of the messages up to the number Count.
 	noteCompare wire.NoteKind = "compare"
-	// noteCompared answers with the checksum in Count. It covers only as many of the last messages as
-	// the neighbor has without a hole.
+	// noteCompared answers with the checksum in Count. It covers only as many of the last messages
+	// as the neighbor has without a hole.
 	noteCompared wire.NoteKind = "compared"
 	// maxCompared is how many messages are compared. One would not do, because texts repeat. More
 	// would cost each new link more reads from the disk.

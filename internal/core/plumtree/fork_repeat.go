@@ -32,8 +32,8 @@ type Repeat struct {
 // IsRepeating reports whether NextRepeat may have a message, now or later.
 func (t *Tree) IsRepeating() bool { return t.repeating }
 
-// NextRepeat removes and returns the next message to be published again, if one is ready. The caller
-// passes it to PublishLate. Effects makes further ones ready.
+// NextRepeat removes and returns the next message to be published again, if one is ready. The
+// caller passes it to PublishLate. Effects makes further ones ready.
 func (t *Tree) NextRepeat() (r Repeat, ok bool) {
 	f := &t.fork
 	if len(f.repeats) == 0 {

@@ -10,16 +10,18 @@ import (
 
 // This file writes the frames that several of the package's state machines send.
 //
-//   - ORIGIN comes before the first frame that names an origin on a link, and CLOCK before a frame with a TIME.
-//   - A TIME field cannot be negative. To send a time before the start of our clock, we first send an "earlier" note with
-//     the difference.
-//   - If the neighbor needs messages that we lack, we send FLOOR while backfill may still fetch them, and GAP otherwise.
+//   - ORIGIN comes before the first frame that names an origin on a link, and CLOCK before a frame
+//     with a TIME.
+//   - A TIME field cannot be negative. To send a time before the start of our clock, we first send
+//     an "earlier" note with the difference.
+//   - If the neighbor needs messages that we lack, we send FLOOR while backfill may still fetch
+//     them, and GAP otherwise.
 
 // clockEvery is the interval between CLOCK frames on a busy link. Clocks hardly drift in that time.
 const clockEvery = 100 * time.Millisecond
 
-// noteEarlier extends the TIME field of the next GAP, FLOOR, SKIP or OLD frame, which cannot be negative. The real time is
-// that TIME minus the note's Age.
+// noteEarlier extends the TIME field of the next GAP, FLOOR, SKIP or OLD frame, which cannot be
+// negative. The real time is that TIME minus the note's Age.
 const noteEarlier wire.NoteKind = "earlier"
 
 // outbound is the state for writing frames to one neighbor.
@@ -28,13 +30,14 @@ type outbound struct {
 	messages journal.Frames // messages holds unsent messages. Messages that are adjacent in the log are sent as one piece.
 }
 
-// clock converts x to the time that we send on the wire. The wire clock starts one retention period before this peer did, so
-// it can express the time of every retained message.
+// clock converts x to the time that we send on the wire. The wire clock starts one retention period
+// before this peer did, so it can express the time of every retained message.
 func (s *shared) clock(x instant) time.Duration { return x + s.cfg.Retain + time.Millisecond - 1 }
 
-// appendEarlier appends a noteEarlier if time x lies before the start of our wire clock, and so does not fit a TIME field.
-// That happens with the last message of a long-idle publisher. Without the note the message would seem newer, and a reader
-// that started after it could be told that it had missed the message.
+// appendEarlier appends a noteEarlier if time x lies before the start of our wire clock, and so
+// does not fit a TIME field. That happens with the last message of a long-idle publisher. Without
+// the note the message would seem newer, and a reader that started after it could be told that it
+// had missed the message.
 func (s *shared) appendEarlier(b []byte, l *link, x instant) []byte {
 	shown := s.clock(x)
 	if shown >= 0 || !l.far.Answers {
@@ -51,8 +54,8 @@ func (s *shared) tellClock(l *link) {
 	}
 }
 
-// mark returns the wire mark for message seq of o. It first sends an ORIGIN frame if the neighbor does not know our number
-// for o.
+// mark returns the wire mark for message seq of o. It first sends an ORIGIN frame if the neighbor
+// does not know our number for o.
 func (s *shared) mark(l *link, o *journal.Origin, seq uint64) wire.Mark {
 	if !l.views[o.Slot].named {
 		s.sendOrigin(l, o)
@@ -106,7 +109,8 @@ func (s *shared) sendIHave(l *link, o *journal.Origin, seq uint64) {
 	s.send(l, wire.AppendIHave(nil, []wire.Mark{s.mark(l, o, seq)}))
 }
 
-// sendUpTo sends a GAP, FLOOR or SKIP for all messages up to seq, which was published at the given time.
+// sendUpTo sends a GAP, FLOOR or SKIP for all messages up to seq, which was published at the given
+// time.
 func (s *shared) sendUpTo(l *link, write func([]byte, time.Duration, wire.Mark) []byte, o *journal.Origin, seq uint64, published instant) {
 	s.tellClock(l)
 	v := &l.views[o.Slot]
@@ -115,8 +119,9 @@ func (s *shared) sendUpTo(l *link, write func([]byte, time.Duration, wire.Mark) 
 	s.send(l, write(s.appendEarlier(nil, l, published), s.clock(published), mark))
 }
 
-// tellLack sends FLOOR or GAP to report that we lack the messages up to seq. FLOOR means that we may still get them, and GAP
-// that we do not expect them. The announcer sends an update when our holes change.
+// tellLack sends FLOOR or GAP to report that we lack the messages up to seq. FLOOR means that we
+// may still get them, and GAP that we do not expect them. The announcer sends an update when our
+// holes change.
 func (s *shared) tellLack(l *link, o *journal.Origin, seq uint64, published instant) {
 	write := wire.AppendGap
 	if o.Hole(seq).Awaited {
@@ -126,8 +131,8 @@ func (s *shared) tellLack(l *link, o *journal.Origin, seq uint64, published inst
 	s.sendUpTo(l, write, o, seq, published)
 }
 
-// tellHole reports whether we lack message next of o, given that e is a later message that we have. If so, it sends FLOOR or
-// GAP for the missing range, which ends just before e.
+// tellHole reports whether we lack message next of o, given that e is a later message that we have.
+// If so, it sends FLOOR or GAP for the missing range, which ends just before e.
 func (s *shared) tellHole(l *link, o *journal.Origin, e *journal.Entry, next uint64) bool {
 	if s.log.KeepsBefore(o, e, next-1, unknown) {
 		return false
@@ -136,8 +141,8 @@ func (s *shared) tellHole(l *link, o *journal.Origin, e *journal.Entry, next uin
 	return true
 }
 
-// tellIfGone answers a request for message seq with GAP or FLOOR if seq is not above our high-water mark, but our log
-// retains nothing of o from seq on. It reports whether it sent a frame.
+// tellIfGone answers a request for message seq with GAP or FLOOR if seq is not above our high-water
+// mark, but our log retains nothing of o from seq on. It reports whether it sent a frame.
 func (s *shared) tellIfGone(l *link, o *origin, seq uint64) bool {
 	_, last := s.log.At(o.Last)
 	switch {
@@ -151,7 +156,8 @@ func (s *shared) tellIfGone(l *link, o *origin, seq uint64) bool {
 	return true
 }
 
-// isHistoryAt reports whether the neighbor on l must request our last message of o as history, because we will not push it.
+// isHistoryAt reports whether the neighbor on l must request our last message of o as history,
+// because we will not push it.
 func (s *shared) isHistoryAt(l *link, o *origin) bool {
 	if _, last := s.log.At(o.Last); last != nil {
 		return l.skips(last)

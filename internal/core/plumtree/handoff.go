@@ -8,19 +8,21 @@ import (
 	"hearsay/internal/core/planted"
 )
 
-// handoff finds out when a neighbor has our messages, and so when this peer may shut down. It
-// uses the overlay's pings: a PONG proves that the neighbor has read everything sent before the PING.
+// handoff finds out when a neighbor has our messages, and so when this peer may shut down. It uses
+// the overlay's pings: a PONG proves that the neighbor has read everything sent before the PING.
 //
-//   - A stopping peer pushes to each neighbor the messages that the neighbor lacks, since no other peer may have them. Then
-//     it pings the neighbor.
-//   - A neighbor that answers the ping becomes responsible for all earlier messages: if it stops, it hands them over in turn.
-//     So we may stop once one neighbor has answered. A neighbor that may lack history counts only after its DONE 1.
-//   - A neighbor that announces its own shutdown no longer counts, and is pinged again. Of two stopping peers, the one with
-//     the lower ID stops first.
-//   - A neighbor counts as long-running once it answers a ping that we sent when its uptime was at least a second. An answer
-//     from a stopping neighbor does not count.
-//   - A peer is short-lived if it only publishes, or stops within its first second. Its own messages count as sent only when
-//     a long-running neighbor has them. It waits until a younger neighbor has run long enough, and then pings that neighbor.
+//   - A stopping peer pushes to each neighbor the messages that the neighbor lacks, since no other
+//     peer may have them. Then it pings the neighbor.
+//   - A neighbor that answers the ping becomes responsible for all earlier messages: if it stops,
+//     it hands them over in turn. So we may stop once one neighbor has answered. A neighbor that
+//     may lack history counts only after its DONE 1.
+//   - A neighbor that announces its own shutdown no longer counts, and is pinged again. Of two
+//     stopping peers, the one with the lower ID stops first.
+//   - A neighbor counts as long-running once it answers a ping that we sent when its uptime was at
+//     least a second. An answer from a stopping neighbor does not count.
+//   - A peer is short-lived if it only publishes, or stops within its first second. Its own
+//     messages count as sent only when a long-running neighbor has them. It waits until a younger
+//     neighbor has run long enough, and then pings that neighbor.
 //   - Flush asks for the same confirmation without stopping.
 //   - A peer that waits for commits needs more than a PONG for its own messages (commit.go).
 type handoff struct {
@@ -58,9 +60,9 @@ type ping struct {
 	mature  bool          // The neighbor had been running for at least longRunning.
 }
 
-// longRunning is the uptime that a neighbor needs before a short-lived peer entrusts its messages to it. It excludes
-// programs that start, publish and exit, which take only milliseconds. Such a program waits two seconds for a handoff, which
-// is enough for a newly started neighbor to qualify.
+// longRunning is the uptime that a neighbor needs before a short-lived peer entrusts its messages
+// to it. It excludes programs that start, publish and exit, which take only milliseconds. Such a
+// program waits two seconds for a handoff, which is enough for a newly started neighbor to qualify.
 const longRunning = time.Second
 
 func (h *handoff) linkUp(l *link) {
@@ -132,8 +134,8 @@ func (h *handoff) onPong(l *link, stays bool) {
 	h.requestCommit(l)
 }
 
-// onStopping is called when the neighbor announces its shutdown. The neighbor is then no longer responsible for our
-// messages.
+// onStopping is called when the neighbor announces its shutdown. The neighbor is then no longer
+// responsible for our messages.
 func (h *handoff) onStopping(l *link) {
 	l.handoff.stopping = true
 	l.handoff.safe = journal.Place{}
@@ -145,7 +147,8 @@ func (h *handoff) onDone(l *link, done bool) {
 	h.requestCommit(l)
 }
 
-// confirm counts our own messages that the neighbor on l has acknowledged as confirmed, if that neighbor is long-running.
+// confirm counts our own messages that the neighbor on l has acknowledged as confirmed, if that
+// neighbor is long-running.
 func (h *handoff) confirm(l *link) {
 	if !h.mayConfirm(l) {
 		return
@@ -166,7 +169,8 @@ func (h *handoff) done() bool {
 	return h.log.Messages == 0 && h.log.Count() == 0 || slices.ContainsFunc(h.links, h.takesOver)
 }
 
-// takesOver reports whether the neighbor on l has all messages that we are responsible for, and will pass them on.
+// takesOver reports whether the neighbor on l has all messages that we are responsible for, and
+// will pass them on.
 func (h *handoff) takesOver(l *link) bool {
 	n := &l.handoff
 	if l.sender || n.safe.Before(h.end) || n.lacksHistory || !h.mayConfirm(l) {
@@ -175,8 +179,8 @@ func (h *handoff) takesOver(l *link) bool {
 	return !h.shortLived || n.longRunning || n.stopping
 }
 
-// unsent returns how many of our own messages no neighbor has acknowledged. For a short-lived peer, only a long-running
-// neighbor's acknowledgment counts.
+// unsent returns how many of our own messages no neighbor has acknowledged. For a short-lived peer,
+// only a long-running neighbor's acknowledgment counts.
 func (h *handoff) unsent() uint64 {
 	if h.shortLived {
 		return h.stats.Published - h.confirmed

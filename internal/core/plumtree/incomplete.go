@@ -5,15 +5,16 @@ import (
 	"slices"
 )
 
-// incomplete lists the origins that backfill must examine: those that may have a hole, and those of which we have no
-// message. There can be thousands of origins, and most are complete. Scanning them all would make each new publisher cost
-// more than the last.
+// incomplete lists the origins that backfill must examine: those that may have a hole, and those of
+// which we have no message. There can be thousands of origins, and most are complete. Scanning them
+// all would make each new publisher cost more than the last.
 type incomplete struct {
 	list []*origin // list is sorted in the order of the origin table.
 	met  int       // met counts all origins ever added to the origin table.
 }
 
-// meet is called when o enters the origin table. It assigns the sort rank of o, and adds o to the list.
+// meet is called when o enters the origin table. It assigns the sort rank of o, and adds o to the
+// list.
 func (c *incomplete) meet(o *origin) {
 	c.met++
 	o.backfill.rank = c.met

@@ -26,15 +26,17 @@ import (
 //     a neighbor's reader could not tell otherwise that it may be a duplicate.
 
 const (
-	// noteHeld is a control frame that says whether the following messages on the link are late. Its Count is 1 if they are,
-	// and 0 if not. Its Age is how far their timestamps were moved forward (journal.Entry.Held).
+	// noteHeld is a control frame that says whether the following messages on the link are late.
+	// Its Count is 1 if they are, and 0 if not. Its Age is how far their timestamps were moved
+	// forward (journal.Entry.Held).
 	noteHeld wire.NoteKind = "held"
-	// aloneFor is how long a message must have waited for a link to count as late. Peers find each other within a second.
+	// aloneFor is how long a message must have waited for a link to count as late. Peers find each
+	// other within a second.
 	aloneFor = 3 * time.Second
 )
 
-// lateness is the content of a noteHeld: whether a message is late, and how far its timestamp was moved forward. The zero
-// value describes a message that is not late.
+// lateness is the content of a noteHeld: whether a message is late, and how far its timestamp was
+// moved forward. The zero value describes a message that is not late.
 type lateness struct {
 	late bool
 	held time.Duration
@@ -47,15 +49,16 @@ type lateLink struct {
 	unshared instant       // When the link came up, no neighbor had confirmed our local messages from this time on.
 }
 
-// LearnDoubt handles a loss.NoteDoubt, in which the neighbor on conn reports how uncertain some of its timestamps are.
+// LearnDoubt handles a loss.NoteDoubt, in which the neighbor on conn reports how uncertain some of
+// its timestamps are.
 func (t *Tree) LearnDoubt(conn wire.Conn, note wire.Note, arrived time.Time) {
 	if l := t.link(conn); l != nil {
 		t.log.LearnDoubt(&l.late.doubts, note, arrived)
 	}
 }
 
-// DateNote adjusts the time in a note from conn, so that it agrees with our timestamp for the message that the note refers
-// to.
+// DateNote adjusts the time in a note from conn, so that it agrees with our timestamp for the
+// message that the note refers to.
 func (t *Tree) DateNote(conn wire.Conn, note wire.Note, arrived time.Time) wire.Note {
 	if l := t.link(conn); l != nil {
 		return t.log.DateNote(&l.late.doubts, note, arrived)
@@ -63,7 +66,8 @@ func (t *Tree) DateNote(conn wire.Conn, note wire.Note, arrived time.Time) wire.
 	return note
 }
 
-// date returns the local timestamp for message seq of o, given the publish time that the neighbor on l reported.
+// date returns the local timestamp for message seq of o, given the publish time that the neighbor
+// on l reported.
 func (s *shared) date(l *link, o *origin, seq uint64, published instant) instant {
 	return s.log.Date(&l.late.doubts, &o.Origin, seq, published)
 }
@@ -87,7 +91,8 @@ func (s *shared) dateBefore(o *journal.Origin, e *journal.Entry) instant {
 	return e.Before
 }
 
-// noteLateness records in log entry e whether the message is late, and by how much its timestamp was moved.
+// noteLateness records in log entry e whether the message is late, and by how much its timestamp
+// was moved.
 func (s *shared) noteLateness(o *origin, a *arrival, e *journal.Entry) {
 	s.log.Dated(&o.Origin, a.Seq, a.published, a.moved)
 	if said := a.link.late.in; said.late || a.moved > 0 {
@@ -102,7 +107,8 @@ func (l *link) latenessOf(o *journal.Origin, e *journal.Entry) lateness {
 	return lateness{late: waited || e.Flags&journal.Delayed != 0 || journal.HasUnknownAge(o, e), held: e.Held}
 }
 
-// appendHeld appends a "held" note if the lateness of e differs from that of the previous message on l.
+// appendHeld appends a "held" note if the lateness of e differs from that of the previous message
+// on l.
 func (l *link) appendHeld(b []byte, o *journal.Origin, e *journal.Entry) []byte {
 	next := l.latenessOf(o, e)
 	if next == l.late.out || !l.far.TakesHeld {
@@ -116,8 +122,9 @@ func (l *link) appendHeld(b []byte, o *journal.Origin, e *journal.Entry) []byte 
 	return wire.AppendNote(b, note)
 }
 
-// shortened re-encodes a late message with a reduced TTL, for a neighbor that does not know the "held" note. That neighbor
-// would take the message's TIME for its publish time. shortened returns nil if the frame in the log can be sent unchanged.
+// shortened re-encodes a late message with a reduced TTL, for a neighbor that does not know the
+// "held" note. That neighbor would take the message's TIME for its publish time. shortened returns
+// nil if the frame in the log can be sent unchanged.
 func (l *link) shortened(o *journal.Origin, c *journal.Chunk, e *journal.Entry) []byte {
 	if e.Held == 0 || l.far.TakesHeld || !wire.MayExpire(c.Text(e)) {
 		return nil
@@ -143,8 +150,8 @@ func (l *link) shortened(o *journal.Origin, c *journal.Chunk, e *journal.Entry) 
 	return wire.AppendMsg(nil, &m)
 }
 
-// pushedUntil returns a time such that the neighbor on l has been sent all older messages that it lacked. It returns unknown
-// if there is no such time.
+// pushedUntil returns a time such that the neighbor on l has been sent all older messages that it
+// lacked. It returns unknown if there is no such time.
 func (h *handoff) pushedUntil(l *link) instant {
 	reached := h.push.reached(l)
 	if reached == (journal.Place{}) || !h.push.open(l) {

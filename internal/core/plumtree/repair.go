@@ -8,26 +8,28 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// repair fetches the messages above our high-water marks that the tree fails to deliver. Its announcer sends our marks to
-// the neighbors (announce.go).
+// repair fetches the messages above our high-water marks that the tree fails to deliver. Its
+// announcer sends our marks to the neighbors (announce.go).
 //
 // Graft.
-//   - When a neighbor's mark is ahead of ours, the tree will probably deliver the missing messages. If it does not within the
-//     graft delay (delay.go; 2 to 3 ms at first), we graft a neighbor that has them. We send all our marks, and then a GRAFT
-//     with our mark for each origin of which the neighbor has more.
-//   - If nothing arrives for 200 ms, we graft the next such neighbor. That timeout doubles up to 5 s. We wait only for the
-//     graft delay once the grafted neighbor announces more. We do not wait at all if its link goes down or it reports that it
-//     lacks the messages.
-//   - In a slow tree the missing messages are only queued. So we postpone a graft by four times the age of the messages that
-//     the tree still delivers. We also postpone it while an eager or the grafted link is in the middle of a frame (slow.go).
-//     A peer whose own connection is saturated waits longer, and has its own rule for skipping messages (congestion.go).
-//   - If the link that was delivering an origin announces more of it, its send window is used up (speculative.go). We graft after
-//     the graft delay.
-//   - We graft a new parent immediately, before the FOLLOW, if it has messages that we lack and no slow link is delivering
-//     them.
+//   - When a neighbor's mark is ahead of ours, the tree will probably deliver the missing messages.
+//     If it does not within the graft delay (delay.go; 2 to 3 ms at first), we graft a neighbor
+//     that has them. We send all our marks, and then a GRAFT with our mark for each origin of which
+//     the neighbor has more.
+//   - If nothing arrives for 200 ms, we graft the next such neighbor. That timeout doubles up to 5
+//     s. We wait only for the graft delay once the grafted neighbor announces more. We do not wait
+//     at all if its link goes down or it reports that it lacks the messages.
+//   - In a slow tree the missing messages are only queued. So we postpone a graft by four times the
+//     age of the messages that the tree still delivers. We also postpone it while an eager or the
+//     grafted link is in the middle of a frame (slow.go). A peer whose own connection is saturated
+//     waits longer, and has its own rule for skipping messages (congestion.go).
+//   - If the link that was delivering an origin announces more of it, its send window is used up
+//     (speculative.go). We graft after the graft delay.
+//   - We graft a new parent immediately, before the FOLLOW, if it has messages that we lack and no
+//     slow link is delivering them.
 //
-// Prune. We prune a link that we grafted when a message comes both over it and over an eager link. When the parent link changes,
-// we prune the former one and all that we grafted.
+// Prune. We prune a link that we grafted when a message comes both over it and over an eager link.
+// When the parent link changes, we prune the former one and all that we grafted.
 //
 // Skip. The rules for messages that a neighbor lacks are in skip.go.
 type repair struct {
@@ -82,8 +84,9 @@ type missing struct {
 }
 
 const (
-	// graftPatience is how long we wait for a message on a grafted link before we graft another link. The timeout doubles up
-	// to graftPatienceMax. It equals tens of round trips on a LAN, and is much shorter than the timeout for a dead link.
+	// graftPatience is how long we wait for a message on a grafted link before we graft another
+	// link. The timeout doubles up to graftPatienceMax. It equals tens of round trips on a LAN, and
+	// is much shorter than the timeout for a dead link.
 	graftPatience    = 200 * time.Millisecond
 	graftPatienceMax = 5 * time.Second
 )
@@ -132,7 +135,8 @@ func (r *repair) linkDown(l *link) {
 	}
 }
 
-// follow sends FOLLOW to make the neighbor our parent in the tree, and requests the messages that we lack from it.
+// follow sends FOLLOW to make the neighbor our parent in the tree, and requests the messages that
+// we lack from it.
 func (r *repair) follow(parent *link) {
 	r.announce.tellAll(parent)
 	i := slices.IndexFunc(r.behind, func(o *origin) bool { return r.offers(parent, o) && !r.flows(o) })
@@ -176,7 +180,8 @@ func (r *repair) onIHave(l *link, o *origin, seq uint64) {
 	}
 }
 
-// onRumor handles the mark of a GAP, FLOOR or SKIP frame. exact is false for a SKIP, whose timestamp is approximate.
+// onRumor handles the mark of a GAP, FLOOR or SKIP frame. exact is false for a SKIP, whose
+// timestamp is approximate.
 func (r *repair) onRumor(l *link, o *origin, seq uint64, published instant, exact bool) {
 	v := &l.view(o).repair
 	v.rumor = max(v.rumor, seq)
@@ -210,7 +215,8 @@ func (r *repair) onLack(l *link, o *origin, said shortfall) {
 	}
 }
 
-// onMessage updates the lag estimate and the graft delay. It is called for every message that arrives.
+// onMessage updates the lag estimate and the graft delay. It is called for every message that
+// arrives.
 func (r *repair) onMessage(o *origin, a *arrival) {
 	if !r.isUnasked(a.link) {
 		return
@@ -223,9 +229,9 @@ func (r *repair) onMessage(o *origin, a *arrival) {
 	}
 }
 
-// isDetour reports whether a recent message left the broadcast tree somewhere on its path. We announce such a message before
-// we push it. A message older than graftDelayMax never counts: it is part of a backlog, and announcing it would make
-// neighbors graft although the link is only slow.
+// isDetour reports whether a recent message left the broadcast tree somewhere on its path. We
+// announce such a message before we push it. A message older than graftDelayMax never counts: it is
+// part of a backlog, and announcing it would make neighbors graft although the link is only slow.
 func (r *repair) isDetour(a *arrival) bool {
 	direct := a.unannounced && r.push.eager(a.link)
 	return !direct && r.now-a.published < graftDelayMax
@@ -245,11 +251,13 @@ func (r *repair) onMarkMoved(o *origin, a *arrival) {
 	r.settle(o)
 }
 
-// onDuplicate handles a duplicate message. It prunes a grafted link that the duplicate shows to be redundant.
+// onDuplicate handles a duplicate message. It prunes a grafted link that the duplicate shows to be
+// redundant.
 func (r *repair) onDuplicate(o *origin, a *arrival) {
 	r.duplicateAt = r.now
-	// This message was published after our last one, yet has a lower sequence number. So our high-water mark may come from a
-	// forged message. Announce the mark, so that the publisher notices.
+	// This message was published after our last one, yet has a lower sequence number. So our
+	// high-water mark may come from a forged message. Announce the mark, so that the publisher
+	// notices.
 	if a.Seq < o.Upto && a.published > o.Published {
 		o.Rumor = max(o.Rumor, o.Upto)
 		r.announce.soon()
@@ -258,8 +266,8 @@ func (r *repair) onDuplicate(o *origin, a *arrival) {
 	if first == nil {
 		return
 	}
-	// If one copy arrived on an eager link, prune the grafted link that delivered the other. If both links are grafted, keep
-	// both, because each may be needed for other publishers.
+	// If one copy arrived on an eager link, prune the grafted link that delivered the other. If
+	// both links are grafted, keep both, because each may be needed for other publishers.
 	needless := func(l, other *link) bool { return l.repair.grafted && !r.push.eager(l) && r.push.eager(other) }
 	if needless(first, a.link) {
 		r.prune(first)
@@ -268,8 +276,8 @@ func (r *repair) onDuplicate(o *origin, a *arrival) {
 	}
 }
 
-// miss records that a neighbor has messages of o above our mark. It schedules a graft in case the tree does not deliver
-// them.
+// miss records that a neighbor has messages of o above our mark. It schedules a graft in case the
+// tree does not deliver them.
 func (r *repair) miss(o *origin) {
 	if !o.repair.waiting {
 		o.repair.missing = missing{waiting: true, since: r.now, due: never}
@@ -279,13 +287,15 @@ func (r *repair) miss(o *origin) {
 		r.behind = append(r.behind, o)
 	}
 	if o.repair.from == nil {
-		// Add jitter, so that one of the peers that miss a message grafts first and passes the message on to the others.
+		// Add jitter, so that one of the peers that miss a message grafts first and passes the
+		// message on to the others.
 		wait := r.delay.at(r.now)
 		r.arm(o, wait+r.jitter(wait/2))
 	}
 }
 
-// arm schedules the next check of o after the delay in, unless an earlier check is already scheduled.
+// arm schedules the next check of o after the delay in, unless an earlier check is already
+// scheduled.
 func (r *repair) arm(o *origin, in instant) { o.repair.due = min(o.repair.due, r.now+in) }
 
 // settle stops waiting for o if no neighbor offers a message of o that we lack.
@@ -357,8 +367,8 @@ func (r *repair) onDue(o *origin) {
 	}
 }
 
-// nextToGraft returns the link to graft for o, or nil. It prefers an eager link that offers o, because such a link withholds
-// messages until it is grafted.
+// nextToGraft returns the link to graft for o, or nil. It prefers an eager link that offers o,
+// because such a link withholds messages until it is grafted.
 func (r *repair) nextToGraft(o *origin) *link {
 	serves := func(l *link) bool { return r.offers(l, o) && r.believes(l, o) }
 	if o.repair.graftPaused() && serves(o.repair.from) {
@@ -373,8 +383,9 @@ func (r *repair) nextToGraft(o *origin) *link {
 	return r.nextLink(o.repair.from, serves)
 }
 
-// graft sends GRAFT on l to request the missing messages of o. The request also covers each other origin that l offers,
-// unless another link was grafted for that origin or the origin's messages are still arriving.
+// graft sends GRAFT on l to request the missing messages of o. The request also covers each other
+// origin that l offers, unless another link was grafted for that origin or the origin's messages
+// are still arriving.
 func (r *repair) graft(l *link, o *origin) {
 	if o.repair.from == nil { // A retry on another link is no further evidence that the tree is slow.
 		r.delay.onGraft(r.now)

@@ -8,32 +8,35 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// A peer with a data folder starts with the messages that it has saved. These count as history: readers get them only if
-// they resume or request history. Such a peer retains messages for days, so it differs from other peers in these ways:
+// A peer with a data folder starts with the messages that it has saved. These count as history:
+// readers get them only if they resume or request history. Such a peer retains messages for days,
+// so it differs from other peers in these ways:
 //
 //   - Its origin table has room for 10,000 origins.
-//   - After a power cut, all peers may await the same hole. A hole that no neighbor can fill is abandoned after 30 seconds
-//     without progress, unless a machine is absent (absent.go).
-//   - The timeout is only 5 seconds if the peer had no neighbor before it stopped. Disk damage may destroy the record of
-//     that, so a damaged folder that holds messages of other peers gets the full 30 seconds. The timeout is also 5 seconds
-//     for a hole at the start of an origin when the log is more than half full, because those messages were probably
-//     evicted, and for a hole that an earlier run has abandoned.
+//   - After a power cut, all peers may await the same hole. A hole that no neighbor can fill is
+//     abandoned after 30 seconds without progress, unless a machine is absent (absent.go).
+//   - The timeout is only 5 seconds if the peer had no neighbor before it stopped. Disk damage may
+//     destroy the record of that, so a damaged folder that holds messages of other peers gets the
+//     full 30 seconds. The timeout is also 5 seconds for a hole at the start of an origin when the
+//     log is more than half full, because those messages were probably evicted, and for a hole that
+//     an earlier run has abandoned.
 
 const (
-	// maxSavedOrigins is the size of the origin table at a peer with a data folder. It is the most origins that frames can
-	// number.
+	// maxSavedOrigins is the size of the origin table at a peer with a data folder. It is the most
+	// origins that frames can number.
 	maxSavedOrigins = wire.MaxNumber + 1
-	// unclaimedPatience is how long a peer with a data folder awaits a hole that no neighbor can fill. It is a guess at how
-	// far apart machines boot. briefPatience applies if the hole is unlikely to be filled. It is long enough to find the
-	// running peers.
+	// unclaimedPatience is how long a peer with a data folder awaits a hole that no neighbor can
+	// fill. It is a guess at how far apart machines boot. briefPatience applies if the hole is
+	// unlikely to be filled. It is long enough to find the running peers.
 	unclaimedPatience = 30 * time.Second
 	briefPatience     = 5 * time.Second
-	// givenUpCheckEvery is how often a peer with a data folder asks again for holes that it has abandoned. A new neighbor is
-	// asked for them immediately.
+	// givenUpCheckEvery is how often a peer with a data folder asks again for holes that it has
+	// abandoned. A new neighbor is asked for them immediately.
 	givenUpCheckEvery = 10 * time.Second
 )
 
-// Restore fills the log from the saved data s, which must not be used afterwards. Call it once, before any other method.
+// Restore fills the log from the saved data s, which must not be used afterwards. Call it once,
+// before any other method.
 func (t *Tree) Restore(now time.Time, s *journal.Saved) journal.Restored {
 	t.Advance(now)
 	meet := func(id wire.Origin, name string) *journal.Origin {
@@ -91,15 +94,16 @@ func (t *Tree) crossesAway(l *link, o *origin, published instant) bool {
 	return !l.ready && knowsAway && o.Upto == 0 && published > stopped && !t.expired(stopped)
 }
 
-// mayReturn reports whether lost messages of o may still be on the disk of a stopped peer. published is the publish time of
-// the newest of them. If so, the caller records them as a hole. Only messages in a hole can be accepted later, and then be
-// passed on to joining peers.
+// mayReturn reports whether lost messages of o may still be on the disk of a stopped peer.
+// published is the publish time of the newest of them. If so, the caller records them as a hole.
+// Only messages in a hole can be accepted later, and then be passed on to joining peers.
 func (s *shared) mayReturn(o *origin, published instant) bool {
 	return s.policy().holesMayFill && o.MaySplit() && !s.expired(published)
 }
 
-// unclaimedTooLong reports whether we have waited long enough for a hole that no neighbor can fill. It applies only if this
-// peer has a data folder, or if a neighbor with smaller retention limits has reported the hole as gone.
+// unclaimedTooLong reports whether we have waited long enough for a hole that no neighbor can fill.
+// It applies only if this peer has a data folder, or if a neighbor with smaller retention limits
+// has reported the hole as gone.
 func (b *backfill) unclaimedTooLong(o *origin, h *journal.Hole) bool {
 	goneThere := func(v *view) bool { return v.backfill.evicted(h) }
 	if !b.policy().keepsForDays && !b.anyView(o, goneThere) {

@@ -7,11 +7,12 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Package rounds synchronizes the key-value table between neighbors. It uses the methods in this file to recognize a
-// value whose message is still in flight.
+// Package rounds synchronizes the key-value table between neighbors. It uses the methods in this
+// file to recognize a value whose message is still in flight.
 
-// Expects reports whether message seq of the named origin is in flight from a neighbor, and will be delivered to readers. It
-// returns false if no message of that origin has arrived since the given time.
+// Expects reports whether message seq of the named origin is in flight from a neighbor, and will be
+// delivered to readers. It returns false if no message of that origin has arrived since the given
+// time.
 func (t *Tree) Expects(name wire.Origin, seq uint64, since time.Duration) bool {
 	o := t.byName[name]
 	if o == nil || max(o.movedAt, o.backfill.progressAt) < since {
@@ -33,8 +34,9 @@ func (r *repair) brings(o *origin, seq uint64) bool {
 	return r.waitsFor(o) && slices.ContainsFunc(r.links, has)
 }
 
-// brings reports whether we expect a neighbor to send message seq of o as history, even though the message may have been
-// published after we started. A neighbor does that with messages that it received as history itself.
+// brings reports whether we expect a neighbor to send message seq of o as history, even though the
+// message may have been published after we started. A neighbor does that with messages that it
+// received as history itself.
 func (b *backfill) brings(o *origin, seq uint64) bool {
 	if o.Upto == 0 {
 		return b.anyView(o, func(v *view) bool {

@@ -9,9 +9,11 @@ import (
 
 // A sender is a peer that only publishes (Config.SendOnly). Its link is eager in one direction.
 //
-//   - The sender pushes its messages without a FOLLOW, and obeys HOLD. It ignores all that concerns other origins.
-//   - The peer that serves it pushes nothing. It waits for the sender's marks, and answers with its own marks of those origins
-//     alone. So a sender costs the same however many origins the peer knows.
+//   - The sender pushes its messages without a FOLLOW, and obeys HOLD. It ignores all that concerns
+//     other origins.
+//   - The peer that serves it pushes nothing. It waits for the sender's marks, and answers with its
+//     own marks of those origins alone. So a sender costs the same however many origins the peer
+//     knows.
 
 // SenderUp adds conn as a link from a send-only peer. Call LinkDown when the link ends.
 func (t *Tree) SenderUp(now time.Time, conn wire.Conn) {
@@ -30,7 +32,8 @@ func (t *Tree) greetSender(l *link) {
 	t.send(l, wire.AppendIHave(nil, nil))
 }
 
-// concernsSender reports whether a send-only peer needs to handle frame f. It removes the marks of other origins from f.
+// concernsSender reports whether a send-only peer needs to handle frame f. It removes the marks of
+// other origins from f.
 func (t *Tree) concernsSender(l *link, f *wire.Frame) bool {
 	switch f.Verb {
 	case wire.VerbMsg, wire.VerbOld:

@@ -19,12 +19,13 @@ const (
 	unknown instant = -never / 2    // long ago
 )
 
-// maxWait is the longest wait for an unexpired message that no neighbor has. The last peer that has the message may only be
-// partitioned, but readers are blocked during the wait. The value is a guess, and equals the default retention.
+// maxWait is the longest wait for an unexpired message that no neighbor has. The last peer that has
+// the message may only be partitioned, but readers are blocked during the wait. The value is a
+// guess, and equals the default retention.
 const maxWait = 10 * time.Minute
 
-// shared is the state that push, repair, backfill, flow and handoff all use. It describes this peer and its neighbors, and
-// has no timers.
+// shared is the state that push, repair, backfill, flow and handoff all use. It describes this peer
+// and its neighbors, and has no timers.
 type shared struct {
 	cfg   Config
 	rng   *rand.Rand
@@ -69,8 +70,8 @@ func (s *shared) link(conn wire.Conn) *link {
 	return nil
 }
 
-// nextLink returns the first link after the given one for which f is true, in round-robin order. It returns nil if there is
-// none.
+// nextLink returns the first link after the given one for which f is true, in round-robin order. It
+// returns nil if there is none.
 func (s *shared) nextLink(after *link, f func(*link) bool) *link {
 	last := slices.Index(s.links, after)
 	for i := range s.links {

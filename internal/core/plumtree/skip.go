@@ -6,23 +6,26 @@ import (
 	"hearsay/internal/core/planted"
 )
 
-// This file decides when repair skips messages. "Among disks" means that some peer of the mesh has a data folder.
+// This file decides when repair skips messages. "Among disks" means that some peer of the mesh has
+// a data folder.
 //
-// A neighbor that lacks our next message sends FLOOR or GAP, and sends the later ones anyway. We drop those, and do
-// not graft that neighbor for them until one of these holds:
-//   - The neighbor sent FLOOR a second ago. We accept the later messages, and backfill awaits the missing ones as a hole. A
-//     damaged disk has many holes. So among disks we do not wait if we already await another hole between two messages.
-//   - The neighbor sent GAP a second ago, or a second neighbor sends GAP too. The missing messages are lost. Among disks,
-//     that one wait also covers the neighbor's further holes. There is no wait for transient messages older than staleAfter.
+// A neighbor that lacks our next message sends FLOOR or GAP, and sends the later ones anyway. We
+// drop those, and do not graft that neighbor for them until one of these holds:
+//   - The neighbor sent FLOOR a second ago. We accept the later messages, and backfill awaits the
+//     missing ones as a hole. A damaged disk has many holes. So among disks we do not wait if we
+//     already await another hole between two messages.
+//   - The neighbor sent GAP a second ago, or a second neighbor sends GAP too. The missing messages
+//     are lost. Among disks, that one wait also covers the neighbor's further holes. There is no
+//     wait for transient messages older than staleAfter.
 //   - The missing ones have expired, or we have waited ten minutes. They are lost.
 //
-// The wait of one second becomes 20 seconds while another neighbor claims to have the missing messages. After a GAP, the
-// wait is also 20 seconds if another neighbor says FLOOR.
+// The wait of one second becomes 20 seconds while another neighbor claims to have the missing
+// messages. After a GAP, the wait is also 20 seconds if another neighbor says FLOOR.
 
 const (
-	// gapPatience is how long we wait for a message after one neighbor reports that it lacks the message. The origin's later
-	// messages are blocked meanwhile. Each downstream peer waits this long again after our own report, so the delay adds up
-	// per hop.
+	// gapPatience is how long we wait for a message after one neighbor reports that it lacks the
+	// message. The origin's later messages are blocked meanwhile. Each downstream peer waits this
+	// long again after our own report, so the delay adds up per hop.
 	gapPatience = time.Second
 	// staleAfter is the age from which we skip a missing transient message without waiting a second
 	// for other neighbors. It equals the timeout of a dead link, so a working neighbor has normally
@@ -63,8 +66,8 @@ func (r *repair) onGivenUp(l *link, o *origin) {
 // The result is not stored, so a false report from one neighbor does not affect other links.
 func (r *repair) believes(l *link, o *origin) bool { return r.givesUp(l, o) || r.goesAhead(l, o) }
 
-// givesUp reports whether we treat as lost the messages of o that both we and the neighbor on l lack. It also returns true
-// if there are no such messages.
+// givesUp reports whether we treat as lost the messages of o that both we and the neighbor on l
+// lack. It also returns true if there are no such messages.
 func (r *repair) givesUp(l *link, o *origin) bool {
 	v := l.view(o)
 	said := &v.repair.lack
@@ -93,9 +96,10 @@ func (r *repair) givesUp(l *link, o *origin) bool {
 	return waited >= gapPatience || waitedBefore || stale || r.anyView(o, agrees)
 }
 
-// goesAhead reports whether we may skip messages of o that the neighbor on l lacks but still expects, and accept the later
-// ones. The skipped range becomes a hole. If we kept refusing the later messages, they would be lost when the peers that
-// hold them stop, and downstream peers would never get them.
+// goesAhead reports whether we may skip messages of o that the neighbor on l lacks but still
+// expects, and accept the later ones. The skipped range becomes a hole. If we kept refusing the
+// later messages, they would be lost when the peers that hold them stop, and downstream peers would
+// never get them.
 func (r *repair) goesAhead(l *link, o *origin) bool {
 	v := &l.view(o).repair
 	if v.lack.gone || !o.MaySplit() || planted.On(planted.DropBeyondHole) {

@@ -7,29 +7,35 @@ import (
 	"hearsay/internal/core/planted"
 )
 
-// A message is speculative if the neighbor may also be receiving it on another link. Such messages are limited by a send
-// window with slow start. Other messages have no window.
+// A message is speculative if the neighbor may also be receiving it on another link. Such messages
+// are limited by a send window with slow start. Other messages have no window.
 //
-//   - A message is speculative in four cases. It left the tree somewhere on its path (a detour). The link is lazy. We already
-//     had the message when the link became eager or was grafted. Or the neighbor itself pushes that origin's messages to us.
-//   - For each origin, we push up to 8 KiB of speculative messages. We withhold further messages and only announce them, until
-//     the neighbor grafts or gets them elsewhere.
-//   - A GRAFT opens a window of 16 KiB, or at least one message, for each origin that it names. It doubles the window if the
-//     last one was used up and fully received. The window closes when the graft ends.
+//   - A message is speculative in four cases. It left the tree somewhere on its path (a detour).
+//     The link is lazy. We already had the message when the link became eager or was grafted. Or
+//     the neighbor itself pushes that origin's messages to us.
+//   - For each origin, we push up to 8 KiB of speculative messages. We withhold further messages
+//     and only announce them, until the neighbor grafts or gets them elsewhere.
+//   - A GRAFT opens a window of 16 KiB, or at least one message, for each origin that it names. It
+//     doubles the window if the last one was used up and fully received. The window closes when the
+//     graft ends.
 //   - A message that is not speculative resets the window.
-//   - Messages withheld on an eager link count as its backlog, so they can throttle publishers (flow.go).
-//   - An eager link has no window once the neighbor has measured that its connection is fast. Duplicates cost little there,
-//     and a graft for each window would turn all later messages into detours. A lazy link keeps its window, since the tree
-//     delivers the same messages.
-//   - A neighbor of release 0.6.0 does not measure its connection, and has a window only on a lazy link. A neighbor of an
-//     earlier release has no window, because it does not graft again immediately.
+//   - Messages withheld on an eager link count as its backlog, so they can throttle publishers
+//     (flow.go).
+//   - An eager link has no window once the neighbor has measured that its connection is fast.
+//     Duplicates cost little there, and a graft for each window would turn all later messages into
+//     detours. A lazy link keeps its window, since the tree delivers the same messages.
+//   - A neighbor of release 0.6.0 does not measure its connection, and has a window only on a lazy
+//     link. A neighbor of an earlier release has no window, because it does not graft again
+//     immediately.
 
 const (
-	// speculativeBytes is the initial send window for messages that the neighbor may also be receiving on another link. It holds
-	// dozens of short messages, which can then cross a broken tree without a graft at each hop. Sending it takes 30 ms at 2
-	// Mbit/s. Stats.Limits["withheld"] counts how often a window was used up.
+	// speculativeBytes is the initial send window for messages that the neighbor may also be
+	// receiving on another link. It holds dozens of short messages, which can then cross a broken
+	// tree without a graft at each hop. Sending it takes 30 ms at 2 Mbit/s.
+	// Stats.Limits["withheld"] counts how often a window was used up.
 	speculativeBytes = 8 << 10
-	// maxDoublings limits the window to 128 MiB. At that size, the round trip of a graft is negligible.
+	// maxDoublings limits the window to 128 MiB. At that size, the round trip of a graft is
+	// negligible.
 	maxDoublings = 14
 	// headerBytes is the approximate size of a MSG frame without its body.
 	headerBytes = 32
@@ -53,15 +59,18 @@ type pushView struct {
 	doublings   uint8  // doublings is how often the window has doubled. It is 0 until a GRAFT opens it.
 }
 
-// passed returns the highest sequence number that we have pushed or withheld, or that the neighbor already has.
+// passed returns the highest sequence number that we have pushed or withheld, or that the neighbor
+// already has.
 func (v *view) passed() uint64 { return max(v.sent, v.push.withheld) }
 
-// onPushed is called when the neighbor has pushed us a message of this origin. The neighbor evidently gets that origin from
-// another peer. So the send window applies to all of the origin's messages, until the neighbor grafts.
+// onPushed is called when the neighbor has pushed us a message of this origin. The neighbor
+// evidently gets that origin from another peer. So the send window applies to all of the origin's
+// messages, until the neighbor grafts.
 func (v *pushView) onPushed() { v.speculative = math.MaxUint64 }
 
-// limitBacklog applies the send window to all messages that are now in the log. It is called just before l becomes eager,
-// because the neighbor's previous links may already have queued those messages for it.
+// limitBacklog applies the send window to all messages that are now in the log. It is called just
+// before l becomes eager, because the neighbor's previous links may already have queued those
+// messages for it.
 func (p *push) limitBacklog(l *link) {
 	if p.eager(l) {
 		return
@@ -73,7 +82,8 @@ func (p *push) limitBacklog(l *link) {
 	}
 }
 
-// openWindow opens or doubles the send window of o on l. It is called for each mark of a GRAFT frame.
+// openWindow opens or doubles the send window of o on l. It is called for each mark of a GRAFT
+// frame.
 func (p *push) openWindow(l *link, o *origin, mark uint64) {
 	v := l.view(o)
 	doublings := uint8(1)
@@ -95,8 +105,9 @@ func (p *push) isSpeculative(l *link, e *journal.Entry) bool {
 	return l.far.Windowed && (e.Flags&journal.Detour != 0 || e.Seq <= l.views[e.Slot].push.speculative)
 }
 
-// admit charges a message to the send window of l, and reports whether it may be pushed. The charge is the payload size plus
-// headerBytes. The real frame length includes trace context, so using it would let tracing change the peer's behavior.
+// admit charges a message to the send window of l, and reports whether it may be pushed. The charge
+// is the payload size plus headerBytes. The real frame length includes trace context, so using it
+// would let tracing change the peer's behavior.
 func (p *push) admit(l *link, chunk *journal.Chunk, e *journal.Entry) bool {
 	v := &l.views[e.Slot]
 	w := &v.push
@@ -118,8 +129,8 @@ func (p *push) admit(l *link, chunk *journal.Chunk, e *journal.Entry) bool {
 	return true
 }
 
-// withhold announces a message instead of pushing it. The first IHAVE is sent even if the neighbor knows that mark, because
-// it signals that no more messages follow.
+// withhold announces a message instead of pushing it. The first IHAVE is sent even if the neighbor
+// knows that mark, because it signals that no more messages follow.
 func (p *push) withhold(l *link, o *journal.Origin, seq uint64) {
 	v := &l.views[o.Slot]
 	first := v.push.withheld <= v.sent
@@ -138,13 +149,15 @@ func (p *push) withhold(l *link, o *journal.Origin, seq uint64) {
 	l.push.withholds = true
 }
 
-// firstWithheld returns the log position at which l began to withhold an origin, and whether it still withholds that origin.
+// firstWithheld returns the log position at which l began to withhold an origin, and whether it
+// still withholds that origin.
 func (l *link) firstWithheld() (journal.Place, bool) {
 	c := &l.push
 	return c.withheldAt, c.withholds && l.views[c.withheldOf].push.withheld > l.views[c.withheldOf].sent
 }
 
-// release clears the record of withheld messages on l, so that the push cursor considers them again.
+// release clears the record of withheld messages on l, so that the push cursor considers them
+// again.
 func (p *push) release(l *link) {
 	l.push.withholds = false
 	for i := range l.views {

@@ -8,12 +8,14 @@ import (
 	"hearsay/internal/core/log/segment"
 )
 
-// At a peer with a folder, most of the log is in files. Push and backfill read those in pages, by the same rules as memory.
+// At a peer with a folder, most of the log is in files. Push and backfill read those in pages, by
+// the same rules as memory.
 //
-//   - After a link's cursor is rewound, the link first gets the messages that it needs from the files. Meanwhile its
-//     backpressure on publishers stays on or off, as it was before.
+//   - After a link's cursor is rewound, the link first gets the messages that it needs from the
+//     files. Meanwhile its backpressure on publishers stays on or off, as it was before.
 //   - Backfill serves memory first, and then the files.
-//   - Messages that the disk has lost, or did not write in time, become holes, which backfill fills.
+//   - Messages that the disk has lost, or did not write in time, become holes, which backfill
+//     fills.
 
 // Stored updates the tree with the current catalog of the data folder.
 func (t *Tree) Stored(now time.Time, c *segment.Catalog) {
@@ -21,7 +23,8 @@ func (t *Tree) Stored(now time.Time, c *segment.Catalog) {
 	t.mend(t.log.Stored(c))
 }
 
-// mend makes backfill fetch again the messages of these origins that this process once had and has since lost.
+// mend makes backfill fetch again the messages of these origins that this process once had and has
+// since lost.
 func (t *Tree) mend(origins []*journal.Origin) {
 	for _, o := range origins {
 		damaged := t.byName[o.ID]
@@ -36,8 +39,8 @@ func (t *Tree) mend(origins []*journal.Origin) {
 	}
 }
 
-// need returns which messages of o the neighbor still needs: those with a sequence number above after that were published no
-// earlier than since.
+// need returns which messages of o the neighbor still needs: those with a sequence number above
+// after that were published no earlier than since.
 func (l *link) need(o *journal.Origin) (after uint64, since instant) {
 	v := &l.views[o.Slot]
 	if !v.fresh() {
@@ -56,8 +59,8 @@ func (p *push) anyInFiles(l *link) bool {
 	return p.log.Saves() && slices.ContainsFunc(p.origins, func(o *origin) bool { return p.inFiles(l, o) })
 }
 
-// sendPage sends a batch of messages from the files on l, or requests the next page from disk. It returns false once the
-// cursor can continue in memory.
+// sendPage sends a batch of messages from the files on l, or requests the next page from disk. It
+// returns false once the cursor can continue in memory.
 func (p *push) sendPage(l *link) bool {
 	c := &l.push
 	defer p.flush(l)
@@ -75,8 +78,8 @@ func (p *push) sendPage(l *link) bool {
 	return true
 }
 
-// nextOld returns the next candidate message for a neighbor that has requested history. If there is none, waits reports
-// whether a page is still being read from disk.
+// nextOld returns the next candidate message for a neighbor that has requested history. If there is
+// none, waits reports whether a page is still being read from disk.
 func (b *backfill) nextOld(l *link) (_ *journal.Chunk, _ *journal.Entry, waits bool) {
 	c := &l.backfill
 	if !c.inFiles {
@@ -94,9 +97,9 @@ func (b *backfill) nextOld(l *link) (_ *journal.Chunk, _ *journal.Entry, waits b
 	return nil, nil, c.pages.Open() || c.pages.AskBackward(&b.log, wants)
 }
 
-// tellUnserved is called when a scan of the log for requested history has ended. If the data folder lacks a requested
-// message, it sends GAP or FLOOR for the missing range. It reports whether older messages remain to be served below such a
-// range.
+// tellUnserved is called when a scan of the log for requested history has ended. If the data folder
+// lacks a requested message, it sends GAP or FLOOR for the missing range. It reports whether older
+// messages remain to be served below such a range.
 func (b *backfill) tellUnserved(l *link) (goesOn bool) {
 	for _, o := range b.origins {
 		wants := &l.view(o).backfill.wants

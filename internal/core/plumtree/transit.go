@@ -26,14 +26,16 @@ import (
 // it may have been sent before our end of the link came up.
 
 const (
-	// tightenEvery is how often we send a CLOCK frame right after a PONG, which refreshes the neighbor's bounds on our clock
-	// offset. Clocks drift by a few milliseconds in that time.
+	// tightenEvery is how often we send a CLOCK frame right after a PONG, which refreshes the
+	// neighbor's bounds on our clock offset. Clocks drift by a few milliseconds in that time.
 	tightenEvery = 10 * time.Second
-	// tightenAmongDisks replaces tightenEvery if some peer has a data folder. It is shorter than the ping interval, so every
-	// PONG gets a CLOCK. Such peers order a publisher's restarts by timestamp, and need accurate offsets. With ten seconds
-	// between CLOCK frames, a stall of one second would be mistaken for drift.
+	// tightenAmongDisks replaces tightenEvery if some peer has a data folder. It is shorter than
+	// the ping interval, so every PONG gets a CLOCK. Such peers order a publisher's restarts by
+	// timestamp, and need accurate offsets. With ten seconds between CLOCK frames, a stall of one
+	// second would be mistaken for drift.
 	tightenAmongDisks = 500 * time.Millisecond
-	// leastStall is the shortest transit time that counts as a stall. Anything shorter is a normal round trip on a LAN.
+	// leastStall is the shortest transit time that counts as a stall. Anything shorter is a normal
+	// round trip on a LAN.
 	leastStall = 5 * time.Millisecond
 )
 
@@ -49,8 +51,8 @@ type transit struct {
 
 	shown  time.Duration // shown is the time in the neighbor's last CLOCK frame.
 	cameAt instant       // cameAt is when that frame arrived.
-	// guessedFor is how long the neighbor's CLOCK frames have been arriving too late to be trusted. During that time the
-	// clock offset was extrapolated from the measured drift.
+	// guessedFor is how long the neighbor's CLOCK frames have been arriving too late to be trusted.
+	// During that time the clock offset was extrapolated from the measured drift.
 	guessedFor time.Duration
 	drift      drift
 }
@@ -77,8 +79,9 @@ func (l *link) onClock(shown time.Duration, at instant) {
 		x.guessedFor = 0
 	default:
 		x.guessedFor += elapsed
-		// Extrapolate the offset. The delay may also mean that the neighbor's clock stopped, as in a suspended machine. In
-		// that case the lower bound x.offset soon rises, and corrects the offset.
+		// Extrapolate the offset. The delay may also mean that the neighbor's clock stopped, as in
+		// a suspended machine. In that case the lower bound x.offset soon rises, and corrects the
+		// offset.
 		offset = max(l.in.offset+x.drift.over(elapsed), x.offset)
 	}
 	x.shown = shown
@@ -90,19 +93,21 @@ func (l *link) onClock(shown time.Duration, at instant) {
 // onMarksAnswered is called when the neighbor acknowledges our initial marks.
 func (x *transit) onMarksAnswered() { x.sentAfter = max(x.sentAfter, x.linkedAt) }
 
-// Time marks the link conn as timed: both ends periodically send a CLOCK after a PONG, to keep the bounds on their clock
-// offset tight.
+// Time marks the link conn as timed: both ends periodically send a CLOCK after a PONG, to keep the
+// bounds on their clock offset tight.
 func (t *Tree) Time(conn wire.Conn) {
 	if l := t.link(conn); l != nil {
 		l.transit.timed = true
 	}
 }
 
-// Shown converts a time of our log to the time that our CLOCK frames use. A neighbor converts the result with Dated.
+// Shown converts a time of our log to the time that our CLOCK frames use. A neighbor converts the
+// result with Dated.
 func (t *Tree) Shown(at time.Duration) time.Duration { return t.clock(at) }
 
-// Dated converts a time from the neighbor on conn to a time of our log. If the neighbor's CLOCK frames may have been
-// delayed, it returns the earliest possible time. Until they give a bound, it returns this peer's start time minus the retention.
+// Dated converts a time from the neighbor on conn to a time of our log. If the neighbor's CLOCK
+// frames may have been delayed, it returns the earliest possible time. Until they give a bound, it
+// returns this peer's start time minus the retention.
 func (t *Tree) Dated(conn wire.Conn, shown time.Duration) time.Duration {
 	switch l := t.link(conn); {
 	case l == nil || !l.in.clocked:
@@ -114,7 +119,8 @@ func (t *Tree) Dated(conn wire.Conn, shown time.Duration) time.Duration {
 	return -t.cfg.Retain
 }
 
-// stalled reports whether the frames that now arrive on l have been in transit for longer than usual.
+// stalled reports whether the frames that now arrive on l have been in transit for longer than
+// usual.
 func (l *link) stalled() bool { return l.transit.timed && l.in.offset-l.transit.offset > leastStall }
 
 // publishedAt estimates the publish time of message m, which arrived at local time at.
@@ -126,17 +132,18 @@ func (l *link) publishedAt(m *wire.Msg, at instant) instant {
 	return min(m.Time+offset, at)
 }
 
-// noteStall tells the log if message a was delayed by a stalled link. A reader may have disconnected during the stall, and
-// saved a position that is later than the message's timestamp. Without this record, that reader would skip the message when
-// it resumes.
+// noteStall tells the log if message a was delayed by a stalled link. A reader may have
+// disconnected during the stall, and saved a position that is later than the message's timestamp.
+// Without this record, that reader would skip the message when it resumes.
 func (s *shared) noteStall(a *arrival) {
 	if l := a.link; l.stalled() {
 		s.log.HeldUp(a.Time+l.transit.offset, s.now)
 	}
 }
 
-// answerMarks acknowledges the initial marks on a timed link and sends a CLOCK, which gives the neighbor its first bound on
-// the clock offset. A send-only peer receives no messages, so it needs no bound.
+// answerMarks acknowledges the initial marks on a timed link and sends a CLOCK, which gives the
+// neighbor its first bound on the clock offset. A send-only peer receives no messages, so it needs
+// no bound.
 func (s *shared) answerMarks(l *link) {
 	if l.transit.timed && !l.sender {
 		s.send(l, wire.AppendIHave(nil, nil))

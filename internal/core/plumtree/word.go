@@ -7,17 +7,21 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// word asks the neighbors for their current high-water marks, so that Tree.Judge decides from fresh information whether we
-// have all messages. A neighbor's answer is called its word. Asking is necessary for two reasons. A broken link looks like
-// an idle one for three seconds. And an eager link does not announce the messages that are queued for it.
+// word asks the neighbors for their current high-water marks, so that Tree.Judge decides from fresh
+// information whether we have all messages. A neighbor's answer is called its word. Asking is
+// necessary for two reasons. A broken link looks like an idle one for three seconds. And an eager
+// link does not announce the messages that are queued for it.
 //
-//   - For a verdict we send each neighbor the note "tell". The neighbor sends all its marks, and then the note "told". Each
-//     link has at most one open request, which serves all waiting verdicts.
-//   - A neighbor of an earlier release does not answer. Any frame from it shows at least that the link works.
-//   - We stop waiting for a neighbor after 30 seconds, or when its link ends. The verdict then reports the cause
-//     lack.Unreached.
-//   - Once a second, we send a lagging neighbor the marks of the messages queued for it, as rumors (SKIP frames). The
-//     neighbor forwards them, so all peers behind a slow link know that they lag.
+//   - For a verdict we send each neighbor the note "tell". The neighbor sends all its marks, and
+//     then the note "told". Each link has at most one open request, which serves all waiting
+//     verdicts.
+//   - A neighbor of an earlier release does not answer. Any frame from it shows at least that the
+//     link works.
+//   - We stop waiting for a neighbor after 30 seconds, or when its link ends. The verdict then
+//     reports the cause lack.Unreached.
+//   - Once a second, we send a lagging neighbor the marks of the messages queued for it, as rumors
+//     (SKIP frames). The neighbor forwards them, so all peers behind a slow link know that they
+//     lag.
 type word struct {
 	*shared
 	push     *push
@@ -37,8 +41,8 @@ type wordLink struct {
 }
 
 const (
-	// noteTell asks a neighbor for all its high-water marks. The neighbor sends them, and then noteTold. Release 0.6.0 fills
-	// in the note's Count and Age, which we ignore.
+	// noteTell asks a neighbor for all its high-water marks. The neighbor sends them, and then
+	// noteTold. Release 0.6.0 fills in the note's Count and Age, which we ignore.
 	noteTell wire.NoteKind = "tell"
 	noteTold wire.NoteKind = "told"
 	// tellLagEvery is how often we send our marks to a neighbor that is behind.
@@ -91,7 +95,8 @@ func (w *word) noteMarks(l *link) {
 	}
 }
 
-// onBytes is called when any data arrives on l. For a neighbor of an earlier release, that counts as an answer.
+// onBytes is called when any data arrives on l. For a neighbor of an earlier release, that counts
+// as an answer.
 func (w *word) onBytes(l *link) {
 	if l.ready && !l.far.Answers {
 		l.word.heardAt = w.now
@@ -137,8 +142,8 @@ func (w *word) askAt(l *link) instant {
 	return max(w.now, w.wanted)
 }
 
-// advance sends the requests for marks and the lag reports that are due. Lag reports need no deadline, because pings wake
-// the event loop every second.
+// advance sends the requests for marks and the lag reports that are due. Lag reports need no
+// deadline, because pings wake the event loop every second.
 func (w *word) advance() {
 	tellsLag := w.now >= w.lagAt
 	if tellsLag {
@@ -155,8 +160,9 @@ func (w *word) advance() {
 	}
 }
 
-// tellLag sends SKIP frames with the marks of the messages that are still queued for l. It leaves out origins that the
-// neighbor does not know, because a SKIP would make the neighbor treat their messages as history.
+// tellLag sends SKIP frames with the marks of the messages that are still queued for l. It leaves
+// out origins that the neighbor does not know, because a SKIP would make the neighbor treat their
+// messages as history.
 func (w *word) tellLag(l *link) {
 	for _, o := range w.origins {
 		v := l.view(o)

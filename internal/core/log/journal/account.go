@@ -8,21 +8,24 @@ import (
 	"hearsay/internal/core/log/loss"
 )
 
-// Package plumtree computes which messages a peer is missing, and reports the result with the types of package lack. This file
-// has the Log methods that plumtree needs for that. The methods for missing ranges of sequence numbers are in hole.go.
+// Package plumtree computes which messages a peer is missing, and reports the result with the types
+// of package lack. This file has the Log methods that plumtree needs for that. The methods for
+// missing ranges of sequence numbers are in hole.go.
 
-// Consult sets the function that the log calls to learn whether the peer has all messages of a time range. Without such a
-// function, the log assumes that the peer has them all.
+// Consult sets the function that the log calls to learn whether the peer has all messages of a time
+// range. Without such a function, the log assumes that the peer has them all.
 func (g *Log) Consult(judge func(lack.Query) lack.Verdict) { g.reading.setJudge(judge) }
 
-// Overdue records whether a neighbor has announced messages that should have arrived by now. While that is so, no reader's
-// position records that the reader is caught up.
+// Overdue records whether a neighbor has announced messages that should have arrived by now. While
+// that is so, no reader's position records that the reader is caught up.
 func (g *Log) Overdue(overdue bool) { g.evidence.Overdue(overdue) }
 
-// Expected yields, for each publisher, the last message that is known to exist and may still arrive.
+// Expected yields, for each publisher, the last message that is known to exist and may still
+// arrive.
 func (g *Log) Expected() iter.Seq[loss.Expected] { return g.evidence.Expected(g.store.view()) }
 
-// IsGone reports whether readers have been notified that the messages of o up to seq will not arrive.
+// IsGone reports whether readers have been notified that the messages of o up to seq will not
+// arrive.
 func (g *Log) IsGone(o *Origin, seq uint64) bool { return g.evidence.IsGone(o.publisher, seq) }
 
 // Company returns an empty list of neighbors. It exists only so that old programs still compile.
@@ -30,12 +33,12 @@ func (g *Log) IsGone(o *Origin, seq uint64) bool { return g.evidence.IsGone(o.pu
 // Deprecated: Use node.Node.Members, which lists the machines that are missing.
 func (g *Log) Company() *loss.Company { return new(loss.Company) }
 
-// LateAt returns the last time at which a message arrived more than a second after its publication, as happens after a
-// partition. The backfill of a new peer does not count.
+// LateAt returns the last time at which a message arrived more than a second after its publication,
+// as happens after a partition. The backfill of a new peer does not count.
 func (g *Log) LateAt() time.Time { return g.clock.started.Add(g.evidence.LateAt()) }
 
-// Horizon returns the publication time up to which the log has evicted messages for lack of space. If the log has never been
-// full, the result is far in the past.
+// Horizon returns the publication time up to which the log has evicted messages for lack of space.
+// If the log has never been full, the result is far in the past.
 func (g *Log) Horizon() time.Duration {
 	if s := g.store.files; s != nil {
 		return s.instant(s.catalog.Horizon)
@@ -43,8 +46,9 @@ func (g *Log) Horizon() time.Duration {
 	return g.store.memory.crowdedOut
 }
 
-// Brink returns the publication time up to which messages are close to eviction. The messages that are newer than this time
-// fill seven eighths of the log's size limit. If the log is not that full, the result is far in the past.
+// Brink returns the publication time up to which messages are close to eviction. The messages that
+// are newer than this time fill seven eighths of the log's size limit. If the log is not that full,
+// the result is far in the past.
 func (g *Log) Brink() time.Duration {
 	if s := g.store.files; s != nil {
 		return s.instant(s.catalog.Brink)

@@ -2,9 +2,11 @@ package journal
 
 import "hearsay/internal/core/kv/values"
 
-// This file has the methods with which a gateway, such as the MQTT server, changes what its local readers receive.
+// This file has the methods with which a gateway, such as the MQTT server, changes what its local
+// readers receive.
 
-// Selects reports whether the filters of r match a topic. It assumes that the message does not have wire.Head.Hidden set.
+// Selects reports whether the filters of r match a topic. It assumes that the message does not have
+// wire.Head.Hidden set.
 func (r *Reader) Selects(topic string) bool { return r.selection.selects(topic, false) }
 
 // followValues implements [Log.FollowValues].
@@ -15,8 +17,8 @@ func (pr *presenter) followValues(r *Reader) {
 	}
 }
 
-// appendValues appends the table's values and deletions that match the filters of r. It skips those that r has already received,
-// and those for which has returns true.
+// appendValues appends the table's values and deletions that match the filters of r. It skips those
+// that r has already received, and those for which has returns true.
 func (pr *presenter) appendValues(r *Reader, list []Message, has func(values.Stamp) bool) []Message {
 	s := &r.selection
 	for _, v := range pr.values.table.Since(0) {

@@ -6,12 +6,12 @@ import (
 	"hearsay/internal/core/log/lack"
 )
 
-// timeBounds contains the time range that a reader has asked for, and records whether the reader received all messages in that
-// range. The zero value is a range without limits.
+// timeBounds contains the time range that a reader has asked for, and records whether the reader
+// received all messages in that range. The zero value is a range without limits.
 type timeBounds struct {
 	hasEnd bool // the reader has an end time
-	// end is the reader's end time, as a duration since the peer started. For each publisher, the reader stops before the first
-	// message that was published after end.
+	// end is the reader's end time, as a duration since the peer started. For each publisher, the
+	// reader stops before the first message that was published after end.
 	end time.Duration
 	// asOf is the moment for which the read must be complete: the reader gets all messages in its
 	// range that the neighbors have at asOf. If a reader asks at 10:00 for the messages up to 9:00,
@@ -65,9 +65,9 @@ func (b *timeBounds) needsVerdict(now time.Duration) bool {
 // the reader is not waiting for backfill. lost means that the reader was notified of a loss.
 func (b *timeBounds) takeVerdict(verdict lack.Verdict, atEnd, lost bool) (ended bool) {
 	b.hasVerdict = true
-	// A reader that waits for backfill normally does not end. But if verdict.Cause says that the backfill cannot arrive, the
-	// reader ends without the messages that follow the missing range. Its position stays before them, so a later read gets
-	// them.
+	// A reader that waits for backfill normally does not end. But if verdict.Cause says that the
+	// backfill cannot arrive, the reader ends without the messages that follow the missing range.
+	// Its position stays before them, so a later read gets them.
 	if !b.drained || verdict.Wait || verdict.Cause == "" && !atEnd {
 		return false
 	}

@@ -12,8 +12,9 @@ type Chunk struct {
 	entries []Entry       // one entry for each message, in order of arrival
 	opened  time.Duration // when the chunk was created
 	newest  time.Duration // the publication time of the newest message in the chunk
-	// protectedAt delays the eviction of a backfill chunk that readers are waiting for. The log evicts the chunk with the
-	// oldest messages first, and treats this chunk as no older than protectedAt.
+	// protectedAt delays the eviction of a backfill chunk that readers are waiting for. The log
+	// evicts the chunk with the oldest messages first, and treats this chunk as no older than
+	// protectedAt.
 	protectedAt time.Duration
 	before      tally // how many messages were added at the same end of the log before this chunk
 	bytesBefore int   // how many bytes were added at the same end of the log before this chunk
@@ -59,8 +60,9 @@ const Late = Expired
 // weight returns the number of bytes that the chunk counts toward the log's size limit.
 func (c *Chunk) weight() int { return len(c.buf) + len(c.entries)*EntryBytes }
 
-// bounds returns the place of the chunk's first message, and the place just after its last message. A backfill chunk grows
-// toward the front, so its indexes count down: with three messages, they are middle-3 to middle-1.
+// bounds returns the place of the chunk's first message, and the place just after its last message.
+// A backfill chunk grows toward the front, so its indexes count down: with three messages, they are
+// middle-3 to middle-1.
 func (c *Chunk) bounds() (first, end Place) {
 	if n := uint32(len(c.entries)); c.number < middle {
 		return Place{c.number, middle - n}, Place{c.number, middle}
@@ -101,8 +103,8 @@ func (c *Chunk) Text(e *Entry) []byte {
 // Frame returns the wire frame of the message e, as it is sent to other peers.
 func (c *Chunk) Frame(e *Entry) []byte { return c.buf[e.off : e.off+e.size] }
 
-// countFrom returns the number of the chunk's messages at or after p. Messages that this peer published count only if own is
-// true.
+// countFrom returns the number of the chunk's messages at or after p. Messages that this peer
+// published count only if own is true.
 func (c *Chunk) countFrom(p Place, own bool) int {
 	first, end := c.bounds()
 	if !p.Before(end) {
@@ -139,20 +141,23 @@ func (p Place) compare(q Place) int {
 }
 
 const (
-	// middle splits the range of chunk numbers. Backfill chunks count down from middle, and chunks of new messages count up.
+	// middle splits the range of chunk numbers. Backfill chunks count down from middle, and chunks
+	// of new messages count up.
 	middle = 1 << 31
 
 	chunkMax = 256 << 10
 	chunkMin = 4 << 10
-	// headMax is the maximum size of a MSG frame without its body: the header line and the final newline.
+	// headMax is the maximum size of a MSG frame without its body: the header line and the final
+	// newline.
 	headMax = 160
 	// EntryBytes is the memory overhead of one message in the log, in addition to its frame.
 	EntryBytes = 64
-	// chunkShare limits a chunk to a sixteenth of the log, in both time and size. A chunk accepts messages for 1/chunkShare of
-	// the retention time, and may take 1/chunkShare of the log's size limit.
+	// chunkShare limits a chunk to a sixteenth of the log, in both time and size. A chunk accepts
+	// messages for 1/chunkShare of the retention time, and may take 1/chunkShare of the log's size
+	// limit.
 	chunkShare = 16
-	// Traffic is a burst if it has put at least burstBytes into a chunk, at a rate of burstRate bytes
-	// a second. The first messages of a short burst cost the most, so burstBytes is small.
+	// Traffic is a burst if it has put at least burstBytes into a chunk, at a rate of burstRate
+	// bytes a second. The first messages of a short burst cost the most, so burstBytes is small.
 	burstBytes = 16 << 10
 	burstRate  = 1 << 20
 	// While the log has less than youngLogBytes, a quarter of that rate counts as a burst, because
@@ -179,7 +184,8 @@ type Frames struct {
 	from, to uint32
 }
 
-// Add adds the frame of a message to f. It adds nothing and returns false if the frame does not directly follow those in f.
+// Add adds the frame of a message to f. It adds nothing and returns false if the frame does not
+// directly follow those in f.
 func (f *Frames) Add(c *Chunk, e *Entry) bool {
 	switch {
 	case f.chunk == nil:

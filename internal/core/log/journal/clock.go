@@ -6,8 +6,9 @@ import (
 	"hearsay/internal/core/log/timing"
 )
 
-// logClock converts between log time, which is the duration since the peer started, and wall-clock time. It never reads a real
-// clock. Its current time is the last time that was passed to Log.Advance.
+// logClock converts between log time, which is the duration since the peer started, and wall-clock
+// time. It never reads a real clock. Its current time is the last time that was passed to
+// Log.Advance.
 type logClock struct {
 	started   time.Time        // when the peer started, which is log time zero
 	retain    time.Duration    // the retention time of messages
@@ -45,12 +46,13 @@ func (c *logClock) setWallAhead(ahead time.Duration) { c.wallAhead = ahead }
 // instant converts t to a duration since the peer started.
 func (c *logClock) instant(t time.Time) time.Duration { return timing.Bounded(t.Sub(c.started)) }
 
-// byWall converts a wall-clock time that a user has given to a duration since the peer started. It compensates for any setting
-// of the wall clock since then.
+// byWall converts a wall-clock time that a user has given to a duration since the peer started. It
+// compensates for any setting of the wall clock since then.
 func (c *logClock) byWall(t time.Time) time.Duration { return c.instant(t.Round(0)) - c.wallAhead }
 
-// oldestExpected returns the publication time of the oldest message that a reader of past messages can rely on getting. That is
-// seven eighths of the retention time ago. Older messages may expire before backfill has fetched them.
+// oldestExpected returns the publication time of the oldest message that a reader of past messages
+// can rely on getting. That is seven eighths of the retention time ago. Older messages may expire
+// before backfill has fetched them.
 func (c *logClock) oldestExpected() time.Duration { return c.now() - c.retain + c.retain/8 }
 
 // dateEntry sets m.Published to the estimated publication time of e, and sets m.Late.
@@ -61,7 +63,8 @@ func (c *logClock) dateEntry(m *Message, e *Entry) {
 	m.Late = e.Flags&Delayed != 0
 }
 
-// dateMessage sets m.Published to the wall-clock time that corresponds to published, a duration since the peer started.
+// dateMessage sets m.Published to the wall-clock time that corresponds to published, a duration
+// since the peer started.
 func (c *logClock) dateMessage(m *Message, published time.Duration) {
 	m.Published = c.started.Add(published)
 	c.followWall(m)

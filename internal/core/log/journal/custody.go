@@ -24,13 +24,14 @@ import (
 // Readers see the estimated publication time, 9:59. The order of delivery, reads by time, TTLs and
 // the table of values also use the estimate.
 
-// catchUpAfter is a threshold for Log.Shared. Neighbors acknowledge messages up to a point in time, which on a healthy link
-// advances by one second with each ping. If that point jumps by more than catchUpAfter, a neighbor has caught up on a backlog,
-// and the log saves the new point to disk immediately.
+// catchUpAfter is a threshold for Log.Shared. Neighbors acknowledge messages up to a point in time,
+// which on a healthy link advances by one second with each ping. If that point jumps by more than
+// catchUpAfter, a neighbor has caught up on a backlog, and the log saves the new point to disk
+// immediately.
 const catchUpAfter = 5 * time.Second
 
-// custody tracks how far neighbors have acknowledged the local messages. A message is local if this peer published it, or if a
-// sender handed it over to this peer.
+// custody tracks how far neighbors have acknowledged the local messages. A message is local if this
+// peer published it, or if a sender handed it over to this peer.
 type custody struct {
 	unshared time.Duration // no neighbor has acknowledged the local messages dated at or after this time
 	behind   time.Duration // how far the wall clock was behind the data folder's timestamps at startup
@@ -42,7 +43,8 @@ func (e *Entry) estimatedPublished() time.Duration { return e.Published - e.Held
 // estimatedPublished returns the estimated publication time of the origin's last message.
 func (o *Origin) estimatedPublished() time.Duration { return o.Published - o.lastHeld }
 
-// LastHeld returns how much later the date of the last message of o is than its estimated publication time.
+// LastHeld returns how much later the date of the last message of o is than its estimated
+// publication time.
 func LastHeld(o *Origin) time.Duration { return o.lastHeld }
 
 // HasUnknownAge reports whether message e of o may be much older than its date says. That is so if
@@ -50,15 +52,17 @@ func LastHeld(o *Origin) time.Duration { return o.lastHeld }
 // machine without a clock battery. The peer cannot measure such a downtime, and counts it as zero.
 func HasUnknownAge(o *Origin, e *Entry) bool { return e.Seq <= o.undated }
 
-// Unshared returns the time up to which neighbors have acknowledged the messages that entered the mesh at this peer. Any such
-// message with this timestamp or a later one may exist only at this peer.
+// Unshared returns the time up to which neighbors have acknowledged the messages that entered the
+// mesh at this peer. Any such message with this timestamp or a later one may exist only at this
+// peer.
 func (g *Log) Unshared() time.Time { return g.clock.started.Add(g.store.custody.unshared) }
 
 // Shared records that a neighbor has acknowledged all messages with timestamps before until.
 //
-// Normally that time is saved as a field of the next message that this peer publishes. Shared saves it in a separate record if
-// the peer is leaving, or if the time has advanced by more than catchUpAfter. Otherwise the next startup would treat many
-// acknowledged messages as unacknowledged.
+// Normally that time is saved as a field of the next message that this peer publishes. Shared saves
+// it in a separate record if the peer is leaving, or if the time has advanced by more than
+// catchUpAfter. Otherwise the next startup would treat many acknowledged messages as
+// unacknowledged.
 func (g *Log) Shared(until time.Duration, leaving bool) {
 	step := g.store.custody.acknowledge(until)
 	if step > catchUpAfter || leaving && step > 0 {
@@ -66,7 +70,8 @@ func (g *Log) Shared(until time.Duration, leaving bool) {
 	}
 }
 
-// acknowledge records that a neighbor has all messages dated before until. It returns how far the acknowledged time advanced.
+// acknowledge records that a neighbor has all messages dated before until. It returns how far the
+// acknowledged time advanced.
 func (c *custody) acknowledge(until time.Duration) (step time.Duration) {
 	if until <= c.unshared {
 		return 0
@@ -81,8 +86,9 @@ func (c *custody) restore(unshared, behind time.Duration) {
 	*c = custody{unshared: unshared, behind: behind}
 }
 
-// isUnshared reports whether the last message of o entered the mesh at this peer, and no neighbor has acknowledged it. After a
-// restart, the timestamp of such a message moves forward by the downtime.
+// isUnshared reports whether the last message of o entered the mesh at this peer, and no neighbor
+// has acknowledged it. After a restart, the timestamp of such a message moves forward by the
+// downtime.
 func (c *custody) isUnshared(o *Origin) bool { return o.Local && o.Published >= c.unshared }
 
 // HasNeighbors records whether the peer currently has a neighbor.
@@ -94,8 +100,9 @@ func (g *Log) LearnDoubt(theirs *timing.Doubts, note wire.Note, arrived time.Tim
 	g.evidence.LearnDoubt(theirs, note, arrived)
 }
 
-// Date returns the timestamp under which this log stores message seq of o. published is the timestamp that a neighbor reports.
-// If theirs says that published is only an estimate, the result may be later, so that no reader skips the message as too old.
+// Date returns the timestamp under which this log stores message seq of o. published is the
+// timestamp that a neighbor reports. If theirs says that published is only an estimate, the result
+// may be later, so that no reader skips the message as too old.
 func (g *Log) Date(theirs *timing.Doubts, o *Origin, seq uint64, published time.Duration) time.Duration {
 	if o.Own || published > 0 && !theirs.Concern(published) {
 		return published
@@ -103,20 +110,22 @@ func (g *Log) Date(theirs *timing.Doubts, o *Origin, seq uint64, published time.
 	return g.evidence.Date(theirs, o.progress(), seq, published)
 }
 
-// DateNote corrects the age in a neighbor's note about a missing message, in the same way as [Log.Date] corrects the timestamp
-// of a message. It returns the corrected note.
+// DateNote corrects the age in a neighbor's note about a missing message, in the same way as
+// [Log.Date] corrects the timestamp of a message. It returns the corrected note.
 func (g *Log) DateNote(theirs *timing.Doubts, note wire.Note, arrived time.Time) wire.Note {
 	return g.evidence.DateNote(g.store.view(), theirs, note, arrived)
 }
 
-// DateClock corrects a neighbor's reading of a shared clock (timing.Clock) for the time that the note spent in transit, which was
-// at most onItsWay. It changes the note only if this peer does not know that clock yet.
+// DateClock corrects a neighbor's reading of a shared clock (timing.Clock) for the time that the
+// note spent in transit, which was at most onItsWay. It changes the note only if this peer does not
+// know that clock yet.
 func (g *Log) DateClock(note wire.Note, onItsWay time.Duration) wire.Note {
 	return g.evidence.DateClock(note, onItsWay)
 }
 
-// Dated records the timestamp that [Log.Date] gave to a message that the log has just received or learned of. moved is how much
-// later that is than the neighbor's timestamp. The log uses this to warn readers that may skip the message.
+// Dated records the timestamp that [Log.Date] gave to a message that the log has just received or
+// learned of. moved is how much later that is than the neighbor's timestamp. The log uses this to
+// warn readers that may skip the message.
 func (g *Log) Dated(o *Origin, seq uint64, date, moved time.Duration) {
 	if moved > 0 || date < 0 {
 		g.evidence.Dated(&o.claim, seq, date, moved)

@@ -6,8 +6,8 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// earlier appends the in-memory messages that match filter and that the publisher of m sent before m, newest first. It stops
-// when list has most messages.
+// earlier appends the in-memory messages that match filter and that the publisher of m sent before
+// m, newest first. It stops when list has most messages.
 func (pr *presenter) earlier(list []Message, m *Message, filter wire.Filter, most int) []Message {
 	for o := range pr.store.origins.all {
 		if o.ID == m.Origin {

@@ -28,7 +28,8 @@ func (c *fileCursor) noteMessage(e *Entry, s span) {
 	c.early = s.kind == spanEarly || e.Published > c.oldestInMemory
 }
 
-// endPage is called when the current page has no further message. f is the page's fetch, or nil if there was no page.
+// endPage is called when the current page has no further message. f is the page's fetch, or nil if
+// there was no page.
 func (c *fileCursor) endPage(f *Fetch) {
 	if f != nil && f.done {
 		c.cut = f.outcome.Next > f.query.Horizon
@@ -37,8 +38,9 @@ func (c *fileCursor) endPage(f *Fetch) {
 	c.early = false
 }
 
-// takeCut reports whether the last page from disk ended early, and clears that flag. If cut is true, the reader must next read
-// the publishers whose messages are in memory and end by the time at. Only then may it read another page.
+// takeCut reports whether the last page from disk ended early, and clears that flag. If cut is
+// true, the reader must next read the publishers whose messages are in memory and end by the time
+// at. Only then may it read another page.
 func (c *fileCursor) takeCut() (at int64, cut bool) {
 	cut = c.cut
 	c.cut = false

@@ -11,15 +11,17 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// If the peer has a data folder, memory has only the tail of the log. A chunk can be dropped from memory once all its messages
-// are on disk. Cursors that are further behind read those messages in pages (page.go). A message counts as retained if it is in
-// memory or on disk.
+// If the peer has a data folder, memory has only the tail of the log. A chunk can be dropped from
+// memory once all its messages are on disk. Cursors that are further behind read those messages in
+// pages (page.go). A message counts as retained if it is in memory or on disk.
 
-// fileStore tracks which messages of the log are in the data folder. It follows the saver's catalog, and decides which chunks
-// may be dropped from memory. It opens holes for messages that are neither in memory nor on disk. It does no I/O, but queues
-// disk reads for the caller of Log.Fetches.
+// fileStore tracks which messages of the log are in the data folder. It follows the saver's
+// catalog, and decides which chunks may be dropped from memory. It opens holes for messages that
+// are neither in memory nor on disk. It does no I/O, but queues disk reads for the caller of
+// Log.Fetches.
 //
-// Invariant: for each origin, Origin.stock lists exactly the unexpired ranges of messages that the catalog lists.
+// Invariant: for each origin, Origin.stock lists exactly the unexpired ranges of messages that the
+// catalog lists.
 type fileStore struct {
 	memory   *memory        // the in-memory chunks
 	origins  *originTable   // the origins; each has its own index of messages on disk (originInFiles)
@@ -70,8 +72,8 @@ func (fs *fileStore) date(at time.Duration) int64 {
 	return fs.zero + int64(at)
 }
 
-// setExpiredBefore sets the expiry cutoff: a saved range of messages has expired if its newest message was published before
-// then. It does not remove such ranges from the origins.
+// setExpiredBefore sets the expiry cutoff: a saved range of messages has expired if its newest
+// message was published before then. It does not remove such ranges from the origins.
 func (fs *fileStore) setExpiredBefore(then time.Duration) { fs.expiredBefore = fs.date(then) }
 
 // trackUnsaved records the cursor that yields the messages to save.
@@ -94,8 +96,8 @@ func (fs *fileStore) takeHoled() []*Origin {
 	return holed
 }
 
-// takeCatalog switches to c, the saver's new list of the messages on disk. It returns the origins whose missing ranges (holes)
-// have changed as a result.
+// takeCatalog switches to c, the saver's new list of the messages on disk. It returns the origins
+// whose missing ranges (holes) have changed as a result.
 func (fs *fileStore) takeCatalog(c *segment.Catalog) (damaged []*Origin) {
 	gone := map[*segment.Extent]bool{}
 	for _, x := range fs.catalog.Extents {
@@ -127,8 +129,8 @@ func (fs *fileStore) takeCatalog(c *segment.Catalog) (damaged []*Origin) {
 	return damaged
 }
 
-// replaceParts updates o.stock, the list of the messages of o on disk, for a new catalog. It reports whether the missing ranges
-// (holes) of o have changed.
+// replaceParts updates o.stock, the list of the messages of o on disk, for a new catalog. It
+// reports whether the missing ranges (holes) of o have changed.
 func (fs *fileStore) replaceParts(o *Origin, former, added []*segment.Part, gone map[*segment.Extent]bool, reread map[string]bool) bool {
 	before := o.Changes
 	if grown, ok := o.stock.Grow(former, added, fs.expiredBefore); ok {
@@ -168,8 +170,9 @@ func (fs *fileStore) restock(o *Origin, added []*segment.Part, gone map[*segment
 	}
 }
 
-// expire forgets each saved range of messages that was published entirely before then. The saver may delete the files later.
-// expire also starts the periodic scan of all segments for damage, if that scan is due.
+// expire forgets each saved range of messages that was published entirely before then. The saver
+// may delete the files later. expire also starts the periodic scan of all segments for damage, if
+// that scan is due.
 func (fs *fileStore) expire(then time.Duration) {
 	fs.setExpiredBefore(then)
 	if fs.verifying == nil && fs.evidence.Now()-fs.verifyingSince >= verifyEvery {
@@ -184,8 +187,9 @@ func (fs *fileStore) expire(then time.Duration) {
 	}
 }
 
-// openHoles is called after a segment was rescanned. had lists the messages of o that the segment contained before. openHoles
-// records those that are now neither on disk nor in memory as missing, so that backfill fetches them from neighbors.
+// openHoles is called after a segment was rescanned. had lists the messages of o that the segment
+// contained before. openHoles records those that are now neither on disk nor in memory as missing,
+// so that backfill fetches them from neighbors.
 func (fs *fileStore) openHoles(o *Origin, had *segment.Part) {
 	for _, run := range had.Runs {
 		if run.Newest < fs.expiredBefore {
@@ -224,8 +228,8 @@ func (fs *fileStore) isStored(c *Chunk) bool {
 	return true
 }
 
-// noteLeaving is called when c is dropped from memory. It returns true if that loses some publisher's latest message, because
-// the message is not on disk.
+// noteLeaving is called when c is dropped from memory. It returns true if that loses some
+// publisher's latest message, because the message is not on disk.
 func (fs *fileStore) noteLeaving(c *Chunk) (lost bool) {
 	fs.moves++
 	for i := range c.entries {
@@ -264,8 +268,8 @@ func (fs *fileStore) hasRoom(o *Origin, h *Hole) bool {
 	return false
 }
 
-// mayFill reports whether a log with a data folder accepts a message that fills the hole h. nextInMemory says whether the first
-// message after the hole is in memory.
+// mayFill reports whether a log with a data folder accepts a message that fills the hole h.
+// nextInMemory says whether the first message after the hole is in memory.
 func (fs *fileStore) mayFill(o *Origin, h *Hole, nextInMemory bool) bool {
 	keepsNext := nextInMemory || o.stock.Has(h.High+1)
 	return (keepsNext || !fs.evidence.HasExpired(h.At)) && fs.hasRoom(o, h)

@@ -13,25 +13,29 @@ type GapCause string
 const (
 	// GapDamaged means that the reader's position could not be read.
 	GapDamaged = GapCause(loss.Damaged)
-	// GapUnknown means that the mesh cannot tell what was published since the reader's position was saved. Either all peers
-	// have restarted since then, or the position is from another mesh.
+	// GapUnknown means that the mesh cannot tell what was published since the reader's position was
+	// saved. Either all peers have restarted since then, or the position is from another mesh.
 	GapUnknown = GapCause(loss.Unknown)
-	// GapClock means that a wrong wall clock may have made the reader skip messages. The clock was used either to interpret the
-	// times in the reader's position, or to estimate the age of messages after a downtime.
+	// GapClock means that a wrong wall clock may have made the reader skip messages. The clock was
+	// used either to interpret the times in the reader's position, or to estimate the age of
+	// messages after a downtime.
 	GapClock = GapCause(loss.WrongClock)
-	// GapGone means that messages of a publisher are gone. They cannot be counted, because the reader has no sequence number for
-	// that publisher.
+	// GapGone means that messages of a publisher are gone. They cannot be counted, because the
+	// reader has no sequence number for that publisher.
 	GapGone = GapCause(loss.Gone)
-	// GapCrowded means that a release up to 0.7.0 wrote the reader's position, and had no room for all publishers. So it is
-	// unknown whether the reader has read some messages.
+	// GapCrowded means that a release up to 0.7.0 wrote the reader's position, and had no room for
+	// all publishers. So it is unknown whether the reader has read some messages.
 	GapCrowded = GapCause(loss.Crowded)
-	// GapEarlier means that the position was saved after a gap occurred, but before a message had reported that gap.
+	// GapEarlier means that the position was saved after a gap occurred, but before a message had
+	// reported that gap.
 	GapEarlier = GapCause(loss.Earlier)
-	// GapRestored means that the reader has read messages that no peer knows of, as happens after a restore from backups.
+	// GapRestored means that the reader has read messages that no peer knows of, as happens after a
+	// restore from backups.
 	GapRestored = GapCause(loss.Restored)
 )
 
-// FlagGap records a gap with the cause GapDamaged. Call it if the reader's saved position could not be read.
+// FlagGap records a gap with the cause GapDamaged. Call it if the reader's saved position could not
+// be read.
 func (r *Reader) FlagGap() {
 	r.loss.Flag(loss.Damaged)
 	r.export()
@@ -40,8 +44,8 @@ func (r *Reader) FlagGap() {
 // ProvenGaps returns how many of r.Gaps are known losses. The others are only possible losses.
 func ProvenGaps(r *Reader) uint64 { return r.loss.ProvenGaps() }
 
-// export copies the loss counters from r.loss to the exported fields of r. Every exported function that may change the counters
-// must call export before it returns.
+// export copies the loss counters from r.loss to the exported fields of r. Every exported function
+// that may change the counters must call export before it returns.
 func (r *Reader) export() {
 	r.Missed = r.loss.Missed
 	r.Gaps = r.loss.Gaps

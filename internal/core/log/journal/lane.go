@@ -5,9 +5,10 @@ import (
 	"time"
 )
 
-// Transient messages are stored in a second Log, called the lane, so that they do not evict other messages. The lane has no
-// disk, notes or positions. It shares the table of values with the main log. A reader that wants transient messages has a cursor
-// in each log, and reads the two alternately.
+// Transient messages are stored in a second Log, called the lane, so that they do not evict other
+// messages. The lane has no disk, notes or positions. It shares the table of values with the main
+// log. A reader that wants transient messages has a cursor in each log, and reads the two
+// alternately.
 
 // Attach makes lane the log for the transient messages of g. The lane must be empty.
 func (g *Log) Attach(lane *Log) {
@@ -18,7 +19,8 @@ func (g *Log) Attach(lane *Log) {
 	lane.store.memory.setOnBurst(g.store.memory.onBurst)
 }
 
-// attachLane makes the readers of d get their transient messages from lane, which reads the separate log of those messages.
+// attachLane makes the readers of d get their transient messages from lane, which reads the
+// separate log of those messages.
 func (d *reading) attachLane(lane *reading) {
 	d.lane = lane
 	lane.presenter.becomeLane()
@@ -27,20 +29,22 @@ func (d *reading) attachLane(lane *reading) {
 // becomeLane makes pr the presenter of the log of transient messages.
 func (pr *presenter) becomeLane() { pr.transient = true }
 
-// becomeLaneOf makes k offer transient messages to the main log's table of values, in place of its own table.
+// becomeLaneOf makes k offer transient messages to the main log's table of values, in place of its
+// own table.
 func (k *keptValues) becomeLaneOf(main *keptValues) {
 	k.transient = true
 	k.table = main.table
 }
 
-// Lane returns the log of transient messages. It returns nil until the mesh has had a transient message.
+// Lane returns the log of transient messages. It returns nil until the mesh has had a transient
+// message.
 func (g *Log) Lane() *Log { return g.lane }
 
 // Transient makes r receive transient messages too, starting with its next Read.
 func (r *Reader) Transient() { r.selection.lanes = true }
 
-// RecallTransient makes r also receive the transient messages that this peer already has, up to the given age. Call it before
-// the first Read.
+// RecallTransient makes r also receive the transient messages that this peer already has, up to the
+// given age. Call it before the first Read.
 func (r *Reader) RecallTransient(age time.Duration) { r.selection.laneAge = age }
 
 // TransientMissed returns the number of transient messages that r should have received and did not.
@@ -51,13 +55,14 @@ func (r *Reader) TransientMissed() uint64 {
 	return r.lane.Missed
 }
 
-// TimeLeft returns the time until a message with a TTL expires. now must be by the clock of the message's log.
+// TimeLeft returns the time until a message with a TTL expires. now must be by the clock of the
+// message's log.
 func (m *Message) TimeLeft(now time.Time) time.Duration {
 	return m.TTL - now.Sub(m.Published.Add(-m.ahead))
 }
 
-// joinLane gives r a cursor in the separate log of transient messages, if that log exists. If r was already reading before that
-// log was created, the cursor starts at that log's first message.
+// joinLane gives r a cursor in the separate log of transient messages, if that log exists. If r was
+// already reading before that log was created, the cursor starts at that log's first message.
 func (g *Log) joinLane(r *Reader) {
 	switch {
 	case g.lane == nil:
@@ -72,7 +77,8 @@ func (g *Log) joinLane(r *Reader) {
 	}
 }
 
-// setLane installs cursor as the reader of transient messages for r, and copies the filters and the end time of r to it.
+// setLane installs cursor as the reader of transient messages for r, and copies the filters and the
+// end time of r to it.
 func (r *Reader) setLane(cursor Reader) {
 	s := &r.selection
 	cursor.selection.filters = s.filters
@@ -84,7 +90,8 @@ func (r *Reader) setLane(cursor Reader) {
 	r.routing.router.addToLane(r.lane)
 }
 
-// readLane appends up to room transient messages to list, and reports whether r has read all transient messages.
+// readLane appends up to room transient messages to list, and reports whether r has read all
+// transient messages.
 func (d *reading) readLane(r *Reader, list []Message, room int) (_ []Message, atEnd bool) {
 	if r.selection.revision < r.selection.opening {
 		return list, false
@@ -98,14 +105,15 @@ func (d *reading) readLane(r *Reader, list []Message, room int) (_ []Message, at
 	return list, atEnd
 }
 
-// showTransient marks m as transient, and attaches the number of missed transient messages, which is counted separately.
+// showTransient marks m as transient, and attaches the number of missed transient messages, which
+// is counted separately.
 func (r *Reader) showTransient(m *Message) {
 	m.Transient = true
 	m.TransientMissed, _ = r.loss.Show()
 }
 
-// addToLane registers a reader's cursor in the log of transient messages. Those cursors have their own Router, t.lane, which
-// addToLane creates if necessary. It does nothing if t is nil.
+// addToLane registers a reader's cursor in the log of transient messages. Those cursors have their
+// own Router, t.lane, which addToLane creates if necessary. It does nothing if t is nil.
 func (t *Router) addToLane(cursor *Reader) {
 	if t == nil {
 		return

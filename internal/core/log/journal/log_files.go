@@ -4,9 +4,9 @@ import "hearsay/internal/core/log/segment"
 
 // This file has the Log methods for the code that writes and reads the data folder.
 
-// Stored gives the log the saver's current list of the messages on disk. It returns the origins whose missing ranges (holes)
-// have changed, for example because saved messages were damaged. It does nothing unless the log was restored with
-// [Saved.InFiles].
+// Stored gives the log the saver's current list of the messages on disk. It returns the origins
+// whose missing ranges (holes) have changed, for example because saved messages were damaged. It
+// does nothing unless the log was restored with [Saved.InFiles].
 func (g *Log) Stored(c *segment.Catalog) (damaged []*Origin) {
 	s := g.store.files
 	if s == nil || c == s.catalog {
@@ -25,17 +25,18 @@ func (g *Log) Fetches() (due []*Fetch) {
 	return due
 }
 
-// Fetched tells the log that f has finished. If f found damage, Fetched returns the damaged extent, which the caller must pass
-// to segment.Recheck.
+// Fetched tells the log that f has finished. If f found damage, Fetched returns the damaged extent,
+// which the caller must pass to segment.Recheck.
 func (g *Log) Fetched(f *Fetch) *segment.Extent { return g.store.files.fetched(f) }
 
-// Unsaved returns a cursor for [Log.NextUnsaved]. The cursor starts after the messages that were restored from disk.
+// Unsaved returns a cursor for [Log.NextUnsaved]. The cursor starts after the messages that were
+// restored from disk.
 func (g *Log) Unsaved() Unsaved {
 	return Unsaved{at: g.store.memory.restoredEnd, appended: g.store.memory.restored, front: Place{middle - 1, 0}}
 }
 
-// NextUnsaved fills r with the next record to save, and reports whether there is one. r.Body points into the log's memory, and
-// must not be modified.
+// NextUnsaved fills r with the next record to save, and reports whether there is one. r.Body points
+// into the log's memory, and must not be modified.
 func (g *Log) NextUnsaved(u *Unsaved, r *Record) bool {
 	g.demand.reportPlace(u.at)
 	if g.store.files != nil {
@@ -48,14 +49,16 @@ func (g *Log) NextUnsaved(u *Unsaved, r *Record) bool {
 	return u.nextMessage(g.store, &g.clock.started, r)
 }
 
-// UnsavedBytes returns the size of the new messages that u has not yet yielded. It does not include backfill.
+// UnsavedBytes returns the size of the new messages that u has not yet yielded. It does not include
+// backfill.
 func (g *Log) UnsavedBytes(u *Unsaved) int { return u.newBytes(&g.store.memory) }
 
-// UnsavedHistory returns the size of the backfilled messages that u has not yet yielded, rounded up to whole chunks.
+// UnsavedHistory returns the size of the backfilled messages that u has not yet yielded, rounded up
+// to whole chunks.
 func (g *Log) UnsavedHistory(u *Unsaved) int { return u.historyBytes(&g.store.memory) }
 
-// DiskBehind reports whether the unsaved messages take more than half of the memory limit. More backfill could then evict
-// messages before they are saved.
+// DiskBehind reports whether the unsaved messages take more than half of the memory limit. More
+// backfill could then evict messages before they are saved.
 func (g *Log) DiskBehind() bool {
 	if g.store.files == nil || g.store.files.unsaved == nil {
 		return false
@@ -64,8 +67,9 @@ func (g *Log) DiskBehind() bool {
 	return g.UnsavedBytes(u)+g.UnsavedHistory(u) > g.Limit/2
 }
 
-// Holed returns the origins that have lost messages since the last call, because the messages were evicted from memory before
-// they were saved. Each of these origins has a new [Hole], which backfill can fill.
+// Holed returns the origins that have lost messages since the last call, because the messages were
+// evicted from memory before they were saved. Each of these origins has a new [Hole], which
+// backfill can fill.
 func (g *Log) Holed() (holed []*Origin) {
 	if s := g.store.files; s != nil {
 		holed = s.takeHoled()

@@ -8,12 +8,15 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// This file has the Log methods for kept values (retained messages). They are implemented in values.go.
+// This file has the Log methods for kept values (retained messages). They are implemented in
+// values.go.
 
-// Values returns the values of the topics that match a filter, in no stated order. Without filters it returns all.
+// Values returns the values of the topics that match a filter, in no stated order. Without filters
+// it returns all.
 func (g *Log) Values(filters []wire.Filter) []Message { return g.values.matching(filters) }
 
-// ValuesOfMany is like Values, but is efficient for a large number of filters. Without filters it returns nothing.
+// ValuesOfMany is like Values, but is efficient for a large number of filters. Without filters it
+// returns nothing.
 func (g *Log) ValuesOfMany(filters []wire.Filter) (list []Message) {
 	return g.values.matchingMany(filters)
 }
@@ -21,61 +24,66 @@ func (g *Log) ValuesOfMany(filters []wire.Filter) (list []Message) {
 // ValueStats returns the counters of the table of values.
 func (g *Log) ValueStats() ValueStats { return g.values.stats() }
 
-// Forgotten returns an upper bound for the deletions whose tombstones the table has discarded: the result is greater than the
-// [Message.Version] of each. It returns "" if the table has discarded none.
+// Forgotten returns an upper bound for the deletions whose tombstones the table has discarded: the
+// result is greater than the [Message.Version] of each. It returns "" if the table has discarded
+// none.
 func (g *Log) Forgotten() string { return g.values.forgotten() }
 
-// ReplacedBy returns the message ID of the value or deletion in the table that supersedes the given kept message. It returns ""
-// if there is none.
+// ReplacedBy returns the message ID of the value or deletion in the table that supersedes the given
+// kept message. It returns "" if there is none.
 func (g *Log) ReplacedBy(h *wire.Head, origin wire.Origin, seq uint64) string {
 	return g.values.replacedBy(h, origin, seq)
 }
 
-// OldestCarried returns a time t such that each value was last published or republished at t or later. It returns false if there
-// are no values.
+// OldestCarried returns a time t such that each value was last published or republished at t or
+// later. It returns false if there are no values.
 func (g *Log) OldestCarried() (time.Time, bool) { return g.values.oldestCarried() }
 
-// DueValues lists the values that must be republished, because the last log message that contains them is close to eviction. h
-// defines how close.
+// DueValues lists the values that must be republished, because the last log message that contains
+// them is close to eviction. h defines how close.
 func (g *Log) DueValues(h Horizon) Due {
 	return g.values.due(h, g.store)
 }
 
-// AppendCopy appends to b the message body that republishes the next value in due. The caller must still call wire.Sealer.Seal
-// on the body. AppendCopy skips values that have changed, or that another peer has republished, since due was made. It returns
-// false when no value is left.
+// AppendCopy appends to b the message body that republishes the next value in due. The caller must
+// still call wire.Sealer.Seal on the body. AppendCopy skips values that have changed, or that
+// another peer has republished, since due was made. It returns false when no value is left.
 func (g *Log) AppendCopy(b []byte, due *Due) ([]byte, bool) {
 	return g.values.table.AppendDue(b, g.clock.now(), &due.due)
 }
 
-// Traffic returns the total size in bytes of the messages added to the log, not counting republished values.
+// Traffic returns the total size in bytes of the messages added to the log, not counting
+// republished values.
 func (g *Log) Traffic() uint64 { return g.values.table.Traffic() }
 
 // MessageOf returns the message that set or deleted the value v.
 func (g *Log) MessageOf(v *values.Value) Message { return g.values.messageOf(v) }
 
-// ValueTable returns the table of kept values, for the packages that exchange it with neighbors and save it.
+// ValueTable returns the table of kept values, for the packages that exchange it with neighbors and
+// save it.
 func (g *Log) ValueTable() *values.Table { return g.values.table }
 
-// ValueFeeder returns the cursor that yields the table's changes for saving to disk. It returns nil unless the log was restored.
+// ValueFeeder returns the cursor that yields the table's changes for saving to disk. It returns nil
+// unless the log was restored.
 func (g *Log) ValueFeeder() *valuefile.Feeder { return g.values.feeder }
 
-// NextVersion returns a version with which a new value supersedes the topic's known value, even if clocks are wrong. text is the
-// size of the new value in bytes. NextVersion returns an error if the table has no room. There is always room for a deletion,
-// and for a value that is no larger than the one it replaces.
+// NextVersion returns a version with which a new value supersedes the topic's known value, even if
+// clocks are wrong. text is the size of the new value in bytes. NextVersion returns an error if the
+// table has no room. There is always room for a deletion, and for a value that is no larger than
+// the one it replaces.
 func (g *Log) NextVersion(now time.Time, h *wire.Head, text int) (uint64, error) {
 	return g.values.table.NextVersion(g.clock.instant(now), now.Add(g.clock.wallAhead), h, text)
 }
 
-// Digest returns a hash of the table, which is equal at peers that have the same values. It also returns the table's revision,
-// which increases with each change.
+// Digest returns a hash of the table, which is equal at peers that have the same values. It also
+// returns the table's revision, which increases with each change.
 func (g *Log) Digest() (digest, revision uint64) {
 	digest, _ = g.values.table.Digests()
 	return digest, g.values.table.Revision()
 }
 
-// DeletionsDigest returns a hash that is equal at peers that remember the same deletions. The hash is truncated to fit the count
-// field of a wire.Note.
+// DeletionsDigest returns a hash that is equal at peers that remember the same deletions. The hash
+// is truncated to fit the count field of a wire.Note.
 func (g *Log) DeletionsDigest() uint64 {
 	_, digest := g.values.table.Digests()
 	return digest & wire.MaxSeq

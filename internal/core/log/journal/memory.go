@@ -13,8 +13,8 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// memory contains the chunks of a log, sorted by place. It adds messages at both ends, looks them up by place or through
-// Entry.Prev, and counts them. It does not decide which chunk to evict.
+// memory contains the chunks of a log, sorted by place. It adds messages at both ends, looks them
+// up by place or through Entry.Prev, and counts them. It does not decide which chunk to evict.
 //
 // Invariants: no chunk is empty between two calls of Log methods, and no chunk number is reused.
 type memory struct {
@@ -51,8 +51,8 @@ func newMemory(retain time.Duration) memory {
 	return memory{span: retain / chunkShare, front: middle - 1, back: middle, crowdedOut: timing.LongAgo, restoredEnd: Place{middle + 1, 0}}
 }
 
-// chunkAtEnd returns the chunk for the new message m, and creates a chunk if necessary. limit is the log's size limit in bytes.
-// tail is the number of bytes that are guaranteed to stay in memory.
+// chunkAtEnd returns the chunk for the new message m, and creates a chunk if necessary. limit is
+// the log's size limit in bytes. tail is the number of bytes that are guaranteed to stay in memory.
 func (mem *memory) chunkAtEnd(m *wire.Msg, delayed bool, now time.Duration, limit, tail int) *Chunk {
 	c := mem.newest
 	if !mem.hasRoomIn(c, m, now) || c.closeIfKindChanges(delayed, limit) {
@@ -102,7 +102,8 @@ func (mem *memory) addAtStart(c *Chunk, e *Entry) Place {
 	return first
 }
 
-// write appends the frame of m to c, completes the entry e that was just added to c, and updates the size counters.
+// write appends the frame of m to c, completes the entry e that was just added to c, and updates
+// the size counters.
 func (mem *memory) write(o *Origin, c *Chunk, e *Entry, m *wire.Msg) {
 	if m.Context.Valid() {
 		e.Flags |= Traced
@@ -145,9 +146,10 @@ func (mem *memory) hasRoomIn(c *Chunk, m *wire.Msg, now time.Duration) bool {
 	return c != nil && cap(c.buf)-len(c.buf) >= headMax+len(m.Body) && now-c.opened <= mem.span
 }
 
-// open creates a chunk with room for twice the bytes of the previous chunk, so chunks stay small when there is little traffic.
-// It adds headMax bytes, because hasRoomIn requires that much spare room for each message. Without them, a chunk would never
-// fit two large messages, and so the chunks would never grow.
+// open creates a chunk with room for twice the bytes of the previous chunk, so chunks stay small
+// when there is little traffic. It adds headMax bytes, because hasRoomIn requires that much spare
+// room for each message. Without them, a chunk would never fit two large messages, and so the
+// chunks would never grow.
 func (mem *memory) open(number uint32, before *Chunk, m *wire.Msg, now time.Duration, tail int) *Chunk {
 	size, each := chunkMin, 256 // each is the estimated size of a message in bytes
 	if before != nil {
@@ -175,8 +177,8 @@ func (mem *memory) memoryFor(size int) []byte {
 	return buf
 }
 
-// find returns the index of the first chunk whose number is at least number. It has a fast path for chunks near the end of the
-// log, where most cursors are.
+// find returns the index of the first chunk whose number is at least number. It has a fast path for
+// chunks near the end of the log, where most cursors are.
 func (mem *memory) find(number uint32) int {
 	if i := len(mem.chunks) - 1 - int(mem.back-number); i >= 0 && i < len(mem.chunks) && mem.chunks[i].number == number {
 		return i
@@ -211,7 +213,8 @@ func (mem *memory) at(p Place) (*Chunk, *Entry) {
 	return nil, nil
 }
 
-// next moves p to the first message at or after p, and returns that message. It returns nil at the end of the log.
+// next moves p to the first message at or after p, and returns that message. It returns nil at the
+// end of the log.
 func (mem *memory) next(p *Place) (*Chunk, *Entry) {
 	if c := mem.newest; c != nil && c.number == p.chunk {
 		if int(p.Index) >= len(c.entries) {
@@ -236,7 +239,8 @@ func (mem *memory) seek(p *Place) (*Chunk, *Entry) {
 	return nil, nil
 }
 
-// previous moves p to the last message before p, and returns that message. It returns nil at the start of the log.
+// previous moves p to the last message before p, and returns that message. It returns nil at the
+// start of the log.
 func (mem *memory) previous(p *Place) (*Chunk, *Entry) {
 	for i := min(mem.find(p.chunk), len(mem.chunks)-1); i >= 0; i-- {
 		c := mem.chunks[i]
@@ -252,8 +256,8 @@ func (mem *memory) previous(p *Place) (*Chunk, *Entry) {
 	return nil, nil
 }
 
-// behind returns the size in bytes of the messages at and after p. If p is in a backfill chunk, it returns the size of all
-// chunks.
+// behind returns the size in bytes of the messages at and after p. If p is in a backfill chunk, it
+// returns the size of all chunks.
 func (mem *memory) behind(p Place) int {
 	switch c, e := mem.at(p); {
 	case e == nil:
@@ -289,7 +293,8 @@ func (mem *memory) differs(o *Origin, seq uint64, text []byte) bool {
 	return false
 }
 
-// highestBelow returns the in-memory message of o with the highest sequence number less than below, or nil.
+// highestBelow returns the in-memory message of o with the highest sequence number less than below,
+// or nil.
 func (mem *memory) highestBelow(o *Origin, below uint64) *Entry {
 	for _, e := range mem.messagesOf(o) {
 		if e.Seq < below {
@@ -307,8 +312,9 @@ func (mem *memory) oldest() time.Duration {
 	return oldest
 }
 
-// oldestHistory returns the publication time of the oldest backfilled message in memory. Backfill interleaves origins, so that
-// message may be anywhere in a chunk. The scan is usually short, because backfill chunks are dropped from memory first.
+// oldestHistory returns the publication time of the oldest backfilled message in memory. Backfill
+// interleaves origins, so that message may be anywhere in a chunk. The scan is usually short,
+// because backfill chunks are dropped from memory first.
 func (mem *memory) oldestHistory() time.Duration {
 	oldest := timing.Century
 	for _, c := range mem.chunks[:mem.find(middle)] {
@@ -319,8 +325,8 @@ func (mem *memory) oldestHistory() time.Duration {
 	return oldest
 }
 
-// followedBy returns the publication time that separates the newest size bytes of the log from the rest, rounded to whole
-// chunks. If memory contains too few bytes, the result is far in the past.
+// followedBy returns the publication time that separates the newest size bytes of the log from the
+// rest, rounded to whole chunks. If memory contains too few bytes, the result is far in the past.
 func (mem *memory) followedBy(size int) time.Duration {
 	if mem.bytes < size {
 		return timing.LongAgo - 1
@@ -335,8 +341,8 @@ func (mem *memory) followedBy(size int) time.Duration {
 	return timing.LongAgo - 1
 }
 
-// recount computes the size and the message count from the chunks. It returns an error if a chunk should have expired more than
-// grace ago.
+// recount computes the size and the message count from the chunks. It returns an error if a chunk
+// should have expired more than grace ago.
 func (mem *memory) recount(now, retain, grace time.Duration) (bytes, messages int, err error) {
 	for _, c := range mem.chunks {
 		bytes += c.weight()
@@ -351,7 +357,8 @@ func (mem *memory) recount(now, retain, grace time.Duration) (bytes, messages in
 // setOnBurst implements [Log.OnBurst].
 func (mem *memory) setOnBurst(prepare func([]byte)) { mem.onBurst = prepare }
 
-// countSweep records a call of [Log.Expire]. Each reader then counts its missed messages at its next Read.
+// countSweep records a call of [Log.Expire]. Each reader then counts its missed messages at its
+// next Read.
 func (mem *memory) countSweep() { mem.sweeps++ }
 
 // noteCrowdedOut is called before c is evicted for lack of space.
@@ -360,7 +367,8 @@ func (mem *memory) noteCrowdedOut(c *Chunk) { mem.crowdedOut = max(mem.crowdedOu
 // addSpare keeps a buffer of chunkMax bytes, so that a new chunk can reuse it during [Log.Restore].
 func (mem *memory) addSpare(buf []byte) { mem.spare = append(mem.spare, buf) }
 
-// finishRestore records that all messages added so far were loaded from disk, and frees the spare buffers.
+// finishRestore records that all messages added so far were loaded from disk, and frees the spare
+// buffers.
 func (mem *memory) finishRestore() {
 	mem.spare = nil
 	mem.restoredEnd = mem.end()

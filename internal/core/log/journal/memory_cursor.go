@@ -1,9 +1,11 @@
 package journal
 
-// memoryCursor is a reader's place in the in-memory log. It only moves forward, but backfill adds messages at the start of the
-// log, which the cursor has already passed. walker.lookBack finds those messages and puts them in the cursor's backlog.
+// memoryCursor is a reader's place in the in-memory log. It only moves forward, but backfill adds
+// messages at the start of the log, which the cursor has already passed. walker.lookBack finds
+// those messages and puts them in the cursor's backlog.
 //
-// Invariant: each unread message that the cursor has passed is in the backlog, or a later walker.lookBack will find it.
+// Invariant: each unread message that the cursor has passed is in the backlog, or a later
+// walker.lookBack will find it.
 type memoryCursor struct {
 	place   Place   // the place of the next message to examine; zero before the first read
 	backlog []Place // messages before place to read first: backfill, and messages that waited for it
@@ -33,7 +35,8 @@ func (c *memoryCursor) popBacklog() Place {
 	return p
 }
 
-// waitsForHistory reports whether the reader cannot catch up until more backfill has arrived or has been abandoned.
+// waitsForHistory reports whether the reader cannot catch up until more backfill has arrived or has
+// been abandoned.
 func (c *memoryCursor) waitsForHistory() bool { return c.awaitsHistory || c.blocked }
 
 // beginLookBack empties the backlog, and reports whether the reader should search for backfilled
@@ -52,8 +55,8 @@ func (c *memoryCursor) beginLookBack(settles, prepended int) (due, hasSettled bo
 	return true, hasSettled
 }
 
-// jumpTo moves the cursor to the end of the log after the reader has finished a page from disk. It forces the next
-// walker.lookBack to run, which finds the unread messages before the new place.
+// jumpTo moves the cursor to the end of the log after the reader has finished a page from disk. It
+// forces the next walker.lookBack to run, which finds the unread messages before the new place.
 func (c *memoryCursor) jumpTo(end Place, settles int) {
 	c.place = end
 	c.settlesSeen = settles - 1
@@ -69,14 +72,16 @@ func (c *memoryCursor) noteSkip(from Place, prepended int) {
 	}
 }
 
-// noteSweeps records the current value of memory.sweeps, and reports whether it has changed since the last call.
+// noteSweeps records the current value of memory.sweeps, and reports whether it has changed since
+// the last call.
 func (c *memoryCursor) noteSweeps(sweeps int) bool {
 	swept := c.sweepsSeen != sweeps
 	c.sweepsSeen = sweeps
 	return swept
 }
 
-// noteSettles records the current value of demand.settles, and reports whether it has changed since the last call.
+// noteSettles records the current value of demand.settles, and reports whether it has changed since
+// the last call.
 func (c *memoryCursor) noteSettles(settles int) bool {
 	settled := c.settlesChecked != settles
 	c.settlesChecked = settles

@@ -6,8 +6,8 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Message is a message as a local reader receives it. A reader receives each message once, and the messages of one origin in
-// order.
+// Message is a message as a local reader receives it. A reader receives each message once, and the
+// messages of one origin in order.
 type Message struct {
 	Origin    wire.Origin
 	Seq       uint64
@@ -48,8 +48,9 @@ type Message struct {
 // ID returns the unique ID of the message.
 func (m *Message) ID() string { return wire.MessageID(m.Origin, m.Seq) }
 
-// Key returns the idempotency key that the sender set, or "". Only a message with a topic has one. If the sender retried at
-// another peer, the message arrives twice, with different IDs and the same key.
+// Key returns the idempotency key that the sender set, or "". Only a message with a topic has one.
+// If the sender retried at another peer, the message arrives twice, with different IDs and the same
+// key.
 func (m *Message) Key() string { return m.key }
 
 // TraceID returns the message's trace ID in hex, whether or not the trace is recorded.
@@ -60,16 +61,17 @@ func (m *Message) TraceID() string {
 	return m.Context.Trace.String()
 }
 
-// carrier identifies a message in the log. For a republished value, it identifies the copy and not the original message.
+// carrier identifies a message in the log. For a republished value, it identifies the copy and not
+// the original message.
 type carrier struct {
 	origin    wire.Origin
 	seq       uint64
 	published time.Time
 }
 
-// logged identifies the log entry that delivered m, which is the entry that a position must advance past. For a republished
-// value, that is the copy and not the original message. logged returns the zero value if m is transient or comes from the table
-// of values.
+// logged identifies the log entry that delivered m, which is the entry that a position must advance
+// past. For a republished value, that is the copy and not the original message. logged returns the
+// zero value if m is transient or comes from the table of values.
 func (m *Message) logged() carrier {
 	switch {
 	case m.Current, m.Transient:

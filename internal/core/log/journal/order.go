@@ -7,9 +7,9 @@ import (
 	"hearsay/internal/core/log/timing"
 )
 
-// readableByTime lists the in-memory messages of the given origins that r may read next, sorted by publication time. At a peer
-// with a disk, the log's order can differ widely from that order. For example, the messages of a machine's earlier run may
-// arrive after those of its later run.
+// readableByTime lists the in-memory messages of the given origins that r may read next, sorted by
+// publication time. At a peer with a disk, the log's order can differ widely from that order. For
+// example, the messages of a machine's earlier run may arrive after those of its later run.
 func (w *walker) readableByTime(r *Reader, origins []*Origin) []Place {
 	var queues byNextTime
 	total := 0
@@ -42,8 +42,8 @@ type queue struct {
 	rank   int           // breaks ties between queues with the same time
 }
 
-// dateQueue updates q.next, and returns false if q is empty. An origin's timestamps can go back slightly, but its messages must
-// stay in order, so q.next never decreases.
+// dateQueue updates q.next, and returns false if q is empty. An origin's timestamps can go back
+// slightly, but its messages must stay in order, so q.next never decreases.
 func (w *walker) dateQueue(q *queue) bool {
 	if len(q.places) == 0 {
 		return false

@@ -2,11 +2,11 @@ package journal
 
 import "hearsay/internal/core/kv/values"
 
-// originTable has the origins that a log knows. Each origin has a slot, which is the index by which entries and cursors refer
-// to it.
+// originTable has the origins that a log knows. Each origin has a slot, which is the index by which
+// entries and cursors refer to it.
 //
-// Invariant: slots are reused, but serial numbers are not. So a message of a forgotten origin is never attributed to the next
-// origin in the same slot.
+// Invariant: slots are reused, but serial numbers are not. So a message of a forgotten origin is
+// never attributed to the next origin in the same slot.
 type originTable struct {
 	slots       []*Origin          // indexed by Origin.Slot; nil for a free slot
 	free        []int              // the indexes of the free slots

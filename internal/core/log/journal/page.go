@@ -10,12 +10,12 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// pageBytes is the target size of a page. Once its frames reach this size, the page ends with the current block of the segment.
-// A cursor has one page at a time.
+// pageBytes is the target size of a page. Once its frames reach this size, the page ends with the
+// current block of the segment. A cursor has one page at a time.
 const pageBytes = 128 << 10
 
-// Fetch is one read from the data folder. The caller gets it from [Log.Fetches], calls Run outside the event loop, and then
-// passes it to [Log.Fetched].
+// Fetch is one read from the data folder. The caller gets it from [Log.Fetches], calls Run outside
+// the event loop, and then passes it to [Log.Fetched].
 type Fetch struct {
 	query   segment.Query
 	verify  *segment.Extent // if not nil, Run verifies this segment and ignores query
@@ -42,8 +42,8 @@ type pagedOrigin struct {
 	passing int
 }
 
-// span describes one entry of a page that was read from disk. An entry is usually one message, but it can also stand for a
-// range of skipped messages.
+// span describes one entry of a page that was read from disk. An entry is usually one message, but
+// it can also stand for a range of skipped messages.
 type span struct {
 	first uint64 // the entry covers the sequence numbers from first to Entry.Seq
 	kind  spanKind
@@ -67,12 +67,12 @@ func (fs *fileStore) fetched(f *Fetch) *segment.Extent {
 	return f.outcome.Bad
 }
 
-// verifyEvery is the interval at which all segments are read to detect damage, so that neighbors can repair it while they still
-// have the messages.
+// verifyEvery is the interval at which all segments are read to detect damage, so that neighbors
+// can repair it while they still have the messages.
 const verifyEvery = 24 * time.Hour
 
-// verifyNext queues a read that verifies the next segment. The first pass covers only the segments that were not read at
-// startup.
+// verifyNext queues a read that verifies the next segment. The first pass covers only the segments
+// that were not read at startup.
 func (fs *fileStore) verifyNext() {
 	fs.verifying = nil
 	for _, x := range fs.catalog.Extents {
@@ -85,7 +85,8 @@ func (fs *fileStore) verifyNext() {
 	}
 }
 
-// Idle reports whether f is a background read that no cursor is waiting for. Other disk I/O should take priority over it.
+// Idle reports whether f is a background read that no cursor is waiting for. Other disk I/O should
+// take priority over it.
 func (f *Fetch) Idle() bool { return f.verify != nil }
 
 // Run performs the read. It does not access the Log, so it may run on any goroutine.
@@ -105,15 +106,17 @@ func (f *Fetch) Run(p *segment.Pager) {
 	f.outcome = p.Page(&f.query, (*pageSink)(f))
 }
 
-// fewFilters is the number of filters up to which trying each one is faster than building a topic tree.
+// fewFilters is the number of filters up to which trying each one is faster than building a topic
+// tree.
 const fewFilters = 8
 
 func (fs *fileStore) newFetch() *Fetch {
 	return &Fetch{query: segment.Query{Horizon: math.MaxInt64, Until: math.MaxInt64}, zero: fs.zero, clock: fs.frameOffset}
 }
 
-// want adds the messages of o with sequence numbers in [from, to] to the query. It returns the new Want, which the caller may
-// adjust. Want.Since and Want.Ends are initially set so that they have no effect.
+// want adds the messages of o with sequence numbers in [from, to] to the query. It returns the new
+// Want, which the caller may adjust. Want.Since and Want.Ends are initially set so that they have
+// no effect.
 func (f *Fetch) want(o *Origin, from, to uint64) *segment.Want {
 	e := Entry{Slot: uint16(o.Slot), serial: o.serial, Hops: restoredHops, Flags: paged}
 	if o.Own {
@@ -178,7 +181,8 @@ func (f *pageSink) Message(want int, r *Record, early bool) {
 	o.passing = 0
 }
 
-// unseal parses a message's head, records its length in e, and reports whether the query's filters match its topic.
+// unseal parses a message's head, records its length in e, and reports whether the query's filters
+// match its topic.
 func (f *pageSink) unseal(e *Entry, head []byte) bool {
 	all := f.query.Filters == nil
 	if len(head) == 0 {

@@ -2,14 +2,14 @@ package journal
 
 import "maps"
 
-// SamePlace reports whether two encoded positions have the same sequence number for every publisher. It ignores their
-// timestamps.
+// SamePlace reports whether two encoded positions have the same sequence number for every
+// publisher. It ignores their timestamps.
 func SamePlace(a, b string) bool {
 	return maps.Equal(highestRead(a), highestRead(b))
 }
 
-// highestRead returns the sequence number that an encoded position has for each publisher. It returns nil if the position is
-// damaged.
+// highestRead returns the sequence number that an encoded position has for each publisher. It
+// returns nil if the position is damaged.
 func highestRead(text string) map[uint64]uint64 {
 	p, err := ParsePosition(text)
 	if err != nil {

@@ -72,7 +72,8 @@ func (p *Position) citationFor(publisher, seq uint64) (index int, ok bool) {
 	return p.lookUp(id)
 }
 
-// markFor returns the index of a mark that is at or past a publisher's message seq: the publisher's own mark, or a citation.
+// markFor returns the index of a mark that is at or past a publisher's message seq: the publisher's
+// own mark, or a citation.
 func (p *Position) markFor(publisher, seq uint64) (index int, ok bool) {
 	if i, ok := p.lookUp(publisher); ok && p.marks[i].Seq >= seq {
 		return i, true
@@ -268,9 +269,10 @@ func (p *Position) leaveOut(f *position.Fields, most int) {
 	f.Cutoff = later(f.Cutoff, f.LeftOut)
 }
 
-// repeatsUntil returns the time up to which a reader may get messages again if m is left out. A time before the position's start
-// means that none is repeated. In a mesh with data folders, a mark's date may come from a wrong wall clock, and the next peer may
-// date the same messages after the start. So there the result is after the start, as long as those messages are retained.
+// repeatsUntil returns the time up to which a reader may get messages again if m is left out. A
+// time before the position's start means that none is repeated. In a mesh with data folders, a
+// mark's date may come from a wrong wall clock, and the next peer may date the same messages after
+// the start. So there the result is after the start, as long as those messages are retained.
 func (p *Position) repeatsUntil(m position.Mark) time.Time {
 	date := m.Published
 	if p.amongDisks && p.isRetained(m) {

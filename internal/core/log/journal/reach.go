@@ -21,8 +21,8 @@ func (s *store) reach(present, retain time.Duration, memoryLimit int) Reach {
 	if bytes < limit-limit/4 {
 		return r
 	}
-	// A few old messages must not hide an increase in traffic. So estimate from the whole log and from its newer half, and use
-	// the shorter result.
+	// A few old messages must not hide an increase in traffic. So estimate from the whole log and
+	// from its newer half, and use the shorter result.
 	byAll := float64(r.Oldest) * float64(limit) / float64(bytes)
 	halfway := s.memory.followedBy(memoryLimit / 2)
 	if s.files != nil {

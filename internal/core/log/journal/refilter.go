@@ -7,8 +7,8 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// filterSet contains the filters of a reader that uses Refilter. There may be thousands. The reader's cursors in the main log and
-// in the transient log share one filterSet.
+// filterSet contains the filters of a reader that uses Refilter. There may be thousands. The
+// reader's cursors in the main log and in the transient log share one filterSet.
 type filterSet struct{ topic.Set[wire.Filter] }
 
 func newFilterSet() *filterSet { return new(filterSet) }
@@ -39,8 +39,8 @@ func (s *selection) eachFilter(yield func(wire.Filter) bool) {
 	}
 }
 
-// Refilter adds and removes filters of r. The reader must not have been given filters by Select. After the first call, r
-// receives only the messages that match one of its filters.
+// Refilter adds and removes filters of r. The reader must not have been given filters by Select.
+// After the first call, r receives only the messages that match one of its filters.
 func (r *Reader) Refilter(add, remove []wire.Filter) {
 	s := &r.selection
 	if s.changing == nil {

@@ -1,10 +1,11 @@
 package journal
 
-// Chunks are evicted by age, and ages are estimates. So a chunk may be evicted while earlier messages of the same origins stay.
-// Readers and links find an origin's messages by following Entry.Prev, so those pointers must be updated to bypass the evicted
-// chunk.
+// Chunks are evicted by age, and ages are estimates. So a chunk may be evicted while earlier
+// messages of the same origins stay. Readers and links find an origin's messages by following
+// Entry.Prev, so those pointers must be updated to bypass the evicted chunk.
 
-// relink redirects the pointers that lead into the chunk at index, so that they bypass it. Call it before evicting that chunk.
+// relink redirects the pointers that lead into the chunk at index, so that they bypass it. Call it
+// before evicting that chunk.
 func (mem *memory) relink(index int, origins *originTable) {
 	c := mem.chunks[index]
 	if index == 0 && c.number >= middle {
@@ -28,8 +29,9 @@ func (mem *memory) relink(index int, origins *originTable) {
 	for o := range origins.all {
 		bypass(&o.newest)
 	}
-	// Fix Entry.Prev in the other chunks. Start with the chunk after c, which usually has each publisher's next message. Wrap
-	// around to the first chunks, because backfill can put a later message at the start of the log.
+	// Fix Entry.Prev in the other chunks. Start with the chunk after c, which usually has each
+	// publisher's next message. Wrap around to the first chunks, because backfill can put a later
+	// message at the start of the log.
 	for step := 1; open > 0 && step < len(mem.chunks); step++ {
 		entries := mem.chunks[(index+step)%len(mem.chunks)].entries
 		for i := range entries {
@@ -48,9 +50,9 @@ func (mem *memory) pointersOut(c *Chunk) (n int) {
 	return n
 }
 
-// linkIn inserts the backfilled entry e, which is at p, into the linked list of the in-memory messages of o. It is for the case
-// that the message after the missing range is not in memory. That message would mark the insertion point, so linkIn must search
-// the list instead.
+// linkIn inserts the backfilled entry e, which is at p, into the linked list of the in-memory
+// messages of o. It is for the case that the message after the missing range is not in memory. That
+// message would mark the insertion point, so linkIn must search the list instead.
 func (mem *memory) linkIn(o *Origin, e *Entry, p Place) {
 	link := &o.newest
 	for _, later := range mem.messagesOf(o) {

@@ -12,7 +12,8 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Restored counts what [Log.Restore] did with the records on disk. Duplicate records are not counted.
+// Restored counts what [Log.Restore] did with the records on disk. Duplicate records are not
+// counted.
 type Restored struct {
 	Messages   int // messages that are now in the log
 	Publishers int // publishers whose messages were added to the log
@@ -29,14 +30,15 @@ type Table struct {
 	Clock func(published time.Duration) time.Duration // converts a time since the start to a frame's TIME field
 }
 
-// restoredHops is the hop count given to a restored message, because records do not store the real count.
+// restoredHops is the hop count given to a restored message, because records do not store the real
+// count.
 const restoredHops = 1
 
-// Restore fills a new log with the records in s, and resets s. Call it before the log has readers or neighbors. Afterward,
-// [Log.Saves] returns true.
+// Restore fills a new log with the records in s, and resets s. Call it before the log has readers
+// or neighbors. Afterward, [Log.Saves] returns true.
 //
-// The messages are appended in order of publication, so chunks expire as they would have without the restart. Missing sequence
-// numbers become holes.
+// The messages are appended in order of publication, so chunks expire as they would have without
+// the restart. Missing sequence numbers become holes.
 func (g *Log) Restore(s *Saved, table Table) (did Restored) {
 	restore := g.restoreAll
 	if s.catalog != nil {
@@ -86,21 +88,24 @@ func (g *Log) restoreAll(s *Saved, table Table) Restored {
 	return did
 }
 
-// leaveOut handles saved messages of one origin that are not added to the log. It still offers their values to the table.
+// leaveOut handles saved messages of one origin that are not added to the log. It still offers
+// their values to the table.
 func (g *Log) leaveOut(s *Saved, run *savedRun, messages []runMessage) {
 	for _, m := range messages {
 		a := values.Arrival{Origin: run.id, Seq: m.seq, Name: run.name, Published: m.published, Context: s.context(&m)}
 		g.values.offerUnkept(&a, s.body(&m))
 	}
-	// If all messages of the publisher are left out, readers will see no jump in sequence numbers, so record the loss
-	// explicitly. Do not record the messages as received, though. They may only seem expired because this peer's clock is
-	// ahead, and then they should still be fetched from neighbors.
+	// If all messages of the publisher are left out, readers will see no jump in sequence numbers,
+	// so record the loss explicitly. Do not record the messages as received, though. They may only
+	// seem expired because this peer's clock is ahead, and then they should still be fetched from
+	// neighbors.
 	if len(messages) == len(run.messages) {
 		g.evidence.Gone(g.store.view(), Publisher(run.id), run.last().seq, run.last().published)
 	}
 }
 
-// dropExpired removes the expired messages from s, and returns the publishers that still have messages.
+// dropExpired removes the expired messages from s, and returns the publishers that still have
+// messages.
 func (g *Log) dropExpired(s *Saved, did *Restored) []*savedRun {
 	return slices.DeleteFunc(s.runs, func(run *savedRun) bool {
 		n := sort.Search(len(run.messages), func(i int) bool { return !g.evidence.HasExpired(run.messages[i].published) })
@@ -111,8 +116,8 @@ func (g *Log) dropExpired(s *Saved, did *Restored) []*savedRun {
 	})
 }
 
-// dropExcessOrigins limits the number of publishers to room, and returns those that published most recently. For each of the
-// others, the log remembers only the last sequence number.
+// dropExcessOrigins limits the number of publishers to room, and returns those that published most
+// recently. For each of the others, the log remembers only the last sequence number.
 func (g *Log) dropExcessOrigins(s *Saved, runs []*savedRun, room int, did *Restored) []*savedRun {
 	slices.SortFunc(runs, func(a, b *savedRun) int {
 		return cmp.Or(cmp.Compare(a.last().published, b.last().published), cmp.Compare(a.id, b.id))
@@ -130,7 +135,8 @@ func (g *Log) dropExcessOrigins(s *Saved, runs []*savedRun, room int, did *Resto
 	return runs[extra:]
 }
 
-// restore appends a saved message to the log. It leaves o.holes in ascending order, which arrangeHoles later reverses.
+// restore appends a saved message to the log. It leaves o.holes in ascending order, which
+// arrangeHoles later reverses.
 func (g *Log) restore(s *Saved, o *Origin, m *runMessage, at time.Duration) {
 	msg := wire.Msg{Time: at, Hops: restoredHops + 1, Number: o.Slot, Seq: m.seq, Context: s.context(m), Body: s.body(m)}
 	low := o.Upto
@@ -141,10 +147,12 @@ func (g *Log) restore(s *Saved, o *Origin, m *runMessage, at time.Duration) {
 	}
 }
 
-// arrangeHoles cleans up the missing ranges (holes) of a restored origin. It drops a hole if the hole has expired, or if the
-// message after it was evicted. It returns the number of remaining holes that lie between two messages.
+// arrangeHoles cleans up the missing ranges (holes) of a restored origin. It drops a hole if the
+// hole has expired, or if the message after it was evicted. It returns the number of remaining
+// holes that lie between two messages.
 //
-// Restored holes do not count toward maxSplits, because the number of saved records already bounds them.
+// Restored holes do not count toward maxSplits, because the number of saved records already bounds
+// them.
 func (g *Log) arrangeHoles(o *Origin) int {
 	o.holes = slices.DeleteFunc(o.holes, func(h Hole) bool {
 		_, next := g.store.memory.at(h.next)

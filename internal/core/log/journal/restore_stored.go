@@ -13,9 +13,9 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// InFiles makes [Log.Restore] leave the messages on disk instead of loading them. tail is how many bytes of saved messages the
-// log keeps in memory too. Restore calls catalog to learn which messages are on disk. After InFiles, Add collects only note
-// records and kept values.
+// InFiles makes [Log.Restore] leave the messages on disk instead of loading them. tail is how many
+// bytes of saved messages the log keeps in memory too. Restore calls catalog to learn which
+// messages are on disk. After InFiles, Add collects only note records and kept values.
 func (s *Saved) InFiles(tail int, catalog func() *segment.Catalog) {
 	s.tail = tail
 	s.catalog = catalog
@@ -106,9 +106,9 @@ func (g *Log) forgetSaved(id wire.Origin, last uint64, published time.Duration) 
 	g.Forget(o)
 }
 
-// noteExpired reports to loss.Evidence the publishers whose saved messages have all expired. It does not record those messages
-// as received. They may only seem expired because this peer's clock is ahead, and then they should still be fetched from
-// neighbors.
+// noteExpired reports to loss.Evidence the publishers whose saved messages have all expired. It
+// does not record those messages as received. They may only seem expired because this peer's clock
+// is ahead, and then they should still be fetched from neighbors.
 func (fs *fileStore) noteExpired(view *storeView, found []*Origin) {
 	gone := maps.Clone(fs.catalog.Gone)
 	for _, o := range found {
@@ -119,8 +119,9 @@ func (fs *fileStore) noteExpired(view *storeView, found []*Origin) {
 	}
 }
 
-// restoreOrigin copies the state found on disk into o, and records each missing range of sequence numbers as a Hole. It returns
-// the number of holes, not counting one before the first saved message.
+// restoreOrigin copies the state found on disk into o, and records each missing range of sequence
+// numbers as a Hole. It returns the number of holes, not counting one before the first saved
+// message.
 func (fs *fileStore) restoreOrigin(o, found *Origin) (between int) {
 	low := o.Upto
 	o.restored = true

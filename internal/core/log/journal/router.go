@@ -7,19 +7,22 @@ import (
 	"hearsay/internal/core/log/topic"
 )
 
-// Router saves readers with filters from examining every message. It examines each new message once, and finds the matching
-// readers in a tree of their filters. A reader that is caught up then takes only its matches, and skips the rest. Any other
-// reader scans the log as usual, so a Router affects only performance. The zero value is ready to use.
+// Router saves readers with filters from examining every message. It examines each new message
+// once, and finds the matching readers in a tree of their filters. A reader that is caught up then
+// takes only its matches, and skips the rest. Any other reader scans the log as usual, so a Router
+// affects only performance. The zero value is ready to use.
 //
-// The messages that the Router has examined form a batch, which may grow over many iterations of the event loop. A reader with
-// no match in the batch need not call Read until the batch ends, so idle readers cost almost nothing (router_idle.go).
+// The messages that the Router has examined form a batch, which may grow over many iterations of
+// the event loop. A reader with no match in the batch need not call Read until the batch ends, so
+// idle readers cost almost nothing (router_idle.go).
 type Router struct {
 	filters topic.Tree[*Reader]
 	readers []*Reader
 	lane    *Router // routes the transient messages for the same readers
 	sawLane bool    // the log of transient messages existed at the last call of route
 
-	// Invariant: awake contains every added reader that is not Idle, exactly once. This includes all readers without filters.
+	// Invariant: awake contains every added reader that is not Idle, exactly once. This includes
+	// all readers without filters.
 	awake []*Reader
 
 	from, to Place       // the bounds of the current batch; Route starts a batch, and Extend moves its end
@@ -36,11 +39,13 @@ type Router struct {
 }
 
 const (
-	// maxBatch is the maximum number of messages that one call of Route or Extend adds to a batch. A reader takes a batch in one
-	// Read. If more messages have arrived, the readers scan the log instead.
+	// maxBatch is the maximum number of messages that one call of Route or Extend adds to a batch.
+	// A reader takes a batch in one Read. If more messages have arrived, the readers scan the log
+	// instead.
 	maxBatch = 8192
-	// A batch may grow to an eighth (1/batchShare) of the in-memory log. Readers without a match do not advance until the batch
-	// ends, and this limit keeps them from falling so far behind that their next message is evicted.
+	// A batch may grow to an eighth (1/batchShare) of the in-memory log. Readers without a match do
+	// not advance until the batch ends, and this limit keeps them from falling so far behind that
+	// their next message is evicted.
 	batchShare = 8
 )
 
@@ -63,8 +68,8 @@ type routing struct {
 	owner      *Reader // for a cursor in the transient log, the reader that owns it; otherwise nil
 }
 
-// Add registers r with the router. A reader without filters scans the log, and is never Idle. The router keeps the pointer r, so
-// the caller must not copy the Reader elsewhere.
+// Add registers r with the router. A reader without filters scans the log, and is never Idle. The
+// router keeps the pointer r, so the caller must not copy the Reader elsewhere.
 func (t *Router) Add(r *Reader) {
 	t.wake(r)
 	if r.selection.filters == nil {
@@ -97,8 +102,9 @@ func (t *Router) Remove(r *Reader) {
 	}
 }
 
-// addMatch adds the message at p to the matches of r. The filter tree may return a reader twice, so addMatch ignores duplicates.
-// The tree may also return false matches, which the reader removes when it checks its own filters.
+// addMatch adds the message at p to the matches of r. The filter tree may return a reader twice, so
+// addMatch ignores duplicates. The tree may also return false matches, which the reader removes
+// when it checks its own filters.
 func (t *Router) addMatch(r *Reader, p Place) {
 	s := &r.routing
 	if len(s.routed) == 0 || s.routed[len(s.routed)-1] != p {
@@ -107,8 +113,8 @@ func (t *Router) addMatch(r *Reader, p Place) {
 	t.wake(r)
 }
 
-// wake adds r to the list of readers that may have something to read. If r is a reader's cursor in the log of transient
-// messages, wake adds that reader instead. t may be nil.
+// wake adds r to the list of readers that may have something to read. If r is a reader's cursor in
+// the log of transient messages, wake adds that reader instead. t may be nil.
 func (t *Router) wake(r *Reader) {
 	if owner := r.routing.owner; owner != nil {
 		t = owner.routing.router
@@ -120,8 +126,8 @@ func (t *Router) wake(r *Reader) {
 	}
 }
 
-// Route starts a new batch with the messages that have arrived since the last call. All readers must then read before the log
-// changes.
+// Route starts a new batch with the messages that have arrived since the last call. All readers
+// must then read before the log changes.
 func (t *Router) Route(g *Log) {
 	if t.lane != nil {
 		t.lane.Route(g.lane)
@@ -156,8 +162,9 @@ func (t *Router) Spares(g *Log) bool {
 	return t.usable && g.store.memory.behind(at) <= g.tailBytes()/batchShare && (t.lane == nil || t.lane.Spares(g.lane))
 }
 
-// Idle reports whether r was caught up after its last Read, and has no match in the batch or among the table's changes. An
-// idle reader's position and loss counters are not updated until it reads again. A reader with an end time is never idle.
+// Idle reports whether r was caught up after its last Read, and has no match in the batch or among
+// the table's changes. An idle reader's position and loss counters are not updated until it reads
+// again. A reader with an end time is never idle.
 func (t *Router) Idle(g *Log, r *Reader) bool {
 	s := &r.selection
 	if r.routing.router != t || !s.atEnd || len(r.routing.routed) > 0 {
@@ -169,8 +176,9 @@ func (t *Router) Idle(g *Log, r *Reader) bool {
 	return !s.lanes || g.lane == nil || r.lane != nil && t.lane.Idle(g.lane, r.lane)
 }
 
-// Busy returns the readers that are not Idle. It spends no time on readers that have stayed idle since the last call. The slice
-// must not be modified. It is valid until the next call of Remove or Busy.
+// Busy returns the readers that are not Idle. It spends no time on readers that have stayed idle
+// since the last call. The slice must not be modified. It is valid until the next call of Remove or
+// Busy.
 func (t *Router) Busy(g *Log) []*Reader {
 	t.awake = slices.DeleteFunc(t.awake, func(r *Reader) bool {
 		r.routing.awake = !t.Idle(g, r)
@@ -214,7 +222,8 @@ func (t *Router) route(d *reading) {
 	}
 }
 
-// isWhole reports whether all messages of the batch are still in memory, and all their origins are still known.
+// isWhole reports whether all messages of the batch are still in memory, and all their origins are
+// still known.
 func (t *Router) isWhole(s *store) bool {
 	if t.from == t.to {
 		return true
@@ -226,8 +235,9 @@ func (t *Router) isWhole(s *store) bool {
 	return !slices.ContainsFunc(t.runs, func(run originRun) bool { return s.origins.slots[run.origin.Slot] != run.origin })
 }
 
-// extend updates t.runs with the message e. It returns false if readers can no longer use the batch: the origin is unknown, e
-// has expired, or e does not directly follow the origin's previous message.
+// extend updates t.runs with the message e. It returns false if readers can no longer use the
+// batch: the origin is unknown, e has expired, or e does not directly follow the origin's previous
+// message.
 func (t *Router) extend(o *Origin, e *Entry) bool {
 	if o == nil || e.Flags&Expired != 0 {
 		return false
@@ -248,9 +258,9 @@ func (t *Router) extend(o *Origin, e *Entry) bool {
 	return follows
 }
 
-// inStep reports whether r can take its precomputed matches instead of scanning the log. For that, the cursor of r must be
-// inside the router's current batch. In addition, r must be reading every publisher in the batch, and must lack no earlier
-// message of it.
+// inStep reports whether r can take its precomputed matches instead of scanning the log. For that,
+// the cursor of r must be inside the router's current batch. In addition, r must be reading every
+// publisher in the batch, and must lack no earlier message of it.
 func (t *Router) inStep(r *Reader) bool {
 	if t == nil || !t.usable || t.done || len(r.memory.backlog) > 0 || r.files.active || r.bounds.hasEnd {
 		return false
@@ -264,7 +274,8 @@ func (t *Router) inStep(r *Reader) bool {
 			continue
 		}
 		m := r.upTo(run.origin)
-		// The batch starts with the first message of a new publisher. Start reading that publisher, as walker.tryAdvance would.
+		// The batch starts with the first message of a new publisher. Start reading that publisher,
+		// as walker.tryAdvance would.
 		if !m.marked && run.first == 1 && m.seq == 0 && r.owed(m, run.begun) {
 			r.loss.PassOver(run.begun)
 			m.marked = true
@@ -281,7 +292,8 @@ func (t *Router) hasMatchedFor(r *Reader) bool {
 	return !r.memory.place.Before(t.from) && !r.memory.place.Before(r.routing.routedFrom)
 }
 
-// readBatch appends the batch's messages that r selects to list, and moves r to the end of the batch.
+// readBatch appends the batch's messages that r selects to list, and moves r to the end of the
+// batch.
 func (d *reading) readBatch(r *Reader, list []Message) []Message {
 	t := r.routing.router
 	list = slices.Grow(list, len(r.routing.routed)) // one allocation instead of repeated growth by append
@@ -308,7 +320,8 @@ func (t *Router) skipRuns(r *Reader) {
 	r.memory.place = t.examined
 }
 
-// Done tells the router that the log may change from now on. Readers do not use the batch until the next Route or Extend.
+// Done tells the router that the log may change from now on. Readers do not use the batch until the
+// next Route or Extend.
 func (t *Router) Done() {
 	t.done = true
 	if t.lane != nil {

@@ -106,8 +106,9 @@ func (t *Router) canSkip(r *Reader, runs []originRun) bool {
 	return true
 }
 
-// skipUnmatched moves an idle reader past the messages that t has examined. It works even if the log
-// has dropped them since, so the reader is not told of a loss merely because it was idle. t may be nil.
+// skipUnmatched moves an idle reader past the messages that t has examined. It works even if the
+// log has dropped them since, so the reader is not told of a loss merely because it was idle. t may
+// be nil.
 func (t *Router) skipUnmatched(r *Reader) {
 	if t == nil || !r.selection.atEnd || len(r.routing.routed) > 0 || r.bounds.hasEnd {
 		return
@@ -117,7 +118,8 @@ func (t *Router) skipUnmatched(r *Reader) {
 	}
 }
 
-// routeValues finds the readers for the table's new changes, so that the others need not examine them.
+// routeValues finds the readers for the table's new changes, so that the others need not examine
+// them.
 func (t *Router) routeValues(d *reading) {
 	table := d.values.table
 	if t.revision == table.Revision() || d.presenter.transient {

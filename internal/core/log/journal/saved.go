@@ -11,10 +11,12 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Saved collects the records of a data folder for [Log.Restore]. Records may be added in any order, may be duplicates, and may
-// have missing sequence numbers. The zero value represents an empty folder.
+// Saved collects the records of a data folder for [Log.Restore]. Records may be added in any order,
+// may be duplicates, and may have missing sequence numbers. The zero value represents an empty
+// folder.
 type Saved struct {
-	// Damaged means that some records are unreadable that were intact at the last startup. A torn final write does not count.
+	// Damaged means that some records are unreadable that were intact at the last startup. A torn
+	// final write does not count.
 	Damaged bool
 
 	runs     []*savedRun
@@ -43,8 +45,9 @@ type savedRun struct {
 	origin   *Origin // nil until Restore has added the origin to the log
 }
 
-// runMessage is one message that was read from disk. Its times count from the Unix epoch at first. savedRun.order makes them
-// relative to the peer's start. The struct has no pointers, so the garbage collector need not scan millions of them.
+// runMessage is one message that was read from disk. Its times count from the Unix epoch at first.
+// savedRun.order makes them relative to the peer's start. The struct has no pointers, so the
+// garbage collector need not scan millions of them.
 type runMessage struct {
 	seq               uint64
 	published, before time.Duration
@@ -52,17 +55,20 @@ type runMessage struct {
 	traced            bool   // a trace context follows the body in the block
 }
 
-// savedBlock stores message bodies. Most blocks have the size of a full chunk, so the log can reuse a block's memory after
-// copying its messages. Reuse matters because getting new memory from the OS is the most expensive part of a restore.
+// savedBlock stores message bodies. Most blocks have the size of a full chunk, so the log can reuse
+// a block's memory after copying its messages. Reuse matters because getting new memory from the OS
+// is the most expensive part of a restore.
 type savedBlock struct {
 	bytes []byte
 	left  int // how many messages in the block have not yet been copied to the log
 }
 
-// unixEpoch is the base of the times in a runMessage, until savedRun.order makes them relative to the peer's start.
+// unixEpoch is the base of the times in a runMessage, until savedRun.order makes them relative to
+// the peer's start.
 var unixEpoch = time.Unix(0, 0)
 
-// Add copies what it needs from r, so the caller may reuse r. It ignores a record that is not valid as a wire frame.
+// Add copies what it needs from r, so the caller may reuse r. It ignores a record that is not valid
+// as a wire frame.
 func (s *Saved) Add(r *Record) {
 	if r.Note {
 		s.note = Record{Note: true, Published: r.Published, Body: bytes.Clone(r.Body)}
@@ -81,7 +87,8 @@ func (s *Saved) Add(r *Record) {
 	}
 	m := runMessage{seq: r.Seq, published: r.Published.Sub(unixEpoch), before: r.Before.Sub(unixEpoch)}
 	s.keep(&m, r)
-	// Double the capacity. append grows a long slice by only a quarter, which would copy each element five times.
+	// Double the capacity. append grows a long slice by only a quarter, which would copy each
+	// element five times.
 	if len(run.messages) == cap(run.messages) {
 		run.messages = slices.Grow(run.messages, len(run.messages))
 	}
@@ -92,7 +99,8 @@ func (s *Saved) Add(r *Record) {
 	}
 }
 
-// run returns the savedRun for the origin of r, and creates it if necessary. It returns nil if the origin is malformed.
+// run returns the savedRun for the origin of r, and creates it if necessary. It returns nil if the
+// origin is malformed.
 func (s *Saved) run(r *Record) *savedRun {
 	if s.latest != nil && s.latest.id == r.Origin {
 		return s.latest
@@ -155,7 +163,8 @@ func (s *Saved) acquire(messages []runMessage) {
 	}
 }
 
-// release decrements the reference count of the block of m. If the count reaches zero, it returns the block's memory for reuse.
+// release decrements the reference count of the block of m. If the count reaches zero, it returns
+// the block's memory for reuse.
 func (s *Saved) release(m *runMessage) (free []byte) {
 	b := &s.blocks[m.block]
 	b.left--
@@ -166,8 +175,9 @@ func (s *Saved) release(m *runMessage) (free []byte) {
 	return free
 }
 
-// order sorts the messages by sequence number, drops duplicates, and makes the times relative to the peer's start. It also
-// corrects the times, so that no message is older than its predecessor and all are earlier than the peer's start.
+// order sorts the messages by sequence number, drops duplicates, and makes the times relative to
+// the peer's start. It also corrects the times, so that no message is older than its predecessor
+// and all are earlier than the peer's start.
 func (run *savedRun) order(started time.Time) {
 	run.sort()
 	instant := func(d time.Duration) time.Duration {
@@ -182,7 +192,8 @@ func (run *savedRun) order(started time.Time) {
 	}
 }
 
-// sort sorts the messages by sequence number. Of two duplicates, it keeps the one with the later time.
+// sort sorts the messages by sequence number. Of two duplicates, it keeps the one with the later
+// time.
 func (run *savedRun) sort() {
 	slices.SortFunc(run.messages, func(a, b runMessage) int {
 		return cmp.Or(cmp.Compare(a.seq, b.seq), cmp.Compare(b.published, a.published))
@@ -193,7 +204,8 @@ func (run *savedRun) sort() {
 // last returns the newest message. The run must be sorted.
 func (run *savedRun) last() *runMessage { return &run.messages[len(run.messages)-1] }
 
-// byNextMessage is a min-heap of non-empty runs, ordered by the publication time of their next message.
+// byNextMessage is a min-heap of non-empty runs, ordered by the publication time of their next
+// message.
 type byNextMessage []*savedRun
 
 func newByNextMessage(runs []*savedRun) byNextMessage {

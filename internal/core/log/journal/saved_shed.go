@@ -7,16 +7,16 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// A data folder may contain much more than fits in the log, for example after the size limit was lowered. So Saved drops (sheds)
-// the oldest messages while records are being added. It spares two kinds of old messages, which Restore adds to the log and then
-// evicts in the normal way:
+// A data folder may contain much more than fits in the log, for example after the size limit was
+// lowered. So Saved drops (sheds) the oldest messages while records are being added. It spares two
+// kinds of old messages, which Restore adds to the log and then evicts in the normal way:
 //
 //   - The winning kept message of each topic, because it may be the last copy of a value.
-//   - The last of each publisher's old messages. It sets the publisher's high-water mark, and prevents a hole before the
-//     messages that stay.
+//   - The last of each publisher's old messages. It sets the publisher's high-water mark, and
+//     prevents a hole before the messages that stay.
 
-// shedShare sets how often Saved drops its oldest messages. It does so each time it has grown by a quarter (1/shedShare) of the
-// log's size limit, or of its own size if that is larger.
+// shedShare sets how often Saved drops its oldest messages. It does so each time it has grown by a
+// quarter (1/shedShare) of the log's size limit, or of its own size if that is larger.
 const shedShare = 4
 
 // Fit limits s to slightly more messages than fit in a log of logBytes bytes. Call it before Add.
@@ -25,7 +25,8 @@ func (s *Saved) Fit(logBytes int) {
 	s.shedAt = logBytes + logBytes/shedShare
 }
 
-// weight returns a lower bound on the size of m in the log, so that shed never drops a message that would fit.
+// weight returns a lower bound on the size of m in the log, so that shed never drops a message that
+// would fit.
 func (m *runMessage) weight() int { return int(m.size) + EntryBytes }
 
 // shed drops the oldest messages for as long as the remaining ones still fill the log.
@@ -99,7 +100,8 @@ func (s *Saved) repack() {
 	}
 }
 
-// topicWinners maps each topic to its winning kept message. If that message was republished, the map has the newest copy.
+// topicWinners maps each topic to its winning kept message. If that message was republished, the
+// map has the newest copy.
 type topicWinners map[string]topicWinner
 
 type topicWinner struct {

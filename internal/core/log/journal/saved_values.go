@@ -26,8 +26,8 @@ type savedValue struct {
 	stamp values.Stamp
 }
 
-// AddValue adds a record from the files of values. It copies what it needs, so the caller may reuse r. It ignores a message that
-// sets no value.
+// AddValue adds a record from the files of values. It copies what it needs, so the caller may reuse
+// r. It ignores a message that sets no value.
 func (s *Saved) AddValue(r *Record) {
 	if r.Note {
 		s.values.floor = max(s.values.floor, valuefile.FloorOf(r.Body))
@@ -36,7 +36,8 @@ func (s *Saved) AddValue(r *Record) {
 	s.values.add(r)
 }
 
-// RecoverValues adds to s what the log's segments can replace of damaged or missing files of values.
+// RecoverValues adds to s what the log's segments can replace of damaged or missing files of
+// values.
 func RecoverValues(s *Saved, files *valuefile.Files) {
 	s.values.damaged = files.Demand().Damaged
 	files.Recover(s.Add)
@@ -74,16 +75,16 @@ func headSize(h *wire.Head) int {
 	return size
 }
 
-// restore loads the values that package valuefile has saved into the table. It then creates k.feeder, which passes only later
-// changes to the disk.
+// restore loads the values that package valuefile has saved into the table. It then creates
+// k.feeder, which passes only later changes to the disk.
 func (k *keptValues) restore(saved *savedValues) {
 	k.table.RaiseFloor(saved.floor)
 	k.offerSaved(saved, true)
 	k.feeder = valuefile.NewFeeder(k.table, k.clock.started, k.table.Revision(), saved.floor)
 }
 
-// offerSaved offers saved values to the table. ownFiles is true if they come from the files of values, and false if they come
-// from the log's segments.
+// offerSaved offers saved values to the table. ownFiles is true if they come from the files of
+// values, and false if they come from the log's segments.
 func (k *keptValues) offerSaved(saved *savedValues, ownFiles bool) {
 	for _, topic := range slices.Sorted(maps.Keys(saved.winners)) {
 		v := saved.winners[topic]
@@ -94,7 +95,8 @@ func (k *keptValues) offerSaved(saved *savedValues, ownFiles bool) {
 	}
 }
 
-// keptHead returns the head of a kept message and the head's size. For any other message the size is 0.
+// keptHead returns the head of a kept message and the head's size. For any other message the size
+// is 0.
 func keptHead(origin wire.Origin, seq uint64, body []byte) (wire.Head, int) {
 	if !segment.MayKeep(body) {
 		return wire.Head{}, 0
@@ -107,7 +109,8 @@ func keptHead(origin wire.Origin, seq uint64, body []byte) (wire.Head, int) {
 	return head, size
 }
 
-// offerUnkept offers the value in a saved message to the table, without adding the message to the in-memory log.
+// offerUnkept offers the value in a saved message to the table, without adding the message to the
+// in-memory log.
 func (k *keptValues) offerUnkept(a *values.Arrival, body []byte) {
 	head, size := keptHead(a.Origin, a.Seq, body)
 	if size == 0 {

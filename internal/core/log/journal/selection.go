@@ -9,7 +9,8 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// selection contains a reader's filters and options, and tracks which kept values the reader has received.
+// selection contains a reader's filters and options, and tracks which kept values the reader has
+// received.
 type selection struct {
 	filters    []wire.Filter // the reader's topic filters; nil selects all messages
 	changing   *filterSet    // replaces filters after the first call of Refilter; nil until then
@@ -42,12 +43,13 @@ type skipped struct {
 	published time.Duration
 }
 
-// Raw makes r receive exactly the messages that the peer has accepted. They include republished copies of values, and superseded
-// values. r receives nothing from the table of values.
+// Raw makes r receive exactly the messages that the peer has accepted. They include republished
+// copies of values, and superseded values. r receives nothing from the table of values.
 func (r *Reader) Raw() { r.selection.raw = true }
 
-// CatchUp makes r receive the current values after its backlog of messages, not before. A reader never gets a value that is
-// older than one it already has. So if the current values came first, r would skip the earlier updates in its backlog.
+// CatchUp makes r receive the current values after its backlog of messages, not before. A reader
+// never gets a value that is older than one it already has. So if the current values came first, r
+// would skip the earlier updates in its backlog.
 func (r *Reader) CatchUp() {
 	r.selection.closing = r.selection.opening
 	r.selection.opening = 0
@@ -56,17 +58,20 @@ func (r *Reader) CatchUp() {
 // SelectDeletions makes r receive the table's deletions together with the current values.
 func (r *Reader) SelectDeletions() { r.selection.deletions = true }
 
-// Opening reports whether r has yet to read some of the values that were current when [Log.Select] was called.
+// Opening reports whether r has yet to read some of the values that were current when [Log.Select]
+// was called.
 func (r *Reader) Opening() bool {
 	return r.selection.revision < max(r.selection.opening, r.selection.closing)
 }
 
-// matches reports whether one of the filters matches topic. An empty list matches every topic that is not hidden.
+// matches reports whether one of the filters matches topic. An empty list matches every topic that
+// is not hidden.
 func matches(filters []wire.Filter, topic string, hidden bool) bool {
 	return len(filters) == 0 && !hidden || slices.ContainsFunc(filters, func(f wire.Filter) bool { return f.Match(topic) })
 }
 
-// skip records that r has skipped the message e. The next checkpoint advances the position of r past e.
+// skip records that r has skipped the message e. The next checkpoint advances the position of r
+// past e.
 func (r *Reader) skip(o *Origin, e *Entry) {
 	r.selection.skips = true
 	if r.tracking.active {

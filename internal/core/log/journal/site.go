@@ -13,20 +13,24 @@ import (
 // state of the peer and its mesh, but a position may live on another goroutine. So the log gives
 // its positions immutable snapshots of that state.
 
-// surveyEvery is the minimum interval at which a log asks its Site for news, unless the bundles have changed. It is short, because
-// a reader that a cron job starts may run for less than a second.
+// surveyEvery is the minimum interval at which a log asks its Site for news, unless the bundles
+// have changed. It is short, because a reader that a cron job starts may run for less than a
+// second.
 const surveyEvery = 100 * time.Millisecond
 
-// Site is what a log needs to know of the other peers to place new readers, and to keep positions short.
+// Site is what a log needs to know of the other peers to place new readers, and to keep positions
+// short.
 type Site interface {
-	// LoadsValues reports whether the peer is still fetching the mesh's values, so that a missing bundle may arrive soon.
+	// LoadsValues reports whether the peer is still fetching the mesh's values, so that a missing
+	// bundle may arrive soon.
 	LoadsValues() bool
 	// HasOlder reports whether some peer may run a release up to 0.7.0, which cannot look bundles
 	// up.
 	HasOlder() bool
 	// LongestRetention returns the longest retention time that another peer has reported, or 0.
 	LongestRetention() time.Duration
-	// IsInSync reports whether the peer has all that its neighbors have, or is the only machine of its site.
+	// IsInSync reports whether the peer has all that its neighbors have, or is the only machine of
+	// its site.
 	IsInSync() bool
 	// MayBeBehind reports whether a running publisher may have old messages that the peer lacks.
 	MayBeBehind() bool

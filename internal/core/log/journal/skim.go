@@ -1,8 +1,8 @@
 package journal
 
-// Skim is like [Log.Read] for a reader from [Log.Peek], but it is brief even if the filters of r match
-// nothing: it examines fewer than limit messages, and takes no values from the table. more reports
-// whether it stopped at one of its two limits.
+// Skim is like [Log.Read] for a reader from [Log.Peek], but it is brief even if the filters of r
+// match nothing: it examines fewer than limit messages, and takes no values from the table. more
+// reports whether it stopped at one of its two limits.
 func (g *Log) Skim(r *Reader, most, limit int) (list []Message, more bool) {
 	r.skimLeft = limit
 	list, r.selection.atEnd = g.reading.readLog(r, nil, most)

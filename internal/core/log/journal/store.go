@@ -10,8 +10,9 @@ import (
 	"hearsay/internal/core/log/timing"
 )
 
-// store has the messages that a log retains, and their origins. A message is retained if it is in memory or on disk, and store
-// answers the queries that involve both. It has no knowledge of readers.
+// store has the messages that a log retains, and their origins. A message is retained if it is in
+// memory or on disk, and store answers the queries that involve both. It has no knowledge of
+// readers.
 type store struct {
 	memory  memory      // the in-memory chunks
 	origins originTable // the publishers of the messages
@@ -25,8 +26,9 @@ type store struct {
 // attachFiles makes s retain the messages in the data folder too.
 func (s *store) attachFiles(files *fileStore) { s.files = files }
 
-// nextStored returns the first range of consecutive messages of o that a cursor may have to read from disk. The range starts
-// above the sequence number after, and its newest message was published at or after since.
+// nextStored returns the first range of consecutive messages of o that a cursor may have to read
+// from disk. The range starts above the sequence number after, and its newest message was published
+// at or after since.
 func (s *store) nextStored(o *Origin, after uint64, since time.Duration) (segment.Run, bool) {
 	if after >= o.droppedSeq || o.droppedPublished < since {
 		return segment.Run{}, false
@@ -40,15 +42,17 @@ func (s *store) nextStored(o *Origin, after uint64, since time.Duration) (segmen
 	return segment.Run{}, false
 }
 
-// nextInFiles is like nextStored, but returns false if the cursor must first read an earlier message from memory. An in-memory
-// message with one of the flags in skips does not count, because the cursor skips it.
+// nextInFiles is like nextStored, but returns false if the cursor must first read an earlier
+// message from memory. An in-memory message with one of the flags in skips does not count, because
+// the cursor skips it.
 func (s *store) nextInFiles(o *Origin, after uint64, since time.Duration, skips Flags) (segment.Run, bool) {
 	run, ok := s.nextStored(o, after, since)
 	if ok && run.First > after+1 {
 		before := s.memory.highestBelow(o, run.First)
 		ok = before == nil || before.Seq <= after || before.Published < since || before.Flags&skips != 0
 	}
-	// The disk can be ahead of the log, because a message with an idempotency key is saved before it is published.
+	// The disk can be ahead of the log, because a message with an idempotency key is saved before
+	// it is published.
 	run.Last = min(run.Last, o.Upto)
 	return run, ok
 }
@@ -123,7 +127,8 @@ func (s *store) keptFrom(o *Origin, seq uint64) (first uint64, before time.Durat
 	return first, before
 }
 
-// count returns the number of retained messages. A message that is both in memory and on disk counts once.
+// count returns the number of retained messages. A message that is both in memory and on disk
+// counts once.
 func (s *store) count() uint64 {
 	count := uint64(s.memory.messages)
 	if s.files == nil {
@@ -143,7 +148,8 @@ func (s *store) count() uint64 {
 	return count
 }
 
-// size returns the log's size and its size limit in bytes. If there is a data folder, the folder's limit replaces memoryLimit.
+// size returns the log's size and its size limit in bytes. If there is a data folder, the folder's
+// limit replaces memoryLimit.
 func (s *store) size(memoryLimit int) (bytes, limit int64) {
 	if s.files != nil {
 		return max(s.files.catalog.Weight, int64(s.memory.bytes)), s.files.catalog.Limit

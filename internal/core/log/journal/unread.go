@@ -23,9 +23,10 @@ func (w *walker) unread(r *Reader) uint64 {
 	return n
 }
 
-// blockedCount caches the number of an origin's messages that a cursor has passed without reading, because they must wait for
-// backfill. Counting them takes a walk through the origin's messages. Readers that wait for the same backfill are all at the end
-// of the log, so they can share one cached count.
+// blockedCount caches the number of an origin's messages that a cursor has passed without reading,
+// because they must wait for backfill. Counting them takes a walk through the origin's messages.
+// Readers that wait for the same backfill are all at the end of the log, so they can share one
+// cached count.
 type blockedCount struct {
 	query blockedQuery
 	count uint64
@@ -39,7 +40,8 @@ type blockedQuery struct {
 	evicted uint64 // the total number of bytes dropped from memory
 }
 
-// countBlocked returns the number of messages of o that lie before cursor and have a sequence number above limit.
+// countBlocked returns the number of messages of o that lie before cursor and have a sequence
+// number above limit.
 func (mem *memory) countBlocked(o *Origin, limit uint64, cursor Place) uint64 {
 	query := blockedQuery{limit, cursor, mem.appended.all + uint64(mem.prepended), mem.evictedBytes}
 	if o.blocked != nil && o.blocked.query == query {

@@ -8,8 +8,9 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// Unsaved is the cursor that yields the messages to write to disk. It yields every message that is added after the restore,
-// whether new or backfilled. Each kind is yielded in order of arrival. Unlike a [Reader], it does not wait at holes.
+// Unsaved is the cursor that yields the messages to write to disk. It yields every message that is
+// added after the restore, whether new or backfilled. Each kind is yielded in order of arrival.
+// Unlike a [Reader], it does not wait at holes.
 type Unsaved struct {
 	Evicted    uint64 // how many messages were evicted before the cursor reached them
 	Own        uint64 // how many of this peer's own messages the cursor has passed
@@ -26,7 +27,8 @@ type Unsaved struct {
 	published, before, unshared lastDate // for the fields of Record with these names
 }
 
-// nextMessage fills r with the next message to save, and reports whether there is one. started is when the peer started.
+// nextMessage fills r with the next message to save, and reports whether there is one. started is
+// when the peer started.
 func (u *Unsaved) nextMessage(s *store, started *time.Time, r *Record) bool {
 	for {
 		c, e := u.nextAppended(&s.memory)
@@ -65,7 +67,8 @@ func (u *Unsaved) nextMessage(s *store, started *time.Time, r *Record) bool {
 	}
 }
 
-// nextAppended returns the next new message and advances u past it. It returns nil if there is none.
+// nextAppended returns the next new message and advances u past it. It returns nil if there is
+// none.
 func (u *Unsaved) nextAppended(mem *memory) (*Chunk, *Entry) {
 	if u.appended == mem.appended.all {
 		return nil, nil
@@ -94,7 +97,8 @@ func (u *Unsaved) skipTo(t tally) {
 	u.Own = t.own
 }
 
-// nextPrepended returns the next backfilled message and advances u past it. It returns nil if there is none.
+// nextPrepended returns the next backfilled message and advances u past it. It returns nil if there
+// is none.
 func (u *Unsaved) nextPrepended(mem *memory) (*Chunk, *Entry) {
 	if u.prepended == uint64(mem.prepended) {
 		return nil, nil

@@ -6,12 +6,13 @@ import (
 	"hearsay/internal/core/log/segment"
 )
 
-// When a disk fails or hangs, memory fills with unsaved messages, and the oldest are evicted. After a restart, the peer would
-// find them missing and fetch them from neighbors. To get the same result without a restart, the log opens holes for them
-// immediately, as it does for damaged records.
+// When a disk fails or hangs, memory fills with unsaved messages, and the oldest are evicted. After
+// a restart, the peer would find them missing and fetch them from neighbors. To get the same result
+// without a restart, the log opens holes for them immediately, as it does for damaged records.
 
-// leaveUnsaved is called when a message that is not on disk is dropped from memory. It records the message as missing (a Hole),
-// so that backfill fetches it again. It does nothing if the data folder would not retain the message anyway.
+// leaveUnsaved is called when a message that is not on disk is dropped from memory. It records the
+// message as missing (a Hole), so that backfill fetches it again. It does nothing if the data
+// folder would not retain the message anyway.
 func (fs *fileStore) leaveUnsaved(o *Origin, e *Entry) {
 	if e.Flags&Expired != 0 || fs.evidence.HasExpired(e.Published) || fs.date(e.Published) < fs.catalog.Horizon {
 		return
@@ -25,8 +26,9 @@ func (fs *fileStore) leaveUnsaved(o *Origin, e *Entry) {
 	}
 }
 
-// widenHole adds e to an adjacent missing range of o, and reports whether it did. It extends only a range that the disk has
-// lost or never stored (Hole.Damage), and that backfill may still fill (Hole.Awaited).
+// widenHole adds e to an adjacent missing range of o, and reports whether it did. It extends only a
+// range that the disk has lost or never stored (Hole.Damage), and that backfill may still fill
+// (Hole.Awaited).
 func (o *Origin) widenHole(e *Entry) bool {
 	below := o.below(e.Seq)
 	above := o.below(e.Seq + 1)
@@ -52,8 +54,9 @@ func (o *Origin) widenHole(e *Entry) bool {
 
 func (h *Hole) awaitsDamage() bool { return h.Damage && h.Awaited }
 
-// closeHoles shrinks the missing ranges with Hole.Damage set, if some of their messages are on disk after all. That happens if
-// a message was still in the write queue when it was dropped from memory, or if a failed read succeeds later.
+// closeHoles shrinks the missing ranges with Hole.Damage set, if some of their messages are on disk
+// after all. That happens if a message was still in the write queue when it was dropped from
+// memory, or if a failed read succeeds later.
 func (o *Origin) closeHoles() {
 	mended := func(h Hole) bool { return h.Damage && o.stock.Count(h.Low+1, h.High) > 0 }
 	if !slices.ContainsFunc(o.holes, mended) {

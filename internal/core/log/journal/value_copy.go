@@ -6,8 +6,8 @@ import (
 	"hearsay/internal/core/kv/values"
 )
 
-// This file finds the values that must be republished as copies, because their last message will soon be evicted from the log.
-// Only neighbors that run earlier releases need those copies.
+// This file finds the values that must be republished as copies, because their last message will
+// soon be evicted from the log. Only neighbors that run earlier releases need those copies.
 
 // Horizon defines when a value must be republished, because its last message will soon leave the
 // log. Either condition is enough.

@@ -9,13 +9,14 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// This file feeds the table of kept values (retained messages), which package values implements. Every kept message that is
-// added to the log is offered to the table.
+// This file feeds the table of kept values (retained messages), which package values implements.
+// Every kept message that is added to the log is offered to the table.
 
 const (
 	// MaxValues is the maximum number of topics that have a value.
 	MaxValues = values.MaxValues
-	// DeletionLife is the minimum time for which the table remembers a deletion, as long as it has at most 100,000 deletions.
+	// DeletionLife is the minimum time for which the table remembers a deletion, as long as it has
+	// at most 100,000 deletions.
 	DeletionLife = values.DeletionLife
 )
 
@@ -27,9 +28,11 @@ type ValueState string
 
 // The states of a table.
 const (
-	// ValuesComplete means that the peer has synced with a neighbor whose table was complete, or was the first peer of its mesh.
+	// ValuesComplete means that the peer has synced with a neighbor whose table was complete, or
+	// was the first peer of its mesh.
 	ValuesComplete = ValueState(rounds.Complete)
-	// ValuesAlone means that the peer has no neighbor with all values. It answers from its own table, but other peers may have newer values.
+	// ValuesAlone means that the peer has no neighbor with all values. It answers from its own
+	// table, but other peers may have newer values.
 	ValuesAlone = ValueState(rounds.Alone)
 	// ValuesLoading means that other peers have values that this peer has not yet received.
 	ValuesLoading = ValueState(rounds.Loading)
@@ -58,19 +61,20 @@ type ValueStats struct {
 	Sent     uint64     `json:"sent"`            // Values that the peer sent to neighbors in their anti-entropy rounds
 }
 
-// keptValues updates the table of values from new log messages and from disk, and converts values back to Messages. It has no
-// knowledge of readers.
+// keptValues updates the table of values from new log messages and from disk, and converts values
+// back to Messages. It has no knowledge of readers.
 type keptValues struct {
 	table  *values.Table     // shared by the main log and the log of transient messages
 	clock  *logClock         // converts publication times to wall-clock time
 	feeder *valuefile.Feeder // yields the changes to save to disk; nil unless the log was restored
-	// transient is true if this is the log of transient messages. Peers of older releases do not get those messages, so a value
-	// in one of them does not count as republished.
+	// transient is true if this is the log of transient messages. Peers of older releases do not
+	// get those messages, so a value in one of them does not count as republished.
 	transient bool
 }
 
-// Version returns a string that orders the values and deletions of one topic. At every peer, the message with the greater string
-// wins. The string is otherwise opaque. It is empty for a message that is not kept.
+// Version returns a string that orders the values and deletions of one topic. At every peer, the
+// message with the greater string wins. The string is otherwise opaque. It is empty for a message
+// that is not kept.
 func (m *Message) Version() string {
 	if m.version == 0 {
 		return ""
@@ -94,8 +98,8 @@ func (k *keptValues) messageOf(v *values.Value) Message {
 	return m
 }
 
-// admit parses the head of a message that is being added to the log. If the message is a kept one, admit offers its value to the
-// table.
+// admit parses the head of a message that is being added to the log. If the message is a kept one,
+// admit offers its value to the table.
 func (k *keptValues) admit(o *Origin, e *Entry, p Place, m *wire.Msg) {
 	size := o.sealer.HeadLen(m.Body, m.Seq)
 	if size == 0 || wire.SimpleTopic(m.Body[:size]) != nil {
@@ -132,8 +136,9 @@ func (k *keptValues) admit(o *Origin, e *Entry, p Place, m *wire.Msg) {
 	}
 }
 
-// addTraffic adds the size of m to the table's count of bytes written to the log. The table uses that count to tell when a
-// value's message is close to eviction, so that the value must be republished.
+// addTraffic adds the size of m to the table's count of bytes written to the log. The table uses
+// that count to tell when a value's message is close to eviction, so that the value must be
+// republished.
 func (k *keptValues) addTraffic(m *wire.Msg) {
 	if !k.transient {
 		k.table.AddTraffic(len(m.Body) + EntryBytes)

@@ -8,28 +8,31 @@ import (
 	"hearsay/internal/core/planted"
 )
 
-// walker moves readers through a store. It finds a reader's next message, decides whether the reader may take that message now,
-// and counts the messages that the reader misses. It does not build Messages; presenter does. Reading from disk is in
-// walker_files.go.
+// walker moves readers through a store. It finds a reader's next message, decides whether the
+// reader may take that message now, and counts the messages that the reader misses. It does not
+// build Messages; presenter does. Reading from disk is in walker_files.go.
 //
-// Invariant: a reader gets the messages of one origin in order. It takes no message while the log retains an earlier one that
-// the reader must get. It also waits for earlier messages that backfill may still bring, unless Origin.Stalled is set.
+// Invariant: a reader gets the messages of one origin in order. It takes no message while the log
+// retains an earlier one that the reader must get. It also waits for earlier messages that backfill
+// may still bring, unless Origin.Stalled is set.
 type walker struct {
 	store    *store         // the retained messages
 	evidence *loss.Evidence // tells whether the peer has a disk
 	demand   *demand        // receives the readers' places, and the backfill that they wait for
 }
 
-// finishRead runs at the end of each Read. It updates the exported fields of r, and reports the place of r to w.demand.
+// finishRead runs at the end of each Read. It updates the exported fields of r, and reports the
+// place of r to w.demand.
 func (w *walker) finishRead(r *Reader) {
 	r.export()
 	w.demand.reportPlace(r.memory.slowest())
 }
 
-// next returns the next message that r must examine, and advances the cursor of r past it. It returns nil if there is no message
-// now.
+// next returns the next message that r must examine, and advances the cursor of r past it. It
+// returns nil if there is no message now.
 func (w *walker) next(r *Reader) (*Chunk, *Entry) {
-	// At a peer with a disk, a reader catches up in order of publication, not in the order of the log.
+	// At a peer with a disk, a reader catches up in order of publication, not in the order of the
+	// log.
 	if r.memory.place == (Place{}) && w.evidence.Saves() {
 		r.files.active = true
 	}
@@ -67,9 +70,9 @@ func (w *walker) next(r *Reader) (*Chunk, *Entry) {
 	}
 }
 
-// tryAdvance reports whether r takes the message e of o now. It counts the messages that r has missed before e, and advances r
-// past e. If e must wait for earlier messages, r does not advance, and may be offered e again. If e was published after the
-// reader's end time, r stops reading o.
+// tryAdvance reports whether r takes the message e of o now. It counts the messages that r has
+// missed before e, and advances r past e. If e must wait for earlier messages, r does not advance,
+// and may be offered e again. If e was published after the reader's end time, r stops reading o.
 func (w *walker) tryAdvance(r *Reader, o *Origin, e *Entry) bool {
 	m := r.upTo(o)
 	if e.Seq <= m.seq || o.Own && !r.Own || m.stopped {
@@ -112,8 +115,9 @@ func (w *walker) tryAdvance(r *Reader, o *Origin, e *Entry) bool {
 	return m.marked && e.Flags&Expired == 0
 }
 
-// countMissed finds the publishers whose last message the log no longer retains, and counts their unread messages as missed by
-// r. It postpones a publisher while r can still read some of its earlier messages.
+// countMissed finds the publishers whose last message the log no longer retains, and counts their
+// unread messages as missed by r. It postpones a publisher while r can still read some of its
+// earlier messages.
 func (w *walker) countMissed(r *Reader) {
 	r.memory.uncounted = false
 	for o := range w.store.origins.all {
@@ -131,11 +135,11 @@ func (w *walker) countMissed(r *Reader) {
 	}
 }
 
-// lookBack is called when r has reached the end of the log. Backfill adds messages at the start of the log, behind r, so
-// lookBack finds those that r must get and puts them in r.memory.backlog.
+// lookBack is called when r has reached the end of the log. Backfill adds messages at the start of
+// the log, behind r, so lookBack finds those that r must get and puts them in r.memory.backlog.
 //
-// If r still lacks earlier messages and the backfill is running, lookBack adds nothing yet. That way r can later read all
-// backfilled messages in the order of the log.
+// If r still lacks earlier messages and the backfill is running, lookBack adds nothing yet. That
+// way r can later read all backfilled messages in the order of the log.
 func (w *walker) lookBack(r *Reader) {
 	due, settled := r.memory.beginLookBack(w.demand.settles, w.store.memory.prepended)
 	if !due {
@@ -179,8 +183,8 @@ func (w *walker) await(r *Reader, o *Origin) {
 	w.demand.await(o, m.seq, since)
 }
 
-// readableByPlace lists the in-memory messages of the given origins that r may read next, in the order of the log where
-// possible.
+// readableByPlace lists the in-memory messages of the given origins that r may read next, in the
+// order of the log where possible.
 func (w *walker) readableByPlace(r *Reader, origins []*Origin) (places []Place) {
 	var mixed []Place // the messages of origins that backfill has put out of order in the log
 	for _, o := range origins {

@@ -15,7 +15,8 @@ import (
 // published message m, the reader gets all of A before m. So when a machine restarts, the messages
 // of its first run precede those of its second.
 
-// hasInFiles reports whether the disk has a message of o that r may read, either now or after some in-memory messages.
+// hasInFiles reports whether the disk has a message of o that r may read, either now or after some
+// in-memory messages.
 func (w *walker) hasInFiles(r *Reader, o *Origin) bool {
 	after, since := r.need(o)
 	run, ok := w.store.nextStored(o, after, since)
@@ -36,8 +37,8 @@ func (w *walker) followMoves(r *Reader) {
 	}
 }
 
-// plan decides what r reads next from the origins in ready. It either requests a page from disk and returns nil, or returns the
-// places of in-memory messages.
+// plan decides what r reads next from the origins in ready. It either requests a page from disk and
+// returns nil, or returns the places of in-memory messages.
 func (w *walker) plan(r *Reader, ready []*Origin) []Place {
 	cutAt, cut := r.files.takeCut()
 	r.files.active = w.store.files != nil && slices.ContainsFunc(ready, func(o *Origin) bool { return w.hasInFiles(r, o) })
@@ -57,9 +58,10 @@ func (w *walker) plan(r *Reader, ready []*Origin) []Place {
 	return nil
 }
 
-// beforeFiles shortens places, a list of in-memory messages sorted by time, so that r does not get ahead of older messages on
-// disk. For each origin with unread messages on disk, it drops the places that are newer than that origin's last message. It
-// always keeps the first place, so that r makes progress even if timestamps are slightly out of order.
+// beforeFiles shortens places, a list of in-memory messages sorted by time, so that r does not get
+// ahead of older messages on disk. For each origin with unread messages on disk, it drops the
+// places that are newer than that origin's last message. It always keeps the first place, so that r
+// makes progress even if timestamps are slightly out of order.
 func (w *walker) beforeFiles(r *Reader, origins []*Origin, places []Place) []Place {
 	horizon := timing.Century
 	for _, o := range origins {
@@ -75,8 +77,8 @@ func (w *walker) beforeFiles(r *Reader, origins []*Origin, places []Place) []Pla
 	return places
 }
 
-// fetchFor returns a fetch for the origins whose next message is on disk, and a list of the origins whose next message is in
-// memory.
+// fetchFor returns a fetch for the origins whose next message is on disk, and a list of the origins
+// whose next message is in memory.
 func (w *walker) fetchFor(r *Reader, ready []*Origin) (f *Fetch, inMemory []*Origin) {
 	s := w.store.files
 	f = s.newFetch()
@@ -146,8 +148,8 @@ func (w *walker) skipOlderInMemory(r *Reader, o *Origin, below uint64) {
 	}
 }
 
-// skipStored advances r past the messages on disk from sequence number first to e.Seq, which r does not want. It treats the range
-// as one message.
+// skipStored advances r past the messages on disk from sequence number first to e.Seq, which r does
+// not want. It treats the range as one message.
 func (w *walker) skipStored(r *Reader, o *Origin, e Entry, first uint64) {
 	last := e.Seq
 	e.Seq = first

@@ -10,8 +10,9 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// absence identifies a message that this peer does not have, and that is the last known message of its publisher. No later
-// message follows it, so readers cannot detect the loss from a jump in sequence numbers.
+// absence identifies a message that this peer does not have, and that is the last known message of
+// its publisher. No later message follows it, so readers cannot detect the loss from a jump in
+// sequence numbers.
 type absence struct {
 	publisher uint64
 	seq       uint64
@@ -43,8 +44,8 @@ const (
 	// reports the message as lost. The wait ends sooner if the message expires. It lasts longer
 	// while a machine that may have the message on its disk is off or unreachable (site.go).
 	maxWait = 10 * time.Minute
-	// goneAtNeighborWait is how long a peer waits for a message that a neighbor has reported as gone. The wait restarts whenever
-	// another message of the same publisher arrives.
+	// goneAtNeighborWait is how long a peer waits for a message that a neighbor has reported as
+	// gone. The wait restarts whenever another message of the same publisher arrives.
 	goneAtNeighborWait = 30 * time.Second
 )
 
@@ -66,7 +67,8 @@ func (p Publisher) last() absence {
 	return absence{publisher: p.ID, seq: p.Last, published: p.Published}
 }
 
-// absenceList is a list of missing messages, sorted by byImportance. It has at most one entry per publisher.
+// absenceList is a list of missing messages, sorted by byImportance. It has at most one entry per
+// publisher.
 type absenceList []absence
 
 // byImportance sorts missing messages newest first, so that a full list drops the oldest. The entry
@@ -83,7 +85,8 @@ func byImportance(a, b absence) int {
 	return cmp.Compare(b.published, a.published)
 }
 
-// seq returns the sequence number of the publisher's absent message, or 0 if the list has no entry for the publisher.
+// seq returns the sequence number of the publisher's absent message, or 0 if the list has no entry
+// for the publisher.
 func (list absenceList) seq(publisher uint64) uint64 {
 	for i := range list {
 		if list[i].publisher == publisher {
@@ -96,8 +99,8 @@ func (list absenceList) seq(publisher uint64) uint64 {
 // has reports whether the list contains the message a, or a later message of the same publisher.
 func (list absenceList) has(a absence) bool { return list.seq(a.publisher) >= a.seq }
 
-// add inserts a, and removes any earlier entry of the same publisher. If the list then exceeds the limit, add drops the last
-// entry and returns it. The dropped entry may be a itself.
+// add inserts a, and removes any earlier entry of the same publisher. If the list then exceeds the
+// limit, add drops the last entry and returns it. The dropped entry may be a itself.
 func (list *absenceList) add(a absence, limit int) (dropped absence, full bool) {
 	rest := slices.DeleteFunc(*list, func(x absence) bool { return x.publisher == a.publisher })
 	i := sort.Search(len(rest), func(i int) bool { return byImportance(a, rest[i]) < 0 })
@@ -106,11 +109,11 @@ func (list *absenceList) add(a absence, limit int) (dropped absence, full bool) 
 	return rest[len(rest)-1], len(rest) > limit
 }
 
-// newestOf returns the newest entries of all, at most limit of them. cutAt is the publication time of the newest entry that did
-// not fit, or LongAgo if all fit.
+// newestOf returns the newest entries of all, at most limit of them. cutAt is the publication time
+// of the newest entry that did not fit, or LongAgo if all fit.
 func newestOf(all []absence, limit int) (kept absenceList, cutAt time.Duration) {
-	// Discard most of the excess before the full sort. A peer with a disk runs this code at each eviction, and sorting bare
-	// timestamps is many times faster than sorting the structs.
+	// Discard most of the excess before the full sort. A peer with a disk runs this code at each
+	// eviction, and sorting bare timestamps is many times faster than sorting the structs.
 	if len(all) > 2*limit {
 		times := make([]time.Duration, len(all))
 		for i := range all {
@@ -135,7 +138,8 @@ func (list absenceList) facts(kind wire.NoteKind) []fact {
 	return facts
 }
 
-// losses is a queue of lost messages, in the order in which the peer learned of them. Each cursor has an offset in it.
+// losses is a queue of lost messages, in the order in which the peer learned of them. Each cursor
+// has an offset in it.
 type losses struct {
 	queue   []lossEvent
 	trimmed int // how many entries were removed from the front of the queue
@@ -172,13 +176,14 @@ func (e *Evidence) Overdue(overdue bool) { e.absences.overdue = overdue }
 // Copied records that backfill has delivered a message.
 func (e *Evidence) Copied(now time.Duration) { e.absences.copiedAt = now }
 
-// Gone records that a message will never arrive. Readers need this explicit record, because the publisher might never send a
-// later message whose sequence number would reveal the loss.
+// Gone records that a message will never arrive. Readers need this explicit record, because the
+// publisher might never send a later message whose sequence number would reveal the loss.
 func (e *Evidence) Gone(log Log, publisher, seq uint64, published time.Duration) {
 	e.learnGone(log, absence{publisher: publisher, seq: seq, published: published})
 }
 
-// lastHere returns the sequence number of the last message that this peer has ever had from the publisher.
+// lastHere returns the sequence number of the last message that this peer has ever had from the
+// publisher.
 func (e *Evidence) lastHere(log Log, publisher uint64) uint64 {
 	if p, ok := log.Publisher(publisher); ok {
 		return p.Last
@@ -204,9 +209,9 @@ func (e *Evidence) learnGone(log Log, a absence) {
 	if all.gone.has(a) {
 		return
 	}
-	// A neighbor whose clock runs fast or has jumped reports the message as older than it is. The message could then seem to
-	// precede a reader's start time, and that reader would not be notified of the loss. So use the latest publication time that
-	// any source gives.
+	// A neighbor whose clock runs fast or has jumped reports the message as older than it is. The
+	// message could then seem to precede a reader's start time, and that reader would not be
+	// notified of the loss. So use the latest publication time that any source gives.
 	p, ok := log.Publisher(a.publisher)
 	if ok && p.Last > 0 {
 		a.published = max(a.published, p.Published)
@@ -226,8 +231,8 @@ func (e *Evidence) learnGone(log Log, a absence) {
 	}
 	e.watermark.surprisedAt = e.Now()
 	e.share(a.fact(wire.NoteGone))
-	// The peer learned of this message long after its publication, so no reader can have read it. Record that, because a
-	// position may otherwise assume that all messages of that age were read.
+	// The peer learned of this message long after its publication, so no reader can have read it.
+	// Record that, because a position may otherwise assume that all messages of that age were read.
 	if late {
 		e.arrivedLate(timing.LateArrival{Published: a.published, Arrived: e.Now()})
 	}
@@ -305,8 +310,9 @@ func isClaimed(log Log, a absence) bool {
 	return ok && p.Claim.seq >= a.seq
 }
 
-// reviewAbsences checks the messages that the peer is waiting for, and declares those lost whose wait has timed out. It returns
-// true if some announced message is missing and the neighbors have not been notified of that yet.
+// reviewAbsences checks the messages that the peer is waiting for, and declares those lost whose
+// wait has timed out. It returns true if some announced message is missing and the neighbors have
+// not been notified of that yet.
 func (e *Evidence) reviewAbsences(log Log) (unshared bool) {
 	e.reviewSite(log)
 	all := &e.absences
@@ -331,8 +337,9 @@ func (e *Evidence) reviewAbsences(log Log) (unshared bool) {
 	return unshared
 }
 
-// redateGone corrects the publication times of lost messages. For example, if message 9 is lost with the time 10:00, and
-// message 8 then arrives with the time 10:05, message 9 cannot be older than 10:05.
+// redateGone corrects the publication times of lost messages. For example, if message 9 is lost
+// with the time 10:00, and message 8 then arrives with the time 10:05, message 9 cannot be older
+// than 10:05.
 func (e *Evidence) redateGone(log Log) {
 	var misdated []absence
 	e.absences.gone = slices.DeleteFunc(e.absences.gone, func(a absence) bool {
@@ -351,8 +358,8 @@ func (e *Evidence) redateGone(log Log) {
 // isOverdue reports whether the peer should stop waiting for a message, and declare it lost.
 func (e *Evidence) isOverdue(a absence) bool {
 	waited := e.Now() - a.waitingSince
-	// Backfill delivers the newest messages first, so a message from before the peer's start may arrive at the end of a long
-	// backfill.
+	// Backfill delivers the newest messages first, so a message from before the peer's start may
+	// arrive at the end of a long backfill.
 	if a.published < 0 {
 		waited = min(waited, e.Now()-e.absences.copiedAt)
 	}
@@ -380,8 +387,9 @@ func (e *Evidence) goneHere(log Log, limit int) (absenceList, watermark) {
 	return gone, mark
 }
 
-// lackingHere lists the messages that a new neighbor cannot get from this peer yet. Messages beyond the limit are omitted but
-// not forgotten: this peer keeps waiting for them, and notifies its neighbors if they do not arrive.
+// lackingHere lists the messages that a new neighbor cannot get from this peer yet. Messages beyond
+// the limit are omitted but not forgotten: this peer keeps waiting for them, and notifies its
+// neighbors if they do not arrive.
 func (e *Evidence) lackingHere(log Log, limit int) absenceList {
 	var all []absence
 	for _, a := range e.absences.expected {

@@ -47,7 +47,8 @@ func (c *Cursor) UseBundles(d *bundle.Dictionary) (risen bool) {
 	return risen
 }
 
-// LacksBundles reports whether the reader has resumed from a position that cites a bundle which the peer does not have.
+// LacksBundles reports whether the reader has resumed from a position that cites a bundle which the
+// peer does not have.
 func (c *Cursor) LacksBundles() bool { return c.resumed != nil && c.resumed.cited.missing }
 
 // AwaitsNews reports whether a resumed reader should wait for data that may still be in flight from
@@ -61,7 +62,8 @@ func (c *Cursor) AwaitsNews(e *Evidence) bool {
 	return true
 }
 
-// Mark returns the publisher's sequence number in the position from which the reader resumed, or 0 if there was none.
+// Mark returns the publisher's sequence number in the position from which the reader resumed, or 0
+// if there was none.
 func (c *Cursor) Mark(publisher uint64) uint64 {
 	if c.resumed == nil || len(c.resumed.cited.marks) == 0 {
 		return c.marks[publisher]

@@ -6,8 +6,8 @@ import (
 	"hearsay/internal/core/planted"
 )
 
-// Claim tracks the highest message of one publisher that a neighbor has announced. The zero value means that no neighbor has
-// announced a message.
+// Claim tracks the highest message of one publisher that a neighbor has announced. The zero value
+// means that no neighbor has announced a message.
 type Claim struct {
 	seq          uint64        // the sequence number of the announced message
 	published    time.Duration // the latest possible publication time of the announced message
@@ -29,11 +29,12 @@ func (c *Claim) Restore(seq uint64) {
 	c.restored = max(c.restored, seq)
 }
 
-// shareAfter is how long a peer waits for an announced message before it reports the message to its neighbors as missing. The
-// neighbors then still know of the message if this peer stops.
+// shareAfter is how long a peer waits for an announced message before it reports the message to its
+// neighbors as missing. The neighbors then still know of the message if this peer stops.
 const shareAfter = time.Second
 
-// Announce records that a neighbor has the messages up to seq, and that message seq has not arrived here.
+// Announce records that a neighbor has the messages up to seq, and that message seq has not arrived
+// here.
 func (c *Claim) Announce(seq uint64, published time.Duration) {
 	switch {
 	case planted.On(planted.ForgetAnnounced):
@@ -45,8 +46,8 @@ func (c *Claim) Announce(seq uint64, published time.Duration) {
 	}
 }
 
-// Pending returns the announced message, and whether it is still expected. The argument is the last sequence number that has
-// arrived. A message that was declared gone is no longer expected.
+// Pending returns the announced message, and whether it is still expected. The argument is the last
+// sequence number that has arrived. A message that was declared gone is no longer expected.
 func (c *Claim) Pending(last uint64) (seq uint64, published time.Duration, pending bool) {
 	return c.seq, c.published, c.seq > max(last, c.givenUp)
 }
@@ -56,14 +57,15 @@ func (c *Claim) Pending(last uint64) (seq uint64, published time.Duration, pendi
 // other publishers.
 func (c *Claim) Suspended() bool { return c.suspended }
 
-// claimed returns the highest message of p that a neighbor has announced, and whether this peer is still waiting for it.
+// claimed returns the highest message of p that a neighbor has announced, and whether this peer is
+// still waiting for it.
 func (p Publisher) claimed() (absence, bool) {
 	seq, published, pending := p.Claim.Pending(p.Last)
 	return absence{publisher: p.ID, seq: seq, published: published, waitingSince: p.Claim.waitingSince}, pending
 }
 
-// reviewClaim checks whether one publisher's announced message has arrived or timed out. It reports whether the message is
-// missing and has not yet been reported to the neighbors.
+// reviewClaim checks whether one publisher's announced message has arrived or timed out. It reports
+// whether the message is missing and has not yet been reported to the neighbors.
 func (e *Evidence) reviewClaim(log Log, p Publisher) (unshared bool) {
 	c := p.Claim
 	if p.Lost > max(p.Last, c.givenUp) && !planted.On(planted.ForgetAnnounced) {

@@ -24,10 +24,12 @@ type LossFacts struct {
 	// HasLowerBound means that the reader or its peer has had the message before the range. If not,
 	// the range starts at the publisher's message 1.
 	HasLowerBound bool
-	// MayHaveReadLast means that the reader's position may have dropped its mark for the last message.
+	// MayHaveReadLast means that the reader's position may have dropped its mark for the last
+	// message.
 	MayHaveReadLast bool
-	// MayPredateStart means that the position has no mark for the publisher, and that the reader may
-	// have started after the last message: the date is within the margin, or the start is unknown.
+	// MayPredateStart means that the position has no mark for the publisher, and that the reader
+	// may have started after the last message: the date is within the margin, or the start is
+	// unknown.
 	MayPredateStart bool
 
 	// The following facts are gathered only for Removed messages.
@@ -74,7 +76,8 @@ func Classify(f LossFacts) Report {
 	}
 }
 
-// isCountable reports whether the reader lacks every message of the range, and has counted none twice.
+// isCountable reports whether the reader lacks every message of the range, and has counted none
+// twice.
 func (f LossFacts) isCountable() bool {
 	switch {
 	case f.Kind == Removed:
@@ -86,14 +89,14 @@ func (f LossFacts) isCountable() bool {
 	case f.CountedBefore:
 		return true // The new count continues the previous one.
 	default:
-		// The peer knows only the last message's date. If that is message 500 of an unknown publisher,
-		// the other 499 may be older than the reader.
+		// The peer knows only the last message's date. If that is message 500 of an unknown
+		// publisher, the other 499 may be older than the reader.
 		return f.HasLowerBound && !f.MayHaveReadLast
 	}
 }
 
-// LossFacts returns the facts that the cursor knows about a publisher's range that ends at the given
-// date. The caller adds the others.
+// LossFacts returns the facts that the cursor knows about a publisher's range that ends at the
+// given date. The caller adds the others.
 func (c *Cursor) LossFacts(kind Kind, publisher uint64, published time.Duration) LossFacts {
 	unmarked := c.Mark(publisher) == 0
 	return LossFacts{

@@ -23,7 +23,8 @@ func (e *Evidence) usedClockFacts() (facts []fact) {
 	return facts
 }
 
-// trustedClock returns the clock with the given ID, and whether it is reliable enough to convert a position's times.
+// trustedClock returns the clock with the given ID, and whether it is reliable enough to convert a
+// position's times.
 func (e *Evidence) trustedClock(id uint64) (timing.Clock, bool) {
 	return e.clocks.Trusted(id, e.limits.clocks, e.disks.inMesh)
 }
@@ -37,7 +38,8 @@ func (e *Evidence) keepPrivate(c timing.Clock) {
 	}
 }
 
-// learnClock processes a neighbor's report of the oldest clock that it knows, and forwards the report if this peer adopts it.
+// learnClock processes a neighbor's report of the oldest clock that it knows, and forwards the
+// report if this peer adopts it.
 func (e *Evidence) learnClock(c timing.Clock) {
 	// If saved positions refer to this clock, update the reading that is kept for them. Do not
 	// update LastUsed, because no new position was made.
@@ -63,7 +65,8 @@ func (e *Evidence) DateClock(note wire.Note, onItsWay time.Duration) wire.Note {
 // OldestClock is the clock to which new positions refer.
 func (e *Evidence) OldestClock() timing.Clock { return e.clocks.Oldest() }
 
-// UseClock returns the clock for a new position, and makes sure that the other peers remember that clock.
+// UseClock returns the clock for a new position, and makes sure that the other peers remember that
+// clock.
 func (e *Evidence) UseClock() timing.Clock {
 	c := e.clocks.Oldest()
 	if e.joined && !e.clocks.IsUsed(c.ID) {
@@ -74,7 +77,8 @@ func (e *Evidence) UseClock() timing.Clock {
 	return c
 }
 
-// keepClock remembers a clock to which a position refers, and forwards it to the neighbors if it is new.
+// keepClock remembers a clock to which a position refers, and forwards it to the neighbors if it is
+// new.
 func (e *Evidence) keepClock(c timing.Clock) {
 	kept, isNews, full := e.clocks.Keep(c, e.Now(), e.limits.clocks, e.disks.inMesh)
 	if full {

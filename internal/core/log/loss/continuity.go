@@ -30,7 +30,8 @@ const maxNonces = 8
 // nonces is a sorted set of at most maxNonces nonces.
 type nonces []uint64
 
-// add inserts a nonce, and reports whether the set has changed. If the set is full, the highest nonce is dropped.
+// add inserts a nonce, and reports whether the set has changed. If the set is full, the highest
+// nonce is dropped.
 func (set *nonces) add(nonce uint64) (isNews, full bool) {
 	i, known := slices.BinarySearch(*set, nonce)
 	if known {
@@ -106,7 +107,8 @@ func (c *continuity) compareClock(theirs timing.Clock) {
 	}
 }
 
-// keptRunning reports whether some peer of this peer's mesh has kept running since the given time of its last stop.
+// keptRunning reports whether some peer of this peer's mesh has kept running since the given time
+// of its last stop.
 func (e *Evidence) keptRunning(stopped time.Duration) bool {
 	c := &e.continuity
 	switch {

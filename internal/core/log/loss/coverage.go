@@ -35,14 +35,14 @@ func (f fact) coverage() coverage {
 	return coverage{since: f.at, mixed: f.count > 0, dropsNonces: f.subject != allPassNonces}
 }
 
-// LearnUptime records the start time of a neighbor whose release is too old to report lost messages. This peer assumes that the
-// neighbor has all unexpired messages since that time.
+// LearnUptime records the start time of a neighbor whose release is too old to report lost
+// messages. This peer assumes that the neighbor has all unexpired messages since that time.
 func (e *Evidence) LearnUptime(started time.Time) {
 	e.cover(coverage{since: max(e.Instant(started), e.Now()-e.Retention()), mixed: true, dropsNonces: true})
 }
 
-// cover merges a neighbor's coverage into this peer's. If the neighbor can account for messages further back, then so can this
-// peer. cover notifies the other neighbors of any change.
+// cover merges a neighbor's coverage into this peer's. If the neighbor can account for messages
+// further back, then so can this peer. cover notifies the other neighbors of any change.
 func (e *Evidence) cover(theirs coverage) {
 	e.informedAt = min(e.informedAt, e.Now())
 	ours := &e.coverage

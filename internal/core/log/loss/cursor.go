@@ -6,7 +6,8 @@ import (
 	"hearsay/internal/core/log/timing"
 )
 
-// Cursor is one reader's state for loss detection: which messages the reader expects, and which losses were reported to it.
+// Cursor is one reader's state for loss detection: which messages the reader expects, and which
+// losses were reported to it.
 type Cursor struct {
 	timing.Window
 	Missed   uint64 // the number of messages that the reader expected and did not get
@@ -34,7 +35,8 @@ type Cursor struct {
 	resumed *resumption       // the other data of the position from which the reader resumed; nil if it has not resumed
 }
 
-// Tail returns the cursor for a new reader. The cursor reports only the losses that the peer detects from now on.
+// Tail returns the cursor for a new reader. The cursor reports only the losses that the peer
+// detects from now on.
 func (e *Evidence) Tail(since, reportFrom time.Duration) Cursor {
 	c := Cursor{
 		Window:     timing.Window{Since: since, ReportFrom: reportFrom, UnmarkedFrom: timing.LongAgo},
@@ -58,8 +60,9 @@ func (c *Cursor) Rewind(e *Evidence, log Log, r Reader) {
 	c.proofs = proofs{} // None of the gaps so far is a known loss.
 }
 
-// Update reports to the reader the losses that the peer has detected since the last call. It returns false while a resumed
-// reader must wait, because the peer cannot interpret the reader's position yet.
+// Update reports to the reader the losses that the peer has detected since the last call. It
+// returns false while a resumed reader must wait, because the peer cannot interpret the reader's
+// position yet.
 func (c *Cursor) Update(e *Evidence, log Log, r Reader) (mayRead bool) {
 	if c.resumed != nil && !c.place(e, log, r) {
 		return false
@@ -75,7 +78,8 @@ func (c *Cursor) Update(e *Evidence, log Log, r Reader) (mayRead bool) {
 	return true
 }
 
-// HasMarks reports whether the reader has resumed from a position that has a sequence number for at least one publisher.
+// HasMarks reports whether the reader has resumed from a position that has a sequence number for at
+// least one publisher.
 func (c *Cursor) HasMarks() bool { return len(c.marks) > 0 }
 
 // Cleared returns a time before which the reader needs no further reports about publishers that the

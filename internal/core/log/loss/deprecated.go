@@ -6,7 +6,8 @@ import (
 	"hearsay/internal/core/log/timing"
 )
 
-// Company is the result of journal.Log.Company. It keeps the methods of release 0.6.0, and remembers no neighbor.
+// Company is the result of journal.Log.Company. It keeps the methods of release 0.6.0, and
+// remembers no neighbor.
 //
 // Deprecated: Package roll knows which peers are missing.
 type Company struct{}

@@ -15,8 +15,9 @@ import (
 // a reader that started at 9:00, and would skip that message. So the neighbor dates it 10:00, the
 // latest possible time, and the reader gets it.
 
-// NoteDoubt is the kind of note in which a peer reports that its older message timestamps are only estimates. The note encodes
-// a timing.Doubt. Age is the age of Until. Count is By in milliseconds. Subject is the time from Until to Latest in milliseconds.
+// NoteDoubt is the kind of note in which a peer reports that its older message timestamps are only
+// estimates. The note encodes a timing.Doubt. Age is the age of Until. Count is By in milliseconds.
+// Subject is the time from Until to Latest in milliseconds.
 const NoteDoubt wire.NoteKind = "doubt"
 
 func doubtFact(d timing.Doubt) fact {
@@ -36,8 +37,8 @@ func (e *Evidence) addDoubt(all *timing.Doubts, d timing.Doubt) bool {
 	return isNews
 }
 
-// doubtFacts returns the peer's doubts in the form in which they are sent or saved. It first adds outage, an estimated downtime,
-// to the possible error of each entry.
+// doubtFacts returns the peer's doubts in the form in which they are sent or saved. It first adds
+// outage, an estimated downtime, to the possible error of each entry.
 func (e *Evidence) doubtFacts(outage time.Duration) (facts []fact) {
 	for _, d := range e.doubts.All() {
 		facts = append(facts, doubtFact(d.After(outage)))
@@ -52,9 +53,10 @@ func (e *Evidence) LearnDoubt(theirs *timing.Doubts, note wire.Note, arrived tim
 	e.addDoubt(theirs, asFact(note, min(e.Instant(arrived), e.Now())).doubt())
 }
 
-// adopt is called when this peer stores a message under a timestamp that the neighbor has only estimated. This peer's
-// timestamps are then equally uncertain, so adopt copies the neighbor's entries to e.doubts. It sends them on immediately,
-// because the other neighbors need them before they learn of the message.
+// adopt is called when this peer stores a message under a timestamp that the neighbor has only
+// estimated. This peer's timestamps are then equally uncertain, so adopt copies the neighbor's
+// entries to e.doubts. It sends them on immediately, because the other neighbors need them before
+// they learn of the message.
 func (e *Evidence) adopt(theirs *timing.Doubts) {
 	for _, d := range theirs.All() {
 		if e.addDoubt(&e.doubts, d) {

@@ -6,8 +6,8 @@ import (
 	"hearsay/internal/core/log/timing"
 )
 
-// Evidence is what a peer knows about the mesh's past, apart from the messages in its log. All times in it are durations since
-// the peer's start.
+// Evidence is what a peer knows about the mesh's past, apart from the messages in its log. All
+// times in it are durations since the peer's start.
 type Evidence struct {
 	timing.Timeline
 
@@ -74,20 +74,22 @@ func (e *Evidence) Join(self uint64) {
 // Evicted records that the log has evicted messages.
 func (e *Evidence) Evicted() { e.revision++ }
 
-// Swept records that the log has checked for expired messages. It schedules a check of the messages that the peer is waiting
-// for, because those may have expired too.
+// Swept records that the log has checked for expired messages. It schedules a check of the messages
+// that the peer is waiting for, because those may have expired too.
 func (e *Evidence) Swept() {
 	e.revision++
 	e.late.MergeOlderThan(e.Now() - 2*e.Retention())
 	e.reviewIn(0)
 }
 
-// Review schedules a check for messages that were announced but have not arrived. News performs the check.
+// Review schedules a check for messages that were announced but have not arrived. News performs the
+// check.
 func (e *Evidence) Review() { e.reviewIn(newsDelay) }
 
 func (e *Evidence) reviewIn(d time.Duration) { e.reviewAt = min(e.reviewAt, e.Now()+d) }
 
-// Deadline returns when the caller must next call News and let waiting readers try again. The zero time means never.
+// Deadline returns when the caller must next call News and let waiting readers try again. The zero
+// time means never.
 func (e *Evidence) Deadline() time.Time {
 	next := e.reviewAt
 	if e.readerWaited {

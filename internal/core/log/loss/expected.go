@@ -14,7 +14,8 @@ type Expected struct {
 	Since     time.Duration // when a periodic check first found the message missing; LongAgo if none has yet
 }
 
-// Expected yields the messages that may still arrive. They were announced to this peer, or reported as missing by another peer.
+// Expected yields the messages that may still arrive. They were announced to this peer, or reported
+// as missing by another peer.
 func (e *Evidence) Expected(log Log) iter.Seq[Expected] {
 	return func(yield func(Expected) bool) {
 		mayCome := func(a absence) bool {
@@ -37,6 +38,6 @@ func (e *Evidence) Expected(log Log) iter.Seq[Expected] {
 	}
 }
 
-// IsGone reports whether a message that never reached this peer is known to be gone. It is also true if a later message of the
-// same publisher is known to be gone.
+// IsGone reports whether a message that never reached this peer is known to be gone. It is also
+// true if a later message of the same publisher is known to be gone.
 func (e *Evidence) IsGone(publisher, seq uint64) bool { return e.absences.gone.seq(publisher) >= seq }

@@ -39,7 +39,8 @@ type ExpectFacts struct {
 
 	timing.Window // Window has the reader's start times.
 
-	// HasMark means that the reader has a sequence number of this publisher, after which it continues.
+	// HasMark means that the reader has a sequence number of this publisher, after which it
+	// continues.
 	HasMark bool
 	// FromPast means that the reader has resumed from a position, or has asked for old messages.
 	FromPast bool
@@ -64,7 +65,8 @@ func (f *ExpectFacts) expectedFrom() time.Duration {
 	switch f.Kind {
 	case Available, Value, Removed:
 		if f.HasMark {
-			// Sequence numbers are exact, and dates are not. With the mark 7, message 8 is expected.
+			// Sequence numbers are exact, and dates are not. With the mark 7, message 8 is
+			// expected.
 			return anyDate
 		}
 		return f.unmarkedStart()

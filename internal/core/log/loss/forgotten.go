@@ -8,8 +8,8 @@ import (
 	"hearsay/internal/core/planted"
 )
 
-// LastNumber is what the peer remembers of a publisher after the log has removed (forgotten) it from its table of publishers.
-// The zero value describes an unknown publisher.
+// LastNumber is what the peer remembers of a publisher after the log has removed (forgotten) it
+// from its table of publishers. The zero value describes an unknown publisher.
 type LastNumber struct {
 	Last      uint64        // the sequence number of the last message that arrived
 	Published time.Duration // when the last message was published
@@ -19,8 +19,8 @@ type LastNumber struct {
 	old       uint64        // the value of Claim.old, in case the publisher returns
 }
 
-// lastNumbers remembers the last sequence number of each publisher that the log has removed. It uses two maps, so that it can
-// drop the older half of its entries in one step when it is full.
+// lastNumbers remembers the last sequence number of each publisher that the log has removed. It
+// uses two maps, so that it can drop the older half of its entries in one step when it is full.
 type lastNumbers struct {
 	newer map[uint64]LastNumber // receives new entries; when it is full, it replaces the map older
 	older map[uint64]LastNumber
@@ -51,8 +51,8 @@ func (e *Evidence) keepLastNumber(p Publisher) {
 	t.newer[p.ID] = LastNumber{Last: p.Last, Published: p.Published, Lost: p.Lost, own: p.Own, old: p.Claim.old}
 }
 
-// since lists the last message of each forgotten publisher, oldest first, if that message was published at or after the given
-// time. It includes this peer's own messages only if own is true.
+// since lists the last message of each forgotten publisher, oldest first, if that message was
+// published at or after the given time. It includes this peer's own messages only if own is true.
 func (t *lastNumbers) since(since time.Duration, own bool) []absence {
 	var list []absence
 	for _, generation := range []map[uint64]LastNumber{t.newer, t.older} {
@@ -82,7 +82,8 @@ func (e *Evidence) Meet(publisher uint64, claim *Claim) LastNumber {
 	return before
 }
 
-// Forget is called just before the log forgets a publisher. Readers can no longer read that publisher's messages.
+// Forget is called just before the log forgets a publisher. Readers can no longer read that
+// publisher's messages.
 func (e *Evidence) Forget(log Log, handle Forgotten) {
 	p := handle.Final()
 	if p.Last > 0 || p.Lost > 0 || p.Claim.old > 0 && e.disks.inMesh {

@@ -5,8 +5,8 @@ import "time"
 // A gap tells a reader that an unknown number of messages may be missing. It has two sources:
 //
 //   - Messages are gone. [Classify] decides on the report, and [Cursor.FlagLoss] records it.
-//   - The peer cannot interpret the position of a resumed reader (resume.go, suspicion.go). The peer
-//     then knows of no particular message, so the loss is always only a possible one.
+//   - The peer cannot interpret the position of a resumed reader (resume.go, suspicion.go). The
+//     peer then knows of no particular message, so the loss is always only a possible one.
 
 // Cause is the reason why messages may be missing. Package journal describes each cause.
 type Cause string

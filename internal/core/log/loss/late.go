@@ -31,10 +31,12 @@ func (e *Evidence) isLate(published, now time.Duration) bool {
 	return now-published > timing.LateAfter && (published >= 0 || informed)
 }
 
-// Arrived records that a message has just arrived. The message is either new, or the first backfilled message of its publisher.
+// Arrived records that a message has just arrived. The message is either new, or the first
+// backfilled message of its publisher.
 //
-// In a mesh with disks, a machine that restarts after the others can bring old messages, and those count as late. The exception
-// is the messages that were published during this peer's own downtime, while this peer is still catching up on them.
+// In a mesh with disks, a machine that restarts after the others can bring old messages, and those
+// count as late. The exception is the messages that were published during this peer's own downtime,
+// while this peer is still catching up on them.
 func (e *Evidence) Arrived(published, now time.Duration) {
 	if now-published <= timing.LateAfter {
 		return

@@ -8,8 +8,8 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// fact is the in-memory form of a wire.Note. A fact's times are durations since the peer's start. A note carries ages instead,
-// because an age means the same at every peer.
+// fact is the in-memory form of a wire.Note. A fact's times are durations since the peer's start. A
+// note carries ages instead, because an age means the same at every peer.
 type fact struct {
 	kind    wire.NoteKind
 	subject uint64        // the ID of a clock or of a publisher
@@ -19,27 +19,31 @@ type fact struct {
 }
 
 const (
-	// MaxNotes is the maximum number of notes that Notes returns: one for each entry of each table, plus seven notes that occur
-	// at most once.
+	// MaxNotes is the maximum number of notes that Notes returns: one for each entry of each table,
+	// plus seven notes that occur at most once.
 	MaxNotes = 7 + maxNonces + maxDoubts + maxSuspicions + maxLate + maxClocks + 2*maxAbsences
-	// MaxShortNotes is the maximum number of notes that ShortNotes returns. A peer of release 0.3 accepts this many notes on a
-	// new link.
+	// MaxShortNotes is the maximum number of notes that ShortNotes returns. A peer of release 0.3
+	// accepts this many notes on a new link.
 	MaxShortNotes = 5 + maxLate + maxClocks + 2*shortAbsences
-	// shortAbsences is how many gone messages, and how many expected messages, a peer of release 0.3 stores.
+	// shortAbsences is how many gone messages, and how many expected messages, a peer of release
+	// 0.3 stores.
 	shortAbsences = 32
-	// resendEvery is the minimum interval at which a peer sends all its evidence to its neighbors again.
+	// resendEvery is the minimum interval at which a peer sends all its evidence to its neighbors
+	// again.
 	resendEvery = time.Second
 	// newsDelay is how long a peer collects new facts before it sends them as one batch.
 	newsDelay = 50 * time.Millisecond
-	// syncEvery is how often neighbors compare the oldest clock. Quartz clocks drift apart by some 60 ms in that time.
+	// syncEvery is how often neighbors compare the oldest clock. Quartz clocks drift apart by some
+	// 60 ms in that time.
 	syncEvery = 10 * time.Minute
-	// lackingEvery is how often a peer checks the messages that it still expects, so that their timeouts fire on time. With a
-	// long retention time, the log's expiry checks are too rare for that.
+	// lackingEvery is how often a peer checks the messages that it still expects, so that their
+	// timeouts fire on time. With a long retention time, the log's expiry checks are too rare for
+	// that.
 	lackingEvery = 10 * time.Second
 )
 
-// share queues f for sending to all neighbors as a note. If the queue is full, it schedules a resend of the peer's whole state
-// instead.
+// share queues f for sending to all neighbors as a note. If the queue is full, it schedules a
+// resend of the peer's whole state instead.
 func (e *Evidence) share(f fact) {
 	e.revision++
 	if !e.joined {
@@ -91,8 +95,8 @@ func (e *Evidence) News(log Log) []wire.Note {
 	return notes
 }
 
-// Notes returns the peer's whole state as notes (control frames) for a new neighbor. A peer of release 0.3 reads only a limited
-// number of notes, so those that it can use come first.
+// Notes returns the peer's whole state as notes (control frames) for a new neighbor. A peer of
+// release 0.3 reads only a limited number of notes, so those that it can use come first.
 func (e *Evidence) Notes(log Log) []wire.Note {
 	gone, mark := e.goneHere(log, e.limits.absences)
 	lacking := e.lackingHere(log, e.limits.absences)
@@ -105,8 +109,8 @@ func (e *Evidence) Notes(log Log) []wire.Note {
 	))
 }
 
-// ShortNotes is like Notes, but returns at most MaxShortNotes notes. It names fewer of the missing messages. One
-// wire.NoteDropped gives the time of the newest lost message that was left out.
+// ShortNotes is like Notes, but returns at most MaxShortNotes notes. It names fewer of the missing
+// messages. One wire.NoteDropped gives the time of the newest lost message that was left out.
 func (e *Evidence) ShortNotes(log Log) []wire.Note {
 	gone, mark := e.goneHere(log, shortAbsences)
 	lacking := e.lackingHere(log, shortAbsences-1)
@@ -138,7 +142,8 @@ func asFact(note wire.Note, made time.Duration) fact {
 	return fact{kind: note.Kind, subject: note.Subject, count: note.Count, at: made - note.Age, second: made - secondAge}
 }
 
-// inMillis converts a duration to milliseconds for a field of a wire.Note. It rounds up, and returns 0 for a negative duration.
+// inMillis converts a duration to milliseconds for a field of a wire.Note. It rounds up, and
+// returns 0 for a negative duration.
 func inMillis(d time.Duration) uint64 {
 	return uint64((max(d, 0) + time.Millisecond - 1).Milliseconds())
 }
@@ -188,8 +193,9 @@ func (e *Evidence) learn(log Log, f fact) {
 	}
 }
 
-// LearnGoneThere replaces Learn for a "gone" note from a neighbor with a shorter retention than this peer's. Another neighbor
-// may still have the message, so the loss is reported to readers only if the message does not arrive soon.
+// LearnGoneThere replaces Learn for a "gone" note from a neighbor with a shorter retention than
+// this peer's. Another neighbor may still have the message, so the loss is reported to readers only
+// if the message does not arrive soon.
 func (e *Evidence) LearnGoneThere(log Log, note wire.Note, arrived time.Time) {
 	a := asFact(note, min(e.Instant(arrived), e.Now())).absence()
 	if e.isUnaffectedBy(a) {

@@ -33,27 +33,28 @@ type disks struct {
 	stop       suspectStop   // this peer's last stop, until it is known whether that stop lost messages
 }
 
-// suspectStop describes the last shutdown or crash of this peer, if messages may have been lost in it without a trace. The zero
-// value means that none were.
+// suspectStop describes the last shutdown or crash of this peer, if messages may have been lost in
+// it without a trace. The zero value means that none were.
 type suspectStop struct {
 	diskless bool          // the mesh had peers without a disk; reset when it turns out that some peer kept running
 	damaged  bool          // some records are unreadable; reset when any neighbor connects, because the neighbor repairs them
 	at       time.Duration // when this peer was last known to run
-	// clock is the oldest shared clock, as it was restored at startup. If a neighbor later corrects that clock, the field at
-	// needs the same correction.
+	// clock is the oldest shared clock, as it was restored at startup. If a neighbor later corrects
+	// that clock, the field at needs the same correction.
 	clock   timing.Clock
 	outages uint64 // how many outages were declared before the stop
 }
 
 const (
-	// outagePublisher is the ID of a fictitious publisher. An outage is a stop of all peers that may have lost messages. Outage
-	// number n is recorded as the lost message n of this publisher, so that readers are warned of it like any other loss.
+	// outagePublisher is the ID of a fictitious publisher. An outage is a stop of all peers that
+	// may have lost messages. Outage number n is recorded as the lost message n of this publisher,
+	// so that readers are warned of it like any other loss.
 	outagePublisher uint64 = 0x6f7574616765
-	// outageMargin is how long before the peers' restart an outage is dated. Readers that start right at the restart are then
-	// clearly after the outage, and are not warned of it.
+	// outageMargin is how long before the peers' restart an outage is dated. Readers that start
+	// right at the restart are then clearly after the outage, and are not warned of it.
 	outageMargin = 50 * time.Millisecond
-	// disklessFor is how long a peer without a disk counts as part of the mesh after it was last reported. Its neighbors report
-	// it again once per syncEvery.
+	// disklessFor is how long a peer without a disk counts as part of the mesh after it was last
+	// reported. Its neighbors report it again once per syncEvery.
 	disklessFor = 3 * syncEvery
 )
 
@@ -66,7 +67,8 @@ func (e *Evidence) AmongDisks() bool { return e.disks.inMesh }
 // WasLinked reports whether this peer had a neighbor before it last stopped.
 func (e *Evidence) WasLinked() bool { return e.disks.wasLinked }
 
-// Linked records that the peer has a neighbor. For a neighbor without a disk, the caller repeats the call periodically.
+// Linked records that the peer has a neighbor. For a neighbor without a disk, the caller repeats
+// the call periodically.
 func (e *Evidence) Linked(hasDisk bool) {
 	d := &e.disks
 	if !d.linked {
@@ -89,8 +91,8 @@ func (e *Evidence) learnDisks() {
 	e.share(e.diskFact())
 }
 
-// learnDiskless records a time at which a peer without a disk was in the mesh. It forwards that fact to the neighbors at most
-// once per syncEvery.
+// learnDiskless records a time at which a peer without a disk was in the mesh. It forwards that
+// fact to the neighbors at most once per syncEvery.
 func (e *Evidence) learnDiskless(at time.Duration) {
 	if at > e.disks.disklessAt+syncEvery {
 		e.disks.disklessAt = at
@@ -98,7 +100,8 @@ func (e *Evidence) learnDiskless(at time.Duration) {
 	}
 }
 
-// diskFact says that the mesh has a data folder. It includes this peer's retention time, which peers of release 0.6.0 read.
+// diskFact says that the mesh has a data folder. It includes this peer's retention time, which
+// peers of release 0.6.0 read.
 func (e *Evidence) diskFact() fact {
 	f := fact{kind: wire.NoteDisk, at: e.Now()}
 	if e.disks.saves {
@@ -107,7 +110,8 @@ func (e *Evidence) diskFact() fact {
 	return f
 }
 
-// diskFacts returns the facts about disks for a new neighbor. In a mesh without disks it returns nothing.
+// diskFacts returns the facts about disks for a new neighbor. In a mesh without disks it returns
+// nothing.
 func (e *Evidence) diskFacts() (facts []fact) {
 	if e.disks.inMesh {
 		facts = append(facts, e.diskFact())
@@ -126,7 +130,8 @@ func (e *Evidence) disklessFacts() []fact {
 	return []fact{{kind: wire.NoteDiskless, at: e.disks.disklessAt}}
 }
 
-// outages returns the number of known outages. Their entry is the first of the list: see byImportance.
+// outages returns the number of known outages. Their entry is the first of the list: see
+// byImportance.
 func (e *Evidence) outages() uint64 {
 	gone := e.absences.gone
 	return gone[:min(len(gone), 1)].seq(outagePublisher)

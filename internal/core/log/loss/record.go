@@ -9,8 +9,9 @@ import (
 	"hearsay/internal/core/wire"
 )
 
-// A peer with a data folder saves its evidence as one record that consists of notes: the clocks, the gone messages, and which
-// kinds of peer were in the mesh. The record lets readers resume from their positions after all peers have stopped.
+// A peer with a data folder saves its evidence as one record that consists of notes: the clocks,
+// the gone messages, and which kinds of peer were in the mesh. The record lets readers resume from
+// their positions after all peers have stopped.
 
 // These kinds of note are only saved, and never sent.
 const (
@@ -24,11 +25,13 @@ const (
 	notePartial wire.NoteKind = "partial" // the table of values has never been complete
 )
 
-// recordTolerance is how far a clock may drift from its saved reading before the reading is saved again. Drift causes a save
-// only if messages were saved in the meantime, so an idle peer writes nothing.
+// recordTolerance is how far a clock may drift from its saved reading before the reading is saved
+// again. Drift causes a save only if messages were saved in the meantime, so an idle peer writes
+// nothing.
 const recordTolerance = 100 * time.Millisecond
 
-// Recorder decides when the peer's Evidence has changed enough to be written to disk again. The zero value has saved nothing.
+// Recorder decides when the peer's Evidence has changed enough to be written to disk again. The
+// zero value has saved nothing.
 type Recorder struct {
 	facts    []fact // the facts in the last record
 	asked    uint64 // the value of Evidence.saveAgain when the last record was saved
@@ -45,7 +48,8 @@ func (e *Evidence) SaveAgain() {
 	e.revision++
 }
 
-// Next returns the body of a record to save now, or nil if the last record is still up to date. An idle peer saves nothing.
+// Next returns the body of a record to save now, or nil if the last record is still up to date. An
+// idle peer saves nothing.
 func (r *Recorder) Next(e *Evidence, log Log) (body []byte) {
 	if r.facts != nil && r.revision == e.revision {
 		return nil
@@ -68,8 +72,9 @@ func (r *Recorder) same(a, b fact) bool {
 	return a.kind == b.kind && a.subject == b.subject && a.count == b.count && !drifted
 }
 
-// savedFacts returns the part of e that is written to disk. It omits the messages that the peer is still waiting for. They may
-// be on the disk of another peer that can return at any time, so they must not count as lost after a restart.
+// savedFacts returns the part of e that is written to disk. It omits the messages that the peer is
+// still waiting for. They may be on the disk of another peer that can return at any time, so they
+// must not count as lost after a restart.
 func (e *Evidence) savedFacts(log Log) []fact {
 	d := &e.disks
 	facts := []fact{clockFact(wire.NoteClock, e.correction.Apply(e.clocks.Oldest()))}
@@ -132,12 +137,12 @@ type Saved struct {
 	Stopped time.Duration // when the downtime began
 }
 
-// LastSaved returns when the data folder was last written before this run. It returns LongAgo if the
-// folder is new, or if there is none.
+// LastSaved returns when the data folder was last written before this run. It returns LongAgo if
+// the folder is new, or if there is none.
 func (e *Evidence) LastSaved() time.Duration { return min(e.disks.lastSaved, e.disks.stop.at) }
 
-// Restore loads the evidence from a data folder, and records that this peer has a disk. Call it before the peer has readers or
-// neighbors.
+// Restore loads the evidence from a data folder, and records that this peer has a disk. Call it
+// before the peer has readers or neighbors.
 func (e *Evidence) Restore(log Log, s Saved) {
 	d := &e.disks
 	d.saves = true
@@ -205,9 +210,10 @@ func (e *Evidence) restoreFact(log Log, f fact, written, outage time.Duration) {
 //
 // In two cases the result is unreliable, so the clock is kept private and is not sent to neighbors.
 //
-// First, the downtime may exceed the retention time. The wall clock may then be years ahead, and no retained message needs the
-// reading. Second, the saved reading may be older than the newest message by more than the retention time. Later readings were
-// then lost to damage, and the wall clock may have jumped in between.
+// First, the downtime may exceed the retention time. The wall clock may then be years ahead, and no
+// retained message needs the reading. Second, the saved reading may be older than the newest
+// message by more than the retention time. Later readings were then lost to damage, and the wall
+// clock may have jumped in between.
 func (e *Evidence) restoreClock(f fact, written time.Duration) {
 	if planted.On(planted.ForgetClocks) {
 		return

@@ -37,9 +37,10 @@ func (c *Cursor) ReportUnnamed(e *Evidence, latest time.Duration) (warned bool) 
 	return true
 }
 
-// ReportLosses reports to the reader the losses that the peer has detected since the last call. Call it before the reader looks
-// up its progress in any publisher. The log reuses the slot of a removed publisher, so the lookup could overwrite the progress
-// that is needed to count that publisher's losses.
+// ReportLosses reports to the reader the losses that the peer has detected since the last call.
+// Call it before the reader looks up its progress in any publisher. The log reuses the slot of a
+// removed publisher, so the lookup could overwrite the progress that is needed to count that
+// publisher's losses.
 func (c *Cursor) ReportLosses(e *Evidence, log Log, r Reader) {
 	all := &e.absences.losses
 	if c.seen == all.total() {
@@ -63,10 +64,12 @@ func (c *Cursor) ReportLosses(e *Evidence, log Log, r Reader) {
 	c.seen = all.total()
 }
 
-// WasToldOf reports whether the reader has been notified that a publisher's messages up to seq are lost.
+// WasToldOf reports whether the reader has been notified that a publisher's messages up to seq are
+// lost.
 func (c *Cursor) WasToldOf(publisher, seq uint64) bool { return c.reportedOf(publisher).high >= seq }
 
-// reportPast reports the losses that the peer detected before the reader connected. It is for readers that start in the past.
+// reportPast reports the losses that the peer detected before the reader connected. It is for
+// readers that start in the past.
 func (c *Cursor) reportPast(e *Evidence, log Log, r Reader) {
 	for _, a := range e.forgotten.since(c.ReportFrom-c.Margin, r.ReadsOwn()) {
 		c.report(e, r, lossEvent{absence: a}, c.Mark(a.publisher))
@@ -78,8 +81,8 @@ func (c *Cursor) reportPast(e *Evidence, log Log, r Reader) {
 	c.seen = e.absences.losses.total()
 }
 
-// reportForgotten is called when the log has removed a publisher. It makes the reader count its unread messages of that
-// publisher as missed.
+// reportForgotten is called when the log has removed a publisher. It makes the reader count its
+// unread messages of that publisher as missed.
 func (c *Cursor) reportForgotten(e *Evidence, r Reader, handle Forgotten) {
 	p := handle.Final()
 	c.cleared = max(c.cleared, p.Published+e.Retention()/2)
@@ -97,8 +100,8 @@ func (c *Cursor) reportAbsent(e *Evidence, log Log, r Reader, a lossEvent) {
 	}
 }
 
-// report notifies the reader that a publisher's messages from low+1 to a.seq are lost, if it expects
-// them and has not been notified yet.
+// report notifies the reader that a publisher's messages from low+1 to a.seq are lost, if it
+// expects them and has not been notified yet.
 func (c *Cursor) report(e *Evidence, r Reader, a lossEvent, low uint64) {
 	if c.skipOutage(e, a.absence) {
 		r.Mark(reportKey(outagePublisher), a.seq, e.Now())
@@ -121,7 +124,8 @@ func (c *Cursor) report(e *Evidence, r Reader, a lossEvent, low uint64) {
 	c.record(e, r, a.publisher, reported{low: low, high: a.seq, at: e.Now(), counted: report == Count})
 }
 
-// record stores a new report in the cursor and in the reader's position, so that it is not repeated.
+// record stores a new report in the cursor and in the reader's position, so that it is not
+// repeated.
 func (c *Cursor) record(e *Evidence, r Reader, publisher uint64, now reported) {
 	before := c.reportedOf(publisher)
 	switch {
@@ -129,8 +133,8 @@ func (c *Cursor) record(e *Evidence, r Reader, publisher uint64, now reported) {
 	case now.low <= before.high:
 		now.low = before.low
 	case c.isBefore(r, publisher, before.high):
-		// The cursor keeps one range for each publisher. If 3 to 5 and then 9 to 12 were counted, it
-		// keeps 3 to 12. A later loss of 7 would go uncounted, so the reader is warned now.
+		// The cursor keeps one range for each publisher. If 3 to 5 and then 9 to 12 were counted,
+		// it keeps 3 to 12. A later loss of 7 would go uncounted, so the reader is warned now.
 		now.low = before.low
 		c.ReportUnnamed(e, unknownDate)
 	}
@@ -183,17 +187,17 @@ func (c *Cursor) skipOutage(e *Evidence, a absence) bool {
 // expects reports whether the reader expects a message that never reached this peer.
 func (c *Cursor) expects(a lossEvent) bool {
 	facts := c.ExpectFacts(a.kind(), a.published)
-	// Ask the position for the mark, not the peer. A position that has dropped the publisher may also
-	// have dropped its record that this loss was reported.
+	// Ask the position for the mark, not the peer. A position that has dropped the publisher may
+	// also have dropped its record that this loss was reported.
 	facts.HasMark = c.Mark(a.publisher) > 0
 	facts.Late = a.late
 	facts.SavedBeforeOutage = c.precedesOutage(a.seq)
 	return Expects(&facts)
 }
 
-// reportKey returns the key under which a position records that a publisher's losses up to some sequence number were reported.
-// The reader's progress in that publisher has a separate key. So if a message that was reported as lost arrives after all, the
-// reader still gets it.
+// reportKey returns the key under which a position records that a publisher's losses up to some
+// sequence number were reported. The reader's progress in that publisher has a separate key. So if
+// a message that was reported as lost arrives after all, the reader still gets it.
 func reportKey(publisher uint64) uint64 { return ^publisher }
 
 // reportStartKey returns the key under which a position records the sequence number after which a
@@ -209,16 +213,16 @@ func (c *Cursor) reportedOf(publisher uint64) reported {
 	return reported{low: c.marks[reportStartKey(publisher)], high: high, counted: high > 0 && publisher != outagePublisher}
 }
 
-// EachReport calls mark for each report that the cursor has passed to Reader.Mark and still remembers. The caller uses it to
-// build a new position.
+// EachReport calls mark for each report that the cursor has passed to Reader.Mark and still
+// remembers. The caller uses it to build a new position.
 func (c *Cursor) EachReport(mark func(key, seq uint64, published time.Duration)) {
 	for _, publisher := range slices.Sorted(maps.Keys(c.reported)) {
 		c.reported[publisher].mark(publisher, mark)
 	}
 }
 
-// Miss adds to Missed the publisher's messages after low, up to and including high. It skips messages that an earlier report
-// has already counted.
+// Miss adds to Missed the publisher's messages after low, up to and including high. It skips
+// messages that an earlier report has already counted.
 func (c *Cursor) Miss(publisher, low, high uint64) {
 	c.Missed += high - low
 	before := c.reportedOf(publisher)

@@ -20,9 +20,9 @@ import (
 // reader that started between 8:00 and 10:00 is then warned of a possible loss.
 
 const (
-	// noteSuspect is the kind of note that warns of a message that readers may skip because its timestamp is wrong. The note
-	// encodes a timing.Suspicion. Age is the age of Until. Count is the age of Arrived in milliseconds.
-	// Subject is the time from From to Until in milliseconds.
+	// noteSuspect is the kind of note that warns of a message that readers may skip because its
+	// timestamp is wrong. The note encodes a timing.Suspicion. Age is the age of Until. Count is
+	// the age of Arrived in milliseconds. Subject is the time from From to Until in milliseconds.
 	noteSuspect wire.NoteKind = "suspect"
 	// noteAlone is only saved, and never sent. Its Age says for how long this peer has had neither
 	// a neighbor nor a reader with a position. No reader can have started here in that time.
@@ -55,8 +55,8 @@ func (e *Evidence) learnSuspicion(s timing.Suspicion) {
 	}
 }
 
-// suspect records that this peer has received a message that some readers may skip. reviewSuspicions later notifies the
-// neighbors.
+// suspect records that this peer has received a message that some readers may skip.
+// reviewSuspicions later notifies the neighbors.
 func (e *Evidence) suspect(s timing.Suspicion) {
 	e.suspicions.AddPending(s)
 	e.reviewIn(newsDelay)
@@ -68,8 +68,9 @@ func (e *Evidence) reviewSuspicions() {
 	}
 }
 
-// exposure tracks the latest time before this run at which a reader may have started, at this peer or at a peer that was linked
-// to it. If a message from before that time arrives only now, such a reader may skip it.
+// exposure tracks the latest time before this run at which a reader may have started, at this peer
+// or at a peer that was linked to it. If a message from before that time arrives only now, such a
+// reader may skip it.
 type exposure struct {
 	until time.Duration // the latest possible start of such a reader
 
@@ -98,8 +99,8 @@ func (e *Evidence) HasNeighbors(linked bool) {
 	}
 }
 
-// ReaderBegins records that a reader has got its first position in this run. After a restart, the peer must then allow for
-// readers that started during this run; see exposure.
+// ReaderBegins records that a reader has got its first position in this run. After a restart, the
+// peer must then allow for readers that started during this run; see exposure.
 func (e *Evidence) ReaderBegins() {
 	if !e.exposure.hasReader {
 		e.exposure.hasReader = true
@@ -178,7 +179,8 @@ func (c *Cursor) beganInThisRun(e *Evidence) bool {
 	return move.Shift.Abs() < rounding && move.Jumped == 0 && (isStart(0) || slices.ContainsFunc(e.exposure.starts, isStart))
 }
 
-// reportSuspicions gives a resumed reader one gap if it may have skipped a message that is newer than its date says.
+// reportSuspicions gives a resumed reader one gap if it may have skipped a message that is newer
+// than its date says.
 func (c *Cursor) reportSuspicions(e *Evidence) {
 	from := c.resumed
 	if len(e.suspicions.All()) == 0 || from.method == timing.AtStart || planted.On(planted.SilentSuspicion) {
