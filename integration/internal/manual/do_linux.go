@@ -56,6 +56,7 @@ func (term *Terminal) keepRunning(t *testing.T, step Step) *Job {
 
 // doEach runs a block whose first line installs the programs, and whose last line sends a message.
 // The lines between them keep running, and the last of those must print the step's text.
+// Earlier commands are ended first, since their peers would be found too.
 func (term *Terminal) doEach(t *testing.T, step Step) string {
 	t.Helper()
 	var lines []Step
@@ -67,6 +68,7 @@ func (term *Terminal) doEach(t *testing.T, step Step) string {
 	programs := lines[1 : len(lines)-1]
 	send := lines[len(lines)-1]
 
+	term.endRunning()
 	term.Do(t, install)
 	var reader *Job
 	for _, program := range programs {
@@ -84,6 +86,14 @@ func (term *Terminal) doEach(t *testing.T, step Step) string {
 		return reader.Printed(step.Text)
 	})
 	return reader.Output()
+}
+
+func (term *Terminal) endRunning() {
+	for _, j := range term.running {
+		j.interrupt()
+		<-j.done
+	}
+	term.running = nil
 }
 
 // WantRunning fails the test if a block that should keep running has ended.

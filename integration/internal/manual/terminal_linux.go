@@ -78,6 +78,8 @@ type Job struct {
 	log  string        // the file with its standard output and error
 	done chan struct{} // closed when it has ended, with code
 	code int           // its exit code; -1 after a signal
+
+	interrupt context.CancelFunc // like Ctrl+C
 }
 
 // Start starts a block. When ctx ends, its processes get SIGINT, as from Ctrl+C.
@@ -90,6 +92,8 @@ func (term *Terminal) Start(ctx context.Context, t *testing.T, step Step) *Job {
 		require.NotEmpty(t, term.Enter, "this block needs a network namespace:\n%s", step.Script)
 		args = append(slices.Clone(term.Enter), args...)
 	}
+	ctx, interrupt := context.WithCancel(ctx)
+	t.Cleanup(interrupt)
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Dir = term.Dir
 	cmd.Env = term.env
@@ -99,7 +103,7 @@ func (term *Terminal) Start(ctx context.Context, t *testing.T, step Step) *Job {
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
 	cmd.WaitDelay = patience
 	require.NoError(t, errors.Join(cmd.Start(), log.Close()), "start bash")
-	j := &Job{log: log.Name(), done: make(chan struct{})}
+	j := &Job{log: log.Name(), done: make(chan struct{}), interrupt: interrupt}
 	go func() {
 		_ = cmd.Wait() // the exit code says it all
 		j.code = cmd.ProcessState.ExitCode()
