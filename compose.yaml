@@ -46,6 +46,8 @@ services:
       # Messages a second that are traced in the whole mesh, after a burst of 1,000. Jaeger forgets its oldest trace for each
       # new one; at this rate it keeps a heal for more than ten minutes, whatever the load.
       PEER_TRACE_LIMIT: ${PEER_TRACE_LIMIT:-10}
+      # Spans have the first 64 bytes of a message, as long as they go to this collector. keyed.yaml turns that off.
+      PEER_TRACE_PAYLOADS: ${PEER_TRACE_PAYLOADS:-http://otel-collector:4317}
       # With the default of 3, six peers hold nearly all possible links, and a kill would seldom lead to a new one.
       PEER_LINKS: "2"
       PEER_LOG_LEVEL: ${PEER_LOG_LEVEL:-warn}   # the lab's log has the joins and losses; info adds a line for each link

@@ -1,5 +1,8 @@
 # Takes traces, metrics and logs over OTLP, from the peers and from your own services. It hands the traces to Jaeger and to the
 # lab, and makes metrics of them for Jaeger's Monitor tab.
+#
+# The peers of compose.yaml put the start of each message into their spans. If you add an exporter for a backend that must not
+# get payloads, or scrape this collector from there, set PEER_TRACE_PAYLOADS=false.
 receivers:
   otlp:
     protocols:

@@ -55,6 +55,8 @@ var closingBlock = regexp.MustCompile(`The mesh is ready\.
 .*A message: +http://\S+/trace/(\w+)
 .*Send your own: +(docker .*)
 .*Kill a peer: +(docker kill \S+-(peer-\d))
+.*This lab only watches.*
+.*echo LAB_SOCKET=.*
 `)
 
 func followBareCommand(t *testing.T, r *pageRun, within time.Duration) {
@@ -63,7 +65,7 @@ func followBareCommand(t *testing.T, r *pageRun, within time.Duration) {
 		if up.Ended() {
 			t.Fatalf("the command has ended:\n%s", up.Output())
 		}
-		return up.Printed("Kill a peer")
+		return up.Printed("--wait lab")
 	})
 	block := closingBlock.FindStringSubmatch(up.Output())
 	if block == nil {
@@ -74,14 +76,16 @@ func followBareCommand(t *testing.T, r *pageRun, within time.Duration) {
 	six := awaitReplicas(t, r.project, 6)
 	eventually(t, patience, "the trace of how the mesh formed", func() error { return formationOf(j, formed, six) })
 	r.follow(t, message, nil)
+	awaitTitle(t, j, message, `send "hello from the lab"`, 6)
 	must(t, "search for a message", traceWith(j, []string{publishSpan, processSpan}))
-	for text, want := range map[string]int{"has no key": 1, "is open": 0, "hello from the lab": 0, "variable is not set": 0} {
+	for text, want := range map[string]int{"has no key": 1, "LAB_SOCKET": 1, "is open": 0, "hello from the lab": 0, "variable is not set": 0} {
 		if n := strings.Count(up.Output(), text); n != want {
 			t.Errorf("the log has %q %d times, want %d", text, n, want)
 		}
 	}
 
 	r.do(t, manual.Step{Page: "the log's command to send", Script: send + "\n", Text: "/trace/"})
+	awaitTitle(t, j, awaitFound(t, j, "peer-4", payloadTag, "hello"), `send "hello"`, 6)
 	r.do(t, manual.Step{Page: "the log's command to kill", Script: kill + "\n"})
 	healed := awaitLogLine(t, up.Output, "healed without "+victim)
 	if !strings.Contains(healed, "new link") {

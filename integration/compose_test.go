@@ -70,6 +70,14 @@ func TestCompose(t *testing.T) {
 		return messageTree(found, services["peer-3"], all, "")
 	})
 
+	// A search at any peer finds it by its text. What a person sends has its text as its title, too.
+	if id := awaitFound(t, j, "peer-5", payloadTag, "hello from three"); id != trace[len(trace)-1] {
+		t.Errorf("the search finds the trace %s", id)
+	}
+	do("exec", "--no-TTY", "lab", "/lab", "send", "by", "hand")
+	awaitTitle(t, j, awaitFound(t, j, "peer-2", payloadTag, "by hand"), `send "by hand"`, 6)
+	page.awaitTold(t, "by hand", "peer-1", 5)
+
 	// Two hundred lines pasted into one, as by docker attach.
 	var pasted []string
 	for i := range 200 {
@@ -125,6 +133,8 @@ func TestCompose(t *testing.T) {
 	out = do("exec", "--no-TTY", "lab", "/lab", "start", "2")
 	killed := do("exec", "--no-TTY", "lab", "/lab", "kill", "3")
 	awaitFaultTrace(t, j, killed, "kill", "peer-3", "peer-1", "peer-2")
+	do("exec", "--no-TTY", "lab", "/lab", "send", "by a helper")
+	awaitTitle(t, j, awaitFound(t, j, "peer-2", payloadTag, "by a helper"), `send "by a helper"`, 2)
 	out += killed
 	for _, says := range []string{"peer-2 started.", "peer-3", "killed."} {
 		if !strings.Contains(out, says) {

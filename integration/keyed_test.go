@@ -1,6 +1,7 @@
 package integration_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -29,12 +30,20 @@ func TestComposeKeyed(t *testing.T) {
 		t.Helper()
 		return c.must(t, "docker", append(slices.Clone(compose), args...)...)
 	}
-	do("up", "--detach", "--no-build", "--no-deps", "--scale", "peer=3", "--wait", "peer", "lab")
+	do("up", "--detach", "--no-build", "--no-deps", "--scale", "peer=3", "--wait", "peer", "lab", "otel-collector", "jaeger")
 	three := awaitReplicas(t, project, 3)
 	page := labPage{"http://" + strings.TrimSpace(do("port", "lab", "7700"))}
 	page.awaitPeers(t, 3)
-	do("exec", "--no-TTY", "peer", "/peer", "send", "members only")
+	sent := strings.Fields(do("exec", "--no-TTY", "peer", "/peer", "send", "--title", "members only"))
 	awaitText(t, three, "peer-1", "members only")
+
+	// Jaeger asks for no key, so it gets the message's trace without its text.
+	j := jaeger{"http://" + strings.TrimSpace(do("port", "jaeger", "16686"))}
+	for _, span := range awaitTitle(t, j, sent[slices.Index(sent, "trace")+1], publishSpan, 3).Spans {
+		if tags := fmt.Sprint(span.Tags); strings.Contains(tags, "members") {
+			t.Errorf("%s of %s has the payload: %s", span.Name, span.Service, tags)
+		}
+	}
 
 	for _, stranger := range []struct {
 		args []string

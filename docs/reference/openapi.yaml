@@ -28,6 +28,7 @@ paths:
         - $ref: "#/components/parameters/copies"
         - $ref: "#/components/parameters/idempotencyKey"
         - $ref: "#/components/parameters/traceparent"
+        - $ref: "#/components/parameters/sentBy"
       requestBody: {$ref: "#/components/requestBodies/payload"}
       responses:
         "200": {$ref: "#/components/responses/published"}
@@ -374,6 +375,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/idempotencyKey"
         - $ref: "#/components/parameters/traceparent"
+        - $ref: "#/components/parameters/sentBy"
       requestBody: {$ref: "#/components/requestBodies/payload"}
       responses:
         "200": {$ref: "#/components/responses/published"}
@@ -574,6 +576,11 @@ components:
       in: header
       description: A retry with the same key at the same peer makes no second message
       schema: {type: string, maxLength: 128}
+    sentBy:
+      name: Sent-By
+      in: header
+      description: Gives the message's trace a title. That of a person has the first words, and needs PEER_TRACE_PAYLOADS at the peer
+      schema: {type: string, enum: [person, probe, background]}
     traceparent:
       name: traceparent
       in: header

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/tracelabel"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/watch"
@@ -115,7 +116,7 @@ func (s *Server) probePeer(hit []int) int {
 
 // publishProbe publishes a probe message at a peer. It returns the message's ID, or "" if publishing fails.
 func (s *Server) publishProbe(ctx context.Context, from int) string {
-	p, err := s.cfg.Fleet.Publish(ctx, from, []byte(probeText))
+	p, err := s.cfg.Fleet.Publish(tracelabel.With(ctx, tracelabel.Probe), from, []byte(probeText))
 	if err != nil {
 		return ""
 	}

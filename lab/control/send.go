@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/tracelabel"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/maelstrom"
 	"hearsay/lab/quantity"
@@ -48,6 +49,17 @@ type SendRequest struct {
 	Background bool `json:"background,omitempty"`
 }
 
+// sender returns who the title of the message's trace names, or "" if it gets no title.
+func (q *SendRequest) sender() tracelabel.Sender {
+	switch {
+	case q.Background:
+		return tracelabel.Background
+	case q.Title:
+		return tracelabel.Person
+	}
+	return ""
+}
+
 type Sent struct {
 	fleet.Published
 	From    int            `json:"from"`
@@ -86,7 +98,7 @@ func (s *Server) Send(ctx context.Context, q SendRequest) (*Sent, error) {
 	if nodes, ok := s.cfg.Fleet.(asker); ok && nodes.Workload() != maelstrom.Broadcast {
 		return s.askNode(ctx, nodes, from, q.Text)
 	}
-	p, err := fleet.Send(ctx, s.cfg.Fleet, from, post)
+	p, err := fleet.Send(tracelabel.With(ctx, q.sender()), s.cfg.Fleet, from, post)
 	if err != nil {
 		return nil, fmt.Errorf("not published: %w", s.pointToProblems(err))
 	}

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"hearsay/internal/tracelabel"
 	"hearsay/lab/fleet"
 	"hearsay/lab/fleet/docker"
 	"hearsay/lab/fleet/local"
@@ -29,6 +30,8 @@ type Config struct {
 	Watch watch.Options
 	// Traced makes it an error where traces cannot be received.
 	Traced bool
+	// Payloads puts the start of each traced message into its spans. The watch does not forward it.
+	Payloads bool
 
 	Image  string // of docker
 	Helper string // of docker, beside foreign peers
@@ -98,6 +101,14 @@ func Tracing(w *watch.Watch) []string {
 	return []string{"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT=" + w.Endpoint(), "OTEL_BSP_SCHEDULE_DELAY=100"}
 }
 
+// tracing is Tracing for the peers of this Config.
+func (c Config) tracing(w *watch.Watch) []string {
+	if c.Payloads {
+		return append(Tracing(w), tracelabel.Variable+"="+w.Endpoint())
+	}
+	return Tracing(w)
+}
+
 func (e *Engine) simulated(c Config, cfg fleet.Config) error {
 	s, err := simfleet.Config(cfg, c.Seed)
 	if err != nil {
@@ -114,6 +125,9 @@ func (e *Engine) simulated(c Config, cfg fleet.Config) error {
 	if c.Data {
 		f.GiveDisks()
 	}
+	if c.Payloads {
+		f.TracePayloads()
+	}
 	e.Fleet = f
 	return nil
 }
@@ -122,7 +136,7 @@ func (e *Engine) processes(c Config, cfg fleet.Config) (err error) {
 	if e.Watch, err = watch.New(c.Watch); err != nil {
 		return err
 	}
-	cfg.Env = Tracing(e.Watch)
+	cfg.Env = c.tracing(e.Watch)
 	f, err := local.New(cfg)
 	if err == nil {
 		e.Fleet = f
@@ -142,7 +156,7 @@ func (e *Engine) containers(ctx context.Context, c Config, cfg fleet.Config) err
 	if err == nil {
 		c.Watch.Listen = netip.AddrPortFrom(gateway, 0).String()
 		if e.Watch, err = watch.New(c.Watch); err == nil {
-			f.Environ(Tracing(e.Watch)...)
+			f.Environ(c.tracing(e.Watch)...)
 			return nil
 		}
 	}

@@ -165,7 +165,7 @@ func (m *model) typed(msg tea.KeyPressMsg) tea.Cmd {
 		if text := string(m.text); text != "" {
 			from := m.name()
 			return func() tea.Msg {
-				sent, err := m.lab.Send(m.ctx, control.SendRequest{From: from, Text: text})
+				sent, err := m.lab.Send(m.ctx, control.SendRequest{From: from, Text: text, Title: true})
 				if err != nil {
 					return told(err.Error())
 				}

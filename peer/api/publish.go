@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/tracelabel"
 	"hearsay/peer/internal/diag/hint"
 	"hearsay/peer/node"
 )
@@ -84,6 +85,7 @@ func (s *Server) publishBody(w http.ResponseWriter, r *http.Request, post node.P
 	defer cancel()
 	post.Async = true
 	post.Single = r.Header.Get(singleHeader) == "true"
+	ctx = tracelabel.With(ctx, tracelabel.Sender(r.Header.Get(sentByHeader)))
 	receipt, err := s.node.Send(ctx, post)
 	if err != nil {
 		fail(w, statusOf(err), "not published: "+err.Error())

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 
+	"hearsay/internal/tracelabel"
 	"hearsay/peer/internal/format/tracing"
 )
 
@@ -13,6 +14,8 @@ const (
 	// that tracing prefers it. It is not a query parameter, because old peers reject unknown
 	// parameters but ignore unknown headers.
 	singleHeader = "Single-Send"
+	// sentByHeader carries a tracelabel.Sender, which gives the message's trace a title.
+	sentByHeader = "Sent-By"
 	// notSampledHeader is the response header that says why a published message is not traced. See
 	// node.Receipt.NotSampled.
 	notSampledHeader = "Not-Sampled"
@@ -35,5 +38,8 @@ func setTraceHeaders(ctx context.Context, header http.Header, traceparent string
 	}
 	if state.Baggage != "" {
 		header.Set("Baggage", state.Baggage)
+	}
+	if sender := tracelabel.SenderOf(ctx); sender != "" {
+		header.Set(sentByHeader, string(sender))
 	}
 }

@@ -142,7 +142,7 @@ var sendPage = usage.Page{
 		{Title: "Message", Flags: "topic keep header ttl"},
 		{Title: "Standard input", Flags: "lines raw import"},
 		{Title: "Delivery", Flags: "copies id transient"},
-		{Title: "Output", Flags: "json jaeger"},
+		{Title: "Output", Flags: "json jaeger title"},
 		{Title: "Without a peer on this machine", Flags: "once timeout name join interface group"},
 	},
 }

@@ -16,3 +16,5 @@ scrape_configs:
     # fault that service is the lab, whose spans are internal. So they count as server spans here, and the tab shows the faults.
     metric_relabel_configs:
       - {source_labels: [service_name], regex: lab, target_label: span_kind, replacement: SPAN_KIND_SERVER}
+      # The title of a message's trace has a part of the payload, and would be a new series for each message.
+      - {source_labels: [span_name], regex: 'send ".*"', action: drop}

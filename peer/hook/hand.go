@@ -225,7 +225,7 @@ func (h *Hand) obey(r *Rules) error {
 }
 
 func (h *Hand) publish(r *Request, reply *Reply) (err error) {
-	reply.Published, err = h.eye.Post(h.ctx, r.post(), r.Traceparent)
+	reply.Published, err = h.eye.Post(r.labelled(h.ctx), r.post(), r.Traceparent)
 	return err
 }
 

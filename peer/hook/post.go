@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/tracelabel"
 	"hearsay/peer/api"
 	"hearsay/peer/node"
 )
@@ -33,13 +34,18 @@ func (r *Request) post() node.Post {
 	return node.Post{Topic: r.Topic, Headers: r.Headers, Keep: r.Keep, Text: r.Text, Transient: r.Transient, TTL: r.TTL, Hidden: r.Hidden}
 }
 
+// labelled returns a context that says who has sent the message in r.
+func (r *Request) labelled(ctx context.Context) context.Context {
+	return tracelabel.With(ctx, tracelabel.Sender(r.SentBy))
+}
+
 // publish publishes the message in r. On a peer with a data folder, it waits until the message is synced to disk, unless the
 // message is transient.
 func publish(n *node.Node, r *Request, reply *Reply) error {
 	ctx, cancel := context.WithTimeout(context.Background(), publishFor)
 	defer cancel()
 	parent, _ := wire.ParseContext(r.Traceparent)
-	receipt, err := n.Send(node.InTrace(ctx, parent), r.post())
+	receipt, err := n.Send(node.InTrace(r.labelled(ctx), parent), r.post())
 	if err != nil {
 		return err
 	}

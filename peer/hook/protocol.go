@@ -62,6 +62,7 @@ type Request struct {
 	Transient   bool          `json:"transient,omitempty"`
 	TTL         time.Duration `json:"ttl_ns,omitempty"`
 	Hidden      bool          `json:"hidden,omitempty"`
+	SentBy      string        `json:"sent_by,omitempty"` // person, probe or background: the message's trace gets a title
 }
 
 // Line is one line to the lab: one of its fields is set.

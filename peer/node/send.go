@@ -10,6 +10,7 @@ import (
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/send/outbox"
 	"hearsay/internal/core/wire"
+	"hearsay/internal/tracelabel"
 	"hearsay/peer/internal/format/tracing"
 	"hearsay/peer/internal/shell/sending"
 )
@@ -117,6 +118,10 @@ func (n *Node) post(ctx context.Context, p *Post, receipt *Receipt) error {
 	span := trace.SpanFromContext(ctx).SpanContext()
 	if span.IsValid() {
 		options.Parent = contextOf(&span)
+	}
+	if sender := tracelabel.SenderOf(ctx); sender != "" {
+		p.Single = p.Single || sender == tracelabel.Person
+		options.Accepted = n.labelAs(sender)
 	}
 	n.traceState.add(p, tracing.StateWith(ctx, &span))
 	var accepted outbox.Receipt

@@ -162,7 +162,7 @@ func (s *spans) relinked(h openHeal, link *overlay.Event) {
 	span.end(e.End)
 }
 
-// secondSpanID derives the ID of a link repair's second span from the ID of its first. It uses no
+// secondSpanID derives the ID of a repair's second span, or of a title, from another's. It uses no
 // randomness, so a run with the same seed gives the same trace. The result is never zero, and never
 // equals id.
 func secondSpanID(id wire.SpanID) wire.SpanID {

@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"hearsay/internal/core/plumtree"
+	"hearsay/internal/tracelabel"
 	"hearsay/peer/internal/diag/attempt"
 )
 
@@ -12,11 +13,17 @@ import (
 // its message's span is built, that span has no client ID.
 const maxPublications = 4096
 
-// publishers records which MQTT client published each of this peer's recent messages, for that message's span. The zero value
+// publishers records who published each of this peer's recent messages, for that message's span. The zero value
 // is ready to use.
 type publishers struct {
 	mu    sync.Mutex
-	slots []attempt.Publication
+	slots []publisher
+}
+
+// publisher says who has sent one message: an MQTT client, or a sender whose traces get a title.
+type publisher struct {
+	attempt.Publication
+	sender tracelabel.Sender
 }
 
 func slotOf(seq uint64, transient bool) uint64 {
@@ -29,27 +36,33 @@ func slotOf(seq uint64, transient bool) uint64 {
 // Accepted records which MQTT client sent a message that is about to be published. The client ID is added to the message's
 // span.
 func (t *Telemetry) Accepted(m attempt.Publication) {
-	if t == nil || !t.traces {
-		return
+	if t != nil && t.traces {
+		t.publishers.put(publisher{Publication: m})
 	}
-	p := &t.publishers
+}
+
+func (p *publishers) label(m tracelabel.Message) {
+	p.put(publisher{attempt.Publication{Origin: m.Origin, Seq: m.Seq, Transient: m.Transient}, m.Sender})
+}
+
+func (p *publishers) put(m publisher) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.slots == nil {
-		p.slots = make([]attempt.Publication, 2*maxPublications)
+		p.slots = make([]publisher, 2*maxPublications)
 	}
 	p.slots[slotOf(m.Seq, m.Transient)] = m
 }
 
-// clientOf returns the ID of the MQTT client that published the message of e, or "" if none is known. p may be nil.
-func (p *publishers) clientOf(e *plumtree.Event) string {
+// of returns who published the message of e, or zero if that is not known. p may be nil.
+func (p *publishers) of(e *plumtree.Event) publisher {
 	if p == nil {
-		return ""
+		return publisher{}
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if i := slotOf(e.Seq, e.Transient); p.slots != nil && p.slots[i].Seq == e.Seq && p.slots[i].Origin == e.Origin {
-		return p.slots[i].ClientID
+		return p.slots[i]
 	}
-	return ""
+	return publisher{}
 }

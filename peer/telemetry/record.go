@@ -29,7 +29,7 @@ func NewRecorder(r Resource) *Recorder {
 		keyID.String(string(r.ID)),
 	)
 	b := newBatch(batchSettings{}, nil)
-	return &Recorder{batch: b, spans: spans{batch: b, messages: b}, envelope: newEnvelope(res, r.Version)}
+	return &Recorder{batch: b, spans: spans{batch: b, messages: b, publishers: &publishers{}}, envelope: newEnvelope(res, r.Version)}
 }
 
 // Overlay takes what the overlay tells.

@@ -24,6 +24,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/tracelabel"
 	"hearsay/peer/internal/sys/bootid"
 )
 
@@ -97,6 +98,7 @@ type settings struct {
 	batch                 batchSettings    // of traces
 	traceLimit            float64          // messages a second
 	traceRecords          bool             // the peer's own records are traced
+	payloads              bool             // spans may have the start of a payload
 	samplesNone           bool             // traces are off because of the sampler alone
 	shortLived            bool             // the process ends soon, so its copy of history is only summarized
 }
@@ -133,6 +135,10 @@ func readSettings(getenv func(string) string) (s settings, warnings []string) {
 			warnings = append(warnings, warning)
 		}
 		s.traceRecords, warning = readTraceRecords(env)
+		if warning != "" {
+			warnings = append(warnings, warning)
+		}
+		s.payloads, warning = tracelabel.Allowed(env)
 		if warning != "" {
 			warnings = append(warnings, warning)
 		}

@@ -28,7 +28,9 @@ type spans struct {
 
 	history, lateDuplicates sideTrace
 
-	publishers *publishers // may be nil
+	publishers  *publishers // may be nil
+	payloads    bool        // spans may have the start of a payload
+	failedDials failedDials
 }
 
 // overlay makes the span of an event, or remembers it for a later one.
@@ -38,10 +40,12 @@ func (s *spans) overlay(e *overlay.Event) {
 		s.discovered(e)
 	case overlay.Dialled:
 		s.conns.learn(e)
+		s.failedDials.noteAnswer(e)
 		s.dialled(e)
 		s.handshakeEnded(e)
 	case overlay.Accepted:
 		s.conns.learn(e)
+		s.failedDials.noteAnswer(e)
 		s.accepted(e)
 		s.handshakeEnded(e)
 	case overlay.Healed:
@@ -124,7 +128,8 @@ func (s *spans) dialled(e *overlay.Event) {
 	if e.Repeated {
 		span.bool(keyRepeated, true)
 	}
-	span.handshake(e)
+	isError := hasFailed(e) && s.failedDials.add(e)
+	span.handshake(e, isError)
 }
 
 func (s *spans) accepted(e *overlay.Event) {
@@ -135,36 +140,42 @@ func (s *spans) accepted(e *overlay.Event) {
 	span.parent(e.Parent, true)
 	span.link(e.Link)
 	span.bool(keyPriority, e.Priority)
-	span.handshake(e)
+	span.handshake(e, hasFailed(e))
 }
 
-// handshake adds what both ends of one tell. A broken one is an error; a referral or a refusal is none,
-// since that is how the mesh spreads its load.
-func (s *span) handshake(e *overlay.Event) {
+// handshake adds what both ends of one tell. A referral or a refusal is no failure, since that is how the
+// mesh spreads its load.
+func (s *span) handshake(e *overlay.Event, isError bool) {
 	s.add(overTCP)
 	s.string(keyPurpose, e.Purpose.String())
 	s.peer(e)
-	if e.Outcome == "failed" || e.Outcome == "timeout" {
-		reason := string(e.Reason)
-		if reason == "" {
-			reason = e.Outcome
-		}
+	reason := cmp.Or(string(e.Reason), e.Outcome)
+	if hasFailed(e) {
 		s.string(semconv.ErrorTypeKey, reason)
+	}
+	if isError {
 		s.fail(reason)
 	}
 	s.end(e.End)
 }
 
 func (s *spans) published(e *plumtree.Event) {
+	by := s.publishers.of(e)
+	title := s.titled(e, by.sender) // It comes first, because only one span can be in the making.
 	span := s.start(namePublish, tracepb.Span_SPAN_KIND_PRODUCER, e.Context, e.Start)
 	if span == nil {
 		return
 	}
 	span.parent(e.Parent, true)
+	if title.Valid() {
+		span.parent(title, false)
+		span.string(keySentBy, string(by.sender))
+	}
 	span.link(e.Link)
 	span.add(publishing)
-	span.string(semconv.MessagingClientIDKey, s.publishers.clientOf(e))
+	span.string(semconv.MessagingClientIDKey, by.ClientID)
 	span.message(e)
+	s.addPayload(span, e)
 	span.end(e.End)
 }
 
@@ -183,6 +194,7 @@ func (s *spans) processed(e *plumtree.Event) {
 	span.link(e.Link)
 	span.add(processing)
 	span.message(e)
+	s.addPayload(span, e)
 	span.add(s.conns.of(e.Conn).attrs)
 	span.int(keyHop, e.Hops)
 	span.string(keyOutcome, outcome(e.Outcome))

@@ -113,7 +113,7 @@ func start(r Resource, s settings, e exporters, rep *reporter) *Telemetry {
 	t.shortLived = s.shortLived
 	t.life, t.endLife = context.WithCancel(context.Background())
 	res := r.describe()
-	spans := &spans{publishers: &t.publishers}
+	spans := &spans{publishers: &t.publishers, payloads: s.payloads}
 	// The queue comes before the metrics, which may be read from the moment they exist.
 	measured := e.metrics != nil || s.scraped
 	if e.spans != nil || measured {

@@ -6,6 +6,7 @@ import "hearsay/internal/core/wire"
 // have its Origin and Seq set.
 func (t *Tree) describe(e Event, body []byte) Event {
 	e.Size = len(body)
+	copy(e.Payload[:], body)
 	if len(body) == 0 || body[0] != '@' {
 		return e
 	}
@@ -15,6 +16,8 @@ func (t *Tree) describe(e Event, body []byte) Event {
 		return e
 	}
 	e.HeadSize = size
+	clear(e.Payload[:])
+	copy(e.Payload[:], body[size:])
 	e.Topic = h.Topic
 	e.Kept = h.Version > 0
 	if e.Kept {

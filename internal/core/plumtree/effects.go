@@ -74,6 +74,10 @@ type Event struct {
 	Kept       bool   // the message sets or deletes its topic's value
 	ReplacedBy string // the ID of a value that this peer has, and that wins against it; usually empty
 	Transient  bool   // of Published and Processed: the message is a transient one
+
+	// Payload has the first bytes of the payload, of Published and Processed. It is an array, so
+	// that it costs no allocation and outlives the buffer from which the message was read.
+	Payload [64]byte
 }
 
 // How a message came, and why one was dropped: Event.Reason and the keys of Stats.Dropped.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/tracelabel"
 	"hearsay/lab/fleet"
 	"hearsay/peer/hook"
 )
@@ -15,7 +16,9 @@ import (
 func (b *Fleet[R]) Post(ctx context.Context, peer int, p fleet.Post) (fleet.Published, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, publishWithin, fmt.Errorf("peer %d does not answer within %v", peer, publishWithin))
 	defer cancel()
-	reply, err := b.ask(ctx, peer, hook.RequestFor(p))
+	request := hook.RequestFor(p)
+	request.SentBy = string(tracelabel.SenderOf(ctx))
+	reply, err := b.ask(ctx, peer, request)
 	if err != nil {
 		return fleet.Published{}, explainOld(err)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/wire"
+	"hearsay/internal/tracelabel"
 	"hearsay/lab/fleet"
 	"hearsay/lab/sim"
 )
@@ -25,7 +26,7 @@ const (
 // Sleep, or is slowed down, it returns immediately instead. The event fleet.Saved is then the acknowledgement.
 func (f *Fleet) Post(ctx context.Context, peer int, post fleet.Post) (fleet.Published, error) {
 	synced := make(chan error, 1)
-	published, err := f.post(peer, &post, synced)
+	published, err := f.post(peer, &post, tracelabel.SenderOf(ctx), synced)
 	if err != nil || post.Transient || !f.Saves() || f.Virtual() || f.Pace().Slowed() {
 		return published, err
 	}
@@ -44,7 +45,7 @@ func (f *Fleet) Post(ctx context.Context, peer int, post fleet.Post) (fleet.Publ
 	return published, nil
 }
 
-func (f *Fleet) post(peer int, post *fleet.Post, synced chan<- error) (fleet.Published, error) {
+func (f *Fleet) post(peer int, post *fleet.Post, sender tracelabel.Sender, synced chan<- error) (fleet.Published, error) {
 	defer f.tell()
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -52,13 +53,19 @@ func (f *Fleet) post(peer int, post *fleet.Post, synced chan<- error) (fleet.Pub
 	if err != nil {
 		return fleet.Published{}, err
 	}
+	if sender != "" {
+		f.spans.awaitLabel(p)
+	}
 	seq, err := f.publish(p, post)
+	origin := p.origin()
+	if post.Transient && err == nil {
+		origin = p.host.TransientOrigin()
+	}
+	if sender != "" { // After an error, the label has no number and matches no message.
+		f.spans.label(p, tracelabel.Message{Origin: origin, Seq: seq, Transient: post.Transient, Sender: sender})
+	}
 	if err != nil {
 		return fleet.Published{}, err
-	}
-	origin := p.origin()
-	if post.Transient {
-		origin = p.host.TransientOrigin()
 	}
 	m := message(journal.Message{
 		Origin: origin, Name: p.host.Name, Seq: seq, Published: f.world.Time(), Context: f.traced,

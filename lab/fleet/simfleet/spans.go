@@ -5,6 +5,7 @@ import (
 
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 
+	"hearsay/internal/core/plumtree"
 	"hearsay/lab/sim"
 	"hearsay/peer/telemetry"
 )
@@ -13,6 +14,11 @@ import (
 type spans struct {
 	tell func(*tracepb.ResourceSpans) // nil: they are not wanted
 	list []*recorder                  // those with news; under the fleet's mu
+
+	// These fields are under the fleet's mu too.
+	payloads  bool             // spans have the start of a payload
+	labelling *place           // the peer whose publish spans wait for their label, or nil
+	held      []plumtree.Event // the events of those spans
 
 	telling sync.Mutex // taken before mu
 	mu      sync.Mutex
@@ -28,14 +34,10 @@ func (s *spans) observe(p *place, o *sim.Observation) {
 	if s.tell == nil || o.Overlay == nil && o.Broadcast == nil && (o.Announced == nil || !o.Announced.Context.Sampled) {
 		return
 	}
-	if p.spans == nil {
-		p.spans = &recorder{Recorder: telemetry.NewRecorder(telemetry.Resource{ID: p.host.ID(), Name: p.host.Name, Version: "sim"})}
+	if s.holds(p, o.Broadcast) {
+		return
 	}
-	r := p.spans
-	if !r.news {
-		r.news = true
-		s.list = append(s.list, r)
-	}
+	r := s.recorderOf(p)
 	switch {
 	case o.Overlay != nil:
 		r.Overlay(o.Overlay)
@@ -44,6 +46,22 @@ func (s *spans) observe(p *place, o *sim.Observation) {
 	default:
 		r.Announced(o.Announced)
 	}
+}
+
+// recorderOf returns the recorder of a peer that is about to make a span.
+func (s *spans) recorderOf(p *place) *recorder {
+	if p.spans == nil {
+		p.spans = &recorder{Recorder: telemetry.NewRecorder(telemetry.Resource{ID: p.host.ID(), Name: p.host.Name, Version: "sim"})}
+		if s.payloads {
+			p.spans.TracePayloads()
+		}
+	}
+	r := p.spans
+	if !r.news {
+		r.news = true
+		s.list = append(s.list, r)
+	}
+	return r
 }
 
 // collect takes what was made since the last time. The caller holds the fleet's mu.

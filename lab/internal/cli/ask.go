@@ -201,6 +201,7 @@ func (c *sendCmd) Run(ctx context.Context, s streams) error {
 	}
 	sent, err := c.dial().Send(ctx, control.SendRequest{
 		From: c.From, Text: text, Topic: c.Topic, Headers: headers, Keep: c.Keep, Transient: c.Transient, TTLMS: ttl.Milliseconds(),
+		Title: true,
 	})
 	if err != nil {
 		return err

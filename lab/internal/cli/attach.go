@@ -36,7 +36,10 @@ type composeFlags struct {
 }
 
 // giveSocket is how a lab in compose is given what it lacks.
-const giveSocket = "to break things, give it the Docker socket: echo LAB_SOCKET=/var/run/docker.sock >> .env && docker compose up -d --wait lab"
+const (
+	giveSocket    = "to break things, give it the Docker socket: " + socketCommand
+	socketCommand = "echo LAB_SOCKET=/var/run/docker.sock >> .env && docker compose up -d --wait lab"
+)
 
 // peersAt is where the peers' APIs are in a compose project: --peers-at's default.
 const peersAt = "peer:7070"

@@ -28,6 +28,7 @@ type console struct {
 	out    io.Writer
 	began  time.Time
 	person bool // at a terminal
+	typed  bool // the input is a terminal, wherever the output goes
 	loud   bool
 	prompt *terminal.Console // prompt is nil without a terminal that can show one.
 
@@ -40,6 +41,7 @@ const maxPending = 64
 
 func newConsole(s streams, loud bool) *console {
 	c := &console{in: s.in, out: s.out, began: time.Now(), loud: loud, person: loud && isTerminal(s.in) && isTerminal(s.out), pending: make(chan struct{}, maxPending)}
+	c.typed = isTerminal(s.in)
 	if c.person {
 		c.prompt = terminal.Open(s.in, s.out, appendPlain)
 	}
@@ -59,7 +61,8 @@ func isTerminal(x any) bool {
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 
-func (c *console) hello(l *lab, attached bool) {
+// hello prints the first lines of the log. If socketLater is set, the first steps offer the socket.
+func (c *console) hello(l *lab, attached, socketLater bool) {
 	peers := l.Fleet.Peers()
 	if attached {
 		peers = nil // others start them, and may not have yet
@@ -71,7 +74,7 @@ func (c *console) hello(l *lab, attached bool) {
 		}
 		c.print(fmt.Sprintf("hearsay lab: %s %s. Page: %s   %s ends it all.", quantity.Count(len(peers), "peer"), whereOf(l.Fleet.Engine()), l.url(), keys))
 	}
-	if err := fleet.Watches(l.Fleet); err != nil {
+	if err := fleet.Watches(l.Fleet); err != nil && !socketLater {
 		c.said(err.Error())
 	}
 	if l.KeyFile != "" {

@@ -137,7 +137,7 @@ func (c *upCmd) start(ctx context.Context, con *console) (_ *lab, err error) {
 		}
 	}
 	l.server.Serve()
-	con.hello(l, c.attaches())
+	con.hello(l, c.attaches(), c.offersSocket(l))
 	return l, nil
 }
 
@@ -205,7 +205,7 @@ func (c *upCmd) makeEngine(ctx context.Context, l *lab, o watch.Options) (err er
 		}
 		return c.dockerFlags.attach(ctx, l)
 	}
-	e, err := engine.New(ctx, c.withNode(engine.Config{Name: c.Engine, Flags: c.peerFlags(), Open: c.Open, Data: c.Data, Watch: o, Image: c.Image, Seed: rand.Uint64(), Live: true, Workload: c.Workload}))
+	e, err := engine.New(ctx, c.withNode(engine.Config{Name: c.Engine, Flags: c.peerFlags(), Open: c.Open, Data: c.Data, Watch: o, Image: c.Image, Seed: rand.Uint64(), Live: true, Payloads: true, Workload: c.Workload}))
 	if err != nil {
 		return err
 	}
@@ -280,7 +280,7 @@ func (c *upCmd) writeLog(ctx context.Context, l *lab, con *console) {
 
 // say publishes a typed line, and tells how it fared as soon as that is known.
 func (l *lab) say(ctx context.Context, con *console, line string) {
-	sent, err := l.server.Send(ctx, control.SendRequest{Text: line, NoWait: true})
+	sent, err := l.server.Send(ctx, control.SendRequest{Text: line, NoWait: true, Title: con.typed})
 	if err != nil {
 		if ctx.Err() == nil {
 			con.said(err.Error())

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/internal/tracelabel"
 	"hearsay/lab/fleet"
 	"hearsay/lab/internal/hello"
 	"hearsay/lab/internal/jaeger"
@@ -125,14 +126,25 @@ func (c *upCmd) firstSteps(ctx context.Context, l *lab, page, formed string) str
 		add("A message", l.sayHello(ctx, page))
 	}
 	if c.Stack != "" {
-		send := "docker compose exec peer /peer send"
+		send := "docker compose exec peer /peer send --title"
 		if c.Jaeger != "" {
 			send += " --jaeger " + c.Jaeger
 		}
 		add("Send your own", send+" hello")
 		add("Kill a peer", killCommand(c.Stack, l.Watch.State()))
 	}
+	if c.offersSocket(l) {
+		lines = append(lines, "This lab only watches. To break things from its page, give it the "+
+			"Docker socket:", "  "+socketCommand)
+	}
 	return strings.Join(lines, "\n")
+}
+
+// offersSocket reports whether the first steps end with the command that gives the lab the Docker
+// socket. Any other reason why the lab only watches is a mistake, which the log names immediately.
+func (c *upCmd) offersSocket(l *lab) bool {
+	err := fleet.Watches(l.Fleet)
+	return c.Stack != "" && err != nil && strings.HasSuffix(err.Error(), giveSocket)
 }
 
 // sayHello sends the hidden message. It returns the address of its trace, or why there is none.
@@ -141,7 +153,7 @@ func (l *lab) sayHello(ctx context.Context, page string) string {
 	defer cancel()
 	state := l.Watch.State()
 	post := hello.Post()
-	sent, err := fleet.Send(ctx, l.Fleet, leafOf(state), post)
+	sent, err := fleet.Send(tracelabel.With(ctx, tracelabel.Person), l.Fleet, leafOf(state), post)
 	if err != nil {
 		return "not sent: " + err.Error()
 	}

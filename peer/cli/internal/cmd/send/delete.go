@@ -17,6 +17,7 @@ import (
 	"hearsay/peer/cli/internal/iostreams"
 	"hearsay/peer/cli/internal/target"
 	"hearsay/peer/cli/internal/textinput"
+	"hearsay/peer/cli/internal/traces"
 	"hearsay/peer/internal/format/copies"
 )
 
@@ -66,7 +67,7 @@ func (c *DeleteCmd) Run(s *iostreams.Streams) error {
 			return err
 		}
 	}
-	im := importer{send: senderThrough(client, false)}
+	im := importer{send: senderThrough(traces.OfCaller(), client, false)}
 	im.done.Defaults.Copies = int(c.Copies)
 	for part := range slices.Chunk(values, deletionsAtOnce) {
 		var lines bytes.Buffer

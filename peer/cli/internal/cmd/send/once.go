@@ -34,7 +34,7 @@ type joining struct {
 // known to have everything. What may be wrong with the network or the key is said on standard error.
 //
 // A value must replace the one that the mesh has, so the node that keeps one receives too. So does one that needs several links.
-func (j *joining) join(keyFile *string, keep bool, copies cmdflag.Copies, s *iostreams.Streams) (send sender, err error) {
+func (j *joining) join(trace context.Context, keyFile *string, keep bool, copies cmdflag.Copies, s *iostreams.Streams) (send sender, err error) {
 	log := slog.New(slog.NewTextHandler(s.Err, &slog.HandlerOptions{Level: slog.LevelWarn, ReplaceAttr: progname.ReplaceInLog(s.Program)}))
 	host, _ := os.Hostname() // without one it is called peer
 	name := cmp.Or(j.Name, wire.SanitizeName(host))
@@ -67,7 +67,6 @@ func (j *joining) join(keyFile *string, keep bool, copies cmdflag.Copies, s *ios
 		return send, fmt.Errorf("not sent: %w", err)
 	}
 	transient := false
-	trace := traces.OfCaller()
 	pending := unacknowledged{node: n, within: j.Within}
 	send.one = func(post node.Post) (api.Published, error) {
 		post.Async = true

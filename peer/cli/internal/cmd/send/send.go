@@ -3,6 +3,7 @@ package send
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"hearsay/internal/core/wire"
+	"hearsay/internal/tracelabel"
 	"hearsay/peer/api"
 	"hearsay/peer/cli/internal/alone"
 	"hearsay/peer/cli/internal/cmdflag"
@@ -38,6 +40,7 @@ type Cmd struct {
 	Header cmdflag.ExactTexts `env:"-" help:"A header of the message; needs --topic, and may be repeated." placeholder:"KEY=VALUE"`
 	Keep   bool               `env:"-" help:"Make the text the topic's current value. An empty text deletes the value."`
 	Jaeger string             `help:"URL of the Jaeger UI, such as http://127.0.0.1:16686. The command then prints a link to the trace." placeholder:"URL"`
+	Title  bool               `env:"-" help:"Put the text's first words into the title of its trace, if the peer runs with PEER_TRACE_PAYLOADS. It is for messages that you send by hand."`
 	JSON   bool               `name:"json" help:"Print each answer as JSON."`
 	ID     string             `name:"id" help:"An idempotency key of your own. If you send the same key several times, the peer publishes the message only once. It cannot be combined with --once or --lines." placeholder:"ID"`
 	Lines  bool               `help:"Send each line of standard input as a message."`
@@ -126,6 +129,8 @@ func (c *Cmd) CheckFlags(s *iostreams.Streams) error {
 		return errors.New("--raw sends standard input as one message: give no text, and no --lines")
 	case !c.Import && c.Lines == (len(c.Text) > 0 || c.Raw):
 		return errors.New("send: give a text, or - to read it from standard input, or --lines to send each line as a message")
+	case c.Title && (c.Lines || c.Import):
+		return errors.New("--title is for one text, since each title is one more operation in Jaeger: not for --lines or --import")
 	case c.ID != "" && (c.Once || c.Lines):
 		return errors.New("--id is for one text, and for a running peer, which remembers it: not for --once or --lines")
 	case strings.ContainsFunc(c.ID, isUnsendable):
@@ -246,9 +251,17 @@ func (c *Cmd) sendText(s *iostreams.Streams, send sender, post node.Post, result
 	return nil
 }
 
+// traceContext returns a context that continues the caller's trace, and asks for any title.
+func (c *Cmd) traceContext() context.Context {
+	if c.Title {
+		return tracelabel.With(traces.OfCaller(), tracelabel.Person)
+	}
+	return traces.OfCaller()
+}
+
 func (c *Cmd) open(s *iostreams.Streams) (sender, error) {
 	if c.Once {
-		return c.join(c.KeyFile, c.Keep || c.Import || c.Copies > 1, c.Copies, s)
+		return c.join(c.traceContext(), c.KeyFile, c.Keep || c.Import || c.Copies > 1, c.Copies, s)
 	}
 	client, err := c.Client()
 	if errors.Is(err, api.ErrNoPeer) && c.Via == "" && c.ID == "" { // --once takes neither of these flags
@@ -257,13 +270,12 @@ func (c *Cmd) open(s *iostreams.Streams) (sender, error) {
 	if err != nil {
 		return sender{}, err
 	}
-	return senderThrough(client, c.JSON).warningIfAlone(client, s), nil
+	return senderThrough(c.traceContext(), client, c.JSON).warningIfAlone(client, s), nil
 }
 
 // senderThrough returns a sender that publishes through a running peer. If ids is true, a batch's result lists its message
 // IDs.
-func senderThrough(client *api.Client, ids bool) sender {
-	ctx := traces.OfCaller()
+func senderThrough(ctx context.Context, client *api.Client, ids bool) sender {
 	parent := os.Getenv("TRACEPARENT")
 	return sender{
 		one: func(post node.Post) (api.Published, error) {

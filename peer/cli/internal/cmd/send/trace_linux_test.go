@@ -59,3 +59,40 @@ func TestAHandlerGetsTheSendersContextAndItsFailureNamesTheTrace(t *testing.T) {
 		t.Errorf("the command printed %q, and the log is %q", out, errs)
 	}
 }
+
+func TestOnlyAMessageWithTitleGetsASpanAboveItsPublication(t *testing.T) {
+	t.Parallel()
+	spans, traced := clitest.CollectSpans(t)
+	sh := clitest.NewShell(t)
+	sh.With(traced...).With("PEER_TRACE_PAYLOADS=true").StartPeer("ann")
+
+	sh.Send("--title", "--topic", "orders/17", "two", "milk")
+	title := spans.Await(t, `send "two milk" \w+-(\w+) of  `)
+	spans.Await(t, `publish mesh \S+ of `+title+` .*hearsay.sent_by=person .*hearsay.payload=two milk$`)
+	sh.Send("plain")
+	spans.Await(t, `publish mesh \S+ of  .*hearsay.payload=plain$`)
+	sh.With("TRACEPARENT=00-"+callersTraceID+"-00000000000000c7-01").Send("--title", "called")
+	spans.Await(t, `publish mesh \S+ of 00000000000000c7 .*hearsay.payload=called$`)
+	if _, code := sh.Pipe(strings.Repeat("\xff", 64)+"beyond", "send", "--raw", "--title"); code != exit.OK {
+		t.Fatalf("exit %d", code)
+	}
+	spans.Await(t, "publish mesh .*hearsay.payload=\ufffd{64}$")
+	if titles := strings.Count(spans.String(), `send "`); titles != 2 {
+		t.Errorf("there are %d titles, want 2:\n%s", titles, spans)
+	}
+	if _, code := sh.Pipe("a\n", "send", "--title", "--lines"); code != exit.BadUsage {
+		t.Errorf("--title with --lines exits with %d", code)
+	}
+}
+
+func TestByDefaultNoSpanHasAPayload(t *testing.T) {
+	t.Parallel()
+	spans, traced := clitest.CollectSpans(t)
+	sh := clitest.NewShell(t)
+	sh.With(traced...).StartPeer("ann")
+	sh.Send("--title", "secret")
+	spans.Await(t, `publish mesh \S+ of  `)
+	if all := spans.String(); strings.Contains(all, "secret") || strings.Contains(all, "sent_by") {
+		t.Errorf("the spans are\n%s", all)
+	}
+}
