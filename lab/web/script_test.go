@@ -61,3 +61,45 @@ func TestScriptKeepsTheOrderAndTheOverlapOfAnExamplesOperations(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+// storyOf is a script's way to a Story of a store with a kill at 10 s. Its function say adds a
+// message, and tell prints what the picture shows.
+const storyOf = `
+	const key = (a, b) => a + "-" + b;
+	const kill = { n: 1, kind: "kill", at: 10000, peers: [2] };
+	const store = { order: { messages: [], faults: [1] }, messages: new Map(), faults: new Map([[1, kill]]), events: new Map(), cut: [] };
+	const story = new Story();
+	let sent = 0;
+	const say = (at, more) => {
+		store.messages.set(++sent, { n: sent, id: "m" + sent, at, from: 1, ...more });
+		store.order.messages = [...store.order.messages, sent].slice(-20);
+		story.update(store, at);
+	};
+	const stream = (from, to) => { for (let at = from; at <= to; at += 500) say(at); };
+	const tell = () => console.log(story.fault ? "fault" : "message");`
+
+func TestScriptKeepsAFaultThroughTrafficAndProbesButNotThroughAnAction(t *testing.T) {
+	for name, c := range map[string]struct{ code, want string }{
+		"a probe":                      {`say(10005, { probe: true })`, "fault"},
+		"traffic beyond the store":     {`stream(9000, 60000)`, "fault"},
+		"a message after a pause":      {`say(1000); say(12000)`, "message"},
+		"the very first message":       {`story.update(store, 11000); say(12000)`, "message"},
+		"a typed message amid traffic": {`stream(9000, 12000); story.typed = "mine"; say(12100, { id: "mine" })`, "message"},
+		"an action that is forgotten":  {`say(1000); stream(12000, 60000)`, "message"},
+	} {
+		if got := evaluate(t, "story.js", storyOf+c.code+"; tell();"); got != c.want {
+			t.Errorf("after %s the picture shows the %s, want the %s", name, got, c.want)
+		}
+	}
+}
+
+func TestScriptNamesContainersByNumberAndNeverByAPeersOwnName(t *testing.T) {
+	got := evaluate(t, "commands.js", `
+		const peer = (number, more) => ({ number, name: "x; reboot", alive: true, ...more });
+		const chosen = [[peer(3)], [peer(1), peer(2, { alive: false }), peer(4)], [peer(2, { alive: false })], [peer(7, { visitor: true })]];
+		console.log(chosen.map((peers) => commandFor(peers, "docker kill shop-peer-")).join("|") + "|" + commandFor(chosen[0]));`)
+	want := "docker kill shop-peer-3|docker kill shop-peer-1 shop-peer-4|docker start shop-peer-2||"
+	if got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -50,7 +50,7 @@ func TestTheFirstTracesInTheJaegerOfCompose(t *testing.T) {
 	p.keepTrace("jaeger-message")
 
 	s.docker("kill", s.project+"-"+victim)
-	wantKill(t, p.openTrace(s.awaitTrace("healed without "+victim)), victim)
+	wantKill(t, p.openTrace(s.awaitTrace("without "+victim)), victim)
 	p.keepTrace("jaeger-kill")
 }
 

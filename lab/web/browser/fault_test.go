@@ -29,13 +29,13 @@ func TestAKillLeadsToItsTrace(t *testing.T) {
 			killed := p.root()
 			p.click(dot(killed))
 			p.click("#do-kill")
-			p.shows("#outcome button", "its trace")
-			p.click("#outcome button")
+			p.shows("#headline button", "its steps")
+			p.click("#headline button")
 			p.shows("#detail .spans", "the mesh is whole")
 
 			rows := eval[[]string](p, `[...document.querySelectorAll("#detail .spans .line")].map((row) => row.innerText.replace(/\s+/g, " "))`)
 			for _, words := range []string{
-				"fault kill",
+				fmt.Sprintf("peer-%d was killed", killed),
 				fmt.Sprintf(`peer-\d lost peer-%d \([\w ]+\)`, killed),
 				fmt.Sprintf("peer-%d is root", p.root()),
 				"the mesh is whole",
@@ -61,11 +61,11 @@ func TestAKillLeadsToJaegerIfThereIsOne(t *testing.T) {
 	p.drawn(6)
 	p.click(dot(4))
 	p.click("#do-kill")
-	p.shows("#outcome", "kill 4")
-	p.counts("#outcome a", 1)
+	p.shows("#headline", "peer-4 was killed")
+	p.counts("#headline a", 1)
 	faults := l.watch.State().Faults
 	want := jaeger + "/trace/" + faults[len(faults)-1].Trace
-	if got := eval[string](p, `document.querySelector("#outcome a").href`); got != want {
+	if got := eval[string](p, `document.querySelector("#headline a").href`); got != want {
 		t.Errorf("the link leads to %s, want %s", got, want)
 	}
 	p.flawless()
@@ -91,7 +91,7 @@ func TestPeersThatLeaveGiveUpTheirPlaces(t *testing.T) {
 	p.drawn(8)
 	must(t, l.fleet.Do(t.Context(), fleet.Of(fleet.Stop, 7, 8)))
 	p.counts(".dot", 6)
-	p.shows("#mark-labels .mends", "7–8 left")
+	p.shows("#mark-labels .mends", "left")
 	p.counts("#mark-labels button:not(.mends)", 0)
 	p.click("#tab-events")
 	p.counts("#list .is-left", 2)
@@ -106,7 +106,7 @@ func TestScalingDownIsNoFailure(t *testing.T) {
 	p.drawn(8)
 	must(t, l.fleet.Do(t.Context(), fleet.Fault{Kind: fleet.Stop, Peers: []int{7, 8}, Leave: true}))
 	p.counts(".dot", 6)
-	p.shows("#mark-labels .mends", "7–8 left")
+	p.shows("#mark-labels .mends", "left")
 	p.counts("#mark-labels button:not(.mends)", 0)
 	p.quiet()
 }

@@ -59,8 +59,9 @@ func wantMessage(t *testing.T, rows []jaegerRow, peers int) {
 func wantKill(t *testing.T, rows []jaegerRow, killed string) {
 	t.Helper()
 	isLoss := func(row jaegerRow) bool { return row.Operation == row.Service+" lost "+killed }
-	if !strings.HasPrefix(rows[0].Operation, "fault ") || !slices.ContainsFunc(rows, isLoss) {
-		t.Errorf("want a fault, and the loss of %s: %+v", killed, rows)
+	isTitled := strings.HasPrefix(rows[0].Operation, killed+" ")
+	if !isTitled || !strings.HasPrefix(rows[1].Operation, "fault ") || !slices.ContainsFunc(rows, isLoss) {
+		t.Errorf("want a title and a fault with the loss of %s: %+v", killed, rows)
 	}
 }
 

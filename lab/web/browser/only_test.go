@@ -4,21 +4,27 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/chromedp/kb"
+
 	"hearsay/lab/control"
 	"hearsay/lab/fleet"
+	"hearsay/lab/watch"
 )
 
 const why = "this lab only watches: give it the Docker socket"
 
 // watcher is a fleet that only watches, once its peers have started.
-type watcher struct{ fleet.Fleet }
+type watcher struct {
+	fleet.Fleet
+	why string
+}
 
-func (watcher) Can(fleet.FaultKind) error { return fleet.Cannot("%s", why) }
+func (w watcher) Can(fleet.FaultKind) error { return fleet.Cannot("%s", w.why) }
 
 // A lab that only watches shows all there is to see, says why there is no more, and has no button but to speak.
 func TestALabThatOnlyWatches(t *testing.T) {
 	w, f := simulated(t)
-	l := serve(t, 6, control.Config{Fleet: watcher{f}, Watch: w, Name: "test"}, "")
+	l := serve(t, 6, control.Config{Fleet: watcher{f, why}, Watch: w, Name: "test"}, "")
 	l.warm()
 	p := l.open(desk)
 	p.drawn(6)
@@ -41,5 +47,46 @@ func TestALabThatOnlyWatches(t *testing.T) {
 	if !l.fleet.Peers()[2].Alive {
 		t.Error("it was killed all the same")
 	}
+	p.quiet()
+}
+
+func TestWithoutTheSocketAClickOffersACommand(t *testing.T) {
+	const giveSocket = "echo LAB_SOCKET=/var/run/docker.sock >> .env && docker compose up -d --wait lab"
+	w, f := simulated(t)
+	l := serve(t, 6, control.Config{Fleet: watcher{f, why + ": " + giveSocket}, Watch: w, Name: "test"}, "")
+	l.greet(6)
+	w.Welcome(func(welcome *watch.Welcome) { welcome.KillPrefix = "docker kill shop-peer-" })
+	p := l.open(desk)
+	p.shows("#advice", "for the command that kills it")
+	eval[bool](p, `(navigator.clipboard.writeText = async (text) => (window.copied = text), true)`)
+	copies := func(button, want string) {
+		t.Helper()
+		p.click(button)
+		p.shows(button, "copied")
+		if got := eval[string](p, "copied"); got != want {
+			t.Errorf("copied %q, want %q", got, want)
+		}
+	}
+
+	p.click(dot(3))
+	copies("#command-copy", "docker kill shop-peer-3")
+	p.press("k")
+	p.shows("#outcome", "This lab only watches")
+	if text := eval[string](p, `document.body.innerText`); strings.Contains(text, "LAB_SOCKET") {
+		t.Errorf("the long command is not behind its button: %s", text)
+	}
+	must(t, f.Do(t.Context(), fleet.Of(fleet.Kill, 3)))
+	p.shows("#command", "docker start")
+	copies("#command-copy", "docker start shop-peer-3")
+
+	p.click("#socket-open")
+	p.shows("#socket[open]", "root access")
+	copies("#socket-command-copy", giveSocket)
+	p.press(kb.Escape)
+
+	// Outside of a secure context, a browser has no clipboard.
+	eval[bool](p, `(navigator.clipboard.writeText = undefined, true)`)
+	p.click("#command-copy")
+	p.until("selected instead", `String(getSelection()) === "docker start shop-peer-3"`)
 	p.quiet()
 }

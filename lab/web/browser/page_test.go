@@ -63,7 +63,7 @@ func TestAMessageTravels(t *testing.T) {
 	p.do(chromedp.SetValue(chromedp.CSS("#say-from"), "3"))
 	p.do(chromedp.SendKeys(chromedp.CSS("#say-text"), "over here"+kb.Enter))
 	p.until("said", `[...document.querySelectorAll("#list .item")].some((r) => r.textContent.includes("over here") && r.textContent.includes("5/5"))`)
-	p.until("slowed down", `hearsay.scene.pulses.slowed > 1`)
+	p.until("its path", `hearsay.story.path.length === 5`)
 	if from := l.watch.State().Messages[6].From; from != 3 {
 		t.Errorf("peer %d said it", from)
 	}
@@ -82,6 +82,9 @@ func TestAMessageTravels(t *testing.T) {
 	p.until("a span's attributes", `document.querySelector("#detail .more").innerText.includes("messaging.message.id")`)
 	p.quiet()
 }
+
+// recovered is true once the headline says how the mesh took a kill.
+const recovered = `/^(Healed in [\d.]+ m?s|The remaining links held)/.test(document.getElementById("headline-text").textContent)`
 
 func TestKillFromTheButton(t *testing.T) {
 	l := start(t, 0, 6)
@@ -104,22 +107,21 @@ func TestKillFromTheButton(t *testing.T) {
 		t.Errorf("dying links are seen after %.0f ms", took)
 	}
 	p.drawn(5)
-	p.until("a heal time", `/\d (ms|s)/.test(document.getElementById("figure-healed").textContent)`)
-	p.until("told how it went", `document.getElementById("outcome").textContent.includes("healed in ")`)
+	p.until("told how it went", recovered)
 	p.click("#tab-heals")
 	p.until("heals", `document.querySelectorAll("#list .item").length > 0`)
-	p.until("a heal with its cause", `[...document.querySelectorAll("#list .item")].some((r) => r.textContent.includes("kill 4"))`)
-	p.do(chromedp.Evaluate[chromedp.Void](`[...document.querySelectorAll("#list .item")].find((r) => r.textContent.includes("kill 4")).click()`))
+	p.until("a heal with its cause", `[...document.querySelectorAll("#list .item")].some((r) => r.textContent.includes("after peer-4 was killed"))`)
+	p.do(chromedp.Evaluate[chromedp.Void](`[...document.querySelectorAll("#list .item")].find((r) => r.textContent.includes("peer-4 was killed")).click()`))
 	p.until("its spans", `document.querySelectorAll("#detail .spans li").length > 0`)
-	p.do(chromedp.Evaluate[chromedp.Void](`[...document.querySelectorAll("#detail button")].find((b) => b.textContent === "kill 4").click()`))
-	p.until("its fault", `document.getElementById("detail").innerText.includes("Fault: kill 4")`)
+	p.do(chromedp.Evaluate[chromedp.Void](`[...document.querySelectorAll("#detail button")].find((b) => b.textContent === "peer-4 was killed").click()`))
+	p.until("its fault", `document.querySelector("#detail h2").innerText === "peer-4 was killed"`)
 	// Start it again from the button that has come in place of restart.
 	p.click("#do-start")
 	p.drawn(6)
 	p.quiet()
 }
 
-// The mesh is often whole again before the lab's answer reaches the page. The answer must not hide that.
+// The mesh is often whole again before the lab's answer reaches the page. The answer is then no news.
 func TestALateAnswer(t *testing.T) {
 	l := start(t, 0, 6)
 	l.warm()
@@ -136,10 +138,9 @@ func TestALateAnswer(t *testing.T) {
 	}`))
 	p.click(dot(4))
 	p.click("#do-kill")
-	const told = `document.getElementById("outcome").textContent`
-	p.until("told how it went", told+`.includes("healed in ")`)
+	p.until("told how it went", recovered)
 	p.until("answered", `window.answer?.() ?? window.answered`)
-	if text := eval[string](p, told); !strings.Contains(text, "healed in ") {
+	if text := eval[string](p, `document.getElementById("outcome").textContent`); text != "" {
 		t.Errorf("in the end the page says %q", text)
 	}
 	p.quiet()

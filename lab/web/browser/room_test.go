@@ -86,7 +86,7 @@ func TestDeadOfTheOtherSide(t *testing.T) {
 	if !eval[bool](p, `hearsay.layout.cells.some((c) => c.peers.includes(6) && c.peers.includes(4) && c.peers.includes(5))`) {
 		t.Errorf("the sides are %s", eval[string](p, `JSON.stringify(hearsay.layout.cells.map((c) => c.peers))`))
 	}
-	p.until("said so", `document.getElementById("cell-healed").innerText.includes("each side healed in")`)
+	p.shows("#headline", "Each side is whole")
 	p.until("told what the areas are", `document.getElementById("wrong").innerText.includes("no message passes between the areas")`)
 	p.quiet()
 }

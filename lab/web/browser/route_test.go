@@ -80,13 +80,15 @@ func (l *lab) settled(peers int) (eager []watch.Link) {
 
 func TestArrowsShowTheWaysThatMessagesGo(t *testing.T) {
 	l := start(t, 0, 6)
-	var ends []int
-	for _, link := range l.settled(6) {
-		ends = append(ends, link.From, link.To)
-	}
+	link := l.settled(6)[0]
 	p := l.open(desk)
 	p.drawn(6)
-	p.arrowheads("eager", ends...)
+	p.arrowheads("eager") // Only a link that carries messages one way has an arrowhead.
+	for end, push := range map[int]string{link.To: "[true, false]", link.From: "[false, true]"} {
+		eval[bool](p, fmt.Sprintf(`(hearsay.store.links.get("%d-%d").push = %s, hearsay.scene.redraw(), true)`,
+			min(link.From, link.To), max(link.From, link.To), push))
+		p.arrowheads("eager", end)
+	}
 	l.traced(3, "this way", 5)
 	p.pick("this way")
 	p.arrowheads("pulse", 1, 2, 4, 5, 6)

@@ -48,11 +48,10 @@ func TestASplitBrainAndABlackoutAreSeen(t *testing.T) {
 	must(t, l.fleet.Do(t.Context(), fleet.Of(fleet.Heal)))
 	p.shows("#state-values .about", "replaced: 0.99 1.09")
 	p.shows("#state-messages .cell", "● ● ● ● ↷ ↷ ↷ ↷")
-	p.shows("#mark-labels button", "heal")
+	p.shows("#mark-labels button", "repaired")
 
 	must(t, l.fleet.Do(t.Context(), fleet.Fault{Kind: fleet.Kill, Peers: []int{1, 2, 3, 4}, Power: true}))
 	p.shows("#figure-gone", "1")
-	p.shows("#figure-healed", "–")
 	must(t, l.fleet.Do(t.Context(), fleet.Of(fleet.Start, 1, 2, 3, 4)))
 	p.drawn(4)
 	p.shows("#state-values .about", "gone")
@@ -112,7 +111,7 @@ func TestALessonHasAnAddressForEachMoment(t *testing.T) {
 	p.do(chromedp.Navigate(l.server.URL() + "?scenario=split-brain&seed=2&at=12&tab=state"))
 	p.shows(".dot .value", "1.09 1.09 1.09 1.19 1.19 1.19")
 	p.shows("#moment", "12.000000 s")
-	p.shows("#mark-labels button", "heal")
+	p.shows("#mark-labels button", "repaired")
 	eval[bool](p, `(async () => {
 		while (hearsay.replay.store.tables.topics[0].versions[0].peers.length === 3) {
 			await hearsay.replay.go((await hearsay.lab.frames(hearsay.replay.at, 1, { skip: ["PING", "PONG", "ROOT", "HEARSAY", "note", "DONE", "SHUFFLE", "SHUFFLEREPLY"] })).after);

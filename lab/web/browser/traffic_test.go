@@ -34,7 +34,7 @@ func TestBackgroundTrafficIsOneClick(t *testing.T) {
 	// The page's timers run in order, so any further message would be sent before this one ends.
 	sent := eval[int](p, `new Promise((done) => {
 		let sent = 0;
-		hearsay.lab.send = async () => sent++;
+		hearsay.lab.sendTraffic = async () => sent++;
 		setTimeout(() => done(sent), 1200);
 	})`)
 	if sent > 0 {
@@ -97,7 +97,7 @@ func TestAProbeDoesNotCountInTheHeader(t *testing.T) {
 	p.until("the probe's copies", `[...hearsay.store.messages.values()].some((m) => m.probe && m.heard === 4 && m.traced && m.copies > 0)`)
 	p.shows("#figure-peers", "5")
 	p.sleep(time.Second) // the header is written twice a second
-	if got := eval[string](p, `[...document.querySelectorAll("#figure-copies, #list .extra")].map((e) => e.textContent).join()`); got != "1.00,1.00" {
+	if got := eval[string](p, `[...document.querySelectorAll("#figure-copies, #list .extra")].map((e) => e.textContent).join()`); got != "1.00,1" {
 		t.Errorf("the header and the row have %s copies", got)
 	}
 	p.until("my message", `document.getElementById("figure-last").textContent.startsWith("5/5")`)

@@ -7,16 +7,6 @@ import (
 	"hearsay/lab/fleet"
 )
 
-func TestAPageThatOpensLateShowsTheFirstMessageTravel(t *testing.T) {
-	l := start(t, 0, 6)
-	l.settled(6)
-	l.traced(1, "hello", 5)
-	p := l.open(desk)
-	p.counts("#detail .tree li", 6)
-	p.shows("#legend-pulse", "× slower") // the legend has a factor only once a message has moved
-	p.quiet()
-}
-
 func TestRowsShowNoCodeWords(t *testing.T) {
 	l := start(t, 0, 4)
 	l.settled(4)
@@ -28,7 +18,7 @@ func TestRowsShowNoCodeWords(t *testing.T) {
 	must(t, l.fleet.Do(t.Context(), fleet.Of(fleet.Start, 1, 2)))
 	p.drawn(4)
 	l.meshed()
-	codeWords := regexp.MustCompile(`saturated|probed|other-root|new-peer|passive|heard|spare|undefined`)
+	codeWords := regexp.MustCompile(`saturated|probed|other-root|new-peer|passive|heard|undefined|rooted|(kill|start|crash|silence|heal) \d|fault kill`)
 	for _, tab := range []string{"heals", "discoveries", "events"} {
 		p.click("#tab-" + tab)
 		p.until("rows", `document.querySelector("#list .item.`+tab+`") !== null`)

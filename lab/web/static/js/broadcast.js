@@ -40,10 +40,11 @@ export class Broadcast {
 
   #show() {
     $("broadcast").hidden = !this.lab.broadcast;
+    const compares = this.#recent.get("flood").size > 0; // by itself the tree's figure says nothing
     for (const kind of kinds) {
       $("broadcast-" + kind).setAttribute("aria-pressed", String(this.lab.broadcast === kind));
       const copies = copiesOf([...this.#recent.get(kind).values()]);
-      set($("copies-" + kind), copies ? copies.toFixed(1) : "");
+      set($("copies-" + kind), copies && compares ? copies.toFixed(1) : "");
     }
   }
 }

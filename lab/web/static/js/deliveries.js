@@ -2,8 +2,10 @@
 
 import { bar, linear, logarithmic, ruler } from "./axis.js";
 import { el } from "./dom.js";
+import { hueOf } from "./hues.js";
 import { plain, short, span, worded } from "./text.js";
 
+const few = 8; // rows that fit even if each is high
 const wide = 100; // if the last delivery is so many times later than the first, a linear axis hides the early ones
 
 /** deliveries draws an account. scale is {log, toggle}: whether the user wants a logarithmic axis, and how that is changed. */
@@ -19,8 +21,8 @@ export function deliveries(account, nameOf, scale) {
   const indent = Math.min(0.9, 6 / deepest);
   const arrivals = new Map(account.tree.map((t) => [t.peer, t.at_ms]));
   const rows = account.tree.map((t) => row(t, axis, arrivals.get(t.from), indent, nameOf));
-  const box = el("div.waterfall", {}, times.length ? ruler(axis, isWide && toggle) : null, el("ol.tree", { "aria-label": "How the message travelled" }, rows));
-  box.style.setProperty("--name", Math.max(6, deepest * indent + 5) + "em");
+  const box = el(rows.length <= few ? "div.waterfall.few" : "div.waterfall", {}, times.length ? ruler(axis, isWide && toggle) : null, el("ol.tree", { "aria-label": "How the message travelled" }, rows));
+  box.style.setProperty("--name", Math.max(7, deepest * indent + 6) + "em");
   return box;
 }
 
@@ -32,7 +34,7 @@ function row(t, axis, sent, indent, nameOf) {
   const why = [t.why, t.how || !t.depth ? "" : "sender unknown: its span is missing"].filter(Boolean).join("; ");
   return el(
     "li",
-    { "data-peer": t.peer, title: t.from ? `sent by ${short(nameOf(t.from), 30)}` : undefined },
+    { class: hueOf(t.peer), "data-peer": t.peer, title: t.from ? `sent by ${short(nameOf(t.from), 30)}` : undefined },
     name,
     el("span.lane", {}, timed && bar(axis, sent >= 0 ? Math.min(sent, t.at_ms) : t.at_ms, t.at_ms, { message: "eager", read: "unknown" }[t.how] ?? (t.how || "unknown"))),
     el("span.took", {}, t.depth ? span(t.at_ms) : ""),

@@ -4,12 +4,13 @@ import { deliveries } from "./deliveries.js";
 import { aboutPacket } from "./diagram.js";
 import { $, el, fill } from "./dom.js";
 import { fates, lacking } from "./holding.js";
+import { hueOf } from "./hues.js";
 import { clientTable } from "./mqtt.js";
 import { treeUntil } from "./newest.js";
 import { stderrOf } from "./nodes.js";
 import { saidOfOutcome } from "./outcomes.js";
-import { clock, count, dayAndClock, ending, list, plain, short, span, worded } from "./text.js";
-import { isLeaving, nameOfFault, saidOfFault } from "./strip.js";
+import { clock, count, dayAndClock, ending, list, plain, sentence, short, span, worded } from "./text.js";
+import { nameOfFault } from "./strip.js";
 import { effectOf, kindOf, textOf } from "./topics.js";
 import { read, waterfall } from "./waterfall.js";
 
@@ -22,8 +23,8 @@ export class Detail {
   #late = 0;
   #log = false; // the user wants a logarithmic time axis
 
-  constructor(lab, store, dots, route) {
-    Object.assign(this, { lab, store, dots, route, shown: store, box: $("detail") });
+  constructor(lab, store, dots, route, story) {
+    Object.assign(this, { lab, store, dots, route, story, shown: store, box: $("detail") });
     route.addEventListener("change", () => this.#dim());
     lab.addEventListener("info", () => this.hint(), { once: true });
     this.hint();
@@ -50,8 +51,8 @@ export class Detail {
   hint() {
     this.#what = null;
     this.#asked++;
-    this.#fill(el("p.none", {}, this.lab.ofNodes ? "Click a node for its standard error." : "The newest message is shown here. Click a peer or a message for its details."));
-    this.#newest();
+    this.#fill(el("p.none", {}, this.lab.ofNodes ? "Click a node for its standard error." : "Click a peer for its links. The hops of a message appear here too."));
+    this.showNewest();
   }
 
   /** follows reports whether the box may show each frame at which a step stops. */
@@ -66,7 +67,7 @@ export class Detail {
     if (this.#what?.kind === "peer") this.peer(this.#what.id);
     if (this.#what?.kind === "message" && !store.messages.has(this.#what.id)) this.hint(); // it was not said yet
     else if (this.#what?.kind === "message") this.#again();
-    this.#newest();
+    this.showNewest();
   }
 
   /** pick shows what was chosen in a list. */
@@ -74,25 +75,32 @@ export class Detail {
     if (tab === "messages") return this.message(v);
     if (tab === "answers") return this.dots.select([v.peer]);
     if (tab === "events") return v.trace && v.kind !== "fault" ? this.trace(v.trace, v.text) : this.event(v);
-    if (tab === "heals") return v.trace ? this.trace(v.trace, `${this.store.name(v.peer)} heals`, v.fault) : this.heal(v);
+    if (tab === "heals") return v.trace ? this.trace(v.trace, `${this.store.name(v.peer)} looks for a new link`, v.fault) : this.heal(v);
     return this.trace(v.trace, `${this.store.name(v.peer)} finds ${v.found}`);
   }
 
   /** changed shows again what has changed meanwhile. */
   changed(batch) {
     const w = this.#what;
-    if (batch.messages?.length) this.#newest();
+    if (batch.messages?.length || batch.faults?.length) this.showNewest();
+    // A peer that has died while it was shown has no links to list, so the steps of its fault take their place.
+    const fatal = w?.kind === "peer" && w.ran && !this.store.peers.get(w.id)?.alive && batch.faults?.find((f) => f.traced && f.peers.includes(w.id));
+    if (fatal && this.#until === Infinity && !this.lab.ofNodes) return void this.trace(fatal.trace, nameOfFault(fatal));
     if (w?.kind === "message" && (batch.peers || batch.cut || batch.grid || batch.messages?.some((m) => m.n === w.id))) this.#again();
     if (w?.kind === "peer" && (batch.links || batch.gone || batch.peers)) this.peer(w.id);
     if (w?.kind === "fault" && batch.faults?.some((f) => f.n === w.id)) this.fault(this.store.faults.get(w.id));
   }
 
-  /** #newest shows the newest message, as long as nothing was chosen. */
-  #newest() {
+  /** showNewest shows the newest message, or the steps of a fault that came after it, as long as nothing was chosen. */
+  showNewest() {
     this.#late ||= setTimeout(() => {
       this.#late = 0;
       const m = this.shown.last("messages");
-      if (m && (!this.#what || this.#what.newest) && this.#what?.id !== m.n) this.message(m, true);
+      if (this.#what && !this.#what.newest) return;
+      const f = this.#until === Infinity && this.story.fault;
+      if (f?.traced && !(m?.at > f.at)) {
+        if (this.#what?.id !== f.trace) this.trace(f.trace, nameOfFault(f), 0, true);
+      } else if (m && this.#what?.id !== m.n) this.message(m, true);
     }, 500);
   }
 
@@ -152,7 +160,7 @@ export class Detail {
     const byRound = a.missing.filter((x) => x.by_round).length;
     if (byRound) words.push(`; its value came to ${count(byRound, "more peer")} when tables were compared`);
     if (a.saved) words.push("; acknowledged after the sync");
-    return [el("h2", {}, short(textOf(a), 80)), this.#topic(a), kindOf(a) ? el("p.about", {}, kindOf(a)) : null, a.now ? el("p.fate" + (a.now === "gone" ? ".bad" : ""), {}, this.lab.ofNodes ? "Gone: every node that had it has ended." : fates[a.now].sentence) : null, el("p" + (a.missing.length ? ".bad" : ""), {}, words.join(" ").replaceAll(" ;", ";")), a.note ? el("p.note", {}, plain(a.note)) : null];
+    return [el("h2", {}, short(textOf(a), 80)), a.id === this.store.welcome.greeting ? null : [this.#topic(a), kindOf(a) ? el("p.about", {}, kindOf(a)) : null], a.now ? el("p.fate" + (a.now === "gone" ? ".bad" : ""), {}, this.lab.ofNodes ? "Gone: every node that had it has ended." : fates[a.now].sentence) : null, el("p" + (a.missing.length ? ".bad" : ""), {}, words.join(" ").replaceAll(" ;", ";")), a.note ? el("p.note", {}, plain(a.note)) : null];
   }
 
   #topic(a) {
@@ -180,35 +188,31 @@ export class Detail {
   }
 
   #traceLink(trace, title) {
-    if (!trace) return null;
-    const jaeger = this.lab.jaeger(trace);
-    return el(
-      "p.trace",
-      {},
-      "trace ",
-      el("code", {}, trace),
-      " ",
-      el("button", { type: "button", onclick: () => this.trace(trace, title) }, "spans"),
-      jaeger ? [" ", el("a", { href: jaeger, target: "_blank", rel: "noopener noreferrer" }, "in Jaeger ↗")] : null,
-    );
+    return trace ? el("p.trace", {}, el("button", { type: "button", onclick: () => this.trace(trace, title) }, "spans"), " ", this.#traceAddress(trace)) : null;
   }
 
-  async trace(trace, title, fault) {
-    this.#what = { kind: "trace", id: trace };
+  /** #traceAddress leads to Jaeger's page. Without one it is the trace's ID, to look up elsewhere. */
+  #traceAddress(trace) {
+    const href = this.lab.jaeger(trace);
+    return href ? el("a", { href, title: "trace " + trace, target: "_blank", rel: "noopener noreferrer" }, "in Jaeger ↗") : ["trace ", el("code", {}, trace)];
+  }
+
+  async trace(trace, title, fault, newest = false) {
+    this.#what = { kind: "trace", id: trace, newest };
     const asked = ++this.#asked;
-    const jaeger = this.lab.jaeger(trace);
     const f = this.store.faults.get(fault);
     const head = [
       el("h2", {}, short(title, 80)),
-      el("p", {}, el("code", {}, trace), jaeger ? [" ", el("a", { href: jaeger, target: "_blank", rel: "noopener noreferrer" }, "in Jaeger ↗")] : null),
-      f ? el("p", {}, "caused by ", el("button", { type: "button", onclick: () => this.fault(f) }, f.what)) : null,
+      f ? el("p", {}, "the cause: ", el("button", { type: "button", onclick: () => this.fault(f) }, short(nameOfFault(f), 60))) : null,
     ];
+    const foot = el("p.trace", {}, this.#traceAddress(trace));
+    const hue = (name) => hueOf([...this.store.peers.values()].find((p) => p.name === name)?.number);
     this.#fill(head, el("p.none", {}, "…"));
     try {
       const t = await this.lab.trace(trace);
-      if (asked === this.#asked) this.#fill(head, waterfall(read(t), (id, name) => this.trace(id, name)));
+      if (asked === this.#asked) this.#fill(head, waterfall(read(t), (id, name) => this.trace(id, name), hue), foot);
     } catch (e) {
-      if (asked === this.#asked) this.#fill(head, el("p.bad", {}, e.message));
+      if (asked === this.#asked) this.#fill(head, el("p.bad", {}, e.message), foot);
     }
   }
 
@@ -221,15 +225,15 @@ export class Detail {
   event(e) {
     this.#what = { kind: "event", id: e.n };
     this.#asked++;
-    this.#fill(el("h2", {}, e.peer ? short(this.store.name(e.peer), 40) : "The lab"), el("p", {}, clock(e.at, 3) + "  " + plain(e.text)));
-    const fault = [...this.store.faults.values()].find((f) => e.kind === "fault" && Math.abs(f.at - e.at) < 1 && f.what === e.text);
+    this.#fill(el("h2", {}, e.peer ? short(this.store.name(e.peer), 40) : "The lab"), el("p", {}, clock(e.at, 3) + "  " + plain(e.title || e.text)));
+    const fault = this.store.faults.get(e.fault);
     if (fault) this.fault(fault);
   }
 
   heal(h) {
     this.#what = { kind: "heal", id: h.n };
     this.#asked++;
-    this.#fill(el("h2", {}, short(this.store.name(h.peer), 40) + " heals"), el("p", {}, `lost a link; ${saidOfOutcome(h.outcome)} after ${span(h.took_ms)}`), el("p.none", {}, "Its span has not arrived."));
+    this.#fill(el("h2", {}, short(this.store.name(h.peer), 40) + " looks for a new link"), el("p", {}, `lost a link; ${saidOfOutcome(h.outcome)} after ${span(h.took_ms)}`), el("p.none", {}, "Its span has not arrived."));
   }
 
   fault(f) {
@@ -237,16 +241,16 @@ export class Detail {
     this.#asked++;
     const heals = f.heals.map((n) => this.store.heals.get(n)).filter(Boolean);
     this.#fill(
-      el("h2", {}, (isLeaving(f) ? "" : "Fault: ") + short(nameOfFault(f), 60)),
+      el("h2", {}, short(nameOfFault(f), 60)),
       el("p", {}, clock(f.at, 3) + (f.peers.length ? `, on ${list(f.peers)}` : "")),
-      this.lab.ofNodes ? null : el("p", {}, saidOfFault(f) || "it has had no effect yet"),
+      this.lab.ofNodes ? null : el("p", {}, sentence(plain(f.text)) || "It has had no effect yet."),
       heals.length ? el("h3", {}, "Searches for a new link") : null,
       el(
         "ul.others",
         {},
-        heals.map((h) => el("li", {}, `${short(this.store.name(h.peer), 30)}: ${saidOfOutcome(h.outcome)} after ${span(h.took_ms)} `, h.trace ? el("button", { type: "button", onclick: () => this.trace(h.trace, this.store.name(h.peer) + " heals", f.n) }, "spans") : null)),
+        heals.map((h) => el("li", {}, `${short(this.store.name(h.peer), 30)}: ${saidOfOutcome(h.outcome)} after ${span(h.took_ms)} `, h.trace ? el("button", { type: "button", onclick: () => this.trace(h.trace, this.store.name(h.peer) + " looks for a new link", f.n) }, "spans") : null)),
       ),
-      f.traced ? this.#traceLink(f.trace, f.what) : null,
+      f.traced ? this.#traceLink(f.trace, nameOfFault(f)) : null,
     );
   }
 
@@ -255,7 +259,7 @@ export class Detail {
     if (!p) return this.hint();
     const same = this.#what?.kind === "peer" && this.#what.id === n;
     if (same && this.box.matches(":active")) return; // a button that is being pressed must be there when it is let go
-    this.#what = { kind: "peer", id: n };
+    this.#what = { kind: "peer", id: n, ran: p.alive || (same && this.#what.ran) };
     this.#asked++;
     const links = [...this.shown.links.values()].filter((l) => l.from === n || l.to === n);
     const state = !p.alive ? ending(p) : p.paused ? "paused" : "runs";
@@ -264,7 +268,7 @@ export class Detail {
     if (this.lab.ofNodes) return this.#fill(el("h2", {}, p.name), el("p", {}, words.join(", ") + (p.run > 1 ? `; run ${p.run}` : "")), stderrOf(n));
     if (!p.root && p.follows && p.alive) words.push("follows " + short(this.store.name(p.follows), 30));
     this.#fill(
-      el("h2", {}, short(p.name, 63)),
+      el("h2", { class: hueOf(n) }, short(p.name, 63)),
       el("p", {}, words.join(", ") + (p.run > 1 ? `; run ${p.run}` : "")),
       el("p.dim", {}, [p.addr, p.id && el("code", {}, p.id)].filter(Boolean).flatMap((x, i) => (i ? ["  ", x] : [x]))),
       links.length ? this.#links(n, links) : el("p.none", {}, "no links"),

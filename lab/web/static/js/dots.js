@@ -2,6 +2,7 @@
 
 import { $, el, set } from "./dom.js";
 import { holdings } from "./holding.js";
+import { hueOf } from "./hues.js";
 import { ringUpTo } from "./layout.js";
 import { clientCount } from "./mqtt.js";
 import { placeTags } from "./tags.js";
@@ -45,6 +46,7 @@ export class Dots extends EventTarget {
     const places = layout.places;
     this.box.style.setProperty("--r", layout.radius + "px");
     this.box.classList.toggle("small", layout.radius < 9);
+    this.box.classList.toggle("standing", standing.size > 0);
     for (const [n, b] of this.#buttons) {
       if (!places.has(n)) {
         b.button.remove();
@@ -79,12 +81,21 @@ export class Dots extends EventTarget {
     return changed;
   }
 
+  /** showSaid marks a message's publisher, and puts a text beside it. Peer 0 marks none. */
+  showSaid(peer, text) {
+    for (const [n, b] of this.#buttons) {
+      b.button.classList.toggle("speaks", n === peer);
+      set(b.said, n === peer ? text : "");
+    }
+  }
+
   /** showTags moves each peer's tags off the ways that are drawn. */
   showTags(layout, ways) {
     const tagged = [...this.#buttons].filter(([, b]) => b.tags.textContent);
     const sizes = new Map(tagged.map(([n, b]) => [n, { width: b.tags.offsetWidth, height: b.tags.offsetHeight }]));
     for (const [n, box] of placeTags(sizes, layout, ways)) {
       const b = this.#buttons.get(n);
+      b.tags.classList.toggle("left", box.left + box.width / 2 < b.x);
       b.tags.style.transform = `translate(${(box.left - b.x).toFixed(1)}px, ${(box.top - b.y).toFixed(1)}px)`;
     }
   }
@@ -97,12 +108,13 @@ export class Dots extends EventTarget {
     const clients = el("span.clients");
     const signs = el("span.signs");
     const condition = el("span.condition");
-    const tags = el("span.tags", {}, signs, name, condition, value, badge, clients);
-    const button = el("button.dot", { type: "button", "data-n": n, "aria-pressed": "false" }, el("span.disc"), number, tags);
+    const said = el("span.said");
+    const tags = el("span.tags", {}, signs, name, condition, value, badge, clients, said);
+    const button = el("button", { type: "button", class: "dot " + hueOf(n), "data-n": n, "aria-pressed": "false" }, el("span.disc"), number, tags);
     // In the order of their numbers, which is the order of the Tab key.
     const after = [...this.#buttons.keys()].filter((m) => m > n).sort((a, b) => a - b)[0];
     this.box.insertBefore(button, after ? this.#buttons.get(after).button : null);
-    return { button, tags, signs, condition, name, badge, value, clients, x: NaN, y: NaN, look: "" };
+    return { button, tags, signs, condition, name, badge, value, clients, said, x: NaN, y: NaN, look: "" };
   }
 
   #move(b, p) {

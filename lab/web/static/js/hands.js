@@ -1,8 +1,8 @@
 // What a person does to the mesh: say something, break something, mend it.
 
+import { Commands } from "./commands.js";
 import { $, el, fill, set } from "./dom.js";
 import { label, plain, short, worded } from "./text.js";
-import { nameOfFault, saidOfFault } from "./strip.js";
 
 // The buttons of the selected peers: name, key, the fault, what else it says, whether it ends a peer, and which peers it is for.
 const buttons = [
@@ -20,11 +20,12 @@ const buttons = [
 export class Hands extends EventTarget {
   #toggle = new Map();
   #past = false;
-  #watching = 0; // the fault whose aftermath is told
+  #fault = 0; // the number of the newest fault, which the headline tells of
 
   constructor(lab, store, dots) {
     super();
     Object.assign(this, { lab, store, dots });
+    this.commands = new Commands(lab, store);
     for (const b of buttons) {
       const e = el("button", { type: "button", id: "do-" + b.what, title: b.title, onclick: () => this.befall(b.what) }, b.what);
       this.#toggle.set(b.what, e);
@@ -43,7 +44,7 @@ export class Hands extends EventTarget {
     $("heal").addEventListener("click", () => this.heal());
     $("more").addEventListener("click", () => this.more());
     dots.addEventListener("select", () => this.show());
-    lab.addEventListener("another", () => (this.#watching = 0)); // which counts its faults from 1
+    lab.addEventListener("another", () => (this.#fault = 0)); // which counts its faults from 1
   }
 
   /** past has nothing be done while the past is looked at. */
@@ -61,12 +62,12 @@ export class Hands extends EventTarget {
     const only = this.lab.info?.why ?? "";
     document.body.classList.toggle("watching", Boolean(only) || !this.lab.info);
     document.body.classList.toggle("mute", Boolean(this.lab.info && !this.lab.info.token));
-    $("only").hidden = !only;
-    set($("only"), plain(only));
     this.#speakers();
     const chosen = [...this.dots.selected].map((n) => this.store.peers.get(n)).filter(Boolean);
+    this.commands.show(chosen);
     set($("selected"), chosen.length === 1 ? short(chosen[0].name, 16) : worded(`${chosen.length} peers`));
     document.body.classList.toggle("choosing", chosen.length > 0);
+    document.body.classList.toggle("alone", this.store.peers.size < 2);
     document.body.classList.toggle("past", this.#past);
     // A button is there when a selected peer can take it. If the lab cannot make its fault, it says why.
     for (const b of buttons) {
@@ -187,36 +188,25 @@ export class Hands extends EventTarget {
     if (why) return this.tell(why, true);
     try {
       this.tell("");
+      const before = this.#fault;
       const o = await change();
-      if (!$("outcome").textContent) this.tell(o.text); // else the mesh has got over it already, which says more
+      if (this.#fault === before) this.tell(o.text); // else the headline tells of it already, and says more
     } catch (e) {
       this.tell(e.message, true);
     }
   }
 
-  tell(text, bad = false, trace = null) {
+  tell(text, bad = false) {
     $("outcome").classList.toggle("bad", bad);
-    fill($("outcome"), text ? plain(text) : null, trace && [" ", trace]);
+    set($("outcome"), text ? plain(this.commands.shorten(text)) : "");
   }
 
-  /** #traceOf leads to a fault's trace: in the details, and in Jaeger's page. */
-  #traceOf(f) {
-    if (!f.traced) return null;
-    const href = this.lab.jaeger(f.trace);
-    return [
-      el("button", { type: "button", onclick: () => this.dispatchEvent(new CustomEvent("trace", { detail: f })) }, "its trace"),
-      href ? [" ", el("a", { href, target: "_blank", rel: "noopener noreferrer" }, "in Jaeger ↗")] : null,
-    ];
-  }
-
-  /** faults tells how the mesh takes what was done, as it becomes known. */
-  faults(list_) {
-    for (const f of list_ ?? []) {
-      if (f.n < this.#watching) continue;
-      this.#watching = f.n;
-      const how = saidOfFault(f);
-      if (how) this.tell(`${short(nameOfFault(f), 36)}: ${how}`, false, this.#traceOf(f));
-    }
+  /** faults takes those that have changed. A new one replaces the lab's last answer, since the headline tells of it. */
+  faults(list) {
+    const newest = Math.max(...(list ?? []).map((f) => f.n));
+    if (newest <= this.#fault || this.lab.ofNodes) return;
+    this.#fault = newest;
+    this.tell("");
   }
 
   suggest() {

@@ -152,8 +152,13 @@ export class Lab extends EventTarget {
     return fault === "send" && this.info?.token ? "" : this.info?.why || (this.info?.cannot[fault] ?? "");
   }
 
+  /** send publishes what a person has typed. Its first words become the title of its trace. */
   send(from, text, topic = "", keep = false) {
-    return this.#post("/api/send", { from: String(from), text, topic, keep, no_wait: true });
+    return this.#post("/api/send", { from: String(from), text, topic, keep, no_wait: true, title: true });
+  }
+
+  sendTraffic(from, text) {
+    return this.#post("/api/send", { from: String(from), text, no_wait: true, background: true });
   }
 
   fault(request) {
@@ -214,9 +219,14 @@ export class Lab extends EventTarget {
     return ask("/api/lessons");
   }
 
-  /** jaeger is a trace's address in Jaeger's page: that of a real Jaeger, or the lab's own copy. Without either it is empty. */
+  /** jaegerPage is the address of a real Jaeger, or of the lab's own copy of its page. Without either it is empty. */
+  get jaegerPage() {
+    return this.info?.jaeger || this.#tracePage || "";
+  }
+
+  /** jaeger is a trace's address in that page. */
   jaeger(trace) {
-    const page = this.info?.jaeger || this.#tracePage;
+    const page = this.jaegerPage;
     if (!page) return "";
     const { scenario, seed } = this.#about;
     const lesson = scenario ? `/lesson/${encodeURIComponent(scenario)}/${encodeURIComponent(seed)}` : "";

@@ -266,18 +266,18 @@ function turn(c, spots, home) {
 /** size is a dot's radius, for so many of them. */
 function size(n, w, h) {
   const room = Math.sqrt((w * h) / Math.max(1, n));
-  return Math.max(6, Math.min(19, room * 0.145, Math.min(w, h) * 0.055));
+  return Math.max(6, Math.min(n > ringUpTo ? 19 : 32, room * 0.145, Math.min(w, h) * 0.068));
 }
 
 /** rings are places on ellipses in a cell: as few as there is room for, the outermost first. */
 function rings(n, c, radius) {
-  const pad = radius * 2.1 + 6;
+  const pad = radius + Math.min(radius * 1.1, 22) + 6;
   const cx = c.x + c.w / 2;
   const cy = c.y + c.h / 2;
   let rx = Math.max(0, c.w / 2 - pad);
   let ry = Math.max(0, c.h / 2 - pad);
   // A ring that is much wider than high has its dots stand close at its ends.
-  rx = Math.min(rx, ry * 1.75);
+  rx = Math.min(rx, ry * (n > 8 ? 1.75 : 1.35));
   ry = Math.min(ry, rx * 1.75);
   if (n === 1) return { at: [{ x: cx, y: cy }], rx: 0, ry: 0 };
   if (n <= 4) {

@@ -2,7 +2,8 @@
 
 import { $, el, fill, set } from "./dom.js";
 import { fates } from "./holding.js";
-import { saidOfOutcome, saidOfReason, saidOfSource } from "./outcomes.js";
+import { hueOf } from "./hues.js";
+import { saidOfKind, saidOfOutcome, saidOfReason, saidOfSource } from "./outcomes.js";
 import { copiesOf, nameOfFault } from "./strip.js";
 import { clock, list, plain, short, span, worded } from "./text.js";
 import { matches, textOf, wrongFilter } from "./topics.js";
@@ -38,7 +39,7 @@ const ofPeers = { messages: ["expired", "kept values", "transient", "the lab's p
 
 // The titles of the columns, by the names of the cells.
 const titles = {
-  messages: { at: "time", who: "from", text: "topic and text", cover: "got it", took: "took", extra: "copies" },
+  messages: { at: "time", who: "from", text: "message", cover: "got it", took: "took", extra: "copies" },
   answers: { at: "time", who: "node", text: "answer" },
   events: { at: "time", kind: "kind", who: "peer", text: "what happened" },
   discoveries: { at: "time", who: "peer", text: "found", cover: "outcome", took: "took" },
@@ -157,7 +158,10 @@ export class Lists extends EventTarget {
     this.#asked = 0;
     if (panels.includes(this.tab)) return;
     const store = this.#from;
-    $("filters").hidden = !store.order[this.tab].length;
+    // One row needs no filter, unless a filter hides it.
+    const isFiltered = $("filter").value || $("topics").value || $("kind").selectedIndex > 0 || !store.last(this.tab);
+    $("filters").hidden = store.order[this.tab].length < (isFiltered ? 1 : 2);
+    $("columns").hidden = !store.order[this.tab].length;
     const what = $("filter").value.toLowerCase();
     const keep = kinds[this.tab][$("kind").value] ?? (() => true);
     const topics = this.tab === "messages" ? $("topics").value : "";
@@ -217,23 +221,24 @@ export class Lists extends EventTarget {
 
   messages(m) {
     const all = m.heard >= m.owed;
+    const greets = m.id === this.#store.welcome.greeting; // how the lab keeps it from readers is no news
     const fate = this.#shown.fates.get(m.n);
     const took = m.expired ? "expired" : m.took_ms >= 0 ? span(m.took_ms) : "";
     return [
       { name: "at", text: clock(m.at) },
-      { name: "who", text: m.probe ? "lab" : short(m.name, 20) },
-      { name: "topic", text: plain(m.topic), class: m.kept ? "kept" : "" },
-      { name: "text", text: (m.transient ? "(transient) " : "") + short(textOf(m), 160), class: fate === "replaced" ? "replaced" : "" },
+      { name: "who", text: m.probe ? "lab" : short(m.name, 20), class: m.probe ? "" : hueOf(m.from) },
+      { name: "topic", text: greets ? "" : plain(m.topic), class: m.kept ? "kept" : "" },
+      { name: "text", text: (m.transient && !greets ? "(transient) " : "") + short(textOf(m), 160), class: fate === "replaced" ? "replaced" : "" },
       { name: "cover", text: m.owed ? `${m.heard}/${m.owed}` : "–", class: all ? "" : "bad" },
       { name: "took", text: fate ? fates[fate].label : took, class: (fate ? fate === "gone" : m.expired) ? "bad" : "" },
-      { name: "extra", text: m.traced && m.heard ? copiesOf([m]).toFixed(2) : "" },
+      { name: "extra", text: m.traced && m.heard ? copiesOf([m]).toFixed(2).replace(".00", "") : "" },
     ];
   }
 
   answers(a) {
     return [
       { name: "at", text: clock(a.at, 1) },
-      { name: "who", text: short(this.#store.name(a.peer), 20) },
+      { name: "who", text: short(this.#store.name(a.peer), 20), class: hueOf(a.peer) },
       { name: "text", text: plain(a.text) },
     ];
   }
@@ -242,9 +247,9 @@ export class Lists extends EventTarget {
     const who = e.peer ? short(this.#store.name(e.peer), 20) : e.peers?.length ? list(e.peers) : "";
     return [
       { name: "at", text: clock(e.at, 1) },
-      { name: "kind", text: e.kind, class: "is-" + e.kind.replace(/[^a-z-]/g, "") },
-      { name: "who", text: e.kind === "fault" ? "lab" : who },
-      { name: "text", text: plain(e.text) },
+      { name: "kind", text: saidOfKind(e.kind), class: "is-" + e.kind.replace(/[^a-z-]/g, "") },
+      { name: "who", text: e.kind === "fault" ? "lab" : who, class: hueOf(e.peer) },
+      { name: "text", text: plain(e.title || e.text) },
     ];
   }
 
@@ -252,7 +257,7 @@ export class Lists extends EventTarget {
     const why = d.outcome === "linked" ? "" : saidOfReason(d.why); // a reason implies that there is no link
     return [
       { name: "at", text: clock(d.at, 1) },
-      { name: "who", text: short(this.#store.name(d.peer), 20) },
+      { name: "who", text: short(this.#store.name(d.peer), 20), class: hueOf(d.peer) },
       { name: "text", text: `${short(d.found, 40)} ${saidOfSource(d.by)}` },
       { name: "cover", text: why || saidOfOutcome(d.outcome) },
       { name: "took", text: span(d.took_ms) },
@@ -263,8 +268,8 @@ export class Lists extends EventTarget {
     const f = this.#store.faults.get(h.fault);
     return [
       { name: "at", text: clock(h.at, 1) },
-      { name: "who", text: short(this.#store.name(h.peer), 20) },
-      { name: "text", text: (h.lost.length ? `lost ${h.lost.map((n) => short(n, 20)).join(", ")}` : "lost a link") + (f ? ` after “${nameOfFault(f)}”` : "") },
+      { name: "who", text: short(this.#store.name(h.peer), 20), class: hueOf(h.peer) },
+      { name: "text", text: (h.lost.length ? `lost ${h.lost.map((n) => short(n, 20)).join(", ")}` : "lost a link") + (f ? ` after ${short(nameOfFault(f), 60)}` : "") },
       { name: "cover", text: saidOfOutcome(h.outcome) },
       { name: "took", text: span(h.took_ms) },
     ];
@@ -272,9 +277,9 @@ export class Lists extends EventTarget {
 }
 
 const nothing = {
-  messages: "No message yet. Type one below the picture, and press send.",
-  answers: "No answer yet. Press send, below the picture.",
+  messages: "No message yet.",
+  answers: "No answer yet.",
   events: "Nothing has happened yet.",
   discoveries: "No peer has found another yet, or its trace has not arrived.",
-  heals: "Nothing had to heal yet. Click a peer, and press kill.",
+  heals: "No peer has lost a link yet.",
 };

@@ -1,12 +1,15 @@
 // The page: what is shown where, and who tells whom of changes.
 
+import { adviceOf } from "./advice.js";
 import { Broadcast } from "./broadcast.js";
 import { Detail } from "./detail.js";
 import { Diagram } from "./diagram.js";
 import { $, set } from "./dom.js";
 import { Dots } from "./dots.js";
+import { repeatGreeting } from "./encore.js";
 import { Flights } from "./flights.js";
 import { Hands } from "./hands.js";
+import { Headline } from "./headline.js";
 import { keys } from "./keys.js";
 import { Kinds } from "./kinds.js";
 import { Lab } from "./lab.js";
@@ -24,7 +27,8 @@ import { Run } from "./run.js";
 import { Scene } from "./scene.js";
 import { StateGrid, saidOfTopic, valuesAt } from "./state.js";
 import { Store } from "./store.js";
-import { Strip } from "./strip.js";
+import { Story } from "./story.js";
+import { Strip, nameOfFault } from "./strip.js";
 import { plain, short, span, worded } from "./text.js";
 import { Toolbar } from "./toolbar.js";
 import { Traffic } from "./traffic.js";
@@ -40,10 +44,12 @@ const replay = new Replay(lab, now);
 const kinds = new Kinds(dots);
 const flights = new Flights({ lab, replay, kinds, store: now });
 const newest = new Newest(lab, replay);
-const scene = new Scene($("stage"), $("links"), $("moves"), { layout, dots, route, replay, flights, newest });
+const story = new Story();
+const scene = new Scene($("stage"), $("links"), $("moves"), { layout, dots, route, replay, flights, newest, story });
 const strip = new Strip($("figures"));
+const headline = new Headline(lab);
 const lists = new Lists(now);
-const detail = new Detail(lab, now, dots, route);
+const detail = new Detail(lab, now, dots, route, story);
 const hands = new Hands(lab, now, dots);
 const toolbar = new Toolbar({ scene, layout, route, dots });
 const traffic = new Traffic(lab, now, hands);
@@ -70,8 +76,7 @@ for (const store of [now, replay.store]) {
   });
 }
 
-// A lab in a terminal sends its first message before the page is open. The page then shows that message travel, once.
-now.addEventListener("state", () => setTimeout(() => replay.live && now.messages.size === 1 && scene.repeat(now.last("messages")), 700), { once: true });
+repeatGreeting(now, story, scene);
 
 /** refresh writes everything around the picture, at most ten times a second: nobody reads faster. */
 let refreshing = 0;
@@ -81,7 +86,8 @@ function refresh() {
 
 function write() {
   refreshing = 0;
-  strip.show(shown(), shown().last("messages"));
+  tellStory();
+  strip.show(shown(), shown().last("messages"), story.covers(shown().last("messages")));
   hands.suggest();
   lists.redraw();
   toolbar.show();
@@ -98,6 +104,19 @@ function write() {
   scene.redraw();
 }
 
+/** tellStory writes what the picture is about, and what to try next. Lessons and nodes have their own words. */
+function tellStory() {
+  const tells = !lab.inLesson && !lab.ofNodes;
+  const changed = tells ? story.update(shown(), replay.live ? replay.newest : replay.at) : story.clear();
+  if (changed) {
+    scene.redraw();
+    detail.showNewest();
+  }
+  headline.show(shown(), story, route.account);
+  $("advice").hidden = !tells || !lab.connected;
+  if (replay.live) set($("advice-text"), adviceOf(lab, now, story));
+}
+
 let realTime = true; // as the picture shows it
 replay.addEventListener("shown", refresh);
 route.addEventListener("change", refresh);
@@ -106,7 +125,7 @@ pace.addEventListener("step", () => {
   flights.ask();
 });
 flights.addEventListener("trouble", (e) => hands.tell("The frames cannot be shown: " + e.detail, true));
-hands.addEventListener("trace", (e) => detail.trace(e.detail.trace, e.detail.what));
+headline.addEventListener("trace", (e) => detail.trace(e.detail.trace, nameOfFault(e.detail)));
 
 /** values shows one topic in the picture, or what nodes have answered. */
 function values() {
@@ -152,6 +171,9 @@ now.addEventListener("change", (e) => {
 let sent = ""; // its ID, until the stream tells of it
 hands.addEventListener("sent", (e) => {
   sent = traffic.on || route.account ? e.detail : "";
+  story.typed = e.detail;
+  // The details turn to its hops, unless the user is looking at a running peer.
+  if (!sent && !lab.ofNodes && ![...dots.selected].some((n) => now.peers.get(n)?.alive)) dots.select([]);
   selectSent();
 });
 
@@ -170,11 +192,14 @@ route.addEventListener("change", () => {
 lab.addEventListener("connection", connection);
 lab.addEventListener("info", () => {
   document.title = `${lab.info.name} · hearsay lab`;
+  $("jaeger").href = lab.jaegerPage;
+  $("jaeger").hidden = !lab.jaegerPage;
   connection();
 });
 lab.addEventListener("another", () => {
   replay.goLive();
   layout.clear();
+  story.clear();
   dots.select([]);
   detail.hint();
   scene.show(now);
@@ -252,6 +277,6 @@ setInterval(() => {
 }, 500);
 
 // For whoever measures the page from outside.
-window.hearsay = { scene, layout, store: now, lab, replay, route, pace, kinds, flights };
+window.hearsay = { scene, layout, story, store: now, lab, replay, route, pace, kinds, flights };
 
 lab.open();

@@ -4,6 +4,8 @@ import { plain } from "./text.js";
 
 const outcomes = new Map([
   ["saturated", "no peer left to dial"],
+  ["linked", "new link"],
+  ["alone", "no neighbor left"],
   ["relinked", "linked later"],
   ["heard", "not linked"],
   ["probed", "not linked"],
@@ -33,6 +35,17 @@ const sources = new Map([
   ["root", "(the root)"],
   ["key", "(for a new key)"],
 ]);
+
+// The kinds of events. A peer also reports "healed" when it has found no peer to dial.
+const kinds = new Map([
+  ["healed", "relinking"],
+  ["rooted", "new root"],
+  ["link-up", "new link"],
+  ["link-down", "lost link"],
+  ["out-of-reach", "no answer"],
+]);
+
+export const saidOfKind = (kind) => kinds.get(kind) ?? plain(kind);
 
 export const saidOfOutcome = (outcome) => outcomes.get(outcome) ?? plain(outcome);
 

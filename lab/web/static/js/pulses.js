@@ -3,8 +3,8 @@
 
 import { along } from "./curve.js";
 
-const wave = 1000; // ms in which a message's first run over the mesh is shown
-const least = 200; // ms that a pulse takes over a link at least, or nobody sees it
+const wave = 1500; // ms in which a message's first run over the mesh is shown
+const least = 320; // ms that a pulse takes over a link at least, or nobody sees it
 const slowest = 3000; // how much a time is stretched at most
 const together = 300; // deliveries that are shown at one time; of more, those of the newest messages
 const lateBy = 250; // ms after which a delivery is no part of the first run: it is shown when we hear of it
@@ -16,7 +16,7 @@ const glow = 650; // ms that a peer glows that has got one
 const stiller = matchMedia("(prefers-reduced-motion: reduce)");
 
 export class Pulses {
-  slowed = 0; // by how much the newest message is slowed down
+  leading = 0; // the number of the message whose path grows behind its pulses
   #shown = new Map(); // by message: {m, at: Map(peer → when it is shown to have it), base, stretch, done: Set(peer), first}
   #flying = []; // {from, to, start, end, how, number}
 
@@ -27,6 +27,24 @@ export class Pulses {
   clear() {
     this.#shown.clear();
     this.#flying = [];
+  }
+
+  /** moving reports whether a message is on its way. */
+  get moving() {
+    return this.#flying.length > 0;
+  }
+
+  /** repeat shows a message once more. Its path is drawn already, and stays. */
+  repeat(m, now) {
+    this.#shown.delete(m.n);
+    this.add(m, now);
+    this.#shown.get(m.n).repeated = true;
+  }
+
+  /** awaited are the peers that a message is still seen to travel to. */
+  awaited(number, now) {
+    if (stiller.matches || this.#shown.get(number)?.repeated) return [];
+    return this.#flying.filter((f) => f.number === number && now < f.end).map((f) => f.to);
   }
 
   /** add shows what is new of a message. */
@@ -46,7 +64,7 @@ export class Pulses {
 
   /** hop shows some deliveries on their way, all at once: a step of the selected message. */
   hop(arrows, now) {
-    for (const { from, to, how } of arrows) this.#flying.push({ from, to, start: now, end: now + 2 * least, how: how[0], number: Infinity });
+    for (const { from, to, how } of arrows) this.#flying.push({ from, to, start: now, end: now + least, how: how[0], number: Infinity });
   }
 
   #plan(s, m, now) {
@@ -59,7 +77,6 @@ export class Pulses {
       s.stretch = Math.min(slowest, wave / run);
       s.base = now;
       s.at.set(m.from, now);
-      this.slowed = m.took_ms < 0 ? 0 : s.stretch; // without the time of publication there is no factor
     }
     let again = true;
     while (again) {
@@ -106,7 +123,7 @@ export class Pulses {
       const s = shape(f.from, f.to);
       if (!s) continue;
       if (stiller.matches) this.#still(g, s, color);
-      else this.#fly(g, s, f, now, color);
+      else this.#fly(g, s, f, now, color, colors.panel);
     }
     return this.#flying.length > 0 || this.#waiting(now);
   }
@@ -115,10 +132,10 @@ export class Pulses {
   #glow(g, n, t, color) {
     const p = this.layout.places.get(n);
     if (!p || t < 0) return;
-    g.globalAlpha = 0.65 * (1 - t);
+    g.globalAlpha = 0.5 * (1 - t);
     g.fillStyle = color;
     g.beginPath();
-    g.arc(p.x, p.y, this.layout.radius * (1 + 0.95 * Math.sqrt(t)), 0, 2 * Math.PI);
+    g.arc(p.x, p.y, this.layout.radius * (1 + 0.8 * Math.sqrt(t)), 0, 2 * Math.PI);
     g.fill();
     g.globalAlpha = 1;
   }
@@ -138,12 +155,12 @@ export class Pulses {
     g.stroke();
   }
 
-  #tail(g, s, t, r) {
+  #tail(g, s, t, r, whole) {
     g.lineCap = "round";
-    g.lineWidth = r;
-    g.globalAlpha = 0.35;
+    g.lineWidth = whole ? r * 0.5 : r;
+    g.globalAlpha = whole ? 1 : 0.35;
     g.beginPath();
-    const end = Math.max(0, t - 0.22);
+    const end = whole ? 0 : Math.max(0, t - 0.22);
     for (let i = 0; i <= 6; i++) {
       const p = along(s, end + ((t - end) * i) / 6);
       i ? g.lineTo(p.x, p.y) : g.moveTo(p.x, p.y);
@@ -152,11 +169,13 @@ export class Pulses {
     g.globalAlpha = 1;
   }
 
-  #fly(g, s, f, now, color) {
+  #fly(g, s, f, now, color, rim) {
     const t = (now - f.start) / (f.end - f.start);
     const r = Math.max(3, this.layout.radius * 0.36);
     g.strokeStyle = g.fillStyle = color;
-    if (this.#flying.length < tailed) this.#tail(g, s, t, r);
+    const leads = f.number === this.leading;
+    const isDrawn = leads && this.#shown.get(f.number)?.repeated; // a tail would cover the path's labels
+    if (this.#flying.length < tailed && !isDrawn) this.#tail(g, s, t, r, leads);
     const p = along(s, t);
     g.beginPath();
     // Not by colour alone: what was grafted is a diamond, what was caught up on a square.
@@ -167,6 +186,11 @@ export class Pulses {
       g.lineTo(p.x - r * 1.4, p.y);
     } else if (f.how === "c") g.rect(p.x - r, p.y - r, 2 * r, 2 * r);
     else g.arc(p.x, p.y, r, 0, 2 * Math.PI);
+    g.closePath();
+    // The rim sets it off against an arrow of its own colour.
+    g.strokeStyle = rim;
+    g.lineWidth = r * 0.5;
+    g.stroke();
     g.fill();
   }
 }

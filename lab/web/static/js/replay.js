@@ -3,13 +3,16 @@
 import { $, el, fill } from "./dom.js";
 import { clock, plain, short } from "./text.js";
 import { Store } from "./store.js";
-import { isLeaving, nameOfFault } from "./strip.js";
+import { isLeaving, mends, nameOfFault } from "./strip.js";
 
 const most = 10 * 60 * 1000; // that the lab keeps
 const least = 10 * 1000;
 const piece = 60; // seconds that are asked for at once
 
-const mends = (fault) => isLeaving(fault) || ["heal", "resume", "start", "scale"].includes(fault.kind);
+const isHarmless = (fault) => isLeaving(fault) || mends(fault);
+
+// What a mark is called where its fault's title has no room.
+const shortNames = { kill: "killed", crash: "died", stop: "stopped", start: "started", pause: "paused", resume: "resumed", silence: "out of reach", partition: "cut", isolate: "cut off", heal: "repaired" };
 
 export class Replay extends EventTarget {
   live = true;
@@ -223,13 +226,13 @@ export class Replay extends EventTarget {
     const style = getComputedStyle(c);
     const marks = [...this.now.faults.values()].map((fault) => ({ fault, x: width * (1 - (this.newest - fault.at) / this.reach) })).filter((m) => m.x >= 0);
     for (const { fault, x } of marks) {
-      g.fillStyle = style.getPropertyValue(mends(fault) ? "--new" : "--dying");
+      g.fillStyle = style.getPropertyValue(isHarmless(fault) ? "--new" : "--dying");
       g.fillRect(Math.min(width - 2, x), 0, 2, height);
     }
     this.#label(marks, width);
   }
 
-  /** #label names the marks, the newest first. A label that would cover another is cut to its first word, or left out. */
+  /** #label names the marks, the newest first. A label that would cover another is cut to a word, or left out. */
   #label(marks, width) {
     const box = $("mark-labels");
     const letter = parseFloat(getComputedStyle(box).fontSize) * 0.62;
@@ -237,8 +240,8 @@ export class Replay extends EventTarget {
     let free = width; // up to here
     for (const [i, { fault, x }] of [...marks.entries()].reverse()) {
       const roomy = x - (marks[i - 1]?.x ?? -Infinity) > 30 * letter;
-      const word = isLeaving(fault) ? "left" : short(fault.what.split(" ")[0], 12);
-      for (const text of roomy ? [short(nameOfFault(fault), 24), word] : [word]) {
+      const word = isLeaving(fault) ? "left" : (shortNames[fault.kind] ?? short(fault.kind, 12));
+      for (const text of roomy && nameOfFault(fault).length <= 26 ? [plain(nameOfFault(fault)), word] : [word]) {
         const needs = letter * text.length + 4;
         const left = Math.max(0, Math.min(roomy ? x - 2 : x - needs / 2, free - needs)); // it stays above its mark
         if (left + needs > free || left + needs < Math.min(x, width)) continue;
@@ -250,7 +253,7 @@ export class Replay extends EventTarget {
     const look = JSON.stringify(labels.map((l) => [l.fault.at, l.text]));
     if (look !== this.#labelled) {
       this.#labelled = look;
-      const button = ({ fault, text }) => el("button" + (mends(fault) ? ".mends" : ""), { type: "button", title: `${clock(fault.at, 1)} ${plain(nameOfFault(fault))}`, onclick: () => this.stopAt(fault.at) }, text);
+      const button = ({ fault, text }) => el("button" + (isHarmless(fault) ? ".mends" : ""), { type: "button", title: `${clock(fault.at, 1)} ${plain(nameOfFault(fault))}`, onclick: () => this.stopAt(fault.at) }, text);
       fill(box, labels.map(button));
     }
     labels.forEach((l, i) => (box.children[i].style.left = l.left + "px"));

@@ -4,10 +4,16 @@
 import { key } from "./store.js";
 import { along, curve } from "./curve.js";
 import { ringUpTo } from "./layout.js";
+import { cross, drawLabels, head, oneWayHead, reverse, trace } from "./pen.js";
 import { Pulses } from "./pulses.js";
+import { Story } from "./story.js";
+import { short } from "./text.js";
+import { textOf } from "./topics.js";
 
 export const newFor = 2600; // ms that a link looks new
 const stillEvery = 66; // ms between two drawings of what rests, which is most of the work
+const mendAfter = 700; // ms that a fault's broken links are seen alone: new ones really follow within milliseconds
+const mendFor = 600; // ms in which such a new link grows from the peer that dialled
 const goneFor = 1900; // ms that a lost one is still seen
 
 const stiller = matchMedia("(prefers-reduced-motion: reduce)");
@@ -19,10 +25,11 @@ export class Scene {
   #asked = 0;
   #stillAt = -Infinity; // when what rests was drawn last
   #fresh = 0; // links that look new
+  #awaited = []; // the peers to which the story's message is still seen to travel
   #colors = null;
 
-  constructor(stage, still, moving, { layout, dots, route, replay, flights, newest }) {
-    Object.assign(this, { stage, still, moving, layout, dots, route, replay, flights, newest });
+  constructor(stage, still, moving, { layout, dots, route, replay, flights, newest, story = new Story() }) {
+    Object.assign(this, { stage, still, moving, layout, dots, route, replay, flights, newest, story });
     flights.addEventListener("change", () => this.#ask());
     newest.addEventListener("change", () => this.redraw());
     this.pulses = new Pulses(layout);
@@ -54,7 +61,7 @@ export class Scene {
   /** repeat shows a message on its way that has arrived already. */
   repeat(m) {
     if (!m || !this.#animates(m)) return;
-    this.pulses.add(m, performance.now());
+    this.pulses.repeat(m, performance.now());
     this.#ask();
   }
 
@@ -87,7 +94,7 @@ export class Scene {
       this.#colors = {
         eager: c("--eager"), lazy: c("--lazy"), fresh: c("--new"), dying: c("--dying"), pulse: c("--pulse"), graft: c("--graft"),
         catchup: c("--catch-up"), paper: c("--paper"), parts: [0, 1, 2, 3, 4, 5].map((i) => c("--part-" + i)), dim: c("--dim"),
-        duplicate: c("--duplicate"),
+        duplicate: c("--duplicate"), panel: c("--panel"), has: c("--has"), accent: c("--accent"), font: c("--sans"),
       };
     }
     return this.#colors;
@@ -102,15 +109,39 @@ export class Scene {
     this.#ask();
   }
 
-  /** #animates reports whether a message is shown on its way. Others would distract from a selected one. */
+  /** #animates reports whether a message is shown on its way. Others would distract from a selected one, and probes from their fault. */
   #animates(m) {
     const selected = this.route.account;
-    return this.replay.realTime && (!selected || (selected.id === m.id && this.route.whole));
+    return this.replay.realTime && (selected ? selected.id === m.id && this.route.whole : !m.probe);
   }
 
   /** standing is how the peers stand to the selected message, or else to the newest. */
   standing() {
     return this.route.account ? this.route.peers() : this.newest.peers(this.store);
+  }
+
+  /** arrows are those of the selected message, or else the path of the story's. While time is slow, frames take its place. */
+  arrows() {
+    return this.route.account ? this.route.arrows() : this.replay.realTime ? this.story.path : [];
+  }
+
+  /** broken are the links that the story's fault broke. A selected message has the picture to itself. */
+  broken() {
+    return this.route.account ? [] : [...this.story.broken.values()];
+  }
+
+  /** isNew reports whether a link is marked as one that came after the story's fault. */
+  isNew(l) {
+    return !this.route.account && this.story.isNew(l);
+  }
+
+  /** #isYoung reports whether a link belongs on the canvas of what moves. */
+  #isYoung(l, now) {
+    return now - l.born < (!this.isNew(l) ? newFor : stiller.matches ? 0 : this.#growsAfter + mendFor);
+  }
+
+  get #growsAfter() {
+    return this.story.broken.size ? mendAfter : 0;
   }
 
   redraw() {
@@ -128,8 +159,10 @@ export class Scene {
     this.frames++;
     if (this.layout.arrange(this.store, now)) this.#dirty = true;
     const drifting = this.layout.step(now);
+    this.#followPulses(now);
     if (drifting || (this.#dirty && now - this.#stillAt >= stillEvery)) {
       this.dots.show(this.store, this.layout, this.standing(), Boolean(this.route.account));
+      this.#showSaid();
       this.#drawStill(now, drifting);
       this.#dirty = drifting; // what was left out is drawn when the dots rest
       this.#stillAt = now;
@@ -138,14 +171,41 @@ export class Scene {
     if (drifting || moving || this.#dirty || this.layout.pending) this.#ask();
   }
 
+  /** #showSaid marks the publisher of the story's message, with the text if the ring has room for that. */
+  #showSaid() {
+    const m = this.pulses.leading ? this.story.message : null;
+    const isOneRing = this.layout.kind === "ring" && this.layout.cells.length === 0;
+    const fits = isOneRing && this.width > 560 && this.store.peers.size <= ringUpTo;
+    this.dots.showSaid(m?.from ?? 0, m && fits ? short(textOf(m), 20) : "");
+  }
+
+  /** #followPulses has each arrow of the story's path appear when the message is seen to arrive. */
+  #followPulses(now) {
+    const leads = !this.route.account && this.arrows().length > 0;
+    this.pulses.leading = leads ? this.story.message.n : 0;
+    const awaited = leads ? this.pulses.awaited(this.story.message.n, now) : [];
+    if (awaited.length !== this.#awaited.length) {
+      this.#dirty = true;
+      if (this.store.peers.size <= ringUpTo) this.#stillAt = -Infinity;
+    }
+    this.#awaited = awaited;
+  }
+
   #drawStill(now, drifting) {
     const g = this.still.getContext("2d");
     g.clearRect(0, 0, this.width, this.height);
     this.#drawParts(g);
     const order = { lazy: 0, half: 1, eager: 2, dying: 3 };
+    const arrows = this.arrows().filter((a) => !this.#awaited.includes(a.to));
+    const covered = new Set(arrows.filter((a) => a.how !== "duplicate").map((a) => key(a.from, a.to)));
     const list = [];
+    const fresh = [];
     for (const l of this.store.links.values()) {
-      if (now - l.born < newFor) continue;
+      if (this.#isYoung(l, now) || (l.state === "up" && covered.has(key(l.from, l.to)))) continue;
+      if (this.isNew(l)) {
+        fresh.push(l);
+        continue;
+      }
       if (drifting && look(l) === "lazy" && this.store.links.size > 100) continue; // dotted lines take most of a frame
       const shape = this.#shape(l.from, l.to);
       if (shape) list.push([look(l), l, shape]);
@@ -158,32 +218,74 @@ export class Scene {
     }
     list.sort((a, b) => order[a[0]] - order[b[0]]);
     for (const [how, l, shape] of list) this.#line(g, how, shape, this.#strength(l), l.push);
+    for (const l of this.broken()) this.#broken(g, l);
+    for (const l of fresh) this.#mended(g, l, 1);
     g.globalAlpha = 1;
-    this.#drawRoute(g);
-    if (!drifting) this.dots.showTags(this.layout, this.#ways());
+    this.#drawRoute(g, arrows);
+    this.#drawLabels(g, arrows, fresh);
+    if (!drifting || this.store.peers.size <= ringUpTo) this.dots.showTags(this.layout, this.#ways());
+  }
+
+  /** #weight scales the width of lines with the size of the dots. */
+  get #weight() {
+    return Math.max(0.6, Math.min(1.75, this.layout.radius / 16));
+  }
+
+  #broken(g, l) {
+    const s = this.#shape(l.from, l.to);
+    // The many links across a cut would hide its sides.
+    if (s) this.#line(g, "dying", s, this.#strength(l) * (this.layout.cells.length > 1 || this.story.broken.size > 12 ? 0.45 : 1));
+  }
+
+  /** #mended draws a part of a link that came after the story's fault. */
+  #mended(g, l, part) {
+    const s = this.#shape(l.from, l.to);
+    if (!s || part <= 0) return;
+    g.strokeStyle = this.colors.fresh;
+    g.lineCap = "round";
+    g.globalAlpha = 0.2 * this.#strength(l);
+    g.lineWidth = 8 * this.#weight;
+    trace(g, s, part);
+    g.globalAlpha = this.#strength(l);
+    g.lineWidth = 2.6 * this.#weight;
+    g.setLineDash(l.eager ? [] : [0.1, 4.4 * this.#weight]);
+    trace(g, s, part);
+    g.setLineDash([]);
+  }
+
+  /** #drawLabels names the hops and the new links, if there are few. */
+  #drawLabels(g, arrows, fresh) {
+    if (this.store.peers.size > ringUpTo) return;
+    const c = this.colors;
+    const label = ({ from, to }, text, color) => ({ shape: this.#shape(from, to), text, color });
+    const colorOf = (a) => (a.how === "catch-up" ? c.catchup : c.has);
+    const hops = arrows.filter((a) => a.how !== "duplicate" && Number.isFinite(a.hop)).map((a) => label(a, "hop " + a.hop, colorOf(a)));
+    const links = fresh.length > 4 ? [] : fresh.map((l) => label(l, "new link", c.accent));
+    const crosses = this.broken().map((l) => this.#shape(l.from, l.to)).filter(Boolean).map((s) => along(s, 0.5));
+    const size = (this.layout.radius > 24 ? 13 : 11) * this.layout.scale;
+    drawLabels(g, [...hops, ...links].filter((l) => l.shape), crosses, { size, font: c.font, ink: c.panel });
   }
 
   /** #ways are the links and the arrows of the selected message, and whether each has arrowheads. */
   #ways() {
     const way = ({ from, to }, heads) => ({ from, to, heads, shape: this.#shape(from, to) });
-    const links = [...this.store.links.values()].map((l) => way(l, l.eager));
-    return [...links, ...this.route.arrows().map((a) => way(a, true))].filter((w) => w.shape);
+    const links = [...this.store.links.values(), ...this.broken()].map((l) => way(l, l.eager ?? true));
+    return [...links, ...this.arrows().map((a) => way(a, true))].filter((w) => w.shape);
   }
 
-  /** #drawRoute draws an arrow for each copy of the selected message, from its sender to its receiver. */
-  #drawRoute(g) {
+  /** #drawRoute draws an arrow for each copy of a message, from its sender to its receiver. */
+  #drawRoute(g, arrows) {
     const c = this.colors;
     const small = this.layout.radius < 12;
-    const arrows = this.route.arrows();
     g.lineCap = "butt";
     for (const a of arrows) {
       const s = this.#shape(a.from, a.to);
       if (!s) continue;
       const duplicate = a.how === "duplicate";
-      const size = duplicate ? (small ? 6 : 9) : small ? 9 : 13;
+      const size = duplicate ? (small ? 6 : 9) : small ? 9 : 12 * this.#weight;
       g.globalAlpha = duplicate && arrows.length > 50 ? 0.28 : 1;
       g.strokeStyle = g.fillStyle = { duplicate: c.duplicate, grafted: c.graft, "catch-up": c.catchup }[a.how] ?? c.pulse;
-      g.lineWidth = duplicate ? 1.2 : small ? 2.2 : 3.2;
+      g.lineWidth = duplicate ? 1.2 : small ? 2.2 : 3 * this.#weight;
       g.setLineDash({ grafted: [9, 3], "catch-up": [4, 3] }[a.how] ?? []);
       trace(g, s, Math.max(0.1, 1 - (size * 0.7) / Math.hypot(s.b.x - s.a.x, s.b.y - s.a.y)));
       head(g, s, size);
@@ -193,9 +295,9 @@ export class Scene {
   }
 
   #strength(l) {
-    if (this.store.peers.has(this.pointed)) return l.from === this.pointed || l.to === this.pointed ? 1 : 0.14;
+    if (this.store.peers.get(this.pointed)?.alive) return l.from === this.pointed || l.to === this.pointed ? 1 : 0.14;
     // In the tree layout the links across the tree would hide it.
-    const across = this.layout.parents.size > ringUpTo && l.state === "up" && !this.layout.isBranch(l.from, l.to);
+    const across = this.layout.parents.size > ringUpTo && l.state === "up" && !this.layout.isBranch(l.from, l.to) && !this.isNew(l);
     if (this.route.account) return across ? 0.15 : 0.3;
     if (this.chosen.has(l.from) || this.chosen.has(l.to)) return 1;
     const living = [...this.chosen].some((n) => this.store.peers.get(n)?.alive);
@@ -234,14 +336,14 @@ export class Scene {
     switch (how) {
       case "eager":
         g.strokeStyle = g.fillStyle = c.eager;
-        g.lineWidth = small ? 1.1 : 1.7;
+        g.lineWidth = small ? 1.1 : 2 * this.#weight;
         break;
       case "lazy":
         g.strokeStyle = g.fillStyle = c.lazy;
-        g.lineWidth = small ? 1 : 1.5;
+        g.lineWidth = small ? 1 : Math.max(1.5, 1.3 * this.#weight);
         // Round dots are prettier, and dear where there are thousands.
         if (many < 60) g.lineCap = "round";
-        g.setLineDash(many < 60 ? [0.1, 5] : [1.6, small ? 3.4 : 4.4]);
+        g.setLineDash(many < 60 ? [0.1, Math.max(5, 4 * this.#weight)] : [1.6, small ? 3.4 : 4.4]);
         break;
       case "half":
         g.strokeStyle = g.fillStyle = c.lazy;
@@ -250,13 +352,13 @@ export class Scene {
         break;
       default:
         g.strokeStyle = g.fillStyle = c.dying;
-        g.lineWidth = 1.8;
-        g.setLineDash([6, 5]);
+        g.lineWidth = Math.max(1.8, 1.4 * this.#weight);
+        g.setLineDash([7, 6]);
     }
     trace(g, s);
     g.setLineDash([]);
-    if (how === "dying") cross(g, s, c.dying);
-    else if (how === "eager") heads(g, s, push, this.layout.radius < 12 ? 5.5 : 8.5);
+    if (how === "dying") cross(g, s, c.dying, this.#weight);
+    else if (how === "eager") oneWayHead(g, s, push, 9 * this.#weight);
   }
 
   /** #drawMoving draws what comes, goes and travels, and says whether there is any. */
@@ -268,9 +370,13 @@ export class Scene {
     let fresh = 0;
     for (const l of this.store.links.values()) {
       const age = now - l.born;
-      if (age >= newFor) continue;
+      if (!this.#isYoung(l, now)) continue;
       moving = true;
       fresh++;
+      if (this.isNew(l)) {
+        this.#mended(g, l, Math.min(1, (age - this.#growsAfter) / mendFor));
+        continue;
+      }
       const s = this.#shape(l.from, l.to);
       if (!s) continue;
       if (l.state === "dying") {
@@ -280,31 +386,27 @@ export class Scene {
       const shine = stiller.matches ? 1 : 1 - Math.max(0, (age - newFor * 0.6) / (newFor * 0.4));
       g.globalAlpha = this.#strength(l);
       g.strokeStyle = g.fillStyle = shine > 0.02 ? c.fresh : c.eager;
-      g.lineWidth = 1.7 + 2.6 * shine;
+      g.lineWidth = 2 * this.#weight + 2 * shine;
       g.lineCap = "round";
       trace(g, s, stiller.matches ? 1 : Math.min(1, age / 260));
-      if (l.eager) heads(g, s, l.push, 8.5 + 3 * shine);
+      if (l.eager) oneWayHead(g, s, l.push, 9 * this.#weight + 3 * shine);
     }
     // Those that are no longer new are drawn with the links that rest.
     const aged = fresh < this.#fresh;
     this.#fresh = fresh;
-    if (aged) this.#dirty = true;
+    if (aged) {
+      this.#dirty = true;
+      if (this.story.fault) this.#stillAt = -Infinity; // else a new link would blink between the canvases
+    }
     for (const [k, l] of this.#gone) {
       const age = now - l.at;
       const s = this.#shape(l.from, l.to);
-      if (age > goneFor || !s || this.store.links.has(k)) {
+      if (age > goneFor || !s || this.store.links.has(k) || this.story.broken.has(k)) {
         this.#gone.delete(k);
         continue;
       }
       moving = true;
-      g.globalAlpha = 1 - Math.pow(age / goneFor, 3);
-      g.strokeStyle = c.dying;
-      g.lineWidth = 2;
-      g.lineCap = "butt";
-      g.setLineDash([6, 5]);
-      trace(g, s);
-      g.setLineDash([]);
-      cross(g, s, c.dying);
+      this.#line(g, "dying", s, 1 - Math.pow(age / goneFor, 3));
     }
     g.globalAlpha = 1;
     if (this.pulses.draw(g, now, c, (a, b) => this.#shape(a, b))) moving = true;
@@ -331,50 +433,3 @@ export class Scene {
 
 /** look is how a link is drawn. */
 const look = (l) => (l.state === "dying" ? "dying" : l.state === "half" ? "half" : l.eager ? "eager" : "lazy");
-
-function trace(g, s, part = 1) {
-  g.beginPath();
-  g.moveTo(s.a.x, s.a.y);
-  if (part >= 1) {
-    g.quadraticCurveTo(s.mid.x, s.mid.y, s.b.x, s.b.y);
-  } else {
-    for (let i = 1; i <= 12; i++) {
-      const p = along(s, (i / 12) * part);
-      g.lineTo(p.x, p.y);
-    }
-  }
-  g.stroke();
-}
-
-const reverse = (s) => ({ ...s, a: s.b, b: s.a });
-
-/** heads draws an arrowhead at each end of a link to which the other end pushes messages. */
-function heads(g, s, push, size) {
-  if (push[0]) head(g, s, size);
-  if (push[1]) head(g, reverse(s), size);
-}
-
-function head(g, s, size) {
-  const a = Math.atan2(s.b.y - s.mid.y, s.b.x - s.mid.x);
-  const wing = 0.42;
-  g.beginPath();
-  g.moveTo(s.b.x, s.b.y);
-  g.lineTo(s.b.x - size * Math.cos(a - wing), s.b.y - size * Math.sin(a - wing));
-  g.lineTo(s.b.x - size * Math.cos(a + wing), s.b.y - size * Math.sin(a + wing));
-  g.closePath();
-  g.fill();
-}
-
-function cross(g, s, color) {
-  const p = along(s, 0.5);
-  const r = 5;
-  g.strokeStyle = color;
-  g.lineWidth = 2.4;
-  g.lineCap = "round";
-  g.beginPath();
-  g.moveTo(p.x - r, p.y - r);
-  g.lineTo(p.x + r, p.y + r);
-  g.moveTo(p.x + r, p.y - r);
-  g.lineTo(p.x - r, p.y + r);
-  g.stroke();
-}

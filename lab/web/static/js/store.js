@@ -28,6 +28,7 @@ export class Store extends EventTarget {
     this.fates = new Map(); // by number: what has become of a message that no living peer has
     this.tables = null; // the peers' values
     this.pace = null; // of a simulator
+    this.welcome = {}; // what the first view links to and suggests
     this.services = new Map(); // by number: the key-value stores that nodes use, as peers
     this.latest = {}; // by node: its last answer
     for (const k of Object.keys(most)) this[k] = new Map();
@@ -89,10 +90,11 @@ export class Store extends EventTarget {
     }
   }
 
-  #held({ grid, tables, pace, workload }) {
+  #held({ grid, tables, pace, workload, welcome }) {
     if (workload) this.#workload(workload);
     this.tables = tables ?? this.tables;
     this.pace = pace ?? this.pace;
+    this.welcome = welcome ?? this.welcome;
     if (!grid) return;
     this.grid = grid;
     this.fates = new Map(Object.entries(grid.now ?? {}).flatMap(([fate, numbers]) => numbers.map((n) => [n, fate])));

@@ -3,7 +3,7 @@
 import { el, set } from "./dom.js";
 import { fates } from "./holding.js";
 import { readsOf, sumOf } from "./reads.js";
-import { ranges, span, worded } from "./text.js";
+import { span, worded } from "./text.js";
 
 export class Strip {
   workload = ""; // of a user's own nodes
@@ -13,8 +13,8 @@ export class Strip {
     this.cells = {};
     this.names = {};
     for (const [k, title] of [
-      ["peers", "peers"], ["links", "links"], ["parts", "parts"], ["last", "last message"], ["copies", "copies"],
-      ["lost", "lost"], ["expired", "expired"], ["gone", "gone"], ["healed", "healed in"], ["sum", "added"], ["reads", "read"],
+      ["peers", "peers"], ["links", "links"], ["parts", "parts"], ["last", "last message"], ["copies", "copies per peer"],
+      ["lost", "lost"], ["expired", "expired"], ["gone", "gone"], ["sum", "added"], ["reads", "read"],
     ]) {
       const dd = el("dd", { id: "figure-" + k });
       this.cells[k] = dd;
@@ -26,12 +26,11 @@ export class Strip {
     this.cells.gone.parentElement.title = "messages that no peer has any more, since all that had them have ended";
     this.cells.gone.parentElement.className = "bad";
     for (const k of ["gone", "sum", "reads"]) this.cells[k].parentElement.hidden = true;
-    this.cells.healed.parentElement.title = "from the last fault until messages flowed again";
     this.cells.last.parentElement.title = "how many peers have the newest message, of those that should, and how long it took; the lab's probes are skipped";
   }
 
-  /** show shows a store's figures; m is the newest message of that time. */
-  show(store, m) {
+  /** show shows a store's figures; m is the newest message of that time. told says that its figures are no news. */
+  show(store, m, told) {
     const f = store.figures;
     if (!f) return;
     for (const k of ["peers", "links", "parts"]) {
@@ -52,23 +51,17 @@ export class Strip {
       this.cells[k].title = unsure ? `the lab lost count: it missed ${f.untold} events` : this.cells[k].parentElement.title;
       this.cells[k].parentElement.classList.toggle("bad", f[k] > 0 && !unsure);
     }
-    this.cells.parts.parentElement.classList.toggle("bad", f.parts > 1);
-    const cut = f.parts > 1 && store.cut.length > 1;
-    this.cells.parts.parentElement.title = !f.meshed ? f.why : cut ? "the network is cut, and each side is a mesh" : "one mesh, and every peer has two neighbors";
+    this.cells.parts.parentElement.classList.add("bad");
+    this.cells.parts.parentElement.title = !f.meshed ? f.why : "the network is cut, and each side is a mesh";
     const fate = store.fates.get(m?.n);
     set(this.cells.last, m?.died ? "died" : fate ? fates[fate].label : m?.owed ? `${m.heard}/${m.owed}` + (m.took_ms >= 0 ? " in " + span(m.took_ms) : "") : "–");
     this.cells.last.parentElement.classList.toggle("bad", Boolean(m) && (m.heard < m.owed || fate === "gone"));
     const traced = newestTraced(store);
     const copies = traced ? copiesOf([traced]) : f.rmr + 1; // without traces, the peers' counters give an average
     set(this.cells.copies, copies > 0 ? copies.toFixed(2) : "–");
-    set(this.names.healed, cut ? "each side healed in" : "healed in");
-    const healed = f.recovered_ms ?? f.healed_ms; // A replay of an earlier release has only the second.
-    set(this.cells.healed, span(healed));
-    // A figure that has nothing to say leaves its room to the others.
-    this.cells.healed.parentElement.hidden = !(healed >= 0);
-    this.cells.expired.parentElement.hidden = !f.expired;
-    this.cells.last.parentElement.hidden = !m;
-    this.cells.copies.parentElement.hidden = !m;
+    // A figure is shown only while it has something to say.
+    const says = { links: f.links > 0 || f.peers > 1, parts: f.parts > 1, last: Boolean(m?.owed || m?.died || fate) && !told, copies: Boolean(m) && copies > 1, lost: f.lost > 0, expired: f.expired > 0 };
+    for (const [k, shown] of Object.entries(says)) this.cells[k].parentElement.hidden = !shown;
     if (this.workload) this.#showNodes(store);
   }
 
@@ -91,7 +84,7 @@ export class Strip {
     cell("last", "last value", "how many of the other nodes list the newest value, and how long that took");
     cell("copies", "copies", "how often a node got the newest value: 1 is the least");
     cell("gone", "gone", "values that no node has any more, since all that had them have ended");
-    cell("lost", "lacking", "values that living nodes do not list now, once for each node", { text: String(missing), bad: missing > 0, shown: this.workload === "broadcast" });
+    cell("lost", "lacking", "values that living nodes do not list now, once for each node", { text: String(missing), bad: missing > 0, shown: this.workload === "broadcast" && missing > 0 });
     cell("sum", "added", "the sum of the adds that nodes have acknowledged", { text: sumOf(store), bad: false, shown: counts });
     cell("reads", "read", "the lowest and the highest of the nodes' last reads", { text: least === most ? String(most) : `${least} to ${most}`, bad: least !== most, shown: counts && reads.length > 0 });
   }
@@ -111,7 +104,8 @@ export function copiesOf(messages) {
 /** isLeaving reports whether a fault is only that peers said goodbye. Their neighbors link anew, but nothing has failed. */
 export const isLeaving = (f) => f.kind === "stop" && Boolean(f.observed || f.leave);
 
-export const nameOfFault = (f) => (isLeaving(f) ? `${ranges(f.peers)} left` : f.what);
+/** mends reports whether a fault brings peers or links back. */
+export const mends = (f) => ["heal", "resume", "start", "scale"].includes(f.kind);
 
-/** saidOfFault tells of a fault and how the mesh took it, in a sentence. */
-export const saidOfFault = (f) => f.text ?? "";
+/** nameOfFault says what happened. A replay of an earlier release has only the command. */
+export const nameOfFault = (f) => f.title || f.what;

@@ -20,6 +20,9 @@ export function short(s, most) {
   return all.length > most ? all.slice(0, most - 1).join("") + "…" : all.join("");
 }
 
+/** sentence begins a text with a capital, unless that is a peer's name, and ends it with a period. */
+export const sentence = (text) => text && text.replace(/^[a-z](?=[a-z]*[ ,;:])/, (first) => first.toUpperCase()).replace(/([^.…])$/, "$1.");
+
 /** span is a duration in milliseconds: 0.4 ms, 11 ms, 4.2 s, 9 min 51 s. */
 export function span(ms) {
   if (!(ms >= 0)) return "–";

@@ -42,7 +42,7 @@ export class Traffic {
     this.#peer = peer;
     this.#busy.add(peer);
     try {
-      await this.lab.send(peer, this.lab.workload === "g-counter" ? "1" : "traffic " + ++this.#sent);
+      await this.lab.sendTraffic(peer, this.lab.workload === "g-counter" ? "1" : "traffic " + ++this.#sent);
     } catch (e) {
       this.hands.tell("background traffic: " + e.message, true);
     }

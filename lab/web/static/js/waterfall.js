@@ -36,25 +36,32 @@ function nameOf(resource) {
   return instance.endsWith(suffix) ? instance.slice(0, -suffix.length) : instance;
 }
 
-/** waterfall shows spans; open is called for a span's link to another trace. */
-export function waterfall(spans, open) {
+/** waterfall shows spans; open is called for a span's link to another trace. hueOf gives the color of a peer's name. */
+export function waterfall(spans, open, hueOf) {
   const start = Math.min(...spans.map((s) => s.start_us));
   const end = Math.max(...spans.map((s) => s.end_us), start + 1);
   // The name of each step in a fault's trace contains its peer, so these rows need no column for the peer.
   const steps = spans.filter(stepOf).length;
-  const rows = tree(spans).slice(0, most);
+  const rows = withoutCommand(tree(spans)).slice(0, most);
   const axis = linear((end - start) / 1000);
   const ids = new Set(spans.map((s) => s.id));
   const absent = new Set(spans.map((s) => s.parent).filter((id) => id && !ids.has(id)));
   const took = span((end - start) / 1000);
   const size = steps ? count(steps, "step") : `${count(spans.length, "span")} of ${count(new Set(spans.map((s) => s.who)).size, "peer")}`;
   const cells = steps ? stepCells : spanCells;
-  const line = ([s, depth]) => row(s, cells(s, depth, start, axis), open);
+  const line = ([s, depth]) => row(s, cells(s, depth, start, axis), open, hueOf(s.who));
   return [
     absent.size ? el("p.bad", {}, `The lab does not have ${count(absent.size, "parent span")} of this trace. Times count from the first span that it has.`) : null,
     el("p.dim", {}, `${size} in ${took}` + (spans.length > most ? `; the first ${most}` : "")),
     el("div.waterfall." + (steps ? "of-steps" : "of-spans"), {}, ruler(axis), el("ol.tree.spans", { "aria-label": "Spans" }, rows.map(line))),
   ];
+}
+
+/** withoutCommand leaves out the span "fault kill" and its like. The span above it says the same in plain words. */
+function withoutCommand(rows) {
+  const isCommand = ([s, depth]) => depth === 1 && s.name.startsWith("fault ");
+  if (!rows.some(isCommand)) return rows;
+  return rows.filter((row) => !isCommand(row)).map(([s, depth]) => [s, Math.max(0, depth - 1)]);
 }
 
 function spanCells(s, depth, start, axis) {
@@ -73,11 +80,11 @@ function stepCells(s, depth, start, axis) {
   const { "hearsay.reason": reason, "hearsay.outcome": outcome } = s.attributes;
   const why = saidOfReason(s.error || reason);
   const failed = s.error || (outcome && outcome !== "linked");
-  const name = el(depth ? "span.step" : "b.step", {}, plain(s.name), why ? el("span.dim", {}, ` (${why})`) : null);
+  const name = el(depth ? "span.step" : "b.step", {}, plain(why ? s.name.replace(` (${reason})`, "") : s.name), why ? el("span.dim", {}, ` (${why})`) : null);
   name.style.paddingLeft = Math.max(0, depth - 1) + "em"; // a dial stands beneath the loss that caused it
   return [
     name,
-    lane(s, start, axis, failed ? "failed" : kind({ name: stepOf(s) || s.name })),
+    lane(s, start, axis, failed ? "failed" : kind({ name: stepOf(s) || "fault" })),
     el("span.took", { title: "from the fault until this was over" }, span((s.end_us - start) / 1000)),
   ];
 }
@@ -87,12 +94,13 @@ const stepOf = (s) => String(s.attributes["hearsay.step"] ?? "");
 
 const lane = (s, start, axis, classes) => el("span.lane", {}, bar(axis, (s.start_us - start) / 1000, (s.end_us - start) / 1000, classes));
 
-function row(s, cells, open) {
+function row(s, cells, open, hue) {
   const more = el("dl.more", { hidden: true });
   const toggle = el(
-    "button.line",
+    "button",
     {
       type: "button",
+      class: "line " + hue,
       "aria-expanded": "false",
       onclick: () => {
         more.hidden = !more.hidden;

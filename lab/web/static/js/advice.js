@@ -1,0 +1,29 @@
+// The one line that says what to try next. It names only what this page can do.
+
+import { short } from "./text.js";
+
+/** adviceOf returns the line for the present state of a lab. */
+export function adviceOf(lab, store, story) {
+  const sends = !lab.why("send");
+  const breaks = !lab.why("kill");
+  const peers = [...store.peers.values()];
+  const running = peers.filter((p) => p.alive);
+  const send = sends ? "Send a message" : "Publish a message at any peer";
+
+  if (!running.length) return breaks && peers.length ? "Click a peer, and press start." : "Start some peers.";
+  if (running.length === 1) return breaks ? "Press “add a peer”, and watch the two find each other." : "Start another peer, and watch the two find each other.";
+  if (store.cut.length > 1) {
+    if (story.fault || !breaks) return `${send}, and see which peers get it.`;
+    return "Press heal, and watch the other side catch up.";
+  }
+  if (!store.last("messages")) return `${send}, and watch it reach every peer.`;
+  if (story.fault) return `${send}, and see which path it takes now.`;
+
+  const killed = [...store.faults.values()].some((f) => ["kill", "crash"].includes(f.kind));
+  if (killed) return breaks ? "Press cut to split the network, and send a message." : "Open the lessons, and step through the protocol.";
+  const suggested = running.find((p) => p.number === store.welcome.victim);
+  const victim = suggested ? short(suggested.name, 24) : "a peer";
+  if (breaks) return `Click ${victim} and kill it. Then watch its neighbors.`;
+  if (store.welcome.kill_prefix) return `Click ${victim} for the command that kills it. Then watch its neighbors.`;
+  return `End ${victim} yourself. Then watch its neighbors.`;
+}
