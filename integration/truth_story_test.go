@@ -27,6 +27,15 @@ func TestTheLabTellsTheTruthWithoutTheSocket(t *testing.T) {
 	a.perform(dockerStep{verb: scaleDown, peers: []int{firstPeers}, scale: firstPeers - 1})
 	a.perform(dockerStep{verb: scaleUp, peers: []int{firstPeers}, scale: firstPeers})
 
+	// A peer is killed while the collector is down. The address in the log must open later.
+	a.do("stop", "otel-collector")
+	logged := a.labLog()
+	a.docker.must(t, "docker", "kill", a.container(2))
+	awaitLogLine(t, func() string { return strings.TrimPrefix(a.labLog(), logged) }, "without peer-2")
+	awaitLogLine(t, a.labLog, "does not answer")
+	a.do("start", "otel-collector")
+	a.settle(dockerStep{verb: "kill", peers: []int{2}}, logged)
+
 	// A peer starts while no other runs.
 	a.do("stop", "peer")
 	awaitLogLine(t, a.labLog, "no other peer was running")

@@ -17,7 +17,7 @@ type Welcome struct {
 // Welcome calls change to fill in fields of State.Welcome. It must not call the Watch.
 func (w *Watch) Welcome(change func(*Welcome)) {
 	defer w.lock()()
-	change(&w.model.feed.welcome)
+	w.model.feed.changeWelcome(change)
 	w.nudge()
 }
 
@@ -32,6 +32,8 @@ func (w *Watch) Describe(id string, post *fleet.Post) {
 	led.messages.touch(msg, led.env.now)
 	w.nudge()
 }
+
+func (fd *feed) changeWelcome(change func(*Welcome)) { change(&fd.welcome) }
 
 // addWelcome adds the welcome to a batch, if it differs from what was last sent.
 func (fd *feed) addWelcome(b *Batch) {
