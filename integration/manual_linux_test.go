@@ -140,7 +140,8 @@ func (r *pageRun) follow(t *testing.T, id string, missed []string) {
 		if root < 0 || len(services) != peers {
 			return fmt.Errorf("it is not yet of all %d peers: %v", peers, trace)
 		}
-		return messageTree(trace, trace.Spans[root].Service, services, "")
+		message, title := withoutTitle(trace)
+		return messageTree(message, trace.Spans[root].Service, services, title)
 	})
 	t.Logf("in Jaeger:\n%s", outline(trace))
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -49,4 +50,17 @@ func awaitFound(t *testing.T, j jaeger, service, key, value string) (id string) 
 		return err
 	})
 	return id
+}
+
+// withoutTitle returns a message's trace without the span of its title, and that span's ID if any.
+func withoutTitle(t Trace) (rest Trace, title string) {
+	rest.TraceID = t.TraceID
+	for _, s := range t.Spans {
+		if title == "" && s.parent() == "" && strings.HasPrefix(s.Name, `send "`) {
+			title = s.SpanID
+		} else {
+			rest.Spans = append(rest.Spans, s)
+		}
+	}
+	return rest, title
 }

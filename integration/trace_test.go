@@ -109,6 +109,9 @@ func (m *mesh) awaitMessageTree(j jaeger, by int, caller string) {
 		if span.tag("messaging.message.id") != sent.ID {
 			m.t.Errorf("%s at %s has the message id %q, and the peer says %s", span.Name, span.Service, span.tag("messaging.message.id"), sent.ID)
 		}
+		if text := span.tag(payloadTag); text != "" {
+			m.t.Errorf("%s at %s has the payload %q, which nobody has turned on", span.Name, span.Service, text)
+		}
 	}
 }
 

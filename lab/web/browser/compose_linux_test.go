@@ -46,7 +46,7 @@ func TestTheFirstTracesInTheJaegerOfCompose(t *testing.T) {
 	}
 	p.keepTrace("jaeger-formed")
 
-	wantMessage(t, p.openTrace(s.awaitTrace("A message")), 6)
+	wantMessage(t, p.openTrace(s.awaitTrace("A message")), `send "hello from the lab"`, 6)
 	p.keepTrace("jaeger-message")
 
 	s.docker("kill", s.project+"-"+victim)

@@ -39,7 +39,7 @@ func (p *page) link(selector string) string {
 }
 
 // wantMessage wants a message's trace to have rows of that many peers, each peer in its own color.
-func wantMessage(t *testing.T, rows []jaegerRow, peers int) {
+func wantMessage(t *testing.T, rows []jaegerRow, title string, peers int) {
 	t.Helper()
 	services := map[string]bool{}
 	colors := map[string]bool{}
@@ -50,8 +50,8 @@ func wantMessage(t *testing.T, rows []jaegerRow, peers int) {
 		services[row.Service] = true
 		colors[row.Color] = true
 	}
-	if rows[0].Operation != "publish mesh" || len(services) != peers || len(colors) != peers {
-		t.Errorf("want a publication, and %d peers in as many colors: %+v", peers, rows)
+	if rows[0].Operation != title || len(services) != peers || len(colors) != peers {
+		t.Errorf("want the title %s, and %d peers in as many colors: %+v", title, peers, rows)
 	}
 }
 
@@ -71,7 +71,7 @@ func TestTracesOpenInJaegersPageWithoutDocker(t *testing.T) {
 	l.traced(2, "hello", 5)
 	p := l.open(desk)
 	p.pick("hello")
-	wantMessage(t, p.openTrace(p.link("#detail .trace a")), 6)
+	wantMessage(t, p.openTrace(p.link("#detail .trace a")), "publish mesh", 6)
 
 	// The request for a fault's trace comes before the lab has written it.
 	killed, err := l.server.Fault(t.Context(), control.FaultRequest{Order: fleet.Order{Fault: "kill", Peers: "4"}, Wait: true})
