@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	"hearsay/internal/nightly"
+	"hearsay/lab/watch"
 	"hearsay/peer/node"
 )
 
@@ -47,6 +48,18 @@ func TestCompose(t *testing.T) {
 		t.Errorf("the lab serves another container: %q, %v", out, err)
 	}
 	j := jaeger{"http://" + strings.TrimSpace(do("port", "jaeger", "16686"))}
+
+	// The page can show the lab's hidden greeting, of which the peers report only spans.
+	eventually(t, patience, "the lab knows the path of its greeting", func() error {
+		var a watch.Account
+		if err := page.get("/api/explain?message=hello+from+the+lab", &a); err != nil {
+			return err
+		}
+		if a.Heard == 0 || a.Heard != a.Owed || !a.Traced {
+			return fmt.Errorf("it knows: %+v", a)
+		}
+		return nil
+	})
 
 	// One message from inside a container whose image holds nothing but the peer, and its trace.
 	out := do("exec", "--no-TTY", "--index", "3", "peer", "/peer", "send", "hello", "from", "three")

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -25,6 +26,11 @@ const (
 
 	openMeshWarning = "warning: this mesh has no key, so every container on its network can read " +
 		"and publish messages. To add a key, follow peer/deploy/keyed.yaml"
+)
+
+var (
+	containerID = regexp.MustCompile(`^[0-9a-f]{12}$`)
+	replicaName = regexp.MustCompile(`^peer-[0-9]+$`)
 )
 
 // welcome waits until the mesh has formed, and then shows the user where to begin.
@@ -186,13 +192,26 @@ func leafOf(state *watch.State) (leaf int) {
 	return leaf
 }
 
-// killCommand returns a command after which a peer opens a new link. It names the container by its
-// number, because a peer chooses its own name, and the user pastes this text into a shell.
+// killCommand returns a command after which a peer opens a new link.
 func killCommand(project string, state *watch.State) string {
 	if victim, ok := news.Victim(state); ok {
-		return killPrefix(project) + strconv.Itoa(victim.Number)
+		return killCommandFor(project, victim.Peer)
 	}
 	return "all peers are linked to each other, so start more to see a new link: --scale peer=6"
+}
+
+// killCommandFor returns the command that kills a peer's container. A peer whose reverse look-up
+// has failed is named after its container's ID, and then the lab's numbers are not those of
+// compose. A peer chooses its own name, and the user pastes this into a shell, so any other name
+// is left out.
+func killCommandFor(project string, p fleet.Peer) string {
+	switch {
+	case containerID.MatchString(p.Name):
+		return "docker kill " + p.Name
+	case replicaName.MatchString(p.Name):
+		return "docker kill " + project + "-" + p.Name
+	}
+	return killPrefix(project) + strconv.Itoa(p.Number)
 }
 
 // killPrefix returns the command that kills a peer's container, up to the peer's number.

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"hearsay/internal/nightly"
+	"hearsay/lab/fleet"
 	"hearsay/lab/internal/hello"
 	"hearsay/peer/api"
 	"hearsay/peer/keys"
@@ -51,4 +52,16 @@ func TestTheLogHasTheTracesOfTheFormationAndOfEachStepOfARestart(t *testing.T) {
 	s.wait("How the mesh formed: http://127.0.0.1:")
 	want(t, "restart 2", "restarted")
 	s.wait("stop 2. Trace: http://127.0.0.1:")
+}
+
+func TestTheKillCommandNamesThePeersOwnContainer(t *testing.T) {
+	for name, want := range map[string]string{
+		"peer-2":       "docker kill shop-peer-2",
+		"c65ceb2f7cea": "docker kill c65ceb2f7cea",
+		"peer-2; halt": "docker kill shop-peer-6",
+	} {
+		if got := killCommandFor("shop", fleet.Peer{Number: 6, Name: name}); got != want {
+			t.Errorf("the command for %s is %q, want %q", name, got, want)
+		}
+	}
 }
