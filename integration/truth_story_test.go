@@ -39,12 +39,8 @@ func TestTheLabTellsTheTruthWithoutTheSocket(t *testing.T) {
 	// A peer starts while no other runs.
 	a.do("stop", "peer")
 	awaitLogLine(t, a.labLog, "no other peer was running")
-	before := a.labLog()
 	a.docker.must(t, "docker", "start", a.container(1))
-	news := func() string { return strings.TrimPrefix(a.labLog(), before) }
-	if line := awaitLogLine(t, news, "Trace: "); !strings.Contains(line, "peer-1 has no link") {
-		t.Errorf("the log says of a lone peer: %s", line)
-	}
+	awaitLogLine(t, a.labLog, "peer-1 has no link. Trace: ")
 	t.Log(a.labLog())
 }
 

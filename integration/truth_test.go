@@ -191,26 +191,3 @@ func TestPeersThatStartDuringAPartitionDoNotBridgeIt(t *testing.T) {
 	awaitText(t, a.peers[2:4], "peer-1", "only on the left")
 	eventually(t, patience, "log, page and traces agree", a.checkFaults)
 }
-
-// restartWithNewMAC restarts a peer during a partition, while the lab cannot react. Docker 28 gives
-// it a new MAC address then. To cover older engines too, a container with another MAC address first
-// takes the peer's IP address. It must reach the peer near, but not the peer far.
-func (a *audit) restartWithNewMAC(peer, near, far int) {
-	a.t.Helper()
-	image := strings.TrimSpace(a.docker.must(a.t, "docker", "inspect", "--format", "{{.Image}}", a.container(peer)))
-	reach := func(other int) error {
-		_, err := a.docker.run(a.t.Context(), "docker", "run", "--rm", "--network", a.project+"_default",
-			"--mac-address", "02:00:00:00:00:28", image, "health", "--via", a.container(other)+":7070")
-		return err
-	}
-	a.do("pause", "lab")
-	a.docker.must(a.t, "docker", "kill", a.container(peer))
-	a.docker.must(a.t, "docker", "wait", a.container(peer))
-	eventually(a.t, patience, "the new MAC address reaches its own side", func() error { return reach(near) })
-	if reach(far) == nil {
-		a.t.Error("a new MAC address crosses the partition")
-	}
-	a.docker.must(a.t, "docker", "start", a.container(peer))
-	a.do("unpause", "lab")
-	awaitLogLine(a.t, a.labLog, peerName(peer)+" joined")
-}
