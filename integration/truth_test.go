@@ -176,7 +176,7 @@ func TestPeersThatStartDuringAPartitionDoNotBridgeIt(t *testing.T) {
 	a.send(a.peers[0], "only on the left")
 	order("kill", "5")
 	order("start", "5")
-	a.restartWithNewMAC(4, 3, 1)
+	a.restartWithNewMAC(5, 3, 1)
 	order("scale", "6")
 	a.do("up", "--detach", "--no-build", "--no-recreate", "--scale", "peer=7", "peer")
 	a.awaitMesh(7)
