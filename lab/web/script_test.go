@@ -93,10 +93,10 @@ func TestScriptKeepsAFaultThroughTrafficAndProbesButNotThroughAnAction(t *testin
 	}
 }
 
-func TestScriptNamesContainersByNumberAndNeverByAPeersOwnName(t *testing.T) {
+func TestScriptOffersACommandOnlyForPeersThatComposeHasNamed(t *testing.T) {
 	got := evaluate(t, "commands.js", `
-		const peer = (number, more) => ({ number, name: "x; reboot", alive: true, ...more });
-		const chosen = [[peer(3)], [peer(1), peer(2, { alive: false }), peer(4)], [peer(2, { alive: false })], [peer(7, { visitor: true })]];
+		const peer = (number, more) => ({ number, name: "peer-" + number, alive: true, ...more });
+		const chosen = [[peer(3)], [peer(1), peer(2, { alive: false }), peer(4)], [peer(2, { alive: false })], [peer(7, { visitor: true }), peer(8, { name: "x; reboot" })]];
 		console.log(chosen.map((peers) => commandFor(peers, "docker kill shop-peer-")).join("|") + "|" + commandFor(chosen[0]));`)
 	want := "docker kill shop-peer-3|docker kill shop-peer-1 shop-peer-4|docker start shop-peer-2||"
 	if got != want {

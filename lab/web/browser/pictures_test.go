@@ -135,6 +135,7 @@ func TestPictures(t *testing.T) {
 	p.keep("message")
 	must(t, l.fleet.Do(t.Context(), fleet.Split([]int{1, 2, 3}, []int{4, 5, 6})))
 	l.until("apart for good", func(s *watch.State) bool { return s.Faults[len(s.Faults)-1].Healed > 0 })
+	p.sleep(4 * time.Second) // each side finds its tree
 	l.say(2, "only half hears this")
 	p.sleep(1700 * time.Millisecond)
 	p.pick("only half hears this")

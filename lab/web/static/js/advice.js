@@ -1,5 +1,6 @@
 // The one line that says what to try next. It names only what this page can do.
 
+import { hasContainerNumber } from "./commands.js";
 import { short } from "./text.js";
 
 /** adviceOf returns the line for the present state of a lab. */
@@ -24,6 +25,6 @@ export function adviceOf(lab, store, story) {
   const suggested = running.find((p) => p.number === store.welcome.victim);
   const victim = suggested ? short(suggested.name, 24) : "a peer";
   if (breaks) return `Click ${victim} and kill it. Then watch its neighbors.`;
-  if (store.welcome.kill_prefix) return `Click ${victim} for the command that kills it. Then watch its neighbors.`;
+  if (store.welcome.kill_prefix && hasContainerNumber(suggested ?? running[0])) return `Click ${victim} for the command that kills it. Then watch its neighbors.`;
   return `End ${victim} yourself. Then watch its neighbors.`;
 }

@@ -40,12 +40,18 @@ export class Commands {
 }
 
 /**
+ * hasContainerNumber reports whether a peer's number is its container's. A peer that has not
+ * learned its name from compose gets any free number, and a command would hit another container.
+ */
+export const hasContainerNumber = (peer) => !peer.visitor && peer.name === "peer-" + peer.number;
+
+/**
  * commandFor kills the running peers, or else starts the ended ones. It names containers by their
  * numbers, because a peer chooses its own name, and the user pastes this text into a shell.
  */
 function commandFor(chosen, killPrefix = "") {
   const container = killPrefix.split(" ").at(-1);
-  const ours = container ? chosen.filter((p) => !p.visitor) : [];
+  const ours = container ? chosen.filter(hasContainerNumber) : [];
   const running = ours.filter((p) => p.alive || p.out_of_reach);
   const [verb, peers] = running.length ? ["kill", running] : ["start", ours];
   return peers.length ? `docker ${verb} ${peers.map((p) => container + p.number).join(" ")}` : "";

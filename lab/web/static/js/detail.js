@@ -272,7 +272,7 @@ export class Detail {
       el("p", {}, words.join(", ") + (p.run > 1 ? `; run ${p.run}` : "")),
       el("p.dim", {}, [p.addr, p.id && el("code", {}, p.id)].filter(Boolean).flatMap((x, i) => (i ? ["  ", x] : [x]))),
       links.length ? this.#links(n, links) : el("p.none", {}, "no links"),
-      p.alive && p.slots?.links ? el("p.dim", {}, `It has opened ${p.slots.out} connections of ${p.slots.links}, and accepted ${p.slots.in} of up to ${p.slots.serve}.`) : null,
+      p.alive && p.slots?.links ? el("p.dim", {}, `It has opened ${count(p.slots.out, "connection")} of ${p.slots.links}, and accepted ${p.slots.in} of up to ${p.slots.serve}.`) : null,
       clientTable(p),
     );
   }

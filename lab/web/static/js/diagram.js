@@ -76,7 +76,8 @@ const nameOf = (n) => (n === client ? "c" : label(n));
 /** endOf names one end of a packet. All clients share a line of the diagram, but each has its own name. */
 const endOf = (p, n) => (n === client && p.client ? plain(p.client) : nameOf(n));
 
-const widthOf = (text) => pen.measureText(text).width;
+// The page draws all digits equally wide, which a canvas cannot do.
+const widthOf = (text) => pen.measureText(text.replace(/\d/g, "0")).width;
 
 function note(view, chosen) {
   const flying = view.packets.filter((p) => !p.arrivals?.length && p.due > view.at).length;

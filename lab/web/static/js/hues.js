@@ -1,6 +1,6 @@
 // Each peer has one color, in the picture, in the lists and in its hops. hues.css defines them.
 
-// A ring has at most this many peers, so no two of them look alike.
+// As many as a ring has peers. More colors could not be told apart.
 const hues = 12;
 
 /**
