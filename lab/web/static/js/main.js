@@ -76,6 +76,8 @@ for (const store of [now, replay.store]) {
   });
 }
 
+// The headline and the advice take their room before the dots get their places, or these would jump.
+now.addEventListener("state", () => (tellStory(), scene.resize()), { once: true });
 repeatGreeting(now, story, scene);
 
 /** refresh writes everything around the picture, at most ten times a second: nobody reads faster. */
