@@ -84,7 +84,8 @@ func TestScriptKeepsAFaultThroughTrafficAndProbesButNotThroughAnAction(t *testin
 		"traffic beyond the store":     {`stream(9000, 60000)`, "fault"},
 		"a message after a pause":      {`say(1000); say(12000)`, "message"},
 		"the very first message":       {`story.update(store, 11000); say(12000)`, "message"},
-		"a typed message amid traffic": {`stream(9000, 12000); story.typed = "mine"; say(12100, { id: "mine" })`, "message"},
+		"a typed message amid traffic": {`stream(9000, 12000); story.typed("mine"); say(12100, { id: "mine" })`, "message"},
+		"one typed while time stands":  {`story.update(store, 10000); story.typed("m1"); say(10000)`, "message"},
 		"an action that is forgotten":  {`say(1000); stream(12000, 60000)`, "message"},
 	} {
 		if got := evaluate(t, "story.js", storyOf+c.code+"; tell();"); got != c.want {

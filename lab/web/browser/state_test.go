@@ -33,7 +33,7 @@ func TestASplitBrainAndABlackoutAreSeen(t *testing.T) {
 	l.meshed()
 	p := l.open(desk)
 	p.drawn(4)
-	p.shows("#columns span", "time from topic and text got it took copies")
+	p.shows("#columns span", "time from message got it took copies")
 	p.click("#tab-state")
 	l.post(1, keep("milk", "0.99"))
 	p.shows("#state-values .about", "the same everywhere")

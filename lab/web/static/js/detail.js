@@ -10,6 +10,7 @@ import { treeUntil } from "./newest.js";
 import { stderrOf } from "./nodes.js";
 import { saidOfOutcome } from "./outcomes.js";
 import { clock, count, dayAndClock, ending, list, plain, sentence, short, span, worded } from "./text.js";
+import { precedes } from "./story.js";
 import { nameOfFault } from "./strip.js";
 import { effectOf, kindOf, textOf } from "./topics.js";
 import { read, waterfall } from "./waterfall.js";
@@ -98,7 +99,7 @@ export class Detail {
       const m = this.shown.last("messages");
       if (this.#what && !this.#what.newest) return;
       const f = this.#until === Infinity && this.story.fault;
-      if (f?.traced && !(m?.at > f.at)) {
+      if (f?.traced && (!m || precedes(m, f))) {
         if (this.#what?.id !== f.trace) this.trace(f.trace, nameOfFault(f), 0, true);
       } else if (m && this.#what?.id !== m.n) this.message(m, true);
     }, 500);

@@ -173,7 +173,7 @@ now.addEventListener("change", (e) => {
 let sent = ""; // its ID, until the stream tells of it
 hands.addEventListener("sent", (e) => {
   sent = traffic.on || route.account ? e.detail : "";
-  story.typed = e.detail;
+  story.typed(e.detail);
   // The details turn to its hops, unless the user is looking at a running peer.
   if (!sent && !lab.ofNodes && ![...dots.selected].some((n) => now.peers.get(n)?.alive)) dots.select([]);
   selectSent();

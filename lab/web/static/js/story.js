@@ -11,6 +11,12 @@ const reportSlack = 500;
 
 const ways = { g: "grafted", c: "catch-up" };
 
+/**
+ * precedes reports whether a message was clearly sent before a fault. A fault is dated by its first
+ * effect, so in the simulator a message that follows it at once has a slightly earlier time.
+ */
+export const precedes = (message, fault) => message.at < fault.at - 1;
+
 export class Story {
   /** The fault that the picture shows, or null. */
   fault = null;
@@ -20,20 +26,24 @@ export class Story {
   path = [];
   /** The links that the fault broke, by key. They are kept here, because a store forgets events. */
   broken = new Map();
-  /** The ID of the last message that the user typed into this page. It is always an action. */
-  typed = "";
+  #typed = ""; // the ID of the last message that the user typed into this page
   #action = null; // the first action after a fault: {fault, at}
   #look = "";
+
+  /** typed takes the ID of a message that the user has typed. That is always an action. */
+  typed(id) {
+    this.#typed = id;
+    if (this.fault) this.#action = { fault: this.fault.n, at: this.fault.at };
+  }
 
   /** update reads a store, whose clock is at now. It reports whether the picture must change. */
   update(store, now) {
     const messages = store.order.messages.map((n) => store.messages.get(n)).filter((m) => !m.probe);
-    const isAction = (m, i) => m.id === this.typed || m.at - (messages[i - 1]?.at ?? -Infinity) >= quietFor;
+    const isAction = (m, i) => m.id === this.#typed || m.at - (messages[i - 1]?.at ?? -Infinity) >= quietFor;
     const last = lastFault(store, messages);
-    const follows = (m) => !last || m.at > last.at;
     // The store forgets its oldest messages, so the first one that it still has only seems to follow a pause.
     const skipped = last && last.n === this.fault?.n && messages.length > 1 ? 1 : 0;
-    const action = last && messages.find((m, i) => i >= skipped && follows(m) && isAction(m, i));
+    const action = last && messages.find((m, i) => i >= skipped && m.at > last.at && isAction(m, i));
     if (action && this.#action?.fault !== last.n) this.#action = { fault: last.n, at: action.at };
     const acted = action || (last && this.#action?.fault === last.n && this.#action.at <= now);
     const fault = acted ? null : last;
@@ -42,7 +52,7 @@ export class Story {
     if (fault) this.#findBroken(store);
 
     const newest = messages.at(-1);
-    this.message = !fault && newest && follows(newest) ? newest : null;
+    this.message = !fault && newest && !(last && precedes(newest, last)) ? newest : null;
     const rests = this.message && (isAction(newest, messages.length - 1) || now - newest.at >= quietFor);
     this.path = rests ? pathOf(newest) : [];
     return this.#changed();
