@@ -43,6 +43,8 @@ var expectsTable = []struct {
 		ExpectFacts{Kind: Value, Window: movedReader, HasMark: true, ReadUntil: 90 * sec}, anyDate},
 	{"without a mark, a value is expected from the start time on",
 		ExpectFacts{Kind: Value, Window: newReader, ReadUntil: timing.LongAgo}, 95 * sec},
+	// A position lists every publisher from which the reader has had a message of the log. It lists
+	// none for transient values. Without this row, each resume would repeat those values.
 	{"difference: a value is not expected if the reader has read up to a later time",
 		ExpectFacts{Kind: Value, Window: movedReader, ReadUntil: 90 * sec}, 90 * sec},
 
