@@ -61,6 +61,9 @@ var expectsTable = []struct {
 		ExpectFacts{Kind: Removed, Window: movedReader, FromPast: true}, 49 * sec},
 
 	// Messages that never arrived.
+	// A new reader takes the five seconds before its subscription, in case a date is too early. If
+	// the log removes such a message, the reader has missed a delivery. A message of 97 that never
+	// arrived was not about to be delivered, so a warning would be a false alarm.
 	{"difference: a new reader expects one that never arrived only from its subscription on",
 		ExpectFacts{Kind: NeverArrived, Window: newReader}, 100 * sec},
 	{"difference: a mark does not make the date irrelevant",
