@@ -66,6 +66,9 @@ var expectsTable = []struct {
 	// arrived was not about to be delivered, so a warning would be a false alarm.
 	{"difference: a new reader expects one that never arrived only from its subscription on",
 		ExpectFacts{Kind: NeverArrived, Window: newReader}, 100 * sec},
+	// Missing a removed message advances the mark, so that loss is never reported twice. The report
+	// of a message that never arrived leaves the mark alone, because the message may yet come. A
+	// position may drop its record of that report, and then only the date prevents a second one.
 	{"difference: a mark does not make the date irrelevant",
 		ExpectFacts{Kind: NeverArrived, Window: warnedReader, HasMark: true}, 68 * sec},
 	{"a mark shows that the publisher was not dropped from the position",
