@@ -85,6 +85,10 @@ var expectsTable = []struct {
 	// Losses of which the peer can name no message.
 	{"a position from before an outage expects it, whatever the dates say",
 		ExpectFacts{Kind: Outage, Window: agedReader, SavedBeforeOutage: true}, anyDate},
+	// The margin prevents that a real loss is overlooked. An outage is dated just before the
+	// restart, so a margin would warn each reader that starts with the peers. An unnamed loss has
+	// no sequence number by which a position could record it, so a margin would repeat its warning
+	// after each resume.
 	{"difference: an outage gets no margin",
 		ExpectFacts{Kind: Outage, Window: warnedReader}, 70 * sec},
 	{"difference: an unnamed loss gets no margin",
