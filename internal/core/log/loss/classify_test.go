@@ -21,6 +21,9 @@ var classifyTable = []struct {
 		LossFacts{Kind: Removed, HasLowerBound: true}, Count},
 	{"the peer has had message 7, and 8 to 10 never arrived",
 		LossFacts{Kind: NeverArrived, HasLowerBound: true}, Count},
+	// The log has seen dates within the range, and leaves out the messages that it knows to be
+	// older than the reader. Of messages that never arrived it knows only the last date, so a count
+	// could include any number from before the reader's start.
 	{"difference: a new publisher's messages 1 to 10 were evicted",
 		LossFacts{Kind: Removed}, Count},
 	{"difference: a new publisher's messages 1 to 10 never arrived",
