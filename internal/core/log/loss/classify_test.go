@@ -38,6 +38,10 @@ var classifyTable = []struct {
 		LossFacts{Kind: Removed, DroppedMarks: true, MayHaveReadLast: true}, PossibleLoss},
 	{"dropped marks do not matter once the reader has had a message of this publisher",
 		LossFacts{Kind: Removed, DroppedMarks: true, HasLowerBound: true}, Count},
+	// For removed messages, OnlyByDoubt covers an old position until the reader gets a message of
+	// this publisher here. From then on it would have got these too, so the count is true. For
+	// messages that never arrived, the lower bound is only the peer's last message, and the reader
+	// may have been further at another peer.
 	{"difference: the reader may have read a removed message",
 		LossFacts{Kind: Removed, HasLowerBound: true, MayHaveReadLast: true}, Count},
 	{"difference: the reader may have read a message that never arrived",
