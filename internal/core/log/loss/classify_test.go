@@ -52,6 +52,10 @@ var classifyTable = []struct {
 		LossFacts{Kind: Removed, HasLowerBound: true, PastEnd: true}, PossibleLoss},
 	{"the reader expects them only because a date is uncertain",
 		LossFacts{Kind: Removed, HasLowerBound: true, OnlyByDoubt: true}, PossibleLoss},
+	// A position that has dropped marks is so old that OnlyByDoubt holds for all messages from
+	// before it was saved. That would hide the real losses of an old reader that lags, so
+	// MayHaveReadLast decides. The price is a false known loss if a restart has moved an old
+	// message's date forward.
 	{"difference: an uncertain date is ignored if the position has dropped marks",
 		LossFacts{Kind: Removed, DroppedMarks: true, OnlyByDoubt: true}, KnownLoss},
 	{"an uncountable loss near the reader's start proves nothing",
