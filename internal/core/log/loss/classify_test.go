@@ -62,6 +62,9 @@ var classifyTable = []struct {
 		LossFacts{Kind: NeverArrived, MayPredateStart: true}, PossibleLoss},
 	{"the same holds for removed messages",
 		LossFacts{Kind: Removed, DroppedMarks: true, MayPredateStart: true}, PossibleLoss},
+	// A reader whose start is uncertain gets the messages in doubt, so a count of those that it did
+	// not get is true. A known loss claims more: that the reader had subscribed when the message
+	// was published.
 	{"difference: a countable loss near the reader's start is counted",
 		LossFacts{Kind: NeverArrived, HasLowerBound: true, MayPredateStart: true}, Count},
 
