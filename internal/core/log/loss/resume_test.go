@@ -329,6 +329,7 @@ func TestAPositionThatKnowsMoreThanTheDisksShowsARestore(t *testing.T) {
 		"its last publisher is unknown":    {marks: []position.Mark{mark(7, 5), mark(9, 1), mark(10, wire.MaxSeq)}, gap: true},
 		"an earlier one is":                {marks: []position.Mark{mark(9, 1), mark(7, 5)}},
 		"it was told so before":            {marks: []position.Mark{mark(7, 6), mark(reportKey(7), 6), mark(9, 1), mark(reportKey(9), 1)}},
+		"it was told of a later range":     {marks: []position.Mark{mark(7, 2), mark(reportStartKey(7), 5), mark(reportKey(7), 9)}},
 		"it was told of an outage":         {marks: []position.Mark{mark(reportKey(outagePublisher), 1)}},
 		"a neighbor announces the message": {marks: []position.Mark{mark(7, 6)}, then: func(p *peer) { p.publishers[0].Claim.Announce(6, made) }},
 		"a neighbor has run all the time":  {marks: []position.Mark{mark(7, 6)}, then: func(p *peer) { p.hear(wire.Note{Kind: wire.NoteCovers, Age: -made}) }},
