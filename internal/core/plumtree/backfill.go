@@ -128,8 +128,9 @@ type backfillOrigin struct {
 	rank       int     // rank is the origin's position in the order of the origin table.
 
 	awaitedUntil instant // The holes do not time out before this time, because a machine was absent.
-	wasSuspended bool    // They have been suspended since the last progress.
-	suspended    bool    // All holes wait for an absent machine (absent.go).
+	// The holes have waited for a switched-off machine since the last progress.
+	wasSuspended bool
+	suspended    bool // All holes wait for an absent machine (absent.go).
 }
 
 const (

@@ -190,7 +190,8 @@ func (s *shared) keptLast(l *link, o *origin) *journal.Entry {
 }
 
 // tellsKept reports whether we announce message e, which lies below evicted messages. We do so only
-// to a neighbor with a larger log.
+// to a neighbor with a larger log. At a peer with a data folder the result is always false, because
+// tellStoredBelow does the job there.
 //
 // A full log evicts messages in arrival order, and backfilled messages arrive last. So it may keep
 // messages 1 to 10 of an origin after it has evicted 11 to 20. A GAP names only the end of that

@@ -17,8 +17,12 @@ type commitLink struct {
 	committed uint64 // committed counts our own messages that the neighbor has committed.
 }
 
-// TakeCommitNote handles a neighbor's offer of commits, or its answer to a request. Only a peer
-// that waits for commits calls it.
+// TakeCommitNote handles a neighbor's note about commits. A commit confirms that our messages are
+// on enough disks, and not only in the neighbor's memory. The note either offers commits and says
+// how many disks one needs, or reports the sequence number up to which our messages are committed.
+//
+// After an offer, only committed messages count as acknowledged by that neighbor. So call this
+// method only if this peer waits for commits (replica.CommitRole.Awaits).
 func (t *Tree) TakeCommitNote(conn wire.Conn, note wire.Note) {
 	h := &t.handoff
 	l := t.link(conn)
@@ -36,8 +40,9 @@ func (t *Tree) TakeCommitNote(conn wire.Conn, note wire.Note) {
 // maxCommitDisks bounds the number that a neighbor reports. We use it only in an error's text.
 const maxCommitDisks = 255
 
-// Uncommitted reports whether a neighbor has received unacknowledged messages of this peer. It
-// returns that neighbor's link and the number of disks that its commit needs, or zeros.
+// Uncommitted reports whether a neighbor has received messages of this peer, but has not yet
+// confirmed that they are on enough disks. It returns that neighbor's link and the number of disks
+// that it needs, or zeros.
 func (t *Tree) Uncommitted() (conn wire.Conn, disks int) {
 	for _, l := range t.links {
 		if n := &l.handoff; n.answeredOwn > max(n.acknowledged(), t.handoff.confirmed) {

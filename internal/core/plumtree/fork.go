@@ -41,7 +41,7 @@ type fork struct {
 	// a later one from us. It is MaxSeq while we have a link.
 	sent uint64
 
-	found   []Fork   // found has the forks that the caller has yet to report, one for each branch.
+	found   []Fork   // found has the forks that the caller has yet to report, one for each origin.
 	repeats []Repeat // repeats has the messages that the caller has yet to publish again.
 }
 
@@ -86,7 +86,8 @@ const (
 	doubtFor = time.Hour
 )
 
-// Compares records that the neighbor on conn takes part in the detection of forks.
+// Compares records that the neighbor on conn can compare checksums of messages with us. That
+// detects a fork: a publisher was reverted to a snapshot, and has used sequence numbers twice.
 func (t *Tree) Compares(conn wire.Conn) {
 	if l := t.link(conn); l != nil {
 		l.fork.compares = true
@@ -106,7 +107,8 @@ func (t *Tree) TakeForkNote(conn wire.Conn, note wire.Note) bool {
 		if o := t.log.OriginOf(note.Subject); o != nil {
 			t.log.Forked(o)
 		}
-	case note.Kind == noteHeld && l.sender: // A send-only peer marks its repeats as late.
+	// A send-only peer sends this note only with messages that it publishes again after a fork.
+	case note.Kind == noteHeld && l.sender:
 		return t.TakeNote(conn, note)
 	default:
 		return false
@@ -114,8 +116,8 @@ func (t *Tree) TakeForkNote(conn wire.Conn, note wire.Note) bool {
 	return true
 }
 
-// TakeForks returns the forks that were detected since the last call. The caller then checks
-// Forged.
+// TakeForks returns the cases, detected since the last call, in which this peer has used sequence
+// numbers twice. The caller then checks Forged, to see whether it needs a new origin ID.
 func (t *Tree) TakeForks() []Fork {
 	found := t.fork.found
 	t.fork.found = nil
@@ -245,8 +247,9 @@ func (f *fork) onFork(l *link, b *branch, theirs uint64) {
 		f.stats.Limits["forked"]++
 		f.log.Forked(&o.Origin)
 	}
-	// The repeats must be marked as late. A send-only peer does not learn in any other way that its
-	// neighbor understands that mark.
+	// Messages that are published again carry the flag "late", which we send only to a neighbor
+	// with TakesHeld. Any neighbor that compares checksums understands it, but a send-only peer
+	// gets no description of its neighbor.
 	l.far.TakesHeld = true
 	b.taken.Last = max(b.taken.Last, theirs)
 	f.repeating = true

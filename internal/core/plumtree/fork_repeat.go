@@ -14,7 +14,8 @@ import (
 // a new origin. They are called repeats. The caller publishes them, because it assigns the sequence
 // numbers.
 
-// repeatBytes limits the repeats that are read ahead of the caller. The rest stays in the log.
+// repeatBytes limits the size of the messages that are copied from the log and wait to be published
+// again.
 const repeatBytes = 256 << 10
 
 // noteForked warns a neighbor that the publisher Subject has used sequence numbers twice, and that
@@ -22,7 +23,8 @@ const repeatBytes = 256 << 10
 // us, or was off while the first version was published.
 const noteForked wire.NoteKind = "forked"
 
-// Repeat is a message that must be published again.
+// Repeat is a message that must be published again, because this peer was reverted to a snapshot
+// and neighbors have discarded the message as a duplicate.
 type Repeat struct {
 	Body      []byte
 	Headed    bool      // Body begins with a wire.Head, which needs a new seal.
@@ -46,14 +48,15 @@ func (t *Tree) NextRepeat() (r Repeat, ok bool) {
 	return r, true
 }
 
-// PublishLate publishes a repeat. Readers get it as a late message, with its first time.
+// PublishLate publishes the body of a Repeat. Readers get it marked as late, with its original
+// publication time.
 func (t *Tree) PublishLate(now, published time.Time, body []byte) error {
 	return t.publish(now, 0, lateness{late: true, held: max(now.Sub(published), 0)}, body, nil)
 }
 
 func (b *branch) hasRepeats() bool { return b.taken.After < b.taken.Last }
 
-// readRepeats reads further repeats, once the caller has taken the earlier ones.
+// readRepeats reads the next messages to publish again, once the caller has taken the earlier ones.
 func (f *fork) readRepeats() {
 	for _, b := range f.branches {
 		if len(f.repeats) > 0 || b.hasRepeats() && !f.readBranch(b) {
@@ -63,7 +66,8 @@ func (f *fork) readRepeats() {
 	f.repeating = len(f.repeats) > 0
 }
 
-// readBranch reports whether all repeats of b are read.
+// readBranch reads the next messages of b that must be published again, and reports whether it has
+// read them all.
 func (f *fork) readBranch(b *branch) (done bool) {
 	// Wait until each older link has answered a ping or has closed. A link that turns out to be
 	// broken shows when the snapshot was taken, and so which messages must be published again.

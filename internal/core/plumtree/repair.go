@@ -64,11 +64,12 @@ type repairView struct {
 
 // repairOrigin is the repair state of one origin.
 type repairOrigin struct {
-	by         wire.Conn // by is the link that delivered the origin's last message.
-	mayPause   bool      // We have sent no GRAFT since that message, so an IHAVE on that link is not stale.
-	paused     bool      // That link has since announced more messages, so its send window may be exhausted.
-	asked      uint64    // asked is the first message that the last graft requested.
-	rumorSince instant   // rumorSince is when the origin's Rumor last increased.
+	by       wire.Conn // by is the link that delivered the origin's last message.
+	mayPause bool      // We have sent no GRAFT since that message, so an IHAVE on that link is not stale.
+	paused   bool      // That link has since announced more messages, so its send window may be exhausted.
+	asked    uint64    // asked is the first message that the last graft requested.
+	// rumorSince is when we last heard of a higher sequence number than before.
+	rumorSince instant
 	stream     stream
 	missing
 }

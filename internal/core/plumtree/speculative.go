@@ -105,8 +105,9 @@ func (p *push) isSpeculative(l *link, e *journal.Entry) bool {
 	return l.far.Windowed && (e.Flags&journal.Detour != 0 || e.Seq <= l.views[e.Slot].push.speculative)
 }
 
-// admit charges a message to the send window of l, and reports whether it may be pushed. The charge
-// is the payload size plus headerBytes. The real frame length includes trace context, so using it
+// admit reports whether message e may be pushed on l. If the neighbor may also be receiving e on
+// another link, e must fit the send window of its origin on l, and is charged to it. The charge is
+// the payload size plus headerBytes. The real frame length includes trace context, so using it
 // would let tracing change the peer's behavior.
 func (p *push) admit(l *link, chunk *journal.Chunk, e *journal.Entry) bool {
 	v := &l.views[e.Slot]

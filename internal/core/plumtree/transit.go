@@ -132,9 +132,13 @@ func (l *link) publishedAt(m *wire.Msg, at instant) instant {
 	return min(m.Time+offset, at)
 }
 
-// noteStall tells the log if message a was delayed by a stalled link. A reader may have
-// disconnected during the stall, and saved a position that is later than the message's timestamp.
-// Without this record, that reader would skip the message when it resumes.
+// noteStall gives the log the earliest possible publication time of message a, if its link has
+// stalled. The log records a delay of more than a second as a late arrival.
+//
+// A position that has dropped marks treats all messages of unlisted publishers before some time as
+// read. For example, that time is 10:00:00, and a message of 9:59:58 arrives at 10:00:03, after the
+// reader has disconnected. The resumed reader may skip that message. The record does not prevent
+// that, but it lets the peer warn the reader with a gap.
 func (s *shared) noteStall(a *arrival) {
 	if l := a.link; l.stalled() {
 		s.log.HeldUp(a.Time+l.transit.offset, s.now)

@@ -26,7 +26,8 @@ func (g *Log) Abandon(o *Origin, seq uint64) {
 // Messages that a damaged disk has lost never count as abandoned.
 func IsAbandoned(o *Origin, h *Hole) bool { return h.High <= o.abandoned.upto && !h.Damage }
 
-// abandon implements Abandon, and reports whether the number to save has changed.
+// abandon records that the peer no longer waits for the missing range of o that ends at seq. It
+// reports whether the number that is saved to disk has changed.
 func (o *Origin) abandon(seq uint64) (changed bool) {
 	a := &o.abandoned
 	a.highest = max(a.highest, seq)

@@ -95,8 +95,8 @@ func (d *demand) grow(now time.Duration) {
 // settle implements [Log.Settle].
 func (d *demand) settle() { d.settles++ }
 
-// extendWaits makes the log remember for longer that a reader is waiting for backfill: for one more
-// call of [Log.Settle]. A log with a data folder needs that; see demand.slack.
+// extendWaits keeps a reader's request for backfill valid for one more round of backfill. A log
+// with a data folder needs that; see demand.slack.
 func (d *demand) extendWaits() { d.slack = 1 }
 
 // noteBackfill is called before a backfilled message is added. limit is the log's size limit in
@@ -134,8 +134,9 @@ func (d *demand) protect(c *Chunk, o *Origin, e *Entry, size int) {
 	}
 }
 
-// isAwaited reports whether a reader is waiting for message seq of o to be backfilled. A wait
-// expires unless the reader calls await again after each Log.Settle.
+// isAwaited reports whether a reader is waiting for message seq of o to be backfilled. The log has
+// no list of its readers, so a wait expires unless the reader renews it after each round of
+// backfill (Log.Settle).
 func (d *demand) isAwaited(o *Origin, seq uint64, published time.Duration) bool {
 	a := o.awaited
 	return a.round > 0 && a.round >= d.settles-d.slack && seq > a.above && published >= a.since

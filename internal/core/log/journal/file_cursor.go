@@ -38,9 +38,9 @@ func (c *fileCursor) endPage(f *Fetch) {
 	c.early = false
 }
 
-// takeCut reports whether the last page from disk ended early, and clears that flag. If cut is
-// true, the reader must next read the publishers whose messages are in memory and end by the time
-// at. Only then may it read another page.
+// takeCut reports whether the last page from disk ended early to keep the order of publication, and
+// clears that flag. The reader must then first read the publishers whose messages are in memory and
+// end by the time at. Only then may it read another page.
 func (c *fileCursor) takeCut() (at int64, cut bool) {
 	cut = c.cut
 	c.cut = false

@@ -72,16 +72,16 @@ func (c *memoryCursor) noteSkip(from Place, prepended int) {
 	}
 }
 
-// noteSweeps records the current value of memory.sweeps, and reports whether it has changed since
-// the last call.
+// noteSweeps reports whether the log has removed its expired messages since the last call. sweeps
+// is the current value of memory.sweeps.
 func (c *memoryCursor) noteSweeps(sweeps int) bool {
 	swept := c.sweepsSeen != sweeps
 	c.sweepsSeen = sweeps
 	return swept
 }
 
-// noteSettles records the current value of demand.settles, and reports whether it has changed since
-// the last call.
+// noteSettles reports whether backfill has paused or ended since the last call. settles is the
+// current value of demand.settles.
 func (c *memoryCursor) noteSettles(settles int) bool {
 	settled := c.settlesChecked != settles
 	c.settlesChecked = settles

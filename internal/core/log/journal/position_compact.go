@@ -56,7 +56,8 @@ func (p *Position) compact() {
 	p.expire()
 }
 
-// cites implements bundle.Citations.
+// cites reports whether the position refers to the bundle with this ID. It implements
+// bundle.Citations.
 func (p *Position) cites(id uint64) bool {
 	i, ok := p.lookUp(id)
 	return ok && p.marks[i].IsCitation()
@@ -72,8 +73,8 @@ func (p *Position) citationFor(publisher, seq uint64) (index int, ok bool) {
 	return p.lookUp(id)
 }
 
-// markFor returns the index of a mark that is at or past a publisher's message seq: the publisher's
-// own mark, or a citation.
+// markFor returns the index of the entry which shows that a publisher's message seq was read. That
+// is the publisher's own mark, or the reference to a bundle that lists the publisher.
 func (p *Position) markFor(publisher, seq uint64) (index int, ok bool) {
 	if i, ok := p.lookUp(publisher); ok && p.marks[i].Seq >= seq {
 		return i, true

@@ -19,7 +19,7 @@ type absence struct {
 	published time.Duration // the latest possible publication time
 
 	waitingSince   time.Duration // when this peer started to wait for the message; set only for expected messages
-	goneAtNeighbor bool          // a neighbor with a shorter retention has reported the message as gone
+	goneAtNeighbor bool          // a neighbor that retains less has reported the message as gone
 	// lastHere is the last sequence number that had arrived from the publisher at waitingSince. If
 	// a later message arrives, the wait restarts. It is used only if goneAtNeighbor is set.
 	lastHere uint64
@@ -263,9 +263,9 @@ func (e *Evidence) reopenMisdated(a absence) absence {
 	return known
 }
 
-// keepGone adds a to the list of messages that will never arrive. If the list is full, it drops the
-// oldest entry, and keeps only that entry's date, in e.watermark. It reports whether anything has
-// changed that the neighbors should learn.
+// keepGone adds a to absences.gone, the list of messages that will never arrive. If the list is
+// full, it drops the oldest entry, and keeps only that entry's date, in e.watermark. It reports
+// whether anything has changed that the neighbors should learn.
 func (e *Evidence) keepGone(a absence) bool {
 	if e.absences.gone.has(a) {
 		return false

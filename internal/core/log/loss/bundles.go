@@ -13,9 +13,10 @@ import (
 // bundle, which is a shared list of those marks. Peers replicate the bundles. This file looks up
 // the marks that a resumed reader's position cites.
 
-// citations is a cursor's state for the bundles that its position cites.
+// citations tracks the bundles, the shared lists of marks, to which a resumed reader's position
+// refers.
 type citations struct {
-	marks   []position.Mark    // the position's citations
+	marks   []position.Mark    // the position's entries that refer to bundles
 	bundles *bundle.Dictionary // the peer's bundles
 	missing bool               // the peer lacks a bundle that the reader needs
 }

@@ -76,8 +76,13 @@ func Classify(f LossFacts) Report {
 	}
 }
 
-// isCountable reports whether the reader lacks every message of the range, and has counted none
-// twice.
+// isCountable reports whether the reader can be given an exact number of lost messages. The peer
+// must be sure that the reader lacks every message of the range, and that the number will include
+// no message that an earlier report has counted.
+//
+// For example, if the reader has read message 7, and 8 to 10 never arrived, the number is 3. If the
+// cursor has forgotten its earlier reports, it may have counted 8 already, so the reader gets a
+// gap.
 func (f LossFacts) isCountable() bool {
 	switch {
 	case f.Kind == Removed:

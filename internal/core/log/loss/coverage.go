@@ -41,8 +41,9 @@ func (e *Evidence) LearnUptime(started time.Time) {
 	e.cover(coverage{since: max(e.Instant(started), e.Now()-e.Retention()), mixed: true, dropsNonces: true})
 }
 
-// cover merges a neighbor's coverage into this peer's. If the neighbor can account for messages
-// further back, then so can this peer. cover notifies the other neighbors of any change.
+// cover learns from a neighbor how far back its unbroken chain of running peers leads. If that is
+// further than this peer's, this peer adopts it, because it gets the neighbor's messages and
+// records of losses. cover notifies the other neighbors of any change.
 func (e *Evidence) cover(theirs coverage) {
 	e.informedAt = min(e.informedAt, e.Now())
 	ours := &e.coverage

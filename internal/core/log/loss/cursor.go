@@ -19,7 +19,7 @@ type Cursor struct {
 	shown      uint64 // the part of Missed that was already reported with delivered messages
 	gapPending bool   // the next delivered message must report a gap
 
-	flaggedCrowded bool // the reader has had a gap with the cause Crowded
+	flaggedCrowded bool // the reader was already warned that its position had been full
 
 	seen       int                 // how many entries of the Evidence's loss queue the cursor has processed
 	reported   map[uint64]reported // the absent messages that were reported to the reader, by publisher

@@ -34,8 +34,8 @@ type proofs struct {
 // ProvenGaps returns how many of c.Gaps are known losses.
 func (c *Cursor) ProvenGaps() uint64 { return c.proofs.count }
 
-// Flag records a gap, which the next delivered message reports. A reader gets at most one gap with
-// the cause Crowded, because that describes its position and not an event.
+// Flag records a gap, which the next delivered message reports. The cause Crowded says that an old
+// release had no room in the reader's position. That stays true, so it is reported only once.
 func (c *Cursor) Flag(cause Cause) {
 	if cause == Crowded {
 		if c.flaggedCrowded {
@@ -48,7 +48,8 @@ func (c *Cursor) Flag(cause Cause) {
 	c.gapPending = true
 }
 
-// FlagLoss records a gap for messages that are gone. The report is KnownLoss or PossibleLoss.
+// FlagLoss records a gap for messages that are gone. The report is KnownLoss or PossibleLoss. Each
+// call adds one to c.Gaps.
 func (c *Cursor) FlagLoss(report Report) {
 	c.Flag(Gone)
 	c.prove(report)

@@ -10,7 +10,7 @@ import (
 // A message is late if it reaches a peer more than a second after its publication, for example
 // after a partition. A position that says "everything before 10:00 was read" is wrong for a message
 // of 9:00 that arrives at 11:00. So peers record such arrivals (timing.LateArrival), and tell each
-// other.
+// other. A reader that resumes from that position may still skip the message, but it is warned.
 
 func lateFact(l timing.LateArrival) fact {
 	return fact{kind: wire.NoteLate, at: l.Published, second: l.Arrived}

@@ -193,9 +193,12 @@ func (e *Evidence) learn(log Log, f fact) {
 	}
 }
 
-// LearnGoneThere replaces Learn for a "gone" note from a neighbor with a shorter retention than
-// this peer's. Another neighbor may still have the message, so the loss is reported to readers only
-// if the message does not arrive soon.
+// LearnGoneThere replaces Learn for a "gone" note from a neighbor that has a shorter retention or a
+// smaller log than this peer. Another neighbor may still have the message, so this peer waits for
+// it before it reports a loss to readers. The wait ends after 30 seconds in which no new message of
+// that publisher arrives (goneAtNeighborWait).
+//
+// There is no wait if the note is about an outage, or if the message has expired here too.
 func (e *Evidence) LearnGoneThere(log Log, note wire.Note, arrived time.Time) {
 	a := asFact(note, min(e.Instant(arrived), e.Now())).absence()
 	if e.isUnaffectedBy(a) {

@@ -122,7 +122,8 @@ func (e *Evidence) diskFacts() (facts []fact) {
 // amongDiskless reports whether a peer without a disk was in the mesh within disklessFor.
 func (e *Evidence) amongDiskless() bool { return e.Now()-e.disks.disklessAt < disklessFor }
 
-// disklessFacts returns one fact if amongDiskless is true, and otherwise nil.
+// disklessFacts returns the note that says when a peer without a disk was last in the mesh. It
+// returns nil if that was over 30 minutes (disklessFor) ago.
 func (e *Evidence) disklessFacts() []fact {
 	if !e.amongDiskless() {
 		return nil

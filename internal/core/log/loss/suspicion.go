@@ -44,7 +44,8 @@ func (e *Evidence) suspicionFacts() (facts []fact) {
 	return facts
 }
 
-// learnSuspicion adds a suspicion, and forwards it to the neighbors if it is new.
+// learnSuspicion records a range of start times whose readers may skip a wrongly dated message. It
+// forwards the range to the neighbors if it is new.
 func (e *Evidence) learnSuspicion(s timing.Suspicion) {
 	isNews, merged := e.suspicions.Add(s, e.limits.suspicions)
 	if merged {
@@ -99,8 +100,9 @@ func (e *Evidence) HasNeighbors(linked bool) {
 	}
 }
 
-// ReaderBegins records that a reader has got its first position in this run. After a restart, the
-// peer must then allow for readers that started during this run; see exposure.
+// ReaderBegins records that a reader has got its first position in this run. After a restart, that
+// reader may resume here, and the peer must warn it if a message from before its start then
+// arrives.
 func (e *Evidence) ReaderBegins() {
 	if !e.exposure.hasReader {
 		e.exposure.hasReader = true
