@@ -146,8 +146,10 @@ func (a *Account) membership(e *overlay.Event) string {
 		return strings.TrimSpace(fmt.Sprintf("dials %s (%s, by %s): %s %s", who, e.Purpose, e.By, e.Outcome, e.Reason))
 	case e.Kind == overlay.Accepted && e.Priority:
 		return "makes room for " + a.name(e.Peer)
+	case e.Kind == overlay.Healed && e.Outcome == "linked":
+		return "has healed: linked"
 	case e.Kind == overlay.Healed:
-		return fmt.Sprintf("has healed: %s", e.Outcome)
+		return fmt.Sprintf("stops dialling: %s", e.Outcome)
 	}
 	return ""
 }
