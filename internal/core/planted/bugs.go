@@ -104,6 +104,8 @@ const (
 	TrustPartialTable
 	SkipAfterKey
 	DoubtAllDates
+	ForgetFloors
+	AwaitAnyWorker
 	count
 )
 
@@ -204,6 +206,8 @@ var infos = [...]Info{
 	{TrustPartialTable, "trust-partial-table", "a new peer that has lost its source declares its partial table of values complete"},
 	{SkipAfterKey, "skip-after-key", "the message after one with an id is acknowledged, but not saved"},
 	{DoubtAllDates, "doubt-all-dates", "a reader gets no count for a publisher's first messages, although they are clearly newer than its start"},
+	{ForgetFloors, "forget-floors", "the position of a reader that began at a peer that may be behind forgets which messages were already there"},
+	{AwaitAnyWorker, "await-any-worker", "during a catch-up, a member stands by for any member that it has seen, even for one that has left"},
 }
 
 // All lists the bugs.

@@ -22,7 +22,8 @@ type Position struct {
 	newest time.Time     // when the newest message was published that was read
 	since  time.Time     // of a publisher without a mark, the reader is owed what was published since then
 	marks  []position.Mark
-	room   int // for how many marks; 0 is position.MaxPublishers
+	floors []position.Mark // see floors.go
+	room   int             // for how many marks; 0 is position.MaxPublishers
 	index  map[wire.Origin]int
 
 	byPublisher map[uint64]int // the index of each mark; nil if it must be made again
@@ -149,6 +150,7 @@ func (p *Position) lookUp(publisher uint64) (index int, ok bool) {
 
 // addMark appends the mark of a publisher that has none, and returns its index.
 func (p *Position) addMark(m position.Mark) int {
+	p.dropFloor(m.Publisher)
 	if p.byPublisher != nil {
 		p.byPublisher[m.Publisher] = len(p.marks)
 	}
@@ -180,6 +182,7 @@ func (p *Position) String() string {
 		p.sort() // This sorts fields.Marks too.
 	}
 	p.leaveOut(&fields, p.maxMarks())
+	fields.Floors = lastFloors(p.floors, p.maxMarks()-len(fields.Marks))
 	if planted.On(planted.SilentCrowding) {
 		fields.Since = later(fields.Since, fields.Cutoff)
 	}
@@ -188,7 +191,7 @@ func (p *Position) String() string {
 
 func (p *Position) fields() position.Fields {
 	return position.Fields{
-		Made: p.Made, Since: p.since, Marks: p.marks,
+		Made: p.Made, Since: p.since, Marks: p.marks, Floors: p.floors,
 		Clock: p.clock, ClockZero: p.zero, ReportFrom: p.start, Complete: p.complete,
 		Cutoff: p.cutoff, LeftOut: p.leftOut, Grain: p.retention() / 2,
 		Crowded: p.crowded, Missed: p.missed, Gap: p.gaps > 0, NextOutage: p.nextOutage,
@@ -202,7 +205,7 @@ func ParsePosition(text string) (p Position, err error) {
 		return Position{}, err
 	}
 	p = Position{
-		Made: f.Made, since: f.Since, marks: f.Marks,
+		Made: f.Made, since: f.Since, marks: f.Marks, floors: f.Floors,
 		clock: f.Clock, zero: f.ClockZero, start: f.ReportFrom, complete: f.Complete,
 		cutoff: f.Cutoff, leftOut: f.LeftOut, crowded: f.Crowded, missed: f.Missed, nextOutage: f.NextOutage,
 	}

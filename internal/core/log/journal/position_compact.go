@@ -54,6 +54,7 @@ func (p *Position) compact() {
 		p.fold()
 	}
 	p.expire()
+	p.expireFloors()
 }
 
 // cites reports whether the position refers to the bundle with this ID. It implements
@@ -216,6 +217,7 @@ func (p *Position) expire() {
 // extra half of the retention time allows for clocks that drift. It skips nothing, because the
 // messages up to 9:05 have expired too.
 func (p *Position) passExpired(m position.Mark) {
+	p.floors = nil // A cited floor of this publisher would be taken for all that the reader has read.
 	if since := m.Published.Add(max(timing.Slack, p.retention()/2)); since.After(p.since) {
 		p.since = since
 		p.crowded = false

@@ -64,9 +64,9 @@ func (r *Reader) meet(o *Origin) {
 		r.progress = append(r.progress, readUpTo{})
 	}
 	m := &r.progress[o.Slot]
-	*m = readUpTo{origin: o, seq: o.known}
+	*m = readUpTo{origin: o, seq: max(o.known, r.loss.Floor(o.publisher))}
 	if read := r.loss.Mark(o.publisher); read > 0 {
-		m.seq, m.marked = max(read, o.known), true
+		m.seq, m.marked = max(read, m.seq), true
 	}
 }
 

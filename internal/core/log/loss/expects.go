@@ -42,6 +42,9 @@ type ExpectFacts struct {
 	// HasMark means that the reader has a sequence number of this publisher, after which it
 	// continues.
 	HasMark bool
+	// UpToFloor means that the reader's first peer had this message, or a later one of its publisher,
+	// when the reader began. A reader of the log starts behind those, so only other kinds need it.
+	UpToFloor bool
 	// FromPast means that the reader has resumed from a position, or has asked for old messages.
 	FromPast bool
 	// ReadUntil is the time up to which the reader had read everything when it saved its position.
@@ -62,6 +65,9 @@ func Expects(f *ExpectFacts) bool { return f.Published >= f.expectedFrom() }
 
 // expectedFrom returns the earliest date at which the reader expects the message.
 func (f *ExpectFacts) expectedFrom() time.Duration {
+	if f.UpToFloor {
+		return timing.Never
+	}
 	switch f.Kind {
 	case Available, Value, Removed:
 		if f.HasMark {

@@ -47,6 +47,8 @@ var expectsTable = []struct {
 	// none for transient values. Without this row, each resume would repeat those values.
 	{"difference: a value is not expected if the reader has read up to a later time",
 		ExpectFacts{Kind: Value, Window: movedReader, ReadUntil: 90 * sec}, 90 * sec},
+	{"a value that was there when the reader began is not expected, whatever the dates say",
+		ExpectFacts{Kind: Value, Window: movedReader, UpToFloor: true}, timing.Never},
 
 	// Messages that the log has removed.
 	{"a removed message after the mark is expected",
@@ -71,6 +73,8 @@ var expectsTable = []struct {
 	// position may drop its record of that report, and then only the date prevents a second one.
 	{"difference: a mark does not make the date irrelevant",
 		ExpectFacts{Kind: NeverArrived, Window: warnedReader, HasMark: true}, 68 * sec},
+	{"a message that the reader's first peer had before the start is no loss at another peer",
+		ExpectFacts{Kind: NeverArrived, Window: movedReader, UpToFloor: true}, timing.Never},
 	{"a mark shows that the publisher was not dropped from the position",
 		ExpectFacts{Kind: NeverArrived, Window: agedReader, HasMark: true}, 48 * sec},
 	{"without a mark, the time of the dropped marks counts as read",

@@ -190,6 +190,7 @@ func (c *Cursor) expects(a lossEvent) bool {
 	// Ask the position for the mark, not the peer. A position that has dropped the publisher may
 	// also have dropped its record that this loss was reported.
 	facts.HasMark = c.Mark(a.publisher) > 0
+	facts.UpToFloor = a.seq > 0 && a.seq <= c.Floor(a.publisher)
 	facts.Late = a.late
 	facts.SavedBeforeOutage = c.precedesOutage(a.seq)
 	return Expects(&facts)

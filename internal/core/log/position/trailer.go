@@ -185,7 +185,7 @@ func (f *Fields) asMarks(b []byte) []Mark {
 	for piece := range slices.Chunk(b, 8) {
 		marks = append(marks, Mark{Publisher: binary.BigEndian.Uint64(piece), Seq: 1})
 	}
-	return append(marks, Mark{Publisher: f.seal(len(f.Marks), b), Seq: uint64(len(marks))})
+	return append(marks, Mark{Publisher: f.seal(len(f.Marks)+len(f.Floors), b), Seq: uint64(len(marks))})
 }
 
 func (f *Fields) appendTime(b []byte, t time.Time) []byte {
@@ -220,7 +220,7 @@ func (f *Fields) cutTrailer() []byte {
 	for _, piece := range f.Marks[first:last] {
 		b = binary.BigEndian.AppendUint64(b, piece.Publisher)
 	}
-	if f.Marks[last].Publisher != f.seal(first, b) {
+	if f.Marks[last].Publisher != f.seal(first+len(f.Floors), b) {
 		return nil
 	}
 	f.Marks = f.Marks[:first]

@@ -1,0 +1,89 @@
+package journal
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/internal/core/log/bundle"
+	"hearsay/internal/core/log/position"
+	"hearsay/internal/core/planted"
+)
+
+// A reader that begins an origin by date (tail.go) has no mark for it. But it knows which messages
+// its peer already had, and its position keeps that number as a floor. Dates could not replace it.
+// For example, message 7 is published at 9:59, and the reader begins at 10:00. The machine is then
+// off for an hour without a clock battery, and dates message 7 to 10:59. The floor 7 still hides it.
+//
+// A floor only ever hides messages that arrived before the reader began. A position can do without
+// it, and its reader then goes by dates alone. So floors give way wherever room is short.
+
+// floorShare is the share of a position's room that floors may take. It is enough for a full table
+// of origins, if those are in bundles.
+const floorShare = 4
+
+// floors returns the floors for the first position p of r, which has its marks and its view.
+func (t *tracker) floors(r *Reader, p *Position) []position.Mark {
+	if r.loss.FromPast || planted.On(planted.ForgetFloors) {
+		return nil
+	}
+	// A bundle can be cited only if all of its publishers are listed, also those that have a mark.
+	had := Position{Made: t.clock.started.Add(t.clock.now()), kept: p.kept, room: p.room, view: p.view}
+	lacksMark := false
+	for o := range t.store.origins.all {
+		m := r.upTo(o)
+		if i, marked := p.lookUp(o.publisher); marked {
+			had.marks = append(had.marks, p.marks[i])
+		} else if m.seq > 0 && !m.marked {
+			lacksMark = true
+			had.marks = append(had.marks, position.Mark{Publisher: o.publisher, Seq: m.seq, Published: t.clock.started.Add(o.Published)})
+		}
+	}
+	if !lacksMark {
+		return nil
+	}
+	had.fold()
+	floors := slices.DeleteFunc(had.marks, func(m position.Mark) bool {
+		_, marked := p.lookUp(m.Publisher)
+		return marked
+	})
+	slices.SortFunc(floors, compareFloors)
+	return slices.Clone(lastFloors(floors, p.maxMarks()/floorShare))
+}
+
+// compareFloors puts the floors first that matter least: the oldest, and citations last.
+func compareFloors(a, b position.Mark) int {
+	switch {
+	case a.IsCitation() == b.IsCitation():
+		return position.CompareMarks(a, b)
+	case a.IsCitation():
+		return 1
+	}
+	return -1
+}
+
+// lastFloors returns as many of the floors as there is room for.
+func lastFloors(floors []position.Mark, room int) []position.Mark {
+	return floors[max(len(floors)-room, 0):]
+}
+
+// dropFloor removes the floor of a publisher that gets a mark. An earlier release would take the
+// floor for that mark, and repeat messages. Copies of a position share the list, so it is replaced.
+func (p *Position) dropFloor(publisher uint64) {
+	i := slices.IndexFunc(p.floors, func(m position.Mark) bool { return m.Publisher == publisher })
+	if i >= 0 {
+		p.floors = slices.Concat(p.floors[:i], p.floors[i+1:])
+	}
+}
+
+// expireFloors removes the floors once their messages have long expired.
+func (p *Position) expireFloors() {
+	if len(p.floors) > 0 && p.newest.Sub(p.since) > bundle.CitedFor*p.retention() {
+		p.floors = nil
+	}
+}
+
+// mayPrecedeStart reports whether a message of o with the given date may be older than the first
+// start of r, although its date says otherwise. A floor may be missing, or lie before a backlog.
+func (r *Reader) mayPrecedeStart(o *Origin, published time.Duration) bool {
+	return o.restored && published <= 0 && r.loss.ClocksDisagreeOn(published) && r.loss.Mark(o.publisher) == 0
+}
