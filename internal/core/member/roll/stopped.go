@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/internal/core/kv/values"
+	"hearsay/internal/core/wire"
 )
 
 // A machine that stops cleanly deletes its own record. The table remembers which peer wrote a deletion, and when. So a
@@ -52,6 +53,17 @@ func (r *Roster) stoppedFor(now time.Time, v *values.Value) (away time.Duration,
 	}
 	away = max(r.peer.Log.Instant(now)-v.Published, 0)
 	return away, away < r.peer.Retain
+}
+
+// IsGone reports whether the roster in table shows that one run of a machine is out of reach: the
+// machine is stopped, removed or marked as missing, or its record is that of another run.
+func IsGone(table *values.Table, name string, run wire.ID) bool {
+	v := table.Get(Topic(name))
+	if v == nil {
+		return false
+	}
+	record, ok := Parse(v.Text)
+	return !ok || record.Marked() || v.Origin.ID() != run
 }
 
 // LockedOut is a machine that is missing or stopped, and that seems to run with another key.

@@ -23,7 +23,7 @@
 //  6. A member that has work and sends no acknowledgement or heartbeat within Options.Patience is evicted.
 //  7. A paused member is assigned no shards. A member pauses in four cases: while a member with more filters is present, when
 //     messages wait behind its slow job and another member is idle, during its Options.StandBy, and if it joins while its
-//     peer fetches a backlog. Except in that case, it resumes if no other member is active (pause.go).
+//     peer fetches a backlog and a member at another peer works (catch_up.go). It resumes if no other member is active (pause.go).
 //  8. When a shard is yielded, its undelivered transient messages are handed over to the next holder (handover.go).
 //
 // # Invariant

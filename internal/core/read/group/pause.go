@@ -24,11 +24,11 @@ const (
 
 // pausing is the state that decides whether a member pauses. A paused member stays in its group, but is assigned no shards.
 type pausing struct {
-	busySince     time.Time // when it last went from having no work to having work
-	jobSince      time.Time // when the member's current job became its oldest unacknowledged message; zero without a job
-	pausedAt      time.Time
-	hasSeenWorker bool // another member was active while this one was not
-	blocked       bool // it has paused because messages waited behind its job
+	busySince time.Time // when it last went from having no work to having work
+	jobSince  time.Time // when the member's current job became its oldest unacknowledged message; zero without a job
+	pausedAt  time.Time
+	workers   []token // one active member of each other peer for which this one stands by; see catch_up.go
+	blocked   bool    // it has paused because messages waited behind its job
 }
 
 // noteLoad updates the token's Busy and Job fields.
@@ -73,7 +73,7 @@ func (m *Member) activate() {
 	m.reportDroppedFilters()
 	m.token.Active = true
 	m.token.Paused = false
-	m.pausing.hasSeenWorker = false
+	m.pausing.workers = nil
 }
 
 // isBlocked reports whether a message has waited in one shard while the member works in another, and an idle member could take it.
@@ -109,16 +109,6 @@ func (m *Member) mayWork(now time.Time) bool {
 	// While some members are busy and others are idle, this member is not needed. If it resumed, it would get the shards
 	// with the backlog again.
 	return !m.anyOtherActive(func(t *token) bool { return t.Busy }) && g.peer.passed(now, p.pausedAt.Add(minBlockedPause))
-}
-
-// awaitsCatchUp reports whether the member leaves the work to another, because new jobs would wait here
-// behind a backlog from before it joined. On a slow line the other member's heartbeats wait there too,
-// so it is enough to have seen that member once.
-func (m *Member) awaitsCatchUp(now time.Time) bool {
-	peer, p := m.group.peer, &m.pausing
-	p.hasSeenWorker = p.hasSeenWorker || m.anyOtherActive(func(*token) bool { return true })
-	reached, ends := peer.cfg.Log.Backlog()
-	return p.hasSeenWorker && reached.Before(m.joinedAt) && !peer.passed(now, ends)
 }
 
 func (m *Member) anyOtherActive(matches func(*token) bool) bool {

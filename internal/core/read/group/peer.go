@@ -114,8 +114,16 @@ func (p *Peer) Active() bool { return len(p.groups) > 0 }
 
 // See notifies the Peer of changes in presence. The caller must call Tend later in the same turn.
 func (p *Peer) See(changes []presence.Change) {
-	if p.Active() && slices.ContainsFunc(changes, func(c presence.Change) bool { return strings.HasPrefix(c.Name, Prefix) }) {
-		p.staleRosters = true
+	if !p.Active() {
+		return
+	}
+	for _, c := range changes {
+		p.staleRosters = p.staleRosters || strings.HasPrefix(c.Name, Prefix)
+		for _, g := range p.groups {
+			if g.key == c.Name {
+				g.notePresence(c)
+			}
+		}
 	}
 }
 
