@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"hearsay/internal/core/log/journal"
@@ -216,6 +217,20 @@ func (u *Users) Work(h *Host, share bool, window int, takes time.Duration) {
 	k := &handler{users: u, home: h, options: options, takes: takes, since: u.w.Now()}
 	u.handlers = append(u.handlers, k)
 	k.connect()
+}
+
+// Quit makes the oldest member at h leave the group, without finishing its jobs. It does nothing
+// unless the peer runs and has another member.
+func (u *Users) Quit(h *Host) {
+	here := slices.DeleteFunc(slices.Clone(u.handlers), func(k *handler) bool { return k.home != h || !k.canWork() })
+	if len(here) < 2 {
+		return
+	}
+	first := here[0]
+	first.member.Leave()
+	first.member = nil
+	u.handlers = slices.DeleteFunc(u.handlers, func(k *handler) bool { return k == first })
+	h.perform()
 }
 
 func (k *handler) connect() {

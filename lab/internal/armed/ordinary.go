@@ -22,20 +22,21 @@ const (
 	Retired      = "retired"      // A machine handed its data over, and never returned.
 	Removed      = "removed"      // `members --remove` ran for a retired machine.
 	Replaced     = "replaced"     // A new machine took the name of a retired one.
+	NewWorker    = "new-worker"   // A member of the group was replaced at a peer that was fetching a backlog.
 	FalseAlarm   = "false-alarm"  // A reader or a group got a warning, and every acknowledged message.
 )
 
 // Situations lists what the ordinary search counts.
 var Situations = []string{
 	SecondFault, NewMachine, MovedReader, SendOnce, Group, Values, Days,
-	LateReader, CalmAbsence, LongAbsence, HistoryAgain, Retry, Copies, FullLog, Retired, Removed, Replaced, FalseAlarm,
+	LateReader, CalmAbsence, LongAbsence, HistoryAgain, Retry, Copies, FullLog, Retired, Removed, Replaced, NewWorker, FalseAlarm,
 }
 
 // situationFloors holds the minimum share of each situation, in percent of at least 1,000 schedules.
 var situationFloors = map[string]int{
 	SecondFault: 50, NewMachine: 35, MovedReader: 35, SendOnce: 75, Group: 25, Values: 75, Days: 7,
 	LateReader: 18, CalmAbsence: 50, LongAbsence: 1, HistoryAgain: 11, Retry: 65, Copies: 60,
-	FullLog: 6, Retired: 10, Removed: 4, Replaced: 2,
+	FullLog: 6, Retired: 10, Removed: 4, Replaced: 2, NewWorker: 1,
 }
 
 // OutOfBounds returns a message for each situation that an ordinary search has met too rarely.

@@ -108,7 +108,7 @@ func (s *Schedule) runAtMost(events uint64, o Options) (out *Outcome) {
 	if s.asks() || s.has(Narrow) || len(s.Keeps) > 0 || s.Memory > 0 {
 		p.w.NoteArrivals()
 	}
-	if s.has(Replay) {
+	if s.rosters || s.has(Replay) {
 		p.w.KeepRosters()
 	}
 	p.addPeers()

@@ -16,6 +16,9 @@ const (
 	// below workersFrom.
 	clocksOneIn = 14
 	clocksFrom  = 250_000_000_000
+
+	// One in noBatteryOneIn of those schedules is that of site.withoutBattery.
+	noBatteryOneIn = 5
 )
 
 // site builds a schedule that tests wrong clocks. It models a shop: the tills are peers that are partitioned from the
@@ -39,6 +42,11 @@ func (m *maker) wrongDates() bool {
 	*m.Schedule = Schedule{Config: sim.Config{Seed: m.Seed}, Found: m.Found, Peers: m.Peers, End: maxEnd}
 	s := &site{maker: m}
 	s.build()
+	if rand.New(rand.NewPCG(m.Seed, 0x62617474657279)).IntN(noBatteryOneIn) == 0 {
+		s.withoutBattery()
+		m.End = s.now
+		return true
+	}
 	by := one(m, time.Minute, time.Hour, 3*time.Hour, 2*day, 30*day, 5*year)
 	if m.chance(15) {
 		by = 0

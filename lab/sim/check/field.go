@@ -58,6 +58,7 @@ func (s *Schedule) fields() []field {
 		{"data", &s.Data, 1, peers},
 		{"data-retain", &s.DataRetain, float64(time.Second), float64(maxEnd)},
 		{"share", choice{&s.share, "yes", "no"}, 0, 0},
+		{"roster", choice{&s.rosters, "yes", "no"}, 0, 0},
 		{"sync-every", &s.SyncEvery, float64(time.Second), float64(time.Hour)},
 	}
 }

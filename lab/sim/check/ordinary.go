@@ -36,7 +36,7 @@ const (
 // ordinaryVerbs are the steps that stay inside the promise.
 var ordinaryVerbs = []Verb{
 	Start, Stop, Kill, Crash, Restart, Pause, Resume, Blackout, Partition, Narrow, Widen,
-	Send, Keep, Once, Read, work, Order, get, dump, retire, remove, replace,
+	Send, Keep, Once, Read, work, quit, Order, get, dump, retire, remove, replace,
 }
 
 // checkOrdinary returns an error if the schedule leaves the conditions of the promise.
@@ -136,6 +136,8 @@ func (p *play) use(s *Step, h *sim.Host) bool {
 		p.users.Read(h, s.Reader)
 	case work:
 		p.users.Work(h, p.s.share, s.Count, s.Every)
+	case quit:
+		p.users.Quit(h)
 	default:
 		return false
 	}
@@ -172,6 +174,8 @@ func (p *play) noteSituation(s *Step) {
 	case work:
 		p.users.Met.Note(armed.Group, h.Alive())
 		p.users.Met.Note(armed.LateReader, catchesUp(h))
+	case quit:
+		p.users.Met.Note(armed.NewWorker, catchesUp(h))
 	case Send:
 		p.users.Met.Note(armed.FullLog, h.Alive() && quantity.Bytes(s.Count)*s.Bytes > p.s.ordinaryBytesOf(h.Number))
 	case Keep:

@@ -74,10 +74,13 @@ func (s *shop) morning() {
 	s.bringBack(early, s.soon(time.Millisecond, time.Second))
 	s.now += one(s.maker, 0, s.time(0, 2*time.Second), s.time(0, 4*time.Second))
 	s.addReader(early[:1])
-	if s.chance(40) {
+	replaces := long && !s.has(work)
+	if replaces || s.chance(40) {
 		s.addMember(early[:1])
 	}
 	switch {
+	case replaces:
+		s.replaceMember(early[:1])
 	case long:
 		s.now += 20 * time.Second
 	case s.chance(70):
@@ -87,6 +90,15 @@ func (s *shop) morning() {
 	s.trade(2 * time.Second)
 	s.now += calmFor
 	s.step(Widen, awake...)
+}
+
+// replaceMember starts a second member of the group at a machine, stops the first, and sends a job there.
+func (s *shop) replaceMember(at []int) {
+	s.now += s.time(time.Second, 4*time.Second)
+	s.addMember(at)
+	s.now += s.time(14*time.Second, 18*time.Second) // The members wait for the values, which share the line.
+	s.step(quit, at...)
+	s.add(Step{At: s.now, Verb: Send, Peers: at, Count: 1, Bytes: 50})
 }
 
 // installation starts the remaining new machines, and takes the old ones away while the new ones fetch

@@ -23,6 +23,7 @@ func TestPlantedBugsAreFoundByTheOrdinarySearch(t *testing.T) {
 		planted.AwaitBriefly:      {"lost", "undone", "delayed"},
 		planted.TrustPartialTable: {"partial"},
 		planted.SkipAfterKey:      {"lost", "undone", "delayed", "forgotten"},
+		planted.AwaitAnyWorker:    {"delayed"},
 		planted.ForgetKeys:        {"twice"},
 	} {
 		planted.Plant(bug)

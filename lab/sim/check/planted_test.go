@@ -25,6 +25,7 @@ var tooRare = map[planted.Bug]bool{
 	planted.TrustSmallLogs: true, planted.IgnoreProgress: true, planted.IgnoreFullLine: true, planted.JoinOtherStarts: true,
 	planted.IgnoreRoster: true, planted.JoinDroppedMarks: true, planted.ForgetAbsent: true,
 	planted.AwaitBriefly: true, planted.TrustPartialTable: true, planted.SkipAfterKey: true, planted.DoubtAllDates: true,
+	planted.AwaitAnyWorker: true,
 }
 
 // foundAt are seeds that find the bugs which the first few do not. A landing begins each search there. After a change of the
@@ -41,6 +42,7 @@ var foundAt = map[planted.Bug]uint64{
 	planted.EndlessPatience: workersFrom, planted.ForgetAttempts: workersFrom, planted.ReverseJobs: workersFrom,
 	planted.UnsavedStart: workersFrom + 50, planted.NeverPause: workersFrom + 66, planted.IgnoreFilters: workersFrom + 13,
 	planted.AgeUnshared: clocksFrom, planted.TrustGuesses: clocksFrom, planted.SilentSuspicion: clocksFrom,
+	planted.ForgetFloors: clocksFrom,
 }
 
 // onlyBy are bugs for which one rule was written. Another rule that stumbles over them would hide that it is blind.
@@ -49,7 +51,7 @@ var onlyBy = map[planted.Bug]string{
 	planted.ForgetKeys: "doubled", planted.PublishBeforeSync: "doubled", planted.PassUnconfirmed: "redelivery", planted.HoldUnsynced: "copies",
 	planted.LaterStartWins: "undone", planted.DateStartsByWall: "undone", planted.ConfirmOnTake: "undone",
 	planted.NeverRest: "redone", planted.EndlessPatience: "hung", planted.ForgetAttempts: "attempts", planted.ReverseJobs: "disorder",
-	planted.UnsavedStart: "undone", planted.NeverPause: "blocked",
+	planted.UnsavedStart: "undone", planted.NeverPause: "blocked", planted.ForgetFloors: "old",
 }
 
 // TestPlantedBugs plants each bug in turn, and wants it found. What is never found was not looked for.
@@ -166,6 +168,8 @@ func TestPlantedBugsInKeptSchedules(t *testing.T) {
 		{planted.UnsavedStart, "only_machine_dies_just_after_a_group_begins", "undone"},
 		{planted.JoinDroppedMarks, "full_position_joins_an_older_record", "repeated"},
 		{planted.DoubtAllDates, "hole_long_after_the_readers_start", "hidden"},
+		{planted.ForgetFloors, "no_clock_battery_after_a_first_start", "old"},
+		{planted.AwaitAnyWorker, "../ordinary/worker_replaced_during_a_catch_up", "delayed"},
 	} {
 		text, err := os.ReadFile(filepath.Join("testdata", "found", c.file+".txt"))
 		if err != nil {

@@ -22,6 +22,7 @@ type Schedule struct {
 	Older      []int         // of the peers: they are of release 0.3.0
 	share      bool          // its workers share the work
 	ordinary   bool          // it stays inside the promise, and the oracle checks it
+	rosters    bool          // its peers list themselves as the site's machines, as real ones do
 	Slots      []Slots
 	Keeps      []Keeps
 	Steps      []Step

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"hearsay/internal/core/wire"
 )
 
 // This file checks the counts of missed messages. A count must not exceed the number of messages that the reader lacks.
@@ -39,6 +41,8 @@ type counts struct {
 	firstBegun time.Duration
 	// keptAtStart holds the messages that firstPeer retained at the reader's start.
 	keptAtStart holdings
+	// lastAtStart holds the last of those messages of each publisher.
+	lastAtStart map[wire.Origin]uint64
 	// retold is how many missed messages may be reported a second time. A saved position that reaches its size limit
 	// forgets which losses were already reported.
 	retold uint64
@@ -52,6 +56,12 @@ func (r *Reader) noteStart(h *Host) {
 	r.firstBegun = h.begun()
 	keeps := h.keeps()
 	r.keptAtStart = r.w.holdingsOf(keeps)
+	r.lastAtStart = map[wire.Origin]uint64{}
+	for origin, kept := range keeps {
+		if len(kept) > 0 {
+			r.lastAtStart[origin] = kept[len(kept)-1]
+		}
+	}
 	for k, s := range r.w.Ledger.Speakers {
 		if k < len(h.heard) {
 			r.had[k] = h.heard[k].last

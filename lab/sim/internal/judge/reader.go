@@ -154,6 +154,8 @@ func (r *Reader) NoteRead(m *journal.Message) (speaker int, ok bool) {
 		r.violate(r.at, s, m.Seq, "unexpected", fmt.Sprintf("reads number %d of %s with another text", m.Seq, s.name))
 	case m.Missed > r.unshown:
 		r.violate(r.at, s, m.Seq, "invented", fmt.Sprintf("reads number %d of %s with more missed than its subscription counts", m.Seq, s.name))
+	case m.Seq > heard.last && r.isBeforeStart(sentMessage{k, m.Seq}):
+		r.violate(r.at, s, m.Seq, "old", fmt.Sprintf("reads number %d of %s, which its first peer had before it began", m.Seq, s.name))
 	case m.Seq <= heard.last && m.Seq > r.here[k] && r.mayRepeat(m, &s.Messages[m.Seq-1]):
 	case m.Seq <= heard.last && r.at.disk.mayTakeAgain(&s.Messages[m.Seq-1]):
 	case heard.has(m.Seq):

@@ -49,6 +49,8 @@ type Machine struct {
 	// have heard of. It is math.MaxInt if there is none.
 	groupFrom int
 
+	hasAdmitted bool // The peer has ever admitted a member of the group.
+
 	table   table
 	history *History // The last read of history, unless the peer has crashed since.
 }
@@ -87,6 +89,7 @@ func (m *Machine) Set(state State) {
 // Admit records that the peer has admitted a member of the group. If it has heard of no start of the
 // group, it has written one.
 func (m *Machine) Admit() {
+	m.hasAdmitted = true
 	m.groupFrom = min(m.groupFrom, len(m.oracle.events))
 	m.shareGroupStart()
 }

@@ -60,10 +60,20 @@ func (r *Reader) Waits(home *Machine, since time.Duration) *Breach {
 		if !inReach {
 			continue
 		}
-		limit, passed := o.overdue(max(since, m.acknowledgedAt), o.allBytes())
+		limit, passed := o.overdue(max(since, m.acknowledgedAt), r.bytesAhead(m, home))
 		if passed {
 			return &Breach{"delayed", fmt.Sprintf("%s at %s lacks %.40q after %v, although it has all earlier messages of that peer", r.name, home.name, m.text, limit)}
 		}
 	}
 	return nil
+}
+
+// bytesAhead returns how much the network may have to carry before the reader at home gets m. That
+// is nothing if m is a job from the only machine at which the group has ever had members.
+func (r *Reader) bytesAhead(m *Message, home *Machine) int {
+	worksElsewhere := func(other *Machine) bool { return other != home && other.hasAdmitted }
+	if r.isGroup && m.publisher == home && !slices.ContainsFunc(r.oracle.machines, worksElsewhere) {
+		return 0
+	}
+	return r.oracle.allBytes()
 }
