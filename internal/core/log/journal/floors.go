@@ -75,9 +75,11 @@ func (p *Position) dropFloor(publisher uint64) {
 	}
 }
 
-// expireFloors removes the floors once their messages have long expired.
+// expireFloors removes the floors of a large position once their messages have long expired. A small
+// one keeps them, as it keeps its marks: a machine that was off may still bring such a message.
 func (p *Position) expireFloors() {
-	if len(p.floors) > 0 && p.newest.Sub(p.since) > bundle.CitedFor*p.retention() {
+	isLarge := len(p.floors) > 0 && len(p.floors)+len(p.marks) > p.spareMarks()
+	if isLarge && p.newest.Sub(p.since) > bundle.CitedFor*p.retention() {
 		p.floors = nil
 	}
 }

@@ -71,13 +71,15 @@ func TestFloorsNeverTakeTheRoomOfMarks(t *testing.T) {
 	}
 }
 
-func TestFloorsExpire(t *testing.T) {
-	s := inSite(firstPeer(t))
-	s.cron(1)
-	c := s.beginBehind()
-	s.wait(3 * testRetain)
-	c.want(s.cron(1))
-	if floors := fieldsOf(t, c.save()).Floors; len(floors) > 0 {
-		t.Errorf("the position still has the floors %v", floors)
+func TestOnlyTheFloorsOfALargePositionExpire(t *testing.T) {
+	for floors, want := range map[int]int{spared - 1: spared - 1, spared: 0} {
+		s := inSite(firstPeer(t))
+		s.cron(floors)
+		c := s.beginBehind()
+		s.wait(3 * testRetain)
+		c.want(s.cron(1))
+		if got := len(fieldsOf(t, c.save()).Floors); got != want {
+			t.Errorf("of %d floors, the position still has %d, want %d", floors, got, want)
+		}
 	}
 }
