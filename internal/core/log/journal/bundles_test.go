@@ -34,8 +34,8 @@ type sitePeer struct {
 
 func inSite(p *peer) *sitePeer {
 	s := &sitePeer{peer: p}
-	p.Log.JoinSite(s)
-	s.writer = p.Log.NewBundleWriter("office", s)
+	p.JoinSite(s)
+	s.writer = p.NewBundleWriter("office", s)
 	return s
 }
 
@@ -166,7 +166,7 @@ func TestAFoldedPositionGetsAnOldMessageThatArrivesLateAndNothingTwice(t *testin
 	if backlog := s.Read(&peek, nil, math.MaxInt); len(backlog) != 1 {
 		t.Errorf("the position has a backlog of %d messages", len(backlog))
 	}
-	if !s.Log.HasRead(&saved, &Message{Origin: run("a", 1), Seq: 1}) || s.Log.LacksMarks(&saved) {
+	if !s.HasRead(&saved, &Message{Origin: run("a", 1), Seq: 1}) || s.LacksMarks(&saved) {
 		t.Error("a position without a reader does not resolve its citations")
 	}
 }
@@ -230,7 +230,7 @@ func TestWithoutItsBundlesAReaderGetsTheirMessagesAgainAsLate(t *testing.T) {
 		t.Errorf("the reader is woken in %v", due)
 	}
 	n.pass(newsFor)
-	if count, late := c.readAll(); count != cited || late != cited || !n.Log.LacksMarks(&c.position) {
+	if count, late := c.readAll(); count != cited || late != cited || !n.LacksMarks(&c.position) {
 		t.Errorf("the reader gets %d messages, of which %d are late, want %d", count, late, cited)
 	}
 	n.pass(time.Minute)
