@@ -132,6 +132,7 @@ func siteMissesMachines(s *plant, p *page) {
 	p.snap("split")
 	if *pictures != "" {
 		p.do(chromedp.EmulateViewport(whole.width, 640))
+		p.sleep(5 * time.Second) // the dots drift apart
 		p.keep("watch")
 		p.do(chromedp.EmulateViewport(whole.width, whole.height))
 	}

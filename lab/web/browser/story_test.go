@@ -179,6 +179,17 @@ func TestAFaultStaysInThePictureUntilTheNextAction(t *testing.T) {
 		t.Errorf("the broken links lead to %v, want %v", ends, neighbors)
 	}
 
+	// The picture marks the links that the fault's trace has, and none that came for another reason.
+	p.until("the trace is read", `hearsay.story.opened?.links`)
+	marked := eval[[]string](p, `[...hearsay.store.links.values()]
+		.filter((l) => hearsay.story.isNew({ ...l, since: Infinity }))
+		.map((l) => "peer-" + l.from + " dialled peer-" + l.to + ": linked").sort()`)
+	dials := eval[[]string](p, `[...document.querySelectorAll("#detail .step")]
+		.map((e) => e.textContent).filter((text) => text.endsWith(": linked")).sort()`)
+	if len(marked) == 0 || !slices.Equal(marked, dials) {
+		t.Errorf("the picture marks %q, and the trace has %q", marked, dials)
+	}
+
 	p.do(chromedp.SendKeys(chromedp.CSS("#say-text"), "still here"+kb.Enter))
 	p.shows("#headline", "“still here”")
 	p.until("a path, and no fault", inkOf("pulse")+" > 100 && "+inkOf("dying")+" + "+inkOf("fresh")+" === 0")

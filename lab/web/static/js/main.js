@@ -19,6 +19,7 @@ import { Lesson } from "./lesson.js";
 import { Lists } from "./lists.js";
 import { Newest } from "./newest.js";
 import { Nodes, answersAt } from "./nodes.js";
+import { learnOpened } from "./opened.js";
 import { Pace, saidOfPace } from "./pace.js";
 import { showReads } from "./reads.js";
 import { Replay } from "./replay.js";
@@ -114,6 +115,7 @@ function tellStory() {
     scene.redraw();
     detail.showNewest();
   }
+  if (replay.live) learnOpened(story, lab, now).then((learned) => learned && scene.redraw());
   headline.show(shown(), story, route.account);
   $("advice").hidden = !tells || !lab.connected;
   if (replay.live) set($("advice-text"), adviceOf(lab, now, story));

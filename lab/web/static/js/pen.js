@@ -2,6 +2,8 @@
 
 import { along } from "./curve.js";
 
+const samples = Array.from({ length: 31 }, (_, i) => i / 30); // shares of a line
+
 /** trace strokes a shape, or a part of it from its start. */
 export function trace(g, s, part = 1) {
   g.beginPath();
@@ -66,7 +68,11 @@ export function drawLabels(g, labels, obstacles, { size, font, ink }) {
     const [dx, dy] = [Math.abs(shape.b.x - shape.a.x), Math.abs(shape.b.y - shape.a.y)];
     if (dx < 1.8 * width && dy < 3 * height) continue;
     const isFree = (p) => taken.every((q) => Math.abs(p.x - q.x) > width || Math.abs(p.y - q.y) > 2 * size);
-    const at = [0.5, 0.36, 0.64, 0.25].map((t) => along(shape, t)).find(isFree);
+    // On a crossing, a label could belong to either line.
+    const others = labels.filter((l) => l.shape !== shape).flatMap((l) => samples.map((t) => along(l.shape, t)));
+    const isAlone = (p) => others.every((q) => Math.abs(p.x - q.x) > width / 2 + 4 || Math.abs(p.y - q.y) > height / 2 + 4);
+    const places = [0.5, 0.36, 0.64, 0.25, 0.75].map((t) => along(shape, t)).filter(isFree);
+    const at = places.find(isAlone) ?? places[0];
     if (!at) continue;
     taken.push(at);
     g.fillStyle = color;

@@ -26,6 +26,8 @@ export class Story {
   path = [];
   /** The links that the fault broke, by key. They are kept here, because a store forgets events. */
   broken = new Map();
+  /** The keys of the links that a fault's trace has, {trace, links}. See opened.js. */
+  opened = null;
   #typed = ""; // the ID of the last message that the user typed into this page
   #action = null; // the first action after a fault: {fault, at}
   #look = "";
@@ -74,9 +76,11 @@ export class Story {
     return m.heard >= m.owed && m.at + m.took_ms < this.fault.at;
   }
 
-  /** isNew reports whether a link was opened since the fault. */
+  /** isNew reports whether the fault has led to a link. Until its trace says, any link since then counts. */
   isNew(link) {
     if (!this.fault || link.state !== "up") return false;
+    const known = this.opened?.trace === this.fault.trace && this.opened.links;
+    if (known) return known.has(key(link.from, link.to));
     // The lab may see a peer start only after it has linked.
     return link.since >= this.fault.at || (this.fault.kind === "start" && this.#hits(link.from, link.to));
   }
