@@ -141,6 +141,7 @@ func withBundlesAndBridgeNames(t *testing.T, old, current build) {
 	withLettersAndHolds(t, old, current)
 	bothWays(t, "bundles and a position that cites them", old, current, bundlesOpen)
 	bothWays(t, "the name and the far end of a bridge", old, current, aNamedBridgeContinues)
+	beside(t, "a position with floors", func(t *testing.T) { floorsOpen(t, old, current) })
 }
 
 func withoutBundles(t *testing.T, old, current build) {
