@@ -174,7 +174,7 @@ func (m *setModel) disturb() {
 		late := m.newPublisher()
 		m.Backfill(late, late.Publish(message))
 	case 6:
-		m.Log.Suspend(m.oneIn(2))
+		m.Suspend(m.oneIn(2))
 	case 7:
 		m.Learn(wire.Note{Kind: wire.NoteClock, Subject: 7, Age: time.Duration(m.started) * time.Hour}, m.Now())
 	default:
