@@ -197,6 +197,19 @@ func TestAFaultStaysInThePictureUntilTheNextAction(t *testing.T) {
 	p.quiet()
 }
 
+func TestTheDetailsFollowTheNextFaultAfterASelectedPeerHasDied(t *testing.T) {
+	l := start(t, 0, 6)
+	l.settled(6)
+	p := l.open(desk)
+	p.drawn(6)
+	p.click(dot(3))
+	for _, victim := range []int{3, 5} {
+		must(t, l.fleet.Do(t.Context(), fleet.Of(fleet.Kill, victim)))
+		p.shows("#detail h2", fmt.Sprintf("peer-%d was killed", victim))
+	}
+	p.quiet()
+}
+
 func TestTheFirstViewFitsAnyMeshOnAPhone(t *testing.T) {
 	for peers, title := range map[int]string{1: "One peer", 6: greeting, 20: greeting} {
 		t.Run(fmt.Sprint(peers), func(t *testing.T) {

@@ -86,7 +86,7 @@ export class Detail {
     if (batch.messages?.length || batch.faults?.length) this.showNewest();
     // A peer that has died while it was shown has no links to list, so the steps of its fault take their place.
     const fatal = w?.kind === "peer" && w.ran && !this.store.peers.get(w.id)?.alive && batch.faults?.find((f) => f.traced && f.peers.includes(w.id));
-    if (fatal && this.#until === Infinity && !this.lab.ofNodes) return void this.trace(fatal.trace, nameOfFault(fatal));
+    if (fatal && this.#until === Infinity && !this.lab.ofNodes) return void this.trace(fatal.trace, nameOfFault(fatal), 0, true);
     if (w?.kind === "message" && (batch.peers || batch.cut || batch.grid || batch.messages?.some((m) => m.n === w.id))) this.#again();
     if (w?.kind === "peer" && (batch.links || batch.gone || batch.peers)) this.peer(w.id);
     if (w?.kind === "fault" && batch.faults?.some((f) => f.n === w.id)) this.fault(this.store.faults.get(w.id));
@@ -161,7 +161,9 @@ export class Detail {
     const byRound = a.missing.filter((x) => x.by_round).length;
     if (byRound) words.push(`; its value came to ${count(byRound, "more peer")} when tables were compared`);
     if (a.saved) words.push("; acknowledged after the sync");
-    return [el("h2", {}, short(textOf(a), 80)), a.id === this.store.welcome.greeting ? null : [this.#topic(a), kindOf(a) ? el("p.about", {}, kindOf(a)) : null], a.now ? el("p.fate" + (a.now === "gone" ? ".bad" : ""), {}, this.lab.ofNodes ? "Gone: every node that had it has ended." : fates[a.now].sentence) : null, el("p" + (a.missing.length ? ".bad" : ""), {}, words.join(" ").replaceAll(" ;", ";")), a.note ? el("p.note", {}, plain(a.note)) : null];
+    // A transient message, such as the greeting in Compose, is meant to be kept for only a moment.
+    const hasFate = a.now && !(a.transient && a.now === "aged");
+    return [el("h2", {}, short(textOf(a), 80)), a.id === this.store.welcome.greeting ? null : [this.#topic(a), kindOf(a) ? el("p.about", {}, kindOf(a)) : null], hasFate ? el("p.fate" + (a.now === "gone" ? ".bad" : ""), {}, this.lab.ofNodes ? "Gone: every node that had it has ended." : fates[a.now].sentence) : null, el("p" + (a.missing.length ? ".bad" : ""), {}, words.join(" ").replaceAll(" ;", ";")), a.note ? el("p.note", {}, plain(a.note)) : null];
   }
 
   #topic(a) {

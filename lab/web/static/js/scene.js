@@ -295,6 +295,8 @@ export class Scene {
   }
 
   #strength(l) {
+    const isOfFault = this.story.fault && (l.state !== "up" || this.isNew(l));
+    if (isOfFault && !this.route.account) return 1;
     if (this.store.peers.get(this.pointed)?.alive) return l.from === this.pointed || l.to === this.pointed ? 1 : 0.14;
     // In the tree layout the links across the tree would hide it.
     const across = this.layout.parents.size > ringUpTo && l.state === "up" && !this.layout.isBranch(l.from, l.to) && !this.isNew(l);

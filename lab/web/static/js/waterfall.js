@@ -52,7 +52,7 @@ export function waterfall(spans, open, hueOf) {
   const line = ([s, depth]) => row(s, cells(s, depth, start, axis), open, hueOf(s.who));
   return [
     absent.size ? el("p.bad", {}, `The lab does not have ${count(absent.size, "parent span")} of this trace. Times count from the first span that it has.`) : null,
-    el("p.dim", {}, `${size} in ${took}` + (spans.length > most ? `; the first ${most}` : "")),
+    el("p.dim", {}, `${size} in ${took}` + (steps ? ", each with the time of its end" : "") + (spans.length > most ? `; the first ${most}` : "")),
     el("div.waterfall." + (steps ? "of-steps" : "of-spans"), {}, ruler(axis), el("ol.tree.spans", { "aria-label": "Spans" }, rows.map(line))),
   ];
 }
