@@ -38,6 +38,8 @@ func TestSearches(t *testing.T) {
 	s.docker.must(t, "docker", "network", "connect", "--alias", "peer", network, cut.id)
 	trace := s.awaitWhole(sent.TraceID)
 
+	s.docker.must(t, "docker", "exec", cut.id, "/peer", "send", "--title", "hello")
+
 	eventually(t, patience, "the lab knows how long the message took", func() error {
 		var a watch.Account
 		if err := s.lab.get("/api/explain?message="+url.QueryEscape(sent.ID), &a); err != nil {
@@ -63,9 +65,11 @@ func TestSearches(t *testing.T) {
 	named := func(name string) func(Span) bool { return func(s Span) bool { return s.Name == name } }
 	// What the results of each search must hold: a span for each of these.
 	promises := map[string][]func(Span) bool{
-		"One message":     {func(s Span) bool { return s.TraceID == trace.TraceID && s.Name == publishSpan }},
-		"Late deliveries": {func(s Span) bool { return s.TraceID == trace.TraceID && late(s) }},
-		"Failed dials":    {func(s Span) bool { return s.Name == "dial" && s.tag("error") == "true" && s.tag("error.type") != "" }},
+		"One message": {func(s Span) bool { return s.TraceID == trace.TraceID && s.Name == publishSpan }},
+		"A message by its text. Jaeger compares the whole tag": {named(`send "hello"`)},
+		"What people sent through one peer":                    {named(`send "hello"`)},
+		"Late deliveries":                                      {func(s Span) bool { return s.TraceID == trace.TraceID && late(s) }},
+		"Failed dials":                                         {func(s Span) bool { return s.Name == "dial" && s.tag("error") == "true" && s.tag("error.type") != "" }},
 		"Everything that one peer did": {
 			func(s Span) bool { return s.Service == cut.service() && s.Name == publishSpan },
 			func(s Span) bool { return s.Service == cut.service() && s.Name == "dial" },
@@ -140,6 +144,7 @@ func documentedSearches(t *testing.T) map[string]query {
 		cells := strings.Split(line, "|")
 		cell := func(i int) string { return strings.Trim(cells[i], " `") }
 		q := query{service: cell(2), operation: cell(3), tag: cell(4)}
+		q.tag = strings.ReplaceAll(q.tag, `"`, "") // Jaeger's page removes the quotes around a value.
 		if q.operation == "all" {
 			q.operation = ""
 		}
