@@ -120,7 +120,8 @@ func whole(t Trace, peers int) error {
 			published = true
 			continue
 		}
-		if _, ok := spans[s.parent()]; !ok {
+		isTitle := s.parent() == "" && s.tag("hearsay.sent_by") != ""
+		if _, ok := spans[s.parent()]; !ok && !isTitle {
 			return fmt.Errorf("the span at %s has no parent in %v", s.Service, t)
 		}
 		if s.tag("hearsay.outcome") == "delivered" {
