@@ -46,7 +46,7 @@ func (r *Reader) Rest() []journal.Message { return r.batch[r.given:] }
 // Give records that count more messages of the batch have been delivered to the program.
 func (r *Reader) Give(count int) { r.given += count }
 
-// Opening reports whether the reader may still be delivering the snapshot of retained values that precedes live messages.
+// Opening reports whether the reader may still be delivering the snapshot of kept values that precedes live messages.
 // ended is true if the queue will get no more messages. The caller must hold the reader's lock.
 func (r *Reader) Opening(ended bool) bool {
 	if rest := r.Rest(); len(rest) > 0 {

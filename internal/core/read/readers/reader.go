@@ -1,7 +1,6 @@
 package readers
 
 import (
-	"slices"
 	"time"
 
 	"hearsay/internal/core/kv/values"
@@ -179,10 +178,11 @@ func (r *Reader) readAhead(log *journal.Log, limit, byteLimit int) {
 	}
 	for !r.full {
 		had := len(r.queue)
-		if had >= readStep && cap(r.queue) < had+readStep { // Grow in large steps, because append would make more garbage.
-			r.queue = slices.Grow(r.queue, min(3*had, max(limit-had, 0)+readStep))
+		want := had + max(min(step, limit-had), 1)
+		if had >= readStep && cap(r.queue) < want {
+			r.grow(limit)
 		}
-		if r.queue = log.Read(&r.cursor, r.queue, had+step); len(r.queue) == had {
+		if r.queue = log.Read(&r.cursor, r.queue, want); len(r.queue) == had {
 			break
 		}
 		for i := had; i < len(r.queue); i++ {
@@ -195,6 +195,16 @@ func (r *Reader) readAhead(log *journal.Log, limit, byteLimit int) {
 			step = max(min(readStep, limit-len(r.queue), fitting), 1)
 		}
 	}
+}
+
+// grow makes the queue four times as long, or as long as limit if that is nearly reached. With the small steps of append,
+// the outgrown queues of a first burst would take more new memory than its messages.
+func (r *Reader) grow(limit int) {
+	length := 4 * len(r.queue)
+	if 2*length > limit {
+		length = max(limit, len(r.queue)+1)
+	}
+	r.queue = append(make([]journal.Message, 0, length), r.queue...)
 }
 
 // Advanced reports whether the last Fill may lead to another result of Position or Opening. The caller must hold the reader's

@@ -109,3 +109,20 @@ func TestRecalledValuesComeInPages(t *testing.T) {
 		t.Errorf("got %d values, want %d that end with the newest", len(got), len(want)-1)
 	}
 }
+
+func TestAQueueThatFillsInUnevenStepsTakesNoMoreMemoryThanItMayUse(t *testing.T) {
+	for _, step := range []int{1, 37, 100, 333, 1000} {
+		p := newPeer()
+		r := p.open(readers.Options{})
+		for sent := 0; sent < 2*readers.ReadAhead; sent += step {
+			for range step {
+				p.event("t")
+			}
+			r.Fill(p.Log)
+		}
+		r.Take()
+		if batch := r.Rest(); len(batch) != readers.ReadAhead || cap(batch) != readers.ReadAhead {
+			t.Errorf("in steps of %d, the queue has %d messages and room for %d; want %d", step, len(batch), cap(batch), readers.ReadAhead)
+		}
+	}
+}
