@@ -38,6 +38,7 @@ func BenchmarkMemoryAtRest(b *testing.B) {
 			}
 			b.ReportMetric(own, fmt.Sprintf("own-MiB@%ds", seconds))
 		}
+		b.ReportMetric(peers[0].mebibytes(b, "VmRSS:"), "resident-MiB")
 		for _, p := range peers {
 			if log, err := os.ReadFile(p.log); err != nil || !strings.Contains(string(log), `msg="link up"`) {
 				b.Fatalf("a peer has had no link (%v):\n%s", err, log)

@@ -148,6 +148,7 @@ func BenchmarkBridgeShops(b *testing.B) {
 			conn.publish(mqttRetain, "prices/first", "1")
 			w.await("all shops have subscribed", func() bool { return allHave(1) })
 			idle := hq.peers[0].memory("VmRSS")
+			idleAnonymous := hq.peers[0].memory("RssAnon")
 			for round := 1; b.Loop(); round++ {
 				for i := range shops * sales {
 					_, err := nodes[i%shops].Send(b.Context(), node.Post{Topic: benchTopic, Text: make([]byte, benchPayload)})
@@ -159,7 +160,9 @@ func BenchmarkBridgeShops(b *testing.B) {
 			b.ReportMetric(0, "ns/op")
 			b.ReportMetric(float64(b.N*shops*(sales+prices))/b.Elapsed().Seconds(), "msgs/s")
 			b.ReportMetric(idle, "idle-MiB")
+			b.ReportMetric(idleAnonymous, "idle-anonymous-MiB")
 			b.ReportMetric(hq.peers[0].memory("VmHWM"), "peak-MiB")
+			b.ReportMetric(hq.peers[0].memory("RssAnon"), "last-anonymous-MiB")
 		})
 	}
 }

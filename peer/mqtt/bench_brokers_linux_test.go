@@ -120,10 +120,10 @@ func (s *broker) cpuTime(b *testing.B) time.Duration {
 	return time.Duration(t.Nano())
 }
 
-func (s *broker) residentKiB(b *testing.B) float64 {
+func (s *broker) anonymousKiB(b *testing.B) float64 {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.pid))
 	check(b, err)
-	match := regexp.MustCompile(`VmRSS:\s*(\d+)`).FindSubmatch(status)
+	match := regexp.MustCompile(`RssAnon:\s*(\d+)`).FindSubmatch(status)
 	if match == nil {
 		b.Fatal("the broker has ended")
 	}

@@ -64,21 +64,21 @@ func BenchmarkFanOut(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 }
 
-// BenchmarkIdleClients reports the resident memory for each of 1,000 idle clients, and the share of the rate that is left beside them.
+// BenchmarkIdleClients reports the anonymous memory for each of 1,000 idle clients, and the share of the rate that is left beside them.
 func BenchmarkIdleClients(b *testing.B) {
 	const clients = 1000
 	program := buildPeer(b)
 	compare := func(b *testing.B, empty, crowded *broker) {
 		without := newStream(b, empty, empty)
 		with := newStream(b, crowded, crowded)
-		before := crowded.residentKiB(b)
+		before := crowded.anonymousKiB(b)
 		for i := range clients {
 			c := dial(b, crowded, fmt.Sprint("idle-", i))
 			c.subscribe(1, fmt.Sprintf("idle/%d/#", i))
 			c.await(packet.Suback)
 			check(b, c.err)
 		}
-		grown := crowded.residentKiB(b) - before
+		grown := crowded.anonymousKiB(b) - before
 		for b.Loop() {
 			without.run(b, inFlight)
 			with.run(b, inFlight)
@@ -91,7 +91,7 @@ func BenchmarkIdleClients(b *testing.B) {
 	b.Run("mosquitto", func(b *testing.B) { compare(b, startMosquitto(b, noDelay), startMosquitto(b, noDelay)) })
 }
 
-// BenchmarkFilters reports the resident memory for 100 filters at each of 500 clients.
+// BenchmarkFilters reports the anonymous memory for 100 filters at each of 500 clients.
 func BenchmarkFilters(b *testing.B) {
 	program := buildPeer(b)
 	var filters []string
@@ -103,13 +103,13 @@ func BenchmarkFilters(b *testing.B) {
 		for i := range 500 {
 			clients = append(clients, dial(b, server, fmt.Sprint("dashboard-", i)))
 		}
-		before := server.residentKiB(b)
+		before := server.anonymousKiB(b)
 		for _, c := range clients {
 			c.subscribe(1, filters...)
 			c.await(packet.Suback)
 			check(b, c.err)
 		}
-		return server.residentKiB(b) - before
+		return server.anonymousKiB(b) - before
 	}
 	var ours, theirs float64
 	for b.Loop() {

@@ -67,7 +67,7 @@ func BenchmarkLatency(b *testing.B) {
 	}
 }
 
-// BenchmarkMemory measures the most resident memory of a publisher and of a reader, while four times the log passes through.
+// BenchmarkMemory measures the memory of a publisher and of a reader, while four times the log passes through.
 func BenchmarkMemory(b *testing.B) {
 	for _, logMiB := range []int{64, 640} {
 		b.Run(fmt.Sprintf("log=%dMiB", logMiB), func(b *testing.B) {
@@ -76,8 +76,8 @@ func BenchmarkMemory(b *testing.B) {
 			for b.Loop() {
 				g.run(burst(logMiB<<20, 100, 1))
 			}
-			b.ReportMetric(g.peakMiB(g.members[0]), "publisher-MiB")
-			b.ReportMetric(g.peakMiB(g.members[2]), "reader-MiB")
+			g.reportMemory("publisher", g.members[0])
+			g.reportMemory("reader", g.members[2])
 			b.ReportMetric(0, "ns/op")
 		})
 	}
@@ -86,8 +86,8 @@ func BenchmarkMemory(b *testing.B) {
 		for b.Loop() {
 			g.run(burst(64<<20, 100, 1))
 		}
-		b.ReportMetric(g.peakMiB(g.servers[0]), "server-MiB")
-		b.ReportMetric(g.peakMiB(g.members[2]), "reader-MiB")
+		g.reportMemory("server", g.servers[0])
+		g.reportMemory("reader", g.members[2])
 		b.ReportMetric(0, "ns/op")
 	})
 }

@@ -1,6 +1,7 @@
 package loopback
 
 import (
+	"context"
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
@@ -58,14 +59,15 @@ type order struct {
 
 // report is what a child did for an order.
 type report struct {
-	LastAt    int64   // when the last message came, in Unix nanoseconds
-	Latencies []int64 // of timed messages
-	CPU       time.Duration
-	Faults    int64  // page faults
-	Wakeups   int64  // how often a thread has gone to sleep
-	Chatter   int64  // transient messages that came beside those of the round
-	Links     string // see linker
-	Ready     bool
+	LastAt     int64   // when the last message came, in Unix nanoseconds
+	Latencies  []int64 // of timed messages
+	CPU        time.Duration
+	Faults     int64  // page faults
+	Wakeups    int64  // how often a thread has gone to sleep
+	Duplicates uint64 // copies of messages that a peer got beyond the first
+	Chatter    int64  // transient messages that came beside those of the round
+	Links      string // see linker
+	Ready      bool
 }
 
 // counter counts the messages of a round.
@@ -131,7 +133,7 @@ func runChild(system string, upstream []string) {
 			continue
 		}
 		done := heard.begin(o)
-		before := usage()
+		before := usage(m)
 		must(out.Encode(report{}))
 		if o.Publish > 0 {
 			must(in.Decode(&order{}))
@@ -144,10 +146,10 @@ func runChild(system string, upstream []string) {
 		}
 		must(out.Encode(heard.report))
 		must(in.Decode(&order{})) // all others are done, too
-		after := usage()
+		after := usage(m)
 		must(out.Encode(report{
 			CPU: after.CPU - before.CPU, Faults: after.Faults - before.Faults, Wakeups: after.Wakeups - before.Wakeups,
-			Chatter: heard.chatter.Swap(0),
+			Duplicates: after.Duplicates - before.Duplicates, Chatter: heard.chatter.Swap(0),
 		}))
 	}
 }
@@ -177,11 +179,17 @@ func publish(m member, o order) {
 }
 
 // usage returns what this process has used so far.
-func usage() report {
+func usage(m member) report {
 	var u syscall.Rusage
 	must(syscall.Getrusage(syscall.RUSAGE_SELF, &u))
 	cpu := time.Duration(u.Utime.Nano() + u.Stime.Nano())
-	return report{CPU: cpu, Faults: int64(u.Minflt + u.Majflt), Wakeups: int64(u.Nvcsw)} //nolint:unconvert // they are int32 on arm
+	used := report{CPU: cpu, Faults: int64(u.Minflt + u.Majflt), Wakeups: int64(u.Nvcsw)} //nolint:unconvert // they are int32 on arm
+	if p, ok := m.(peer); ok {
+		status, err := p.node.Status(context.Background())
+		must(err)
+		used.Duplicates = status.Messages.Duplicates
+	}
+	return used
 }
 
 // profile profiles the child if envProfile asks for it, and returns what ends that.

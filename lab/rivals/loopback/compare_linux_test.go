@@ -89,6 +89,9 @@ func (f figures) addRates(results map[string]result) {
 		f.add(system+"-cpu-ns", got.cpuPerDelivery())
 		f.add(system+"-faults", float64(got.faults))
 	}
+	if got, ran := results["hearsay"]; ran {
+		f.add("hearsay-duplicates-%", 100*float64(got.duplicates)/float64(got.deliveries))
+	}
 	f.addRatios(results, "", result.rate)
 	f.addRatios(results, "-cpu", result.cpuPerDelivery)
 }

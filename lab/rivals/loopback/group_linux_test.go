@@ -120,6 +120,7 @@ type result struct {
 	cpu        time.Duration // of all processes
 	faults     int64         // the page faults of all processes
 	wakeups    int64         // the wake-ups of all their threads
+	duplicates uint64        // the copies that all processes got beyond the first
 	latency    time.Duration // to the last process, the median of the timed messages
 	p99        time.Duration // likewise, the 99th percentile
 	chatter    int64         // transient messages that all processes got beside
@@ -178,6 +179,7 @@ func (g *group) run(r round) (res result) {
 		res.cpu += report.CPU
 		res.faults += report.Faults
 		res.wakeups += report.Wakeups
+		res.duplicates += report.Duplicates
 		res.chatter += report.Chatter
 	}
 	res.took = time.Duration(lastAt - began.UnixNano())
@@ -188,13 +190,19 @@ func (g *group) run(r round) (res result) {
 	return res
 }
 
-// peakMiB is the most memory that a process has had resident.
-func (g *group) peakMiB(p *process) float64 {
+// reportMemory reports the most memory that a process has had resident, and the anonymous memory that it has now.
+func (g *group) reportMemory(name string, p *process) {
+	g.b.ReportMetric(g.mebibytes(p, "VmHWM:"), name+"-MiB")
+	g.b.ReportMetric(g.mebibytes(p, "RssAnon:"), name+"-anonymous-MiB")
+}
+
+// mebibytes reads a field of /proc/PID/status.
+func (g *group) mebibytes(p *process, field string) float64 {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.pid))
 	if err != nil {
 		g.b.Fatal(err)
 	}
-	_, line, _ := strings.Cut(string(status), "VmHWM:")
+	_, line, _ := strings.Cut(string(status), field)
 	var kib float64
 	if _, err := fmt.Sscan(line, &kib); err != nil {
 		g.b.Fatal(err)

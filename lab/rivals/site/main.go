@@ -64,7 +64,7 @@ func main() {
 	for round := range *rounds {
 		for i, s := range systems {
 			r := measure(s, work)
-			log.Printf("round %d, %s: %.0f a second, %.2f ms, %.0f MiB", round+1, s.name, r.rate, r.latencyMillis, r.peakMiB)
+			log.Printf("round %d, %s: %.0f a second, %.2f ms, %.0f MiB", round+1, s.name, r.rate, r.latencyMillis, r.after.resident)
 			results[i] = append(results[i], r)
 		}
 	}
@@ -74,19 +74,29 @@ func main() {
 
 // printTable prints the medians of the results, which are indexed by system and round.
 func printTable(results [][]result) {
-	fmt.Println("| system | an acknowledged message is | messages per second in a burst | latency | memory before the burst | peak memory |")
+	fmt.Println("| system | an acknowledged message is | messages per second in a burst | latency | MiB before the burst, resident (anonymous) | MiB after it |")
 	fmt.Println("|---|---|--:|--:|--:|--:|")
 	for i, s := range systems {
-		var rates, latencies, quiet, peaks []float64
+		var rates, latencies []float64
+		var before, after []memory
 		for _, r := range results[i] {
 			rates = append(rates, r.rate)
 			latencies = append(latencies, r.latencyMillis)
-			quiet = append(quiet, r.quietMiB)
-			peaks = append(peaks, r.peakMiB)
+			before = append(before, r.before)
+			after = append(after, r.after)
 		}
-		fmt.Printf("| %s | %s | %.0f | %.2f ms | %.0f MiB | %.0f MiB |\n",
-			s.name, s.durability, median(rates), median(latencies), median(quiet), median(peaks))
+		fmt.Printf("| %s | %s | %.0f | %.2f ms | %s | %s |\n",
+			s.name, s.durability, median(rates), median(latencies), memoryCell(before), memoryCell(after))
 	}
+}
+
+func memoryCell(rounds []memory) string {
+	var resident, anonymous []float64
+	for _, m := range rounds {
+		resident = append(resident, m.resident)
+		anonymous = append(anonymous, m.anonymous)
+	}
+	return fmt.Sprintf("%.0f (%.0f)", median(resident), median(anonymous))
 }
 
 func median(values []float64) float64 { return slices.Sorted(slices.Values(values))[len(values)/2] }

@@ -29,8 +29,13 @@ const (
 type result struct {
 	rate          float64 // messages per second in the burst
 	latencyMillis float64 // the median time from the sender's input to the reader's output
-	quietMiB      float64 // the resident memory of the largest broker before the burst
-	peakMiB       float64 // the peak resident memory of the largest broker
+	before, after memory  // of the largest broker, around the burst
+}
+
+// memory is the size of a process, in MiB.
+type memory struct {
+	resident  float64 // the most that has been resident so far
+	anonymous float64 // what is resident now and belongs to no file, so that the kernel cannot drop it
 }
 
 // measure runs one round of a system, in a new folder under work.
@@ -50,7 +55,7 @@ func measure(sys system, work string) (r result) {
 	f.awaitReader()
 	f.latencyMillis(warmUp)
 	r.latencyMillis = f.latencyMillis(*singles)
-	r.quietMiB = s.largestMiB("VmRSS")
+	r.before = s.memory()
 
 	lines := f.nextLines(*burst)
 	began := time.Now()
@@ -67,7 +72,7 @@ func measure(sys system, work string) (r result) {
 		took = time.Since(began)
 	}
 	r.rate = float64(*burst) / took.Seconds()
-	r.peakMiB = s.largestMiB("VmHWM")
+	r.after = s.memory()
 	return r
 }
 

@@ -74,6 +74,10 @@ func (s *site) stop() {
 	check(os.RemoveAll(s.folder))
 }
 
+func (s *site) memory() memory {
+	return memory{resident: s.largestMiB("VmHWM"), anonymous: s.largestMiB("RssAnon")}
+}
+
 // largestMiB returns the largest value of a field of /proc/PID/status among the brokers.
 func (s *site) largestMiB(field string) (largest float64) {
 	for _, broker := range s.brokers {
