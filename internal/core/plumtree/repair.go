@@ -18,11 +18,13 @@ import (
 //     the neighbor has more.
 //   - If nothing arrives for 200 ms, we graft the next such neighbor. That timeout doubles up to 5
 //     s. We wait only for the graft delay once the grafted neighbor announces more. We do not wait
-//     at all if its link goes down or it reports that it lacks the messages.
+//     at all if its link goes down, if it reports that it lacks the messages, or if a duplicate
+//     makes us prune it.
 //   - In a slow tree the missing messages are only queued. So we postpone a graft by four times the
-//     age of the messages that the tree still delivers. We also postpone it while an eager or the
-//     grafted link is in the middle of a frame (slow.go). A peer whose own connection is saturated
-//     waits longer, and has its own rule for skipping messages (congestion.go).
+//     age of the messages that the tree still delivers, unless an eager link has announced the
+//     missing ones. We also postpone it while an eager or the grafted link is in the middle of a
+//     frame (slow.go). A peer whose own connection is saturated waits longer, and has its own rule
+//     for skipping messages (congestion.go).
 //   - If the link that was delivering an origin announces more of it, its send window is used up
 //     (speculative.go). We graft after the graft delay.
 //   - We graft a new parent immediately, before the FOLLOW, if it has messages that we lack and no
@@ -128,6 +130,11 @@ func (r *repair) linkDown(l *link) {
 		r.delay.reset()
 		r.lag = lag{} // The measured lag may have been this link's queue.
 	}
+	r.stopAwaiting(l)
+}
+
+// stopAwaiting ends the wait for the answers to our grafts on l, which will send no more messages.
+func (r *repair) stopAwaiting(l *link) {
 	for _, o := range r.behind {
 		if o.repair.from == l {
 			o.repair.from = nil
@@ -272,8 +279,10 @@ func (r *repair) onDuplicate(o *origin, a *arrival) {
 	needless := func(l, other *link) bool { return l.repair.grafted && !r.push.eager(l) && r.push.eager(other) }
 	if needless(first, a.link) {
 		r.prune(first)
+		r.stopAwaiting(first)
 	} else if needless(a.link, first) {
 		r.prune(a.link)
+		r.stopAwaiting(a.link)
 	}
 }
 

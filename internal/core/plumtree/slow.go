@@ -1,6 +1,9 @@
 package plumtree
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // This file is the part of repair that distinguishes a slow tree from a broken one. A graft in a
 // slow tree would make the whole backlog arrive twice.
@@ -74,12 +77,22 @@ func (r *repair) queuedUntil(o *origin) instant {
 	}
 	outwaited := r.lag.outwaitedAt(m.since)
 	until := min(r.lag.until, outwaited)
+	if r.isWithheld(o) {
+		until = unknown
+	}
 	for _, l := range r.links {
 		if r.isUnasked(l) {
 			until = max(until, min(l.repair.partialUntil, max(outwaited, m.since+stallMax)))
 		}
 	}
 	return until
+}
+
+// isWithheld reports whether an eager neighbor with a send window has announced missing messages of
+// o. Its IHAVE has come through the link's queue, so the messages are not waiting there. They follow
+// immediately, or the neighbor waits for our GRAFT.
+func (r *repair) isWithheld(o *origin) bool {
+	return slices.ContainsFunc(r.links, func(l *link) bool { return r.announce.mayWithhold(l) && r.offers(l, o) })
 }
 
 // flows reports whether messages of o are arriving on a slow link, so that the missing ones are

@@ -57,3 +57,34 @@ func TestALazyLinkIsNotGraftedAgainWhileTheTreeLags(t *testing.T) {
 	c.queueUp(time.Second, time.Second)
 	c.wantSaw("the tree works, and will bring the rest", "2 GRAFT", false)
 }
+
+func TestMessagesThatAnEagerLinkWithholdsDoNotWaitForTheLag(t *testing.T) {
+	c := newUpgradedLeaf(t)
+	c.wait(time.Second)
+	c.queueUp(time.Second, time.Second)
+	c.say(1, "IHAVE b.100")
+	c.wait(2 * graftDelayMin)
+	c.wantSaw("the announcement has passed the queue", "1 GRAFT b.0", true)
+}
+
+func TestAnAnnouncedMessageThatIsArrivingOnAnEagerLinkIsNotGrafted(t *testing.T) {
+	c := newUpgradedLeaf(t)
+	c.say(1, "IHAVE b.100")
+	c.tree.Partial(c.now, 1, true)
+	c.wait(partialFor / 2)
+	c.wantSaw("the link is in the middle of a frame", "1 GRAFT", false)
+}
+
+func TestAPrunedLinkIsNotWaitedFor(t *testing.T) {
+	c := newUpgradedLeaf(t)
+	c.say(2, "IHAVE b.100")
+	c.wait(2 * graftDelayMin)
+	c.wantSaw("the tree brings nothing", "2 GRAFT b.0", true)
+	c.say(1, "IHAVE b.100")
+	c.msg(1, 'b', 1, 0)
+	c.msg(2, 'b', 1, 0)
+	c.wantSaw("both links bring the message", "2 PRUNE", true)
+	c.say(1, "IHAVE b.100")
+	c.wait(2 * graftDelayMin)
+	c.wantSaw("the parent has used up its window", "1 GRAFT b.1", true)
+}
