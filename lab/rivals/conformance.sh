@@ -10,9 +10,9 @@ commit=9d7bb80
 patience=120
 at_once=8
 
-# run_test BROKER SUITE TEST runs inside the namespace, and succeeds if the test passes.
+# run_test BROKER SUITE TEST runs inside the namespace, and prints a line with the result.
 run_test() {
-	local broker code=0
+	local broker result=passed
 	ip link set lo up
 	if [ "$1" = hearsay ]; then
 		"$peer" --interface lo --group none --http none --socket none --mqtt 127.0.0.1:1883 </dev/null >/dev/null 2>&1 &
@@ -25,22 +25,11 @@ run_test() {
 		echo "conformance.sh: $1 does not start; is it installed?" >&2
 		exit 255 # This code stops xargs.
 	fi
-	timeout "$patience" python3 "$2.py" "Test.$3" >/dev/null 2>&1 || code=1
+	# A new peer delays CONNACK while it looks for a mesh with the client's session. The tests wait only half a second for it.
+	sleep 3
+	timeout "$patience" python3 "$2.py" "Test.$3" >/dev/null 2>&1 || result=failed
 	kill "$broker"
-	return $code
-}
-
-# judge BROKER SUITE TEST prints a line with the result. A test gets two tries, because its client waits only half a second
-# for a CONNACK, which a busy machine can exceed.
-judge() {
-	local code
-	for _ in 1 2; do
-		code=0
-		unshare --net bash -ec 'run_test "$@"' bash "$@" || code=$?
-		[ $code != 255 ] || exit 255
-		[ $code != 0 ] || { echo "$1 $2 passed $3"; return; }
-	done
-	echo "$1 $2 failed $3"
+	echo "$1 $2 $result $3"
 }
 
 peer=$(realpath "${1:?name the peer binary}")
@@ -51,12 +40,12 @@ cd "$work/paho/interoperability"
 git checkout --quiet "$commit"
 
 export peer patience
-export -f run_test judge
+export -f run_test
 for broker in hearsay mosquitto; do
 	for suite in client_test client_test5; do
 		sed -n "s/^ *def \(test[A-Za-z0-9_]*\)(self.*/$broker $suite \1/p" "$suite.py"
 	done
-done | xargs -L 1 -P "$at_once" bash -ec 'judge "$@"' bash | sort >"$work/results"
+done | xargs -L 1 -P "$at_once" unshare --net bash -ec 'run_test "$@"' bash | sort >"$work/results"
 
 cut -d ' ' -f 1-3 "$work/results" | uniq -c
 grep ' failed ' "$work/results" || true

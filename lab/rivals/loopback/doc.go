@@ -9,5 +9,6 @@
 // BenchmarkFresh, BenchmarkShortBurst, BenchmarkRate and BenchmarkLatency.
 //
 // BenchmarkAcknowledged compares JetStream with peers that have a data folder. BenchmarkRequest compares the round-trip time
-// of a request. BenchmarkClients compares clients over HTTP and MQTT with those of NATS.
+// of a request. BenchmarkClients compares clients over HTTP and MQTT with those of NATS. ../figures.sh runs those that the
+// manual cites.
 package loopback
