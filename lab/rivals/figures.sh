@@ -22,7 +22,7 @@ measure() {
 	site) go run ./site ;;
 	senders) bench loopback Acknowledged 9 ;;
 	bursts)
-		bench loopback EarlyBurst 15
+		bench loopback EarlyBurst 11
 		LOOPBACK_WITHOUT=tree bench loopback 'Fresh/peers=(6|50)$' 3
 		;;
 	full-logs) LOOPBACK_WITHOUT=tree bench loopback 'Rate/peers=(6|50)$' 3 ;;

@@ -156,7 +156,7 @@ func BenchmarkEarlyBurst(b *testing.B) {
 	f := figures{}
 	for b.Loop() {
 		results := map[string]result{}
-		for _, system := range []string{"hearsay", "nats-cluster"} {
+		for _, system := range []string{"hearsay", "nats-cluster", "nats"} {
 			g := launchGroup(b, system, peers, envGroup+"=239.255.77.1:49177")
 			time.Sleep(1500 * time.Millisecond)
 			if system != "hearsay" { // Core NATS drops what is published before it has formed.
