@@ -60,9 +60,9 @@
 // pushed immediately (speculative.go).
 //
 // Is a missing message lost, or only queued? The age of the messages that the tree still delivers shows how long its queues
-// are, whether the bottleneck is the network or a CPU. A graft waits for four times that lag, and also while a link is in
-// the middle of a frame (slow.go). In a tree without lag it waits for the graft delay, which grows if grafts prove
-// unnecessary (delay.go).
+// are, whether the bottleneck is the network or a CPU. A graft waits for four times that lag, unless an eager link with a
+// send window has announced the message. It also waits while a link is in the middle of a frame (slow.go). In a tree without
+// lag it waits for the graft delay, which grows if grafts prove unnecessary (delay.go).
 //
 // Is our own network connection saturated? The overlay reports that only after it has measured low bandwidth, and makes us a
 // leaf of the tree. We then graft no second source, and immediately accept the messages after a gap (congestion.go).
