@@ -105,6 +105,9 @@ func (s *Saver) stuck() bool {
 
 // firstIsOutdated reports whether the size limit allows no room for the first segment. That is so if the other segments reach
 // the limit with only those messages that are at least as new as all of the first segment's.
+//
+// A hold protects a message, and must not make it evict others. For example, a backlog from 9:00 arrives after a downtime, and
+// is dated 17:00. It is still older than an unread message from 10:00. So the other segments count without their holds.
 func (s *Saver) firstIsOutdated() bool {
 	newest := int64(math.MinInt64)
 	if at := s.segments[0].newest; !at.IsZero() {
@@ -112,13 +115,22 @@ func (s *Saver) firstIsOutdated() bool {
 	}
 	var newer int64
 	for i := 1; i < len(s.segments); i++ {
+		held := int64(s.segments[i].savedHeld())
 		for _, part := range &s.segments[i].ages {
-			if part.at >= newest {
+			if part.at-held >= newest {
 				newer += part.weight
 			}
 		}
 	}
 	return newer >= s.budget()
+}
+
+// savedHeld returns the most by which a time in s.ages is later than the estimated publication of its message.
+func (s *Segment) savedHeld() time.Duration {
+	if s.extent == nil {
+		return 0
+	}
+	return s.extent.savedHeld
 }
 
 // byAge returns the histogram buckets of all segments in s.segments[from:], newest first.

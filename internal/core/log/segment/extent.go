@@ -66,6 +66,8 @@ type Extent struct {
 	// skip their records. Another segment may have a copy of such a message with a more accurate timestamp.
 	since int64
 
+	savedHeld time.Duration // the largest Part.savedHeld
+
 	unreadable bool // part of the segment could not be read; a later read may succeed
 }
 
@@ -111,6 +113,7 @@ func (x *Extent) adopt() *Extent {
 		x.Parts[i].In = x
 		x.Parts[i].index = i
 		x.Parts[i].hold()
+		x.savedHeld = max(x.savedHeld, x.Parts[i].savedHeld)
 	}
 	return x
 }
