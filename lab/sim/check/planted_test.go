@@ -168,6 +168,7 @@ func TestPlantedBugsInKeptSchedules(t *testing.T) {
 		{planted.UnsavedStart, "only_machine_dies_just_after_a_group_begins", "undone"},
 		{planted.JoinDroppedMarks, "full_position_joins_an_older_record", "repeated"},
 		{planted.DoubtAllDates, "hole_long_after_the_readers_start", "hidden"},
+		{planted.DoubtAllDates, "eviction_while_one_peer_knows_the_readers_start", "hidden"},
 		{planted.ForgetFloors, "no_clock_battery_after_a_first_start", "old"},
 		{planted.AwaitAnyWorker, "../ordinary/worker_replaced_during_a_catch_up", "delayed"},
 	} {

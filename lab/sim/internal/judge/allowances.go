@@ -137,12 +137,13 @@ var (
 		told: told,
 	})
 
-	// A restart may have moved the date of a missing message by the downtime, so the message may be older than the
-	// reader. Its peer then reports a gap in place of a count, unless the reader has an earlier message of that publisher.
+	// A missing message may be older than the reader for two reasons. A restart may have moved its date by the downtime.
+	// Or all peers have restarted without a disk while the reader was away, so none knows when the reader began. Its peer
+	// then reports a gap in place of a count, unless the reader has an earlier message of that publisher.
 	doubtGivesGap = declare(allowance{
 		name: "doubtGivesGap",
 		page: lossesPage,
-		row:  "A reader's peer lacks the first messages that the reader expects from a publisher, and a machine has restarted since they were published",
+		row:  "A reader's peer lacks the first messages that the reader expects from a publisher, and cannot tell if they precede the reader's start",
 		told: told,
 	})
 

@@ -148,8 +148,10 @@ func (r *Reader) hasGapForDoubt(x sentMessage) bool {
 			return false
 		}
 	}
+	m := r.w.message(x)
 	moved := r.w.ages.mostMoved(x)
-	return doubtGivesGap.grants(moved > 0 && r.w.message(x).accepted()-moved < r.began+startSlack)
+	startLost := slices.ContainsFunc(r.stays, func(s stay) bool { return s.startLost && s.warned && m.At < s.began })
+	return doubtGivesGap.grants(startLost || moved > 0 && m.accepted()-moved < r.began+startSlack)
 }
 
 // mostMoved returns the most by which restarts may have moved the date of x, or of a later message of its publisher. A peer
