@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -40,13 +41,19 @@ func without(texts, done []string) []string {
 	return slices.DeleteFunc(texts, func(text string) bool { return slices.Contains(done, text) })
 }
 
-// wantShared wants each text once among the workers, and some at each.
+// wantShared wants each text once among the workers, and some at each. They all work at the same time, because the group
+// moves the share of a worker that waits for its turn to an idle one.
 func wantShared(want []string, workers ...*device) {
 	t := workers[0].t
 	t.Helper()
-	var got []string
+	shares := make([][]string, len(workers))
+	var working sync.WaitGroup
 	for i, d := range workers {
-		share := payloads(d.take())
+		working.Go(func() { shares[i] = payloads(d.take()) })
+	}
+	working.Wait()
+	var got []string
+	for i, share := range shares {
 		if len(share) == 0 {
 			t.Errorf("worker %d has got nothing", i)
 		}
