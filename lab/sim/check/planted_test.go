@@ -169,6 +169,7 @@ func TestPlantedBugsInKeptSchedules(t *testing.T) {
 		{planted.JoinDroppedMarks, "full_position_joins_an_older_record", "repeated"},
 		{planted.DoubtAllDates, "hole_long_after_the_readers_start", "hidden"},
 		{planted.DoubtAllDates, "eviction_while_one_peer_knows_the_readers_start", "hidden"},
+		{planted.DoubtAllDates, "eviction_after_a_rolling_restart", "hidden"},
 		{planted.ForgetFloors, "no_clock_battery_after_a_first_start", "old"},
 		{planted.AwaitAnyWorker, "../ordinary/worker_replaced_during_a_catch_up", "delayed"},
 	} {

@@ -32,7 +32,7 @@ type stay struct {
 	unclearUntil time.Duration
 	// fromDisk is true if the peer's data folder must have enough information to interpret the reader's saved position.
 	fromDisk bool
-	// startLost is true if neither that folder nor any running peer dates from before the reader left its previous peer.
+	// startLost is true if fromDisk is false, and all peers were down at once after the reader left its previous peer.
 	startLost bool
 	// rewound is true if the reader got a gap (a notice of possible loss) after resuming at an earlier peer. Such a gap
 	// moves the reader's start back, so the reader expects all retained messages. A gap during this stay does not set
@@ -83,7 +83,8 @@ func (r *Reader) noteResume(h *Host) {
 	default:
 		s.unclear = s.unclear || !r.amongWitnesses(h)
 		s.unclearUntil = w.now + unrest
-		s.startLost = !slices.ContainsFunc(w.hosts, func(x *Host) bool { return x.alive && x.begun() <= r.left })
+		outlived := slices.ContainsFunc(w.hosts, func(x *Host) bool { return x.alive && x.begun() <= r.left })
+		s.startLost = w.allDownAt > r.left && !outlived
 	}
 	r.stays = append(r.stays, s)
 }

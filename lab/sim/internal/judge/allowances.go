@@ -138,7 +138,7 @@ var (
 	})
 
 	// A missing message may be older than the reader for two reasons. A restart may have moved its date by the downtime.
-	// Or all peers have restarted without a disk while the reader was away, so none knows when the reader began. Its peer
+	// Or all peers were down at once while the reader was away, so one without a disk cannot know when it began. The peer
 	// then reports a gap in place of a count, unless the reader has an earlier message of that publisher.
 	doubtGivesGap = declare(allowance{
 		name: "doubtGivesGap",

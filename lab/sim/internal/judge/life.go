@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"slices"
 	"time"
 
 	"hearsay/internal/core/wire"
@@ -19,6 +20,9 @@ type Start struct {
 // NoteStart records that a new run begins. From now on, the judge may put questions to peer.
 func (h *Host) NoteStart(s Start, peer Peer) {
 	w := h.w
+	if !slices.ContainsFunc(w.hosts, func(x *Host) bool { return x.alive && !x.stopping }) {
+		w.allDownAt = w.now
+	}
 	h.run++
 	h.Name = s.Name
 	h.id = s.Origin.ID()

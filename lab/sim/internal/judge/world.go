@@ -68,6 +68,7 @@ type World struct {
 
 	calm       calm          // When faults were in effect.
 	lastFault  time.Duration // When a fault last hit the network or a long-running peer.
+	allDownAt  time.Duration // When a peer last started while all others were down or stopping.
 	reckonedAt time.Duration // When the mesh was whole again after the last fault. It is 0 until then.
 	lesser     []*Host       // The hosts with a lower retention or size limit than the Config's.
 
