@@ -19,7 +19,7 @@ import (
 const maxInput = 2 * (1 + wire.MaxBody + 2)
 
 var (
-	ErrTooLong = exit.UsageError{Err: fmt.Errorf("the text is longer than %d bytes", wire.MaxBody)}
+	errTooLong = exit.UsageError{Err: fmt.Errorf("the text is too long: a message has at most %d bytes, less its topic and headers", wire.MaxBody)}
 	errUTF16   = errors.New("it begins as UTF-16, and is cut short or damaged; save it as UTF-8")
 )
 
@@ -30,7 +30,7 @@ func ReadMessage(in io.Reader, raw bool) ([]byte, error) {
 		return nil, fmt.Errorf("standard input: %w", err)
 	}
 	if len(data) > maxInput {
-		return nil, ErrTooLong
+		return nil, errTooLong
 	}
 	if raw {
 		return data, nil

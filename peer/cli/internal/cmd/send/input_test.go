@@ -67,6 +67,19 @@ func TestSendTakesInputAsItIsSaved(t *testing.T) {
 	}
 }
 
+func TestTooLongTextIsToldTheLimitBesideItsTopic(t *testing.T) {
+	const want = "the limit is 65511 beside its topic"
+	for _, size := range []int{65512, wire.MaxBody + 1} {
+		text := strings.Repeat("x", size)
+		for _, argument := range []string{text, "-"} {
+			_, code, stderr := sendTo(t, text, "--topic", "big/a", argument)
+			if code != exit.BadUsage || !strings.Contains(stderr, want) {
+				t.Errorf("%d bytes as %.1q: exit %d, %s", size, argument, code, stderr)
+			}
+		}
+	}
+}
+
 func TestRefusedNameComesWithOneThatWouldDo(t *testing.T) {
 	for name, want := range map[string]string{"Kasse 3": "Kasse-3", "Büro": "Buro", " Straße  1 ": "Strasse-1", "東京": "peer"} {
 		for _, command := range [][]string{{"run", "--http", "none"}, {"send", "--once", "hello"}} {

@@ -194,17 +194,10 @@ func (c *Cmd) post() (node.Post, error) {
 		// The input is not read yet, so validate with a dummy text. With --keep, an empty text
 		// would mean a deletion.
 		sample.Text = []byte("?")
-		return post, checkPost(sample)
+		return post, sample.Check()
 	}
 	post.Text = cmdflag.JoinWords(c.Text)
-	return post, checkPost(post)
-}
-
-func checkPost(post node.Post) error {
-	if len(post.Text) > wire.MaxBody {
-		return textinput.ErrTooLong
-	}
-	return post.Check()
+	return post, post.Check()
 }
 
 // readsInput reports whether all of standard input is sent as one message.
@@ -219,7 +212,7 @@ func (c *Cmd) sendText(s *iostreams.Streams, send sender, post node.Post, result
 		if post.Text, err = textinput.ReadMessage(s.In, c.Raw); err != nil {
 			return err
 		}
-		if err := checkPost(post); err != nil {
+		if err := post.Check(); err != nil {
 			return exit.UsageError{Err: err}
 		}
 	}
