@@ -14,6 +14,7 @@ releases=(
 	06f02c6b   # 0.8.0
 	d1380f84   # 0.9.0
 	4d2d398f   # 0.10.0
+	d4fcce47   # 0.11.0
 )
 last_release=${releases[${#releases[@]} - 1]}
 

@@ -18,15 +18,15 @@ import (
 const clearlyOld = 6 * time.Second
 
 // floorsOpen has a reader begin while a machine is missing, so that its position has floors. After a
-// rollback, the reader must get the next message, and not the one from before its start.
-func floorsOpen(t *testing.T, old, current build) {
+// change of release, the reader must get the next message, and not the one from before its start.
+func floorsOpen(t *testing.T, from, to build) {
 	office := newSaver(t, "office")
-	office.start(t, current.peer)
+	office.start(t, from.peer)
 	till := newSaver(t, "till")
 	spare := newSaver(t, "spare")
 	for _, m := range []*machine{till, spare} {
 		m.join(office)
-		m.start(t, current.peer)
+		m.start(t, from.peer)
 	}
 	office.awaitValueOnDisk(t, "$hearsay/member/spare")
 	spare.kill(t)
@@ -35,7 +35,7 @@ func floorsOpen(t *testing.T, old, current build) {
 	time.Sleep(clearlyOld)
 
 	r := newReader(t, office, "sales")
-	kill := r.start(t, current)
+	kill := r.start(t, from)
 	var saved string
 	testkit.Succeeds(t, patience, "the reader saves a position with floors", func() error {
 		text, err := os.ReadFile(r.resume)
@@ -51,10 +51,10 @@ func floorsOpen(t *testing.T, old, current build) {
 	kill()
 
 	office.stop(t)
-	till.post(t, node.Post{Topic: "sales", Text: []byte("during the rollback")})
-	office.start(t, old.peer)
+	till.post(t, node.Post{Topic: "sales", Text: []byte("during the change")})
+	office.start(t, to.peer)
 	office.awaitLink(t)
-	if got := office.readJSON(t, old, saved, 1)[0]; got.Text != "during the rollback" || got.Missed > 0 {
+	if got := office.readJSON(t, to, saved, 1)[0]; got.Text != "during the change" || got.Missed > 0 {
 		t.Errorf("the reader gets %+v", got)
 	}
 }

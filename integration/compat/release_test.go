@@ -34,6 +34,7 @@ var releases = []struct {
 	{"06f02c6b", withBundlesAndBridgeNames},
 	{"d1380f84", withBundlesAndBridgeNames},
 	{"4d2d398f", withBundlesAndBridgeNames},
+	{"d4fcce47", withFloors},
 }
 
 // build is the peer and the lab of one commit.
@@ -141,7 +142,12 @@ func withBundlesAndBridgeNames(t *testing.T, old, current build) {
 	withLettersAndHolds(t, old, current)
 	bothWays(t, "bundles and a position that cites them", old, current, bundlesOpen)
 	bothWays(t, "the name and the far end of a bridge", old, current, aNamedBridgeContinues)
-	beside(t, "a position with floors", func(t *testing.T) { floorsOpen(t, old, current) })
+	beside(t, "today's position with floors", func(t *testing.T) { floorsOpen(t, current, old) })
+}
+
+func withFloors(t *testing.T, old, current build) {
+	withBundlesAndBridgeNames(t, old, current)
+	beside(t, "the release's position with floors", func(t *testing.T) { floorsOpen(t, old, current) })
 }
 
 func withoutBundles(t *testing.T, old, current build) {

@@ -10,7 +10,7 @@ import (
 
 // release is the version number of this source tree. The Makefile parses this line, so keep its
 // form.
-var release = "0.11.0"
+var release = "0.12.0"
 
 // commit is the Git commit of this build. The Makefile and the Dockerfiles set it with a linker
 // flag. If it is empty, builtFrom uses the VCS information that Go embeds.

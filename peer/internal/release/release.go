@@ -3,4 +3,4 @@
 package release
 
 // Number must equal the version in peer/cli/version.go. A test in that package checks this.
-const Number = "0.11.0"
+const Number = "0.12.0"
