@@ -28,53 +28,63 @@ var secretsDirs = []string{"/run/secrets", "/var/run/secrets"}
 
 // ReadFile returns the keys of a key file. An error names the file and says what to do.
 func ReadFile(path string) ([]Key, error) {
-	data, err := read(path)
+	keys, err := listedKeys(path)
+	if err != nil {
+		return nil, err
+	}
+	return keys, nil
+}
+
+// listedKeys is like ReadFile. But if only the file's mode is wrong, it returns the keys together
+// with that error.
+func listedKeys(path string) ([]Key, error) {
+	data, mode, err := read(path)
 	if err != nil {
 		return nil, err
 	}
 	keys, err := ParseFile(data)
+	if mode.Perm()&forbiddenModes(path) != 0 && runtime.GOOS != "windows" {
+		return keys, fmt.Errorf("%s can be read by other users; `chmod 600 %s` closes it", path, paste.Word(path, "FILE"))
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return keys, nil
 }
 
-func read(path string) ([]byte, error) {
+func read(path string) ([]byte, fs.FileMode, error) {
 	if path == "" { // as from a variable that was not filled in: nobody gets an open mesh unawares
-		return nil, errors.New("it names no file; an open mesh has no such flag or variable at all")
+		return nil, 0, errors.New("it names no file; an open mesh has no such flag or variable at all")
 	}
 	if strings.HasPrefix(path, prefix) {
-		return nil, errors.New("it names a file, and got a key: write the key to a file, and name that")
+		return nil, 0, errors.New("it names a file, and got a key: write the key to a file, and name that")
 	}
 	info, err := os.Stat(path)
 	if err != nil && resemblesKey(path) {
-		return nil, errors.New("it names no file, and may be a key, so it is not shown: write the key to a file, and name that")
+		return nil, 0, errors.New("it names no file, and may be a key, so it is not shown: write the key to a file, and name that")
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s does not exist; copy it from another peer, or make the first with `hearsay keygen > %s`", path, paste.Word(path, "FILE"))
+		return nil, 0, fmt.Errorf("%s does not exist; copy it from another peer, or make the first with `hearsay keygen > %s`", path, paste.Word(path, "FILE"))
 	}
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	if !info.Mode().IsRegular() { // a pipe could be read only once, and would block
-		return nil, fmt.Errorf("%s is not a regular file", path)
-	}
-	if info.Mode().Perm()&forbiddenModes(path) != 0 && runtime.GOOS != "windows" {
-		return nil, fmt.Errorf("%s can be read by other users; `chmod 600 %s` closes it", path, paste.Word(path, "FILE"))
+		return nil, 0, fmt.Errorf("%s is not a regular file", path)
 	}
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrPermission) {
-		return nil, fmt.Errorf("%s cannot be read by this process's user (%d); it must be the file's owner, or in a container `chmod 444` the file outside", path, os.Getuid())
+		return nil, 0, fmt.Errorf("%s cannot be read by this process's user (%d); it must be the file's owner, or in a container `chmod 444` the file outside", path, os.Getuid())
 	}
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	defer f.Close()
 	data, err := io.ReadAll(io.LimitReader(f, maxFile+1))
 	if err == nil && len(data) > maxFile {
 		err = fmt.Errorf("%s is longer than %d bytes: it is not a key file", path, maxFile)
 	}
-	return data, err
+	return data, info.Mode(), err
 }
 
 // resemblesKey reports whether the name of a missing file may be a key with quotes or a comment, or without its prefix.

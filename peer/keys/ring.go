@@ -83,21 +83,27 @@ func (r *Ring) Fingerprints() (names []string) {
 	return names
 }
 
-// Reload reads the key file again, and reports whether its keys have changed. With an error the ring keeps the keys
-// that it has.
+// Reload reads the key file again, and reports whether the ring's keys have changed. With an error
+// the ring takes no new key. But if the file is well-formed and has one of the ring's keys, the ring
+// still drops the others, so that a wrong file mode does not keep a removed key valid.
 func (r *Ring) Reload() (changed bool, err error) {
 	if r == nil || r.path == "" {
 		return false, nil
 	}
-	keys, err := ReadFile(r.path)
+	held := r.held.Load().keys
+	keys, err := listedKeys(r.path)
 	if err == nil && replaced(r.path) {
 		err = fmt.Errorf("%s was replaced by another file, which this container does not see; restart it", r.path)
 	}
-	if err != nil || slices.Equal(keys, r.held.Load().keys) {
+	if err != nil {
+		listed := keys
+		keys = slices.DeleteFunc(slices.Clone(held), func(k Key) bool { return !slices.Contains(listed, k) })
+	}
+	if len(keys) == 0 || slices.Equal(keys, held) {
 		return false, err
 	}
 	r.hold(keys)
-	return true, nil
+	return true, err
 }
 
 // Member returns the ID of the process that showed this certificate chain, if one of the present keys vouches for it.
