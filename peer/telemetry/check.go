@@ -26,7 +26,7 @@ type SignalCheck struct {
 // exports are empty. The log export has one record, because the log exporter skips empty exports. The warnings describe invalid
 // environment variables.
 func Check(ctx context.Context) (checks []SignalCheck, warnings []string) {
-	s, warnings := readSettings(os.Getenv)
+	s, warnings := readSettings(readEnv)
 	e, err := s.exporters(ctx)
 	if err != nil {
 		warnings = append(warnings, redact.ReadOTLP(os.Getenv).Hide(err.Error()))

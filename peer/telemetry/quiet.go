@@ -17,8 +17,6 @@ import (
 // Quiet sets what OpenTelemetry and gRPC have only once for the whole process: the first hands its
 // errors to log, at most one a minute; the second says nothing. It is for main, before Start: a program
 // that embeds a peer has its own mind about this. The errors of our own exporters do not come this way.
-//
-// Without Quiet, OpenTelemetry prints a mistyped OTEL_ variable to standard error, with any key in it.
 func Quiet(log *slog.Logger) {
 	var mu sync.Mutex
 	var said time.Time

@@ -6,8 +6,14 @@ import (
 	"log/slog"
 	"maps"
 	"net/http"
+	"os"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/go-logr/logr"
+	"go.opentelemetry.io/otel"
+	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc"
 )
 
 const apiKey = "k7Qw2mZp9TnX4c"
@@ -66,6 +72,9 @@ func TestNoErrorShowsAKey(t *testing.T) {
 		{"ENDPOINT", `"http://HOST/KEY"`, "_ENDPOINT is not an address"},
 		{"LOGS_ENDPOINT", "http://HOST/KEY%", "_LOGS_ENDPOINT is not an address"},
 		{"LOGS_PROTOCOL", "grpc OTEL_EXPORTER_OTLP_HEADERS=a=KEY", "_LOGS_PROTOCOL is ignored"},
+		{"TIMEOUT", "500 OTEL_EXPORTER_OTLP_HEADERS=a=KEY", "unknown tenant"},
+		{"COMPRESSION", "gzip OTEL_EXPORTER_OTLP_HEADERS=a=KEY", "unknown tenant"},
+		{"CERTIFICATE", "ca.pem OTEL_EXPORTER_OTLP_HEADERS=a=KEY", "_CERTIFICATE cannot be read"},
 		{"CLIENT_KEY", "-----BEGIN PRIVATE KEY-----\nKEY\n", "_CLIENT_KEY cannot be read"},
 	} {
 		for _, protocol := range []string{"grpc", "http/protobuf", ""} {
@@ -77,9 +86,16 @@ func TestNoErrorShowsAKey(t *testing.T) {
 				}
 				t.Setenv(otlpPrefix+test.variable, strings.NewReplacer("KEY", apiKey, "HOST", host).Replace(test.value))
 				var shown logBuffer
-				Quiet(slog.New(slog.NewTextHandler(&shown, nil)))
+				// The program has a logger and an error handler of its own, which hide nothing.
+				own := slog.New(slog.NewTextHandler(&shown, nil))
+				otel.SetLogger(logr.FromSlogHandler(own.Handler()))
+				otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) { own.Error(err.Error()) }))
 				defer Quiet(slog.New(slog.DiscardHandler))
+				environment := slices.Sorted(slices.Values(os.Environ()))
 				checks, warnings := Check(t.Context())
+				if !slices.Equal(environment, slices.Sorted(slices.Values(os.Environ()))) {
+					t.Error("the environment has changed")
+				}
 				text := fmt.Sprint(&shown, warnings, checks)
 				for _, check := range checks {
 					text += remedyOf(check.Err)
@@ -89,6 +105,24 @@ func TestNoErrorShowsAKey(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+func TestStartLeavesTheProgramItsLogger(t *testing.T) {
+	var shown logBuffer
+	otel.SetLogger(logr.FromSlogHandler(slog.NewTextHandler(&shown, nil)))
+	defer Quiet(slog.New(slog.DiscardHandler))
+	t.Setenv(otlpPrefix+"HEADERS", "x-api-key: "+apiKey)
+	tel, log := begin(t, serve(t, serverKind{http2: true}, echo).URL)
+	if err := tel.Shutdown(t.Context()); err != nil {
+		t.Error(err)
+	}
+	if text := shown.String() + log.String(); showsKey(text) {
+		t.Errorf("the key is in: %s", text)
+	}
+	otlptracegrpc.NewClient() // The program's own exporter complains of the same variable.
+	if !strings.Contains(shown.String(), "parse headers") {
+		t.Errorf("the program's logger has only: %s", &shown)
 	}
 }
 

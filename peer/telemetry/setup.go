@@ -242,6 +242,7 @@ var dialOptions = []grpc.DialOption{connecting, giveUp, skipTXT, grpc.WithChainU
 
 // exporters makes those that are on. None of them connects yet.
 func (s settings) exporters(ctx context.Context) (e exporters, err error) {
+	defer hideMistyped()()
 	retry := otlptracegrpc.RetryConfig{Enabled: true, InitialInterval: retryFirst, MaxInterval: retryLast, MaxElapsedTime: retryFor}
 	if s.traces {
 		b := s.backends["TRACES"]

@@ -86,7 +86,7 @@ type Telemetry struct {
 //
 // The log must not lead to LogHandler, or trouble with the collector would be sent to the collector.
 func Start(r Resource, log *slog.Logger) *Telemetry {
-	s, warnings := readSettings(os.Getenv)
+	s, warnings := readSettings(readEnv)
 	warnings = append(warnings, s.unsupported(os.Getenv)...)
 	return startAsSet(r, s, warnings, log)
 }
