@@ -72,11 +72,28 @@ func ParseACL(text string) (*ACL, error) {
 			return nil, fmt.Errorf("line %d: %w", number, err)
 		case word == "pattern":
 			a.patterns = append(a.patterns, r)
+			if d, found := doubtOfPattern(number, user, r); found {
+				a.Doubts = append(a.Doubts, d)
+			}
 		default:
 			a.users[user] = append(a.users[user], r)
 		}
 	}
 	return a, nil
+}
+
+// doubtOfPattern checks for a pattern that seems to belong to the user above it. A pattern with %u
+// or %c is clearly meant for all clients.
+func doubtOfPattern(number int, user string, r rule) (_ Doubt, found bool) {
+	filter := r.filter.String()
+	if user == "" || strings.Contains(filter, "%u") || strings.Contains(filter, "%c") {
+		return Doubt{}, false
+	}
+	return Doubt{
+		Line:   number,
+		Text:   fmt.Sprintf("a pattern applies to all clients, and not only to the user %.64q above it", user),
+		Remedy: "write `topic` in place of `pattern`, or move the line above the first `user` line if it is meant for all",
+	}, true
 }
 
 func cutWord(text string) (word, rest string) {

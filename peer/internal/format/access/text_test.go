@@ -84,3 +84,19 @@ func TestQuotesAndCommentsAreNamedAsTheCause(t *testing.T) {
 		t.Errorf("a name in quotes gives %+v (%v)", p, err)
 	}
 }
+
+func TestAPatternBelowAUserIsDoubtedAndAppliesToAll(t *testing.T) {
+	for text, line := range map[string]int{
+		"user admin\npattern door/open":                         2,
+		"pattern door/open\nuser admin\ntopic #":                0,
+		"topic door/open\nuser admin\npattern a/%u\npattern %c": 0,
+	} {
+		acl, err := ParseACL(text)
+		if err != nil || !acl.For("", "c").Allow(Write, "door/open") {
+			t.Fatalf("%q does not let everyone write: %v", text, err)
+		}
+		if doubted := len(acl.Doubts) > 0; doubted != (line > 0) || doubted && acl.Doubts[0].Line != line {
+			t.Errorf("%q has the doubts %v, want one of line %d", text, acl.Doubts, line)
+		}
+	}
+}
