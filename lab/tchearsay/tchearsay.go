@@ -34,6 +34,7 @@ type Container struct {
 
 // Run starts one peer, and waits until it is ready: it has a link to another peer, or has found none for two seconds. The
 // peer serves HTTP on port 7070, and MQTT on port 1883. MQTT clients need no password unless you set PEER_MQTT_PASSWORDS.
+// The peer has PEER_EXPECT_OPEN, so it needs no key even then.
 //
 // The peer forms a mesh with the other peers on its network. If no option names a network, the peer stays alone.
 //
@@ -45,7 +46,9 @@ func Run(ctx context.Context, img string, opts ...testcontainers.ContainerCustom
 	}
 	defaults := []testcontainers.ContainerCustomizer{
 		testcontainers.WithExposedPorts(httpPort+"/tcp", mqttPort+"/tcp"),
-		testcontainers.WithEnv(map[string]string{"PEER_HTTP": "0.0.0.0:" + httpPort, "PEER_MQTT": "0.0.0.0:" + mqttPort}),
+		testcontainers.WithEnv(map[string]string{
+			"PEER_HTTP": "0.0.0.0:" + httpPort, "PEER_MQTT": "0.0.0.0:" + mqttPort, "PEER_EXPECT_OPEN": "true",
+		}),
 		testcontainers.WithWaitStrategy(readiness{host}),
 		testcontainers.WithConfigModifier(withoutHealthCheck),
 	}

@@ -17,7 +17,7 @@ var publicCauses = []doctor.Cause{
 	doctor.NameUnresolved, doctor.NameSlow, doctor.BadAdvertise, doctor.PortMoved,
 	doctor.DialTimeout, doctor.DialRefused, doctor.NoAnswer, doctor.NotAPeer, doctor.NoSlot, doctor.NoDialBack,
 	doctor.LargeFrames, doctor.Flapping, doctor.Evicting,
-	doctor.OtherKey, doctor.LockedOut, doctor.OtherVersion, doctor.BridgeBehind,
+	doctor.OtherKey, doctor.LockedOut, doctor.OtherVersion, doctor.Outside, doctor.BridgeBehind,
 	"disk-failing", "disk-damaged", "memory-short", "retention-short", "values-filling", "too-few-copies", "machine-awaited",
 }
 

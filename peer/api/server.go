@@ -156,7 +156,7 @@ func Listen(addr string) (net.Listener, error) {
 }
 
 // Serve serves the API on l until Close. That of a keyed node serves only members of its mesh, by TLS, unless l is a
-// Unix socket: see [ListenSocket].
+// Unix socket: see [ListenSocket]. A node without a key serves only the local networks: see node.Config.ExpectOpen.
 func Serve(n *node.Node, l net.Listener, log *slog.Logger) *Server {
 	return ServeWith(n, l, log, Options{})
 }
@@ -193,7 +193,7 @@ func ServeWith(n *node.Node, l net.Listener, log *slog.Logger, options Options) 
 		l = web.DeferAccept(l, log)
 	}
 	handler := s.guard(watchBodies(allowHalfClose(limitReports(http.HandlerFunc(s.route), log))))
-	s.start(handler, l, func(server *http.Server) { web.Queue(server, maxClients, log) })
+	s.start(s.withinPerimeter(handler), l, func(server *http.Server) { web.Queue(server, maxClients, log) })
 	return s
 }
 
@@ -333,7 +333,7 @@ func answer(w http.ResponseWriter, code int, v any) {
 }
 
 // neverHidden are the causes that health names also if they are not the first warning.
-var neverHidden = []string{"disk-failing", "disk-damaged", "retention-short", "values-filling", "filter-unread", "reader-gave-up", "machine-awaited", string(doctor.LockedOut), string(doctor.Overruled)}
+var neverHidden = []string{"disk-failing", "disk-damaged", "retention-short", "values-filling", "filter-unread", "reader-gave-up", "machine-awaited", string(doctor.KeyFile), string(doctor.LockedOut), string(doctor.Overruled)}
 
 // withCause returns a warning as text. It ends with the code by which the troubleshooting page is ordered.
 func withCause(w node.Warning) string { return fmt.Sprintf("%s; %s [%s]", w.Text, w.Remedy, w.Cause) }

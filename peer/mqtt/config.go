@@ -15,7 +15,8 @@ type Config struct {
 	// Listen lists the addresses to listen on, such as 127.0.0.1:1883. An address may begin with tls://, ws:// or wss://.
 	Listen []string
 	// Passwords and ACL name files in Mosquitto's formats. Cert and Key name PEM files, for tls:// and wss://. The server reloads each
-	// file when it changes.
+	// file when it changes. Any peer of an open mesh bypasses Passwords and ACL, so with either the
+	// node must have Keys or ExpectOpen. Otherwise it must listen on loopback, and then stays there.
 	Passwords, ACL, Cert, Key string
 	// Anonymous allows clients to connect without a user name. If neither Anonymous nor Passwords is set, all addresses must be
 	// loopback addresses, and the mesh must have no key.
@@ -38,7 +39,7 @@ type Config struct {
 func fieldError(field string, err error) error { return &node.ConfigError{Field: field, Err: err} }
 
 // Check returns the error with which Start would reject c. keyed says whether the node's mesh has a key. Check reads the files, but
-// opens no port.
+// opens no port, and does not know the node's other settings.
 func (c *Config) Check(keyed bool) error {
 	if _, err := c.addresses(keyed); err != nil {
 		return err

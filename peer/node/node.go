@@ -15,6 +15,7 @@ import (
 	"hearsay/internal/core/mesh"
 	"hearsay/internal/core/send/outbox"
 	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/perimeter"
 	"hearsay/peer/internal/shell/loop"
 	"hearsay/peer/internal/shell/sending"
 	"hearsay/peer/internal/sys/bootid"
@@ -34,6 +35,8 @@ type Node struct {
 
 	cfg   Config       // with its defaults, and the node's name
 	shell *shell.Shell // the loop, the core and the operator's log, which all parts share
+
+	perimeter *perimeter.Perimeter // the addresses that may link and use the HTTP API
 
 	links   *transport.Links   // the sockets
 	folder  *folder.Folder     // the data folder; nil without Config.Data
@@ -70,7 +73,7 @@ func Start(cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &Node{cfg: cfg}
+	n := &Node{cfg: cfg, perimeter: cfg.perimeter()}
 	n.shell = shell.New(loop.New(loop.Steps{
 		BeginTurn: n.beginTurn, EndTurn: n.endTurn,
 		BeginLeaving: n.beginLeaving, MayEnd: func() bool { return n.sender.HandedOn() }, End: n.lastTurn,
@@ -88,7 +91,7 @@ func Start(cfg Config) (*Node, error) {
 	n.monitor = diagnosis.New(n.shell, cfg.diagnosis())
 	renew := func(now time.Time) { n.sender.Renew(now) }
 	observer := linkObserver{Monitor: n.monitor, keysChanged: func() { n.reading.noteNewKeys() }}
-	n.links = transport.New(n.shell, cfg.transport(n.folder.Brake(), renew), sockets, observer)
+	n.links = transport.New(n.shell, cfg.transport(n.perimeter, n.folder.Brake(), renew), sockets, observer)
 	if cfg.Keys != nil {
 		n.links.LogKeys("this mesh has a key")
 	} else if !cfg.visitor() { // a sender would warn at each run, of what the peers have chosen

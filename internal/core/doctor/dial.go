@@ -23,7 +23,7 @@ type Dial struct {
 	Addr   netip.AddrPort
 	By     string
 	Reason wire.Reason // why the dial failed; empty if it succeeded
-	Detail string      // the operating system's error, if it reported immediately that the address is unreachable
+	Detail string      // the operating system's immediate error for an unreachable address, or why this peer refuses the address
 }
 
 // Refine distinguishes a program that is not a peer from a peer with a different key. Package keys reports both with the same
@@ -70,6 +70,8 @@ func (d *Dial) explain(keyed bool) Finding {
 		return problem(OtherKey, "%s, but %s", who, keyMismatch(keyed)).withRemedy("%s", keyRemedy(keyed))
 	case wire.ReasonVersion:
 		return problem(OtherVersion, "%s, but its protocol version is not %d", who, wire.Version).withRemedy(versionRemedy)
+	case wire.ReasonOutside:
+		return d.ExplainOutside()
 	case wire.ReasonSiphoner:
 		return problem(NoDialBack, "%s, but it refuses the link: it cannot dial this peer back, and has no slot left for such guests", who).withRemedy(
 			"open this peer's TCP port to the others, or raise --serve there")

@@ -58,6 +58,8 @@ const (
 	OtherKey          Cause = "other-key"
 	LockedOut         Cause = "locked-out"
 	OtherVersion      Cause = "other-version"
+	OpenUnasked       Cause = "open-unasked"
+	Outside           Cause = "outside"
 	ClockOffset       Cause = "clock-offset"
 	Overruled         Cause = "overruled"
 	CollectorSettings Cause = "collector-settings"

@@ -15,6 +15,7 @@ func Judge(o *Observations) (all []Finding) {
 	}{
 		{"settings", v.settings},
 		{"variables", v.variables},
+		{"access", v.access},
 		{"interfaces", v.interfaces},
 		{"ports", v.ports},
 		{"paths", v.paths},
@@ -22,6 +23,7 @@ func Judge(o *Observations) (all []Finding) {
 		{"multicast", v.multicast},
 		{"join", v.join},
 		{"peers", v.dials},
+		{"peers", v.outsiders},
 		{"peers", v.missingMachines},
 		{"dial-back", v.dialBacks},
 		{"large-frames", v.largeFrames},

@@ -28,12 +28,15 @@ type Observations struct {
 
 	Missing    []string // one description for each machine that the running peer misses
 	MissingErr string   // why the running peer did not list the machines
+	Outsiders  []Doubt  // the running peer's warnings with the cause Outside
 
 	Advertised Advertised
 	Paths      []Path
 	Folder     Folder // the folder given by --data
 	Settings   Settings
 	Mistyped   []string // one sentence for each environment variable whose name seems mistyped
+
+	OpenUnasked []string // the errors with which a peer would refuse to run open
 }
 
 // Network describes this machine's network interfaces.

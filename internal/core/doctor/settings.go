@@ -40,6 +40,15 @@ func (v *view) settings() (found []Finding) {
 	return found
 }
 
+// access reports why a peer would refuse to run open. Each error has its remedy after a semicolon.
+func (v *view) access() (found []Finding) {
+	for _, refusal := range v.OpenUnasked {
+		text, remedy, _ := strings.Cut(refusal, "; ")
+		found = append(found, problem(OpenUnasked, "a peer does not start with these settings: %s", text).withRemedy("%s", remedy))
+	}
+	return found
+}
+
 // plainCharacters need no quotes in a shell.
 const plainCharacters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_./@%+=:,-"
 

@@ -271,4 +271,5 @@ const (
 	ReasonUnreached Reason = "unreachable"     // the dial got no answer
 	ReasonSlow      Reason = "slow"            // it took nothing from us for too long
 	ReasonKey       Reason = "key"             // its key is missing or unknown, or does not prove its ID
+	ReasonOutside   Reason = "outside"         // a peer without a key does not accept that address
 )

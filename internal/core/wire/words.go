@@ -64,7 +64,7 @@ var reasons = [...]Reason{
 	ReasonGoodbye, ReasonFull, ReasonRoom, ReasonRotate, ReasonDuplicate, ReasonReplaced, ReasonSelf,
 	ReasonVersion, ReasonSiphoner, ReasonProbed, ReasonTimeout, ReasonHandshake, ReasonBusy, ReasonLine,
 	ReasonBody, ReasonVerb, ReasonFrame, ReasonEOF, ReasonReset, ReasonRefused, ReasonUnreached, ReasonSlow,
-	ReasonKey,
+	ReasonKey, ReasonOutside,
 }
 
 // Reasons is every reason there is, for whoever keeps a counter for each.

@@ -30,6 +30,7 @@ type Folder struct {
 	parent   *Folder     // the data folder, if this is one of its subfolders; otherwise nil
 	lock     io.Closer   // nil if the folder is read-only, or if its file system has no locks
 	lockFile fs.FileInfo // identifies the file that is locked
+	keyed    bool        // the peer has a key: see Admit
 
 	subs []*Folder // the subfolders that Sub has returned
 
@@ -217,6 +218,9 @@ func (f *Folder) ReadAt(name string, p []byte, offset int64) (int, error) {
 func (f *Folder) Create(name string) error {
 	f.closeFile()
 	if err := f.takeLock(0); err != nil {
+		return err
+	}
+	if err := f.markKeyed(); err != nil {
 		return err
 	}
 	file, err := os.OpenFile(filepath.Join(f.path, name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)

@@ -3,6 +3,7 @@ package gateway
 
 import (
 	"context"
+	"net/netip"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -26,6 +27,12 @@ type (
 // package cannot import it.
 var Open func(Node) *Core
 
+// Config stands for *node.Config.
+type Config interface{ Check() error }
+
+// Confine is like Core.Confine, but for a node that has not started yet. Package node assigns it.
+var Confine func(Config)
+
 // Loop is the part of the node's event loop that a server may use. Package loop documents the methods.
 type Loop interface {
 	Now() time.Time
@@ -45,6 +52,12 @@ type Core struct {
 	// SetBytes is the value of --retain-bytes if that flag was given. Otherwise it is the default for a peer without a data
 	// folder.
 	SetBytes int64
+	// AdmitClient returns an error if an HTTP client's address is outside the node's perimeter.
+	AdmitClient func(netip.Addr) error
+	// CheckDoors returns an error if the node's links would bypass MQTT's passwords or ACL.
+	CheckDoors func() error
+	// Confine narrows the node's perimeter to loopback, unless it has a key or expects to be open.
+	Confine func() error
 	// Join is like Node.Join, but waits for as long as the node is loading the kept values.
 	Join func(context.Context, group.Options) (Worker, error)
 	// Crashes returns, for the batch that Worker.Next last returned, how often a consumer has

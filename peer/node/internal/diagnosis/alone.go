@@ -90,7 +90,7 @@ func (m *Monitor) explainSoon(since time.Time) {
 }
 
 // justLogged reports whether a warning with this cause was logged within the last shell.WarnEvery.
-// That happens for a different key or protocol version, which are logged as soon as such a peer is seen.
+// That happens for a different key or protocol version, and for a refused address, which are logged as soon as such a peer is seen.
 func (m *Monitor) justLogged(cause doctor.Cause) bool {
 	var at time.Time
 	switch cause {
@@ -98,6 +98,8 @@ func (m *Monitor) justLogged(cause doctor.Cause) bool {
 		at = time.Unix(0, m.strangerLoggedAt.Load())
 	case doctor.OtherVersion:
 		at = m.shell.WarnedAt(otherVersionText)
+	case doctor.Outside:
+		at = m.outsider.at
 	}
 	return time.Since(at) <= shell.WarnEvery
 }

@@ -16,6 +16,8 @@
 //
 //	alone.go       the peer has no link. obstacle.go summarizes the cause in one sentence
 //	strangers.go   peers with another key or version. locked_out.go covers former machines of this mesh
+//	outside.go     a peer without a key has refused an address
+//	key_file.go    the key file has become unusable
 //	guest.go       the neighbors cannot dial the peer, or it is not on the default port
 //	links.go       links go up or down, flap, or are evicted. changes.go records recent changes for the status
 //	retention.go   the size limit evicts messages before their retention time ends

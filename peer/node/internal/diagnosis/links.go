@@ -17,6 +17,7 @@ const LinkLines = 128
 // LinkUp records a new link, and reports whether it is the peer's only link.
 func (m *Monitor) LinkUp(e *overlay.Effect) (first bool) {
 	m.explainReach()
+	m.outsider.linkedWith(e.Link.Addr.Addr())
 	first = m.linked()
 	m.logLink(e)
 	return first

@@ -18,6 +18,8 @@ import (
 type Config struct {
 	// Path is the path of the data folder. Empty means that the node has none.
 	Path string
+	// Keyed is true if the node has a key.
+	Keyed bool
 	// Retain is the retention time of messages.
 	Retain time.Duration
 	// MemoryBytes is the size limit of the in-memory part of the log.

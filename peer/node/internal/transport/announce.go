@@ -106,6 +106,8 @@ func (a *announcer) receive() {
 					a.observer.HeardOtherVersion(d.From, e)
 				}
 				return
+			case a.ignoresOutsider(now, d.From, &heard):
+				return
 			case heard.ID == a.shell.ID:
 				if s := &a.selfTest; !s.until.IsZero() || s.failed {
 					s.until, s.failed = time.Time{}, false

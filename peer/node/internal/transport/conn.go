@@ -76,6 +76,7 @@ type conn struct {
 	name       string         // the neighbor's name; empty until the connection is a link
 	checkup    *checkup       // nil unless the connection comes from `hearsay doctor`
 	gate       gate           // nil unless a simulated network must approve the connection's first frame
+	outside    error          // why the remote address of an accepted connection is outside the perimeter, or nil
 	quick      quickio.Writer // writes from the event loop without blocking
 	joined     []byte         // a buffer in which writeQuickly concatenates the unflushed frames
 	flushedAt  time.Time      // when a keyed connection was last flushed

@@ -27,7 +27,11 @@ func (l *Links) dial(id wire.Conn, addr netip.AddrPort) {
 	l.dialling[id] = cancel
 	l.shell.Go(func() {
 		defer cancel()
-		c, err := l.sockets.Network.Dial(ctx, addr)
+		var c net.Conn
+		err := l.cfg.Perimeter.Check(addr.Addr())
+		if err == nil {
+			c, err = l.sockets.Network.Dial(ctx, addr)
+		}
 		told := l.shell.Call(context.Background(), func(now time.Time) {
 			if l.dialling[id] == nil {
 				if err == nil {
@@ -36,6 +40,14 @@ func (l *Links) dial(id wire.Conn, addr netip.AddrPort) {
 				return // the core has cancelled this dial
 			}
 			delete(l.dialling, id)
+			// The perimeter may have narrowed during the dial.
+			if why := l.cfg.Perimeter.Check(addr.Addr()); why != nil {
+				if err == nil {
+					_ = c.Close()
+				}
+				l.refuseDial(now, id, why)
+				return
+			}
 			if err != nil {
 				l.shell.Log.Debug("dial failed", "addr", addr.String(), "err", err)
 				if errno, ok := errors.AsType[syscall.Errno](err); ok {
@@ -107,6 +119,7 @@ func (l *Links) accept() {
 			id := l.shell.Mesh.Accepted(now, remote)
 			l.adopt(id, nc, l.cfg.Keys.Server)
 			l.conns[id].gate, _ = nc.(gate)
+			l.conns[id].outside = l.cfg.Perimeter.Check(remote.Addr())
 		})
 		if told != nil {
 			_ = nc.Close()

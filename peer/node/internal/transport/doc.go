@@ -10,6 +10,7 @@
 //	quick turn     a turn that a connection's reader goroutine runs itself while the event loop is idle
 //	announcement   a UDP datagram by which peers find each other
 //	join list      the addresses and DNS names of Config.Join
+//	perimeter      the addresses with which a peer without a key links
 //	checkup        a request from `peer doctor`, which may ask this peer to dial back
 //
 // # Parts
@@ -22,7 +23,7 @@
 //	checkups    checkup.go    answers the requests of `peer doctor`
 //
 // Links itself is in links.go. It dials and accepts connections in dial.go, handles their input in receive.go, and sends in
-// send.go. A conn writes through TLS in encrypted.go.
+// send.go. It enforces the perimeter in outside.go. A conn writes through TLS in encrypted.go.
 //
 // Data flows as follows.
 //
@@ -40,5 +41,6 @@
 //   - Errors from closing a socket or setting its deadline are ignored, because the connection's reader reports its end.
 //   - The inputs of one connection reach the core in order.
 //   - In a mesh with a key, no frame reaches the core from a peer that has not proved its ID.
+//   - No frame or announcement reaches the core from outside the perimeter.
 //   - Connections, queues, dial-backs and DNS lookups are bounded.
 package transport

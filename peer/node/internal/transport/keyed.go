@@ -32,8 +32,7 @@ func (l *Links) LogKeys(what string) {
 // renewKeys reloads the key file periodically, until the node stops.
 func (l *Links) renewKeys() {
 	period := renewEvery
-	var trouble string // the error of the last reload
-	told := false
+	var failed bool // the last reload has failed
 	for {
 		select {
 		case <-time.After(tick.Next(period)):
@@ -41,18 +40,10 @@ func (l *Links) renewKeys() {
 			return
 		}
 		changed, err := l.cfg.Keys.Reload()
-		switch {
-		case err == nil:
-			if told {
-				l.shell.Log.Info("the key file can be used again", "file", l.cfg.Keys.Path())
-			}
-			trouble, told = "", false
-		case err.Error() != trouble:
-			trouble, told = err.Error(), false // do not log it yet: the file may be in the middle of being written
-		case !told:
-			told = true
-			l.shell.Log.Error("the key file cannot be used; this peer keeps the keys that it has", "cause", "key-file", "err", err)
+		if failed { // A single failure is not reported, because the file may be half written.
+			l.observer.KeyFileUnusable(err)
 		}
+		failed = err != nil
 		if changed {
 			l.observer.KeysChanged()
 			l.LogKeys("the keys have changed")

@@ -10,6 +10,7 @@ import (
 
 	"hearsay/internal/core/wire"
 	"hearsay/peer/discovery"
+	"hearsay/peer/internal/perimeter"
 	"hearsay/peer/internal/shell/disk"
 	"hearsay/peer/keys"
 	"hearsay/peer/node/internal/shell"
@@ -48,6 +49,8 @@ type Config struct {
 	Group      netip.AddrPort
 	Interfaces []string
 	Join       []string
+	// Perimeter is the set of addresses with which the peer links.
+	Perimeter *perimeter.Perimeter
 	// Visitor is true if no other peer dials this one, so its port does not matter.
 	Visitor bool
 	// Brake delays large reads while writing to the disk is far behind.
@@ -72,6 +75,13 @@ type Observer interface {
 	HeardOtherKey(from netip.AddrPort, announcement *wire.Announcement)
 	// MetOtherKey is called for a connection whose remote peer shares no key with this peer.
 	MetOtherKey(addr netip.AddrPort)
+	// HeardOutsider is called for an announcement from outside the perimeter.
+	HeardOutsider(now time.Time, name string, addr netip.AddrPort, why error)
+	// RefusedOutsider is called for a HELLO from outside the perimeter.
+	RefusedOutsider(now time.Time, name string, from netip.Addr, why error)
+	// KeyFileUnusable reports why the key file cannot be used, or nil if it can be used again. It
+	// runs outside the event loop.
+	KeyFileUnusable(why error)
 	// KeysChanged is called after the key file has changed. It runs outside the event loop.
 	KeysChanged()
 }
@@ -110,7 +120,7 @@ func New(sh *shell.Shell, cfg Config, sockets Sockets, observer Observer) *Links
 	}
 	l.dials = withSource(sh.Context(), l.bound)
 	l.announcer = announcer{shell: sh, observer: observer, cfg: &l.cfg, group: sockets.Group}
-	l.resolver = resolver{shell: sh, observer: observer, network: sockets.Network, dials: l.dials, join: cfg.Join}
+	l.resolver = resolver{shell: sh, observer: observer, network: sockets.Network, dials: l.dials, join: cfg.Join, perimeter: cfg.Perimeter}
 	return l
 }
 

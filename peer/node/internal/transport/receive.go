@@ -60,6 +60,9 @@ func (l *Links) take(now time.Time, b *Input) {
 	used, err := 0, l.checkKey(c, b, frames)
 	if err != nil {
 		l.shell.Mesh.Break(now, c.id, wire.ReasonKey)
+	} else if c.outside != nil && len(frames) > 0 {
+		l.refuseOutsider(now, c, frames)
+		return
 	} else if used, err = l.shell.Mesh.Receive(now, c.id, frames, b.at); l.shell.Mesh.Forged() {
 		l.renew(now, c)
 	}

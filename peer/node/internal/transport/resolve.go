@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/peer/discovery"
+	"hearsay/peer/internal/perimeter"
 	"hearsay/peer/node/internal/shell"
 )
 
@@ -25,6 +26,9 @@ type resolver struct {
 	dials    context.Context // cancels lookups when the event loop ends
 	join     []string        // the addresses and names
 
+	perimeter *perimeter.Perimeter // accepts the resolved addresses
+
+	resolved  bool   // a look-up has ended
 	resolving bool   // a look-up is running
 	slowDNS   bool   // the last look-up took resolveFor or longer
 	truncated uint64 // how often the resolved addresses reached the limit discovery.MaxResolved
@@ -48,6 +52,8 @@ func (r *resolver) resolve() {
 		slow := time.Since(begun) >= resolveFor
 		r.shell.Tell(func(now time.Time) {
 			r.resolving = false
+			r.resolved = true
+			r.perimeter.Joined(addrs, err == nil && len(addrs) < discovery.MaxResolved)
 			r.slowDNS = slow
 			if len(addrs) == discovery.MaxResolved {
 				r.truncated++
