@@ -145,7 +145,14 @@ func tryMistakes(t *testing.T, programs string) {
 		}
 		add("the lab's exporter", env, tryLab)
 	}
-	add("variables without effect", []string{"PEER_KEY=" + meshKey, "PEER_BRIDGE_PASSWORD=" + password, "HEARSAY_KEY_FILE=" + meshKey}, tryPeer)
+	add("a variable without effect", []string{"PEER_BRIDGE_PASSWORD=" + password}, tryPeer)
+	add("variables in place of a key file", []string{"PEER_KEY=" + meshKey, "HEARSAY_KEY_FILE=" + meshKey}, func(m *machine, s *search) {
+		p := m.start("", "peer", "--log-level", "debug").wait()
+		require.Contains(m.t, p.text(), "PEER_KEY_FILE")
+		s.in(logs, "the error", p.text())
+		s.in(logs, "send", m.start("", "peer", "send", "text").wait().text())
+		s.in(doctor, "the report", m.peer("doctor", "--json").text())
+	})
 	for _, proxy := range wrongURLs {
 		add("proxy", []string{"HTTPS_PROXY=" + proxy, "PEER_BRIDGE=tls://hq.invalid:1", "PEER_BRIDGE_OUT=#", "PEER_BRIDGE_ID=shop"}, tryProxy)
 	}

@@ -66,6 +66,22 @@ func (c *commands) BeforeReset(k *kong.Context) error {
 	return c.settings.LoadFor(k, wholeGrammar)
 }
 
+// checkSettings refuses or warns of mistakes in the flags and variables, before the command runs.
+func (c *commands) checkSettings(k *kong.Context, s *iostreams.Streams) error {
+	var unsetLocks []string
+	switch k.Selected().Name {
+	case "run":
+		unsetLocks = c.Run.UnsetLocks()
+	case "send":
+		unsetLocks = c.Send.UnsetLocks()
+	}
+	if err := c.settings.CheckLocks(k, unsetLocks); err != nil {
+		return err
+	}
+	c.settings.Warn(k, s)
+	return cmp.Or(checkEmptyFlags(k, s), settings.ExpandHome(k))
+}
+
 // Main runs `peer` with these arguments and streams, and returns its exit code.
 func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	return MainAs(progname.Usual, args, stdin, stdout, stderr)
@@ -95,8 +111,7 @@ func MainAs(name string, args []string, stdin io.Reader, stdout, stderr io.Write
 		return exit.BadUsage
 	}
 	s := &iostreams.Streams{In: stdin, Out: stdout, Err: stderr, Program: name, Version: Version()}
-	c.settings.Warn(k, s)
-	if err = cmp.Or(checkEmptyFlags(k, s), settings.ExpandHome(k)); err == nil {
+	if err = c.checkSettings(k, s); err == nil {
 		err = k.Run(s)
 	}
 	if err == nil {

@@ -47,6 +47,7 @@ func (r *run) lookUp(ctx context.Context) (seeds []seed) {
 	running.Wait()
 	for i, item := range items {
 		_, _, noPort := net.SplitHostPort(item)
+		r.perimeter.Joined(found[i], false)
 		for _, addr := range found[i] {
 			seeds = append(seeds, seed{addr, noPort != nil})
 		}

@@ -17,6 +17,7 @@ import (
 	"hearsay/internal/core/doctor"
 	"hearsay/internal/core/wire"
 	"hearsay/peer/discovery"
+	"hearsay/peer/internal/perimeter"
 	"hearsay/peer/node"
 )
 
@@ -30,6 +31,7 @@ type Config struct {
 	KeyErr      error             // why the peer's key file cannot be used, or nil
 	Running     netip.AddrPort    // the link address of the local peer that CLI commands connect to, if any
 	Silent      bool              // CLI commands find a local peer, but it does not answer
+	Confined    bool              // without a key, the peer would link only on loopback
 }
 
 // run holds the state of one run of the doctor.
@@ -41,6 +43,8 @@ type run struct {
 	calls   *calls
 	running *running // the peer that runs on this machine, or nil
 
+	perimeter *perimeter.Perimeter // the addresses with which the peer would link
+
 	mu   sync.Mutex
 	seen doctor.Observations
 }
@@ -51,6 +55,10 @@ func Run(ctx context.Context, cfg Config) *doctor.Observations {
 		cfg.Group = discovery.DefaultGroup
 	}
 	r := &run{cfg: cfg, id: node.NewID(), own: ownAddresses()}
+	r.perimeter = perimeter.New(cfg.Keys != nil, cfg.ExpectOpen)
+	if cfg.Confined {
+		r.perimeter.Confine()
+	}
 	r.seen.System = runtime.GOOS
 	if cfg.Keys != nil {
 		r.id = cfg.Keys.ID()

@@ -91,6 +91,11 @@ func (r *run) visit(ctx context.Context, p *doctor.Peer) []wire.Candidate {
 	if r.isOwn(p.Addr) {
 		return nil
 	}
+	if why := r.perimeter.Check(p.Addr.Addr()); why != nil && !p.Local {
+		p.Reason = wire.ReasonOutside
+		p.Detail = why.Error()
+		return nil
+	}
 	reply, replied := r.ask(ctx, p)
 	if p.Reason == wire.ReasonHandshake && r.cfg.Keys != nil && r.answersInTheClear(ctx, p.Addr) {
 		p.Large = doctor.No
@@ -108,7 +113,7 @@ func (r *run) visit(ctx context.Context, p *doctor.Peer) []wire.Candidate {
 // tryNextPorts tries the ports after p's port, as a joining peer does, in case the remote peer has moved to one of them. If it
 // finds a peer, it overwrites p with that peer.
 func (r *run) tryNextPorts(ctx context.Context, p *doctor.Peer) []wire.Candidate {
-	if p.Reason == "" || p.Reason == wire.ReasonUnreached || p.Large == doctor.No {
+	if p.Reason == "" || p.Reason == wire.ReasonUnreached || p.Reason == wire.ReasonOutside || p.Large == doctor.No {
 		return nil
 	}
 	for step := uint16(1); step < discovery.JoinPorts; step++ {

@@ -37,7 +37,15 @@ var synonyms = map[string]string{
 
 // UnusedVariables returns a warning for each environment variable that looks like a setting of this
 // program but has no effect, such as HEARSAY_DATA for PEER_DATA. The grammar may have only one command.
-func (s *Loaded) UnusedVariables(parsed *kong.Application) []string {
+func (s *Loaded) UnusedVariables(parsed *kong.Application) (sentences []string) {
+	for _, found := range s.slips(parsed) {
+		sentences = append(sentences, found.sentence)
+	}
+	slices.Sort(sentences)
+	return sentences
+}
+
+func (s *Loaded) slips(parsed *kong.Application) []slip {
 	inHandler := slices.ContainsFunc(handlerVariables, func(name string) bool { return os.Getenv(name) != "" })
 	used := slices.Concat(otherVariables, variablesOf(parsed.Node))
 	doubtful := slices.DeleteFunc(os.Environ(), func(entry string) bool {
@@ -49,7 +57,7 @@ func (s *Loaded) UnusedVariables(parsed *kong.Application) []string {
 		return nil
 	}
 	app := s.wholeGrammar() // A variable may be meant for another command.
-	sentences := mistypedVariables(app, doubtful)
+	slips := mistypedVariables(app, doubtful)
 	known := slices.Concat(otherVariables, variablesOf(app.Node))
 	for _, entry := range doubtful {
 		name, value, _ := strings.Cut(entry, "=")
@@ -58,7 +66,7 @@ func (s *Loaded) UnusedVariables(parsed *kong.Application) []string {
 		isKnown := slices.Contains(known, strings.ToUpper(name))
 		if inFile && !ours {
 			if meant, found := withPrefix(word, known); found && os.Getenv(meant) != value {
-				sentences = append(sentences, fmt.Sprintf("the variable %q in %s is not a setting; did you mean %s?", name, s.File, meant))
+				slips = append(slips, slip{name, meant, fmt.Sprintf("the variable %q in %s is not a setting; did you mean %s?", name, s.File, meant)})
 			}
 		}
 		if !ours || isKnown || len(mistypedVariables(app, []string{entry})) > 0 {
@@ -68,13 +76,12 @@ func (s *Loaded) UnusedVariables(parsed *kong.Application) []string {
 		// Do not warn if the correct variable has the same value. A wrapper script has then
 		// probably copied it.
 		case found && os.Getenv(meant) != value:
-			sentences = append(sentences, fmt.Sprintf("the variable %q is unknown, and is ignored; did you mean %s?", name, meant))
+			slips = append(slips, unknownVariable(name, meant))
 		case !found && inFile: // a variable in our own settings file is not meant for another program
-			sentences = append(sentences, fmt.Sprintf("the variable %q in %s is unknown, and is ignored", name, s.File))
+			slips = append(slips, slip{name: name, sentence: fmt.Sprintf("the variable %q in %s is unknown, and is ignored", name, s.File)})
 		}
 	}
-	slices.Sort(sentences)
-	return sentences
+	return slips
 }
 
 // settingWord returns a variable's name in capitals and without its prefix. It reports whether that

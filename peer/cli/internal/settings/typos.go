@@ -22,9 +22,20 @@ var mistakenFor = map[string]string{
 	"PEER_TIMEOUT": "PEER_WITHIN",
 }
 
-// mistypedVariables returns a sentence for each unknown variable that is close to a known one. Other unknown ones are common:
+// slip is a variable that looks like a setting, but has no effect.
+type slip struct {
+	name     string
+	meant    string // the variable that was probably meant; empty if there is no guess
+	sentence string // the warning
+}
+
+func unknownVariable(name, meant string) slip {
+	return slip{name, meant, fmt.Sprintf("the variable %q is unknown, and is ignored; did you mean %s?", name, meant)}
+}
+
+// mistypedVariables returns each unknown variable that is close to a known one. Other unknown ones are common:
 // Kubernetes sets PEER_PORT and PEER_SERVICE_HOST for a service called peer.
-func mistypedVariables(app *kong.Application, environ []string) (sentences []string) {
+func mistypedVariables(app *kong.Application, environ []string) (slips []slip) {
 	known := slices.Concat(otherVariables, variablesOf(app.Node))
 	for _, entry := range environ {
 		name, _, _ := strings.Cut(entry, "=")
@@ -40,11 +51,10 @@ func mistypedVariables(app *kong.Application, environ []string) (sentences []str
 			meant, found = closest(upper, known, variablePrefix)
 		}
 		if found {
-			sentences = append(sentences, fmt.Sprintf("the variable %q is unknown, and is ignored; did you mean %s?", name, meant))
+			slips = append(slips, unknownVariable(name, meant))
 		}
 	}
-	slices.Sort(sentences)
-	return sentences
+	return slips
 }
 
 func variablesOf(command *kong.Node) (names []string) {

@@ -32,6 +32,7 @@ import (
 	"hearsay/peer/cli/internal/progname"
 	"hearsay/peer/cli/internal/settings"
 	"hearsay/peer/cli/internal/target"
+	"hearsay/peer/internal/shell/disk"
 	"hearsay/peer/node"
 	"hearsay/peer/telemetry"
 )
@@ -73,11 +74,13 @@ func (c *Cmd) Run(s *iostreams.Streams, k *kong.Context) error {
 	keyClosed := c.settings.Service && errors.Is(cfg.KeyErr, fs.ErrPermission)
 	var keyed runningStatus
 	var needsKey bool
+	var refused []doctor.Doubt
 	if cfg.KeyErr == nil {
 		var status runningStatus
 		status, cfg.Silent = c.findRunning(ctx)
 		cfg.Running = status.Addr
 		paths = withDiskFailure(paths, status.Warnings)
+		refused = outsiders(status.Warnings)
 		if keyed, needsKey = c.keyedPeer(ctx, status); needsKey {
 			cfg.KeyErr = errors.New("the running peer has a key")
 		}
@@ -102,6 +105,8 @@ func (c *Cmd) Run(s *iostreams.Streams, k *kong.Context) error {
 	if missingErr != nil {
 		seen.MissingErr = missingErr.Error()
 	}
+	seen.Outsiders = refused
+	seen.OpenUnasked = c.openUnasked(k, &cfg)
 	seen.Paths = paths
 	seen.MQTT = mqtt
 	seen.Bridge = bridge
@@ -168,7 +173,11 @@ func (c *Cmd) probeConfig(ctx context.Context, version string) (cfg probe.Config
 			cfg.Services[flag] = addr
 		}
 	}
-	return cfg, cmdflag.NodeError(cfg.Check())
+	cfg.Confined = c.MQTTLock() != "" && c.CheckDoors(cfg.ListenAddr()) == nil
+	if err := cfg.Check(); !errors.Is(err, disk.ErrHadKey) { // The report has that error.
+		return cfg, cmdflag.NodeError(err)
+	}
+	return cfg, nil
 }
 
 // runningStatus is what the doctor needs of a peer's status.

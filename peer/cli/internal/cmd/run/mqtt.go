@@ -14,8 +14,8 @@ import (
 // mqttFlags make a peer an MQTT broker.
 type mqttFlags struct {
 	MQTT          []string `name:"mqtt" help:"Addresses on which to accept MQTT clients, such as 127.0.0.1:1883. Each may begin with tls://, ws:// or wss://. If an address is not loopback, or the mesh has a key, you must also set --mqtt-passwords or --mqtt-anonymous." placeholder:"ADDR"`
-	MQTTPasswords string   `name:"mqtt-passwords" help:"Password file for MQTT clients, in Mosquitto's format. The passwd command can create and edit it." placeholder:"FILE"`
-	MQTTACL       string   `name:"mqtt-acl" help:"Mosquitto's ACL file: who may read and write which topics." placeholder:"FILE"`
+	MQTTPasswords string   `name:"mqtt-passwords" help:"Password file for MQTT clients, in Mosquitto's format. The passwd command can create and edit it. Unless the mesh listens only on loopback, you must also set --key-file or --expect-open." placeholder:"FILE"`
+	MQTTACL       string   `name:"mqtt-acl" help:"Mosquitto's ACL file: who may read and write which topics. Like --mqtt-passwords, it needs --key-file or --expect-open." placeholder:"FILE"`
 	MQTTAnonymous bool     `name:"mqtt-anonymous" help:"Let MQTT clients in without a user name."`
 	MQTTInFlight  int      `name:"mqtt-inflight" default:"64" help:"How many messages of QoS 1 an MQTT client may have unacknowledged, up to 32768. Default: ${default}." placeholder:"N"`
 	MQTTAttempts  uint16   `name:"mqtt-max-attempts" default:"3" help:"In a shared subscription, a message becomes a dead letter after this many deliveries that ended in a crash of the client. 0 means no limit. Default: ${default}." placeholder:"N"`

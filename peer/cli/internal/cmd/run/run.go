@@ -28,6 +28,7 @@ import (
 	"hearsay/peer/cli/internal/resume"
 	"hearsay/peer/cli/internal/traces"
 	"hearsay/peer/hook"
+	"hearsay/peer/internal/shell/gateway"
 	"hearsay/peer/node"
 	"hearsay/peer/telemetry"
 )
@@ -40,9 +41,9 @@ type Cmd struct {
 	Group       string            `default:"239.255.77.77:49152" help:"Multicast group on which peers discover each other. On an IPv6-only network, use for example [ff12::4d4d]:49152. The value none turns multicast off. Default: ${default}." placeholder:"ADDR"`
 	Interface   []string          `help:"Network interfaces for multicast (lo for this machine only). Default: all." placeholder:"NAME"`
 	Join        []string          `help:"Addresses or DNS names of seed peers. The peer resolves the names repeatedly while it runs." placeholder:"HOST"`
-	KeyFile     *string           `help:"File with the keys of the mesh. Only peers that have one of these keys can join, and links are encrypted. Without it the mesh is open." placeholder:"FILE"`
+	KeyFile     *string           `help:"File with the keys of the mesh. Only peers that have one of these keys can join, and links are encrypted. Without it the mesh is open to the local networks." placeholder:"FILE"`
 	RequireKey  bool              `help:"Refuse to start without a key."`
-	ExpectOpen  bool              `help:"Log that the mesh and the API have no key at the level info, and not as warnings."`
+	ExpectOpen  bool              `help:"Run without a key on purpose: accept links and HTTP clients from any address, start even if MQTT has passwords or an ACL, and do not warn that the mesh is open."`
 	Links       int               `default:"3" help:"How many links (connections to other peers) this peer opens, from 1 to 255."`
 	Serve       int               `default:"6" help:"How many links this peer accepts from other peers: at least --links, and at most 255."`
 	HTTP        string            `name:"http" default:"127.0.0.1:0" help:"TCP address of the HTTP API. The value none serves the API only on the Unix socket. Default: ${default}, which selects a free port and logs it." placeholder:"ADDR"`
@@ -93,8 +94,11 @@ func (c *Cmd) Run(s *iostreams.Streams) error {
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(c.CheckMQTT(), c.CheckBridge()); err != nil {
+	if err := cmp.Or(c.CheckMQTT(), c.CheckBridge(), c.CheckDoors(cfg.ListenAddr())); err != nil {
 		return err
+	}
+	if c.MQTTLock() != "" {
+		gateway.Confine(&cfg) // mqtt.Start would do that only after the node's first dials.
 	}
 	if c.Resume != "" && c.Quiet {
 		return exit.UsageError{Err: errors.New("--resume keeps how far this peer has printed, and with --quiet it prints nothing")}

@@ -30,6 +30,14 @@ type joining struct {
 	Within    time.Duration `name:"timeout" aliases:"within" env:"PEER_WITHIN" default:"10s" help:"With --once: how long to look for a peer on the network, and then to wait until it acknowledges the messages. Default: ${default}." placeholder:"DURATION"`
 }
 
+// UnsetLocks returns the flags that would restrict who receives the message, and are not set.
+func (c *Cmd) UnsetLocks() []string {
+	if c.Once && c.KeyFile == nil {
+		return []string{"key-file"}
+	}
+	return nil
+}
+
 // join joins the mesh and returns what sends to it. To leave is an error if no long-running peer is
 // known to have everything. What may be wrong with the network or the key is said on standard error.
 //
