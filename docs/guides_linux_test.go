@@ -169,6 +169,30 @@ func follow(t *testing.T, page string, boxes map[string]box) {
 			boxes[name].expect(t, script, wanted, kind == "prints soon")
 		}
 	}
+	for _, b := range boxes {
+		b.wantNoSecretAtHome(t)
+	}
+}
+
+// secretText matches a mesh key, a private key, a password's hash, and a password of the bridge guide.
+var secretText = regexp.MustCompile(`hearsay-key-1:|PRIVATE KEY|:\$7\$|\A[0-9a-f]{32}\n\z`)
+
+// wantNoSecretAtHome checks the folder in which the guide's commands have run. The backups stay there on
+// purpose, but only their owner may read them.
+func (b box) wantNoSecretAtHome(t *testing.T) {
+	t.Helper()
+	entries, err := os.ReadDir(filepath.Join(b.root, "home"))
+	must(t, err)
+	for _, entry := range entries {
+		path := filepath.Join(b.root, "home", entry.Name())
+		info, err := entry.Info()
+		must(t, err)
+		content, _ := os.ReadFile(path) // A folder has no content.
+		openBackup := filepath.Ext(path) == ".tgz" && info.Mode().Perm()&0o077 != 0
+		if openBackup || secretText.Match(content) {
+			t.Errorf("the guide leaves a secret in %s", path)
+		}
+	}
 }
 
 func TestGuides(t *testing.T) {

@@ -6,6 +6,7 @@
 #
 # The replicas share one volume, in which each has the folder of its name. So peer-3 finds its messages again after a kill,
 # a new image, scaling down and up, and `docker compose down`. `docker compose down --volumes` deletes them.
+# Once the peers have used the volume with keyed.yaml, they do not start on it without that file.
 services:
   peer:
     environment:
