@@ -240,7 +240,6 @@ func (s *Server) admit(c *client) (previous *client, err error) {
 	}
 	s.clients[c.connection.Name] = c
 	s.clientsByHash[c.hash] = c
-	c.outbound.extraFlights = min(max(sharedFlights/len(s.clients), minFlights), maxFlights)
 	return previous, nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/mqtt/packet"
 	"hearsay/internal/core/mqtt/sessions"
 	"hearsay/internal/core/read/readers"
@@ -19,19 +20,12 @@ const (
 	defaultInFlight = 64
 	// maxInFlight is the maximum of Config.InFlight. It is half of all packet IDs.
 	maxInFlight = 1 << 15
-	// maxFlights limits the entries that outbound.flights may have in addition to the client's window.
-	// Those are messages that need no PUBACK, but are queued behind one that does. At the limit, delivery pauses.
-	maxFlights = 4096
-	// sharedFlights is divided by the number of clients at each CONNECT, and lowers that limit down to minFlights.
-	sharedFlights = 4 * maxFlights
-	minFlights    = 32
 )
 
 // outbound holds a client's subscriptions, and the messages that are queued for it or in flight.
 type outbound struct {
 	farEnd        *farEnd                // nil unless the client is the bridge of another site
 	window        int                    // how many messages may be in flight
-	extraFlights  int                    // the client's share of sharedFlights
 	endsAtConnect map[wire.Origin]uint64 // for a resumed session: each publisher's last sequence number at CONNECT
 
 	mu      sync.Mutex
@@ -48,10 +42,10 @@ type outbound struct {
 	retainedCount int         // the total number of messages in retained
 	sys           sysSent
 
-	flights  []flight // in feed order, starting at the oldest unacknowledged message
-	inFlight int      // how many of the flights await a PUBACK
+	flights  []flight // in the order of sending
 	lastID   uint16
-	progress chore // The client has received messages since the session was last saved.
+	takenIDs map[uint16]bool // the IDs that were in flight when lastID last wrapped around, or at CONNECT
+	progress chore           // The client has received messages since the session was last saved.
 
 	unfinished map[string]sessions.Flight // the messages that the previous connection left unacknowledged, by message ID
 
@@ -61,13 +55,24 @@ type outbound struct {
 	interrupt context.CancelFunc
 }
 
-// flight is a sent message that the session's log position cannot move past yet.
-// Either the message awaits its PUBACK, or an earlier message does.
+// flight is a message that awaits its PUBACK. The position of its feed cannot move past it yet.
 type flight struct {
-	id      uint16        // the packet ID; 0 if no PUBACK is expected any more
+	id      uint16        // the packet ID
 	message *node.Message // nil unless the session can be resumed
 	feed    *node.Feed    // the feed whose position the PUBACK advances; nil for a queued retained message
 	job     *job          // set instead of message and feed, for a shared subscription
+
+	// after stands for the feed's messages between this flight and its next one. They need no
+	// PUBACK, or have had it. after is nil if there are none.
+	after *journal.Stride
+}
+
+// stride returns f.after, and creates it if necessary.
+func (f *flight) stride() *journal.Stride {
+	if f.after == nil {
+		f.after = new(journal.Stride)
+	}
+	return f.after
 }
 
 func (o *outbound) init(ctx context.Context) {
@@ -99,8 +104,7 @@ func (o *outbound) nextWait(ctx context.Context) context.Context {
 	return o.waiting
 }
 
-// number assigns the packet ID of a QoS 1 PUBLISH. A retransmission keeps its earlier ID (section 4.4). A new ID cannot be in use,
-// because far fewer messages are in flight than there are IDs.
+// number assigns the packet ID of a QoS 1 PUBLISH. A retransmission keeps its earlier ID (section 4.4).
 func (o *outbound) number(p *packet.Packet, m *node.Message) {
 	if len(o.unfinished) > 0 {
 		id := o.unfinished[m.ID()].ID
@@ -114,9 +118,19 @@ func (o *outbound) number(p *packet.Packet, m *node.Message) {
 	p.ID = o.nextID()
 }
 
+// nextID returns a packet ID that is not in use. There is one, because at most half are in flight.
 func (o *outbound) nextID() uint16 {
-	o.lastID = max(o.lastID+1, 1)
-	return o.lastID
+	for {
+		o.lastID++
+		if o.lastID == 0 {
+			o.takenIDs = make(map[uint16]bool, len(o.flights))
+			for i := range o.flights {
+				o.takenIDs[o.flights[i].id] = true
+			}
+		} else if !o.takenIDs[o.lastID] {
+			return o.lastID
+		}
+	}
 }
 
 // takeFlights restores the messages that the previous connection left unacknowledged, from the session record r.
@@ -124,7 +138,9 @@ func (o *outbound) nextID() uint16 {
 func (o *outbound) takeFlights(r *sessions.Record) (topics []string) {
 	o.lastID = r.LastID
 	o.unfinished = map[string]sessions.Flight{}
+	o.takenIDs = map[uint16]bool{}
 	for _, f := range r.InFlight {
+		o.takenIDs[f.ID] = true
 		o.unfinished[f.Message] = f
 		if wire.CheckTopic(f.Topic) == nil && !o.filters.selects(f.Topic) {
 			topics = append(topics, f.Topic)
@@ -136,7 +152,7 @@ func (o *outbound) takeFlights(r *sessions.Record) (topics []string) {
 func (o *outbound) savedFlights() []sessions.Flight {
 	list := slices.Collect(maps.Values(o.unfinished))
 	for _, f := range o.flights {
-		if f.id != 0 && f.job == nil {
+		if f.job == nil {
 			list = append(list, sessions.Flight{ID: f.id, Message: f.message.ID(), Topic: f.message.Topic})
 		}
 	}
@@ -145,14 +161,14 @@ func (o *outbound) savedFlights() []sessions.Flight {
 
 // hasRetainedPending reports whether retained messages wait, or are in flight.
 func (o *outbound) hasRetainedPending() bool {
-	return o.retainedCount > 0 || slices.ContainsFunc(o.flights, func(f flight) bool { return f.feed == nil && f.job == nil && f.id != 0 })
+	return o.retainedCount > 0 || slices.ContainsFunc(o.flights, func(f flight) bool { return f.feed == nil && f.job == nil })
 }
 
 // awaitRoom waits until another message may be in flight. It returns false if the connection ends while there is no room. The caller
 // must hold outbound.mu, which is released during the wait.
 func (c *client) awaitRoom(qos byte) bool {
 	o := &c.outbound
-	isFull := func() bool { return qos > 0 && o.inFlight >= o.window || len(o.flights) >= o.window+o.extraFlights }
+	isFull := func() bool { return qos > 0 && len(o.flights) >= o.window }
 	if !isFull() {
 		return true
 	}
@@ -168,21 +184,34 @@ func (c *client) awaitRoom(qos byte) bool {
 // track records a message that was sent or skipped. A nonzero id means that a PUBACK is expected. The caller must hold outbound.mu.
 func (c *client) track(id uint16, m *node.Message, from *node.Feed) {
 	o := &c.outbound
-	confirms := c.session.resumable && from != nil && !m.Transient
-	switch {
-	case id == 0 && !confirms:
-	case id == 0 && len(o.flights) == 0:
-		from.Confirm(m)
-	default:
-		f := flight{id: id, feed: from}
-		if c.session.resumable {
-			f.message = new(*m)
-			f.message.Text = nil // Drop the payload. It points into a larger buffer of the log, which could otherwise not be freed.
+	if id == 0 {
+		if c.session.resumable && from != nil && !m.Transient {
+			c.confirm(o.flights, from, m, nil)
 		}
-		o.flights = append(o.flights, f)
+		return
 	}
-	if id != 0 {
-		o.inFlight++
+	f := flight{id: id, feed: from}
+	if c.session.resumable {
+		f.message = new(*m)
+		f.message.Text = nil // Drop the payload. It points into a larger buffer of the log, which could otherwise not be freed.
+	}
+	o.flights = append(o.flights, f)
+}
+
+// confirm moves the position of a feed past m, and past the messages in after if that is not nil.
+// If one of the earlier flights is from that feed, this is left to its PUBACK. The caller must hold
+// outbound.mu.
+func (c *client) confirm(earlier []flight, feed *node.Feed, m *node.Message, after *journal.Stride) {
+	for i := len(earlier) - 1; i >= 0; i-- {
+		if f := &earlier[i]; f.feed == feed {
+			f.stride().Add(m)
+			f.stride().Append(after)
+			return
+		}
+	}
+	feed.Confirm(m)
+	if after != nil {
+		c.server.gate.Core.ConfirmStride(feed, after)
 	}
 }
 
@@ -191,7 +220,6 @@ func (o *outbound) trackJob(id uint16, j *job) {
 	j.needsNoPuback = id == 0
 	if id != 0 {
 		o.flights = append(o.flights, flight{id: id, job: j})
-		o.inFlight++
 	}
 }
 
@@ -218,19 +246,17 @@ func (o *outbound) endFlight(c *client, id uint16) (j *job, oldest bool) {
 	if i < 0 {
 		return nil, false // The PUBACK is for a message of an earlier connection, which will be sent again.
 	}
-	o.flights[i].id = 0
-	o.inFlight--
-	j = o.flights[i].job
-	if j == nil {
+	f := o.flights[i]
+	if f.job == nil {
 		o.progress.request(c)
 	}
-	for len(o.flights) > 0 && o.flights[0].id == 0 {
-		if f := o.flights[0]; f.message != nil && f.feed != nil {
-			f.feed.Confirm(f.message)
-		}
-		o.flights[0] = flight{}
-		o.flights = o.flights[1:]
+	if f.message != nil && f.feed != nil {
+		c.confirm(o.flights[:i], f.feed, f.message, f.after)
 	}
+	// Close the gap from the front, because most PUBACKs are for one of the oldest messages.
+	copy(o.flights[1:], o.flights[:i])
+	o.flights[0] = flight{}
+	o.flights = o.flights[1:]
 	o.changed.Broadcast()
-	return j, i == 0
+	return f.job, i == 0
 }

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"time"
 
+	"hearsay/internal/core/log/journal"
 	"hearsay/internal/core/read/readers"
 	"hearsay/internal/core/wire"
+	"hearsay/peer/internal/shell/gateway"
 )
 
 // Feed is a subscription for a server that forwards messages to one of its own clients. Its filters can be changed while it
@@ -72,6 +74,14 @@ func (f *Feed) Confirm(m *Message) {
 	f.sub.mu.Lock()
 	defer f.sub.mu.Unlock()
 	f.sub.reader.Confirm(m)
+}
+
+// confirmStride implements gateway.Core.ConfirmStride.
+func confirmStride(feed gateway.Feed, stride *journal.Stride) {
+	s := feed.(*Feed).sub
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.reader.ConfirmStride(stride)
 }
 
 // Position returns the position after the last confirmed message. It is empty unless the feed is resumable. atEnd reports

@@ -38,6 +38,14 @@ func (r *Reader) Confirm(m *journal.Message) {
 	}
 }
 
+// ConfirmStride is like Confirm for each of the messages that s stands for.
+func (r *Reader) ConfirmStride(s *journal.Stride) {
+	if r.Located() {
+		s.Advance(r.position)
+		r.unconfirmed -= s.Len()
+	}
+}
+
 // Settle reports whether the program has finished with all messages read from the log. If so, the position also advances
 // past the messages that the reader skipped, such as those of other topics. The program calls Settle, or the event loop does
 // if the reader acknowledges manually. The caller must hold the reader's lock.

@@ -64,6 +64,8 @@ type Core struct {
 	// crashed on each message. The keys are indexes into the batch. Only the goroutine that calls
 	// Next may use it. See group.Member.Crashes.
 	Crashes func(Worker) map[int]int
+	// ConfirmStride is like node.Feed.Confirm for each of the messages that a stride stands for.
+	ConfirmStride func(Feed, *journal.Stride)
 	// Losses returns the total losses of a node.Feed or a node.Worker, without transient messages.
 	Losses func(Feed) readers.Losses
 	// LossesCounted returns a number that rises after the result of Losses has changed for any feed.
