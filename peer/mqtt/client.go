@@ -79,7 +79,7 @@ func (s *Server) serve(k socket) {
 	c := &client{server: s, socket: k, began: time.Now(), version: packet.V311, maxPacket: math.MaxUint32, done: make(chan struct{})}
 	c.arrived = cmp.Or(k.queuedSince, c.began)
 	c.ctx, c.end = context.WithCancelCause(s.ctx)
-	c.out.Open(k.Conn, &s.counts.out, func() {
+	c.out.Open(k.Conn, k.raw, &s.counts.out, func() {
 		c.end(refusal.New(refusal.CauseStalled, 0, "the client has not read its messages for %v", transport.StallFor))
 	})
 	c.out.WriteDirectly()

@@ -83,6 +83,7 @@ func (c *client) open(p, connack *packet.Packet) error {
 	if err := c.will.accept(p.Login.Will); err != nil {
 		return err
 	}
+	c.input.free() // Only the will's payload points into the packet, and accept has copied that.
 	select {
 	case <-s.ready:
 	case <-c.ctx.Done():

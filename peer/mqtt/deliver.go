@@ -132,7 +132,7 @@ func (s *sender) sendNext(m *node.Message) {
 
 // isPresent reports whether the retained message m is still current, so that a new subscription would receive it.
 func (s *sender) isPresent(m *node.Message) (present bool) {
-	s.server.gate.OnLoop(func(time.Time) { present = m.Current || s.server.isValue(m) })
+	s.server.gate.OnLoop(func(time.Time) { present = m.Current || s.server.gate.IsValue(m) })
 	return present
 }
 
@@ -149,11 +149,14 @@ func (s *sender) send(m *node.Message, g grant, from *node.Feed) {
 	p := packet.Packet{Type: packet.Publish, Topic: m.Topic}
 	wanted := g.matches && s.accepts(m)
 	p.Payload = m.Text
-	if wanted && convert.Header(m, parts.Header) != "" {
-		var done func()
-		p.Payload, done = s.payloadOf(m, g.qos, atStart)
-		defer done()
-		wanted = p.Payload != nil
+	var large *payload
+	if f := parts.ManifestIn(m.Headers); wanted && f.Count > 0 {
+		large = s.openPayload(m, f, g.qos, atStart)
+		wanted = large != nil
+	}
+	if large != nil {
+		defer large.close()
+		defer s.out.Flush(0)
 	}
 	if wanted {
 		p.QoS = g.qos
@@ -168,10 +171,10 @@ func (s *sender) send(m *node.Message, g grant, from *node.Feed) {
 	wanted = wanted && (m.TTL == 0 || s.server.gate.Node.TimeLeft(m) > 0)
 	var sent, full bool
 	if wanted {
-		sent, full = s.emit(&p, m, g.ids)
+		sent, full = s.emit(&p, large, m, g.ids)
 	}
 	if sent && s.foreignBridge.detected {
-		s.foreignBridge.noteSent(&p, m, !atStart)
+		s.foreignBridge.noteSent(&p, large, m, !atStart)
 	}
 	if s.job != nil {
 		o.trackJob(p.ID, s.job)
@@ -182,7 +185,7 @@ func (s *sender) send(m *node.Message, g grant, from *node.Feed) {
 
 	switch {
 	case sent && !began.IsZero():
-		s.trace(m, &p, began)
+		s.trace(m, &p, large, began)
 	case wanted && !sent:
 		s.refused(refusal.New(refusal.CauseSkipped, 0, "a message on %.64q is larger than the client's maximum packet size, and is skipped: raise that", m.Topic))
 	}
@@ -210,32 +213,46 @@ func (s *sender) accepts(m *node.Message) bool {
 	return true
 }
 
-// payloadOf returns the payload of a message that was published in parts, or nil if parts are missing. The caller must call done
-// when it has buffered the payload, which then waits until it is written.
-func (s *sender) payloadOf(m *node.Message, qos byte, atStart bool) (payload []byte, done func()) {
-	f := parts.ManifestIn(m.Headers)
-	if f.Count == 0 {
-		return append([]byte{}, m.Text...), func() {}
-	}
+// openPayload opens the payload of a message that was published in parts. It returns nil if parts
+// are missing.
+func (s *sender) openPayload(m *node.Message, f parts.Manifest, qos byte, atStart bool) *payload {
 	s.outbound.mu.Lock()
 	s.awaitRoom(qos) // Wait first, so that a client that does not acknowledge holds no payload.
 	s.outbound.mu.Unlock()
 	s.out.Flush(transport.WriteSize) // Flush first, because collecting the parts may take a while.
-	payload, release := s.server.large.open(s.ctx, m, f, atStart)
-	if payload == nil && s.ctx.Err() == nil {
+	large := s.server.payloads.open(s.ctx, m, f, atStart)
+	if large == nil && s.ctx.Err() == nil {
 		s.missed++
 		s.server.countLoss(readers.Losses{Missed: 1})
 		s.refused(refusal.New(refusal.CauseMissed, 0, "parts of a large message on %.64q are missing, so the client does not get it: publish it again", m.Topic))
 	}
-	return payload, func() {
-		s.out.Flush(0)
-		release()
+	return large
+}
+
+var errOverrun = refusal.New(refusal.CauseStalled, 0,
+	"the peer has dropped a large payload that the client was still reading: give the client a faster network, or raise --retain-bytes")
+
+// add buffers p. Its payload is large, unless that is nil.
+func (s *sender) add(p *packet.Packet, large *payload) (sent, full bool) {
+	if large == nil {
+		return s.out.AddMessage(p, s.version, s.maxPacket)
 	}
+	part := func(index int) ([]byte, error) {
+		text, ok := large.part(index)
+		if !ok {
+			s.end(errOverrun) // MQTT has no way to cancel a packet.
+			return nil, errOverrun
+		}
+		return text, nil
+	}
+	stream := &transport.Stream{Size: large.parts.Size(), Count: large.manifest.Count, Part: part}
+	sent = s.out.AddStream(p, stream, s.version, s.maxPacket)
+	return sent, sent
 }
 
 // emit buffers a PUBLISH for sending. If the packet exceeds the client's Maximum Packet Size, sent is false and p.ID is 0. The caller
 // must hold outbound.mu.
-func (s *sender) emit(p *packet.Packet, m *node.Message, ids []uint32) (sent, full bool) {
+func (s *sender) emit(p *packet.Packet, large *payload, m *node.Message, ids []uint32) (sent, full bool) {
 	if p.QoS > 0 && s.job != nil {
 		p.ID = s.outbound.nextID()
 	} else if p.QoS > 0 {
@@ -248,11 +265,11 @@ func (s *sender) emit(p *packet.Packet, m *node.Message, ids []uint32) (sent, fu
 		if list, changed := convert.TracedProperties(p.Properties, m); changed {
 			traced := *p
 			traced.Properties = list
-			sent, full = s.out.AddMessage(&traced, s.version, s.maxPacket)
+			sent, full = s.add(&traced, large)
 		}
 	}
 	if !sent {
-		sent, full = s.out.AddMessage(p, s.version, s.maxPacket)
+		sent, full = s.add(p, large)
 	}
 	if !sent {
 		p.ID = 0
@@ -298,10 +315,14 @@ func missedText(missed uint64, gap bool) string {
 	return strconv.FormatUint(missed, 10)
 }
 
-func (s *sender) trace(m *node.Message, p *packet.Packet, began time.Time) {
+func (s *sender) trace(m *node.Message, p *packet.Packet, large *payload, began time.Time) {
+	size := len(p.Payload)
+	if large != nil {
+		size = large.parts.Size()
+	}
 	s.server.gate.Tracer.Delivered(&attempt.Delivery{
 		Parent: m.Context, Start: began, End: time.Now(),
-		MessageID: m.ID(), Topic: m.Topic, Size: len(p.Payload), ClientID: s.id, QoS: int(p.QoS),
+		MessageID: m.ID(), Topic: m.Topic, Size: size, ClientID: s.id, QoS: int(p.QoS),
 	})
 }
 

@@ -109,13 +109,17 @@ func (b *foreignBridge) noteReceived(p *packet.Packet) {
 
 // noteSent records in the ledger that p was sent to the bridge. live is false for a retained message at the start of a subscription.
 // Call noteSent before the PUBACK for p can be handled.
-func (b *foreignBridge) noteSent(p *packet.Packet, m *node.Message, live bool) {
+func (b *foreignBridge) noteSent(p *packet.Packet, large *payload, m *node.Message, live bool) {
+	sum := incoming.SumOf(p.Payload)
+	if large != nil {
+		sum = incoming.Sum(large.manifest.Checksum) // Both are the CRC-32 of the payload.
+	}
 	b.note(func(l *incoming.Ledger) {
 		if p.Retain {
-			l.Sent(p.Topic, incoming.SumOf(p.Payload), p.ID)
+			l.Sent(p.Topic, sum, p.ID)
 		}
 		if from := convert.Header(m, convert.HeaderClient); from != "" && live {
-			b.circle.Sent(p.Topic, p.Payload, from)
+			b.circle.Sent(p.Topic, sum, from)
 		}
 	})
 }
@@ -280,7 +284,7 @@ func (b *foreignBridge) notePublished(p *packet.Packet, verdict incoming.Verdict
 			l.Took(p.Topic, incoming.SumOf(p.Payload), verdict)
 			b.urgent = b.urgent || p.QoS > 0
 		}
-		other = b.circle.Received(time.Now(), p.Topic, p.Payload)
+		other = b.circle.Received(time.Now(), p.Topic, incoming.SumOf(p.Payload))
 	})
 	if other == "" {
 		return

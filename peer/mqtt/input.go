@@ -1,6 +1,7 @@
 package mqtt
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -14,31 +15,27 @@ import (
 	"hearsay/peer/mqtt/internal/wait"
 )
 
-// A packet needs a part of the shared memory if it is larger than these sizes, before and after the login.
-const (
-	largeConnect = 8 << 10
-	largePacket  = 64 << 10
-)
-
 // input reads a client's packets from the socket, and enforces the keep-alive. It belongs to the client's reader goroutine.
 type input struct {
 	client   *client
 	reader   packet.Reader
 	socket   lookahead
 	deadline time.Time   // when the current read times out; zero if it never does
-	release  func()      // returns the shared memory of a large packet; nil if there is none
+	upload   *upload     // the current packet if it is large, and otherwise nil
+	isOpen   bool        // The limits for CONNECT no longer apply.
 	ended    atomic.Bool // The reader goroutine has stopped reading. Other goroutines may check this field.
 }
 
 func (in *input) init(c *client) {
 	in.client = c
 	in.socket = lookahead{socket: quickio.ReaderOf(c.socket.Conn), total: &c.server.aheadBytes}
-	in.reader = packet.Reader{From: in, Limit: transport.MaxConnect, Large: largeConnect, Reserve: in.reserve}
+	in.reader = packet.Reader{From: in, Limit: transport.MaxConnect, Large: largeConnect, Gather: in.gather}
 }
 
 // open replaces the size and time limits for CONNECT with those for an accepted connection.
 func (in *input) open() {
 	c := in.client
+	in.isOpen = true
 	in.reader.Version = c.version
 	in.reader.Limit = c.server.gate.MaxPacket
 	in.reader.Large = largePacket
@@ -47,30 +44,35 @@ func (in *input) open() {
 	_ = c.socket.SetReadDeadline(in.deadline) // If this fails, Read fails too.
 }
 
-// reserve waits for the memory for a large packet. The client holds it until the next packet is read, or free is called.
-func (in *input) reserve(size int) (buffer []byte, err error) {
+// gather reads the rest of a large packet. The packet is valid until the next one is read, or free
+// is called.
+func (in *input) gather(start []byte, size int) ([]byte, error) {
 	c := in.client
-	if c.accepted.Load() {
-		buffer, in.release, err = c.server.large.buffer(c.ctx, size)
-		return buffer, err
+	if in.isOpen {
+		in.upload = c.server.uploads.begin(c, size, len(start))
+		return in.upload.gather(c.ctx, start, size)
 	}
 	ctx, cancel := context.WithDeadline(c.ctx, in.deadline)
 	defer cancel()
-	if in.release, err = c.server.large.connects.Take(ctx, size); err != nil {
-		return nil, err
-	}
-	return make([]byte, size), nil
+	in.upload = c.server.connects.begin(c, size, len(start))
+	return in.upload.gather(ctx, start, size)
 }
 
+// free returns the shared memory of the last packet. Call it before a wait that only this client has.
 func (in *input) free() {
-	if in.release != nil {
-		in.release()
-		in.release = nil
+	if in.upload != nil {
+		in.upload.end()
+		in.upload = nil
 	}
 }
 
-// isHolding reports whether an accepted client is in a large packet, for whose end other clients may be waiting.
-func (in *input) isHolding() bool { return in.release != nil && in.client.accepted.Load() }
+// isUploading reports whether a client that has logged in is within a large packet.
+func (in *input) isUploading() bool { return in.upload != nil && in.isOpen }
+
+// patience returns how long the client may be silent within a large packet.
+func (in *input) patience() time.Duration {
+	return min(cmp.Or(in.client.keepAlive, transport.StallFor), transport.StallFor)
+}
 
 // Read implements io.Reader for the packet.Reader, which calls it only when no complete packet is buffered. Read first flushes the
 // output, so the responses to several packets are written together.
@@ -82,11 +84,11 @@ func (in *input) Read(b []byte) (int, error) {
 		c.out.Flush(transport.WriteSize)
 	}
 	switch {
-	case in.isHolding() && (c.keepAlive == 0 || c.keepAlive > transport.StallFor):
-		in.setDeadline(time.Now().Add(transport.StallFor))
+	case in.isUploading():
+		in.setDeadline(time.Now().Add(in.patience()))
 	case c.keepAlive > 0:
 		in.setDeadline(time.Now().Add(c.keepAlive))
-	case c.accepted.Load() && !in.deadline.IsZero():
+	case in.isOpen && !in.deadline.IsZero():
 		in.setDeadline(time.Time{})
 	}
 	if c.ctx.Err() != nil { // The new deadline may have undone interrupt.
@@ -139,6 +141,9 @@ func (in *input) read(p *packet.Packet) error {
 	in.free()
 	err := in.reader.Read(p)
 	if err == nil {
+		if in.isOpen && p.Type != packet.Publish {
+			in.free() // Only a payload points into the packet.
+		}
 		c.server.counts.in.Packets.Add(1)
 		return nil
 	}
@@ -151,7 +156,7 @@ func (in *input) read(p *packet.Packet) error {
 	switch deadline := in.deadline; {
 	case deadline.IsZero() || time.Now().Before(deadline):
 		return errBroken
-	case in.isHolding():
+	case in.isUploading():
 		return refusal.New(refusal.CauseStalled, packet.KeepAliveTimeout, "the client has stopped in the middle of a large packet: check its network")
 	case c.accepted.Load():
 		return refusal.New(refusal.CauseKeepAlive, packet.KeepAliveTimeout, "the client has been silent for %v, one and a half times its keep-alive", c.keepAlive)

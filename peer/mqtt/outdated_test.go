@@ -41,7 +41,7 @@ func (p *peer) wantValues(prefix string, want map[string]string) {
 		list, err := p.Values(p.lan.t.Context(), prefix+name)
 		must(p.lan.t, err)
 		if len(list) > 0 {
-			got, _ = p.server.gate.Payload(p.lan.t.Context(), &list[0], true)
+			got, _ = p.server.gate.Payload(p.lan.t.Context(), &list[0])
 		}
 		if string(got) != text {
 			p.lan.t.Errorf("%s has %.20q on %s, want %.20q", p.Name(), got, prefix+name, text)

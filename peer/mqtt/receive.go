@@ -105,6 +105,7 @@ func (c *client) onPublish(p *packet.Packet) error {
 		a.Refusal = nil
 	}
 	if p.QoS > 0 {
+		c.input.free()
 		c.acks.acknowledge(&a)
 	}
 	return nil

@@ -134,7 +134,7 @@ func (v *view) observe(m *node.Message) (stale bool) {
 			v.viewer.Show(e)
 			return false
 		}
-		stale = dating.Displaced(s.gate.Table, m.Topic) != nil && s.isValue(m)
+		stale = dating.Displaced(s.gate.Table, m.Topic) != nil && s.gate.IsValue(m)
 	}
 	if !marked || m.Kept && mark.Kind == wills.Will {
 		return stale
@@ -152,12 +152,6 @@ func (s *Server) isOutdatedWill(m *node.Message) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return mark.Outdated(m.Origin.ID(), s.roster)
-}
-
-// isValue reports whether the retained message m is still the current value of its topic.
-func (s *Server) isValue(m *node.Message) bool {
-	v := s.gate.Table.Get(m.Topic)
-	return v != nil && v.Origin == m.Origin && v.Seq == m.Seq
 }
 
 func (v *view) appendNotice(queue []node.Message, n wills.Notice) []node.Message {

@@ -29,12 +29,12 @@ type relayed struct {
 	from  string
 }
 
-func printOf(topic string, payload []byte) uint32 {
-	return crc32.Update(crc32.ChecksumIEEE([]byte(topic)), crc32.IEEETable, payload)
+func printOf(topic string, payload Sum) uint32 {
+	return crc32.Update(uint32(payload), crc32.IEEETable, []byte(topic))
 }
 
 // Sent records a message that was sent to the bridge. from is the client that published it.
-func (c *Circle) Sent(topic string, payload []byte, from string) {
+func (c *Circle) Sent(topic string, payload Sum, from string) {
 	if c.sent == nil {
 		c.sent = map[uint32]relayed{}
 	}
@@ -44,7 +44,7 @@ func (c *Circle) Sent(topic string, payload []byte, from string) {
 
 // Received records a message from the bridge. If that reveals a loop, it returns the other client in the loop, at most once
 // per returnsWithin. Otherwise it returns "".
-func (c *Circle) Received(now time.Time, topic string, payload []byte) (other string) {
+func (c *Circle) Received(now time.Time, topic string, payload Sum) (other string) {
 	if len(c.sent) == 0 {
 		return ""
 	}

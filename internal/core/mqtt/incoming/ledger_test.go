@@ -121,8 +121,8 @@ func TestOnlyFrequentReturnsAreACircle(t *testing.T) {
 		var c Circle
 		got := ""
 		for i := range 2 * minReturns {
-			c.Sent("t", []byte("x"), "other")
-			got += c.Received(time.Unix(1e9, 0).Add(time.Duration(i)*test.every), "t", []byte(test.returned))
+			c.Sent("t", SumOf([]byte("x")), "other")
+			got += c.Received(time.Unix(1e9, 0).Add(time.Duration(i)*test.every), "t", SumOf([]byte(test.returned)))
 		}
 		if got != test.want {
 			t.Errorf("%+v: got %q", test, got)

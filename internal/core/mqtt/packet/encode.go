@@ -8,11 +8,11 @@ import (
 // Append appends a packet. Its strings must be valid, and shorter than 64 KiB. Before MQTT 5, properties are left out.
 func Append(b []byte, p *Packet, v Version) []byte { return appendPacket(b, p, v, 0) }
 
-// AppendHead appends a PUBLISH up to its payload, which the caller must send next.
-func AppendHead(b []byte, p *Packet, v Version) []byte {
+// AppendHead appends a PUBLISH up to its payload. The caller must send size bytes of payload next.
+func AppendHead(b []byte, p *Packet, v Version, size int) []byte {
 	head := *p
 	head.Payload = nil
-	return appendPacket(b, &head, v, len(p.Payload))
+	return appendPacket(b, &head, v, size)
 }
 
 // appendPacket appends p, and adds following to the length that it declares.

@@ -14,7 +14,7 @@ const (
 )
 
 // Reader reads packets from a stream. Its buffer grows only when received bytes have filled it, never because of the length
-// that a packet declares, unless Reserve has agreed.
+// that a packet declares.
 type Reader struct {
 	From    io.Reader
 	Version Version
@@ -23,10 +23,10 @@ type Reader struct {
 	Skips   bool
 	Skipped int // Skipped is the size of the last packet if Read discarded its payload, and otherwise 0.
 
-	// If Reserve is not nil, Read calls it once for each packet above Large bytes, when half of Large has arrived. It returns a
-	// buffer with room for the packet. If the packet is above 32 KiB, the next Read drops that buffer without accessing it.
-	Reserve func(size int) ([]byte, error)
-	Large   int
+	// If Gather is not nil, Read calls it for each packet above Large bytes, when half of Large has
+	// arrived. It gets those bytes, reads the rest from the stream, and returns the whole packet.
+	Gather func(start []byte, size int) ([]byte, error)
+	Large  int
 
 	// Lenient makes Read accept invalid strings, and a PUBLISH whose properties cannot be parsed. A client needs that,
 	// because the broker would resend the same message on each new connection.
@@ -43,7 +43,6 @@ type Reader struct {
 func (r *Reader) Read(p *Packet) error {
 	r.Skipped = 0
 	r.Flaw = nil
-	reserved := r.Reserve == nil
 	for {
 		rest := r.buffer[r.start:]
 		size, err := Size(rest)
@@ -56,25 +55,28 @@ func (r *Reader) Read(p *Packet) error {
 			return tooLarge(size, r.Limit)
 		case size > 0 && size <= len(rest):
 			r.start += size
-			d := decoder{rest: rest[:size], version: r.Version, lenient: r.Lenient}
-			err := d.packet(p)
-			r.Flaw = d.flaw
-			return err
+			return r.decode(p, rest[:size])
 		}
 		p.Payload = nil
-		if !reserved && size > r.Large && len(rest) >= r.Large/2 {
-			reserved = true
-			buffer, err := r.Reserve(size)
+		if r.Gather != nil && size > r.Large && len(rest) >= r.Large/2 {
+			whole, err := r.Gather(rest, size)
 			if err != nil {
 				return err
 			}
-			r.buffer = append(buffer[:0:size], rest...)
-			r.start = 0
+			r.start = len(r.buffer)
+			return r.decode(p, whole)
 		}
 		if err := r.fill(size); err != nil {
 			return err
 		}
 	}
+}
+
+func (r *Reader) decode(p *Packet, whole []byte) error {
+	d := decoder{rest: whole, version: r.Version, lenient: r.Lenient}
+	err := d.packet(p)
+	r.Flaw = d.flaw
+	return err
 }
 
 // skip discards an oversized PUBLISH. It buffers only the beginning of the packet.

@@ -89,7 +89,7 @@ func (c *bridgeConnection) run(ctx context.Context) error {
 		Retains:        offered.Number(packet.RetainAvailable, 1) == 1,
 		ReceiveMaximum: int(offered.Number(packet.ReceiveMaximum, math.MaxUint16)),
 	}
-	c.out.Open(c.line.Conn, new(transport.Traffic), func() { c.end(os.ErrDeadlineExceeded) })
+	c.out.Open(c.line.Conn, c.line.raw, new(transport.Traffic), func() { c.end(os.ErrDeadlineExceeded) })
 	c.line.reader.From = c
 	c.line.reader.Lenient = true
 	c.line.reader.Skips = true

@@ -290,7 +290,7 @@ func (c *bridgeConnection) pack(p *packet.Packet, m *node.Message) (why string) 
 		// Attach the payload only if the message has not expired.
 		// An expired retained message is sent empty, which deletes the older one at the remote broker.
 		var whole bool
-		if p.Payload, whole = s.Payload(c.ctx, m, false); !whole {
+		if p.Payload, whole = s.Payload(c.ctx, m); !whole {
 			return "parts of its large payload are missing: publish it again"
 		}
 	}

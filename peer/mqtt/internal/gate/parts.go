@@ -1,7 +1,6 @@
 package gate
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,8 +12,6 @@ import (
 
 	"hearsay/internal/core/kv/values"
 	"hearsay/internal/core/mqtt/dating"
-	"hearsay/internal/core/wire"
-	"hearsay/peer/internal/format/deadletter"
 	"hearsay/peer/internal/format/parts"
 	"hearsay/peer/mqtt/internal/convert"
 	"hearsay/peer/mqtt/internal/wait"
@@ -23,13 +20,6 @@ import (
 
 // A payload that does not fit in one message is split into parts; see package parts. A head message on the real topic describes the
 // parts. The parts of a retained payload are retained too.
-
-const (
-	// partsWithin is how long the delivery of a large payload waits for parts that have not reached this peer yet.
-	// After that, the message is skipped and counted as missed.
-	partsWithin = 5 * time.Second
-	partsPoll   = 50 * time.Millisecond
-)
 
 // This fails to compile if the largest payload needs more parts than the format allows.
 const _ = uint(parts.MaxCount - (MaxPayload+PacketRoom)/parts.Size - 1)
@@ -126,51 +116,4 @@ func partOf(w *Write, topic string, text []byte) Write {
 		AddHeader(&part, values.WriterHeader, dating.Blank)
 	}
 	return Write{Post: part, Date: w.Date}
-}
-
-// Payload returns the whole payload of m, and reassembles it if it was published in parts. It returns false if parts are missing.
-//
-// It waits up to partsWithin for missing parts, except in two cases where none can be in flight.
-// One is that m was imported, and so has a different publisher than its parts.
-// The other is that atStart is true: m was already stored when the subscription began.
-func (s *Gate) Payload(ctx context.Context, m *node.Message, atStart bool) ([]byte, bool) {
-	f := parts.ManifestIn(m.Headers)
-	if f.Count == 0 {
-		return m.Text, true
-	}
-	filter := parts.Of(partsOwner(m)) + "+"
-	origin, seq, _ := wire.ParseMessageID(f.Last) // With an invalid ID, no parts are found.
-	imported := !m.Current && m.Origin != origin
-	for end := time.Now().Add(partsWithin); ; {
-		logged, _ := s.Node.Earlier(ctx, &node.Message{Origin: origin, Seq: seq + 1}, filter, f.Count)
-		payload, whole := f.Join(byIndex(logged))
-		if !whole && m.Kept {
-			kept, _ := s.Node.Values(ctx, filter) // After an error, the parts count as missing.
-			payload, whole = f.Join(byIndex(kept))
-		}
-		if whole || atStart || imported || time.Now().After(end) || !wait.Sleep(ctx, partsPoll) {
-			return payload, whole
-		}
-	}
-}
-
-// partsOwner returns the topic from which the topics of the parts of m are derived. Normally that is m.Topic.
-//
-// A dead letter reuses the parts of its original message, so the result is then the original topic.
-// In that case the parts header comes before the dead-letter headers.
-// If it comes after them, the dead letter itself was split, for example at another site, and has its own parts.
-func partsOwner(m *node.Message) string {
-	if !strings.HasPrefix(m.Topic, LetterTopics) && !strings.HasPrefix(m.Topic, ShareLetterTopics) {
-		return m.Topic
-	}
-	i := slices.IndexFunc(m.Headers, func(h node.Header) bool { return h.Key == parts.Header })
-	return cmp.Or(values.Header(m.Headers[i:], deadletter.HeaderTopic), m.Topic)
-}
-
-func byIndex(list []node.Message) map[int][]byte {
-	texts := make(map[int][]byte, len(list))
-	for i := range list {
-		texts[parts.Index(list[i].Topic)] = list[i].Text
-	}
-	return texts
 }

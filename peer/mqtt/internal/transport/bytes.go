@@ -31,6 +31,9 @@ type countedConn struct {
 	counts *ByteCounts
 }
 
+// NetConn lets tcp.Of find the socket.
+func (c countedConn) NetConn() net.Conn { return c.Conn }
+
 func (c countedConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	c.counts.Received.Add(uint64(n))

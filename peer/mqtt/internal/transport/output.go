@@ -18,8 +18,6 @@ const (
 	// blockedBytes is shared by the buffers of all connections whose socket is full, down to minWriteSize for each.
 	blockedBytes = 64 * WriteSize
 	minWriteSize = 4 << 10
-	// StallFor is how long a client may take to read WriteSize bytes. A slower client is disconnected.
-	StallFor = time.Minute
 	// maxUnsentAnswers limits the buffered control packets for a client that does not read. At the limit, the server stops reading
 	// from that client.
 	maxUnsentAnswers = 1 << 16
@@ -31,28 +29,46 @@ var buffers = sync.Pool{New: func() any { return new([]byte) }}
 // Output buffers the packets for one connection. The goroutine that calls Flush writes them, unless another goroutine is already
 // writing.
 type Output struct {
-	conn    net.Conn
-	quick   quickio.Writer // writes as much as conn accepts without blocking
-	counts  *Traffic
-	stalled func() // is called when the client has not read for StallFor
+	conn   net.Conn
+	quick  quickio.Writer // writes as much as conn accepts without blocking
+	counts *Traffic
+	watch  stallWatch
 
 	mu      sync.Mutex
 	written sync.Cond
-	ahead   [][]byte // the bytes before pending, among which are payloads that were not copied
-	pending *[]byte  // the buffered packets; nil if there are none
-	packets int      // the number of pending packets
-	answers int      // the number of pending packets other than PUBLISH
+	ahead   []segment // the bytes before pending, among which are payloads that were not copied
+	pending *[]byte   // the buffered packets; nil if there are none
+	packets int       // the number of pending packets
+	answers int       // the number of pending packets other than PUBLISH
 	writing bool
 	broken  bool  // A write has failed. The reader is not stopped: it reads the remaining input, and then gets its own error.
 	Failure error // the error of the failed write
 	ended   bool  // DISCONNECT has been buffered, so further packets are dropped.
 }
 
-// Open prepares o to write to conn. It calls stalled when the other side has not read for StallFor.
-func (o *Output) Open(conn net.Conn, counts *Traffic, stalled func()) {
+// Stream is a payload that is read one part at a time, when the socket has taken the previous part.
+type Stream struct {
+	Size, Count int
+	// Part returns the part with an index below Count. After an error, nothing more is written.
+	Part func(index int) ([]byte, error)
+}
+
+// segment is bytes to write, or a stream.
+type segment struct {
+	bytes  []byte
+	stream *Stream
+}
+
+// Open prepares o to write to conn, beneath which is the socket raw. It calls stalled when the other
+// side has accepted nothing for StallFor.
+func (o *Output) Open(conn, raw net.Conn, counts *Traffic, stalled func()) {
 	o.conn = conn
 	o.counts = counts
-	o.stalled = stalled
+	o.watch.socket = raw
+	o.watch.stalled = func() {
+		stalled()
+		_ = conn.SetWriteDeadline(time.Unix(1, 0)) // If this fails, Write fails too.
+	}
 	o.written.L = &o.mu
 }
 
@@ -62,15 +78,32 @@ func (o *Output) WriteDirectly() { o.quick.Attach(o.conn) }
 // Add buffers a packet, and never waits for the socket. If the packet is larger than limit, Add drops it and fits is false. full
 // reports that the caller should flush.
 func (o *Output) Add(p *packet.Packet, v packet.Version, limit uint32) (fits, full bool) {
-	return o.add(p, v, limit, false)
+	return o.add(p, v, limit, nil)
 }
 
 // AddMessage is like Add for a PUBLISH whose payload never changes. It does not copy a large payload.
 func (o *Output) AddMessage(p *packet.Packet, v packet.Version, limit uint32) (fits, full bool) {
-	return o.add(p, v, limit, len(p.Payload) > o.counts.writeSize())
+	if len(p.Payload) <= o.counts.writeSize() {
+		return o.add(p, v, limit, nil)
+	}
+	return o.add(p, v, limit, &segment{bytes: p.Payload})
 }
 
-func (o *Output) add(p *packet.Packet, v packet.Version, limit uint32, shares bool) (fits, full bool) {
+// AddStream is like Add for a PUBLISH whose payload is s. The caller should flush.
+func (o *Output) AddStream(p *packet.Packet, s *Stream, v packet.Version, limit uint32) (fits bool) {
+	fits, _ = o.add(p, v, limit, &segment{stream: s})
+	return fits
+}
+
+func (s *segment) size() int {
+	if s.stream == nil {
+		return len(s.bytes)
+	}
+	return s.stream.Size
+}
+
+// add buffers p. If payload is not nil, it takes the place of p.Payload, and is not copied.
+func (o *Output) add(p *packet.Packet, v packet.Version, limit uint32, payload *segment) (fits, full bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.broken || o.ended {
@@ -81,9 +114,9 @@ func (o *Output) add(p *packet.Packet, v packet.Version, limit uint32, shares bo
 	}
 	before := len(*o.pending)
 	size := -before
-	if shares {
-		*o.pending = packet.AppendHead(*o.pending, p, v)
-		size += len(p.Payload)
+	if payload != nil {
+		*o.pending = packet.AppendHead(*o.pending, p, v, payload.size())
+		size += payload.size()
 	} else {
 		*o.pending = packet.Append(*o.pending, p, v)
 	}
@@ -96,12 +129,12 @@ func (o *Output) add(p *packet.Packet, v packet.Version, limit uint32, shares bo
 		o.answers++
 	}
 	o.ended = p.Type == packet.Disconnect
-	if shares {
-		o.ahead = append(o.ahead, slices.Clone(*o.pending), p.Payload)
-		o.counts.Bytes.Add(uint64(len(*o.pending) + len(p.Payload)))
+	if payload != nil {
+		o.ahead = append(o.ahead, segment{bytes: slices.Clone(*o.pending)}, *payload)
+		o.counts.Bytes.Add(uint64(len(*o.pending) + payload.size()))
 		*o.pending = (*o.pending)[:0]
 	}
-	return true, shares || len(*o.pending) >= o.counts.writeSize()
+	return true, payload != nil || len(*o.pending) >= o.counts.writeSize()
 }
 
 // Flush writes the buffered packets. If another goroutine is already writing, Flush leaves the packets to it.
@@ -165,7 +198,7 @@ func (o *Output) write() {
 		o.mu.Unlock()
 		var err error
 		for i := 0; i < len(ahead) && err == nil; i++ {
-			err = o.writeAll(ahead[i])
+			err = o.writeSegment(ahead[i])
 		}
 		if err == nil && len(*b) > 0 {
 			err = o.writeAll(*b)
@@ -201,20 +234,32 @@ func (o *Output) recycle(b *[]byte) {
 	}
 }
 
+func (o *Output) writeSegment(s segment) error {
+	if s.stream == nil {
+		return o.writeAll(s.bytes)
+	}
+	for index := range s.stream.Count {
+		part, err := s.stream.Part(index)
+		if err == nil {
+			err = o.writeAll(part)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (o *Output) writeAll(b []byte) error {
 	if b = b[o.quick.Write(b):]; len(b) == 0 {
 		return nil
 	}
 	o.counts.blocked.Add(1)
 	defer o.counts.blocked.Add(-1)
-	defer func() { _ = o.conn.SetWriteDeadline(time.Time{}) }()
+	defer o.watch.stop()
 	for len(b) > 0 {
-		by := time.Now().Add(StallFor)
-		_ = o.conn.SetWriteDeadline(by) // If this fails, Write fails too.
+		o.watch.start()
 		n, err := o.conn.Write(b[:min(len(b), WriteSize)])
-		if err != nil && !time.Now().Before(by) {
-			o.stalled()
-		}
 		if err != nil {
 			return err
 		}

@@ -1,0 +1,179 @@
+package mqtt
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"hearsay/internal/core/mqtt/packet"
+	"hearsay/internal/core/mqtt/uploads"
+	"hearsay/peer/internal/sys/tcp"
+	"hearsay/peer/mqtt/internal/refusal"
+	"hearsay/peer/mqtt/internal/transport"
+)
+
+const (
+	// A packet needs shared memory if it is larger than these sizes, before and after the login.
+	largeConnect = 8 << 10
+	largePacket  = 64 << 10
+	// maxConnectMemory and maxUploadMemory limit the large packets that all clients are sending,
+	// before and after the login. Package uploads says what happens at the limit. maxUploadMemory
+	// is raised to hold four packets of the maximum size.
+	maxConnectMemory = 8 << 20
+	maxUploadMemory  = 32 << 20
+	// uploadPoll is how often an upload that waits for memory checks its client and the others.
+	uploadPoll = uploads.Grace / 2
+)
+
+// uploadMemory is the memory that clients share for the large packets that they send.
+type uploadMemory struct {
+	pieceSize int
+	// The pools keep a burst of large packets from outrunning the garbage collector.
+	pieces, packets sync.Pool
+
+	mu      sync.Mutex
+	queue   uploads.Queue
+	clients map[*uploads.Upload]*client
+	ended   chan struct{} // is closed and replaced when an upload ends
+}
+
+// newUploadMemory returns the memory for packets above the size large. A client has that many
+// bytes for itself: half in its packet.Reader, and half in the first piece.
+func newUploadMemory(limit, large int) *uploadMemory {
+	m := &uploadMemory{
+		pieceSize: large / 2,
+		queue:     uploads.Queue{Limit: limit},
+		clients:   map[*uploads.Upload]*client{},
+		ended:     make(chan struct{}),
+	}
+	m.pieces.New = func() any { return new(make([]byte, m.pieceSize)) }
+	return m
+}
+
+// upload is a large packet of a client. It belongs to the client's reader goroutine.
+type upload struct {
+	memory *uploadMemory
+	client *client
+	state  *uploads.Upload // memory.mu guards what state points to.
+	packet *[]byte         // the whole packet; nil until it has arrived
+}
+
+func (m *uploadMemory) begin(c *client, size, arrived int) *upload {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	state := m.queue.Begin(size, arrived)
+	m.clients[state] = c
+	return &upload{memory: m, client: c, state: state}
+}
+
+// end frees the upload's memory. Nothing may access the packet afterward.
+func (u *upload) end() {
+	m := u.memory
+	if u.packet != nil {
+		m.packets.Put(u.packet)
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.queue.End(u.state)
+	delete(m.clients, u.state)
+	close(m.ended)
+	m.ended = make(chan struct{})
+}
+
+// gather reads the rest of the packet that begins with start, and returns the whole packet. It
+// reads into small pieces, so that a slow client holds only what it has sent.
+func (u *upload) gather(ctx context.Context, start []byte, size int) ([]byte, error) {
+	m := u.memory
+	var pieces []*[]byte
+	defer func() {
+		for _, piece := range pieces {
+			m.pieces.Put(piece)
+		}
+	}()
+	for missing := size - len(start); missing > 0; missing -= m.pieceSize {
+		if len(pieces) > 0 {
+			if err := u.awaitMemory(ctx); err != nil {
+				return nil, err
+			}
+		}
+		piece := m.pieces.Get().(*[]byte)
+		pieces = append(pieces, piece)
+		if err := u.fill((*piece)[:min(missing, m.pieceSize)]); err != nil {
+			return nil, err
+		}
+	}
+	u.packet, _ = m.packets.Get().(*[]byte)
+	if u.packet == nil || len(*u.packet) < size || len(*u.packet) > 2*size {
+		u.packet = new(make([]byte, size+size/8)) // The next packet may be a little larger.
+	}
+	whole := (*u.packet)[:size:size]
+	copied := copy(whole, start)
+	for _, piece := range pieces {
+		copied += copy(whole[copied:], *piece)
+	}
+	return whole, nil
+}
+
+// fill reads len(b) bytes from the client, and measures how long they take.
+func (u *upload) fill(b []byte) error {
+	m := u.memory
+	for len(b) > 0 {
+		m.mu.Lock()
+		u.state.BeginRead(time.Now())
+		m.mu.Unlock()
+		n, err := u.client.input.Read(b)
+		arrived := time.Now()
+		m.mu.Lock()
+		u.state.EndRead(arrived, n)
+		m.mu.Unlock()
+		if n == 0 && err != nil {
+			return err
+		}
+		b = b[n:]
+	}
+	return nil
+}
+
+// awaitMemory waits until the upload may have another piece.
+func (u *upload) awaitMemory(ctx context.Context) error {
+	began := time.Now()
+	granted, _ := u.ask(false)
+	for !granted {
+		var ended <-chan struct{}
+		if granted, ended = u.ask(u.mayBeGone(began)); granted {
+			break
+		}
+		select {
+		case <-ended:
+		case <-time.After(uploadPoll):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	return nil
+}
+
+// ask requests another piece. If that is not granted, ended is closed when memory becomes free.
+func (u *upload) ask(urgent bool) (granted bool, ended <-chan struct{}) {
+	m := u.memory
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	granted, evict := m.queue.Ask(time.Now(), u.state, m.pieceSize, urgent)
+	if evict != nil {
+		m.clients[evict].end(refusal.New(refusal.CauseBusy, packet.QuotaExceeded,
+			"unfinished large packets have filled %d MiB, and this client's is the slowest: check its network, or send fewer at a time", m.queue.Limit>>20))
+	}
+	return granted, m.ended
+}
+
+// mayBeGone reports whether a client that waits for memory has closed its connection, or has sent
+// nothing for half of its keep-alive. Its upload must then continue, because only a read tells a
+// dead client from one whose TCP window is full. A live one sends more, and then waits again.
+func (u *upload) mayBeGone(waitsSince time.Time) bool {
+	c := u.client
+	silent, known := tcp.SinceData(c.socket.raw)
+	if !known {
+		silent = time.Since(waitsSince)
+	}
+	return silent >= c.input.patience()/2 || transport.HasHungUp(c.socket.raw)
+}
