@@ -13,6 +13,7 @@
 // A [Sender] has two sides.
 //
 //	callers    post.go: Post and its variants wait for room. await.go: Await and Flush wait for neighbors
+//	           line.go: the order in which waiting callers get room
 //	the loop   sender.go: Publish and Tend run before the core's effects, and TendValues and EndFlushes run after them
 //
 // The data folder gets the outbox's [Unsaved] records.

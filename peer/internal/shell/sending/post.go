@@ -30,7 +30,7 @@ type Options struct {
 // messages. Post calls Prepare itself.
 func (s *Sender) Prepare(p *outbox.Post) error { return s.outbox.Prepare(p) }
 
-// Post returns once a copy of p is accepted. It waits for room in the queue. For a kept value, it also waits until the node has
+// Post returns once a copy of p is accepted. It waits its turn for room in the queue. For a kept value, it also waits until the node has
 // loaded its neighbors' values. It does not wait for replication.
 func (s *Sender) Post(ctx context.Context, p *outbox.Post, o Options) (receipt outbox.Receipt, err error) {
 	err = s.PostInto(ctx, p, &o, &receipt)
@@ -61,19 +61,25 @@ func (s *Sender) postMessage(ctx context.Context, p *outbox.Post, o *Options, r 
 			return WithRemedy(err)
 		}
 	}
+	l := &s.lines[p.Lane()]
+	var at *place
 	for {
 		var now time.Time
 		if p.TTL > 0 || p.Key != "" || p.Single || o.Once {
 			now = s.loop.Now()
 		}
 		s.mu.Lock()
-		err := s.accept(now, p, o, r)
+		err := outbox.ErrBusy
+		if l.admits(at) {
+			err = s.accept(now, p, o, r)
+		}
 		if err == nil {
 			s.wakeLoopIfFirst(r.Lane)
+			l.leave(at)
 			s.mu.Unlock()
 			return nil
 		}
-		if err := s.unlockAndWaitForRoom(ctx, p.Lane(), err); err != nil {
+		if at, err = s.unlockAndAwaitTurn(ctx, l, at, err); err != nil {
 			return err
 		}
 	}
@@ -84,7 +90,10 @@ func (s *Sender) tryTurn(p *outbox.Post, o *Options, r *outbox.Receipt) (ran boo
 	ran = s.loop.Try(func(now time.Time) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		err = s.accept(now, p, o, r)
+		err = outbox.ErrBusy
+		if s.lines[p.Lane()].admits(nil) {
+			err = s.accept(now, p, o, r)
+		}
 	})
 	return ran, err
 }
@@ -106,15 +115,22 @@ func (s *Sender) accept(now time.Time, p *outbox.Post, o *Options, r *outbox.Rec
 // PostText is a faster variant of Post for a message that has only a text: no topic, headers or
 // options. The text may have at most wire.MaxBody bytes.
 func (s *Sender) PostText(ctx context.Context, text []byte, parent wire.Context) (outbox.ID, error) {
+	l := &s.lines[outbox.Events]
+	var at *place
 	for {
 		s.mu.Lock()
-		id, err := s.outbox.AcceptText(text, parent)
+		var id outbox.ID
+		err := outbox.ErrBusy
+		if l.admits(at) {
+			id, err = s.outbox.AcceptText(text, parent)
+		}
 		if err == nil {
 			s.wakeLoopIfFirst(outbox.Events)
+			l.leave(at)
 			s.mu.Unlock()
 			return id, nil
 		}
-		if err := s.unlockAndWaitForRoom(ctx, outbox.Events, err); err != nil {
+		if at, err = s.unlockAndAwaitTurn(ctx, l, at, err); err != nil {
 			return outbox.ID{}, err
 		}
 	}
@@ -130,24 +146,32 @@ func (s *Sender) PostOwn(p outbox.Post, parent wire.Context, mayTrace bool) (out
 	return receipt, err
 }
 
-// unlockAndWaitForRoom releases s.mu after the outbox has rejected a post with the error why. If
-// the queue (lane) was merely full, it waits for room and returns nil, so that the caller can
-// retry. Otherwise it returns the error.
-func (s *Sender) unlockAndWaitForRoom(ctx context.Context, lane outbox.Lane, why error) error {
+// unlockAndAwaitTurn releases s.mu after a post was rejected with the error why. If the post must
+// merely wait, it returns the caller's place in the line once the caller should retry. Otherwise it
+// gives up the place at, and returns an error.
+func (s *Sender) unlockAndAwaitTurn(ctx context.Context, l *line, at *place, why error) (*place, error) {
 	if !errors.Is(why, outbox.ErrBusy) {
+		l.leave(at)
 		s.mu.Unlock()
-		return WithRemedy(why)
+		return nil, WithRemedy(why)
 	}
-	if s.room[lane] == nil {
-		s.room[lane] = make(chan struct{})
-	}
-	room := s.room[lane]
+	at = l.join(at)
 	s.mu.Unlock()
 	select {
-	case <-room:
-		return nil
+	case <-at.turn:
+		return at, nil
 	case <-ctx.Done():
-		return context.Cause(ctx)
+		s.leave(l, at)
+		return nil, context.Cause(ctx)
+	}
+}
+
+// leave gives up a place in a line, which may be nil.
+func (s *Sender) leave(l *line, at *place) {
+	if at != nil {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		l.leave(at)
 	}
 }
 

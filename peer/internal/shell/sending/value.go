@@ -19,7 +19,20 @@ func (s *Sender) postValue(ctx context.Context, p outbox.Post, o Options) (recei
 	if err := s.awaitValues(ctx); err != nil {
 		return outbox.Receipt{}, err
 	}
-	set := func(now time.Time) { receipt, refusal = s.acceptValue(now, &p, &o) }
+	l := &s.lines[p.Lane()]
+	var at *place
+	defer func() { s.leave(l, at) }()
+	var polls bool
+	set := func(now time.Time) {
+		refusal = outbox.ErrBusy
+		admitted := s.admits(l, at)
+		if admitted {
+			receipt, refusal = s.acceptValue(now, &p, &o)
+		}
+		if errors.Is(refusal, outbox.ErrBusy) {
+			at, polls = s.lineUpValue(l, at, !admitted || s.outbox.Holds(p.Lane()))
+		}
+	}
 	for {
 		if !o.TryTurn || !s.loop.Try(set) {
 			if err := s.loop.Call(ctx, set); err != nil {
@@ -29,12 +42,48 @@ func (s *Sender) postValue(ctx context.Context, p outbox.Post, o Options) (recei
 		if !errors.Is(refusal, outbox.ErrBusy) {
 			return receipt, refusal
 		}
-		select {
-		case <-time.After(outbox.RetryEvery):
-		case <-ctx.Done():
-			return outbox.Receipt{}, context.Cause(ctx)
+		if err := awaitRetry(ctx, at, polls); err != nil {
+			return outbox.Receipt{}, err
 		}
 	}
+}
+
+func (s *Sender) admits(l *line, at *place) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return l.admits(at)
+}
+
+// lineUpValue returns the place of a value that must wait. A value may need an empty queue, so it
+// keeps later messages back while it waits for its own lane. Otherwise it takes no place. polls is
+// true if no other caller is ahead, because nothing signals that the queue is empty.
+func (s *Sender) lineUpValue(l *line, at *place, waitsForLane bool) (_ *place, polls bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !waitsForLane {
+		l.leave(at)
+		return nil, true
+	}
+	at = l.join(at)
+	return at, l.isFirst(at)
+}
+
+// awaitRetry waits until a value should be tried again.
+func awaitRetry(ctx context.Context, at *place, polls bool) error {
+	var turn <-chan struct{}
+	var due <-chan time.Time
+	if polls {
+		due = time.After(outbox.RetryEvery)
+	} else {
+		turn = at.turn
+	}
+	select {
+	case <-turn:
+	case <-due:
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	return nil
 }
 
 // PostValues sets several kept values in one iteration of the event loop, and passes their receipts
