@@ -19,12 +19,6 @@ const (
 	valuePage = MaxFilters
 )
 
-// sharedIndex is the index of topics, which exists only while a list needs it.
-type sharedIndex struct {
-	journal.TopicIndex
-	users int
-}
-
 // valuePages implements gateway.ValuePages.
 type valuePages struct {
 	reading *reading
@@ -34,7 +28,7 @@ type valuePages struct {
 	copied   []Message // copied has the whole list until Next returns it.
 	reserved int64     // reserved is what copied has taken of reading.copies.
 
-	indexed bool   // The list is read in pages, and counts in sharedIndex.users.
+	indexed bool   // The list is read in pages.
 	after   string // after is the last topic of the previous page.
 	ended   bool
 }
@@ -65,7 +59,6 @@ func (p *valuePages) begin() {
 		p.reserved = count
 	default:
 		p.indexed = true
-		r.index.users++
 		r.index.Update(log)
 		return
 	}
@@ -105,19 +98,7 @@ func (p *valuePages) readPage() []Message {
 	return page
 }
 
-func (p *valuePages) Close() {
-	r := p.reading
-	r.copies.Release(p.reserved)
-	if !p.indexed {
-		return
-	}
-	r.shell.Tell(func(time.Time) {
-		r.index.users--
-		if r.index.users == 0 {
-			r.index = sharedIndex{}
-		}
-	})
-}
+func (p *valuePages) Close() { p.reading.copies.Release(p.reserved) }
 
 func (r *reading) withOverlay(filters []wire.Filter, list []Message) []Message {
 	if r.overlay == nil {

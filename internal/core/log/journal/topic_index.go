@@ -2,6 +2,7 @@ package journal
 
 import (
 	"slices"
+	"strings"
 
 	"hearsay/internal/core/wire"
 )
@@ -46,13 +47,14 @@ func (x *TopicIndex) Update(g *Log) {
 // Page returns the present values of the first topics behind after that match the filters, as
 // [Log.Values] defines that. It returns fewer than most only at the end.
 func (x *TopicIndex) Page(g *Log, filters []wire.Filter, after string, most int) []Message {
-	first, found := slices.BinarySearch(x.topics, after)
-	if found {
+	prefix := commonPrefix(filters)
+	first, found := slices.BinarySearch(x.topics, max(after, prefix))
+	if found && x.topics[first] == after {
 		first++
 	}
 	page := make([]Message, 0, most)
 	for _, topic := range x.topics[first:] {
-		if len(page) == most {
+		if len(page) == most || !strings.HasPrefix(topic, prefix) {
 			break
 		}
 		if !matches(filters, topic, false) {
@@ -63,6 +65,23 @@ func (x *TopicIndex) Page(g *Log, filters []wire.Filter, after string, most int)
 		}
 	}
 	return page
+}
+
+// commonPrefix returns a text with which every topic begins that matches one of the filters.
+func commonPrefix(filters []wire.Filter) (prefix string) {
+	for i, f := range filters {
+		fixed := f.String()
+		if wildcard := strings.IndexAny(fixed, "+#"); wildcard >= 0 {
+			fixed = strings.TrimSuffix(fixed[:wildcard], "/") // The filter a/# also matches the topic a.
+		}
+		if i == 0 {
+			prefix = fixed
+		}
+		for !strings.HasPrefix(fixed, prefix) {
+			prefix = prefix[:len(prefix)-1]
+		}
+	}
+	return prefix
 }
 
 // CountValues returns the length of the result of [Log.Values], or more than limit if it is longer.
